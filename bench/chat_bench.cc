@@ -32,22 +32,23 @@ class Bench {
     base::ensure(mkdtemp(folder.data()) != nullptr, "a temporary folder can be made");
     folder_ = folder;
     options_.path = folder_ + "/state.db";
-    options_.disk = std::make_shared<CheckedDisk>(options_.vfs);  // A real node uses this too.
+    options_.disk = std::make_shared<ChecksumVfs>(options_.vfs);  // A real node uses this too.
     auto opened = StateMachine::open(options_);
     base::ensure(opened.has_value(), "the state opens");
     machine_ = *std::move(opened);
     const base::ClusterId cluster{{1}};
-    base::ensure(machine_->apply_founding(next(), cluster, std::string(32, 's')).has_value(), "founded");
+    base::ensure(machine_->apply_bootstrap(next_position(), cluster, std::string(32, 's')).has_value(),
+                 "founded");
     for (std::size_t i = 0; i < accounts; ++i) {
-      Authority who;
-      std::memcpy(who.session.bytes.data(), &i, sizeof(i));
-      who.session.bytes[31] = 1;
-      const auto result = apply(CreateAccount{.request = key(),
+      Principal principal;
+      std::memcpy(principal.session.bytes.data(), &i, sizeof(i));
+      principal.session.bytes[31] = 1;
+      const auto result = apply(CreateAccount{.request = new_request_key(),
                                               .name = name_of(i),
                                               .password_hash = "$argon2id$v=19$m=19456,t=2,p=1$c2FsdA$aGFzaA",
-                                              .session = who.session});
-      who.account = result.account;
-      users_.push_back(who);
+                                              .session = principal.session});
+      principal.account = result.account;
+      users_.push_back(principal);
       if (i % 1'000 == 0) {
         commit();
       }
@@ -80,35 +81,36 @@ class Bench {
     commit();
   }
   std::string encoded_send(std::size_t from, std::size_t to, std::size_t body_bytes) {
-    return finish(SendMessage{.request = key(),
-                              .authority = users_[from],
-                              .recipient = name_of(to),
-                              .body = std::string(body_bytes, 'x')});
+    return encode_with_digest(SendMessage{.request = new_request_key(),
+                                          .principal = users_[from],
+                                          .recipient = name_of(to),
+                                          .body = std::string(body_bytes, 'x')});
   }
   CommandResult apply_bytes(const std::string& bytes) {
-    auto applied = machine_->apply(next(), {.cluster_time_ms = 1, .wall_unix_ms = kWallUnixMs}, bytes);
+    auto applied =
+        machine_->apply(next_position(), {.cluster_time_ms = 1, .wall_unix_ms = kWallUnixMs}, bytes);
     base::ensure(applied.has_value(), "the command applies");
     base::ensure(applied->result.verdict == Verdict::done, "the command is done");
     return applied->result;
   }
-  CommandResult apply(Command command) { return apply_bytes(finish(std::move(command))); }
+  CommandResult apply(Command command) { return apply_bytes(encode_with_digest(std::move(command))); }
   void commit() {
     base::ensure(machine_->commit().has_value(), "commits");
     base::ensure(machine_->checkpoint_if_due().has_value(), "checkpoints");
   }
   StateMachine& machine() { return *machine_; }
-  [[nodiscard]] const Authority& user(std::size_t i) const { return users_[i]; }
+  [[nodiscard]] const Principal& user(std::size_t i) const { return users_[i]; }
   [[nodiscard]] const StateOptions& options() const { return options_; }
 
  private:
-  Position next() { return machine_->applied().next(); }
-  RequestKey key() {
+  Position next_position() { return machine_->applied().next(); }
+  RequestKey new_request_key() {
     std::array<std::uint8_t, 10> random{};
     const std::uint64_t bits = random_();
     std::memcpy(random.data() + 2, &bits, sizeof(bits));
     return {.id = base::make_request_id(kWallUnixMs + static_cast<std::int64_t>(++keys_ / 50), random)};
   }
-  static std::string finish(Command command) {
+  static std::string encode_with_digest(Command command) {
     const std::uint64_t digest = content_digest(command);
     std::visit(
         [digest](auto& c) {
@@ -123,7 +125,7 @@ class Bench {
   std::string folder_;
   StateOptions options_;
   std::unique_ptr<StateMachine> machine_;
-  std::vector<Authority> users_;
+  std::vector<Principal> users_;
   std::mt19937_64 random_{1};
   std::uint64_t keys_ = 0;
 };

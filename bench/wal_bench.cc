@@ -69,13 +69,13 @@ void BM_append(benchmark::State& state) {
   const auto per_batch = static_cast<std::uint64_t>(state.range(0));
   std::uint64_t next = 1;
   std::uint64_t compacted = 0;
-  constexpr std::uint64_t kKept = 500'000;
+  constexpr std::uint64_t kRetainedEntries = 500'000;
   for (auto _ : state) {
     state.PauseTiming();
-    if (next > compacted + 2 * kKept) {
-      compacted = next - kKept;
+    if (next > compacted + 2 * kRetainedEntries) {
+      compacted = next - kRetainedEntries;
       parley::base::ensure(log.compact({.index = Index(compacted), .term = Term(1)}).has_value(), "compacts");
-      while (log.delete_covered().value()) {
+      while (log.delete_compacted_segment().value()) {
       }
     }
     const StorageBatch batch = make_batch(next, per_batch);
@@ -98,12 +98,12 @@ void BM_raw_file(benchmark::State& state) {
   const std::string zeros(kFileBytes, '\0');
   parley::base::ensure((*file)->write_at(0, zeros) && (*file)->sync_data(), "the file is filled");
   const std::string bytes(static_cast<std::size_t>(state.range(0)) * (kValueBytes + 48), 'x');
-  std::uint64_t at = 0;
+  std::uint64_t offset = 0;
   std::uint64_t entries = 0;
   for (auto _ : state) {
-    if (at + bytes.size() > kFileBytes) at = 0;
-    parley::base::ensure((*file)->write_at(at, bytes) && (*file)->sync_data(), "the bytes are stored");
-    at += bytes.size();
+    if (offset + bytes.size() > kFileBytes) offset = 0;
+    parley::base::ensure((*file)->write_at(offset, bytes) && (*file)->sync_data(), "the bytes are stored");
+    offset += bytes.size();
     entries += static_cast<std::uint64_t>(state.range(0));
   }
   count_entries(state, entries);

@@ -77,7 +77,7 @@ ${rows.join('\n')}
 }};
 }  // namespace
 
-std::span<const EmbeddedFile> embedded_page() { return kFiles; }
+std::span<const EmbeddedFile> embedded_web_app_files() { return kFiles; }
 
 }  // namespace parley::gateway
 `,

@@ -10,13 +10,14 @@
 
 namespace parley::bench {
 
-struct DeletionFlags {
-  std::size_t messages = 0;         // How many messages the account receives first.
-  std::chrono::seconds stretch{0};  // How long to measure before, and again during, the deletion.
+struct DeletionOptions {
+  std::size_t messages = 0;              // How many messages the account receives first.
+  std::chrono::seconds phase_length{0};  // How long to measure before, and again during, the deletion.
 };
 
 // Runs the measurement and prints the results. `client` must be logged in. On failure, prints an error to
 // stderr and returns false.
-[[nodiscard]] bool print_deletion(const DeletionFlags& flags, client::Client& client, load::Load& load);
+[[nodiscard]] bool measure_deletion(const DeletionOptions& options, client::Client& client,
+                                    load::LoadGenerator& load);
 
 }  // namespace parley::bench

@@ -28,7 +28,7 @@ constexpr unsigned kPortsPerBlock = 100;
 constexpr unsigned kBlocks = 27;
 
 // Reserves a block of ports until this process exits, using a lock file. Returns the block's first port.
-std::optional<unsigned> take_block() {
+std::optional<unsigned> reserve_port_block() {
   for (unsigned attempt = 0; attempt < kBlocks; ++attempt) {
     const unsigned block = (static_cast<unsigned>(::getpid()) + attempt) % kBlocks;
     const std::string path = fmt::format("/tmp/parley-bench-ports-{}.lock", block);
@@ -41,7 +41,7 @@ std::optional<unsigned> take_block() {
   return std::nullopt;
 }
 
-bool is_free(std::uint16_t port) {
+bool is_port_free(std::uint16_t port) {
   sockaddr_in address{};
   address.sin_family = AF_INET;
   address.sin_port = htons(port);
@@ -55,10 +55,10 @@ bool is_free(std::uint16_t port) {
 // Returns `count` free ports, or fewer if there are not enough.
 std::vector<std::uint16_t> free_ports(std::size_t count) {
   std::vector<std::uint16_t> ports;
-  const auto first = take_block();
+  const auto first = reserve_port_block();
   for (unsigned i = 0; first && i < kPortsPerBlock && ports.size() < count; ++i) {
     const auto port = static_cast<std::uint16_t>(*first + i);
-    if (is_free(port)) {
+    if (is_port_free(port)) {
       ports.push_back(port);
     }
   }
@@ -127,7 +127,7 @@ std::expected<LocalCluster, std::string> LocalCluster::start(const std::string& 
 
 LocalCluster::~LocalCluster() {
   for (std::size_t i = 0; i < nodes_.size(); ++i) {
-    kill_hard(i);
+    kill_and_wait(i);
   }
 }
 
@@ -166,7 +166,7 @@ void LocalCluster::freeze(std::size_t index) {
   }
 }
 
-void LocalCluster::kill_hard(std::size_t index) {
+void LocalCluster::kill_and_wait(std::size_t index) {
   send_kill(index);
   pid_t& pid = nodes_.at(index).pid;
   if (pid > 0) {
@@ -176,7 +176,7 @@ void LocalCluster::kill_hard(std::size_t index) {
   }
 }
 
-void LocalCluster::start_again(std::size_t index) {
+void LocalCluster::restart(std::size_t index) {
   Node& node = nodes_.at(index);
   node.pid = spawn(node.command, node.log_path);
 }

@@ -35,9 +35,9 @@ class LocalCluster {
   [[nodiscard]] std::size_t resident_size_bytes(std::size_t index) const;
   // Sends SIGKILL without waiting. A process with much memory can take a long time to exit.
   void send_kill(std::size_t index);
-  void kill_hard(std::size_t index);  // Sends SIGKILL and waits until the process has exited.
-  void freeze(std::size_t index);     // Sends SIGSTOP.
-  void start_again(std::size_t index);
+  void kill_and_wait(std::size_t index);  // Sends SIGKILL and waits until the process has exited.
+  void freeze(std::size_t index);         // Sends SIGSTOP.
+  void restart(std::size_t index);
   // Returns the total user and system time of the nodes that are running now.
   [[nodiscard]] std::chrono::milliseconds cpu_time() const;
 

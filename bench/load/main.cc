@@ -25,7 +25,7 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr std::chrono::seconds kPatience{30};
+constexpr std::chrono::seconds kTimeout{30};
 
 struct Flags {
   std::vector<std::string> servers;
@@ -37,7 +37,7 @@ struct Flags {
   int repeats = 1;
   std::size_t body_size_bytes = 200;
   int kills = 0;
-  bool freezes = false;  // Freeze the leader, and kill it only after the measurement.
+  bool freeze_leader = false;  // Freeze the leader, and kill it only after the measurement.
   std::size_t deleted_messages = 0;
 };
 
@@ -53,30 +53,30 @@ double ms(std::chrono::nanoseconds duration) {
 }
 
 // The cluster under test, and the clients that load it.
-struct Measured {
+struct TestBed {
   client::Client& client;
   std::string token;  // The token of `client`.
-  load::Load& load;
+  load::LoadGenerator& load;
   LocalCluster* cluster = nullptr;  // Null for a cluster given by --servers.
 };
 
-load::Figures run_for(load::Load& load, std::chrono::milliseconds length) {
-  const Clock::time_point began = Clock::now();
-  load::Figures figures(began);
-  load.run_until(began + length, figures);
-  return figures;
+load::LoadStats run_for(load::LoadGenerator& load, std::chrono::milliseconds length) {
+  const Clock::time_point start = Clock::now();
+  load::LoadStats stats(start);
+  load.run_until(start + length, stats);
+  return stats;
 }
 
-void print_load(const Flags& flags, std::size_t clients, const Measured& measured) {
-  const LocalCluster* const cluster = measured.cluster;
-  const auto before = load::ask_who_leads(measured.client).value_or(load::Leadership());
+void measure_throughput(const Flags& flags, std::size_t clients, const TestBed& test_bed) {
+  const LocalCluster* const cluster = test_bed.cluster;
+  const auto before = load::query_leader(test_bed.client).value_or(load::LeaderInfo());
   const auto nodes_cpu = cluster != nullptr ? cluster->cpu_time() : std::chrono::milliseconds(0);
   const auto own_cpu = own_cpu_time();
-  const Clock::time_point began = Clock::now();
-  const load::Figures figures = run_for(measured.load, std::chrono::seconds(flags.seconds));
+  const Clock::time_point start = Clock::now();
+  const load::LoadStats stats = run_for(test_bed.load, std::chrono::seconds(flags.seconds));
   const Clock::time_point ended = Clock::now();
-  const load::Outcomes& sends = figures.sends;
-  const double seconds = std::chrono::duration<double>(ended - began).count();
+  const load::OperationStats& sends = stats.sends;
+  const double seconds = std::chrono::duration<double>(ended - start).count();
   const double acknowledged = static_cast<double>(std::max<std::uint64_t>(sends.acknowledged, 1));
   const auto per_send_us = [acknowledged](std::chrono::milliseconds time) {
     return static_cast<double>(time.count()) * 1000.0 / acknowledged;
@@ -84,40 +84,40 @@ void print_load(const Flags& flags, std::size_t clients, const Measured& measure
   fmt::print(
       "{} nodes, {:4} clients: {:7.0f} sends/s  p50 {:6.2f} ms  p99 {:6.2f} ms  longest gap {:5.0f} ms",
       flags.nodes, clients, static_cast<double>(sends.acknowledged) / seconds,
-      sends.latencies.quantile_ms(0.5), sends.latencies.quantile_ms(0.99), ms(figures.gaps.longest(ended)));
+      sends.latencies.quantile_ms(0.5), sends.latencies.quantile_ms(0.99), ms(stats.gaps.longest(ended)));
   if (cluster != nullptr) {
     fmt::print("  CPU per send: nodes {:4.0f} us, load {:3.0f} us",
                per_send_us(cluster->cpu_time() - nodes_cpu), per_send_us(own_cpu_time() - own_cpu));
   }
-  const auto after = load::ask_who_leads(measured.client).value_or(before);
-  fmt::print("  elections {}  attempts made again {}{}{}\n", after.term - before.term, figures.retries,
-             figures.last_error.empty() ? "" : ", last: ", cli::terminal_line(figures.last_error));
+  const auto after = load::query_leader(test_bed.client).value_or(before);
+  fmt::print("  elections {}  attempts made again {}{}{}\n", after.term - before.term, stats.retries,
+             stats.last_error.empty() ? "" : ", last: ", cli::escape_line(stats.last_error));
   std::fflush(stdout);
 }
 
 // Runs the load until it has recovered from a failure, and returns the longest gap. 1,000 acknowledgements
 // prove the recovery, because fewer than that were in flight at the failure.
-std::chrono::nanoseconds gap_from_now(load::Load& load) {
-  const Clock::time_point began = Clock::now();
-  load::Figures figures(began);
-  while (figures.sends.acknowledged < 1'000 && Clock::now() < began + kPatience) {
-    load.run_until(Clock::now() + std::chrono::milliseconds(100), figures);
+std::chrono::nanoseconds measure_gap(load::LoadGenerator& load) {
+  const Clock::time_point start = Clock::now();
+  load::LoadStats stats(start);
+  while (stats.sends.acknowledged < 1'000 && Clock::now() < start + kTimeout) {
+    load.run_until(Clock::now() + std::chrono::milliseconds(100), stats);
   }
-  return figures.gaps.longest(Clock::now());
+  return stats.gaps.longest(Clock::now());
 }
 
 // Runs the load until `node` has applied the position that the cluster had reached 100 ms earlier. Returns
 // false on timeout.
-bool load_until_caught_up(const Measured& measured, std::size_t node) {
-  const Clock::time_point deadline = Clock::now() + kPatience;
+bool load_until_caught_up(const TestBed& test_bed, std::size_t node) {
+  const Clock::time_point deadline = Clock::now() + kTimeout;
   while (Clock::now() < deadline) {
-    const auto others = load::ask_who_leads(measured.client);
-    (void)run_for(measured.load, std::chrono::milliseconds(100));
-    client::Client own({.servers = {measured.cluster->client_addresses().at(node)},
-                        .timeout = std::chrono::milliseconds(50)});
-    own.set_token(measured.token);
-    if (const auto seen = load::ask_who_leads(own);
-        seen && others && seen->node != 0 && seen->applied >= others->applied) {
+    const auto others = load::query_leader(test_bed.client);
+    (void)run_for(test_bed.load, std::chrono::milliseconds(100));
+    client::Client node_client({.servers = {test_bed.cluster->client_addresses().at(node)},
+                                .timeout = std::chrono::milliseconds(50)});
+    node_client.set_token(test_bed.token);
+    if (const auto leader_info = load::query_leader(node_client);
+        leader_info && others && leader_info->node != 0 && leader_info->applied >= others->applied) {
       return true;
     }
   }
@@ -125,38 +125,39 @@ bool load_until_caught_up(const Measured& measured, std::size_t node) {
 }
 
 // Repeatedly kills the leader under load. For each kill, prints the longest time without an acknowledgement.
-int print_gaps(const Flags& flags, const Measured& measured) {
-  LocalCluster& cluster = *measured.cluster;
+int measure_failover(const Flags& flags, const TestBed& test_bed) {
+  LocalCluster& cluster = *test_bed.cluster;
   std::vector<double> gaps_ms;
-  (void)run_for(measured.load, std::chrono::seconds(flags.warmup_seconds));
+  (void)run_for(test_bed.load, std::chrono::seconds(flags.warmup_seconds));
   for (int i = 0; i < flags.kills; ++i) {
     std::optional<std::size_t> leader;
-    load::Leadership seen;
+    load::LeaderInfo leader_info;
     for (int tries = 0; !leader && tries < 100; ++tries) {
-      (void)run_for(measured.load, std::chrono::milliseconds(100));
-      seen = load::ask_who_leads(measured.client).value_or(load::Leadership());
-      leader = cluster.find(seen.address);
+      (void)run_for(test_bed.load, std::chrono::milliseconds(100));
+      leader_info = load::query_leader(test_bed.client).value_or(load::LeaderInfo());
+      leader = cluster.find(leader_info.address);
     }
     if (!leader) {
       fmt::print(stderr, "no leader is known after 10 s\n");
       return EXIT_FAILURE;
     }
     // Run the load up to the moment of the kill, so that sends are in flight when the leader dies.
-    (void)run_for(measured.load, std::chrono::milliseconds(500));
-    flags.freezes ? cluster.freeze(*leader) : cluster.send_kill(*leader);
-    gaps_ms.push_back(ms(gap_from_now(measured.load)));
-    fmt::print("{:3}: node {} led term {}, gap {:5.0f} ms\n", i + 1, *leader + 1, seen.term, gaps_ms.back());
+    (void)run_for(test_bed.load, std::chrono::milliseconds(500));
+    flags.freeze_leader ? cluster.freeze(*leader) : cluster.send_kill(*leader);
+    gaps_ms.push_back(ms(measure_gap(test_bed.load)));
+    fmt::print("{:3}: node {} led term {}, gap {:5.0f} ms\n", i + 1, *leader + 1, leader_info.term,
+               gaps_ms.back());
     std::fflush(stdout);
-    cluster.kill_hard(*leader);
-    cluster.start_again(*leader);
-    if (!load_until_caught_up(measured, *leader)) {
-      fmt::print(stderr, "node {} has not caught up after {} s\n", *leader + 1, kPatience.count());
+    cluster.kill_and_wait(*leader);
+    cluster.restart(*leader);
+    if (!load_until_caught_up(test_bed, *leader)) {
+      fmt::print(stderr, "node {} has not caught up after {} s\n", *leader + 1, kTimeout.count());
       return EXIT_FAILURE;
     }
   }
   std::ranges::sort(gaps_ms);
   fmt::print("leader {} {} times: gap median {:.0f} ms, least {:.0f}, most {:.0f}\n",
-             flags.freezes ? "frozen" : "killed", gaps_ms.size(), gaps_ms[gaps_ms.size() / 2],
+             flags.freeze_leader ? "frozen" : "killed", gaps_ms.size(), gaps_ms[gaps_ms.size() / 2],
              gaps_ms.front(), gaps_ms.back());
   return EXIT_SUCCESS;
 }
@@ -164,42 +165,41 @@ int print_gaps(const Flags& flags, const Measured& measured) {
 int measure_with(const std::vector<load::Account>& accounts, const Flags& flags,
                  const std::vector<base::Address>& servers, client::Client& client, LocalCluster* cluster) {
   client.set_token(accounts.front().token);
-  load::Load load({.servers = servers,
-                   .accounts = accounts,
-                   .clients = accounts.size(),
-                   .body_size_bytes = flags.body_size_bytes,
-                   .timeout = kPatience});
-  const Measured measured{
-      .client = client, .token = accounts.front().token, .load = load, .cluster = cluster};
+  load::LoadGenerator load({.servers = servers,
+                            .accounts = accounts,
+                            .clients = accounts.size(),
+                            .body_size_bytes = flags.body_size_bytes,
+                            .timeout = kTimeout});
+  const TestBed test_bed{.client = client, .token = accounts.front().token, .load = load, .cluster = cluster};
   if (flags.kills > 0 && cluster != nullptr) {
-    return print_gaps(flags, measured);
+    return measure_failover(flags, test_bed);
   }
   if (flags.deleted_messages > 0) {
-    const DeletionFlags deletion{.messages = flags.deleted_messages,
-                                 .stretch = std::chrono::seconds(flags.seconds)};
-    return print_deletion(deletion, client, load) ? EXIT_SUCCESS : EXIT_FAILURE;
+    const DeletionOptions deletion{.messages = flags.deleted_messages,
+                                   .phase_length = std::chrono::seconds(flags.seconds)};
+    return measure_deletion(deletion, client, load) ? EXIT_SUCCESS : EXIT_FAILURE;
   }
   (void)run_for(load, std::chrono::seconds(flags.warmup_seconds));
   for (int i = 0; i < flags.repeats; ++i) {
-    print_load(flags, accounts.size(), measured);
+    measure_throughput(flags, accounts.size(), test_bed);
   }
   return EXIT_SUCCESS;
 }
 
 int measure(const Flags& flags, std::size_t clients, const std::vector<base::Address>& servers,
             LocalCluster* cluster) {
-  client::Client client({.servers = servers, .timeout = kPatience});
-  load::Accounts accounts(client, "load");
+  client::Client client({.servers = servers, .timeout = kTimeout});
+  load::TemporaryAccounts accounts(client, "load");
   int code = EXIT_FAILURE;
-  if (const auto wrong = accounts.make(clients, {})) {
-    fmt::print(stderr, "not all accounts could be made within {} s: {}\n", kPatience.count(),
-               cli::terminal_line(wrong->message));
+  if (const auto error = accounts.create(clients, {})) {
+    fmt::print(stderr, "not all accounts could be made within {} s: {}\n", kTimeout.count(),
+               cli::escape_line(error->message));
   } else {
     code = measure_with(accounts.all(), flags, servers, client, cluster);
   }
   if (cluster == nullptr) {  // A local cluster is deleted together with its accounts.
-    for (const load::AccountLeft& left : accounts.remove({.timeout = kPatience})) {
-      fmt::print(stderr, "the account {} (password {}) may be left\n", left.name, left.password);
+    for (const load::LeftoverAccount& leftover : accounts.remove({.timeout = kTimeout})) {
+      fmt::print(stderr, "the account {} (password {}) may be left\n", leftover.name, leftover.password);
     }
   }
   return code;
@@ -258,7 +258,7 @@ int main(int argc, char** argv) {
   app.add_option("--repeats", flags.repeats, "measured runs by the same clients, one after the other");
   app.add_option("--body-bytes", flags.body_size_bytes, "of each message")->check(CLI::Range(1, 16384));
   app.add_option("--kills", flags.kills, "kill the leader this many times under load and print the gaps");
-  app.add_flag("--freeze", flags.freezes,
+  app.add_flag("--freeze", flags.freeze_leader,
                "with --kills: the leader hangs (SIGSTOP) until another has taken over");
   app.add_option("--delete", flags.deleted_messages,
                  "send this many messages to one account, delete it, and print what others' sends take");

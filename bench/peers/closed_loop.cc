@@ -7,39 +7,39 @@ namespace parley::bench {
 
 using Clock = std::chrono::steady_clock;
 
-double Stretch::quantile_ms(double q) {
-  if (durations.empty()) {
+double RunResult::quantile_ms(double q) {
+  if (latencies.empty()) {
     return 0;
   }
-  const auto at = static_cast<std::ptrdiff_t>(q * static_cast<double>(durations.size() - 1));
-  const auto nth = durations.begin() + at;
-  std::ranges::nth_element(durations, nth);
+  const auto at = static_cast<std::ptrdiff_t>(q * static_cast<double>(latencies.size() - 1));
+  const auto nth = latencies.begin() + at;
+  std::ranges::nth_element(latencies, nth);
   return std::chrono::duration<double, std::milli>(*nth).count();
 }
 
-ClosedLoop::ClosedLoop(Target& target, std::size_t clients) : target_(target), began_(clients) {
+ClosedLoop::ClosedLoop(Target& target, std::size_t clients) : target_(target), started_at_(clients) {
   for (std::size_t client = 0; client < clients; ++client) {
-    began_[client] = Clock::now();
-    target_.begin(client);
+    started_at_[client] = Clock::now();
+    target_.start_operation(client);
   }
 }
 
-Stretch ClosedLoop::run(std::chrono::nanoseconds length) {
-  Stretch stretch;
+RunResult ClosedLoop::run(std::chrono::nanoseconds length) {
+  RunResult result;
   const Clock::time_point start = Clock::now();
-  while (auto ended = target_.next(start + length)) {
+  while (auto operation = target_.wait_for_result(start + length)) {
     const Clock::time_point now = Clock::now();
-    if (ended->error.empty()) {
-      stretch.durations.push_back(now - began_[ended->client]);
-      began_[ended->client] = now;
+    if (operation->error.empty()) {
+      result.latencies.push_back(now - started_at_[operation->client]);
+      started_at_[operation->client] = now;
     } else {
-      ++stretch.failed;
-      stretch.last_error = std::move(ended->error);
+      ++result.failed;
+      result.last_error = std::move(operation->error);
     }
-    target_.begin(ended->client);
+    target_.start_operation(operation->client);
   }
-  stretch.length = Clock::now() - start;
-  return stretch;
+  result.length = Clock::now() - start;
+  return result;
 }
 
 }  // namespace parley::bench

@@ -12,9 +12,9 @@
 namespace parley::bench {
 
 // The measurements of one call of ClosedLoop::run().
-struct Stretch {
+struct RunResult {
   std::chrono::nanoseconds length{0};
-  std::vector<std::chrono::nanoseconds> durations;  // The latency of each acknowledged operation.
+  std::vector<std::chrono::nanoseconds> latencies;  // The latency of each acknowledged operation.
   std::size_t failed = 0;                           // The number of failed attempts.
   std::string last_error;
 
@@ -27,11 +27,11 @@ class ClosedLoop {
   ClosedLoop(Target& target, std::size_t clients);
 
   // Runs the load for `length`. Operations that are in flight at the end carry over to the next call.
-  [[nodiscard]] Stretch run(std::chrono::nanoseconds length);
+  [[nodiscard]] RunResult run(std::chrono::nanoseconds length);
 
  private:
   Target& target_;
-  std::vector<std::chrono::steady_clock::time_point> began_;  // When each client's operation started.
+  std::vector<std::chrono::steady_clock::time_point> started_at_;  // When each client's operation started.
 };
 
 }  // namespace parley::bench

@@ -10,16 +10,16 @@ namespace {
 
 class EtcdTarget final : public GrpcTarget<etcdserverpb::PutRequest, etcdserverpb::PutResponse> {
  public:
-  explicit EtcdTarget(const TargetFlags& flags)
-      : GrpcTarget(flags.clients), body_size_bytes_(flags.body_size_bytes) {
-    for (const auto& channel : channels_of_clients(flags)) {
+  explicit EtcdTarget(const TargetOptions& options)
+      : GrpcTarget(options.clients), body_size_bytes_(options.body_size_bytes) {
+    for (const auto& channel : make_client_channels(options)) {
       stubs_.push_back(etcdserverpb::KV::NewStub(channel));
     }
   }
 
  private:
-  [[nodiscard]] Reader call_server(std::size_t client, grpc::ClientContext& context,
-                                   etcdserverpb::PutRequest& request, grpc::CompletionQueue& queue) override {
+  [[nodiscard]] Reader start_call(std::size_t client, grpc::ClientContext& context,
+                                  etcdserverpb::PutRequest& request, grpc::CompletionQueue& queue) override {
     request.set_key(fmt::format("client-{}", client));
     request.set_value(std::string(body_size_bytes_, static_cast<char>('a' + client % 26)));
     return stubs_[client]->AsyncPut(&context, request, &queue);
@@ -31,6 +31,6 @@ class EtcdTarget final : public GrpcTarget<etcdserverpb::PutRequest, etcdserverp
 
 }  // namespace
 
-MadeTarget make_etcd_target(const TargetFlags& flags) { return std::make_unique<EtcdTarget>(flags); }
+TargetOrError make_etcd_target(const TargetOptions& options) { return std::make_unique<EtcdTarget>(options); }
 
 }  // namespace parley::bench

@@ -5,6 +5,6 @@
 
 namespace parley::bench {
 
-[[nodiscard]] MadeTarget make_etcd_target(const TargetFlags& flags);
+[[nodiscard]] TargetOrError make_etcd_target(const TargetOptions& options);
 
 }  // namespace parley::bench

@@ -19,7 +19,7 @@ namespace parley::bench {
 constexpr std::chrono::seconds kCallTimeout{10};
 
 // Returns a channel for each client. The clients of a server are spread evenly over its connections.
-[[nodiscard]] std::vector<std::shared_ptr<grpc::Channel>> channels_of_clients(const TargetFlags& flags);
+[[nodiscard]] std::vector<std::shared_ptr<grpc::Channel>> make_client_channels(const TargetOptions& options);
 
 [[nodiscard]] std::string describe(const grpc::Status& status);
 
@@ -47,36 +47,38 @@ class GrpcTarget : public Target {
     }
   }
 
-  void begin(std::size_t client) final {
+  void start_operation(std::size_t client) final {
     Call& call = calls_[client];
     call.reader.reset();  // The reader is stored in the call's memory, so destroy it before the old context.
     call.context = std::make_unique<grpc::ClientContext>();
     call.context->set_deadline(std::chrono::system_clock::now() + kCallTimeout);
     call.context->set_wait_for_ready(true);
     call.response.Clear();
-    call.reader = call_server(client, *call.context, call.request, queue_);
+    call.reader = start_call(client, *call.context, call.request, queue_);
     call.reader->Finish(&call.response, &call.status, &call);
   }
 
-  [[nodiscard]] std::optional<Ended> next(std::chrono::steady_clock::time_point until) final {
+  [[nodiscard]] std::optional<OperationResult> wait_for_result(
+      std::chrono::steady_clock::time_point until) final {
     void* tag = nullptr;
     bool ok = false;
-    const auto left = until - std::chrono::steady_clock::now();
-    if (left <= left.zero() || queue_.AsyncNext(&tag, &ok, std::chrono::system_clock::now() + left) !=
-                                   grpc::CompletionQueue::GOT_EVENT) {
+    const auto remaining = until - std::chrono::steady_clock::now();
+    if (remaining <= remaining.zero() ||
+        queue_.AsyncNext(&tag, &ok, std::chrono::system_clock::now() + remaining) !=
+            grpc::CompletionQueue::GOT_EVENT) {
       return std::nullopt;
     }
     const Call& call = *static_cast<const Call*>(tag);
-    return Ended{.client = call.client,
-                 .error = call.status.ok() ? error_in(call.response) : describe(call.status)};
+    return OperationResult{.client = call.client,
+                           .error = call.status.ok() ? embedded_error(call.response) : describe(call.status)};
   }
 
  protected:
   // Fills in `request`, which still holds this client's previous request, and starts the call.
-  [[nodiscard]] virtual Reader call_server(std::size_t client, grpc::ClientContext& context, Request& request,
-                                           grpc::CompletionQueue& queue) = 0;
+  [[nodiscard]] virtual Reader start_call(std::size_t client, grpc::ClientContext& context, Request& request,
+                                          grpc::CompletionQueue& queue) = 0;
   // Returns an error that is reported inside a successful response, or an empty string if there is none.
-  [[nodiscard]] virtual std::string error_in(const Response& /*response*/) const { return ""; }
+  [[nodiscard]] virtual std::string embedded_error(const Response& /*response*/) const { return ""; }
 
  private:
   struct Call {

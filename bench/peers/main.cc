@@ -29,9 +29,9 @@
 namespace parley::bench {
 namespace {
 
-constexpr std::size_t kMostClients = 10'000;
+constexpr std::size_t kMaxClients = 10'000;
 
-struct Load {
+struct LoadSpec {
   std::size_t clients = 0;
   std::size_t servers = 0;  // How many of the --servers to use, starting with the first.
   std::size_t writes_per_call = 1;
@@ -47,17 +47,17 @@ struct Flags {
   int warmup_seconds = 2;
 };
 
-using MakeTarget = std::function<MadeTarget(const TargetFlags&)>;
+using TargetFactory = std::function<TargetOrError(const TargetOptions&)>;
 
 // Does the set-up that all loads share, such as creating accounts. Returns a factory for the product's
 // targets.
-std::expected<MakeTarget, std::string> prepare(const Flags& flags) {
+std::expected<TargetFactory, std::string> prepare(const Flags& flags) {
   if (flags.product == "etcd") {
     return make_etcd_target;
   }
   if (flags.product == "rabbitmq") {
-    if (auto wrong = declare_queue(flags.servers)) {
-      return std::unexpected(std::move(*wrong));
+    if (auto error = declare_queue(flags.servers)) {
+      return std::unexpected(std::move(*error));
     }
     return make_rabbitmq_target;
   }
@@ -65,7 +65,7 @@ std::expected<MakeTarget, std::string> prepare(const Flags& flags) {
   if (!accounts) {
     return std::unexpected(std::move(accounts.error()));
   }
-  return [accounts = std::move(*accounts)](const TargetFlags& target) {
+  return [accounts = std::move(*accounts)](const TargetOptions& target) {
     return make_parley_target(target, accounts);
   };
 }
@@ -91,22 +91,24 @@ long cpu_ticks(pid_t process) {
 double cpu_us(const std::vector<pid_t>& processes) {
   long ticks = 0;
   for (const pid_t process : processes) {
-    const long own = cpu_ticks(process);
-    if (own < 0) {
+    const long process_ticks = cpu_ticks(process);
+    if (process_ticks < 0) {
       return -1;
     }
-    ticks += own;
+    ticks += process_ticks;
   }
   return static_cast<double>(ticks) * 1e6 / static_cast<double>(::sysconf(_SC_CLK_TCK));
 }
 
 // Runs one load and prints its result. Returns an error message on failure.
-std::optional<std::string> print_load(const Flags& flags, const Load& load, const MakeTarget& make_target) {
-  const auto named = flags.servers.begin();
-  const auto target = make_target({.servers = {named, named + static_cast<std::ptrdiff_t>(load.servers)},
-                                   .clients = load.clients,
-                                   .body_size_bytes = flags.body_size_bytes,
-                                   .writes_per_call = load.writes_per_call});
+std::optional<std::string> measure_load(const Flags& flags, const LoadSpec& load,
+                                        const TargetFactory& make_target) {
+  const auto first_server = flags.servers.begin();
+  const auto target =
+      make_target({.servers = {first_server, first_server + static_cast<std::ptrdiff_t>(load.servers)},
+                   .clients = load.clients,
+                   .body_size_bytes = flags.body_size_bytes,
+                   .writes_per_call = load.writes_per_call});
   if (!target) {
     return target.error();
   }
@@ -114,41 +116,41 @@ std::optional<std::string> print_load(const Flags& flags, const Load& load, cons
   (void)loop.run(std::chrono::seconds(flags.warmup_seconds));
   const double before_us = cpu_us(flags.processes);
   const double own_before_us = cpu_us({::getpid()});
-  Stretch stretch = loop.run(std::chrono::seconds(flags.seconds));
+  RunResult result = loop.run(std::chrono::seconds(flags.seconds));
   const double after_us = cpu_us(flags.processes);
   const double own_us = cpu_us({::getpid()}) - own_before_us;
   if (before_us < 0 || after_us < 0) {
     return "a node has ended under load";
   }
   const std::string failures =
-      fmt::format("{} attempts failed, the last with: {}", stretch.failed, stretch.last_error);
-  if (stretch.durations.empty()) {
+      fmt::format("{} attempts failed, the last with: {}", result.failed, result.last_error);
+  if (result.latencies.empty()) {
     return fmt::format("nothing was acknowledged within {} s; {}", flags.seconds, failures);
   }
-  if (stretch.failed > 0) {
+  if (result.failed > 0) {
     fmt::print(stderr, "{}\n", failures);
   }
-  const auto operations = static_cast<double>(stretch.durations.size() * load.writes_per_call);
+  const auto operations = static_cast<double>(result.latencies.size() * load.writes_per_call);
   fmt::print(R"({{"operations_per_s": {:.1f}, "p50_ms": {:.3f}, "p99_ms": {:.3f}, "cpu_us": {:.1f}, )"
              R"("clients_cpu_us": {:.1f}, "failed": {}}})"
              "\n",
-             operations / std::chrono::duration<double>(stretch.length).count(), stretch.quantile_ms(0.5),
-             stretch.quantile_ms(0.99), (after_us - before_us) / operations, own_us / operations,
-             stretch.failed);
+             operations / std::chrono::duration<double>(result.length).count(), result.quantile_ms(0.5),
+             result.quantile_ms(0.99), (after_us - before_us) / operations, own_us / operations,
+             result.failed);
   std::fflush(stdout);
   return std::nullopt;
 }
 
 // Parses a line of the form "CLIENTS SERVERS WRITES". Returns nullopt if it is malformed or out of range.
-std::optional<Load> parse_load(const std::string& text, const Flags& flags) {
+std::optional<LoadSpec> parse_load(const std::string& text, const Flags& flags) {
   std::istringstream words(text);
-  Load load;
+  LoadSpec load;
   words >> load.clients >> load.servers >> load.writes_per_call;
-  const bool whole = words && words.eof();
-  const bool possible = load.clients >= 1 && load.clients <= kMostClients && load.servers >= 1 &&
-                        load.servers <= flags.servers.size() && load.writes_per_call >= 1 &&
-                        (load.writes_per_call == 1 || flags.product == "parley");
-  return whole && possible ? std::optional(load) : std::nullopt;
+  const bool is_complete = words && words.eof();
+  const bool is_in_range = load.clients >= 1 && load.clients <= kMaxClients && load.servers >= 1 &&
+                           load.servers <= flags.servers.size() && load.writes_per_call >= 1 &&
+                           (load.writes_per_call == 1 || flags.product == "parley");
+  return is_complete && is_in_range ? std::optional(load) : std::nullopt;
 }
 
 // Runs loads until stdin ends. Returns an error message on failure.
@@ -164,10 +166,10 @@ std::optional<std::string> run(const Flags& flags) {
     const auto load = parse_load(line, flags);
     if (!load) {
       return fmt::format("'{}' is no load for {} servers and at most {} clients", line, flags.servers.size(),
-                         kMostClients);
+                         kMaxClients);
     }
-    if (auto wrong = print_load(flags, *load, *make_target)) {
-      return wrong;
+    if (auto error = measure_load(flags, *load, *make_target)) {
+      return error;
     }
   }
   return std::nullopt;
@@ -194,8 +196,8 @@ int main(int argc, char** argv) {
   app.add_option("--seconds", flags.seconds, "of each load that are measured")->check(CLI::Range(1, 86'400));
   app.add_option("--warmup-seconds", flags.warmup_seconds, "before them")->check(CLI::Range(0, 86'400));
   CLI11_PARSE(app, argc, argv);
-  if (const auto wrong = parley::bench::run(flags)) {
-    fmt::print(stderr, "{}\n", *wrong);
+  if (const auto error = parley::bench::run(flags)) {
+    fmt::print(stderr, "{}\n", *error);
     return EXIT_FAILURE;
   }
   return EXIT_SUCCESS;

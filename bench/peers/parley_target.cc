@@ -24,7 +24,7 @@ constexpr std::chrono::seconds kRegistrationTimeout{30};
 
 // Generates request ids and account names at random, so that they do not collide with those of an earlier run
 // on the same cluster.
-class Ids {
+class RandomIds {
  public:
   [[nodiscard]] std::string new_request_id() {
     std::array<std::uint8_t, 10> bytes{};
@@ -58,7 +58,7 @@ std::expected<Account, std::string> register_account(api::AccountService::Stub& 
 }
 
 std::expected<std::vector<Account>, std::string> register_at(const std::string& server, std::size_t count) {
-  Ids ids;
+  RandomIds ids;
   const auto stub =
       api::AccountService::NewStub(grpc::CreateChannel(server, grpc::InsecureChannelCredentials()));
   std::vector<Account> accounts;
@@ -75,24 +75,24 @@ std::expected<std::vector<Account>, std::string> register_at(const std::string& 
 template <class Request, class Response>
 class ParleyTarget final : public GrpcTarget<Request, Response> {
  public:
-  ParleyTarget(const TargetFlags& flags, const std::vector<Account>& accounts)
-      : GrpcTarget<Request, Response>(flags.clients), accounts_(accounts), flags_(flags) {
-    for (const auto& channel : channels_of_clients(flags)) {
+  ParleyTarget(const TargetOptions& options, const std::vector<Account>& accounts)
+      : GrpcTarget<Request, Response>(options.clients), accounts_(accounts), options_(options) {
+    for (const auto& channel : make_client_channels(options)) {
       stubs_.push_back(api::MessageService::NewStub(channel));
     }
   }
 
  private:
-  static constexpr bool kSendsMany = std::is_same_v<Request, api::SendMessagesRequest>;
+  static constexpr bool kIsBatch = std::is_same_v<Request, api::SendMessagesRequest>;
 
-  [[nodiscard]] GrpcTarget<Request, Response>::Reader call_server(std::size_t client,
-                                                                  grpc::ClientContext& context,
-                                                                  Request& request,
-                                                                  grpc::CompletionQueue& queue) override {
+  [[nodiscard]] GrpcTarget<Request, Response>::Reader start_call(std::size_t client,
+                                                                 grpc::ClientContext& context,
+                                                                 Request& request,
+                                                                 grpc::CompletionQueue& queue) override {
     context.AddMetadata("authorization", "Bearer " + accounts_[client % accounts_.size()].token);
-    if constexpr (kSendsMany) {
+    if constexpr (kIsBatch) {
       request.clear_messages();
-      for (std::size_t i = 0; i < flags_.writes_per_call; ++i) {
+      for (std::size_t i = 0; i < options_.writes_per_call; ++i) {
         fill(*request.add_messages(), client);
       }
       return stubs_[client]->AsyncSendMessages(&context, request, &queue);
@@ -101,8 +101,8 @@ class ParleyTarget final : public GrpcTarget<Request, Response> {
       return stubs_[client]->AsyncSendMessage(&context, request, &queue);
     }
   }
-  [[nodiscard]] std::string error_in(const Response& response) const override {
-    if constexpr (kSendsMany) {
+  [[nodiscard]] std::string embedded_error(const Response& response) const override {
+    if constexpr (kIsBatch) {
       for (const api::SendResult& result : response.results()) {
         if (result.has_failure()) {
           return "one of its messages: " + result.failure().message();
@@ -113,14 +113,14 @@ class ParleyTarget final : public GrpcTarget<Request, Response> {
   }
   void fill(api::SendMessageRequest& request, std::size_t client) {
     request.set_recipient(accounts_[ids_.below(accounts_.size())].name);
-    request.set_body(std::string(flags_.body_size_bytes, static_cast<char>('a' + client % 26)));
+    request.set_body(std::string(options_.body_size_bytes, static_cast<char>('a' + client % 26)));
     request.set_request_id(ids_.new_request_id());
   }
 
   std::vector<Account> accounts_;                                  // Shared by the clients.
   std::vector<std::unique_ptr<api::MessageService::Stub>> stubs_;  // Indexed by client.
-  Ids ids_;
-  TargetFlags flags_;
+  RandomIds ids_;
+  TargetOptions options_;
 };
 
 }  // namespace
@@ -143,12 +143,12 @@ std::expected<std::vector<Account>, std::string> register_accounts(const std::ve
   return accounts;
 }
 
-MadeTarget make_parley_target(const TargetFlags& flags, const std::vector<Account>& accounts) {
-  if (flags.writes_per_call > 1) {
-    return std::make_unique<ParleyTarget<api::SendMessagesRequest, api::SendMessagesResponse>>(flags,
+TargetOrError make_parley_target(const TargetOptions& options, const std::vector<Account>& accounts) {
+  if (options.writes_per_call > 1) {
+    return std::make_unique<ParleyTarget<api::SendMessagesRequest, api::SendMessagesResponse>>(options,
                                                                                                accounts);
   }
-  return std::make_unique<ParleyTarget<api::SendMessageRequest, api::SendMessageResponse>>(flags, accounts);
+  return std::make_unique<ParleyTarget<api::SendMessageRequest, api::SendMessageResponse>>(options, accounts);
 }
 
 }  // namespace parley::bench

@@ -20,6 +20,7 @@ struct Account {
 [[nodiscard]] std::expected<std::vector<Account>, std::string> register_accounts(
     const std::vector<std::string>& servers, std::size_t count);
 
-[[nodiscard]] MadeTarget make_parley_target(const TargetFlags& flags, const std::vector<Account>& accounts);
+[[nodiscard]] TargetOrError make_parley_target(const TargetOptions& options,
+                                               const std::vector<Account>& accounts);
 
 }  // namespace parley::bench

@@ -67,7 +67,7 @@ std::optional<std::string> open_channel(amqp_connection_state_t connection, amqp
 // Each client has its own AMQP channel. The clients of a server are spread evenly over its connections.
 class RabbitmqTarget final : public Target {
  public:
-  RabbitmqTarget(std::vector<Connection> connections, const TargetFlags& flags)
+  RabbitmqTarget(std::vector<Connection> connections, const TargetOptions& flags)
       : connections_(std::move(connections)),
         in_flight_(flags.clients),
         body_size_bytes_(flags.body_size_bytes) {
@@ -197,7 +197,7 @@ std::optional<std::string> declare_queue(const std::vector<std::string>& servers
   return wrong(amqp_get_rpc_reply(connection->get()), "queue.declare");
 }
 
-MadeTarget make_rabbitmq_target(const TargetFlags& flags) {
+TargetOrError make_rabbitmq_target(const TargetOptions& flags) {
   std::vector<Connection> connections;
   for (std::size_t i = 0; i < flags.servers.size() * kConnectionsPerServer; ++i) {
     auto connection = connect(flags.servers[i % flags.servers.size()]);
@@ -220,15 +220,19 @@ MadeTarget make_rabbitmq_target(const TargetFlags& flags) {
 namespace parley::bench {
 namespace {
 
-constexpr const char* kLeftOut =
+constexpr const char* kNotBuiltMessage =
     "built without RabbitMQ: apt-get install librabbitmq-dev, cmake --preset release, ninja -C build/release "
     "peer_load";
 
 }  // namespace
 
-std::optional<std::string> declare_queue(const std::vector<std::string>& /*servers*/) { return kLeftOut; }
+std::optional<std::string> declare_queue(const std::vector<std::string>& /*servers*/) {
+  return kNotBuiltMessage;
+}
 
-MadeTarget make_rabbitmq_target(const TargetFlags& /*flags*/) { return std::unexpected(kLeftOut); }
+TargetOrError make_rabbitmq_target(const TargetOptions& /*flags*/) {
+  return std::unexpected(kNotBuiltMessage);
+}
 
 }  // namespace parley::bench
 

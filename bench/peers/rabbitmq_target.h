@@ -14,6 +14,6 @@ namespace parley::bench {
 // failure.
 [[nodiscard]] std::optional<std::string> declare_queue(const std::vector<std::string>& servers);
 
-[[nodiscard]] MadeTarget make_rabbitmq_target(const TargetFlags& flags);
+[[nodiscard]] TargetOrError make_rabbitmq_target(const TargetOptions& options);
 
 }  // namespace parley::bench

@@ -13,7 +13,7 @@
 
 namespace parley::bench {
 
-struct Ended {
+struct OperationResult {
   std::size_t client = 0;
   std::string error;  // Empty if the operation was acknowledged.
 };
@@ -26,12 +26,13 @@ class Target {
   virtual ~Target() = default;
 
   // Starts an operation for `client`, which must not have one in flight.
-  virtual void begin(std::size_t client) = 0;
+  virtual void start_operation(std::size_t client) = 0;
   // Waits for any client's operation to end. Returns nullopt if none ends before `until`.
-  [[nodiscard]] virtual std::optional<Ended> next(std::chrono::steady_clock::time_point until) = 0;
+  [[nodiscard]] virtual std::optional<OperationResult> wait_for_result(
+      std::chrono::steady_clock::time_point until) = 0;
 };
 
-struct TargetFlags {
+struct TargetOptions {
   std::vector<std::string> servers;  // Each is HOST:PORT. Client i uses servers[i % servers.size()].
   std::size_t clients = 0;
   std::size_t body_size_bytes = 0;
@@ -39,7 +40,7 @@ struct TargetFlags {
 };
 
 // A target that is ready for its first operation, or an error message.
-using MadeTarget = std::expected<std::unique_ptr<Target>, std::string>;
+using TargetOrError = std::expected<std::unique_ptr<Target>, std::string>;
 
 // The number of connections to each server, for every product. The clients share them.
 constexpr std::size_t kConnectionsPerServer = 2;

@@ -26,8 +26,8 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr std::chrono::seconds kPatience{120};
-constexpr std::size_t kTalkers = 10;
+constexpr std::chrono::seconds kTimeout{120};
+constexpr std::size_t kSenders = 10;
 constexpr int kSettle_ms = 3'000;  // Long enough for every stream to get a heartbeat.
 
 struct Flags {
@@ -45,7 +45,7 @@ struct Flags {
 class TemporaryFolder {
  public:
   TemporaryFolder() : path_((std::filesystem::temp_directory_path() / "parley-watch-XXXXXX").string()) {
-    made_ = ::mkdtemp(path_.data()) != nullptr;
+    created_ = ::mkdtemp(path_.data()) != nullptr;
   }
   ~TemporaryFolder() {
     std::error_code ignored;
@@ -53,53 +53,53 @@ class TemporaryFolder {
   }
   TemporaryFolder(const TemporaryFolder&) = delete;
   TemporaryFolder& operator=(const TemporaryFolder&) = delete;
-  [[nodiscard]] bool is_made() const { return made_; }
+  [[nodiscard]] bool was_created() const { return created_; }
   [[nodiscard]] const std::string& path() const { return path_; }
 
  private:
   std::string path_;
-  bool made_ = false;
+  bool created_ = false;
 };
 
-int fail(const std::string& why) {
-  fmt::print(stderr, "watch_load: {}\n", cli::terminal_line(why));
+int fail(const std::string& reason) {
+  fmt::print(stderr, "watch_load: {}\n", cli::escape_line(reason));
   return EXIT_FAILURE;
 }
 
-void say(const std::string& what) {
-  fmt::print("{}\n", what);
+void print_line(const std::string& line) {
+  fmt::print("{}\n", line);
   std::fflush(stdout);
 }
 
 double ms(Clock::duration duration) { return std::chrono::duration<double, std::milli>(duration).count(); }
 
-void print_latencies(const load::Deliveries& deliveries) {
-  const load::Histogram& from_answer = deliveries.from_answer_to_last();
+void print_latencies(const load::DeliveryTracker& deliveries) {
+  const load::Histogram& from_ack = deliveries.from_ack_to_last();
   const load::Histogram& from_send = deliveries.from_send_to_last();
-  say(fmt::format(
+  print_line(fmt::format(
       "to the last watcher's event, {} messages: since its commit was acknowledged p50 {:.2f} ms, p99 "
       "{:.2f} ms; since the send began p50 {:.2f} ms, p99 {:.2f} ms",
-      from_send.count(), from_answer.quantile_ms(0.5), from_answer.quantile_ms(0.99),
-      from_send.quantile_ms(0.5), from_send.quantile_ms(0.99)));
+      from_send.count(), from_ack.quantile_ms(0.5), from_ack.quantile_ms(0.99), from_send.quantile_ms(0.5),
+      from_send.quantile_ms(0.99)));
 }
 
 // Prints the event counts. Returns true if every stream received exactly the events that it should have.
-bool print_tally(const Flags& flags, const load::Watchers& watchers) {
-  const load::Deliveries deliveries = watchers.deliveries();
-  const load::WatchersSeen seen = watchers.seen();
-  say(fmt::format(
+bool print_tally(const Flags& flags, const load::WatcherPool& watchers) {
+  const load::DeliveryTracker deliveries = watchers.deliveries();
+  const load::WatcherStats watcher_stats = watchers.stats();
+  print_line(fmt::format(
       "{} events counted over {} streams of {} accounts: missing {}, repeated {}, unexpected {}, resync {}",
-      deliveries.events(), flags.streams, flags.accounts, deliveries.missing(), seen.repeated, seen.foreign,
-      seen.resyncs));
-  return deliveries.missing() + seen.repeated + seen.foreign + seen.resyncs == 0;
+      deliveries.events(), flags.streams, flags.accounts, deliveries.missing(), watcher_stats.repeated,
+      watcher_stats.foreign, watcher_stats.resyncs));
+  return deliveries.missing() + watcher_stats.repeated + watcher_stats.foreign + watcher_stats.resyncs == 0;
 }
 
 // Returns the leader's index. Polls, because there is no leader during an election.
 std::optional<std::size_t> find_leader(client::Client& client, const LocalCluster& cluster) {
-  const Clock::time_point end = Clock::now() + kPatience;
+  const Clock::time_point end = Clock::now() + kTimeout;
   while (Clock::now() < end) {
-    const auto seen = load::ask_who_leads(client);
-    if (const auto leader = seen ? cluster.find(seen->address) : std::nullopt) {
+    const auto leader_info = load::query_leader(client);
+    if (const auto leader = leader_info ? cluster.find(leader_info->address) : std::nullopt) {
       return leader;
     }
     ::poll(nullptr, 0, 100);
@@ -109,45 +109,45 @@ std::optional<std::size_t> find_leader(client::Client& client, const LocalCluste
 
 // Sends all messages and waits for their delivery. With --kill, kills the watched node halfway through.
 // Returns the exit code.
-int talk(const Flags& flags, LocalCluster& cluster, std::size_t watched, load::Load& load,
-         const load::Watchers& watchers) {
-  load::Figures figures(Clock::now());
+int send_and_await_delivery(const Flags& flags, LocalCluster& cluster, std::size_t watched,
+                            load::LoadGenerator& load, const load::WatcherPool& watchers) {
+  load::LoadStats stats(Clock::now());
   Clock::time_point killed_at{};
-  while (!load.is_over()) {
-    if (flags.kill && killed_at == Clock::time_point{} && figures.sends.acknowledged >= flags.messages / 2) {
+  while (!load.is_finished()) {
+    if (flags.kill && killed_at == Clock::time_point{} && stats.sends.acknowledged >= flags.messages / 2) {
       killed_at = Clock::now();
       cluster.send_kill(watched);
     }
-    load.run_until(Clock::now() + std::chrono::milliseconds(flags.interval_ms), figures);
+    load.run_until(Clock::now() + std::chrono::milliseconds(flags.interval_ms), stats);
   }
-  if (figures.sends.errors > 0) {
-    return fail(fmt::format("{} sends failed: {}", figures.sends.errors, figures.last_error));
+  if (stats.sends.errors > 0) {
+    return fail(fmt::format("{} sends failed: {}", stats.sends.errors, stats.last_error));
   }
   const Clock::time_point all_sent_at = Clock::now();
   // Events that do not arrive within this time are reported as missing.
-  const bool all_came = watchers.wait_delivered(kPatience);
-  const Clock::time_point all_came_at = Clock::now();
-  const bool all_served = all_came && watchers.wait_served(kPatience);
-  const load::WatchersSeen seen = watchers.seen();
+  const bool all_delivered = watchers.wait_delivered(kTimeout);
+  const Clock::time_point all_delivered_at = Clock::now();
+  const bool all_served = all_delivered && watchers.wait_served(kTimeout);
+  const load::WatcherStats watcher_stats = watchers.stats();
   if (flags.kill) {
-    const load::Histogram& resumed = seen.resume_times;
-    say(fmt::format(
+    const load::Histogram& resumed = watcher_stats.resume_times;
+    print_line(fmt::format(
         "node {} was killed under {} streams: {} went on elsewhere, p50 {:.0f} ms, p99 {:.0f} ms, last "
         "{:.0f} ms after they lost it; the last message was sent {:.0f} ms after the kill, and everything "
         "had "
         "been delivered {:.0f} ms later",
         watched + 1, flags.streams, resumed.count(), resumed.quantile_ms(0.5), resumed.quantile_ms(0.99),
-        resumed.quantile_ms(1), ms(all_sent_at - killed_at), ms(all_came_at - all_sent_at)));
+        resumed.quantile_ms(1), ms(all_sent_at - killed_at), ms(all_delivered_at - all_sent_at)));
   }
-  return all_served
-             ? EXIT_SUCCESS
-             : fail(fmt::format("{} events are missing, {} of {} streams are served; last loss: {}",
-                                watchers.deliveries().missing(), seen.served, flags.streams, seen.last_loss));
+  return all_served ? EXIT_SUCCESS
+                    : fail(fmt::format("{} events are missing, {} of {} streams are served; last loss: {}",
+                                       watchers.deliveries().missing(), watcher_stats.served, flags.streams,
+                                       watcher_stats.last_loss_reason));
 }
 
 void print_streams(const Flags& flags, std::size_t watched, double opened_ms, std::size_t before_bytes,
                    std::size_t after_bytes) {
-  say(fmt::format(
+  print_line(fmt::format(
       "{} streams of {} accounts on node {} ({}) of {}: open after {:.0f} ms; its memory {:.1f} MiB to "
       "{:.1f} MiB, {:.1f} KiB a stream",
       flags.streams, flags.accounts, watched + 1, flags.watch_leader ? "the leader" : "a follower",
@@ -159,10 +159,10 @@ void print_streams(const Flags& flags, std::size_t watched, double opened_ms, st
 
 int measure(const Flags& flags, LocalCluster& cluster) {
   const std::vector<base::Address> servers = cluster.client_addresses();
-  client::Client client({.servers = servers, .timeout = kPatience});
-  load::Accounts accounts(client, "watch");
-  if (const auto wrong = accounts.make(flags.accounts, {})) {
-    return fail(wrong->message);
+  client::Client client({.servers = servers, .timeout = kTimeout});
+  load::TemporaryAccounts accounts(client, "watch");
+  if (const auto error = accounts.create(flags.accounts, {})) {
+    return fail(error->message);
   }
   client.set_token(accounts.all().front().token);
   const auto leader = find_leader(client, cluster);
@@ -171,24 +171,25 @@ int measure(const Flags& flags, LocalCluster& cluster) {
   }
   const std::size_t watched = flags.watch_leader ? *leader : (*leader + 1) % flags.nodes;
   const std::size_t before_bytes = cluster.resident_size_bytes(watched);
-  const Clock::time_point began = Clock::now();
-  load::Watchers watchers(
+  const Clock::time_point start = Clock::now();
+  load::WatcherPool watchers(
       {.servers = servers, .accounts = accounts.all(), .streams = flags.streams, .server = watched});
-  if (!watchers.wait_served(kPatience)) {
-    return fail(fmt::format("{} of {} streams are served after {} s; last loss: {}", watchers.seen().served,
-                            flags.streams, kPatience.count(), watchers.seen().last_loss));
+  if (!watchers.wait_served(kTimeout)) {
+    return fail(fmt::format("{} of {} streams are served after {} s; last loss: {}", watchers.stats().served,
+                            flags.streams, kTimeout.count(), watchers.stats().last_loss_reason));
   }
-  const double opened_ms = ms(Clock::now() - began);
+  const double opened_ms = ms(Clock::now() - start);
   ::poll(nullptr, 0, kSettle_ms);
   print_streams(flags, watched, opened_ms, before_bytes, cluster.resident_size_bytes(watched));
-  load::Load load({.servers = servers,
-                   .accounts = accounts.all(),
-                   .clients = kTalkers,
-                   .rate_per_s = 1000.0 / flags.interval_ms,
-                   .most_operations = flags.messages,
-                   .timeout = kPatience,
-                   .on_sent = [&watchers](const load::Sent& sent) { watchers.on_sent(sent); }});
-  int code = talk(flags, cluster, watched, load, watchers);
+  load::LoadGenerator load(
+      {.servers = servers,
+       .accounts = accounts.all(),
+       .clients = kSenders,
+       .rate_per_s = 1000.0 / flags.interval_ms,
+       .max_operations = flags.messages,
+       .timeout = kTimeout,
+       .on_sent = [&watchers](const load::AcknowledgedSend& sent) { watchers.on_sent(sent); }});
+  int code = send_and_await_delivery(flags, cluster, watched, load, watchers);
   if (!flags.kill) {
     print_latencies(watchers.deliveries());
   }
@@ -199,13 +200,13 @@ int measure(const Flags& flags, LocalCluster& cluster) {
 }
 
 int run(const Flags& flags) {
-  if (!load::Watchers::may_open(flags.streams)) {
+  if (!load::WatcherPool::raise_file_limit_for(flags.streams)) {
     return fail(fmt::format("{} open files are not allowed here (ulimit -Hn)",
-                            flags.streams + load::Watchers::kOtherFiles));
+                            flags.streams + load::WatcherPool::kReservedDescriptors));
   }
   const TemporaryFolder folder;
-  auto cluster = folder.is_made() ? LocalCluster::start(flags.program, folder.path(), flags.nodes)
-                                  : std::unexpected("no temporary folder " + folder.path());
+  auto cluster = folder.was_created() ? LocalCluster::start(flags.program, folder.path(), flags.nodes)
+                                      : std::unexpected("no temporary folder " + folder.path());
   return cluster ? measure(flags, *cluster) : fail(cluster.error());
 }
 

@@ -25,18 +25,18 @@
 
 namespace parley::backup {
 
-using Done = std::expected<void, std::string>;
+using Status = std::expected<void, std::string>;
 
 struct Contents {
   base::ClusterId cluster_id;
   base::Position position;
-  std::uint64_t made_unix_ms = 0;
+  std::uint64_t created_unix_ms = 0;
   std::uint64_t state_bytes = 0;
   std::uint64_t hash_version = 0;  // The version of the state hash in `hash` (rule 13).
   std::uint64_t hash = 0;
   std::uint64_t blobs = 0;
   std::uint64_t blob_bytes = 0;
-  std::uint64_t lacking_blobs = 0;  // How many of `blobs` are missing; known only after reading all.
+  std::uint64_t missing_blobs = 0;  // How many of `blobs` are missing; known only after reading all.
   bool operator==(const Contents&) const = default;
 };
 
@@ -62,11 +62,11 @@ class Unpacker {
   // Receives the state in consecutive pieces, and then each blob in one piece. The blobs' offsets continue
   // from `state_bytes`. The data is unverified until finish() has succeeded.
   using Sink =
-      std::function<Done(std::string_view bytes, std::uint64_t offset_bytes, const Contents& contents)>;
+      std::function<Status(std::string_view bytes, std::uint64_t offset_bytes, const Contents& contents)>;
   explicit Unpacker(Sink sink);
   ~Unpacker();
   // Processes the next bytes of the backup. Must not be called again after an error.
-  [[nodiscard]] Done take(std::string_view bytes);
+  [[nodiscard]] Status feed(std::string_view bytes);
   // Verifies that the backup is complete and matches its checksum.
   [[nodiscard]] std::expected<Contents, std::string> finish();
 

@@ -15,10 +15,10 @@ struct BlobHash {
 };
 
 // Blobs are divided into buckets by the first byte of their hash.
-inline constexpr unsigned kShelves = 256;
+inline constexpr unsigned kBucketCount = 256;
 
 // A blob that belongs to a file in the state.
-struct NamedBlob {
+struct ReferencedBlob {
   BlobHash hash;
   std::uint32_t size_bytes = 0;
   // True once a majority of the voters has the blob. False while it is being uploaded.
@@ -26,9 +26,9 @@ struct NamedBlob {
 };
 
 // All blobs that the state refers to in a range of consecutive buckets, sorted by hash.
-struct NamedBlobs {
-  std::vector<NamedBlob> blobs;
-  unsigned next_shelf = 0;  // The first bucket after the range.
+struct ReferencedBlobs {
+  std::vector<ReferencedBlob> blobs;
+  unsigned next_bucket = 0;  // The first bucket after the range.
 };
 
 }  // namespace parley::base

@@ -12,11 +12,11 @@
 namespace parley::base {
 namespace {
 
-constexpr int kPatience_ms = 500;  // How long to wait for stderr to become writable.
+constexpr int kStderrTimeout_ms = 500;  // How long to wait for stderr to become writable.
 
 // Arms a timer that aborts the process after 5 seconds. Writing the error message can block forever if stderr
 // is a shared pipe that another writer fills between poll() and write().
-void abort_in_a_while() {
+void schedule_abort() {
   sigevent event{};
   event.sigev_notify = SIGEV_SIGNAL;
   event.sigev_signo = SIGABRT;
@@ -29,10 +29,10 @@ void abort_in_a_while() {
 }
 
 // Gives up if stderr does not accept the text in time, because stopping the process matters more.
-void print_last_words(std::string_view text) {
+void write_to_stderr(std::string_view text) {
   while (!text.empty()) {
     pollfd file{.fd = STDERR_FILENO, .events = POLLOUT, .revents = 0};
-    if (::poll(&file, 1, kPatience_ms) == 0) {
+    if (::poll(&file, 1, kStderrTimeout_ms) == 0) {
       return;
     }
     const ssize_t written = ::write(STDERR_FILENO, text.data(), text.size());
@@ -47,9 +47,9 @@ void print_last_words(std::string_view text) {
 }  // namespace
 
 void stop_process(std::string_view reason, std::source_location where) {
-  abort_in_a_while();
-  print_last_words("parley: stopped, a broken invariant: " + std::string(reason) + " (" + where.file_name() +
-                   ":" + std::to_string(where.line()) + ")\n");
+  schedule_abort();
+  write_to_stderr("parley: stopped, a broken invariant: " + std::string(reason) + " (" + where.file_name() +
+                  ":" + std::to_string(where.line()) + ")\n");
   std::abort();
 }
 

@@ -14,7 +14,7 @@ constexpr std::array<std::string_view, 17> kCodeNames = {
     "ABORTED",   "OUT_OF_RANGE",   "UNIMPLEMENTED",     "INTERNAL",           "UNAVAILABLE",
     "DATA_LOSS", "UNAUTHENTICATED"};
 
-Error make(Code code, Outcome outcome, std::string reason, std::string message) {
+Error make_error(Code code, Outcome outcome, std::string reason, std::string message) {
   Error error;
   error.code = code;
   error.outcome = outcome;
@@ -23,32 +23,33 @@ Error make(Code code, Outcome outcome, std::string reason, std::string message) 
   return error;
 }
 
-constexpr std::array<std::string_view, 5> kTroubleReasons = {"", "STATE_FAILED", "STATE_UNREADABLE",
-                                                             "NO_LEADER", "SHUTTING_DOWN"};
+constexpr std::array<std::string_view, 5> kNodeProblemReasons = {"", "STATE_FAILED", "STATE_UNREADABLE",
+                                                                 "NO_LEADER", "SHUTTING_DOWN"};
 
-Error make(NodeTrouble trouble, Outcome outcome, std::string message) {
-  auto error = make(Code::unavailable, outcome,
-                    std::string(kTroubleReasons.at(static_cast<std::size_t>(trouble))), std::move(message));
-  error.trouble = trouble;
+Error make_error(NodeProblem node_problem, Outcome outcome, std::string message) {
+  auto error = make_error(Code::unavailable, outcome,
+                          std::string(kNodeProblemReasons.at(static_cast<std::size_t>(node_problem))),
+                          std::move(message));
+  error.node_problem = node_problem;
   return error;
 }
 
 }  // namespace
 
 Error refused(Code code, std::string reason, std::string message) {
-  return make(code, Outcome::refused, std::move(reason), std::move(message));
+  return make_error(code, Outcome::refused, std::move(reason), std::move(message));
 }
 
 Error outcome_unknown(Code code, std::string reason, std::string message) {
-  return make(code, Outcome::unknown, std::move(reason), std::move(message));
+  return make_error(code, Outcome::unknown, std::move(reason), std::move(message));
 }
 
-Error refused(NodeTrouble trouble, std::string message) {
-  return make(trouble, Outcome::refused, std::move(message));
+Error refused(NodeProblem node_problem, std::string message) {
+  return make_error(node_problem, Outcome::refused, std::move(message));
 }
 
-Error outcome_unknown(NodeTrouble trouble, std::string message) {
-  return make(trouble, Outcome::unknown, std::move(message));
+Error outcome_unknown(NodeProblem node_problem, std::string message) {
+  return make_error(node_problem, Outcome::unknown, std::move(message));
 }
 
 std::string to_string(Code code) {

@@ -38,7 +38,7 @@ enum class Outcome : std::uint8_t { refused = 1, unknown = 2 };
 
 // A problem of the node itself that made a request fail, so that another node may succeed. This value never
 // leaves the node. Clients receive an error `reason` of the same name.
-enum class NodeTrouble : std::uint8_t { none, state_failed, state_unreadable, no_leader, shutting_down };
+enum class NodeProblem : std::uint8_t { none, state_failed, state_unreadable, no_leader, shutting_down };
 
 // Corresponds to ErrorInfo in the public API, together with the status code and message.
 struct Error {
@@ -52,7 +52,7 @@ struct Error {
   std::uint32_t retry_after_ms = 0;
   std::int64_t server_time_unix_ms = 0;  // Zero if not set.
   Position position;  // Set if a log entry decided the error, which makes it final for this request id.
-  NodeTrouble trouble = NodeTrouble::none;
+  NodeProblem node_problem = NodeProblem::none;
 
   [[nodiscard]] bool is_final() const { return !position.is_none(); }
   bool operator==(const Error&) const = default;
@@ -65,8 +65,8 @@ using Result = std::expected<T, Error>;
 [[nodiscard]] Error refused(Code code, std::string reason, std::string message);
 [[nodiscard]] Error outcome_unknown(Code code, std::string reason, std::string message);
 // These overloads build an UNAVAILABLE error whose reason names the node's problem.
-[[nodiscard]] Error refused(NodeTrouble trouble, std::string message);
-[[nodiscard]] Error outcome_unknown(NodeTrouble trouble, std::string message);
+[[nodiscard]] Error refused(NodeProblem node_problem, std::string message);
+[[nodiscard]] Error outcome_unknown(NodeProblem node_problem, std::string message);
 
 // Returns the code's name, such as "NOT_FOUND". An undefined code is shown by number, such as "CODE_17".
 [[nodiscard]] std::string to_string(Code code);

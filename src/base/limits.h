@@ -12,7 +12,7 @@ inline constexpr std::size_t kMaxNameBytes = 32;
 inline constexpr std::size_t kMinPasswordBytes = 8;
 inline constexpr std::size_t kMaxPasswordBytes = 128;
 inline constexpr std::size_t kMaxGlobChars = 64;
-inline constexpr std::size_t kMaxGlobNamesLookedAt = 10'000;
+inline constexpr std::size_t kMaxGlobNamesScanned = 10'000;
 
 // Sessions
 inline constexpr std::size_t kMaxSessionsPerAccount = 20;
@@ -41,7 +41,7 @@ inline constexpr std::size_t kMaxMentions = 50;  // Per message. Further mention
 inline constexpr std::size_t kMaxNamesShown = 20;
 
 // Rooms and profiles
-inline constexpr std::size_t kMaxShownNameChars = 64;
+inline constexpr std::size_t kMaxDisplayNameChars = 64;
 // For a room topic, a profile's "about" text and a search query.
 inline constexpr std::size_t kMaxLineChars = 250;
 inline constexpr std::size_t kMaxRoomMembers = 10'000;
@@ -72,11 +72,11 @@ inline constexpr std::size_t kMaxRequestBytes = 1'048'576;
 inline constexpr std::int64_t kDefaultDeadline_ms = 10'000;
 inline constexpr std::int64_t kMaxDeadline_ms = 60'000;
 // A node that has had no leader for this long fails requests at once with UNAVAILABLE.
-inline constexpr std::int64_t kNoLeaderAnswer_ms = 2'000;
+inline constexpr std::int64_t kNoLeaderTimeout_ms = 2'000;
 
 // Stored results of writes, which are kept to answer retries
-inline constexpr std::int64_t kResultLifetime_ms = 24LL * 3600 * 1000;  // Measured in cluster time.
-inline constexpr std::int64_t kMaxResults = 20'000'000;
+inline constexpr std::int64_t kStoredResultLifetime_ms = 24LL * 3600 * 1000;  // Measured in cluster time.
+inline constexpr std::int64_t kMaxStoredResults = 20'000'000;
 // How far a request id's time may be in the future.
 inline constexpr std::int64_t kMaxRequestIdAhead_ms = 60'000;
 

@@ -62,12 +62,12 @@ std::expected<void, std::string> write_membership_record(const std::string& path
     text += to_string(node.peer_address) + "\n";
   }
   // World-readable, so that the service can read a record that root has written.
-  auto file = NewFile::begin(path, 0644);
+  auto file = AtomicFileWriter::create(path, 0644);
   if (!file) {
     return std::unexpected(file.error());
   }
   const auto written = file->write(text);
-  return written ? file->keep() : written;
+  return written ? file->commit() : written;
 }
 
 }  // namespace parley::base

@@ -23,7 +23,7 @@ struct RecordedNode {
 using MembershipRecord = std::vector<RecordedNode>;
 
 // Returns the record's path within the folder that is given to `parleyd --tls`.
-[[nodiscard]] inline std::string membership_record_in(const std::string& tls_folder) {
+[[nodiscard]] inline std::string membership_record_path(const std::string& tls_folder) {
   return tls_folder + "/cluster-members";
 }
 

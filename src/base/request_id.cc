@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::size_t kTextChars = 36;
 
-constexpr bool is_dash_place(std::size_t at) { return at == 8 || at == 13 || at == 18 || at == 23; }
+constexpr bool is_dash_offset(std::size_t at) { return at == 8 || at == 13 || at == 18 || at == 23; }
 
 }  // namespace
 
@@ -41,7 +41,7 @@ std::expected<RequestId, std::string> parse_request_id(std::string_view text) {
   std::string digits;
   digits.reserve(kTextChars);
   for (std::size_t i = 0; i < text.size(); ++i) {
-    if (is_dash_place(i) != (text[i] == '-')) {
+    if (is_dash_offset(i) != (text[i] == '-')) {
       return std::unexpected("a request_id is a UUIDv7 written 8-4-4-4-12");
     }
     if (text[i] != '-') {
@@ -64,12 +64,12 @@ std::expected<RequestId, std::string> parse_request_id(std::string_view text) {
 
 std::string to_string(const RequestId& id) {
   constexpr std::string_view kHex = "0123456789abcdef";
-  constexpr std::array<std::uint8_t, 16> kPlaces = {0,  2,  4,  6,  9,  11, 14, 16,
-                                                    19, 21, 24, 26, 28, 30, 32, 34};
+  constexpr std::array<std::uint8_t, 16> kTextOffsets = {0,  2,  4,  6,  9,  11, 14, 16,
+                                                         19, 21, 24, 26, 28, 30, 32, 34};
   std::string text(kTextChars, '-');
   for (std::size_t i = 0; i < id.bytes.size(); ++i) {
-    text[kPlaces[i]] = kHex[id.bytes[i] >> 4U];
-    text[kPlaces[i] + 1U] = kHex[id.bytes[i] & 0x0fU];
+    text[kTextOffsets[i]] = kHex[id.bytes[i] >> 4U];
+    text[kTextOffsets[i] + 1U] = kHex[id.bytes[i] & 0x0fU];
   }
   return text;
 }

@@ -7,149 +7,158 @@ namespace parley::blobs {
 namespace {
 
 constexpr std::chrono::milliseconds kTick{50};  // The step interval while a put, fetch or survey is running.
-constexpr std::chrono::milliseconds kReadersPatience{500};
+constexpr std::chrono::milliseconds kReadPeerTimeout{500};
 // A peer whose disk hangs delays this node's readiness for this long.
-constexpr std::chrono::seconds kPeerRoundsTime{10};
+constexpr std::chrono::seconds kPeerRoundTimeout{10};
 constexpr std::chrono::minutes kResumableFor{1};
-constexpr std::size_t kMaxFreshChecks = 64;
+constexpr std::size_t kMaxFreshRequests = 64;
 
 }  // namespace
 
-base::Payload Keeper::read(const base::BlobHash& hash) {
+base::Payload BlobService::read_local(const base::BlobHash& hash) {
   base::Payload data = store_.get(hash);
   if (store_.is_damaged(hash)) {
-    patrol_.notice();
+    scrubber_.schedule_round();
   }
   return data;
 }
 
-void Keeper::get(const base::BlobHash& hash, Time deadline, GetDone done) {
-  if (base::Payload data = read(hash); !data.empty()) {
+void BlobService::get(const base::BlobHash& hash, Time deadline, GetDone done) {
+  if (base::Payload data = read_local(hash); !data.empty()) {
     done(std::move(data));
     return;
   }
-  patrol_.notice();  // Other blobs may be missing too.
-  finder_.find(hash, Finder::Purpose::read, kReadersPatience, deadline,
-               [done = std::move(done)](const base::Result<Finder::Found>& found) mutable {
-                 done(found ? base::Result<base::Payload>(found->data) : std::unexpected(found.error()));
-               });
+  scrubber_.schedule_round();  // Other blobs may be missing too.
+  fetcher_.fetch(
+      hash, Fetcher::Purpose::read, kReadPeerTimeout, deadline,
+      [done = std::move(done)](const base::Result<Fetcher::Fetched>& fetched) mutable {
+        done(fetched ? base::Result<base::Payload>(fetched->data) : std::unexpected(fetched.error()));
+      });
 }
 
-void Keeper::survey(const Check& check, Time deadline, SurveyDone done) {
-  const bool resumes = check.is_fresh && !unfinished_survey_.is_none() && ports_.now() < resumable_until_;
-  const AskId ask = resumes ? std::exchange(unfinished_survey_, {}) : ports_.next_ask();
-  surveys_[ask] = {.check = check, .deadline = deadline, .done = std::move(done)};
+void BlobService::survey(const ScrubRequest& request, Time deadline, SurveyDone done) {
+  const bool resumes = request.is_fresh && !unfinished_survey_.is_none() && env_.now() < resumable_until_;
+  const CorrelationId correlation_id =
+      resumes ? std::exchange(unfinished_survey_, {}) : env_.next_correlation_id();
+  surveys_[correlation_id] = {.request = request, .deadline = deadline, .done = std::move(done)};
 }
 
-void Keeper::begin_catch_up() {
+void BlobService::begin_catch_up() {
   surveys_.erase(std::exchange(catch_up_survey_, {}));
   catch_up_.begin();
 }
 
-void Keeper::survey_peers_for_catch_up() {
-  catch_up_survey_ = ports_.next_ask();
+void BlobService::survey_peers_for_catch_up() {
+  catch_up_survey_ = env_.next_correlation_id();
   surveys_[catch_up_survey_] = {
-      .check = {.is_fresh = true},
-      .deadline = ports_.now() + kPeerRoundsTime,
-      .done = [this](const base::Result<Reports>&) { catch_up_.on_peers_answered(); }};
+      .request = {.is_fresh = true},
+      .deadline = env_.now() + kPeerRoundTimeout,
+      .done = [this](const base::Result<ScrubReports>&) { catch_up_.on_peers_answered(); }};
 }
 
-bool Keeper::inspect_disk() {
-  patrol_.check_folder();
-  return store_.has_room();
+bool BlobService::inspect_disk() {
+  scrubber_.check_folder();
+  return store_.has_free_space();
 }
 
-Report Keeper::answer(base::NodeId from, AskId ask, const Check& check) {
-  if (!check.is_fresh) {
-    return patrol_.report(check);
+ScrubReport BlobService::handle_scrub_request(base::NodeId from, CorrelationId correlation_id,
+                                              const ScrubRequest& request) {
+  if (!request.is_fresh) {
+    return scrubber_.handle_request(request);
   }
-  auto known = std::ranges::find_if(
-      fresh_checks_, [&](const FreshCheck& earlier) { return earlier.from == from && earlier.ask == ask; });
-  if (known == fresh_checks_.end()) {
-    if (fresh_checks_.size() == kMaxFreshChecks) {
-      fresh_checks_.pop_front();
+  auto known = std::ranges::find_if(fresh_requests_, [&](const FreshRequest& earlier) {
+    return earlier.from == from && earlier.correlation_id == correlation_id;
+  });
+  if (known == fresh_requests_.end()) {
+    if (fresh_requests_.size() == kMaxFreshRequests) {
+      fresh_requests_.pop_front();
     }
-    known = fresh_checks_.insert(fresh_checks_.end(), {from, ask, patrol_.request_round()});
+    known = fresh_requests_.insert(fresh_requests_.end(), {from, correlation_id, scrubber_.request_round()});
   }
-  Report report = patrol_.report_of(known->round);
+  ScrubReport report = scrubber_.report_of(known->round);
   if (!report.is_finished) {
-    report.lacking = patrol_.lacking();  // Includes the blobs that the previous round could not fetch.
+    report.missing =
+        scrubber_.missing_count();  // Includes the blobs that the previous round could not fetch.
     report.is_catching_up = catch_up_.stay_behind_until(known->round);
   }
   return report;
 }
 
-void Keeper::on_report(base::NodeId from, AskId ask, Survey& survey, const Report& report) {
+void BlobService::on_report(base::NodeId from, CorrelationId correlation_id, Survey& survey,
+                            const ScrubReport& report) {
   // A peer that lacks blobs may need this node's copies, so the catch-up waits while that peer makes
   // progress.
-  if (ask == catch_up_survey_ && report.lacking > 0 && survey.reports[from] != report) {
-    survey.deadline = ports_.now() + kPeerRoundsTime;
+  if (correlation_id == catch_up_survey_ && report.missing > 0 && survey.reports[from] != report) {
+    survey.deadline = env_.now() + kPeerRoundTimeout;
   }
   survey.reports[from] = report;
 }
 
-bool Keeper::go_on(AskId ask, Survey& survey) {
-  if (ports_.now() < survey.asks_at) {
+bool BlobService::advance_survey(CorrelationId correlation_id, Survey& survey) {
+  if (env_.now() < survey.next_request_at) {
     return false;
   }
-  survey.asks_at = ports_.now() + kTick;
-  const bool is_for_catch_up = ask == catch_up_survey_;
-  const base::NodeId self = ports_.members().self;
-  bool waits = !is_for_catch_up && !survey.reports[self].emplace(answer(self, ask, survey.check)).is_finished;
-  for (const base::NodeId other : ports_.members().others) {
-    const std::optional<Report>& report = survey.reports[other];
+  survey.next_request_at = env_.now() + kTick;
+  const bool is_for_catch_up = correlation_id == catch_up_survey_;
+  const base::NodeId self = env_.members().self;
+  bool is_waiting =
+      !is_for_catch_up &&
+      !survey.reports[self].emplace(handle_scrub_request(self, correlation_id, survey.request)).is_finished;
+  for (const base::NodeId other : env_.members().others) {
+    const std::optional<ScrubReport>& report = survey.reports[other];
     const bool is_answered = report && (report->is_finished || (is_for_catch_up && report->is_catching_up));
-    if (!is_answered && ports_.send(other, {ask, survey.check})) {
-      waits = true;
+    if (!is_answered && env_.send(other, {correlation_id, survey.request})) {
+      is_waiting = true;
     }
   }
-  if (waits && ports_.now() < survey.deadline) {
+  if (is_waiting && env_.now() < survey.deadline) {
     return false;
   }
   const auto is_scanning = [](const auto& node) { return node.second && !node.second->is_finished; };
-  if (survey.check.is_fresh && !is_for_catch_up && std::ranges::any_of(survey.reports, is_scanning)) {
-    unfinished_survey_ = ask;
-    resumable_until_ = ports_.now() + kResumableFor;
+  if (survey.request.is_fresh && !is_for_catch_up && std::ranges::any_of(survey.reports, is_scanning)) {
+    unfinished_survey_ = correlation_id;
+    resumable_until_ = env_.now() + kResumableFor;
   }
   survey.done(std::move(survey.reports));
   return true;
 }
 
-void Keeper::on_message(base::NodeId from, const Message& message) {
-  const AskId ask = message.ask;
-  if (const auto* const keep = std::get_if<Keep>(&message.what)) {
-    ports_.send(from, {ask, is_whole(keep->blob) ? store_.keep(keep->blob) : Kept::failed});
-    patrol_.notice();  // The blob's file may have been deleted since the sender uploaded it.
-  } else if (const auto* const kept = std::get_if<Kept>(&message.what)) {
-    spreader_.on_kept(from, ask, *kept);
-  } else if (const auto* const want = std::get_if<Want>(&message.what)) {
-    ports_.send(from, {ask, Given{read(want->hash)}});
-  } else if (const auto* const given = std::get_if<Given>(&message.what)) {
-    finder_.on_given(from, ask, *given);
-  } else if (const auto* const check = std::get_if<Check>(&message.what)) {
-    ports_.send(from, {ask, answer(from, ask, *check)});
-  } else if (const auto survey = surveys_.find(ask); survey != surveys_.end()) {
-    on_report(from, ask, survey->second, std::get<Report>(message.what));
+void BlobService::on_message(base::NodeId from, const Message& message) {
+  const CorrelationId correlation_id = message.correlation_id;
+  if (const auto* const put_request = std::get_if<PutRequest>(&message.body)) {
+    env_.send(from, {correlation_id, is_intact(put_request->blob) ? store_.put_if_space(put_request->blob)
+                                                                  : PutResult::failed});
+    scrubber_.schedule_round();  // The blob's file may have been deleted since the sender uploaded it.
+  } else if (const auto* const put_result = std::get_if<PutResult>(&message.body)) {
+    replicator_.on_put_result(from, correlation_id, *put_result);
+  } else if (const auto* const fetch_request = std::get_if<FetchRequest>(&message.body)) {
+    env_.send(from, {correlation_id, FetchResponse{read_local(fetch_request->hash)}});
+  } else if (const auto* const fetch_response = std::get_if<FetchResponse>(&message.body)) {
+    fetcher_.on_fetch_response(from, correlation_id, *fetch_response);
+  } else if (const auto* const request = std::get_if<ScrubRequest>(&message.body)) {
+    env_.send(from, {correlation_id, handle_scrub_request(from, correlation_id, *request)});
+  } else if (const auto survey = surveys_.find(correlation_id); survey != surveys_.end()) {
+    on_report(from, correlation_id, survey->second, std::get<ScrubReport>(message.body));
   } else {
-    spreader_.on_probed(from, ask);
+    replicator_.on_probe_response(from, correlation_id);
   }
 }
 
-Time Keeper::step() {
-  spreader_.step();
-  patrol_.step();
-  finder_.step();
+Time BlobService::step() {
+  replicator_.step();
+  scrubber_.step();
+  fetcher_.step();
   if (catch_up_.step()) {
     survey_peers_for_catch_up();
   }
   for (auto at = surveys_.begin(); at != surveys_.end();) {
-    at = go_on(at->first, at->second) ? surveys_.erase(at) : std::next(at);
+    at = advance_survey(at->first, at->second) ? surveys_.erase(at) : std::next(at);
   }
-  if (const std::string trouble = store_.take_trouble(); !trouble.empty()) {
-    ports_.warn(trouble);
+  if (const std::string warning = store_.take_warning(); !warning.empty()) {
+    env_.warn(warning);
   }
-  const bool is_idle = spreader_.is_idle() && finder_.is_idle() && surveys_.empty();
-  return std::min(patrol_.next_step_at(), is_idle ? Time::max() : ports_.now() + kTick);
+  const bool is_idle = replicator_.is_idle() && fetcher_.is_idle() && surveys_.empty();
+  return std::min(scrubber_.next_step_at(), is_idle ? Time::max() : env_.now() + kTick);
 }
 
 }  // namespace parley::blobs

@@ -16,21 +16,23 @@
 
 namespace parley::blobs {
 
-class Keeper {
+class BlobService {
  public:
-  Keeper(wal::FileSystem& files, const std::string& data_folder, Ports& ports)
-      : ports_(ports), store_(files, data_folder) {}
+  BlobService(wal::FileSystem& files, const std::string& data_folder, Environment& env)
+      : env_(env), store_(files, data_folder) {}
 
   // Stores a blob whose hash is already in the log (rule 20). Succeeds once a majority of the voters has
   // synced it.
-  void put(const Blob& blob, Time deadline, PutDone done) { spreader_.put(blob, deadline, std::move(done)); }
+  void put(const Blob& blob, Time deadline, PutDone done) {
+    replicator_.put(blob, deadline, std::move(done));
+  }
   // Reads a blob from the local disk or, failing that, from another node. The returned bytes always match
   // `hash`.
   void get(const base::BlobHash& hash, Time deadline, GetDone done);
   // Sends `request` to all members, including this node, and repeats it until they have finished their
   // rounds. If the deadline comes first, `done` receives their progress so far.
-  void survey(const Check& check, Time deadline, SurveyDone done);
-  [[nodiscard]] Patrol& patrol() { return patrol_; }
+  void survey(const ScrubRequest& request, Time deadline, SurveyDone done);
+  [[nodiscard]] Scrubber& scrubber() { return scrubber_; }
   // See CatchUp.
   void begin_catch_up();
   [[nodiscard]] bool is_behind() const { return catch_up_.is_behind(); }
@@ -45,39 +47,40 @@ class Keeper {
  private:
   // A ScrubRequest to all members, with the reports that have arrived so far.
   struct Survey {
-    Check check;
+    ScrubRequest request;
     Time deadline;
     SurveyDone done;
-    Reports reports;
-    Time asks_at;
+    ScrubReports reports;
+    Time next_request_at;
   };
   // The round that was started for a fresh ScrubRequest. A survey repeats its request until the round has
   // finished, and all repetitions must refer to the same round.
-  struct FreshCheck {
+  struct FreshRequest {
     base::NodeId from;
-    AskId ask;
+    CorrelationId correlation_id;
     RoundNumber round;
   };
 
-  [[nodiscard]] base::Payload read(const base::BlobHash& hash);
-  [[nodiscard]] Report answer(base::NodeId from, AskId ask, const Check& check);
+  [[nodiscard]] base::Payload read_local(const base::BlobHash& hash);
+  [[nodiscard]] ScrubReport handle_scrub_request(base::NodeId from, CorrelationId correlation_id,
+                                                 const ScrubRequest& request);
   void survey_peers_for_catch_up();
-  void on_report(base::NodeId from, AskId ask, Survey& survey, const Report& report);
+  void on_report(base::NodeId from, CorrelationId correlation_id, Survey& survey, const ScrubReport& report);
   // Repeats the survey's request where necessary. Returns true if the survey has ended and `done` was called.
-  [[nodiscard]] bool go_on(AskId ask, Survey& survey);
+  [[nodiscard]] bool advance_survey(CorrelationId correlation_id, Survey& survey);
 
-  Ports& ports_;
+  Environment& env_;
   Store store_;
-  Spreader spreader_{store_, ports_};
-  Finder finder_{store_, ports_};
-  Patrol patrol_{store_, finder_, ports_};
-  CatchUp catch_up_{patrol_};
-  std::map<AskId, Survey> surveys_;
-  AskId catch_up_survey_;                // The key in surveys_ of the catch-up's survey, if any.
-  std::deque<FreshCheck> fresh_checks_;  // The most recent ones, oldest first.
+  Replicator replicator_{store_, env_};
+  Fetcher fetcher_{store_, env_};
+  Scrubber scrubber_{store_, fetcher_, env_};
+  CatchUp catch_up_{scrubber_};
+  std::map<CorrelationId, Survey> surveys_;
+  CorrelationId catch_up_survey_;            // The key in surveys_ of the catch-up's survey, if any.
+  std::deque<FreshRequest> fresh_requests_;  // The most recent ones, oldest first.
   // A fresh survey that reached its deadline while a node was still scanning. A retry soon afterwards reuses
   // its id, and so continues the same rounds. Otherwise no retry could succeed if a store takes long to scan.
-  AskId unfinished_survey_;
+  CorrelationId unfinished_survey_;
   Time resumable_until_;
 };
 

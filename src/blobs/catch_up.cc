@@ -12,40 +12,40 @@ constexpr unsigned kMaxRepeatedRounds = 2;
 
 void CatchUp::begin() {
   phase_ = Phase::own_round;
-  required_ = patrol_.request_round();
+  required_round_ = scrubber_.request_round();
   repeats_left_ = kMaxRepeatedRounds;
 }
 
 bool CatchUp::step() {
-  if (phase_ != Phase::own_round || !patrol_.has_finished(required_)) {
+  if (phase_ != Phase::own_round || !scrubber_.has_finished(required_round_)) {
     return false;
   }
-  const Report report = patrol_.report_of(required_);
-  if (report.lacking > 0 && patrol_.have_links_changed() && repeats_left_ > 0) {
+  const ScrubReport report = scrubber_.report_of(required_round_);
+  if (report.missing > 0 && scrubber_.have_links_changed() && repeats_left_ > 0) {
     // A peer that connected during the round was not asked for the blobs that the round had already passed.
     --repeats_left_;
-    required_ = patrol_.request_round();
+    required_round_ = scrubber_.request_round();
     return false;
   }
-  phase_ = report.blobs == 0 ? Phase::none : Phase::rounds_of_peers;
-  return phase_ == Phase::rounds_of_peers;
+  phase_ = report.blobs == 0 ? Phase::none : Phase::peer_rounds;
+  return phase_ == Phase::peer_rounds;
 }
 
 void CatchUp::on_peers_answered() {
-  if (phase_ == Phase::rounds_of_peers) {
+  if (phase_ == Phase::peer_rounds) {
     phase_ = Phase::none;
   }
 }
 
 bool CatchUp::is_behind() const {
-  return phase_ != Phase::none || !patrol_.has_finished(required_) || patrol_.is_refilling();
+  return phase_ != Phase::none || !scrubber_.has_finished(required_round_) || scrubber_.is_refilling();
 }
 
 bool CatchUp::stay_behind_until(RoundNumber round) {
   if (!is_behind()) {
     return false;
   }
-  required_ = std::max(required_, round);
+  required_round_ = std::max(required_round_, round);
   return true;
 }
 

@@ -18,7 +18,7 @@ namespace parley::blobs {
 
 class CatchUp {
  public:
-  explicit CatchUp(Patrol& patrol) : patrol_(patrol) {}
+  explicit CatchUp(Scrubber& scrubber) : scrubber_(scrubber) {}
 
   // Starts a catch-up. If one is already running, it starts over.
   void begin();
@@ -32,11 +32,11 @@ class CatchUp {
   [[nodiscard]] bool stay_behind_until(RoundNumber round);
 
  private:
-  enum class Phase : std::uint8_t { none, own_round, rounds_of_peers };
+  enum class Phase : std::uint8_t { none, own_round, peer_rounds };
 
-  Patrol& patrol_;
+  Scrubber& scrubber_;
   Phase phase_ = Phase::none;
-  RoundNumber required_;
+  RoundNumber required_round_;
   unsigned repeats_left_ = 0;
 };
 

@@ -18,8 +18,9 @@ using Time = std::chrono::steady_clock::time_point;
 
 using PutDone = std::move_only_function<void(base::Result<void>)>;
 using GetDone = std::move_only_function<void(base::Result<base::Payload>)>;
-using Reports = std::map<base::NodeId, std::optional<Report>>;  // nullopt if the node has not answered.
-using SurveyDone = std::move_only_function<void(base::Result<Reports>)>;
+using ScrubReports =
+    std::map<base::NodeId, std::optional<ScrubReport>>;  // nullopt if the node has not answered.
+using SurveyDone = std::move_only_function<void(base::Result<ScrubReports>)>;
 
 struct Members {
   base::ClusterId cluster_id;
@@ -28,19 +29,19 @@ struct Members {
   std::set<base::NodeId> voters;
 };
 
-class Ports {
+class Environment {
  public:
-  virtual ~Ports() = default;
+  virtual ~Environment() = default;
   [[nodiscard]] virtual Time now() = 0;
   [[nodiscard]] virtual const Members& members() = 0;
-  [[nodiscard]] virtual AskId next_ask() = 0;
+  [[nodiscard]] virtual CorrelationId next_correlation_id() = 0;
   // Returns false if the message could not be sent. A message that was sent can still be lost.
   virtual bool send(base::NodeId to, Message message) = 0;
   // Starts a linearizable read of the blobs that the state references, from `first_bucket` on. The result
   // must be passed to Scrubber::on_referenced_blobs() exactly once.
-  virtual void read_named(unsigned first_shelf) = 0;
+  virtual void read_referenced_blobs(unsigned first_bucket) = 0;
   // Logs a warning for the operator.
-  virtual void warn(const std::string& what) = 0;
+  virtual void warn(const std::string& warning) = 0;
 };
 
 }  // namespace parley::blobs

@@ -7,9 +7,9 @@
 namespace parley::blobs {
 namespace {
 
-constexpr std::size_t kMaxSearchesAtOnce = 4;  // The responses share a connection with the log's messages.
+constexpr std::size_t kMaxConcurrentFetches = 4;  // The responses share a connection with the log's messages.
 
-base::Error not_found(bool have_all_answered) {
+base::Error fetch_error(bool have_all_answered) {
   if (have_all_answered) {
     return base::refused(base::Code::data_loss, "FILE_LOST", "No node has a good copy of this file.");
   }
@@ -19,73 +19,81 @@ base::Error not_found(bool have_all_answered) {
 
 }  // namespace
 
-void Finder::find(const base::BlobHash& hash, Purpose purpose, Time::duration patience, Time deadline,
-                  Done done) {
-  searches_[ports_.next_ask()] = {
-      .hash = hash, .purpose = purpose, .patience = patience, .deadline = deadline, .done = std::move(done)};
+void Fetcher::fetch(const base::BlobHash& hash, Purpose purpose, Time::duration peer_timeout, Time deadline,
+                    Done done) {
+  fetches_[env_.next_correlation_id()] = {.hash = hash,
+                                          .purpose = purpose,
+                                          .peer_timeout = peer_timeout,
+                                          .deadline = deadline,
+                                          .done = std::move(done)};
 }
 
-void Finder::probe_unresponsive_nodes() {
+void Fetcher::probe_unresponsive_nodes() {
   for (const base::NodeId node : unresponsive_) {
-    ports_.send(node, {ports_.next_ask(), Want{}});
+    env_.send(node, {env_.next_correlation_id(), FetchRequest{}});
   }
 }
 
-void Finder::on_given(base::NodeId from, AskId ask, const Given& given) {
+void Fetcher::on_fetch_response(base::NodeId from, CorrelationId correlation_id,
+                                const FetchResponse& response) {
   unresponsive_.erase(from);
-  const auto found = searches_.find(ask);
-  if (found == searches_.end()) {
+  const auto found = fetches_.find(correlation_id);
+  if (found == fetches_.end()) {
     return;
   }
-  Search& search = found->second;
-  if (const Blob blob{search.hash, given.data}; is_whole(blob)) {
-    searches_.extract(found).mapped().done(Found{blob.data, store_.keep(blob) == Kept::on_disk});
+  Fetch& pending = found->second;
+  if (const Blob blob{pending.hash, response.data}; is_intact(blob)) {
+    fetches_.extract(found).mapped().done(
+        Fetched{blob.data, store_.put_if_space(blob) == PutResult::on_disk});
     return;
   }
-  search.without.insert(from);
-  search.asked = search.asked == from ? base::NodeId() : search.asked;
+  pending.without_copy.insert(from);
+  pending.current_peer = pending.current_peer == from ? base::NodeId() : pending.current_peer;
 }
 
-bool Finder::go_on(AskId ask, Search& search) {
-  const Time now = ports_.now();
-  if (!search.asked.is_none()) {
-    if (now < search.asked_at + search.patience) {
+bool Fetcher::ask_next_peer(CorrelationId correlation_id, Fetch& pending) {
+  const Time now = env_.now();
+  if (!pending.current_peer.is_none()) {
+    if (now < pending.requested_at + pending.peer_timeout) {
       return true;
     }
-    silent_at_[search.asked] = now;
-    if (!search.silent.insert(search.asked).second) {
-      search.patience *= 2;  // This node has timed out before, so the connection may just be slow.
+    last_timeout_at_[pending.current_peer] = now;
+    if (!pending.timed_out.insert(pending.current_peer).second) {
+      pending.peer_timeout *= 2;  // This node has timed out before, so the connection may just be slow.
     }
   }
-  std::vector<base::NodeId> others(ports_.members().others.begin(), ports_.members().others.end());
+  std::vector<base::NodeId> others(env_.members().others.begin(), env_.members().others.end());
   std::ranges::sort(others, {}, [&](base::NodeId id) {
-    return std::tuple(search.silent.contains(id), silent_at_[id], id);
+    return std::tuple(pending.timed_out.contains(id), last_timeout_at_[id], id);
   });
   for (const base::NodeId other : others) {
-    const bool is_skipped = search.purpose == Purpose::round && unresponsive_.contains(other);
-    if (!is_skipped && !search.without.contains(other) && ports_.send(other, {ask, Want{search.hash}})) {
-      search.asked = other;
-      search.asked_at = now;
+    const bool is_skipped = pending.purpose == Purpose::round && unresponsive_.contains(other);
+    if (!is_skipped && !pending.without_copy.contains(other) &&
+        env_.send(other, {correlation_id, FetchRequest{pending.hash}})) {
+      pending.current_peer = other;
+      pending.requested_at = now;
       return true;
     }
   }
   return false;
 }
 
-void Finder::step() {
-  std::size_t under_way = 0;
-  for (auto at = searches_.begin(); at != searches_.end();) {
-    auto& [ask, search] = *at;
-    if (ports_.now() < search.deadline && (under_way >= kMaxSearchesAtOnce || go_on(ask, search))) {
-      ++under_way;
+void Fetcher::step() {
+  std::size_t in_flight = 0;
+  for (auto at = fetches_.begin(); at != fetches_.end();) {
+    auto& [correlation_id, pending] = *at;
+    if (env_.now() < pending.deadline &&
+        (in_flight >= kMaxConcurrentFetches || ask_next_peer(correlation_id, pending))) {
+      ++in_flight;
       ++at;
     } else {
-      if (search.purpose == Purpose::round && search.deadline <= ports_.now()) {
-        std::ranges::set_difference(search.silent, search.without,
+      if (pending.purpose == Purpose::round && pending.deadline <= env_.now()) {
+        std::ranges::set_difference(pending.timed_out, pending.without_copy,
                                     std::inserter(unresponsive_, unresponsive_.end()));
       }
-      search.done(std::unexpected(not_found(std::ranges::includes(search.without, ports_.members().others))));
-      at = searches_.erase(at);
+      pending.done(
+          std::unexpected(fetch_error(std::ranges::includes(pending.without_copy, env_.members().others))));
+      at = fetches_.erase(at);
     }
   }
 }

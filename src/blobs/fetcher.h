@@ -12,15 +12,15 @@
 
 namespace parley::blobs {
 
-class Finder {
+class Fetcher {
  public:
-  struct Found {
+  struct Fetched {
     base::Payload data;
-    bool is_kept = false;  // Whether the blob could also be stored on this node's disk.
+    bool is_stored = false;  // Whether the blob could also be stored on this node's disk.
   };
-  using Done = std::move_only_function<void(base::Result<Found>)>;
+  using Done = std::move_only_function<void(base::Result<Fetched>)>;
 
-  Finder(Store& store, Ports& ports) : store_(store), ports_(ports) {}
+  Fetcher(Store& store, Environment& env) : store_(store), env_(env) {}
 
   // Whether a fetch serves a read or a scrubber round. A round fetches many blobs in a row, so it cannot wait
   // until each blob's deadline for a node whose disk hangs. Fetches for a round therefore skip unresponsive
@@ -29,36 +29,37 @@ class Finder {
 
   // Starts a fetch. If a node does not answer within `peer_timeout`, the next node is asked as well. `done`
   // is never called before this method returns.
-  void find(const base::BlobHash& hash, Purpose purpose, Time::duration patience, Time deadline, Done done);
+  void fetch(const base::BlobHash& hash, Purpose purpose, Time::duration peer_timeout, Time deadline,
+             Done done);
   // Sends each unresponsive node a request for a blob that does not exist. Any response marks the node as
   // responsive again.
   void probe_unresponsive_nodes();
   void forget_unresponsive_nodes() { unresponsive_.clear(); }
-  void on_given(base::NodeId from, AskId ask, const Given& given);
+  void on_fetch_response(base::NodeId from, CorrelationId correlation_id, const FetchResponse& response);
   void step();
-  [[nodiscard]] bool is_idle() const { return searches_.empty(); }
+  [[nodiscard]] bool is_idle() const { return fetches_.empty(); }
 
  private:
-  struct Search {
+  struct Fetch {
     base::BlobHash hash;
     Purpose purpose = Purpose::read;
-    Time::duration patience{};
+    Time::duration peer_timeout{};
     Time deadline;
     Done done;
-    base::NodeId asked;  // The node whose response is awaited, if any.
-    Time asked_at;
-    std::set<base::NodeId> silent;   // Nodes that did not answer within peer_timeout.
-    std::set<base::NodeId> without;  // Nodes that answered without a good copy.
+    base::NodeId current_peer;  // The node whose response is awaited, if any.
+    Time requested_at;
+    std::set<base::NodeId> timed_out;     // Nodes that did not answer within peer_timeout.
+    std::set<base::NodeId> without_copy;  // Nodes that answered without a good copy.
   };
 
   // Asks the next node, unless the current one still has time to answer. Returns false if no node is left to
   // ask.
-  [[nodiscard]] bool go_on(AskId ask, Search& search);
+  [[nodiscard]] bool ask_next_peer(CorrelationId correlation_id, Fetch& pending);
 
   Store& store_;
-  Ports& ports_;
-  std::map<AskId, Search> searches_;        // Oldest first.
-  std::map<base::NodeId, Time> silent_at_;  // Nodes that timed out most recently are asked last.
+  Environment& env_;
+  std::map<CorrelationId, Fetch> fetches_;        // Oldest first.
+  std::map<base::NodeId, Time> last_timeout_at_;  // Nodes that timed out most recently are asked last.
   std::set<base::NodeId> unresponsive_;
 };
 

@@ -14,7 +14,7 @@ namespace parley::blobs {
 
 // Matches a response to its request. The ids start at a random number in each process run, so that a response
 // to a request of an earlier run matches no current request.
-using AskId = base::StrongId<struct AskIdTag>;
+using CorrelationId = base::StrongId<struct CorrelationIdTag>;
 
 struct Blob {
   base::BlobHash hash;
@@ -22,53 +22,53 @@ struct Blob {
   bool operator==(const Blob&) const = default;
 };
 
-struct Keep {
+struct PutRequest {
   Blob blob;
-  bool operator==(const Keep&) const = default;
+  bool operator==(const PutRequest&) const = default;
 };
-enum class Kept : std::uint8_t { on_disk = 1, no_room = 2, failed = 3 };
+enum class PutResult : std::uint8_t { on_disk = 1, no_space = 2, failed = 3 };
 
-struct Want {
+struct FetchRequest {
   base::BlobHash hash;
-  bool operator==(const Want&) const = default;
+  bool operator==(const FetchRequest&) const = default;
 };
-struct Given {
+struct FetchResponse {
   base::Payload data;  // Empty if the sender has no good copy.
-  bool operator==(const Given&) const = default;
+  bool operator==(const FetchResponse&) const = default;
 };
 
 // Asks for a scrubber round, and for its report. No new round starts if one was already started for this
 // position or a later one.
-struct Check {
+struct ScrubRequest {
   base::Position position;
-  bool reads_all = false;  // Read and verify every blob, instead of only checking that it exists.
-  bool is_fresh = false;   // Require a round that starts after this request first arrives.
-  bool operator==(const Check&) const = default;
+  bool verifies_contents = false;  // Read and verify every blob, instead of only checking that it exists.
+  bool is_fresh = false;           // Require a round that starts after this request first arrives.
+  bool operator==(const ScrubRequest&) const = default;
 };
 inline constexpr std::size_t kMaxNotFound = 256;  // The limit for ScrubReport::not_found.
-struct Report {
+struct ScrubReport {
   bool is_finished = false;
-  std::uint64_t blobs = 0;    // Blobs checked so far that this node should have.
-  std::uint64_t mended = 0;   // Missing or damaged blobs that were fetched and stored.
-  std::uint64_t lacking = 0;  // Missing or damaged blobs that were not repaired.
+  std::uint64_t blobs = 0;     // Blobs checked so far that this node should have.
+  std::uint64_t repaired = 0;  // Missing or damaged blobs that were fetched and stored.
+  std::uint64_t missing = 0;   // Missing or damaged blobs that were not repaired.
   // Set only in response to a fresh request. The sender will not report ready until the round has finished.
   bool is_catching_up = false;
   // The missing blobs that the sender asked the other nodes for, without success. Set only if is_finished.
   std::vector<base::BlobHash> not_found{};
-  bool operator==(const Report&) const = default;
+  bool operator==(const ScrubReport&) const = default;
 };
 
 struct Message {
-  AskId ask;
-  std::variant<Keep, Kept, Want, Given, Check, Report> what;
+  CorrelationId correlation_id;
+  std::variant<PutRequest, PutResult, FetchRequest, FetchResponse, ScrubRequest, ScrubReport> body;
   bool operator==(const Message&) const = default;
 
   [[nodiscard]] std::size_t data_bytes() const {
-    if (const auto* const keep = std::get_if<Keep>(&what)) {
-      return keep->blob.data.size_bytes();
+    if (const auto* const put = std::get_if<PutRequest>(&body)) {
+      return put->blob.data.size_bytes();
     }
-    const auto* const given = std::get_if<Given>(&what);
-    return given == nullptr ? 0 : given->data.size_bytes();
+    const auto* const response = std::get_if<FetchResponse>(&body);
+    return response == nullptr ? 0 : response->data.size_bytes();
   }
 };
 

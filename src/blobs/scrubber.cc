@@ -10,22 +10,22 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr std::size_t kRemovedInAStep = 32;
-constexpr std::size_t kReadInAStep = 4;
-constexpr std::size_t kFetchedAtOnce = 2;
+constexpr std::size_t kDeletesPerStep = 32;
+constexpr std::size_t kVerificationsPerStep = 4;
+constexpr std::size_t kMaxRoundFetches = 2;
 // After this many consecutive failures to store a fetched blob, the round stops fetching, because that would
 // only waste bandwidth.
-constexpr unsigned kMaxNotKept = 8;
-constexpr auto kFetchPatience = 3s;
-constexpr auto kFetchTime = 30s;
+constexpr unsigned kMaxStoreFailures = 8;
+constexpr auto kFetchPeerTimeout = 3s;
+constexpr auto kFetchTimeout = 30s;
 // These determine the pause between two rounds, so that scrubbing uses about 1% of a core.
-constexpr auto kRest = 1s;
-constexpr auto kRestPerBlob = 200us;
-constexpr auto kRestPerLacking = 10ms;
-constexpr auto kLongestRest = 5min;
-constexpr auto kScrubShelfEvery = 30min;  // Covers all 256 buckets in under six days.
+constexpr auto kMinPause = 1s;
+constexpr auto kPausePerBlob = 200us;
+constexpr auto kPausePerMissingBlob = 10ms;
+constexpr auto kMaxPause = 5min;
+constexpr auto kBucketVerificationInterval = 30min;  // Covers all 256 buckets in under six days.
 
-base::BlobHash take_one(std::vector<base::BlobHash>& from) {
+base::BlobHash pop_hash(std::vector<base::BlobHash>& from) {
   const base::BlobHash hash = from.back();
   from.pop_back();
   return hash;
@@ -33,204 +33,212 @@ base::BlobHash take_one(std::vector<base::BlobHash>& from) {
 
 }  // namespace
 
-void Patrol::notice() {
+void Scrubber::schedule_round() {
   is_due_ = true;
-  if (scrubs_at_ == Time::max()) {
-    scrubs_at_ = ports_.now() + kScrubShelfEvery;
-    scrubs_next_ = ports_.next_ask().value() % base::kShelves;  // A different bucket after each start.
+  if (next_verification_at_ == Time::max()) {
+    next_verification_at_ = env_.now() + kBucketVerificationInterval;
+    next_verified_bucket_ =
+        env_.next_correlation_id().value() % base::kBucketCount;  // A different bucket after each start.
   }
 }
 
-void Patrol::hold(bool is_held) {
-  is_held_ = is_held;
-  is_due_ = is_due_ || scrubs_at_ != Time::max();
+void Scrubber::suspend_deletion(bool is_suspended) {
+  is_deletion_suspended_ = is_suspended;
+  is_due_ = is_due_ || next_verification_at_ != Time::max();
 }
 
-Report Patrol::report(const Check& check) {
-  Checks& checks = check.reads_all ? read_ : listed_;
-  checks.wanted = std::max(checks.wanted, check.position);
-  if (checks.done >= check.position) {
-    return checks.report;
+ScrubReport Scrubber::handle_request(const ScrubRequest& request) {
+  RequestProgress& progress = request.verifies_contents ? verified_ : checked_;
+  progress.requested = std::max(progress.requested, request.position);
+  if (progress.finished >= request.position) {
+    return progress.handle_request;
   }
-  return round_ ? round_->report : Report();
+  return round_ ? round_->handle_request : ScrubReport();
 }
 
-RoundNumber Patrol::request_round() {
-  rests_until_ = {};
+RoundNumber Scrubber::request_round() {
+  paused_until_ = {};
   return requested_ = begun_.next();
 }
 
-Report Patrol::report_of(RoundNumber round) const {
+ScrubReport Scrubber::report_of(RoundNumber round) const {
   if (has_finished(round)) {
-    return listed_.report;
+    return checked_.handle_request;
   }
-  return round_ ? round_->report : Report();
+  return round_ ? round_->handle_request : ScrubReport();
 }
 
-void Patrol::check_folder() {
+void Scrubber::check_folder() {
   if (store_.detect_emptied_folder()) {
-    refills_folder_ = request_round();
+    refill_round_ = request_round();
   }
 }
 
-std::uint64_t Patrol::lacking() const {
-  if (!round_ || round_->next_shelf == 0) {
-    return listed_.report.lacking;
+std::uint64_t Scrubber::missing_count() const {
+  if (!round_ || round_->next_bucket == 0) {
+    return checked_.handle_request.missing;
   }
-  const std::uint64_t seen = round_->report.lacking + round_->missing.size() + round_->fetching;
+  const std::uint64_t seen = round_->handle_request.missing + round_->to_fetch.size() + round_->fetching;
   // Hashes are evenly distributed, so assume that the remaining buckets lack as many blobs each as those so
   // far.
-  const std::uint64_t unseen = (seen + round_->report.mended) * (base::kShelves - round_->next_shelf);
-  return std::max(listed_.report.lacking, seen + (unseen + round_->next_shelf - 1) / round_->next_shelf);
+  const std::uint64_t unseen =
+      (seen + round_->handle_request.repaired) * (base::kBucketCount - round_->next_bucket);
+  return std::max(checked_.handle_request.missing,
+                  seen + (unseen + round_->next_bucket - 1) / round_->next_bucket);
 }
 
-Time Patrol::next_step_at() const {
+Time Scrubber::next_step_at() const {
   if (!round_) {
-    const bool is_awaited =
-        listed_.wanted > listed_.done || read_.wanted > read_.done || requested_ > finished_;
-    return is_awaited || (is_due_ && is_hurried_)
+    const bool is_awaited = checked_.requested > checked_.finished ||
+                            verified_.requested > verified_.finished || requested_ > finished_;
+    return is_awaited || (is_due_ && have_links_changed_)
                ? Time()
-               : std::min(scrubs_at_, is_due_ ? rests_until_ : Time::max());
+               : std::min(next_verification_at_, is_due_ ? paused_until_ : Time::max());
   }
-  if (round_->is_between_shelves()) {
-    return rests_until_;
+  if (round_->is_between_buckets()) {
+    return paused_until_;
   }
-  const bool has_work = !round_->surplus.empty() || !round_->unread.empty() ||
-                        (!round_->missing.empty() && round_->fetching < kFetchedAtOnce);
+  const bool has_work = !round_->to_delete.empty() || !round_->to_verify.empty() ||
+                        (!round_->to_fetch.empty() && round_->fetching < kMaxRoundFetches);
   return has_work ? Time() : Time::max();
 }
 
-void Patrol::step() {
-  if (ports_.now() < next_step_at()) {
+void Scrubber::step() {
+  if (env_.now() < next_step_at()) {
     return;
   }
   if (!round_) {
     begin_round();
-  } else if (!round_->is_between_shelves()) {
-    work(*round_);
-  } else if (round_->next_shelf == base::kShelves) {
+  } else if (!round_->is_between_buckets()) {
+    process_buckets(*round_);
+  } else if (round_->next_bucket == base::kBucketCount) {
     end_round(*std::exchange(round_, std::nullopt));
   } else {
-    round_->is_asking = true;
+    round_->is_reading_state = true;
     // Start tracking writes before the read (rule 21). A blob that was written earlier was in the log even
     // earlier, so the read will include it.
     store_.begin_collecting();
-    ports_.read_named(round_->next_shelf);
+    env_.read_referenced_blobs(round_->next_bucket);
   }
 }
 
-void Patrol::begin_round() {
+void Scrubber::begin_round() {
   begun_ = begun_.next();
-  if (is_hurried_) {
-    finder_.forget_unresponsive_nodes();  // One of them may have restarted.
+  if (have_links_changed_) {
+    fetcher_.forget_unresponsive_nodes();  // One of them may have restarted.
   }
-  finder_.probe_unresponsive_nodes();
-  round_ = Round{.number = begun_,
-                 .listed_for = listed_.wanted,
-                 .read_for = read_.wanted > read_.done ? read_.wanted : base::Position()};
-  if (scrubs_at_ <= ports_.now()) {
-    round_->scrubbed = scrubs_next_++ % base::kShelves;
-    scrubs_at_ = ports_.now() + kScrubShelfEvery;
+  fetcher_.probe_unresponsive_nodes();
+  round_ = Round{
+      .number = begun_,
+      .check_position = checked_.requested,
+      .verify_position = verified_.requested > verified_.finished ? verified_.requested : base::Position()};
+  if (next_verification_at_ <= env_.now()) {
+    round_->verified_bucket = next_verified_bucket_++ % base::kBucketCount;
+    next_verification_at_ = env_.now() + kBucketVerificationInterval;
   }
   is_due_ = false;
-  is_hurried_ = false;
-  rests_until_ = {};
+  have_links_changed_ = false;
+  paused_until_ = {};
 }
 
-void Patrol::on_named(const std::optional<base::NamedBlobs>& named) {
+void Scrubber::on_referenced_blobs(const std::optional<base::ReferencedBlobs>& referenced) {
   Round& round = *round_;
-  round.is_asking = false;
-  if (!named) {
-    rests_until_ = ports_.now() + kRest;
+  round.is_reading_state = false;
+  if (!referenced) {
+    paused_until_ = env_.now() + kMinPause;
     return;
   }
-  std::vector<base::BlobHash> there;
-  while (round.next_shelf < named->next_shelf) {
-    std::ranges::copy(store_.list(round.next_shelf++), std::back_inserter(there));
+  std::vector<base::BlobHash> on_disk;
+  while (round.next_bucket < referenced->next_bucket) {
+    std::ranges::copy(store_.list(round.next_bucket++), std::back_inserter(on_disk));
   }
   check_folder();
-  if (store_.claim(ports_.members().cluster_id)) {
-    std::ranges::copy_if(there, std::back_inserter(round.surplus), [&named](const base::BlobHash& hash) {
-      return !std::ranges::binary_search(named->blobs, hash, {}, &base::NamedBlob::hash);
-    });
+  if (store_.claim(env_.members().cluster_id)) {
+    std::ranges::copy_if(
+        on_disk, std::back_inserter(round.to_delete), [&referenced](const base::BlobHash& hash) {
+          return !std::ranges::binary_search(referenced->blobs, hash, {}, &base::ReferencedBlob::hash);
+        });
   }
-  for (const base::NamedBlob& blob : named->blobs) {
+  for (const base::ReferencedBlob& blob : referenced->blobs) {
     if (!blob.is_stored) {
       continue;
     }
-    ++round.report.blobs;
-    if (!std::ranges::binary_search(there, blob.hash)) {
-      round.missing.push_back(blob.hash);
-    } else if (!round.read_for.is_none() || round.scrubbed == blob.hash.bytes.front() ||
+    ++round.handle_request.blobs;
+    if (!std::ranges::binary_search(on_disk, blob.hash)) {
+      round.to_fetch.push_back(blob.hash);
+    } else if (!round.verify_position.is_none() || round.verified_bucket == blob.hash.bytes.front() ||
                store_.is_damaged(blob.hash)) {
-      round.unread.push_back(blob.hash);
+      round.to_verify.push_back(blob.hash);
     }
   }
 }
 
-void Patrol::work(Round& round) {
-  if (is_held_) {
-    round.surplus.clear();
+void Scrubber::process_buckets(Round& round) {
+  if (is_deletion_suspended_) {
+    round.to_delete.clear();
   }
-  for (std::size_t count = 0; count < kRemovedInAStep && !round.surplus.empty(); ++count) {
-    store_.collect(take_one(round.surplus));
+  for (std::size_t count = 0; count < kDeletesPerStep && !round.to_delete.empty(); ++count) {
+    store_.collect(pop_hash(round.to_delete));
   }
-  for (std::size_t count = 0; count < kReadInAStep && !round.unread.empty(); ++count) {
-    if (const base::BlobHash hash = take_one(round.unread); store_.get(hash).empty()) {
-      round.missing.push_back(hash);
+  for (std::size_t count = 0; count < kVerificationsPerStep && !round.to_verify.empty(); ++count) {
+    if (const base::BlobHash hash = pop_hash(round.to_verify); store_.get(hash).empty()) {
+      round.to_fetch.push_back(hash);
     }
   }
-  if (!round.missing.empty() && (round.not_kept >= kMaxNotKept || !store_.has_room())) {
-    round.report.lacking += round.missing.size();
-    std::ranges::copy(std::exchange(round.missing, {}), std::back_inserter(round.lacking));
+  if (!round.to_fetch.empty() && (round.store_failures >= kMaxStoreFailures || !store_.has_free_space())) {
+    round.handle_request.missing += round.to_fetch.size();
+    std::ranges::copy(std::exchange(round.to_fetch, {}), std::back_inserter(round.unrepaired));
     round.is_refilling = false;  // A node with a full disk stays in service.
   }
-  for (; round.fetching < kFetchedAtOnce && !round.missing.empty(); ++round.fetching) {
-    const base::BlobHash hash = take_one(round.missing);
-    finder_.find(
-        hash, Finder::Purpose::round, kFetchPatience, ports_.now() + kFetchTime,
-        [this, &round, hash](const base::Result<Finder::Found>& found) { on_fetched(round, hash, found); });
+  for (; round.fetching < kMaxRoundFetches && !round.to_fetch.empty(); ++round.fetching) {
+    const base::BlobHash hash = pop_hash(round.to_fetch);
+    fetcher_.fetch(hash, Fetcher::Purpose::round, kFetchPeerTimeout, env_.now() + kFetchTimeout,
+                   [this, &round, hash](const base::Result<Fetcher::Fetched>& fetched) {
+                     on_fetched(round, hash, fetched);
+                   });
   }
 }
 
-void Patrol::on_fetched(Round& round, const base::BlobHash& hash, const base::Result<Finder::Found>& found) {
+void Scrubber::on_fetched(Round& round, const base::BlobHash& hash,
+                          const base::Result<Fetcher::Fetched>& fetched) {
   --round.fetching;
-  round.not_kept = found && !found->is_kept ? round.not_kept + 1 : 0;
-  if (found && found->is_kept) {
-    ++round.report.mended;
-    if (round.number <= refills_folder_ || std::ranges::binary_search(backlog_, hash)) {
+  round.store_failures = fetched && !fetched->is_stored ? round.store_failures + 1 : 0;
+  if (fetched && fetched->is_stored) {
+    ++round.handle_request.repaired;
+    if (round.number <= refill_round_ || std::ranges::binary_search(backlog_, hash)) {
       round.is_refilling = true;
     }
     return;
   }
-  ++round.report.lacking;
-  round.lacking.push_back(hash);
-  if (!found && round.not_found.size() < kMaxNotFound) {
+  ++round.handle_request.missing;
+  round.unrepaired.push_back(hash);
+  if (!fetched && round.not_found.size() < kMaxNotFound) {
     round.not_found.push_back(hash);
   }
 }
 
-void Patrol::end_round(Round round) {
+void Scrubber::end_round(Round round) {
   store_.end_collecting();
-  Report& report = round.report;
-  report.is_finished = true;
-  report.not_found = std::move(round.not_found);
+  ScrubReport& handle_request = round.handle_request;
+  handle_request.is_finished = true;
+  handle_request.not_found = std::move(round.not_found);
   finished_ = round.number;
-  backlog_ = std::move(round.lacking);
+  backlog_ = std::move(round.unrepaired);
   std::ranges::sort(backlog_);
   // Warn only if two rounds in a row miss blobs. In a single round, the cause may be a file that was just
   // deleted.
-  if (report.lacking > 0 && listed_.report.lacking > 0) {
-    ports_.warn(std::to_string(report.lacking) +
-                " chunks of files are missing here, and cannot be fetched now");
+  if (handle_request.missing > 0 && checked_.handle_request.missing > 0) {
+    env_.warn(std::to_string(handle_request.missing) +
+              " chunks of files are missing here, and cannot be fetched now");
   }
-  listed_ = {listed_.wanted, round.listed_for, report};
-  if (!round.read_for.is_none()) {
-    read_ = {read_.wanted, round.read_for, report};
+  checked_ = {checked_.requested, round.check_position, handle_request};
+  if (!round.verify_position.is_none()) {
+    verified_ = {verified_.requested, round.verify_position, handle_request};
   }
-  is_due_ = is_due_ || report.lacking > 0;
-  rests_until_ = ports_.now() + std::min<Time::duration>(kLongestRest, kRest + report.blobs * kRestPerBlob +
-                                                                           report.lacking * kRestPerLacking);
+  is_due_ = is_due_ || handle_request.missing > 0;
+  paused_until_ =
+      env_.now() + std::min<Time::duration>(kMaxPause, kMinPause + handle_request.blobs * kPausePerBlob +
+                                                           handle_request.missing * kPausePerMissingBlob);
 }
 
 }  // namespace parley::blobs

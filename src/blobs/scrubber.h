@@ -20,32 +20,32 @@ namespace parley::blobs {
 // Numbers the rounds of one process run, starting at 1.
 using RoundNumber = base::StrongId<struct RoundNumberTag>;
 
-class Patrol {
+class Scrubber {
  public:
-  Patrol(Store& store, Finder& finder, Ports& ports) : store_(store), finder_(finder), ports_(ports) {}
+  Scrubber(Store& store, Fetcher& fetcher, Environment& env) : store_(store), fetcher_(fetcher), env_(env) {}
 
   // Schedules a round, because the state and the store may differ. Before the first call, rounds run only on
   // explicit request.
-  void notice();
+  void schedule_round();
   // Call this when a node connects or disconnects. A scheduled round then starts without the usual pause.
-  void hurry() { is_hurried_ = true; }
+  void on_links_changed() { have_links_changed_ = true; }
   // Suspends or resumes the deletion of unreferenced blobs, for example during a backup.
-  void hold(bool is_held);
+  void suspend_deletion(bool is_suspended);
   // Returns the report of a finished round that satisfies `request`. If there is none, schedules such a round
   // and returns the progress of the running round.
-  [[nodiscard]] Report report(const Check& check);
+  [[nodiscard]] ScrubReport handle_request(const ScrubRequest& request);
   // The number of blobs that the last round could not repair. During a round, it is an estimate of how many
   // blobs remain to be fetched.
-  [[nodiscard]] std::uint64_t lacking() const;
+  [[nodiscard]] std::uint64_t missing_count() const;
 
   // Makes the next round begin without the usual pause, and returns that round's number.
   [[nodiscard]] RoundNumber request_round();
   [[nodiscard]] bool has_finished(RoundNumber round) const { return finished_ >= round; }
   // Returns the result of `round` or of a later round. Until there is one, returns the running round's
   // progress.
-  [[nodiscard]] Report report_of(RoundNumber round) const;
+  [[nodiscard]] ScrubReport report_of(RoundNumber round) const;
   // Whether a node has connected or disconnected since the latest round began.
-  [[nodiscard]] bool have_links_changed() const { return is_hurried_; }
+  [[nodiscard]] bool have_links_changed() const { return have_links_changed_; }
   // Whether the running round has found a source for blobs that this node has lacked for a while. Fetching a
   // blob that was uploaded a moment ago is normal replication lag, and does not count.
   [[nodiscard]] bool is_refilling() const { return round_ && round_->is_refilling; }
@@ -53,7 +53,7 @@ class Patrol {
   void check_folder();
 
   // Receives the result of Environment::read_referenced_blobs(), which is nullopt if the read failed.
-  void on_named(const std::optional<base::NamedBlobs>& named);
+  void on_referenced_blobs(const std::optional<base::ReferencedBlobs>& referenced);
   // Reads or removes at most a few blobs, so that other requests do not wait for a whole round.
   void step();
   [[nodiscard]] Time next_step_at() const;
@@ -61,56 +61,57 @@ class Patrol {
  private:
   struct Round {
     RoundNumber number;
-    base::Position listed_for;  // The highest position requested when the round began.
-    base::Position read_for;  // The same for requests to verify all blobs; none if there is no such request.
-    std::optional<unsigned> scrubbed;  // The bucket whose periodic verification falls into this round.
-    Report report;
-    unsigned next_shelf = 0;
-    unsigned not_kept = 0;   // Consecutive fetched blobs that could not be stored.
-    bool is_asking = false;  // The round is waiting for on_referenced_blobs().
+    base::Position check_position;  // The highest position requested when the round began.
+    base::Position
+        verify_position;  // The same for requests to verify all blobs; none if there is no such request.
+    std::optional<unsigned> verified_bucket;  // The bucket whose periodic verification falls into this round.
+    ScrubReport handle_request;
+    unsigned next_bucket = 0;
+    unsigned store_failures = 0;    // Consecutive fetched blobs that could not be stored.
+    bool is_reading_state = false;  // The round is waiting for on_referenced_blobs().
     bool is_refilling = false;
-    std::vector<base::BlobHash> lacking;  // Blobs that the round has failed to repair.
+    std::vector<base::BlobHash> unrepaired;  // Blobs that the round has failed to repair.
     // Those of `unrepaired` that no node supplied, at most kMaxNotFound.
     std::vector<base::BlobHash> not_found;
     // The remaining work for the current group of buckets.
-    std::vector<base::BlobHash> surplus;
-    std::vector<base::BlobHash> unread;
-    std::vector<base::BlobHash> missing;
+    std::vector<base::BlobHash> to_delete;
+    std::vector<base::BlobHash> to_verify;
+    std::vector<base::BlobHash> to_fetch;
     std::size_t fetching = 0;
 
-    [[nodiscard]] bool is_between_shelves() const {
-      return !is_asking && surplus.empty() && unread.empty() && missing.empty() && fetching == 0;
+    [[nodiscard]] bool is_between_buckets() const {
+      return !is_reading_state && to_delete.empty() && to_verify.empty() && to_fetch.empty() && fetching == 0;
     }
   };
   // The highest position for which one kind of round was requested and finished, and the latest report.
-  struct Checks {
-    base::Position wanted;
-    base::Position done;
-    Report report;
+  struct RequestProgress {
+    base::Position requested;
+    base::Position finished;
+    ScrubReport handle_request;
   };
 
   void begin_round();
-  void work(Round& round);
-  void on_fetched(Round& round, const base::BlobHash& hash, const base::Result<Finder::Found>& found);
+  void process_buckets(Round& round);
+  void on_fetched(Round& round, const base::BlobHash& hash, const base::Result<Fetcher::Fetched>& fetched);
   void end_round(Round round);
 
   Store& store_;
-  Finder& finder_;
-  Ports& ports_;
+  Fetcher& fetcher_;
+  Environment& env_;
   std::optional<Round> round_;
-  Checks listed_;  // For all rounds.
-  Checks read_;    // For rounds that verify the contents of all blobs.
+  RequestProgress checked_;   // For all rounds.
+  RequestProgress verified_;  // For rounds that verify the contents of all blobs.
   RoundNumber begun_;
   RoundNumber finished_;
   RoundNumber requested_;
-  RoundNumber refills_folder_;           // The last round that fetches into an emptied folder.
+  RoundNumber refill_round_;             // The last round that fetches into an emptied folder.
   std::vector<base::BlobHash> backlog_;  // The blobs that the last round failed to repair, sorted.
   bool is_due_ = false;
-  bool is_hurried_ = false;
-  bool is_held_ = false;
-  Time rests_until_;
-  Time scrubs_at_ = Time::max();
-  unsigned scrubs_next_ = 0;
+  bool have_links_changed_ = false;
+  bool is_deletion_suspended_ = false;
+  Time paused_until_;
+  Time next_verification_at_ = Time::max();
+  unsigned next_verified_bucket_ = 0;
 };
 
 }  // namespace parley::blobs

@@ -18,10 +18,10 @@ namespace parley::blobs {
 inline constexpr const char* kFolder = "blobs";
 
 // Whether `name`, an entry of the blobs folder, belongs to the store: a bucket or a cluster marker file.
-[[nodiscard]] bool is_in_store(const std::string& name);
+[[nodiscard]] bool is_store_entry(const std::string& name);
 [[nodiscard]] Blob make_blob(std::string data);
 // Whether the blob's data is not empty and matches its hash.
-[[nodiscard]] bool is_whole(const Blob& blob);
+[[nodiscard]] bool is_intact(const Blob& blob);
 
 class Store {
  public:
@@ -33,20 +33,20 @@ class Store {
   [[nodiscard]] wal::DiskResult<void> put(const Blob& blob);
   // Like put(), but refuses a new blob if it would use the free space that is reserved for the log and the
   // state.
-  [[nodiscard]] Kept keep(const Blob& blob);
-  [[nodiscard]] bool has_room();
+  [[nodiscard]] PutResult put_if_space(const Blob& blob);
+  [[nodiscard]] bool has_free_space();
   // Returns an empty payload if the blob is missing or damaged. A damaged blob stays on disk until a good
   // copy replaces it, because it may be the only copy left.
   [[nodiscard]] base::Payload get(const base::BlobHash& hash);
   [[nodiscard]] bool is_damaged(const base::BlobHash& hash) const { return damaged_.contains(hash); }
   // Returns the sorted hashes of the blobs in a bucket. Also deletes a temporary file that a crash has left
   // there.
-  [[nodiscard]] std::vector<base::BlobHash> list(unsigned shelf);
+  [[nodiscard]] std::vector<base::BlobHash> list(unsigned bucket);
 
   // Garbage collection (rule 21). collect() deletes a blob only between begin_collecting() and
   // end_collecting(), and only if the blob has not been put since begin_collecting().
-  void begin_collecting() { spared_.emplace(); }
-  void end_collecting() { spared_.reset(); }
+  void begin_collecting() { recently_put_.emplace(); }
+  void end_collecting() { recently_put_.reset(); }
   void collect(const base::BlobHash& hash);
 
   // Creates a marker file that assigns the folder to this cluster. Returns whether unreferenced blobs may be
@@ -61,21 +61,21 @@ class Store {
   [[nodiscard]] wal::DiskResult<void> unclaim(const base::ClusterId& cluster_id);
 
   // Returns and clears the most recent warning for the operator. The result is empty if there is none.
-  [[nodiscard]] std::string take_trouble();
+  [[nodiscard]] std::string take_warning();
 
  private:
-  [[nodiscard]] std::string shelf_path(unsigned shelf) const;
+  [[nodiscard]] std::string bucket_path(unsigned bucket) const;
   [[nodiscard]] std::string path_of(const base::BlobHash& hash) const;
   [[nodiscard]] wal::DiskResult<void> write(const Blob& blob);
 
   wal::FileSystem& files_;
   const std::string data_folder_;
   const std::string folder_;
-  std::bitset<base::kShelves> durable_shelves_;
-  std::optional<std::set<base::BlobHash>> spared_;
+  std::bitset<base::kBucketCount> durable_buckets_;
+  std::optional<std::set<base::BlobHash>> recently_put_;
   std::set<base::BlobHash> damaged_;
-  std::string mark_;  // The marker file that claim() last found or created; empty if there is none.
-  std::string trouble_;
+  std::string marker_name_;  // The marker file that claim() last found or created; empty if there is none.
+  std::string warning_;
 };
 
 }  // namespace parley::blobs

@@ -10,39 +10,41 @@
 
 namespace parley::blobs {
 
-class Spreader {
+class Replicator {
  public:
-  Spreader(Store& store, Ports& ports) : store_(store), ports_(ports) {}
+  Replicator(Store& store, Environment& env) : store_(store), env_(env) {}
 
   void put(const Blob& blob, Time deadline, PutDone done);
-  void on_kept(base::NodeId from, AskId ask, Kept kept);
+  void on_put_result(base::NodeId from, CorrelationId correlation_id, PutResult put_result);
   // Handles the response to a probe. If the PutRequest that was sent before the probe is still unanswered, it
   // was lost, and the next step() sends it again.
-  void on_probed(base::NodeId from, AskId ask) { unanswered_[from].erase(ask); }
+  void on_probe_response(base::NodeId from, CorrelationId correlation_id) {
+    in_flight_[from].erase(correlation_id);
+  }
   void step();
-  [[nodiscard]] bool is_idle() const { return spreads_.empty(); }
+  [[nodiscard]] bool is_idle() const { return uploads_.empty(); }
 
  private:
-  struct Spread {
+  struct Upload {
     Blob blob;
     Time deadline;
     PutDone done;  // Null once the result is reported; slower nodes may still be sent the blob.
-    std::map<base::NodeId, Kept> answers;
+    std::map<base::NodeId, PutResult> results;
   };
-  struct Sent {
+  struct InFlight {
     std::size_t size_bytes = 0;
-    Time probed_at;  // When to send the next probe.
+    Time next_probe_at;  // When to send the next probe.
   };
 
   // Sends the node as many pending blobs as its window allows, starting with those that still lack a quorum.
-  void offer(base::NodeId to);
+  void send_pending(base::NodeId to);
   // Returns the result of the upload, or nullopt if it is not decided yet.
-  [[nodiscard]] std::optional<base::Result<void>> outcome(const Spread& spread);
+  [[nodiscard]] std::optional<base::Result<void>> quorum_result(const Upload& upload);
 
   Store& store_;
-  Ports& ports_;
-  std::map<AskId, Spread> spreads_;  // Oldest first.
-  std::map<base::NodeId, std::map<AskId, Sent>> unanswered_;
+  Environment& env_;
+  std::map<CorrelationId, Upload> uploads_;  // Oldest first.
+  std::map<base::NodeId, std::map<CorrelationId, InFlight>> in_flight_;
 };
 
 }  // namespace parley::blobs

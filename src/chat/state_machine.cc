@@ -26,19 +26,20 @@ namespace {
 
 constexpr std::size_t kWriterCacheRows = 100'000;  // For each of the two generations of each cache.
 // A checkpoint runs in the background only if it has more than this much to copy.
-constexpr std::uint64_t kLongMoveBytes = 1024 * 1024;
+constexpr std::uint64_t kMinBackgroundCheckpointBytes = 1024 * 1024;
 // Once SQLite's WAL is this many times larger than the checkpoint threshold, a checkpoint waits for readers.
-constexpr int kFallbackFactor = 8;
+constexpr int kBlockingCheckpointFactor = 8;
 
 std::unexpected<StateError> failed(StateError error) { return std::unexpected(std::move(error)); }
 
 }  // namespace
 
 struct StateMachine::State {
-  State(std::unique_ptr<SQLite::Database> opened, StateOptions given, const FormatLimits& with)
-      : options(std::move(given)),
+  State(std::unique_ptr<SQLite::Database> opened, StateOptions state_options,
+        const FormatLimits& format_limits)
+      : options(std::move(state_options)),
         db(std::move(opened)),
-        limits(with),
+        limits(format_limits),
         store(*db, kWriterCacheRows),
         hasher(*db, store.hints) {
     sqlite3_wal_hook(
@@ -53,23 +54,23 @@ struct StateMachine::State {
 
   void on_wal_grown(int frames) {
     if (frames < wal_frames) {  // SQLite has restarted its WAL, so all earlier frames were checkpointed.
-      begin_wal();
+      on_wal_restarted();
     }
     wal_frames = frames;
   }
-  void begin_wal() {
+  void on_wal_restarted() {
     wal_frames = 0;
     checkpointed_frames = 0;
     waited_at_frames = 0;
-    ++wal_number;
+    ++wal_generation;
   }
 
   // Runs `work` and converts its exceptions to a StateError. On any error, rolls back all changes since the
   // last commit.
   template <class Work>
-  auto guarded(Work work) -> StateResult<decltype(work())> {
-    if (broken) {
-      return failed(*broken);
+  auto run_or_roll_back(Work work) -> StateResult<decltype(work())> {
+    if (fatal_error) {
+      return failed(*fatal_error);
     }
     StateError error;
     try {
@@ -79,22 +80,22 @@ struct StateMachine::State {
       } else {
         return work();
       }
-    } catch (const SQLite::Exception& thrown) {
-      const Failure failure = describe(thrown);
+    } catch (const SQLite::Exception& exception) {
+      const SqliteFailure failure = to_failure(exception);
       error = failure.error;
       if (failure.sync_failed) {
-        broken = error;
+        fatal_error = error;
       }
-    } catch (const StateFailure& thrown) {
-      error = thrown.error;
+    } catch (const StateException& exception) {
+      error = exception.error;
     }
-    take_back();
+    roll_back();
     return failed(std::move(error));
   }
 
   // Runs a step of copying the state. An error cancels the copy, but does not roll back the state.
   template <class Work>
-  auto copying(Work work) -> StateResult<decltype(work())> {
+  auto run_copy_step(Work work) -> StateResult<decltype(work())> {
     StateError error;
     try {
       if constexpr (std::is_void_v<decltype(work())>) {
@@ -103,10 +104,10 @@ struct StateMachine::State {
       } else {
         return work();
       }
-    } catch (const SQLite::Exception& thrown) {
-      error = describe(thrown).error;
-    } catch (const StateFailure& thrown) {
-      error = thrown.error;
+    } catch (const SQLite::Exception& exception) {
+      error = to_failure(exception).error;
+    } catch (const StateException& exception) {
+      error = exception.error;
     }
     copy.reset();
     return failed(std::move(error));
@@ -114,62 +115,64 @@ struct StateMachine::State {
 
   // Runs `query` for a method that cannot return an error. Keeps any error in `fatal_error`, so that the next
   // method that can return an error reports it.
-  template <class Look>
-  auto looked_up(Look look) -> StateResult<decltype(look())> {
-    auto answer = guarded(look);
-    if (!answer && !broken) {
-      broken = answer.error();
+  template <class Work>
+  auto query_or_defer_error(Work query) -> StateResult<decltype(query())> {
+    auto value = run_or_roll_back(query);
+    if (!value && !fatal_error) {
+      fatal_error = value.error();
     }
-    return answer;
+    return value;
   }
 
-  void begin() {
+  void begin_transaction() {
     if (!in_transaction) {
       db->exec("BEGIN IMMEDIATE");
       in_transaction = true;
     }
   }
 
-  void take_back() {
+  void roll_back() {
     try {
       if (sqlite3_get_autocommit(db->getHandle()) == 0) {
         db->exec("ROLLBACK");
       }
       in_transaction = false;
       reload();
-    } catch (const SQLite::Exception& thrown) {
-      broken = describe(thrown).error;
-    } catch (const StateFailure& thrown) {
-      broken = thrown.error;
+    } catch (const SQLite::Exception& exception) {
+      fatal_error = to_failure(exception).error;
+    } catch (const StateException& exception) {
+      fatal_error = exception.error;
     }
     uncommitted = 0;
   }
 
   void reload() {
     store.reload();
-    hasher.begin_with(store.row, store.state_rows.load_hash());
+    hasher.reset(store.state_row, store.state_row_table.load_hash());
   }
 
   [[nodiscard]] std::string file() const { return sqlite3_db_filename(db->getHandle(), nullptr); }
 
   // Starts to verify page checksums. A release without checksums does not update the stored hash either, so
   // the stored checksums are trusted only if the stored hash is up to date.
-  void begin_checking() {
+  void begin_verifying_pages() {
     if (!options.disk) {
       return;
     }
-    options.disk->begin_checking(file(), store.state_rows.load_hash().position == store.row.applied);
+    options.disk->begin_checking(file(),
+                                 store.state_row_table.load_hash().position == store.state_row.applied);
     // Drops the cached pages, which were read without verification.
     sqlite3_db_release_memory(db->getHandle());
   }
 
-  void advance(Position position, const Stamp* stamp) {
-    base::ensure(position == store.row.applied.next(), "entries are applied without a gap");
-    begin();
-    store.row.applied = position;
-    if (stamp != nullptr) {
-      store.row.stamp.cluster_time_ms = std::max(store.row.stamp.cluster_time_ms, stamp->cluster_time_ms);
-      store.row.stamp.wall_unix_ms = stamp->wall_unix_ms;
+  void advance(Position position, const Timestamp* timestamp) {
+    base::ensure(position == store.state_row.applied.next(), "entries are applied without a gap");
+    begin_transaction();
+    store.state_row.applied = position;
+    if (timestamp != nullptr) {
+      store.state_row.timestamp.cluster_time_ms =
+          std::max(store.state_row.timestamp.cluster_time_ms, timestamp->cluster_time_ms);
+      store.state_row.timestamp.wall_unix_ms = timestamp->wall_unix_ms;
     }
     ++uncommitted;
   }
@@ -178,9 +181,9 @@ struct StateMachine::State {
     if (uncommitted == 0) {
       return;
     }
-    begin();
-    store.write_behind();
-    store.state_rows.store(store.row, hasher.of(store.row).value_or(StateHash{}));
+    begin_transaction();
+    store.flush_pending_rows();
+    store.state_row_table.store(store.state_row, hasher.state_hash(store.state_row).value_or(StateHash{}));
     db->exec("COMMIT");
     in_transaction = false;
     uncommitted = 0;
@@ -190,20 +193,20 @@ struct StateMachine::State {
   // SQLite has also synced the file.
   bool checkpoint(int mode) {
     int frames = 0;
-    int done = 0;
-    const int code = sqlite3_wal_checkpoint_v2(db->getHandle(), nullptr, mode, &frames, &done);
+    int copied_frames = 0;
+    const int code = sqlite3_wal_checkpoint_v2(db->getHandle(), nullptr, mode, &frames, &copied_frames);
     if (code != SQLITE_OK && (code & 0xff) != SQLITE_BUSY) {
       throw SQLite::Exception(db->getHandle(), code);
     }
     wal_frames = std::max(0, frames);
-    checkpointed_frames = std::max(0, done);
+    checkpointed_frames = std::max(0, copied_frames);
     if (code == SQLITE_OK && mode == SQLITE_CHECKPOINT_TRUNCATE) {
-      begin_wal();
+      on_wal_restarted();
     }
-    if (code != SQLITE_OK || frames != done) {
+    if (code != SQLITE_OK || frames != copied_frames) {
       return false;
     }
-    checkpointed = store.row.applied;
+    checkpointed = store.state_row.applied;
     return true;
   }
 
@@ -212,51 +215,55 @@ struct StateMachine::State {
   // SQLite 3.40 corrupts the database if the WAL restarts just as another connection starts a checkpoint.
   // SQLite restarts only a WAL that is fully checkpointed. To rule that out, a background checkpoint starts
   // only while frames remain to be copied, and no other checkpoint runs at the same time.
-  bool begin_move() {
-    base::ensure(!moving && wal_frames > checkpointed_frames, "a WAL cannot begin anew under a move");
+  bool start_background_checkpoint() {
+    base::ensure(!background_checkpoint && wal_frames > checkpointed_frames,
+                 "a WAL cannot begin anew under a move");
     try {
-      moving = Moving{.position = store.row.applied,
-                      .frames = wal_frames,
-                      .wal_number = wal_number,
-                      .moved = std::async(std::launch::async, [to = options] { return move_wal(to); })};
+      background_checkpoint = BackgroundCheckpoint{.position = store.state_row.applied,
+                                                   .frames = wal_frames,
+                                                   .wal_generation = wal_generation,
+                                                   .result = std::async(std::launch::async, [to = options] {
+                                                     return checkpoint_on_new_connection(to);
+                                                   })};
     } catch (const std::system_error&) {
       return false;
     }
-    left_frames = wal_frames - checkpointed_frames;
+    frames_at_background_start = wal_frames - checkpointed_frames;
     return true;
   }
   // Whether the next checkpoint should run in the background. New commits arrive during a background
   // checkpoint, but normally add fewer frames than it copies. The remainder thus shrinks with each round,
   // until the apply thread can copy it quickly. If a round fails to halve the remainder, further rounds would
   // not help, so the apply thread copies it now.
-  [[nodiscard]] bool is_worth_a_thread(bool has_moved) const {
-    const int left = wal_frames - checkpointed_frames;
-    return options.has_checkpoints_beside && wal_has(kLongMoveBytes, checkpointed_frames) &&
-           (!has_moved || left < left_frames / 2);
+  [[nodiscard]] bool should_checkpoint_in_background(bool made_progress) const {
+    const int remaining_frames = wal_frames - checkpointed_frames;
+    return options.uses_background_checkpoints &&
+           wal_exceeds(kMinBackgroundCheckpointBytes, checkpointed_frames) &&
+           (!made_progress || remaining_frames < frames_at_background_start / 2);
   }
   // Collects the result of the background checkpoint. Returns whether it copied further frames of the current
   // WAL.
-  bool end_move() {
-    Moving done = *std::exchange(moving, std::nullopt);
-    const WalMoved moved = done.moved.get();
-    if (moved.failure) {
-      if (moved.failure->sync_failed) {
-        broken = moved.failure->error;
+  bool finish_background_checkpoint() {
+    BackgroundCheckpoint finished = *std::exchange(background_checkpoint, std::nullopt);
+    const CheckpointResult outcome = finished.result.get();
+    if (outcome.failure) {
+      if (outcome.failure->sync_failed) {
+        fatal_error = outcome.failure->error;
       }
-      throw StateFailure{moved.failure->error};
+      throw StateException{outcome.failure->error};
     }
-    if (moved.frames >= done.frames) {
-      checkpointed = std::max(checkpointed, done.position);
+    if (outcome.frames >= finished.frames) {
+      checkpointed = std::max(checkpointed, finished.position);
     }
-    if (done.wal_number != wal_number || moved.frames <= checkpointed_frames) {
+    if (finished.wal_generation != wal_generation || outcome.frames <= checkpointed_frames) {
       return false;
     }
-    checkpointed_frames = moved.frames;
+    checkpointed_frames = outcome.frames;
     return true;
   }
 
   // Whether the frames after `since_frame` take more than `size_bytes`.
-  [[nodiscard]] bool wal_has(std::uint64_t size_bytes, int since_frame) const {
+  [[nodiscard]] bool wal_exceeds(std::uint64_t size_bytes, int since_frame) const {
     return static_cast<std::uint64_t>(std::max(0, wal_frames - since_frame)) * page_size_bytes > size_bytes;
   }
 
@@ -266,26 +273,26 @@ struct StateMachine::State {
   Store store;
   StateHasher hasher;
   // Set after a failed sync, rollback or query_or_defer_error(). The file must then be reopened.
-  std::optional<StateError> broken;
+  std::optional<StateError> fatal_error;
   bool in_transaction = false;
   std::uint64_t uncommitted = 0;
   Position checkpointed;
   int wal_frames = 0;
   int checkpointed_frames = 0;
-  int waited_at_frames = 0;      // The size of the WAL when a checkpoint last waited for readers.
-  int left_frames = 0;           // The frames left to copy when the last background checkpoint began.
-  std::uint64_t wal_number = 0;  // Increases each time that SQLite restarts its WAL.
+  int waited_at_frames = 0;            // The size of the WAL when a checkpoint last waited for readers.
+  int frames_at_background_start = 0;  // The frames left to copy when the last background checkpoint began.
+  std::uint64_t wal_generation = 0;    // Increases each time that SQLite restarts its WAL.
   std::uint64_t page_size_bytes = 0;
   std::optional<StateCopy> copy;  // Reads from `db`, so it must be destroyed before `db`.
-  struct Moving {
+  struct BackgroundCheckpoint {
     Position position;  // The applied position that the first `frames` frames of the WAL contain.
     int frames = 0;
-    std::uint64_t wal_number = 0;
-    std::future<WalMoved> moved;
+    std::uint64_t wal_generation = 0;
+    std::future<CheckpointResult> result;
   };
   // Declared last, so that the destructor waits for the checkpoint thread before it destroys any other
   // member.
-  std::optional<Moving> moving;
+  std::optional<BackgroundCheckpoint> background_checkpoint;
 };
 
 StateMachine::StateMachine(std::unique_ptr<State> state) : state_(std::move(state)) {}
@@ -300,108 +307,109 @@ StateResult<std::unique_ptr<StateMachine>> StateMachine::open_for_test(StateOpti
   try {
     auto db = open_for_writing(options);
     prepare_schema(*db);
-    require_not_given_up(*db);
+    require_not_diverged(*db);
     auto state = std::make_unique<State>(std::move(db), std::move(options), limits);
     state->reload();
-    state->begin_checking();
+    state->begin_verifying_pages();
     // A reader from before the file was reopened may still hold a read snapshot, which can block this
     // checkpoint. The next checkpoint then does the remaining work.
     (void)state->checkpoint(SQLITE_CHECKPOINT_PASSIVE);
     return std::unique_ptr<StateMachine>(new StateMachine(std::move(state)));
-  } catch (const SQLite::Exception& thrown) {
-    return failed(describe(thrown).error);
-  } catch (const StateFailure& thrown) {
-    return failed(thrown.error);
+  } catch (const SQLite::Exception& exception) {
+    return failed(to_failure(exception).error);
+  } catch (const StateException& exception) {
+    return failed(exception.error);
   }
 }
 
-Position StateMachine::applied() const { return state_->store.row.applied; }
+Position StateMachine::applied() const { return state_->store.state_row.applied; }
 Position StateMachine::checkpointed() const { return state_->checkpointed; }
 StateFormat StateMachine::format() const { return state_->store.format; }
-Stamp StateMachine::last_stamp() const { return state_->store.row.stamp; }
+Timestamp StateMachine::last_timestamp() const { return state_->store.state_row.timestamp; }
 std::uint64_t StateMachine::uncommitted_entries() const { return state_->uncommitted; }
 
 std::optional<base::ClusterId> StateMachine::cluster_id() const {
-  const auto& id = state_->store.row.cluster_id;
+  const auto& id = state_->store.state_row.cluster_id;
   return id.is_none() ? std::nullopt : std::optional(id);
 }
 
 std::optional<TokenKey> StateMachine::token_key() const {
-  const StateRow& row = state_->store.row;
+  const StateRow& row = state_->store.state_row;
   return row.cluster_id.is_none() ? std::nullopt : std::optional(derive_token_key(row.seed));
 }
 
-std::string StateMachine::seed() const { return state_->store.row.seed; }
+std::string StateMachine::seed() const { return state_->store.state_row.seed; }
 
-StateResult<void> StateMachine::apply_founding(Position position, const base::ClusterId& cluster_id,
-                                               std::string_view state_seed) {
+StateResult<void> StateMachine::apply_bootstrap(Position position, const base::ClusterId& cluster_id,
+                                                std::string_view state_seed) {
   base::ensure(!cluster_id.is_none() && !state_seed.empty(), "a founding entry has cluster id and seed");
-  return state_->guarded([&] {
+  return state_->run_or_roll_back([&] {
     state_->advance(position, nullptr);
-    state_->store.row.cluster_id = cluster_id;
-    state_->store.row.seed = state_seed;
+    state_->store.state_row.cluster_id = cluster_id;
+    state_->store.state_row.seed = state_seed;
   });
 }
 
-StateResult<void> StateMachine::apply_nothing(Position position) {
-  return state_->guarded([&] { state_->advance(position, nullptr); });
+StateResult<void> StateMachine::apply_no_op(Position position) {
+  return state_->run_or_roll_back([&] { state_->advance(position, nullptr); });
 }
 
-StateResult<void> StateMachine::go_on_as(const base::ClusterId& cluster_id, Position position) {
+StateResult<void> StateMachine::reassign_to_cluster(const base::ClusterId& cluster_id, Position position) {
   base::ensure(position > applied(), "positions only go on");
-  return state_->guarded([&] {
-    state_->store.row.applied = Position(position.value() - 1);
+  return state_->run_or_roll_back([&] {
+    state_->store.state_row.applied = Position(position.value() - 1);
     state_->advance(position, nullptr);
-    state_->store.row.cluster_id = cluster_id;
+    state_->store.state_row.cluster_id = cluster_id;
   });
 }
 
-StateResult<Applied> StateMachine::apply(Position position, const Stamp& stamp, std::string_view command) {
+StateResult<AppliedCommand> StateMachine::apply(Position position, const Timestamp& timestamp,
+                                                std::string_view command) {
   const auto decoded = decode_command(command);
   if (!decoded) {
     return failed({.what = "entry " + std::to_string(position.value()) + ": " + decoded.error(),
                    .is_newer_format = true});
   }
-  return state_->guarded([&] {
-    state_->advance(position, &stamp);
-    if (const StateFormat needed = format_of(*decoded); needed > state_->store.format) {
+  return state_->run_or_roll_back([&] {
+    state_->advance(position, &timestamp);
+    if (const StateFormat needed = required_format(*decoded); needed > state_->store.format) {
       raise_format(*state_->db, std::exchange(state_->store.format, needed), needed);
     }
-    Turn turn(state_->store, state_->limits, position);
-    Applied applied{.result = turn.run(*decoded), .events = turn.take_events()};
+    CommandExecutor executor(state_->store, state_->limits, position);
+    AppliedCommand applied{.result = executor.run(*decoded), .events = executor.take_events()};
     if (std::holds_alternative<CompareStates>(*decoded)) {
-      state_->store.write_behind();
-      state_->hasher.note(state_->store.row);
+      state_->store.flush_pending_rows();
+      state_->hasher.request_recount(state_->store.state_row);
     }
     return applied;
   });
 }
 
 StateResult<void> StateMachine::commit() {
-  return state_->guarded([&] { state_->commit(); });
+  return state_->run_or_roll_back([&] { state_->commit(); });
 }
 
 StateResult<bool> StateMachine::checkpoint_if_due() {
-  return state_->guarded([&] {
+  return state_->run_or_roll_back([&] {
     State& state = *state_;
     const std::uint64_t limit = state.options.checkpoint_wal_size_bytes;
-    if (state.moving && !wants_commit()) {
+    if (state.background_checkpoint && !is_background_checkpoint_done()) {
       return false;
     }
-    const bool has_moved = state.moving && state.end_move();
-    if (state.uncommitted != 0 || !(has_moved || state.wal_has(limit, state.checkpointed_frames))) {
+    const bool made_progress = state.background_checkpoint && state.finish_background_checkpoint();
+    if (state.uncommitted != 0 || !(made_progress || state.wal_exceeds(limit, state.checkpointed_frames))) {
       // A checkpoint cannot run inside a transaction.
       return false;
     }
     // A passive checkpoint does not wait for readers. However, it cannot copy frames that are newer than a
     // read snapshot, and SQLite cannot restart a WAL that is being read. If the WAL has grown very large, the
     // checkpoint therefore waits for the readers. No reader holds a snapshot for longer than 1 s.
-    const bool must_shrink =
-        state.wal_has(limit * kFallbackFactor, 0) && state.wal_has(limit, state.waited_at_frames);
+    const bool must_shrink = state.wal_exceeds(limit * kBlockingCheckpointFactor, 0) &&
+                             state.wal_exceeds(limit, state.waited_at_frames);
     if (must_shrink) {
       // The wait may be unsuccessful, so do not wait again until the WAL has grown by another `limit` bytes.
       state.waited_at_frames = state.wal_frames;
-    } else if (state.is_worth_a_thread(has_moved) && state.begin_move()) {
+    } else if (state.should_checkpoint_in_background(made_progress) && state.start_background_checkpoint()) {
       return false;
     }
     return state.checkpoint(must_shrink ? SQLITE_CHECKPOINT_TRUNCATE : SQLITE_CHECKPOINT_PASSIVE);
@@ -410,7 +418,7 @@ StateResult<bool> StateMachine::checkpoint_if_due() {
 
 StateResult<void> StateMachine::begin_copy(const std::string& path) {
   base::ensure(!state_->copy, "one copy at a time");
-  return state_->copying([&] {
+  return state_->run_copy_step([&] {
     StateOptions to = state_->options;
     to.path = path;
     state_->copy.emplace(*state_->db, to);
@@ -419,80 +427,84 @@ StateResult<void> StateMachine::begin_copy(const std::string& path) {
 
 StateResult<std::optional<Position>> StateMachine::copy_some(int max_pages) {
   base::ensure(state_->copy.has_value(), "a copy was begun, and has not ended");
-  return state_->copying([&]() -> std::optional<Position> {
+  return state_->run_copy_step([&]() -> std::optional<Position> {
     if (state_->in_transaction || !state_->copy->step(max_pages)) {
       return std::nullopt;
     }
     state_->copy.reset();
-    return state_->store.row.applied;
+    return state_->store.state_row.applied;
   });
 }
 
 std::uint64_t StateMachine::size_bytes() const {
-  const auto pages = state_->looked_up(
+  const auto pages = state_->query_or_defer_error(
       [&] { return static_cast<std::uint64_t>(state_->db->execAndGet("PRAGMA page_count").getInt64()); });
   return pages.value_or(0) * state_->page_size_bytes;
 }
 
 std::uint64_t StateMachine::reusable_bytes() const {
-  const auto pages = state_->looked_up(
+  const auto pages = state_->query_or_defer_error(
       [&] { return static_cast<std::uint64_t>(state_->db->execAndGet("PRAGMA freelist_count").getInt64()); });
   return pages.value_or(0) * state_->page_size_bytes;
 }
 
-bool StateMachine::wants_commit() const {
-  return state_->moving &&
-         state_->moving->moved.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
+bool StateMachine::is_background_checkpoint_done() const {
+  return state_->background_checkpoint &&
+         state_->background_checkpoint->result.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
 }
 
 bool StateMachine::is_copying() const { return state_->copy.has_value(); }
 bool StateMachine::is_damaged() const {
   return state_->options.disk && state_->options.disk->is_damaged(state_->file());
 }
-void StateMachine::drop_copy() { state_->copy.reset(); }
+void StateMachine::cancel_copy() { state_->copy.reset(); }
 
 std::optional<StateHash> StateMachine::hash() const {
-  auto hash = state_->hasher.of(state_->store.row);
+  auto hash = state_->hasher.state_hash(state_->store.state_row);
   if (hash) {
-    hash->value += state_->store.hash_behind();
+    hash->value += state_->store.pending_rows_hash();
   }
   return hash;
 }
 
-StateResult<Recount> StateMachine::recount_some(int max_rows) {
-  return state_->guarded([&] { return state_->hasher.recount(max_rows); });
+StateResult<RehashStatus> StateMachine::rehash_some(int max_rows) {
+  return state_->run_or_roll_back([&] { return state_->hasher.recount(max_rows); });
 }
 
-bool StateMachine::wants_recount() const { return state_->hasher.wants_recount(); }
-std::vector<CountedState> StateMachine::take_counted() { return state_->hasher.take_counted(); }
+bool StateMachine::needs_rehash() const { return state_->hasher.wants_recount(); }
+std::vector<RecomputedHash> StateMachine::take_recomputed_hashes() {
+  return state_->hasher.take_recount_results();
+}
 
-StateResult<void> StateMachine::give_up() {
-  return state_->guarded([&] {
+StateResult<void> StateMachine::mark_diverged() {
+  return state_->run_or_roll_back([&] {
     State& state = *state_;
-    state.begin();
-    state.store.write_behind();
-    state.store.state_rows.store(state.store.row, {.version = kGivenUp});
+    state.begin_transaction();
+    state.store.flush_pending_rows();
+    state.store.state_row_table.store(state.store.state_row, {.version = kDivergedHashVersion});
     state.db->exec("COMMIT");
     state.in_transaction = false;
     state.uncommitted = 0;
-    state.moving.reset();
+    state.background_checkpoint.reset();
     // Without a checkpoint, a power loss could undo the mark, and the file would appear valid again.
     (void)state.checkpoint(SQLITE_CHECKPOINT_PASSIVE);
   });
 }
 
 bool StateMachine::has_sweep_work() const {
-  const auto answer = state_->looked_up([&] { return chat::has_sweep_work(state_->store, state_->limits); });
-  return answer.value_or(false);
+  const auto value =
+      state_->query_or_defer_error([&] { return chat::has_sweep_work(state_->store, state_->limits); });
+  return value.value_or(false);
 }
 
-bool StateMachine::take_news_of_blobs() {
-  return state_->looked_up([&] { return state_->store.files.take_news(); }).value_or(false);
+bool StateMachine::take_blobs_changed() {
+  return state_->query_or_defer_error([&] { return state_->store.files.take_blobs_changed(); })
+      .value_or(false);
 }
 
 std::optional<std::int64_t> StateMachine::next_expiry_cluster_time_ms() const {
-  const auto answer = state_->looked_up([&] { return next_expiry_ms(state_->store); });
-  return answer.value_or(std::nullopt);
+  const auto value = state_->query_or_defer_error([&] { return next_expiry_ms(state_->store); });
+  return value.value_or(std::nullopt);
 }
 
 }  // namespace parley::chat

@@ -6,7 +6,7 @@
 
 int main(int argc, char** argv) {
   parley::cli::use_utf8();
-  parley::base::use_system_names();
-  parley::tls::keep_library_at_exit();
+  parley::base::use_system_dns_resolver();
+  parley::tls::disable_openssl_exit_cleanup();
   return static_cast<int>(parley::cli::run(argc, argv));
 }

@@ -17,75 +17,78 @@
 
 namespace parley::client {
 
-struct Admin::Line {
+struct AdminClient::Transport {
   std::shared_ptr<grpc::Channel> channel;
   std::unique_ptr<v1::ClusterService::Stub> cluster;
 };
 
-std::expected<Admin, int> Admin::connect(const std::string& data_folder) {
-  const auto socket = base::connect_locally(data_folder, base::kAdminSocketName);
+std::expected<AdminClient, int> AdminClient::connect(const std::string& data_folder) {
+  const auto socket = base::connect_to_unix_socket(data_folder, base::kAdminSocketName);
   if (!socket) {
     return std::unexpected(socket.error());
   }
-  auto line = std::make_unique<Line>();
+  auto transport = std::make_unique<Transport>();
   grpc::ChannelArguments arguments;
   arguments.SetUserAgentPrefix("parley");
-  line->channel = grpc::CreateCustomInsecureChannelFromFd("parley.admin", *socket, arguments);
-  line->cluster = v1::ClusterService::NewStub(line->channel);
-  return Admin(std::move(line));
+  transport->channel = grpc::CreateCustomInsecureChannelFromFd("parley.admin", *socket, arguments);
+  transport->cluster = v1::ClusterService::NewStub(transport->channel);
+  return AdminClient(std::move(transport));
 }
 
-Admin::Admin(std::unique_ptr<Line> line) : line_(std::move(line)) {}
-Admin::~Admin() = default;
-Admin::Admin(Admin&&) noexcept = default;
-Admin& Admin::operator=(Admin&&) noexcept = default;
+AdminClient::AdminClient(std::unique_ptr<Transport> transport) : transport_(std::move(transport)) {}
+AdminClient::~AdminClient() = default;
+AdminClient::AdminClient(AdminClient&&) noexcept = default;
+AdminClient& AdminClient::operator=(AdminClient&&) noexcept = default;
 
-std::optional<base::Error> Admin::ask(const google::protobuf::Message& request,
-                                      google::protobuf::Message& response, const AdminCall& call) {
+std::optional<base::Error> AdminClient::invoke(const google::protobuf::Message& request,
+                                               google::protobuf::Message& response,
+                                               const AdminCallOptions& call) {
   grpc::ClientContext context;
   context.set_deadline(to_grpc_deadline(std::chrono::steady_clock::now() + call.timeout));
-  const std::stop_callback at_stop(call.stop, [&context] { context.TryCancel(); });
-  const grpc::Status status = call_unary(line_->channel, context, request, response);
+  const std::stop_callback cancel_on_stop(call.stop, [&context] { context.TryCancel(); });
+  const grpc::Status status = call_unary(transport_->channel, context, request, response);
   return status.ok() ? std::nullopt : std::optional(to_attempt_error(status, "the node").error);
 }
 
-base::Result<v1::GetStatusResponse> Admin::status(const AdminCall& call) {
+base::Result<v1::GetStatusResponse> AdminClient::status(const AdminCallOptions& call) {
   return read<v1::GetStatusResponse>(v1::GetStatusRequest(), call);
 }
 
-base::Result<void> Admin::back_up(const AdminCall& call,
-                                  const std::function<base::Result<void>(const v1::BackupResponse&)>& take) {
+base::Result<void> AdminClient::back_up(
+    const AdminCallOptions& call,
+    const std::function<base::Result<void>(const v1::BackupResponse&)>& on_piece) {
   grpc::ClientContext context;
-  const std::stop_callback at_stop(call.stop, [&context] { context.TryCancel(); });
-  std::optional<base::Error> silence;
+  const std::stop_callback cancel_on_stop(call.stop, [&context] { context.TryCancel(); });
+  std::optional<base::Error> watchdog_error;
   // The watchdog cancels the backup if the node stops responding to status requests.
-  std::jthread watching([&](const std::stop_token& over) {
+  std::jthread watchdog([&](const std::stop_token& watchdog_stop) {
     std::mutex mutex;
     std::unique_lock lock(mutex);
-    std::condition_variable_any never;
-    while (!silence &&
-           !never.wait_for(lock, over, std::chrono::seconds(1), [&over] { return over.stop_requested(); })) {
-      if (const auto alive = status({.timeout = call.timeout, .stop = over});
-          !alive && alive.error().code == base::Code::deadline_exceeded) {
-        silence = alive.error();
+    std::condition_variable_any sleeper;
+    while (!watchdog_error &&
+           !sleeper.wait_for(lock, watchdog_stop, std::chrono::seconds(1),
+                             [&watchdog_stop] { return watchdog_stop.stop_requested(); })) {
+      if (const auto probe_result = status({.timeout = call.timeout, .stop = watchdog_stop});
+          !probe_result && probe_result.error().code == base::Code::deadline_exceeded) {
+        watchdog_error = probe_result.error();
         context.TryCancel();
       }
     }
   });
-  const auto pieces = line_->cluster->Backup(&context, {});
-  base::Result<void> taken;
-  for (v1::BackupResponse piece; taken && pieces->Read(&piece);) {
-    taken = take(piece);
+  const auto pieces = transport_->cluster->Backup(&context, {});
+  base::Result<void> sink_result;
+  for (v1::BackupResponse piece; sink_result && pieces->Read(&piece);) {
+    sink_result = on_piece(piece);
   }
-  if (!taken) {
+  if (!sink_result) {
     context.TryCancel();
   }
-  const grpc::Status end = pieces->Finish();
-  watching = {};  // Stops and joins the thread.
-  if (!taken || end.ok()) {
-    return taken;
+  const grpc::Status final_status = pieces->Finish();
+  watchdog = {};  // Stops and joins the thread.
+  if (!sink_result || final_status.ok()) {
+    return sink_result;
   }
-  return std::unexpected(silence.value_or(to_attempt_error(end, "the node").error));
+  return std::unexpected(watchdog_error.value_or(to_attempt_error(final_status, "the node").error));
 }
 
 }  // namespace parley::client

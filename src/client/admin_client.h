@@ -17,54 +17,54 @@
 
 namespace parley::client {
 
-struct AdminCall {
+struct AdminCallOptions {
   std::chrono::milliseconds timeout{10'000};
   std::stop_token stop;  // Cancels the call.
 };
 
-class Admin {
+class AdminClient {
  public:
   // Connects to the admin socket in `data_folder`. Returns errno on failure.
-  [[nodiscard]] static std::expected<Admin, int> connect(const std::string& data_folder);
-  ~Admin();
-  Admin(Admin&&) noexcept;
-  Admin& operator=(Admin&&) noexcept;
+  [[nodiscard]] static std::expected<AdminClient, int> connect(const std::string& data_folder);
+  ~AdminClient();
+  AdminClient(AdminClient&&) noexcept;
+  AdminClient& operator=(AdminClient&&) noexcept;
 
   // write() and read() call any unary method of the API. The type of `request` selects the method.
   template <class Response>
-  WriteOutcome<Response> write(const google::protobuf::Message& request, const AdminCall& call) {
-    auto answer = read<Response>(request, call);
-    if (answer) {
-      return Done<Response>{*std::move(answer)};
+  WriteOutcome<Response> write(const google::protobuf::Message& request, const AdminCallOptions& call) {
+    auto result = read<Response>(request, call);
+    if (result) {
+      return Done<Response>{*std::move(result)};
     }
-    if (answer.error().outcome == base::Outcome::refused) {
-      return Refused{answer.error()};
+    if (result.error().outcome == base::Outcome::refused) {
+      return Refused{result.error()};
     }
-    return Unknown{.error = answer.error(), .request_id = {}};
+    return Unknown{.error = result.error(), .request_id = {}};
   }
   template <class Response>
-  base::Result<Response> read(const google::protobuf::Message& request, const AdminCall& call) {
+  base::Result<Response> read(const google::protobuf::Message& request, const AdminCallOptions& call) {
     Response response;
-    if (auto error = ask(request, response, call)) {
+    if (auto error = invoke(request, response, call)) {
       return std::unexpected(*std::move(error));
     }
     return response;
   }
-  base::Result<v1::GetStatusResponse> status(const AdminCall& call);
+  base::Result<v1::GetStatusResponse> status(const AdminCallOptions& call);
   // Streams a backup and passes each piece to `on_piece`. The stream has no deadline. Instead, the node's
   // status is requested every second, and the backup fails if such a request gets no response within
   // `call.timeout`. An error from `on_piece` cancels the backup and is returned.
-  base::Result<void> back_up(const AdminCall& call,
-                             const std::function<base::Result<void>(const v1::BackupResponse&)>& take);
+  base::Result<void> back_up(const AdminCallOptions& call,
+                             const std::function<base::Result<void>(const v1::BackupResponse&)>& on_piece);
 
  private:
   // Makes one unary call. Returns nullopt on success.
-  std::optional<base::Error> ask(const google::protobuf::Message& request,
-                                 google::protobuf::Message& response, const AdminCall& call);
+  std::optional<base::Error> invoke(const google::protobuf::Message& request,
+                                    google::protobuf::Message& response, const AdminCallOptions& call);
 
-  struct Line;
-  explicit Admin(std::unique_ptr<Line> line);
-  std::unique_ptr<Line> line_;
+  struct Transport;
+  explicit AdminClient(std::unique_ptr<Transport> transport);
+  std::unique_ptr<Transport> transport_;
 };
 
 }  // namespace parley::client

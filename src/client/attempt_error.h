@@ -8,25 +8,25 @@
 
 namespace parley::client {
 
-enum class Reached : std::uint8_t {
-  no,        // There was no connection, so the server never saw this attempt.
-  answered,  // The server responded with an ErrorInfo, or responded that it has no such method.
-  maybe,     // The call broke off, or the error did not come from a Parley node.
+enum class Delivery : std::uint8_t {
+  not_sent,   // There was no connection, so the server never saw this attempt.
+  answered,   // The server responded with an ErrorInfo, or responded that it has no such method.
+  uncertain,  // The call broke off, or the error did not come from a Parley node.
 };
 
 struct AttemptError {
   base::Error error;
-  Reached reached = Reached::maybe;
+  Delivery delivery = Delivery::uncertain;
   // True if the server is not a client port of the caller's cluster (see ForeignServers). Such a server did
   // not execute the request, and another server may succeed.
-  bool is_stranger = false;
+  bool is_foreign = false;
 };
 
 // The error reason for a gRPC server that is not a node's client port. The client library generates this
 // reason; nodes never send it.
-inline constexpr const char* kNoClientPort = "NO_CLIENT_PORT";
+inline constexpr const char* kNoClientPortReason = "NO_CLIENT_PORT";
 
 // Returns true if a retry may succeed, either at another node or later at the same node.
-[[nodiscard]] bool is_worth_another_attempt(const AttemptError& attempt);
+[[nodiscard]] bool is_retryable(const AttemptError& attempt);
 
 }  // namespace parley::client

@@ -28,19 +28,19 @@ using std::chrono::steady_clock;
 
 // A write that has only been refused so far is not retried with less time left than this. Such a short
 // attempt would time out, and turn a definite refusal into an unknown outcome.
-constexpr milliseconds kShortestAttempt{100};
+constexpr milliseconds kMinAttemptTime{100};
 
 std::size_t first_server(const ClientOptions& options) {
   return options.first_server ? *options.first_server : std::random_device{}();
 }
 
-base::Error no_connection(const std::string& server) {
+base::Error no_connection_error(const std::string& server) {
   return base::refused(base::Code::unavailable, "NO_CONNECTION", "cannot connect to " + server);
 }
 
 // Rejects an oversized request before it is sent, so that the outcome is a definite refusal. gRPC's own size
 // error would leave the outcome unknown, because gRPC reports the same error for an oversized response.
-std::optional<base::Error> refusal_of_size(const google::protobuf::MessageLite& request) {
+std::optional<base::Error> check_request_size(const google::protobuf::MessageLite& request) {
   const std::size_t size_bytes = request.ByteSizeLong();
   if (size_bytes <= base::kMaxRequestBytes) {
     return std::nullopt;
@@ -53,26 +53,26 @@ std::optional<base::Error> refusal_of_size(const google::protobuf::MessageLite& 
 Client::Impl::Impl(ClientOptions options)
     : options_(std::move(options)),
       request_ids_(options_.unix_ms),
-      servers_(options_.servers.size(), first_server(options_), options_.skip),
+      servers_(options_.servers.size(), first_server(options_), options_.skip_times),
       token_(options_.token) {
   for (const base::Address& address : options_.servers) {
     connections_.push_back(std::make_unique<Connection>(
         address, Keepalive{.interval = options_.keepalive_interval, .timeout = options_.keepalive_timeout},
-        hosts_, options_.tls));
+        resolver_, options_.tls));
   }
 }
 
-std::size_t Client::Impl::pick(std::optional<std::size_t> avoid) {
+std::size_t Client::Impl::pick_server(std::optional<std::size_t> avoid) {
   const std::scoped_lock lock(mutex_);
   return servers_.pick(steady_clock::now(), avoid);
 }
 
-void Client::Impl::note(std::size_t server, bool well) {
+void Client::Impl::record_health(std::size_t server, bool is_healthy) {
   const std::scoped_lock lock(mutex_);
-  if (well) {
-    servers_.succeeded(server);
+  if (is_healthy) {
+    servers_.record_success(server);
   } else {
-    servers_.failed(server, steady_clock::now());
+    servers_.record_failure(server, steady_clock::now());
   }
 }
 
@@ -109,87 +109,91 @@ std::string Client::Impl::cluster_id() const {
   return cluster_id_;
 }
 
-Attempts Client::Impl::begin(const CallOptions& call) const {
-  return Attempts(connections_.size(),
-                  {.deadline = steady_clock::now() + call.timeout.value_or(options_.timeout),
-                   .nobody_after = call.nobody_after});
+RetryState Client::Impl::new_retry_state(const CallOptions& call) const {
+  return RetryState(connections_.size(),
+                    {.deadline = steady_clock::now() + call.timeout.value_or(options_.timeout),
+                     .unreachable_timeout = call.unreachable_timeout});
 }
 
-std::optional<AttemptError> Client::Impl::attempt(Attempts& attempts, const CallOptions& call,
-                                                  const Message& request, Message& response) {
+std::optional<AttemptError> Client::Impl::run_attempt(RetryState& retry_state, const CallOptions& call,
+                                                      const Message& request, Message& response) {
   // Avoid the server of this call's previous attempt, so that a retry does not wait for a server that has
   // just failed.
-  const std::size_t server = pick(attempts.last_server());
-  const milliseconds longest = options_.attempt_timeout * (1 << std::min(attempts.made(), 5));
-  attempts.begin(server);
+  const std::size_t server = pick_server(retry_state.last_server());
+  const milliseconds attempt_timeout =
+      options_.attempt_timeout * (1 << std::min(retry_state.attempt_count(), 5));
+  retry_state.begin_attempt(server);
   const auto now = steady_clock::now();
   const Connection& connection = *connections_[server];
-  const Connected connected =
-      connection.connect(std::min(attempts.connected_by(), now + options_.connect_timeout));
-  if (connected != Connected::yes) {
-    note(server, false);
-    return attempts.failed({.error = no_connection(connection.name()), .reached = Reached::no},
-                           connected == Connected::refused, steady_clock::now());
+  const ConnectResult connected =
+      connection.connect(std::min(retry_state.connect_deadline(), now + options_.connect_timeout));
+  if (connected != ConnectResult::connected) {
+    record_health(server, false);
+    return retry_state.record_failure(
+        {.error = no_connection_error(connection.name()), .delivery = Delivery::not_sent},
+        connected == ConnectResult::refused, steady_clock::now());
   }
   grpc::ClientContext context;
-  context.set_deadline(to_grpc_deadline(std::min(attempts.deadline(), now + longest)));
+  context.set_deadline(to_grpc_deadline(std::min(retry_state.deadline(), now + attempt_timeout)));
   authorize(context);
   const std::stop_callback cancel(call.stop, [&context] { context.TryCancel(); });
   const grpc::Status status = call_unary(connection.channel(), context, request, response);
   if (status.ok()) {
-    note(server, true);
+    record_health(server, true);
     return std::nullopt;
   }
   AttemptError failure = to_attempt_error(status, connection.name());
-  const bool is_well = failure.reached == Reached::answered && !failure.is_stranger;
+  const bool is_healthy = failure.delivery == Delivery::answered && !failure.is_foreign;
   // Do not count a failure against the server if the caller's cancellation may have caused it.
-  if (is_well || failure.is_stranger || !call.stop.stop_requested()) {
-    note(server, is_well);
+  if (is_healthy || failure.is_foreign || !call.stop.stop_requested()) {
+    record_health(server, is_healthy);
   }
-  return attempts.failed(std::move(failure), false, steady_clock::now());
+  return retry_state.record_failure(std::move(failure), false, steady_clock::now());
 }
 
-std::optional<base::Error> Client::Impl::nobody_listens(const Attempts& attempts) const {
-  if (!attempts.is_nobody_there(steady_clock::now())) {
+std::optional<base::Error> Client::Impl::unreachable_error(const RetryState& retry_state) const {
+  if (!retry_state.is_cluster_unreachable(steady_clock::now())) {
     return std::nullopt;
   }
   std::string tried;
-  std::string said;
+  std::string foreign_errors;
   for (std::size_t server = 0; server < connections_.size(); ++server) {
     const std::string& name = connections_[server]->name();
     tried += (tried.empty() ? "" : ", ") + name;
-    if (const base::Error* const stranger = attempts.strangers().find(server)) {
-      said += "; " + (stranger->reason == kNoClientPort ? "" : name + " says: ") + stranger->message;
+    if (const base::Error* const foreign_error = retry_state.foreign_servers().find_error(server)) {
+      foreign_errors += "; " + (foreign_error->reason == kNoClientPortReason ? "" : name + " says: ") +
+                        foreign_error->message;
     }
   }
-  return base::refused(base::Code::unavailable, "NO_CONNECTION", "no node answers; tried " + tried + said);
+  return base::refused(base::Code::unavailable, "NO_CONNECTION",
+                       "no node answers; tried " + tried + foreign_errors);
 }
 
-bool Client::Impl::may_go_on(const Attempts& attempts, const CallOptions& call,
-                             const base::Error& error) const {
+bool Client::Impl::wait_for_retry(const RetryState& retry_state, const CallOptions& call,
+                                  const base::Error& error) const {
   if (call.stop.stop_requested()) {
     return false;
   }
   if (call.on_retry) {
-    call.on_retry({.server = connections_[*attempts.last_server()]->name(),
+    call.on_retry({.server = connections_[*retry_state.last_server()]->name(),
                    .error = error,
-                   .attempts = attempts.made()});
+                   .attempts = retry_state.attempt_count()});
   }
-  const auto next = attempts.next(steady_clock::now(), milliseconds(error.retry_after_ms));
+  const auto next = retry_state.next_attempt_time(steady_clock::now(), milliseconds(error.retry_after_ms));
   if (!next) {
     return false;
   }
   std::mutex mutex;
-  std::condition_variable_any nobody;
+  std::condition_variable_any sleeper;
   std::unique_lock lock(mutex);
-  return !nobody.wait_until(lock, call.stop, *next, [&call] { return call.stop.stop_requested(); });
+  return !sleeper.wait_until(lock, call.stop, *next, [&call] { return call.stop.stop_requested(); });
 }
 
-BareOutcome Client::Impl::write(Message& request, Message& response, const CallOptions& call) {
+UntypedOutcome Client::Impl::write(Message& request, Message& response, const CallOptions& call) {
   const auto* const id_field = request.GetDescriptor()->FindFieldByName("request_id");
   std::string request_id = id_field != nullptr ? request.GetReflection()->GetString(request, id_field) : "";
   const auto make_id = [&] {
-    request_id = request_ids_.make();
+    request_id = request_ids_.generate();
     request.GetReflection()->SetString(&request, id_field, request_id);
   };
   std::optional<std::int64_t> own_id_unix_ms;
@@ -197,53 +201,54 @@ BareOutcome Client::Impl::write(Message& request, Message& response, const CallO
     make_id();
     own_id_unix_ms = base::parse_request_id(request_id)->unix_ms();
   }
-  if (auto refusal = refusal_of_size(request)) {
-    if (!call.unknown_before) {
+  if (auto refusal = check_request_size(request)) {
+    if (!call.previously_unknown) {
       return Refused{*std::move(refusal)};
     }
     refusal->outcome = base::Outcome::unknown;  // The earlier call with this request id is still unresolved.
     return Unknown{.error = *std::move(refusal), .request_id = request_id};
   }
-  WriteProgress progress(call.unknown_before, own_id_unix_ms);
-  Attempts attempts = begin(call);
+  WriteOutcomeTracker tracker(call.previously_unknown, own_id_unix_ms);
+  RetryState retry_state = new_retry_state(call);
   while (true) {
-    const auto failure = attempt(attempts, call, request, response);
+    const auto failure = run_attempt(retry_state, call, request, response);
     if (!failure) {
       return {};
     }
     // REQUEST_ID_REUSED normally proves that this request was never executed. CreateAccount is the exception:
     // repeating it with a different password gives the same error, although the account was created.
-    const bool is_of_another = request.GetDescriptor() != v1::CreateAccountRequest::descriptor() &&
-                               failure->error.reason == "REQUEST_ID_REUSED";
-    const Next next = is_of_another ? progress.on_id_of_another(failure->error) : progress.on_error(*failure);
-    attempts.need(progress.is_unknown() ? milliseconds(0) : kShortestAttempt);
+    const bool is_id_reused = request.GetDescriptor() != v1::CreateAccountRequest::descriptor() &&
+                              failure->error.reason == "REQUEST_ID_REUSED";
+    const RetryDecision next =
+        is_id_reused ? tracker.on_request_id_reused(failure->error) : tracker.on_error(*failure);
+    retry_state.set_min_attempt_time(tracker.is_unknown() ? milliseconds(0) : kMinAttemptTime);
     if (failure->error.server_time_unix_ms != 0) {
-      request_ids_.learn(failure->error.server_time_unix_ms);
+      request_ids_.set_server_time(failure->error.server_time_unix_ms);
     }
-    if (auto nobody = nobody_listens(attempts); nobody && !progress.is_unknown()) {
-      return Refused{*std::move(nobody)};
+    if (auto unreachable = unreachable_error(retry_state); unreachable && !tracker.is_unknown()) {
+      return Refused{*std::move(unreachable)};
     }
-    if (next == Next::stop || !may_go_on(attempts, call, progress.error())) {
+    if (next == RetryDecision::stop || !wait_for_retry(retry_state, call, tracker.error())) {
       break;
     }
-    if (id_field != nullptr && next == Next::again_with_new_id) {
+    if (id_field != nullptr && next == RetryDecision::retry_with_new_id) {
       make_id();
     }
   }
-  if (progress.is_unknown()) {
-    return Unknown{.error = attempts.to_tell(progress.error()), .request_id = request_id};
+  if (tracker.is_unknown()) {
+    return Unknown{.error = retry_state.error_to_report(tracker.error()), .request_id = request_id};
   }
-  return Refused{attempts.to_tell(progress.error())};
+  return Refused{retry_state.error_to_report(tracker.error())};
 }
 
 std::optional<base::Error> Client::Impl::read(const Message& request, Message& response,
                                               const CallOptions& call) {
-  if (auto refusal = refusal_of_size(request)) {
+  if (auto refusal = check_request_size(request)) {
     return refusal;
   }
-  Attempts attempts = begin(call);
+  RetryState retry_state = new_retry_state(call);
   while (true) {
-    const auto failure = attempt(attempts, call, request, response);
+    const auto failure = run_attempt(retry_state, call, request, response);
     if (!failure) {
       const auto* const as_of = response.GetDescriptor()->FindFieldByName("as_of");
       return as_of == nullptr ? std::nullopt
@@ -253,11 +258,11 @@ std::optional<base::Error> Client::Impl::read(const Message& request, Message& r
     }
     base::Error error = failure->error;
     error.outcome = base::Outcome::refused;  // A read changes nothing, so its outcome is never unknown.
-    if (auto nobody = nobody_listens(attempts)) {
-      return nobody;
+    if (auto unreachable = unreachable_error(retry_state)) {
+      return unreachable;
     }
-    if (!is_worth_another_attempt(*failure) || !may_go_on(attempts, call, error)) {
-      return attempts.to_tell(std::move(error));
+    if (!is_retryable(*failure) || !wait_for_retry(retry_state, call, error)) {
+      return retry_state.error_to_report(std::move(error));
     }
   }
 }
@@ -270,7 +275,7 @@ std::string Client::token() const { return impl_->token(); }
 std::string Client::cluster_id() const { return impl_->cluster_id(); }
 std::size_t Client::server_count() const { return impl_->options().servers.size(); }
 
-BareOutcome Client::write_into(Impl::Message& response, Impl::Message& request, const CallOptions& call) {
+UntypedOutcome Client::write_into(Impl::Message& response, Impl::Message& request, const CallOptions& call) {
   return impl_->write(request, response, call);
 }
 

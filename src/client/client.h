@@ -37,14 +37,14 @@ struct ClientOptions {
   std::chrono::milliseconds connect_timeout{1'000};
   std::chrono::milliseconds keepalive_interval{2'000};
   std::chrono::milliseconds keepalive_timeout{1'500};
-  SkipTimes skip;
-  RequestIds::Clock unix_ms;                // If empty, the system clock is used.
+  SkipTimes skip_times;
+  RequestIdGenerator::Clock unix_ms;        // If empty, the system clock is used.
   std::optional<std::size_t> first_server;  // An index into `servers`. Random if unset.
   std::optional<tls::Trust> tls;            // If unset, connections are not encrypted.
 };
 
 // Describes a failed attempt to CallOptions::on_retry.
-struct Retry {
+struct RetryInfo {
   std::string server;  // The server at which the attempt failed.
   base::Error error;   // For a write, `error.outcome` covers all attempts so far.
   int attempts = 0;    // The number of attempts so far.
@@ -53,12 +53,12 @@ struct Retry {
 struct CallOptions {
   std::optional<std::chrono::milliseconds> timeout;  // Overrides ClientOptions::timeout.
   std::stop_token stop;                              // Cancels the call.
-  std::function<void(const Retry&)> on_retry;        // Runs on the caller's thread.
+  std::function<void(const RetryInfo&)> on_retry;    // Runs on the caller's thread.
   // The call fails early once every server has refused connections, or been foreign
   // (client/foreign_servers.h), for this long. If unset, the call keeps retrying until its timeout. A write
   // whose outcome is unknown never fails early in this way.
-  std::optional<std::chrono::milliseconds> nobody_after;
-  bool unknown_before = false;  // Set this if an earlier call with the same request id ended as Unknown.
+  std::optional<std::chrono::milliseconds> unreachable_timeout;
+  bool previously_unknown = false;  // Set this if an earlier call with the same request id ended as Unknown.
 };
 
 class Client {
@@ -80,8 +80,8 @@ class Client {
   template <class Response>
   WriteOutcome<Response> write(auto request, const CallOptions& call = {}) {
     Response response;
-    const BareOutcome outcome = write_into(response, request, call);
-    return with_answer(outcome, std::move(response));
+    const UntypedOutcome outcome = write_into(response, request, call);
+    return with_response(outcome, std::move(response));
   }
   template <class Response>
   base::Result<Response> read(const google::protobuf::Message& request, const CallOptions& call = {}) {
@@ -92,8 +92,8 @@ class Client {
     return response;
   }
   // Like write() and read(), for callers that know the message types only at run time.
-  BareOutcome write_into(google::protobuf::Message& response, google::protobuf::Message& request,
-                         const CallOptions& call);
+  UntypedOutcome write_into(google::protobuf::Message& response, google::protobuf::Message& request,
+                            const CallOptions& call);
   std::optional<base::Error> read_into(google::protobuf::Message& response,
                                        const google::protobuf::Message& request, const CallOptions& call);
 

@@ -28,14 +28,14 @@ class Client::Impl {
 
   explicit Impl(ClientOptions options);
 
-  BareOutcome write(Message& request, Message& response, const CallOptions& call);
+  UntypedOutcome write(Message& request, Message& response, const CallOptions& call);
   std::optional<base::Error> read(const Message& request, Message& response, const CallOptions& call);
 
   // Watch uses the following methods too.
   [[nodiscard]] const ClientOptions& options() const { return options_; }
   [[nodiscard]] const Connection& connection(std::size_t server) const { return *connections_[server]; }
-  [[nodiscard]] std::size_t pick(std::optional<std::size_t> avoid);
-  void note(std::size_t server, bool well);
+  [[nodiscard]] std::size_t pick_server(std::optional<std::size_t> avoid);
+  void record_health(std::size_t server, bool is_healthy);
   void authorize(grpc::ClientContext& context) const;
   // Pins the first non-empty cluster id. Returns an error if `cluster_id` is not empty and differs from it.
   [[nodiscard]] std::optional<base::Error> check_cluster(const std::string& cluster_id);
@@ -45,20 +45,20 @@ class Client::Impl {
   [[nodiscard]] std::string cluster_id() const;
 
  private:
-  [[nodiscard]] Attempts begin(const CallOptions& call) const;
+  [[nodiscard]] RetryState new_retry_state(const CallOptions& call) const;
   // Picks a server and sends the request once. Returns nullopt on success.
-  [[nodiscard]] std::optional<AttemptError> attempt(Attempts& attempts, const CallOptions& call,
-                                                    const Message& request, Message& response);
+  [[nodiscard]] std::optional<AttemptError> run_attempt(RetryState& retry_state, const CallOptions& call,
+                                                        const Message& request, Message& response);
   // Calls `call.on_retry` and sleeps until the next attempt is due. Returns false if the call was cancelled
   // or has no time left.
-  [[nodiscard]] bool may_go_on(const Attempts& attempts, const CallOptions& call,
-                               const base::Error& error) const;
+  [[nodiscard]] bool wait_for_retry(const RetryState& retry_state, const CallOptions& call,
+                                    const base::Error& error) const;
   // If the cluster counts as unreachable, returns an error that lists the servers that were tried.
-  [[nodiscard]] std::optional<base::Error> nobody_listens(const Attempts& attempts) const;
+  [[nodiscard]] std::optional<base::Error> unreachable_error(const RetryState& retry_state) const;
 
   const ClientOptions options_;
-  RequestIds request_ids_;
-  base::HostFinder hosts_;
+  RequestIdGenerator request_ids_;
+  base::HostResolver resolver_;
   std::vector<std::unique_ptr<Connection>> connections_;
   mutable std::mutex mutex_;  // Guards the fields below.
   ServerList servers_;

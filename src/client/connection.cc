@@ -11,7 +11,7 @@ namespace parley::client {
 namespace {
 
 // How long to wait for a channel that had already failed to connect again.
-constexpr std::chrono::milliseconds kSecondChance{100};
+constexpr std::chrono::milliseconds kReconnectWait{100};
 
 grpc::ChannelArguments channel_arguments(Keepalive keepalive) {
   grpc::ChannelArguments arguments;
@@ -35,29 +35,29 @@ grpc::ChannelArguments channel_arguments(Keepalive keepalive) {
 }  // namespace
 
 gpr_timespec to_grpc_deadline(std::chrono::steady_clock::time_point deadline) {
-  const auto left =
+  const auto remaining =
       std::chrono::duration_cast<std::chrono::nanoseconds>(deadline - std::chrono::steady_clock::now());
-  return gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC), gpr_time_from_nanos(left.count(), GPR_TIMESPAN));
+  return gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC), gpr_time_from_nanos(remaining.count(), GPR_TIMESPAN));
 }
 
-Connection::Connection(base::Address address, Keepalive keepalive, base::HostFinder& hosts,
+Connection::Connection(base::Address address, Keepalive keepalive, base::HostResolver& resolver,
                        std::optional<tls::Trust> tls)
     : address_(std::move(address)),
       name_(base::to_string(address_)),
       keepalive_(keepalive),
-      hosts_(hosts),
+      resolver_(resolver),
       tls_(std::move(tls)) {
-  (void)line();  // Starts resolving the host name.
+  (void)transport();  // Starts resolving the host name.
 }
 
-Connection::LinePtr Connection::in_use() const {
+Connection::TransportPtr Connection::current_transport() const {
   const std::scoped_lock lock(mutex_);
-  return line_;
+  return transport_;
 }
 
-Connection::LinePtr Connection::line_to(const std::string& target) const {
+Connection::TransportPtr Connection::transport_to(const std::string& target) const {
   const std::scoped_lock lock(mutex_);
-  if (!line_ || line_->target != target) {
+  if (!transport_ || transport_->target != target) {
     grpc::ChannelArguments arguments = channel_arguments(keepalive_);
     // `target` holds numeric addresses, so set the name that the server's certificate must match.
     const std::string name =
@@ -66,39 +66,41 @@ Connection::LinePtr Connection::line_to(const std::string& target) const {
     const auto credentials = tls_ ? grpc::SslCredentials({.pem_root_certs = tls_->authorities_pem})
                                   : grpc::InsecureChannelCredentials();
     const auto channel = grpc::CreateCustomChannel(target, credentials, arguments);
-    line_ = std::make_shared<const Line>(Line{.target = target,
-                                              .channel = channel,
+    transport_ =
+        std::make_shared<const Transport>(Transport{.target = target,
+                                                    .channel = channel,
 
-                                              .messages = v1::MessageService::NewStub(channel),
-                                              .cluster = v1::ClusterService::NewStub(channel)});
+                                                    .messages = v1::MessageService::NewStub(channel),
+                                                    .cluster = v1::ClusterService::NewStub(channel)});
   }
-  return line_;
+  return transport_;
 }
 
-Connection::LinePtr Connection::line() const {
-  auto present = in_use();
-  if (present && present->channel->GetState(false) == GRPC_CHANNEL_READY) {
-    return present;
+Connection::TransportPtr Connection::transport() const {
+  auto current = current_transport();
+  if (current && current->channel->GetState(false) == GRPC_CHANNEL_READY) {
+    return current;
   }
-  if (const auto found = hosts_.find(address_.host)) {
-    return line_to(base::grpc_target(*found, address_.port));
+  if (const auto found = resolver_.resolve(address_.host)) {
+    return transport_to(base::grpc_target(*found, address_.port));
   }
-  return present ? present : line_to(name_);
+  return current ? current : transport_to(name_);
 }
 
-Connected Connection::connect(std::chrono::steady_clock::time_point deadline) const {
-  if (in_use()->channel->GetState(false) == GRPC_CHANNEL_READY) {
-    return Connected::yes;
+ConnectResult Connection::connect(std::chrono::steady_clock::time_point deadline) const {
+  if (current_transport()->channel->GetState(false) == GRPC_CHANNEL_READY) {
+    return ConnectResult::connected;
   }
-  const auto found = hosts_.find(address_.host, deadline);
+  const auto found = resolver_.resolve(address_.host, deadline);
   if (!found) {
-    return found.error() == base::HostFinder::Missing::no_such_host ? Connected::refused : Connected::no;
+    return found.error() == base::HostResolver::ResolveError::no_such_host ? ConnectResult::refused
+                                                                           : ConnectResult::timed_out;
   }
-  return connect(*line_to(base::grpc_target(*found, address_.port))->channel, deadline);
+  return connect(*transport_to(base::grpc_target(*found, address_.port))->channel, deadline);
 }
 
 // static
-Connected Connection::connect(grpc::Channel& channel, std::chrono::steady_clock::time_point deadline) {
+ConnectResult Connection::connect(grpc::Channel& channel, std::chrono::steady_clock::time_point deadline) {
   grpc_connectivity_state state = channel.GetState(true);
   // An earlier failure may be out of date, because the server may have come back during the channel's
   // backoff. So reconnect now. gRPC stays in TRANSIENT_FAILURE while it reconnects, and also if that fails,
@@ -107,22 +109,22 @@ Connected Connection::connect(grpc::Channel& channel, std::chrono::steady_clock:
   if (state == GRPC_CHANNEL_TRANSIENT_FAILURE) {
     grpc::experimental::ChannelResetConnectionBackoff(&channel);
     const auto until = std::min<std::chrono::steady_clock::time_point>(
-        deadline, std::chrono::steady_clock::now() + kSecondChance);
+        deadline, std::chrono::steady_clock::now() + kReconnectWait);
     if (!channel.WaitForStateChange(state, to_grpc_deadline(until))) {
-      return Connected::refused;
+      return ConnectResult::refused;
     }
     state = channel.GetState(true);
   }
   while (state != GRPC_CHANNEL_READY) {
     if (state == GRPC_CHANNEL_TRANSIENT_FAILURE || state == GRPC_CHANNEL_SHUTDOWN) {
-      return Connected::refused;
+      return ConnectResult::refused;
     }
     if (!channel.WaitForStateChange(state, to_grpc_deadline(deadline))) {
-      return Connected::no;
+      return ConnectResult::timed_out;
     }
     state = channel.GetState(true);
   }
-  return Connected::yes;
+  return ConnectResult::connected;
 }
 
 }  // namespace parley::client

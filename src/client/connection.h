@@ -25,10 +25,10 @@ struct Keepalive {
   std::chrono::milliseconds timeout{1'500};   // The connection is closed if a ping's reply takes longer.
 };
 
-enum class Connected : std::uint8_t {
-  yes,
-  refused,  // Nothing listens at the address, there is no route to it, or the host name does not exist.
-  no,       // Neither success nor failure before the deadline.
+enum class ConnectResult : std::uint8_t {
+  connected,
+  refused,    // Nothing listens at the address, there is no route to it, or the host name does not exist.
+  timed_out,  // Neither success nor failure before the deadline.
 };
 
 // Converts to a deadline on gRPC's monotonic clock. gRPC also accepts wall-clock deadlines, but the wall
@@ -38,49 +38,53 @@ enum class Connected : std::uint8_t {
 class Connection {
  public:
   // `hosts` must outlive the connection.
-  Connection(base::Address address, Keepalive keepalive, base::HostFinder& hosts,
+  Connection(base::Address address, Keepalive keepalive, base::HostResolver& resolver,
              std::optional<tls::Trust> tls = {});
 
   // Waits until the channel is ready. If this fails, the caller can be sure that no request was sent.
-  [[nodiscard]] Connected connect(std::chrono::steady_clock::time_point deadline) const;
+  [[nodiscard]] ConnectResult connect(std::chrono::steady_clock::time_point deadline) const;
 
   [[nodiscard]] const std::string& name() const { return name_; }
   // These return the channel or a stub for starting a call. They do not wait for a connection.
-  [[nodiscard]] std::shared_ptr<grpc::Channel> channel() const { return line()->channel; }
-  [[nodiscard]] std::shared_ptr<v1::MessageService::Stub> messages() const { return stub(&Line::messages); }
-  [[nodiscard]] std::shared_ptr<v1::ClusterService::Stub> cluster() const { return stub(&Line::cluster); }
+  [[nodiscard]] std::shared_ptr<grpc::Channel> channel() const { return transport()->channel; }
+  [[nodiscard]] std::shared_ptr<v1::MessageService::Stub> messages() const {
+    return stub(&Transport::messages);
+  }
+  [[nodiscard]] std::shared_ptr<v1::ClusterService::Stub> cluster() const {
+    return stub(&Transport::cluster);
+  }
 
  private:
-  struct Line {
+  struct Transport {
     std::string target;
     std::shared_ptr<grpc::Channel> channel;
     std::unique_ptr<v1::MessageService::Stub> messages;
     std::unique_ptr<v1::ClusterService::Stub> cluster;
   };
-  using LinePtr = std::shared_ptr<const Line>;
+  using TransportPtr = std::shared_ptr<const Transport>;
 
   // Returns a pointer to one of the stubs. The pointer keeps the whole Transport alive.
   template <class Stub>
-  [[nodiscard]] std::shared_ptr<Stub> stub(std::unique_ptr<Stub> Line::* which) const {
-    const LinePtr now = line();
-    return {now, ((*now).*which).get()};
+  [[nodiscard]] std::shared_ptr<Stub> stub(std::unique_ptr<Stub> Transport::* which) const {
+    const TransportPtr current = transport();
+    return {current, ((*current).*which).get()};
   }
-  [[nodiscard]] static Connected connect(grpc::Channel& channel,
-                                         std::chrono::steady_clock::time_point deadline);
+  [[nodiscard]] static ConnectResult connect(grpc::Channel& channel,
+                                             std::chrono::steady_clock::time_point deadline);
   // Returns the current transport if it is connected, and otherwise a transport to the addresses that the
   // host name last resolved to. Does not block.
-  [[nodiscard]] LinePtr line() const;
-  [[nodiscard]] LinePtr in_use() const;
+  [[nodiscard]] TransportPtr transport() const;
+  [[nodiscard]] TransportPtr current_transport() const;
   // Returns the current transport, after replacing it if its target is not `target`.
-  [[nodiscard]] LinePtr line_to(const std::string& target) const;
+  [[nodiscard]] TransportPtr transport_to(const std::string& target) const;
 
   const base::Address address_;
   const std::string name_;
   const Keepalive keepalive_;
-  base::HostFinder& hosts_;
+  base::HostResolver& resolver_;
   const std::optional<tls::Trust> tls_;
   mutable std::mutex mutex_;
-  mutable LinePtr line_;  // Guarded by mutex_.
+  mutable TransportPtr transport_;  // Guarded by mutex_.
 };
 
 }  // namespace parley::client

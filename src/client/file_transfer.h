@@ -15,18 +15,18 @@ namespace parley::client {
 
 // Returns `options` with timeouts that suit a file transfer. On a slow connection, one chunk can take longer
 // than the normal attempt and keepalive timeouts allow.
-[[nodiscard]] ClientOptions patient(ClientOptions options);
+[[nodiscard]] ClientOptions with_transfer_timeouts(ClientOptions options);
 
 // Supplies the data of an upload. It must return exactly `size_bytes` bytes, starting at `offset_bytes`.
-using NextBytes =
+using UploadSource =
     std::function<base::Result<std::string>(std::uint64_t offset_bytes, std::size_t size_bytes)>;
 // Uploads the contents of `file`. It is safe to repeat an upload that has failed.
 [[nodiscard]] base::Result<void> upload(Client& client, const v1::File& file, const CallOptions& call,
-                                        const NextBytes& next);
+                                        const UploadSource& source);
 
 // Receives the chunks of a download, in order.
-using TakeBytes = std::function<base::Result<void>(const std::string& bytes)>;
+using DownloadSink = std::function<base::Result<void>(const std::string& bytes)>;
 [[nodiscard]] base::Result<void> download(Client& client, const v1::File& file, bool stale,
-                                          const CallOptions& call, const TakeBytes& take);
+                                          const CallOptions& call, const DownloadSink& sink);
 
 }  // namespace parley::client

@@ -6,24 +6,24 @@
 
 namespace parley::client {
 
-void Strangers::note(std::size_t server, const AttemptError& attempt) {
-  if (attempt.is_stranger) {
-    found_.insert_or_assign(server, attempt.error);
+void ForeignServers::record_failure(std::size_t server, const AttemptError& attempt) {
+  if (attempt.is_foreign) {
+    errors_.insert_or_assign(server, attempt.error);
   } else {
-    found_.erase(server);
+    errors_.erase(server);
   }
 }
 
-const base::Error* Strangers::find(std::size_t server) const {
-  const auto found = found_.find(server);
-  return found == found_.end() ? nullptr : &found->second;
+const base::Error* ForeignServers::find_error(std::size_t server) const {
+  const auto found = errors_.find(server);
+  return found == errors_.end() ? nullptr : &found->second;
 }
 
-AttemptError Strangers::answer() const {
-  base::ensure(!found_.empty(), "strangers that answer");
-  const auto node =
-      std::ranges::find_if(found_, [](const auto& it) { return it.second.reason != kNoClientPort; });
-  return {.error = (node == found_.end() ? found_.begin() : node)->second, .reached = Reached::answered};
+AttemptError ForeignServers::final_error() const {
+  base::ensure(!errors_.empty(), "strangers that answer");
+  const auto node = std::ranges::find_if(
+      errors_, [](const auto& entry) { return entry.second.reason != kNoClientPortReason; });
+  return {.error = (node == errors_.end() ? errors_.begin() : node)->second, .delivery = Delivery::answered};
 }
 
 }  // namespace parley::client

@@ -14,23 +14,23 @@
 
 namespace parley::client {
 
-class Strangers {
+class ForeignServers {
  public:
-  explicit Strangers(std::size_t servers) : servers_(servers) {}
+  explicit ForeignServers(std::size_t server_count) : server_count_(server_count) {}
 
   // Records a failed attempt at `server`, replacing any earlier record of that server.
-  void note(std::size_t server, const AttemptError& attempt);
+  void record_failure(std::size_t server, const AttemptError& attempt);
 
-  [[nodiscard]] bool are_all() const { return found_.size() == servers_; }
+  [[nodiscard]] bool are_all_foreign() const { return errors_.size() == server_count_; }
   // Returns the error of `server` if that server is foreign, and null otherwise.
-  [[nodiscard]] const base::Error* find(std::size_t server) const;
+  [[nodiscard]] const base::Error* find_error(std::size_t server) const;
   // Returns the error to report when all servers are foreign. An error from a node of another cluster is
   // preferred to the error for a wrong port.
-  [[nodiscard]] AttemptError answer() const;
+  [[nodiscard]] AttemptError final_error() const;
 
  private:
-  std::size_t servers_;
-  std::map<std::size_t, base::Error> found_;
+  std::size_t server_count_;
+  std::map<std::size_t, base::Error> errors_;
 };
 
 }  // namespace parley::client

@@ -30,13 +30,13 @@ base::Code to_code(grpc::StatusCode code) {
 }
 
 // A node of another cluster rejects our token with this reason, before it looks at the rest of the request.
-constexpr const char* kTokenOfAnotherCluster = "TOKEN_MALFORMED";
+constexpr const char* kForeignTokenReason = "TOKEN_MALFORMED";
 
 // Returns true if the server has no such method, as on a peer port. gRPC then returns UNIMPLEMENTED with no
 // message and no details, and no handler has seen the request. Two other errors have the same code and must
 // not match. A node's own error has an ErrorInfo. The local gRPC library's error for a response that it
 // cannot parse has a message, and in that case the write may have been done.
-bool knows_no_such_call(const grpc::Status& status) {
+bool is_unknown_method(const grpc::Status& status) {
   return status.error_code() == grpc::StatusCode::UNIMPLEMENTED && status.error_message().empty() &&
          status.error_details().empty();
 }
@@ -44,13 +44,13 @@ bool knows_no_such_call(const grpc::Status& status) {
 }  // namespace
 
 AttemptError to_attempt_error(const grpc::Status& status, const std::string& server) {
-  if (knows_no_such_call(status)) {
+  if (is_unknown_method(status)) {
     return {.error = base::refused(
-                base::Code::unimplemented, kNoClientPort,
+                base::Code::unimplemented, kNoClientPortReason,
                 server + " does not take clients' calls; if it is the port for other nodes, clients use "
                          "another one (default 7700)"),
-            .reached = Reached::answered,
-            .is_stranger = true};
+            .delivery = Delivery::answered,
+            .is_foreign = true};
   }
   AttemptError attempt;
   base::Error& error = attempt.error;
@@ -66,8 +66,8 @@ AttemptError to_attempt_error(const grpc::Status& status, const std::string& ser
     }
     return attempt;
   }
-  attempt.reached = Reached::answered;
-  attempt.is_stranger = info->reason() == kTokenOfAnotherCluster;
+  attempt.delivery = Delivery::answered;
+  attempt.is_foreign = info->reason() == kForeignTokenReason;
   error.outcome = info->outcome() == v1::OUTCOME_REFUSED ? base::Outcome::refused : base::Outcome::unknown;
   error.reason = info->reason();
   error.field = info->field();

@@ -14,16 +14,16 @@ using std::chrono::milliseconds;
 
 // Probing starts once the node has been out of contact with a majority for this long. An election takes less
 // time, and is no reason to leave a node.
-constexpr milliseconds kPatience{3'000};
+constexpr milliseconds kGracePeriod{3'000};
 // A writable node counts as far behind once its data is this old. For example, a node with a stalled disk
 // still forwards writes to the leader, but sends no events for them. The watch moves only to a node whose
 // data is younger than kGracePeriod, so watches do not circle between nodes that are all slow.
-constexpr milliseconds kBehind{6'000};
-constexpr milliseconds kAnswerLimit{1'500};
+constexpr milliseconds kFarBehindAge{6'000};
+constexpr milliseconds kProbeTimeout{1'500};
 // The first round probes all other servers without a pause. The pause between rounds then doubles, from the
 // first value up to the second. If no server is in contact with a majority, the watch stays where it is.
 constexpr milliseconds kFirstProbePause{500};
-constexpr milliseconds kMostProbePause{4'000};
+constexpr milliseconds kMaxProbePause{4'000};
 
 // Returns the time since the node last heard from a majority, or the maximum duration if it never has.
 milliseconds age_of(const v1::AsOf& as_of) {
@@ -40,64 +40,66 @@ struct MajorityProbe::Call {
   std::unique_ptr<grpc::ClientAsyncResponseReader<v1::GetStatusResponse>> reader;
 };
 
-MajorityProbe::MajorityProbe(Client::Impl& client, std::size_t here, grpc::CompletionQueue& queue)
+MajorityProbe::MajorityProbe(Client::Impl& client, std::size_t watched_server, grpc::CompletionQueue& queue)
     : client_(client),
-      here_(here),
-      count_(client.options().servers.size()),
+      watched_server_(watched_server),
+      server_count_(client.options().servers.size()),
       queue_(queue),
-      turn_(std::random_device{}() % count_) {}
+      probed_server_(std::random_device{}() % server_count_) {}
 MajorityProbe::~MajorityProbe() = default;
 
 void MajorityProbe::on_heartbeat(const v1::Heartbeat& heartbeat, Time now) {
-  const bool is_behind = heartbeat.as_of().has_age_ms() && age_of(heartbeat.as_of()) >= kBehind;
-  if ((heartbeat.writable() && !is_behind) || count_ == 1) {
-    is_needed_ = false;
+  const bool is_behind = heartbeat.as_of().has_age_ms() && age_of(heartbeat.as_of()) >= kFarBehindAge;
+  if ((heartbeat.writable() && !is_behind) || server_count_ == 1) {
+    is_probing_ = false;
     due_ = Time::max();
     return;
   }
-  if (is_needed_) {
+  if (is_probing_) {
     return;
   }
-  is_needed_ = true;
-  asked_ = 0;
+  is_probing_ = true;
+  failed_probes_ = 0;
   cluster_id_ = heartbeat.as_of().cluster_id();
   // Probe when the age would reach kGracePeriod, even if later heartbeats show that it has stopped growing.
   // In that case the node is unwritable for some other reason.
-  due_ = now + kPatience - std::min(kPatience, age_of(heartbeat.as_of()));
+  due_ = now + kGracePeriod - std::min(kGracePeriod, age_of(heartbeat.as_of()));
 }
 
-void MajorityProbe::ask() {
+void MajorityProbe::send_probe() {
   due_ = Time::max();
   if (call_) {
     return;  // An earlier probe is still in flight. Its response schedules the next one.
   }
   do {
-    turn_ = (turn_ + 1) % count_;
-  } while (turn_ == here_);
-  call_ = std::make_unique<Call>(turn_);
-  call_->context.set_deadline(std::chrono::system_clock::now() + kAnswerLimit);
+    probed_server_ = (probed_server_ + 1) % server_count_;
+  } while (probed_server_ == watched_server_);
+  call_ = std::make_unique<Call>(probed_server_);
+  call_->context.set_deadline(std::chrono::system_clock::now() + kProbeTimeout);
   client_.authorize(call_->context);
-  call_->reader = client_.connection(turn_).cluster()->PrepareAsyncGetStatus(&call_->context,
-                                                                             v1::GetStatusRequest(), &queue_);
+  call_->reader = client_.connection(probed_server_)
+                      .cluster()
+                      ->PrepareAsyncGetStatus(&call_->context, v1::GetStatusRequest(), &queue_);
   call_->reader->StartCall();
   call_->reader->Finish(&call_->response, &call_->status, this);
 }
 
-std::optional<std::size_t> MajorityProbe::on_answer(Time now) {
+std::optional<std::size_t> MajorityProbe::on_response(Time now) {
   const std::unique_ptr<Call> call = std::move(call_);
-  if (!is_needed_) {
+  if (!is_probing_) {
     return std::nullopt;
   }
-  const v1::GetStatusResponse& answer = call->response;
+  const v1::GetStatusResponse& node_status = call->response;
   // Check the age too, because a node that was cut off a moment ago still reports that it is writable.
-  if (call->status.ok() && answer.writable() && age_of(answer.as_of()) < kPatience &&
-      answer.cluster_id() == cluster_id_) {
+  if (call->status.ok() && node_status.writable() && age_of(node_status.as_of()) < kGracePeriod &&
+      node_status.cluster_id() == cluster_id_) {
     return call->server;
   }
-  ++asked_;
-  const std::size_t others = count_ - 1;
-  const auto doublings = static_cast<int>(std::min<std::size_t>(asked_ / others, 4)) - 1;
-  due_ = asked_ % others == 0 ? now + std::min(kFirstProbePause * (1 << doublings), kMostProbePause) : now;
+  ++failed_probes_;
+  const std::size_t others = server_count_ - 1;
+  const auto doublings = static_cast<int>(std::min<std::size_t>(failed_probes_ / others, 4)) - 1;
+  due_ = failed_probes_ % others == 0 ? now + std::min(kFirstProbePause * (1 << doublings), kMaxProbePause)
+                                      : now;
   return std::nullopt;
 }
 

@@ -24,7 +24,7 @@ class MajorityProbe {
  public:
   using Time = std::chrono::steady_clock::time_point;
 
-  MajorityProbe(Client::Impl& client, std::size_t here, grpc::CompletionQueue& queue);
+  MajorityProbe(Client::Impl& client, std::size_t watched_server, grpc::CompletionQueue& queue);
   ~MajorityProbe();  // The probe's request must no longer be pending in the queue.
   MajorityProbe(const MajorityProbe&) = delete;
   MajorityProbe& operator=(const MajorityProbe&) = delete;
@@ -34,25 +34,25 @@ class MajorityProbe {
   // Returns when to call send_probe(), or Time::max() if no probe is due.
   [[nodiscard]] Time due() const { return due_; }
   // Requests the next server's status. The response arrives on the queue, with this object as its tag.
-  void ask();
+  void send_probe();
   // Handles that response. Returns the probed server if the watch should move there.
-  [[nodiscard]] std::optional<std::size_t> on_answer(Time now);
+  [[nodiscard]] std::optional<std::size_t> on_response(Time now);
   void cancel();
 
  private:
   struct Call;
 
   Client::Impl& client_;
-  const std::size_t here_;
-  const std::size_t count_;
+  const std::size_t watched_server_;
+  const std::size_t server_count_;
   grpc::CompletionQueue& queue_;
-  bool is_needed_ = false;
+  bool is_probing_ = false;
   std::string cluster_id_;
   Time due_ = Time::max();
   // The server that was probed last. It starts at random, so that the watches of a cut-off node do not all
   // move to the same server.
-  std::size_t turn_;
-  std::size_t asked_ = 0;  // Unsuccessful probes since probing started.
+  std::size_t probed_server_;
+  std::size_t failed_probes_ = 0;  // Unsuccessful probes since probing started.
   std::unique_ptr<Call> call_;
 };
 

@@ -11,15 +11,16 @@ namespace parley::client {
 namespace {
 
 std::int64_t system_unix_ms() {
-  const auto since_1970 = std::chrono::system_clock::now().time_since_epoch();
-  return std::chrono::duration_cast<std::chrono::milliseconds>(since_1970).count();
+  const auto since_epoch = std::chrono::system_clock::now().time_since_epoch();
+  return std::chrono::duration_cast<std::chrono::milliseconds>(since_epoch).count();
 }
 
 }  // namespace
 
-RequestIds::RequestIds(Clock clock) : clock_(clock ? std::move(clock) : Clock(system_unix_ms)) {}
+RequestIdGenerator::RequestIdGenerator(Clock clock)
+    : clock_(clock ? std::move(clock) : Clock(system_unix_ms)) {}
 
-std::string RequestIds::make() {
+std::string RequestIdGenerator::generate() {
   std::random_device device;
   std::array<std::uint8_t, 10> random{};
   for (std::uint8_t& byte : random) {
@@ -28,6 +29,8 @@ std::string RequestIds::make() {
   return base::to_string(base::make_request_id(clock_() + offset_ms_.load(), random));
 }
 
-void RequestIds::learn(std::int64_t server_time_unix_ms) { offset_ms_.store(server_time_unix_ms - clock_()); }
+void RequestIdGenerator::set_server_time(std::int64_t server_time_unix_ms) {
+  offset_ms_.store(server_time_unix_ms - clock_());
+}
 
 }  // namespace parley::client

@@ -10,16 +10,16 @@
 
 namespace parley::client {
 
-class RequestIds {
+class RequestIdGenerator {
  public:
   // Returns Unix time in milliseconds. An empty function stands for the system clock.
   using Clock = std::function<std::int64_t()>;
 
-  explicit RequestIds(Clock clock);
+  explicit RequestIdGenerator(Clock clock);
 
-  [[nodiscard]] std::string make();
+  [[nodiscard]] std::string generate();
   // Makes later ids follow the server's clock. The argument comes from an error's `server_time_unix_ms`.
-  void learn(std::int64_t server_time_unix_ms);
+  void set_server_time(std::int64_t server_time_unix_ms);
   [[nodiscard]] std::int64_t clock_offset_ms() const { return offset_ms_.load(); }
 
  private:

@@ -8,69 +8,71 @@ namespace {
 
 using std::chrono::milliseconds;
 
-constexpr milliseconds kFirstPause{50};
-constexpr milliseconds kMostPause{500};
+constexpr milliseconds kInitialBackoff{50};
+constexpr milliseconds kMaxBackoff{500};
 
 }  // namespace
 
-void Attempts::begin(std::size_t server) {
+void RetryState::begin_attempt(std::size_t server) {
   last_server_ = server;
-  ++made_;
+  ++attempt_count_;
 }
 
-AttemptError Attempts::failed(AttemptError failure, bool was_refused, Time now) {
-  const bool reached_nobody = failure.reached == Reached::no;
-  note_presence(!was_refused && !failure.is_stranger, now);
-  strangers_.note(*last_server_, failure);
-  if (failure.is_stranger) {
-    last_ = strangers_.are_all() ? Last::said_something : Last::was_stranger;
-    return strangers_.are_all() ? strangers_.answer() : failure;
+AttemptError RetryState::record_failure(AttemptError failure, bool connection_refused, Time now) {
+  const bool had_no_connection = failure.delivery == Delivery::not_sent;
+  record_presence(!connection_refused && !failure.is_foreign, now);
+  foreign_servers_.record_failure(*last_server_, failure);
+  if (failure.is_foreign) {
+    last_failure_ =
+        foreign_servers_.are_all_foreign() ? FailureKind::informative : FailureKind::foreign_server;
+    return foreign_servers_.are_all_foreign() ? foreign_servers_.final_error() : failure;
   }
-  last_ = reached_nobody ? Last::reached_nobody : Last::said_something;
-  newest_ = failure.error;
-  if (failure.reached == Reached::answered) {
-    ++answered_;
+  last_failure_ = had_no_connection ? FailureKind::no_connection : FailureKind::informative;
+  latest_error_ = failure.error;
+  if (failure.delivery == Delivery::answered) {
+    ++node_error_count_;
     if (failure.error.code == base::Code::unavailable) {
-      unavailable_ = failure.error;
+      unavailable_error_ = failure.error;
     }
   }
   return failure;
 }
 
-void Attempts::note_presence(bool is_somebody, Time now) {
-  if (is_somebody) {
+void RetryState::record_presence(bool may_be_present, Time now) {
+  if (may_be_present) {
     absent_.clear();
     all_absent_at_.reset();
     return;
   }
   absent_.insert(*last_server_);
-  if (!all_absent_at_ && absent_.size() == servers_) {
+  if (!all_absent_at_ && absent_.size() == server_count_) {
     all_absent_at_ = now;
   }
 }
 
-bool Attempts::is_nobody_there(Time now) const {
-  return limits_.nobody_after && all_absent_at_ && !strangers_.are_all() &&
-         now - *all_absent_at_ >= *limits_.nobody_after;
+bool RetryState::is_cluster_unreachable(Time now) const {
+  return limits_.unreachable_timeout && all_absent_at_ && !foreign_servers_.are_all_foreign() &&
+         now - *all_absent_at_ >= *limits_.unreachable_timeout;
 }
 
-std::optional<Attempts::Time> Attempts::next(Time now, milliseconds asked_to_wait) const {
+std::optional<RetryState::Time> RetryState::next_attempt_time(Time now, milliseconds retry_after) const {
   // Retry at once until every server has been tried or a node has returned an error. After that, back off
   // exponentially.
-  milliseconds pause{0};
-  const int rounds = made_ / static_cast<int>(servers_);
-  if (answered_ > 0 || rounds > 0) {
-    const int doublings = std::clamp(std::max(answered_, rounds) - 1, 0, 4);
-    pause = std::min(kFirstPause * (1 << doublings), kMostPause);
+  milliseconds backoff{0};
+  const int rounds = attempt_count_ / static_cast<int>(server_count_);
+  if (node_error_count_ > 0 || rounds > 0) {
+    const int doublings = std::clamp(std::max(node_error_count_, rounds) - 1, 0, 4);
+    backoff = std::min(kInitialBackoff * (1 << doublings), kMaxBackoff);
   }
-  const Time at = now + std::max(pause, asked_to_wait);
-  return at + shortest_ < limits_.deadline ? std::optional(at) : std::nullopt;
+  const Time at = now + std::max(backoff, retry_after);
+  return at + min_attempt_time_ < limits_.deadline ? std::optional(at) : std::nullopt;
 }
 
-base::Error Attempts::to_tell(base::Error error) const {
+base::Error RetryState::error_to_report(base::Error error) const {
   const std::optional<base::Error>& better =
-      last_ == Last::was_stranger && !unavailable_ ? newest_ : unavailable_;
-  if (last_ == Last::said_something || !better) {
+      last_failure_ == FailureKind::foreign_server && !unavailable_error_ ? latest_error_
+                                                                          : unavailable_error_;
+  if (last_failure_ == FailureKind::informative || !better) {
     return error;
   }
   const base::Outcome outcome = error.outcome;

@@ -14,7 +14,7 @@
 
 namespace parley::client {
 
-class Attempts {
+class RetryState {
  public:
   using Time = std::chrono::steady_clock::time_point;
 
@@ -22,53 +22,54 @@ class Attempts {
     Time deadline;
     // The cluster counts as unreachable once every server has refused connections, or been foreign, for this
     // long. If unset, the cluster never counts as unreachable.
-    std::optional<std::chrono::milliseconds> nobody_after;
+    std::optional<std::chrono::milliseconds> unreachable_timeout;
   };
 
-  Attempts(std::size_t servers, Limits limits) : servers_(servers), limits_(limits), strangers_(servers) {}
+  RetryState(std::size_t server_count, Limits limits)
+      : server_count_(server_count), limits_(limits), foreign_servers_(server_count) {}
 
   // Records that a new attempt goes to `server`.
-  void begin(std::size_t server);
+  void begin_attempt(std::size_t server);
   // The server of the latest attempt, which the next attempt should avoid.
   [[nodiscard]] std::optional<std::size_t> last_server() const { return last_server_; }
-  [[nodiscard]] int made() const { return made_; }
+  [[nodiscard]] int attempt_count() const { return attempt_count_; }
   [[nodiscard]] Time deadline() const { return limits_.deadline; }
   // The time by which an attempt must be connected, so that enough time is left for a response.
-  [[nodiscard]] Time connected_by() const { return limits_.deadline - shortest_; }
+  [[nodiscard]] Time connect_deadline() const { return limits_.deadline - min_attempt_time_; }
 
   // Records that the latest attempt failed, and returns the failure that the call should act on. That is
   // `failure` itself, unless all servers have now proved to be foreign. Then it is their final error.
-  [[nodiscard]] AttemptError failed(AttemptError failure, bool was_refused, Time now);
+  [[nodiscard]] AttemptError record_failure(AttemptError failure, bool connection_refused, Time now);
   // No further attempt starts unless more than `min_time` remains until the deadline.
-  void need(std::chrono::milliseconds shortest) { shortest_ = shortest; }
+  void set_min_attempt_time(std::chrono::milliseconds min_time) { min_attempt_time_ = min_time; }
 
-  [[nodiscard]] bool is_nobody_there(Time now) const;
+  [[nodiscard]] bool is_cluster_unreachable(Time now) const;
   // Returns when to start the next attempt, or nullopt if there is no time for another. `retry_after` is the
   // minimum delay that the server asked for.
-  [[nodiscard]] std::optional<Time> next(Time now, std::chrono::milliseconds asked_to_wait) const;
+  [[nodiscard]] std::optional<Time> next_attempt_time(Time now, std::chrono::milliseconds retry_after) const;
 
   // Returns the most useful error to show when the call gives up with `error`. If the latest attempt hit a
   // dead or foreign server, an earlier error such as "no leader" explains more and is returned instead. The
   // result always keeps the outcome of `error`.
-  [[nodiscard]] base::Error to_tell(base::Error error) const;
-  [[nodiscard]] const Strangers& strangers() const { return strangers_; }
+  [[nodiscard]] base::Error error_to_report(base::Error error) const;
+  [[nodiscard]] const ForeignServers& foreign_servers() const { return foreign_servers_; }
 
  private:
   // How the latest attempt failed. Only an `informative` failure is always reported as it is.
-  enum class Last : std::uint8_t { said_something, reached_nobody, was_stranger };
+  enum class FailureKind : std::uint8_t { informative, no_connection, foreign_server };
 
-  void note_presence(bool is_somebody, Time now);
+  void record_presence(bool may_be_present, Time now);
 
-  std::size_t servers_;
+  std::size_t server_count_;
   Limits limits_;
-  std::chrono::milliseconds shortest_{0};
+  std::chrono::milliseconds min_attempt_time_{0};
   std::optional<std::size_t> last_server_;
-  Last last_ = Last::said_something;
-  int made_ = 0;
-  int answered_ = 0;  // The number of errors returned by nodes of the caller's cluster.
-  Strangers strangers_;
-  std::optional<base::Error> newest_;       // The latest error of a server that is not foreign.
-  std::optional<base::Error> unavailable_;  // The latest UNAVAILABLE error that a node itself returned.
+  FailureKind last_failure_ = FailureKind::informative;
+  int attempt_count_ = 0;
+  int node_error_count_ = 0;  // The number of errors returned by nodes of the caller's cluster.
+  ForeignServers foreign_servers_;
+  std::optional<base::Error> latest_error_;       // The latest error of a server that is not foreign.
+  std::optional<base::Error> unavailable_error_;  // The latest UNAVAILABLE error that a node itself returned.
   // The servers that refused the connection or were foreign. Any other kind of failure clears the set.
   // `all_absent_at_` is the time at which the set came to include every server.
   std::set<std::size_t> absent_;

@@ -10,23 +10,23 @@ ServerList::ServerList(std::size_t count, std::size_t start, SkipTimes skip)
     : servers_(count), next_(count == 0 ? 0 : start % count), skip_(skip) {
   base::ensure(count > 0, "a client has at least one server");
   for (Server& server : servers_) {
-    server.next_skip = skip_.first;
+    server.next_skip = skip_.initial;
   }
 }
 
 std::size_t ServerList::pick(Time now, std::optional<std::size_t> avoid) {
   std::optional<std::size_t> soonest;
   for (std::size_t step = 0; step < servers_.size(); ++step) {
-    const std::size_t at = (next_ + step) % servers_.size();
-    if (at == avoid && servers_.size() > 1) {
+    const std::size_t index = (next_ + step) % servers_.size();
+    if (index == avoid && servers_.size() > 1) {
       continue;
     }
-    if (servers_[at].skipped_until <= now) {
-      next_ = (at + 1) % servers_.size();
-      return at;
+    if (servers_[index].skipped_until <= now) {
+      next_ = (index + 1) % servers_.size();
+      return index;
     }
-    if (!soonest || servers_[at].skipped_until < servers_[*soonest].skipped_until) {
-      soonest = at;
+    if (!soonest || servers_[index].skipped_until < servers_[*soonest].skipped_until) {
+      soonest = index;
     }
   }
   // If `avoid` is the only healthy server, it is a better choice than a server that failed recently.
@@ -37,19 +37,19 @@ std::size_t ServerList::pick(Time now, std::optional<std::size_t> avoid) {
   return *soonest;
 }
 
-void ServerList::failed(std::size_t server, Time now) {
-  Server& it = servers_[server];
-  it.skipped_until = now + it.next_skip;
-  it.next_skip = std::min(it.next_skip * 2, skip_.most);
+void ServerList::record_failure(std::size_t server, Time now) {
+  Server& entry = servers_[server];
+  entry.skipped_until = now + entry.next_skip;
+  entry.next_skip = std::min(entry.next_skip * 2, skip_.max);
 }
 
-void ServerList::succeeded(std::size_t server) {
+void ServerList::record_success(std::size_t server) {
   servers_[server].skipped_until = Time{};
-  servers_[server].next_skip = skip_.first;
+  servers_[server].next_skip = skip_.initial;
 }
 
-bool ServerList::any_well(Time now) const {
-  return std::ranges::any_of(servers_, [now](const Server& it) { return it.skipped_until <= now; });
+bool ServerList::any_healthy(Time now) const {
+  return std::ranges::any_of(servers_, [now](const Server& entry) { return entry.skipped_until <= now; });
 }
 
 }  // namespace parley::client

@@ -13,8 +13,8 @@ namespace parley::client {
 
 // How long a server is skipped after its first failure, and the limit up to which that time doubles.
 struct SkipTimes {
-  std::chrono::milliseconds first{500};
-  std::chrono::milliseconds most{8'000};
+  std::chrono::milliseconds initial{500};
+  std::chrono::milliseconds max{8'000};
 };
 
 class ServerList {
@@ -29,11 +29,11 @@ class ServerList {
   // is `avoid` only if the list has no other server.
   [[nodiscard]] std::size_t pick(Time now, std::optional<std::size_t> avoid = std::nullopt);
 
-  void failed(std::size_t server, Time now);
-  void succeeded(std::size_t server);
+  void record_failure(std::size_t server, Time now);
+  void record_success(std::size_t server);
 
   // Returns true if at least one server is not being skipped.
-  [[nodiscard]] bool any_well(Time now) const;
+  [[nodiscard]] bool any_healthy(Time now) const;
   [[nodiscard]] std::size_t count() const { return servers_.size(); }
 
  private:

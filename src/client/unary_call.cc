@@ -11,11 +11,11 @@ namespace parley::client {
 namespace {
 
 // Returns the gRPC path of the method Foo, whose request type is named FooRequest.
-std::string path_of(const google::protobuf::Descriptor& request,
-                    const google::protobuf::Descriptor& response) {
+std::string method_path(const google::protobuf::Descriptor& request,
+                        const google::protobuf::Descriptor& response) {
   const std::string name = request.name().substr(0, request.name().rfind("Request"));
-  for (int at = 0; at < request.file()->service_count(); ++at) {
-    const auto* const method = request.file()->service(at)->FindMethodByName(name);
+  for (int index = 0; index < request.file()->service_count(); ++index) {
+    const auto* const method = request.file()->service(index)->FindMethodByName(name);
     if (method != nullptr && method->output_type() == &response) {
       return "/" + method->service()->full_name() + "/" + name;
     }
@@ -27,7 +27,7 @@ std::string path_of(const google::protobuf::Descriptor& request,
 
 grpc::Status call_unary(const std::shared_ptr<grpc::Channel>& channel, grpc::ClientContext& context,
                         const google::protobuf::Message& request, google::protobuf::Message& response) {
-  const std::string path = path_of(*request.GetDescriptor(), *response.GetDescriptor());
+  const std::string path = method_path(*request.GetDescriptor(), *response.GetDescriptor());
   // Generated stubs call this internal function in the same way.
   return grpc::internal::BlockingUnaryCall(
       channel.get(), {path.c_str(), grpc::internal::RpcMethod::NORMAL_RPC}, &context, request, &response);

@@ -23,7 +23,7 @@ using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
 constexpr milliseconds kFirstReconnectPause{50};
-constexpr milliseconds kMostReconnectPause{1'000};
+constexpr milliseconds kMaxReconnectPause{1'000};
 
 // One Watch call to one node. A read fails if the node is silent for too long, or if the MajorityProbe finds
 // a better server. Used only on the watch's thread, except for cancel(), which any thread may call.
@@ -51,11 +51,11 @@ class Stream {
   void cancel() { context_.TryCancel(); }
 
   // wait_started() and read() return false if the stream has ended. finish() then returns the reason.
-  [[nodiscard]] bool started(milliseconds limit) { return take(limit); }
+  [[nodiscard]] bool wait_started(milliseconds limit) { return wait_for_completion(limit); }
   // `response` must outlive the stream, because the read is still pending after a timeout.
   [[nodiscard]] bool read(v1::WatchResponse& response, milliseconds limit) {
     reader_->Read(&response, this);
-    if (!take(limit)) {
+    if (!wait_for_completion(limit)) {
       return false;
     }
     if (response.has_heartbeat()) {
@@ -64,13 +64,13 @@ class Stream {
     return true;
   }
   // Returns the server to move to, if the stream ended because the probe found a better one.
-  [[nodiscard]] std::optional<std::size_t> better() const { return better_; }
+  [[nodiscard]] std::optional<std::size_t> better_server() const { return better_server_; }
   [[nodiscard]] AttemptError finish() {
-    if (better_) {
+    if (better_server_) {
       return {.error = base::refused(base::Code::unavailable, "CUT_OFF",
                                      "it is cut off from the majority, or far behind")};
     }
-    if (silent_) {
+    if (timed_out_) {
       return {.error =
                   base::refused(base::Code::unavailable, "NO_HEARTBEAT", "it sent nothing for too long")};
     }
@@ -88,7 +88,7 @@ class Stream {
 
  private:
   // Waits for the stream's pending operation to complete, and drives the probe meanwhile.
-  bool take(milliseconds limit) {
+  bool wait_for_completion(milliseconds limit) {
     const auto silent_at = steady_clock::now() + limit;
     while (true) {
       void* tag = nullptr;
@@ -96,17 +96,17 @@ class Stream {
       const auto next = queue_.AsyncNext(&tag, &ok, to_grpc_deadline(std::min(silent_at, probe_.due())));
       const auto now = steady_clock::now();
       if (next == grpc::CompletionQueue::GOT_EVENT && tag == &probe_) {
-        better_ = probe_.on_answer(now);
-        if (better_) {
+        better_server_ = probe_.on_response(now);
+        if (better_server_) {
           return false;
         }
       } else if (next != grpc::CompletionQueue::TIMEOUT) {
         return next == grpc::CompletionQueue::GOT_EVENT && ok;
       } else if (now >= silent_at) {
-        silent_ = true;
+        timed_out_ = true;
         return false;
       } else if (now >= probe_.due()) {
-        probe_.ask();
+        probe_.send_probe();
       }
     }
   }
@@ -116,26 +116,26 @@ class Stream {
   grpc::CompletionQueue queue_;
   std::unique_ptr<grpc::ClientAsyncReader<v1::WatchResponse>> reader_;
   MajorityProbe probe_;
-  std::optional<std::size_t> better_;
-  bool silent_ = false;
+  std::optional<std::size_t> better_server_;
+  bool timed_out_ = false;
 };
 
 // Returns true if every other node would return the same error, so that the watch must end.
-bool is_end(const AttemptError& attempt) {
-  return attempt.reached == Reached::answered && !is_worth_another_attempt(attempt);
+bool is_fatal(const AttemptError& attempt) {
+  return attempt.delivery == Delivery::answered && !is_retryable(attempt);
 }
 
 }  // namespace
 
 class Watch::Impl {
  public:
-  Impl(Client& client, WatchStart start, WatchHandler& handler)
+  Impl(Client& client, WatchOptions start, WatchHandler& handler)
       : client_(client.impl()),
         handler_(handler),
         start_(std::move(start)),
         thread_([this](const std::stop_token& stop) { run(stop); }) {}
 
-  void move() {
+  void switch_server() {
     const std::scoped_lock lock(mutex_);
     if (stream_ != nullptr) {
       stream_->cancel();
@@ -145,12 +145,12 @@ class Watch::Impl {
 
  private:
   // Publishes a stream in `stream_` for as long as this object exists, so that other threads can cancel it.
-  class Present {
+  class StreamRegistration {
    public:
-    Present(Impl& watch, Stream& stream) : watch_(watch) { set(&stream); }
-    Present(const Present&) = delete;
-    Present& operator=(const Present&) = delete;
-    ~Present() { set(nullptr); }
+    StreamRegistration(Impl& watch, Stream& stream) : watch_(watch) { set(&stream); }
+    StreamRegistration(const StreamRegistration&) = delete;
+    StreamRegistration& operator=(const StreamRegistration&) = delete;
+    ~StreamRegistration() { set(nullptr); }
 
    private:
     void set(Stream* stream) {
@@ -163,43 +163,45 @@ class Watch::Impl {
   void run(const std::stop_token& stop) {
     std::optional<std::size_t> last_server;
     int failures = 0;  // Consecutive streams that made no progress.
-    Strangers strangers(client_.options().servers.size());
+    ForeignServers foreign_servers(client_.options().servers.size());
     while (!stop.stop_requested()) {
       const auto chosen = std::exchange(next_server_, std::nullopt);
-      const std::size_t server = chosen ? *chosen : client_.pick(last_server);
+      const std::size_t server = chosen ? *chosen : client_.pick_server(last_server);
       last_server = server;
       const bool had_position = start_.after_position.has_value();
-      const auto before = position_.load();
-      AttemptError why = serve(server, stop);
+      const auto position_before = position_.load();
+      AttemptError failure = run_stream(server, stop);
       if (stop.stop_requested()) {
         return;
       }
-      strangers.note(server, why);
-      if (strangers.are_all()) {
-        why = strangers.answer();
+      foreign_servers.record_failure(server, failure);
+      if (foreign_servers.are_all_foreign()) {
+        failure = foreign_servers.final_error();
       }
-      if (is_end(why)) {
-        handler_.on_end(why.error);
+      if (is_fatal(failure)) {
+        handler_.on_end(failure.error);
         return;
       }
-      if (why.error.reason == kResyncReason) {
+      if (failure.error.reason == kResyncReason) {
         continue;
       }
-      const bool went_on = position_.load() != before || had_position != start_.after_position.has_value();
-      failures = went_on ? 0 : failures + 1;
-      handler_.on_trouble(client_.connection(server).name(), why.error);
-      pause(failures, stop);
+      const bool made_progress =
+          position_.load() != position_before || had_position != start_.after_position.has_value();
+      failures = made_progress ? 0 : failures + 1;
+      handler_.on_stream_error(client_.connection(server).name(), failure.error);
+      back_off(failures, stop);
     }
   }
 
   // Opens a stream at `server` and delivers its events until it ends. Returns why it ended.
-  AttemptError serve(std::size_t server, const std::stop_token& stop) {
+  AttemptError run_stream(std::size_t server, const std::stop_token& stop) {
     const Connection& connection = client_.connection(server);
-    if (connection.connect(steady_clock::now() + client_.options().connect_timeout) != Connected::yes) {
-      client_.note(server, false);
+    if (connection.connect(steady_clock::now() + client_.options().connect_timeout) !=
+        ConnectResult::connected) {
+      client_.record_health(server, false);
       return {.error = base::refused(base::Code::unavailable, "NO_CONNECTION",
                                      "cannot connect to " + connection.name()),
-              .reached = Reached::no};
+              .delivery = Delivery::not_sent};
     }
     v1::WatchRequest request;
     request.set_all_events(start_.all_events);
@@ -209,10 +211,10 @@ class Watch::Impl {
     }
     v1::WatchResponse response;
     Stream stream(client_, server, request);
-    const Present present(*this, stream);
-    const std::stop_callback cancel(stop, [this] { move(); });
+    const StreamRegistration registration(*this, stream);
+    const std::stop_callback cancel(stop, [this] { switch_server(); });
     bool is_first = true;
-    if (stream.started(start_.silence_limit)) {
+    if (stream.wait_started(start_.silence_limit)) {
       while (stream.read(response, start_.silence_limit)) {
         if (stop.stop_requested()) {
           break;
@@ -221,32 +223,32 @@ class Watch::Impl {
           // Restart the watch at the present. on_resync() is called only after the new stream has started, so
           // that no event is lost between the handler's reload and that stream.
           start_.after_position.reset();
-          resync_is_due_ = true;
+          resync_pending_ = true;
           return {.error = base::refused(base::Code::out_of_range, kResyncReason, "the position is too old")};
         }
         if (is_first) {
           is_first = false;
-          client_.note(server, true);
-          begun(connection.name(), response);
+          client_.record_health(server, true);
+          on_stream_started(connection.name(), response);
         }
         deliver(response);
       }
     }
-    AttemptError why = stream.finish();
-    next_server_ = stream.better();
-    if ((why.reached != Reached::answered || why.is_stranger) && !stop.stop_requested()) {
-      client_.note(server, false);
+    AttemptError failure = stream.finish();
+    next_server_ = stream.better_server();
+    if ((failure.delivery != Delivery::answered || failure.is_foreign) && !stop.stop_requested()) {
+      client_.record_health(server, false);
     }
-    return why;
+    return failure;
   }
 
-  void begun(const std::string& server, const v1::WatchResponse& first) {
+  void on_stream_started(const std::string& server, const v1::WatchResponse& first) {
     if (first.has_heartbeat() && !first.heartbeat().as_of().cluster_id().empty()) {
       start_.cluster_id = first.heartbeat().as_of().cluster_id();
     }
     handler_.on_connected(server, first.position());
-    if (resync_is_due_) {
-      resync_is_due_ = false;
+    if (resync_pending_) {
+      resync_pending_ = false;
       handler_.on_resync();
     }
   }
@@ -264,24 +266,23 @@ class Watch::Impl {
     position_.store(*start_.after_position);
   }
 
-  static void pause(int failures, const std::stop_token& stop) {
+  static void back_off(int failures, const std::stop_token& stop) {
     if (failures == 0) {
       return;
     }
-    const auto length =
-        std::min(kFirstReconnectPause * (1 << std::min(failures - 1, 5)), kMostReconnectPause);
+    const auto length = std::min(kFirstReconnectPause * (1 << std::min(failures - 1, 5)), kMaxReconnectPause);
     std::mutex mutex;
-    std::condition_variable_any nobody;
+    std::condition_variable_any sleeper;
     std::unique_lock lock(mutex);
-    nobody.wait_for(lock, stop, length, [] { return false; });
+    sleeper.wait_for(lock, stop, length, [] { return false; });
   }
 
   static constexpr const char* kResyncReason = "RESYNC";
 
   Client::Impl& client_;
   WatchHandler& handler_;
-  WatchStart start_;  // Where the next stream starts. Used only on the watch's thread.
-  bool resync_is_due_ = false;
+  WatchOptions start_;  // Where the next stream starts. Used only on the watch's thread.
+  bool resync_pending_ = false;
   std::optional<std::size_t> next_server_;  // The better server that the probe found, if any.
   std::atomic<std::uint64_t> position_{0};
   std::mutex mutex_;
@@ -289,11 +290,11 @@ class Watch::Impl {
   std::jthread thread_;       // Declared last, because the thread uses all other fields.
 };
 
-Watch::Watch(Client& client, WatchStart start, WatchHandler& handler)
+Watch::Watch(Client& client, WatchOptions start, WatchHandler& handler)
     : impl_(std::make_unique<Impl>(client, std::move(start), handler)) {}
 Watch::~Watch() = default;
 
-void Watch::move() { impl_->move(); }
+void Watch::switch_server() { impl_->switch_server(); }
 std::uint64_t Watch::position() const { return impl_->position(); }
 
 }  // namespace parley::client

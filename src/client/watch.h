@@ -32,12 +32,12 @@ class WatchHandler {
   // stream.
   virtual void on_resync() = 0;
   // Called when a stream fails or cannot be opened. The watch then tries another node.
-  virtual void on_trouble(const std::string& server, const base::Error& error) = 0;
+  virtual void on_stream_error(const std::string& server, const base::Error& error) = 0;
   // Called last, when the watch ends for good, for example because the session has ended.
   virtual void on_end(const base::Error& error) = 0;
 };
 
-struct WatchStart {
+struct WatchOptions {
   std::optional<std::uint64_t> after_position;  // If unset, the watch starts at the present.
   std::string cluster_id;                       // The cluster that `after_position` belongs to.
   // The watch moves to another node if it receives nothing, not even a heartbeat, for this long.
@@ -47,13 +47,13 @@ struct WatchStart {
 
 class Watch {
  public:
-  Watch(Client& client, WatchStart start, WatchHandler& handler);
+  Watch(Client& client, WatchOptions start, WatchHandler& handler);
   ~Watch();  // Cancels the stream and joins the thread.
   Watch(const Watch&) = delete;
   Watch& operator=(const Watch&) = delete;
 
   // Cancels the current stream as if its node had failed, so that the watch resumes at another node.
-  void move();
+  void switch_server();
   // Returns the position of the last event or heartbeat that the handler has processed.
   [[nodiscard]] std::uint64_t position() const;
 

@@ -12,7 +12,7 @@ namespace parley::client {
 // The write took effect.
 template <class T>
 struct Done {
-  T answer;
+  T response;
 };
 
 // The write had no effect and never will. Either a log entry refused it, or no attempt reached the log.
@@ -31,17 +31,17 @@ template <class T>
 using WriteOutcome = std::variant<Done<T>, Refused, Unknown>;
 
 // An outcome whose response is returned separately. `monostate` means that the write was done.
-using BareOutcome = std::variant<std::monostate, Refused, Unknown>;
+using UntypedOutcome = std::variant<std::monostate, Refused, Unknown>;
 
 template <class T>
-[[nodiscard]] WriteOutcome<T> with_answer(const BareOutcome& outcome, T answer) {
+[[nodiscard]] WriteOutcome<T> with_response(const UntypedOutcome& outcome, T response) {
   if (const auto* const refused = std::get_if<Refused>(&outcome)) {
     return *refused;
   }
   if (const auto* const unknown = std::get_if<Unknown>(&outcome)) {
     return *unknown;
   }
-  return Done<T>{std::move(answer)};
+  return Done<T>{std::move(response)};
 }
 
 }  // namespace parley::client

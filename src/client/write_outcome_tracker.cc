@@ -4,9 +4,9 @@
 
 namespace parley::client {
 
-bool is_worth_another_attempt(const AttemptError& attempt) {
+bool is_retryable(const AttemptError& attempt) {
   using enum base::Code;
-  if (attempt.reached == Reached::no || attempt.is_stranger) {
+  if (attempt.delivery == Delivery::not_sent || attempt.is_foreign) {
     return true;
   }
   switch (attempt.error.code) {
@@ -20,7 +20,7 @@ bool is_worth_another_attempt(const AttemptError& attempt) {
     case resource_exhausted:
       // Overload is temporary. An error that names a field is about the request itself, and a full disk stays
       // full until someone frees space, so neither is retried.
-      return attempt.reached == Reached::answered && attempt.error.field.empty() &&
+      return attempt.delivery == Delivery::answered && attempt.error.field.empty() &&
              attempt.error.reason != "DISK_FULL";
     default:
       return false;
@@ -36,31 +36,31 @@ bool is_worth_another_attempt(const AttemptError& attempt) {
 // time. The one exception is the moment at which the number of stored results reaches its limit, when the
 // result with the oldest id can be dropped at once. A node that forwarded a write twice therefore omits the
 // position from this error, and is_final() is false.
-bool WriteProgress::was_too_old_when_made(const base::Error& error) const {
+bool WriteOutcomeTracker::was_too_old_when_generated(const base::Error& error) const {
   return own_id_unix_ms_ && error.reason == "REQUEST_ID_FORGOTTEN" && error.is_final() &&
-         *own_id_unix_ms_ < error.server_time_unix_ms - base::kResultLifetime_ms;
+         *own_id_unix_ms_ < error.server_time_unix_ms - base::kStoredResultLifetime_ms;
 }
 
-Next WriteProgress::on_id_of_another(const base::Error& error) {
+RetryDecision WriteOutcomeTracker::on_request_id_reused(const base::Error& error) {
   unknown_ = false;
   error_ = error;
   error_.outcome = base::Outcome::refused;
-  return Next::stop;
+  return RetryDecision::stop;
 }
 
-Next WriteProgress::on_error(const AttemptError& attempt) {
+RetryDecision WriteOutcomeTracker::on_error(const AttemptError& attempt) {
   const base::Error& error = attempt.error;
-  if (!unknown_ && may_change_id() && was_too_old_when_made(error)) {
+  if (!unknown_ && may_change_id() && was_too_old_when_generated(error)) {
     error_ = error;
     error_.outcome = base::Outcome::refused;
     id_was_changed_ = true;
-    return Next::again_with_new_id;
+    return RetryDecision::retry_with_new_id;
   }
   if (error.is_final() && error.outcome == base::Outcome::refused) {
     unknown_ = false;
     error_ = error;
-  } else if (attempt.reached == Reached::maybe ||
-             (attempt.reached == Reached::answered && error.outcome == base::Outcome::unknown)) {
+  } else if (attempt.delivery == Delivery::uncertain ||
+             (attempt.delivery == Delivery::answered && error.outcome == base::Outcome::unknown)) {
     unknown_ = true;
     error_ = error;
     error_.outcome = base::Outcome::unknown;
@@ -74,21 +74,21 @@ Next WriteProgress::on_error(const AttemptError& attempt) {
       error.code == base::Code::failed_precondition && error.server_time_unix_ms != 0;
   if (clock_was_wrong) {
     if (unknown_ || !may_change_id()) {
-      return Next::stop;
+      return RetryDecision::stop;
     }
     id_was_changed_ = true;
-    return Next::again_with_new_id;
+    return RetryDecision::retry_with_new_id;
   }
   if (error.is_final()) {
-    return Next::stop;
+    return RetryDecision::stop;
   }
-  if (is_worth_another_attempt(attempt)) {
-    return Next::again;
+  if (is_retryable(attempt)) {
+    return RetryDecision::retry;
   }
   // The error is not retryable. Retry anyway if a node responded and the outcome is unknown: the earlier
   // attempt may still be in flight, and a later response may carry the log's decision. If the error did not
   // come from a Parley node, a retry would not help.
-  return unknown_ && attempt.reached == Reached::answered ? Next::again : Next::stop;
+  return unknown_ && attempt.delivery == Delivery::answered ? RetryDecision::retry : RetryDecision::stop;
 }
 
 }  // namespace parley::client

@@ -15,24 +15,24 @@
 
 namespace parley::client {
 
-enum class Next : std::uint8_t {
+enum class RetryDecision : std::uint8_t {
   stop,               // The error is final, or a retry could not resolve the outcome.
-  again,              // Retry with the same request id.
-  again_with_new_id,  // The local clock is wrong. Make a new id from `error().server_time_unix_ms`.
+  retry,              // Retry with the same request id.
+  retry_with_new_id,  // The local clock is wrong. Make a new id from `error().server_time_unix_ms`.
 };
 
-class WriteProgress {
+class WriteOutcomeTracker {
  public:
   // `previously_unknown` is true if an earlier call with this request id ended as Unknown. If this call
   // generated the request id itself, `own_id_unix_ms` is the time in that id. It is nullopt if the caller
   // supplied the id, which then must not be replaced.
-  WriteProgress(bool unknown_before, std::optional<std::int64_t> own_id_unix_ms)
-      : unknown_(unknown_before), own_id_unix_ms_(own_id_unix_ms) {}
+  WriteOutcomeTracker(bool previously_unknown, std::optional<std::int64_t> own_id_unix_ms)
+      : unknown_(previously_unknown), own_id_unix_ms_(own_id_unix_ms) {}
 
-  [[nodiscard]] Next on_error(const AttemptError& attempt);
+  [[nodiscard]] RetryDecision on_error(const AttemptError& attempt);
   // Handles REQUEST_ID_REUSED. A different request already has this id, so this write was never executed and
   // never will be.
-  [[nodiscard]] Next on_id_of_another(const base::Error& error);
+  [[nodiscard]] RetryDecision on_request_id_reused(const base::Error& error);
 
   [[nodiscard]] bool is_unknown() const { return unknown_; }
   // Returns the latest error, with its outcome set to the outcome of the write as a whole.
@@ -40,7 +40,7 @@ class WriteProgress {
 
  private:
   [[nodiscard]] bool may_change_id() const { return own_id_unix_ms_ && !id_was_changed_; }
-  [[nodiscard]] bool was_too_old_when_made(const base::Error& error) const;
+  [[nodiscard]] bool was_too_old_when_generated(const base::Error& error) const;
 
   bool unknown_;
   std::optional<std::int64_t> own_id_unix_ms_;

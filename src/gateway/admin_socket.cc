@@ -12,7 +12,7 @@ namespace parley::gateway {
 std::expected<std::unique_ptr<AdminSocket>, std::string> AdminSocket::listen(const std::string& data_folder,
                                                                              Gateway& gateway) {
   const std::string path = data_folder + "/" + base::kAdminSocketName;
-  const auto listening = base::listen_locally(data_folder, base::kAdminSocketName);
+  const auto listening = base::listen_on_unix_socket(data_folder, base::kAdminSocketName);
   if (!listening) {
     const int error = listening.error();
     return std::unexpected("cannot listen on " + path + ": " +

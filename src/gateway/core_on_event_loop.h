@@ -10,6 +10,6 @@
 
 namespace parley::gateway {
 
-[[nodiscard]] std::shared_ptr<node::CoreThread> core_on_loop(std::shared_ptr<Loop> loop);
+[[nodiscard]] std::shared_ptr<node::CoreThread> make_core_on_event_loop(std::shared_ptr<EventLoop> loop);
 
 }  // namespace parley::gateway

@@ -15,91 +15,92 @@ namespace parley::gateway {
 namespace {
 
 // The longest delay before gRPC health watchers are notified of a change.
-constexpr auto kHealthPeriod = std::chrono::milliseconds(250);
+constexpr auto kHealthPollInterval = std::chrono::milliseconds(250);
 // The budget for unread responses until serve() installs the service's budget.
-constexpr std::size_t kEarlyAnswerBytes = 16UL * 1024 * 1024;
+constexpr std::size_t kStartupResponseBudgetBytes = 16UL * 1024 * 1024;
 
 }  // namespace
 
 struct Gateway::State : std::enable_shared_from_this<State> {
-  State(GatewayOptions the_options, std::shared_ptr<Loop> the_loop)
+  State(GatewayOptions the_options, std::shared_ptr<EventLoop> the_loop)
       : options(std::move(the_options)),
         owns_loop(the_loop == nullptr),
-        loop(owns_loop ? std::make_shared<Loop>() : std::move(the_loop)) {}
+        loop(owns_loop ? std::make_shared<EventLoop>() : std::move(the_loop)) {}
 
-  [[nodiscard]] std::expected<void, std::string> listen(base::Address& at, const char* for_whom) const;
+  [[nodiscard]] std::expected<void, std::string> listen(base::Address& at, const char* purpose) const;
   [[nodiscard]] std::vector<base::WebAddress> own_addresses() const;
-  void look_at_health();
+  void poll_health();
 
   GatewayOptions options;
   const bool owns_loop;
-  const std::shared_ptr<Loop> loop;
+  const std::shared_ptr<EventLoop> loop;
   std::unique_ptr<Router> router;
-  std::unique_ptr<Doorway> doorway;
+  std::unique_ptr<Listener> listener;
   bool is_stopped = false;
 };
 
-std::expected<void, std::string> Gateway::State::listen(base::Address& at, const char* for_whom) const {
-  const auto port = doorway->listen(at);
+std::expected<void, std::string> Gateway::State::listen(base::Address& at, const char* purpose) const {
+  const auto port = listener->listen(at);
   if (!port) {
     return std::unexpected(
-        fmt::format("cannot listen for {} on {}: {}", for_whom, base::to_string(at), port.error()));
+        fmt::format("cannot listen for {} on {}: {}", purpose, base::to_string(at), port.error()));
   }
   at.port = *port;
   return {};
 }
 
 std::vector<base::WebAddress> Gateway::State::own_addresses() const {
-  const auto scheme = options.encryption.is_demanded() ? base::WebScheme::https : base::WebScheme::http;
-  std::vector<base::WebAddress> own = {{.scheme = scheme, .at = options.listen}, options.advertise};
+  const auto scheme = options.encryption.requires_tls() ? base::WebScheme::https : base::WebScheme::http;
+  std::vector<base::WebAddress> own = {{.scheme = scheme, .host_port = options.listen}, options.advertise};
   if (options.clients) {
-    own.push_back({.scheme = scheme, .at = *options.clients});
+    own.push_back({.scheme = scheme, .host_port = *options.clients});
   }
   return own;
 }
 
-void Gateway::State::look_at_health() {
-  router->health().look();
-  loop->post_after(kHealthPeriod, [weak = weak_from_this()] {
+void Gateway::State::poll_health() {
+  router->health().notify_watchers();
+  loop->post_after(kHealthPollInterval, [weak = weak_from_this()] {
     if (const auto self = weak.lock()) {
-      self->look_at_health();
+      self->poll_health();
     }
   });
 }
 
 std::expected<std::unique_ptr<Gateway>, std::string> Gateway::listen(GatewayOptions options,
-                                                                     std::shared_ptr<Loop> loop) {
+                                                                     std::shared_ptr<EventLoop> loop) {
   auto state = std::make_shared<State>(std::move(options), std::move(loop));
-  GatewayOptions& settled = state->options;
-  state->router = std::make_unique<Router>(settled, state->loop);
-  state->doorway = std::make_unique<Doorway>(
+  GatewayOptions& effective = state->options;
+  state->router = std::make_unique<Router>(effective, state->loop);
+  state->listener = std::make_unique<Listener>(
       *state->loop, *state->router,
-      Doorway::Options{.limits = settled.limits,
-                       .answers = std::make_shared<service::AnswerBudget>(kEarlyAnswerBytes),
-                       .on_node = {},
-                       .encryption = settled.encryption});
+      Listener::Options{
+          .limits = effective.limits,
+          .response_budget = std::make_shared<service::ResponseBudget>(kStartupResponseBudgetBytes),
+          .on_peer = {},
+          .encryption = effective.encryption});
   std::expected<void, std::string> listening;
-  if (settled.clients) {
-    listening = state->listen(*settled.clients, "clients");
+  if (effective.clients) {
+    listening = state->listen(*effective.clients, "clients");
   }
   if (listening) {
-    listening = state->listen(settled.listen, "HTTP");
+    listening = state->listen(effective.listen, "HTTP");
   }
   if (!listening) {
     return std::unexpected(std::move(listening).error());
   }
-  auto& advertised = settled.advertise.at;
+  auto& advertised = effective.advertise.host_port;
   if (advertised.host.empty()) {
-    advertised = settled.listen;
+    advertised = effective.listen;
   } else if (advertised.port == 0) {
-    advertised.port = settled.listen.port;
+    advertised.port = effective.listen.port;
   }
   if (state->owns_loop) {
     state->loop->start();
   }
-  state->loop->run([&state] {
-    state->doorway->begin();
-    state->look_at_health();
+  state->loop->run_and_wait([&state] {
+    state->listener->start();
+    state->poll_health();
   });
   return std::unique_ptr<Gateway>(new Gateway(std::move(state)));
 }
@@ -115,40 +116,41 @@ std::uint16_t Gateway::client_port() const {
 }
 
 void Gateway::serve(service::Service& service, const node::ChatNode& node, Metrics& metrics) {
-  state_->loop->run([&] {
-    state_->doorway->use_budget(service.answers());
-    state_->router->serve({.service = service,
-                           .node = node,
-                           .metrics = metrics,
-                           .http_counts = [doorway = state_->doorway.get()] { return doorway->counts(); },
-                           .own = state_->own_addresses()});
+  state_->loop->run_and_wait([&] {
+    state_->listener->set_response_budget(service.response_budget());
+    state_->router->serve(
+        {.service = service,
+         .node = node,
+         .metrics = metrics,
+         .gateway_stats = [listener = state_->listener.get()] { return listener->counts(); },
+         .own_addresses = state_->own_addresses()});
   });
 }
 
 void Gateway::open_admin(int listening) {
-  state_->loop->run([this, listening] { state_->doorway->open_admin(listening); });
+  state_->loop->run_and_wait([this, listening] { state_->listener->open_admin(listening); });
 }
 
 void Gateway::close_admin() {
-  state_->loop->run([this] { state_->doorway->close_admin(); });
+  state_->loop->run_and_wait([this] { state_->listener->close_admin(); });
 }
 
 void Gateway::stop(std::chrono::milliseconds grace) {
   if (std::exchange(state_->is_stopped, true)) {
     return;
   }
-  std::promise<void> all_gone;
-  state_->loop->run([this, &all_gone] {
-    state_->router->health().end();
-    state_->doorway->drain([&all_gone] { all_gone.set_value(); });
+  std::promise<void> drained;
+  state_->loop->run_and_wait([this, &drained] {
+    state_->router->health().shut_down();
+    state_->listener->drain([&drained] { drained.set_value(); });
   });
-  (void)all_gone.get_future().wait_for(grace);
-  state_->loop->run([this] { state_->doorway->close_all(); });
+  (void)drained.get_future().wait_for(grace);
+  state_->loop->run_and_wait([this] { state_->listener->close_all(); });
   state_->router->stop_workers();
   if (state_->owns_loop) {
     state_->loop->stop();
   } else {
-    state_->loop->run([] {});  // Wait for the handlers that were already queued on the shared loop.
+    state_->loop->run_and_wait([] {});  // Wait for the handlers that were already queued on the shared loop.
   }
 }
 

@@ -25,7 +25,7 @@
 
 namespace parley::gateway {
 
-class Loop;
+class EventLoop;
 class Metrics;
 
 struct GatewayOptions {
@@ -43,7 +43,7 @@ class Gateway {
   // the node is not ready, and all other requests wait. `loop` must be running and must outlive the gateway.
   // If `loop` is null, the gateway creates its own. The error says why binding failed.
   [[nodiscard]] static std::expected<std::unique_ptr<Gateway>, std::string> listen(
-      GatewayOptions options, std::shared_ptr<Loop> loop = nullptr);
+      GatewayOptions options, std::shared_ptr<EventLoop> loop = nullptr);
   ~Gateway();
   Gateway(const Gateway&) = delete;
   Gateway& operator=(const Gateway&) = delete;

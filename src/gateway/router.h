@@ -32,68 +32,72 @@
 namespace parley::gateway {
 
 // The parts of the node to which the router dispatches. They must outlive the router.
-struct RoutedTo {
+struct RouterTargets {
   service::Service& service;
   const node::ChatNode& node;
   Metrics& metrics;
-  std::function<HttpCounts()> http_counts;
-  std::vector<base::WebAddress> own;  // This node's listening and advertised addresses.
+  std::function<GatewayStats()> gateway_stats;
+  std::vector<base::WebAddress> own_addresses;  // This node's listening and advertised addresses.
 };
 
 class Router final : public RequestHandler {
  public:
-  Router(const GatewayOptions& options, std::shared_ptr<Loop> loop);
+  Router(const GatewayOptions& options, std::shared_ptr<EventLoop> loop);
 
   // Starts serving. Before this call only health checks are answered, and all other requests are queued.
-  void serve(const RoutedTo& to);
-  [[nodiscard]] Health& health() { return *health_; }
+  void serve(const RouterTargets& targets);
+  [[nodiscard]] GrpcHealth& health() { return *health_; }
   // No worker uses the service once this has returned. Must not be called on the network thread.
   void stop_workers() { workers_->stop(); }
 
   // RequestHandler
   void handle(const std::shared_ptr<Exchange>& exchange, Request request) override;
-  [[nodiscard]] std::shared_ptr<Listener> listen(const std::shared_ptr<Exchange>& exchange,
-                                                 const Request& head) override;
-  [[nodiscard]] Response refusal(const Request& head, unsigned status, const base::Error& error) override;
+  [[nodiscard]] std::shared_ptr<MessageReceiver> open_message_stream(
+      const std::shared_ptr<Exchange>& exchange, const Request& head) override;
+  [[nodiscard]] Response make_rejection(const Request& head, unsigned status,
+                                        const base::Error& error) override;
 
  private:
-  void wait(const std::shared_ptr<Exchange>& exchange, Request request);
-  void handle_web(const std::shared_ptr<Exchange>& exchange, Request request);
-  void handle_method(const std::shared_ptr<Exchange>& exchange, Request request, const std::string& cors);
-  void call(const std::shared_ptr<Exchange>& exchange, const Called& called, Request request);
-  void open(const std::shared_ptr<Exchange>& exchange, const Called& called, Request request);
+  void queue_until_serving(const std::shared_ptr<Exchange>& exchange, Request request);
+  void handle_browser_request(const std::shared_ptr<Exchange>& exchange, Request request);
+  void handle_rpc(const std::shared_ptr<Exchange>& exchange, Request request,
+                  const std::string& allowed_origin);
+  void start_unary_call(const std::shared_ptr<Exchange>& exchange, const CallInfo& call_info,
+                        Request request);
+  void start_streaming_call(const std::shared_ptr<Exchange>& exchange, const CallInfo& call_info,
+                            Request request);
   [[nodiscard]] std::shared_ptr<service::Outbox> begin_stream(const std::shared_ptr<Exchange>& exchange,
-                                                              const Called& called,
+                                                              const CallInfo& call_info,
                                                               const std::optional<node::Deadline>& deadline);
   // Calls `done` with the request's protobuf bytes: immediately if the message is small, else on a worker.
   template <class Done>
-  void decode(const Exchange& exchange, const Called& called, Request& request, node::Deadline deadline,
+  void decode(const Exchange& exchange, const CallInfo& call_info, Request& request, node::Deadline deadline,
               Done done);
-  [[nodiscard]] service::CallContext context_of(const Exchange& exchange, const Callee& callee,
-                                                const Request& request,
-                                                const std::optional<node::Deadline>& deadline);
-  [[nodiscard]] Response look_up(const Request& request);
-  [[nodiscard]] Response ready() const;
+  [[nodiscard]] service::CallContext make_call_context(const Exchange& exchange, const RpcMethod& rpc_method,
+                                                       const Request& request,
+                                                       const std::optional<node::Deadline>& deadline);
+  [[nodiscard]] Response serve_health_or_web_app(const Request& request);
+  [[nodiscard]] Response readyz_response() const;
   void send_metrics(const std::shared_ptr<Exchange>& exchange);
-  [[nodiscard]] Response render_metrics(const HttpCounts& counts);
+  [[nodiscard]] Response render_metrics(const GatewayStats& stats);
   void refresh_origins();
 
   const GatewayOptions options_;
-  const std::shared_ptr<Loop> loop_;
-  std::optional<RoutedTo> to_;
+  const std::shared_ptr<EventLoop> loop_;
+  std::optional<RouterTargets> targets_;
   // Requests that are queued until serve().
-  std::vector<std::pair<std::weak_ptr<Exchange>, Request>> waiting_;
+  std::vector<std::pair<std::weak_ptr<Exchange>, Request>> startup_queue_;
   // The total body size of all requests that have arrived before serve(), including rejected ones.
-  std::size_t waiting_bytes_ = 0;
-  const std::shared_ptr<Health> health_;
-  Reflection reflection_;
-  std::optional<Downloads> downloads_;  // Set by serve().
-  std::optional<Origins> origins_;      // Set by serve().
-  std::chrono::steady_clock::time_point origins_good_until_;
-  const std::shared_ptr<EventEncoder> events_ = std::make_shared<EventEncoder>();
-  Page page_{embedded_page()};
-  SharedPage crowded_metrics_;  // Used only by the worker that renders the metrics.
-  bool has_told_of_proxy_ = false;
+  std::size_t startup_queue_bytes_ = 0;
+  const std::shared_ptr<GrpcHealth> health_;
+  GrpcReflection reflection_;
+  std::optional<Downloads> downloads_;         // Set by serve().
+  std::optional<OriginPolicy> origin_policy_;  // Set by serve().
+  std::chrono::steady_clock::time_point origins_expire_at_;
+  const std::shared_ptr<EventEncoder> event_encoder_ = std::make_shared<EventEncoder>();
+  WebAppServer web_app_{embedded_web_app_files()};
+  SharedResponseCache shared_metrics_;  // Used only by the worker that renders the metrics.
+  bool has_warned_about_proxy_ = false;
   const std::shared_ptr<WorkerPool> workers_;
 };
 

@@ -13,7 +13,7 @@ namespace parley::load {
 // All addresses of one server, in the order in which to try them. Empty if its name could not be resolved.
 using Endpoints = std::vector<boost::asio::ip::tcp::endpoint>;
 
-[[nodiscard]] std::vector<Endpoints> find_endpoints(const std::vector<base::Address>& servers,
-                                                    std::chrono::milliseconds patience);
+[[nodiscard]] std::vector<Endpoints> resolve_endpoints(const std::vector<base::Address>& servers,
+                                                       std::chrono::milliseconds timeout);
 
 }  // namespace parley::load

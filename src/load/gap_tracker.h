@@ -16,44 +16,46 @@ struct Gap {
   bool operator==(const Gap&) const = default;
 };
 
-class Gaps {
+class GapTracker {
  public:
   using Time = std::chrono::steady_clock::time_point;
 
   // Gaps that last at least `threshold` are kept for take_long_gaps().
-  explicit Gaps(Time began, std::chrono::nanoseconds notable = std::chrono::nanoseconds::max())
-      : last_(began), notable_(notable) {}
+  explicit GapTracker(Time start, std::chrono::nanoseconds threshold = std::chrono::nanoseconds::max())
+      : gap_start_(start), threshold_(threshold) {}
 
   // Records that an operation has been due since `since`. If no other operation was pending, the idle time
   // before `since` does not count as a gap.
-  void waits(Time since) {
+  void on_due(Time since) {
     if (!std::exchange(is_waiting_, true)) {
-      last_ = std::max(last_, since);
+      gap_start_ = std::max(gap_start_, since);
     }
   }
-  void acknowledged(Time now, bool is_more_under_way) {
-    const Gap gap{.from = last_, .to = now};
+  void on_acknowledged(Time now, bool more_in_flight) {
+    const Gap gap{.from = gap_start_, .to = now};
     longest_ = std::max(longest_, gap.length());
-    if (gap.length() >= notable_) {
-      found_.push_back(gap);
+    if (gap.length() >= threshold_) {
+      long_gaps_.push_back(gap);
     }
-    last_ = now;
-    is_waiting_ = is_more_under_way;
+    gap_start_ = now;
+    is_waiting_ = more_in_flight;
   }
   // Returns the length of the longest gap, including a gap that is still going on.
   [[nodiscard]] std::chrono::nanoseconds longest(Time now) const {
-    return std::max(longest_, open(now).length());
+    return std::max(longest_, current_gap(now).length());
   }
-  [[nodiscard]] Gap open(Time now) const { return {.from = is_waiting_ ? last_ : now, .to = now}; }
+  [[nodiscard]] Gap current_gap(Time now) const {
+    return {.from = is_waiting_ ? gap_start_ : now, .to = now};
+  }
   // Returns the gaps that ended since the previous call and reached the threshold.
-  [[nodiscard]] std::vector<Gap> take_notable() { return std::exchange(found_, {}); }
+  [[nodiscard]] std::vector<Gap> take_long_gaps() { return std::exchange(long_gaps_, {}); }
 
  private:
-  Time last_;
+  Time gap_start_;
   bool is_waiting_ = false;
-  std::chrono::nanoseconds notable_;
+  std::chrono::nanoseconds threshold_;
   std::chrono::nanoseconds longest_{0};
-  std::vector<Gap> found_;
+  std::vector<Gap> long_gaps_;
 };
 
 }  // namespace parley::load

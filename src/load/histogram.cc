@@ -18,7 +18,7 @@ std::size_t bucket_of(std::uint64_t duration_ns) {
   return width_bits * kBucketsPerDoubling + (duration_ns >> width_bits);
 }
 
-std::uint64_t middle_of(std::size_t bucket) {
+std::uint64_t bucket_midpoint(std::size_t bucket) {
   if (bucket < 2 * kBucketsPerDoubling) {
     return bucket;
   }
@@ -64,7 +64,7 @@ std::chrono::nanoseconds Histogram::quantile(double q) const {
   for (std::uint64_t before = counts_[0]; before <= rank; before += counts_[bucket]) {
     ++bucket;
   }
-  return std::min(max_, std::chrono::nanoseconds(middle_of(bucket)));
+  return std::min(max_, std::chrono::nanoseconds(bucket_midpoint(bucket)));
 }
 
 double Histogram::quantile_ms(double q) const {

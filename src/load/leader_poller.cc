@@ -8,65 +8,66 @@ namespace {
 
 using std::chrono::milliseconds;
 
-constexpr milliseconds kPause{50};
-constexpr milliseconds kAnswerPatience{300};
+constexpr milliseconds kPollInterval{50};
+constexpr milliseconds kPollTimeout{300};
 
 // Shortens the timeouts, so that the poller quickly moves on from a node that hangs.
-client::ClientOptions impatient(client::ClientOptions options) {
-  options.attempt_timeout = kAnswerPatience;
-  options.connect_timeout = kAnswerPatience;
+client::ClientOptions with_short_timeouts(client::ClientOptions options) {
+  options.attempt_timeout = kPollTimeout;
+  options.connect_timeout = kPollTimeout;
   return options;
 }
 
 }  // namespace
 
-std::optional<Leadership> ask_who_leads(client::Client& client, const client::CallOptions& call) {
-  const auto asked = std::chrono::steady_clock::now();
+std::optional<LeaderInfo> query_leader(client::Client& client, const client::CallOptions& call) {
+  const auto requested_at = std::chrono::steady_clock::now();
   const auto status = client.get_status({}, call);
   if (!status) {
     return std::nullopt;
   }
-  Leadership seen{.term = status->term(),
+  LeaderInfo info{.term = status->term(),
                   .node = status->leader_id(),
                   .address = {},
                   .applied = status->applied_index(),
-                  .asked = asked};
-  const auto leader = std::ranges::find(status->nodes(), seen.node, &v1::Node::id);
+                  .requested_at = requested_at};
+  const auto leader = std::ranges::find(status->nodes(), info.node, &v1::Node::id);
   if (leader != status->nodes().end()) {
-    seen.address = leader->client_addr();
+    info.address = leader->client_addr();
   }
-  return seen;
+  return info;
 }
 
-LeaderWatch::LeaderWatch(client::ClientOptions options)
-    : client_(impatient(std::move(options))), thread_([this](const std::stop_token& stop) { run(stop); }) {}
+LeaderPoller::LeaderPoller(client::ClientOptions options)
+    : client_(with_short_timeouts(std::move(options))),
+      thread_([this](const std::stop_token& stop) { run(stop); }) {}
 
-std::optional<Leadership> LeaderWatch::latest() const {
+std::optional<LeaderInfo> LeaderPoller::latest() const {
   const std::scoped_lock lock(mutex_);
   return latest_;
 }
 
-std::optional<Leadership> LeaderWatch::latest_after(std::chrono::steady_clock::time_point moment,
-                                                    milliseconds patience) const {
+std::optional<LeaderInfo> LeaderPoller::latest_after(std::chrono::steady_clock::time_point moment,
+                                                     milliseconds timeout) const {
   std::unique_lock lock(mutex_);
-  changed_.wait_for(lock, patience, [&] { return latest_ && latest_->asked >= moment; });
+  changed_.wait_for(lock, timeout, [&] { return latest_ && latest_->requested_at >= moment; });
   return latest_;
 }
 
-void LeaderWatch::run(const std::stop_token& stop) {
-  std::mutex own;
-  std::condition_variable_any nobody;
+void LeaderPoller::run(const std::stop_token& stop) {
+  std::mutex sleep_mutex;
+  std::condition_variable_any sleeper;
   while (!stop.stop_requested()) {
-    const auto seen = ask_who_leads(client_, {.stop = stop});
-    if (seen && seen->node != 0) {
+    const auto info = query_leader(client_, {.stop = stop});
+    if (info && info->node != 0) {
       const std::scoped_lock lock(mutex_);
-      if (!latest_ || seen->term >= latest_->term) {
-        latest_ = seen;
+      if (!latest_ || info->term >= latest_->term) {
+        latest_ = info;
         changed_.notify_all();
       }
     }
-    std::unique_lock lock(own);
-    nobody.wait_for(lock, stop, kPause, [] { return false; });
+    std::unique_lock lock(sleep_mutex);
+    sleeper.wait_for(lock, stop, kPollInterval, [] { return false; });
   }
 }
 

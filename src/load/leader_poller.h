@@ -13,29 +13,29 @@
 
 namespace parley::load {
 
-struct Leadership {
+struct LeaderInfo {
   std::uint64_t term = 0;
   std::uint32_t node = 0;     // The leader's node id. Zero if no leader is known.
   std::string address;        // The leader's announced client address.
   std::uint64_t applied = 0;  // The applied position of the node that responded.
-  std::chrono::steady_clock::time_point asked;
+  std::chrono::steady_clock::time_point requested_at;
 };
 
 // Requests the status of any one node. Returns nullopt if the call fails.
-[[nodiscard]] std::optional<Leadership> ask_who_leads(client::Client& client,
-                                                      const client::CallOptions& call = {});
+[[nodiscard]] std::optional<LeaderInfo> query_leader(client::Client& client,
+                                                     const client::CallOptions& call = {});
 
 // Polls for the leader on its own thread, so that a load test can run meanwhile. Thread-safe.
-class LeaderWatch {
+class LeaderPoller {
  public:
   // `options` must include a token.
-  explicit LeaderWatch(client::ClientOptions options);
+  explicit LeaderPoller(client::ClientOptions options);
 
   // Returns the leader of the highest term in which a leader was seen, or nullopt if none was seen yet.
-  [[nodiscard]] std::optional<Leadership> latest() const;
+  [[nodiscard]] std::optional<LeaderInfo> latest() const;
   // Like latest(), but first waits up to `timeout` for a result that was requested at or after `moment`.
-  [[nodiscard]] std::optional<Leadership> latest_after(std::chrono::steady_clock::time_point moment,
-                                                       std::chrono::milliseconds patience) const;
+  [[nodiscard]] std::optional<LeaderInfo> latest_after(std::chrono::steady_clock::time_point moment,
+                                                       std::chrono::milliseconds timeout) const;
 
  private:
   void run(const std::stop_token& stop);
@@ -43,7 +43,7 @@ class LeaderWatch {
   client::Client client_;
   mutable std::mutex mutex_;
   mutable std::condition_variable changed_;
-  std::optional<Leadership> latest_;  // Guarded by mutex_.
+  std::optional<LeaderInfo> latest_;  // Guarded by mutex_.
   std::jthread thread_;               // Declared last, because the thread uses all other fields.
 };
 

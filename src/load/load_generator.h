@@ -23,11 +23,11 @@
 namespace parley::load {
 
 // Describes a send to LoadOptions::on_sent.
-struct Sent {
+struct AcknowledgedSend {
   std::size_t sender = 0;  // An index into LoadOptions::accounts, as is `recipient`.
   std::size_t recipient = 0;
   std::uint64_t position = 0;
-  std::chrono::steady_clock::time_point begun;
+  std::chrono::steady_clock::time_point started;
   std::chrono::steady_clock::time_point acknowledged;
 };
 
@@ -39,34 +39,34 @@ struct LoadOptions {
   // If set, operations start at this rate, as long as a client is free (an open loop). Otherwise each client
   // starts an operation as soon as its previous one has ended (a closed loop).
   std::optional<double> rate_per_s;
-  std::optional<std::uint64_t> most_operations;
+  std::optional<std::uint64_t> max_operations;
   std::size_t body_size_bytes = 200;
   unsigned reads_percent = 0;
   bool stale_reads = false;
-  std::chrono::milliseconds timeout{10'000};  // For one operation, including all retries.
-  std::function<void(const Sent&)> on_sent;   // Optional.
+  std::chrono::milliseconds timeout{10'000};             // For one operation, including all retries.
+  std::function<void(const AcknowledgedSend&)> on_sent;  // Optional.
 };
 
-class Load {
+class LoadGenerator {
  public:
   using Time = std::chrono::steady_clock::time_point;
 
-  explicit Load(LoadOptions options);
-  ~Load();  // Cancels the calls in flight.
-  Load(const Load&) = delete;
-  Load& operator=(const Load&) = delete;
+  explicit LoadGenerator(LoadOptions options);
+  ~LoadGenerator();  // Cancels the calls in flight.
+  LoadGenerator(const LoadGenerator&) = delete;
+  LoadGenerator& operator=(const LoadGenerator&) = delete;
 
   // Generates load until `until`, or until `max_operations` operations have ended. Operations that are in
   // flight then stay in flight for the next call.
-  void run_until(Time until, Figures& figures);
+  void run_until(Time until, LoadStats& stats);
   // Starts no new operations, and waits until those in flight have ended. Returns false if some are still in
   // flight at `until`. Operations that were due but never started are recorded with the time that they
   // waited.
-  bool drain_until(Time until, Figures& figures);
+  bool drain_until(Time until, LoadStats& stats);
   // Cancels the remaining operations, and records each as an error with the time that it has taken so far.
-  void give_up(Figures& figures);
+  void cancel_remaining(LoadStats& stats);
   // Returns true once `max_operations` operations have ended.
-  [[nodiscard]] bool is_over() const;
+  [[nodiscard]] bool is_finished() const;
 
   // Addresses all further sends to the account `name`. An empty name restores the default, in which each send
   // goes to a random other account of LoadOptions::accounts.

@@ -11,31 +11,32 @@
 namespace parley::load {
 
 // The statistics of one kind of operation: sends or reads.
-struct Outcomes {
+struct OperationStats {
   std::uint64_t acknowledged = 0;
   std::uint64_t errors = 0;  // Operations that were refused or ran out of time.
   Histogram latencies;  // From when an operation was due until it ended. Includes timeouts, but not refusals.
 
-  void add(const Outcomes& other) {
+  void add(const OperationStats& other) {
     acknowledged += other.acknowledged;
     errors += other.errors;
     latencies.add(other.latencies);
   }
 };
 
-struct Figures {
-  explicit Figures(Gaps since) : gaps(std::move(since)) {}
-  explicit Figures(Gaps::Time began) : gaps(began) {}
+struct LoadStats {
+  explicit LoadStats(GapTracker tracker) : gaps(std::move(tracker)) {}
+  explicit LoadStats(GapTracker::Time start) : gaps(start) {}
 
-  Outcomes sends;
-  Outcomes reads;
-  std::uint64_t retries = 0;    // Attempts after an operation's first.
-  std::uint64_t not_begun = 0;  // Operations that were due but never started, because all clients were busy.
-  std::string last_error;       // The error of the latest failed attempt.
-  Gaps gaps;                    // Gaps between acknowledged operations of either kind.
+  OperationStats sends;
+  OperationStats reads;
+  std::uint64_t retries = 0;  // Attempts after an operation's first.
+  std::uint64_t not_started =
+      0;                   // Operations that were due but never started, because all clients were busy.
+  std::string last_error;  // The error of the latest failed attempt.
+  GapTracker gaps;         // Gaps between acknowledged operations of either kind.
 
-  [[nodiscard]] Outcomes all() const {
-    Outcomes both = sends;
+  [[nodiscard]] OperationStats all() const {
+    OperationStats both = sends;
     both.add(reads);
     return both;
   }

@@ -9,11 +9,11 @@
 namespace parley::load {
 
 std::optional<CpuTimes> read_cpu_times(const std::vector<base::Address>& nodes,
-                                       std::chrono::milliseconds patience) {
-  const auto deadline = std::chrono::steady_clock::now() + patience;
+                                       std::chrono::milliseconds timeout) {
+  const auto deadline = std::chrono::steady_clock::now() + timeout;
   std::vector<std::future<std::expected<std::string, std::string>>> scrapes;
   for (const base::Address& node : nodes) {
-    scrapes.push_back(std::async(std::launch::async, tls::look_at, node, "/metrics", deadline));
+    scrapes.push_back(std::async(std::launch::async, tls::http_get, node, "/metrics", deadline));
   }
   CpuTimes times;
   for (auto& scrape : scrapes) {
@@ -32,15 +32,15 @@ std::optional<std::chrono::microseconds> cpu_time_between(const std::optional<Cp
   if (!before || !after || before->empty() || before->size() != after->size()) {
     return std::nullopt;
   }
-  std::chrono::microseconds all{0};
+  std::chrono::microseconds total{0};
   for (std::size_t node = 0; node < before->size(); ++node) {
-    const std::chrono::microseconds taken = (*after)[node] - (*before)[node];
-    if (taken.count() < 0) {
+    const std::chrono::microseconds used = (*after)[node] - (*before)[node];
+    if (used.count() < 0) {
       return std::nullopt;
     }
-    all += taken;
+    total += used;
   }
-  return all;
+  return total;
 }
 
 }  // namespace parley::load

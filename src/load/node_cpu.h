@@ -13,7 +13,7 @@ using CpuTimes = std::vector<std::chrono::microseconds>;  // Each node's CPU tim
 
 // Blocks until all nodes have responded. Returns nullopt if any node does not report within `timeout`.
 [[nodiscard]] std::optional<CpuTimes> read_cpu_times(const std::vector<base::Address>& nodes,
-                                                     std::chrono::milliseconds patience);
+                                                     std::chrono::milliseconds timeout);
 // Returns the total CPU time that the nodes used between two readings. Returns nullopt if a reading is
 // missing, or if a node's counter went back because the node restarted.
 [[nodiscard]] std::optional<std::chrono::microseconds> cpu_time_between(const std::optional<CpuTimes>& before,

@@ -8,14 +8,14 @@ constexpr std::chrono::milliseconds kTimerSlack{2};
 
 }  // namespace
 
-Pace::Time Pace::next() const {
-  const std::chrono::duration<double> since_first(static_cast<double>(taken_) / rate_per_s_);
+RateSchedule::Time RateSchedule::next_due() const {
+  const std::chrono::duration<double> since_first(static_cast<double>(started_count_) / rate_per_s_);
   return first_ + std::chrono::duration_cast<std::chrono::nanoseconds>(since_first);
 }
 
-Pace::Time Pace::take(Time now) {
-  const Time due = next();
-  ++taken_;
+RateSchedule::Time RateSchedule::take(Time now) {
+  const Time due = next_due();
+  ++started_count_;
   return now - due > kTimerSlack ? due : now;
 }
 

@@ -12,14 +12,14 @@
 
 namespace parley::load {
 
-class Pace {
+class RateSchedule {
  public:
   using Time = std::chrono::steady_clock::time_point;
 
-  Pace(Time first, double rate_per_s) : first_(first), rate_per_s_(rate_per_s) {}
+  RateSchedule(Time first, double rate_per_s) : first_(first), rate_per_s_(rate_per_s) {}
 
   // Returns when the next operation is due.
-  [[nodiscard]] Time next() const;
+  [[nodiscard]] Time next_due() const;
   // Records that the next operation starts at `now`, and returns the time from which to measure its latency.
   // That is the time at which it was due, or `now` if the delay is small enough to be timer inaccuracy.
   [[nodiscard]] Time take(Time now);
@@ -27,7 +27,7 @@ class Pace {
  private:
   Time first_;
   double rate_per_s_;
-  std::uint64_t taken_ = 0;
+  std::uint64_t started_count_ = 0;
 };
 
 }  // namespace parley::load

@@ -14,24 +14,24 @@
 
 namespace parley::load {
 
-class Homes {
+class ServerAffinity {
  public:
   using Time = std::chrono::steady_clock::time_point;
 
-  explicit Homes(std::size_t servers, client::SkipTimes skip = {});
+  explicit ServerAffinity(std::size_t servers, client::SkipTimes skip = {});
 
   // Returns the server for a client that prefers the server `preferred`, modulo the number of servers.
   // `avoid` is the server at which this operation has just failed.
-  [[nodiscard]] std::size_t choose(std::size_t home, std::optional<std::size_t> avoid, Time now);
-  void on_answer(std::size_t server);
+  [[nodiscard]] std::size_t choose(std::size_t preferred, std::optional<std::size_t> avoid, Time now);
+  void on_response(std::size_t server);
   void on_failure(std::size_t server, Time now);
 
  private:
   struct Server {
-    bool is_well = true;
-    bool is_tried = false;  // True while a call that probes this server is in flight.
-    Time try_at{};
-    std::chrono::milliseconds pause{};
+    bool is_healthy = true;
+    bool is_being_probed = false;  // True while a call that probes this server is in flight.
+    Time next_probe_at{};
+    std::chrono::milliseconds backoff{};
   };
 
   std::vector<Server> servers_;

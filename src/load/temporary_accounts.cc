@@ -29,76 +29,76 @@ std::string random_text(std::size_t length) {
 
 }  // namespace
 
-Accounts::Accounts(client::Client& client, const std::string& prefix)
+TemporaryAccounts::TemporaryAccounts(client::Client& client, const std::string& prefix)
     : client_(client), prefix_(fmt::format("{}-{}", prefix, random_text(kTagLength))) {}
 
-std::vector<Account> Accounts::all() const {
+std::vector<Account> TemporaryAccounts::all() const {
   std::vector<Account> accounts;
-  for (const Owned& owned : owned_) {
-    accounts.push_back(owned.account);
+  for (const Entry& entry : entries_) {
+    accounts.push_back(entry.account);
   }
   return accounts;
 }
 
-std::optional<base::Error> Accounts::make(std::size_t count, const client::CallOptions& call) {
+std::optional<base::Error> TemporaryAccounts::create(std::size_t count, const client::CallOptions& call) {
   for (std::size_t i = 0; i < count; ++i) {
     v1::CreateAccountRequest request;
-    request.set_name(fmt::format("{}-{}", prefix_, owned_.size() + 1));
+    request.set_name(fmt::format("{}-{}", prefix_, entries_.size() + 1));
     request.set_password(random_text(kPasswordLength));
     const auto outcome = client_.create_account(request, call);
     if (const auto* const refused = std::get_if<client::Refused>(&outcome)) {
       return refused->error;
     }
-    Owned& owned = owned_.emplace_back(Owned{
+    Entry& entry = entries_.emplace_back(Entry{
         .account = {.name = request.name(), .token = {}}, .password = request.password(), .request_id = {}});
     if (const auto* const unknown = std::get_if<client::Unknown>(&outcome)) {
-      owned.request_id = unknown->request_id;
+      entry.request_id = unknown->request_id;
       return unknown->error;
     }
-    owned.account.token = std::get<client::Done<v1::CreateAccountResponse>>(outcome).answer.token();
+    entry.account.token = std::get<client::Done<v1::CreateAccountResponse>>(outcome).response.token();
   }
   return std::nullopt;
 }
 
-bool Accounts::remove(Owned& owned, const client::CallOptions& call) {
+bool TemporaryAccounts::remove(Entry& entry, const client::CallOptions& call) {
   // If the outcome of CreateAccount is unknown, retry it to learn whether the account exists and get a token.
-  if (owned.account.token.empty()) {
+  if (entry.account.token.empty()) {
     v1::CreateAccountRequest request;
-    request.set_name(owned.account.name);
-    request.set_password(owned.password);
-    request.set_request_id(owned.request_id);
-    client::CallOptions again = call;
-    again.unknown_before = true;
-    const auto outcome = client_.create_account(request, again);
+    request.set_name(entry.account.name);
+    request.set_password(entry.password);
+    request.set_request_id(entry.request_id);
+    client::CallOptions retry_options = call;
+    retry_options.previously_unknown = true;
+    const auto outcome = client_.create_account(request, retry_options);
     const auto* const done = std::get_if<client::Done<v1::CreateAccountResponse>>(&outcome);
     if (done == nullptr) {
       return std::holds_alternative<client::Refused>(outcome);  // A refusal means that there is no account.
     }
-    owned.account.token = done->answer.token();
+    entry.account.token = done->response.token();
   }
-  client_.set_token(owned.account.token);
+  client_.set_token(entry.account.token);
   v1::DeleteAccountRequest request;
-  request.set_password(owned.password);
+  request.set_password(entry.password);
   return std::holds_alternative<client::Done<v1::DeleteAccountResponse>>(
       client_.delete_account(request, call));
 }
 
-std::vector<AccountLeft> Accounts::remove(client::CallOptions call) {
+std::vector<LeftoverAccount> TemporaryAccounts::remove(client::CallOptions call) {
   const auto deadline = steady_clock::now() + call.timeout.value_or(std::chrono::seconds(10));
-  std::vector<AccountLeft> left;
+  std::vector<LeftoverAccount> leftovers;
   // Delete the newest account first. In an empty chat the first account became the admin, and the last admin
   // can only be deleted after all other accounts.
-  for (auto newest = owned_.rbegin(); newest != owned_.rend(); ++newest) {
-    Owned& owned = *newest;
+  for (auto newest = entries_.rbegin(); newest != entries_.rend(); ++newest) {
+    Entry& entry = *newest;
     call.timeout = std::max(std::chrono::ceil<std::chrono::milliseconds>(deadline - steady_clock::now()),
                             std::chrono::milliseconds(0));
-    if (call.stop.stop_requested() || call.timeout->count() == 0 || !remove(owned, call)) {
-      left.push_back({.name = owned.account.name, .password = owned.password});
+    if (call.stop.stop_requested() || call.timeout->count() == 0 || !remove(entry, call)) {
+      leftovers.push_back({.name = entry.account.name, .password = entry.password});
     }
   }
-  owned_.clear();
-  std::ranges::reverse(left);
-  return left;
+  entries_.clear();
+  std::ranges::reverse(leftovers);
+  return leftovers;
 }
 
 }  // namespace parley::load

@@ -18,37 +18,37 @@ struct Account {
 };
 
 // An account that could not be deleted, with the password that is needed to delete it by hand.
-struct AccountLeft {
+struct LeftoverAccount {
   std::string name;
   std::string password;
 };
 
-class Accounts {
+class TemporaryAccounts {
  public:
   // Account names consist of `prefix`, a random tag and a counter, such as "bench-x7k2-1".
-  Accounts(client::Client& client, const std::string& prefix);
+  TemporaryAccounts(client::Client& client, const std::string& prefix);
 
   // Creates `count` accounts. Stops at the first error and returns it.
-  [[nodiscard]] std::optional<base::Error> make(std::size_t count, const client::CallOptions& call);
+  [[nodiscard]] std::optional<base::Error> create(std::size_t count, const client::CallOptions& call);
   [[nodiscard]] std::vector<Account> all() const;
-  [[nodiscard]] std::size_t count() const { return owned_.size(); }
+  [[nodiscard]] std::size_t count() const { return entries_.size(); }
 
   // Deletes all accounts, and returns those that may still exist. `call.timeout` applies to all deletions
   // together. Changes the client's token.
-  [[nodiscard]] std::vector<AccountLeft> remove(client::CallOptions call);
+  [[nodiscard]] std::vector<LeftoverAccount> remove(client::CallOptions call);
 
  private:
-  struct Owned {
+  struct Entry {
     Account account;  // The token is empty if the outcome of CreateAccount is unknown.
     std::string password;
     std::string request_id;  // In that case, the id with which to retry CreateAccount.
   };
   // Returns false if the account may still exist.
-  [[nodiscard]] bool remove(Owned& owned, const client::CallOptions& call);
+  [[nodiscard]] bool remove(Entry& entry, const client::CallOptions& call);
 
   client::Client& client_;
   const std::string prefix_;  // Includes the random tag.
-  std::vector<Owned> owned_;
+  std::vector<Entry> entries_;
 };
 
 }  // namespace parley::load

@@ -25,18 +25,18 @@
 namespace parley::load {
 
 // Receives the notifications of WatchStream objects, on the thread that runs their io_context.
-class StreamOwner {
+class StreamObserver {
  public:
-  virtual ~StreamOwner() = default;
+  virtual ~StreamObserver() = default;
   // Called for the first response on each connection. `since_lost` is the time since the previous node was
   // lost, or nullopt if no node has served this stream before.
   virtual void on_served(std::optional<std::chrono::nanoseconds> since_lost) = 0;
   // Called when the stream receives a message for the first time.
   virtual void on_event(std::uint64_t position) = 0;
   // Called when the stream receives a duplicate, or a message that is meant for other accounts.
-  virtual void on_wrong(StreamCheck::Verdict verdict) = 0;
+  virtual void on_unexpected_event(StreamChecker::Verdict verdict) = 0;
   // Called when a connection fails. `was_served` is false if the node had sent no response on it yet.
-  virtual void on_lost(bool was_served, const std::string& why) = 0;
+  virtual void on_lost(bool was_served, const std::string& reason) = 0;
   virtual void on_resync() = 0;
 };
 
@@ -44,14 +44,15 @@ struct StreamTarget {
   std::vector<Endpoints> servers;
   std::string account;
   std::string token;
-  std::chrono::milliseconds most_silence{0};
-  std::optional<tls::Context> tls;   // If unset, connections are not encrypted.
-  std::vector<base::Address> names;  // With TLS, the name that each server's certificate must match.
+  std::chrono::milliseconds silence_limit{0};
+  std::optional<tls::Context> tls;       // If unset, connections are not encrypted.
+  std::vector<base::Address> tls_names;  // With TLS, the name that each server's certificate must match.
 };
 
 class WatchStream {
  public:
-  WatchStream(boost::asio::io_context& loop, StreamOwner& owner, StreamTarget target, std::uint32_t seed);
+  WatchStream(boost::asio::io_context& loop, StreamObserver& observer, StreamTarget target,
+              std::uint32_t seed);
 
   // Connects to `server`. Whenever a connection fails or ends, the stream tries a random other server after a
   // random pause.
@@ -61,30 +62,30 @@ class WatchStream {
  private:
   using Parser = boost::beast::http::response_parser<boost::beast::http::string_body>;
 
-  [[nodiscard]] std::string request() const;
-  void ask();
+  [[nodiscard]] std::string build_request() const;
+  void open_connection();
   // Drops the connection if nothing arrives within `silence_limit` from now, not even a heartbeat.
-  void limit_silence();
+  void restart_silence_timer();
   // Calls `step` once the socket is ready for reading or writing, as `ready` specifies.
-  void when(boost::asio::socket_base::wait_type ready, void (WatchStream::*step)());
-  void shake_hands();
+  void when_ready(boost::asio::socket_base::wait_type ready, void (WatchStream::*step)());
+  void handshake();
   void write();
   void read();
   void read_now();
-  void take(std::size_t size_bytes);
+  void parse_received(std::size_t size_bytes);
   // Handles all complete envelopes that have arrived. Returns false if the stream has ended.
-  [[nodiscard]] bool take_envelopes();
-  void take_response(const v1::WatchResponse& response);
-  void lose(const std::string& why);
+  [[nodiscard]] bool parse_envelopes();
+  void handle_response(const v1::WatchResponse& response);
+  void fail_over(const std::string& reason);
 
-  StreamOwner& owner_;
+  StreamObserver& observer_;
   const StreamTarget target_;
   boost::asio::ip::tcp::socket socket_;
   std::unique_ptr<tls::Stream> tls_;
   boost::asio::steady_timer timer_;  // Times either the silence limit or the pause before reconnecting.
   std::minstd_rand random_;
   std::size_t server_ = 0;
-  std::uint64_t life_ = 0;  // Changes with each connection, so that stale callbacks can be ignored.
+  std::uint64_t generation_ = 0;  // Changes with each connection, so that stale callbacks can be ignored.
   bool stopped_ = false;
   bool served_ = false;
   std::optional<std::chrono::steady_clock::time_point> lost_at_;  // When a serving node was last lost.
@@ -95,7 +96,7 @@ class WatchStream {
   std::optional<Parser> parser_;
   std::optional<std::uint64_t> position_;
   std::string cluster_id_;
-  StreamCheck check_;
+  StreamChecker checker_;
 };
 
 }  // namespace parley::load

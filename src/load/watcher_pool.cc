@@ -17,46 +17,46 @@ namespace parley::load {
 namespace {
 
 // This many streams start together. After that, each stream that opens starts one more.
-constexpr std::size_t kBegunAtOnce = 200;
-constexpr std::chrono::seconds kNamePatience{2};
+constexpr std::size_t kMaxOpeningStreams = 200;
+constexpr std::chrono::seconds kResolveTimeout{2};
 
 }  // namespace
 
-struct Watchers::State final : StreamOwner {
+struct WatcherPool::State final : StreamObserver {
   boost::asio::io_context loop;
   boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work{loop.get_executor()};
   std::vector<std::unique_ptr<WatchStream>> streams;
-  std::size_t begun = 0;  // Used only on the loop's thread.
-  std::size_t accounts = 0;
+  std::size_t started = 0;  // Used only on the loop's thread.
+  std::size_t account_count = 0;
   std::optional<std::size_t> server;
-  std::size_t servers = 0;
+  std::size_t server_count = 0;
   mutable std::mutex mutex;
   mutable std::condition_variable changed;
-  WatchersSeen seen;  // `mutex` guards this field and `deliveries`.
-  Deliveries deliveries;
+  WatcherStats stats;  // `mutex` guards this field and `deliveries`.
+  DeliveryTracker deliveries;
   std::jthread thread;
 
-  void begin_next() {
-    if (begun < streams.size()) {
-      streams[begun]->start(server.value_or(begun) % servers);
-      ++begun;
+  void start_next_stream() {
+    if (started < streams.size()) {
+      streams[started]->start(server.value_or(started) % server_count);
+      ++started;
     }
   }
   [[nodiscard]] std::size_t streams_of(std::size_t account) const {
-    return streams.size() / accounts + (account < streams.size() % accounts ? 1 : 0);
+    return streams.size() / account_count + (account < streams.size() % account_count ? 1 : 0);
   }
 
   void on_served(std::optional<std::chrono::nanoseconds> since_lost) override {
     {
       const std::scoped_lock lock(mutex);
-      ++seen.served;
+      ++stats.served;
       if (since_lost) {
-        seen.resume_times.add(*since_lost);
+        stats.resume_times.add(*since_lost);
       }
     }
     changed.notify_all();
     if (!since_lost) {
-      begin_next();
+      start_next_stream();
     }
   }
   void on_event(std::uint64_t position) override {
@@ -64,46 +64,46 @@ struct Watchers::State final : StreamOwner {
     deliveries.on_event(position, std::chrono::steady_clock::now());
     changed.notify_all();
   }
-  void on_wrong(StreamCheck::Verdict verdict) override {
+  void on_unexpected_event(StreamChecker::Verdict verdict) override {
     const std::scoped_lock lock(mutex);
-    ++(verdict == StreamCheck::Verdict::repeated ? seen.repeated : seen.foreign);
+    ++(verdict == StreamChecker::Verdict::repeated ? stats.repeated : stats.foreign);
   }
-  void on_lost(bool was_served, const std::string& why) override {
+  void on_lost(bool was_served, const std::string& reason) override {
     const std::scoped_lock lock(mutex);
-    seen.served -= was_served ? 1 : 0;
-    ++seen.lost;
-    seen.last_loss = why;
+    stats.served -= was_served ? 1 : 0;
+    ++stats.lost;
+    stats.last_loss_reason = reason;
   }
   void on_resync() override {
     const std::scoped_lock lock(mutex);
-    ++seen.resyncs;
+    ++stats.resyncs;
   }
   template <class Condition>
-  bool wait(std::chrono::milliseconds limit, const Condition& condition) const {
+  bool wait(std::chrono::milliseconds timeout, const Condition& condition) const {
     std::unique_lock lock(mutex);
-    return changed.wait_for(lock, limit, condition);
+    return changed.wait_for(lock, timeout, condition);
   }
 };
 
 // static
-bool Watchers::may_open(std::size_t streams) {
+bool WatcherPool::raise_file_limit_for(std::size_t streams) {
   rlimit files{};
   if (::getrlimit(RLIMIT_NOFILE, &files) != 0) {
     return false;
   }
   files.rlim_cur = files.rlim_max;
   ::setrlimit(RLIMIT_NOFILE, &files);
-  return files.rlim_max >= streams + kOtherFiles;
+  return files.rlim_max >= streams + kReservedDescriptors;
 }
 
-Watchers::Watchers(const WatchersOptions& options) : state_(std::make_unique<State>()) {
-  StreamTarget target{.servers = find_endpoints(options.servers, kNamePatience),
+WatcherPool::WatcherPool(const WatcherPoolOptions& options) : state_(std::make_unique<State>()) {
+  StreamTarget target{.servers = resolve_endpoints(options.servers, kResolveTimeout),
                       .account = {},
                       .token = {},
-                      .most_silence = options.most_silence};
+                      .silence_limit = options.silence_limit};
   if (options.tls) {
-    target.tls = tls::Context::believing(*options.tls);
-    target.names = options.servers;
+    target.tls = tls::Context::for_client(*options.tls);
+    target.tls_names = options.servers;
   }
   for (std::size_t i = 0; i < options.streams; ++i) {
     const Account& account = options.accounts[i % options.accounts.size()];
@@ -112,18 +112,18 @@ Watchers::Watchers(const WatchersOptions& options) : state_(std::make_unique<Sta
     state_->streams.push_back(
         std::make_unique<WatchStream>(state_->loop, *state_, target, static_cast<std::uint32_t>(i + 1)));
   }
-  state_->accounts = options.accounts.size();
+  state_->account_count = options.accounts.size();
   state_->server = options.server;
-  state_->servers = options.servers.size();
+  state_->server_count = options.servers.size();
   boost::asio::post(state_->loop, [state = state_.get()] {
-    for (std::size_t i = 0; i < kBegunAtOnce; ++i) {
-      state->begin_next();
+    for (std::size_t i = 0; i < kMaxOpeningStreams; ++i) {
+      state->start_next_stream();
     }
   });
   state_->thread = std::jthread([state = state_.get()] { state->loop.run(); });
 }
 
-Watchers::~Watchers() {
+WatcherPool::~WatcherPool() {
   boost::asio::post(state_->loop, [state = state_.get()] {
     for (const auto& stream : state->streams) {
       stream->stop();
@@ -133,35 +133,35 @@ Watchers::~Watchers() {
   state_->thread.join();
 }
 
-void Watchers::on_sent(const Sent& sent) {
+void WatcherPool::on_sent(const AcknowledgedSend& sent) {
   const std::size_t streams = state_->streams_of(sent.sender) +
                               (sent.recipient == sent.sender ? 0 : state_->streams_of(sent.recipient));
   const std::scoped_lock lock(state_->mutex);
-  state_->deliveries.on_sent(sent.position, streams, sent.begun, sent.acknowledged);
+  state_->deliveries.on_sent(sent.position, streams, sent.started, sent.acknowledged);
   state_->changed.notify_all();
 }
 
-WatchersSeen Watchers::seen() const {
+WatcherStats WatcherPool::stats() const {
   const std::scoped_lock lock(state_->mutex);
-  return state_->seen;
+  return state_->stats;
 }
 
-Deliveries Watchers::deliveries() const {
+DeliveryTracker WatcherPool::deliveries() const {
   const std::scoped_lock lock(state_->mutex);
   return state_->deliveries;
 }
 
-void Watchers::forget_latencies() {
+void WatcherPool::reset_latencies() {
   const std::scoped_lock lock(state_->mutex);
-  state_->deliveries.forget_latencies();
+  state_->deliveries.reset_latencies();
 }
 
-bool Watchers::wait_served(std::chrono::milliseconds limit) const {
-  return state_->wait(limit, [this] { return state_->seen.served >= state_->streams.size(); });
+bool WatcherPool::wait_served(std::chrono::milliseconds timeout) const {
+  return state_->wait(timeout, [this] { return state_->stats.served >= state_->streams.size(); });
 }
 
-bool Watchers::wait_delivered(std::chrono::milliseconds limit) const {
-  return state_->wait(limit, [this] { return state_->deliveries.missing() == 0; });
+bool WatcherPool::wait_delivered(std::chrono::milliseconds timeout) const {
+  return state_->wait(timeout, [this] { return state_->deliveries.missing() == 0; });
 }
 
 }  // namespace parley::load

@@ -19,50 +19,50 @@
 namespace parley::load {
 
 // Nodes send a heartbeat every 2 s, so a node that is silent for this long is frozen or unreachable.
-inline constexpr std::chrono::milliseconds kMostSilence{6'000};
+inline constexpr std::chrono::milliseconds kDefaultSilenceLimit{6'000};
 
-struct WatchersOptions {
+struct WatcherPoolOptions {
   std::vector<base::Address> servers;  // Any port that serves HTTP will do.
   std::optional<tls::Trust> tls;
   std::vector<Account> accounts;
   std::size_t streams = 0;  // Stream i watches accounts[i % accounts.size()].
   // If set, all streams start at this server, and move only if it fails. Otherwise they are spread evenly.
   std::optional<std::size_t> server;
-  std::chrono::milliseconds most_silence = kMostSilence;
+  std::chrono::milliseconds silence_limit = kDefaultSilenceLimit;
 };
 
-struct WatchersSeen {
+struct WatcherStats {
   std::size_t served = 0;  // The number of streams that a node is serving now.
   std::size_t lost = 0;    // How often a stream lost its connection or failed to connect.
-  std::string last_loss;
+  std::string last_loss_reason;
   std::uint64_t repeated = 0;
   std::uint64_t foreign = 0;
   std::uint64_t resyncs = 0;  // How often a node reported that a stream had missed events.
   Histogram resume_times;     // From the loss of a node to the first response of the next node.
 };
 
-class Watchers {
+class WatcherPool {
  public:
   // The file descriptors to reserve in addition to one for each stream.
-  static constexpr std::size_t kOtherFiles = 500;
+  static constexpr std::size_t kReservedDescriptors = 500;
   // Raises the process's limit on open files to its hard limit. Returns true if that is enough for `streams`.
-  [[nodiscard]] static bool may_open(std::size_t streams);
+  [[nodiscard]] static bool raise_file_limit_for(std::size_t streams);
 
-  explicit Watchers(const WatchersOptions& options);
-  ~Watchers();
-  Watchers(const Watchers&) = delete;
-  Watchers& operator=(const Watchers&) = delete;
+  explicit WatcherPool(const WatcherPoolOptions& options);
+  ~WatcherPool();
+  WatcherPool(const WatcherPool&) = delete;
+  WatcherPool& operator=(const WatcherPool&) = delete;
 
   // Registers a send between the watched accounts, whose streams should then receive the message.
-  void on_sent(const Sent& sent);
+  void on_sent(const AcknowledgedSend& sent);
 
-  [[nodiscard]] WatchersSeen seen() const;
-  [[nodiscard]] Deliveries deliveries() const;
-  void forget_latencies();
+  [[nodiscard]] WatcherStats stats() const;
+  [[nodiscard]] DeliveryTracker deliveries() const;
+  void reset_latencies();
   // These wait until all streams are being served, or until no event is missing. They return false on
   // timeout.
-  [[nodiscard]] bool wait_served(std::chrono::milliseconds limit) const;
-  [[nodiscard]] bool wait_delivered(std::chrono::milliseconds limit) const;
+  [[nodiscard]] bool wait_served(std::chrono::milliseconds timeout) const;
+  [[nodiscard]] bool wait_delivered(std::chrono::milliseconds timeout) const;
 
  private:
   struct State;

@@ -15,24 +15,24 @@ namespace parley::node {
 using ApplyQueue = base::BoundedQueue<ApplyWork>;
 
 // Whether a node shuts down cleanly, or stops as if its process had crashed.
-enum class Farewell : std::uint8_t { orderly, killed };
+enum class ShutdownMode : std::uint8_t { graceful, killed };
 
 class ApplyThread {
  public:
   ApplyThread(ApplyQueue& queue, Applier& applier) : queue_(queue), applier_(applier) {}
 
-  void begin();
+  void start();
   // Closes the queue, finishes the queued work, closes the state, and joins the thread.
-  void end(Farewell farewell);
+  void stop(ShutdownMode mode);
 
  private:
   void run();
-  void work_on(ApplyWork& work);
+  void dispatch(ApplyWork& work);
 
   ApplyQueue& queue_;
-  Applier& applier_;                       // Used only by the thread while it runs.
-  Farewell farewell_ = Farewell::orderly;  // Must be written before `is_stopping_` is set.
-  std::atomic<bool> is_ending_{false};
+  Applier& applier_;                                     // Used only by the thread while it runs.
+  ShutdownMode shutdown_mode_ = ShutdownMode::graceful;  // Must be written before `is_stopping_` is set.
+  std::atomic<bool> is_stopping_{false};
   std::jthread thread_;
 };
 

@@ -32,13 +32,13 @@ namespace parley::node {
 namespace {
 
 // The inbox is larger than the permits for writes, reads, calls and peer messages together.
-constexpr std::size_t kCoreQueue = 65'536;
+constexpr std::size_t kCoreInboxCapacity = 65'536;
 // Raft's max_unapplied_bytes and the read permits limit this queue before it reaches its capacity.
-constexpr std::size_t kApplyQueue = 65'536;
-static_assert(kCoreQueue > ReplicaLimits().max_writes + ReplicaLimits().max_reads +
-                               ReplicaLimits().max_peer_messages + ReplicaLimits().max_calls);
-static_assert(kApplyQueue > ReplicaLimits().max_reads);
-constexpr std::chrono::milliseconds kHandOverTime{500};
+constexpr std::size_t kApplyQueueCapacity = 65'536;
+static_assert(kCoreInboxCapacity > ReplicaLimits().max_writes + ReplicaLimits().max_reads +
+                                       ReplicaLimits().max_peer_messages + ReplicaLimits().max_calls);
+static_assert(kApplyQueueCapacity > ReplicaLimits().max_reads);
+constexpr std::chrono::milliseconds kHandoverTimeout{500};
 constexpr std::uint64_t kSpaceForSearchBytes = 64UL * 1024 * 1024;
 
 SteadyTime steady_now() { return std::chrono::steady_clock::now(); }
@@ -60,16 +60,16 @@ std::uint64_t random_seed() {
 class RunningReplica final : public Replica,
                              private PeerHandler,
                              private CorePorts,
-                             private ApplyOutlet,
-                             private WatchHub::World {
+                             private ApplierPorts,
+                             private WatchHub::Ports {
  public:
-  RunningReplica(ReplicaOptions options, wal::FileSystem& files, OpenedFolder folder, Transport& transport);
-  ~RunningReplica() override { end(Farewell::killed); }
+  RunningReplica(ReplicaOptions options, wal::FileSystem& files, DataFolder folder, Transport& transport);
+  ~RunningReplica() override { shut_down(ShutdownMode::killed); }
   RunningReplica(const RunningReplica&) = delete;
   RunningReplica& operator=(const RunningReplica&) = delete;
 
-  void stop() override { end(Farewell::orderly); }
-  void kill() override { end(Farewell::killed); }
+  void stop() override { shut_down(ShutdownMode::graceful); }
+  void kill() override { shut_down(ShutdownMode::killed); }
 
   // Implementation of ChatNode.
   void write(chat::Command command, Deadline deadline, WriteCallback done) override {
@@ -82,23 +82,23 @@ class RunningReplica final : public Replica,
                                                     std::shared_ptr<WatchSink> sink) override {
     return hub_.watch(start, std::move(sink));
   }
-  void search(Search search) override {
+  void search(PendingSearch search) override {
     searcher_ ? searcher_->submit(std::move(search)) : ChatNode::search(std::move(search));
   }
-  [[nodiscard]] bool is_present(chat::AccountId account) const override {
-    return presence_.has(account, steady_now());
+  [[nodiscard]] bool is_online(chat::AccountId account) const override {
+    return presence_.is_online(account, steady_now());
   }
-  [[nodiscard]] BlobDesk& blobs() override { return blobs_; }
+  [[nodiscard]] BlobAccess& blobs() override { return blobs_; }
   void call_leader(CallToLeader call, ApiCallback done) override {
     intake_.call_leader(std::move(call), std::move(done));
   }
   void set_api_handler(std::weak_ptr<ApiHandler> handler) override {
     call_server_.set_handler(std::move(handler));
   }
-  void change_cluster(ClusterOrder order, Deadline deadline, OrderCallback done) override {
-    post(PendingOrder{std::move(order), deadline, std::move(done)});
+  void run_admin_operation(AdminOperation operation, Deadline deadline, AdminCallback done) override {
+    post(PendingAdminOperation{std::move(operation), deadline, std::move(done)});
   }
-  void back_up(std::shared_ptr<BackupSink> sink) override { backups_.begin(std::move(sink)); }
+  void back_up(std::shared_ptr<BackupSink> sink) override { backups_.start(std::move(sink)); }
   [[nodiscard]] NodeStatus status() const override;
   [[nodiscard]] std::optional<chat::TokenKey> token_key() const override { return board_.token_key(); }
   [[nodiscard]] std::int64_t server_time_unix_ms() const override {
@@ -107,32 +107,32 @@ class RunningReplica final : public Replica,
 
  private:
   // Implementation of PeerHandler.
-  [[nodiscard]] std::expected<void, std::string> on_hello(const Hello& hello) override;
-  void on_messages(const Speaker& from, std::vector<PeerMessage> messages) override {
-    if (!admission_.may_speak(from)) {
+  [[nodiscard]] std::expected<void, std::string> on_hello(const Hello& make_hello) override;
+  void on_messages(const PeerIdentity& from, std::vector<PeerMessage> messages) override {
+    if (!admission_.is_accepted_process(from)) {
       return;
     }
     for (PeerMessage& message : messages) {
       // Presence and blob messages are handled here. The core loop receives them too, but ignores them.
       if (auto* const presence = std::get_if<Presence>(&message)) {
-        presence_.note(from.member.id, std::move(*presence), steady_now());
+        presence_.update(from.member.id, std::move(*presence), steady_now());
       } else if (auto* const blob = std::get_if<blobs::Message>(&message)) {
         blobs_.on_message(from.member.id, std::move(*blob));
       }
     }
-    intake_.messages(from.member, std::move(messages));
+    intake_.deliver_messages(from.member, std::move(messages));
   }
-  void on_link_up(const Speaker& peer) override {
-    admission_.link_up(peer);
+  void on_link_up(const PeerIdentity& peer) override {
+    admission_.on_link_up(peer);
     blobs_.on_link_changed();
     post(LinkUp{peer.member});
   }
-  void on_link_down(const raft::Member& peer, LinkLoss why) override {
-    admission_.link_down(peer);
+  void on_link_down(const raft::Member& peer, LinkLoss cause) override {
+    admission_.on_link_down(peer);
     blobs_.on_link_changed();
-    post(LinkDown{peer, why});
+    post(LinkDown{peer, cause});
   }
-  void on_refused(base::NodeId peer, const std::string& reason) override { post(Refused{peer, reason}); }
+  void on_refused(base::NodeId peer, const std::string& reason) override { post(HelloRefused{peer, reason}); }
 
   // Implementation of CorePorts.
   [[nodiscard]] bool send(base::NodeId to, PeerMessage message) override {
@@ -141,59 +141,59 @@ class RunningReplica final : public Replica,
   void flush() override { transport_.flush(); }
   [[nodiscard]] bool store(raft::StorageBatch& batch) override { return disk_.store(batch); }
   [[nodiscard]] bool compact(const raft::CompactionPoint& point) override { return disk_.compact(point); }
-  [[nodiscard]] raft::Index last_before_newest(std::uint64_t size_bytes) override {
+  [[nodiscard]] raft::Index compaction_limit_keeping(std::uint64_t size_bytes) override {
     return folder_.log.last_before_newest(size_bytes);
   }
-  [[nodiscard]] bool work_on_snapshot(SnapshotJob& job) override { return snapshots_.work(job); }
+  [[nodiscard]] bool submit_snapshot_job(SnapshotJob& job) override { return snapshots_.submit(job); }
   [[nodiscard]] bool copy_state(std::uint64_t id, const std::string& file) override {
     return apply_queue_.try_push(CopyState{id, file});
   }
-  [[nodiscard]] bool give_up_state(base::Position counted_at) override {
-    return apply_queue_.try_push(GiveUpState{counted_at});
+  [[nodiscard]] bool quarantine_state(base::Position hashed_at) override {
+    return apply_queue_.try_push(QuarantineState{hashed_at});
   }
   [[nodiscard]] bool fetch(raft::FetchRequest& request) override { return fetcher_.fetch(request); }
   [[nodiscard]] bool apply(ApplyBatch& batch) override;
-  [[nodiscard]] bool is_watched() const override { return hub_.is_watched(); }
+  [[nodiscard]] bool has_watchers() const override { return hub_.is_watched(); }
   [[nodiscard]] bool serve_call(const raft::Member& origin, ForwardCall& forward) override {
     return call_server_.serve(origin, forward);
   }
-  void founded(const raft::Founding& founding) override;
-  void removed() override;
-  void begin_anew() override;
-  [[nodiscard]] bool remember(const std::vector<raft::StoredPlace>& places) override {
-    return disk_.remember(places);
+  void on_bootstrapped(const raft::BootstrapRecord& record) override;
+  void on_removed() override;
+  void request_wipe_and_rejoin() override;
+  [[nodiscard]] bool record_durable_positions(const std::vector<raft::DurablePosition>& positions) override {
+    return disk_.record_durable_positions(positions);
   }
   void set_peers(std::vector<PeerAddresses> peers) override { transport_.set_peers(std::move(peers)); }
-  void ask_nodes() override;
-  void publish(NodeStatus status, std::int64_t wall_unix_ms, SteadyTime at) override {
+  void read_announced_addresses() override;
+  void publish_status(NodeStatus status, std::int64_t wall_unix_ms, SteadyTime at) override {
     blobs_.on_status(status, as_of().age_ms);
     board_.publish(std::move(status), wall_unix_ms, at);
   }
   [[nodiscard]] std::int64_t wall_unix_ms() override { return options_.wall_clock(); }
   [[nodiscard]] BootTime boot_time() override { return freshness_.now(); }
-  [[nodiscard]] FoundingSecrets make_secrets() override;
+  [[nodiscard]] BootstrapSecrets make_bootstrap_secrets() override;
 
-  // Implementation of ApplyOutlet.
-  void answer(WriteResults results) override { post(std::move(results)); }
-  void reply(const RemoteWriter& writer, chat::CommandResult result) override;
-  void give_back(std::vector<PendingWritePtr> writes, std::vector<RemoteWriter> remote) override {
-    post(GivenBack{std::move(writes), std::move(remote)});
+  // Implementation of ApplierPorts.
+  void deliver_results(WriteResults results) override { post(std::move(results)); }
+  void send_forward_reply(const RemoteWriter& writer, chat::CommandResult result) override;
+  void return_writes(std::vector<PendingWritePtr> writes, std::vector<RemoteWriter> remote) override {
+    post(ReturnedWrites{std::move(writes), std::move(remote)});
   }
-  void replied() override { transport_.flush(); }
+  void flush_forward_replies() override { transport_.flush(); }
   void publish(base::Position applied, std::vector<chat::SharedEvent> events) override {
     hub_.publish(applied, std::move(events));
   }
   void skip_to(base::Position applied) override { hub_.skip_to(applied); }
-  void read(PendingRead read) override { readers_.submit(std::move(read)); }
-  void cannot_apply(const ApplyTrouble& trouble) override { post(CannotApply{trouble}); }
-  void copied(const StateCopied& copy) override {
-    copy.id == kBackupCopy ? backups_.on_copied(copy) : post(copy);
+  void submit_read(PendingRead read) override { readers_.submit(std::move(read)); }
+  void report_apply_health(const ApplyHealth& health) override { post(ApplyHealthChanged{health}); }
+  void on_state_copied(const StateCopied& copy) override {
+    copy.id == kBackupCopyId ? backups_.on_copied(copy) : post(copy);
   }
-  [[nodiscard]] std::optional<std::string> lacks_room(std::uint64_t more_bytes) const override {
-    return room_.why_not(more_bytes);
+  [[nodiscard]] std::optional<std::string> check_free_space(std::uint64_t more_bytes) const override {
+    return space_monitor_.check_free_space(more_bytes);
   }
-  void blobs_changed(base::Position position) override { blobs_.on_changed(position); }
-  void counted(const chat::CountedState& state) override { post(StateCounted{state}); }
+  void on_blobs_changed(base::Position position) override { blobs_.on_blobs_changed(position); }
+  void on_state_hashed(const chat::RecomputedHash& state) override { post(StateHashComputed{state}); }
   [[nodiscard]] std::expected<std::vector<raft::Entry>, std::string> read_log(base::Position first) override;
   [[nodiscard]] base::ClusterId cluster_id() const override { return board_.cluster_id(); }
 
@@ -201,38 +201,38 @@ class RunningReplica final : public Replica,
   void read_applied(ReadCallback done) override { intake_.read_applied(std::move(done)); }
   [[nodiscard]] AsOf as_of() const override;
   [[nodiscard]] bool is_writable() const override { return board_.is_writable(); }
-  void are_present(std::vector<chat::AccountId>&& accounts) override;
+  void publish_presence(std::vector<chat::AccountId>&& accounts) override;
 
   void post(CoreEvent event);
   void on_snapshot(SnapshotFiles::Outcome outcome);
-  void answer_call(const raft::Member& origin, CallReply reply);
-  void note_in_folder(decltype(&note_joined) note);
+  void send_call_reply(const raft::Member& origin, CallReply reply);
+  void write_marker(decltype(&clear_join_marker) write_file);
   void hand_over();
-  void end(Farewell farewell);
-  void fatal(const std::string& what);
+  void shut_down(ShutdownMode mode);
+  void fatal(const std::string& message);
   [[nodiscard]] bool is_in_log(base::Position position) const;
   [[nodiscard]] CoreLoopOptions loop_options() const;
   [[nodiscard]] raft::Core make_core();
-  [[nodiscard]] Hello hello(const base::ClusterId& cluster_id) const;
+  [[nodiscard]] Hello make_hello(const base::ClusterId& cluster_id) const;
 
   const ReplicaOptions options_;
   wal::FileSystem& files_;
-  OpenedFolder folder_;
+  DataFolder folder_;
   Transport& transport_;
   const raft::Member self_;
   // Lets peers distinguish this process run from earlier runs of the same incarnation. It is never zero.
-  const std::uint64_t process_ = random_seed() | 1U;
+  const std::uint64_t process_run_id_ = random_seed() | 1U;
 
-  std::jthread noting_;
+  std::jthread marker_thread_;
   StatusBoard board_;
   Freshness freshness_;
   ApplyProgress progress_;
-  StateFile state_file_;
+  LiveStateFile state_file_;
   Admission admission_;
   CoreInbox inbox_;
   ApplyQueue apply_queue_;
-  Intake intake_;
-  SpaceWatch room_;
+  RequestIntake intake_;
+  FreeSpaceMonitor space_monitor_;
   ReaderPool readers_;
   PeerFormats formats_;
   PresenceBoard presence_;
@@ -243,13 +243,13 @@ class RunningReplica final : public Replica,
   SnapshotThread snapshots_;
   BlobThread blobs_;
   BackupMaker backups_;
-  CallServer call_server_;
+  ForwardedCallServer call_server_;
   Applier applier_;
   CoreLoop loop_;
   ApplyThread apply_thread_;
 };
 
-RunningReplica::RunningReplica(ReplicaOptions options, wal::FileSystem& files, OpenedFolder folder,
+RunningReplica::RunningReplica(ReplicaOptions options, wal::FileSystem& files, DataFolder folder,
                                Transport& transport)
     : options_(std::move(options)),
       files_(files),
@@ -259,70 +259,71 @@ RunningReplica::RunningReplica(ReplicaOptions options, wal::FileSystem& files, O
       board_(options_.id),
       freshness_(options_.boot_clock),
       state_file_(folder_.state_options),
-      admission_(self_, options_.founders, folder_.cluster_id(), {}),
-      inbox_(kCoreQueue, *options_.core_thread),
-      apply_queue_("apply", kApplyQueue),
+      admission_(self_, options_.cluster_list, folder_.cluster_id(), {}),
+      inbox_(kCoreInboxCapacity, *options_.core_thread),
+      apply_queue_("apply", kApplyQueueCapacity),
       intake_(options_.limits, board_, inbox_, apply_queue_),
-      room_(
+      space_monitor_(
           files, options_.data_folder, [this] { return progress_.reusable_bytes.load(); },
-          [this](SpaceSeen seen) { post(std::move(seen)); }),
+          [this](SpaceReport report) { post(std::move(report)); }),
       readers_(state_file_, options_.limits.reader_threads, options_.limits.max_reads, freshness_, progress_,
                [this](base::Position position) { return is_in_log(position); }),
       hub_(*this, options_.limits.watch, folder_.applied()),
       disk_(
-          folder_.log, [this](std::uint64_t number) { post(Persisted{number}); },
-          [this](const std::string& what) { fatal(what); }),
+          folder_.log, [this](std::uint64_t number) { post(BatchPersisted{number}); },
+          [this](const std::string& message) { fatal(message); }),
       fetcher_(
           folder_.log,
           [this](raft::FetchRequest request, std::vector<raft::Entry> entries) {
-            post(Fetched{std::move(request), std::move(entries)});
+            post(EntriesFetched{std::move(request), std::move(entries)});
           },
-          [this](const std::string& what) { fatal(what); }),
+          [this](const std::string& message) { fatal(message); }),
       snapshots_({files, options_.data_folder, options_.sqlite_vfs},
                  [this](SnapshotFiles::Outcome outcome) { on_snapshot(std::move(outcome)); }),
       blobs_(*this, transport, formats_, files, options_.data_folder, random_seed()),
       backups_(*this, blobs_, files, options_.data_folder, options_.sqlite_vfs,
-               [this](const std::string& file) { return copy_state(kBackupCopy, file); }),
+               [this](const std::string& file) { return copy_state(kBackupCopyId, file); }),
       call_server_(
           options_.limits.max_calls, options_.limits.max_call_bytes,
-          [this](const raft::Member& origin, CallReply reply) { answer_call(origin, std::move(reply)); }),
-      applier_(std::move(folder_.state), folder_.why_no_state, state_file_, options_.limits.apply,
+          [this](const raft::Member& origin, CallReply reply) { send_call_reply(origin, std::move(reply)); }),
+      applier_(std::move(folder_.state), folder_.state_error, state_file_, options_.limits.apply,
                folder_.applied(), *this, progress_, freshness_, steady_now()),
-      loop_(make_core(), folder_.founding, folder_.last_stamp, loop_options(), *this, admission_, progress_,
-            intake_.write_places(), steady_now()),
+      loop_(make_core(), folder_.bootstrap, folder_.last_timestamp, loop_options(), *this, admission_,
+            progress_, intake_.write_permits(), steady_now()),
       apply_thread_(apply_queue_, applier_) {
   if (options_.has_search) {
-    searcher_.emplace(state_file_, progress_,
-                      Searcher::Ports{[this] { return board_.cluster_id(); },
-                                      [this] { return !room_.why_not(kSpaceForSearchBytes); }});
+    searcher_.emplace(
+        state_file_, progress_,
+        Searcher::Ports{[this] { return board_.cluster_id(); },
+                        [this] { return !space_monitor_.check_free_space(kSpaceForSearchBytes); }});
   }
   // The transport starts only now, so the first Hello must itself include the cluster id found in the log.
-  transport_.start(hello(folder_.cluster_id()), *this);
-  apply_thread_.begin();
-  options_.core_thread->begin([this] {
-    loop_.turn(inbox_.take(), steady_now());
+  transport_.start(make_hello(folder_.cluster_id()), *this);
+  apply_thread_.start();
+  options_.core_thread->start([this] {
+    loop_.run_iteration(inbox_.take_all(), steady_now());
     return loop_.next_wakeup();
   });
-  blobs_.begin();
+  blobs_.start();
 }
 
 // Stops the components that submit work before the components that do the work, so that every pending request
 // is completed.
-void RunningReplica::end(Farewell farewell) {
+void RunningReplica::shut_down(ShutdownMode mode) {
   if (!intake_.close()) {
     return;
   }
-  if (farewell == Farewell::orderly) {
+  if (mode == ShutdownMode::graceful) {
     hand_over();
   } else {
     disk_.abandon();
   }
   transport_.stop();
   inbox_.close();
-  options_.core_thread->end();
+  options_.core_thread->stop();
   loop_.stop();
-  noting_ = {};
-  if (farewell == Farewell::orderly) {
+  marker_thread_ = {};
+  if (mode == ShutdownMode::graceful) {
     disk_.stop();
   }
   fetcher_.stop();
@@ -332,9 +333,9 @@ void RunningReplica::end(Farewell farewell) {
   }
   backups_.stop();
   blobs_.stop();
-  room_.stop();
+  space_monitor_.stop();
   call_server_.stop();
-  apply_thread_.end(farewell);
+  apply_thread_.stop(mode);
   // The watch hub submits reads, so it stops first. The readers then finish the remaining reads.
   hub_.stop();
   readers_.stop();
@@ -342,36 +343,36 @@ void RunningReplica::end(Farewell farewell) {
 
 void RunningReplica::hand_over() {
   post(PrepareStop{});
-  const SteadyTime deadline = steady_now() + kHandOverTime;
+  const SteadyTime deadline = steady_now() + kHandoverTimeout;
   while (status().is_leader && status().nodes.size() > 1 && steady_now() < deadline) {
     std::this_thread::sleep_for(options_.tick / 2);
   }
 }
 
-Hello RunningReplica::hello(const base::ClusterId& cluster_id) const {
+Hello RunningReplica::make_hello(const base::ClusterId& cluster_id) const {
   return {.cluster_id = cluster_id,
           .self = self_,
           .peer_address = options_.peer_address,
-          .founders = options_.founders,
-          .process = process_,
+          .cluster_list = options_.cluster_list,
+          .process_run_id = process_run_id_,
           .newest_command = options_.newest_command,
           .peer_protocol = kPeerProtocol,
           .priority = options_.priority};
 }
 
-void RunningReplica::fatal(const std::string& what) {
-  spdlog::critical("node {}: {}; it stops here", self_.id.value(), what);
+void RunningReplica::fatal(const std::string& message) {
+  spdlog::critical("node {}: {}; it stops here", self_.id.value(), message);
   if (!options_.on_fatal) {
     // Exit without any clean-up. Everything acknowledged is on disk, and nothing more may be acknowledged.
     std::_Exit(EXIT_FAILURE);
   }
-  options_.on_fatal(what);
+  options_.on_fatal(message);
 }
 
 CoreLoopOptions RunningReplica::loop_options() const {
-  return {.listed = options_.founders,
+  return {.cluster_list = options_.cluster_list,
           .join = options_.join,
-          .only_joins = folder_.only_joins,
+          .must_join = folder_.must_join,
           .former_members = options_.bootstrap_guard.must_be_empty,
           .addresses = {.node = self_.id,
                         .incarnation = self_.incarnation,
@@ -379,15 +380,15 @@ CoreLoopOptions RunningReplica::loop_options() const {
                         .client_address = options_.client_address,
                         .http_address = options_.http_address},
           .tick = options_.tick,
-          .writes = {.no_leader_answer = options_.limits.no_leader_answer},
-          .reads = {.no_leader_answer = options_.limits.no_leader_answer},
-          .calls = {.no_leader_answer = options_.limits.no_leader_answer},
+          .writes = {.no_leader_timeout = options_.limits.no_leader_timeout},
+          .reads = {.no_leader_timeout = options_.limits.no_leader_timeout},
+          .calls = {.no_leader_timeout = options_.limits.no_leader_timeout},
           .priority = options_.priority,
-          .founds_alone_after = options_.founds_alone_after,
-          .stewardship = options_.limits.stewardship,
+          .solo_bootstrap_delay = options_.solo_bootstrap_delay,
+          .membership_policy = options_.limits.membership_policy,
           .retention = options_.limits.log,
           .state_file = folder_.state_file,
-          .stored_places = folder_.recovered.peers_stored,
+          .durable_positions = folder_.recovered.peer_positions,
           .first_forward_id = random_seed() >> 1U};  // The shift keeps the counter far from overflow.
 }
 
@@ -403,21 +404,21 @@ raft::Core RunningReplica::make_core() {
 void RunningReplica::post(CoreEvent event) {
   // Blocking here cannot deadlock, because the core thread never waits for the threads that post events. The
   // push fails only if the inbox is closed because the node is shutting down.
-  if (!inbox_.push_waiting(std::move(event))) {
-    turn_away(event);
+  if (!inbox_.push_blocking(std::move(event))) {
+    cancel_event(event);
   }
 }
 
 void RunningReplica::on_snapshot(SnapshotFiles::Outcome outcome) {
   std::visit(
-      [this]<class What>(What& what) {
-        if constexpr (std::is_same_v<What, SnapshotFiles::ToSend>) {
+      [this]<class Alternative>(Alternative& result) {
+        if constexpr (std::is_same_v<Alternative, SnapshotFiles::OutgoingPiece>) {
           // If the piece is lost, the snapshot receiver requests it again.
-          if (transport_.send(what.to.id, std::move(what.piece))) {
+          if (transport_.send(result.to.id, std::move(result.piece))) {
             transport_.flush();
           }
-        } else if constexpr (!std::is_same_v<What, std::monostate>) {
-          post(std::move(what));
+        } else if constexpr (!std::is_same_v<Alternative, std::monostate>) {
+          post(std::move(result));
         }
       },
       outcome);
@@ -432,25 +433,25 @@ NodeStatus RunningReplica::status() const {
   status.commit_index = std::max(status.commit_index, status.applied_index);
   status.log_writes = disk_.writes();
   status.log_write_us = disk_.write_us();
-  status.disk_free_bytes = room_.free_bytes();
+  status.disk_free_bytes = space_monitor_.free_bytes();
   status.acknowledged_writes = intake_.acknowledged_writes();
   status.as_of = as_of();
   status.as_of.position = base::Position(progress_.applied.load(std::memory_order_acquire));
-  blobs_.describe(status);
+  blobs_.fill_status(status);
   return status;
 }
 
 // ---- PeerHandler ----
 
-std::expected<void, std::string> RunningReplica::on_hello(const Hello& hello) {
-  auto admitted = admission_.check(hello);
+std::expected<void, std::string> RunningReplica::on_hello(const Hello& make_hello) {
+  auto admitted = admission_.check(make_hello);
   if (admitted) {
-    formats_.heard(hello);
+    formats_.on_hello(make_hello);
   }
   // Pass on a rejected Hello too, because the core loop needs to know the peer's address and whether it has
   // data.
-  if (hello.self.id != self_.id) {
-    post(HelloHeard{hello, admitted.has_value()});
+  if (make_hello.self.id != self_.id) {
+    post(HelloReceived{make_hello, admitted.has_value()});
   }
   return admitted;
 }
@@ -458,12 +459,12 @@ std::expected<void, std::string> RunningReplica::on_hello(const Hello& hello) {
 // Sends the reply to a forwarded call. A link that already has bulk traffic queued rejects a large response,
 // which is then replaced with an overload error. If there is no link, the reply is lost, and the origin
 // retries or reports an unknown outcome.
-void RunningReplica::answer_call(const raft::Member& origin, CallReply reply) {
+void RunningReplica::send_call_reply(const raft::Member& origin, CallReply reply) {
   const std::uint64_t forward_id = reply.forward_id;
   const auto* response = std::get_if<base::Payload>(&reply.answer);
-  const bool is_page = response != nullptr && response->size_bytes() > kBulkAnswerBytes;
+  const bool is_bulk = response != nullptr && response->size_bytes() > kBulkMessageBytes;
   bool sent = transport_.send(origin.id, std::move(reply));
-  if (!sent && is_page) {
+  if (!sent && is_bulk) {
     base::Error error =
         base::refused(base::Code::resource_exhausted, "OVERLOADED",
                       "The leader has too many answers for this node on their way. Try again.");
@@ -489,54 +490,54 @@ bool RunningReplica::apply(ApplyBatch& batch) {
 // Updates a marker file in the data folder. This needs a sync, so it runs on a separate thread to avoid
 // blocking the core loop and the connections. Each thread first joins the previous one, and shut_down() joins
 // the last.
-void RunningReplica::note_in_folder(decltype(&note_joined) note) {
-  noting_ = std::jthread([this, note, earlier = std::move(noting_)]() mutable {
-    earlier = {};
-    if (auto noted = note(files_, options_.data_folder); !noted) {
-      spdlog::warn("node {}: {}", self_.id.value(), noted.error().describe());
+void RunningReplica::write_marker(decltype(&clear_join_marker) write_file) {
+  marker_thread_ = std::jthread([this, write_file, previous_thread = std::move(marker_thread_)]() mutable {
+    previous_thread = {};
+    if (auto written = write_file(files_, options_.data_folder); !written) {
+      spdlog::warn("node {}: {}", self_.id.value(), written.error().describe());
     }
   });
 }
 
-void RunningReplica::founded(const raft::Founding& founding) {
-  readers_.expect_cluster(founding.cluster_id);
-  board_.founded(founding);  // The node accepts reads from now on.
-  if (folder_.only_joins) {
-    note_in_folder(note_joined);
+void RunningReplica::on_bootstrapped(const raft::BootstrapRecord& record) {
+  readers_.set_cluster_id(record.cluster_id);
+  board_.on_bootstrapped(record);  // The node accepts reads from now on.
+  if (folder_.must_join) {
+    write_marker(clear_join_marker);
   }
   // If the log had entry 1 at startup, the first Hello already included the cluster id.
-  if (!folder_.founding) {
-    transport_.set_hello(hello(founding.cluster_id));
+  if (!folder_.bootstrap) {
+    transport_.set_hello(make_hello(record.cluster_id));
   }
 }
 
 // The marker tells the next process run about the removal, without relying on peers that no longer know this
 // node.
-void RunningReplica::removed() { note_in_folder(note_removal); }
+void RunningReplica::on_removed() { write_marker(write_removed_marker); }
 
-void RunningReplica::begin_anew() { note_in_folder(note_new_beginning); }
+void RunningReplica::request_wipe_and_rejoin() { write_marker(write_wipe_marker); }
 
-void RunningReplica::ask_nodes() {
+void RunningReplica::read_announced_addresses() {
   read_applied([this](base::Result<chat::Reader*> reader, const AsOf&) {
     if (!reader) {
       return;
     }
     if (auto nodes = (*reader)->nodes()) {
-      post(NodesKnown{std::move(*nodes)});
+      post(AnnouncedAddressesRead{std::move(*nodes)});
     }
   });
 }
 
-FoundingSecrets RunningReplica::make_secrets() {
-  FoundingSecrets secrets{.cluster_id = {}, .state_seed = std::string(32, '\0')};
+BootstrapSecrets RunningReplica::make_bootstrap_secrets() {
+  BootstrapSecrets secrets{.cluster_id = {}, .state_seed = std::string(32, '\0')};
   randombytes_buf(secrets.cluster_id.bytes.data(), secrets.cluster_id.bytes.size());
   randombytes_buf(secrets.state_seed.data(), secrets.state_seed.size());
   return secrets;
 }
 
-// ---- ApplyOutlet, WatchHub::World ----
+// ---- ApplierPorts, WatchHub::World ----
 
-void RunningReplica::reply(const RemoteWriter& writer, chat::CommandResult result) {
+void RunningReplica::send_forward_reply(const RemoteWriter& writer, chat::CommandResult result) {
   // If the reply is lost, the origin resends the write.
   [[maybe_unused]] const bool sent = transport_.send(
       writer.origin.id, ForwardReply{.forward_id = writer.forward_id, .answer = std::move(result)});
@@ -564,20 +565,21 @@ bool RunningReplica::is_in_log(base::Position position) const {
   return entries && !entries->empty();
 }
 
-void RunningReplica::are_present(std::vector<chat::AccountId>&& accounts) {
+void RunningReplica::publish_presence(std::vector<chat::AccountId>&& accounts) {
   if (accounts.empty()) {
     return;
   }
-  for (const base::NodeId peer : formats_.who_know(chat::StateFormat::teams)) {
+  for (const base::NodeId peer : formats_.peers_supporting(chat::StateFormat::teams)) {
     [[maybe_unused]] const bool sent = transport_.send(peer, Presence{accounts});
   }
   transport_.flush();
-  presence_.note(self_.id, {std::move(accounts)}, steady_now());
+  presence_.update(self_.id, {std::move(accounts)}, steady_now());
 }
 
 AsOf RunningReplica::as_of() const {
-  return {
-      .position = {}, .age_ms = freshness_.age_ms(freshness_.asked_at()), .cluster_id = board_.cluster_id()};
+  return {.position = {},
+          .age_ms = freshness_.age_ms(freshness_.current_as_of()),
+          .cluster_id = board_.cluster_id()};
 }
 
 }  // namespace
@@ -595,25 +597,25 @@ std::expected<std::unique_ptr<Replica>, std::string> Replica::open(ReplicaOption
     options.boot_clock = boot_now;
   }
   if (!options.core_thread) {
-    options.core_thread = make_own_core_thread();
+    options.core_thread = make_dedicated_core_thread();
   }
   options.log.seed = random_seed();
-  std::ranges::sort(options.founders, {}, &ListedNode::id);
-  auto folder = open_folder(files, options.data_folder, options.log,
-                            {.path = {},
-                             .vfs = options.sqlite_vfs,
-                             .checkpoint_wal_size_bytes = options.limits.checkpoint_wal_size_bytes,
-                             .has_checkpoints_beside = true},
-                            {options.id, options.founders});
+  std::ranges::sort(options.cluster_list, {}, &ListedNode::id);
+  auto folder = open_data_folder(files, options.data_folder, options.log,
+                                 {.path = {},
+                                  .vfs = options.sqlite_vfs,
+                                  .checkpoint_wal_size_bytes = options.limits.checkpoint_wal_size_bytes,
+                                  .uses_background_checkpoints = true},
+                                 {options.id, options.cluster_list});
   if (!folder) {
     return std::unexpected(folder.error());
   }
-  if (const BootstrapGuard& guard = options.bootstrap_guard; !folder->founding) {
-    if (!guard.refusal.empty() && !folder->only_joins) {
+  if (const BootstrapGuard& guard = options.bootstrap_guard; !folder->bootstrap) {
+    if (!guard.refusal.empty() && !folder->must_join) {
       return std::unexpected(guard.refusal);
     }
     if (!guard.rejoin.empty()) {
-      options.founders.clear();
+      options.cluster_list.clear();
       options.join = guard.rejoin;
     }
   }

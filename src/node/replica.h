@@ -34,8 +34,8 @@ struct ReplicaLimits {
   std::size_t max_calls = 1024;
   std::size_t max_call_bytes = 32UL * 1024 * 1024;
   std::size_t reader_threads = 2;
-  std::chrono::milliseconds no_leader_answer{base::kNoLeaderAnswer_ms};
-  raft::StewardshipLimits stewardship;
+  std::chrono::milliseconds no_leader_timeout{base::kNoLeaderTimeout_ms};
+  raft::MembershipPolicyLimits membership_policy;
   LogRetention log;
   // The size of SQLite's WAL that triggers a checkpoint. Log entries cannot be compacted until a checkpoint
   // includes them.
@@ -61,7 +61,7 @@ struct ReplicaOptions {
   base::NodeId id;
   std::string data_folder;  // Created with mode 0700 if it does not exist.
   // The `--cluster` list. If it is empty, the node never bootstraps, and waits to be added to a cluster.
-  std::vector<ListedNode> founders;
+  std::vector<ListedNode> cluster_list;
   // The addresses (HOST:PORT) of any nodes of a running cluster that this node asks to join. A node that
   // already belongs to a cluster does not ask again.
   std::vector<std::string> join;
@@ -72,7 +72,7 @@ struct ReplicaOptions {
   std::uint32_t priority = 0;
   // A node with an empty log that is alone in its `--cluster` list waits this long before it bootstraps. It
   // may have lost its disk after other nodes joined it, and those nodes would still be dialling it.
-  std::chrono::milliseconds founds_alone_after{0};
+  std::chrono::milliseconds solo_bootstrap_delay{0};
   BootstrapGuard bootstrap_guard;
   // The newest command that this node's Hello claims to support. Tests lower it to imitate an older release.
   std::uint32_t newest_command = chat::kNewestCommand;
@@ -80,7 +80,7 @@ struct ReplicaOptions {
   raft::TimingConfig timing;  // Measured in ticks.
   ReplicaLimits limits;
   wal::Options log{.recovered_tail_bytes = limits.flow.max_cached_bytes,
-                   .left_free_bytes = 16ULL * 1024 * 1024};
+                   .min_free_bytes = 16ULL * 1024 * 1024};
   std::string sqlite_vfs;                   // If empty, SQLite's default VFS is used.
   bool has_search = false;                  // The search index ignores `sqlite_vfs` and uses the real disk.
   std::shared_ptr<CoreThread> core_thread;  // If null, the replica starts a dedicated thread.
@@ -91,7 +91,7 @@ struct ReplicaOptions {
   // Called when the log on disk can no longer be written or read. If empty, the process exits, which is the
   // only safe reaction in production. A test that runs several nodes in one process stops just the affected
   // node.
-  std::function<void(const std::string& what)> on_fatal;
+  std::function<void(const std::string& message)> on_fatal;
 };
 
 class Replica : public ChatNode {

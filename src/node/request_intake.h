@@ -16,9 +16,10 @@
 
 namespace parley::node {
 
-class Intake {
+class RequestIntake {
  public:
-  Intake(const ReplicaLimits& limits, const StatusBoard& board, CoreInbox& inbox, ApplyQueue& apply_queue);
+  RequestIntake(const ReplicaLimits& limits, const StatusBoard& board, CoreInbox& inbox,
+                ApplyQueue& apply_queue);
 
   void write(const chat::Command& command, Deadline deadline, WriteCallback done);
   void read(ReadMode mode, Deadline deadline, ReadCallback done);
@@ -26,13 +27,13 @@ class Intake {
   void read_applied(ReadCallback done);
   void call_leader(CallToLeader call, ApiCallback done);
   // Drops the messages if no permit is free. The peer protocol tolerates lost messages.
-  void messages(const raft::Member& from, std::vector<PeerMessage> messages);
+  void deliver_messages(const raft::Member& from, std::vector<PeerMessage> deliver_messages);
 
   // From now on, a request that cannot be queued fails as "shutting down" instead of "overloaded". Returns
   // false if close() was called before.
   [[nodiscard]] bool close() { return !is_closing_.exchange(true); }
 
-  [[nodiscard]] const std::shared_ptr<Places>& write_places() const { return write_places_; }
+  [[nodiscard]] const std::shared_ptr<Permits>& write_permits() const { return write_permits_; }
   [[nodiscard]] std::uint64_t acknowledged_writes() const {
     return acknowledged_writes_.load(std::memory_order_relaxed);
   }
@@ -44,11 +45,11 @@ class Intake {
   const StatusBoard& board_;
   CoreInbox& inbox_;
   ApplyQueue& apply_queue_;
-  const std::shared_ptr<Places> write_places_;
-  const std::shared_ptr<Places> read_places_;
-  const std::shared_ptr<Places> message_places_;
-  const std::shared_ptr<Places> call_places_;
-  const std::shared_ptr<Places> call_bytes_;
+  const std::shared_ptr<Permits> write_permits_;
+  const std::shared_ptr<Permits> read_permits_;
+  const std::shared_ptr<Permits> message_permits_;
+  const std::shared_ptr<Permits> call_permits_;
+  const std::shared_ptr<Permits> call_byte_permits_;
   std::atomic<std::uint64_t> acknowledged_writes_{0};
   std::atomic<bool> is_closing_{false};
 };

@@ -13,11 +13,11 @@
 namespace parley::parleyd {
 namespace {
 
-std::vector<std::string> hosts_of(const Options& options) {
+std::vector<std::string> certificate_hosts(const Options& options) {
   std::set<std::string> hosts = {"localhost", "127.0.0.1", "::1"};
-  for (const base::Address& address : {options.advertise_http.at, options.advertise_client,
+  for (const base::Address& address : {options.advertise_http.host_port, options.advertise_client,
                                        options.advertise_peer, options.http, options.client}) {
-    if (!base::is_every_address(address)) {
+    if (!base::is_wildcard_address(address)) {
       hosts.insert(address.host);
     }
   }
@@ -33,8 +33,8 @@ std::expected<Certificates, std::string> Certificates::open(const Options& optio
   }
   auto keyring = tls::Keyring::open({.node = options.id,
                                      .folder = options.tls_folder,
-                                     .hosts = hosts_of(options),
-                                     .page_host = options.advertise_http.at.host,
+                                     .hosts = certificate_hosts(options),
+                                     .web_app_host = options.advertise_http.host_port.host,
                                      .chain_file = options.certificate_file,
                                      .key_file = options.key_file},
                                     std::time(nullptr));
@@ -49,18 +49,18 @@ tls::CertificateProblem Certificates::problem() const {
   return keyring_ ? keyring_->problem() : tls::CertificateProblem();
 }
 
-void Certificates::look_after() {
+void Certificates::refresh() {
   if (!keyring_) {
     return;
   }
-  const auto is_new = keyring_->refresh(std::time(nullptr));
-  if (is_new.value_or(false)) {
+  const auto was_replaced = keyring_->refresh(std::time(nullptr));
+  if (was_replaced.value_or(false)) {
     spdlog::info("a new certificate is shown");
   }
-  const std::string trouble =
-      is_new ? problem().text : is_new.error() + "; the certificate before is still shown";
-  if (std::exchange(told_, trouble) != trouble && !trouble.empty()) {
-    spdlog::warn("{}", trouble);
+  const std::string warning =
+      was_replaced ? problem().text : was_replaced.error() + "; the certificate before is still shown";
+  if (std::exchange(last_warning_, warning) != warning && !warning.empty()) {
+    spdlog::warn("{}", warning);
   }
 }
 
@@ -82,14 +82,14 @@ std::expected<std::vector<std::string>, std::string> check_certificates(const Op
   if (const auto switched = switch_user(*owner); !switched) {
     warnings.push_back("the service's access to the certificates was not checked: " + switched.error());
   } else if (const auto as_service = Certificates::open(options); !as_service) {
-    const std::string why = "the user " + owner->name + ", who owns " + options.data_folder +
-                            ", cannot start the node: " + as_service.error();
+    const std::string message = "the user " + owner->name + ", who owns " + options.data_folder +
+                                ", cannot start the node: " + as_service.error();
     // If the owner cannot access even the data folder, the service probably sees different paths, as in a
     // container. The failure is then only a warning.
     if (::access(options.data_folder.c_str(), X_OK) == 0) {
-      return std::unexpected(why);
+      return std::unexpected(message);
     }
-    warnings.push_back(why);
+    warnings.push_back(message);
   }
   return warnings;
 }

@@ -21,11 +21,11 @@ class Certificates {
   [[nodiscard]] tls::CertificateProblem problem() const;
   // Renews or reloads the certificates if necessary, and logs each new problem once. Call it about once a
   // second.
-  void look_after();
+  void refresh();
 
  private:
   std::shared_ptr<tls::Keyring> keyring_;
-  std::string told_;
+  std::string last_warning_;
 };
 
 // Checks the certificates for `parleyd check-config`. Returns warnings, or an error if the service could not

@@ -66,9 +66,9 @@ constexpr Flag kSwitches[] = {
     {"--insecure", "",
      "listen without encryption on addresses that others can reach; with --tls: take both"}};
 
-using Texts = std::map<std::string, std::string, std::less<>>;
+using FlagValues = std::map<std::string, std::string, std::less<>>;
 
-void declare(CLI::App& app, Texts& texts, std::map<std::string, bool>& switches) {
+void declare_flags(CLI::App& app, FlagValues& flag_values, std::map<std::string, bool>& switches) {
   app.set_version_flag("--version", version_line());
   app.footer(
       "parleyd check-config [OPTIONS] says whether settings and certificates are good, and starts nothing.");
@@ -76,7 +76,7 @@ void declare(CLI::App& app, Texts& texts, std::map<std::string, bool>& switches)
   app.option_defaults()->take_last();  // If a flag is repeated, its last value counts.
   const auto add = [&](const Flag& flag) {
     // Accept a flag without a value here. read_settings() sees it as empty and rejects it.
-    return app.add_option(flag.name, texts[flag.name], flag.help)->type_name(flag.type)->expected(0, 1);
+    return app.add_option(flag.name, flag_values[flag.name], flag.help)->type_name(flag.type)->expected(0, 1);
   };
   for (const Flag& flag : kFlags) {
     add(flag);
@@ -86,9 +86,9 @@ void declare(CLI::App& app, Texts& texts, std::map<std::string, bool>& switches)
   }
 }
 
-std::unexpected<Leave> not_expected(const std::string& argument) {
+std::unexpected<EarlyExit> unexpected_argument_error(const std::string& argument) {
   if (!argument.starts_with('-') || argument == "--") {
-    return mistake("not expected: \"" + argument + "\"");
+    return usage_error("not expected: \"" + argument + "\"");
   }
   std::vector<std::string_view> names = {"--help", "--version"};
   for (const Flag& flag : kFlags) {
@@ -98,45 +98,45 @@ std::unexpected<Leave> not_expected(const std::string& argument) {
     names.emplace_back(flag.name);
   }
   const std::string_view typed = std::string_view(argument).substr(0, argument.find('='));
-  const auto meant = base::closest_name(typed, names);
-  return mistake("there is no flag " + std::string(typed) +
-                 (meant ? "; did you mean " + std::string(*meant) + "?" : std::string()));
+  const auto suggestion = base::closest_name(typed, names);
+  return usage_error("there is no flag " + std::string(typed) +
+                     (suggestion ? "; did you mean " + std::string(*suggestion) + "?" : std::string()));
 }
 
 }  // namespace
 
-std::unexpected<Leave> mistake(std::string_view text) {
-  return std::unexpected(Leave{2, "parleyd: " + std::string(text) + "\nparleyd --help shows all flags"});
+std::unexpected<EarlyExit> usage_error(std::string_view text) {
+  return std::unexpected(EarlyExit{2, "parleyd: " + std::string(text) + "\nparleyd --help shows all flags"});
 }
 
-std::expected<Settings, Leave> read_settings(const std::vector<std::string>& arguments) {
-  Texts texts;
+std::expected<Settings, EarlyExit> read_settings(const std::vector<std::string>& arguments) {
+  FlagValues flag_values;
   std::map<std::string, bool> switches;
   CLI::App app(
       "One node of a Parley cluster: chat that survives. Without flags: a cluster of this node alone, in "
       "./parley-data.",
       "parleyd");
-  declare(app, texts, switches);
+  declare_flags(app, flag_values, switches);
   try {
     // CLI11 expects them reversed.
     app.parse(std::vector<std::string>(arguments.rbegin(), arguments.rend()));
   } catch (const CLI::CallForHelp&) {
     std::string help = app.help();
     help.erase(help.find_last_not_of('\n') + 1);
-    return std::unexpected(Leave{0, std::move(help)});
+    return std::unexpected(EarlyExit{0, std::move(help)});
   } catch (const CLI::CallForVersion&) {
-    return std::unexpected(Leave{0, version_line()});
+    return std::unexpected(EarlyExit{0, version_line()});
   } catch (const CLI::ParseError& error) {
-    return mistake(error.what());
+    return usage_error(error.what());
   }
   Settings settings;
   for (const std::string& extra : app.remaining()) {
     if (extra != "check-config") {
-      return not_expected(extra);
+      return unexpected_argument_error(extra);
     }
     settings[extra] = {"true", extra};
   }
-  for (const auto& [flag, text] : texts) {
+  for (const auto& [flag, text] : flag_values) {
     const auto& given = app.get_option(flag)->results();
     if (given.empty()) {
       continue;
@@ -144,38 +144,38 @@ std::expected<Settings, Leave> read_settings(const std::vector<std::string>& arg
     // Using only the last of several values could create a single-node cluster or leave a host name unserved.
     const bool differs = std::ranges::adjacent_find(given, std::not_equal_to()) != given.end();
     if (differs && (flag == "--cluster" || flag == "--join" || flag == "--proxies")) {
-      return mistake(flag + " is given " + std::to_string(given.size()) +
-                     " times; write one list, with commas between the " +
-                     (flag == "--proxies" ? "proxies" : "nodes"));
+      return usage_error(flag + " is given " + std::to_string(given.size()) +
+                         " times; write one list, with commas between the " +
+                         (flag == "--proxies" ? "proxies" : "nodes"));
     }
     if (differs && flag == "--advertise-http") {
-      return mistake("--advertise-http is given " + std::to_string(given.size()) +
-                     " times; browsers are told one address");
+      return usage_error("--advertise-http is given " + std::to_string(given.size()) +
+                         " times; browsers are told one address");
     }
     // An empty value usually comes from an unset variable in a script. It must not be treated like an absent
     // flag, which has a different meaning.
     if (text.empty()) {
-      return mistake(flag + " is given without a value");
+      return usage_error(flag + " is given without a value");
     }
     settings.insert_or_assign(flag.substr(2), Setting{text, flag});
   }
-  std::vector<std::string> refused;  // Set to false on the command line, which overrides the file.
+  std::vector<std::string> disabled_switches;  // Set to false on the command line, which overrides the file.
   for (const auto& [flag, is_set] : switches) {
     if (is_set) {
       settings.insert_or_assign(flag.substr(2), Setting{"true", flag});
     } else if (app.get_option(flag)->count() > 0) {
-      refused.push_back(flag.substr(2));
+      disabled_switches.push_back(flag.substr(2));
     }
   }
   if (const auto config = settings.find("config"); config != settings.end()) {
-    auto of_file = read_config_file(config->second.text);
-    if (!of_file) {
-      return mistake(of_file.error());
+    auto file_settings = read_config_file(config->second.text);
+    if (!file_settings) {
+      return usage_error(file_settings.error());
     }
-    for (const std::string& key : refused) {
-      of_file->erase(key);
+    for (const std::string& key : disabled_switches) {
+      file_settings->erase(key);
     }
-    settings.merge(*std::move(of_file));
+    settings.merge(*std::move(file_settings));
   }
   return settings;
 }

@@ -13,7 +13,7 @@ namespace parley::parleyd {
 
 struct Setting {
   std::string text;
-  std::string place;  // For error messages, such as "--client" or "parleyd.toml, line 3: client".
+  std::string location;  // For error messages, such as "--client" or "parleyd.toml, line 3: client".
 };
 
 // The key is the flag's name without its dashes, which is also its key in the file. A boolean setting is
@@ -21,15 +21,15 @@ struct Setting {
 using Settings = std::map<std::string, Setting, std::less<>>;
 
 // A request to print `text` and exit instead of running the node.
-struct Leave {
+struct EarlyExit {
   int exit_code = 0;  // 0 for --help and --version, 2 for a usage error.
   std::string text;
 };
 
-[[nodiscard]] std::unexpected<Leave> mistake(std::string_view text);
+[[nodiscard]] std::unexpected<EarlyExit> usage_error(std::string_view text);
 
 // Reads the flags and the configuration file that they name. Flags override the file. `arguments` excludes
 // the program's name.
-[[nodiscard]] std::expected<Settings, Leave> read_settings(const std::vector<std::string>& arguments);
+[[nodiscard]] std::expected<Settings, EarlyExit> read_settings(const std::vector<std::string>& arguments);
 
 }  // namespace parley::parleyd

@@ -20,7 +20,7 @@
 namespace parley::parleyd {
 namespace {
 
-enum class Kind : std::uint8_t { text, number, yes_or_no };
+enum class Kind : std::uint8_t { text, number, boolean };
 
 struct Key {
   std::string_view name;
@@ -38,7 +38,7 @@ constexpr Key kKeys[] = {
     {"data", Kind::text},
     {"http", Kind::text},
     {"id", Kind::number},
-    {"insecure", Kind::yes_or_no},
+    {"insecure", Kind::boolean},
     {"join", Kind::text},
     {"peer", Kind::text},
     {"priority", Kind::number},
@@ -53,7 +53,7 @@ const Key* find_key(std::string_view name) {
 
 std::string quoted(std::string_view text) { return "\"" + std::string(text) + "\""; }
 
-std::string place_of(const std::string& path, std::uint32_t line) {
+std::string format_location(const std::string& path, std::uint32_t line) {
   return line == 0 ? path : path + ", line " + std::to_string(line);
 }
 
@@ -117,18 +117,18 @@ std::vector<std::string_view> lines_up_to(std::string_view text, std::uint32_t c
 }
 
 // Returns the text before the line's `=`. A colon or a quote also ends the key, in case the `=` was mistyped.
-std::string_view key_in(std::string_view line) {
+std::string_view key_of_line(std::string_view line) {
   return base::trimmed(line.substr(0, line.find_first_of("=:\"'")));
 }
 
-std::string must_be(const Key& key) {
+std::string type_error_message(const Key& key) {
   const std::string name = quoted(key.name);
   switch (key.kind) {
     case Kind::text:
       return name + " must be a text in quotes";
     case Kind::number:
       return name + " must be a number, as 2";
-    case Kind::yes_or_no:
+    case Kind::boolean:
       return name + " must be true or false";
   }
   return {};
@@ -136,14 +136,15 @@ std::string must_be(const Key& key) {
 
 // Explains a syntax error in the last of `lines`. Recognizes mistakes that are common among people who do not
 // know TOML, and otherwise returns the parser's own message.
-std::string explain(const std::vector<std::string_view>& lines, std::string_view parser_says) {
+std::string explain_syntax_error(const std::vector<std::string_view>& lines,
+                                 std::string_view parser_message) {
   const std::string_view line = lines.back();
   for (const char* quote : {"“", "”", "„", "‘", "’", "«", "»"}) {
     if (line.contains(quote)) {
       return std::string("there is a ") + quote + "; the quotes must be plain: \"";
     }
   }
-  const Key* key = find_key(key_in(line));
+  const Key* key = find_key(key_of_line(line));
   const std::size_t end = line.find_first_of("=:\"'");
   if (end == std::string_view::npos || line[end] != '=') {
     return "this is not KEY = VALUE, as client = \"127.0.0.1:7700\"";
@@ -151,7 +152,7 @@ std::string explain(const std::vector<std::string_view>& lines, std::string_view
   const std::string_view value = base::trimmed(line.substr(end + 1));
   const bool is_in_quotes = value.starts_with('"') || value.starts_with('\'');
   if (key != nullptr && is_in_quotes != (key->kind == Kind::text)) {
-    return must_be(*key);
+    return type_error_message(*key);
   }
   if (is_in_quotes && value.find(value.front(), 1) == std::string_view::npos) {
     return "the quotes are not closed";
@@ -159,13 +160,13 @@ std::string explain(const std::vector<std::string_view>& lines, std::string_view
   if (value.starts_with('"') && value.contains('\\')) {
     return "a \\ in quotes is written \\\\";
   }
-  if (key != nullptr && std::ranges::count(lines, key->name, key_in) > 1) {
+  if (key != nullptr && std::ranges::count(lines, key->name, key_of_line) > 1) {
     return quoted(key->name) + " stands there twice";
   }
-  return key != nullptr && key->kind != Kind::text ? must_be(*key) : std::string(parser_says);
+  return key != nullptr && key->kind != Kind::text ? type_error_message(*key) : std::string(parser_message);
 }
 
-std::string unknown_key(std::string_view key) {
+std::string unknown_key_message(std::string_view key) {
   if (key == "reset" || key == "restore" || key == "recover-alone" || key == "force" || key == "set-aside" ||
       key == "bootstrap" || key == "config") {
     return quoted(key) + " stands on the command line only";
@@ -176,14 +177,15 @@ std::string unknown_key(std::string_view key) {
     names.push_back(known.name);
     all += (all.empty() ? "" : ", ") + std::string(known.name);
   }
-  const auto meant = base::closest_name(key, names);
+  const auto suggestion = base::closest_name(key, names);
   return "there is no key " + quoted(key) +
-         (meant ? "; did you mean " + quoted(*meant) + "?" : "; there are " + all);
+         (suggestion ? "; did you mean " + quoted(*suggestion) + "?" : "; there are " + all);
 }
 
 // Returns the value as it would be written on the command line, or nullopt for a boolean that is false. The
 // error says what kind of value the key needs.
-std::expected<std::optional<std::string>, std::string> text_of(const Key& key, const toml::node& value) {
+std::expected<std::optional<std::string>, std::string> value_as_text(const Key& key,
+                                                                     const toml::node& value) {
   if (key.kind == Kind::text && value.is_string()) {
     if (value.as_string()->get().empty()) {
       return std::unexpected(quoted(key.name) + " is empty");
@@ -196,10 +198,10 @@ std::expected<std::optional<std::string>, std::string> text_of(const Key& key, c
       value.as_integer()->flags() == toml::value_flags::none) {
     return std::to_string(value.as_integer()->get());
   }
-  if (key.kind == Kind::yes_or_no && value.is_boolean()) {
+  if (key.kind == Kind::boolean && value.is_boolean()) {
     return value.as_boolean()->get() ? std::optional<std::string>("true") : std::nullopt;
   }
-  return std::unexpected(must_be(key));
+  return std::unexpected(type_error_message(key));
 }
 
 }  // namespace
@@ -214,29 +216,29 @@ std::expected<Settings, std::string> read_config_file(const std::string& path) {
     table = toml::parse(*text);
   } catch (const toml::parse_error& error) {
     const std::uint32_t line = error.source().begin.line;
-    return std::unexpected(place_of(path, line) + ": " +
-                           explain(lines_up_to(*text, line), error.description()));
+    return std::unexpected(format_location(path, line) + ": " +
+                           explain_syntax_error(lines_up_to(*text, line), error.description()));
   }
   if (table.empty()) {
     return std::unexpected(path + " sets nothing: it is empty, or all of it is comments");
   }
   Settings settings;
   for (const auto& [name, value] : table) {
-    const std::string place = place_of(path, value.source().begin.line) + ": ";
+    const std::string location = format_location(path, value.source().begin.line) + ": ";
     const Key* key = find_key(name.str());
     if (key == nullptr && value.is_table()) {
-      return std::unexpected(place + quoted(name.str()) +
+      return std::unexpected(location + quoted(name.str()) +
                              " is a section; there are none here, only KEY = VALUE");
     }
     if (key == nullptr) {
-      return std::unexpected(place + unknown_key(name.str()));
+      return std::unexpected(location + unknown_key_message(name.str()));
     }
-    auto value_text = text_of(*key, value);
+    auto value_text = value_as_text(*key, value);
     if (!value_text) {
-      return std::unexpected(place + value_text.error());
+      return std::unexpected(location + value_text.error());
     }
     if (*value_text) {
-      settings.emplace(key->name, Setting{**std::move(value_text), place + std::string(key->name)});
+      settings.emplace(key->name, Setting{**std::move(value_text), location + std::string(key->name)});
     }
   }
   return settings;

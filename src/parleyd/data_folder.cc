@@ -24,20 +24,21 @@ namespace fs = std::filesystem;
 
 // Returns true if a node creates entries of this name in its data folder. That includes SQLite's companion
 // files, such as "state.db-wal", and states that were moved aside, such as "state-2.db.of-lost-log-0".
-bool is_in_data_folder(const std::string& name) {
-  constexpr std::string_view kEnd = ".db";
-  const std::size_t end = name.find(kEnd);
-  const std::string file = end == std::string::npos ? name : name.substr(0, end + kEnd.size());
-  return name == "log" || name == blobs::kFolder || file == node::kSearchFile || node::is_state(file) ||
-         node::is_left_over(file, "") || name == node::kRemovedFile || name == node::kBeginAnewFile ||
-         name == node::kJoinsFile || name == node::kRestoringFolder || name == base::kAdminSocketName;
+bool is_node_entry(const std::string& name) {
+  constexpr std::string_view kExtension = ".db";
+  const std::size_t end = name.find(kExtension);
+  const std::string file = end == std::string::npos ? name : name.substr(0, end + kExtension.size());
+  return name == "log" || name == blobs::kFolder || file == node::kSearchFile || node::is_state_file(file) ||
+         node::is_leftover_file(file, "") || name == node::kRemovedMarkerFile ||
+         name == node::kWipeMarkerFile || name == node::kJoinMarkerFile || name == node::kRestoringFolder ||
+         name == base::kAdminSocketName;
 }
-bool is_in_log(const std::string& name) { return wal::parse_segment_file_name(name).has_value(); }
+bool is_log_segment(const std::string& name) { return wal::parse_segment_file_name(name).has_value(); }
 
 // Returns true for an entry that is left in place and does not prevent emptying the folder. These are the
 // entries that file systems, desktops and file servers create by themselves, the lock file, which is held
 // during the operation, and data that was set aside earlier.
-bool is_nobodys(const std::string& name) {
+bool is_ignored_entry(const std::string& name) {
   constexpr std::string_view kNames[] = {"lock",
                                          "lost+found",
                                          ".snapshot",
@@ -59,19 +60,19 @@ bool is_nobodys(const std::string& name) {
                                          "desktop.ini",
                                          "$RECYCLE.BIN",
                                          "System Volume Information"};
-  constexpr std::string_view kBeginnings[] = {".Trash", "._", ".nfs", ".fuse_hidden", kSetAsidePrefix};
+  constexpr std::string_view kPrefixes[] = {".Trash", "._", ".nfs", ".fuse_hidden", kSetAsidePrefix};
   return std::ranges::find(kNames, name) != std::end(kNames) ||
-         std::ranges::any_of(kBeginnings, [&](std::string_view begin) { return name.starts_with(begin); });
+         std::ranges::any_of(kPrefixes, [&](std::string_view prefix) { return name.starts_with(prefix); });
 }
 
 // Lists the entries of `folder`, except for the ignored ones. Fails at the first entry that `is_ours`
 // rejects.
-std::expected<std::vector<fs::path>, std::string> list(
+std::expected<std::vector<fs::path>, std::string> list_node_entries(
     const fs::path& folder, const std::function<bool(const std::string&)>& is_ours) {
   std::error_code error;
   std::vector<fs::path> entries;
   for (const auto& entry : fs::directory_iterator(folder, error)) {
-    if (is_nobodys(entry.path().filename())) {
+    if (is_ignored_entry(entry.path().filename())) {
       continue;
     }
     if (!is_ours(entry.path().filename())) {
@@ -98,7 +99,7 @@ std::expected<NodeEntries, std::string> lock_node_entries(wal::FileSystem& files
   if (!fs::exists(path, error)) {
     return {};
   }
-  auto entries = list(path, is_in_data_folder);
+  auto entries = list_node_entries(path, is_node_entry);
   if (!entries) {
     return std::unexpected(std::move(entries).error());
   }
@@ -106,10 +107,10 @@ std::expected<NodeEntries, std::string> lock_node_entries(wal::FileSystem& files
   if (fs::exists(log, error)) {
     auto locked = files.lock_folder(log);
     if (!locked) {
-      return std::unexpected(node::describe_folder_trouble(path, locked.error()) + "; nothing was removed");
+      return std::unexpected(node::describe_folder_error(path, locked.error()) + "; nothing was removed");
     }
     lock = *std::move(locked);
-    auto segments = list(log, is_in_log);
+    auto segments = list_node_entries(log, is_log_segment);
     if (!segments) {
       return std::unexpected(std::move(segments).error());
     }
@@ -121,12 +122,12 @@ std::expected<NodeEntries, std::string> lock_node_entries(wal::FileSystem& files
     entries->insert(entries->begin(), segments->begin(), segments->end());
   }
   if (const fs::path store = fs::path(path) / blobs::kFolder; fs::exists(store, error)) {
-    const auto shelves = list(store, blobs::is_in_store);
-    if (!shelves) {
-      return std::unexpected(shelves.error());
+    const auto buckets = list_node_entries(store, blobs::is_store_entry);
+    if (!buckets) {
+      return std::unexpected(buckets.error());
     }
     std::erase(*entries, store);  // Keep the blob folder itself: it may be a mount point or a symlink.
-    entries->insert(entries->end(), shelves->begin(), shelves->end());
+    entries->insert(entries->end(), buckets->begin(), buckets->end());
   }
   if (error) {
     return std::unexpected("cannot read " + path + ": " + error.message() + "; nothing was removed");
@@ -176,12 +177,13 @@ std::expected<std::string, std::string> set_data_folder_aside(wal::FileSystem& f
 bool is_unused_data_folder(const std::string& path) {
   std::error_code ignored;
   return !fs::exists(fs::path(path) / "log", ignored) &&
-         !fs::exists(fs::path(path) / node::kJoinsFile, ignored);
+         !fs::exists(fs::path(path) / node::kJoinMarkerFile, ignored);
 }
 
 std::uint64_t file_system_type(const std::string& path) {
-  struct ::statfs about{};
-  return ::statfs(path.c_str(), &about) == 0 ? static_cast<std::uint32_t>(about.f_type) : 0;
+  struct ::statfs file_system_info{};
+  return ::statfs(path.c_str(), &file_system_info) == 0 ? static_cast<std::uint32_t>(file_system_info.f_type)
+                                                        : 0;
 }
 
 std::optional<std::string> shared_folder_warning(const std::string& path, std::uint64_t type) {

@@ -16,14 +16,14 @@
 namespace parley::parleyd {
 
 std::optional<FolderOwner> other_owner_of(const std::string& folder) {
-  struct stat about{};
-  if (::geteuid() != 0 || ::stat(folder.c_str(), &about) != 0 || about.st_uid == 0) {
+  struct stat folder_status{};
+  if (::geteuid() != 0 || ::stat(folder.c_str(), &folder_status) != 0 || folder_status.st_uid == 0) {
     return std::nullopt;
   }
-  const passwd* const account = ::getpwuid(about.st_uid);
-  return FolderOwner{.user = about.st_uid,
-                     .group = about.st_gid,
-                     .name = account != nullptr ? account->pw_name : std::to_string(about.st_uid)};
+  const passwd* const account = ::getpwuid(folder_status.st_uid);
+  return FolderOwner{.user = folder_status.st_uid,
+                     .group = folder_status.st_gid,
+                     .name = account != nullptr ? account->pw_name : std::to_string(folder_status.st_uid)};
 }
 
 // Uses setfsuid() instead of calling chown() afterwards, so that no root-owned file remains if the process is
@@ -54,7 +54,7 @@ std::expected<void, std::string> switch_user(const FolderOwner& owner) {
   const int groups_set =
       account != nullptr ? ::initgroups(owner.name.c_str(), group) : ::setgroups(0, nullptr);
   if (groups_set != 0 || ::setgid(group) != 0 || ::setuid(owner.user) != 0) {
-    return base::file_trouble("switch to the user", owner.name);
+    return base::file_error("switch to the user", owner.name);
   }
   return {};
 }

@@ -16,16 +16,16 @@
 namespace parley::parleyd {
 namespace {
 
-constexpr auto kLastLinesLimit = std::chrono::milliseconds(2'000);
+constexpr auto kFlushTimeout = std::chrono::milliseconds(2'000);
 constexpr std::string_view kLoggerName = "parleyd";
 
 // Prefixes each line with its syslog priority, which the systemd journal uses for colouring and filtering.
 class JournalFormatter final : public spdlog::formatter {
  public:
   void format(const spdlog::details::log_msg& message, spdlog::memory_buf_t& line) override {
-    constexpr std::string_view kByLevel = "7764326";
-    fmt::format_to(std::back_inserter(line), "<{}>{}\n", kByLevel.at(static_cast<std::size_t>(message.level)),
-                   message.payload);
+    constexpr std::string_view kSyslogPriorityByLevel = "7764326";
+    fmt::format_to(std::back_inserter(line), "<{}>{}\n",
+                   kSyslogPriorityByLevel.at(static_cast<std::size_t>(message.level)), message.payload);
   }
   [[nodiscard]] std::unique_ptr<spdlog::formatter> clone() const override {
     return std::make_unique<JournalFormatter>();
@@ -39,21 +39,21 @@ std::unique_ptr<spdlog::formatter> make_formatter() {
   return std::make_unique<spdlog::pattern_formatter>("%Y-%m-%d %H:%M:%S.%e %-7l %v");
 }
 
-std::string formatted(spdlog::formatter& formatter, const spdlog::details::log_msg& message) {
+std::string format_line(spdlog::formatter& formatter, const spdlog::details::log_msg& message) {
   spdlog::memory_buf_t line;
   formatter.format(message, line);
   return {line.data(), line.size()};
 }
 
-std::string lost_lines(std::uint64_t lost) {
-  return lost == 1 ? "1 line of the log was lost: nobody took it"
-                   : fmt::format("{} lines of the log were lost: nobody took them", lost);
+std::string dropped_lines_message(std::uint64_t dropped) {
+  return dropped == 1 ? "1 line of the log was lost: nobody took it"
+                      : fmt::format("{} lines of the log were lost: nobody took them", dropped);
 }
 
 // The spdlog sink that feeds the writer. Its mutex guards the formatter and keeps the lines in time order.
 class LogSink final : public spdlog::sinks::sink {
  public:
-  explicit LogSink(std::shared_ptr<LogWriter> writer)
+  explicit LogSink(std::shared_ptr<StderrLogWriter> writer)
       : writer_(std::move(writer)), formatter_(make_formatter()) {}
 
   void log(const spdlog::details::log_msg& message) override {
@@ -63,7 +63,7 @@ class LogSink final : public spdlog::sinks::sink {
     writer_->push({line.data(), line.size()});
   }
 
-  void flush() override { static_cast<void>(writer_->wait_until_written(kLastLinesLimit)); }
+  void flush() override { static_cast<void>(writer_->wait_until_written(kFlushTimeout)); }
 
   void set_pattern(const std::string& pattern) override {
     set_formatter(std::make_unique<spdlog::pattern_formatter>(pattern));
@@ -74,36 +74,37 @@ class LogSink final : public spdlog::sinks::sink {
   }
 
  private:
-  const std::shared_ptr<LogWriter> writer_;
+  const std::shared_ptr<StderrLogWriter> writer_;
   std::mutex mutex_;
   std::unique_ptr<spdlog::formatter> formatter_;
 };
 
 }  // namespace
 
-std::shared_ptr<LogWriter> make_log_writer(int file) {
+std::shared_ptr<StderrLogWriter> make_log_writer(int file) {
   // The callback owns a separate formatter, because the writer thread may outlive the logger.
-  auto lost_line = [formatter = std::shared_ptr(make_formatter())](std::uint64_t lost) {
-    return formatted(*formatter, {kLoggerName, spdlog::level::warn, lost_lines(lost)});
+  auto format_dropped_line = [formatter = std::shared_ptr(make_formatter())](std::uint64_t dropped) {
+    return format_line(*formatter, {kLoggerName, spdlog::level::warn, dropped_lines_message(dropped)});
   };
-  return std::make_shared<LogWriter>(LogWriterOptions{.file = file, .lost_line = std::move(lost_line)});
+  return std::make_shared<StderrLogWriter>(
+      StderrLogWriterOptions{.file = file, .format_dropped_line = std::move(format_dropped_line)});
 }
 
-std::shared_ptr<spdlog::logger> make_logger(std::shared_ptr<LogWriter> writer) {
+std::shared_ptr<spdlog::logger> make_logger(std::shared_ptr<StderrLogWriter> writer) {
   auto logger = std::make_shared<spdlog::logger>(std::string(kLoggerName), std::make_shared<LogSink>(writer));
   logger->flush_on(spdlog::level::critical);
   // Handles a line that cannot be formatted. spdlog's default handler writes directly to stderr, which can
   // block.
-  logger->set_error_handler([writer = std::move(writer)](const std::string& why) {
-    writer->push("a line of the log failed: " + why + "\n");
+  logger->set_error_handler([writer = std::move(writer)](const std::string& reason) {
+    writer->push("a line of the log failed: " + reason + "\n");
   });
   return logger;
 }
 
-LogLines::LogLines() : writer_(make_log_writer(STDERR_FILENO)) {
+LoggingScope::LoggingScope() : writer_(make_log_writer(STDERR_FILENO)) {
   spdlog::set_default_logger(make_logger(writer_));
 }
 
-LogLines::~LogLines() { writer_->end(kLastLinesLimit); }
+LoggingScope::~LoggingScope() { writer_->stop(kFlushTimeout); }
 
 }  // namespace parley::parleyd

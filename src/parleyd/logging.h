@@ -14,22 +14,22 @@ namespace parley::parleyd {
 
 // Installs the default logger. Its constructor starts a thread, so main() creates it after prepare_process(),
 // and before anything else that has threads.
-class LogLines {
+class LoggingScope {
  public:
-  LogLines();
+  LoggingScope();
   // Waits up to two seconds for queued lines to be written.
-  ~LogLines();
-  LogLines(const LogLines&) = delete;
-  LogLines& operator=(const LogLines&) = delete;
+  ~LoggingScope();
+  LoggingScope(const LoggingScope&) = delete;
+  LoggingScope& operator=(const LoggingScope&) = delete;
 
  private:
-  const std::shared_ptr<LogWriter> writer_;
+  const std::shared_ptr<StderrLogWriter> writer_;
 };
 
-[[nodiscard]] std::shared_ptr<LogWriter> make_log_writer(int file);
+[[nodiscard]] std::shared_ptr<StderrLogWriter> make_log_writer(int file);
 
 // Returns a logger that does not block its callers. The exception is a critical line, which waits up to two
 // seconds to be written, because the process stops afterwards.
-[[nodiscard]] std::shared_ptr<spdlog::logger> make_logger(std::shared_ptr<LogWriter> writer);
+[[nodiscard]] std::shared_ptr<spdlog::logger> make_logger(std::shared_ptr<StderrLogWriter> writer);
 
 }  // namespace parley::parleyd

@@ -48,23 +48,23 @@ namespace {
 
 constexpr int kCannotStart = 1;
 // How long calls in progress may continue when the node stops.
-constexpr auto kGrace = std::chrono::milliseconds(2'000);
+constexpr auto kShutdownGracePeriod = std::chrono::milliseconds(2'000);
 
-node::ReplicaOptions replica_options(const Options& options, const ClusterMemory& memory,
-                                     std::shared_ptr<gateway::Loop> loop) {
+node::ReplicaOptions replica_options(const Options& options, const MembershipRecorder& recorder,
+                                     std::shared_ptr<gateway::EventLoop> loop) {
   node::ReplicaOptions replica;
-  replica.core_thread = gateway::core_on_loop(std::move(loop));
+  replica.core_thread = gateway::make_core_on_event_loop(std::move(loop));
   replica.id = options.id;
   replica.data_folder = options.data_folder;
   for (const auto& peer : options.cluster) {
-    replica.founders.push_back({peer.id, base::to_string(peer.address)});
+    replica.cluster_list.push_back({peer.id, base::to_string(peer.address)});
   }
   for (const auto& address : options.join) {
     replica.join.push_back(base::to_string(address));
   }
-  replica.bootstrap_guard = memory.guard();
+  replica.bootstrap_guard = recorder.guard();
   replica.priority = options.priority;
-  replica.founds_alone_after = 2 * gateway::PeerTransportOptions().max_backoff;
+  replica.solo_bootstrap_delay = 2 * gateway::PeerTransportOptions().max_backoff;
   replica.peer_address = base::to_string(options.advertise_peer);
   replica.client_address = base::to_string(options.advertise_client);
   replica.http_address = base::to_string(options.advertise_http);
@@ -77,62 +77,64 @@ service::ServiceOptions service_options(gateway::Metrics& metrics) {
   options.version = base::version();
   // Use at most half of the cores, so that password hashing cannot starve message traffic.
   options.password_threads = std::clamp<std::size_t>(std::thread::hardware_concurrency() / 2, 1, 4);
-  options.on_answer = [&metrics](const service::MethodInfo& method, base::Code code,
-                                 std::chrono::nanoseconds took) { metrics.on_answer(method, code, took); };
+  options.on_response = [&metrics](const service::MethodInfo& method, base::Code code,
+                                   std::chrono::nanoseconds elapsed) {
+    metrics.record_call(method, code, elapsed);
+  };
   return options;
 }
 
-int fail(const std::string& why) {
-  spdlog::error("{}", why);
+int fail_startup(const std::string& message) {
+  spdlog::error("{}", message);
   return kCannotStart;
 }
 
 // The main thread's work while the node runs. Once a second, it refreshes the certificates and feeds
 // systemd's watchdog.
-class Rounds {
+class PeriodicTasks {
  public:
-  Rounds(const node::ChatNode& node, gateway::Loop& loop, Certificates& certificates)
+  PeriodicTasks(const node::ChatNode& node, gateway::EventLoop& loop, Certificates& certificates)
       : node_(node), loop_(loop), certificates_(certificates) {}
 
   // Runs the tasks if they are due, then waits up to `timeout` for a stop signal. Returns the signal, if one
   // arrived.
-  [[nodiscard]] std::optional<int> wait(std::chrono::milliseconds limit) {
-    if (const auto now = std::chrono::steady_clock::now(); now >= next_) {
-      next_ = now + std::chrono::seconds(1);
-      certificates_.look_after();
+  [[nodiscard]] std::optional<int> wait(std::chrono::milliseconds timeout) {
+    if (const auto now = std::chrono::steady_clock::now(); now >= next_run_) {
+      next_run_ = now + std::chrono::seconds(1);
+      certificates_.refresh();
       // Feed the watchdog only if the network thread has run the task that was posted last time. systemd then
       // notices if that thread hangs.
-      if (has_turned_->exchange(false)) {
+      if (loop_has_run_->exchange(false)) {
         const auto reasons = node::why_not_ready(node_.status());
-        tell_manager_alive(reasons.empty() ? "ready" : reasons.front());
-        loop_.post([has_turned = has_turned_] { *has_turned = true; });
+        notify_systemd_alive(reasons.empty() ? "ready" : reasons.front());
+        loop_.post([loop_has_run = loop_has_run_] { *loop_has_run = true; });
       }
     }
-    return wait_for_stop(limit);
+    return wait_for_stop_signal(timeout);
   }
 
  private:
   const node::ChatNode& node_;
-  gateway::Loop& loop_;
+  gateway::EventLoop& loop_;
   Certificates& certificates_;
-  std::chrono::steady_clock::time_point next_;
-  std::shared_ptr<std::atomic<bool>> has_turned_ = std::make_shared<std::atomic<bool>>(true);
+  std::chrono::steady_clock::time_point next_run_;
+  std::shared_ptr<std::atomic<bool>> loop_has_run_ = std::make_shared<std::atomic<bool>>(true);
 };
 
 // Logs what the node is waiting for until it has a cluster, then logs "ready" and keeps the membership record
 // up to date. Returns the signal that stops the node, or nullopt if the node must stop because it was removed
 // or has to start over with an empty log.
-std::optional<int> tell_when_ready(const node::ChatNode& node, const Options& options, ClusterMemory& memory,
-                                   Rounds rounds) {
-  constexpr std::chrono::milliseconds kLookForCluster(20);
-  constexpr std::chrono::milliseconds kLook(250);
+std::optional<int> run_until_stopped(const node::ChatNode& node, const Options& options,
+                                     MembershipRecorder& recorder, PeriodicTasks periodic_tasks) {
+  constexpr std::chrono::milliseconds kClusterPollInterval(20);
+  constexpr std::chrono::milliseconds kStatusPollInterval(250);
   const auto has_cluster = [&node] { return !node.status().cluster_id.is_none(); };
-  const std::string about = describe_node(options);
+  const std::string description = describe_node(options);
   std::optional<int> signal;
   const node::NodeStatus at_start = node.status();
   if (at_start.cluster_id.is_none()) {
-    if (!memory.explain_wait() && options.cluster.size() != 1) {
-      spdlog::info("listening: {}; waiting for {}", about, describe_others(options));
+    if (!recorder.log_reason_for_waiting() && options.cluster.size() != 1) {
+      spdlog::info("listening: {}; waiting for {}", description, describe_awaited_nodes(options));
     }
   } else if (!options.join.empty() && at_start.nodes.size() == 1 && at_start.nodes.front().id == options.id) {
     spdlog::warn(
@@ -141,25 +143,25 @@ std::optional<int> tell_when_ready(const node::ChatNode& node, const Options& op
         options.data_folder);
   }
   while (!signal && !has_cluster()) {
-    signal = rounds.wait(kLookForCluster);
+    signal = periodic_tasks.wait(kClusterPollInterval);
   }
   if (signal) {
     return signal;
   }
-  spdlog::info("ready: {}", about);
-  const auto wants_to_end = [&node] {
+  spdlog::info("ready: {}", description);
+  const auto must_stop = [&node] {
     const node::NodeStatus status = node.status();
-    return status.is_removed || status.begins_anew;
+    return status.is_removed || status.must_wipe_and_rejoin;
   };
-  while (!signal && !wants_to_end()) {
-    memory.update(node.status());
-    signal = rounds.wait(kLook);
+  while (!signal && !must_stop()) {
+    recorder.update(node.status());
+    signal = periodic_tasks.wait(kStatusPollInterval);
   }
-  memory.update(node.status());
+  recorder.update(node.status());
   return signal;
 }
 
-std::string why_it_ends(std::optional<int> signal, const node::NodeStatus& status) {
+std::string describe_stop_reason(std::optional<int> signal, const node::NodeStatus& status) {
   if (signal) {
     return strsignal(*signal);
   }
@@ -169,9 +171,9 @@ std::string why_it_ends(std::optional<int> signal, const node::NodeStatus& statu
 
 // Returns true if `host` resolves only to loopback addresses. Returns false if the lookup takes over a
 // second.
-bool leads_to_itself(const std::string& host) {
-  constexpr std::chrono::seconds kPatience(1);
-  const auto found = base::HostFinder().find(host, std::chrono::steady_clock::now() + kPatience);
+bool resolves_to_loopback(const std::string& host) {
+  constexpr std::chrono::seconds kLookupTimeout(1);
+  const auto found = base::HostResolver().resolve(host, std::chrono::steady_clock::now() + kLookupTimeout);
   return found && std::ranges::all_of(*found, [](const std::string& address) {
            return base::Address{.host = address}.is_loopback();
          });
@@ -188,14 +190,14 @@ std::unique_ptr<gateway::AdminSocket> open_admin_socket(const Options& options, 
   return *std::move(admin);
 }
 
-std::vector<std::string> warnings_about(const Options& options) {
+std::vector<std::string> collect_warnings(const Options& options) {
   std::vector<std::string> warnings;
   for (const base::Address& address : exposed_addresses(options)) {
-    if (leads_to_itself(address.host)) {
+    if (resolves_to_loopback(address.host)) {
       warnings.push_back(
           base::to_string(address) +
           " leads only to this machine, so nobody else connects there; name an address of its network");
-    } else if (options.takes_clear()) {
+    } else if (options.accepts_plaintext()) {
       warnings.push_back(base::to_string(address) +
                          " can be reached from other machines, and what passes there is not encrypted");
     }
@@ -207,13 +209,13 @@ std::vector<std::string> warnings_about(const Options& options) {
   if (::access(options.tls_folder.c_str(), W_OK) != 0 && (errno == EACCES || errno == EROFS)) {
     warnings.push_back(options.tls_folder + " cannot be written, so this node takes no one-time codes");
   }
-  if (const auto other = other_port_than_listed(options)) {
+  if (const auto other = find_peer_port_mismatch(options)) {
     warnings.push_back("--peer: " + *other);
   }
-  if (const auto wrong_port = wrong_port_in_cluster(options)) {
+  if (const auto wrong_port = find_wrong_port_in_cluster(options)) {
     warnings.push_back("--cluster: " + *wrong_port);
   }
-  if (!options.takes_clear() && options.advertise_http.scheme == base::WebScheme::http) {
+  if (!options.accepts_plaintext() && options.advertise_http.scheme == base::WebScheme::http) {
     warnings.emplace_back(
         "--advertise-http: links will begin with http://, and this node takes only https://; correct it, "
         "unless a proxy is in front");
@@ -230,32 +232,40 @@ int check_config(const Options& options) {
   for (const std::string& warning : *warnings) {
     fmt::print(stderr, "warning: {}\n", warning);
   }
-  for (const std::string& warning : warnings_about(options)) {
+  for (const std::string& warning : collect_warnings(options)) {
     fmt::print(stderr, "warning: {}\n", warning);
   }
   fmt::print("good: {}\n", describe_node(options));
   return 0;
 }
 
+// If a cluster's node cannot bind its peer port, the likely cause is a missing --id, or that --cluster lists
+// another machine for this id.
+std::string peer_port_hint(const Options& options) {
+  return options.cluster.size() > 1
+             ? fmt::format("; --cluster lists it for node {}: is --id right?", options.id.value())
+             : std::string();
+}
+
 // Runs the node until it stops. Returns the exit code, or nullopt if the process must restart itself.
 // Shutdown goes from the outside in: first client calls end, then the replica stops, then the peer
 // connections close.
 std::optional<int> run(const Options& options) {
-  for (const std::string& warning : warnings_about(options)) {
+  for (const std::string& warning : collect_warnings(options)) {
     spdlog::warn("{}", warning);
   }
   auto certificates = Certificates::open(options);
   if (!certificates) {
-    return fail(certificates.error());
+    return fail_startup(certificates.error());
   }
   const gateway::Encryption encryption{.keyring = certificates->keyring(),
-                                       .takes_clear_too = options.insecure};
+                                       .allows_plaintext = options.insecure};
   const auto metrics = std::make_unique<gateway::Metrics>(base::version());
   const auto files = wal::make_posix_file_system();
   // Bind the ports first, so that a bad address is reported before the node bootstraps or changes its data.
-  const auto loop = std::make_shared<gateway::Loop>();
+  const auto loop = std::make_shared<gateway::EventLoop>();
   loop->start();
-  const std::shared_ptr<void> after_all_others(nullptr, [&loop](void*) { loop->stop(); });
+  const std::shared_ptr<void> loop_stopper(nullptr, [&loop](void*) { loop->stop(); });
   auto gateway = gateway::Gateway::listen({.listen = options.http,
                                            .clients = options.client,
                                            .advertise = options.advertise_http,
@@ -263,32 +273,28 @@ std::optional<int> run(const Options& options) {
                                            .encryption = encryption},
                                           loop);
   if (!gateway) {
-    return fail(gateway.error());
+    return fail_startup(gateway.error());
   }
   auto transport = gateway::PeerTransport::listen({.listen = options.peer, .encryption = encryption}, loop);
   if (!transport) {
-    // In a cluster, the likely cause is a missing --id, or that --cluster lists another machine for this id.
-    return fail(transport.error() +
-                (options.cluster.size() > 1
-                     ? fmt::format("; --cluster lists it for node {}: is --id right?", options.id.value())
-                     : std::string()));
+    return fail_startup(transport.error() + peer_port_hint(options));
   }
-  if (const auto unreachable = unreachable_in_cluster(options, leads_to_itself)) {
+  if (const auto unreachable = find_loopback_in_cluster(options, resolves_to_loopback)) {
     spdlog::warn("--cluster: {}", *unreachable);
   }
   if (options.reset) {
     if (auto emptied = reset_data(*files, options); !emptied) {
-      return fail(emptied.error());
+      return fail_startup(emptied.error());
     }
   }
-  ClusterMemory memory(options);
+  MembershipRecorder recorder(options);
   // Opening the folder would create a log, and --restore refuses a folder that has one.
-  if (!memory.guard().refusal.empty() && is_unused_data_folder(options.data_folder)) {
-    return fail(memory.guard().refusal);
+  if (!recorder.guard().refusal.empty() && is_unused_data_folder(options.data_folder)) {
+    return fail_startup(recorder.guard().refusal);
   }
-  auto replica = node::Replica::open(replica_options(options, memory, loop), *files, **transport);
+  auto replica = node::Replica::open(replica_options(options, recorder, loop), *files, **transport);
   if (!replica) {
-    return fail(replica.error());
+    return fail_startup(replica.error());
   }
   if (const auto shared = shared_folder_warning(options.data_folder, file_system_type(options.data_folder))) {
     spdlog::warn("{}", *shared);
@@ -297,36 +303,36 @@ std::optional<int> run(const Options& options) {
   (*gateway)->serve(*service, **replica, *metrics);
   auto admin = open_admin_socket(options, **gateway);
   const std::optional<int> signal =
-      tell_when_ready(**replica, options, memory, {**replica, *loop, *certificates});
-  const bool starts_again = !signal && !(*replica)->status().is_removed;
-  spdlog::info("stopping: {}", why_it_ends(signal, (*replica)->status()));
+      run_until_stopped(**replica, options, recorder, {**replica, *loop, *certificates});
+  const bool must_restart = !signal && !(*replica)->status().is_removed;
+  spdlog::info("stopping: {}", describe_stop_reason(signal, (*replica)->status()));
   admin.reset();
   service->begin_shutdown();
-  (*gateway)->stop(kGrace);
+  (*gateway)->stop(kShutdownGracePeriod);
   (*replica)->stop();
   (*transport)->stop();
   loop->stop();  // The loop must stop first, because its queued tasks refer to the node and the service.
   service.reset();
   spdlog::info("stopped");
-  return starts_again ? std::nullopt : std::optional(0);
+  return must_restart ? std::nullopt : std::optional(0);
 }
 
 }  // namespace
 }  // namespace parley::parleyd
 
 int main(int argc, char** argv) {
-  parley::base::occupy_standard_files();
+  parley::base::reserve_standard_descriptors();
   const auto options = parley::parleyd::parse_options(std::vector<std::string>(argv + 1, argv + argc));
   if (!options) {
-    const auto& leave = options.error();
-    std::fprintf(leave.exit_code == 0 ? stdout : stderr, "%s\n", leave.text.c_str());
-    return leave.exit_code;
+    const auto& early_exit = options.error();
+    std::fprintf(early_exit.exit_code == 0 ? stdout : stderr, "%s\n", early_exit.text.c_str());
+    return early_exit.exit_code;
   }
-  if (options->only_checks) {
+  if (options->check_config_only) {
     return parley::parleyd::check_config(*options);
   }
   parley::parleyd::create_files_as_owner_of(options->data_folder);
-  parley::chat::stop_counting_sqlite_memory();
+  parley::chat::disable_sqlite_memory_statistics();
   if (options->set_aside) {
     return parley::parleyd::set_data_aside(*options);
   }
@@ -338,13 +344,13 @@ int main(int argc, char** argv) {
     return parley::parleyd::recover_alone(*options);
   }
   {
-    const parley::parleyd::LogLines log_lines;
-    parley::base::use_system_names();
+    const parley::parleyd::LoggingScope logging;
+    parley::base::use_system_dns_resolver();
     // Silence protobuf: a malformed request is reported to the client that sent it.
     google::protobuf::SetLogHandler(nullptr);
     if (const auto exit_code = parley::parleyd::run(*options)) {
       return *exit_code;
     }
   }
-  return parley::parleyd::start_again(argv);
+  return parley::parleyd::restart_process(argv);
 }

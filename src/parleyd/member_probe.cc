@@ -36,7 +36,8 @@ std::optional<wal::Recovered> read_log(wal::FileSystem& files, const std::string
   if (!names || std::ranges::none_of(*names, is_segment)) {
     return std::nullopt;  // Log::open() would create a new log.
   }
-  auto opened = wal::Log::open(files, folder, {.seed = std::random_device()(), .prepares_in_thread = false});
+  auto opened =
+      wal::Log::open(files, folder, {.seed = std::random_device()(), .preallocates_in_thread = false});
   return opened ? std::optional(std::move(opened->recovered)) : std::nullopt;
 }
 
@@ -52,21 +53,21 @@ StoredState read_state(const std::string& path) {
 
 // Sends a TLS handshake, to which a node responds even if it does not use TLS. Connecting is not enough: a
 // frozen process, or a port forwarder with no node behind it, also accepts the connection.
-bool peer_port_answers(const base::Address& address) {
-  auto line = tls::Line::connect(address, std::chrono::steady_clock::now() + kProbeTimeout);
+bool peer_port_responds(const base::Address& address) {
+  auto line = tls::BlockingConnection::connect(address, std::chrono::steady_clock::now() + kProbeTimeout);
   if (!line) {
     return false;
   }
-  const auto secured = line->secure(tls::Context::looking(), address.host);
-  return secured || secured.error().kind != tls::Failure::Kind::gone;
+  const auto secured = line->start_tls(tls::Context::for_unverified_client(), address.host);
+  return secured || secured.error().kind != tls::Failure::Kind::disconnected;
 }
 
 std::string fetch_metrics(const base::Address& address) {
-  return tls::look_at(address, "/metrics", std::chrono::steady_clock::now() + kProbeTimeout).value_or("");
+  return tls::http_get(address, "/metrics", std::chrono::steady_clock::now() + kProbeTimeout).value_or("");
 }
 
 bool reports_ready(const base::Address& address) {
-  const auto body = tls::look_at(address, "/readyz", std::chrono::steady_clock::now() + kProbeTimeout);
+  const auto body = tls::http_get(address, "/readyz", std::chrono::steady_clock::now() + kProbeTimeout);
   return body && body->contains(R"("ready":true)");
 }
 
@@ -91,7 +92,7 @@ ProbedMember probe_member(const raft::Member& member, const StoredState& stored,
   const std::string metrics =
       client && (peer->is_loopback() || !client->is_loopback()) ? fetch_metrics(*client) : "";
   if (!base::find_metric(metrics, "parley_term")) {
-    probed.state = peer_port_answers(*peer) ? MemberState::unidentified : MemberState::unreachable;
+    probed.state = peer_port_responds(*peer) ? MemberState::unidentified : MemberState::unreachable;
   } else if (base::find_metric_label(metrics, "parley_cluster_info") != stored.cluster_id) {
     probed.state = MemberState::other_cluster;
   } else {
@@ -112,18 +113,18 @@ ProbedMember probe_member(const raft::Member& member, const StoredState& stored,
 bool ClusterProbe::has_majority() const {
   const auto is_available = [this](const raft::Member& voter) {
     const auto other = std::ranges::find(others, voter, &ProbedMember::member);
-    return other == others.end() ? !has_lost_log : other->answers();
+    return other == others.end() ? !has_lost_log : other->is_reachable();
   };
   const auto has_quorum = [&](const std::vector<raft::Member>& voters) {
     return voters.empty() || 2 * std::ranges::count_if(voters, is_available) > std::ssize(voters);
   };
   // The members may have changed since this node stopped, so a member that accepts writes is proof enough.
   return std::ranges::any_of(others, &ProbedMember::accepts_writes) ||
-         (std::ranges::any_of(others, &ProbedMember::answers) && has_quorum(configuration.voters) &&
+         (std::ranges::any_of(others, &ProbedMember::is_reachable) && has_quorum(configuration.voters) &&
           has_quorum(configuration.outgoing_voters));
 }
 
-const ProbedMember* ClusterProbe::complete_copy() const {
+const ProbedMember* ClusterProbe::find_complete_copy() const {
   const auto found = std::ranges::find_if(others, [this](const ProbedMember& other) {
     return other.accepts_writes && other.is_healthy && other.applied >= applied;
   });
@@ -139,12 +140,12 @@ std::optional<ClusterProbe> probe_cluster(wal::FileSystem& files, const Options&
   const raft::RecoveredLog& log = recovered->log;
   const std::string& state_file = log.compaction.state_file;
   const StoredState stored =
-      read_state(folder + "/" + (state_file.empty() ? node::kFirstStateFile : state_file));
+      read_state(folder + "/" + (state_file.empty() ? node::kInitialStateFile : state_file));
   std::error_code ignored;
   ClusterProbe probe{.configuration = log.configurations.empty() ? log.compaction.configuration
                                                                  : log.configurations.back().configuration,
                      .self = {options.id, recovered->incarnation},
-                     .has_lost_log = std::filesystem::exists(folder + "/" + node::kBeginAnewFile, ignored),
+                     .has_lost_log = std::filesystem::exists(folder + "/" + node::kWipeMarkerFile, ignored),
                      .applied = stored.applied};
   std::vector<std::future<ProbedMember>> probes;
   for (const raft::Member& member : raft::all_members(probe.configuration)) {

@@ -30,7 +30,7 @@ struct ProbedMember {
   bool is_healthy = false;    // The member is ready, reports no problem and has all files.
   std::uint64_t applied = 0;  // The last position that the member has applied.
 
-  [[nodiscard]] bool answers() const { return state >= MemberState::unidentified; }
+  [[nodiscard]] bool is_reachable() const { return state >= MemberState::unidentified; }
 };
 
 struct ClusterProbe {
@@ -44,7 +44,7 @@ struct ClusterProbe {
   [[nodiscard]] bool has_majority() const;
   // Returns a member that holds all data that the cluster has acknowledged, or null if there is no such
   // member.
-  [[nodiscard]] const ProbedMember* complete_copy() const;
+  [[nodiscard]] const ProbedMember* find_complete_copy() const;
 };
 
 // Reads the members and their addresses from the data folder, and contacts them in parallel. This takes a few

@@ -26,13 +26,13 @@ bool record_exists(const std::string& path) {
 std::vector<std::string> record_paths_in_settings(const Options& options) {
   std::vector<std::string> paths;
   if (!options.tls_folder.empty()) {
-    paths.push_back(base::membership_record_in(options.tls_folder));
+    paths.push_back(base::membership_record_path(options.tls_folder));
   }
   if (std::error_code error; std::filesystem::is_regular_file(options.config_file, error)) {
     const std::filesystem::path config = std::filesystem::canonical(options.config_file, error);
     paths.push_back(config.string() + ".members");
     // In /etc/parley, the packaged service can write only to this folder, whether or not it uses TLS.
-    paths.push_back(base::membership_record_in(config.parent_path() / "tls"));
+    paths.push_back(base::membership_record_path(config.parent_path() / "tls"));
   }
   return paths;
 }
@@ -54,7 +54,7 @@ bool would_bootstrap_alone(const Options& options) { return options.cluster.size
 
 }  // namespace
 
-ClusterMemory::ClusterMemory(const Options& options) : options_(options) {
+MembershipRecorder::MembershipRecorder(const Options& options) : options_(options) {
   std::vector<std::string> paths = all_record_paths(options);
   std::erase_if(paths, std::not_fn(record_exists));
   if (paths.empty()) {
@@ -72,13 +72,13 @@ ClusterMemory::ClusterMemory(const Options& options) : options_(options) {
     return;
   }
   if (record) {
-    decide();
+    derive_guard();
   } else {
-    guard_.refusal = refusal("this machine's membership record is unusable: " + record.error());
+    guard_.refusal = format_refusal("this machine's membership record is unusable: " + record.error());
   }
 }
 
-void ClusterMemory::decide() {
+void MembershipRecorder::derive_guard() {
   base::MembershipRecord others = record_;
   std::erase_if(others, [this](const base::RecordedNode& node) { return node.id == options_.id; });
   const bool is_enrolled_only =
@@ -101,11 +101,11 @@ void ClusterMemory::decide() {
   // A former single server refuses to start without its data. If the record names another address, it was
   // written by a different server that shares these settings, and does not apply.
   if (others.empty() && (record_.empty() || record_.front().peer_address == options_.advertise_peer)) {
-    guard_.refusal = refusal(found_path_ + " shows that this machine has run a chat before");
+    guard_.refusal = format_refusal(found_path_ + " shows that this machine has run a chat before");
   }
 }
 
-std::string ClusterMemory::refusal(const std::string& evidence) const {
+std::string MembershipRecorder::format_refusal(const std::string& evidence) const {
   return fmt::format(
       "{} holds no data, but {}. Check that the data disk is mounted and that --data is right, or stop the "
       "service and "
@@ -113,7 +113,7 @@ std::string ClusterMemory::refusal(const std::string& evidence) const {
       options_.data_folder, evidence, kHowToStartOver);
 }
 
-bool ClusterMemory::explain_wait() const {
+bool MembershipRecorder::log_reason_for_waiting() const {
   if (!guard_.rejoin.empty()) {
     spdlog::info("listening: {}; waiting for the cluster at {} to add this node", describe_node(options_),
                  fmt::join(guard_.rejoin, ", "));
@@ -128,14 +128,14 @@ bool ClusterMemory::explain_wait() const {
   return true;
 }
 
-void ClusterMemory::update(const node::NodeStatus& status) {
+void MembershipRecorder::update(const node::NodeStatus& status) {
   // A node that has just started or is still joining does not know the current members yet.
   if (status.leader.is_none() ||
-      std::ranges::find(status.nodes, status.self, &node::PeerView::id) == status.nodes.end()) {
+      std::ranges::find(status.nodes, status.self, &node::MemberStatus::id) == status.nodes.end()) {
     return;
   }
   base::MembershipRecord current;
-  for (const node::PeerView& member : status.nodes) {
+  for (const node::MemberStatus& member : status.nodes) {
     if (auto address = base::parse_address(member.peer_address)) {
       current.push_back({member.id, *std::move(address)});
     } else if (const auto known = std::ranges::find(record_, member.id, &base::RecordedNode::id);
@@ -158,7 +158,7 @@ void ClusterMemory::update(const node::NodeStatus& status) {
 
 // Updates every existing copy of the record, so that no copy goes stale. If no copy can be updated, creates
 // one at the first writable path. Returns false if nothing was written.
-bool ClusterMemory::store() const {
+bool MembershipRecorder::store() const {
   const auto write = [this](const std::string& path) {
     return base::write_membership_record(path, record_).has_value();
   };

@@ -13,22 +13,22 @@
 
 namespace parley::parleyd {
 
-class ClusterMemory {
+class MembershipRecorder {
  public:
   // Reads the record, if there is one. `options` must outlive this object.
-  explicit ClusterMemory(const Options& options);
+  explicit MembershipRecorder(const Options& options);
 
   // Returns the restrictions on bootstrapping that follow from the record.
   [[nodiscard]] const node::BootstrapGuard& guard() const { return guard_; }
   // Logs why a node without data waits instead of bootstrapping. Returns false, and logs nothing, if the
   // guard does not make the node wait.
-  [[nodiscard]] bool explain_wait() const;
+  [[nodiscard]] bool log_reason_for_waiting() const;
   // Rewrites the record if the members or their addresses have changed.
   void update(const node::NodeStatus& status);
 
  private:
-  void decide();
-  [[nodiscard]] std::string refusal(const std::string& evidence) const;
+  void derive_guard();
+  [[nodiscard]] std::string format_refusal(const std::string& evidence) const;
   [[nodiscard]] bool store() const;
 
   const Options& options_;

@@ -31,17 +31,17 @@ constexpr Default kDefaults[] = {{"id", "1"},
 
 // Returns the setting `key`. If it is not set, the result holds its default, or empty text if it has no
 // default.
-Setting find(const Settings& settings, std::string_view key) {
+Setting find_setting(const Settings& settings, std::string_view key) {
   if (const auto found = settings.find(key); found != settings.end()) {
     return found->second;
   }
-  const auto* otherwise = std::ranges::find(kDefaults, key, &Default::key);
-  return {.text = otherwise == std::end(kDefaults) ? std::string() : std::string(otherwise->text),
-          .place = "--" + std::string(key)};
+  const auto* fallback = std::ranges::find(kDefaults, key, &Default::key);
+  return {.text = fallback == std::end(kDefaults) ? std::string() : std::string(fallback->text),
+          .location = "--" + std::string(key)};
 }
 
-std::unexpected<std::string> wrong(const Setting& setting, const std::string& why) {
-  return std::unexpected(setting.place + ": " + why);
+std::unexpected<std::string> setting_error(const Setting& setting, const std::string& reason) {
+  return std::unexpected(setting.location + ": " + reason);
 }
 
 // Always parses in base 10, so "010" is ten and "0x10" is invalid.
@@ -63,7 +63,7 @@ std::optional<base::NodeId> parse_node_id(std::string_view text) {
   return number && *number != 0 ? std::optional(base::NodeId(*number)) : std::nullopt;
 }
 
-Parsed<ListedPeer> parse_listed(std::string_view item) {
+Parsed<ListedPeer> parse_listed_peer(std::string_view item) {
   const auto equals = std::min(item.find('='), item.size());
   const auto id = parse_node_id(item.substr(0, equals));
   if (equals == item.size() || !id) {
@@ -76,7 +76,7 @@ Parsed<ListedPeer> parse_listed(std::string_view item) {
   return ListedPeer{*id, *std::move(address)};
 }
 
-std::string names_of(const std::vector<ListedPeer>& peers) {
+std::string format_node_ids(const std::vector<ListedPeer>& peers) {
   std::string names = peers.size() == 1 ? "node" : "nodes";
   for (const ListedPeer& peer : peers) {
     names += (&peer == &peers.front() ? " " : ", ") + std::to_string(peer.id.value());
@@ -85,11 +85,12 @@ std::string names_of(const std::vector<ListedPeer>& peers) {
 }
 
 Parsed<void> check_list(const std::vector<ListedPeer>& peers) {
-  if (const auto twice = std::ranges::adjacent_find(peers, {}, &ListedPeer::id); twice != peers.end()) {
-    return std::unexpected("node " + std::to_string(twice->id.value()) + " is named twice");
+  if (const auto duplicate = std::ranges::adjacent_find(peers, {}, &ListedPeer::id);
+      duplicate != peers.end()) {
+    return std::unexpected("node " + std::to_string(duplicate->id.value()) + " is named twice");
   }
   for (auto peer = peers.begin(); peer != peers.end(); ++peer) {
-    if (base::is_every_address(peer->address)) {
+    if (base::is_wildcard_address(peer->address)) {
       return std::unexpected(base::to_string(peer->address) +
                              " is no address at which the others find node " +
                              std::to_string(peer->id.value()));
@@ -114,7 +115,7 @@ Parsed<std::vector<ListedPeer>> parse_cluster(std::string_view text) {
   }
   std::vector<ListedPeer> peers;
   for (const std::string_view item : base::split_list(text)) {
-    auto peer = parse_listed(item);
+    auto peer = parse_listed_peer(item);
     if (!peer) {
       return std::unexpected(std::move(peer).error());
     }
@@ -133,28 +134,28 @@ Parsed<std::vector<ListedPeer>> parse_cluster(std::string_view text) {
 // Returns the address in the setting `key`, or `fallback` if it is not set. Like other programs, parleyd
 // accepts *:8080 and :8080 for all addresses of the machine.
 Parsed<base::Address> address_of(const Settings& settings, std::string_view key,
-                                 const base::Address& otherwise) {
-  const Setting setting = find(settings, key);
+                                 const base::Address& fallback) {
+  const Setting setting = find_setting(settings, key);
   if (setting.text.empty()) {
-    return otherwise;
+    return fallback;
   }
   const std::string text(base::trimmed(setting.text));
-  const bool is_every = text.starts_with("*:") || (text.starts_with(':') && text.rfind(':') == 0);
-  auto address = base::parse_address(is_every ? "[::]" + text.substr(text.find(':')) : text);
+  const bool is_wildcard = text.starts_with("*:") || (text.starts_with(':') && text.rfind(':') == 0);
+  auto address = base::parse_address(is_wildcard ? "[::]" + text.substr(text.find(':')) : text);
   if (!address) {
-    return wrong(setting, address.error());
+    return setting_error(setting, address.error());
   }
   return address;
 }
 
-bool are_one_place(const base::Address& one, const base::Address& other) {
+bool is_same_endpoint(const base::Address& one, const base::Address& other) {
   const auto host = [](const base::Address& address) {
     return address.host == "localhost" ? std::string_view("127.0.0.1") : std::string_view(address.host);
   };
   return one.port == other.port && host(one) == host(other);
 }
 
-Parsed<void> check_listening(const Settings& settings, const Options& options) {
+Parsed<void> check_listen_conflicts(const Settings& settings, const Options& options) {
   const std::pair<std::string_view, const base::Address&> listens[] = {
       {"client", options.client}, {"peer", options.peer}, {"http", options.http}};
   for (const auto& [key, address] : listens) {
@@ -162,9 +163,10 @@ Parsed<void> check_listening(const Settings& settings, const Options& options) {
       // If the operator set only one of the two conflicting settings, report the error for that one.
       const bool is_first =
           settings.contains(key) == settings.contains(other_key) ? key < other_key : settings.contains(key);
-      if (key != other_key && is_first && are_one_place(address, other) && address.port != 0) {
-        const std::string place = find(settings, other_key).place;
-        return wrong(find(settings, key), base::to_string(address) + " is the address of " + place + ", too");
+      if (key != other_key && is_first && is_same_endpoint(address, other) && address.port != 0) {
+        const std::string location = find_setting(settings, other_key).location;
+        return setting_error(find_setting(settings, key),
+                             base::to_string(address) + " is the address of " + location + ", too");
       }
     }
   }
@@ -172,18 +174,19 @@ Parsed<void> check_listening(const Settings& settings, const Options& options) {
 }
 
 Parsed<void> fill_cluster(const Settings& settings, Options& options) {
-  const Setting list = find(settings, "cluster");
+  const Setting list = find_setting(settings, "cluster");
   if (list.text.empty()) {
     return {};
   }
   auto cluster = parse_cluster(list.text);
   if (!cluster) {
-    return wrong(list, cluster.error());
+    return setting_error(list, cluster.error());
   }
   options.cluster = *std::move(cluster);
   if (std::ranges::find(options.cluster, options.id, &ListedPeer::id) == options.cluster.end()) {
-    return wrong(list, "it names " + names_of(options.cluster) + ", but not this one, which is node " +
-                           std::to_string(options.id.value()) + "; --id says which node this is");
+    return setting_error(list, "it names " + format_node_ids(options.cluster) +
+                                   ", but not this one, which is node " + std::to_string(options.id.value()) +
+                                   "; --id says which node this is");
   }
   return {};
 }
@@ -199,7 +202,7 @@ Parsed<std::vector<base::Address>> parse_join(std::string_view text) {
     if (!address) {
       return std::unexpected(std::move(address).error());
     }
-    if (base::is_every_address(*address)) {
+    if (base::is_wildcard_address(*address)) {
       return std::unexpected(std::string(item) + " is no address at which a node is found");
     }
     if (std::ranges::find(addresses, *address) == addresses.end()) {
@@ -217,21 +220,23 @@ Parsed<std::vector<base::Address>> parse_join(std::string_view text) {
 }
 
 Parsed<void> fill_join(const Settings& settings, Options& options) {
-  const Setting join = find(settings, "join");
+  const Setting join = find_setting(settings, "join");
   if (join.text.empty()) {
     return {};
   }
   auto addresses = parse_join(join.text);
   if (!addresses) {
-    return wrong(join, addresses.error());
+    return setting_error(join, addresses.error());
   }
   options.join = *std::move(addresses);
   if (settings.contains("cluster")) {
-    return wrong(join, "it makes this node one more of a running cluster, and " +
-                           find(settings, "cluster").place + " founds a new one; leave one of them out");
+    return setting_error(join, "it makes this node one more of a running cluster, and " +
+                                   find_setting(settings, "cluster").location +
+                                   " founds a new one; leave one of them out");
   }
   if (!settings.contains("id")) {
-    return wrong(join, "say with --id which number this node has; one that no other node of the cluster has");
+    return setting_error(
+        join, "say with --id which number this node has; one that no other node of the cluster has");
   }
   return {};
 }
@@ -243,16 +248,17 @@ Parsed<void> check_join(const Settings& settings, const Options& options) {
       {"client", options.client}, {"peer", options.peer}, {"http", options.http}};
   for (const base::Address& address : options.join) {
     for (const auto& [key, listens] : own) {
-      if (are_one_place(address, listens)) {
-        return wrong(find(settings, "join"), base::to_string(address) + " is this node's own address (" +
-                                                 find(settings, key).place + "); name another node's --peer");
+      if (is_same_endpoint(address, listens)) {
+        return setting_error(find_setting(settings, "join"),
+                             base::to_string(address) + " is this node's own address (" +
+                                 find_setting(settings, key).location + "); name another node's --peer");
       }
     }
     if (!address.is_loopback() && options.advertise_peer.is_loopback()) {
-      return wrong(find(settings, "join"), "the node at " + base::to_string(address) +
-                                               " cannot reach this one at " +
-                                               base::to_string(options.advertise_peer) +
-                                               "; say with --peer at which address of this machine it can");
+      return setting_error(find_setting(settings, "join"),
+                           "the node at " + base::to_string(address) + " cannot reach this one at " +
+                               base::to_string(options.advertise_peer) +
+                               "; say with --peer at which address of this machine it can");
     }
   }
   return {};
@@ -267,8 +273,8 @@ Parsed<void> fill_addresses(const Settings& settings, Options& options) {
   }
   const struct {
     std::string_view key;
-    base::Address& into;
-    const base::Address& otherwise;
+    base::Address& target;
+    const base::Address& fallback;
   } rows[] = {{"client", options.client, own_peer},
               {"peer", options.peer, own_peer},
               {"http", options.http, own_peer},
@@ -276,21 +282,22 @@ Parsed<void> fill_addresses(const Settings& settings, Options& options) {
               // Peers dial the address in --cluster, so that address is the default for a listed node.
               {"advertise-peer", options.advertise_peer, is_listed ? own_peer : options.peer}};
   for (const auto& row : rows) {
-    auto address = address_of(settings, row.key, row.otherwise);
+    auto address = address_of(settings, row.key, row.fallback);
     if (!address) {
       return std::unexpected(std::move(address).error());
     }
-    row.into = *std::move(address);
+    row.target = *std::move(address);
   }
-  options.advertise_http.at = options.http;
-  if (const Setting told = find(settings, "advertise-http"); !told.text.empty()) {
-    auto address = base::parse_web_address(base::trimmed(told.text));
+  options.advertise_http.host_port = options.http;
+  if (const Setting advertise_setting = find_setting(settings, "advertise-http");
+      !advertise_setting.text.empty()) {
+    auto address = base::parse_web_address(base::trimmed(advertise_setting.text));
     if (!address) {
-      return wrong(told, address.error());
+      return setting_error(advertise_setting, address.error());
     }
     options.advertise_http = *std::move(address);
   }
-  if (!options.takes_clear() && !find(settings, "advertise-http").text.contains("://")) {
+  if (!options.accepts_plaintext() && !find_setting(settings, "advertise-http").text.contains("://")) {
     options.advertise_http.scheme = base::WebScheme::https;
   }
   if (!is_listed && options.join.empty()) {
@@ -298,29 +305,31 @@ Parsed<void> fill_addresses(const Settings& settings, Options& options) {
   }
   for (const auto& [flag, address] :
        {std::pair("client", &options.advertise_client), std::pair("peer", &options.advertise_peer),
-        std::pair("http", &options.advertise_http.at)}) {
-    if (base::is_every_address(*address)) {
-      const std::string told = std::string("advertise-") + flag;
-      const Setting setting = find(settings, settings.contains(told) ? std::string_view(told) : flag);
-      return wrong(setting, "others cannot connect to " + setting.text + "; say with --" + told +
-                                " where they can, as 192.0.2.7:" + std::to_string(address->port));
+        std::pair("http", &options.advertise_http.host_port)}) {
+    if (base::is_wildcard_address(*address)) {
+      const std::string advertise_setting = std::string("advertise-") + flag;
+      const Setting setting = find_setting(
+          settings, settings.contains(advertise_setting) ? std::string_view(advertise_setting) : flag);
+      return setting_error(setting, "others cannot connect to " + setting.text + "; say with --" +
+                                        advertise_setting +
+                                        " where they can, as 192.0.2.7:" + std::to_string(address->port));
     }
   }
   return {};
 }
 
 // Returns the key of the setting that makes this node listen on `address`.
-std::string_view key_of(const base::Address& address, const Options& options) {
+std::string_view listen_setting_key(const base::Address& address, const Options& options) {
   return address == options.client ? "client" : address == options.http ? "http" : "peer";
 }
 
 Parsed<void> fill_proxies(const Settings& settings, Options& options) {
-  const Setting proxies = find(settings, "proxies");
+  const Setting proxies = find_setting(settings, "proxies");
   for (const std::string_view text : base::split_list(proxies.text)) {
     const auto network = base::IpNetwork::parse(text);
     if (!network) {
-      return wrong(proxies,
-                   std::string(text) + " is no IP address; write 192.0.2.9 or 192.0.2.0/24, without a port");
+      return setting_error(
+          proxies, std::string(text) + " is no IP address; write 192.0.2.9 or 192.0.2.0/24, without a port");
     }
     options.proxies.push_back(*network);
   }
@@ -328,23 +337,23 @@ Parsed<void> fill_proxies(const Settings& settings, Options& options) {
 }
 
 Parsed<void> fill_files(const Settings& settings, Options& options) {
-  for (const auto& [key, into] : {std::pair("data", &options.data_folder),
-                                  {"tls", &options.tls_folder},
-                                  {"certificate", &options.certificate_file},
-                                  {"certificate-key", &options.key_file},
-                                  {"restore", &options.restore_file}}) {
-    const Setting path = find(settings, key);
+  for (const auto& [key, target] : {std::pair("data", &options.data_folder),
+                                    {"tls", &options.tls_folder},
+                                    {"certificate", &options.certificate_file},
+                                    {"certificate-key", &options.key_file},
+                                    {"restore", &options.restore_file}}) {
+    const Setting path = find_setting(settings, key);
     if (path.text == "~" || path.text.starts_with("~/")) {
-      return wrong(path, "only shells know what ~ is; write the whole path");
+      return setting_error(path, "only shells know what ~ is; write the whole path");
     }
-    *into = path.text;
+    *target = path.text;
   }
   for (const auto& [key, needed] : {std::pair("certificate", "tls"),
                                     {"certificate", "certificate-key"},
                                     {"certificate-key", "certificate"},
                                     {"force", "recover-alone"}}) {
     if (settings.contains(key) && !settings.contains(needed)) {
-      return wrong(find(settings, key), std::string("it needs --") + needed + ", too");
+      return setting_error(find_setting(settings, key), std::string("it needs --") + needed + ", too");
     }
   }
   for (const auto& [key, other] : {std::pair("restore", "reset"),
@@ -354,7 +363,7 @@ Parsed<void> fill_files(const Settings& settings, Options& options) {
                                    {"set-aside", "reset"},
                                    {"set-aside", "recover-alone"}}) {
     if (settings.contains(key) && settings.contains(other)) {
-      return wrong(find(settings, key), std::string("it does not go with --") + other);
+      return setting_error(find_setting(settings, key), std::string("it does not go with --") + other);
     }
   }
   return {};
@@ -362,24 +371,24 @@ Parsed<void> fill_files(const Settings& settings, Options& options) {
 
 Parsed<Options> read_options(const Settings& settings) {
   Options options;
-  const Setting id = find(settings, "id");
+  const Setting id = find_setting(settings, "id");
   const auto node = parse_node_id(id.text);
   if (!node) {
-    return wrong(id, "\"" + id.text + "\" is not a number from 1 to " + std::to_string(kMaxNodeId));
+    return setting_error(id, "\"" + id.text + "\" is not a number from 1 to " + std::to_string(kMaxNodeId));
   }
   options.id = *node;
-  const Setting priority = find(settings, "priority");
+  const Setting priority = find_setting(settings, "priority");
   const auto rank = parse_number(priority.text, kMaxPriority);
   if (!rank) {
-    return wrong(priority,
-                 "\"" + priority.text + "\" is not a number from 0 to " + std::to_string(kMaxPriority));
+    return setting_error(
+        priority, "\"" + priority.text + "\" is not a number from 0 to " + std::to_string(kMaxPriority));
   }
   options.priority = *rank;
   if (auto filled = fill_files(settings, options); !filled) {
     return std::unexpected(std::move(filled).error());
   }
-  options.only_checks = settings.contains("check-config");
-  options.config_file = find(settings, "config").text;
+  options.check_config_only = settings.contains("check-config");
+  options.config_file = find_setting(settings, "config").text;
   options.has_cluster_list = settings.contains("cluster");
   options.bootstrap = settings.contains("bootstrap");
   options.reset = settings.contains("reset");
@@ -398,12 +407,12 @@ Parsed<Options> read_options(const Settings& settings) {
   if (auto checked = check_join(settings, options); !checked) {
     return std::unexpected(std::move(checked).error());
   }
-  auto listening = check_listening(settings, options);
+  auto listening = check_listen_conflicts(settings, options);
   // No peer connects to a single node, so a wrong port in its --cluster list is only a warning, unless two
   // listen addresses also conflict.
   if (settings.contains("cluster") && (options.cluster.size() > 1 || !listening)) {
-    if (const auto slip = wrong_port_in_cluster(options)) {
-      return wrong(find(settings, "cluster"), *slip);
+    if (const auto port_error = find_wrong_port_in_cluster(options)) {
+      return setting_error(find_setting(settings, "cluster"), *port_error);
     }
   }
   if (!listening) {
@@ -411,12 +420,12 @@ Parsed<Options> read_options(const Settings& settings) {
   }
   if (const auto exposed = exposed_addresses(options);
       !exposed.empty() && !options.insecure && options.tls_folder.empty()) {
-    const Setting& setting = find(settings, key_of(exposed.front(), options));
-    return wrong(setting,
-                 base::to_string(exposed.front()) +
+    const Setting& setting = find_setting(settings, listen_setting_key(exposed.front(), options));
+    return setting_error(
+        setting, base::to_string(exposed.front()) +
                      " can be reached from other machines, and nothing is encrypted; " +
-                     (setting.place.starts_with("--") ? "say --tls DIR, or --insecure"
-                                                      : "add tls = \"DIR\", or add insecure = true") +
+                     (setting.location.starts_with("--") ? "say --tls DIR, or --insecure"
+                                                         : "add tls = \"DIR\", or add insecure = true") +
                      " if that network is yours alone");
   }
   return options;
@@ -424,14 +433,14 @@ Parsed<Options> read_options(const Settings& settings) {
 
 }  // namespace
 
-std::expected<Options, Leave> parse_options(const std::vector<std::string>& arguments) {
+std::expected<Options, EarlyExit> parse_options(const std::vector<std::string>& arguments) {
   const auto settings = read_settings(arguments);
   if (!settings) {
     return std::unexpected(settings.error());
   }
   auto options = read_options(*settings);
   if (!options) {
-    return mistake(options.error());
+    return usage_error(options.error());
   }
   return *std::move(options);
 }
@@ -446,24 +455,24 @@ std::vector<base::Address> exposed_addresses(const Options& options) {
   return exposed;
 }
 
-std::optional<std::string> wrong_port_in_cluster(const Options& options) {
+std::optional<std::string> find_wrong_port_in_cluster(const Options& options) {
   const auto self = std::ranges::find(options.cluster, options.id, &ListedPeer::id);
   // If --advertise-peer names another address, peers dial that one too, so the listed address does no harm.
   if (self == options.cluster.end() || self->address != options.advertise_peer) {
     return std::nullopt;
   }
   const std::string listed = base::to_string(self->address) + " is where ";
-  const std::string cure = "; name the port for other nodes there (--peer, usually 7701)";
-  if (are_one_place(self->address, options.client) || self->address == options.advertise_client) {
-    return listed + "clients connect to node " + std::to_string(self->id.value()) + " (--client)" + cure;
+  const std::string advice = "; name the port for other nodes there (--peer, usually 7701)";
+  if (is_same_endpoint(self->address, options.client) || self->address == options.advertise_client) {
+    return listed + "clients connect to node " + std::to_string(self->id.value()) + " (--client)" + advice;
   }
-  if (are_one_place(self->address, options.http)) {
-    return listed + "browsers connect to node " + std::to_string(self->id.value()) + " (--http)" + cure;
+  if (is_same_endpoint(self->address, options.http)) {
+    return listed + "browsers connect to node " + std::to_string(self->id.value()) + " (--http)" + advice;
   }
   return std::nullopt;
 }
 
-std::optional<std::string> other_port_than_listed(const Options& options) {
+std::optional<std::string> find_peer_port_mismatch(const Options& options) {
   const auto self = std::ranges::find(options.cluster, options.id, &ListedPeer::id);
   if (options.cluster.size() < 2 || self == options.cluster.end() ||
       self->address != options.advertise_peer || self->address.port == options.peer.port) {
@@ -474,10 +483,10 @@ std::optional<std::string> other_port_than_listed(const Options& options) {
          "; unless something passes that on, correct one of them";
 }
 
-std::optional<std::string> unreachable_in_cluster(
-    const Options& options, const std::function<bool(const std::string& host)>& is_own_name) {
+std::optional<std::string> find_loopback_in_cluster(
+    const Options& options, const std::function<bool(const std::string& host)>& is_loopback_name) {
   const auto is_local = [&](const ListedPeer& peer) {
-    return peer.address.is_loopback() || (peer.id == options.id && is_own_name(peer.address.host));
+    return peer.address.is_loopback() || (peer.id == options.id && is_loopback_name(peer.address.host));
   };
   const auto local = std::ranges::find_if(options.cluster, is_local);
   if (local == options.cluster.end() || std::ranges::all_of(options.cluster, is_local)) {
@@ -491,20 +500,20 @@ std::string describe_node(const Options& options) {
   return "node " + std::to_string(options.id.value()) + " with its data in " + options.data_folder +
          "; clients connect to " + base::to_string(options.client) + ", other nodes to " +
          base::to_string(options.peer) + ", browsers to " + base::to_string(options.http) +
-         (options.takes_clear() ? "" : ", all over TLS");
+         (options.accepts_plaintext() ? "" : ", all over TLS");
 }
 
-std::string describe_others(const Options& options) {
+std::string describe_awaited_nodes(const Options& options) {
   if (!options.join.empty()) {
-    std::string places;
+    std::string addresses;
     for (const base::Address& address : options.join) {
-      places += (places.empty() ? "" : ", ") + base::to_string(address);
+      addresses += (addresses.empty() ? "" : ", ") + base::to_string(address);
     }
-    return "the cluster at " + places + " to take it in";
+    return "the cluster at " + addresses + " to take it in";
   }
   std::vector<ListedPeer> others = options.cluster;
   std::erase_if(others, [&](const ListedPeer& peer) { return peer.id == options.id; });
-  return names_of(others);
+  return format_node_ids(others);
 }
 
 }  // namespace parley::parleyd

@@ -48,41 +48,41 @@ struct Options {
   // True if `cluster` was set explicitly, instead of defaulting to this node alone.
   bool has_cluster_list = false;
   bool bootstrap = false;
-  bool only_checks = false;
+  bool check_config_only = false;
   bool reset = false;
   bool set_aside = false;
   bool recover_alone = false;
   bool force = false;  // Applies only to recover_alone.
   bool insecure = false;
 
-  [[nodiscard]] bool takes_clear() const { return tls_folder.empty() || insecure; }
+  [[nodiscard]] bool accepts_plaintext() const { return tls_folder.empty() || insecure; }
 };
 
 // Parses and validates the command line and the configuration file that it names. `arguments` excludes the
 // program's name.
-[[nodiscard]] std::expected<Options, Leave> parse_options(const std::vector<std::string>& arguments);
+[[nodiscard]] std::expected<Options, EarlyExit> parse_options(const std::vector<std::string>& arguments);
 
 // Returns the listen addresses that other machines can reach, which are all except the loopback addresses.
 [[nodiscard]] std::vector<base::Address> exposed_addresses(const Options& options);
 
 // Returns a message if this node's entry in --cluster names its client or HTTP port instead of its peer port.
 // Returns nullopt otherwise.
-[[nodiscard]] std::optional<std::string> wrong_port_in_cluster(const Options& options);
+[[nodiscard]] std::optional<std::string> find_wrong_port_in_cluster(const Options& options);
 
 // Returns a warning if this node's --peer port differs from the port of its entry in --cluster, which works
 // only with port forwarding. Returns nullopt otherwise.
-[[nodiscard]] std::optional<std::string> other_port_than_listed(const Options& options);
+[[nodiscard]] std::optional<std::string> find_peer_port_mismatch(const Options& options);
 
 // Returns a warning if --cluster mixes loopback and other addresses, because other machines cannot reach a
 // node at a loopback address. Returns nullopt otherwise. `is_loopback_name` checks whether this node's host
 // name resolves only to loopback addresses, as a machine's own name does in Debian's /etc/hosts.
-[[nodiscard]] std::optional<std::string> unreachable_in_cluster(
-    const Options& options, const std::function<bool(const std::string& host)>& is_own_name);
+[[nodiscard]] std::optional<std::string> find_loopback_in_cluster(
+    const Options& options, const std::function<bool(const std::string& host)>& is_loopback_name);
 
 // Returns text such as "node 1 with its data in …", followed by the node's listen addresses.
 [[nodiscard]] std::string describe_node(const Options& options);
 // Describes what a node without data is waiting for: the other nodes in --cluster ("nodes 2, 3"), or the
 // cluster at the --join addresses.
-[[nodiscard]] std::string describe_others(const Options& options);
+[[nodiscard]] std::string describe_awaited_nodes(const Options& options);
 
 }  // namespace parley::parleyd

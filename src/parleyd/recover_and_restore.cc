@@ -18,7 +18,7 @@
 namespace parley::parleyd {
 namespace {
 
-void tell(const Options& options, const node::Survival& survival) {
+void print_recovery_summary(const Options& options, const node::RecoverySummary& survival) {
   std::vector<std::uint32_t> nodes;
   for (const raft::Member& member : raft::all_members(survival.members)) {
     nodes.push_back(member.id.value());
@@ -26,14 +26,14 @@ void tell(const Options& options, const node::Survival& survival) {
   fmt::print(
       "Node {} was one of the cluster of nodes {}. Its data ends at entry {}, written {:%Y-%m-%d %H:%M:%S} "
       "UTC.\n",
-      options.id.value(), fmt::join(nodes, ", "), survival.end.value(),
-      fmt::gmtime(static_cast<std::time_t>(survival.written_at_unix_ms / 1'000)));
-  for (const raft::StoredPlace& place : survival.had_more) {
-    const bool is_own = place.member.id == options.id;
-    fmt::print(
-        "{} had at least {} entries more, which are lost{}.\n",
-        is_own ? "This data is an older copy: the node" : fmt::format("Node {}", place.member.id.value()),
-        place.index.value() - survival.end.value(), is_own ? "" : " with it");
+      options.id.value(), fmt::join(nodes, ", "), survival.last_index.value(),
+      fmt::gmtime(static_cast<std::time_t>(survival.last_write_unix_ms / 1'000)));
+  for (const raft::DurablePosition& durable_position : survival.members_ahead) {
+    const bool is_own = durable_position.member.id == options.id;
+    fmt::print("{} had at least {} entries more, which are lost{}.\n",
+               is_own ? "This data is an older copy: the node"
+                      : fmt::format("Node {}", durable_position.member.id.value()),
+               durable_position.index.value() - survival.last_index.value(), is_own ? "" : " with it");
   }
   fmt::print(
       "Writes that the other nodes acknowledged after this node's last entry are lost, "
@@ -96,8 +96,9 @@ int recover_alone(const Options& options) {
   if (!check_majority_is_gone(*files, options)) {
     return EXIT_FAILURE;
   }
-  const auto done = node::go_on_alone(*files, {.data_folder = options.data_folder, .id = options.id},
-                                      [&](const node::Survival& survival) { tell(options, survival); });
+  const auto done = node::recover_alone(
+      *files, {.data_folder = options.data_folder, .id = options.id},
+      [&](const node::RecoverySummary& survival) { print_recovery_summary(options, survival); });
   if (!done) {
     fmt::print(stderr, "--recover-alone: {}\nNothing was changed.\n", done.error());
     return EXIT_FAILURE;
@@ -113,8 +114,8 @@ int recover_alone(const Options& options) {
 int restore(const Options& options) {
   fmt::print("Reading {}, and checking every row.\n", options.restore_file);
   std::fflush(stdout);
-  const auto contents =
-      node::restore(*wal::make_posix_file_system(), options.restore_file, options.data_folder, options.id);
+  const auto contents = node::restore_backup(*wal::make_posix_file_system(), options.restore_file,
+                                             options.data_folder, options.id);
   if (!contents) {
     fmt::print(stderr, "--restore: {}\n", contents.error());
     return EXIT_FAILURE;

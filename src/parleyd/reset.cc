@@ -14,7 +14,7 @@ namespace parley::parleyd {
 
 std::expected<void, std::string> reset_data(wal::FileSystem& files, const Options& options) {
   const auto probe = probe_cluster(files, options);
-  if (const ProbedMember* const copy = probe ? probe->complete_copy() : nullptr) {
+  if (const ProbedMember* const copy = probe ? probe->find_complete_copy() : nullptr) {
     spdlog::info("--reset: deleting the data in {}; node {} has a complete copy", options.data_folder,
                  copy->member.id.value());
     const auto emptied = empty_data_folder(files, options.data_folder);

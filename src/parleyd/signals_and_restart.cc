@@ -50,20 +50,20 @@ void prepare_process() {
   pthread_sigmask(SIG_BLOCK, &signals, nullptr);  // Threads that start later inherit this mask.
 }
 
-int wait_for_stop() {
+int wait_for_stop_signal() {
   while (true) {
-    if (const auto number = wait_for_stop(std::chrono::hours(1))) {
+    if (const auto number = wait_for_stop_signal(std::chrono::hours(1))) {
       return *number;
     }
   }
 }
 
-std::optional<int> wait_for_stop(std::chrono::milliseconds limit) {
+std::optional<int> wait_for_stop_signal(std::chrono::milliseconds timeout) {
   const sigset_t signals = stop_signals();
-  const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(limit);
-  const timespec most{.tv_sec = seconds.count(),
-                      .tv_nsec = std::chrono::nanoseconds(limit - seconds).count()};
-  const int number = sigtimedwait(&signals, nullptr, &most);
+  const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(timeout);
+  const timespec timeout_spec{.tv_sec = seconds.count(),
+                              .tv_nsec = std::chrono::nanoseconds(timeout - seconds).count()};
+  const int number = sigtimedwait(&signals, nullptr, &timeout_spec);
   if (number < 0) {
     return std::nullopt;
   }
@@ -74,7 +74,7 @@ std::optional<int> wait_for_stop(std::chrono::milliseconds limit) {
   return number;
 }
 
-int start_again(char** arguments) {
+int restart_process(char** arguments) {
   ::execv("/proc/self/exe", arguments);
   std::perror("parleyd cannot start itself again");
   return EXIT_FAILURE;

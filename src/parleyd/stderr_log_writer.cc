@@ -19,13 +19,13 @@ namespace {
 struct Lines {
   std::string text;
   std::vector<std::size_t> ends;  // The offset in `text` at which each line ends.
-  std::uint64_t lost = 0;         // How many lines were dropped after the last one in `text`.
+  std::uint64_t dropped = 0;      // How many lines were dropped after the last one in `text`.
 
-  [[nodiscard]] bool is_empty() const { return ends.empty() && lost == 0; }
+  [[nodiscard]] bool is_empty() const { return ends.empty() && dropped == 0; }
   void clear() {
     text.clear();
     ends.clear();
-    lost = 0;
+    dropped = 0;
   }
 };
 
@@ -36,8 +36,8 @@ bool write_all(int file, std::string_view text) {
     if (written >= 0) {
       text.remove_prefix(static_cast<std::size_t>(written));
     } else if (errno == EAGAIN) {  // Another user of the descriptor has made it non-blocking.
-      pollfd waited{.fd = file, .events = POLLOUT, .revents = 0};
-      ::poll(&waited, 1, -1);
+      pollfd poll_entry{.fd = file, .events = POLLOUT, .revents = 0};
+      ::poll(&poll_entry, 1, -1);
     } else if (errno != EINTR) {
       return false;
     }
@@ -49,56 +49,56 @@ bool write_all(int file, std::string_view text) {
 
 // The state that the writer thread uses. The thread shares ownership, because it may outlive the
 // StderrLogWriter.
-class LogWriter::Queue {
+class StderrLogWriter::Queue {
  public:
-  explicit Queue(LogWriterOptions options)
+  explicit Queue(StderrLogWriterOptions options)
       : options_(std::move(options)), file_(::fcntl(options_.file, F_DUPFD_CLOEXEC, 0)) {}
   ~Queue() { ::close(file_); }
   Queue(const Queue&) = delete;
   Queue& operator=(const Queue&) = delete;
 
   void push(std::string_view line);
-  [[nodiscard]] bool wait_until_written(std::chrono::milliseconds limit);
-  [[nodiscard]] bool end(std::chrono::milliseconds limit);
+  [[nodiscard]] bool wait_until_written(std::chrono::milliseconds timeout);
+  [[nodiscard]] bool stop(std::chrono::milliseconds timeout);
   // The writer thread's main loop. Returns once stop() has been called and all lines are written.
   void run();
 
  private:
-  [[nodiscard]] bool has_room(std::size_t bytes) const;
-  [[nodiscard]] bool take();
-  void write_taken();
+  [[nodiscard]] bool has_capacity(std::size_t bytes) const;
+  [[nodiscard]] bool take_batch();
+  void write_batch();
   void write(std::string_view line);
-  void tell_lost();
+  void report_drops();
 
-  const LogWriterOptions options_;
+  const StderrLogWriterOptions options_;
   const int file_;
   std::mutex mutex_;
   std::condition_variable pushed_;   // Signalled by push() and stop().
   std::condition_variable written_;  // Signalled when no lines are left to write.
   Lines waiting_;
   // The lines being written. The writer thread changes them under the mutex, but reads them without it.
-  Lines taken_;
+  Lines batch_;
   bool is_writing_ = false;
-  bool ended_ = false;
+  bool stopping_ = false;
   bool finished_ = false;
-  std::uint64_t untold_ = 0;  // Dropped lines not yet reported. Used only by the writer thread.
+  std::uint64_t unreported_drops_ = 0;  // Dropped lines not yet reported. Used only by the writer thread.
 };
 
-bool LogWriter::Queue::has_room(std::size_t bytes) const {
-  return taken_.ends.size() + waiting_.ends.size() < options_.max_lines &&
-         taken_.text.size() + waiting_.text.size() + bytes <= options_.max_bytes;
+bool StderrLogWriter::Queue::has_capacity(std::size_t bytes) const {
+  return batch_.ends.size() + waiting_.ends.size() < options_.max_lines &&
+         batch_.text.size() + waiting_.text.size() + bytes <= options_.max_bytes;
 }
 
-void LogWriter::Queue::push(std::string_view line) {
+void StderrLogWriter::Queue::push(std::string_view line) {
   {
     const std::scoped_lock lock(mutex_);
-    if (ended_) {
+    if (stopping_) {
       return;
     }
     // After one line is dropped, later lines are dropped too until the writer thread takes this batch. The
     // gap is then contiguous, and its report appears at the right point in the output.
-    if (waiting_.lost > 0 || !has_room(line.size())) {
-      ++waiting_.lost;
+    if (waiting_.dropped > 0 || !has_capacity(line.size())) {
+      ++waiting_.dropped;
     } else {
       waiting_.text += line;
       waiting_.ends.push_back(waiting_.text.size());
@@ -107,83 +107,83 @@ void LogWriter::Queue::push(std::string_view line) {
   pushed_.notify_one();
 }
 
-bool LogWriter::Queue::wait_until_written(std::chrono::milliseconds limit) {
+bool StderrLogWriter::Queue::wait_until_written(std::chrono::milliseconds timeout) {
   std::unique_lock lock(mutex_);
-  return written_.wait_for(lock, limit, [this] { return waiting_.is_empty() && !is_writing_; });
+  return written_.wait_for(lock, timeout, [this] { return waiting_.is_empty() && !is_writing_; });
 }
 
-bool LogWriter::Queue::end(std::chrono::milliseconds limit) {
+bool StderrLogWriter::Queue::stop(std::chrono::milliseconds timeout) {
   std::unique_lock lock(mutex_);
-  ended_ = true;
+  stopping_ = true;
   pushed_.notify_one();
-  return written_.wait_for(lock, limit, [this] { return finished_; });
+  return written_.wait_for(lock, timeout, [this] { return finished_; });
 }
 
-bool LogWriter::Queue::take() {
+bool StderrLogWriter::Queue::take_batch() {
   std::unique_lock lock(mutex_);
-  taken_.clear();
+  batch_.clear();
   is_writing_ = false;
   if (waiting_.is_empty()) {
     written_.notify_all();
   }
-  pushed_.wait(lock, [this] { return ended_ || !waiting_.is_empty(); });
+  pushed_.wait(lock, [this] { return stopping_ || !waiting_.is_empty(); });
   if (waiting_.is_empty()) {
     finished_ = true;
     written_.notify_all();
     return false;
   }
-  std::swap(taken_, waiting_);
+  std::swap(batch_, waiting_);
   is_writing_ = true;
   return true;
 }
 
-void LogWriter::Queue::tell_lost() {
-  if (untold_ > 0 && write_all(file_, options_.lost_line(untold_))) {
-    untold_ = 0;
+void StderrLogWriter::Queue::report_drops() {
+  if (unreported_drops_ > 0 && write_all(file_, options_.format_dropped_line(unreported_drops_))) {
+    unreported_drops_ = 0;
   }
 }
 
-void LogWriter::Queue::write(std::string_view line) {
-  tell_lost();
+void StderrLogWriter::Queue::write(std::string_view line) {
+  report_drops();
   if (!write_all(file_, line)) {
-    ++untold_;
+    ++unreported_drops_;
   }
 }
 
 // Writes each line with its own system call, so that other output to the same file cannot land inside a line.
-void LogWriter::Queue::write_taken() {
-  const std::string_view text = taken_.text;
+void StderrLogWriter::Queue::write_batch() {
+  const std::string_view text = batch_.text;
   std::size_t begin = 0;
-  for (const std::size_t end : taken_.ends) {
-    write(text.substr(begin, end - begin));
-    begin = end;
+  for (const std::size_t stop : batch_.ends) {
+    write(text.substr(begin, stop - begin));
+    begin = stop;
   }
-  untold_ += taken_.lost;
-  tell_lost();
+  unreported_drops_ += batch_.dropped;
+  report_drops();
 }
 
-void LogWriter::Queue::run() {
-  while (take()) {
-    write_taken();
+void StderrLogWriter::Queue::run() {
+  while (take_batch()) {
+    write_batch();
   }
 }
 
-LogWriter::LogWriter(LogWriterOptions options)
+StderrLogWriter::StderrLogWriter(StderrLogWriterOptions options)
     : queue_(std::make_shared<Queue>(std::move(options))), thread_([queue = queue_] {
-        node::name_this_thread("log writer");
+        node::set_thread_name("log writer");
         queue->run();
       }) {}
 
-LogWriter::~LogWriter() { end(std::chrono::milliseconds(0)); }
+StderrLogWriter::~StderrLogWriter() { stop(std::chrono::milliseconds(0)); }
 
-void LogWriter::push(std::string_view line) { queue_->push(line); }
+void StderrLogWriter::push(std::string_view line) { queue_->push(line); }
 
-bool LogWriter::wait_until_written(std::chrono::milliseconds limit) {
-  return queue_->wait_until_written(limit);
+bool StderrLogWriter::wait_until_written(std::chrono::milliseconds timeout) {
+  return queue_->wait_until_written(timeout);
 }
 
-bool LogWriter::end(std::chrono::milliseconds limit) {
-  const bool finished = queue_->end(limit);
+bool StderrLogWriter::stop(std::chrono::milliseconds timeout) {
+  const bool finished = queue_->stop(timeout);
   if (!thread_.joinable()) {
     return finished;
   }

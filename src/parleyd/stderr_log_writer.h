@@ -16,32 +16,32 @@
 
 namespace parley::parleyd {
 
-struct LogWriterOptions {
+struct StderrLogWriterOptions {
   int file = -1;  // The descriptor to write to. The writer keeps its own duplicate open.
   // These limits cover both the queued lines and the lines that are being written.
   std::size_t max_lines = 8'192;
   std::size_t max_bytes = 4'194'304;
   // Returns the line, including its newline, that reports a number of dropped lines.
-  std::function<std::string(std::uint64_t lost)> lost_line;
+  std::function<std::string(std::uint64_t dropped)> format_dropped_line;
 };
 
-class LogWriter {
+class StderrLogWriter {
  public:
-  explicit LogWriter(LogWriterOptions options);
-  ~LogWriter();  // Calls stop() without waiting for queued lines.
-  LogWriter(const LogWriter&) = delete;
-  LogWriter& operator=(const LogWriter&) = delete;
+  explicit StderrLogWriter(StderrLogWriterOptions options);
+  ~StderrLogWriter();  // Calls stop() without waiting for queued lines.
+  StderrLogWriter(const StderrLogWriter&) = delete;
+  StderrLogWriter& operator=(const StderrLogWriter&) = delete;
 
   // Queues `line`, which must include its newline. Never waits for the output.
   void push(std::string_view line);
 
   // Waits until all queued lines have been written. Returns false if `timeout` expires first.
-  [[nodiscard]] bool wait_until_written(std::chrono::milliseconds limit);
+  [[nodiscard]] bool wait_until_written(std::chrono::milliseconds timeout);
 
   // Stops accepting lines and waits for the queued ones to be written. Returns false if `timeout` expires
   // first. The writer thread, which may be blocked in write() forever, is then detached and keeps the queue
   // alive.
-  bool end(std::chrono::milliseconds limit);
+  bool stop(std::chrono::milliseconds timeout);
 
  private:
   class Queue;

@@ -8,15 +8,15 @@
 
 namespace parley::parleyd {
 
-void tell_manager_alive(const std::string& status) {
+void notify_systemd_alive(const std::string& status) {
   sd_notify(0, ("READY=1\nWATCHDOG=1\nSTATUS=" + status.substr(0, status.find('\n'))).c_str());
 }
 
 bool is_journal(int file) {
   const char* const journal = std::getenv("JOURNAL_STREAM");
-  struct stat about{};
-  return journal != nullptr && ::fstat(file, &about) == 0 &&
-         fmt::format("{}:{}", about.st_dev, about.st_ino) == journal;
+  struct stat file_status{};
+  return journal != nullptr && ::fstat(file, &file_status) == 0 &&
+         fmt::format("{}:{}", file_status.st_dev, file_status.st_ino) == journal;
 }
 
 }  // namespace parley::parleyd

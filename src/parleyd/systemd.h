@@ -9,7 +9,7 @@ namespace parley::parleyd {
 // Reports the service as started, feeds the watchdog, and shows the first line of `status` in systemctl.
 // "Started" does not mean that the cluster has a majority, because starting the first node must not wait for
 // the others.
-void tell_manager_alive(const std::string& status);
+void notify_systemd_alive(const std::string& status);
 
 // Returns true if the descriptor `file` is connected to the systemd journal, which adds its own timestamps.
 [[nodiscard]] bool is_journal(int file);

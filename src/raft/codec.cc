@@ -15,11 +15,11 @@ namespace {
 using base::append_le;
 
 constexpr std::uint8_t kConfigurationLayout = 1;
-constexpr std::uint8_t kFoundingLayout = 1;
+constexpr std::uint8_t kBootstrapLayout = 1;
 // The bits of a configuration's flags byte.
 constexpr std::uint8_t kLeavesJointByItself = 1;
-constexpr std::uint8_t kRemembersRemoved = 2;
-constexpr std::size_t kMaxMembersOfList = 1024;
+constexpr std::uint8_t kHasRemovedMembers = 2;
+constexpr std::size_t kMaxMembersPerList = 1024;
 constexpr std::size_t kMaxStateSeedBytes = 64;
 
 void append_members(std::string& out, const std::vector<Member>& members) {
@@ -30,21 +30,21 @@ void append_members(std::string& out, const std::vector<Member>& members) {
 }
 
 void append_count(std::string& out, const std::vector<Member>& members) {
-  base::ensure(members.size() <= kMaxMembersOfList, "a list of members is longer than the format allows");
+  base::ensure(members.size() <= kMaxMembersPerList, "a list of members is longer than the format allows");
   append_le(out, static_cast<std::uint16_t>(members.size()));
 }
 
-Member take_member(base::ByteReader& reader) {
+Member read_member(base::ByteReader& reader) {
   const NodeId id(reader.take<std::uint32_t>());
   return {.id = id, .incarnation = Incarnation(reader.take<std::uint64_t>())};
 }
 
-std::expected<std::vector<Member>, std::string> take_members(base::ByteReader& reader, std::uint16_t count) {
+std::expected<std::vector<Member>, std::string> read_members(base::ByteReader& reader, std::uint16_t count) {
   std::vector<Member> members;
   members.reserve(count);
   NodeId previous;  // Starts at 0, so the check for ascending ids also rejects id 0.
   for (std::uint16_t i = 0; i < count; ++i) {
-    const Member member = take_member(reader);
+    const Member member = read_member(reader);
     if (reader.failed()) {
       return std::unexpected("a list of members ends too early");
     }
@@ -62,14 +62,14 @@ std::expected<std::vector<Member>, std::string> take_members(base::ByteReader& r
 
 // Unlike the other lists, removed members are in order of removal, and an id may occur with several
 // incarnations.
-std::expected<std::vector<Member>, std::string> take_removed(base::ByteReader& reader) {
+std::expected<std::vector<Member>, std::string> read_removed_members(base::ByteReader& reader) {
   const auto count = reader.take<std::uint16_t>();
   if (reader.failed() || count == 0 || count > kMaxRemoved) {
     return std::unexpected("a configuration with a wrong number of removed members");
   }
   std::vector<Member> removed;
   removed.reserve(count);
-  for (std::uint16_t i = 0; i < count; ++i) removed.push_back(take_member(reader));
+  for (std::uint16_t i = 0; i < count; ++i) removed.push_back(read_member(reader));
   if (reader.failed()) {
     return std::unexpected("a list of removed members ends too early");
   }
@@ -82,7 +82,7 @@ std::string encode(const Configuration& configuration) {
   std::string out;
   append_le(out, kConfigurationLayout);
   append_le(out, static_cast<std::uint8_t>((configuration.leaves_joint_by_itself ? kLeavesJointByItself : 0) |
-                                           (configuration.removed.empty() ? 0 : kRemembersRemoved)));
+                                           (configuration.removed.empty() ? 0 : kHasRemovedMembers)));
   const std::vector<Member>* const lists[] = {&configuration.voters, &configuration.outgoing_voters,
                                               &configuration.learners, &configuration.next_learners};
   for (const auto* list : lists) append_count(out, *list);
@@ -94,15 +94,15 @@ std::string encode(const Configuration& configuration) {
   return out;
 }
 
-std::string encode(const Founding& founding) {
-  base::ensure(founding.state_seed.size() <= kMaxStateSeedBytes,
+std::string encode(const BootstrapRecord& record) {
+  base::ensure(record.state_seed.size() <= kMaxStateSeedBytes,
                "a state seed is longer than the format allows");
   std::string out;
-  append_le(out, kFoundingLayout);
-  append_le(out, static_cast<std::uint8_t>(founding.state_seed.size()));
-  for (const std::uint8_t byte : founding.cluster_id.bytes) append_le(out, byte);
-  out += founding.state_seed;
-  out += encode(founding.configuration);
+  append_le(out, kBootstrapLayout);
+  append_le(out, static_cast<std::uint8_t>(record.state_seed.size()));
+  for (const std::uint8_t byte : record.cluster_id.bytes) append_le(out, byte);
+  out += record.state_seed;
+  out += encode(record.configuration);
   return out;
 }
 
@@ -112,7 +112,7 @@ std::expected<Configuration, std::string> decode_configuration(std::string_view 
     return std::unexpected("a configuration of a layout that this program does not know");
   }
   const auto flags = reader.take<std::uint8_t>();
-  if ((flags & ~(kLeavesJointByItself | kRemembersRemoved)) != 0) {
+  if ((flags & ~(kLeavesJointByItself | kHasRemovedMembers)) != 0) {
     return std::unexpected("a configuration with flags that this program does not know");
   }
   Configuration configuration;
@@ -125,19 +125,19 @@ std::expected<Configuration, std::string> decode_configuration(std::string_view 
     if (reader.failed()) {
       return std::unexpected("a configuration ends within its head");
     }
-    if (count > kMaxMembersOfList) {
+    if (count > kMaxMembersPerList) {
       return std::unexpected("a configuration with more members than the format allows");
     }
   }
   for (std::size_t i = 0; i < std::size(lists); ++i) {
-    auto members = take_members(reader, counts[i]);
+    auto members = read_members(reader, counts[i]);
     if (!members) {
       return std::unexpected(members.error());
     }
     *lists[i] = std::move(*members);
   }
-  if ((flags & kRemembersRemoved) != 0) {
-    auto removed = take_removed(reader);
+  if ((flags & kHasRemovedMembers) != 0) {
+    auto removed = read_removed_members(reader);
     if (!removed) {
       return std::unexpected(removed.error());
     }
@@ -149,18 +149,18 @@ std::expected<Configuration, std::string> decode_configuration(std::string_view 
   return configuration;
 }
 
-std::expected<Founding, std::string> decode_founding(std::string_view bytes) {
+std::expected<BootstrapRecord, std::string> decode_founding(std::string_view bytes) {
   base::ByteReader reader(bytes);
-  if (reader.take<std::uint8_t>() != kFoundingLayout) {
+  if (reader.take<std::uint8_t>() != kBootstrapLayout) {
     return std::unexpected("a founding entry of a layout that this program does not know");
   }
   const std::size_t state_seed_bytes = reader.take<std::uint8_t>();
   if (state_seed_bytes > kMaxStateSeedBytes) {
     return std::unexpected("a founding entry with a state seed longer than the format allows");
   }
-  Founding founding;
-  for (std::uint8_t& byte : founding.cluster_id.bytes) byte = reader.take<std::uint8_t>();
-  founding.state_seed = reader.take_bytes(state_seed_bytes);
+  BootstrapRecord record;
+  for (std::uint8_t& byte : record.cluster_id.bytes) byte = reader.take<std::uint8_t>();
+  record.state_seed = reader.take_bytes(state_seed_bytes);
   if (reader.failed()) {
     return std::unexpected("a founding entry ends within its head");
   }
@@ -168,16 +168,16 @@ std::expected<Founding, std::string> decode_founding(std::string_view bytes) {
   if (!configuration) {
     return std::unexpected(configuration.error());
   }
-  founding.configuration = std::move(*configuration);
-  return founding;
+  record.configuration = std::move(*configuration);
+  return record;
 }
 
 std::expected<std::optional<Configuration>, std::string> configuration_of(const Entry& entry) {
   Configuration configuration;
   if (entry.kind == EntryKind::founding) {
-    auto founding = decode_founding(entry.data.view());
-    if (!founding) return std::unexpected(founding.error());
-    configuration = std::move(founding->configuration);
+    auto record = decode_founding(entry.data.view());
+    if (!record) return std::unexpected(record.error());
+    configuration = std::move(record->configuration);
   } else if (entry.kind == EntryKind::configuration) {
     auto decoded = decode_configuration(entry.data.view());
     if (!decoded) return std::unexpected(decoded.error());

@@ -12,12 +12,12 @@
 namespace parley::raft {
 
 [[nodiscard]] std::string encode(const Configuration& configuration);
-[[nodiscard]] std::string encode(const Founding& founding);
+[[nodiscard]] std::string encode(const BootstrapRecord& record);
 
 // The decoders accept untrusted input. They check every length, reject trailing bytes, and describe the
 // problem in the error.
 [[nodiscard]] std::expected<Configuration, std::string> decode_configuration(std::string_view bytes);
-[[nodiscard]] std::expected<Founding, std::string> decode_founding(std::string_view bytes);
+[[nodiscard]] std::expected<BootstrapRecord, std::string> decode_founding(std::string_view bytes);
 
 // Returns the configuration that `entry` holds, or nullopt if its kind holds none. Returns an error if the
 // data does not decode or fails validate() in membership.h.

@@ -30,7 +30,7 @@
 
 namespace parley::raft {
 
-struct Machine;
+struct CoreState;
 
 enum class Role : std::uint8_t { follower, pre_candidate, candidate, leader };
 
@@ -144,7 +144,7 @@ class Core {
 
   // Bootstraps a new cluster by appending entry 1 to the empty log. The caller must ensure that every member
   // named in `record` either appends the same entry or waits to receive it.
-  void found(const Founding& founding);
+  void found(const BootstrapRecord& record);
 
   // Processes a message from a peer.
   //
@@ -212,7 +212,7 @@ class Core {
   // Transfers leadership to `target` as soon as it has the whole log (Raft thesis 3.10). The leader rejects
   // proposals meanwhile, and abandons the transfer after an election timeout. Does nothing if this node is
   // not the leader or `target` is not a voter. `by_operator` sets Status::leads_by_order on the new leader.
-  void transfer_leadership(Member target, bool by_order = false);
+  void transfer_leadership(Member target, bool by_operator = false);
 
   // Stops leading without changing the term, and disables campaigning until may_campaign(true) is called
   // (docs/protocol.md, rules 11 and 16).
@@ -261,10 +261,10 @@ class Core {
   [[nodiscard]] std::optional<Term> term_at(Index index) const;
 
   // Exposes the internal state, for invariants.h and describe.h.
-  [[nodiscard]] const Machine& machine() const { return *machine_; }
+  [[nodiscard]] const CoreState& machine() const { return *state_; }
 
  private:
-  std::unique_ptr<Machine> machine_;
+  std::unique_ptr<CoreState> state_;
 };
 
 }  // namespace parley::raft

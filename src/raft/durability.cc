@@ -12,28 +12,28 @@ bool says_it_all(const Message& later, const Message& earlier) {
   if (later.to != earlier.to || later.term != earlier.term) return false;
   if (const auto* heartbeat = std::get_if<HeartbeatResponse>(&later.body))
     return later.body == earlier.body && heartbeat->round == 0;
-  const auto* now = std::get_if<AppendResponse>(&later.body);
-  const auto* then = std::get_if<AppendResponse>(&earlier.body);
-  return now != nullptr && then != nullptr && !now->rejected && !then->rejected &&
-         now->match_index >= then->match_index;
+  const auto* later_response = std::get_if<AppendResponse>(&later.body);
+  const auto* earlier_response = std::get_if<AppendResponse>(&earlier.body);
+  return later_response != nullptr && earlier_response != nullptr && !later_response->rejected &&
+         !earlier_response->rejected && later_response->match_index >= earlier_response->match_index;
 }
 
 std::uint64_t Durability::start_batch(Index last) {
   ++last_batch_;
-  under_way_.push_back({.number = last_batch_, .last = last});
+  in_flight_.push_back({.number = last_batch_, .last = last});
   return last_batch_;
 }
 
 void Durability::truncate_from(Index index) {
-  for (Batch& batch : under_way_) batch.last = std::min(batch.last, before(index));
+  for (Batch& batch : in_flight_) batch.last = std::min(batch.last, previous_index(index));
 }
 
 std::optional<Index> Durability::finish_batch(std::uint64_t number) {
   base::ensure(number <= last_batch_, "only a batch that was given out can be stored");
   std::optional<Index> stored;
-  while (!under_way_.empty() && under_way_.front().number <= number) {
-    stored = std::max(stored.value_or(Index()), under_way_.front().last);
-    under_way_.pop_front();
+  while (!in_flight_.empty() && in_flight_.front().number <= number) {
+    stored = std::max(stored.value_or(Index()), in_flight_.front().last);
+    in_flight_.pop_front();
   }
   finished_batch_ = std::max(finished_batch_, number);
   return stored;

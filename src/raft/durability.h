@@ -66,7 +66,7 @@ class Durability {
   };
   std::uint64_t last_batch_ = 0;
   std::uint64_t finished_batch_ = 0;
-  std::deque<Batch> under_way_;
+  std::deque<Batch> in_flight_;
   std::deque<Held> held_;
 };
 

@@ -8,10 +8,12 @@
 
 namespace parley::raft {
 
-[[nodiscard]] constexpr Index ahead(Index index, std::uint64_t by) { return Index(index.value() + by); }
+[[nodiscard]] constexpr Index index_plus(Index index, std::uint64_t by) { return Index(index.value() + by); }
 
 // Returns index - 1, or 0 if `index` is 0.
-[[nodiscard]] constexpr Index before(Index index) { return Index(index.is_none() ? 0 : index.value() - 1); }
+[[nodiscard]] constexpr Index previous_index(Index index) {
+  return Index(index.is_none() ? 0 : index.value() - 1);
+}
 
 // In every size limit, an entry counts as its data plus this fixed overhead.
 inline constexpr std::size_t kEntryOverheadBytes = 48;

@@ -49,7 +49,7 @@ Index Log::last_with_term_at_most(Index from, Term term) const {
   for (auto run = terms_.rbegin(); run != terms_.rend(); ++run) {
     if (run->first > end) continue;
     if (run->term <= term) return end;
-    end = before(run->first);
+    end = previous_index(run->first);
   }
   return std::max(std::min(end, last_), compaction_.index);
 }
@@ -72,7 +72,7 @@ void Log::truncate_from(Index index) {
     cache_.pop_back();
   }
   while (!terms_.empty() && terms_.back().first >= index) terms_.pop_back();
-  last_ = std::min(last_, before(index));
+  last_ = std::min(last_, previous_index(index));
   handed_ = std::min(handed_, last_);
   stored_ = std::min(stored_, last_);
 }

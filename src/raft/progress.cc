@@ -49,12 +49,12 @@ void Progress::sent(Index last, std::size_t size_bytes) {
 }
 
 bool Progress::acknowledge(Index index) {
-  const bool news = index > match;
+  const bool has_advanced = index > match;
   match = std::max(match, index);
   next = std::max(next, match.next());
   window.free_up_to(match);
-  if (news) awaited_round = 0;
-  return news;
+  if (has_advanced) awaited_round = 0;
+  return has_advanced;
 }
 
 bool Progress::reject(Index rejected_prev, Index next_try) {
@@ -64,7 +64,7 @@ bool Progress::reject(Index rejected_prev, Index next_try) {
     become_probe(match.next());
     return true;
   }
-  if (rejected_prev != before(next)) return false;
+  if (rejected_prev != previous_index(next)) return false;
   next = std::max(std::min(rejected_prev, next_try), match.next());
   probe_sent = false;
   awaited_round = 0;
@@ -72,8 +72,9 @@ bool Progress::reject(Index rejected_prev, Index next_try) {
 }
 
 void Progress::heartbeat_leaves(std::uint64_t round) {
-  const bool waits = state == ProgressState::replicate ? match.next() < next : probe_sent || offered;
-  if (waits && awaited_round == 0) awaited_round = round;
+  const bool has_unacknowledged =
+      state == ProgressState::replicate ? match.next() < next : probe_sent || offered;
+  if (has_unacknowledged && awaited_round == 0) awaited_round = round;
 }
 
 void Progress::heartbeat_answered(std::uint64_t round) {

@@ -6,8 +6,8 @@ VoteResult majority_vote(const VoteCount& count) {
   if (count.voters == 0) return VoteResult::won;
   const std::size_t needed = count.voters / 2 + 1;
   if (count.granted >= needed) return VoteResult::won;
-  const std::size_t open = count.voters - count.granted - count.refused;
-  return count.granted + open >= needed ? VoteResult::pending : VoteResult::lost;
+  const std::size_t undecided = count.voters - count.granted - count.refused;
+  return count.granted + undecided >= needed ? VoteResult::pending : VoteResult::lost;
 }
 
 VoteResult both(VoteResult incoming, VoteResult outgoing) {

@@ -59,7 +59,7 @@ class LeaderReads {
   bool operator==(const LeaderReads&) const = default;
 
  private:
-  ReadBatch fresh_;               // Reads that have no round yet.
+  ReadBatch waiting_;             // Reads that have no round yet.
   std::deque<ReadBatch> rounds_;  // Reads whose round is not confirmed yet, oldest first.
   std::size_t pending_ = 0;
 };
@@ -68,7 +68,7 @@ class LeaderReads {
 // request is answered, and then share the next one.
 class FollowerReads {
  public:
-  void add(std::uint64_t read_id) { fresh_.push_back(read_id); }
+  void add(std::uint64_t read_id) { waiting_.push_back(read_id); }
 
   struct Request {
     std::uint64_t wire_id = 0;
@@ -77,22 +77,24 @@ class FollowerReads {
     std::vector<std::uint64_t> reads;
     bool operator==(const Request&) const = default;
   };
-  [[nodiscard]] bool wants_request() const { return !fresh_.empty() && !asked_; }
+  [[nodiscard]] bool wants_request() const { return !waiting_.empty() && !in_flight_; }
   void start_request(std::uint64_t wire_id, std::uint64_t now);
   // Returns the request that is in flight, if any.
-  [[nodiscard]] std::optional<Request>& asked() { return asked_; }
-  [[nodiscard]] const std::optional<Request>& asked() const { return asked_; }
+  [[nodiscard]] std::optional<Request>& asked() { return in_flight_; }
+  [[nodiscard]] const std::optional<Request>& asked() const { return in_flight_; }
   // Ends the request in flight and returns the ids of its reads. Returns an empty vector if `wire_id` is not
   // the id of that request.
   [[nodiscard]] std::vector<std::uint64_t> answered(std::uint64_t wire_id);
   [[nodiscard]] std::vector<std::uint64_t> fail_all();
 
-  [[nodiscard]] std::size_t pending() const { return fresh_.size() + (asked_ ? asked_->reads.size() : 0); }
+  [[nodiscard]] std::size_t pending() const {
+    return waiting_.size() + (in_flight_ ? in_flight_->reads.size() : 0);
+  }
   bool operator==(const FollowerReads&) const = default;
 
  private:
-  std::vector<std::uint64_t> fresh_;
-  std::optional<Request> asked_;
+  std::vector<std::uint64_t> waiting_;
+  std::optional<Request> in_flight_;
 };
 
 }  // namespace parley::raft

@@ -14,6 +14,7 @@
 #include "base/ids.h"
 #include "base/payload.h"
 #include "base/strong_id.h"
+#include "raft/deprecated.h"
 
 namespace parley::raft {
 
@@ -70,11 +71,11 @@ struct Entry {
 };
 
 // The content of entry 1, which the nodes agree on when they bootstrap a cluster (docs/protocol.md, rule 1).
-struct Founding {
+struct BootstrapRecord {
   Configuration configuration;
   base::ClusterId cluster_id;
   std::string state_seed;  // 32 random bytes for the state machine.
-  bool operator==(const Founding&) const = default;
+  bool operator==(const BootstrapRecord&) const = default;
 };
 
 // The current term and vote. Both must be stored before any message that depends on them is sent (Raft
@@ -92,7 +93,7 @@ struct CompactionPoint {
   Index index;
   Term term;
   Configuration configuration{};  // The configuration in effect at `index`.
-  Founding founding{};            // The content of entry 1.
+  BootstrapRecord founding{};     // The content of entry 1.
   // The name of the state file in this node's data folder. Empty for the file that the node started with.
   std::string state_file{};
   bool operator==(const CompactionPoint&) const = default;

@@ -25,7 +25,7 @@ google::protobuf::ArenaOptions arena_options(std::array<char, 2048>& first_block
 
 // Returns the name of a top-level string field that contains invalid UTF-8, or an empty string if there is
 // none.
-std::string field_without_utf8(std::string_view bytes, const google::protobuf::Descriptor& type) {
+std::string find_invalid_utf8_field(std::string_view bytes, const google::protobuf::Descriptor& type) {
   google::protobuf::UnknownFieldSet fields;
   if (!fields.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
     return {};
@@ -46,33 +46,33 @@ std::string field_without_utf8(std::string_view bytes, const google::protobuf::D
 
 }  // namespace
 
-node::Deadline bounded_deadline(const std::optional<node::Deadline>& wanted,
+node::Deadline bounded_deadline(const std::optional<node::Deadline>& requested,
                                 std::chrono::steady_clock::time_point now) {
-  if (!wanted) {
+  if (!requested) {
     return now + std::chrono::milliseconds(base::kDefaultDeadline_ms);
   }
-  return std::min(*wanted, now + std::chrono::milliseconds(base::kMaxDeadline_ms));
+  return std::min(*requested, now + std::chrono::milliseconds(base::kMaxDeadline_ms));
 }
 
-node::Deadline bounded_deadline(const std::optional<node::Deadline>& wanted) {
-  return bounded_deadline(wanted, std::chrono::steady_clock::now());
+node::Deadline bounded_deadline(const std::optional<node::Deadline>& requested) {
+  return bounded_deadline(requested, std::chrono::steady_clock::now());
 }
 
-base::Result<void> parse(std::string_view bytes, google::protobuf::Message& into) {
+base::Result<void> parse_request(std::string_view bytes, google::protobuf::Message& parsed_request) {
   if (bytes.size() > base::kMaxRequestBytes) {
     return std::unexpected(base::request_too_large(bytes.size()));
   }
-  if (into.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
+  if (parsed_request.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
     // Discard unknown fields now. Freeing very many of them takes milliseconds, and the call may be destroyed
     // on the network thread.
     constexpr std::size_t kLargeRequestBytes = 4'096;
     if (bytes.size() > kLargeRequestBytes) {
-      into.DiscardUnknownFields();
+      parsed_request.DiscardUnknownFields();
     }
     return {};
   }
-  const auto& type = *into.GetDescriptor();
-  const std::string field = field_without_utf8(bytes, type);
+  const auto& type = *parsed_request.GetDescriptor();
+  const std::string field = find_invalid_utf8_field(bytes, type);
   auto error = field.empty() ? base::refused(base::Code::invalid_argument, "MALFORMED_REQUEST",
                                              "The request does not parse as " + type.full_name() + ".")
                              : base::refused(base::Code::invalid_argument, "INVALID_UTF8",
@@ -100,32 +100,33 @@ CallBase::~CallBase() {
   if (!done_) {
     return;
   }
-  const std::string what = "This node gave up " + std::string(method_.name) + " without an answer.";
-  answer(std::unexpected(method_.is_write ? base::outcome_unknown(base::Code::unavailable, "GIVEN_UP", what)
-                                          : base::refused(base::Code::unavailable, "GIVEN_UP", what)));
+  const std::string message = "This node gave up " + std::string(method_.name) + " without an answer.";
+  complete(std::unexpected(method_.is_write
+                               ? base::outcome_unknown(base::Code::unavailable, "GIVEN_UP", message)
+                               : base::refused(base::Code::unavailable, "GIVEN_UP", message)));
 }
 
-base::Result<Answer> CallBase::charge(base::Result<std::string> result) const {
+base::Result<EncodedResponse> CallBase::charge_response(base::Result<std::string> result) const {
   if (!result) {
     return std::unexpected(std::move(result).error());
   }
-  AnswerBudget& budget = *state_->answers;
-  auto charge = method_.is_write ? std::optional(budget.charge_write(result->size()))
-                                 : budget.charge_answer(result->size());
-  if (!charge) {
+  ResponseBudget& budget = *state_->response_budget;
+  auto charge_response = method_.is_write ? std::optional(budget.charge_write(result->size()))
+                                          : budget.try_charge_read(result->size());
+  if (!charge_response) {
     return std::unexpected(overloaded());
   }
-  return Answer(*std::move(result), *std::move(charge));
+  return EncodedResponse(*std::move(result), *std::move(charge_response));
 }
 
-void CallBase::answer(base::Result<std::string> result) {
+void CallBase::complete(base::Result<std::string> result) {
   if (auto done = std::exchange(done_, {})) {
-    auto charged = charge(std::move(result));
+    auto charged = charge_response(std::move(result));
     state_->calls_in_flight -= 1;
     state_->request_bytes_in_flight -= request_size_bytes_;
-    if (const auto& observer = state_->options.on_answer; observer && !context_.is_forwarded) {
+    if (const auto& observer = state_->options.on_response; observer && !context_.is_forwarded) {
       observer(method_, charged ? base::Code::ok : charged.error().code,
-               std::chrono::steady_clock::now() - began_at_);
+               std::chrono::steady_clock::now() - started_at_);
     }
     done(std::move(charged));
   }
@@ -133,40 +134,40 @@ void CallBase::answer(base::Result<std::string> result) {
 
 void CallBase::fail(base::Error error) {
   if (node::is_state_broken(error)) {
-    if (!context_.is_forwarded && !method_.stays_here) {
-      hand_over();
+    if (!context_.is_forwarded && !method_.is_node_local) {
+      forward_to_leader();
       return;
     }
     if (method_.is_write && has_proposed_) {
       error.outcome = base::Outcome::unknown;
     }
   }
-  answer(std::unexpected(std::move(error)));
+  complete(std::unexpected(std::move(error)));
 }
 
-node::CallToLeader CallBase::for_leader() {
-  Again again = encode_again(request_id_);
+node::CallToLeader CallBase::make_leader_call() {
+  ReencodedRequest reencoded = reencode_request(request_id_);
   return {.call = {.method = std::string(method_.service) + "/" + std::string(method_.name),
-                   .request = base::Payload(std::move(again.bytes)),
+                   .request = base::Payload(std::move(reencoded.bytes)),
                    .authorization = context_.authorization,
                    .address = context_.address,
                    .user_agent = context_.user_agent,
                    .is_operator = context_.is_operator},
           .deadline = deadline_,
           .is_write = method_.is_write,
-          .is_repeatable = !method_.is_write || again.has_request_id,
+          .is_idempotent = !method_.is_write || reencoded.has_request_id,
           .may_have_happened = has_proposed_};
 }
 
 // Forwarding is safe even if this node has already proposed the command. The leader's attempt has the same
 // request id, so the write takes effect only once.
-void CallBase::hand_over() {
-  node().call_leader(for_leader(), [self = shared_from_this()](base::Result<std::string> result) {
-    self->post([self, result = std::move(result)]() mutable { self->answer(std::move(result)); });
+void CallBase::forward_to_leader() {
+  node().call_leader(make_leader_call(), [self = shared_from_this()](base::Result<std::string> result) {
+    self->post([self, result = std::move(result)]() mutable { self->complete(std::move(result)); });
   });
 }
 
-void CallBase::reply(const google::protobuf::Message& response) { answer(response.SerializeAsString()); }
+void CallBase::reply(const google::protobuf::Message& response) { complete(response.SerializeAsString()); }
 
 void CallBase::post(std::move_only_function<void()> task) {
   if (context_.executor) {

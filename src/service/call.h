@@ -28,13 +28,14 @@ namespace parley::service {
 
 // Applies the limits of docs/api.md to the client's deadline. The default is 10 s after `now`, and the
 // maximum is 60 s after `now`. A deadline in the past is returned unchanged.
-[[nodiscard]] node::Deadline bounded_deadline(const std::optional<node::Deadline>& wanted,
+[[nodiscard]] node::Deadline bounded_deadline(const std::optional<node::Deadline>& requested,
                                               std::chrono::steady_clock::time_point now);
-[[nodiscard]] node::Deadline bounded_deadline(const std::optional<node::Deadline>& wanted);
+[[nodiscard]] node::Deadline bounded_deadline(const std::optional<node::Deadline>& requested);
 
 // Parses a client's request. Fails if the request is too large, is not valid protobuf or contains invalid
 // UTF-8.
-[[nodiscard]] base::Result<void> parse(std::string_view bytes, google::protobuf::Message& into);
+[[nodiscard]] base::Result<void> parse_request(std::string_view bytes,
+                                               google::protobuf::Message& parsed_request);
 
 // The part of Call that does not depend on the request and response types.
 class CallBase : public std::enable_shared_from_this<CallBase> {
@@ -54,7 +55,7 @@ class CallBase : public std::enable_shared_from_this<CallBase> {
   [[nodiscard]] bool is_forwarded() const { return context_.is_forwarded; }
   [[nodiscard]] chat::Origin origin() const { return origin_of(context_.address, context_.user_agent); }
   // Returns this call in the form in which it is forwarded to the leader.
-  [[nodiscard]] node::CallToLeader for_leader();
+  [[nodiscard]] node::CallToLeader make_leader_call();
 
   // Ends the call with `error`. If the error means that this node's state is unusable, the call is instead
   // forwarded to the leader where possible (rule 16). In both cases, the handler must not use the call
@@ -62,13 +63,13 @@ class CallBase : public std::enable_shared_from_this<CallBase> {
   void fail(base::Error error);
 
   // Returns the error for a command whose verdict is not `done`, with a message that fits this request.
-  [[nodiscard]] virtual base::Error refusal(const chat::CommandResult& result) const = 0;
+  [[nodiscard]] virtual base::Error error_for_verdict(const chat::CommandResult& result) const = 0;
 
   // Records the request id that this node generated for the call. If the call is forwarded, it carries the
   // same id, so that the write cannot take effect twice.
-  void note_request_id(const base::RequestId& id) { request_id_ = id; }
+  void record_request_id(const base::RequestId& id) { request_id_ = id; }
   // Records that a command has been proposed, so the write may take effect even if the call fails.
-  void note_proposed() { has_proposed_ = true; }
+  void mark_proposed() { has_proposed_ = true; }
 
   // Runs `task` on the call's executor, or immediately if the call has no executor.
   void post(std::move_only_function<void()> task);
@@ -77,27 +78,28 @@ class CallBase : public std::enable_shared_from_this<CallBase> {
   void reply(const google::protobuf::Message& response);
   [[nodiscard]] google::protobuf::Arena& arena() { return arena_; }
   // The request, serialized again for forwarding. `has_request_id` is true if the write is safe to repeat.
-  struct Again {
+  struct ReencodedRequest {
     std::string bytes;
     bool has_request_id = false;
   };
   // Serializes the request, after setting its request id to `request_id` if the client sent none.
-  [[nodiscard]] virtual Again encode_again(const std::optional<base::RequestId>& request_id) = 0;
+  [[nodiscard]] virtual ReencodedRequest reencode_request(
+      const std::optional<base::RequestId>& request_id) = 0;
 
  private:
-  void hand_over();
+  void forward_to_leader();
   // Charges the response to the response budget. A read whose response does not fit fails with OVERLOADED.
   // The response to a write is always kept, because the write has already taken effect.
-  [[nodiscard]] base::Result<Answer> charge(base::Result<std::string> result) const;
+  [[nodiscard]] base::Result<EncodedResponse> charge_response(base::Result<std::string> result) const;
 
   std::shared_ptr<Service::State> state_;
   const MethodInfo& method_;
   CallContext context_;
   ReplyCallback done_;
   node::Deadline deadline_;
-  const std::chrono::steady_clock::time_point began_at_ = std::chrono::steady_clock::now();
+  const std::chrono::steady_clock::time_point started_at_ = std::chrono::steady_clock::now();
   // Passes `result` to the client's callback, and removes the call from the in-flight counts.
-  void answer(base::Result<std::string> result);
+  void complete(base::Result<std::string> result);
 
   std::size_t request_size_bytes_;
   std::optional<base::RequestId> request_id_;
@@ -121,20 +123,20 @@ class Call : public CallBase {
     succeed();
   }
 
-  [[nodiscard]] base::Error refusal(const chat::CommandResult& result) const override {
+  [[nodiscard]] base::Error error_for_verdict(const chat::CommandResult& result) const override {
     auto error = chat::to_error(result);
     if constexpr (requires { request_->message_ids(); }) {
       if (result.verdict == chat::Verdict::no_such_messages) {
         const auto& ids = request_->message_ids();
-        error.message = none_of({ids.data(), static_cast<std::size_t>(ids.size())},
-                                std::is_same_v<Request, v1::MarkReadRequest>);
+        error.message = describe_missing_messages({ids.data(), static_cast<std::size_t>(ids.size())},
+                                                  std::is_same_v<Request, v1::MarkReadRequest>);
       }
     }
     return error;
   }
 
  protected:
-  [[nodiscard]] Again encode_again(const std::optional<base::RequestId>& request_id) override {
+  [[nodiscard]] ReencodedRequest reencode_request(const std::optional<base::RequestId>& request_id) override {
     bool has_request_id = false;
     if constexpr (requires { request_->set_request_id(std::string()); }) {
       if (request_->request_id().empty() && request_id) {

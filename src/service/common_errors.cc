@@ -24,7 +24,7 @@ base::Error stream_too_slow() {
   return error;
 }
 
-std::string none_of(std::span<const std::uint64_t> message_ids, bool received) {
+std::string describe_missing_messages(std::span<const std::uint64_t> message_ids, bool received) {
   constexpr std::size_t kMaxShown = 10;
   std::string text = received ? "You received none of these messages: " : "You have none of these messages: ";
   const auto shown = message_ids.first(std::min(message_ids.size(), kMaxShown));

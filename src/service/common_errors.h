@@ -20,6 +20,7 @@ namespace parley::service {
 [[nodiscard]] base::Error stream_too_slow();
 
 // Returns a message such as "You received none of these messages: 6, 7". Lists at most the first ten ids.
-[[nodiscard]] std::string none_of(std::span<const std::uint64_t> message_ids, bool received);
+[[nodiscard]] std::string describe_missing_messages(std::span<const std::uint64_t> message_ids,
+                                                    bool received);
 
 }  // namespace parley::service

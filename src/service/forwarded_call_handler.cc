@@ -5,13 +5,13 @@
 
 namespace parley::service {
 
-void PeerCalls::on_call(node::ApiCall call, node::Deadline deadline, node::ApiCallback done) {
+void ForwardedCallHandler::on_call(node::ApiCall call, node::Deadline deadline, node::ApiCallback done) {
   const std::string_view path = call.method;
   const auto slash = path.find('/');
   const auto method = slash == std::string_view::npos
                           ? std::nullopt
                           : find_method(path.substr(0, slash), path.substr(slash + 1));
-  if (!method || info(*method).kind != MethodKind::unary || info(*method).stays_here) {
+  if (!method || info(*method).kind != MethodKind::unary || info(*method).is_node_local) {
     done(std::unexpected(base::refused(base::Code::unimplemented, "UNKNOWN_METHOD",
                                        "The leader does not know " + call.method +
                                            ", or answers it for "
@@ -20,14 +20,14 @@ void PeerCalls::on_call(node::ApiCall call, node::Deadline deadline, node::ApiCa
   }
   // An admin operation counts as the operator's, because the forwarding node accepts it only on its admin
   // socket.
-  begin_call(state_, *method, call.request.view(),
-             {.authorization = std::move(call.authorization),
-              .deadline = deadline,
-              .is_forwarded = true,
-              .is_operator = info(*method).is_order || call.is_operator,
-              .address = std::move(call.address),
-              .user_agent = std::move(call.user_agent)},
-             std::move(done));
+  dispatch_call(state_, *method, call.request.view(),
+                {.authorization = std::move(call.authorization),
+                 .deadline = deadline,
+                 .is_forwarded = true,
+                 .is_operator = info(*method).is_admin_operation || call.is_operator,
+                 .address = std::move(call.address),
+                 .user_agent = std::move(call.user_agent)},
+                std::move(done));
 }
 
 }  // namespace parley::service

@@ -13,9 +13,9 @@
 
 namespace parley::service {
 
-class PeerCalls : public node::ApiHandler {
+class ForwardedCallHandler : public node::ApiHandler {
  public:
-  explicit PeerCalls(std::shared_ptr<Service::State> state) : state_(std::move(state)) {}
+  explicit ForwardedCallHandler(std::shared_ptr<Service::State> state) : state_(std::move(state)) {}
   void on_call(node::ApiCall call, node::Deadline deadline, node::ApiCallback done) override;
 
  private:
@@ -24,7 +24,7 @@ class PeerCalls : public node::ApiHandler {
 
 // Checks the load limits and runs the method's handler. Defined in service.cc, where Service::call() also
 // uses it.
-void begin_call(const std::shared_ptr<Service::State>& state, MethodId method, std::string_view request,
-                CallContext context, ReplyCallback done);
+void dispatch_call(const std::shared_ptr<Service::State>& state, MethodId method, std::string_view request,
+                   CallContext context, ReplyCallback done);
 
 }  // namespace parley::service

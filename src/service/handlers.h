@@ -40,8 +40,8 @@ void reset_password(const CallPtr<v1::ResetPasswordRequest, v1::ResetPasswordRes
 void send_message(const CallPtr<v1::SendMessageRequest, v1::SendMessageResponse>& call);
 // Validates `request` and returns its command, without the request key and the principal. `prefix` is put
 // before the field name in an error.
-[[nodiscard]] base::Result<chat::SendMessage> check_send(const v1::SendMessageRequest& request,
-                                                         const std::string& prefix);
+[[nodiscard]] base::Result<chat::SendMessage> check_send_request(const v1::SendMessageRequest& request,
+                                                                 const std::string& prefix);
 // Defined in batch_send_handler.cc.
 void send_messages(const CallPtr<v1::SendMessagesRequest, v1::SendMessagesResponse>& call);
 // Defined in message_handlers.cc.

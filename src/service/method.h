@@ -21,12 +21,12 @@ struct MethodInfo {
   // A write may have taken effect despite an error, unless the error says that it was refused.
   bool is_write = false;
   // Only the node that was called can serve this method, so the call is never forwarded.
-  bool stays_here = false;
+  bool is_node_local = false;
   // The method is accepted only on the admin socket, where the operator needs no token.
-  bool is_order = false;
+  bool is_admin_operation = false;
   // The method concerns accounts or their administration, so the origin of a call matters: whether it came
   // over the admin socket and, for a write, the client's address and user agent.
-  bool is_of_access = false;
+  bool is_account_related = false;
 };
 
 // A method's index in methods(), counted from 1.

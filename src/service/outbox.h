@@ -29,11 +29,11 @@ class Outbox : public ReplyStream {
   // Several streams may share those bytes, so the encoder charges them to the budget, and each outbox charges
   // only its own overhead. Must be called before the first send().
   using Encoded = std::shared_ptr<const std::string>;
-  using Encoder = std::function<Encoded(std::string message, AnswerBudget* budget)>;
+  using Encoder = std::function<Encoded(std::string message, ResponseBudget* budget)>;
   void use_encoder(Encoder encoder) { encoder_ = std::move(encoder); }
 
   // Must be called before the first send().
-  void use_budget(std::shared_ptr<AnswerBudget> budget) override { budget_ = std::move(budget); }
+  void use_budget(std::shared_ptr<ResponseBudget> budget) override { budget_ = std::move(budget); }
 
   [[nodiscard]] bool send(std::string message) override {
     const std::size_t size_bytes = message.size();
@@ -41,12 +41,12 @@ class Outbox : public ReplyStream {
     const std::size_t shared_bytes = encoded ? encoded->size() : 0;
     {
       const std::scoped_lock lock(mutex_);
-      if (closed_ || end_ || messages_.size() >= max_messages_ ||
+      if (closed_ || end_status_ || messages_.size() >= max_messages_ ||
           size_bytes_ + size_bytes > max_size_bytes_) {
         return false;
       }
       auto charge =
-          budget_ ? budget_->charge_queued(message.size(), held_bytes_ + shared_bytes) : AnswerCharge();
+          budget_ ? budget_->try_charge_queued(message.size(), held_bytes_ + shared_bytes) : ResponseCharge();
       if (!charge) {
         return false;
       }
@@ -67,14 +67,14 @@ class Outbox : public ReplyStream {
 
   // Only the first status counts. If the transport ends the stream, the next send() fails and the service
   // reports a slow client, which must not replace the real cause.
-  void finish(const base::Error& why) override {
+  void finish(const base::Error& status) override {
     {
       const std::scoped_lock lock(mutex_);
-      if (end_) {
+      if (end_status_) {
         return;
       }
-      end_ = why;
-      if (why.code == base::Code::resource_exhausted) {
+      end_status_ = status;
+      if (status.code == base::Code::resource_exhausted) {
         clear();  // The client is not reading, so free the queued responses.
       }
     }
@@ -83,10 +83,10 @@ class Outbox : public ReplyStream {
 
   // Ends the stream and discards the queue. The transport calls this if it cannot write the response that
   // next() returned last, because sending later responses would leave a gap.
-  void cut_off(const base::Error& why) {
+  void cut_off(const base::Error& status) {
     {
       const std::scoped_lock lock(mutex_);
-      end_ = why;
+      end_status_ = status;
       clear();
     }
     wake_once();
@@ -94,16 +94,16 @@ class Outbox : public ReplyStream {
 
   // The result of next(). If neither `message` nor `end` is set, the transport waits for the next wake-up.
   struct Next {
-    std::optional<Answer> message;  // Keep its charge until the bytes have been written.
-    Encoded encoded;                // With an encoder, this replaces the message's bytes.
-    bool more = false;
+    std::optional<EncodedResponse> message;  // Keep its charge until the bytes have been written.
+    Encoded encoded;                         // With an encoder, this replaces the message's bytes.
+    bool has_more = false;
     bool is_ending = false;          // No further responses will be queued.
     std::optional<base::Error> end;  // The final status, set once the queue is empty.
   };
   [[nodiscard]] Next next() {
     const std::scoped_lock lock(mutex_);
     Next next;
-    next.is_ending = end_.has_value();
+    next.is_ending = end_status_.has_value();
     if (!messages_.empty()) {
       Queued& first = messages_.front();
       next.message = std::move(first.message);
@@ -111,9 +111,9 @@ class Outbox : public ReplyStream {
       size_bytes_ -= first.size_bytes;
       held_bytes_ -= first.held_bytes;
       messages_.pop_front();
-      next.more = !messages_.empty();
+      next.has_more = !messages_.empty();
     } else {
-      next.end = end_;
+      next.end = end_status_;
     }
     return next;
   }
@@ -121,16 +121,16 @@ class Outbox : public ReplyStream {
   // Returns true if no further responses will be queued. The queue may still hold earlier ones.
   [[nodiscard]] bool has_ended() {
     const std::scoped_lock lock(mutex_);
-    return end_.has_value();
+    return end_status_.has_value();
   }
 
   // Returns true if the stream was ended because its client reads too slowly.
   [[nodiscard]] bool is_cut_off() {
     const std::scoped_lock lock(mutex_);
-    return end_ && end_->code == base::Code::resource_exhausted;
+    return end_status_ && end_status_->code == base::Code::resource_exhausted;
   }
 
-  void awake() {
+  void acknowledge_wake() {
     const std::scoped_lock lock(mutex_);
     wake_is_posted_ = false;
   }
@@ -144,7 +144,7 @@ class Outbox : public ReplyStream {
 
  private:
   struct Queued {
-    Answer message;
+    EncodedResponse message;
     Encoded encoded;
     std::size_t size_bytes = 0;  // The size before encoding.
     std::size_t held_bytes = 0;  // The memory in use, including the shared encoded bytes.
@@ -171,12 +171,12 @@ class Outbox : public ReplyStream {
   const std::size_t max_size_bytes_;
   const std::function<void()> wake_;
   Encoder encoder_;
-  std::shared_ptr<AnswerBudget> budget_;
+  std::shared_ptr<ResponseBudget> budget_;
   std::mutex mutex_;
   std::list<Queued> messages_;  // Not a deque: most outboxes are empty, and an empty deque takes 600 bytes.
   std::size_t size_bytes_ = 0;
   std::size_t held_bytes_ = 0;
-  std::optional<base::Error> end_;
+  std::optional<base::Error> end_status_;
   bool wake_is_posted_ = false;
   bool closed_ = false;
 };

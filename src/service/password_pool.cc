@@ -64,26 +64,26 @@ std::optional<Argon2id> parse_argon2id(const std::string& text) {
 // Returns whether `password` matches the hash in `text`, or nullopt if there is not enough memory to check.
 // The hash is recomputed and compared here, because crypto_pwhash_str_verify() reports a mismatch and a
 // failed allocation with the same result and errno.
-std::optional<bool> matches(const std::string& text, std::string_view password) {
+std::optional<bool> password_matches(const std::string& text, std::string_view password) {
   const auto parts = parse_argon2id(text);
   if (!parts) {
     return false;
   }
-  std::array<unsigned char, kHash_bytes> made{};
-  if (crypto_pwhash(made.data(), made.size(), password.data(), password.size(), parts->salt.data(),
+  std::array<unsigned char, kHash_bytes> computed{};
+  if (crypto_pwhash(computed.data(), computed.size(), password.data(), password.size(), parts->salt.data(),
                     parts->cost.passes, parts->cost.memory_size_bytes, crypto_pwhash_ALG_ARGON2ID13) != 0) {
     return std::nullopt;
   }
-  return sodium_memcmp(made.data(), parts->hash.data(), made.size()) == 0;
+  return sodium_memcmp(computed.data(), parts->hash.data(), computed.size()) == 0;
 }
 
-base::Error no_memory() {
+base::Error out_of_memory_error() {
   return base::refused(base::Code::resource_exhausted, "OUT_OF_MEMORY",
                        "This node is out of memory; try again, or use another node.");
 }
 
-base::Error stopped() {
-  return base::refused(base::NodeTrouble::shutting_down, "This node is shutting down; try another one.");
+base::Error pool_stopped_error() {
+  return base::refused(base::NodeProblem::shutting_down, "This node is shutting down; try another one.");
 }
 
 }  // namespace
@@ -93,8 +93,8 @@ PasswordPool::PasswordPool(const PasswordCost& cost, std::size_t threads, std::s
   base::ensure(sodium_init() >= 0, "libsodium starts");
   std::array<char, 32> random{};
   randombytes_buf(random.data(), random.size());
-  nobodys_hash_ = argon2id({random.data(), random.size()}, cost_);
-  base::ensure(!nobodys_hash_.empty(), "one password fits into memory at start");
+  dummy_hash_ = argon2id({random.data(), random.size()}, cost_);
+  base::ensure(!dummy_hash_.empty(), "one password fits into memory at start");
   for (std::size_t i = 0; i < std::max<std::size_t>(threads, 1); ++i) {
     threads_.emplace_back([this] { run(); });
   }
@@ -115,13 +115,14 @@ void PasswordPool::stop() {
   }
 }
 
-void PasswordPool::hash(std::string password, Asker asker, node::Deadline deadline, Hashed done) {
-  submit(Job{{}, std::move(password), std::move(asker), deadline, std::move(done), {}});
+void PasswordPool::hash(std::string password, Requester requester, node::Deadline deadline,
+                        HashCallback done) {
+  submit(Job{{}, std::move(password), std::move(requester), deadline, std::move(done), {}});
 }
 
-void PasswordPool::verify(std::string hash, std::string password, Asker asker, node::Deadline deadline,
-                          Verified done) {
-  submit(Job{std::move(hash), std::move(password), std::move(asker), deadline, {}, std::move(done)});
+void PasswordPool::verify(std::string hash, std::string password, Requester requester,
+                          node::Deadline deadline, VerifyCallback done) {
+  submit(Job{std::move(hash), std::move(password), std::move(requester), deadline, {}, std::move(done)});
 }
 
 void PasswordPool::submit(Job job) {
@@ -131,9 +132,9 @@ void PasswordPool::submit(Job job) {
       has_job_.notify_one();
       return;
     }
-    job = take(Suspect::most);
+    job = take_job(Suspicion::most);
   }
-  base::Error error = stopped();
+  base::Error error = pool_stopped_error();
   if (!stopping_) {
     error = base::refused(base::Code::resource_exhausted, "TOO_MANY_PASSWORDS",
                           "Too many people are logging in at this node; try again.");
@@ -141,71 +142,75 @@ void PasswordPool::submit(Job job) {
         last_job_ms_ * static_cast<std::int64_t>(max_waiting_) / static_cast<std::int64_t>(threads_.size());
     error.retry_after_ms = static_cast<std::uint32_t>(std::clamp<std::int64_t>(wait_ms / 2, 50, 10'000));
   }
-  if (job.hashed) {
-    job.hashed(std::unexpected(std::move(error)));
+  if (job.on_hashed) {
+    job.on_hashed(std::unexpected(std::move(error)));
   } else {
-    job.verified(std::unexpected(std::move(error)));
+    job.on_verified(std::unexpected(std::move(error)));
   }
 }
 
-PasswordPool::Job PasswordPool::take(Suspect which) {
+PasswordPool::Job PasswordPool::take_job(Suspicion which) {
   std::map<std::string_view, std::size_t> waiting;
   for (const Job& job : jobs_) {
-    ++waiting[job.asker.network];
+    ++waiting[job.requester.network];
   }
-  const auto rank = [&waiting](const Job& job) { return job.asker.suspicion + waiting[job.asker.network]; };
+  const auto rank = [&waiting](const Job& job) {
+    return job.requester.suspicion + waiting[job.requester.network];
+  };
   auto newest_first = std::views::reverse(jobs_);
   // Among equally ranked requesters, the one with the newest job runs first. A real user then does not wait
   // behind a burst of attackers who have no failed logins yet.
   const auto chosen =
-      which == Suspect::least
-          ? std::ranges::find(jobs_, std::ranges::min_element(newest_first, {}, rank)->asker, &Job::asker)
+      which == Suspicion::least
+          ? std::ranges::find(jobs_, std::ranges::min_element(newest_first, {}, rank)->requester,
+                              &Job::requester)
           : std::prev(std::ranges::max_element(newest_first, {}, rank).base());
   Job job = std::move(*chosen);
   jobs_.erase(chosen);
   return job;
 }
 
-std::optional<PasswordPool::Job> PasswordPool::next() {
+std::optional<PasswordPool::Job> PasswordPool::wait_for_job() {
   std::unique_lock lock(mutex_);
   has_job_.wait(lock, [this] { return stopping_ || !jobs_.empty(); });
-  return jobs_.empty() ? std::nullopt : std::optional(take(Suspect::least));
+  return jobs_.empty() ? std::nullopt : std::optional(take_job(Suspicion::least));
 }
 
 void PasswordPool::run() {
-  while (auto job = next()) {
-    work(*job);
+  while (auto job = wait_for_job()) {
+    run_job(*job);
     sodium_memzero(job->password.data(), job->password.size());
   }
 }
 
-void PasswordPool::work(Job& job) {
+void PasswordPool::run_job(Job& job) {
   const auto begin = std::chrono::steady_clock::now();
   std::optional<base::Error> failed;
   if (stopping_) {
-    failed = stopped();
+    failed = pool_stopped_error();
   } else if (begin >= job.deadline) {
     failed = base::refused(base::Code::deadline_exceeded, "DEADLINE_EXCEEDED",
                            "This node was too busy to check the password in time; try again.");
   }
-  if (job.verified) {
+  if (job.on_verified) {
     if (failed) {
-      job.verified(std::unexpected(*std::move(failed)));
+      job.on_verified(std::unexpected(*std::move(failed)));
       return;
     }
-    const std::string& hash = job.hash.empty() ? nobodys_hash_ : job.hash;
-    const auto same = matches(hash, job.password);
-    job.verified(same ? base::Result<bool>(*same && !job.hash.empty()) : std::unexpected(no_memory()));
+    const std::string& hash = job.hash.empty() ? dummy_hash_ : job.hash;
+    const auto is_match = password_matches(hash, job.password);
+    job.on_verified(is_match ? base::Result<bool>(*is_match && !job.hash.empty())
+                             : std::unexpected(out_of_memory_error()));
   } else {
     std::string hash = failed ? std::string() : argon2id(job.password, cost_);
     if (!failed && hash.empty()) {
-      failed = no_memory();
+      failed = out_of_memory_error();
     }
-    job.hashed(failed ? base::Result<std::string>(std::unexpected(*std::move(failed))) : std::move(hash));
+    job.on_hashed(failed ? base::Result<std::string>(std::unexpected(*std::move(failed))) : std::move(hash));
   }
-  const auto taken =
+  const auto elapsed =
       std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now() - begin);
-  last_job_ms_ = std::max<std::int64_t>(taken.count(), 1);
+  last_job_ms_ = std::max<std::int64_t>(elapsed.count(), 1);
 }
 
 }  // namespace parley::service

@@ -23,12 +23,12 @@
 namespace parley::service {
 
 // The client for which a job runs. It determines the job's priority.
-struct Asker {
+struct Requester {
   std::string network;
   // Grows with the network's recent failed logins. The pool adds one for each waiting job from the same
   // network.
   std::size_t suspicion = 1;
-  bool operator==(const Asker&) const = default;
+  bool operator==(const Requester&) const = default;
 };
 
 class PasswordPool {
@@ -38,14 +38,15 @@ class PasswordPool {
   PasswordPool(const PasswordPool&) = delete;
   PasswordPool& operator=(const PasswordPool&) = delete;
 
-  using Hashed = std::move_only_function<void(base::Result<std::string>)>;
-  using Verified = std::move_only_function<void(base::Result<bool>)>;
+  using HashCallback = std::move_only_function<void(base::Result<std::string>)>;
+  using VerifyCallback = std::move_only_function<void(base::Result<bool>)>;
 
   // Hashes `password`, and passes the result to `done` in libsodium's argon2id string format.
-  void hash(std::string password, Asker asker, node::Deadline deadline, Hashed done);
+  void hash(std::string password, Requester requester, node::Deadline deadline, HashCallback done);
   // Checks whether `password` matches `hash`. Pass an empty `hash` for an account that does not exist. That
   // check always fails but takes the usual time, so timing does not reveal which accounts exist.
-  void verify(std::string hash, std::string password, Asker asker, node::Deadline deadline, Verified done);
+  void verify(std::string hash, std::string password, Requester requester, node::Deadline deadline,
+              VerifyCallback done);
 
   // Fails all waiting and future jobs with UNAVAILABLE, and joins the threads.
   void stop();
@@ -54,23 +55,23 @@ class PasswordPool {
   struct Job {
     std::string hash;  // Used only for a verification.
     std::string password;
-    Asker asker;
+    Requester requester;
     node::Deadline deadline;
-    Hashed hashed;  // Exactly one of the two callbacks is set.
-    Verified verified;
+    HashCallback on_hashed;  // Exactly one of the two callbacks is set.
+    VerifyCallback on_verified;
   };
   void submit(Job job);
   // Blocks until a job is available. Returns nullopt once the pool is stopped and the queue is empty.
-  [[nodiscard]] std::optional<Job> next();
-  enum class Suspect : bool { least, most };
+  [[nodiscard]] std::optional<Job> wait_for_job();
+  enum class Suspicion : bool { least, most };
   // Removes the least or the most suspicious job from the queue. The jobs of one requester run in order of
   // arrival. The caller must hold mutex_.
-  [[nodiscard]] Job take(Suspect which);
+  [[nodiscard]] Job take_job(Suspicion which);
   void run();
-  void work(Job& job);
+  void run_job(Job& job);
 
   const PasswordCost cost_;
-  std::string nobodys_hash_;  // The hash of a random password. It stands in for a missing account's hash.
+  std::string dummy_hash_;  // The hash of a random password. It stands in for a missing account's hash.
   const std::size_t max_waiting_;
   std::mutex mutex_;
   std::condition_variable has_job_;

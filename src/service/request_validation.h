@@ -20,17 +20,17 @@ namespace parley::service {
 // Returns the error of the first result that has one, or nullopt if all succeeded.
 [[nodiscard]] std::optional<base::Error> first_error(const auto&... results) {
   std::optional<base::Error> error;
-  const auto look = [&error](const auto& result) {
+  const auto keep_first = [&error](const auto& result) {
     if (!error && !result) {
       error = result.error();
     }
   };
-  (look(results), ...);
+  (keep_first(results), ...);
   return error;
 }
 
 // If any of `results` is an error, fails the call with the first error and returns true.
-[[nodiscard]] bool refused_any(CallBase& call, const auto&... results) {
+[[nodiscard]] bool fail_if_error(CallBase& call, const auto&... results) {
   if ((results.has_value() && ...)) {
     return false;
   }
@@ -40,14 +40,14 @@ namespace parley::service {
 
 // Converts an optional protobuf field, given as its has_...() flag and its value, to std::optional.
 template <class T>
-[[nodiscard]] std::optional<T> given(bool is_there, T value) {
-  return is_there ? std::optional(std::move(value)) : std::nullopt;
+[[nodiscard]] std::optional<T> optional_if(bool is_present, T value) {
+  return is_present ? std::optional(std::move(value)) : std::nullopt;
 }
 
 // Returns `command` with its content digest set. The digest detects a request id that is reused for other
 // content.
 template <class Command>
-[[nodiscard]] chat::Command sealed(Command command) {
+[[nodiscard]] chat::Command with_content_digest(Command command) {
   chat::Command result(std::move(command));
   std::get<Command>(result).request.content_digest = chat::content_digest(result);
   return result;
@@ -67,18 +67,19 @@ template <class Command>
 }
 
 // Validates a reference to an account, which consists of its name and optionally its id.
-[[nodiscard]] inline base::Result<chat::Whom> check_whom(const std::string& name, std::uint64_t account_id) {
+[[nodiscard]] inline base::Result<chat::AccountRef> check_account_reference(const std::string& name,
+                                                                            std::uint64_t account_id) {
   auto folded = chat::check_name(name);
   if (const auto id = check_id("account_id", account_id); !folded || !id) {
     return std::unexpected(folded ? id.error() : folded.error());
   }
-  return chat::Whom{*std::move(folded), chat::AccountId(account_id)};
+  return chat::AccountRef{*std::move(folded), chat::AccountId(account_id)};
 }
 
 // Returns an INVALID_VALUE error with the message "<field> must be <allowed>", unless `is_valid` is true.
-[[nodiscard]] inline base::Result<void> check_that(bool holds, const std::string& field,
-                                                   std::string_view allowed) {
-  if (holds) {
+[[nodiscard]] inline base::Result<void> check_field(bool is_valid, const std::string& field,
+                                                    std::string_view allowed) {
+  if (is_valid) {
     return {};
   }
   auto error = base::refused(base::Code::invalid_argument, "INVALID_VALUE",

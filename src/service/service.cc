@@ -27,12 +27,12 @@ void run_unary(const StatePtr& state, const MethodInfo& method, std::string_view
                ReplyCallback done) {
   auto call = std::make_shared<Call<Request, Response>>(state, method, std::move(context), std::move(done),
                                                         bytes.size());
-  if (auto parsed = parse(bytes, call->request()); !parsed) {
+  if (auto parsed = parse_request(bytes, call->request()); !parsed) {
     call->fail(std::move(parsed).error());
   } else if (call->deadline() <= std::chrono::steady_clock::now()) {
     call->fail(base::refused(base::Code::deadline_exceeded, "DEADLINE_EXCEEDED",
                              "The request arrived after its deadline."));
-  } else if (method.is_order && !call->is_operator()) {
+  } else if (method.is_admin_operation && !call->is_operator()) {
     call->fail(admin_only(method.name));
   } else {
     Handler(call);
@@ -42,7 +42,7 @@ void run_unary(const StatePtr& state, const MethodInfo& method, std::string_view
 template <class Request, void (*Handler)(const std::shared_ptr<Stream>&, const Request&)>
 void run_stream(const std::shared_ptr<Stream>& stream, std::string_view bytes) {
   Request request;
-  if (auto parsed = parse(bytes, request); !parsed) {
+  if (auto parsed = parse_request(bytes, request); !parsed) {
     stream->finish(parsed.error());
   } else {
     Handler(stream, request);
@@ -50,7 +50,7 @@ void run_stream(const std::shared_ptr<Stream>& stream, std::string_view bytes) {
 }
 
 // One row of the method table. Either `unary` or `stream` is set.
-struct Entry {
+struct MethodEntry {
   MethodInfo info;
   UnaryEntry unary = nullptr;
   StreamEntry stream = nullptr;
@@ -79,7 +79,7 @@ constexpr std::string_view kRooms = "parley.v1.RoomService";
 constexpr std::string_view kFiles = "parley.v1.FileService";
 
 template <auto Handler>
-constexpr Entry unary(std::string_view service, std::string_view name, bool is_write) {
+constexpr MethodEntry unary(std::string_view service, std::string_view name, bool is_write) {
   using Types = UnaryTypes<decltype(Handler)>;
   return {{service, name, MethodKind::unary, is_write, service == kCluster, false,
            service == kAccounts || service == kAdmins || name == "GetFileLimits"},
@@ -90,15 +90,15 @@ constexpr Entry unary(std::string_view service, std::string_view name, bool is_w
 // Builds the table row of an admin operation. Unlike the other methods of ClusterService, an admin operation
 // is not node-local: any node accepts it, and the leader executes it.
 template <auto Handler>
-constexpr Entry order(std::string_view name) {
-  Entry entry = unary<Handler>(kCluster, name, true);
-  entry.info.stays_here = false;
-  entry.info.is_order = true;
+constexpr MethodEntry admin_operation(std::string_view name) {
+  MethodEntry entry = unary<Handler>(kCluster, name, true);
+  entry.info.is_node_local = false;
+  entry.info.is_admin_operation = true;
   return entry;
 }
 
 template <auto Handler>
-constexpr Entry stream(std::string_view service, std::string_view name) {
+constexpr MethodEntry stream(std::string_view service, std::string_view name) {
   return {{service, name, MethodKind::server_stream, false, true},
           nullptr,
           &run_stream<typename StreamTypes<decltype(Handler)>::Request, Handler>};
@@ -107,7 +107,7 @@ constexpr Entry stream(std::string_view service, std::string_view name) {
 constexpr bool kWrites = true;
 constexpr bool kReads = false;
 
-constexpr std::array kEntries = {
+constexpr std::array kMethodTable = {
     unary<&create_account>(kAccounts, "CreateAccount", kWrites),
     unary<&log_in>(kAccounts, "LogIn", kWrites),
     unary<&log_out>(kAccounts, "LogOut", kWrites),
@@ -139,13 +139,13 @@ constexpr std::array kEntries = {
     unary<&search_messages>(kMessages, "SearchMessages", kReads),
     unary<&get_status>(kCluster, "GetStatus", kReads),
     stream<&watch_status>(kCluster, "WatchStatus"),
-    order<&add_node>("AddNode"),
-    order<&remove_node>("RemoveNode"),
-    order<&replace_node>("ReplaceNode"),
-    order<&transfer_leadership>("TransferLeadership"),
+    admin_operation<&add_node>("AddNode"),
+    admin_operation<&remove_node>("RemoveNode"),
+    admin_operation<&replace_node>("ReplaceNode"),
+    admin_operation<&transfer_leadership>("TransferLeadership"),
     stream<&backup>(kCluster, "Backup"),
-    order<&verify_nodes>("VerifyNodes"),
-    order<&verify_files>("VerifyFiles"),
+    admin_operation<&verify_nodes>("VerifyNodes"),
+    admin_operation<&verify_files>("VerifyFiles"),
     unary<&set_registration>(kAdmins, "SetRegistration", kWrites),
     unary<&create_invitation>(kAdmins, "CreateInvitation", kWrites),
     unary<&create_reset_link>(kAdmins, "CreateResetLink", kWrites),
@@ -179,15 +179,15 @@ constexpr std::array kEntries = {
     unary<&set_picture>(kFiles, "SetPicture", kWrites),
 };
 
-constexpr auto kInfos = [] {
-  std::array<MethodInfo, kEntries.size()> infos{};
-  std::ranges::transform(kEntries, infos.begin(), &Entry::info);
+constexpr auto kMethodInfos = [] {
+  std::array<MethodInfo, kMethodTable.size()> infos{};
+  std::ranges::transform(kMethodTable, infos.begin(), &MethodEntry::info);
   return infos;
 }();
 
-const Entry& entry(MethodId method) {
-  base::ensure(!method.is_none() && method.value() <= kEntries.size(), "a method that exists");
-  return kEntries.at(method.value() - 1);
+const MethodEntry& entry(MethodId method) {
+  base::ensure(!method.is_none() && method.value() <= kMethodTable.size(), "a method that exists");
+  return kMethodTable.at(method.value() - 1);
 }
 
 class OpenStream : public StreamHandle {
@@ -202,11 +202,11 @@ class OpenStream : public StreamHandle {
 };
 
 // Records the stream so that begin_shutdown() can end it.
-void remember_stream(Service::State& state, const std::shared_ptr<Stream>& stream) {
+void register_stream(Service::State& state, const std::shared_ptr<Stream>& stream) {
   const std::scoped_lock lock(state.streams_mutex);
-  if (state.streams.size() >= state.streams_swept_at) {
+  if (state.streams.size() >= state.sweep_streams_at_size) {
     std::erase_if(state.streams, [](const auto& weak) { return weak.expired(); });
-    state.streams_swept_at = std::max<std::size_t>(64, 2 * state.streams.size());
+    state.sweep_streams_at_size = std::max<std::size_t>(64, 2 * state.streams.size());
   }
   state.streams.push_back(stream);
 }
@@ -214,57 +214,57 @@ void remember_stream(Service::State& state, const std::shared_ptr<Stream>& strea
 }  // namespace
 
 base::Error shutting_down() {
-  return base::refused(base::NodeTrouble::shutting_down, "This node is shutting down; try another one.");
+  return base::refused(base::NodeProblem::shutting_down, "This node is shutting down; try another one.");
 }
 
-base::Error not_founded() {
+base::Error not_bootstrapped() {
   return base::refused(base::Code::unavailable, "NOT_FOUNDED",
                        "This node has no cluster yet; it is waiting for the other nodes.");
 }
 
-std::span<const MethodInfo> methods() { return kInfos; }
+std::span<const MethodInfo> methods() { return kMethodInfos; }
 
 const MethodInfo& info(MethodId method) { return entry(method).info; }
 
 std::optional<MethodId> find_method(std::string_view service, std::string_view name) {
-  const auto found = std::ranges::find_if(kInfos, [&](const MethodInfo& candidate) {
+  const auto found = std::ranges::find_if(kMethodInfos, [&](const MethodInfo& candidate) {
     return candidate.service == service && candidate.name == name;
   });
-  if (found == kInfos.end()) {
+  if (found == kMethodInfos.end()) {
     return std::nullopt;
   }
-  return MethodId(static_cast<std::uint32_t>(found - kInfos.begin() + 1));
+  return MethodId(static_cast<std::uint32_t>(found - kMethodInfos.begin() + 1));
 }
 
 Service::State::State(node::ChatNode& the_node, ServiceOptions the_options)
     : node(the_node),
       options(std::move(the_options)),
-      passwords(options.password_cost, options.password_threads, options.max_waiting_passwords),
-      barrier(std::make_shared<BarrierReads>(the_node)),
-      sessions(options.max_cached_sessions),
-      use(std::make_shared<SessionUse>(the_node, options.look_at_session_every,
-                                       options.max_cached_sessions)) {}
+      password_pool(options.password_cost, options.password_threads, options.max_waiting_passwords),
+      barrier_reads(std::make_shared<BarrierReads>(the_node)),
+      session_cache(options.max_cached_sessions),
+      session_renewer(std::make_shared<SessionRenewer>(the_node, options.session_check_interval,
+                                                       options.max_cached_sessions)) {}
 
 Service::Service(node::ChatNode& node, ServiceOptions options)
     : state_(std::make_shared<State>(node, std::move(options))),
-      peer_calls_(std::make_shared<PeerCalls>(state_)) {
-  node.set_api_handler(peer_calls_);
+      forwarded_call_handler_(std::make_shared<ForwardedCallHandler>(state_)) {
+  node.set_api_handler(forwarded_call_handler_);
 }
 
 Service::~Service() {
-  peer_calls_.reset();
+  forwarded_call_handler_.reset();
   begin_shutdown();
-  state_->ticker.stop();
-  state_->passwords.stop();
+  state_->status_ticker.stop();
+  state_->password_pool.stop();
 }
 
-void begin_call(const StatePtr& state, MethodId method, std::string_view request, CallContext context,
-                ReplyCallback done) {
-  const Entry& target = entry(method);
+void dispatch_call(const StatePtr& state, MethodId method, std::string_view request, CallContext context,
+                   ReplyCallback done) {
+  const MethodEntry& target = entry(method);
   base::ensure(target.unary != nullptr, "a unary method");
   const auto refuse = [&](base::Error error) {
-    if (state->options.on_answer && !context.is_forwarded) {
-      state->options.on_answer(target.info, error.code, std::chrono::nanoseconds(0));
+    if (state->options.on_response && !context.is_forwarded) {
+      state->options.on_response(target.info, error.code, std::chrono::nanoseconds(0));
     }
     done(std::unexpected(std::move(error)));
   };
@@ -274,7 +274,7 @@ void begin_call(const StatePtr& state, MethodId method, std::string_view request
     refuse(shutting_down());
   } else if (state->calls_in_flight >= state->options.max_calls_in_flight ||
              state->request_bytes_in_flight + request.size() > state->options.max_request_bytes_in_flight ||
-             state->answers->is_used_up(target.info.is_write)) {
+             state->response_budget->is_exhausted(target.info.is_write)) {
     refuse(overloaded());
   } else {
     target.unary(state, target.info, request, std::move(context), std::move(done));
@@ -282,17 +282,17 @@ void begin_call(const StatePtr& state, MethodId method, std::string_view request
 }
 
 void Service::call(MethodId method, std::string_view request, CallContext context, ReplyCallback done) {
-  begin_call(state_, method, request, std::move(context), std::move(done));
+  dispatch_call(state_, method, request, std::move(context), std::move(done));
 }
 
 std::unique_ptr<StreamHandle> Service::open(MethodId method, std::string_view request, CallContext context,
                                             std::shared_ptr<ReplyStream> out) {
-  const Entry& target = entry(method);
+  const MethodEntry& target = entry(method);
   base::ensure(target.stream != nullptr, "a server stream");
-  out->use_budget(state_->answers);
+  out->use_budget(state_->response_budget);
   auto stream = std::make_shared<Stream>(state_, std::move(out), std::move(context));
   auto handle = std::make_unique<OpenStream>(stream);
-  remember_stream(*state_, stream);
+  register_stream(*state_, stream);
   if (state_->stopping) {
     stream->finish(shutting_down());
   } else if (state_->open_streams > state_->options.max_streams) {
@@ -308,11 +308,11 @@ std::size_t Service::open_streams() const { return state_->open_streams; }
 ServiceLoad Service::load() const {
   return {.calls_in_flight = state_->calls_in_flight,
           .request_bytes_in_flight = state_->request_bytes_in_flight,
-          .answer_bytes_in_flight = state_->answers->used_bytes(),
+          .response_bytes_in_flight = state_->response_budget->used_bytes(),
           .open_streams = state_->open_streams};
 }
 
-std::shared_ptr<AnswerBudget> Service::answers() const { return state_->answers; }
+std::shared_ptr<ResponseBudget> Service::response_budget() const { return state_->response_budget; }
 
 void Service::begin_shutdown() {
   state_->stopping = true;

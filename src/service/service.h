@@ -48,7 +48,7 @@ struct CallContext {
 
 // Receives the serialized response or the error. It is called once, on any thread. The transport must keep
 // the response's charge until it has written the bytes.
-using ReplyCallback = std::move_only_function<void(base::Result<Answer>)>;
+using ReplyCallback = std::move_only_function<void(base::Result<EncodedResponse>)>;
 
 // The transport's end of a server stream. The service calls it from one thread at a time, and never after
 // finish(). Its methods must not block, and must not destroy the StreamHandle.
@@ -56,13 +56,13 @@ class ReplyStream {
  public:
   virtual ~ReplyStream() = default;
   // Called before any other method. An implementation that can queue much data must charge it to this budget.
-  virtual void use_budget(std::shared_ptr<AnswerBudget> /*budget*/) {}
+  virtual void use_budget(std::shared_ptr<ResponseBudget> /*budget*/) {}
   // Queues a response. Returns false if the queue is full, the client is gone or the transport has ended the
   // stream. The service then calls finish().
   [[nodiscard]] virtual bool send(std::string message) = 0;
   // Returns the number of queued responses, so that a producer that is able to pause can apply backpressure.
   [[nodiscard]] virtual std::size_t waiting_messages() { return 0; }
-  virtual void finish(const base::Error& why) = 0;
+  virtual void finish(const base::Error& status) = 0;
 };
 
 // Keeps a stream open. Destroying the handle ends the stream, and the ReplyStream receives no further calls.
@@ -81,8 +81,8 @@ struct PasswordCost {
 
 // Called for each completed unary call, with its status code and duration. It runs on any thread and must not
 // block.
-using AnswerObserver =
-    std::function<void(const MethodInfo& method, base::Code code, std::chrono::nanoseconds took)>;
+using ResponseObserver =
+    std::function<void(const MethodInfo& method, base::Code code, std::chrono::nanoseconds elapsed)>;
 
 struct ServiceOptions {
   std::string version;  // Reported by GetStatus.
@@ -94,19 +94,19 @@ struct ServiceOptions {
   // Limits the responses and stream messages that clients have not read yet. Beyond this limit, reads fail
   // with RESOURCE_EXHAUSTED and streams are cut off. Completed writes still get their responses, and new
   // writes are accepted until responses to writes alone reach the limit. See ResponseBudget.
-  std::size_t max_answer_bytes_in_flight = 256UL * 1024 * 1024;
+  std::size_t max_response_bytes_in_flight = 256UL * 1024 * 1024;
   std::size_t max_streams = 10'000;
   std::size_t max_cached_sessions = 100'000;
   // How often a session that is in use is checked for whether it needs renewal.
-  std::chrono::milliseconds look_at_session_every = std::chrono::hours(1);
-  AnswerObserver on_answer;  // Optional. Used for metrics.
+  std::chrono::milliseconds session_check_interval = std::chrono::hours(1);
+  ResponseObserver on_response;  // Optional. Used for metrics.
 };
 
 // The work that the service currently has in progress.
 struct ServiceLoad {
   std::size_t calls_in_flight = 0;  // Counts only unary calls.
   std::size_t request_bytes_in_flight = 0;
-  std::size_t answer_bytes_in_flight = 0;
+  std::size_t response_bytes_in_flight = 0;
   std::size_t open_streams = 0;
 };
 
@@ -135,14 +135,14 @@ class Service {
   [[nodiscard]] ServiceLoad load() const;
 
   // Returns the response budget, so that the transport can charge the responses that it generates itself.
-  [[nodiscard]] std::shared_ptr<AnswerBudget> answers() const;
+  [[nodiscard]] std::shared_ptr<ResponseBudget> response_budget() const;
 
   struct State;
 
  private:
   std::shared_ptr<State> state_;
   // The node passes forwarded calls to this handler for as long as the Service keeps it alive.
-  std::shared_ptr<node::ApiHandler> peer_calls_;
+  std::shared_ptr<node::ApiHandler> forwarded_call_handler_;
 };
 
 }  // namespace parley::service

@@ -25,47 +25,47 @@ namespace parley::service {
 class Stream;
 
 struct Service::State {
-  State(node::ChatNode& the_node, ServiceOptions the_options);
+  State(node::ChatNode& chat_node, ServiceOptions service_options);
   // Called when a read snapshot has confirmed a caller's session. Caches the session's account, records the
   // use of the session, and updates `format`.
-  void knows(const chat::SessionHash& session, const chat::SessionInfo& info) {
-    sessions.add(session, info.account);
-    use->used(session, info);
-    has_seen(info.format);
+  void on_session_found(const chat::SessionHash& session, const chat::SessionInfo& info) {
+    session_cache.add(session, info.account);
+    session_renewer->record_use(session, info);
+    observe_format(info.format);
   }
   // Raises `format` to `seen`, if `seen` is newer.
-  void has_seen(chat::StateFormat seen) {
+  void observe_format(chat::StateFormat seen) {
     for (auto known = format.load(); known < seen && !format.compare_exchange_weak(known, seen);) {
     }
   }
 
   node::ChatNode& node;
   const ServiceOptions options;
-  PasswordPool passwords;
-  std::shared_ptr<BarrierReads> barrier;
-  SessionCache sessions;
-  const std::shared_ptr<SessionUse> use;
-  StatusTicker ticker;
-  EventViews event_views;
+  PasswordPool password_pool;
+  std::shared_ptr<BarrierReads> barrier_reads;
+  SessionCache session_cache;
+  const std::shared_ptr<SessionRenewer> session_renewer;
+  StatusTicker status_ticker;
+  EventViewCache event_views;
   RecentCallers recent_callers;
   const std::shared_ptr<ReadThrottle> read_throttle = std::make_shared<ReadThrottle>();
 
   std::atomic<std::size_t> calls_in_flight{0};
   std::atomic<std::size_t> request_bytes_in_flight{0};
   std::atomic<std::size_t> bulk_sends{0};  // SendMessages calls in progress
-  const std::shared_ptr<AnswerBudget> answers =
-      std::make_shared<AnswerBudget>(options.max_answer_bytes_in_flight);
+  const std::shared_ptr<ResponseBudget> response_budget =
+      std::make_shared<ResponseBudget>(options.max_response_bytes_in_flight);
   // The newest state format that any read snapshot has shown.
   std::atomic<chat::StateFormat> format = chat::StateFormat::first;
   std::atomic<bool> stopping{false};
 
   std::mutex streams_mutex;
   std::vector<std::weak_ptr<Stream>> streams;  // Expired entries are removed whenever the list has doubled.
-  std::size_t streams_swept_at = 64;
+  std::size_t sweep_streams_at_size = 64;
   std::atomic<std::size_t> open_streams{0};
 };
 
 [[nodiscard]] base::Error shutting_down();
-[[nodiscard]] base::Error not_founded();
+[[nodiscard]] base::Error not_bootstrapped();
 
 }  // namespace parley::service

@@ -42,9 +42,9 @@ void StatusTicker::run() {
     Entry entry = std::move(due_.begin()->second);
     due_.erase(due_.begin());
     lock.unlock();
-    const bool goes_on = entry.tick();
+    const bool repeats = entry.tick();
     lock.lock();
-    if (goes_on) {
+    if (repeats) {
       // Schedule from the current time instead of from `next`, so that a delay does not cause a burst of
       // ticks.
       due_.emplace(std::chrono::steady_clock::now() + entry.interval, std::move(entry));

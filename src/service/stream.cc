@@ -33,14 +33,14 @@ std::size_t Stream::waiting_messages() {
   return out_ ? out_->waiting_messages() : 0;
 }
 
-void Stream::finish(const base::Error& why) {
+void Stream::finish(const base::Error& status) {
   const std::scoped_lock lock(mutex_);
   if (out_) {
-    std::exchange(out_, nullptr)->finish(why);
+    std::exchange(out_, nullptr)->finish(status);
   }
 }
 
-void Stream::keep(std::unique_ptr<node::Subscription> subscription) {
+void Stream::hold_subscription(std::unique_ptr<node::Subscription> subscription) {
   {
     const std::scoped_lock lock(mutex_);
     if (!closed_) {

@@ -29,11 +29,11 @@ class Stream {
   // response, ends the stream with RESOURCE_EXHAUSTED and returns false.
   [[nodiscard]] bool send(std::string message);
   [[nodiscard]] std::size_t waiting_messages();
-  void finish(const base::Error& why);
+  void finish(const base::Error& status);
 
   // Keeps the subscription that feeds this stream until close(). If the stream is already closed, the
   // subscription is cancelled at once.
-  void keep(std::unique_ptr<node::Subscription> subscription);
+  void hold_subscription(std::unique_ptr<node::Subscription> subscription);
 
   // Stops all output and cancels the subscription, because the client is gone. Must not be called from inside
   // send().

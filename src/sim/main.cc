@@ -19,25 +19,25 @@
 namespace parley::sim {
 namespace {
 
-constexpr std::size_t kLinesOfStory = 80;  // How much of a failed run's trace is printed.
+constexpr std::size_t kTraceTailLines = 80;  // How much of a failed run's trace is printed.
 constexpr std::chrono::seconds kProgressEvery{10};
 
-struct Wanted {
-  ShippedSeeds seeds{.mixes_sizes = true};
-  bool tells_all = false;
+struct Arguments {
+  SeedRange seeds{.mixes_sizes = true};
+  bool prints_trace = false;
 };
 
-std::optional<std::uint64_t> number_in(std::string_view text) {
+std::optional<std::uint64_t> parse_number(std::string_view text) {
   std::uint64_t number = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
   return error == std::errc{} && end == text.data() + text.size() ? std::optional(number) : std::nullopt;
 }
 
 // Accepts "FROM..TO", or a number N, which means 1..N. Returns false if `text` is invalid.
-bool parse_seeds(const std::string& text, ShippedSeeds& seeds) {
+bool parse_seeds(const std::string& text, SeedRange& seeds) {
   const std::size_t dots = text.find("..");
-  const auto first = dots == std::string::npos ? 1 : number_in(text.substr(0, dots));
-  const auto last = number_in(dots == std::string::npos ? text : text.substr(dots + 2));
+  const auto first = dots == std::string::npos ? 1 : parse_number(text.substr(0, dots));
+  const auto last = parse_number(dots == std::string::npos ? text : text.substr(dots + 2));
   if (!first || !last || *first > *last) {
     return false;
   }
@@ -46,64 +46,65 @@ bool parse_seeds(const std::string& text, ShippedSeeds& seeds) {
   return true;
 }
 
-std::string replay(const ShippedOptions& options) {
+std::string replay_command(const RunOptions& options) {
   std::string command =
       fmt::format("build/release/parley_sim --nodes {} --seed {}", options.nodes, options.seed);
-  if (options.most_deeds != UINT64_MAX) {
-    command += fmt::format(" --first-faults {}", options.most_deeds);
+  if (options.max_faults != UINT64_MAX) {
+    command += fmt::format(" --first-faults {}", options.max_faults);
   }
-  if (options.plant != ShippedPlant::none) {
-    command += fmt::format(" --plant {}", name(options.plant));
+  if (options.planted_bug != PlantedBug::none) {
+    command += fmt::format(" --plant {}", name(options.planted_bug));
   }
   return command + " --trace";
 }
 
-void print_total(const ShippedTotal& total, double spent_s) {
+void print_total(const RunTotals& total, double spent_s) {
   using Hours = std::chrono::duration<double, std::ratio<3600>>;
   fmt::print(
       "{} seeds in {:.1f} s, {:.1f} a second; {:.2f} simulated hours, {} elections, {} messages "
       "acknowledged, {} reads, {} faults, {} states compared\n",
       total.seeds, spent_s, static_cast<double>(total.seeds) / spent_s, Hours(total.virtual_time).count(),
-      total.elections, total.writes, total.reads, total.deeds, total.states_compared);
+      total.elections, total.writes, total.reads, total.fault_count, total.states_compared);
 }
 
 // Repeats a failed run with as few faults as still make it fail, and prints the end of its trace.
-void explain(const ShippedOptions& failing) {
-  ShippedOptions least = failing;
-  least.most_deeds = fewest_deeds(failing);
-  std::deque<std::string> story;
+void minimize_and_print_trace(const RunOptions& failing) {
+  RunOptions minimal = failing;
+  minimal.max_faults = min_faults_to_fail(failing);
+  std::deque<std::string> tail;
   std::uint64_t lines = 0;
-  const ShippedTotal again = soak_shipped({.options = least, .first = least.seed, .last = least.seed}, {},
-                                          [&](const std::string& line) {
-                                            ++lines;
-                                            story.push_back(line);
-                                            if (story.size() > kLinesOfStory) {
-                                              story.pop_front();
-                                            }
-                                          });
-  fmt::print("It takes the first {} faults: {}\nThe last {} of {} lines:\n", least.most_deeds,
-             again.failure ? again.failure->what : "not again", story.size(), lines);
-  for (const std::string& line : story) {
+  const RunTotals again = run_seed_range({.options = minimal, .first = minimal.seed, .last = minimal.seed},
+                                         {}, [&](const std::string& line) {
+                                           ++lines;
+                                           tail.push_back(line);
+                                           if (tail.size() > kTraceTailLines) {
+                                             tail.pop_front();
+                                           }
+                                         });
+  fmt::print("It takes the first {} faults: {}\nThe last {} of {} lines:\n", minimal.max_faults,
+             again.failure ? again.failure->description : "not again", tail.size(), lines);
+  for (const std::string& line : tail) {
     fmt::print("{}\n", line);
   }
-  fmt::print("replay: {}\n", replay(least));
+  fmt::print("replay: {}\n", replay_command(minimal));
 }
 
-int run(const Wanted& wanted) {
+int run(const Arguments& arguments) {
   const auto began = std::chrono::steady_clock::now();
   const auto spent_s = [began] {
     return std::chrono::duration<double>(std::chrono::steady_clock::now() - began).count();
   };
-  auto next_word = began + kProgressEvery;
-  const auto progress = [&](const ShippedTotal& so_far) {
-    if (std::chrono::steady_clock::now() >= next_word) {
-      next_word += kProgressEvery;
+  auto next_report = began + kProgressEvery;
+  const auto progress = [&](const RunTotals& so_far) {
+    if (std::chrono::steady_clock::now() >= next_report) {
+      next_report += kProgressEvery;
       print_total(so_far, spent_s());
       std::fflush(stdout);
     }
   };
-  const Listener listener = [](const std::string& line) { fmt::print("{}\n", line); };
-  const ShippedTotal total = soak_shipped(wanted.seeds, progress, wanted.tells_all ? listener : Listener());
+  const TraceListener listener = [](const std::string& line) { fmt::print("{}\n", line); };
+  const RunTotals total =
+      run_seed_range(arguments.seeds, progress, arguments.prints_trace ? listener : TraceListener());
   print_total(total, spent_s());
   if (!total.failure) {
     for (const auto& [fault, times] : total.faults) {
@@ -111,19 +112,19 @@ int run(const Wanted& wanted) {
     }
     return 0;
   }
-  const ShippedOptions failing = wanted.seeds.of(total.failure->seed);
+  const RunOptions failing = arguments.seeds.options_for(total.failure->seed);
   fmt::print("FAILED with {} nodes at seed {}: {}\nreplay: {}\n", failing.nodes, failing.seed,
-             total.failure->what, replay(failing));
+             total.failure->description, replay_command(failing));
   std::fflush(stdout);
-  if (!wanted.tells_all) {
-    explain(failing);
+  if (!arguments.prints_trace) {
+    minimize_and_print_trace(failing);
   }
   return 1;
 }
 
 int run_program(int argc, char** argv) {
-  Wanted wanted;
-  ShippedOptions& options = wanted.seeds.options;
+  Arguments arguments;
+  RunOptions& options = arguments.seeds.options;
   std::string seeds = "100";
   std::string plant = "none";
   bool prints_faults = false;
@@ -135,30 +136,30 @@ int run_program(int argc, char** argv) {
                     ->check(CLI::Range(1, 9));
   auto* seed = app.add_option("--seed", options.seed, "run this one seed");
   app.add_option("--seeds", seeds, "run these: FROM..TO, or how many")->capture_default_str()->excludes(seed);
-  app.add_option("--first-faults", options.most_deeds, "nothing breaks after so many faults");
-  app.add_flag("--trace", wanted.tells_all, "with --seed: tell what happens")->needs(seed);
-  app.add_option("--plant", plant, "with this bug: " + plant_names());
-  app.add_option("--processes", wanted.seeds.processes, "run so many at once")
+  app.add_option("--first-faults", options.max_faults, "nothing breaks after so many faults");
+  app.add_flag("--trace", arguments.prints_trace, "with --seed: tell what happens")->needs(seed);
+  app.add_option("--plant", plant, "with this bug: " + planted_bug_names());
+  app.add_option("--processes", arguments.seeds.processes, "run so many at once")
       ->check(CLI::Range(1, 64))
       ->capture_default_str();
   app.add_flag("--faults", prints_faults, "print how often each fault fired, as is always done");
   CLI11_PARSE(app, argc, argv);
 
-  const auto planted = shipped_plant_named(plant);
+  const auto planted = planted_bug_named(plant);
   if (!planted) {
     fmt::print(stderr, "no plant is called {}\n", plant);
     return 2;
   }
-  options.plant = *planted;
-  wanted.seeds.mixes_sizes = nodes->count() == 0;
+  options.planted_bug = *planted;
+  arguments.seeds.mixes_sizes = nodes->count() == 0;
   if (seed->count() > 0) {
-    wanted.seeds.first = options.seed;
-    wanted.seeds.last = options.seed;
-  } else if (!parse_seeds(seeds, wanted.seeds)) {
+    arguments.seeds.first = options.seed;
+    arguments.seeds.last = options.seed;
+  } else if (!parse_seeds(seeds, arguments.seeds)) {
     fmt::print(stderr, "--seeds wants FROM..TO, such as 1..1000, or a number\n");
     return 2;
   }
-  return run(wanted);
+  return run(arguments);
 }
 
 }  // namespace

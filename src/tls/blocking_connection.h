@@ -15,26 +15,27 @@
 
 namespace parley::tls {
 
-class Line {
+class BlockingConnection {
  public:
   using Time = std::chrono::steady_clock::time_point;
 
   // Tries the host's IP addresses in order, each for at most `timeout_per_address`, until one accepts.
-  [[nodiscard]] static std::expected<Line, Failure> connect(
+  [[nodiscard]] static std::expected<BlockingConnection, Failure> connect(
       const base::Address& address, Time deadline,
-      std::chrono::milliseconds for_each = std::chrono::seconds(3));
+      std::chrono::milliseconds timeout_per_address = std::chrono::seconds(3));
   // Performs the TLS handshake. `host` has the same meaning as in Stream's constructor.
-  [[nodiscard]] std::expected<void, Failure> secure(const Context& context, const std::string& host);
+  [[nodiscard]] std::expected<void, Failure> start_tls(const Context& context, const std::string& host);
   // Requires a previous call of start_tls().
   [[nodiscard]] const Stream& stream() const { return *stream_; }
 
   // Sends `request`, and returns the bytes that the server sends until it closes. Stops reading after 1 MiB.
-  [[nodiscard]] std::expected<std::string, Failure> ask(std::string_view request);
+  [[nodiscard]] std::expected<std::string, Failure> round_trip(std::string_view request);
 
  private:
-  Line(base::Descriptor socket, Time deadline) : socket_(std::move(socket)), deadline_(deadline) {}
+  BlockingConnection(base::FileDescriptor socket, Time deadline)
+      : socket_(std::move(socket)), deadline_(deadline) {}
 
-  base::Descriptor socket_;
+  base::FileDescriptor socket_;
   Time deadline_;
   std::unique_ptr<Stream> stream_;  // Null for a plaintext connection.
 };

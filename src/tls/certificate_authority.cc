@@ -11,11 +11,11 @@
 namespace parley::tls {
 namespace {
 
-constexpr std::int64_t kAuthorityLife_s = 20 * 365 * kDay_s;
+constexpr std::int64_t kCaLifetime_s = 20 * 365 * kDay_s;
 // Certificates are backdated by this much, to tolerate wrong clocks. Added to a node certificate's lifetime,
 // this stays below the 398 days that browsers allow.
-constexpr std::int64_t kValidBefore_s = 90 * kDay_s;
-constexpr std::int64_t kNodeLife_s = 90 * kDay_s;
+constexpr std::int64_t kBackdate_s = 90 * kDay_s;
+constexpr std::int64_t kNodeCertificateLifetime_s = 90 * kDay_s;
 
 bool is_host_name(const std::string& name) {
   constexpr std::size_t kMaxNameBytes = 253;
@@ -32,37 +32,38 @@ bool is_in_domain(const std::string& host, std::string_view domain) {
 }
 
 // Builds and signs a certificate for a newly generated key.
-class Draft {
+class CertificateBuilder {
  public:
   // If `issuer` is null, the certificate is its own issuer.
-  Draft(X509* issuer, const std::string& name, std::int64_t now_unix_s, std::int64_t life_s)
+  CertificateBuilder(X509* issuer, const std::string& name, std::int64_t now_unix_s, std::int64_t lifetime_s)
       : issuer_(issuer != nullptr ? issuer : certificate_.get()) {
     constexpr int kSerialBits = 127;
     const Owned<BIGNUM, BN_free> serial(BN_new());
-    X509* const draft = certificate_.get();
-    must(draft != nullptr && key_ && serial &&
-         BN_rand(serial.get(), kSerialBits, BN_RAND_TOP_ONE, BN_RAND_BOTTOM_ANY) == 1 &&
-         BN_to_ASN1_INTEGER(serial.get(), X509_get_serialNumber(draft)) != nullptr);
-    must(X509_set_version(draft, X509_VERSION_3) == 1 && X509_set_pubkey(draft, key_.get()) == 1);
-    must(X509_NAME_add_entry_by_NID(X509_get_subject_name(draft), NID_commonName, MBSTRING_ASC, raw(name), -1,
-                                    -1, 0) == 1 &&
-         X509_set_issuer_name(draft, X509_get_subject_name(issuer_)) == 1);
-    must(ASN1_TIME_set(X509_getm_notBefore(draft), now_unix_s - kValidBefore_s) != nullptr &&
-         ASN1_TIME_set(X509_getm_notAfter(draft), now_unix_s + life_s) != nullptr);
-    add(NID_subject_key_identifier, "hash");
+    X509* const certificate = certificate_.get();
+    ensure_openssl(certificate != nullptr && key_ && serial &&
+                   BN_rand(serial.get(), kSerialBits, BN_RAND_TOP_ONE, BN_RAND_BOTTOM_ANY) == 1 &&
+                   BN_to_ASN1_INTEGER(serial.get(), X509_get_serialNumber(certificate)) != nullptr);
+    ensure_openssl(X509_set_version(certificate, X509_VERSION_3) == 1 &&
+                   X509_set_pubkey(certificate, key_.get()) == 1);
+    ensure_openssl(X509_NAME_add_entry_by_NID(X509_get_subject_name(certificate), NID_commonName,
+                                              MBSTRING_ASC, as_unsigned_bytes(name), -1, -1, 0) == 1 &&
+                   X509_set_issuer_name(certificate, X509_get_subject_name(issuer_)) == 1);
+    ensure_openssl(ASN1_TIME_set(X509_getm_notBefore(certificate), now_unix_s - kBackdate_s) != nullptr &&
+                   ASN1_TIME_set(X509_getm_notAfter(certificate), now_unix_s + lifetime_s) != nullptr);
+    add_extension(NID_subject_key_identifier, "hash");
   }
 
-  void add(int kind, const std::string& value) {
+  void add_extension(int kind, const std::string& value) {
     X509V3_CTX context{};
     X509V3_set_ctx(&context, issuer_, certificate_.get(), nullptr, nullptr, 0);
     const Owned<X509_EXTENSION, X509_EXTENSION_free> extension(
         X509V3_EXT_conf_nid(nullptr, &context, kind, value.c_str()));
-    must(extension && X509_add_ext(certificate_.get(), extension.get(), -1) == 1);
+    ensure_openssl(extension && X509_add_ext(certificate_.get(), extension.get(), -1) == 1);
   }
 
   // Signs with the issuer's `key`, or with the certificate's own key if `key` is null.
   [[nodiscard]] Credential sign(EVP_PKEY* key) {
-    must(X509_sign(certificate_.get(), key != nullptr ? key : key_.get(), EVP_sha256()) > 0);
+    ensure_openssl(X509_sign(certificate_.get(), key != nullptr ? key : key_.get(), EVP_sha256()) > 0);
     return to_pem(*certificate_, *key_);
   }
 
@@ -74,7 +75,8 @@ class Draft {
 
 }  // namespace
 
-Result<Authority> Authority::make(const std::vector<std::string>& domains, std::int64_t now_unix_s) {
+Result<CertificateAuthority> CertificateAuthority::create(const std::vector<std::string>& domains,
+                                                          std::int64_t now_unix_s) {
   std::string permitted = "critical,permitted;DNS:localhost";
   for (const std::string& domain : domains) {
     if (!is_host_name(domain) || is_ip_address(domain)) {
@@ -82,53 +84,56 @@ Result<Authority> Authority::make(const std::vector<std::string>& domains, std::
     }
     permitted += ",permitted;DNS:" + domain;
   }
-  Draft draft(nullptr, "Parley cluster " + base::to_hex(random_bytes(4)), now_unix_s, kAuthorityLife_s);
-  draft.add(NID_basic_constraints, "critical,CA:TRUE,pathlen:0");
-  draft.add(NID_key_usage, "critical,keyCertSign");
-  draft.add(NID_ext_key_usage, "serverAuth,clientAuth");
+  CertificateBuilder builder(nullptr, "Parley cluster " + base::to_hex(random_bytes(4)), now_unix_s,
+                             kCaLifetime_s);
+  builder.add_extension(NID_basic_constraints, "critical,CA:TRUE,pathlen:0");
+  builder.add_extension(NID_key_usage, "critical,keyCertSign");
+  builder.add_extension(NID_ext_key_usage, "serverAuth,clientAuth");
   if (!domains.empty()) {
-    draft.add(NID_name_constraints, permitted);
+    builder.add_extension(NID_name_constraints, permitted);
   }
-  return Authority(draft.sign(nullptr));
+  return CertificateAuthority(builder.sign(nullptr));
 }
 
-Result<Authority> Authority::read(const Credential& credential) {
-  const auto read = read_credential(credential);
-  if (!read) {
-    return std::unexpected(read.error());
+Result<CertificateAuthority> CertificateAuthority::from_pem(const Credential& credential) {
+  const auto parsed = read_credential(credential);
+  if (!parsed) {
+    return std::unexpected(parsed.error());
   }
-  X509* const certificate = read->chain.front().get();
+  X509* const certificate = parsed->chain.front().get();
   if (X509_check_ca(certificate) != 1 || X509_self_signed(certificate, 1) != 1 ||
-      EVP_PKEY_is_a(read->key.get(), "EC") != 1) {
+      EVP_PKEY_is_a(parsed->key.get(), "EC") != 1) {
     return std::unexpected("this is not an authority as `parley cluster init-tls` makes it");
   }
-  return Authority(to_pem(*certificate, *read->key));
+  return CertificateAuthority(to_pem(*certificate, *parsed->key));
 }
 
-std::string Authority::fingerprint() const {
+std::string CertificateAuthority::fingerprint() const {
   return fingerprint_of(*read_certificates(credential_.chain_pem)->front());
 }
 
-bool Authority::may_certify(const std::string& host) const {
+bool CertificateAuthority::may_certify(const std::string& host) const {
   if (is_ip_address(host)) {
     return true;
   }
-  const Owned<NAME_CONSTRAINTS, NAME_CONSTRAINTS_free> limits(static_cast<NAME_CONSTRAINTS*>(X509_get_ext_d2i(
-      read_certificates(credential_.chain_pem)->front().get(), NID_name_constraints, nullptr, nullptr)));
-  bool is_permitted = !limits;
-  for (int i = 0; !is_permitted && i < sk_GENERAL_SUBTREE_num(limits->permittedSubtrees); ++i) {
-    const GENERAL_NAME& name = *sk_GENERAL_SUBTREE_value(limits->permittedSubtrees, i)->base;
+  const Owned<NAME_CONSTRAINTS, NAME_CONSTRAINTS_free> constraints(
+      static_cast<NAME_CONSTRAINTS*>(X509_get_ext_d2i(read_certificates(credential_.chain_pem)->front().get(),
+                                                      NID_name_constraints, nullptr, nullptr)));
+  bool is_permitted = !constraints;
+  for (int i = 0; !is_permitted && i < sk_GENERAL_SUBTREE_num(constraints->permittedSubtrees); ++i) {
+    const GENERAL_NAME& name = *sk_GENERAL_SUBTREE_value(constraints->permittedSubtrees, i)->base;
     is_permitted =
         name.type == GEN_DNS && is_in_domain(host, view_of(name.d.dNSName->data, name.d.dNSName->length));
   }
   return is_permitted && is_host_name(host);
 }
 
-Credential Authority::certify(base::NodeId node, const std::vector<std::string>& hosts,
-                              std::int64_t now_unix_s) const {
-  const auto own = read_credential(credential_);
-  Draft draft(own->chain.front().get(), std::string(kNodeName) + std::to_string(node.value()), now_unix_s,
-              kNodeLife_s);
+Credential CertificateAuthority::issue_certificate(base::NodeId node, const std::vector<std::string>& hosts,
+                                                   std::int64_t now_unix_s) const {
+  const auto ca = read_credential(credential_);
+  CertificateBuilder builder(ca->chain.front().get(),
+                             std::string(kNodeCommonNamePrefix) + std::to_string(node.value()), now_unix_s,
+                             kNodeCertificateLifetime_s);
   std::string names;
   for (const std::string& host : hosts) {
     if (may_certify(host)) {
@@ -136,13 +141,13 @@ Credential Authority::certify(base::NodeId node, const std::vector<std::string>&
     }
   }
   if (!names.empty()) {
-    draft.add(NID_subject_alt_name, names);
+    builder.add_extension(NID_subject_alt_name, names);
   }
-  draft.add(NID_authority_key_identifier, "keyid,issuer");
-  draft.add(NID_basic_constraints, "critical,CA:FALSE");
-  draft.add(NID_key_usage, "critical,digitalSignature");
-  draft.add(NID_ext_key_usage, "serverAuth,clientAuth");
-  return draft.sign(own->key.get());
+  builder.add_extension(NID_authority_key_identifier, "keyid,issuer");
+  builder.add_extension(NID_basic_constraints, "critical,CA:FALSE");
+  builder.add_extension(NID_key_usage, "critical,digitalSignature");
+  builder.add_extension(NID_ext_key_usage, "serverAuth,clientAuth");
+  return builder.sign(ca->key.get());
 }
 
 }  // namespace parley::tls

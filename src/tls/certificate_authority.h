@@ -11,14 +11,14 @@
 
 namespace parley::tls {
 
-class Authority {
+class CertificateAuthority {
  public:
   // Creates a CA with a new key. If `domains` is not empty, name constraints restrict the CA to those
   // domains, their subdomains and localhost.
-  [[nodiscard]] static Result<Authority> make(const std::vector<std::string>& domains,
-                                              std::int64_t now_unix_s);
+  [[nodiscard]] static Result<CertificateAuthority> create(const std::vector<std::string>& domains,
+                                                           std::int64_t now_unix_s);
   // Loads a CA from PEM. Fails unless it is a self-signed CA certificate with a matching EC key.
-  [[nodiscard]] static Result<Authority> read(const Credential& credential);
+  [[nodiscard]] static Result<CertificateAuthority> from_pem(const Credential& credential);
 
   [[nodiscard]] const Credential& credential() const { return credential_; }
   // Returns the SHA-256 hash of the CA's certificate, as raw bytes.
@@ -26,11 +26,11 @@ class Authority {
   // Returns true if `host` is an IP address, or a valid host name that the name constraints permit.
   [[nodiscard]] bool may_certify(const std::string& host) const;
   // Issues a certificate with a new key for `node`. Hosts that may_certify() rejects are left out.
-  [[nodiscard]] Credential certify(base::NodeId node, const std::vector<std::string>& hosts,
-                                   std::int64_t now_unix_s) const;
+  [[nodiscard]] Credential issue_certificate(base::NodeId node, const std::vector<std::string>& hosts,
+                                             std::int64_t now_unix_s) const;
 
  private:
-  explicit Authority(Credential credential) : credential_(std::move(credential)) {}
+  explicit CertificateAuthority(Credential credential) : credential_(std::move(credential)) {}
   Credential credential_;
 };
 

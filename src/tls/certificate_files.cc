@@ -10,14 +10,14 @@
 namespace parley::tls {
 namespace {
 
-std::string key_file_in(const std::string& folder) { return folder + "/authority.key"; }
+std::string ca_key_file(const std::string& folder) { return folder + "/authority.key"; }
 
-Result<void> fill(base::NewFile& file, const std::string& text) {
-  auto done = file.give_to_folder_owner();
+Result<void> write_and_keep(base::AtomicFileWriter& file, const std::string& text) {
+  auto done = file.chown_to_folder_owner();
   if (done) {
     done = file.write(text);
   }
-  return done ? file.keep() : done;
+  return done ? file.commit() : done;
 }
 
 }  // namespace
@@ -31,43 +31,44 @@ Result<Credential> load_credential(const std::string& chain_file, const std::str
   return Credential{*std::move(chain), *std::move(key)};
 }
 
-Result<Authority> load_authority(const std::string& folder) {
-  if (::access(certificate_file(folder).c_str(), F_OK) != 0 && errno == ENOENT) {
+Result<CertificateAuthority> load_ca(const std::string& folder) {
+  if (::access(ca_certificate_file(folder).c_str(), F_OK) != 0 && errno == ENOENT) {
     return std::unexpected("there is no authority in " + folder +
                            "; on a cluster's first machine `parley cluster init-tls " + folder +
                            "` makes one, and there `parley cluster code` says how another one gets it");
   }
-  const auto credential = load_credential(certificate_file(folder), key_file_in(folder));
+  const auto credential = load_credential(ca_certificate_file(folder), ca_key_file(folder));
   if (!credential) {
     return std::unexpected(credential.error());
   }
-  auto authority = Authority::read(*credential);
-  return authority ? authority : std::unexpected(folder + ": " + authority.error());
+  auto ca = CertificateAuthority::from_pem(*credential);
+  return ca ? ca : std::unexpected(folder + ": " + ca.error());
 }
 
-Result<Authority> store_authority(const std::string& folder, const std::function<Result<Authority>()>& get) {
-  for (const std::string& path : {certificate_file(folder), key_file_in(folder)}) {
+Result<CertificateAuthority> store_ca(const std::string& folder,
+                                      const std::function<Result<CertificateAuthority>()>& obtain_ca) {
+  for (const std::string& path : {ca_certificate_file(folder), ca_key_file(folder)}) {
     if (::access(path.c_str(), F_OK) == 0) {
       return std::unexpected(path + " is there already, and stays as it is");
     }
   }
   if (::mkdir(folder.c_str(), 0755) != 0 && errno != EEXIST) {
-    return base::file_trouble("make", folder);
+    return base::file_error("make", folder);
   }
-  auto key = base::NewFile::begin(key_file_in(folder));
-  auto certificate = base::NewFile::begin(certificate_file(folder), 0644);
+  auto key = base::AtomicFileWriter::create(ca_key_file(folder));
+  auto certificate = base::AtomicFileWriter::create(ca_certificate_file(folder), 0644);
   if (!key || !certificate) {
     return std::unexpected(key ? certificate.error() : key.error());
   }
-  auto authority = get();
-  if (!authority) {
-    return authority;
+  auto ca = obtain_ca();
+  if (!ca) {
+    return ca;
   }
-  auto done = fill(*key, authority->credential().key_pem);
+  auto done = write_and_keep(*key, ca->credential().key_pem);
   if (done) {
-    done = fill(*certificate, authority->credential().chain_pem);
+    done = write_and_keep(*certificate, ca->credential().chain_pem);
   }
-  return done ? authority : std::unexpected(done.error());
+  return done ? ca : std::unexpected(done.error());
 }
 
 Result<Trust> load_trust(const std::string& file) {
@@ -80,8 +81,8 @@ Result<Trust> load_trust(const std::string& file) {
     return std::unexpected(file + ": " + authorities.error());
   }
   Trust trust;
-  for (const Certificate& authority : *authorities) {
-    trust.authorities_pem += to_pem(*authority);
+  for (const Certificate& ca : *authorities) {
+    trust.authorities_pem += to_pem(*ca);
   }
   return trust;
 }

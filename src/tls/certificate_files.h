@@ -10,16 +10,16 @@
 
 namespace parley::tls {
 
-[[nodiscard]] inline std::string certificate_file(const std::string& folder) {
+[[nodiscard]] inline std::string ca_certificate_file(const std::string& folder) {
   return folder + "/authority.crt";
 }
 
 [[nodiscard]] Result<Credential> load_credential(const std::string& chain_file, const std::string& key_file);
-[[nodiscard]] Result<Authority> load_authority(const std::string& folder);
+[[nodiscard]] Result<CertificateAuthority> load_ca(const std::string& folder);
 // Calls `obtain_ca` and stores the resulting CA in `folder`. The callback runs only after checking that the
 // folder is writable and holds no CA yet, because the callback may use up a join token.
-[[nodiscard]] Result<Authority> store_authority(const std::string& folder,
-                                                const std::function<Result<Authority>()>& get);
+[[nodiscard]] Result<CertificateAuthority> store_ca(
+    const std::string& folder, const std::function<Result<CertificateAuthority>()>& obtain_ca);
 
 // Loads the CAs that a client trusts from a PEM file with one or more certificates.
 [[nodiscard]] Result<Trust> load_trust(const std::string& file);

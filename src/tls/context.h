@@ -15,24 +15,24 @@ namespace parley::tls {
 
 // A client that offers this ALPN protocol may connect to the peer port without a certificate. Such a
 // connection can only redeem a join token.
-inline constexpr std::string_view kCodeProtocol = "parley-code/1";
+inline constexpr std::string_view kJoinProtocol = "parley-code/1";
 
 class Context {
  public:
   // For serving clients and browsers. Allows TLS 1.2 and 1.3, and prefers HTTP/2.
-  [[nodiscard]] static Result<Context> serving(const Credential& own);
+  [[nodiscard]] static Result<Context> for_server(const Credential& credential);
   // For both ends of a connection between nodes. Requires TLS 1.3 and a certificate from the given CA.
-  [[nodiscard]] static Result<Context> among_peers(const Credential& own, const std::string& authority_pem);
+  [[nodiscard]] static Result<Context> for_peers(const Credential& credential, const std::string& ca_pem);
   // For a client that verifies the server's certificate against the CAs in `trust`.
-  [[nodiscard]] static Context believing(const Trust& trust);
+  [[nodiscard]] static Context for_client(const Trust& trust);
   // For a client that accepts any certificate, because it sends no secret or checks the certificate itself.
-  [[nodiscard]] static Context looking();
+  [[nodiscard]] static Context for_unverified_client();
   // For a new machine that redeems a join token. The caller must check the server's certificate itself.
-  [[nodiscard]] static Context bringing_code();
+  [[nodiscard]] static Context for_join();
 
   // These describe the certificate that this context presents. The context must have one.
-  [[nodiscard]] CertificateFacts own() const;
-  [[nodiscard]] bool proves(const std::string& host) const;
+  [[nodiscard]] CertificateInfo certificate_info() const;
+  [[nodiscard]] bool is_valid_for_host(const std::string& host) const;
 
  private:
   friend class Stream;

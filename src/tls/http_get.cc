@@ -4,24 +4,25 @@
 
 namespace parley::tls {
 
-std::expected<std::string, std::string> look_at(const base::Address& node, const std::string& path,
-                                                std::chrono::steady_clock::time_point deadline) {
-  auto line = Line::connect(node, deadline);
-  if (line && !line->secure(Context::looking(), node.host)) {
-    line = Line::connect(node, deadline);
+std::expected<std::string, std::string> http_get(const base::Address& node, const std::string& path,
+                                                 std::chrono::steady_clock::time_point deadline) {
+  auto connection = BlockingConnection::connect(node, deadline);
+  if (connection && !connection->start_tls(Context::for_unverified_client(), node.host)) {
+    connection = BlockingConnection::connect(node, deadline);
   }
-  const auto answer =
-      line ? line->ask("GET " + path + " HTTP/1.0\r\nHost: " + base::to_string(node) + "\r\n\r\n")
-           : std::unexpected(line.error());
-  if (!answer) {
-    return std::unexpected(answer.error().why);
+  const auto response =
+      connection
+          ? connection->round_trip("GET " + path + " HTTP/1.0\r\nHost: " + base::to_string(node) + "\r\n\r\n")
+          : std::unexpected(connection.error());
+  if (!response) {
+    return std::unexpected(response.error().message);
   }
-  constexpr std::string_view kEndOfHead = "\r\n\r\n";
-  const auto end = answer->find(kEndOfHead);
-  if (!answer->starts_with("HTTP/1.") || end == std::string::npos) {
+  constexpr std::string_view kEndOfHeaders = "\r\n\r\n";
+  const auto end = response->find(kEndOfHeaders);
+  if (!response->starts_with("HTTP/1.") || end == std::string::npos) {
     return std::unexpected("what answers there is no node's port for clients");
   }
-  return answer->substr(end + kEndOfHead.size());
+  return response->substr(end + kEndOfHeaders.size());
 }
 
 }  // namespace parley::tls

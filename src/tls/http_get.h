@@ -12,8 +12,7 @@ namespace parley::tls {
 
 // Returns the body of the response to GET `path`, whatever the HTTP status. The error is a message for the
 // user.
-[[nodiscard]] std::expected<std::string, std::string> look_at(const base::Address& node,
-                                                              const std::string& path,
-                                                              std::chrono::steady_clock::time_point deadline);
+[[nodiscard]] std::expected<std::string, std::string> http_get(
+    const base::Address& node, const std::string& path, std::chrono::steady_clock::time_point deadline);
 
 }  // namespace parley::tls

@@ -16,28 +16,29 @@
 
 namespace parley::tls {
 
-inline constexpr std::size_t kCodeHalfBytes = 16;
-inline constexpr std::int64_t kCodeLife_s = 3'600;
+inline constexpr std::size_t kJoinTokenHalfBytes = 16;
+inline constexpr std::int64_t kJoinTokenLifetime_s = 3'600;
 
-struct Code {
+struct JoinToken {
   std::string fingerprint;  // The first bytes of the CA's fingerprint.
   std::string secret;
-  bool operator==(const Code&) const = default;
+  bool operator==(const JoinToken&) const = default;
 };
 
-[[nodiscard]] std::string to_string(const Code& code);
+[[nodiscard]] std::string to_string(const JoinToken& token);
 // Ignores letter case, dashes and white space.
-[[nodiscard]] Result<Code> parse_code(std::string_view text);
+[[nodiscard]] Result<JoinToken> parse_join_token(std::string_view text);
 
 // Creates a token for the CA in `folder`, and deletes the files of expired tokens.
-[[nodiscard]] Result<Code> make_code(const std::string& folder, std::int64_t now_unix_s);
+[[nodiscard]] Result<JoinToken> create_join_token(const std::string& folder, std::int64_t now_unix_s);
 // Marks the token with this secret as used. Fails if the token is unknown, expired or already used.
-[[nodiscard]] Result<void> spend_code(const std::string& folder, std::string_view secret,
-                                      std::int64_t now_unix_s);
+[[nodiscard]] Result<void> consume_join_token(const std::string& folder, std::string_view secret,
+                                              std::int64_t now_unix_s);
 
 // Redeems `token` for the CA. `peer` must be the peer port of the node in whose folder the token was created.
 // The secret is sent only after the node's certificate has matched the token's fingerprint.
-[[nodiscard]] std::expected<Authority, Failure> fetch_authority(const base::Address& peer, const Code& code,
-                                                                Line::Time deadline);
+[[nodiscard]] std::expected<CertificateAuthority, Failure> fetch_ca(const base::Address& peer,
+                                                                    const JoinToken& token,
+                                                                    BlockingConnection::Time deadline);
 
 }  // namespace parley::tls

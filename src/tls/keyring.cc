@@ -8,11 +8,11 @@
 namespace parley::tls {
 
 Result<std::shared_ptr<Keyring>> Keyring::open(KeyringOptions options, std::int64_t now_unix_s) {
-  auto authority = load_authority(options.folder);
-  if (!authority) {
-    return std::unexpected(authority.error());
+  auto ca = load_ca(options.folder);
+  if (!ca) {
+    return std::unexpected(ca.error());
   }
-  auto keyring = std::make_shared<Keyring>(std::move(options), *std::move(authority));
+  auto keyring = std::make_shared<Keyring>(std::move(options), *std::move(ca));
   if (const auto refreshed = keyring->refresh(now_unix_s); !refreshed) {
     return std::unexpected(refreshed.error());
   }
@@ -38,10 +38,11 @@ CertificateProblem Keyring::check_files(const Credential& files, const Context& 
                                         std::int64_t now_unix_s) const {
   // The chain in use also supplies roots. A client that accepts that chain will accept a renewed chain under
   // the same root, even if the renewed file omits the root.
-  const std::string roots = authority_.credential().chain_pem + (from_files_ ? from_files_->chain_pem : "");
+  const std::string roots =
+      ca_.credential().chain_pem + (file_credential_ ? file_credential_->chain_pem : "");
   CertificateProblem found = verify_chain(files, roots, now_unix_s);
-  if (found.kind < ProblemKind::wrong_name && !serving.proves(options_.page_host)) {
-    found = {ProblemKind::wrong_name, "is not for " + options_.page_host + " (--advertise-http)"};
+  if (found.kind < ProblemKind::wrong_name && !serving.is_valid_for_host(options_.web_app_host)) {
+    found = {ProblemKind::wrong_name, "is not for " + options_.web_app_host + " (--advertise-http)"};
   }
   if (found.kind != ProblemKind::none) {
     found.text.insert(0, "the certificate in " + options_.chain_file + " ");
@@ -50,27 +51,27 @@ CertificateProblem Keyring::check_files(const Credential& files, const Context& 
 }
 
 CertificateProblem Keyring::check_in_use(std::int64_t now_unix_s) const {
-  if (const std::string dates = check_dates(authority_.credential().chain_pem, now_unix_s); !dates.empty()) {
+  if (const std::string dates = check_dates(ca_.credential().chain_pem, now_unix_s); !dates.empty()) {
     return {ProblemKind::invalid_cluster_ca,
-            "the cluster's authority in " + certificate_file(options_.folder) + " " + dates +
+            "the cluster's authority in " + ca_certificate_file(options_.folder) + " " + dates +
                 ", so nodes and clients reject its certificates; correct this machine's clock, or create a "
                 "new authority with `parley cluster init-tls`"};
   }
-  if (from_files_) {
-    return check_files(*from_files_, for_clients(), now_unix_s);
+  if (file_credential_) {
+    return check_files(*file_credential_, for_clients(), now_unix_s);
   }
-  if (!for_clients().proves(options_.page_host)) {
-    return {ProblemKind::wrong_name, options_.page_host +
+  if (!for_clients().is_valid_for_host(options_.web_app_host)) {
+    return {ProblemKind::wrong_name, options_.web_app_host +
                                          " (--advertise-http) is outside the domain of the cluster's "
                                          "authority, so browsers refuse it"};
   }
   return {};
 }
 
-Result<void> Keyring::renew(std::int64_t now_unix_s) {
-  const Credential own = authority_.certify(options_.node, options_.hosts, now_unix_s);
-  const auto peers = Context::among_peers(own, authority_.credential().chain_pem);
-  const auto clients = Context::serving(own);
+Result<void> Keyring::renew_node_certificate(std::int64_t now_unix_s) {
+  const Credential own = ca_.issue_certificate(options_.node, options_.hosts, now_unix_s);
+  const auto peers = Context::for_peers(own, ca_.credential().chain_pem);
+  const auto clients = Context::for_server(own);
   if (!peers || !clients) {
     return std::unexpected(options_.folder + ": " + (peers ? clients.error() : peers.error()));
   }
@@ -86,13 +87,13 @@ Result<void> Keyring::renew(std::int64_t now_unix_s) {
 Result<bool> Keyring::refresh(std::int64_t now_unix_s) {
   // Renew once a day. The absolute value also triggers a renewal after the clock was set back.
   if (!renewed_unix_s_ || std::abs(now_unix_s - *renewed_unix_s_) >= kDay_s) {
-    if (const auto renewed = renew(now_unix_s); !renewed) {
+    if (const auto renewed = renew_node_certificate(now_unix_s); !renewed) {
       return std::unexpected(renewed.error());
     }
   }
-  auto is_new = options_.chain_file.empty() ? Result<bool>(false) : take_files(now_unix_s);
+  auto is_new = options_.chain_file.empty() ? Result<bool>(false) : reload_files(now_unix_s);
   are_files_refused_ = !is_new.has_value();
-  if (!is_new && !from_files_) {
+  if (!is_new && !file_credential_) {
     return is_new;  // No certificate is in use yet.
   }
   CertificateProblem found = check_in_use(now_unix_s);
@@ -101,38 +102,38 @@ Result<bool> Keyring::refresh(std::int64_t now_unix_s) {
   return is_new;
 }
 
-Result<bool> Keyring::take_files(std::int64_t now_unix_s) {
+Result<bool> Keyring::reload_files(std::int64_t now_unix_s) {
   const auto credential = load_credential(options_.chain_file, options_.key_file);
   if (!credential) {
     return std::unexpected(credential.error());
   }
-  if (*credential == from_files_) {
+  if (*credential == file_credential_) {
     return false;
   }
-  const auto context = Context::serving(*credential);
+  const auto context = Context::for_server(*credential);
   if (!context) {
     return std::unexpected(options_.chain_file + " with " + options_.key_file + ": " + context.error());
   }
   // At startup any certificate is better than none, because the cluster needs this node to start. Later, a
   // certificate never replaces a better one. The files are checked at every refresh, so a renewal is used
   // once it is valid.
-  if (from_files_) {
-    const CertificateProblem of_new = check_files(*credential, *context, now_unix_s);
-    if (of_new.kind > check_files(*from_files_, for_clients(), now_unix_s).kind) {
-      return std::unexpected(of_new.text);
+  if (file_credential_) {
+    const CertificateProblem new_problem = check_files(*credential, *context, now_unix_s);
+    if (new_problem.kind > check_files(*file_credential_, for_clients(), now_unix_s).kind) {
+      return std::unexpected(new_problem.text);
     }
   }
-  from_files_ = *credential;
+  file_credential_ = *credential;
   const std::scoped_lock lock(mutex_);
   for_clients_ = *context;
   return true;
 }
 
-Result<std::string> Keyring::redeem(std::string_view secret, std::int64_t now_unix_s) const {
-  if (const auto spent = spend_code(options_.folder, secret, now_unix_s); !spent) {
-    return std::unexpected(spent.error());
+Result<std::string> Keyring::redeem_join_token(std::string_view secret, std::int64_t now_unix_s) const {
+  if (const auto consumed = consume_join_token(options_.folder, secret, now_unix_s); !consumed) {
+    return std::unexpected(consumed.error());
   }
-  return authority_.credential().chain_pem + authority_.credential().key_pem;
+  return ca_.credential().chain_pem + ca_.credential().key_pem;
 }
 
 }  // namespace parley::tls

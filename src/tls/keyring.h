@@ -24,7 +24,7 @@ struct KeyringOptions {
   base::NodeId node;
   std::string folder;              // The folder that holds the cluster's CA.
   std::vector<std::string> hosts;  // The names and addresses by which clients reach this node.
-  std::string page_host;           // The host that browsers use (--advertise-http).
+  std::string web_app_host;        // The host that browsers use (--advertise-http).
   // The operator's certificate chain. If empty, clients get the node's own certificate.
   std::string chain_file;
   std::string key_file;
@@ -33,8 +33,8 @@ struct KeyringOptions {
 class Keyring {
  public:
   [[nodiscard]] static Result<std::shared_ptr<Keyring>> open(KeyringOptions options, std::int64_t now_unix_s);
-  Keyring(KeyringOptions options, Authority authority)
-      : options_(std::move(options)), authority_(std::move(authority)) {}
+  Keyring(KeyringOptions options, CertificateAuthority ca)
+      : options_(std::move(options)), ca_(std::move(ca)) {}
 
   [[nodiscard]] Context for_peers() const;
   [[nodiscard]] Context for_clients() const;
@@ -51,19 +51,19 @@ class Keyring {
   [[nodiscard]] bool are_files_refused() const { return are_files_refused_; }
 
   // Uses up the join token with this secret, and returns the CA's certificate and private key in PEM.
-  [[nodiscard]] Result<std::string> redeem(std::string_view secret, std::int64_t now_unix_s) const;
+  [[nodiscard]] Result<std::string> redeem_join_token(std::string_view secret, std::int64_t now_unix_s) const;
 
  private:
-  [[nodiscard]] Result<void> renew(std::int64_t now_unix_s);
-  [[nodiscard]] Result<bool> take_files(std::int64_t now_unix_s);
+  [[nodiscard]] Result<void> renew_node_certificate(std::int64_t now_unix_s);
+  [[nodiscard]] Result<bool> reload_files(std::int64_t now_unix_s);
   [[nodiscard]] CertificateProblem check_files(const Credential& files, const Context& serving,
                                                std::int64_t now_unix_s) const;
   [[nodiscard]] CertificateProblem check_in_use(std::int64_t now_unix_s) const;
 
   const KeyringOptions options_;
-  const Authority authority_;
+  const CertificateAuthority ca_;
   std::optional<std::int64_t> renewed_unix_s_;
-  std::optional<Credential> from_files_;
+  std::optional<Credential> file_credential_;
   std::atomic<bool> are_files_refused_{false};
   mutable std::mutex mutex_;
   // Both contexts are guarded by mutex_, and are set once open() has succeeded.

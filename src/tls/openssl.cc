@@ -20,7 +20,7 @@ using Bio = Owned<BIO, BIO_free>;
 
 // Returns a BIO that reads `pem` with its lines trimmed and its empty lines removed. OpenSSL rejects indented
 // and empty lines, which are common in PEM text that was pasted from an email.
-Bio reading(std::string_view pem) {
+Bio open_pem(std::string_view pem) {
   std::string lines;
   while (!pem.empty()) {
     const std::string_view line = pem.substr(0, pem.find('\n'));
@@ -30,15 +30,15 @@ Bio reading(std::string_view pem) {
     }
   }
   Bio bio(BIO_new(BIO_s_mem()));
-  must(bio != nullptr);
+  ensure_openssl(bio != nullptr);
   BIO_set_mem_eof_return(bio.get(), 0);
   BIO_write(bio.get(), lines.data(), static_cast<int>(lines.size()));
   return bio;
 }
 
-std::string take_written(BIO& bio) {
+std::string read_all(BIO& bio) {
   std::string text(BIO_ctrl_pending(&bio), '\0');
-  must(BIO_read(&bio, text.data(), static_cast<int>(text.size())) > 0);
+  ensure_openssl(BIO_read(&bio, text.data(), static_cast<int>(text.size())) > 0);
   return text;
 }
 
@@ -53,14 +53,14 @@ std::string last_error() {
   return reason != nullptr ? reason : "no reason is given";
 }
 
-void must(bool is_done) { base::ensure(is_done, "OpenSSL has memory and random numbers"); }
+void ensure_openssl(bool succeeded) { base::ensure(succeeded, "OpenSSL has memory and random numbers"); }
 
 Result<std::vector<Certificate>> read_certificates(std::string_view pem) {
-  const Bio bio = reading(pem);
+  const Bio bio = open_pem(pem);
   std::vector<Certificate> all;
   ERR_clear_error();
-  while (Certificate one{PEM_read_bio_X509(bio.get(), nullptr, no_passphrase, nullptr)}) {
-    all.push_back(std::move(one));
+  while (Certificate certificate{PEM_read_bio_X509(bio.get(), nullptr, no_passphrase, nullptr)}) {
+    all.push_back(std::move(certificate));
   }
   const bool is_at_end = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
   ERR_clear_error();
@@ -73,14 +73,14 @@ Result<std::vector<Certificate>> read_certificates(std::string_view pem) {
   return all;
 }
 
-Result<ReadCredential> read_credential(const Credential& credential) {
+Result<ParsedCredential> read_credential(const Credential& credential) {
   auto chain = read_certificates(credential.chain_pem);
   if (!chain) {
     return std::unexpected(std::move(chain).error());
   }
-  Key key(PEM_read_bio_PrivateKey(reading(credential.key_pem).get(), nullptr, no_passphrase, nullptr));
-  const auto own = std::ranges::find_if(*chain, [&key](const Certificate& one) {
-    return key && X509_check_private_key(one.get(), key.get()) == 1;
+  Key key(PEM_read_bio_PrivateKey(open_pem(credential.key_pem).get(), nullptr, no_passphrase, nullptr));
+  const auto leaf = std::ranges::find_if(*chain, [&key](const Certificate& certificate) {
+    return key && X509_check_private_key(certificate.get(), key.get()) == 1;
   });
   ERR_clear_error();
   if (!key) {
@@ -89,43 +89,44 @@ Result<ReadCredential> read_credential(const Credential& credential) {
             ? "the key has a passphrase; `openssl pkey` takes it off"
             : "there is no whole key in PEM, which begins with -----BEGIN PRIVATE KEY-----");
   }
-  if (own == chain->end()) {
+  if (leaf == chain->end()) {
     return std::unexpected("the key is not that of the certificate");
   }
-  std::rotate(chain->begin(), own, own + 1);
-  return ReadCredential{*std::move(chain), std::move(key)};
+  std::rotate(chain->begin(), leaf, leaf + 1);
+  return ParsedCredential{*std::move(chain), std::move(key)};
 }
 
 std::string to_pem(const X509& certificate) {
   const Bio bio(BIO_new(BIO_s_mem()));
-  must(bio && PEM_write_bio_X509(bio.get(), &certificate) == 1);
-  return take_written(*bio);
+  ensure_openssl(bio && PEM_write_bio_X509(bio.get(), &certificate) == 1);
+  return read_all(*bio);
 }
 
 Credential to_pem(const X509& certificate, const EVP_PKEY& key) {
   const Bio bio(BIO_new(BIO_s_mem()));
-  must(bio && PEM_write_bio_PrivateKey(bio.get(), &key, nullptr, nullptr, 0, nullptr, nullptr) == 1);
-  return {to_pem(certificate), take_written(*bio)};
+  ensure_openssl(bio &&
+                 PEM_write_bio_PrivateKey(bio.get(), &key, nullptr, nullptr, 0, nullptr, nullptr) == 1);
+  return {to_pem(certificate), read_all(*bio)};
 }
 
-CertificateFacts facts_of(const X509& certificate) {
-  CertificateFacts facts;
+CertificateInfo describe_certificate(const X509& certificate) {
+  CertificateInfo info;
   if (std::tm end{}; ASN1_TIME_to_tm(X509_get0_notAfter(&certificate), &end) == 1) {
-    facts.expires_unix_s = ::timegm(&end);
+    info.expires_unix_s = ::timegm(&end);
   }
   std::array<char, 32> text{};
   const int size = X509_NAME_get_text_by_NID(X509_get_subject_name(&certificate), NID_commonName, text.data(),
                                              text.size());
   const std::string_view name(text.data(), static_cast<std::size_t>(std::max(size, 0)));
   std::uint32_t id = 0;
-  if (name.starts_with(kNodeName) &&
-      std::from_chars(name.begin() + kNodeName.size(), name.end(), id).ptr == name.end()) {
-    facts.node = base::NodeId(id);
+  if (name.starts_with(kNodeCommonNamePrefix) &&
+      std::from_chars(name.begin() + kNodeCommonNamePrefix.size(), name.end(), id).ptr == name.end()) {
+    info.node = base::NodeId(id);
   }
-  return facts;
+  return info;
 }
 
-bool is_for(X509& certificate, const std::string& host) {
+bool matches_host(X509& certificate, const std::string& host) {
   return (is_ip_address(host) ? X509_check_ip_asc(&certificate, host.c_str(), 0)
                               : X509_check_host(&certificate, host.data(), host.size(),
                                                 X509_CHECK_FLAG_NEVER_CHECK_SUBJECT, nullptr)) == 1;
@@ -133,19 +134,20 @@ bool is_for(X509& certificate, const std::string& host) {
 
 std::string fingerprint_of(const X509& certificate) {
   std::array<unsigned char, SHA256_DIGEST_LENGTH> digest{};
-  must(X509_digest(&certificate, EVP_sha256(), digest.data(), nullptr) == 1);
+  ensure_openssl(X509_digest(&certificate, EVP_sha256(), digest.data(), nullptr) == 1);
   return std::string(view_of(digest.data(), digest.size()));
 }
 
 std::string sha256(std::string_view bytes) {
   std::array<unsigned char, SHA256_DIGEST_LENGTH> digest{};
-  must(SHA256(raw(bytes), bytes.size(), digest.data()) != nullptr);
+  ensure_openssl(SHA256(as_unsigned_bytes(bytes), bytes.size(), digest.data()) != nullptr);
   return std::string(view_of(digest.data(), digest.size()));
 }
 
 std::string random_bytes(std::size_t size_bytes) {
   std::string bytes(size_bytes, '\0');
-  must(RAND_bytes(reinterpret_cast<unsigned char*>(bytes.data()), static_cast<int>(size_bytes)) == 1);
+  ensure_openssl(RAND_bytes(reinterpret_cast<unsigned char*>(bytes.data()), static_cast<int>(size_bytes)) ==
+                 1);
   return bytes;
 }
 

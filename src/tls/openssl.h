@@ -15,40 +15,40 @@
 namespace parley::tls {
 
 template <auto Free>
-struct Freeing {
+struct OpenSslDeleter {
   void operator()(auto* object) const { Free(object); }
 };
 template <class T, auto Free>
-using Owned = std::unique_ptr<T, Freeing<Free>>;
+using Owned = std::unique_ptr<T, OpenSslDeleter<Free>>;
 using Certificate = Owned<X509, X509_free>;
 using Key = Owned<EVP_PKEY, EVP_PKEY_free>;
 
 // The common name of a node's certificate is this prefix followed by the node id.
-inline constexpr std::string_view kNodeName = "node ";
+inline constexpr std::string_view kNodeCommonNamePrefix = "node ";
 
 // Returns the reason for this thread's last failed OpenSSL call, and clears the thread's error queue.
 [[nodiscard]] std::string last_error();
 // Aborts unless `succeeded`. For OpenSSL calls that can fail only if memory or random numbers run out.
-void must(bool is_done);
+void ensure_openssl(bool succeeded);
 
 // Parses all certificates in `pem`. Fails if there is none, or if one is damaged.
 [[nodiscard]] Result<std::vector<Certificate>> read_certificates(std::string_view pem);
-struct ReadCredential {
+struct ParsedCredential {
   std::vector<Certificate> chain;  // The certificate that matches `key` comes first.
   Key key;
 };
-[[nodiscard]] Result<ReadCredential> read_credential(const Credential& credential);
+[[nodiscard]] Result<ParsedCredential> read_credential(const Credential& credential);
 [[nodiscard]] std::string to_pem(const X509& certificate);
 [[nodiscard]] Credential to_pem(const X509& certificate, const EVP_PKEY& key);
 
-[[nodiscard]] CertificateFacts facts_of(const X509& certificate);
-[[nodiscard]] bool is_for(X509& certificate, const std::string& host);
+[[nodiscard]] CertificateInfo describe_certificate(const X509& certificate);
+[[nodiscard]] bool matches_host(X509& certificate, const std::string& host);
 [[nodiscard]] std::string fingerprint_of(const X509& certificate);
 [[nodiscard]] std::string sha256(std::string_view bytes);
 [[nodiscard]] std::string random_bytes(std::size_t size_bytes);
 [[nodiscard]] bool is_ip_address(const std::string& host);
 
-[[nodiscard]] inline const unsigned char* raw(std::string_view bytes) {
+[[nodiscard]] inline const unsigned char* as_unsigned_bytes(std::string_view bytes) {
   return reinterpret_cast<const unsigned char*>(bytes.data());
 }
 [[nodiscard]] inline std::string_view view_of(const unsigned char* bytes, auto size_bytes) {

@@ -6,6 +6,8 @@
 
 namespace parley::tls {
 
-void keep_library_at_exit() { must(OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr) == 1); }
+void disable_openssl_exit_cleanup() {
+  ensure_openssl(OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr) == 1);
+}
 
 }  // namespace parley::tls

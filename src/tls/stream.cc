@@ -14,7 +14,7 @@ constexpr std::size_t kRecordBytes = SSL3_RT_MAX_PLAIN_LENGTH;
 
 Stream::Socket& socket_of(BIO* bio) { return *static_cast<Stream::Socket*>(BIO_get_data(bio)); }
 
-int tell_moved(BIO* bio, base::Moved moved, int direction, std::size_t* size_bytes) {
+int report_to_bio(BIO* bio, base::IoResult moved, int direction, std::size_t* size_bytes) {
   BIO_clear_retry_flags(bio);
   *size_bytes = moved.bytes;
   if (moved.bytes == 0 && !moved.has_ended) {
@@ -26,28 +26,29 @@ int tell_moved(BIO* bio, base::Moved moved, int direction, std::size_t* size_byt
 // Returns a socket BIO that sends with MSG_NOSIGNAL, because OpenSSL's own socket BIO raises SIGPIPE.
 const BIO_METHOD* socket_method() {
   static const BIO_METHOD* const method = [] {
-    BIO_METHOD* const made =
+    BIO_METHOD* const created =
         BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "socket without signals");
-    must(made != nullptr);
-    BIO_meth_set_read_ex(made, [](BIO* bio, char* into, std::size_t size, std::size_t* moved) {
-      const base::Moved got = base::moved(::recv(socket_of(bio).number, into, size, 0));
+    ensure_openssl(created != nullptr);
+    BIO_meth_set_read_ex(created, [](BIO* bio, char* into, std::size_t size, std::size_t* moved) {
+      const base::IoResult got = base::to_io_result(::recv(socket_of(bio).descriptor, into, size, 0));
       socket_of(bio).is_drained = got.bytes == 0;
-      return tell_moved(bio, got, BIO_FLAGS_READ, moved);
+      return report_to_bio(bio, got, BIO_FLAGS_READ, moved);
     });
-    BIO_meth_set_write_ex(made, [](BIO* bio, const char* bytes, std::size_t size, std::size_t* moved) {
-      return tell_moved(bio, base::moved(::send(socket_of(bio).number, bytes, size, MSG_NOSIGNAL)),
-                        BIO_FLAGS_WRITE, moved);
+    BIO_meth_set_write_ex(created, [](BIO* bio, const char* bytes, std::size_t size, std::size_t* moved) {
+      return report_to_bio(bio,
+                           base::to_io_result(::send(socket_of(bio).descriptor, bytes, size, MSG_NOSIGNAL)),
+                           BIO_FLAGS_WRITE, moved);
     });
-    BIO_meth_set_ctrl(made,
+    BIO_meth_set_ctrl(created,
                       [](BIO*, int command, long, void*) { return command == BIO_CTRL_FLUSH ? 1L : 0L; });
-    return made;
+    return created;
   }();
   return method;
 }
 
-Failure failure_of_certificate(long verdict) {
+Failure failure_of_certificate(long verify_result) {
   using enum Failure::Kind;
-  switch (verdict) {
+  switch (verify_result) {
     case X509_V_ERR_CERT_HAS_EXPIRED:
       return {other, "its certificate has expired, or a clock is wrong"};
     case X509_V_ERR_CERT_NOT_YET_VALID:
@@ -59,16 +60,17 @@ Failure failure_of_certificate(long verdict) {
     case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
-      return {unknown_authority, "its certificate is of an authority that is not known here"};
+      return {unknown_ca, "its certificate is of an authority that is not known here"};
     default:
-      return {other, std::string("its certificate is wrong: ") + X509_verify_cert_error_string(verdict)};
+      return {other,
+              std::string("its certificate is wrong: ") + X509_verify_cert_error_string(verify_result)};
   }
 }
 
 Failure failure_of(const SSL& ssl) {
   using enum Failure::Kind;
   const int reason = ERR_GET_REASON(ERR_peek_last_error());
-  const std::string words = last_error();
+  const std::string description = last_error();
   switch (reason) {
     case SSL_R_CERTIFICATE_VERIFY_FAILED:
       return failure_of_certificate(SSL_get_verify_result(&ssl));
@@ -82,7 +84,7 @@ Failure failure_of(const SSL& ssl) {
     case SSL_R_TLSV1_ALERT_NO_APPLICATION_PROTOCOL:
       return {other, "clients are served there; name the address of its --peer, usually port 7701"};
     default:
-      return {other, "TLS has failed: " + words};
+      return {other, "TLS has failed: " + description};
   }
 }
 
@@ -91,7 +93,7 @@ Failure failure_of(const SSL& ssl) {
 Stream::Stream(const Context& context, int socket)
     : socket_{socket}, ssl_(SSL_new(context.context_.get()), SSL_free) {
   BIO* const bio = BIO_new(socket_method());
-  must(ssl_ && bio != nullptr);
+  ensure_openssl(ssl_ && bio != nullptr);
   BIO_set_data(bio, &socket_);
   BIO_set_init(bio, 1);
   SSL_set_bio(ssl_.get(), bio, bio);
@@ -103,19 +105,19 @@ Stream::Stream(const Context& context, int socket, std::string host) : Stream(co
   if (host.empty()) {
     return;
   }
-  const bool is_named = is_ip_address(host)
-                            ? X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl_.get()), host.c_str()) == 1
-                            : SSL_set1_host(ssl_.get(), host.c_str()) == 1 &&
-                                  SSL_ctrl(ssl_.get(), SSL_CTRL_SET_TLSEXT_HOSTNAME,
-                                           TLSEXT_NAMETYPE_host_name, host.data()) == 1;
-  if (!is_named) {
+  const bool is_name_set = is_ip_address(host)
+                               ? X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl_.get()), host.c_str()) == 1
+                               : SSL_set1_host(ssl_.get(), host.c_str()) == 1 &&
+                                     SSL_ctrl(ssl_.get(), SSL_CTRL_SET_TLSEXT_HOSTNAME,
+                                              TLSEXT_NAMETYPE_host_name, host.data()) == 1;
+  if (!is_name_set) {
     failure_ = failure_of(*ssl_);
   }
 }
 
 Stream::~Stream() = default;
 
-Handshake Stream::judge(int result) {
+Handshake Stream::classify_error(int result) {
   switch (SSL_get_error(ssl_.get(), result)) {
     case SSL_ERROR_WANT_READ:
       return Handshake::wants_to_read;
@@ -125,41 +127,42 @@ Handshake Stream::judge(int result) {
       failure_ = failure_of(*ssl_);
       return Handshake::failed;
     default:
-      failure_ = {Failure::Kind::gone, "it has closed the connection"};
+      failure_ = {Failure::Kind::disconnected, "it has closed the connection"};
       return Handshake::failed;
   }
 }
 
-Handshake Stream::shake_hands() {
+Handshake Stream::handshake() {
   if (failure_) {
     return Handshake::failed;
   }
   ERR_clear_error();  // All connections of a thread share one OpenSSL error queue.
   const int result = SSL_do_handshake(ssl_.get());
   has_unread_ = result == 1 && SSL_has_pending(ssl_.get()) == 1;
-  return result == 1 ? Handshake::done : judge(result);
+  return result == 1 ? Handshake::done : classify_error(result);
 }
 
-base::Moved Stream::read(std::span<char> into) {
+base::IoResult Stream::read(std::span<char> into) {
   ERR_clear_error();
-  std::size_t all_bytes = 0;
+  std::size_t total_bytes = 0;
   has_unread_ = true;
-  while (!failure_ && has_unread_ && all_bytes < into.size()) {
+  while (!failure_ && has_unread_ && total_bytes < into.size()) {
     std::size_t size_bytes = 0;
     socket_.is_drained = false;
-    const int result = SSL_read_ex(ssl_.get(), into.data() + all_bytes, into.size() - all_bytes, &size_bytes);
-    all_bytes += size_bytes;
-    const Handshake state = result == 1 ? Handshake::done : judge(result);
+    const int result =
+        SSL_read_ex(ssl_.get(), into.data() + total_bytes, into.size() - total_bytes, &size_bytes);
+    total_bytes += size_bytes;
+    const Handshake state = result == 1 ? Handshake::done : classify_error(result);
     has_unread_ = state == Handshake::failed || (!socket_.is_drained && state != Handshake::wants_to_write &&
                                                  SSL_has_pending(ssl_.get()) == 1);
     if (result != 1) {
       break;
     }
   }
-  return {.bytes = all_bytes, .has_ended = all_bytes == 0 && failure_};
+  return {.bytes = total_bytes, .has_ended = total_bytes == 0 && failure_};
 }
 
-base::Moved Stream::write(std::span<const std::string_view> pieces) {
+base::IoResult Stream::write(std::span<const std::string_view> pieces) {
   // Small pieces are gathered into one TLS record, which also saves system calls.
   // NOLINTNEXTLINE(cppcoreguidelines-pro-type-member-init): only the filled part is read
   std::array<char, kRecordBytes> gathered;
@@ -175,11 +178,11 @@ base::Moved Stream::write(std::span<const std::string_view> pieces) {
   std::size_t written_bytes = 0;
   const bool has_ended =
       failure_ || (SSL_write_ex(ssl_.get(), bytes.data(), bytes.size(), &written_bytes) != 1 &&
-                   judge(0) != Handshake::wants_to_write);
+                   classify_error(0) != Handshake::wants_to_write);
   return {.bytes = written_bytes, .has_ended = has_ended};
 }
 
-void Stream::end_sending() {
+void Stream::shutdown_send() {
   if (!failure_ && (SSL_get_shutdown(ssl_.get()) & SSL_SENT_SHUTDOWN) == 0) {
     SSL_shutdown(ssl_.get());
   }
@@ -192,21 +195,22 @@ std::string_view Stream::protocol() const {
   return view_of(name, size_bytes);
 }
 
-std::optional<CertificateFacts> Stream::other() const {
+std::optional<CertificateInfo> Stream::peer_certificate() const {
   const X509* const certificate = SSL_get0_peer_certificate(ssl_.get());
-  return certificate != nullptr ? std::optional(facts_of(*certificate)) : std::nullopt;
+  return certificate != nullptr ? std::optional(describe_certificate(*certificate)) : std::nullopt;
 }
 
-bool Stream::other_is_for(const std::string& host) const {
+bool Stream::peer_matches_host(const std::string& host) const {
   X509* const certificate = SSL_get0_peer_certificate(ssl_.get());
-  return certificate != nullptr && is_for(*certificate, host);
+  return certificate != nullptr && matches_host(*certificate, host);
 }
 
-bool Stream::other_is_of(std::string_view fingerprint) const {
+bool Stream::peer_is_signed_by(std::string_view fingerprint) const {
   const auto* const chain = SSL_get_peer_cert_chain(ssl_.get());
   for (int i = 0; i < sk_X509_num(chain); ++i) {
-    if (const X509* const shown = sk_X509_value(chain, i); fingerprint_of(*shown).starts_with(fingerprint)) {
-      return X509_verify(SSL_get0_peer_certificate(ssl_.get()), X509_get0_pubkey(shown)) == 1;
+    if (const X509* const issuer = sk_X509_value(chain, i);
+        fingerprint_of(*issuer).starts_with(fingerprint)) {
+      return X509_verify(SSL_get0_peer_certificate(ssl_.get()), X509_get0_pubkey(issuer)) == 1;
     }
   }
   return false;

@@ -17,14 +17,14 @@ struct ssl_st;  // NOLINT(readability-identifier-naming): OpenSSL's name
 namespace parley::tls {
 
 // The first byte that a TLS client sends: the record type "handshake".
-inline constexpr char kFirstByte = 0x16;
+inline constexpr char kHandshakeRecordType = 0x16;
 
 enum class Handshake : std::uint8_t { done, wants_to_read, wants_to_write, failed };
 
 struct Failure {
-  enum class Kind : std::uint8_t { gone, not_tls, unknown_authority, other };
-  Kind kind = Kind::gone;
-  std::string why;  // A message for the user about the other end, such as "it has no certificate".
+  enum class Kind : std::uint8_t { disconnected, not_tls, unknown_ca, other };
+  Kind kind = Kind::disconnected;
+  std::string message;  // A message for the user about the other end, such as "it has no certificate".
 };
 
 class Stream {
@@ -39,14 +39,14 @@ class Stream {
   Stream& operator=(const Stream&) = delete;
 
   // Advances the handshake. Call it again when the socket is ready for the operation that the result names.
-  [[nodiscard]] Handshake shake_hands();
-  [[nodiscard]] base::Moved read(std::span<char> into);
+  [[nodiscard]] Handshake handshake();
+  [[nodiscard]] base::IoResult read(std::span<char> into);
   // Returns true if read() may have data or an error to return even though the socket is not readable.
   [[nodiscard]] bool has_unread() const { return has_unread_; }
   // Writes a prefix of the concatenated `pieces`. If nothing was written, the next call must begin with the
   // same bytes, as OpenSSL requires.
-  [[nodiscard]] base::Moved write(std::span<const std::string_view> pieces);
-  void end_sending();
+  [[nodiscard]] base::IoResult write(std::span<const std::string_view> pieces);
+  void shutdown_send();
 
   // Returns why the stream has ended, or nullopt if it is still open.
   [[nodiscard]] const std::optional<Failure>& failure() const { return failure_; }
@@ -55,14 +55,14 @@ class Stream {
   [[nodiscard]] std::string_view protocol() const;
 
   // Describes the other end's certificate after the handshake. Returns nullopt if it presented none.
-  [[nodiscard]] std::optional<CertificateFacts> other() const;
-  [[nodiscard]] bool other_is_for(const std::string& host) const;
+  [[nodiscard]] std::optional<CertificateInfo> peer_certificate() const;
+  [[nodiscard]] bool peer_matches_host(const std::string& host) const;
   // Returns true if the other end's chain includes a CA whose fingerprint starts with `fingerprint`, and that
   // CA signed the other end's certificate.
-  [[nodiscard]] bool other_is_of(std::string_view fingerprint) const;
+  [[nodiscard]] bool peer_is_signed_by(std::string_view fingerprint) const;
 
   struct Socket {
-    int number = -1;
+    int descriptor = -1;
     // True if the last recv() returned no data. Any input that OpenSSL still holds is then an incomplete
     // record.
     bool is_drained = false;
@@ -70,7 +70,7 @@ class Stream {
 
  private:
   // Interprets the result of an OpenSSL call that did not succeed, and sets `failure_` if the error is fatal.
-  Handshake judge(int result);
+  Handshake classify_error(int result);
 
   Socket socket_;
   std::unique_ptr<ssl_st, void (*)(ssl_st*)> ssl_;

@@ -21,7 +21,7 @@ struct Credential {
   bool operator==(const Credential&) const = default;
 };
 
-struct CertificateFacts {
+struct CertificateInfo {
   std::int64_t expires_unix_s = 0;
   base::NodeId node;  // Unset if the certificate is not a node's certificate.
 };

@@ -84,10 +84,11 @@ int record_worst_problem(int is_ok, X509_STORE_CTX* context) {
 Owned<X509_STORE, X509_STORE_free> trusted_roots(std::string_view extra_roots_pem) {
   Owned<X509_STORE, X509_STORE_free> store(X509_STORE_new());
   // The folder is read on demand. Loading the system's bundle file would take tens of milliseconds.
-  must(store && X509_STORE_load_path(store.get(), X509_get_default_cert_dir()) == 1);
+  ensure_openssl(store && X509_STORE_load_path(store.get(), X509_get_default_cert_dir()) == 1);
   if (const auto extra = read_certificates(extra_roots_pem)) {
     for (const Certificate& root : *extra) {
-      must(X509_self_signed(root.get(), 0) != 1 || X509_STORE_add_cert(store.get(), root.get()) == 1);
+      ensure_openssl(X509_self_signed(root.get(), 0) != 1 ||
+                     X509_STORE_add_cert(store.get(), root.get()) == 1);
     }
   }
   return store;
@@ -104,21 +105,22 @@ std::string_view name_of(ProblemKind kind) {
 
 CertificateProblem verify_chain(const Credential& server, std::string_view extra_roots_pem,
                                 std::int64_t now_unix_s) {
-  const auto read = read_credential(server);
-  if (!read) {
-    return {ProblemKind::invalid, "cannot be used: " + read.error()};
+  const auto parsed = read_credential(server);
+  if (!parsed) {
+    return {ProblemKind::invalid, "cannot be used: " + parsed.error()};
   }
   const auto roots = trusted_roots(extra_roots_pem);
   const Owned<STACK_OF(X509), free_certificate_list> issuers(sk_X509_new_null());
   const Owned<X509_STORE_CTX, X509_STORE_CTX_free> context(X509_STORE_CTX_new());
-  must(issuers && context);
-  for (const Certificate& issuer : read->chain | std::views::drop(1)) {
-    must(sk_X509_push(issuers.get(), issuer.get()) > 0);
+  ensure_openssl(issuers && context);
+  for (const Certificate& issuer : parsed->chain | std::views::drop(1)) {
+    ensure_openssl(sk_X509_push(issuers.get(), issuer.get()) > 0);
   }
   CertificateProblem worst;
-  must(X509_STORE_CTX_init(context.get(), roots.get(), read->chain.front().get(), issuers.get()) == 1 &&
-       X509_STORE_CTX_set_purpose(context.get(), X509_PURPOSE_SSL_SERVER) == 1 &&
-       X509_STORE_CTX_set_ex_data(context.get(), 0, &worst) == 1);
+  ensure_openssl(
+      X509_STORE_CTX_init(context.get(), roots.get(), parsed->chain.front().get(), issuers.get()) == 1 &&
+      X509_STORE_CTX_set_purpose(context.get(), X509_PURPOSE_SSL_SERVER) == 1 &&
+      X509_STORE_CTX_set_ex_data(context.get(), 0, &worst) == 1);
   X509_STORE_CTX_set_time(context.get(), 0, now_unix_s);
   X509_STORE_CTX_set_verify_cb(context.get(), record_worst_problem);
   if (X509_verify_cert(context.get()) != 1 && worst.kind != ProblemKind::invalid) {

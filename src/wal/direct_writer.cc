@@ -10,17 +10,18 @@
 
 namespace parley::wal {
 // Reopens the file through its descriptor rather than its path, because the file may have been renamed.
-std::optional<DirectWriter> DirectWriter::open(const base::Descriptor& file) {
-  const std::string path = "/proc/self/fd/" + std::to_string(file.number());
-  base::Descriptor descriptor(::open(path.c_str(), O_RDWR | O_DIRECT | O_DSYNC | O_CLOEXEC));
-  return descriptor.number() < 0 ? std::nullopt : std::optional(DirectWriter(std::move(descriptor)));
+std::optional<DirectWriter> DirectWriter::open(const base::FileDescriptor& file) {
+  const std::string path = "/proc/self/fd/" + std::to_string(file.fd());
+  base::FileDescriptor descriptor(::open(path.c_str(), O_RDWR | O_DIRECT | O_DSYNC | O_CLOEXEC));
+  return descriptor.fd() < 0 ? std::nullopt : std::optional(DirectWriter(std::move(descriptor)));
 }
 
-int DirectWriter::write(const base::Descriptor& file, std::uint64_t offset_bytes, std::string_view bytes) {
+int DirectWriter::write(const base::FileDescriptor& file, std::uint64_t offset_bytes,
+                        std::string_view bytes) {
   while (!bytes.empty()) {
     const std::uint64_t at = offset_bytes / kBlockBytes * kBlockBytes;
     const std::size_t head_bytes = offset_bytes - at;
-    if (const int error = begin_block(file, at, head_bytes); error != 0) {
+    if (const int error = load_first_block(file, at, head_bytes); error != 0) {
       return error;
     }
     const std::size_t part_bytes = std::min(bytes.size(), kBlocks * kBlockBytes - head_bytes);
@@ -28,11 +29,11 @@ int DirectWriter::write(const base::Descriptor& file, std::uint64_t offset_bytes
     const std::size_t size_bytes = (end + kBlockBytes - 1) / kBlockBytes * kBlockBytes;
     std::memcpy(buffer() + head_bytes, bytes.data(), part_bytes);
     std::memset(buffer() + end, 0, size_bytes - end);
-    if (const int error = put(at, size_bytes); error != 0) {
+    if (const int error = write_buffer(at, size_bytes); error != 0) {
       return error;
     }
     last_block_ = size_bytes - kBlockBytes;
-    kept_at_ = at + last_block_;
+    cached_block_offset_ = at + last_block_;
     offset_bytes += part_bytes;
     bytes.remove_prefix(part_bytes);
   }
@@ -41,18 +42,19 @@ int DirectWriter::write(const base::Descriptor& file, std::uint64_t offset_bytes
 
 // Puts the first `head_bytes` of the file's block at `at` at the start of the buffer. It also marks the
 // cached block as invalid, so that the cache is not used if this write fails.
-int DirectWriter::begin_block(const base::Descriptor& file, std::uint64_t at, std::size_t head_bytes) {
-  const bool is_kept = std::exchange(kept_at_, std::nullopt) == at;
+int DirectWriter::load_first_block(const base::FileDescriptor& file, std::uint64_t at,
+                                   std::size_t head_bytes) {
+  const bool is_cached = std::exchange(cached_block_offset_, std::nullopt) == at;
   if (head_bytes == 0) {
     return 0;
   }
-  if (is_kept) {
+  if (is_cached) {
     std::memmove(buffer(), buffer() + last_block_, head_bytes);
     return 0;
   }
   ::ssize_t got = 0;
   do {
-    got = ::pread(file.number(), buffer(), head_bytes, static_cast<::off_t>(at));
+    got = ::pread(file.fd(), buffer(), head_bytes, static_cast<::off_t>(at));
   } while (got < 0 && errno == EINTR);
   if (got < 0) {
     return errno;
@@ -60,11 +62,11 @@ int DirectWriter::begin_block(const base::Descriptor& file, std::uint64_t at, st
   return static_cast<std::size_t>(got) == head_bytes ? 0 : EIO;
 }
 
-int DirectWriter::put(std::uint64_t at, std::size_t size_bytes) {
+int DirectWriter::write_buffer(std::uint64_t at, std::size_t size_bytes) {
   std::size_t done = 0;
   while (done < size_bytes) {
     const ::ssize_t written =
-        ::pwrite(descriptor_.number(), buffer() + done, size_bytes - done, static_cast<::off_t>(at + done));
+        ::pwrite(descriptor_.fd(), buffer() + done, size_bytes - done, static_cast<::off_t>(at + done));
     if (written < 0) {
       if (errno == EINTR) continue;
       return errno;

@@ -20,14 +20,15 @@ namespace parley::wal {
 class DirectWriter {
  public:
   // Returns nullopt if the file system or the kernel does not support direct writes.
-  [[nodiscard]] static std::optional<DirectWriter> open(const base::Descriptor& file);
+  [[nodiscard]] static std::optional<DirectWriter> open(const base::FileDescriptor& file);
 
   // Returns an errno, or 0 on success. The rest of the last block is overwritten with zeros. If the first
   // write fails with EINVAL, the file system does not support direct writes after all, and nothing was
   // written.
-  [[nodiscard]] int write(const base::Descriptor& file, std::uint64_t offset_bytes, std::string_view bytes);
+  [[nodiscard]] int write(const base::FileDescriptor& file, std::uint64_t offset_bytes,
+                          std::string_view bytes);
   // Call this when the file is written in any other way, which makes the cached last block outdated.
-  void forget() { kept_at_.reset(); }
+  void invalidate_cached_block() { cached_block_offset_.reset(); }
 
  private:
   static constexpr std::size_t kBlockBytes = 4096;
@@ -36,15 +37,17 @@ class DirectWriter {
     std::array<char, kBlockBytes> bytes;
   };
 
-  explicit DirectWriter(base::Descriptor descriptor) : descriptor_(std::move(descriptor)) {}
+  explicit DirectWriter(base::FileDescriptor descriptor) : descriptor_(std::move(descriptor)) {}
   [[nodiscard]] char* buffer() { return blocks_.front().bytes.data(); }
-  [[nodiscard]] int begin_block(const base::Descriptor& file, std::uint64_t at, std::size_t head_bytes);
-  [[nodiscard]] int put(std::uint64_t at, std::size_t size_bytes);
+  [[nodiscard]] int load_first_block(const base::FileDescriptor& file, std::uint64_t at,
+                                     std::size_t head_bytes);
+  [[nodiscard]] int write_buffer(std::uint64_t at, std::size_t size_bytes);
 
-  base::Descriptor descriptor_;
-  std::vector<Block> blocks_{kBlocks};    // The aligned buffer, which still holds the last write.
-  std::size_t last_block_ = 0;            // The byte offset of that write's last block in the buffer.
-  std::optional<std::uint64_t> kept_at_;  // That block's offset in the file; nullopt if it is not valid.
+  base::FileDescriptor descriptor_;
+  std::vector<Block> blocks_{kBlocks};  // The aligned buffer, which still holds the last write.
+  std::size_t last_block_ = 0;          // The byte offset of that write's last block in the buffer.
+  std::optional<std::uint64_t>
+      cached_block_offset_;  // That block's offset in the file; nullopt if it is not valid.
 };
 
 }  // namespace parley::wal

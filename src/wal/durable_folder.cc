@@ -16,19 +16,19 @@ std::string parent_folder(std::string_view folder) {
   return std::string(slash == 0 ? "/" : folder.substr(0, slash));
 }
 
-bool is_not_ours_to_sync(const DiskError& error) {
-  constexpr std::array kForgiven = {EACCES, EPERM, EROFS, EINVAL, ENOTSUP, ENOSYS};
-  return std::ranges::find(kForgiven, error.errno_value) != kForgiven.end();
+bool is_sync_impossible(const DiskError& error) {
+  constexpr std::array kIgnoredErrors = {EACCES, EPERM, EROFS, EINVAL, ENOTSUP, ENOSYS};
+  return std::ranges::find(kIgnoredErrors, error.errno_value) != kIgnoredErrors.end();
 }
 
 }  // namespace
 
 DiskResult<void> make_durable_folder(FileSystem& files, const std::string& path) {
-  if (auto made = files.make_folder(path); !made) {
-    return made;
+  if (auto created = files.make_folder(path); !created) {
+    return created;
   }
   auto synced = files.sync_folder(parent_folder(path));
-  if (!synced && is_not_ours_to_sync(synced.error())) {
+  if (!synced && is_sync_impossible(synced.error())) {
     return {};
   }
   return synced;

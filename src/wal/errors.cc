@@ -13,16 +13,16 @@ std::string DiskError::describe() const {
   return fmt::format("{} {}: {}", operation, path, std::generic_category().message(errno_value));
 }
 
-bool DiskError::may_pass() const {
+bool DiskError::is_transient() const {
   return errno_value == ENOSPC || errno_value == EDQUOT || errno_value == ENOMEM || is_out_of_descriptors();
 }
 
 bool DiskError::is_out_of_descriptors() const { return errno_value == EMFILE || errno_value == ENFILE; }
 
 std::string Damage::describe() const {
-  const std::string place =
-      near_index ? fmt::format("after entry {}", near_index->value()) : std::string("before the first entry");
-  return fmt::format("the log is damaged: {}, byte {} ({}): {}", file, offset_bytes, place, what);
+  const std::string location = last_good_index ? fmt::format("after entry {}", last_good_index->value())
+                                               : std::string("before the first entry");
+  return fmt::format("the log is damaged: {}, byte {} ({}): {}", file, offset_bytes, location, what);
 }
 
 std::string NewerFormat::describe() const {

@@ -20,7 +20,7 @@ struct DiskError {
   int errno_value = 0;
   [[nodiscard]] std::string describe() const;
   // Whether disk space, memory or file descriptors ran out, so that a new attempt may succeed later.
-  [[nodiscard]] bool may_pass() const;
+  [[nodiscard]] bool is_transient() const;
   // Whether no file descriptor was available. In that case the operation did not touch the disk.
   [[nodiscard]] bool is_out_of_descriptors() const;
 };
@@ -47,7 +47,7 @@ class File {
     return written ? sync_data() : written;
   }
   // Announces that no more writes will follow, so that resources needed only for writing can be released.
-  virtual void has_been_written() {}
+  virtual void finish_writing() {}
 };
 
 // An exclusive lock on a folder. It is released when this object is destroyed or the process dies.
@@ -57,7 +57,7 @@ class FolderLock {
 };
 
 // The size of a whole file system, and how much of it is available to this process.
-struct DiskRoom {
+struct DiskSpace {
   std::uint64_t free_bytes = UINT64_MAX;
   std::uint64_t size_bytes = UINT64_MAX;
 };
@@ -85,7 +85,7 @@ class FileSystem {
   [[nodiscard]] virtual DiskResult<std::vector<std::string>> list(const std::string& path) = 0;
   // Returns the space of the file system that contains `path`, which must exist. A file system that reports
   // no size counts as unlimited.
-  [[nodiscard]] virtual DiskResult<DiskRoom> room(const std::string& path) = 0;
+  [[nodiscard]] virtual DiskResult<DiskSpace> disk_space(const std::string& path) = 0;
 };
 
 [[nodiscard]] std::unique_ptr<FileSystem> make_posix_file_system();

@@ -22,21 +22,21 @@ namespace {
 // The kind of a batch, which determines how much space the batch must leave free in its segment. When the
 // disk is full and no new segment can be created, this reserve still fits votes and seals, and after those
 // the compaction records that free space.
-enum class Filler : std::uint8_t { entries, votes, compaction };
+enum class BatchKind : std::uint8_t { entries, votes, compaction };
 
 // Enough for one compaction record of the largest cluster, and a few votes.
-constexpr std::uint64_t kLeastReserveBytes = 1024;
-constexpr std::uint64_t kMostReserveBytes = 64UL * 1024;
+constexpr std::uint64_t kMinReserveBytes = 1024;
+constexpr std::uint64_t kMaxReserveBytes = 64UL * 1024;
 
-std::uint64_t reserve_bytes(Filler filler, std::uint64_t segment_bytes) {
-  const std::uint64_t whole = std::clamp(segment_bytes / 64, kLeastReserveBytes, kMostReserveBytes);
-  return filler == Filler::entries ? whole : filler == Filler::votes ? whole / 2 : 0;
+std::uint64_t reserve_bytes(BatchKind kind, std::uint64_t segment_bytes) {
+  const std::uint64_t full_reserve = std::clamp(segment_bytes / 64, kMinReserveBytes, kMaxReserveBytes);
+  return kind == BatchKind::entries ? full_reserve : kind == BatchKind::votes ? full_reserve / 2 : 0;
 }
 
 // Returns a segment size that fits a first batch of `batch_bytes` and the reserve.
 std::uint64_t segment_size_for(std::uint64_t batch_bytes) {
   const std::uint64_t needed = kSegmentHeaderBytes + batch_bytes;
-  return needed + std::clamp(needed / 32, kLeastReserveBytes, kMostReserveBytes);
+  return needed + std::clamp(needed / 32, kMinReserveBytes, kMaxReserveBytes);
 }
 
 // Asserts that the entry can be decoded, because recovery would reject the log otherwise.
@@ -53,28 +53,28 @@ void ensure_readable(const raft::Entry& entry) {
 
 struct Log::State {
   State(FileSystem& file_system, std::string folder_path, const Options& options,
-        std::unique_ptr<FolderLock> folder_lock, raft::Incarnation incarnation, std::uint64_t next_segment,
-        LogIndex recovered)
+        std::unique_ptr<FolderLock> folder_lock, raft::Incarnation incarnation,
+        std::uint64_t first_missing_segment, LogIndex recovered)
       : files(file_system),
         folder(std::move(folder_path)),
         lock(std::move(folder_lock)),
         index(std::move(recovered)),
-        maker(file_system,
-              {.folder = folder,
-               .incarnation = incarnation,
-               .seed = options.seed,
-               .largest_size_bytes = options.segment_size_bytes,
-               .left_free_bytes = options.left_free_bytes,
-               .version = version(),
-               .in_thread = options.prepares_in_thread},
-              next_segment) {}
+        allocator(file_system,
+                  {.folder = folder,
+                   .incarnation = incarnation,
+                   .seed = options.seed,
+                   .max_size_bytes = options.segment_size_bytes,
+                   .min_free_bytes = options.min_free_bytes,
+                   .version = version(),
+                   .in_thread = options.preallocates_in_thread},
+                  first_missing_segment) {}
 
   void begin_batch();
   void add_hard_state(const raft::HardState& hard_state);
   void add_compaction(const raft::CompactionPoint& point);
   void add_entry(const raft::Entry& entry);
   [[nodiscard]] DiskResult<void> append(std::span<const raft::StorageBatch> batches);
-  [[nodiscard]] const raft::CompactionPoint& compacted() const {
+  [[nodiscard]] const raft::CompactionPoint& compaction_point() const {
     return compaction ? compaction->point : index.compaction();
   }
   [[nodiscard]] raft::Index last() const;
@@ -84,20 +84,20 @@ struct Log::State {
     return index.compaction().index.is_none() ? kFirstVersion : kFormatVersion;
   }
   [[nodiscard]] std::optional<raft::Term> term_at(raft::Index at) const;
-  [[nodiscard]] DiskResult<void> store(Filler filler);
+  [[nodiscard]] DiskResult<void> store_batch(BatchKind kind);
   [[nodiscard]] DiskResult<void> seal();
-  [[nodiscard]] DiskResult<void> write_batch(Filler filler);
+  [[nodiscard]] DiskResult<void> write_batch(BatchKind kind);
   [[nodiscard]] DiskResult<void> write_at_end(std::string_view bytes);
-  [[nodiscard]] bool has_room(Filler filler) const {
+  [[nodiscard]] bool batch_fits(BatchKind kind) const {
     const std::uint64_t size_bytes = current.header.size_bytes;
-    return size_bytes >= end_bytes + batch.size_bytes() + reserve_bytes(filler, size_bytes);
+    return size_bytes >= end_bytes + batch.size_bytes() + reserve_bytes(kind, size_bytes);
   }
-  [[nodiscard]] DiskResult<void> next_segment();
-  [[nodiscard]] DiskResult<void> take_segment(std::uint64_t number);
-  void commit();
-  [[nodiscard]] DiskResult<bool> delete_covered();
+  [[nodiscard]] DiskResult<void> move_to_next_segment();
+  [[nodiscard]] DiskResult<void> switch_to_segment(std::uint64_t number);
+  void publish_batch();
+  [[nodiscard]] DiskResult<bool> delete_compacted_segment();
   [[nodiscard]] DiskResult<void> sync_deletion();
-  [[nodiscard]] DiskError unreadable(std::uint64_t segment) const {
+  [[nodiscard]] DiskError damaged_record_error(std::uint64_t segment) const {
     return {.operation = "read a record that is damaged in",
             .path = folder + "/" + segment_file_name(segment),
             .errno_value = EIO};
@@ -109,18 +109,18 @@ struct Log::State {
 
   // The batch that is being built. All members from here down to `mutex` are used only on the disk thread.
   BatchBuilder batch;
-  std::vector<EntryPlace> entries;  // Their offsets are relative to the start of the batch.
+  std::vector<EntryLocation> entries;  // Their offsets are relative to the start of the batch.
   std::optional<raft::HardState> hard_state;
   std::optional<Compaction> compaction;
   bool is_seal = false;
 
   // Peer positions that will be stored with the next batch of entries or the next seal.
-  std::optional<std::vector<PeerStored>> remembered;
+  std::optional<std::vector<PeerPosition>> pending_peer_positions;
   // Whether the batch that is being built contains those peer positions.
-  bool is_remembering = false;
-  Segment current;                // The segment being written; its number is 0 if there is none yet.
-  std::uint64_t end_bytes = 0;    // Where the batches end in the current segment.
-  std::uint64_t begun_bytes = 0;  // How many bytes after end_bytes a failed write may have changed.
+  bool batch_has_peer_positions = false;
+  Segment current;                       // The segment being written; its number is 0 if there is none yet.
+  std::uint64_t end_bytes = 0;           // Where the batches end in the current segment.
+  std::uint64_t failed_write_bytes = 0;  // How many bytes after end_bytes a failed write may have changed.
   std::uint64_t next_batch_number = 1;
   std::uint64_t compaction_segment = 0;  // The segment that holds the newest compaction record.
   bool ends_with_seal = false;
@@ -134,7 +134,7 @@ struct Log::State {
   LogIndex index;
   std::map<std::uint64_t, Segment> segments;  // The segments that contain batches, by number.
 
-  SegmentMaker maker;  // Declared last, so that its thread stops before other members are destroyed.
+  SegmentAllocator allocator;  // Declared last, so that its thread stops before other members are destroyed.
 };
 
 void Log::State::begin_batch() {
@@ -169,16 +169,16 @@ raft::Index Log::State::last() const {
 }
 
 std::optional<raft::Term> Log::State::term_at(raft::Index at) const {
-  for (const EntryPlace& entry : std::views::reverse(entries)) {
+  for (const EntryLocation& entry : std::views::reverse(entries)) {
     if (entry.index == at) return entry.term;
   }
-  if (at == compacted().index) return compacted().term;
+  if (at == compaction_point().index) return compaction_point().term;
   return compaction && compaction->resets_log ? std::nullopt : index.term_at(at);
 }
 
 // Asserts the rules that recovery checks, so that an invalid entry never reaches the disk.
 void Log::State::add_entry(const raft::Entry& entry) {
-  base::ensure(entry.index <= last().next() && entry.index > compacted().index,
+  base::ensure(entry.index <= last().next() && entry.index > compaction_point().index,
                "an entry continues the log, or overrides what is not compacted");
   const auto term_before = term_at(raft::Index(entry.index.value() - 1));
   base::ensure(!entry.term.is_none() && (!term_before || entry.term >= *term_before),
@@ -190,42 +190,46 @@ void Log::State::add_entry(const raft::Entry& entry) {
 }
 
 DiskResult<void> Log::State::seal() {
-  if (ends_with_seal && (!remembered || *remembered == index.peers_stored())) return {};
+  if (ends_with_seal && (!pending_peer_positions || *pending_peer_positions == index.peer_positions()))
+    return {};
   begin_batch();
   is_seal = true;
-  return store(Filler::votes);
+  return store_batch(BatchKind::votes);
 }
 
-DiskResult<void> Log::State::store(Filler filler) {
+DiskResult<void> Log::State::store_batch(BatchKind kind) {
   if (error) return std::unexpected(*error);
-  if (remembered && *remembered == index.peers_stored()) remembered.reset();
+  if (pending_peer_positions && *pending_peer_positions == index.peer_positions())
+    pending_peer_positions.reset();
   // Peer positions go only with entries and seals, so that they never use up the space that is reserved for
   // votes and compactions.
-  is_remembering = remembered && (is_seal || !entries.empty());
-  if (is_remembering) batch.add(RecordType::peers_stored, encode(*remembered));
+  batch_has_peer_positions = pending_peer_positions && (is_seal || !entries.empty());
+  if (batch_has_peer_positions) batch.add(RecordType::peer_positions, encode(*pending_peer_positions));
   if (is_seal) batch.add(RecordType::seal, {});
-  if (auto written = write_batch(filler); !written) {
-    if (!written.error().may_pass()) error = written.error();
+  if (auto written = write_batch(kind); !written) {
+    if (!written.error().is_transient()) error = written.error();
     return written;
   }
-  commit();
+  publish_batch();
   return {};
 }
 
-DiskResult<void> Log::State::write_batch(Filler filler) {
+DiskResult<void> Log::State::write_batch(BatchKind kind) {
   // The current segment is still empty if the write of its first batch failed for lack of space.
-  const bool is_fresh = end_bytes == kSegmentHeaderBytes;
-  if (is_fresh || !has_room(filler)) {
+  const bool is_segment_empty = end_bytes == kSegmentHeaderBytes;
+  if (is_segment_empty || !batch_fits(kind)) {
     const std::size_t size_before = batch.size_bytes();
-    batch.begin_segment(index.segment_start());
+    batch.prepend_segment_start(index.segment_start());
     const std::size_t shift = batch.size_bytes() - size_before;
-    for (EntryPlace& entry : entries) {
+    for (EntryLocation& entry : entries) {
       entry.offset_bytes += shift;
       entry.end_bytes += shift;
     }
   }
-  if (!has_room(filler)) {
-    if (auto next = is_fresh ? take_segment(current.header.number) : next_segment(); !next) return next;
+  if (!batch_fits(kind)) {
+    if (auto next = is_segment_empty ? switch_to_segment(current.header.number) : move_to_next_segment();
+        !next)
+      return next;
   }
   return write_at_end(batch.finish(current.header.salt, end_bytes, next_batch_number));
 }
@@ -236,66 +240,67 @@ DiskResult<void> Log::State::write_batch(Filler filler) {
 // not be enough, because the kernel marks pages as clean after a failed sync.
 DiskResult<void> Log::State::write_at_end(std::string_view bytes) {
   std::string padded;
-  if (bytes.size() < begun_bytes) {
+  if (bytes.size() < failed_write_bytes) {
     padded = bytes;
-    padded.resize(begun_bytes, '\0');
+    padded.resize(failed_write_bytes, '\0');
     bytes = padded;
   }
-  begun_bytes = bytes.size();
+  failed_write_bytes = bytes.size();
   if (auto written = current.file->write_synced(end_bytes, bytes); !written) return written;
-  begun_bytes = 0;
+  failed_write_bytes = 0;
   ++syncs;
   return {};
 }
 
 // Moves on to the next segment. A segment gets its first batch only once its successor exists, so that
 // recovery can detect a missing segment even at the end of the log.
-DiskResult<void> Log::State::next_segment() {
+DiskResult<void> Log::State::move_to_next_segment() {
   const std::uint64_t number = current.header.number + 1;
-  if (auto ready = maker.ready(number + 1); !ready) return ready;
+  if (auto ready = allocator.ensure_created(number + 1); !ready) return ready;
   // Erase what a failed write has left. Recovery would report it as damage once a later segment has batches.
-  if (begun_bytes > 0) {
+  if (failed_write_bytes > 0) {
     if (auto wiped = write_at_end({}); !wiped) return wiped;
   }
-  return take_segment(number);
+  return switch_to_segment(number);
 }
 
-DiskResult<void> Log::State::take_segment(std::uint64_t number) {
-  auto segment = maker.take(number, segment_size_for(batch.size_bytes()));
+DiskResult<void> Log::State::switch_to_segment(std::uint64_t number) {
+  auto segment = allocator.take(number, segment_size_for(batch.size_bytes()));
   if (!segment) return std::unexpected(segment.error());
-  if (current.file) current.file->has_been_written();
+  if (current.file) current.file->finish_writing();
   current = std::move(*segment);
   end_bytes = kSegmentHeaderBytes;
-  begun_bytes = 0;
+  failed_write_bytes = 0;
   return {};
 }
 
 // Adds the batch, which is now on stable storage, to the index, and so makes it visible to readers.
-void Log::State::commit() {
+void Log::State::publish_batch() {
   const std::scoped_lock guard(mutex);
   // Preallocate further segments only now: recovery expects a log without batches to have at most two
   // segments.
-  if (segments.try_emplace(current.header.number, current).second) maker.want(current.header.number + 2);
-  bool follows = !hard_state || index.set_hard_state(*hard_state).has_value();
+  if (segments.try_emplace(current.header.number, current).second)
+    allocator.request_up_to(current.header.number + 2);
+  bool is_valid = !hard_state || index.set_hard_state(*hard_state).has_value();
   if (compaction) {
     const bool is_first = index.compaction().index.is_none();
-    follows = follows && index.compact(*compaction).has_value();
+    is_valid = is_valid && index.compact(*compaction).has_value();
     compaction_segment = current.header.number;
-    maker.use_version(version());
+    allocator.set_version(version());
     // After the first compaction, create one extra segment right away. Its header has the new version, which
     // stops an older program from opening the log.
-    if (is_first) maker.want(current.header.number + 3);
+    if (is_first) allocator.request_up_to(current.header.number + 3);
   }
-  for (EntryPlace& entry : entries) {
+  for (EntryLocation& entry : entries) {
     entry.segment = current.header.number;
     entry.offset_bytes += end_bytes;
     entry.end_bytes += end_bytes;
-    follows = follows && index.add_entry(entry).has_value();
+    is_valid = is_valid && index.add_entry(entry).has_value();
   }
-  base::ensure(follows, "a stored batch continues the log");
-  if (is_remembering) {
-    index.set_peers_stored(std::move(*remembered));
-    remembered.reset();
+  base::ensure(is_valid, "a stored batch continues the log");
+  if (batch_has_peer_positions) {
+    index.set_peer_positions(std::move(*pending_peer_positions));
+    pending_peer_positions.reset();
   }
   end_bytes += batch.size_bytes();
   ++next_batch_number;
@@ -306,20 +311,20 @@ void Log::State::commit() {
 // the remaining segments have no gap, and overwritten entries never outlast the entries that replaced them.
 // After a transient error, such as having no descriptor for opening the folder, a later call continues the
 // work.
-DiskResult<bool> Log::State::delete_covered() {
+DiskResult<bool> Log::State::delete_compacted_segment() {
   if (auto synced = sync_deletion(); !synced) return std::unexpected(synced.error());
   const std::uint64_t number = segments.begin()->first;
   const auto oldest = index.oldest_segment();
   if (deletion_is_unsynced || number >= compaction_segment || (oldest && *oldest <= number)) return false;
   if (auto removed = files.remove(folder + "/" + segment_file_name(number)); !removed) {
-    return removed.error().may_pass() ? DiskResult<bool>(false) : std::unexpected(removed.error());
+    return removed.error().is_transient() ? DiskResult<bool>(false) : std::unexpected(removed.error());
   }
   {
     // Declared before the lock, so that the file is closed after the mutex is released. Closing frees the
     // file's blocks, and readers should not wait for that.
-    decltype(segments)::node_type gone;
+    decltype(segments)::node_type deleted_segment;
     const std::scoped_lock guard(mutex);
-    gone = segments.extract(number);
+    deleted_segment = segments.extract(number);
   }
   deletion_is_unsynced = true;
   if (auto synced = sync_deletion(); !synced) return std::unexpected(synced.error());
@@ -330,34 +335,35 @@ DiskResult<void> Log::State::sync_deletion() {
   if (!deletion_is_unsynced) return {};
   auto synced = files.sync_folder(folder);
   deletion_is_unsynced = !synced;
-  if (!synced && synced.error().may_pass()) return {};
+  if (!synced && synced.error().is_transient()) return {};
   return synced;
 }
 
 std::expected<Log::Opened, OpenError> Log::open(FileSystem& files, std::string folder, Options options) {
-  if (auto made = make_durable_folder(files, folder); !made) return disk_failed(made.error());
+  if (auto created = make_durable_folder(files, folder); !created) return disk_failed(created.error());
   auto lock = files.lock_folder(folder);
   if (!lock) return disk_failed(lock.error());
   auto recovery = recover(files, folder, options);
   if (!recovery) return std::unexpected(recovery.error());
 
   Recovered recovered{.is_new = !recovery->has_value()};
-  std::uint64_t segments_in_place = 0;
+  std::uint64_t last_segment_number = 0;
   if (recovered.is_new) {
     std::mt19937_64 random(options.seed);
     recovered.incarnation = raft::Incarnation(std::max<std::uint64_t>(random(), 1));
     recovery->emplace();
   } else {
-    const Recovery& found = **recovery;
+    const RecoveryResult& found = **recovery;
     const SegmentHeader& header =
         found.used.empty() ? found.unused.front().header : found.used.begin()->second.header;
     recovered.incarnation = header.incarnation;
-    segments_in_place = header.number - 1 + found.used.size() + found.unused.size();
+    last_segment_number = header.number - 1 + found.used.size() + found.unused.size();
   }
-  Recovery& found = **recovery;
-  auto state = std::make_unique<State>(files, std::move(folder), options, std::move(*lock),
-                                       recovered.incarnation, segments_in_place + 1, std::move(found.index));
-  for (Segment& segment : found.unused) state->maker.adopt(std::move(segment));
+  RecoveryResult& found = **recovery;
+  auto state =
+      std::make_unique<State>(files, std::move(folder), options, std::move(*lock), recovered.incarnation,
+                              last_segment_number + 1, std::move(found.index));
+  for (Segment& segment : found.unused) state->allocator.adopt(std::move(segment));
   if (!found.used.empty()) {
     state->current = found.used.rbegin()->second;
     state->end_bytes = found.end_bytes;
@@ -367,11 +373,11 @@ std::expected<Log::Opened, OpenError> Log::open(FileSystem& files, std::string f
   state->ends_with_seal = found.ends_with_seal;
   state->segments = std::move(found.used);
   if (state->segments.empty()) {
-    if (auto begun = state->seal(); !begun) return disk_failed(begun.error());
+    if (auto sealed = state->seal(); !sealed) return disk_failed(sealed.error());
   }
-  state->maker.want(state->current.header.number + 2);
+  state->allocator.request_up_to(state->current.header.number + 2);
   recovered.log = std::move(found.log);
-  recovered.peers_stored = state->index.peers_stored();
+  recovered.peer_positions = state->index.peer_positions();
   recovered.dropped_torn_tail = found.dropped_torn_tail;
   return Opened{.log = Log(std::move(state)), .recovered = std::move(recovered)};
 }
@@ -400,16 +406,18 @@ DiskResult<void> Log::append_all(std::span<const raft::StorageBatch> batches) {
 DiskResult<void> Log::State::append(std::span<const raft::StorageBatch> batches) {
   if (error) return std::unexpected(*error);
   begin_batch();
-  for (const raft::StorageBatch& each : batches) {
-    if (each.hard_state) add_hard_state(*each.hard_state);
+  for (const raft::StorageBatch& storage_batch : batches) {
+    if (storage_batch.hard_state) add_hard_state(*storage_batch.hard_state);
   }
   if (hard_state) batch.add(RecordType::hard_state, encode(*hard_state));
   if (batches.front().installed) add_compaction(*batches.front().installed);
-  for (const raft::StorageBatch& each : batches) {
-    for (const raft::Entry& entry : each.entries) add_entry(entry);
+  for (const raft::StorageBatch& storage_batch : batches) {
+    for (const raft::Entry& entry : storage_batch.entries) add_entry(entry);
   }
   if (batch.empty()) return {};
-  return store(!entries.empty() ? Filler::entries : compaction ? Filler::compaction : Filler::votes);
+  return store_batch(!entries.empty() ? BatchKind::entries
+                     : compaction     ? BatchKind::compaction
+                                      : BatchKind::votes);
 }
 
 DiskResult<void> Log::seal() { return state_->seal(); }
@@ -419,17 +427,19 @@ DiskResult<void> Log::compact(const raft::CompactionPoint& point) {
   if (point == state_->index.compaction()) return {};
   state_->begin_batch();
   state_->add_compaction(point);
-  return state_->store(Filler::compaction);
+  return state_->store_batch(BatchKind::compaction);
 }
 
-DiskResult<bool> Log::delete_covered() {
+DiskResult<bool> Log::delete_compacted_segment() {
   if (state_->error) return std::unexpected(*state_->error);
-  auto deleted = state_->delete_covered();
+  auto deleted = state_->delete_compacted_segment();
   if (!deleted) state_->error = deleted.error();
   return deleted;
 }
 
-void Log::remember(std::vector<PeerStored> peers) { state_->remembered = std::move(peers); }
+void Log::set_peer_positions(std::vector<PeerPosition> peers) {
+  state_->pending_peer_positions = std::move(peers);
+}
 
 DiskResult<std::vector<raft::Entry>> Log::read(raft::Index first, std::size_t max_size_bytes) const {
   std::vector<Extent> extents;
@@ -449,11 +459,12 @@ DiskResult<std::vector<raft::Entry>> Log::read(raft::Index first, std::size_t ma
     std::uint64_t at = 0;
     for (raft::Index next = extent.first; next <= extent.last;) {
       const auto record = read_record(*bytes, at, segments[i].header.salt, extent.offset_bytes);
-      if (!record) return std::unexpected(state_->unreadable(extent.segment));
+      if (!record) return std::unexpected(state_->damaged_record_error(extent.segment));
       at = record->end_bytes;
       if (record->type != RecordType::entry) continue;
       auto entry = decode_entry(*record);
-      if (!entry || entry->index != next) return std::unexpected(state_->unreadable(extent.segment));
+      if (!entry || entry->index != next)
+        return std::unexpected(state_->damaged_record_error(extent.segment));
       next = next.next();
       if (entry->index < first) continue;
       size_bytes += entry->data.size_bytes();

@@ -30,18 +30,18 @@ struct Options {
   // the operating system for every open().
   std::uint64_t seed = 0;
   // If false, as in the simulator, append() creates new segments itself instead of a background thread.
-  bool prepares_in_thread = true;
+  bool preallocates_in_thread = true;
   // A segment is only created if this much of the disk remains free afterwards, or a sixteenth of the disk if
   // that is less. The space is left for the state, which must be able to grow before the log can be
   // compacted.
-  std::uint64_t left_free_bytes = 0;
+  std::uint64_t min_free_bytes = 0;
 };
 
 // Describes corruption that makes the log unusable. Parley never repairs such a log by itself (rule 2).
 struct Damage {
   std::string file;
   std::uint64_t offset_bytes = 0;
-  std::optional<raft::Index> near_index;  // The last intact entry before the damage.
+  std::optional<raft::Index> last_good_index;  // The last intact entry before the damage.
   std::string what;
   [[nodiscard]] std::string describe() const;
 };
@@ -61,13 +61,13 @@ struct OpenError {
 };
 
 // How far a member's log was last known to be stored on its disk. Used for rollback detection (rule 14).
-using PeerStored = raft::StoredPlace;
+using PeerPosition = raft::DurablePosition;
 
 struct Recovered {
   raft::Incarnation incarnation;
   bool is_new = false;  // open() found no log and created one, with a new incarnation.
   raft::RecoveredLog log;
-  std::vector<PeerStored> peers_stored;  // The last value of set_peer_positions() that was stored.
+  std::vector<PeerPosition> peer_positions;  // The last value of set_peer_positions() that was stored.
   bool dropped_torn_tail = false;
 };
 
@@ -106,10 +106,10 @@ class Log {
   // Deletes the oldest segment if compaction has made all of it obsolete. It deletes only one segment per
   // call, because each deletion needs a sync of the folder, during which batches must wait. Returns false if
   // there is nothing to delete, or if a transient error prevents the deletion for now.
-  [[nodiscard]] DiskResult<bool> delete_covered();
+  [[nodiscard]] DiskResult<bool> delete_compacted_segment();
   // Records how far each member has stored its log (rule 14). The value is written with the next batch of
   // entries or the next seal, and is repeated at the start of every segment so that it survives compaction.
-  void remember(std::vector<PeerStored> peers);
+  void set_peer_positions(std::vector<PeerPosition> peers);
 
   // Returns consecutive stored entries, starting at `first`, of about `max_size_bytes` in total but at least
   // one. Returns an empty vector if `first` is compacted or beyond the end of the log. The result is

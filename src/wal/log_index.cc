@@ -10,57 +10,57 @@ namespace {
 // memory.
 constexpr std::uint64_t kExtentBytes = 64 * 1024;
 
-std::unexpected<std::string> wrong(const char* what) { return std::unexpected(std::string(what)); }
+std::unexpected<std::string> invalid(const char* reason) { return std::unexpected(std::string(reason)); }
 
 }  // namespace
 
-LogIndex::Step LogIndex::start_segment(const SegmentStart& start, bool is_oldest) {
+LogIndex::UpdateResult LogIndex::start_segment(const SegmentStart& start, bool is_oldest) {
   if (!is_oldest) {
     if (start != segment_start()) {
-      return wrong("a segment that does not begin where the one before it ended");
+      return invalid("a segment that does not begin where the one before it ended");
     }
     return {};
   }
   hard_state_ = start.hard_state;
   compaction_ = start.compaction;
-  peers_stored_ = start.peers_stored;
+  peer_positions_ = start.peer_positions;
   last_ = start.last;
   last_term_ = start.last_term;
   return {};
 }
 
-LogIndex::Step LogIndex::set_hard_state(const raft::HardState& hard_state) {
+LogIndex::UpdateResult LogIndex::set_hard_state(const raft::HardState& hard_state) {
   if (hard_state.term < hard_state_.term) {
-    return wrong("a term that is lower than one stored before");
+    return invalid("a term that is lower than one stored before");
   }
   hard_state_ = hard_state;
   return {};
 }
 
-LogIndex::Step LogIndex::add_entry(const EntryPlace& entry) {
+LogIndex::UpdateResult LogIndex::add_entry(const EntryLocation& entry) {
   if (entry.index > last_.next() || entry.index <= compaction_.index) {
-    return wrong("an entry that does not continue the log");
+    return invalid("an entry that does not continue the log");
   }
-  const bool overrides = entry.index <= last_;
+  const bool overwrites = entry.index <= last_;
   const auto term_before =
-      overrides ? term_at(raft::Index(entry.index.value() - 1)) : std::optional<raft::Term>(last_term_);
+      overwrites ? term_at(raft::Index(entry.index.value() - 1)) : std::optional<raft::Term>(last_term_);
   if (term_before && entry.term < *term_before) {
-    return wrong("an entry with a lower term than the one before it");
+    return invalid("an entry with a lower term than the one before it");
   }
-  if (overrides) drop_from(entry.index);
+  if (overwrites) drop_from(entry.index);
   if (terms_.empty() || terms_.back().term != entry.term) {
     terms_.push_back({.first = entry.index, .term = entry.term});
   }
   last_ = entry.index;
   last_term_ = entry.term;
   if (!extents_.empty()) {
-    Extent& open = extents_.back();
+    Extent& last_extent = extents_.back();
     // An entry that overwrites others starts a new extent, because an extent must not contain dropped
     // entries.
-    if (open.segment == entry.segment && !overrides && open.last.next() == entry.index &&
-        entry.offset_bytes - open.offset_bytes < kExtentBytes) {
-      open.last = entry.index;
-      open.end_bytes = entry.end_bytes;
+    if (last_extent.segment == entry.segment && !overwrites && last_extent.last.next() == entry.index &&
+        entry.offset_bytes - last_extent.offset_bytes < kExtentBytes) {
+      last_extent.last = entry.index;
+      last_extent.end_bytes = entry.end_bytes;
       return {};
     }
   }
@@ -80,11 +80,11 @@ void LogIndex::drop_from(raft::Index index) {
   while (!terms_.empty() && terms_.back().first >= index) terms_.pop_back();
 }
 
-LogIndex::Step LogIndex::compact(const Compaction& compaction) {
+LogIndex::UpdateResult LogIndex::compact(const Compaction& compaction) {
   const raft::CompactionPoint& point = compaction.point;
   if (point.index < compaction_.index ||
       (point.index == compaction_.index && point.term != compaction_.term)) {
-    return wrong("a compaction point that goes backwards");
+    return invalid("a compaction point that goes backwards");
   }
   if (compaction.resets_log) {
     extents_.clear();
@@ -94,7 +94,7 @@ LogIndex::Step LogIndex::compact(const Compaction& compaction) {
   } else {
     const auto term = term_at(point.index);
     if (point.index > last_ || (term && *term != point.term)) {
-      return wrong("a compaction point that the log does not have");
+      return invalid("a compaction point that the log does not have");
     }
     while (!extents_.empty() && extents_.front().last <= point.index) extents_.pop_front();
     // Drop the terms of the compacted entries. The first remaining run now starts right after the point.
@@ -123,10 +123,10 @@ SegmentStart LogIndex::segment_start() const {
           .last_term = last_term_,
           .hard_state = hard_state_,
           .compaction = compaction_,
-          .peers_stored = peers_stored_};
+          .peer_positions = peer_positions_};
 }
 
-std::optional<raft::Index> LogIndex::missing() const {
+std::optional<raft::Index> LogIndex::first_missing_entry() const {
   const raft::Index first = compaction_.index.next();
   if (last_ == compaction_.index || (!extents_.empty() && extents_.front().first <= first)) {
     return std::nullopt;

@@ -27,7 +27,7 @@ struct Extent {
 };
 
 // An entry's index and term, and the range [offset_bytes, end_bytes) of its record in a segment.
-struct EntryPlace {
+struct EntryLocation {
   raft::Index index;
   raft::Term term;
   std::uint64_t segment = 0;
@@ -39,18 +39,18 @@ class LogIndex {
  public:
   // The methods that return an UpdateResult must be called in the order of the records. If a record cannot
   // follow the earlier ones, they return the reason and leave the index unchanged.
-  using Step = std::expected<void, std::string>;
+  using UpdateResult = std::expected<void, std::string>;
   // If `is_oldest` is set, no earlier segment exists, and the index is initialized from `start`. Otherwise
   // `start` must match the current contents of the index.
-  Step start_segment(const SegmentStart& start, bool is_oldest);
-  Step set_hard_state(const raft::HardState& hard_state);
-  Step add_entry(const EntryPlace& entry);
-  Step compact(const Compaction& compaction);
-  void set_peers_stored(std::vector<PeerStored> peers) { peers_stored_ = std::move(peers); }
+  UpdateResult start_segment(const SegmentStart& start, bool is_oldest);
+  UpdateResult set_hard_state(const raft::HardState& hard_state);
+  UpdateResult add_entry(const EntryLocation& entry);
+  UpdateResult compact(const Compaction& compaction);
+  void set_peer_positions(std::vector<PeerPosition> peers) { peer_positions_ = std::move(peers); }
 
   [[nodiscard]] const raft::HardState& hard_state() const { return hard_state_; }
   [[nodiscard]] const raft::CompactionPoint& compaction() const { return compaction_; }
-  [[nodiscard]] const std::vector<PeerStored>& peers_stored() const { return peers_stored_; }
+  [[nodiscard]] const std::vector<PeerPosition>& peer_positions() const { return peer_positions_; }
   [[nodiscard]] const std::vector<raft::TermRun>& terms() const { return terms_; }
   [[nodiscard]] raft::Index last() const { return last_; }
   [[nodiscard]] raft::Term last_term() const { return last_term_; }
@@ -60,7 +60,7 @@ class LogIndex {
   [[nodiscard]] SegmentStart segment_start() const;
 
   // If the entries that directly follow the compaction point are in no segment, returns the first of them.
-  [[nodiscard]] std::optional<raft::Index> missing() const;
+  [[nodiscard]] std::optional<raft::Index> first_missing_entry() const;
   // Returns the number of the oldest segment that holds an uncompacted entry, or nullopt if there is none.
   [[nodiscard]] std::optional<std::uint64_t> oldest_segment() const;
   // Returns the last uncompacted entry that is stored before the given segment, or none if there is no such
@@ -75,7 +75,7 @@ class LogIndex {
 
   raft::HardState hard_state_;
   raft::CompactionPoint compaction_;
-  std::vector<PeerStored> peers_stored_;
+  std::vector<PeerPosition> peer_positions_;
   raft::Index last_;
   raft::Term last_term_;
   std::vector<raft::TermRun> terms_;  // The terms of the entries after the compaction point.

@@ -28,8 +28,8 @@ std::unexpected<DiskError> failed(std::string operation, std::string path, int e
       DiskError{.operation = std::move(operation), .path = std::move(path), .errno_value = errno_value});
 }
 
-DiskResult<base::Descriptor> open_descriptor(const std::string& operation, const std::string& path,
-                                             int flags) {
+DiskResult<base::FileDescriptor> open_descriptor(const std::string& operation, const std::string& path,
+                                                 int flags) {
   int number = -1;
   do {
     number = ::open(path.c_str(), flags | O_CLOEXEC, kFileMode);
@@ -37,19 +37,19 @@ DiskResult<base::Descriptor> open_descriptor(const std::string& operation, const
   if (number < 0) {
     return failed(operation, path, errno);
   }
-  return base::Descriptor(number);
+  return base::FileDescriptor(number);
 }
 
 class PosixFile final : public File {
  public:
-  PosixFile(base::Descriptor descriptor, std::string path)
+  PosixFile(base::FileDescriptor descriptor, std::string path)
       : descriptor_(std::move(descriptor)), path_(std::move(path)) {}
 
   DiskResult<void> write_at(std::uint64_t offset_bytes, std::string_view bytes) override {
-    if (direct_) direct_->forget();
+    if (direct_) direct_->invalidate_cached_block();
     while (!bytes.empty()) {
       const ::ssize_t written =
-          ::pwrite(descriptor_.number(), bytes.data(), bytes.size(), static_cast<::off_t>(offset_bytes));
+          ::pwrite(descriptor_.fd(), bytes.data(), bytes.size(), static_cast<::off_t>(offset_bytes));
       if (written < 0) {
         if (errno == EINTR) continue;
         return failed("write", path_, errno);
@@ -75,44 +75,44 @@ class PosixFile final : public File {
     return error == 0 ? DiskResult<void>() : failed("write and sync", path_, error);
   }
 
-  void has_been_written() override { direct_.reset(); }
+  void finish_writing() override { direct_.reset(); }
 
   DiskResult<std::string> read_at(std::uint64_t offset_bytes, std::size_t size_bytes) override {
     std::string bytes(size_bytes, '\0');
-    std::size_t have = 0;
-    while (have < size_bytes) {
-      const ::ssize_t got = ::pread(descriptor_.number(), bytes.data() + have, size_bytes - have,
-                                    static_cast<::off_t>(offset_bytes + have));
+    std::size_t total_read = 0;
+    while (total_read < size_bytes) {
+      const ::ssize_t got = ::pread(descriptor_.fd(), bytes.data() + total_read, size_bytes - total_read,
+                                    static_cast<::off_t>(offset_bytes + total_read));
       if (got < 0) {
         if (errno == EINTR) continue;
         return failed("read", path_, errno);
       }
       if (got == 0) break;
-      have += static_cast<std::size_t>(got);
+      total_read += static_cast<std::size_t>(got);
     }
-    bytes.resize(have);
+    bytes.resize(total_read);
     return bytes;
   }
 
   DiskResult<std::uint64_t> size_bytes() override {
-    struct ::stat about{};
-    if (::fstat(descriptor_.number(), &about) != 0) {
+    struct ::stat info{};
+    if (::fstat(descriptor_.fd(), &info) != 0) {
       return failed("stat", path_, errno);
     }
-    return static_cast<std::uint64_t>(about.st_size);
+    return static_cast<std::uint64_t>(info.st_size);
   }
 
   DiskResult<void> sync_data() override {
     // Do not retry, even after EINTR: after any error it is unknown which pages the kernel still considers
     // dirty.
-    if (::fdatasync(descriptor_.number()) != 0) {
+    if (::fdatasync(descriptor_.fd()) != 0) {
       return failed("fdatasync", path_, errno);
     }
     return {};
   }
 
  private:
-  base::Descriptor descriptor_;
+  base::FileDescriptor descriptor_;
   std::string path_;
   std::optional<DirectWriter> direct_;
   bool has_tried_direct_ = false;
@@ -120,18 +120,18 @@ class PosixFile final : public File {
 
 class PosixFolderLock final : public FolderLock {
  public:
-  PosixFolderLock(base::Descriptor folder, base::Descriptor file)
+  PosixFolderLock(base::FileDescriptor folder, base::FileDescriptor file)
       : folder_(std::move(folder)), file_(std::move(file)) {}
 
  private:
-  base::Descriptor folder_;
-  base::Descriptor file_;
+  base::FileDescriptor folder_;
+  base::FileDescriptor file_;
 };
 
 // Takes an fcntl lock on the file `lock` in the folder. On a network file system, flock() on a folder does
 // not exclude other machines, but this lock does, if the server supports locks. An fcntl lock belongs to the
 // process, and closing any descriptor of the file releases it, so no other code may open this file.
-DiskResult<base::Descriptor> lock_for_other_machines(const std::string& folder) {
+DiskResult<base::FileDescriptor> lock_for_other_machines(const std::string& folder) {
   const std::string path = folder + "/lock";
   auto descriptor = open_descriptor("lock", path, O_RDWR | O_CREAT | O_NOFOLLOW);
   if (!descriptor) {
@@ -140,7 +140,7 @@ DiskResult<base::Descriptor> lock_for_other_machines(const std::string& folder) 
   struct ::flock whole_file{};
   whole_file.l_type = F_WRLCK;
   whole_file.l_whence = SEEK_SET;
-  if (::fcntl(descriptor->number(), F_SETLK, &whole_file) != 0) {
+  if (::fcntl(descriptor->fd(), F_SETLK, &whole_file) != 0) {
     const bool is_held = errno == EACCES || errno == EAGAIN;
     return is_held ? failed("another machine works on this folder: lock", path, EWOULDBLOCK)
                    : failed("lock", path, errno);
@@ -157,7 +157,7 @@ class PosixFileSystem final : public FileSystem {
     if (!descriptor) {
       return std::unexpected(descriptor.error());
     }
-    if (::flock(descriptor->number(), LOCK_EX | LOCK_NB) != 0) {
+    if (::flock(descriptor->fd(), LOCK_EX | LOCK_NB) != 0) {
       return failed(errno == EWOULDBLOCK ? "another process works on this folder: lock" : "lock", path,
                     errno);
     }
@@ -202,7 +202,7 @@ class PosixFileSystem final : public FileSystem {
     if (!descriptor) {
       return std::unexpected(descriptor.error());
     }
-    if (::fsync(descriptor->number()) != 0) {
+    if (::fsync(descriptor->fd()) != 0) {
       return failed("sync folder", path, errno);
     }
     return {};
@@ -222,16 +222,16 @@ class PosixFileSystem final : public FileSystem {
     return names;
   }
 
-  DiskResult<DiskRoom> room(const std::string& path) override {
-    struct ::statvfs about{};
-    if (::statvfs(path.c_str(), &about) != 0) {
+  DiskResult<DiskSpace> disk_space(const std::string& path) override {
+    struct ::statvfs info{};
+    if (::statvfs(path.c_str(), &info) != 0) {
       return failed("statvfs", path, errno);
     }
-    if (about.f_blocks == 0) {
-      return DiskRoom{};
+    if (info.f_blocks == 0) {
+      return DiskSpace{};
     }
-    return DiskRoom{.free_bytes = std::uint64_t{about.f_bavail} * about.f_frsize,
-                    .size_bytes = std::uint64_t{about.f_blocks} * about.f_frsize};
+    return DiskSpace{.free_bytes = std::uint64_t{info.f_bavail} * info.f_frsize,
+                     .size_bytes = std::uint64_t{info.f_blocks} * info.f_frsize};
   }
 
  private:

@@ -18,25 +18,25 @@ using base::read_le;
 
 constexpr std::string_view kMagic("ParleyWL");
 static_assert(kMagic.size() == 8);
-constexpr std::size_t kSegmentCrcAt = 12;
+constexpr std::size_t kSegmentCrcOffset = 12;
 
 // The offsets of the fields in a record header.
-constexpr std::size_t kHeaderCrcAt = 0;
-constexpr std::size_t kBodyCrcAt = 4;
-constexpr std::size_t kBodySizeAt = 8;
-constexpr std::size_t kBatchCrcAt = 12;
-constexpr std::size_t kBatchNumberAt = 16;
-constexpr std::size_t kTypeAt = 24;
-constexpr std::size_t kFlagsAt = 25;
-constexpr std::size_t kEntryKindAt = 26;
-constexpr std::size_t kZeroAt = 27;
-constexpr std::size_t kOrdinalAt = 28;
+constexpr std::size_t kHeaderCrcOffset = 0;
+constexpr std::size_t kBodyCrcOffset = 4;
+constexpr std::size_t kBodySizeOffset = 8;
+constexpr std::size_t kBatchCrcOffset = 12;
+constexpr std::size_t kBatchNumberOffset = 16;
+constexpr std::size_t kTypeOffset = 24;
+constexpr std::size_t kFlagsOffset = 25;
+constexpr std::size_t kEntryKindOffset = 26;
+constexpr std::size_t kZeroOffset = 27;
+constexpr std::size_t kOrdinalOffset = 28;
 
 constexpr std::uint8_t kLastOfBatch = 1;  // The only flag of a record.
 constexpr std::uint8_t kResetsLog = 1;    // The only flag of a compaction.
 // A flag in the field that holds the length of the state file's name. It is set if a bootstrap record
 // follows. Older programs see an impossible length and reject the record.
-constexpr std::uint32_t kHasFounding = 1U << 31U;
+constexpr std::uint32_t kHasBootstrapRecord = 1U << 31U;
 constexpr std::size_t kMaxStateFileNameBytes = 255;
 constexpr std::size_t kMaxPeers = 1024;
 
@@ -51,11 +51,11 @@ void write_le(std::string& out, std::size_t at, T value) {
 
 // The initial value of a record's header and body checksums. It depends on the segment's salt and the
 // record's offset, so a record is valid only at the location where it was written.
-std::uint32_t place_crc(std::uint64_t salt, std::uint64_t offset_bytes) {
-  char place[16];
-  std::memcpy(place, &salt, sizeof(salt));
-  std::memcpy(place + sizeof(salt), &offset_bytes, sizeof(offset_bytes));
-  return base::crc32c(std::string_view(place, sizeof(place)));
+std::uint32_t location_crc(std::uint64_t salt, std::uint64_t offset_bytes) {
+  char location[16];
+  std::memcpy(location, &salt, sizeof(salt));
+  std::memcpy(location + sizeof(salt), &offset_bytes, sizeof(offset_bytes));
+  return base::crc32c(std::string_view(location, sizeof(location)));
 }
 
 bool is_known_type(std::uint8_t type) {
@@ -63,22 +63,23 @@ bool is_known_type(std::uint8_t type) {
          type <= static_cast<std::uint8_t>(RecordType::seal);
 }
 
-bool is_whole_header(std::string_view segment, std::uint64_t offset_bytes, std::uint32_t place) {
+bool is_intact_header(std::string_view segment, std::uint64_t offset_bytes, std::uint32_t location) {
   const std::string_view header = segment.substr(offset_bytes, kRecordHeaderBytes);
-  const auto type = read_le<std::uint8_t>(header, kTypeAt);
-  return is_known_type(type) && (read_le<std::uint8_t>(header, kFlagsAt) & ~kLastOfBatch) == 0 &&
-         read_le<std::uint8_t>(header, kZeroAt) == 0 &&
-         base::crc32c(header.substr(kBodyCrcAt), place) == read_le<std::uint32_t>(header, kHeaderCrcAt);
+  const auto type = read_le<std::uint8_t>(header, kTypeOffset);
+  return is_known_type(type) && (read_le<std::uint8_t>(header, kFlagsOffset) & ~kLastOfBatch) == 0 &&
+         read_le<std::uint8_t>(header, kZeroOffset) == 0 &&
+         base::crc32c(header.substr(kBodyCrcOffset), location) ==
+             read_le<std::uint32_t>(header, kHeaderCrcOffset);
 }
 
 // Adds one record header to the batch checksum. That checksum ties the records of a batch together. Without
 // it, parts of two torn writes at the same offset could combine into a batch that looks valid.
 std::uint32_t extend_batch_crc(std::uint32_t crc, std::string_view header) {
-  crc = base::crc32c(header.substr(kBodyCrcAt, kBatchCrcAt - kBodyCrcAt), crc);
-  return base::crc32c(header.substr(kTypeAt), crc);
+  crc = base::crc32c(header.substr(kBodyCrcOffset, kBatchCrcOffset - kBodyCrcOffset), crc);
+  return base::crc32c(header.substr(kTypeOffset), crc);
 }
 
-std::unexpected<std::string> wrong(std::string what) { return std::unexpected(std::move(what)); }
+std::unexpected<std::string> invalid(std::string reason) { return std::unexpected(std::move(reason)); }
 
 void append_hard_state(std::string& out, const raft::HardState& hard_state) {
   const raft::Member vote = hard_state.voted_for.value_or(raft::Member{});
@@ -88,13 +89,13 @@ void append_hard_state(std::string& out, const raft::HardState& hard_state) {
   append_le(out, std::uint32_t{0});
 }
 
-Decoded<raft::HardState> take_hard_state(base::ByteReader& reader) {
+Decoded<raft::HardState> read_hard_state(base::ByteReader& reader) {
   raft::HardState hard_state{.term = raft::Term(reader.take<std::uint64_t>())};
   const raft::Incarnation incarnation(reader.take<std::uint64_t>());
   const raft::NodeId id(reader.take<std::uint32_t>());
   const auto zero = reader.take<std::uint32_t>();
   if (reader.failed() || zero != 0 || id.is_none() != incarnation.is_none()) {
-    return wrong("a term and vote that make no sense");
+    return invalid("a term and vote that make no sense");
   }
   if (!id.is_none()) hard_state.voted_for = raft::Member{.id = id, .incarnation = incarnation};
   return hard_state;
@@ -103,60 +104,61 @@ Decoded<raft::HardState> take_hard_state(base::ByteReader& reader) {
 void append_compaction(std::string& out, const raft::CompactionPoint& point) {
   base::ensure(point.state_file.size() <= kMaxStateFileNameBytes, "a state file's name fits the format");
   const std::string configuration = raft::encode(point.configuration);
-  const bool has_founding = !point.index.is_none();
-  const std::string founding = has_founding ? raft::encode(point.founding) : std::string();
+  const bool has_bootstrap_record = !point.index.is_none();
+  const std::string bootstrap_record = has_bootstrap_record ? raft::encode(point.founding) : std::string();
   append_le(out, point.index.value());
   append_le(out, point.term.value());
   append_le(out, static_cast<std::uint32_t>(configuration.size()));
-  append_le(out, static_cast<std::uint32_t>(point.state_file.size()) | (has_founding ? kHasFounding : 0U));
-  if (has_founding) {
-    append_le(out, static_cast<std::uint32_t>(founding.size()));
+  append_le(out, static_cast<std::uint32_t>(point.state_file.size()) |
+                     (has_bootstrap_record ? kHasBootstrapRecord : 0U));
+  if (has_bootstrap_record) {
+    append_le(out, static_cast<std::uint32_t>(bootstrap_record.size()));
     append_le(out, std::uint32_t{0});
   }
   out += configuration;
   out += point.state_file;
-  out += founding;
+  out += bootstrap_record;
 }
 
-Decoded<raft::CompactionPoint> take_compaction(base::ByteReader& reader) {
+Decoded<raft::CompactionPoint> read_compaction(base::ByteReader& reader) {
   raft::CompactionPoint point;
   point.index = raft::Index(reader.take<std::uint64_t>());
   point.term = raft::Term(reader.take<std::uint64_t>());
   const auto configuration_bytes = reader.take<std::uint32_t>();
   const auto name_and_flag = reader.take<std::uint32_t>();
-  const std::uint32_t name_bytes = name_and_flag & ~kHasFounding;
-  const bool has_founding = (name_and_flag & kHasFounding) != 0;
-  const auto founding_bytes = has_founding ? reader.take<std::uint32_t>() : 0;
-  const auto zero = has_founding ? reader.take<std::uint32_t>() : 0;
+  const std::uint32_t name_bytes = name_and_flag & ~kHasBootstrapRecord;
+  const bool has_bootstrap_record = (name_and_flag & kHasBootstrapRecord) != 0;
+  const auto bootstrap_record_bytes = has_bootstrap_record ? reader.take<std::uint32_t>() : 0;
+  const auto zero = has_bootstrap_record ? reader.take<std::uint32_t>() : 0;
   const std::string_view configuration = reader.take_bytes(configuration_bytes);
   const std::string_view name = reader.take_bytes(name_bytes);
-  const std::string_view founding = reader.take_bytes(founding_bytes);
+  const std::string_view bootstrap_record = reader.take_bytes(bootstrap_record_bytes);
   if (reader.failed() || zero != 0 || name_bytes > kMaxStateFileNameBytes ||
       name.find_first_of(std::string_view("/\0", 2)) != std::string_view::npos ||
       point.index.is_none() != point.term.is_none()) {
-    return wrong("a compaction point that makes no sense");
+    return invalid("a compaction point that makes no sense");
   }
   auto decoded = raft::decode_configuration(configuration);
   if (!decoded) {
-    return wrong("a compaction point with " + decoded.error());
+    return invalid("a compaction point with " + decoded.error());
   }
   point.configuration = std::move(*decoded);
   point.state_file = name;
-  if (has_founding) {
-    auto founded = raft::decode_founding(founding);
-    if (!founded) {
-      return wrong("a compaction point with " + founded.error());
+  if (has_bootstrap_record) {
+    auto decoded_bootstrap = raft::decode_founding(bootstrap_record);
+    if (!decoded_bootstrap) {
+      return invalid("a compaction point with " + decoded_bootstrap.error());
     }
-    point.founding = std::move(*founded);
+    point.founding = std::move(*decoded_bootstrap);
   }
   return point;
 }
 
-void append_peers(std::string& out, const std::vector<PeerStored>& peers) {
+void append_peers(std::string& out, const std::vector<PeerPosition>& peers) {
   base::ensure(peers.size() <= kMaxPeers, "the remembered peers fit the format");
   append_le(out, static_cast<std::uint32_t>(peers.size()));
   append_le(out, std::uint32_t{0});
-  for (const PeerStored& peer : peers) {
+  for (const PeerPosition& peer : peers) {
     append_le(out, peer.member.id.value());
     append_le(out, std::uint32_t{0});
     append_le(out, peer.member.incarnation.value());
@@ -165,22 +167,22 @@ void append_peers(std::string& out, const std::vector<PeerStored>& peers) {
   }
 }
 
-Decoded<std::vector<PeerStored>> take_peers(base::ByteReader& reader) {
+Decoded<std::vector<PeerPosition>> read_peers(base::ByteReader& reader) {
   const auto count = reader.take<std::uint32_t>();
-  bool is_sound = reader.take<std::uint32_t>() == 0 && count <= kMaxPeers;
-  std::vector<PeerStored> peers;
-  for (std::uint32_t i = 0; i < count && is_sound; ++i) {
-    PeerStored peer;
+  bool is_valid = reader.take<std::uint32_t>() == 0 && count <= kMaxPeers;
+  std::vector<PeerPosition> peers;
+  for (std::uint32_t i = 0; i < count && is_valid; ++i) {
+    PeerPosition peer;
     peer.member.id = raft::NodeId(reader.take<std::uint32_t>());
     const auto zero = reader.take<std::uint32_t>();
     peer.member.incarnation = raft::Incarnation(reader.take<std::uint64_t>());
     peer.term = raft::Term(reader.take<std::uint64_t>());
     peer.index = raft::Index(reader.take<std::uint64_t>());
-    is_sound = !reader.failed() && zero == 0;
+    is_valid = !reader.failed() && zero == 0;
     peers.push_back(peer);
   }
-  if (!is_sound || reader.failed()) {
-    return wrong("remembered peers that make no sense");
+  if (!is_valid || reader.failed()) {
+    return invalid("remembered peers that make no sense");
   }
   return peers;
 }
@@ -196,25 +198,25 @@ std::string encode(const SegmentHeader& header) {
   append_le(out, header.incarnation.value());
   append_le(out, header.size_bytes);
   out.resize(kSegmentHeaderBytes, '\0');
-  write_le(out, kSegmentCrcAt, base::crc32c(out));
+  write_le(out, kSegmentCrcOffset, base::crc32c(out));
   return out;
 }
 
-std::expected<SegmentHeader, HeaderProblem> decode_segment_header(std::string_view bytes) {
+std::expected<SegmentHeader, HeaderError> decode_segment_header(std::string_view bytes) {
   if (bytes.size() < kSegmentHeaderBytes) {
-    return std::unexpected(HeaderProblem{.what = "the file is shorter than a segment's header"});
+    return std::unexpected(HeaderError{.what = "the file is shorter than a segment's header"});
   }
   std::string without_crc(bytes.substr(0, kSegmentHeaderBytes));
-  write_le(without_crc, kSegmentCrcAt, std::uint32_t{0});
+  write_le(without_crc, kSegmentCrcOffset, std::uint32_t{0});
   if (!bytes.starts_with(kMagic) ||
-      base::crc32c(without_crc) != read_le<std::uint32_t>(bytes, kSegmentCrcAt)) {
-    return std::unexpected(HeaderProblem{.what = "the segment's header is damaged"});
+      base::crc32c(without_crc) != read_le<std::uint32_t>(bytes, kSegmentCrcOffset)) {
+    return std::unexpected(HeaderError{.what = "the segment's header is damaged"});
   }
   base::ByteReader reader(bytes.substr(kMagic.size(), kSegmentHeaderBytes - kMagic.size()));
   SegmentHeader header;
   header.version = reader.take<std::uint32_t>();
   if (header.version > kFormatVersion) {
-    return std::unexpected(HeaderProblem{.what = "a newer format", .newer_version = header.version});
+    return std::unexpected(HeaderError{.what = "a newer format", .newer_version = header.version});
   }
   static_cast<void>(reader.take<std::uint32_t>());  // Skips the checksum.
   header.salt = reader.take<std::uint64_t>();
@@ -223,36 +225,36 @@ std::expected<SegmentHeader, HeaderProblem> decode_segment_header(std::string_vi
   header.size_bytes = reader.take<std::uint64_t>();
   if (header.version == 0 || header.incarnation.is_none() || header.size_bytes < kSegmentHeaderBytes ||
       !is_all_zero(reader.take_bytes(reader.left_bytes()))) {
-    return std::unexpected(HeaderProblem{.what = "the segment's header makes no sense"});
+    return std::unexpected(HeaderError{.what = "the segment's header makes no sense"});
   }
   return header;
 }
 
 std::optional<RecordView> read_record(std::string_view bytes, std::uint64_t offset_bytes, std::uint64_t salt,
-                                      std::uint64_t bytes_begin_at) {
+                                      std::uint64_t buffer_offset_bytes) {
   if (offset_bytes > bytes.size() || bytes.size() - offset_bytes < kRecordHeaderBytes) {
     return std::nullopt;
   }
-  const std::uint32_t place = place_crc(salt, bytes_begin_at + offset_bytes);
-  if (!is_whole_header(bytes, offset_bytes, place)) {
+  const std::uint32_t location = location_crc(salt, buffer_offset_bytes + offset_bytes);
+  if (!is_intact_header(bytes, offset_bytes, location)) {
     return std::nullopt;
   }
   const std::string_view header = bytes.substr(offset_bytes, kRecordHeaderBytes);
-  const auto body_bytes = read_le<std::uint32_t>(header, kBodySizeAt);
+  const auto body_bytes = read_le<std::uint32_t>(header, kBodySizeOffset);
   const std::uint64_t body_at = offset_bytes + kRecordHeaderBytes;
   if (bytes.size() - body_at < padded(body_bytes)) {
     return std::nullopt;
   }
   const std::string_view padded_body = bytes.substr(body_at, padded(body_bytes));
-  if (base::crc32c(padded_body, place) != read_le<std::uint32_t>(header, kBodyCrcAt)) {
+  if (base::crc32c(padded_body, location) != read_le<std::uint32_t>(header, kBodyCrcOffset)) {
     return std::nullopt;
   }
-  return RecordView{.type = static_cast<RecordType>(read_le<std::uint8_t>(header, kTypeAt)),
-                    .is_last_of_batch = (read_le<std::uint8_t>(header, kFlagsAt) & kLastOfBatch) != 0,
-                    .entry_kind = read_le<std::uint8_t>(header, kEntryKindAt),
-                    .ordinal = read_le<std::uint32_t>(header, kOrdinalAt),
-                    .batch_crc = read_le<std::uint32_t>(header, kBatchCrcAt),
-                    .batch_number = read_le<std::uint64_t>(header, kBatchNumberAt),
+  return RecordView{.type = static_cast<RecordType>(read_le<std::uint8_t>(header, kTypeOffset)),
+                    .is_last_of_batch = (read_le<std::uint8_t>(header, kFlagsOffset) & kLastOfBatch) != 0,
+                    .entry_kind = read_le<std::uint8_t>(header, kEntryKindOffset),
+                    .ordinal = read_le<std::uint32_t>(header, kOrdinalOffset),
+                    .batch_crc = read_le<std::uint32_t>(header, kBatchCrcOffset),
+                    .batch_number = read_le<std::uint64_t>(header, kBatchNumberOffset),
                     .offset_bytes = offset_bytes,
                     .end_bytes = body_at + padded_body.size(),
                     .body = padded_body.substr(0, body_bytes)};
@@ -288,9 +290,9 @@ bool has_record_from_batch(std::string_view segment, std::uint64_t offset_bytes,
   for (std::uint64_t at = padded(offset_bytes);
        at <= segment.size() && segment.size() - at >= kRecordHeaderBytes; at += kAlignment) {
     // Do the cheap tests before computing the checksum, because most of the searched bytes are zeros.
-    if (read_le<std::uint64_t>(segment, at + kBatchNumberAt) >= smallest_number &&
-        is_known_type(read_le<std::uint8_t>(segment, at + kTypeAt)) &&
-        is_whole_header(segment, at, place_crc(salt, at))) {
+    if (read_le<std::uint64_t>(segment, at + kBatchNumberOffset) >= smallest_number &&
+        is_known_type(read_le<std::uint8_t>(segment, at + kTypeOffset)) &&
+        is_intact_header(segment, at, location_crc(salt, at))) {
       return true;
     }
   }
@@ -308,7 +310,7 @@ std::string encode(const SegmentStart& start) {
   append_le(out, start.last_term.value());
   append_hard_state(out, start.hard_state);
   append_compaction(out, start.compaction);
-  append_peers(out, start.peers_stored);
+  append_peers(out, start.peer_positions);
   return out;
 }
 
@@ -317,24 +319,24 @@ Decoded<SegmentStart> decode_segment_start(std::string_view body) {
   SegmentStart start;
   start.last = raft::Index(reader.take<std::uint64_t>());
   start.last_term = raft::Term(reader.take<std::uint64_t>());
-  auto hard_state = take_hard_state(reader);
+  auto hard_state = read_hard_state(reader);
   if (!hard_state) {
     return std::unexpected(hard_state.error());
   }
-  auto compaction = take_compaction(reader);
+  auto compaction = read_compaction(reader);
   if (!compaction) {
     return std::unexpected(compaction.error());
   }
-  auto peers = take_peers(reader);
+  auto peers = read_peers(reader);
   if (!peers) {
     return std::unexpected(peers.error());
   }
   start.hard_state = *hard_state;
   start.compaction = std::move(*compaction);
-  start.peers_stored = std::move(*peers);
+  start.peer_positions = std::move(*peers);
   if (!reader.is_done() || start.last.is_none() != start.last_term.is_none() ||
       start.last < start.compaction.index || start.last_term < start.compaction.term) {
-    return wrong("a segment start that makes no sense");
+    return invalid("a segment start that makes no sense");
   }
   return start;
 }
@@ -347,9 +349,9 @@ std::string encode(const raft::HardState& hard_state) {
 
 Decoded<raft::HardState> decode_hard_state(std::string_view body) {
   base::ByteReader reader(body);
-  auto hard_state = take_hard_state(reader);
+  auto hard_state = read_hard_state(reader);
   if (hard_state && !reader.is_done()) {
-    return wrong("bytes behind a term and vote");
+    return invalid("bytes behind a term and vote");
   }
   return hard_state;
 }
@@ -362,7 +364,7 @@ Decoded<raft::Entry> decode_entry(const RecordView& record) {
   if (reader.failed() || entry.index.is_none() || entry.term.is_none() ||
       record.entry_kind < static_cast<std::uint8_t>(raft::EntryKind::founding) ||
       record.entry_kind > static_cast<std::uint8_t>(raft::EntryKind::command)) {
-    return wrong("an entry that makes no sense");
+    return invalid("an entry that makes no sense");
   }
   entry.data = raft::Payload(std::string(reader.take_bytes(reader.left_bytes())));
   return entry;
@@ -378,27 +380,27 @@ std::string encode(const Compaction& compaction) {
 Decoded<Compaction> decode_compaction(std::string_view body) {
   base::ByteReader reader(body);
   const auto flags = reader.take<std::uint64_t>();
-  auto point = take_compaction(reader);
+  auto point = read_compaction(reader);
   if (!point) {
     return std::unexpected(point.error());
   }
   if (!reader.is_done() || (flags & ~std::uint64_t{kResetsLog}) != 0 || point->index.is_none()) {
-    return wrong("a compaction that makes no sense");
+    return invalid("a compaction that makes no sense");
   }
   return Compaction{.resets_log = (flags & kResetsLog) != 0, .point = std::move(*point)};
 }
 
-std::string encode(const std::vector<PeerStored>& peers) {
+std::string encode(const std::vector<PeerPosition>& peers) {
   std::string out;
   append_peers(out, peers);
   return out;
 }
 
-Decoded<std::vector<PeerStored>> decode_peers_stored(std::string_view body) {
+Decoded<std::vector<PeerPosition>> decode_peer_positions(std::string_view body) {
   base::ByteReader reader(body);
-  auto peers = take_peers(reader);
+  auto peers = read_peers(reader);
   if (peers && !reader.is_done()) {
-    return wrong("bytes behind the remembered peers");
+    return invalid("bytes behind the remembered peers");
   }
   return peers;
 }
@@ -413,9 +415,9 @@ void append_record(std::string& out, RecordType type, std::uint8_t entry_kind, s
   base::ensure(body_bytes <= std::numeric_limits<std::uint32_t>::max() - kAlignment, "a record fits 4 GiB");
   const std::size_t at = out.size();
   out.resize(at + kRecordHeaderBytes, '\0');
-  write_le(out, at + kBodySizeAt, static_cast<std::uint32_t>(body_bytes));
-  write_le(out, at + kTypeAt, static_cast<std::uint8_t>(type));
-  write_le(out, at + kEntryKindAt, entry_kind);
+  write_le(out, at + kBodySizeOffset, static_cast<std::uint32_t>(body_bytes));
+  write_le(out, at + kTypeOffset, static_cast<std::uint8_t>(type));
+  write_le(out, at + kEntryKindOffset, entry_kind);
   out += head;
   out += rest;
   out.resize(at + kRecordHeaderBytes + padded(body_bytes), '\0');
@@ -424,12 +426,12 @@ void append_record(std::string& out, RecordType type, std::uint8_t entry_kind, s
 }  // namespace
 
 void BatchBuilder::clear() {
-  constexpr std::size_t kKeptBytes = 4 * 1024 * 1024;
-  if (bytes_.capacity() > kKeptBytes) bytes_ = std::string();
+  constexpr std::size_t kMaxRetainedCapacityBytes = 4 * 1024 * 1024;
+  if (bytes_.capacity() > kMaxRetainedCapacityBytes) bytes_ = std::string();
   bytes_.clear();
 }
 
-void BatchBuilder::begin_segment(const SegmentStart& start) {
+void BatchBuilder::prepend_segment_start(const SegmentStart& start) {
   std::string record;
   append_record(record, RecordType::segment_start, 0, encode(start), {});
   bytes_.insert(0, record);
@@ -456,7 +458,7 @@ std::size_t BatchBuilder::add(const raft::Entry& entry) {
 std::string_view BatchBuilder::finish(std::uint64_t salt, std::uint64_t offset_bytes, std::uint64_t number) {
   base::ensure(!bytes_.empty(), "a batch has a record");
   const auto size_of_record = [this](std::size_t at) {
-    return kRecordHeaderBytes + padded(read_le<std::uint32_t>(bytes_, at + kBodySizeAt));
+    return kRecordHeaderBytes + padded(read_le<std::uint32_t>(bytes_, at + kBodySizeOffset));
   };
   std::uint32_t batch_crc = 0;
   std::uint32_t ordinal = 0;
@@ -464,17 +466,17 @@ std::string_view BatchBuilder::finish(std::uint64_t salt, std::uint64_t offset_b
     const std::size_t size = size_of_record(at);
     const std::string_view body =
         std::string_view(bytes_).substr(at + kRecordHeaderBytes, size - kRecordHeaderBytes);
-    write_le(bytes_, at + kBodyCrcAt, base::crc32c(body, place_crc(salt, offset_bytes + at)));
-    write_le(bytes_, at + kBatchNumberAt, number);
-    write_le(bytes_, at + kFlagsAt, at + size == bytes_.size() ? kLastOfBatch : std::uint8_t{0});
-    write_le(bytes_, at + kOrdinalAt, ordinal++);
+    write_le(bytes_, at + kBodyCrcOffset, base::crc32c(body, location_crc(salt, offset_bytes + at)));
+    write_le(bytes_, at + kBatchNumberOffset, number);
+    write_le(bytes_, at + kFlagsOffset, at + size == bytes_.size() ? kLastOfBatch : std::uint8_t{0});
+    write_le(bytes_, at + kOrdinalOffset, ordinal++);
     batch_crc = extend_batch_crc(batch_crc, std::string_view(bytes_).substr(at, kRecordHeaderBytes));
   }
   for (std::size_t at = 0; at < bytes_.size(); at += size_of_record(at)) {
-    write_le(bytes_, at + kBatchCrcAt, batch_crc);
+    write_le(bytes_, at + kBatchCrcOffset, batch_crc);
     const std::string_view checked =
-        std::string_view(bytes_).substr(at + kBodyCrcAt, kRecordHeaderBytes - kBodyCrcAt);
-    write_le(bytes_, at + kHeaderCrcAt, base::crc32c(checked, place_crc(salt, offset_bytes + at)));
+        std::string_view(bytes_).substr(at + kBodyCrcOffset, kRecordHeaderBytes - kBodyCrcOffset);
+    write_le(bytes_, at + kHeaderCrcOffset, base::crc32c(checked, location_crc(salt, offset_bytes + at)));
   }
   return bytes_;
 }

@@ -32,21 +32,21 @@ struct SegmentHeader {
   bool operator==(const SegmentHeader&) const = default;
 };
 
-struct HeaderProblem {
+struct HeaderError {
   std::string what;
   std::optional<std::uint32_t> newer_version;  // Set if the header is intact but has a newer format version.
 };
 
 [[nodiscard]] std::string encode(const SegmentHeader& header);
 // `bytes` are the first kSegmentHeaderBytes of a file, or the whole file if it is shorter.
-[[nodiscard]] std::expected<SegmentHeader, HeaderProblem> decode_segment_header(std::string_view bytes);
+[[nodiscard]] std::expected<SegmentHeader, HeaderError> decode_segment_header(std::string_view bytes);
 
 enum class RecordType : std::uint8_t {
   segment_start = 1,
   hard_state = 2,
   entry = 3,
   compaction = 4,
-  peers_stored = 5,
+  peer_positions = 5,
   seal = 6,
 };
 
@@ -72,7 +72,8 @@ struct BatchView {
 // Parses the record at `offset_bytes` in `bytes`. Returns nullopt if no intact record is there.
 // `buffer_offset_bytes` is the offset of `bytes` within the segment, which the checksums depend on.
 [[nodiscard]] std::optional<RecordView> read_record(std::string_view bytes, std::uint64_t offset_bytes,
-                                                    std::uint64_t salt, std::uint64_t bytes_begin_at = 0);
+                                                    std::uint64_t salt,
+                                                    std::uint64_t buffer_offset_bytes = 0);
 
 // Parses the batch at `offset_bytes`. Returns nullopt if any of its records is damaged or missing, or if
 // `expected_number` is given and the batch has another number.
@@ -94,7 +95,7 @@ struct SegmentStart {
   raft::Term last_term;
   raft::HardState hard_state;
   raft::CompactionPoint compaction;
-  std::vector<PeerStored> peers_stored;
+  std::vector<PeerPosition> peer_positions;
   bool operator==(const SegmentStart&) const = default;
 };
 
@@ -114,19 +115,19 @@ using Decoded = std::expected<T, std::string>;
 [[nodiscard]] Decoded<raft::HardState> decode_hard_state(std::string_view body);
 [[nodiscard]] Decoded<raft::Entry> decode_entry(const RecordView& record);
 [[nodiscard]] Decoded<Compaction> decode_compaction(std::string_view body);
-[[nodiscard]] Decoded<std::vector<PeerStored>> decode_peers_stored(std::string_view body);
+[[nodiscard]] Decoded<std::vector<PeerPosition>> decode_peer_positions(std::string_view body);
 
 [[nodiscard]] std::string encode(const SegmentStart& start);
 [[nodiscard]] std::string encode(const Compaction& compaction);
 [[nodiscard]] std::string encode(const raft::HardState& hard_state);
-[[nodiscard]] std::string encode(const std::vector<PeerStored>& peers);
+[[nodiscard]] std::string encode(const std::vector<PeerPosition>& peers);
 
 // Collects the records of one batch. finish() then fills in their flags, numbers and checksums.
 class BatchBuilder {
  public:
   void clear();
   // Inserts a segment start record before the records that were already added.
-  void begin_segment(const SegmentStart& start);
+  void prepend_segment_start(const SegmentStart& start);
   // Both overloads return the record's offset within the batch. A later prepend_segment_start() shifts it.
   std::size_t add(RecordType type, std::string_view body);
   std::size_t add(const raft::Entry& entry);

@@ -16,18 +16,19 @@
 
 namespace parley::wal {
 
-enum class SegmentName : std::uint8_t {
-  in_place,   // NUMBER.log: a complete segment.
+enum class SegmentFileKind : std::uint8_t {
+  complete,   // NUMBER.log: a complete segment.
   tail,       // NUMBER.tail: recovery has not finished zeroing a torn tail in this segment.
   temporary,  // NUMBER.tmp: a segment that is still being created.
 };
 
 struct SegmentFileName {
   std::uint64_t number = 0;
-  SegmentName kind = SegmentName::in_place;
+  SegmentFileKind kind = SegmentFileKind::complete;
 };
 
-[[nodiscard]] std::string segment_file_name(std::uint64_t number, SegmentName kind = SegmentName::in_place);
+[[nodiscard]] std::string segment_file_name(std::uint64_t number,
+                                            SegmentFileKind kind = SegmentFileKind::complete);
 // Returns nullopt if `name` is not the name of a segment file.
 [[nodiscard]] std::optional<SegmentFileName> parse_segment_file_name(std::string_view name);
 
@@ -39,43 +40,43 @@ struct Segment {
 // Preallocates segments. Each is filled with zeros under a temporary name, synced and renamed, and then the
 // folder is synced. A background thread normally does this work. Without that thread, ensure_created() does
 // it. The public methods are called only on the disk thread.
-class SegmentMaker {
+class SegmentAllocator {
  public:
   struct Settings {
     std::string folder;
     raft::Incarnation incarnation;
     std::uint64_t seed = 0;
-    std::uint64_t largest_size_bytes = 0;
-    std::uint64_t left_free_bytes = 0;      // Disk space that must remain free after creating a segment.
+    std::uint64_t max_size_bytes = 0;
+    std::uint64_t min_free_bytes = 0;       // Disk space that must remain free after creating a segment.
     std::uint32_t version = kFirstVersion;  // The format of new segments, until set_version().
     bool in_thread = true;
   };
 
   // `next_number` is the number of the first segment that does not exist yet.
-  SegmentMaker(FileSystem& files, Settings settings, std::uint64_t next_number);
-  SegmentMaker(const SegmentMaker&) = delete;
-  SegmentMaker& operator=(const SegmentMaker&) = delete;
-  ~SegmentMaker();
+  SegmentAllocator(FileSystem& files, Settings settings, std::uint64_t next_number);
+  SegmentAllocator(const SegmentAllocator&) = delete;
+  SegmentAllocator& operator=(const SegmentAllocator&) = delete;
+  ~SegmentAllocator();
 
   // Adds an existing, unused segment that recovery has found.
   void adopt(Segment segment);
   // Asks the background thread, if there is one, to create all segments up to `number`. Does not wait.
-  void want(std::uint64_t number);
+  void request_up_to(std::uint64_t number);
   // Blocks until all segments up to `number` exist, or returns an error.
-  [[nodiscard]] DiskResult<void> ready(std::uint64_t number);
+  [[nodiscard]] DiskResult<void> ensure_created(std::uint64_t number);
   // Hands over the unused segment `number`, which must already exist. If it is smaller than `size_bytes`, it
   // is first replaced by a larger one.
   [[nodiscard]] DiskResult<Segment> take(std::uint64_t number, std::uint64_t size_bytes);
   // Sets the format version of the segments that are created from now on.
-  void use_version(std::uint32_t version);
+  void set_version(std::uint32_t version);
 
  private:
   void run();
-  [[nodiscard]] std::uint64_t usual_size_bytes(std::uint64_t number) const;
-  [[nodiscard]] DiskResult<Segment> make(std::uint64_t number, std::uint64_t size_bytes);
-  [[nodiscard]] DiskResult<Segment> write(std::uint64_t number, std::uint64_t size_bytes);
-  [[nodiscard]] DiskResult<Segment> put_in_place(Segment segment);
-  [[nodiscard]] DiskResult<void> find_room(std::uint64_t size_bytes) const;
+  [[nodiscard]] std::uint64_t default_size_bytes(std::uint64_t number) const;
+  [[nodiscard]] DiskResult<Segment> create_segment(std::uint64_t number, std::uint64_t size_bytes);
+  [[nodiscard]] DiskResult<Segment> write_temporary(std::uint64_t number, std::uint64_t size_bytes);
+  [[nodiscard]] DiskResult<Segment> rename_into_place(Segment segment);
+  [[nodiscard]] DiskResult<void> check_free_space(std::uint64_t size_bytes) const;
   [[nodiscard]] DiskResult<void> fill(File& file, const SegmentHeader& header) const;
   [[nodiscard]] bool is_stopping() const;
 
@@ -85,11 +86,11 @@ class SegmentMaker {
   std::condition_variable changed_;
   std::map<std::uint64_t, Segment> unused_;
   std::uint64_t next_number_;
-  std::uint64_t wanted_number_ = 0;
-  std::uint64_t salts_made_ = 0;
+  std::uint64_t requested_number_ = 0;
+  std::uint64_t salt_counter_ = 0;
   std::uint32_t version_;
   bool is_making_ = false;
-  bool stops_ = false;
+  bool is_stopping_ = false;
   std::optional<DiskError> error_;  // The background thread's error, which ensure_created() handles.
   std::thread thread_;
 };

@@ -19,7 +19,7 @@
 namespace parley::wal {
 
 // The contents of a recovered log, and the position at which writing continues.
-struct Recovery {
+struct RecoveryResult {
   LogIndex index;
   raft::RecoveredLog log;
   // The segments that contain batches, by number. The next batch goes into the last one if it fits.
@@ -39,8 +39,8 @@ struct Recovery {
 // Reads and repairs the log (see "Recovery" in docs/log-format.md). The folder must be locked. Returns
 // nullopt if there are no segments. If a crash interrupted the creation of the log, there are segments but no
 // batches, and `used` is empty.
-[[nodiscard]] std::expected<std::optional<Recovery>, OpenError> recover(FileSystem& files,
-                                                                        const std::string& folder,
-                                                                        const Options& options);
+[[nodiscard]] std::expected<std::optional<RecoveryResult>, OpenError> recover(FileSystem& files,
+                                                                              const std::string& folder,
+                                                                              const Options& options);
 
 }  // namespace parley::wal

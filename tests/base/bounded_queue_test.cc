@@ -25,7 +25,7 @@ TEST(BoundedQueue, BlocksProducerWhenFullAndConsumerWhenEmpty) {
   BoundedQueue<int> queue("test", 2);
   std::thread producer([&queue] {
     for (int i = 0; i < 100; ++i) {
-      EXPECT_TRUE(queue.push_waiting(int{i}));
+      EXPECT_TRUE(queue.push_blocking(int{i}));
     }
     queue.close();
   });
@@ -54,7 +54,7 @@ TEST(BoundedQueue, ClosedQueueRejectsPushesButCanBeDrained) {
   EXPECT_TRUE(queue.try_push(1));
   queue.close();
   EXPECT_FALSE(queue.try_push(2));
-  EXPECT_FALSE(queue.push_waiting(2));
+  EXPECT_FALSE(queue.push_blocking(2));
   EXPECT_EQ(queue.pop_all().size(), 1U);
   EXPECT_TRUE(queue.pop_all().empty());
 }

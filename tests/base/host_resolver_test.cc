@@ -13,50 +13,53 @@
 namespace parley::base {
 namespace {
 
-using Addresses = HostFinder::Addresses;
-using Missing = HostFinder::Missing;
+using Addresses = HostResolver::Addresses;
+using ResolveError = HostResolver::ResolveError;
 
-HostFinder::Time in(std::chrono::milliseconds wait) { return std::chrono::steady_clock::now() + wait; }
-HostFinder::Time at_last() { return in(std::chrono::minutes(1)); }
+HostResolver::Time deadline_in(std::chrono::milliseconds wait) {
+  return std::chrono::steady_clock::now() + wait;
+}
+HostResolver::Time generous_deadline() { return deadline_in(std::chrono::minutes(1)); }
 
 TEST(HostResolver, ReturnsNumericAddressesAtOnceAndResolvesNames) {
-  HostFinder hosts;
+  HostResolver resolver;
   for (const std::string address : {"127.0.0.1", "::1", "fe80::1%lo", "192.0.2.1"}) {
-    EXPECT_EQ(hosts.find(address), Addresses{address});
+    EXPECT_EQ(resolver.resolve(address), Addresses{address});
   }
-  const auto local = hosts.find("localhost", at_last());
+  const auto local = resolver.resolve("localhost", generous_deadline());
   ASSERT_TRUE(local);
   EXPECT_THAT(*local, testing::Each(testing::AnyOf("127.0.0.1", "::1")));
-  EXPECT_EQ(hosts.find("no..host", at_last()), std::unexpected(Missing::no_such_host));
+  EXPECT_EQ(resolver.resolve("no..host", generous_deadline()), std::unexpected(ResolveError::no_such_host));
 }
 
 TEST(HostResolver, SlowLookupDoesNotDelayOtherNames) {
-  std::promise<void> answer;
-  HostFinder hosts([answered = answer.get_future().share()](const std::string& host) {
+  std::promise<void> release;
+  HostResolver resolver([released = release.get_future().share()](const std::string& host) {
     if (host == "slow") {
-      answered.wait();
+      released.wait();
     }
     return Addresses{"192.0.2.1"};
   });
-  EXPECT_EQ(hosts.find("slow", in(std::chrono::milliseconds(1))), std::unexpected(Missing::not_yet_found));
-  EXPECT_EQ(hosts.find("quick", at_last()), Addresses{"192.0.2.1"});
-  answer.set_value();
-  EXPECT_EQ(hosts.find("slow", at_last()), Addresses{"192.0.2.1"});
+  EXPECT_EQ(resolver.resolve("slow", deadline_in(std::chrono::milliseconds(1))),
+            std::unexpected(ResolveError::lookup_pending));
+  EXPECT_EQ(resolver.resolve("quick", generous_deadline()), Addresses{"192.0.2.1"});
+  release.set_value();
+  EXPECT_EQ(resolver.resolve("slow", generous_deadline()), Addresses{"192.0.2.1"});
 }
 
 TEST(HostResolver, FollowsAddressChangeAndKeepsCacheWhenLookupFails) {
   // The counter is shared, because the last background lookup may outlive the test.
-  const auto looks = std::make_shared<std::atomic<int>>(0);
-  HostFinder hosts([looks](const std::string&) {
-    const int look = ++*looks;
-    return look == 1 ? Addresses{"192.0.2.1"} : look == 2 ? Addresses{} : Addresses{"192.0.2.2"};
+  const auto lookup_count = std::make_shared<std::atomic<int>>(0);
+  HostResolver resolver([lookup_count](const std::string&) {
+    const int lookup = ++*lookup_count;
+    return lookup == 1 ? Addresses{"192.0.2.1"} : lookup == 2 ? Addresses{} : Addresses{"192.0.2.2"};
   });
-  EXPECT_EQ(hosts.find("moving", at_last()), Addresses{"192.0.2.1"});
-  while (hosts.find("moving") == Addresses{"192.0.2.1"}) {
+  EXPECT_EQ(resolver.resolve("moving", generous_deadline()), Addresses{"192.0.2.1"});
+  while (resolver.resolve("moving") == Addresses{"192.0.2.1"}) {
     std::this_thread::yield();
   }
-  EXPECT_GE(*looks, 3);
-  EXPECT_EQ(hosts.find("moving"), Addresses{"192.0.2.2"});
+  EXPECT_GE(*lookup_count, 3);
+  EXPECT_EQ(resolver.resolve("moving"), Addresses{"192.0.2.2"});
 }
 
 TEST(HostResolver, GrpcTargetListsNumericAddresses) {

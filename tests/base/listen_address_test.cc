@@ -12,9 +12,9 @@ namespace {
 using ::testing::HasSubstr;
 
 TEST(ListenAddress, DescribesBindErrorsInPlainLanguage) {
-  EXPECT_THAT(listen_trouble(EACCES), HasSubstr("ports below 1024 need root"));
-  EXPECT_EQ(listen_trouble(EADDRINUSE), "the address is in use");
-  EXPECT_EQ(listen_trouble(EADDRNOTAVAIL), "this machine has no such address");
+  EXPECT_THAT(describe_bind_error(EACCES), HasSubstr("ports below 1024 need root"));
+  EXPECT_EQ(describe_bind_error(EADDRINUSE), "the address is in use");
+  EXPECT_EQ(describe_bind_error(EADDRNOTAVAIL), "this machine has no such address");
 }
 
 }  // namespace

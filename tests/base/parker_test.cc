@@ -31,28 +31,28 @@ TEST(Parker, DoesNotWaitForPastDeadline) {
 // Two threads wake each other in turn. A single lost wake-up would hang the test.
 TEST(Parker, NeverLosesWakeUp) {
   constexpr int kRounds = 20'000;
-  Parker sleeper;
-  Parker answer;
-  std::atomic<int> asked{0};
-  std::atomic<int> answered{0};
+  Parker worker_parker;
+  Parker main_parker;
+  std::atomic<int> requested{0};
+  std::atomic<int> completed{0};
   std::thread thread([&] {
     for (int round = 1; round <= kRounds; ++round) {
-      while (asked.load() < round) {
-        sleeper.wait();
+      while (requested.load() < round) {
+        worker_parker.wait();
       }
-      answered.store(round);
-      answer.wake();
+      completed.store(round);
+      main_parker.wake();
     }
   });
   for (int round = 1; round <= kRounds; ++round) {
-    asked.store(round);
-    sleeper.wake();
-    while (answered.load() < round) {
-      answer.wait();
+    requested.store(round);
+    worker_parker.wake();
+    while (completed.load() < round) {
+      main_parker.wait();
     }
   }
   thread.join();
-  EXPECT_EQ(answered.load(), kRounds);
+  EXPECT_EQ(completed.load(), kRounds);
 }
 
 }  // namespace

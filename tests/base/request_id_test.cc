@@ -26,9 +26,9 @@ TEST(RequestId, IdsAreOrderedByTime) {
   const std::array<std::uint8_t, 10> high{255, 255, 255, 255, 255, 255, 255, 255, 255, 255};
   const std::array<std::uint8_t, 10> low{};
   EXPECT_LT(make_request_id(1000, high), make_request_id(1001, low));
-  const auto again = parse_request_id(to_string(make_request_id(1000, high)));
-  ASSERT_TRUE(again.has_value());
-  EXPECT_EQ(*again, make_request_id(1000, high));
+  const auto parsed = parse_request_id(to_string(make_request_id(1000, high)));
+  ASSERT_TRUE(parsed.has_value());
+  EXPECT_EQ(*parsed, make_request_id(1000, high));
 }
 
 TEST(RequestId, RejectsTextThatIsNotUuid7) {

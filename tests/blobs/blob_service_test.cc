@@ -10,30 +10,31 @@ namespace {
 
 using namespace std::chrono_literals;
 
-class Keepers : public ::testing::Test {
+class BlobServiceTest : public ::testing::Test {
  protected:
   SimulatedNode& node(std::size_t id) { return cluster_.nodes.at(id - 1); }
   // upload() and get() use `blob_` at node 1. Both return "ok", or the reason of the error.
   std::string upload() {
-    std::string told;
-    cluster_.upload(node(1), blob_, [&told](const auto& end) { told = end ? "ok" : end.error().reason; });
+    std::string outcome;
+    cluster_.upload(node(1), blob_,
+                    [&outcome](const auto& result) { outcome = result ? "ok" : result.error().reason; });
     cluster_.run_for(10s);
-    return told;
+    return outcome;
   }
   std::string get() {
-    std::string told;
-    node(1).act([&](Keeper& keeper) {
-      keeper.get(blob_.hash, cluster_.now() + 1s,
-                 [&](const auto& data) { told = data == blob_.data ? "ok" : data.error().reason; });
+    std::string outcome;
+    node(1).with_service([&](BlobService& service) {
+      service.get(blob_.hash, cluster_.now() + 1s,
+                  [&](const auto& data) { outcome = data == blob_.data ? "ok" : data.error().reason; });
     });
     cluster_.run_for(2s);
-    return told;
+    return outcome;
   }
-  Reports survey(std::uint64_t position) {
-    Reports reports;
-    node(1).act([&](Keeper& keeper) {
-      keeper.survey({base::Position(position), true}, cluster_.now() + 1s,
-                    [&](const auto& told) { reports = *told; });
+  ScrubReports survey(std::uint64_t position) {
+    ScrubReports reports;
+    node(1).with_service([&](BlobService& service) {
+      service.survey({base::Position(position), true}, cluster_.now() + 1s,
+                     [&](const auto& outcome) { reports = *outcome; });
     });
     cluster_.run_for(2s);
     return reports;
@@ -61,11 +62,11 @@ class Keepers : public ::testing::Test {
     return node(id).is_ready();
   }
   // Adds `count` blobs to the state that no node has.
-  void name_lost_blobs(int count) {
+  void add_lost_blobs(int count) {
     for (int i = 0; i < count; ++i) {
       cluster_.state[make_blob("lost " + std::to_string(i)).hash].is_stored = true;
     }
-    cluster_.tell_change();
+    cluster_.notify_state_changed();
     cluster_.run_for(10s);
   }
 
@@ -73,11 +74,11 @@ class Keepers : public ::testing::Test {
   const Blob blob_ = make_blob("a picture");
 };
 
-TEST_F(Keepers, LearnersAndFullDisksDoNotCountTowardsUploadQuorum) {
+TEST_F(BlobServiceTest, LearnersAndFullDisksDoNotCountTowardsUploadQuorum) {
   node(2).disk->set_capacity_bytes(100'000);
   EXPECT_EQ(upload(), "ok");
   EXPECT_FALSE(node(2).has(blob_));
-  EXPECT_EQ(survey(1).at(base::NodeId(2)), (Report{true, 1, 0, 1}));
+  EXPECT_EQ(survey(1).at(base::NodeId(2)), (ScrubReport{true, 1, 0, 1}));
   node(2).disk->set_capacity_bytes(UINT64_MAX);
   cluster_.run_for(5s);
   EXPECT_TRUE(node(2).has(blob_));
@@ -89,7 +90,7 @@ TEST_F(Keepers, LearnersAndFullDisksDoNotCountTowardsUploadQuorum) {
   EXPECT_EQ(upload(), "TOO_FEW_COPIES");
 }
 
-TEST_F(Keepers, ReadSkipsUnreachableNodesAndReportsLostBlob) {
+TEST_F(BlobServiceTest, ReadSkipsUnreachableNodesAndReportsLostBlob) {
   ASSERT_EQ(upload(), "ok");
   node(1).damage(blob_);
   node(2).is_cut_off = true;
@@ -101,13 +102,13 @@ TEST_F(Keepers, ReadSkipsUnreachableNodesAndReportsLostBlob) {
   EXPECT_EQ(get(), "FILE_LOST");
 }
 
-TEST_F(Keepers, RepairsDamagedBlobOnRequestOrWithinSixDays) {
+TEST_F(BlobServiceTest, RepairsDamagedBlobOnRequestOrWithinSixDays) {
   ASSERT_EQ(upload(), "ok");
   node(2).damage(blob_);
   node(3).crash();
-  const Reports expected = {{base::NodeId(1), Report{true, 1, 0, 0}},
-                            {base::NodeId(2), Report{true, 1, 1, 0}},
-                            {base::NodeId(3), {}}};
+  const ScrubReports expected = {{base::NodeId(1), ScrubReport{true, 1, 0, 0}},
+                                 {base::NodeId(2), ScrubReport{true, 1, 1, 0}},
+                                 {base::NodeId(3), {}}};
   EXPECT_EQ(survey(5), expected);
   node(2).damage(blob_);
   EXPECT_EQ(survey(5), expected);
@@ -116,37 +117,37 @@ TEST_F(Keepers, RepairsDamagedBlobOnRequestOrWithinSixDays) {
   EXPECT_TRUE(node(2).has(blob_));
 }
 
-TEST_F(Keepers, DeletesNothingDuringBackupOrInFolderOfAnotherCluster) {
+TEST_F(BlobServiceTest, DeletesNothingDuringBackupOrInFolderOfAnotherCluster) {
   ASSERT_EQ(upload(), "ok");
-  node(1).act([](Keeper& keeper) { keeper.patrol().hold(true); });
+  node(1).with_service([](BlobService& service) { service.scrubber().suspend_deletion(true); });
   node(2).view.cluster_id = {{2}};
-  cluster_.forget(blob_);
+  cluster_.delete_from_state(blob_);
   cluster_.run_for(5s);
   EXPECT_TRUE(node(1).has(blob_) && node(2).has(blob_) && !node(3).has(blob_));
   EXPECT_THAT(node(2).warning, ::testing::HasSubstr("another cluster"));
-  node(1).act([](Keeper& keeper) { keeper.patrol().hold(false); });
+  node(1).with_service([](BlobService& service) { service.scrubber().suspend_deletion(false); });
   cluster_.run_for(5s);
   EXPECT_FALSE(node(1).has(blob_));
 }
 
-TEST_F(Keepers, UnreachableNodeDoesNotDelayUploadsOrFillItsLink) {
+TEST_F(BlobServiceTest, UnreachableNodeDoesNotDelayUploadsOrFillItsLink) {
   node(3).is_cut_off = true;
   int stored = 0;
   for (char fill = 0; fill < 8; ++fill) {
     cluster_.upload(node(1), make_blob(std::string(base::kChunkBytes, fill)),
-                    [&](const auto& end) { stored += end ? 1 : 0; });
+                    [&](const auto& result) { stored += result ? 1 : 0; });
   }
   cluster_.run_for(1s);
   EXPECT_EQ(stored, 8);
   EXPECT_EQ(upload(), "ok");
   EXPECT_EQ(upload(), "ok");
-  EXPECT_EQ(node(3).heard_bytes, 2 * base::kChunkBytes);
+  EXPECT_EQ(node(3).incoming_blob_bytes, 2 * base::kChunkBytes);
   node(3).is_cut_off = false;
   node(2).is_cut_off = true;
   EXPECT_EQ(upload(), "ok");
 }
 
-TEST_F(Keepers, WipedNodeReportsMissingBlobsUntilItHasAll) {
+TEST_F(BlobServiceTest, WipedNodeReportsMissingBlobsUntilItHasAll) {
   std::vector<Blob> blobs;
   for (int i = 0; i < 100; ++i) {
     cluster_.upload(node(1), blobs.emplace_back(make_blob(std::to_string(i))), [](const auto&) {});
@@ -154,26 +155,28 @@ TEST_F(Keepers, WipedNodeReportsMissingBlobsUntilItHasAll) {
   cluster_.run_for(10s);
   node(3).wipe();
   node(3).start();
-  int looks = 0;
-  for (std::ptrdiff_t has = 0; has < std::ssize(blobs) && !HasFailure(); looks += has > 0 ? 1 : 0) {
+  int samples = 0;
+  for (std::ptrdiff_t present = 0; present < std::ssize(blobs) && !HasFailure();
+       samples += present > 0 ? 1 : 0) {
     cluster_.run_for(1ms);
-    has = std::ranges::count_if(blobs, [this](const Blob& blob) { return node(3).has(blob); });
-    node(3).act([&](Keeper& keeper) {
-      EXPECT_TRUE(has == 0 || has == std::ssize(blobs) || keeper.patrol().lacking() > 0) << has;
+    present = std::ranges::count_if(blobs, [this](const Blob& blob) { return node(3).has(blob); });
+    node(3).with_service([&](BlobService& service) {
+      EXPECT_TRUE(present == 0 || present == std::ssize(blobs) || service.scrubber().missing_count() > 0)
+          << present;
     });
   }
-  EXPECT_GT(looks, 10);
+  EXPECT_GT(samples, 10);
   cluster_.run_for(1s);
-  node(3).act([](Keeper& keeper) { EXPECT_EQ(keeper.patrol().lacking(), 0U); });
+  node(3).with_service([](BlobService& service) { EXPECT_EQ(service.scrubber().missing_count(), 0U); });
 }
 
-TEST_F(Keepers, RetriedUploadNeedsNoFreeSpace) {
+TEST_F(BlobServiceTest, RetriedUploadNeedsNoFreeSpace) {
   ASSERT_EQ(upload(), "ok");
   std::ranges::for_each(cluster_.nodes, [](SimulatedNode& each) { each.disk->set_capacity_bytes(100'000); });
   EXPECT_EQ(upload(), "ok");
 }
 
-TEST_F(Keepers, ScrubberWithManyMissingBlobsPausesUntilPeerConnects) {
+TEST_F(BlobServiceTest, ScrubberWithManyMissingBlobsPausesUntilPeerConnects) {
   ASSERT_EQ(upload(), "ok");
   for (int i = 0; i < 1'000; ++i) {
     cluster_.state[make_blob(std::to_string(i)).hash].is_stored = true;
@@ -182,16 +185,16 @@ TEST_F(Keepers, ScrubberWithManyMissingBlobsPausesUntilPeerConnects) {
   node(1).wipe();
   node(1).start();
   cluster_.run_for(2s);
-  std::erase_if(cluster_.state, [this](const auto& named) { return named.first != blob_.hash; });
+  std::erase_if(cluster_.state, [this](const auto& row) { return row.first != blob_.hash; });
   node(2).start();
   cluster_.run_for(2s);
   EXPECT_FALSE(node(1).has(blob_));
-  node(1).act([](Keeper& keeper) { keeper.patrol().hurry(); });
+  node(1).with_service([](BlobService& service) { service.scrubber().on_links_changed(); });
   cluster_.run_for(1s);
   EXPECT_TRUE(node(1).has(blob_));
 }
 
-TEST_F(Keepers, NodesWipedInTurnAreReadyOnlyWithAllBlobs) {
+TEST_F(BlobServiceTest, NodesWipedInTurnAreReadyOnlyWithAllBlobs) {
   const std::vector<Blob> blobs = upload_many(100);
   for (std::size_t id = 1; id <= 3; ++id) {
     node(id).wipe();
@@ -200,8 +203,8 @@ TEST_F(Keepers, NodesWipedInTurnAreReadyOnlyWithAllBlobs) {
   }
 }
 
-TEST_F(Keepers, LostBlobsDoNotMakeRunningNodesUnready) {
-  name_lost_blobs(10);
+TEST_F(BlobServiceTest, LostBlobsDoNotMakeRunningNodesUnready) {
+  add_lost_blobs(10);
   node(3).crash();
   cluster_.run_for(10s);
   int uploads = 0;
@@ -214,7 +217,7 @@ TEST_F(Keepers, LostBlobsDoNotMakeRunningNodesUnready) {
   EXPECT_EQ(survey(1).at(base::NodeId(3))->not_found.size(), 10U);
 }
 
-TEST_F(Keepers, NodeWithFullDiskIsReadyExceptWhileItRefills) {
+TEST_F(BlobServiceTest, NodeWithFullDiskIsReadyExceptWhileItRefills) {
   const std::vector<Blob> blobs = upload_many(100);
   node(3).wipe();
   node(3).disk->set_capacity_bytes(100'000);
@@ -228,8 +231,8 @@ TEST_F(Keepers, NodeWithFullDiskIsReadyExceptWhileItRefills) {
   EXPECT_TRUE(has_all(3, blobs));
 }
 
-TEST_F(Keepers, AHangingPeerDelaysReadinessOnceAndNotForEachLostBlob) {
-  name_lost_blobs(40);
+TEST_F(BlobServiceTest, AHangingPeerDelaysReadinessOnceAndNotForEachLostBlob) {
+  add_lost_blobs(40);
   node(2).is_cut_off = true;
   node(3).crash();
   EXPECT_TRUE(start_until_ready(3));
@@ -237,7 +240,7 @@ TEST_F(Keepers, AHangingPeerDelaysReadinessOnceAndNotForEachLostBlob) {
 
 // Node 2 has the only copies. If it became ready before its peers noticed the blobs that they can now fetch,
 // an operator would see three ready nodes and might wipe node 2.
-TEST_F(Keepers, TheHolderOfTheOnlyCopiesIsNotReadyBeforeItsPeersNoticeThem) {
+TEST_F(BlobServiceTest, TheHolderOfTheOnlyCopiesIsNotReadyBeforeItsPeersNoticeThem) {
   node(3).crash();
   const std::vector<Blob> blobs = upload_many(100);
   node(2).crash();
@@ -249,9 +252,9 @@ TEST_F(Keepers, TheHolderOfTheOnlyCopiesIsNotReadyBeforeItsPeersNoticeThem) {
   EXPECT_TRUE(!node(3).is_ready() || has_all(3, blobs));
 }
 
-TEST_F(Keepers, RetriedSurveyContinuesRoundsOfPreviousAttempt) {
-  name_lost_blobs(200);  // This makes a scrubber round take several seconds.
-  Reports reports;
+TEST_F(BlobServiceTest, RetriedSurveyContinuesRoundsOfPreviousAttempt) {
+  add_lost_blobs(200);  // This makes a scrubber round take several seconds.
+  ScrubReports reports;
   const auto have_all_finished = [&reports] {
     return !reports.empty() && std::ranges::all_of(reports, [](const auto& node) {
       return node.second && node.second->is_finished;
@@ -259,9 +262,9 @@ TEST_F(Keepers, RetriedSurveyContinuesRoundsOfPreviousAttempt) {
   };
   int attempts = 0;
   for (; attempts < 60 && !have_all_finished(); ++attempts) {
-    node(1).act([&](Keeper& keeper) {
-      keeper.survey({.is_fresh = true}, cluster_.now() + 500ms,
-                    [&](const auto& answer) { reports = *answer; });
+    node(1).with_service([&](BlobService& service) {
+      service.survey({.is_fresh = true}, cluster_.now() + 500ms,
+                     [&](const auto& answer) { reports = *answer; });
     });
     cluster_.run_for(1s);
   }

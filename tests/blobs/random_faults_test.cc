@@ -13,10 +13,10 @@ namespace {
 using namespace std::chrono_literals;
 
 // One run with one seed, on a cluster of three to five nodes.
-class BlobLife {
+class RandomBlobRun {
  public:
-  explicit BlobLife(std::uint64_t seed) : cluster_(3 + seed % 3, seed) {
-    cluster_.trouble_percent = rng_.below(30);
+  explicit RandomBlobRun(std::uint64_t seed) : cluster_(3 + seed % 3, seed) {
+    cluster_.fault_percent = rng_.below(30);
     for (std::size_t i = 1; i <= 6; ++i) {
       blobs_.push_back(make_blob(std::to_string(seed) + std::string(200 * i, 'x')));
     }
@@ -26,16 +26,16 @@ class BlobLife {
     SimulatedNode& node = cluster_.nodes[rng_.below(cluster_.nodes.size())];
     const Blob& blob = rng_.pick(blobs_);
     if (rng_.chance(40)) {
-      cluster_.upload(node, blob, [this](const base::Result<void>& end) { stored += end ? 1U : 0U; });
+      cluster_.upload(node, blob, [this](const base::Result<void>& result) { stored += result ? 1U : 0U; });
     } else if (rng_.chance(35)) {
-      cluster_.forget(blob);
+      cluster_.delete_from_state(blob);
     } else if (rng_.chance(20)) {
-      node.act([&](Keeper& keeper) {
-        keeper.get(blob.hash, cluster_.now() + 9s,
-                   [blob](const auto& data) { EXPECT_EQ(data.value_or(blob.data), blob.data); });
+      node.with_service([&](BlobService& service) {
+        service.get(blob.hash, cluster_.now() + 9s,
+                    [blob](const auto& data) { EXPECT_EQ(data.value_or(blob.data), blob.data); });
       });
     } else {
-      rng_.coin() ? harm(node, blob) : heal(node);
+      rng_.coin() ? inject_fault(node, blob) : heal(node);
     }
     cluster_.run_for(rng_.between(0ms, 150ms));
     std::erase_if(refilling_, has_recovered);
@@ -45,13 +45,15 @@ class BlobLife {
   // Ends all faults, and expects that the nodes by themselves fetch all stored blobs and delete all
   // unreferenced ones. The only help that they get is a request to verify their blobs if one of them was
   // damaged.
-  void end() {
-    cluster_.trouble_percent = 0;
+  void heal_and_check() {
+    cluster_.fault_percent = 0;
     std::ranges::for_each(cluster_.nodes, heal);
     cluster_.run_for(40s);
     for (SimulatedNode& node : cluster_.nodes) {
-      if (rotten_.contains(&node)) {
-        node.act([](Keeper& keeper) { std::ignore = keeper.patrol().report({base::Position(1), true}); });
+      if (damaged_.contains(&node)) {
+        node.with_service([](BlobService& service) {
+          std::ignore = service.scrubber().handle_request({base::Position(1), true});
+        });
       }
     }
     cluster_.run_for(5s);
@@ -67,7 +69,7 @@ class BlobLife {
   std::uint64_t stored = 0;
 
  private:
-  void harm(SimulatedNode& node, const Blob& blob) {
+  void inject_fault(SimulatedNode& node, const Blob& blob) {
     switch (rng_.below(6)) {
       case 0:
         node.crash();
@@ -97,13 +99,14 @@ class BlobLife {
       refilling_.insert(&node);
     } else {
       node.damage(blob);
-      rotten_.insert(&node);
+      damaged_.insert(&node);
     }
   }
   static bool has_recovered(SimulatedNode* node) {
-    bool lacks_nothing = false;
-    node->act([&](Keeper& keeper) { lacks_nothing = keeper.patrol().lacking() == 0; });
-    return node->is_ready() && lacks_nothing;
+    bool has_all_blobs = false;
+    node->with_service(
+        [&](BlobService& service) { has_all_blobs = service.scrubber().missing_count() == 0; });
+    return node->is_ready() && has_all_blobs;
   }
   static void heal(SimulatedNode& node) {
     node.is_cut_off = false;
@@ -111,7 +114,7 @@ class BlobLife {
     node.start();
     node.begin_catch_up();
   }
-  [[nodiscard]] std::ptrdiff_t failed_nodes() const { return std::ssize(refilling_) + std::ssize(rotten_); }
+  [[nodiscard]] std::ptrdiff_t failed_nodes() const { return std::ssize(refilling_) + std::ssize(damaged_); }
   [[nodiscard]] bool is_stored(const Blob& blob) const {
     return cluster_.state.contains(blob.hash) && cluster_.state.at(blob.hash).is_stored;
   }
@@ -127,29 +130,29 @@ class BlobLife {
   SimulatedCluster cluster_;
   sim::Rng rng_ = cluster_.rng.fork();
   std::vector<Blob> blobs_;
-  std::set<SimulatedNode*> refilling_;     // Wiped nodes that have not yet reported having all blobs again.
-  std::set<const SimulatedNode*> rotten_;  // Nodes with a damaged blob, which only a read can detect.
+  std::set<SimulatedNode*> refilling_;      // Wiped nodes that have not yet reported having all blobs again.
+  std::set<const SimulatedNode*> damaged_;  // Nodes with a damaged blob, which only a read can detect.
 };
 
-std::uint64_t setting(const char* name, std::uint64_t otherwise) {
+std::uint64_t setting(const char* name, std::uint64_t fallback) {
   const char* const text = std::getenv(name);
-  return text != nullptr ? std::stoull(text) : otherwise;
+  return text != nullptr ? std::stoull(text) : fallback;
 }
 
 TEST(BlobSimulation, StoredBlobsStayOnMajorityAndEventuallyReachAllNodes) {
   const std::uint64_t first = setting("PARLEY_SEED", 1);
-  const std::uint64_t lives = setting("PARLEY_LIVES", 150);
+  const std::uint64_t runs = setting("PARLEY_LIVES", 150);
   std::uint64_t stored = 0;
-  for (std::uint64_t seed = first; seed < first + lives && !HasFailure(); ++seed) {
+  for (std::uint64_t seed = first; seed < first + runs && !HasFailure(); ++seed) {
     SCOPED_TRACE("PARLEY_SEED=" + std::to_string(seed));
-    BlobLife life(seed);
+    RandomBlobRun run(seed);
     for (int step = 0; step < 150 && !HasFailure(); ++step) {
-      life.step();
+      run.step();
     }
-    life.end();
-    stored += life.stored;
+    run.heal_and_check();
+    stored += run.stored;
   }
-  EXPECT_GT(stored, 10 * lives);
+  EXPECT_GT(stored, 10 * runs);
 }
 
 }  // namespace

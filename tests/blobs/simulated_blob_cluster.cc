@@ -14,8 +14,8 @@ std::string path_of(const Blob& blob) {
   return "data/blobs/" + name.substr(0, 2) + "/" + name;
 }
 
-sim::Duration delay_in(SimulatedCluster& cluster) {
-  return cluster.rng.between(1ms, cluster.rng.chance(cluster.trouble_percent) ? 4'000ms : 20ms);
+sim::Duration random_delay(SimulatedCluster& cluster) {
+  return cluster.rng.between(1ms, cluster.rng.chance(cluster.fault_percent) ? 4'000ms : 20ms);
 }
 
 }  // namespace
@@ -32,12 +32,12 @@ SimulatedNode::SimulatedNode(SimulatedCluster& cluster, std::uint32_t id, std::u
 
 Time SimulatedNode::now() { return cluster_.now(); }
 
-void SimulatedNode::act(const std::function<void(Keeper&)>& action) {
-  if (!keeper_) {
+void SimulatedNode::with_service(const std::function<void(BlobService&)>& action) {
+  if (!service_) {
     return;
   }
-  action(*keeper_);
-  const Time next = std::max(keeper_->step(), now() + 1ms);
+  action(*service_);
+  const Time next = std::max(service_->step(), now() + 1ms);
   if (disk->is_dead()) {
     crash();
   } else if (next < wakes_at_) {
@@ -45,27 +45,27 @@ void SimulatedNode::act(const std::function<void(Keeper&)>& action) {
     cluster_.scheduler.after(std::chrono::ceil<sim::Duration>(next - now()), [this, next] {
       if (next == wakes_at_) {
         wakes_at_ = Time::max();
-        act([](Keeper&) {});
+        with_service([](BlobService&) {});
       }
     });
   }
 }
 
 void SimulatedNode::start() {
-  if (!keeper_) {
-    ++life_;
-    last_ask_ = AskId(cluster_.rng.next() >> 1U);
-    keeper_.emplace(*disk, "data", static_cast<Ports&>(*this));
-    act([](Keeper& keeper) { keeper.patrol().notice(); });
+  if (!service_) {
+    ++process_run_;
+    last_request_id_ = CorrelationId(cluster_.rng.next() >> 1U);
+    service_.emplace(*disk, "data", static_cast<Environment&>(*this));
+    with_service([](BlobService& service) { service.scrubber().schedule_round(); });
   }
 }
 
 void SimulatedNode::begin_catch_up() {
-  act([](Keeper& keeper) { keeper.begin_catch_up(); });
+  with_service([](BlobService& service) { service.begin_catch_up(); });
 }
 
 void SimulatedNode::crash() {
-  keeper_.reset();
+  service_.reset();
   disk->kill();
   if (disk->is_dead() || cluster_.rng.chance(70)) {
     disk->crash();
@@ -73,7 +73,7 @@ void SimulatedNode::crash() {
 }
 
 void SimulatedNode::wipe() {
-  keeper_.reset();
+  service_.reset();
   ++cluster_.wipes;
   disk = std::make_unique<sim::FaultyFileSystem>(cluster_.rng.next());
   std::ignore = wal::make_durable_folder(*disk, "data");
@@ -93,34 +93,36 @@ bool SimulatedNode::has(const Blob& blob) const {
 
 bool SimulatedNode::send(base::NodeId to, Message message) {
   SimulatedNode& other = cluster_.nodes.at(to.value() - 1);
-  if (!other.keeper_ || disk->is_dead()) {
+  if (!other.service_ || disk->is_dead()) {
     return false;
   }
-  other.heard_bytes += message.data_bytes();
-  if (!is_cut_off && !other.is_cut_off && !cluster_.rng.chance(cluster_.trouble_percent)) {
-    cluster_.scheduler.after(delay_in(cluster_), [from = view.self, &other, message = std::move(message)] {
-      other.act([&](Keeper& keeper) { keeper.on_message(from, message); });
-    });
+  other.incoming_blob_bytes += message.data_bytes();
+  if (!is_cut_off && !other.is_cut_off && !cluster_.rng.chance(cluster_.fault_percent)) {
+    cluster_.scheduler.after(
+        random_delay(cluster_), [from = view.self, &other, message = std::move(message)] {
+          other.with_service([&](BlobService& service) { service.on_message(from, message); });
+        });
   }
   return true;
 }
 
 // Reads the state immediately, but delivers the result after a delay. The result is thus as old as a
 // linearizable read allows.
-void SimulatedNode::read_named(unsigned first_shelf) {
-  std::optional<base::NamedBlobs> named;
-  if (!is_cut_off && !cluster_.rng.chance(cluster_.trouble_percent)) {
-    named = {.next_shelf =
-                 std::min(base::kShelves, first_shelf + 1 + static_cast<unsigned>(cluster_.rng.below(400)))};
+void SimulatedNode::read_referenced_blobs(unsigned first_bucket) {
+  std::optional<base::ReferencedBlobs> referenced;
+  if (!is_cut_off && !cluster_.rng.chance(cluster_.fault_percent)) {
+    referenced = {.next_bucket = std::min(base::kBucketCount,
+                                          first_bucket + 1 + static_cast<unsigned>(cluster_.rng.below(400)))};
     for (const auto& [hash, row] : cluster_.state) {
-      if (hash.bytes.front() >= first_shelf && hash.bytes.front() < named->next_shelf) {
-        named->blobs.push_back({.hash = hash, .is_stored = row.is_stored});
+      if (hash.bytes.front() >= first_bucket && hash.bytes.front() < referenced->next_bucket) {
+        referenced->blobs.push_back({.hash = hash, .is_stored = row.is_stored});
       }
     }
   }
-  cluster_.scheduler.after(delay_in(cluster_), [this, life = life_, named] {
-    if (life == life_) {
-      act([&named](Keeper& keeper) { keeper.patrol().on_named(named); });
+  cluster_.scheduler.after(random_delay(cluster_), [this, process_run = process_run_, referenced] {
+    if (process_run == process_run_) {
+      with_service(
+          [&referenced](BlobService& service) { service.scrubber().on_referenced_blobs(referenced); });
     }
   });
 }
@@ -138,34 +140,36 @@ void SimulatedCluster::run_for(sim::Duration span) {
   }
 }
 
-void SimulatedCluster::upload(SimulatedNode& through, const Blob& blob,
+void SimulatedCluster::upload(SimulatedNode& node, const Blob& blob,
                               const std::function<void(const base::Result<void>&)>& done) {
   const std::uint64_t file = state.try_emplace(blob.hash, ++files).first->second.file;
-  tell_change();
-  through.act([&](Keeper& keeper) {
-    keeper.put(blob, now() + 9s,
-               [this, hash = blob.hash, file, done, wipes_before = wipes](const base::Result<void>& end) {
-                 if (end && wipes != wipes_before) {  // The service would store the chunk again.
-                   done(std::unexpected(base::Error{.code = base::Code::unavailable}));
-                   return;
-                 }
-                 if (end && state.contains(hash) && state[hash].file == file) {
-                   state[hash].is_stored = true;
-                   tell_change();
-                 }
-                 done(end);
-               });
+  notify_state_changed();
+  node.with_service([&](BlobService& service) {
+    service.put(blob, now() + 9s,
+                [this, hash = blob.hash, file, done, wipes_before = wipes](const base::Result<void>& result) {
+                  if (result && wipes != wipes_before) {  // The service would store the chunk again.
+                    done(std::unexpected(base::Error{.code = base::Code::unavailable}));
+                    return;
+                  }
+                  if (result && state.contains(hash) && state[hash].file == file) {
+                    state[hash].is_stored = true;
+                    notify_state_changed();
+                  }
+                  done(result);
+                });
   });
 }
 
-void SimulatedCluster::forget(const Blob& blob) {
+void SimulatedCluster::delete_from_state(const Blob& blob) {
   state.erase(blob.hash);
-  tell_change();
+  notify_state_changed();
 }
 
-void SimulatedCluster::tell_change() {
+void SimulatedCluster::notify_state_changed() {
   for (SimulatedNode& node : nodes) {
-    scheduler.after(delay_in(*this), [&node] { node.act([](Keeper& keeper) { keeper.patrol().notice(); }); });
+    scheduler.after(random_delay(*this), [&node] {
+      node.with_service([](BlobService& service) { service.scrubber().schedule_round(); });
+    });
   }
 }
 

@@ -16,17 +16,17 @@ namespace parley::blobs::testing {
 
 struct SimulatedCluster;
 
-class SimulatedNode final : private Ports {
+class SimulatedNode final : private Environment {
  public:
   SimulatedNode(SimulatedCluster& cluster, std::uint32_t id, std::uint32_t count);
 
   // Runs `action` on the node's BlobService, calls step(), and schedules the next step. Does nothing if the
   // node is down. The node crashes if an injected fault has killed its disk.
-  void act(const std::function<void(Keeper&)>& action);
+  void with_service(const std::function<void(BlobService&)>& action);
   void start();
   // Starts the catch-up, as a real node does once it is in contact with the leader.
   void begin_catch_up();
-  [[nodiscard]] bool is_ready() const { return keeper_ && !keeper_->is_behind(); }
+  [[nodiscard]] bool is_ready() const { return service_ && !service_->is_behind(); }
   void crash();
   void wipe();
   // Flips one bit in this node's copy of `blob`, if the node has an intact copy.
@@ -36,21 +36,21 @@ class SimulatedNode final : private Ports {
   std::unique_ptr<sim::FaultyFileSystem> disk;
   Members view;
   bool is_cut_off = false;
-  std::size_t heard_bytes = 0;  // Blob bytes sent to this node, including those that were lost.
+  std::size_t incoming_blob_bytes = 0;  // Blob bytes sent to this node, including those that were lost.
   std::string warning;
 
  private:
   Time now() override;
   const Members& members() override { return view; }
-  AskId next_ask() override { return last_ask_ = last_ask_.next(); }
+  CorrelationId next_correlation_id() override { return last_request_id_ = last_request_id_.next(); }
   bool send(base::NodeId to, Message message) override;
-  void read_named(unsigned first_shelf) override;
-  void warn(const std::string& what) override { warning = what; }
+  void read_referenced_blobs(unsigned first_bucket) override;
+  void warn(const std::string& text) override { warning = text; }
 
   SimulatedCluster& cluster_;
-  std::optional<Keeper> keeper_;
-  AskId last_ask_;
-  std::uint64_t life_ = 0;
+  std::optional<BlobService> service_;
+  CorrelationId last_request_id_;
+  std::uint64_t process_run_ = 0;
   Time wakes_at_ = Time::max();
 };
 
@@ -61,25 +61,25 @@ struct SimulatedCluster {
   void run_for(sim::Duration span);
   // Uploads `blob` in the same steps as the service layer (rule 20): adds its hash to the state, replicates
   // it, and marks it as stored.
-  void upload(SimulatedNode& through, const Blob& blob,
+  void upload(SimulatedNode& node, const Blob& blob,
               const std::function<void(const base::Result<void>&)>& done);
   // Removes `blob` from the state, as the deletion of its file would.
-  void forget(const Blob& blob);
+  void delete_from_state(const Blob& blob);
   // Notifies each node, after a random delay, that the state has changed.
-  void tell_change();
+  void notify_state_changed();
 
-  struct Named {
+  struct BlobRow {
     std::uint64_t file = 0;
     bool is_stored = false;
   };
   sim::Rng rng;
   sim::Scheduler scheduler;
   std::deque<SimulatedNode> nodes;
-  std::map<base::BlobHash, Named> state;
+  std::map<base::BlobHash, BlobRow> state;
   std::uint64_t files = 0;
   std::uint64_t wipes = 0;  // Counts wipes, each of which changes the membership.
   // The chance that a message or a read of the state is lost. It is also the chance of a delay of up to 4 s.
-  std::uint64_t trouble_percent = 0;
+  std::uint64_t fault_percent = 0;
 };
 
 }  // namespace parley::blobs::testing

@@ -8,168 +8,182 @@
 namespace parley::chat {
 namespace {
 
-class Access : public ::testing::Test {
+class AccessControl : public ::testing::Test {
  protected:
-  static Origin at(int place) { return {"address", "network " + std::to_string(place), "device"}; }
+  static Origin origin_in(int network) { return {"address", "network " + std::to_string(network), "device"}; }
 
   // Applies the command twice, checks that the repetition changes nothing, and returns the verdict.
-  Verdict ask(const Command& command) {
-    const CommandResult first = world_.apply(command);
-    const std::string rows = world_.dumped({"state"});
-    const CommandResult again = world_.apply_again(world_.position().value());
+  Verdict apply_twice(const Command& command) {
+    const CommandResult first = harness_.apply(command);
+    const std::string rows = harness_.dump_state({"state"});
+    const CommandResult again = harness_.apply_again(harness_.position().value());
     EXPECT_EQ(again.verdict, first.verdict);
-    EXPECT_EQ(world_.dumped({"state"}), rows);
+    EXPECT_EQ(harness_.dump_state({"state"}), rows);
     return first.verdict;
   }
   template <class Act>
-  Verdict act(const testing::User& user, auto... fields) {
-    return ask(Act{world_.key(), user.authority(), at(0), std::move(fields)...});
+  Verdict apply_twice_as(const testing::User& user, auto... fields) {
+    return apply_twice(Act{harness_.new_request_key(), user.principal(), origin_in(0), std::move(fields)...});
   }
-  Verdict come(const std::string& name, const std::optional<LinkHash>& link = {}) {
-    return ask(CreateAccount{world_.key(), name, "hash", world_.new_session(), at(0), link});
+  Verdict register_account(const std::string& name, const std::optional<LinkHash>& link = {}) {
+    return apply_twice(
+        CreateAccount{harness_.new_request_key(), name, "hash", harness_.new_session(), origin_in(0), link});
   }
-  Verdict log_in(const testing::User& user, int place) {
-    return world_.apply(LogIn{world_.key(), user.id, user.version, world_.new_session(), at(place)}).verdict;
+  Verdict log_in(const testing::User& user, int network) {
+    return harness_
+        .apply(LogIn{harness_.new_request_key(), user.id, user.version, harness_.new_session(),
+                     origin_in(network)})
+        .verdict;
   }
-  Verdict reset(const LinkHash& link) { return ask(ResetPassword{world_.key(), at(0), link, "new"}); }
+  Verdict reset_password(const LinkHash& link) {
+    return apply_twice(ResetPassword{harness_.new_request_key(), origin_in(0), link, "new"});
+  }
   // Tries wrong passwords until the rate limit is reached. Returns how many attempts were allowed before
   // that.
-  std::size_t guess(const testing::User& user, int place) {
-    std::size_t answered = 0;
+  std::size_t fail_logins_until_limited(const testing::User& user, int network) {
+    std::size_t allowed = 0;
     while (
-        answered < 1'000 &&
-        world_.apply(WrongPassword{world_.key(), {}, at(place), key_of_name(user.name), user.id}).verdict ==
-            Verdict::password_changed) {
-      ++answered;
+        allowed < 1'000 &&
+        harness_
+                .apply(WrongPassword{
+                    harness_.new_request_key(), {}, origin_in(network), login_name_key(user.name), user.id})
+                .verdict == Verdict::password_rejected) {
+      ++allowed;
     }
-    return answered;
+    return allowed;
   }
-  bool is_in(const testing::User& user) { return world_.read().session(user.session)->has_value(); }
-  void TearDown() override { EXPECT_EQ(world_.machine().recount_some(100'000), Recount::agrees); }
+  bool has_valid_session(const testing::User& user) {
+    return harness_.read().session(user.session)->has_value();
+  }
+  void TearDown() override { EXPECT_EQ(harness_.machine().rehash_some(100'000), RehashStatus::agrees); }
 
-  testing::World world_{{.max_audit_entries = 30}};
-  testing::User ann_ = world_.create("ann");
-  testing::User bob_ = world_.create("bob");
-  const LinkHash link_ = hash_of_code("abc");
+  testing::ChatHarness harness_{{.max_audit_entries = 30}};
+  testing::User ann_ = harness_.create_account("ann");
+  testing::User bob_ = harness_.create_account("bob");
+  const LinkHash link_ = hash_link_code("abc");
 };
 
-TEST_F(Access, FirstCommandThatNeedsANewFormatRaisesItAndACrashRollsItBack) {
-  EXPECT_EQ(world_.read().format(), StateFormat::first);
-  EXPECT_EQ(world_.read().standing(ann_.id), Standing::admin);
+TEST_F(AccessControl, FirstCommandThatNeedsANewFormatRaisesItAndACrashRollsItBack) {
+  EXPECT_EQ(harness_.read().format(), StateFormat::first);
+  EXPECT_EQ(harness_.read().standing(ann_.id), Standing::admin);
   EXPECT_EQ(log_in(bob_, 0), Verdict::done);
-  world_.crash_and_open();
-  EXPECT_EQ(world_.read().format(), StateFormat::first);
-  EXPECT_EQ(world_.machine().recount_some(3), Recount::under_way);
-  world_.replay();
-  EXPECT_EQ(world_.read().format(), StateFormat::teams);
-  EXPECT_EQ(world_.read().standing(ann_.id), Standing::admin);
-  EXPECT_EQ(world_.read().standing(bob_.id), Standing::member);
+  harness_.crash_and_reopen();
+  EXPECT_EQ(harness_.read().format(), StateFormat::first);
+  EXPECT_EQ(harness_.machine().rehash_some(3), RehashStatus::in_progress);
+  harness_.replay();
+  EXPECT_EQ(harness_.read().format(), StateFormat::teams);
+  EXPECT_EQ(harness_.read().standing(ann_.id), Standing::admin);
+  EXPECT_EQ(harness_.read().standing(bob_.id), Standing::member);
 }
 
-TEST_F(Access, RejectsAdminCommandsFromOrdinaryAccountsOrWithInvalidTargets) {
-  EXPECT_EQ(act<SetRegistration>(bob_, Registration::closed), Verdict::not_admin);
-  EXPECT_EQ(act<MakeLink>(bob_, link_), Verdict::not_admin);
-  EXPECT_EQ(act<RevokeLink>(bob_, LinkId(1)), Verdict::not_admin);
-  EXPECT_EQ(act<SetStanding>(bob_, Whom{"bob"}, Standing::admin), Verdict::not_admin);
-  EXPECT_EQ(act<EndSessions>(bob_, Whom{"ann"}), Verdict::not_admin);
-  EXPECT_EQ(act<EndSessions>(bob_, std::nullopt, id_of(ann_.session)), Verdict::no_such_session);
-  EXPECT_EQ(act<SetStanding>(ann_, Whom{"ann"}, Standing::member), Verdict::own_standing);
-  EXPECT_EQ(act<MakeLink>(ann_, link_, Whom{"ann"}), Verdict::own_standing);
-  EXPECT_EQ(act<SetStanding>(ann_, Whom{"bob", AccountId(99)}, Standing::admin), Verdict::no_such_account);
+TEST_F(AccessControl, RejectsAdminCommandsFromOrdinaryAccountsOrWithInvalidTargets) {
+  EXPECT_EQ(apply_twice_as<SetRegistration>(bob_, Registration::closed), Verdict::not_admin);
+  EXPECT_EQ(apply_twice_as<MakeLink>(bob_, link_), Verdict::not_admin);
+  EXPECT_EQ(apply_twice_as<RevokeLink>(bob_, LinkId(1)), Verdict::not_admin);
+  EXPECT_EQ(apply_twice_as<SetStanding>(bob_, AccountRef{"bob"}, Standing::admin), Verdict::not_admin);
+  EXPECT_EQ(apply_twice_as<EndSessions>(bob_, AccountRef{"ann"}), Verdict::not_admin);
+  EXPECT_EQ(apply_twice_as<EndSessions>(bob_, std::nullopt, session_id_of(ann_.session)),
+            Verdict::no_such_session);
+  EXPECT_EQ(apply_twice_as<SetStanding>(ann_, AccountRef{"ann"}, Standing::member),
+            Verdict::targets_own_account);
+  EXPECT_EQ(apply_twice_as<MakeLink>(ann_, link_, AccountRef{"ann"}), Verdict::targets_own_account);
+  EXPECT_EQ(apply_twice_as<SetStanding>(ann_, AccountRef{"bob", AccountId(99)}, Standing::admin),
+            Verdict::no_such_account);
 }
 
-TEST_F(Access, InvitationHasLimitedUsesAndExpires) {
-  act<SetRegistration>(ann_, Registration::by_invitation);
-  EXPECT_EQ(come("bob"), Verdict::invitation_needed) << "and nothing about the name";
-  EXPECT_EQ(ask(CreateAccount{world_.key(), "old", "hash", world_.new_session()}),
+TEST_F(AccessControl, InvitationHasLimitedUsesAndExpires) {
+  apply_twice_as<SetRegistration>(ann_, Registration::by_invitation);
+  EXPECT_EQ(register_account("bob"), Verdict::invitation_needed) << "and nothing about the name";
+  EXPECT_EQ(apply_twice(CreateAccount{harness_.new_request_key(), "old", "hash", harness_.new_session()}),
             Verdict::invitation_needed);
-  act<MakeLink>(ann_, link_, std::nullopt, 2U);
-  EXPECT_EQ(reset(link_), Verdict::no_such_link);
-  EXPECT_EQ(come("bob", link_), Verdict::name_taken);
-  EXPECT_EQ(come("cy", hash_of_code(" ABC\n")), Verdict::done);
-  EXPECT_EQ(come("di", link_), Verdict::done);
-  EXPECT_EQ(come("ed", link_), Verdict::no_such_link);
-  act<MakeLink>(ann_, link_);
-  act<SetRegistration>(ann_, Registration::closed);
-  EXPECT_EQ(come("ed", link_), Verdict::registration_closed);
-  act<SetRegistration>(ann_, Registration::by_invitation);
-  world_.stamp().cluster_time_ms += 24LL * 3600 * 1000;
-  EXPECT_EQ(come("ed", link_), Verdict::no_such_link);
-  world_.sweep_all();
-  EXPECT_THAT(world_.dumped(), ::testing::HasSubstr("link\nmember"));
+  apply_twice_as<MakeLink>(ann_, link_, std::nullopt, 2U);
+  EXPECT_EQ(reset_password(link_), Verdict::no_such_link);
+  EXPECT_EQ(register_account("bob", link_), Verdict::name_taken);
+  EXPECT_EQ(register_account("cy", hash_link_code(" ABC\n")), Verdict::done);
+  EXPECT_EQ(register_account("di", link_), Verdict::done);
+  EXPECT_EQ(register_account("ed", link_), Verdict::no_such_link);
+  apply_twice_as<MakeLink>(ann_, link_);
+  apply_twice_as<SetRegistration>(ann_, Registration::closed);
+  EXPECT_EQ(register_account("ed", link_), Verdict::registration_closed);
+  apply_twice_as<SetRegistration>(ann_, Registration::by_invitation);
+  harness_.timestamp().cluster_time_ms += 24LL * 3600 * 1000;
+  EXPECT_EQ(register_account("ed", link_), Verdict::no_such_link);
+  harness_.sweep_all();
+  EXPECT_THAT(harness_.dump_state(), ::testing::HasSubstr("link\nmember"));
 }
 
-TEST_F(Access, ResetLinkWorksOnceEndsAllSessionsAndClearsFailedLogins) {
-  act<SetRegistration>(ann_, Registration::by_invitation);
-  guess(bob_, 0);
-  act<MakeLink>(ann_, link_, Whom{"bob"});
-  act<MakeLink>(ann_, hash_of_code("second"), Whom{"bob"});
-  EXPECT_EQ(come("cy", link_), Verdict::no_such_link);
-  EXPECT_EQ(reset(link_), Verdict::done);
-  EXPECT_FALSE(is_in(bob_));
-  EXPECT_EQ(reset(link_), Verdict::no_such_link);
-  EXPECT_EQ(reset(hash_of_code("second")), Verdict::no_such_link);
-  EXPECT_EQ(log_in(bob_, 0), Verdict::password_changed);
+TEST_F(AccessControl, ResetLinkWorksOnceEndsAllSessionsAndClearsFailedLogins) {
+  apply_twice_as<SetRegistration>(ann_, Registration::by_invitation);
+  fail_logins_until_limited(bob_, 0);
+  apply_twice_as<MakeLink>(ann_, link_, AccountRef{"bob"});
+  apply_twice_as<MakeLink>(ann_, hash_link_code("second"), AccountRef{"bob"});
+  EXPECT_EQ(register_account("cy", link_), Verdict::no_such_link);
+  EXPECT_EQ(reset_password(link_), Verdict::done);
+  EXPECT_FALSE(has_valid_session(bob_));
+  EXPECT_EQ(reset_password(link_), Verdict::no_such_link);
+  EXPECT_EQ(reset_password(hash_link_code("second")), Verdict::no_such_link);
+  EXPECT_EQ(log_in(bob_, 0), Verdict::password_rejected);
   bob_.version = bob_.version.next();
   EXPECT_EQ(log_in(bob_, 0), Verdict::done);
 }
 
-TEST_F(Access, DisablingAnAccountEndsItsSessionsLoginsAndLinks) {
-  act<SetStanding>(ann_, Whom{"bob"}, Standing::admin);
-  EXPECT_EQ(act<MakeLink>(bob_, link_, Whom{"ann"}), Verdict::done);
-  act<SetStanding>(ann_, Whom{"bob"}, Standing::disabled);
-  EXPECT_FALSE(is_in(bob_));
+TEST_F(AccessControl, DisablingAnAccountEndsItsSessionsLoginsAndLinks) {
+  apply_twice_as<SetStanding>(ann_, AccountRef{"bob"}, Standing::admin);
+  EXPECT_EQ(apply_twice_as<MakeLink>(bob_, link_, AccountRef{"ann"}), Verdict::done);
+  apply_twice_as<SetStanding>(ann_, AccountRef{"bob"}, Standing::disabled);
+  EXPECT_FALSE(has_valid_session(bob_));
   EXPECT_EQ(log_in(bob_, 0), Verdict::account_disabled);
-  EXPECT_EQ(reset(link_), Verdict::no_such_link);
-  act<SetStanding>(ann_, Whom{"bob"}, Standing::member);
+  EXPECT_EQ(reset_password(link_), Verdict::no_such_link);
+  apply_twice_as<SetStanding>(ann_, AccountRef{"bob"}, Standing::member);
   EXPECT_EQ(log_in(bob_, 0), Verdict::done);
 }
 
-TEST_F(Access, LimitsFailedLoginsPerNameWhetherOrNotTheAccountExists) {
+TEST_F(AccessControl, LimitsFailedLoginsPerNameWhetherOrNotTheAccountExists) {
   EXPECT_EQ(log_in(bob_, 0), Verdict::done);
-  std::size_t answered = 0;
-  for (int place = 1; place <= 120; ++place) {
-    const std::size_t here = guess(bob_, place);
-    EXPECT_EQ(guess({.name = "nobody"}, place), here);
-    answered += here;
-    if (place == 50) {
+  std::size_t allowed = 0;
+  for (int network = 1; network <= 120; ++network) {
+    const std::size_t allowed_for_bob = fail_logins_until_limited(bob_, network);
+    EXPECT_EQ(fail_logins_until_limited({.name = "nobody"}, network), allowed_for_bob);
+    allowed += allowed_for_bob;
+    if (network == 50) {
       EXPECT_EQ(log_in(bob_, 200), Verdict::done) << "from a new place, at the first try";
     }
   }
-  EXPECT_EQ(answered, 100U);
-  EXPECT_EQ(log_in(bob_, 1), Verdict::too_many_guesses) << "the right one tells nothing";
-  EXPECT_EQ(ask(DeleteAccount{world_.key(), bob_.authority(), bob_.version, at(1)}),
-            Verdict::too_many_guesses);
+  EXPECT_EQ(allowed, 100U);
+  EXPECT_EQ(log_in(bob_, 1), Verdict::too_many_failed_logins) << "the right one tells nothing";
+  EXPECT_EQ(
+      apply_twice(DeleteAccount{harness_.new_request_key(), bob_.principal(), bob_.version, origin_in(1)}),
+      Verdict::too_many_failed_logins);
   EXPECT_EQ(log_in(bob_, 0), Verdict::done) << "at home";
-  EXPECT_EQ(guess(bob_, 0), 10U);
-  world_.stamp().cluster_time_ms += kGuessLifetime_ms;
-  EXPECT_EQ(world_.machine().next_expiry_cluster_time_ms(), world_.stamp().cluster_time_ms);
+  EXPECT_EQ(fail_logins_until_limited(bob_, 0), 10U);
+  harness_.timestamp().cluster_time_ms += kFailedLoginLifetime_ms;
+  EXPECT_EQ(harness_.machine().next_expiry_cluster_time_ms(), harness_.timestamp().cluster_time_ms);
   EXPECT_EQ(log_in(bob_, 1), Verdict::done);
-  world_.sweep_all();
-  EXPECT_THAT(world_.dumped(), ::testing::HasSubstr("guess\nhome"));
+  harness_.sweep_all();
+  EXPECT_THAT(harness_.dump_state(), ::testing::HasSubstr("guess\nhome"));
 }
 
-TEST_F(Access, LimitsFailedLoginsPerNetworkAcrossNames) {
-  std::size_t answered = 0;
+TEST_F(AccessControl, LimitsFailedLoginsPerNetworkAcrossNames) {
+  std::size_t allowed = 0;
   for (int name = 0; name < 10; ++name) {
-    answered += guess({.name = std::to_string(name)}, 1);
+    allowed += fail_logins_until_limited({.name = std::to_string(name)}, 1);
   }
-  EXPECT_EQ(answered, 50U);
+  EXPECT_EQ(allowed, 50U);
 }
 
-TEST_F(Access, ManyLoginsDoNotEvictAdminActionsFromTheAuditLog) {
-  act<SetRegistration>(ann_, Registration::closed);
+TEST_F(AccessControl, ManyLoginsDoNotEvictAdminActionsFromTheAuditLog) {
+  apply_twice_as<SetRegistration>(ann_, Registration::closed);
   for (int again = 0; again < 50; ++again) {
     log_in(bob_, 0);
   }
-  const auto first = world_.read().audit_log(false, {.page_size = 30});
-  const auto rest = world_.read().audit_log(false, {.page_token = first->next_page_token});
+  const auto first = harness_.read().audit_log(false, {.page_size = 30});
+  const auto rest = harness_.read().audit_log(false, {.page_token = first->next_page_token});
   ASSERT_EQ(rest->items.size(), 1U);
-  EXPECT_EQ(rest->items[0].action, Action::closed_registration);
+  EXPECT_EQ(rest->items[0].action, AuditAction::closed_registration);
   EXPECT_EQ(rest->items[0].actor_name, "ann");
-  world_.log_in(bob_);
-  world_.erase_account(bob_);
-  EXPECT_THAT(world_.dumped(), ::testing::ContainsRegex("\ndevice\n[a-z]"))
+  harness_.log_in(bob_);
+  harness_.delete_account(bob_);
+  EXPECT_THAT(harness_.dump_state(), ::testing::ContainsRegex("\ndevice\n[a-z]"))
       << "devices go with their sessions";
 }
 

@@ -26,7 +26,7 @@ TempFolder::~TempFolder() {
   std::filesystem::remove_all(path_, ignored);
 }
 
-std::string dump(const std::string& path, const std::vector<std::string>& without) {
+std::string dump(const std::string& path, const std::vector<std::string>& excluded_tables) {
   const SQLite::Database db(path, SQLite::OPEN_READONLY);
   std::vector<std::string> tables;
   SQLite::Statement names(db, "SELECT name FROM sqlite_schema WHERE type = 'table' ORDER BY name");
@@ -35,7 +35,7 @@ std::string dump(const std::string& path, const std::vector<std::string>& withou
   }
   std::string text;
   for (const std::string& table : tables) {
-    if (std::ranges::find(without, table) != without.end()) {
+    if (std::ranges::find(excluded_tables, table) != excluded_tables.end()) {
       continue;
     }
     text += table + "\n";
@@ -57,17 +57,17 @@ std::string dump(const std::string& path, const std::vector<std::string>& withou
   return text;
 }
 
-World::World(FormatLimits limits, std::string vfs)
+ChatHarness::ChatHarness(FormatLimits limits, std::string vfs)
     : options_{.path = folder_.path() + "/state.db", .vfs = std::move(vfs)}, limits_(limits) {
   open();
   const base::ClusterId cluster{{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16}};
   log_.push_back({});
   results_.push_back({});
-  const auto founded = machine_->apply_founding(Position(1), cluster, std::string(32, 's'));
-  EXPECT_TRUE(founded.has_value());
+  const auto bootstrapped = machine_->apply_bootstrap(Position(1), cluster, std::string(32, 's'));
+  EXPECT_TRUE(bootstrapped.has_value());
 }
 
-void World::open() {
+void ChatHarness::open() {
   auto opened = StateMachine::open_for_test(options_, limits_);
   if (!opened) {
     ADD_FAILURE() << opened.error().what;
@@ -76,30 +76,30 @@ void World::open() {
   machine_ = *std::move(opened);
 }
 
-void World::crash_and_open() {
+void ChatHarness::crash_and_reopen() {
   reader_.reset();
   machine_.reset();
   open();
 }
 
-void World::replay() {
+void ChatHarness::replay() {
   while (machine_->applied() < position()) {
     const Position next = machine_->applied().next();
     const Entry& entry = log_[next.value() - 1];
     if (next == Position(1)) {
       const base::ClusterId cluster{{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16}};
-      ASSERT_TRUE(machine_->apply_founding(next, cluster, std::string(32, 's')).has_value());
+      ASSERT_TRUE(machine_->apply_bootstrap(next, cluster, std::string(32, 's')).has_value());
     } else if (entry.command.empty()) {
-      ASSERT_TRUE(machine_->apply_nothing(next).has_value());
+      ASSERT_TRUE(machine_->apply_no_op(next).has_value());
     } else {
-      const auto applied = machine_->apply(next, entry.stamp, entry.command);
+      const auto applied = machine_->apply(next, entry.timestamp, entry.command);
       ASSERT_TRUE(applied.has_value()) << applied.error().what;
       EXPECT_EQ(applied->result, results_[next.value() - 1]) << "what was decided once is decided for ever";
     }
   }
 }
 
-base::RequestId World::id_at(std::int64_t unix_ms) {
+base::RequestId ChatHarness::request_id_at(std::int64_t unix_ms) {
   std::array<std::uint8_t, 10> random{};
   ++counter_;
   std::memcpy(random.data() + 2, &counter_, sizeof(counter_));
@@ -108,9 +108,9 @@ base::RequestId World::id_at(std::int64_t unix_ms) {
   return base::make_request_id(unix_ms, random);
 }
 
-RequestKey World::key() { return {.id = id_at(stamp_.wall_unix_ms)}; }
+RequestKey ChatHarness::new_request_key() { return {.id = request_id_at(timestamp_.wall_unix_ms)}; }
 
-SessionHash World::new_session() {
+SessionHash ChatHarness::new_session() {
   SessionHash hash;
   ++counter_;
   std::memcpy(hash.bytes.data(), &counter_, sizeof(counter_));
@@ -118,7 +118,7 @@ SessionHash World::new_session() {
   return hash;
 }
 
-StateResult<Applied> World::try_apply(const Command& command) {
+StateResult<AppliedCommand> ChatHarness::try_apply(const Command& command) {
   Command filled = command;
   const std::uint64_t digest = content_digest(filled);
   std::visit(
@@ -128,8 +128,8 @@ StateResult<Applied> World::try_apply(const Command& command) {
         }
       },
       filled);
-  log_.push_back({.stamp = stamp_, .command = encode(filled)});
-  auto applied = machine_->apply(position(), stamp_, log_.back().command);
+  log_.push_back({.timestamp = timestamp_, .command = encode(filled)});
+  auto applied = machine_->apply(position(), timestamp_, log_.back().command);
   results_.push_back(applied ? applied->result : CommandResult());
   if (applied) {
     events.insert(events.end(), applied->events.begin(), applied->events.end());
@@ -137,7 +137,7 @@ StateResult<Applied> World::try_apply(const Command& command) {
   return applied;
 }
 
-CommandResult World::apply(const Command& command) {
+CommandResult ChatHarness::apply(const Command& command) {
   auto applied = try_apply(command);
   if (!applied) {
     ADD_FAILURE() << applied.error().what;
@@ -146,10 +146,10 @@ CommandResult World::apply(const Command& command) {
   return applied->result;
 }
 
-CommandResult World::apply_again(std::size_t entry) {
+CommandResult ChatHarness::apply_again(std::size_t entry) {
   const std::string bytes = log_[entry - 1].command;
-  log_.push_back({.stamp = stamp_, .command = bytes});
-  auto applied = machine_->apply(position(), stamp_, bytes);
+  log_.push_back({.timestamp = timestamp_, .command = bytes});
+  auto applied = machine_->apply(position(), timestamp_, bytes);
   if (!applied) {
     ADD_FAILURE() << applied.error().what;
     std::abort();
@@ -159,43 +159,52 @@ CommandResult World::apply_again(std::size_t entry) {
   return applied->result;
 }
 
-User World::create(const std::string& name) {
+User ChatHarness::create_account(const std::string& name) {
   User user{.name = name, .session = new_session()};
-  const auto result = apply(CreateAccount{
-      .request = key(), .name = name, .password_hash = "hash of " + name, .session = user.session});
+  const auto result = apply(CreateAccount{.request = new_request_key(),
+                                          .name = name,
+                                          .password_hash = "hash of " + name,
+                                          .session = user.session});
   EXPECT_EQ(result.verdict, Verdict::done);
   user.id = result.account;
   return user;
 }
 
-CommandResult World::try_send(const User& from, const std::string& to, const std::string& body) {
-  return apply(SendMessage{.request = key(), .authority = from.authority(), .recipient = to, .body = body});
+CommandResult ChatHarness::try_send(const User& from, const std::string& to, const std::string& body) {
+  return apply(SendMessage{
+      .request = new_request_key(), .principal = from.principal(), .recipient = to, .body = body});
 }
 
-MessageId World::send(const User& from, const User& to, const std::string& body) {
+MessageId ChatHarness::send(const User& from, const User& to, const std::string& body) {
   const auto result = try_send(from, to.name, body);
   EXPECT_EQ(result.verdict, Verdict::done);
   return result.message.id;
 }
 
-CommandResult World::mark(const User& reader, const std::vector<MessageId>& ids) {
-  return apply(MarkRead{.request = key(), .authority = reader.authority(), .message_ids = ids});
+CommandResult ChatHarness::mark_read(const User& reader, const std::vector<MessageId>& message_ids) {
+  return apply(
+      MarkRead{.request = new_request_key(), .principal = reader.principal(), .message_ids = message_ids});
 }
 
-CommandResult World::erase(const User& user, const std::vector<MessageId>& ids) {
-  return apply(DeleteMessages{.request = key(), .authority = user.authority(), .message_ids = ids});
+CommandResult ChatHarness::delete_messages(const User& user, const std::vector<MessageId>& message_ids) {
+  return apply(DeleteMessages{
+      .request = new_request_key(), .principal = user.principal(), .message_ids = message_ids});
 }
 
-CommandResult World::erase_account(const User& user) {
-  return apply(DeleteAccount{.request = key(), .authority = user.authority(), .checked = user.version});
+CommandResult ChatHarness::delete_account(const User& user) {
+  return apply(DeleteAccount{
+      .request = new_request_key(), .principal = user.principal(), .checked_version = user.version});
 }
 
-CommandResult World::log_in(User& user) {
+CommandResult ChatHarness::log_in(User& user) {
   user.session = new_session();
-  return apply(LogIn{.request = key(), .account = user.id, .checked = user.version, .session = user.session});
+  return apply(LogIn{.request = new_request_key(),
+                     .account = user.id,
+                     .checked_version = user.version,
+                     .session = user.session});
 }
 
-std::size_t World::sweep_all() {
+std::size_t ChatHarness::sweep_all() {
   std::size_t sweeps = 0;
   while (machine_->has_sweep_work()) {
     EXPECT_EQ(apply(Sweep{}).verdict, Verdict::done);
@@ -208,12 +217,12 @@ std::size_t World::sweep_all() {
   return sweeps;
 }
 
-std::string World::dumped(const std::vector<std::string>& without) {
+std::string ChatHarness::dump_state(const std::vector<std::string>& excluded_tables) {
   EXPECT_TRUE(machine_->commit().has_value());
-  return dump(path(), without);
+  return dump(path(), excluded_tables);
 }
 
-Reader& World::read() {
+Reader& ChatHarness::read() {
   EXPECT_TRUE(machine_->commit().has_value());
   if (!reader_) {
     auto opened = Reader::open_for_test(options_, limits_);
@@ -229,21 +238,21 @@ Reader& World::read() {
   return *reader_;
 }
 
-std::vector<Message> World::messages(const User& user, MessageQuery query) {
+std::vector<Message> ChatHarness::messages(const User& user, MessageQuery query) {
   query.page.page_size = query.page.page_size == 0 ? 500 : query.page.page_size;
   const auto page = read().messages(user.id, query);
   EXPECT_TRUE(page.has_value()) << page.error().message;
   return page ? page->items : std::vector<Message>();
 }
 
-std::vector<MessageId> World::ids(const User& user, MessageQuery query) {
-  std::vector<MessageId> ids;
+std::vector<MessageId> ChatHarness::message_ids(const User& user, MessageQuery query) {
+  std::vector<MessageId> message_ids;
   for (const Message& message : messages(user, std::move(query))) {
-    ids.push_back(message.id);
+    message_ids.push_back(message.id);
   }
-  return ids;
+  return message_ids;
 }
 
-MessageQuery with(const std::string& peer) { return {.peer = peer}; }
+MessageQuery conversation_with(const std::string& peer) { return {.peer = peer}; }
 
 }  // namespace parley::chat::testing

@@ -36,7 +36,7 @@ class TempFolder {
 
 // One entry of the in-memory log.
 struct Entry {
-  Stamp stamp;
+  Timestamp timestamp;
   std::string command;  // The encoded command. Empty for an entry without one, such as the bootstrap entry.
 };
 
@@ -46,16 +46,16 @@ struct User {
   std::string name;
   SessionHash session;
   PasswordVersion version{1};
-  [[nodiscard]] Authority authority() const { return {.account = id, .session = session}; }
+  [[nodiscard]] Principal principal() const { return {.account = id, .session = session}; }
 };
 
 // Returns all rows of the SQLite database at `path` as sorted text, omitting the `excluded_tables`.
-[[nodiscard]] std::string dump(const std::string& path, const std::vector<std::string>& without = {});
+[[nodiscard]] std::string dump(const std::string& path, const std::vector<std::string>& excluded_tables = {});
 
-class World {
+class ChatHarness {
  public:
   // Opens an empty state and applies the bootstrap entry. `vfs` names a SQLite VFS; empty means the default.
-  explicit World(FormatLimits limits = {}, std::string vfs = {});
+  explicit ChatHarness(FormatLimits limits = {}, std::string vfs = {});
 
   [[nodiscard]] StateMachine& machine() { return *machine_; }
   [[nodiscard]] const StateOptions& options() const { return options_; }
@@ -67,16 +67,16 @@ class World {
   [[nodiscard]] Position position() const { return Position(log_.size()); }
 
   // Closes and reopens the state, as after a crash. Uncommitted changes are lost.
-  void crash_and_open();
+  void crash_and_reopen();
   // Applies the log entries that the state is missing, and expects the same results as the first time.
   void replay();
 
   // The timestamp that the following commands get. Tests modify it to advance the clocks.
-  [[nodiscard]] Stamp& stamp() { return stamp_; }
-  [[nodiscard]] RequestKey key();  // A new request id. apply() fills in the content digest.
+  [[nodiscard]] Timestamp& timestamp() { return timestamp_; }
+  [[nodiscard]] RequestKey new_request_key();  // A new request id. apply() fills in the content digest.
   [[nodiscard]] SessionHash new_session();
   // Returns a new request id whose embedded time is `unix_ms`.
-  [[nodiscard]] base::RequestId id_at(std::int64_t unix_ms);
+  [[nodiscard]] base::RequestId request_id_at(std::int64_t unix_ms);
 
   // Fills in the command's content digest, appends the command to the log and applies it. Its events are
   // appended to `events`. Aborts if the state machine returns an error.
@@ -84,36 +84,37 @@ class World {
   // Appends and applies a copy of the command at position `entry`, as when a forwarded write is resent.
   CommandResult apply_again(std::size_t entry);
   // Like apply(), but returns an error of the state machine instead of aborting.
-  StateResult<Applied> try_apply(const Command& command);
+  StateResult<AppliedCommand> try_apply(const Command& command);
 
   // Applies a command of type `Kind` as `user`. `fields` are the command's fields after the request key and
   // the principal.
   template <class Kind>
-  CommandResult act(const User& user, auto... fields) {
-    return apply(Kind{key(), user.authority(), std::move(fields)...});
+  CommandResult apply_as(const User& user, auto... fields) {
+    return apply(Kind{new_request_key(), user.principal(), std::move(fields)...});
   }
-  CommandResult say(const User& user, RoomId room, const std::string& body, MessageId reply_to = {}) {
-    return act<SendMessage>(user, "", AccountId(), body, room, reply_to);
+  CommandResult send_to_room(const User& user, RoomId room, const std::string& body,
+                             MessageId reply_to = {}) {
+    return apply_as<SendMessage>(user, "", AccountId(), body, room, reply_to);
   }
 
   // Shorthands for common commands. create_account() and send() expect success. The others return the result
   // for the test to check.
-  User create(const std::string& name);
+  User create_account(const std::string& name);
   MessageId send(const User& from, const User& to, const std::string& body = "hello");
   CommandResult try_send(const User& from, const std::string& to, const std::string& body = "hello");
-  CommandResult mark(const User& reader, const std::vector<MessageId>& ids);
-  CommandResult erase(const User& user, const std::vector<MessageId>& ids);
-  CommandResult erase_account(const User& user);
+  CommandResult mark_read(const User& reader, const std::vector<MessageId>& message_ids);
+  CommandResult delete_messages(const User& user, const std::vector<MessageId>& message_ids);
+  CommandResult delete_account(const User& user);
   // Gives `user` a new session hash and applies a LogIn command for it.
   CommandResult log_in(User& user);
   // Applies Sweep commands until no clean-up work is left, and returns how many were needed.
   std::size_t sweep_all();
 
   // Commits, and returns dump() of the state.
-  [[nodiscard]] std::string dumped(const std::vector<std::string>& without = {});
+  [[nodiscard]] std::string dump_state(const std::vector<std::string>& excluded_tables = {});
   // Commits, and returns the reader in a new read snapshot. Any earlier snapshot of the reader ends.
   [[nodiscard]] Reader& read();
-  [[nodiscard]] std::vector<MessageId> ids(const User& user, MessageQuery query = {});
+  [[nodiscard]] std::vector<MessageId> message_ids(const User& user, MessageQuery query = {});
   [[nodiscard]] std::vector<Message> messages(const User& user, MessageQuery query = {});
 
   std::vector<SharedEvent> events;  // The events of all commands applied so far.
@@ -126,13 +127,13 @@ class World {
   FormatLimits limits_;
   std::vector<Entry> log_;
   std::vector<CommandResult> results_;
-  Stamp stamp_{.cluster_time_ms = 1'000, .wall_unix_ms = 1'800'000'000'000};
+  Timestamp timestamp_{.cluster_time_ms = 1'000, .wall_unix_ms = 1'800'000'000'000};
   std::uint64_t counter_ = 0;
   std::unique_ptr<Reader> reader_;
   std::unique_ptr<StateMachine> machine_;
 };
 
 // Returns a query for the direct conversation with the account named `peer`.
-[[nodiscard]] MessageQuery with(const std::string& peer);
+[[nodiscard]] MessageQuery conversation_with(const std::string& peer);
 
 }  // namespace parley::chat::testing

@@ -19,32 +19,32 @@ namespace {
 
 constexpr std::streamoff kPageBytes = 4096;
 
-class CheckedState : public ::testing::Test {
+class ChecksumVfsTest : public ::testing::Test {
  protected:
-  CheckedState() {
+  ChecksumVfsTest() {
     open();
     const base::ClusterId cluster{{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16}};
-    EXPECT_TRUE(machine_->apply_founding(Position(1), cluster, std::string(32, 's')));
+    EXPECT_TRUE(machine_->apply_bootstrap(Position(1), cluster, std::string(32, 's')));
     EXPECT_TRUE(machine_->commit());
     EXPECT_TRUE(machine_->checkpoint_if_due());
   }
   void open() {
     machine_.reset();
-    options_.disk = std::make_shared<CheckedDisk>(options_.vfs);  // A new VFS, as after a process restart.
+    options_.disk = std::make_shared<ChecksumVfs>(options_.vfs);  // A new VFS, as after a process restart.
     auto opened = StateMachine::open(options_);
     ASSERT_TRUE(opened.has_value()) << opened.error().what;
     machine_ = *std::move(opened);
   }
   void apply(int entries) {
     for (int i = 0; i < entries; ++i) {
-      ASSERT_TRUE(machine_->apply_nothing(machine_->applied().next()));
+      ASSERT_TRUE(machine_->apply_no_op(machine_->applied().next()));
       ASSERT_TRUE(machine_->commit());
       ASSERT_TRUE(machine_->checkpoint_if_due());
     }
   }
   // Grows the database until its checksums occupy more than one block of the checksum file.
-  void fill() const {
-    SQLite::Database database(options_.path, SQLite::OPEN_READWRITE, 0, options_.disk->vfs());
+  void grow_database() const {
+    SQLite::Database database(options_.path, SQLite::OPEN_READWRITE, 0, options_.disk->vfs_name());
     database.exec("CREATE TABLE filler (bytes BLOB)");
     database.exec(
         "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 3000) "
@@ -63,7 +63,7 @@ class CheckedState : public ::testing::Test {
     }
   }
   [[nodiscard]] bool can_read_all() const {
-    SQLite::Database reader(options_.path, SQLite::OPEN_READONLY, 0, options_.disk->vfs());
+    SQLite::Database reader(options_.path, SQLite::OPEN_READONLY, 0, options_.disk->vfs_name());
     return reader.execAndGet("PRAGMA integrity_check").getString() == "ok";
   }
 
@@ -72,7 +72,7 @@ class CheckedState : public ::testing::Test {
   std::unique_ptr<StateMachine> machine_;
 };
 
-TEST_F(CheckedState, FlippedBitFailsTheReadAndMarksTheStateDamaged) {
+TEST_F(ChecksumVfsTest, FlippedBitFailsTheReadAndMarksTheStateDamaged) {
   apply(3);
   EXPECT_TRUE(can_read_all());
   flip_bits();
@@ -81,7 +81,7 @@ TEST_F(CheckedState, FlippedBitFailsTheReadAndMarksTheStateDamaged) {
   EXPECT_TRUE(machine_->is_damaged()) << "and who writes hears of it";
 }
 
-TEST_F(CheckedState, DetectsFlippedBitAfterRestart) {
+TEST_F(ChecksumVfsTest, DetectsFlippedBitAfterRestart) {
   apply(10);  // Afterwards, most pages are only in the database file and no longer in SQLite's WAL.
   machine_.reset();
   flip_bits();
@@ -89,7 +89,7 @@ TEST_F(CheckedState, DetectsFlippedBitAfterRestart) {
   EXPECT_FALSE(can_read_all());
 }
 
-TEST_F(CheckedState, CheckpointByAnotherProcessWhileClosedIsNotDamage) {
+TEST_F(ChecksumVfsTest, CheckpointByAnotherProcessWhileClosedIsNotDamage) {
   apply(10);
   // Another process checkpoints as much as it can, without updating the checksums.
   machine_.reset();
@@ -101,7 +101,7 @@ TEST_F(CheckedState, CheckpointByAnotherProcessWhileClosedIsNotDamage) {
 }
 
 // An older release updates neither the checksums nor the position that the state hash refers to.
-TEST_F(CheckedState, WritesByAnOlderReleaseAreNotDamage) {
+TEST_F(ChecksumVfsTest, WritesByAnOlderReleaseAreNotDamage) {
   apply(10);
   machine_.reset();
   {
@@ -118,7 +118,7 @@ TEST_F(CheckedState, WritesByAnOlderReleaseAreNotDamage) {
   EXPECT_FALSE(can_read_all()) << "from then on it is checked again";
 }
 
-TEST_F(CheckedState, RestoredOlderCopyIsNotDamage) {
+TEST_F(ChecksumVfsTest, RestoredOlderCopyIsNotDamage) {
   apply(5);
   machine_.reset();
   const std::string copy = folder_.path() + "/copy";
@@ -138,8 +138,8 @@ TEST_F(CheckedState, RestoredOlderCopyIsNotDamage) {
 
 // The state has several blocks of checksums, and the next process run rewrites only some of them. The
 // outdated checksums in the other blocks must not be trusted after a further restart.
-TEST_F(CheckedState, DiscardedChecksumsAreNotReloadedAfterRestart) {
-  fill();
+TEST_F(ChecksumVfsTest, DiscardedChecksumsAreNotReloadedAfterRestart) {
+  grow_database();
   machine_.reset();
   {  // Like the sqlite3 shell, this connection checkpoints and deletes SQLite's WAL when it closes.
     SQLite::Database tool(options_.path, SQLite::OPEN_READWRITE);
@@ -151,14 +151,14 @@ TEST_F(CheckedState, DiscardedChecksumsAreNotReloadedAfterRestart) {
   EXPECT_TRUE(can_read_all());
 }
 
-TEST_F(CheckedState, CheckpointByAnotherProcessWhileOpenIsNotDamage) {
+TEST_F(ChecksumVfsTest, CheckpointByAnotherProcessWhileOpenIsNotDamage) {
   SQLite::Database tool(options_.path, SQLite::OPEN_READWRITE);
-  for (const char* const how : {"PRAGMA wal_checkpoint(PASSIVE)", "PRAGMA wal_checkpoint(RESTART)"}) {
+  for (const char* const pragma : {"PRAGMA wal_checkpoint(PASSIVE)", "PRAGMA wal_checkpoint(RESTART)"}) {
     for (int i = 0; i < 10; ++i) {
-      ASSERT_TRUE(machine_->apply_nothing(machine_->applied().next()));
+      ASSERT_TRUE(machine_->apply_no_op(machine_->applied().next()));
       ASSERT_TRUE(machine_->commit());
-      tool.exec(how);
-      EXPECT_TRUE(can_read_all()) << how;
+      tool.exec(pragma);
+      EXPECT_TRUE(can_read_all()) << pragma;
     }
   }
 }
@@ -166,7 +166,7 @@ TEST_F(CheckedState, CheckpointByAnotherProcessWhileOpenIsNotDamage) {
 // After a failed sync, the kernel may drop the pages that a checkpoint wrote. An open reader keeps SQLite's
 // WAL index alive, and that index still counts the pages as checkpointed. The test simulates the loss by
 // restoring the file's earlier contents.
-TEST_F(CheckedState, RewritesPagesThatAFailedSyncLost) {
+TEST_F(ChecksumVfsTest, RewritesPagesThatAFailedSyncLost) {
   const auto read_file = [this] {
     std::ifstream file(options_.path, std::ios::binary);
     return std::string(std::istreambuf_iterator<char>(file), {});
@@ -176,12 +176,12 @@ TEST_F(CheckedState, RewritesPagesThatAFailedSyncLost) {
   (*reader)->end();
   const std::string before = read_file();
   do {  // Repeat until a checkpoint has copied all of SQLite's WAL into the database.
-    ASSERT_TRUE(machine_->apply_nothing(machine_->applied().next()));
+    ASSERT_TRUE(machine_->apply_no_op(machine_->applied().next()));
     ASSERT_TRUE(machine_->commit());
   } while (!machine_->checkpoint_if_due().value());
   const Position applied = machine_->checkpointed();
-  const std::string moved = read_file();
-  ASSERT_NE(moved, before);
+  const std::string after_checkpoint = read_file();
+  ASSERT_NE(after_checkpoint, before);
   machine_.reset();
   std::fstream(options_.path, std::ios::in | std::ios::out | std::ios::binary) << before;
   const auto opened = StateMachine::open(options_);
@@ -194,7 +194,7 @@ TEST_F(CheckedState, RewritesPagesThatAFailedSyncLost) {
             static_cast<std::int64_t>(applied.value()));
 }
 
-TEST_F(CheckedState, WorksWhenTheChecksumFileCannotBeCreated) {
+TEST_F(ChecksumVfsTest, WorksWhenTheChecksumFileCannotBeCreated) {
   std::filesystem::remove(options_.path + "-sums");
   std::filesystem::create_directory(options_.path + "-sums");
   apply(10);

@@ -13,9 +13,9 @@
 namespace parley::chat {
 namespace {
 
-using testing::Script;
+using testing::ChatHarness;
+using testing::RandomWorkload;
 using testing::User;
-using testing::World;
 
 struct ModelMessage {
   MessageId id;
@@ -32,18 +32,18 @@ class Model {
  public:
   // Updates the model for a command that created or deleted an account or sent a message. Refused commands
   // and retries are ignored.
-  void follow(const Command& command, const CommandResult& result) {
+  void on_command(const Command& command, const CommandResult& result) {
     if (result.verdict != Verdict::done || result.is_retry) {
       return;
     }
     if (const auto* create = std::get_if<CreateAccount>(&command)) {
       names_[result.account] = create->name;
       alive_[result.account] = true;
-    } else if (const auto* gone = std::get_if<DeleteAccount>(&command)) {
-      alive_[gone->authority.account] = false;
+    } else if (const auto* deletion = std::get_if<DeleteAccount>(&command)) {
+      alive_[deletion->principal.account] = false;
     } else if (const auto* send = std::get_if<SendMessage>(&command)) {
-      const AccountId sender = send->authority.account;
-      const AccountId recipient = alive_named(send->recipient);
+      const AccountId sender = send->principal.account;
+      const AccountId recipient = find_existing_account(send->recipient);
       messages_.push_back({.id = MessageId(result.position.value()),
                            .sender = sender,
                            .recipient = recipient,
@@ -51,7 +51,7 @@ class Model {
                            .read = sender == recipient});
     }
   }
-  std::vector<MessageId> mark(AccountId reader, const std::vector<MessageId>& ids) {
+  std::vector<MessageId> mark_read(AccountId reader, const std::vector<MessageId>& ids) {
     std::vector<MessageId> applied;
     for (const MessageId id : ids) {
       ModelMessage* message = find(id);
@@ -62,11 +62,11 @@ class Model {
     }
     return applied;
   }
-  std::vector<MessageId> erase(AccountId account, const std::vector<MessageId>& ids) {
+  std::vector<MessageId> delete_messages(AccountId account, const std::vector<MessageId>& ids) {
     std::vector<MessageId> applied;
     for (const MessageId id : ids) {
       ModelMessage* message = find(id);
-      if (message == nullptr || !sees(account, *message)) {
+      if (message == nullptr || !can_see(account, *message)) {
         continue;
       }
       message->hidden_from_sender = message->hidden_from_sender || message->sender == account;
@@ -82,7 +82,7 @@ class Model {
     for (const ModelMessage& m : messages_) {
       const bool received = m.recipient == account;
       const bool wanted = peer.is_none() ? received : (received ? m.sender == peer : m.recipient == peer);
-      if (wanted && sees(account, m) && (!unread_only || (received && !m.read))) {
+      if (wanted && can_see(account, m) && (!unread_only || (received && !m.read))) {
         Message message;
         message.id = m.id;
         message.sender = m.sender;
@@ -99,7 +99,7 @@ class Model {
     }
     return out;
   }
-  [[nodiscard]] std::vector<AccountId> everybody() const {
+  [[nodiscard]] std::vector<AccountId> all_accounts() const {
     std::vector<AccountId> all;
     for (const auto& [account, alive] : alive_) {
       all.push_back(account);
@@ -110,7 +110,7 @@ class Model {
   [[nodiscard]] const std::string& name(AccountId account) const { return names_.at(account); }
 
  private:
-  [[nodiscard]] bool sees(AccountId account, const ModelMessage& m) const {
+  [[nodiscard]] bool can_see(AccountId account, const ModelMessage& m) const {
     if (!alive_.at(m.recipient)) {
       return false;
     }
@@ -121,9 +121,9 @@ class Model {
     const auto at = std::ranges::find(messages_, id, &ModelMessage::id);
     return at == messages_.end() ? nullptr : &*at;
   }
-  [[nodiscard]] AccountId alive_named(const std::string& name) const {
-    for (const auto& [account, its_name] : names_) {
-      if (its_name == name && alive_.at(account)) {
+  [[nodiscard]] AccountId find_existing_account(const std::string& name) const {
+    for (const auto& [account, account_name] : names_) {
+      if (account_name == name && alive_.at(account)) {
         return account;
       }
     }
@@ -167,7 +167,7 @@ void compare_lists(Reader& reader, const Model& model, AccountId account, std::i
       MessageQuery query{.unread_only = unread_only, .newest_first = newest_first};
       EXPECT_EQ(comparable(all_pages(reader, account, query, page_size)),
                 model.view(account, {}, unread_only, newest_first));
-      for (const AccountId peer : model.everybody()) {
+      for (const AccountId peer : model.all_accounts()) {
         if (model.alive(peer)) {
           query.peer = model.name(peer);
           EXPECT_EQ(comparable(all_pages(reader, account, query, page_size)),
@@ -181,7 +181,7 @@ void compare_lists(Reader& reader, const Model& model, AccountId account, std::i
 void compare_conversations(Reader& reader, const Model& model, AccountId account) {
   std::vector<std::pair<Message, std::size_t>> expected;
   std::map<std::pair<std::string, AccountId>, std::size_t> unread;
-  for (const AccountId peer : model.everybody()) {
+  for (const AccountId peer : model.all_accounts()) {
     const auto messages = model.view(account, peer, false, true);
     if (!messages.empty()) {
       expected.emplace_back(messages.front(), model.view(account, peer, true, false).size());
@@ -192,54 +192,54 @@ void compare_conversations(Reader& reader, const Model& model, AccountId account
   ASSERT_EQ(rows->items.size(), expected.size());
   std::uint64_t total = 0;
   for (std::size_t i = 0; i < expected.size(); ++i) {
-    const ConversationRow& row = rows->items[i];
+    const ConversationSummary& row = rows->items[i];
     EXPECT_EQ(comparable({row.last_message})[0], expected[i].first);
     EXPECT_EQ(row.unread_count, expected[i].second);
     const auto& last = expected[i].first;
     const AccountId peer = last.sender == account ? last.recipient : last.sender;
-    EXPECT_EQ(row.peer_gone, !model.alive(peer));
+    EXPECT_EQ(row.is_peer_deleted, !model.alive(peer));
     EXPECT_EQ(row.peer_name, model.name(peer));
     total += row.unread_count;
   }
   EXPECT_EQ(reader.unread_counts(account, {})->total, total);
 }
 
-void run(std::uint64_t seed) {
+void run_model_check(std::uint64_t seed) {
   SCOPED_TRACE("seed " + std::to_string(seed));
-  World world;
+  ChatHarness harness;
   Model model;
-  Script script(world, seed);
-  std::size_t followed = world.position().value();
+  RandomWorkload workload(harness, seed);
+  std::size_t entries_modelled = harness.position().value();
   for (int step = 0; step < 400 && !::testing::Test::HasFailure(); ++step) {
-    script.step();
-    for (; followed < world.position().value(); ++followed) {
-      const Command command = *decode_command(world.log()[followed].command);
-      const CommandResult& result = world.results()[followed];
-      model.follow(command, result);
+    workload.step();
+    for (; entries_modelled < harness.position().value(); ++entries_modelled) {
+      const Command command = *decode_command(harness.log()[entries_modelled].command);
+      const CommandResult& result = harness.results()[entries_modelled];
+      model.on_command(command, result);
       if (const auto* mark = std::get_if<MarkRead>(&command); mark != nullptr && !result.is_retry) {
-        EXPECT_EQ(result.message_ids, model.mark(mark->authority.account, mark->message_ids));
+        EXPECT_EQ(result.message_ids, model.mark_read(mark->principal.account, mark->message_ids));
       }
       if (const auto* erase = std::get_if<DeleteMessages>(&command); erase != nullptr && !result.is_retry) {
-        EXPECT_EQ(result.message_ids, model.erase(erase->authority.account, erase->message_ids));
+        EXPECT_EQ(result.message_ids, model.delete_messages(erase->principal.account, erase->message_ids));
       }
     }
     if (step % 40 == 39) {
-      const auto page_size = static_cast<std::int32_t>(1 + script.pick(20));
-      for (const User& user : script.users()) {
-        compare_lists(world.read(), model, user.id, page_size);
-        compare_conversations(world.read(), model, user.id);
+      const auto page_size = static_cast<std::int32_t>(1 + workload.pick(20));
+      for (const User& user : workload.users()) {
+        compare_lists(harness.read(), model, user.id, page_size);
+        compare_conversations(harness.read(), model, user.id);
       }
     }
-    if (script.pick(60) == 0) {
-      world.crash_and_open();
-      world.replay();
+    if (workload.pick(60) == 0) {
+      harness.crash_and_reopen();
+      harness.replay();
     }
   }
 }
 
 TEST(ModelCheck, DirectMessagesMatchTheModel) {
   for (std::uint64_t seed = 1; seed <= 12; ++seed) {
-    run(seed);
+    run_model_check(seed);
   }
 }
 

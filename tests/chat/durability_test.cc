@@ -18,46 +18,46 @@
 namespace parley::chat {
 namespace {
 
+using testing::ChatHarness;
 using testing::FaultVfs;
-using testing::Script;
+using testing::RandomWorkload;
 using testing::User;
-using testing::World;
 
 constexpr const char* kVfs = "parley-fault";
 
 // J3: makes a COMMIT fail with the SQLite error `code`, and replays the log. No id may be assigned twice, and
 // the rows must equal those of a state that had no failure.
-void fail_commit_and_recover(int code, bool open_anew) {
+void fail_commit_and_recover(int code, bool reopen) {
   FaultVfs vfs(kVfs);
-  World world({}, kVfs);
-  const User ada = world.create("ada");
-  const User bob = world.create("bob");
-  ASSERT_TRUE(world.machine().commit().has_value());
-  const Position committed = world.machine().applied();
-  const MessageId first = world.send(ada, bob, "before");
-  const MessageId second = world.send(bob, ada, "before, too");
+  ChatHarness harness({}, kVfs);
+  const User ada = harness.create_account("ada");
+  const User bob = harness.create_account("bob");
+  ASSERT_TRUE(harness.machine().commit().has_value());
+  const Position committed = harness.machine().applied();
+  const MessageId first = harness.send(ada, bob, "before");
+  const MessageId second = harness.send(bob, ada, "before, too");
 
   vfs.fail_writes_after(0, code);
-  const auto failed = world.machine().commit();
+  const auto failed = harness.machine().commit();
   ASSERT_FALSE(failed.has_value());
   EXPECT_EQ(failed.error().is_disk_full, code == SQLITE_FULL);
   EXPECT_GT(vfs.failures(), 0U);
   vfs.heal();
-  EXPECT_EQ(world.machine().applied(), committed);
-  EXPECT_EQ(world.machine().uncommitted_entries(), 0U);
-  if (open_anew) {
-    world.crash_and_open();
+  EXPECT_EQ(harness.machine().applied(), committed);
+  EXPECT_EQ(harness.machine().uncommitted_entries(), 0U);
+  if (reopen) {
+    harness.crash_and_reopen();
   }
-  world.replay();
-  EXPECT_GT(world.send(ada, bob, "after"), second);
-  const auto ids = world.ids(bob);
+  harness.replay();
+  EXPECT_GT(harness.send(ada, bob, "after"), second);
+  const auto ids = harness.message_ids(bob);
   EXPECT_EQ(ids.front(), first) << "no id twice, none lost";
-  World twin;
-  for (std::size_t i = 2; i <= world.position().value(); ++i) {
-    const auto& entry = world.log()[i - 1];
-    ASSERT_TRUE(twin.machine().apply(Position(i), entry.stamp, entry.command).has_value());
+  ChatHarness twin;
+  for (std::size_t i = 2; i <= harness.position().value(); ++i) {
+    const auto& entry = harness.log()[i - 1];
+    ASSERT_TRUE(twin.machine().apply(Position(i), entry.timestamp, entry.command).has_value());
   }
-  EXPECT_EQ(world.dumped(), twin.dumped());
+  EXPECT_EQ(harness.dump_state(), twin.dump_state());
 }
 
 TEST(Durability, J3_RecoversFromCommitOnFullDisk) { fail_commit_and_recover(SQLITE_FULL, false); }
@@ -71,98 +71,98 @@ TEST(Durability, J3_RecoversFromCommitWithIoErrorAfterReopening) {
 
 // Each run fails at a different write. The final state must always equal that of a run without failures.
 TEST(Durability, J3_ReachesTheSameStateWhicheverWriteFails) {
-  World twin;
-  Script script(twin, 42);
+  ChatHarness twin;
+  RandomWorkload workload(twin, 42);
   for (int i = 0; i < 120; ++i) {
-    script.step();
+    workload.step();
   }
-  const std::string expected = twin.dumped();
+  const std::string expected = twin.dump_state();
   std::uint64_t failures = 0;
   for (std::int64_t fail_at = 0; fail_at < 60; fail_at += 3) {
     FaultVfs vfs(kVfs);
-    World world({}, kVfs);
+    ChatHarness harness({}, kVfs);
     vfs.fail_writes_after(fail_at, fail_at % 2 == 0 ? SQLITE_FULL : SQLITE_IOERR_WRITE);
     std::size_t attempts = 0;
-    while (world.machine().applied() < twin.position()) {
+    while (harness.machine().applied() < twin.position()) {
       ASSERT_LT(++attempts, 10'000U);
-      const Position next = world.machine().applied().next();
-      bool good = true;
+      const Position next = harness.machine().applied().next();
+      bool succeeded = true;
       if (next == Position(1)) {  // The rollback also undid the bootstrap entry.
-        good = world.machine()
-                   .apply_founding(next,
-                                   base::ClusterId{{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16}},
-                                   std::string(32, 's'))
-                   .has_value();
+        succeeded = harness.machine()
+                        .apply_bootstrap(
+                            next, base::ClusterId{{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16}},
+                            std::string(32, 's'))
+                        .has_value();
       } else {
         const auto& entry = twin.log()[next.value() - 1];
-        good = world.machine().apply(next, entry.stamp, entry.command).has_value();
+        succeeded = harness.machine().apply(next, entry.timestamp, entry.command).has_value();
       }
-      if (good && next.value() % 7 == 0) {
-        good = world.machine().commit().has_value();
+      if (succeeded && next.value() % 7 == 0) {
+        succeeded = harness.machine().commit().has_value();
       }
-      if (!good) {
+      if (!succeeded) {
         vfs.heal();
       }
     }
     failures += vfs.failures();
     vfs.heal();
-    EXPECT_EQ(world.dumped(), expected) << "failed at write " << fail_at;
+    EXPECT_EQ(harness.dump_state(), expected) << "failed at write " << fail_at;
   }
   EXPECT_GT(failures, 10U) << "the fault fired";
 }
 
 TEST(Durability, FailedSyncMakesTheStateMachineUnusable) {
   FaultVfs vfs(kVfs);
-  World world({}, kVfs);
-  const User ada = world.create("ada");
-  StateOptions options = world.options();
+  ChatHarness harness({}, kVfs);
+  const User ada = harness.create_account("ada");
+  StateOptions options = harness.options();
   options.path += ".synced";
   options.checkpoint_wal_size_bytes = 1;
   const auto machine = StateMachine::open(options);
   ASSERT_TRUE(machine.has_value());
-  ASSERT_TRUE((*machine)->apply_nothing(Position(1)).has_value());
+  ASSERT_TRUE((*machine)->apply_no_op(Position(1)).has_value());
   ASSERT_TRUE((*machine)->commit().has_value());
   vfs.fail_syncs(true);
   const Position before = (*machine)->checkpointed();
   ASSERT_FALSE((*machine)->checkpoint_if_due().has_value());
   EXPECT_EQ((*machine)->checkpointed(), before);
   vfs.heal();
-  EXPECT_FALSE((*machine)->apply_nothing(Position(2)).has_value()) << "never retried as if nothing happened";
+  EXPECT_FALSE((*machine)->apply_no_op(Position(2)).has_value()) << "never retried as if nothing happened";
   EXPECT_FALSE((*machine)->commit().has_value());
 }
 
 TEST(Durability, CheckpointPositionAdvancesOnlyAfterACompleteCheckpoint) {
-  World world;
-  StateOptions options = world.options();
+  ChatHarness harness;
+  StateOptions options = harness.options();
   options.path += ".own";
   options.checkpoint_wal_size_bytes = 1;
   const auto opened = StateMachine::open(options);
   StateMachine& machine = **opened;
   EXPECT_EQ(machine.checkpointed(), Position(0));
-  ASSERT_TRUE(machine.apply_nothing(Position(1)).has_value());
+  ASSERT_TRUE(machine.apply_no_op(Position(1)).has_value());
   EXPECT_EQ(machine.checkpoint_if_due(), StateResult<bool>(false)) << "not inside a transaction";
   ASSERT_TRUE(machine.commit().has_value());
   EXPECT_EQ(machine.checkpoint_if_due(), StateResult<bool>(true));
   EXPECT_EQ(machine.checkpointed(), Position(1));
   // An open read snapshot prevents a complete checkpoint.
   const auto reader = Reader::open(options);
-  ASSERT_TRUE(machine.apply_nothing(Position(2)).has_value());
+  ASSERT_TRUE(machine.apply_no_op(Position(2)).has_value());
   ASSERT_TRUE(machine.commit().has_value());
   ASSERT_TRUE((*reader)->begin().has_value());
-  ASSERT_TRUE(machine.apply_nothing(Position(3)).has_value());
+  ASSERT_TRUE(machine.apply_no_op(Position(3)).has_value());
   ASSERT_TRUE(machine.commit().has_value());
   EXPECT_EQ(machine.checkpoint_if_due(), StateResult<bool>(false));
   EXPECT_EQ(machine.checkpointed(), Position(1));
   (*reader)->end();
-  ASSERT_TRUE(machine.apply_nothing(Position(4)).has_value());
+  ASSERT_TRUE(machine.apply_no_op(Position(4)).has_value());
   ASSERT_TRUE(machine.commit().has_value());
   EXPECT_EQ(machine.checkpoint_if_due(), StateResult<bool>(true));
   EXPECT_EQ(machine.checkpointed(), Position(4));
 }
 
 TEST(Durability, SqliteWalStaysBoundedDespiteReaders) {
-  World world;
-  StateOptions options = world.options();
+  ChatHarness harness;
+  StateOptions options = harness.options();
   options.path += ".own";
   options.checkpoint_wal_size_bytes = 100'000;
   const auto opened = StateMachine::open(options);
@@ -185,53 +185,53 @@ TEST(Durability, SqliteWalStaysBoundedDespiteReaders) {
   EXPECT_GT((*opened)->checkpointed(), Position(200));
 }
 
-Applied announce(StateMachine& machine, std::uint64_t position) {
+AppliedCommand announce(StateMachine& machine, std::uint64_t position) {
   auto applied = machine.apply(Position(position), {.cluster_time_ms = 1, .wall_unix_ms = 1},
                                encode(AnnounceNode{.node = base::NodeId(static_cast<std::uint32_t>(position)),
                                                    .incarnation = base::Incarnation(1),
                                                    .peer_address = std::string(500, 'x')}));
   EXPECT_TRUE(applied.has_value());
-  return applied ? *std::move(applied) : Applied();
+  return applied ? *std::move(applied) : AppliedCommand();
 }
 
 // Transactions continue while another thread checkpoints the committed pages. SQLite's WAL must still be
 // restarted regularly, so that it stays bounded.
 TEST(Durability, BackgroundCheckpointRunsWhileEntriesAreApplied) {
-  World world;
-  StateOptions options = world.options();
+  ChatHarness harness;
+  StateOptions options = harness.options();
   options.path += ".own";
   options.checkpoint_wal_size_bytes = 2'000'000;
-  options.has_checkpoints_beside = true;
+  options.uses_background_checkpoints = true;
   const auto opened = StateMachine::open(options);
   StateMachine& machine = **opened;
   const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(60);
   std::uint64_t position = 0;
-  int times = 0;
+  int complete_checkpoints = 0;
   std::uintmax_t largest = 0;
-  while (times < 3 && std::chrono::steady_clock::now() < end) {
+  while (complete_checkpoints < 3 && std::chrono::steady_clock::now() < end) {
     const Position before = machine.checkpointed();
-    for (int i = 0; i < 2'000 && !machine.wants_commit(); ++i) {
+    for (int i = 0; i < 2'000 && !machine.is_background_checkpoint_done(); ++i) {
       (void)announce(machine, ++position);
     }
     ASSERT_TRUE(machine.commit().has_value());
-    const auto whole = machine.checkpoint_if_due();
-    ASSERT_TRUE(whole.has_value()) << whole.error().what;
-    times += *whole ? 1 : 0;
+    const auto is_complete = machine.checkpoint_if_due();
+    ASSERT_TRUE(is_complete.has_value()) << is_complete.error().what;
+    complete_checkpoints += *is_complete ? 1 : 0;
     EXPECT_GE(machine.checkpointed(), before);
-    EXPECT_TRUE(!*whole || machine.checkpointed() == Position(position));
+    EXPECT_TRUE(!*is_complete || machine.checkpointed() == Position(position));
     largest = std::max(largest, std::filesystem::file_size(options.path + "-wal"));
   }
-  EXPECT_EQ(times, 3) << "all of it was in the file, and the WAL could begin anew";
+  EXPECT_EQ(complete_checkpoints, 3) << "all of it was in the file, and the WAL could begin anew";
   EXPECT_LT(largest, 8 * options.checkpoint_wal_size_bytes);
 }
 
 TEST(Durability, FailedSyncInBackgroundCheckpointMakesTheStateMachineUnusable) {
   FaultVfs vfs(kVfs);
-  World world({}, kVfs);
-  StateOptions options = world.options();
+  ChatHarness harness({}, kVfs);
+  StateOptions options = harness.options();
   options.path += ".synced";
   options.checkpoint_wal_size_bytes = 1'000'000;
-  options.has_checkpoints_beside = true;
+  options.uses_background_checkpoints = true;
   const auto opened = StateMachine::open(options);
   ASSERT_TRUE(opened.has_value());
   StateMachine& machine = **opened;
@@ -242,77 +242,77 @@ TEST(Durability, FailedSyncInBackgroundCheckpointMakesTheStateMachineUnusable) {
   ASSERT_TRUE(machine.commit().has_value());
   vfs.fail_syncs(true);
   ASSERT_EQ(machine.checkpoint_if_due(), StateResult<bool>(false)) << "it has begun";
-  while (!machine.wants_commit()) {
+  while (!machine.is_background_checkpoint_done()) {
     std::this_thread::yield();
   }
   EXPECT_FALSE(machine.checkpoint_if_due().has_value());
   EXPECT_EQ(machine.checkpointed(), Position(0));
   vfs.heal();
-  EXPECT_FALSE(machine.apply_nothing(Position(position + 1)).has_value());
+  EXPECT_FALSE(machine.apply_no_op(Position(position + 1)).has_value());
 }
 
 // The state commits and crashes at random points. It must end with the same rows as a twin that never
 // crashed.
 TEST(Durability, ReachesTheSameStateDespiteRandomCrashes) {
   for (const std::uint64_t seed : {1U, 2U, 3U, 4U, 5U}) {
-    World twin;
-    Script script(twin, seed);
+    ChatHarness twin;
+    RandomWorkload workload(twin, seed);
     for (int i = 0; i < 300; ++i) {
-      script.step();
+      workload.step();
     }
-    const std::string expected = twin.dumped();
-    World world;
+    const std::string expected = twin.dump_state();
+    ChatHarness harness;
     std::mt19937_64 random(seed);
-    while (world.machine().applied() < twin.position()) {
-      const Position next = world.machine().applied().next();
+    while (harness.machine().applied() < twin.position()) {
+      const Position next = harness.machine().applied().next();
       if (next == Position(1)) {
         const base::ClusterId cluster{{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16}};
-        ASSERT_TRUE(world.machine().apply_founding(next, cluster, std::string(32, 's')).has_value());
+        ASSERT_TRUE(harness.machine().apply_bootstrap(next, cluster, std::string(32, 's')).has_value());
       } else {
         const auto& entry = twin.log()[next.value() - 1];
-        ASSERT_TRUE(world.machine().apply(next, entry.stamp, entry.command).has_value());
+        ASSERT_TRUE(harness.machine().apply(next, entry.timestamp, entry.command).has_value());
       }
       if (random() % 10 == 0) {
-        ASSERT_TRUE(world.machine().commit().has_value());
+        ASSERT_TRUE(harness.machine().commit().has_value());
       }
       if (random() % 25 == 0) {
-        const Position before = world.machine().applied();
-        world.crash_and_open();
-        EXPECT_LE(world.machine().applied(), before);
-        EXPECT_EQ(world.machine().checkpointed(), world.machine().applied());
+        const Position before = harness.machine().applied();
+        harness.crash_and_reopen();
+        EXPECT_LE(harness.machine().applied(), before);
+        EXPECT_EQ(harness.machine().checkpointed(), harness.machine().applied());
       }
     }
-    EXPECT_EQ(world.dumped(), expected) << "seed " << seed;
+    EXPECT_EQ(harness.dump_state(), expected) << "seed " << seed;
   }
 }
 
 TEST(Durability, ClusterIdAndTokenKeySurviveARestart) {
-  World world;
-  const auto key = world.machine().token_key();
+  ChatHarness harness;
+  const auto key = harness.machine().token_key();
   ASSERT_TRUE(key.has_value());
-  ASSERT_TRUE(world.machine().commit().has_value());
-  world.crash_and_open();
-  EXPECT_EQ(world.machine().token_key()->bytes, key->bytes);
-  EXPECT_EQ(world.machine().cluster_id()->bytes[0], 1);
-  EXPECT_EQ(world.read().token_key()->bytes, key->bytes);
-  EXPECT_EQ(world.read().cluster_id(), *world.machine().cluster_id());
+  ASSERT_TRUE(harness.machine().commit().has_value());
+  harness.crash_and_reopen();
+  EXPECT_EQ(harness.machine().token_key()->bytes, key->bytes);
+  EXPECT_EQ(harness.machine().cluster_id()->bytes[0], 1);
+  EXPECT_EQ(harness.read().token_key()->bytes, key->bytes);
+  EXPECT_EQ(harness.read().cluster_id(), *harness.machine().cluster_id());
 }
 
 TEST(Durability, StateFilesAreAccessibleOnlyToTheirOwner) {
-  World world;
-  (void)world.create("ada");
-  (void)world.read();
+  ChatHarness harness;
+  (void)harness.create_account("ada");
+  (void)harness.read();
   for (const char* suffix : {"", "-wal", "-shm"}) {
     struct stat info{};
-    ASSERT_EQ(stat((world.path() + suffix).c_str(), &info), 0) << suffix;
+    ASSERT_EQ(stat((harness.path() + suffix).c_str(), &info), 0) << suffix;
     EXPECT_EQ(info.st_mode & 0777U, 0600U) << suffix;
   }
 }
 
 TEST(Durability, RefusesToOpenAStateOfANewerFormat) {
-  World world;
-  ASSERT_TRUE(world.machine().commit().has_value());
-  const StateOptions options{.path = world.path() + ".newer"};
+  ChatHarness harness;
+  ASSERT_TRUE(harness.machine().commit().has_value());
+  const StateOptions options{.path = harness.path() + ".newer"};
   {
     ASSERT_TRUE(StateMachine::open(options).has_value());
   }
@@ -324,49 +324,50 @@ TEST(Durability, RefusesToOpenAStateOfANewerFormat) {
 }
 
 TEST(Durability, ReportsAForeignFileAsDamaged) {
-  World world;
-  const StateOptions garbage{.path = world.path() + ".garbage"};
+  ChatHarness harness;
+  const StateOptions garbage{.path = harness.path() + ".garbage"};
   std::ofstream(garbage.path) << std::string(8'192, 'x');
   const auto opened = StateMachine::open(garbage);
   ASSERT_FALSE(opened.has_value());
   EXPECT_TRUE(opened.error().is_damaged);
-  const StateOptions other{.path = world.path() + ".other"};
+  const StateOptions other{.path = harness.path() + ".other"};
   SQLite::Database(other.path, SQLite::OPEN_READWRITE | SQLite::OPEN_CREATE).exec("CREATE TABLE t (x)");
   EXPECT_TRUE(StateMachine::open(other).error().is_damaged);
-  EXPECT_FALSE(Reader::open({.path = world.path() + ".nothing"}).has_value());
+  EXPECT_FALSE(Reader::open({.path = harness.path() + ".nothing"}).has_value());
 }
 
 TEST(Durability, UndecodableCommandStopsApplyingInsteadOfBeingSkipped) {
-  World world;
-  const auto applied = world.machine().apply(Position(2), {}, "\xff\xff");
+  ChatHarness harness;
+  const auto applied = harness.machine().apply(Position(2), {}, "\xff\xff");
   ASSERT_FALSE(applied.has_value());
   EXPECT_TRUE(applied.error().is_newer_format);
-  EXPECT_EQ(world.machine().applied(), Position(1)) << "it is not left out";
+  EXPECT_EQ(harness.machine().applied(), Position(1)) << "it is not left out";
 }
 
 // Overwrites the start of the pages after the first one. SQLite detects the damage, and the state machine
 // must return it as an error, never as a command's result (rule 3).
 TEST(Durability, DamagedPagesCauseAnErrorInsteadOfACommandResult) {
-  World world;
+  ChatHarness harness;
   for (int i = 0; i < 50; ++i) {
-    (void)world.create("user" + std::to_string(i));
+    (void)harness.create_account("user" + std::to_string(i));
   }
-  ASSERT_TRUE(world.machine().commit().has_value());
-  world.crash_and_open();  // Opening checkpoints all pages into the database file.
+  ASSERT_TRUE(harness.machine().commit().has_value());
+  harness.crash_and_reopen();  // Opening checkpoints all pages into the database file.
   {
-    std::fstream file(world.path(), std::ios::in | std::ios::out | std::ios::binary);
+    std::fstream file(harness.path(), std::ios::in | std::ios::out | std::ios::binary);
     for (int page = 1; page < 30; ++page) {
       file.seekp(page * 4'096);
       file << std::string(64, '\x7f');
     }
   }
-  std::filesystem::resize_file(world.path() + "-wal", 0);
-  const auto opened = StateMachine::open_for_test(world.options(), world.limits());
+  std::filesystem::resize_file(harness.path() + "-wal", 0);
+  const auto opened = StateMachine::open_for_test(harness.options(), harness.limits());
   if (opened) {
-    const auto applied = (*opened)->apply(
-        (*opened)->applied().next(), world.stamp(),
-        encode(CreateAccount{
-            .request = world.key(), .name = "new", .password_hash = "h", .session = world.new_session()}));
+    const auto applied = (*opened)->apply((*opened)->applied().next(), harness.timestamp(),
+                                          encode(CreateAccount{.request = harness.new_request_key(),
+                                                               .name = "new",
+                                                               .password_hash = "h",
+                                                               .session = harness.new_session()}));
     ASSERT_FALSE(applied.has_value());
     EXPECT_TRUE(applied.error().is_damaged) << applied.error().what;
   } else {

@@ -24,7 +24,7 @@ struct FaultVfs::Methods {
     FaultVfs& self = owner(vfs);
     const int code = self.real_->xOpen(self.real_, name, real(f), flags, out_flags);
     file(f).owner = &self;
-    file(f).can_fail = name == nullptr || std::string_view(name).ends_with(self.path_end_);
+    file(f).can_fail = name == nullptr || std::string_view(name).ends_with(self.path_suffix_);
     f->pMethods = real(f)->pMethods != nullptr ? &self.methods_ : nullptr;
     return code;
   }

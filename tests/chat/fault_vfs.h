@@ -23,7 +23,7 @@ class FaultVfs {
   void fail_writes_after(std::int64_t writes, int code);
   // Restricts write failures to files whose path ends with `path_suffix`. Writes to other files are not
   // counted. This affects only files that are opened after the call.
-  void fail_only(std::string path_end) { path_end_ = std::move(path_end); }
+  void fail_only_paths_ending_in(std::string path_suffix) { path_suffix_ = std::move(path_suffix); }
   void fail_syncs(bool fail) { syncs_fail_ = fail; }
   void heal();
   [[nodiscard]] std::uint64_t failures() const { return failures_; }
@@ -44,7 +44,7 @@ class FaultVfs {
   bool syncs_fail_ = false;
   std::uint64_t failures_ = 0;
   std::uint64_t writes_ = 0;
-  std::string path_end_;
+  std::string path_suffix_;
   std::uint64_t syncs_ = 0;
 };
 

@@ -14,16 +14,17 @@ namespace {
 
 class FileDeletion : public ::testing::Test {
  protected:
-  void TearDown() override { EXPECT_EQ(world_.machine().recount_some(100'000), Recount::agrees); }
+  void TearDown() override { EXPECT_EQ(harness_.machine().rehash_some(100'000), RehashStatus::agrees); }
 
   FileId reserve(const testing::User& user, const std::string& name, std::uint64_t size_bytes) {
-    const CommandResult created = world_.act<CreateFile>(user, FileLabel{name, "image/png", size_bytes});
+    const CommandResult created =
+        harness_.apply_as<CreateFile>(user, FileMetadata{name, "image/png", size_bytes});
     EXPECT_EQ(created.verdict, Verdict::done);
     return FileId(created.position.value());
   }
   void store_chunk(const testing::User& user, FileId file, std::uint32_t number, std::uint32_t size_bytes) {
     for (const bool is_stored : {false, true}) {
-      world_.apply(NoteChunk{user.authority(), file, ChunkNumber(number), size_bytes, {}, is_stored});
+      harness_.apply(NoteChunk{user.principal(), file, ChunkNumber(number), size_bytes, {}, is_stored});
     }
   }
   FileId upload(const testing::User& user, const std::string& name) {
@@ -32,85 +33,86 @@ class FileDeletion : public ::testing::Test {
     return file;
   }
   MessageId send(const testing::User& from, std::vector<FileId> files, const std::string& body = {}) {
-    return world_.act<SendMessage>(from, cy_.name, cy_.id, body, RoomId(), MessageId(), std::move(files))
+    return harness_
+        .apply_as<SendMessage>(from, cy_.name, cy_.id, body, RoomId(), MessageId(), std::move(files))
         .message.id;
   }
-  Verdict delete_as(const testing::User& user, const Whom& owner, FileId file, bool includes_sent) {
-    return world_.act<DeleteAccountFiles>(user, Origin{}, owner, file, includes_sent).verdict;
+  Verdict delete_as(const testing::User& user, const AccountRef& owner, FileId file, bool includes_sent) {
+    return harness_.apply_as<DeleteAccountFiles>(user, Origin{}, owner, file, includes_sent).verdict;
   }
-  void wait_ms(std::int64_t time_ms) {
-    world_.stamp().cluster_time_ms += time_ms;
-    world_.apply(Tick{});
-    world_.sweep_all();
+  void advance_and_sweep(std::int64_t time_ms) {
+    harness_.timestamp().cluster_time_ms += time_ms;
+    harness_.apply(Tick{});
+    harness_.sweep_all();
   }
   std::vector<FileId> files_of(const testing::User& user) {
-    const auto page = world_.read().account_files({user.name, user.id}, {.page_size = 500}).value();
+    const auto page = harness_.read().account_files({user.name, user.id}, {.page_size = 500}).value();
     std::vector<FileId> ids;
     for (const AccountFile& file : page.items) {
       ids.push_back(file.id);
     }
     return ids;
   }
-  std::string body_of(MessageId id) { return world_.read().message(cy_.id, id)->message.body; }
+  std::string body_of(MessageId id) { return harness_.read().message(cy_.id, id)->message.body; }
   std::size_t count_hits(const std::string& words) {
-    Reader& reader = world_.read();
-    for (int step = 0; step < 100 && index_.follow(reader) != SearchIndex::Progress::complete; ++step) {
+    Reader& reader = harness_.read();
+    for (int step = 0; step < 100 && index_.advance(reader) != SearchIndex::Progress::complete; ++step) {
     }
     return index_.find(reader, cy_.id, *parse_search(words, 0), {})->items.size();
   }
 
-  testing::World world_;
-  testing::User admin_ = world_.create("admin");
-  testing::User ann_ = world_.create("ann");
-  testing::User bob_ = world_.create("bob");
-  testing::User cy_ = world_.create("cy");
+  testing::ChatHarness harness_;
+  testing::User admin_ = harness_.create_account("admin");
+  testing::User ann_ = harness_.create_account("ann");
+  testing::User bob_ = harness_.create_account("bob");
+  testing::User cy_ = harness_.create_account("cy");
   SearchIndex index_{""};
 };
 
 TEST_F(FileDeletion, DeletedAndDisabledAccountsLoseTheirUnsentFiles) {
-  world_.apply(RaiseFormat{});
+  harness_.apply(RaiseFormat{});
   const std::vector sent = {upload(ann_, "a"), upload(bob_, "b")};
   send(ann_, {sent[0]});
   send(bob_, {sent[1]});
-  world_.act<SetPicture>(ann_, RoomId(), upload(ann_, "face"));
+  harness_.apply_as<SetPicture>(ann_, RoomId(), upload(ann_, "face"));
   for (int i = 0; i < 150; ++i) {
     reserve(ann_, "reserved", 25'000'000);
     upload(bob_, "unsent");
   }
-  world_.erase_account(ann_);
-  world_.act<SetStanding>(admin_, Origin{}, Whom{"bob"}, Standing::disabled);
-  EXPECT_GT(world_.sweep_all(), 2U) << "300 files need several steps";
+  harness_.delete_account(ann_);
+  harness_.apply_as<SetStanding>(admin_, Origin{}, AccountRef{"bob"}, Standing::disabled);
+  EXPECT_GT(harness_.sweep_all(), 2U) << "300 files need several steps";
   EXPECT_EQ(files_of(ann_), std::vector{sent[0]});
   EXPECT_EQ(files_of(bob_), std::vector{sent[1]});
-  EXPECT_EQ(world_.read().file_space({})->cluster_used_bytes, 2 * base::kMinChargedBytes);
+  EXPECT_EQ(harness_.read().file_space({})->cluster_used_bytes, 2 * base::kMinChargedBytes);
 }
 
 TEST_F(FileDeletion, UpgradeDeletesUnsentFilesOfAlreadyDeletedOrDisabledAccounts) {
   for (const testing::User& user : {ann_, bob_, cy_}) {
     reserve(user, "reserved", 1);
   }
-  world_.erase_account(ann_);
-  world_.act<SetStanding>(admin_, Origin{}, Whom{"bob"}, Standing::disabled);
-  world_.sweep_all();
-  EXPECT_EQ(world_.read().file_usage({})->items.size(), 3U);
-  world_.apply(RaiseFormat{});
-  world_.sweep_all();
-  EXPECT_THAT(world_.read().file_usage({})->items,
+  harness_.delete_account(ann_);
+  harness_.apply_as<SetStanding>(admin_, Origin{}, AccountRef{"bob"}, Standing::disabled);
+  harness_.sweep_all();
+  EXPECT_EQ(harness_.read().file_usage({})->items.size(), 3U);
+  harness_.apply(RaiseFormat{});
+  harness_.sweep_all();
+  EXPECT_THAT(harness_.read().file_usage({})->items,
               ::testing::ElementsAre(::testing::Field(&FileUsage::name, "cy")));
 }
 
 TEST_F(FileDeletion, AnUploadWithoutProgressExpiresSoon) {
   const FileId of_format_3 = reserve(ann_, "old", 1);
-  world_.apply(RaiseFormat{});
+  harness_.apply(RaiseFormat{});
   const FileId complete = upload(ann_, "complete");
   const FileId slow = reserve(ann_, "slow", 3 * base::kChunkBytes);
   reserve(ann_, "stalled", 1);
-  wait_ms(kStalledUploadLifetime_ms - 1);
+  advance_and_sweep(kStalledUploadLifetime_ms - 1);
   store_chunk(ann_, slow, 1, base::kChunkBytes);
-  wait_ms(1);
+  advance_and_sweep(1);
   EXPECT_EQ(files_of(ann_), (std::vector{slow, complete, of_format_3}));
   store_chunk(ann_, slow, 1, base::kChunkBytes);  // Repeating a chunk does not count as progress.
-  wait_ms(kStalledUploadLifetime_ms - 1);
+  advance_and_sweep(kStalledUploadLifetime_ms - 1);
   EXPECT_EQ(files_of(ann_), (std::vector{complete, of_format_3}));
 }
 
@@ -122,22 +124,22 @@ TEST_F(FileDeletion, AnAdminDeletesOneFileTheUnsentFilesOrAllFiles) {
   EXPECT_EQ(delete_as(admin_, {"bob"}, files[0], false), Verdict::no_such_file);
 
   EXPECT_EQ(delete_as(admin_, {"ann"}, files[0], false), Verdict::done);
-  EXPECT_EQ(std::get<MessageChanged>(world_.events.back()->what).actor_name, "admin");
+  EXPECT_EQ(std::get<MessageChanged>(harness_.events.back()->payload).actor_name, "admin");
   EXPECT_EQ(files_of(ann_), (std::vector{files[2], files[1]}));
 
   EXPECT_EQ(delete_as(admin_, {"ann"}, {}, false), Verdict::done);
   const FileId later = upload(ann_, "later");
-  world_.sweep_all();
+  harness_.sweep_all();
   EXPECT_EQ(files_of(ann_), (std::vector{later, files[2]}));
 
-  world_.erase_account(ann_);
+  harness_.delete_account(ann_);
   EXPECT_EQ(delete_as(admin_, {"ann"}, {}, true), Verdict::no_such_account);
   EXPECT_EQ(delete_as(admin_, {"ann", ann_.id}, {}, true), Verdict::done);
-  const AuditEntry entry = world_.read().audit_log(true, {})->items.front();
+  const AuditEntry entry = harness_.read().audit_log(true, {})->items.front();
   EXPECT_EQ(std::tuple(entry.action, entry.actor, entry.subject),
-            std::tuple(Action::deleted_files, admin_.id, ann_.id));
-  world_.sweep_all();
-  EXPECT_EQ(world_.read().file_space({})->cluster_used_bytes, 0U);
+            std::tuple(AuditAction::deleted_files, admin_.id, ann_.id));
+  harness_.sweep_all();
+  EXPECT_EQ(harness_.read().file_space({})->cluster_used_bytes, 0U);
   EXPECT_EQ(body_of(message), "(file deleted), (file deleted)");
 }
 
@@ -147,47 +149,47 @@ TEST_F(FileDeletion, RemovesTheFileNameFromBodiesEditHistoryAndSearch) {
   const MessageId alone = send(ann_, {file});
   const MessageId listed = send(ann_, {other, file});
   const MessageId with_text = send(ann_, {file}, "see this");
-  world_.act<ChangeMessage>(ann_, send(ann_, {file}), MessageChange::edit, "edited");
-  world_.apply(RaiseFormat{});
-  world_.sweep_all();
+  harness_.apply_as<ChangeMessage>(ann_, send(ann_, {file}), MessageChange::edit, "edited");
+  harness_.apply(RaiseFormat{});
+  harness_.sweep_all();
   EXPECT_EQ(count_hits("layoffs"), 4U);
 
-  world_.act<DeleteFile>(ann_, file);
-  EXPECT_FALSE(world_.dumped().contains("layoffs")) << "no sweep is needed for the rows";
+  harness_.apply_as<DeleteFile>(ann_, file);
+  EXPECT_FALSE(harness_.dump_state().contains("layoffs")) << "no sweep is needed for the rows";
   EXPECT_EQ(body_of(alone), "(file deleted)");
   EXPECT_EQ(body_of(listed), "menu, wine.pdf, (file deleted)");
   EXPECT_EQ(body_of(with_text), "see this");
-  world_.sweep_all();
+  harness_.sweep_all();
   EXPECT_EQ(count_hits("layoffs"), 0U);
   EXPECT_EQ(count_hits("wine"), 1U);
-  world_.act<DeleteFile>(ann_, other);
+  harness_.apply_as<DeleteFile>(ann_, other);
   EXPECT_EQ(body_of(listed), "(file deleted), (file deleted)");
 }
 
 TEST_F(FileDeletion, EveryMessageProfileAndRoomWithTheFileGetsOneEvent) {
-  world_.apply(RaiseFormat{});
+  harness_.apply(RaiseFormat{});
   const FileId file = upload(ann_, "sign.png");
-  const RoomId room(world_.act<CreateRoom>(ann_, FoldedName{"r", "r"}).position.value());
-  world_.act<SetPicture>(ann_, RoomId(), file);
-  world_.act<SetPicture>(ann_, room, file);
+  const RoomId room(harness_.apply_as<CreateRoom>(ann_, NormalizedName{"r", "r"}).position.value());
+  harness_.apply_as<SetPicture>(ann_, RoomId(), file);
+  harness_.apply_as<SetPicture>(ann_, room, file);
   const std::vector messages = {send(ann_, {file}), send(ann_, {file})};
-  world_.events.clear();
-  const Position deleted_at = world_.act<DeleteFile>(ann_, file).position;
-  world_.sweep_all();
+  harness_.events.clear();
+  const Position deleted_at = harness_.apply_as<DeleteFile>(ann_, file).position;
+  harness_.sweep_all();
 
-  ASSERT_EQ(world_.events.size(), 4U);
-  EXPECT_TRUE(std::get<ProfileChanged>(world_.events[0]->what).profile.picture.is_none());
-  EXPECT_TRUE(std::get<RoomChanged>(world_.events[1]->what).picture.is_none());
+  ASSERT_EQ(harness_.events.size(), 4U);
+  EXPECT_TRUE(std::get<ProfileChanged>(harness_.events[0]->payload).profile.picture.is_none());
+  EXPECT_TRUE(std::get<RoomChanged>(harness_.events[1]->payload).picture.is_none());
   for (std::size_t i = 0; i < messages.size(); ++i) {
-    const Event& event = *world_.events[2 + i];
-    const auto& changed = std::get<MessageChanged>(event.what);
+    const Event& event = *harness_.events[2 + i];
+    const auto& changed = std::get<MessageChanged>(event.payload);
     EXPECT_EQ(changed.change, MessageChange::delete_file);
     EXPECT_EQ(changed.message.id, messages[i]);
     EXPECT_EQ(changed.message.details->version, deleted_at);
-    EXPECT_TRUE(changed.message.details->files.front().is_gone());
+    EXPECT_TRUE(changed.message.details->files.front().is_deleted());
     EXPECT_TRUE(event.is_for(cy_.id) && !event.is_for(bob_.id));
   }
-  const auto replayed = world_.read().events_after(ann_.id, Position(deleted_at.value() - 1), 10);
+  const auto replayed = harness_.read().account_events_after(ann_.id, Position(deleted_at.value() - 1), 10);
   EXPECT_EQ((*replayed)->size(), 4U);
 }
 

@@ -13,53 +13,55 @@ namespace {
 
 // Applies one command, chosen by the random number `draw`. Most commands are sends, with request ids that are
 // slightly out of order. Some are retries of recent entries, and a few need to read the buffered rows.
-CommandResult step_among_sends(testing::World& world, const testing::User& ada, const testing::User& bob,
-                               std::uint64_t draw) {
-  const std::uint64_t last = world.position().value();
+CommandResult apply_random_command(testing::ChatHarness& harness, const testing::User& ada,
+                                   const testing::User& bob, std::uint64_t draw) {
+  const std::uint64_t last = harness.position().value();
   const std::uint64_t recent = last - (draw >> 16U) % std::min<std::uint64_t>(last - 1, 300);
-  ++world.stamp().wall_unix_ms;
+  ++harness.timestamp().wall_unix_ms;
   switch (draw % 1000) {
     case 0:
-      return world.mark(bob, {MessageId(recent), MessageId(last + 1)});
+      return harness.mark_read(bob, {MessageId(recent), MessageId(last + 1)});
     case 1:
-      return world.erase(ada, {MessageId(last)});
+      return harness.delete_messages(ada, {MessageId(last)});
     case 2:
-      return world.apply(CompareStates{});
+      return harness.apply(CompareStates{});
     default:
       break;
   }
   if (draw % 7 == 0) {
-    return world.apply_again(recent);
+    return harness.apply_again(recent);
   }
-  const auto id = world.id_at(world.stamp().wall_unix_ms - static_cast<std::int64_t>((draw >> 32U) % 60));
-  return world.apply(SendMessage{
-      .request = {.id = id}, .authority = ada.authority(), .recipient = bob.name, .body = "hello"});
+  const auto id =
+      harness.request_id_at(harness.timestamp().wall_unix_ms - static_cast<std::int64_t>((draw >> 32U) % 60));
+  return harness.apply(SendMessage{
+      .request = {.id = id}, .principal = ada.principal(), .recipient = bob.name, .body = "hello"});
 }
 
-class RowsBehindTest : public ::testing::TestWithParam<std::int64_t> {};
+class InsertBufferTest : public ::testing::TestWithParam<std::int64_t> {};
 
-TEST_P(RowsBehindTest, BufferingChangesNoResultHashOrRow) {
-  testing::World lazy({.max_results = GetParam()});
-  testing::World eager({.max_results = GetParam()});
-  const testing::User ada = lazy.create("ada");
-  const testing::User bob = lazy.create("bob");
-  (void)eager.create("ada");
-  (void)eager.create("bob");
+TEST_P(InsertBufferTest, BufferingChangesNoResultHashOrRow) {
+  testing::ChatHarness lazy({.max_results = GetParam()});
+  testing::ChatHarness eager({.max_results = GetParam()});
+  const testing::User ada = lazy.create_account("ada");
+  const testing::User bob = lazy.create_account("bob");
+  (void)eager.create_account("ada");
+  (void)eager.create_account("bob");
   std::mt19937_64 random(static_cast<std::uint64_t>(GetParam()));
   for (int step = 1; step <= 2'000; ++step) {
     const std::uint64_t draw = random();
-    ASSERT_EQ(step_among_sends(lazy, ada, bob, draw), step_among_sends(eager, ada, bob, draw)) << step;
+    ASSERT_EQ(apply_random_command(lazy, ada, bob, draw), apply_random_command(eager, ada, bob, draw))
+        << step;
     ASSERT_TRUE(eager.machine().commit());
     ASSERT_EQ(lazy.machine().hash(), eager.machine().hash()) << step;
     ASSERT_EQ(lazy.machine().next_expiry_cluster_time_ms(), eager.machine().next_expiry_cluster_time_ms());
-    ASSERT_NE(lazy.machine().recount_some(3), Recount::differs) << step;
+    ASSERT_NE(lazy.machine().rehash_some(3), RehashStatus::differs) << step;
   }
-  EXPECT_EQ(lazy.dumped(), eager.dumped());
+  EXPECT_EQ(lazy.dump_state(), eager.dump_state());
 }
 
 // The parameter is the limit on stored results: less than the buffer holds, more than it holds, or never
 // reached.
-INSTANTIATE_TEST_SUITE_P(Kept, RowsBehindTest, ::testing::Values(40, 400, 1'000'000));
+INSTANTIATE_TEST_SUITE_P(Kept, InsertBufferTest, ::testing::Values(40, 400, 1'000'000));
 
 }  // namespace
 }  // namespace parley::chat

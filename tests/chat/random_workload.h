@@ -10,9 +10,9 @@
 
 namespace parley::chat::testing {
 
-class Script {
+class RandomWorkload {
  public:
-  Script(World& world, std::uint64_t seed) : world_(world), random_(seed) {}
+  RandomWorkload(ChatHarness& harness, std::uint64_t seed) : harness_(harness), random_(seed) {}
 
   // Applies one more log entry. Some entries are refused commands, retries or sweeps.
   void step();
@@ -22,12 +22,12 @@ class Script {
 
  private:
   void change_accounts();
-  std::vector<MessageId> some_ids();
+  std::vector<MessageId> random_message_ids();
 
-  World& world_;
+  ChatHarness& harness_;
   std::mt19937_64 random_;
   std::vector<User> users_;
-  std::uint64_t made_ = 0;
+  std::uint64_t counter_ = 0;
 };
 
 }  // namespace parley::chat::testing

@@ -18,19 +18,19 @@
 namespace parley::chat {
 namespace {
 
-using testing::StatementListener;
+using testing::ChatHarness;
+using testing::StatementTracer;
 using testing::User;
-using testing::World;
 
 // Runs EXPLAIN on statements, through a separate read-only connection.
-class Explained {
+class StatementExplainer {
  public:
-  explicit Explained(const std::string& path) {
+  explicit StatementExplainer(const std::string& path) {
     sqlite3_open_v2(path.c_str(), &db_, SQLITE_OPEN_READONLY, nullptr);
   }
-  Explained(const Explained&) = delete;
-  Explained& operator=(const Explained&) = delete;
-  ~Explained() { sqlite3_close(db_); }
+  StatementExplainer(const StatementExplainer&) = delete;
+  StatementExplainer& operator=(const StatementExplainer&) = delete;
+  ~StatementExplainer() { sqlite3_close(db_); }
 
   // Returns how many instructions in the statement's bytecode write to a B-tree.
   int writes(const std::string& sql) {
@@ -68,90 +68,89 @@ class Explained {
   sqlite3* db_ = nullptr;
 };
 
-int writes_of(World& world, const std::vector<std::string>& statements) {
-  EXPECT_TRUE(world.machine().commit().has_value());
-  Explained explained(world.path());
+int count_btree_writes(ChatHarness& harness, const std::vector<std::string>& statements) {
+  EXPECT_TRUE(harness.machine().commit().has_value());
+  StatementExplainer explainer(harness.path());
   int writes = 0;
   for (const std::string& sql : statements) {
     if (!sql.starts_with("BEGIN") && !sql.starts_with("COMMIT")) {
-      writes += explained.writes(sql);
+      writes += explainer.writes(sql);
     }
   }
   return writes;
 }
 
 TEST(SqlCost, SendWritesThreeBTrees) {
-  StatementListener listener;
-  World world;
-  const User ada = world.create("ada");
-  const User bob = world.create("bob");
-  (void)world.send(ada, bob);
-  ASSERT_TRUE(world.machine().commit());
+  StatementTracer tracer;
+  ChatHarness harness;
+  const User ada = harness.create_account("ada");
+  const User bob = harness.create_account("bob");
+  (void)harness.send(ada, bob);
+  ASSERT_TRUE(harness.machine().commit());
   const auto writes_of_send = [&](const User& from, const User& to) {
-    listener.start();
-    (void)world.send(from, to);
-    EXPECT_TRUE(world.machine().commit());
-    listener.stop();
-    std::erase_if(listener.statements,
-                  [](const std::string& sql) { return sql.starts_with("UPDATE state"); });
-    return writes_of(world, listener.statements);
+    tracer.start();
+    (void)harness.send(from, to);
+    EXPECT_TRUE(harness.machine().commit());
+    tracer.stop();
+    std::erase_if(tracer.statements, [](const std::string& sql) { return sql.starts_with("UPDATE state"); });
+    return count_btree_writes(harness, tracer.statements);
   };
   EXPECT_EQ(writes_of_send(bob, ada), 3) << "message, its index, result";
   EXPECT_EQ(writes_of_send(ada, ada), 3 + 2) << "the first: conversation and member, too";
 }
 
 TEST(SqlCost, RoomSendRunsTheSameStatementsAsADirectSend) {
-  StatementListener listener;
-  World world;
-  const User ada = world.create("ada");
-  const RoomId room(world.act<CreateRoom>(ada, FoldedName{"a", "a"}).position.value());
+  StatementTracer tracer;
+  ChatHarness harness;
+  const User ada = harness.create_account("ada");
+  const RoomId room(harness.apply_as<CreateRoom>(ada, NormalizedName{"a", "a"}).position.value());
   for (int i = 0; i < 50; ++i) {
-    world.act<JoinOrLeave>(world.create("x" + std::to_string(i)), room, true);
+    harness.apply_as<JoinOrLeave>(harness.create_account("x" + std::to_string(i)), room, true);
   }
   const auto statements_of = [&](const auto& send) {
     for (int again = 0; again < 2; ++again) {
-      listener.start();
+      tracer.start();
       EXPECT_EQ(send().verdict, Verdict::done);
-      EXPECT_TRUE(world.machine().commit());
+      EXPECT_TRUE(harness.machine().commit());
     }
-    return listener.statements;
+    return tracer.statements;
   };
-  EXPECT_EQ(statements_of([&] { return world.say(ada, room, "hello"); }),
-            statements_of([&] { return world.try_send(ada, "x1"); }));
+  EXPECT_EQ(statements_of([&] { return harness.send_to_room(ada, room, "hello"); }),
+            statements_of([&] { return harness.try_send(ada, "x1"); }));
 }
 
 TEST(SqlCost, SendsReadNoRowsAndAreInsertedInBatches) {
-  StatementListener listener;
-  World world;
-  const User ada = world.create("ada");
-  (void)world.send(ada, ada);
-  ASSERT_TRUE(world.machine().commit());
-  listener.start();
+  StatementTracer tracer;
+  ChatHarness harness;
+  const User ada = harness.create_account("ada");
+  (void)harness.send(ada, ada);
+  ASSERT_TRUE(harness.machine().commit());
+  tracer.start();
   for (int i = 0; i < 512; ++i) {
-    ++world.stamp().wall_unix_ms;
-    (void)world.send(ada, ada);
+    ++harness.timestamp().wall_unix_ms;
+    (void)harness.send(ada, ada);
   }
-  listener.stop();
-  EXPECT_EQ(listener.statements.size(), 1 + 2 * 512 / 32) << "BEGIN; messages and results";
+  tracer.stop();
+  EXPECT_EQ(tracer.statements.size(), 1 + 2 * 512 / 32) << "BEGIN; messages and results";
 }
 
 TEST(SqlCost, RenewalMovesOneRowAndEarlyRenewalWritesNothing) {
-  StatementListener listener;
-  World world;
-  const User ada = world.create("ada");
-  listener.start();
-  (void)world.apply(RenewSession{.authority = ada.authority()});
-  listener.stop();
-  EXPECT_EQ(writes_of(world, listener.statements), 0);
-  world.stamp().cluster_time_ms += kSessionRenewal_ms;
-  listener.start();
-  (void)world.apply(RenewSession{.authority = ada.authority()});
-  listener.stop();
-  EXPECT_EQ(writes_of(world, listener.statements), 2 * 3) << "row and two indexes, out and in";
+  StatementTracer tracer;
+  ChatHarness harness;
+  const User ada = harness.create_account("ada");
+  tracer.start();
+  (void)harness.apply(RenewSession{.principal = ada.principal()});
+  tracer.stop();
+  EXPECT_EQ(count_btree_writes(harness, tracer.statements), 0);
+  harness.timestamp().cluster_time_ms += kSessionRenewalInterval_ms;
+  tracer.start();
+  (void)harness.apply(RenewSession{.principal = ada.principal()});
+  tracer.stop();
+  EXPECT_EQ(count_btree_writes(harness, tracer.statements), 2 * 3) << "row and two indexes, out and in";
 }
 
 // The calling user and the other arguments that the queries in kQueries need.
-struct Asker {
+struct QueryArguments {
   User user;
   std::string peer;
   Position since;
@@ -160,7 +159,7 @@ struct Asker {
 
 struct Query {
   const char* name;
-  bool (*ask)(Reader&, const Asker&);
+  bool (*run)(Reader&, const QueryArguments&);
 };
 
 constexpr std::int32_t kPageSize = 5;
@@ -169,48 +168,60 @@ const PageRequest kPage{.page_size = kPageSize};
 // The Reader queries for accounts, sessions, direct messages, replays and nodes.
 const std::vector<Query> kQueries = {
     {"inbox",
-     [](Reader& reader, const Asker& asker) {
-       return reader.messages(asker.user.id, {.newest_first = true, .page = kPage}).has_value();
+     [](Reader& reader, const QueryArguments& arguments) {
+       return reader.messages(arguments.user.id, {.newest_first = true, .page = kPage}).has_value();
      }},
     {"unread",
-     [](Reader& reader, const Asker& asker) {
-       return reader.messages(asker.user.id, {.unread_only = true, .page = kPage}).has_value();
+     [](Reader& reader, const QueryArguments& arguments) {
+       return reader.messages(arguments.user.id, {.unread_only = true, .page = kPage}).has_value();
      }},
     {"history",
-     [](Reader& reader, const Asker& asker) {
-       return reader.messages(asker.user.id, {.peer = asker.peer, .newest_first = true, .page = kPage})
+     [](Reader& reader, const QueryArguments& arguments) {
+       return reader
+           .messages(arguments.user.id, {.peer = arguments.peer, .newest_first = true, .page = kPage})
            .has_value();
      }},
     {"conversations",
-     [](Reader& reader, const Asker& asker) {
-       return reader.conversations(asker.user.id, kPage).has_value();
+     [](Reader& reader, const QueryArguments& arguments) {
+       return reader.conversations(arguments.user.id, kPage).has_value();
      }},
-    {"counts", [](Reader& reader,
-                  const Asker& asker) { return reader.unread_counts(asker.user.id, kPage).has_value(); }},
+    {"counts",
+     [](Reader& reader, const QueryArguments& arguments) {
+       return reader.unread_counts(arguments.user.id, kPage).has_value();
+     }},
     {"replay",
-     [](Reader& reader, const Asker& asker) {
-       return reader.events_after(asker.user.id, asker.since, kPageSize).has_value();
+     [](Reader& reader, const QueryArguments& arguments) {
+       return reader.account_events_after(arguments.user.id, arguments.since, kPageSize).has_value();
      }},
     {"replay for all",
-     [](Reader& reader, const Asker& asker) {
-       return reader.events_between(asker.since, reader.applied(), kPageSize).has_value();
+     [](Reader& reader, const QueryArguments& arguments) {
+       return reader.events_between(arguments.since, reader.applied(), kPageSize).has_value();
      }},
-    {"how far back", [](Reader& reader, const Asker&) { return reader.oldest_replayable().has_value(); }},
+    {"how far back",
+     [](Reader& reader, const QueryArguments&) { return reader.oldest_replayable().has_value(); }},
     {"session",
-     [](Reader& reader, const Asker& asker) { return reader.session(asker.user.session).has_value(); }},
-    {"credentials by name",
-     [](Reader& reader, const Asker& asker) { return reader.credentials(asker.peer).has_value(); }},
-    {"credentials by id",
-     [](Reader& reader, const Asker& asker) { return reader.credentials(asker.user.id).has_value(); }},
-    {"account", [](Reader& reader, const Asker& asker) { return reader.account(asker.peer).has_value(); }},
-    {"accounts",
-     [](Reader& reader, const Asker& asker) {
-       return reader.accounts(asker.user.id, "peer*", kPage).has_value();
+     [](Reader& reader, const QueryArguments& arguments) {
+       return reader.session(arguments.user.session).has_value();
      }},
-    {"nodes", [](Reader& reader, const Asker&) { return reader.nodes().has_value(); }},
+    {"credentials by name",
+     [](Reader& reader, const QueryArguments& arguments) {
+       return reader.credentials(arguments.peer).has_value();
+     }},
+    {"credentials by id",
+     [](Reader& reader, const QueryArguments& arguments) {
+       return reader.credentials(arguments.user.id).has_value();
+     }},
+    {"account", [](Reader& reader,
+                   const QueryArguments& arguments) { return reader.account(arguments.peer).has_value(); }},
+    {"accounts",
+     [](Reader& reader, const QueryArguments& arguments) {
+       return reader.accounts(arguments.user.id, "peer*", kPage).has_value();
+     }},
+    {"nodes", [](Reader& reader, const QueryArguments&) { return reader.nodes().has_value(); }},
     {"remembered",
-     [](Reader& reader, const Asker& asker) {
-       return reader.remembered(LogOut{.request = asker.request, .authority = asker.user.authority()})
+     [](Reader& reader, const QueryArguments& arguments) {
+       return reader
+           .stored_result(LogOut{.request = arguments.request, .principal = arguments.user.principal()})
            .has_value();
      }},
 };
@@ -234,14 +245,14 @@ void add_statements(const std::string& text, std::set<std::string>& statements) 
 
 // Returns the SQL statements of all files in src, with three exceptions: the schema, the search index (which
 // is not part of the state), and the simulator (which reads whole states to compare them).
-std::set<std::string> statements_in_the_source() {
+std::set<std::string> statements_in_source() {
   std::set<std::string> statements;
   for (const auto& file : std::filesystem::recursive_directory_iterator(PARLEY_SOURCES)) {
     const std::string extension = file.path().extension();
-    const bool is_of_the_node = file.path().filename() != "schema.cc" &&
-                                !file.path().filename().string().starts_with("search_") &&
-                                !file.path().string().starts_with(PARLEY_SOURCES "/sim/");
-    if ((extension == ".cc" || extension == ".h") && is_of_the_node) {
+    const bool is_included = file.path().filename() != "schema.cc" &&
+                             !file.path().filename().string().starts_with("search_") &&
+                             !file.path().string().starts_with(PARLEY_SOURCES "/sim/");
+    if ((extension == ".cc" || extension == ".h") && is_included) {
       std::ifstream in(file.path());
       add_statements({std::istreambuf_iterator<char>(in), {}}, statements);
     }
@@ -249,128 +260,130 @@ std::set<std::string> statements_in_the_source() {
   return statements;
 }
 
-void live_through_access(World& world, const User& admin, const User& other) {
+void exercise_access_control(ChatHarness& harness, const User& admin, const User& other) {
   const Origin from;
-  const LinkHash link = hash_of_code("a");
-  EXPECT_TRUE(world.read().standing(admin.id));
-  world.act<SetRegistration>(admin, from, Registration::by_invitation);
-  world.act<SetStanding>(admin, from, Whom{other.name}, Standing::admin);
-  world.act<MakeLink>(admin, from, link, std::nullopt, 2U);
+  const LinkHash link = hash_link_code("a");
+  EXPECT_TRUE(harness.read().standing(admin.id));
+  harness.apply_as<SetRegistration>(admin, from, Registration::by_invitation);
+  harness.apply_as<SetStanding>(admin, from, AccountRef{other.name}, Standing::admin);
+  harness.apply_as<MakeLink>(admin, from, link, std::nullopt, 2U);
   for (const char* name : {"guest1", "guest2"}) {
-    world.apply(CreateAccount{world.key(), name, "hash", world.new_session(), from, link});
+    harness.apply(CreateAccount{harness.new_request_key(), name, "hash", harness.new_session(), from, link});
   }
-  world.act<WrongPassword>(admin, from, NameKey(1));
-  world.act<MakeLink>(admin, from, link, Whom{"guest1"});
-  world.apply(ResetPassword{world.key(), from, link, "hash"});
-  Reader& reader = world.read();
+  harness.apply_as<WrongPassword>(admin, from, LoginNameKey(1));
+  harness.apply_as<MakeLink>(admin, from, link, AccountRef{"guest1"});
+  harness.apply(ResetPassword{harness.new_request_key(), from, link, "hash"});
+  Reader& reader = harness.read();
   EXPECT_TRUE(reader.sessions(admin.id) && reader.audit_log(true, {}));
 }
 
-void live_through_rooms(World& world, const User& owner, const User& other) {
-  SearchIndex index(world.path() + ".search");
-  EXPECT_TRUE(index.follow(world.read()));
-  const RoomId room(world.act<CreateRoom>(owner, FoldedName{"a", "a"}).position.value());
-  world.act<UpdateRoom>(owner, room, FoldedName{"b", "b"});
+void exercise_rooms(ChatHarness& harness, const User& owner, const User& other) {
+  SearchIndex index(harness.path() + ".search");
+  EXPECT_TRUE(index.advance(harness.read()));
+  const RoomId room(harness.apply_as<CreateRoom>(owner, NormalizedName{"a", "a"}).position.value());
+  harness.apply_as<UpdateRoom>(owner, room, NormalizedName{"b", "b"});
   for (const bool joins : {true, false, true}) {
-    world.act<JoinOrLeave>(other, room, joins);
+    harness.apply_as<JoinOrLeave>(other, room, joins);
   }
-  const MessageId id = world.say(owner, room, "@all").message.id;
+  const MessageId id = harness.send_to_room(owner, room, "@all").message.id;
   for (const MessageChange change : {MessageChange::edit, MessageChange::react, MessageChange::unreact}) {
-    world.act<ChangeMessage>(owner, id, change, "text");
+    harness.apply_as<ChangeMessage>(owner, id, change, "text");
   }
-  world.act<ChangeMessage>(owner, id, MessageChange::pin);
-  world.act<ChangeMessage>(owner, id, MessageChange::retract);
-  world.act<SetSeat>(owner, room, id);
-  world.act<SetProfile>(other, FoldedName{"c", "c"});
-  Reader& reader = world.read();
+  harness.apply_as<ChangeMessage>(owner, id, MessageChange::pin);
+  harness.apply_as<ChangeMessage>(owner, id, MessageChange::retract);
+  harness.apply_as<SetMemberState>(owner, room, id);
+  harness.apply_as<SetProfile>(other, NormalizedName{"c", "c"});
+  Reader& reader = harness.read();
   EXPECT_TRUE(reader.rooms(other.id, false, {}) && reader.members(other.id, room, {}) &&
-              reader.people("c", {}) && index.follow(reader));
+              reader.search_profiles("c", {}) && index.advance(reader));
 }
 
-void live_through_files(World& world, const User& admin, const User& other) {
-  world.act<SetFileLimits>(admin, Origin{}, 9U);
-  const FileId file(world.act<CreateFile>(admin, FileLabel{"a", "", 1}).position.value());
+void exercise_files(ChatHarness& harness, const User& admin, const User& other) {
+  harness.apply_as<SetFileLimits>(admin, Origin{}, 9U);
+  const FileId file(harness.apply_as<CreateFile>(admin, FileMetadata{"a", "", 1}).position.value());
   for (const bool is_stored : {false, true}) {
-    EXPECT_TRUE(world.read().file(admin.id, file));
-    world.apply(NoteChunk{admin.authority(), file, ChunkNumber(1), 1, {}, is_stored});
+    EXPECT_TRUE(harness.read().file(admin.id, file));
+    harness.apply(NoteChunk{admin.principal(), file, ChunkNumber(1), 1, {}, is_stored});
   }
-  world.act<SendMessage>(admin, other.name, other.id, "", RoomId(), MessageId(), std::vector{file});
-  EXPECT_TRUE(world.machine().take_news_of_blobs());
-  EXPECT_FALSE(world.machine().take_news_of_blobs());
-  Reader& reader = world.read();
+  harness.apply_as<SendMessage>(admin, other.name, other.id, "", RoomId(), MessageId(), std::vector{file});
+  EXPECT_TRUE(harness.machine().take_blobs_changed());
+  EXPECT_FALSE(harness.machine().take_blobs_changed());
+  Reader& reader = harness.read();
   EXPECT_TRUE(reader.file(other.id, file) && reader.messages_with_files(admin.id, {}) &&
               reader.messages_with_files(admin.id, {other.name}) && reader.uploads(admin.id, {}) &&
-              reader.blobs(0));
+              reader.referenced_blobs(0));
   EXPECT_EQ(reader.files_with_blobs({base::BlobHash()}, 10)->size(), 1U);
-  world.act<DeleteFile>(admin, file);
+  harness.apply_as<DeleteFile>(admin, file);
 }
 
-void live_through_format_4(World& world, const User& admin, const User& member, const User& other) {
-  world.apply(RaiseFormat{});
-  const RoomId room(world.act<CreateRoom>(member, FoldedName{"d", "d"}).position.value());
-  world.act<ChangeMembers>(member, room, MemberChange::add, std::vector{other.id});
-  const FileId file(world.act<CreateFile>(member, FileLabel{"a"}).position.value());
+void exercise_format_4(ChatHarness& harness, const User& admin, const User& member, const User& other) {
+  harness.apply(RaiseFormat{});
+  const RoomId room(harness.apply_as<CreateRoom>(member, NormalizedName{"d", "d"}).position.value());
+  harness.apply_as<ChangeMembers>(member, room, MemberChange::add, std::vector{other.id});
+  const FileId file(harness.apply_as<CreateFile>(member, FileMetadata{"a"}).position.value());
   const CommandResult sent =
-      world.act<SendMessage>(member, "", AccountId(), "", room, MessageId(), std::vector{file});
-  world.act<ChangeMessage>(member, sent.message.id, MessageChange::edit, "text");
-  Reader& reader = world.read();
+      harness.apply_as<SendMessage>(member, "", AccountId(), "", room, MessageId(), std::vector{file});
+  harness.apply_as<ChangeMessage>(member, sent.message.id, MessageChange::edit, "text");
+  Reader& reader = harness.read();
   EXPECT_TRUE(reader.file_usage({}) && reader.account_files({member.name}, {}));
-  world.act<DeleteAccountFiles>(admin, Origin{}, Whom{member.name}, FileId(), true);
-  world.sweep_all();
+  harness.apply_as<DeleteAccountFiles>(admin, Origin{}, AccountRef{member.name}, FileId(), true);
+  harness.sweep_all();
 }
 
 // Applies enough kinds of commands to execute every SQL statement that kQueries does not. The harness must
 // have small limits, so that the statements that enforce the limits run too.
-Asker live_through_everything(World& world) {
-  const User ada = world.create("ada");
-  User bob = world.create("bob");
-  const User eve = world.create("eve");
-  const User zoe = world.create("zoe");
-  live_through_access(world, ada, eve);
-  live_through_rooms(world, ada, eve);
-  live_through_files(world, ada, eve);
-  live_through_format_4(world, ada, zoe, eve);
+QueryArguments exercise_all_commands(ChatHarness& harness) {
+  const User ada = harness.create_account("ada");
+  User bob = harness.create_account("bob");
+  const User eve = harness.create_account("eve");
+  const User zoe = harness.create_account("zoe");
+  exercise_access_control(harness, ada, eve);
+  exercise_rooms(harness, ada, eve);
+  exercise_files(harness, ada, eve);
+  exercise_format_4(harness, ada, zoe, eve);
   for (int i = 0; i < 20; ++i) {
-    const MessageId id = world.send(ada, bob);
-    (void)world.mark(bob, {id});
-    (void)world.erase(bob, {id});
-    (void)world.send(bob, ada);
+    const MessageId id = harness.send(ada, bob);
+    (void)harness.mark_read(bob, {id});
+    (void)harness.delete_messages(bob, {id});
+    (void)harness.send(bob, ada);
   }
-  (void)world.apply(ChangePassword{.request = world.key(),
-                                   .authority = bob.authority(),
-                                   .checked = bob.version,
-                                   .new_password_hash = "new"});
+  (void)harness.apply(ChangePassword{.request = harness.new_request_key(),
+                                     .principal = bob.principal(),
+                                     .checked_version = bob.version,
+                                     .new_password_hash = "new"});
   bob.version = bob.version.next();
   for (int i = 0; i < 25; ++i) {  // Exceeds the session limit, which ends the oldest sessions.
-    (void)world.log_in(bob);
+    (void)harness.log_in(bob);
   }
-  (void)world.apply(LogOut{.request = world.key(), .authority = bob.authority()});
-  (void)world.log_in(bob);
-  (void)world.apply(AnnounceNode{.node = base::NodeId(1),
-                                 .incarnation = base::Incarnation(7),
-                                 .peer_address = "a:1",
-                                 .client_address = "a:2",
-                                 .http_address = "a:3"});
+  (void)harness.apply(LogOut{.request = harness.new_request_key(), .principal = bob.principal()});
+  (void)harness.log_in(bob);
+  (void)harness.apply(AnnounceNode{.node = base::NodeId(1),
+                                   .incarnation = base::Incarnation(7),
+                                   .peer_address = "a:1",
+                                   .client_address = "a:2",
+                                   .http_address = "a:3"});
   // Deleting both accounts of a direct conversation deletes the conversation.
-  (void)world.send(eve, zoe);
-  (void)world.send(zoe, eve);
-  (void)world.erase_account(eve);
-  (void)world.sweep_all();
-  (void)world.erase_account(zoe);
-  (void)world.sweep_all();
-  EXPECT_TRUE(world.machine().commit().has_value());
-  world.crash_and_open();
-  (void)world.send(ada, bob);
-  (void)world.apply_again(2);
-  while (world.machine().recount_some(10) == Recount::under_way) {
+  (void)harness.send(eve, zoe);
+  (void)harness.send(zoe, eve);
+  (void)harness.delete_account(eve);
+  (void)harness.sweep_all();
+  (void)harness.delete_account(zoe);
+  (void)harness.sweep_all();
+  EXPECT_TRUE(harness.machine().commit().has_value());
+  harness.crash_and_reopen();
+  (void)harness.send(ada, bob);
+  (void)harness.apply_again(2);
+  while (harness.machine().rehash_some(10) == RehashStatus::in_progress) {
   }
-  return {
-      .user = ada, .peer = "bob", .since = Position(world.position().value() - 1), .request = world.key()};
+  return {.user = ada,
+          .peer = "bob",
+          .since = Position(harness.position().value() - 1),
+          .request = harness.new_request_key()};
 }
 
 // The statements whose query plan may contain SCAN, each with a note on why it reads only a few rows. SCAN in
 // the plan of any other statement fails the test.
-const std::map<std::string, const char*> kFromTheBeginning = {
+const std::map<std::string, const char*> kAllowedScans = {
     {"SELECT account, told_all, after_peer FROM deletion ORDER BY account LIMIT 1", "the next one"},
     {"SELECT position, length(details) FROM event ORDER BY position LIMIT 1", "the oldest"},
     {"SELECT position, hash, account, created_ms, expires_ms FROM session ORDER BY position LIMIT ?",
@@ -392,71 +405,72 @@ const std::map<std::string, const char*> kFromTheBeginning = {
      "message > ?3 LIMIT ?4)",
      "what it has found"},
 };
-constexpr const char* kSortsTheRowsOfOneRequest = "ORDER BY owner = ?2 DESC, owner LIMIT 1";
+constexpr const char* kAllowedSortSuffix = "ORDER BY owner = ?2 DESC, owner LIMIT 1";
 
 // The statements are extracted from the source code, so that a new statement cannot be overlooked. The test
 // checks that its workload executes each statement, and then inspects each query plan.
 TEST(SqlCost, EveryStatementIsCoveredAndUsesAnIndex) {
   // InsertBuffer builds its statements at run time, and they search for no rows.
-  const auto is_behind = [](const std::string& sql) { return sql.starts_with("INSERT OR FAIL"); };
-  std::set<std::string> written = statements_in_the_source();
-  std::erase_if(written, is_behind);
-  ASSERT_GE(written.size(), 40U) << "the source was not found in " PARLEY_SOURCES;
-  StatementListener listener;
-  World world({.max_results = 20, .max_events = 15, .max_audit_entries = 2});
-  listener.start();
-  const Asker asker = live_through_everything(world);
-  Reader& reader = world.read();
+  const auto is_buffered_insert = [](const std::string& sql) { return sql.starts_with("INSERT OR FAIL"); };
+  std::set<std::string> in_source = statements_in_source();
+  std::erase_if(in_source, is_buffered_insert);
+  ASSERT_GE(in_source.size(), 40U) << "the source was not found in " PARLEY_SOURCES;
+  StatementTracer tracer;
+  ChatHarness harness({.max_results = 20, .max_events = 15, .max_audit_entries = 2});
+  tracer.start();
+  const QueryArguments arguments = exercise_all_commands(harness);
+  Reader& reader = harness.read();
   for (const Query& query : kQueries) {
-    EXPECT_TRUE(query.ask(reader, asker)) << query.name;
+    EXPECT_TRUE(query.run(reader, arguments)) << query.name;
   }
-  listener.stop();
+  tracer.stop();
   std::set<std::string> run;
-  for (const std::string& sql : listener.statements) {
+  for (const std::string& sql : tracer.statements) {
     if (sql.starts_with("SELECT ") || sql.starts_with("INSERT ") || sql.starts_with("UPDATE ") ||
         sql.starts_with("DELETE ")) {
       run.insert(sql);
     }
   }
-  std::erase_if(run, is_behind);
+  std::erase_if(run, is_buffered_insert);
   std::erase_if(run, [](const std::string& sql) {
     return sql.contains("shard") || sql.contains(" progress") || sql.contains(" deleted_account") ||
            sql.contains("sqlite_master") || sql.ends_with(';');  // The search index and the schema.
   });
-  EXPECT_THAT(run, ::testing::ContainerEq(written));
-  Explained explained(world.path());
-  for (const std::string& sql : written) {
-    const std::string plan = explained.plan(sql);
+  EXPECT_THAT(run, ::testing::ContainerEq(in_source));
+  StatementExplainer explainer(harness.path());
+  for (const std::string& sql : in_source) {
+    const std::string plan = explainer.plan(sql);
     if (sql.contains(" link ")) {
       continue;  // The link table has at most 200 rows, so scanning it is acceptable.
     }
-    EXPECT_EQ(plan.contains("SCAN"), kFromTheBeginning.contains(sql)) << sql << "\n" << plan;
-    EXPECT_EQ(plan.contains("TEMP B-TREE"), sql.ends_with(kSortsTheRowsOfOneRequest)) << sql << "\n" << plan;
+    EXPECT_EQ(plan.contains("SCAN"), kAllowedScans.contains(sql)) << sql << "\n" << plan;
+    EXPECT_EQ(plan.contains("TEMP B-TREE"), sql.ends_with(kAllowedSortSuffix)) << sql << "\n" << plan;
   }
-  for (const auto& [sql, why] : kFromTheBeginning) {
-    EXPECT_TRUE(written.contains(sql)) << "no longer there: " << sql;
+  for (const auto& [sql, note] : kAllowedScans) {
+    EXPECT_TRUE(in_source.contains(sql)) << "no longer there: " << sql;
   }
 }
 
 // Checks SQLite's run-time counter of scanned rows, independently of the query plans.
 TEST(SqlCost, NoQueryScansATable) {
-  StatementListener listener;
-  World world;
-  const User ada = world.create("ada");
-  const User bob = world.create("bob");
-  const User eve = world.create("eve");
+  StatementTracer tracer;
+  ChatHarness harness;
+  const User ada = harness.create_account("ada");
+  const User bob = harness.create_account("bob");
+  const User eve = harness.create_account("eve");
   for (int i = 0; i < 20; ++i) {
-    (void)world.send(ada, bob);
-    (void)world.send(eve, ada);
+    (void)harness.send(ada, bob);
+    (void)harness.send(eve, ada);
   }
-  const Asker asker{.user = ada, .peer = "bob", .since = Position(9), .request = world.key()};
-  Reader& reader = world.read();
-  listener.start();
+  const QueryArguments arguments{
+      .user = ada, .peer = "bob", .since = Position(9), .request = harness.new_request_key()};
+  Reader& reader = harness.read();
+  tracer.start();
   for (const Query& query : kQueries) {
-    EXPECT_TRUE(query.ask(reader, asker)) << query.name;
-    EXPECT_EQ(listener.scanned, 0) << query.name;
+    EXPECT_TRUE(query.run(reader, arguments)) << query.name;
+    EXPECT_EQ(tracer.scanned_rows, 0) << query.name;
   }
-  listener.stop();
+  tracer.stop();
 }
 
 using Cost = std::map<std::string, std::int64_t>;
@@ -464,73 +478,75 @@ using Cost = std::map<std::string, std::int64_t>;
 // Returns the number of SQLite instructions that each query costs for an account with five unread messages
 // from each of `peers` accounts. Each conversation also holds `noise` messages of each of three kinds: sent,
 // read, and deleted by that account. The peers also send `noise` messages to each other.
-Cost cost_of(std::size_t peers, std::size_t noise) {
-  StatementListener listener;
-  World world;
-  const User ada = world.create("ada");
+Cost measure_query_costs(std::size_t peers, std::size_t noise) {
+  StatementTracer tracer;
+  ChatHarness harness;
+  const User ada = harness.create_account("ada");
   std::vector<User> others;
   for (std::size_t i = 0; i < peers; ++i) {
-    const User peer = world.create("peer" + std::to_string(i));
-    std::vector<MessageId> read{world.send(peer, ada)};
-    std::vector<MessageId> deleted{world.send(peer, ada)};
+    const User peer = harness.create_account("peer" + std::to_string(i));
+    std::vector<MessageId> read{harness.send(peer, ada)};
+    std::vector<MessageId> deleted{harness.send(peer, ada)};
     for (std::size_t n = 0; n < noise; ++n) {
-      (void)world.send(ada, peer);
-      read.push_back(world.send(peer, ada));
-      deleted.push_back(world.send(peer, ada));
-      (void)world.send(peer, others.empty() ? peer : others.back());
+      (void)harness.send(ada, peer);
+      read.push_back(harness.send(peer, ada));
+      deleted.push_back(harness.send(peer, ada));
+      (void)harness.send(peer, others.empty() ? peer : others.back());
     }
-    (void)world.mark(ada, read);
+    (void)harness.mark_read(ada, read);
     for (int n = 0; n < 5; ++n) {
-      (void)world.send(peer, ada);
+      (void)harness.send(peer, ada);
     }
-    (void)world.erase(ada, deleted);
+    (void)harness.delete_messages(ada, deleted);
     others.push_back(peer);
   }
-  const Asker asker{
-      .user = ada, .peer = "peer0", .since = Position(world.position().value() - 1), .request = world.key()};
-  Reader& reader = world.read();
+  const QueryArguments arguments{.user = ada,
+                                 .peer = "peer0",
+                                 .since = Position(harness.position().value() - 1),
+                                 .request = harness.new_request_key()};
+  Reader& reader = harness.read();
   Cost cost;
   for (const Query& query : kQueries) {
-    listener.start();
-    EXPECT_TRUE(query.ask(reader, asker)) << query.name;
-    listener.stop();
-    cost[query.name] = listener.steps;
+    tracer.start();
+    EXPECT_TRUE(query.run(reader, arguments)) << query.name;
+    tracer.stop();
+    cost[query.name] = tracer.steps;
   }
   return cost;
 }
 
 TEST(SqlCost, QueryCostDependsOnlyOnConversationCountAndPageSize) {
-  const Cost small = cost_of(4, 1);
-  const Cost noisy = cost_of(4, 40);
+  const Cost small = measure_query_costs(4, 1);
+  const Cost noisy = measure_query_costs(4, 40);
   for (const Query& query : kQueries) {
     EXPECT_EQ(noisy.at(query.name), small.at(query.name)) << query.name;
   }
   // One B-tree seek takes well under 20 instructions.
-  const Cost wide = cost_of(24, 1);
+  const Cost wide = measure_query_costs(24, 1);
   constexpr std::int64_t kPerSeek = 20;
   constexpr std::int64_t kMorePeers = 20;
-  const auto more = [&](const char* name) { return wide.at(name) - small.at(name); };
-  EXPECT_LE(more("inbox"), kMorePeers * 5 * kPerSeek);
-  EXPECT_LE(more("conversations"), kMorePeers * 10 * kPerSeek);
-  EXPECT_LE(more("history"), kPerSeek) << "one conversation, whatever else there is";
+  const auto extra_cost = [&](const char* name) { return wide.at(name) - small.at(name); };
+  EXPECT_LE(extra_cost("inbox"), kMorePeers * 5 * kPerSeek);
+  EXPECT_LE(extra_cost("conversations"), kMorePeers * 10 * kPerSeek);
+  EXPECT_LE(extra_cost("history"), kPerSeek) << "one conversation, whatever else there is";
   for (const char* name : {"session", "credentials by name", "credentials by id", "account", "remembered"}) {
-    EXPECT_LE(more(name), kPerSeek) << name << ": one row, whoever else there is";
+    EXPECT_LE(extra_cost(name), kPerSeek) << name << ": one row, whoever else there is";
   }
 }
 
 TEST(SqlCost, ListAccountsScansALimitedNumberOfNamesPerPage) {
-  World world;
+  ChatHarness harness;
   for (int i = 0; i < 10'050; ++i) {
-    (void)world.create("x" + std::to_string(i));
+    (void)harness.create_account("x" + std::to_string(i));
     if (i % 2'000 == 0) {
-      ASSERT_TRUE(world.machine().commit().has_value());
+      ASSERT_TRUE(harness.machine().commit().has_value());
     }
   }
-  (void)world.create("yes");
-  const auto first = world.read().accounts(AccountId(2), "*yes", {});
+  (void)harness.create_account("yes");
+  const auto first = harness.read().accounts(AccountId(2), "*yes", {});
   EXPECT_TRUE(first->items.empty()) << "short, but with a token";
   ASSERT_NE(first->next_page_token, "");
-  const auto second = world.read().accounts(AccountId(2), "*yes", {.page_token = first->next_page_token});
+  const auto second = harness.read().accounts(AccountId(2), "*yes", {.page_token = first->next_page_token});
   EXPECT_EQ(second->items.size(), 1U);
   EXPECT_EQ(second->next_page_token, "");
 }

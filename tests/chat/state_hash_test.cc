@@ -17,10 +17,10 @@
 namespace parley::chat {
 namespace {
 
+using testing::ChatHarness;
 using testing::FaultVfs;
-using testing::Script;
+using testing::RandomWorkload;
 using testing::User;
-using testing::World;
 
 constexpr const char* kFailingVfs = "parley-fault-hash";
 constexpr int kAllRows = std::numeric_limits<int>::max();
@@ -32,93 +32,94 @@ void run_sql(const std::string& path, const std::string& sql) {
 }
 
 // Puts a few rows into each table of state format 1, and commits.
-void fill(World& world) {
-  const User ada = world.create("ada");
-  const User bob = world.create("bob");
-  const User eve = world.create("eve");
-  const MessageId read = world.send(ada, bob);
-  (void)world.send(bob, ada);
-  (void)world.send(ada, eve);
-  (void)world.mark(bob, {read});
-  (void)world.apply(AnnounceNode{.node = base::NodeId(1), .incarnation = base::Incarnation(7)});
-  (void)world.erase_account(eve);
-  EXPECT_TRUE(world.machine().commit().has_value());
+void fill(ChatHarness& harness) {
+  const User ada = harness.create_account("ada");
+  const User bob = harness.create_account("bob");
+  const User eve = harness.create_account("eve");
+  const MessageId read = harness.send(ada, bob);
+  (void)harness.send(bob, ada);
+  (void)harness.send(ada, eve);
+  (void)harness.mark_read(bob, {read});
+  (void)harness.apply(AnnounceNode{.node = base::NodeId(1), .incarnation = base::Incarnation(7)});
+  (void)harness.delete_account(eve);
+  EXPECT_TRUE(harness.machine().commit().has_value());
 }
 
 // Runs a random workload with rollbacks, interleaved with the steps of a rehash. The incrementally maintained
 // hash must always equal the hash that is recomputed from the rows.
-void live_and_recount(std::uint64_t seed) {
+void rehash_during_random_workload(std::uint64_t seed) {
   SCOPED_TRACE("seed " + std::to_string(seed));
   FaultVfs vfs(kFailingVfs);
-  World world({.max_results = 60, .max_events = 20}, kFailingVfs);
-  World twin({.max_results = 60, .max_events = 20});
-  Script script(world, seed);
+  ChatHarness harness({.max_results = 60, .max_events = 20}, kFailingVfs);
+  ChatHarness twin({.max_results = 60, .max_events = 20});
+  RandomWorkload workload(harness, seed);
   std::mt19937_64 random(seed);
-  int counts = 0;
+  int completed_rehashes = 0;
   int compared = 0;
   for (int i = 0; i < 1'500; ++i) {
-    script.step();
+    workload.step();
     if (random() % 50 == 0) {
       vfs.fail_writes_after(0, SQLITE_IOERR_WRITE);
-      ASSERT_FALSE(world.machine().commit().has_value());
+      ASSERT_FALSE(harness.machine().commit().has_value());
       vfs.heal();
-      world.replay();
+      harness.replay();
     }
     if (random() % 30 == 0) {
-      (void)world.apply(CompareStates{});
+      (void)harness.apply(CompareStates{});
     }
-    const auto recount = world.machine().recount_some(1 + static_cast<int>(random() % 40));
-    ASSERT_TRUE(recount.has_value()) << recount.error().what;
-    ASSERT_NE(*recount, Recount::differs) << "entry " << i;
-    counts += *recount == Recount::agrees ? 1 : 0;
-    for (const CountedState& state : world.machine().take_counted()) {
-      ASSERT_EQ(state.kept, state.counted) << "entry " << state.position.value();
+    const auto status = harness.machine().rehash_some(1 + static_cast<int>(random() % 40));
+    ASSERT_TRUE(status.has_value()) << status.error().what;
+    ASSERT_NE(*status, RehashStatus::differs) << "entry " << i;
+    completed_rehashes += *status == RehashStatus::agrees ? 1 : 0;
+    for (const RecomputedHash& state : harness.machine().take_recomputed_hashes()) {
+      ASSERT_EQ(state.incremental, state.recomputed) << "entry " << state.position.value();
       ++compared;
     }
   }
-  EXPECT_GT(counts, 20);
+  EXPECT_GT(completed_rehashes, 20);
   EXPECT_GT(compared, 20);
-  for (std::size_t i = 2; i <= world.position().value(); ++i) {
-    ASSERT_TRUE(twin.machine().apply(Position(i), world.log()[i - 1].stamp, world.log()[i - 1].command));
+  for (std::size_t i = 2; i <= harness.position().value(); ++i) {
+    ASSERT_TRUE(
+        twin.machine().apply(Position(i), harness.log()[i - 1].timestamp, harness.log()[i - 1].command));
   }
-  ASSERT_TRUE(world.machine().hash().has_value());
-  EXPECT_EQ(world.machine().hash(), twin.machine().hash());
+  ASSERT_TRUE(harness.machine().hash().has_value());
+  EXPECT_EQ(harness.machine().hash(), twin.machine().hash());
 }
 
 TEST(StateHash, IncrementalHashMatchesTheRowsDespiteRollbacks) {
   for (const std::uint64_t seed : {1U, 2U, 3U}) {
-    live_and_recount(seed);
+    rehash_during_random_workload(seed);
   }
 }
 
 TEST(StateHash, SurvivesARestartAndChangesWithEachEntry) {
-  World world;
-  fill(world);
-  const auto before = world.machine().hash();
+  ChatHarness harness;
+  fill(harness);
+  const auto before = harness.machine().hash();
   ASSERT_TRUE(before.has_value());
-  world.crash_and_open();
-  EXPECT_EQ(world.machine().hash(), before);
-  ASSERT_TRUE(world.machine().apply_nothing(world.position().next()).has_value());
-  EXPECT_NE(world.machine().hash(), before);
+  harness.crash_and_reopen();
+  EXPECT_EQ(harness.machine().hash(), before);
+  ASSERT_TRUE(harness.machine().apply_no_op(harness.position().next()).has_value());
+  EXPECT_NE(harness.machine().hash(), before);
 }
 
 // Nodes of different releases compare their hashes. If this value has to change, increase kStateHashVersion.
 TEST(StateHash, MatchesTheValueOfEarlierReleases) {
-  World world;
-  fill(world);
-  EXPECT_EQ(world.machine().hash(), (StateHash{.version = 1, .value = 0xfb93ca1ad75da5cb}));
+  ChatHarness harness;
+  fill(harness);
+  EXPECT_EQ(harness.machine().hash(), (StateHash{.version = 1, .value = 0xfb93ca1ad75da5cb}));
 }
 
 TEST(StateHash, StaysValidAfterReassignmentToAnotherCluster) {
-  World world;
-  fill(world);
+  ChatHarness harness;
+  fill(harness);
   const base::ClusterId another{{9}};
-  const Position further(1ULL << 33U);
-  ASSERT_TRUE(world.machine().go_on_as(another, further));
-  ASSERT_TRUE(world.machine().commit());
-  EXPECT_EQ(world.machine().recount_some(kAllRows), Recount::agrees);
-  EXPECT_EQ(world.machine().applied(), further);
-  EXPECT_EQ(world.machine().cluster_id(), another);
+  const Position later_position(1ULL << 33U);
+  ASSERT_TRUE(harness.machine().reassign_to_cluster(another, later_position));
+  ASSERT_TRUE(harness.machine().commit());
+  EXPECT_EQ(harness.machine().rehash_some(kAllRows), RehashStatus::agrees);
+  EXPECT_EQ(harness.machine().applied(), later_position);
+  EXPECT_EQ(harness.machine().cluster_id(), another);
 }
 
 TEST(StateHash, RehashDetectsAChangeInAnyTable) {
@@ -135,139 +136,142 @@ TEST(StateHash, RehashDetectsAChangeInAnyTable) {
            "UPDATE node SET http_address = 'elsewhere'",
        }) {
     SCOPED_TRACE(sql);
-    World world;
-    fill(world);
-    ASSERT_EQ(world.machine().recount_some(kAllRows), Recount::agrees);
-    run_sql(world.path(), sql);
-    EXPECT_EQ(world.machine().recount_some(kAllRows), Recount::differs);
-    world.crash_and_open();
-    EXPECT_EQ(world.machine().recount_some(kAllRows), Recount::differs) << "the next day, too";
+    ChatHarness harness;
+    fill(harness);
+    ASSERT_EQ(harness.machine().rehash_some(kAllRows), RehashStatus::agrees);
+    run_sql(harness.path(), sql);
+    EXPECT_EQ(harness.machine().rehash_some(kAllRows), RehashStatus::differs);
+    harness.crash_and_reopen();
+    EXPECT_EQ(harness.machine().rehash_some(kAllRows), RehashStatus::differs) << "the next day, too";
   }
 }
 
 // Runs `sql` to simulate a release without state hashes, which advances the applied position but not the
 // hash. The hash must then be recomputed in steps while further entries are applied.
-void count_after_an_older_program(const std::string& what_it_did) {
-  World world;
-  World twin;
-  Script script(twin, 5);
+void rehash_after_older_release(const std::string& sql) {
+  ChatHarness harness;
+  ChatHarness twin;
+  RandomWorkload workload(twin, 5);
   for (int i = 0; i < 400; ++i) {
-    script.step();
+    workload.step();
   }
   const auto run_until = [&](std::uint64_t end) {
-    for (std::uint64_t i = world.machine().applied().value() + 1; i <= end; ++i) {
-      ASSERT_TRUE(
-          world.machine().apply(Position(i), twin.log()[i - 1].stamp, twin.log()[i - 1].command).has_value());
+    for (std::uint64_t i = harness.machine().applied().value() + 1; i <= end; ++i) {
+      ASSERT_TRUE(harness.machine()
+                      .apply(Position(i), twin.log()[i - 1].timestamp, twin.log()[i - 1].command)
+                      .has_value());
     }
-    ASSERT_TRUE(world.machine().commit().has_value());
+    ASSERT_TRUE(harness.machine().commit().has_value());
   };
   run_until(200);
-  run_sql(world.path(), what_it_did);
-  world.crash_and_open();
-  EXPECT_EQ(world.machine().hash(), std::nullopt);
+  run_sql(harness.path(), sql);
+  harness.crash_and_reopen();
+  EXPECT_EQ(harness.machine().hash(), std::nullopt);
   std::uint64_t end = 200;
-  while (!world.machine().hash()) {
-    ASSERT_NE(world.machine().recount_some(7), Recount::differs);
+  while (!harness.machine().hash()) {
+    ASSERT_NE(harness.machine().rehash_some(7), RehashStatus::differs);
     run_until(++end);
   }
   EXPECT_GT(end, 210U) << "in steps, while entries go on being applied";
   ASSERT_LT(end, twin.position().value());
   run_until(twin.position().value());
-  EXPECT_EQ(world.machine().hash(), twin.machine().hash());
-  EXPECT_EQ(world.machine().recount_some(kAllRows), Recount::agrees);
+  EXPECT_EQ(harness.machine().hash(), twin.machine().hash());
+  EXPECT_EQ(harness.machine().rehash_some(kAllRows), RehashStatus::agrees);
 }
 
 TEST(StateHash, IsComputedForAStateFromAnOlderRelease) {
-  count_after_an_older_program(
+  rehash_after_older_release(
       "ALTER TABLE state DROP COLUMN hash; ALTER TABLE state DROP COLUMN hash_version;"
       "ALTER TABLE state DROP COLUMN hash_position");
 }
 
 TEST(StateHash, IsRecomputedAfterAnOlderReleaseWroteTheState) {
-  count_after_an_older_program("UPDATE state SET hash = 1, hash_position = applied - 1");
+  rehash_after_older_release("UPDATE state SET hash = 1, hash_position = applied - 1");
 }
 
-std::vector<CountedState> count_all(World& world) {
-  EXPECT_TRUE(world.machine().wants_recount());
-  EXPECT_TRUE(world.machine().recount_some(kAllRows).has_value());
-  EXPECT_FALSE(world.machine().wants_recount());
-  return world.machine().take_counted();
+std::vector<RecomputedHash> finish_rehash(ChatHarness& harness) {
+  EXPECT_TRUE(harness.machine().needs_rehash());
+  EXPECT_TRUE(harness.machine().rehash_some(kAllRows).has_value());
+  EXPECT_FALSE(harness.machine().needs_rehash());
+  return harness.machine().take_recomputed_hashes();
 }
 
 // Each hash refers to the position of its CompareStates entry, even if more entries are applied before the
 // rehash completes.
 TEST(StateHash, EachCompareStatesYieldsAHashAfterTheRehash) {
-  World world;
-  fill(world);
-  EXPECT_FALSE(world.machine().wants_recount());
-  (void)world.apply(CompareStates{});
-  const CountedState first{
-      .position = world.position(), .kept = *world.machine().hash(), .counted = *world.machine().hash()};
-  ASSERT_EQ(world.machine().recount_some(3), Recount::under_way);
-  EXPECT_TRUE(world.machine().take_counted().empty());
-  const User zoe = world.create("zoe");
-  (void)world.apply(CompareStates{});
-  const CountedState second{
-      .position = world.position(), .kept = *world.machine().hash(), .counted = *world.machine().hash()};
-  (void)world.send(zoe, zoe);
-  EXPECT_EQ(count_all(world), (std::vector{first, second}));
-  EXPECT_TRUE(world.machine().take_counted().empty());
+  ChatHarness harness;
+  fill(harness);
+  EXPECT_FALSE(harness.machine().needs_rehash());
+  (void)harness.apply(CompareStates{});
+  const RecomputedHash first{.position = harness.position(),
+                             .incremental = *harness.machine().hash(),
+                             .recomputed = *harness.machine().hash()};
+  ASSERT_EQ(harness.machine().rehash_some(3), RehashStatus::in_progress);
+  EXPECT_TRUE(harness.machine().take_recomputed_hashes().empty());
+  const User zoe = harness.create_account("zoe");
+  (void)harness.apply(CompareStates{});
+  const RecomputedHash second{.position = harness.position(),
+                              .incremental = *harness.machine().hash(),
+                              .recomputed = *harness.machine().hash()};
+  (void)harness.send(zoe, zoe);
+  EXPECT_EQ(finish_rehash(harness), (std::vector{first, second}));
+  EXPECT_TRUE(harness.machine().take_recomputed_hashes().empty());
 }
 
 TEST(StateHash, CompareStatesYieldsBothIncrementalAndRecomputedHash) {
-  World world;
-  World twin;
-  fill(world);
+  ChatHarness harness;
+  ChatHarness twin;
+  fill(harness);
   fill(twin);
-  run_sql(world.path(), "UPDATE message SET body = 'Hello' WHERE id = 5");
-  for (World* const one : {&world, &twin}) {
-    (void)one->apply(CompareStates{});
-    (void)one->create("zoe");
+  run_sql(harness.path(), "UPDATE message SET body = 'Hello' WHERE id = 5");
+  for (ChatHarness* const target : {&harness, &twin}) {
+    (void)target->apply(CompareStates{});
+    (void)target->create_account("zoe");
   }
-  const auto changed = count_all(world);
-  const auto whole = count_all(twin);
+  const auto changed = finish_rehash(harness);
+  const auto intact = finish_rehash(twin);
   ASSERT_EQ(changed.size(), 1U);
-  ASSERT_EQ(whole.size(), 1U);
-  EXPECT_EQ(changed[0].kept, whole[0].kept);
-  EXPECT_NE(changed[0].counted, whole[0].counted);
-  EXPECT_EQ(whole[0].kept, whole[0].counted);
+  ASSERT_EQ(intact.size(), 1U);
+  EXPECT_EQ(changed[0].incremental, intact[0].incremental);
+  EXPECT_NE(changed[0].recomputed, intact[0].recomputed);
+  EXPECT_EQ(intact[0].incremental, intact[0].recomputed);
 }
 
 TEST(StateHash, CompareStatesWorksOnAStateFromAnOlderRelease) {
-  World world;
-  World twin;
-  fill(world);
+  ChatHarness harness;
+  ChatHarness twin;
+  fill(harness);
   fill(twin);
-  run_sql(world.path(), "UPDATE state SET hash = 1, hash_position = applied - 1");
-  world.crash_and_open();
-  for (World* const one : {&world, &twin}) {
-    (void)one->apply(CompareStates{});
-    (void)one->create("zoe");
+  run_sql(harness.path(), "UPDATE state SET hash = 1, hash_position = applied - 1");
+  harness.crash_and_reopen();
+  for (ChatHarness* const target : {&harness, &twin}) {
+    (void)target->apply(CompareStates{});
+    (void)target->create_account("zoe");
   }
-  EXPECT_EQ(count_all(world), count_all(twin));
-  EXPECT_EQ(world.machine().hash(), twin.machine().hash());
+  EXPECT_EQ(finish_rehash(harness), finish_rehash(twin));
+  EXPECT_EQ(harness.machine().hash(), twin.machine().hash());
 }
 
 TEST(StateHash, StateMarkedAsDivergedCannotBeOpened) {
-  World world;
-  fill(world);
-  ASSERT_TRUE(world.machine().give_up().has_value());
-  const auto opened = StateMachine::open(world.options());
+  ChatHarness harness;
+  fill(harness);
+  ASSERT_TRUE(harness.machine().mark_diverged().has_value());
+  const auto opened = StateMachine::open(harness.options());
   ASSERT_FALSE(opened.has_value());
-  EXPECT_TRUE(opened.error().is_given_up) << opened.error().what;
-  EXPECT_FALSE(Reader::open(world.options()).has_value());
+  EXPECT_TRUE(opened.error().is_diverged) << opened.error().what;
+  EXPECT_FALSE(Reader::open(harness.options()).has_value());
 }
 
 TEST(StateHash, IsIncludedInACopyAndRevealsChangesToIt) {
-  World world;
-  fill(world);
-  const std::string path = world.path() + ".copy";
-  ASSERT_TRUE(world.machine().begin_copy(path).has_value());
-  ASSERT_TRUE(world.machine().copy_some(kAllRows).has_value());
+  ChatHarness harness;
+  fill(harness);
+  const std::string path = harness.path() + ".copy";
+  ASSERT_TRUE(harness.machine().begin_copy(path).has_value());
+  ASSERT_TRUE(harness.machine().copy_some(kAllRows).has_value());
   const auto found = inspect_state({.path = path});
   ASSERT_TRUE(found.has_value()) << found.error().what;
-  EXPECT_EQ(found->hash, world.machine().hash());
-  EXPECT_EQ((*StateMachine::open({.path = path}))->hash(), world.machine().hash());
+  EXPECT_EQ(found->hash, harness.machine().hash());
+  EXPECT_EQ((*StateMachine::open({.path = path}))->hash(), harness.machine().hash());
   run_sql(path, "UPDATE message SET body = 'Hello' WHERE id = 5; PRAGMA wal_checkpoint(TRUNCATE)");
   const auto damaged = inspect_state({.path = path});
   ASSERT_FALSE(damaged.has_value());

@@ -15,22 +15,22 @@
 namespace parley::chat {
 namespace {
 
+using testing::ChatHarness;
 using testing::User;
-using testing::World;
 
 // Provides a complete copy of a state. The name of its folder contains characters that are special in a URI.
 class StateInspection : public ::testing::Test {
  protected:
   StateInspection() {
     std::filesystem::create_directory(folder_);
-    const User ada = world_.create("ada");
+    const User ada = harness_.create_account("ada");
     for (int i = 0; i < 400; ++i) {
-      (void)world_.send(ada, ada, "message " + std::to_string(i));
+      (void)harness_.send(ada, ada, "message " + std::to_string(i));
     }
-    EXPECT_TRUE(world_.machine().commit().has_value());
-    EXPECT_TRUE(world_.machine().begin_copy(path_).has_value());
-    EXPECT_EQ(world_.machine().copy_some(1'000'000),
-              StateResult<std::optional<Position>>(world_.machine().applied()));
+    EXPECT_TRUE(harness_.machine().commit().has_value());
+    EXPECT_TRUE(harness_.machine().begin_copy(path_).has_value());
+    EXPECT_EQ(harness_.machine().copy_some(1'000'000),
+              StateResult<std::optional<Position>>(harness_.machine().applied()));
   }
   [[nodiscard]] std::string bytes() const {
     std::ifstream in(path_, std::ios::binary);
@@ -42,8 +42,8 @@ class StateInspection : public ::testing::Test {
     file << bytes;
   }
 
-  World world_;
-  std::string folder_ = std::filesystem::path(world_.path()).parent_path() / "a%41?b#c d";
+  ChatHarness harness_;
+  std::string folder_ = std::filesystem::path(harness_.path()).parent_path() / "a%41?b#c d";
   std::string path_ = folder_ + "/copy.db";
 };
 
@@ -51,31 +51,31 @@ TEST_F(StateInspection, ReturnsPositionAndClusterIdWithoutChangingTheFile) {
   const std::string before = bytes();
   const auto found = inspect_state({.path = path_});
   ASSERT_TRUE(found.has_value()) << found.error().what;
-  EXPECT_EQ(found->applied, world_.position());
-  EXPECT_EQ(found->cluster_id, *world_.machine().cluster_id());
+  EXPECT_EQ(found->applied, harness_.position());
+  EXPECT_EQ(found->cluster_id, *harness_.machine().cluster_id());
   EXPECT_EQ(bytes(), before);
   EXPECT_EQ(std::distance(std::filesystem::directory_iterator(folder_), {}), 1) << "nothing beside it";
 }
 
 TEST_F(StateInspection, StopsWhenAStopIsRequested) {
-  std::stop_source ending;
-  ending.request_stop();
-  EXPECT_FALSE(inspect_state({.path = path_}, ending.get_token()).has_value());
+  std::stop_source stop_source;
+  stop_source.request_stop();
+  EXPECT_FALSE(inspect_state({.path = path_}, stop_source.get_token()).has_value());
 }
 
 TEST_F(StateInspection, FindsDamageInAnyPage) {
-  const std::string good = bytes();
+  const std::string original = bytes();
   constexpr std::size_t kPage = 4'096;
-  ASSERT_GT(good.size(), 20 * kPage);
-  for (std::size_t page = 0; page < good.size() / kPage; ++page) {
+  ASSERT_GT(original.size(), 20 * kPage);
+  for (std::size_t page = 0; page < original.size() / kPage; ++page) {
     write(page * kPage, std::string(64, '\x7f'));
     const auto found = inspect_state({.path = path_});
     ASSERT_FALSE(found.has_value()) << "page " << page;
     EXPECT_TRUE(found.error().is_damaged) << found.error().what;
-    write(page * kPage, good.substr(page * kPage, kPage));
+    write(page * kPage, original.substr(page * kPage, kPage));
   }
   EXPECT_TRUE(inspect_state({.path = path_}).has_value());
-  std::filesystem::resize_file(path_, good.size() - kPage);
+  std::filesystem::resize_file(path_, original.size() - kPage);
   EXPECT_FALSE(inspect_state({.path = path_}).has_value()) << "cut off";
 }
 
@@ -85,7 +85,7 @@ TEST_F(StateInspection, RejectsMissingForeignOpenAndNewerFiles) {
   SQLite::Database(path_ + ".other", SQLite::OPEN_READWRITE | SQLite::OPEN_CREATE)
       .exec("CREATE TABLE t (x); PRAGMA user_version = 1");
   EXPECT_TRUE(inspect_state({.path = path_ + ".other"}).error().is_damaged);
-  EXPECT_FALSE(inspect_state(world_.options()).has_value()) << "in use: what its WAL has would be missed";
+  EXPECT_FALSE(inspect_state(harness_.options()).has_value()) << "in use: what its WAL has would be missed";
   write(60, std::string("\0\0\0\x63", 4));  // Sets user_version in SQLite's file header to 99.
   EXPECT_TRUE(inspect_state({.path = path_}).error().is_newer_format);
 }

@@ -11,58 +11,58 @@
 namespace parley::chat::testing {
 
 // Traces every connection that is opened during its lifetime, but records only between start() and stop().
-class StatementListener {
+class StatementTracer {
  public:
-  StatementListener() { connections_of(this); }
-  StatementListener(const StatementListener&) = delete;
-  StatementListener& operator=(const StatementListener&) = delete;
-  ~StatementListener() {
+  StatementTracer() { install(this); }
+  StatementTracer(const StatementTracer&) = delete;
+  StatementTracer& operator=(const StatementTracer&) = delete;
+  ~StatementTracer() {
     sqlite3_reset_auto_extension();
-    connections_of(nullptr);
+    install(nullptr);
   }
   void start() {
     statements.clear();
     steps = 0;
-    scanned = 0;
-    listening_ = true;
+    scanned_rows = 0;
+    is_recording_ = true;
   }
-  void stop() { listening_ = false; }
+  void stop() { is_recording_ = false; }
 
   std::vector<std::string> statements;  // The SQL text of each statement, in execution order.
   std::int64_t steps = 0;               // Instructions executed by SQLite's virtual machine.
-  std::int64_t scanned = 0;             // Rows visited by full table scans.
+  std::int64_t scanned_rows = 0;        // Rows visited by full table scans.
 
  private:
   // The tracer has to be global, because sqlite3_auto_extension() passes no user data to its callback.
-  static StatementListener*& current() {
-    static StatementListener* listener = nullptr;
-    return listener;
+  static StatementTracer*& current() {
+    static StatementTracer* tracer = nullptr;
+    return tracer;
   }
-  static void connections_of(StatementListener* listener) {
-    current() = listener;
-    if (listener != nullptr) {
-      sqlite3_auto_extension(reinterpret_cast<void (*)()>(&opened));
+  static void install(StatementTracer* tracer) {
+    current() = tracer;
+    if (tracer != nullptr) {
+      sqlite3_auto_extension(reinterpret_cast<void (*)()>(&on_connection_opened));
     }
   }
-  static int opened(sqlite3* db, const char**, const void*) {
-    return sqlite3_trace_v2(db, SQLITE_TRACE_STMT | SQLITE_TRACE_PROFILE, &traced, current());
+  static int on_connection_opened(sqlite3* db, const char**, const void*) {
+    return sqlite3_trace_v2(db, SQLITE_TRACE_STMT | SQLITE_TRACE_PROFILE, &on_trace, current());
   }
-  static int traced(unsigned kind, void* self, void* statement, void* text) {
-    auto& listener = *static_cast<StatementListener*>(self);
+  static int on_trace(unsigned kind, void* self, void* statement, void* text) {
+    auto& tracer = *static_cast<StatementTracer*>(self);
     auto* const run = static_cast<sqlite3_stmt*>(statement);
-    if (!listener.listening_) {
+    if (!tracer.is_recording_) {
       sqlite3_stmt_status(run, SQLITE_STMTSTATUS_VM_STEP, 1);
       sqlite3_stmt_status(run, SQLITE_STMTSTATUS_FULLSCAN_STEP, 1);
     } else if (kind == SQLITE_TRACE_STMT) {
-      listener.statements.emplace_back(static_cast<const char*>(text));
+      tracer.statements.emplace_back(static_cast<const char*>(text));
     } else {
-      listener.steps += sqlite3_stmt_status(run, SQLITE_STMTSTATUS_VM_STEP, 1);
-      listener.scanned += sqlite3_stmt_status(run, SQLITE_STMTSTATUS_FULLSCAN_STEP, 1);
+      tracer.steps += sqlite3_stmt_status(run, SQLITE_STMTSTATUS_VM_STEP, 1);
+      tracer.scanned_rows += sqlite3_stmt_status(run, SQLITE_STMTSTATUS_FULLSCAN_STEP, 1);
     }
     return 0;
   }
 
-  bool listening_ = false;
+  bool is_recording_ = false;
 };
 
 }  // namespace parley::chat::testing

@@ -15,27 +15,28 @@ namespace parley::chat {
 namespace {
 
 TEST(UnreadCounter, CountsRecentMessagesOfOthersRegardlessOfEarlierQueries) {
-  testing::World world;
-  const std::vector<testing::User> users = {world.create("ann"), world.create("bob"), world.create("eve")};
+  testing::ChatHarness harness;
+  const std::vector<testing::User> users = {harness.create_account("ann"), harness.create_account("bob"),
+                                            harness.create_account("eve")};
   std::mt19937_64 random(1);
   for (int round = 0; round < 4; ++round) {
     const std::string name = std::to_string(round);
-    const RoomId room(world.act<CreateRoom>(users[0], FoldedName{name, name}).position.value());
-    world.act<ChangeMembers>(users[0], room, MemberChange::add, std::vector{users[1].id, users[2].id});
+    const RoomId room(harness.apply_as<CreateRoom>(users[0], NormalizedName{name, name}).position.value());
+    harness.apply_as<ChangeMembers>(users[0], room, MemberChange::add, std::vector{users[1].id, users[2].id});
     std::vector<std::pair<MessageId, AccountId>> sent;
     for (const int burst : {300, 0, 1, 0, 600, 0, 150, 0, round == 0 ? 1'100 : 5, 0, 0}) {
       for (int i = 0; i < burst; ++i) {
         const testing::User& sender = users[random() % users.size()];
-        sent.emplace_back(world.say(sender, room, "hello").message.id, sender.id);
+        sent.emplace_back(harness.send_to_room(sender, room, "hello").message.id, sender.id);
       }
       const testing::User& user = users[random() % users.size()];
       if (user.id != users[0].id) {  // The first user never marks messages as read.
-        world.act<SetSeat>(user, room, sent[random() % sent.size()].first);
+        harness.apply_as<SetMemberState>(user, room, sent[random() % sent.size()].first);
       }
-      const RoomView view = world.read().room(user.id, room, {}).value();
+      const RoomView view = harness.read().room(user.id, room, {}).value();
       const auto counted = static_cast<std::ptrdiff_t>(std::min(sent.size(), base::kMaxUnreadCounted));
       const auto expected = std::count_if(sent.end() - counted, sent.end(), [&](const auto& message) {
-        return message.first > view.seat->read_up_to && message.second != user.id;
+        return message.first > view.membership->read_up_to && message.second != user.id;
       });
       ASSERT_EQ(view.unread_count, expected) << "round " << round << ", " << sent.size() << " messages";
     }
@@ -44,22 +45,22 @@ TEST(UnreadCounter, CountsRecentMessagesOfOthersRegardlessOfEarlierQueries) {
 
 TEST(UnreadCounter, ListingRoomsReadsEachUnreadMessageOnlyOnce) {
   const auto steps_of_listing = [](int unread) {
-    testing::StatementListener listener;
-    testing::World world;
-    const testing::User ann = world.create("ann");
-    const testing::User bob = world.create("bob");
-    const RoomId room(world.act<CreateRoom>(ann, FoldedName{"a", "a"}).position.value());
-    world.act<JoinOrLeave>(bob, room, true);
+    testing::StatementTracer tracer;
+    testing::ChatHarness harness;
+    const testing::User ann = harness.create_account("ann");
+    const testing::User bob = harness.create_account("bob");
+    const RoomId room(harness.apply_as<CreateRoom>(ann, NormalizedName{"a", "a"}).position.value());
+    harness.apply_as<JoinOrLeave>(bob, room, true);
     for (int i = 1; i < unread; ++i) {
-      world.say(ann, room, "hello");
+      harness.send_to_room(ann, room, "hello");
     }
-    EXPECT_TRUE(world.read().rooms(ann.id, true, {}));
-    world.say(ann, room, "one more");
-    Reader& reader = world.read();
-    listener.start();
+    EXPECT_TRUE(harness.read().rooms(ann.id, true, {}));
+    harness.send_to_room(ann, room, "one more");
+    Reader& reader = harness.read();
+    tracer.start();
     EXPECT_EQ(reader.rooms(bob.id, true, {}).value().items.at(0).unread_count, unread);
-    listener.stop();
-    return listener.steps;
+    tracer.stop();
+    return tracer.steps;
   };
   EXPECT_EQ(steps_of_listing(1'000), steps_of_listing(10));
 }

@@ -170,25 +170,29 @@ SessionHash some_session() {
   return session;
 }
 
-std::vector<Command> one_of_each() {
+std::vector<Command> sample_commands() {
   const RequestKey key = some_key();
-  const Authority who{.account = AccountId(5), .session = some_session()};
+  const Principal principal{.account = AccountId(5), .session = some_session()};
   const Origin from{"2001:db8::1", "2001:db8::", "curl"};
   return {
       CreateAccount{.request = key, .name = "ada", .password_hash = "h", .session = some_session()},
-      LogIn{
-          .request = key, .account = AccountId(5), .checked = PasswordVersion(2), .session = some_session()},
-      LogOut{.request = key, .authority = who},
-      ChangePassword{
-          .request = key, .authority = who, .checked = PasswordVersion(1), .new_password_hash = "n"},
-      DeleteAccount{.request = key, .authority = who, .checked = PasswordVersion(3)},
+      LogIn{.request = key,
+            .account = AccountId(5),
+            .checked_version = PasswordVersion(2),
+            .session = some_session()},
+      LogOut{.request = key, .principal = principal},
+      ChangePassword{.request = key,
+                     .principal = principal,
+                     .checked_version = PasswordVersion(1),
+                     .new_password_hash = "n"},
+      DeleteAccount{.request = key, .principal = principal, .checked_version = PasswordVersion(3)},
       SendMessage{.request = key,
-                  .authority = who,
+                  .principal = principal,
                   .recipient = "bob",
                   .recipient_id = AccountId(9),
                   .body = "\xc3\xa4"},
-      MarkRead{.request = key, .authority = who, .message_ids = {MessageId(3), MessageId(1)}},
-      DeleteMessages{.request = key, .authority = who, .message_ids = {MessageId(3)}},
+      MarkRead{.request = key, .principal = principal, .message_ids = {MessageId(3), MessageId(1)}},
+      DeleteMessages{.request = key, .principal = principal, .message_ids = {MessageId(3)}},
       Sweep{},
       Tick{},
       AnnounceNode{.node = base::NodeId(1),
@@ -196,39 +200,39 @@ std::vector<Command> one_of_each() {
                    .peer_address = "a",
                    .client_address = "b",
                    .http_address = "c"},
-      RenewSession{.authority = who},
+      RenewSession{.principal = principal},
       CompareStates{},
-      WrongPassword{key, {}, from, NameKey(7), AccountId(5)},
-      ResetPassword{key, from, hash_of_code("a"), "n"},
-      EndSessions{key, who, from, Whom{"bob", AccountId(9)}, SessionId(0)},
+      WrongPassword{key, {}, from, LoginNameKey(7), AccountId(5)},
+      ResetPassword{key, from, hash_link_code("a"), "n"},
+      EndSessions{key, principal, from, AccountRef{"bob", AccountId(9)}, SessionId(0)},
       SetRegistration{key, {}, from, Registration::closed},
-      MakeLink{key, who, from, hash_of_code("b"), Whom{"bob"}, 2, 3},
-      RevokeLink{key, who, from, LinkId(8)},
-      SetStanding{key, who, from, {"bob", AccountId(9)}, Standing::disabled},
-      CreateRoom{key, who, {"Küche", "küche"}, "topic", true, false},
-      UpdateRoom{key, who, RoomId(4), {}, "", false, true},
-      JoinOrLeave{key, who, RoomId(4), true},
-      ChangeMembers{key, who, RoomId(4), MemberChange::remove, {AccountId(9), AccountId(2)}},
-      SetSeat{key, who, RoomId(4), MessageId(), true},
-      ChangeMessage{key, who, MessageId(3), MessageChange::react, "👍"},
-      SetProfile{key, who, FoldedName{}, "about"},
-      SendMessage{key, who, {}, {}, "body", RoomId(4), MessageId(3)},
-      CreateFile{key, who, {"a.png", "image/png", 9, 8, 7, 6}},
-      NoteChunk{who, FileId(6), ChunkNumber(2), 9, {{1, 2}}, true},
-      DeleteFile{key, who, FileId(6)},
-      SetPicture{key, who, RoomId(4), FileId(6)},
+      MakeLink{key, principal, from, hash_link_code("b"), AccountRef{"bob"}, 2, 3},
+      RevokeLink{key, principal, from, LinkId(8)},
+      SetStanding{key, principal, from, {"bob", AccountId(9)}, Standing::disabled},
+      CreateRoom{key, principal, {"Küche", "küche"}, "topic", true, false},
+      UpdateRoom{key, principal, RoomId(4), {}, "", false, true},
+      JoinOrLeave{key, principal, RoomId(4), true},
+      ChangeMembers{key, principal, RoomId(4), MemberChange::remove, {AccountId(9), AccountId(2)}},
+      SetMemberState{key, principal, RoomId(4), MessageId(), true},
+      ChangeMessage{key, principal, MessageId(3), MessageChange::react, "👍"},
+      SetProfile{key, principal, NormalizedName{}, "about"},
+      SendMessage{key, principal, {}, {}, "body", RoomId(4), MessageId(3)},
+      CreateFile{key, principal, {"a.png", "image/png", 9, 8, 7, 6}},
+      NoteChunk{principal, FileId(6), ChunkNumber(2), 9, {{1, 2}}, true},
+      DeleteFile{key, principal, FileId(6)},
+      SetPicture{key, principal, RoomId(4), FileId(6)},
       SetFileLimits{key, {}, from, 0, {}, 7},
-      SendMessage{key, who, "bob", {}, "", {}, {}, {FileId(7), FileId(6)}},
-      LogOut{key, who, Origin{.format = StateFormat::files}},
+      SendMessage{key, principal, "bob", {}, "", {}, {}, {FileId(7), FileId(6)}},
+      LogOut{key, principal, Origin{.format = StateFormat::files}},
       RaiseFormat{StateFormat::fourth},
-      DeleteAccountFiles{key, who, from, {"bob", AccountId(9)}, FileId(6), false},
+      DeleteAccountFiles{key, principal, from, {"bob", AccountId(9)}, FileId(6), false},
       DeleteAccountFiles{key, {}, from, {"bob"}, {}, true},
-      LogOut{key, who, Origin{.format = StateFormat::fourth}},
+      LogOut{key, principal, Origin{.format = StateFormat::fourth}},
   };
 }
 
 TEST(Codec, RoundTripsEveryCommand) {
-  for (const Command& command : one_of_each()) {
+  for (const Command& command : sample_commands()) {
     const auto decoded = decode_command(encode(command));
     ASSERT_TRUE(decoded.has_value()) << decoded.error();
     EXPECT_EQ(*decoded, command) << command.index();
@@ -238,8 +242,8 @@ TEST(Codec, RoundTripsEveryCommand) {
 // Two swapped fields would still pass the round-trip test, but would change the meaning of existing logs.
 TEST(Codec, EncodingsAndDigestsNeverChange) {
   std::map<StateFormat, std::string> bytes;  // Formats 1 and 2 share one checksum.
-  for (const Command& command : one_of_each()) {
-    bytes[std::max(format_of(command), StateFormat::teams)] +=
+  for (const Command& command : sample_commands()) {
+    bytes[std::max(required_format(command), StateFormat::teams)] +=
         encode(command) + std::to_string(content_digest(command));
   }
   EXPECT_EQ(base::crc32c(bytes[StateFormat::teams]), 1418005679U);
@@ -249,7 +253,7 @@ TEST(Codec, EncodingsAndDigestsNeverChange) {
 
 TEST(Codec, RejectsUnknownFieldsAndInvalidBytes) {
   internal::v1::Command command;
-  ASSERT_TRUE(command.ParseFromString(encode(one_of_each()[5])));
+  ASSERT_TRUE(command.ParseFromString(encode(sample_commands()[5])));
   auto* inner = command.mutable_send_message();
   inner->GetReflection()->MutableUnknownFields(inner)->AddVarint(99, 1);
   EXPECT_FALSE(decode_command(command.SerializeAsString()).has_value()) << "a field of a newer format";
@@ -258,32 +262,32 @@ TEST(Codec, RejectsUnknownFieldsAndInvalidBytes) {
 }
 
 TEST(Codec, RejectsMalformedCommands) {
-  const auto wrong = [](const Command& command) { return !well_formed(command).has_value(); };
-  auto send = std::get<SendMessage>(one_of_each()[5]);
+  const auto wrong = [](const Command& command) { return !check_well_formed(command).has_value(); };
+  auto send = std::get<SendMessage>(sample_commands()[5]);
   send.body = "\xff";
   EXPECT_TRUE(wrong(send));
   send.body = std::string(base::kMaxBodyBytes + 1, 'x');
   EXPECT_TRUE(wrong(send));
-  auto mark = std::get<MarkRead>(one_of_each()[6]);
+  auto mark = std::get<MarkRead>(sample_commands()[6]);
   mark.message_ids = {MessageId(1), MessageId(2), MessageId(1)};
   EXPECT_TRUE(wrong(mark));
   mark.message_ids.clear();
   EXPECT_TRUE(wrong(mark));
-  auto create = std::get<CreateAccount>(one_of_each()[0]);
+  auto create = std::get<CreateAccount>(sample_commands()[0]);
   create.name = "Ada";
   EXPECT_TRUE(wrong(create));
-  auto log_out = std::get<LogOut>(one_of_each()[2]);
+  auto log_out = std::get<LogOut>(sample_commands()[2]);
   log_out.request.id = {};
   EXPECT_TRUE(wrong(log_out));
   EXPECT_DEATH((void)encode(log_out), "request id");
-  EXPECT_TRUE(wrong(RenewSession{.authority = {.account = AccountId(5), .session = {}}}));
+  EXPECT_TRUE(wrong(RenewSession{.principal = {.account = AccountId(5), .session = {}}}));
 }
 
 // Corrupted input must either be rejected, or decode to a well-formed command that survives a round trip.
 TEST(Codec, MutatedBytesAreRejectedOrRoundTrip) {
   std::mt19937_64 random(11);
   std::size_t decoded = 0;
-  for (const Command& command : one_of_each()) {
+  for (const Command& command : sample_commands()) {
     const std::string good = encode(command);
     for (int round = 0; round < 2'000; ++round) {
       std::string bytes = good;
@@ -310,7 +314,7 @@ TEST(Codec, MutatedBytesAreRejectedOrRoundTrip) {
 }
 
 TEST(Digests, DependOnlyOnTheRequestContent) {
-  auto commands = one_of_each();
+  auto commands = sample_commands();
   std::vector<std::uint64_t> digests;
   for (const Command& command : commands) {
     digests.push_back(content_digest(command));
@@ -318,13 +322,13 @@ TEST(Digests, DependOnlyOnTheRequestContent) {
   }
   auto send = std::get<SendMessage>(commands[5]);
   send.request.id.bytes.fill(9);
-  send.authority = {.account = AccountId(77), .session = {}};
+  send.principal = {.account = AccountId(77), .session = {}};
   EXPECT_EQ(content_digest(send), digests[5]) << "neither id nor who asks";
   send.recipient_id = {};
   EXPECT_NE(content_digest(send), digests[5]);
   auto change = std::get<ChangePassword>(commands[3]);
   change.new_password_hash = "another";
-  change.checked = {};
+  change.checked_version = {};
   EXPECT_EQ(content_digest(change), digests[3]) << "without passwords";
   auto create = std::get<CreateAccount>(commands[0]);
   create.password_hash = "another";
@@ -345,8 +349,8 @@ TEST(Digests, DependOnlyOnTheRequestContent) {
 TEST(Errors, RefusalVerdictsMapToErrors) {
   for (const Verdict verdict :
        {Verdict::name_taken, Verdict::no_such_recipient, Verdict::no_such_messages, Verdict::session_ended,
-        Verdict::password_changed, Verdict::request_id_reused, Verdict::request_id_forgotten,
-        Verdict::request_id_ahead, Verdict::created_before}) {
+        Verdict::password_rejected, Verdict::request_id_reused, Verdict::request_id_forgotten,
+        Verdict::request_id_ahead, Verdict::created_by_earlier_attempt}) {
     CommandResult result;
     result.verdict = verdict;
     result.position = base::Position(8);

@@ -28,7 +28,7 @@ using ::testing::SizeIs;
 using ::testing::StartsWith;
 
 TEST(Cli, LoginSavesProfileWithOwnerOnlyPermissions) {
-  ScriptedPerson ann({});
+  LoggedInUser ann({});
   const auto file = ann.cli().config_home() / "parley" / "default.toml";
   struct stat status{};
   ASSERT_EQ(::stat(file.c_str(), &status), 0);
@@ -74,19 +74,19 @@ TEST(Cli, ClusterStatusShowsEachNodesOwnView) {
   Script second;
   second.get_status = status_of(2, v1::ROLE_FOLLOWER, 4321, {});
   const ScriptedServer follower(std::move(second));
-  Script stranger;
-  stranger.get_status = [](grpc::ServerContext&, const v1::GetStatusRequest&,
-                           v1::GetStatusResponse& response) {
+  Script foreign;
+  foreign.get_status = [](grpc::ServerContext&, const v1::GetStatusRequest&,
+                          v1::GetStatusResponse& response) {
     response.set_cluster_id("another");
     response.set_node_id(4);
     return grpc::Status::OK;
   };
-  const ScriptedServer other(std::move(stranger));
+  const ScriptedServer other(std::move(foreign));
   Script first;
   first.get_status = status_of(
       1, v1::ROLE_LEADER, 1234,
       {"127.0.0.1:1", to_string(follower.address()), to_string(dead_address()), to_string(other.address())});
-  const ScriptedPerson ann(std::move(first));
+  const LoggedInUser ann(std::move(first));
   const auto result = ann.run({"cluster", "status"});
   EXPECT_EQ(result.exit_code, 0) << result.err;
   const auto table = lines_of(result.out);
@@ -112,9 +112,9 @@ TEST(Cli, UsageErrorsNameTheProblem) {
               HasSubstr("there is no command \"inbxo\"; did you mean inbox?\nparley --help tells"));
   EXPECT_THAT(cli.run({"cluster", "stats"}).err,
               HasSubstr("there is no command \"stats\"; did you mean status?"));
-  const auto lacks = cli.run({"send", "bob"});
-  EXPECT_EQ(lacks.exit_code, 2);
-  EXPECT_EQ(lacks.err,
+  const auto missing_text = cli.run({"send", "bob"});
+  EXPECT_EQ(missing_text.exit_code, 2);
+  EXPECT_EQ(missing_text.err,
             "parley: TEXT is required; - reads it from standard input\nparley --help and parley send --help "
             "tell more\n");
 }
@@ -178,7 +178,7 @@ TEST(Cli, SuggestsLoginIfNotLoggedIn) {
 }
 
 TEST(Cli, UnreachableServerIsReportedAsUnavailable) {
-  ScriptedPerson ann({});
+  LoggedInUser ann({});
   ann.cli().set_servers(to_string(dead_address()));
   const auto result = ann.run({"send", "bob", "hi", "--timeout", "0.5"});
   EXPECT_EQ(result.exit_code, 3);
@@ -201,7 +201,7 @@ TEST(Cli, SendsWordsAndStandardInput) {
     response.mutable_message()->set_recipient(request.recipient());
     return grpc::Status::OK;
   };
-  const ScriptedPerson ann(script);
+  const LoggedInUser ann(script);
   const auto words = ann.run({"send", "bob", "see", "you", "at", "six"});
   EXPECT_EQ(words.exit_code, 0) << words.err;
   EXPECT_EQ(words.out, "sent [77] to bob\n");
@@ -221,7 +221,7 @@ TEST(Cli, UnknownOutcomeExitsWith4AndPrintsRequestId) {
     ids.push_back(request.request_id());
     return healed ? grpc::Status::OK : grpc::Status(grpc::StatusCode::UNAVAILABLE, "reply lost");
   };
-  const ScriptedPerson ann(script);
+  const LoggedInUser ann(script);
   const auto result = ann.run({"send", "bob", "hi", "--timeout", "4"});
   EXPECT_EQ(result.exit_code, 4);
   EXPECT_THAT(result.out, IsEmpty());
@@ -245,7 +245,7 @@ TEST(Cli, FailsOverToReachableServer) {
   script.send_message = [](grpc::ServerContext&, const v1::SendMessageRequest&, v1::SendMessageResponse&) {
     return grpc::Status::OK;
   };
-  ScriptedPerson ann(script);
+  LoggedInUser ann(script);
   ann.cli().set_servers(to_string(dead_address()) + "," + to_string(dead_address()) + "," +
                         ann.cli().servers());
   for (int i = 0; i < 3; ++i) {
@@ -277,7 +277,7 @@ Script with_messages(const std::string& body) {
 }
 
 TEST(Cli, ListsFetchAllPages) {
-  const ScriptedPerson ann(with_messages("hi"));
+  const LoggedInUser ann(with_messages("hi"));
   const auto all = lines_of(ann.run({"inbox"}).out);
   ASSERT_THAT(all, SizeIs(5));
   EXPECT_EQ(all[0], "[1] 1970-01-01 00:00:00 bob -> ann (unread): hi");
@@ -299,14 +299,14 @@ TEST(Cli, StaleAccountListReportsItsAge) {
     response.mutable_as_of()->set_age_ms(340);
     return grpc::Status::OK;
   };
-  const ScriptedPerson ann(script);
+  const LoggedInUser ann(script);
   const auto result = ann.run({"users", "--stale"});
   EXPECT_EQ(result.out, "bob\n");
   EXPECT_THAT(result.err, HasSubstr("340 ms old"));
 }
 
 TEST(Cli, JsonPrintsOneApiMessagePerLine) {
-  const ScriptedPerson ann(with_messages("hi"));
+  const LoggedInUser ann(with_messages("hi"));
   const auto all = lines_of(ann.run({"inbox", "--json"}).out);
   ASSERT_THAT(all, SizeIs(5));
   v1::Message message;
@@ -317,7 +317,7 @@ TEST(Cli, JsonPrintsOneApiMessagePerLine) {
 }
 
 TEST(Cli, ControlSequencesNeverReachTheTerminal) {
-  const ScriptedPerson ann(
+  const LoggedInUser ann(
       with_messages("\x1b[2J\xc2\x9b"
                     "2J\xe2\x80\xae\nforged"));
   const auto result = ann.run({"inbox", "--limit", "1"});
@@ -333,7 +333,7 @@ TEST(Cli, JsonErrorsGoToStderr) {
   script.mark_read = [](grpc::ServerContext&, const v1::MarkReadRequest&, v1::MarkReadResponse&) {
     return refused_status(grpc::StatusCode::NOT_FOUND, "no such messages", 9);
   };
-  const ScriptedPerson ann(script);
+  const LoggedInUser ann(script);
   const auto result = ann.run({"read", "12", "--json"});
   EXPECT_EQ(result.exit_code, 1);
   EXPECT_THAT(result.out, IsEmpty());
@@ -346,7 +346,7 @@ TEST(Cli, LogOutForgetsTheToken) {
   script.log_out = [](grpc::ServerContext&, const v1::LogOutRequest&, v1::LogOutResponse&) {
     return grpc::Status::OK;
   };
-  const ScriptedPerson ann(script);
+  const LoggedInUser ann(script);
   EXPECT_EQ(ann.run({"logout"}).exit_code, 0);
   EXPECT_EQ(ann.run({"logout"}).exit_code, 1);
 }
@@ -366,7 +366,7 @@ TEST(Cli, WatchPrintsEventsUntilItIsInterrupted) {
     EXPECT_TRUE(wait_until([&] { return context.IsCancelled(); }));
     return grpc::Status::CANCELLED;
   };
-  ScriptedPerson ann(script);
+  LoggedInUser ann(script);
   const auto result = ann.cli().run_until({"watch"}, "good morning", SIGINT);
   EXPECT_EQ(result.exit_code, 0) << result.err;
   EXPECT_THAT(lines_of(result.out), SizeIs(1));

@@ -17,8 +17,9 @@ using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
 TEST(CliBench, UsageErrorNamesTheBadArgument) {
-  const CliRunner nobody(to_string(dead_address()));
-  for (const auto& [arguments, why] : std::vector<std::pair<std::vector<std::string>, std::string>>{
+  const CliRunner runner(to_string(dead_address()));
+  for (const auto& [arguments, expected_error] :
+       std::vector<std::pair<std::vector<std::string>, std::string>>{
            {{"bench"}, "no command was given"},
            {{"bench", "sned"}, "did you mean send?"},
            {{"bench", "send", "--clients", "0"}, "--clients: \"0\" is not a whole number from 1 to 10000"},
@@ -28,17 +29,17 @@ TEST(CliBench, UsageErrorNamesTheBadArgument) {
            {{"bench", "send", "--stale"}, "not expected: --stale"},
            {{"bench", "mix", "--reads", "100"}, "from 1 to 99"},
            {{"bench", "watch", "--clients", "4"}, "not expected"}}) {
-    const CliResult result = nobody.run(arguments);
+    const CliResult result = runner.run(arguments);
     EXPECT_EQ(result.exit_code, 2) << result.err;
-    EXPECT_THAT(result.err, HasSubstr(why));
+    EXPECT_THAT(result.err, HasSubstr(expected_error));
     EXPECT_THAT(result.out, IsEmpty());
   }
 }
 
 TEST(CliBench, HelpWarnsAboutLoadOnTheCluster) {
-  const CliRunner nobody(to_string(dead_address()));
+  const CliRunner runner(to_string(dead_address()));
   for (const std::string kind : {"send", "read", "mix", "watch", "failover"}) {
-    const CliResult result = nobody.run({"bench", kind, "--help"});
+    const CliResult result = runner.run({"bench", kind, "--help"});
     EXPECT_EQ(result.exit_code, 0);
     EXPECT_THAT(result.out, HasSubstr("loads the cluster for real"));
     EXPECT_THAT(result.out, HasSubstr("stays reserved in the nodes' files"));
@@ -46,11 +47,11 @@ TEST(CliBench, HelpWarnsAboutLoadOnTheCluster) {
 }
 
 TEST(CliBench, ReportsUnavailableIfNoNodeResponds) {
-  const CliRunner nobody(to_string(dead_address()));
-  const CliResult result = nobody.run({"bench", "send"});
+  const CliRunner runner(to_string(dead_address()));
+  const CliResult result = runner.run({"bench", "send"});
   EXPECT_EQ(result.exit_code, 3);
   EXPECT_THAT(result.err, HasSubstr("parley: unavailable: no node answers"));
-  const CliResult in_json = nobody.run({"bench", "send", "--json"});
+  const CliResult in_json = runner.run({"bench", "send", "--json"});
   EXPECT_EQ(in_json.exit_code, 3);
   EXPECT_THAT(in_json.out, IsEmpty());
   EXPECT_TRUE(is_json_object(in_json.err)) << in_json.err;
@@ -63,16 +64,16 @@ TEST(CliBench, ListsAccountsThatItCouldNotDelete) {
     return unknown_status(grpc::StatusCode::UNAVAILABLE, "the leader is lost");
   };
   const ScriptedServer server(std::move(script));
-  const CliRunner person(to_string(server.address()));
-  const CliResult result = person.run({"bench", "send", "--timeout", "0.5"});
+  const CliRunner runner(to_string(server.address()));
+  const CliResult result = runner.run({"bench", "send", "--timeout", "0.5"});
   EXPECT_EQ(result.exit_code, 3) << result.err;
   EXPECT_THAT(result.err, HasSubstr("the leader is lost"));
   EXPECT_THAT(result.err, ::testing::ContainsRegex("these accounts could not be deleted: bench-[a-z0-9]+-1 "
                                                    "\\(password [a-z0-9]+\\); to do it"));
-  const std::string program = "parley --profile bench --servers " + person.servers();
+  const std::string program = "parley --profile bench --servers " + runner.servers();
   EXPECT_THAT(result.err, HasSubstr(program + " login NAME"));
   EXPECT_THAT(result.err, HasSubstr(program + " delete-account"));
-  const CliResult in_json = person.run({"bench", "send", "--timeout", "0.5", "--json"});
+  const CliResult in_json = runner.run({"bench", "send", "--timeout", "0.5", "--json"});
   EXPECT_THAT(in_json.err, HasSubstr("ACCOUNTS_LEFT"));
   EXPECT_THAT(lines_of(in_json.err).back(), HasSubstr("the leader is lost")) << "what the exit code tells";
 }

@@ -26,17 +26,17 @@ using ::testing::IsEmpty;
 using ::testing::Not;
 
 TEST(BenchNumberFormat, UsesThreeDigitsAndAUnit) {
-  EXPECT_EQ(duration_text(microseconds(8'924)), "8.92 ms");
-  EXPECT_EQ(duration_text(microseconds(9'996)), "10.0 ms");
-  EXPECT_EQ(duration_text(microseconds(42'100)), "42.1 ms");
-  EXPECT_EQ(duration_text(milliseconds(312)), "312 ms");
-  EXPECT_EQ(duration_text(microseconds(999'700)), "1.00 s");
-  EXPECT_EQ(duration_text(seconds(75)), "75.0 s");
-  EXPECT_EQ(count_text(0), "0");
-  EXPECT_EQ(count_text(999), "999");
-  EXPECT_EQ(count_text(1'234'567), "1,234,567");
-  EXPECT_EQ(rate_text(3.44), "3.4");
-  EXPECT_EQ(rate_text(6'711.6), "6,712");
+  EXPECT_EQ(format_duration(microseconds(8'924)), "8.92 ms");
+  EXPECT_EQ(format_duration(microseconds(9'996)), "10.0 ms");
+  EXPECT_EQ(format_duration(microseconds(42'100)), "42.1 ms");
+  EXPECT_EQ(format_duration(milliseconds(312)), "312 ms");
+  EXPECT_EQ(format_duration(microseconds(999'700)), "1.00 s");
+  EXPECT_EQ(format_duration(seconds(75)), "75.0 s");
+  EXPECT_EQ(format_count(0), "0");
+  EXPECT_EQ(format_count(999), "999");
+  EXPECT_EQ(format_count(1'234'567), "1,234,567");
+  EXPECT_EQ(format_rate(3.44), "3.4");
+  EXPECT_EQ(format_rate(6'711.6), "6,712");
 }
 
 google::protobuf::Struct parsed_object(const std::string& json) {
@@ -45,10 +45,10 @@ google::protobuf::Struct parsed_object(const std::string& json) {
   return object;
 }
 
-BenchReport some_report() {
+BenchReport example_report() {
   BenchReport report;
   report.command = "send";
-  report.length = seconds(10);
+  report.duration = seconds(10);
   report.clients = 64;
   report.servers = 3;
   report.nodes = 3;
@@ -63,11 +63,12 @@ BenchReport some_report() {
 }
 
 TEST(BenchReportTest, TableFitsInEightyColumns) {
-  BenchReport report = some_report();
+  BenchReport report = example_report();
   report.reads = report.sends;
-  report.watch = WatchReport{.watchers = 100, .events = 9, .missing = 3, .to_each = report.sends.latencies};
+  report.watch =
+      WatchReport{.watchers = 100, .events = 9, .missing = 3, .latency_to_each = report.sends.latencies};
   report.last_error = "127.0.0.1:7700: time ran out";
-  const std::vector<std::string> lines = table_of(report);
+  const std::vector<std::string> lines = format_report_table(report);
   EXPECT_THAT(lines, Contains(HasSubstr("sends            5,000   5.00 ms   9.01 ms   9.93 ms")));
   EXPECT_THAT(lines, Contains(HasSubstr("longest gap    31.0 ms")));
   EXPECT_THAT(lines, Contains(HasSubstr("missing            3")));
@@ -79,7 +80,7 @@ TEST(BenchReportTest, TableFitsInEightyColumns) {
 }
 
 TEST(BenchReportTest, JsonHasStableKeys) {
-  const auto object = parsed_object(to_json(some_report())).fields();
+  const auto object = parsed_object(to_json(example_report())).fields();
   const auto number = [&object](const std::string& key) { return object.at(key).number_value(); };
   EXPECT_EQ(number("acknowledged_per_s"), 5'000);
   EXPECT_NEAR(number("p50_ms"), 5, 0.05);
@@ -93,7 +94,7 @@ TEST(BenchReportTest, JsonHasStableKeys) {
 }
 
 TEST(BenchReportTest, UnknownValuesAreNullInJson) {
-  BenchReport report = some_report();
+  BenchReport report = example_report();
   report.cpu.reset();
   EXPECT_TRUE(parsed_object(to_json(report)).fields().at("cpu_us_per_ack").has_null_value());
   report.sends = {};
@@ -105,84 +106,90 @@ TEST(BenchReportTest, UnknownValuesAreNullInJson) {
 }
 
 TEST(BenchReportTest, WatchDeliveryFaultsCountAsErrors) {
-  BenchReport report = some_report();
+  BenchReport report = example_report();
   report.sends.errors = 1;
-  report.watch = WatchReport{.missing = 2, .doubled = 3, .foreign = 5, .resyncs = 4};
+  report.watch = WatchReport{.missing = 2, .duplicated = 3, .foreign = 5, .resyncs = 4};
   const auto object = parsed_object(to_json(report)).fields();
   EXPECT_EQ(object.at("errors").number_value(), 15);
   EXPECT_EQ(object.at("doubled").number_value(), 3);
   EXPECT_EQ(object.at("foreign").number_value(), 5);
-  EXPECT_THAT(table_of(report), Contains(HasSubstr("foreign            5  events of other people")));
+  EXPECT_THAT(format_report_table(report),
+              Contains(HasSubstr("foreign            5  events of other people")));
 }
 
 TEST(BenchReportTest, LostWatchConnectionsAreReportedButAreNotErrors) {
-  BenchReport report = some_report();
-  report.watch = WatchReport{.lost = 30, .last_loss = "silent for 6.0 s"};
+  BenchReport report = example_report();
+  report.watch = WatchReport{.connection_losses = 30, .last_connection_error = "silent for 6.0 s"};
   EXPECT_EQ(report.errors(), 0U);
-  const std::vector<std::string> lines = table_of(report);
+  const std::vector<std::string> lines = format_report_table(report);
   EXPECT_THAT(lines, Contains(HasSubstr("nodes lost          30")));
   EXPECT_THAT(lines, Contains(HasSubstr("silent for 6.0 s")));
 }
 
-class OutagesTest : public ::testing::Test {
+class OutageDetectorTest : public ::testing::Test {
  protected:
-  [[nodiscard]] static Outages::Time at(int ms) { return Outages::Time(seconds(1'000) + milliseconds(ms)); }
-  [[nodiscard]] static load::Leadership leads(std::uint32_t node, std::uint64_t term, int asked_ms) {
-    return {.term = term, .node = node, .address = {}, .applied = 0, .asked = at(asked_ms)};
+  [[nodiscard]] static OutageDetector::Time at(int ms) {
+    return OutageDetector::Time(seconds(1'000) + milliseconds(ms));
+  }
+  [[nodiscard]] static load::LeaderInfo leadership(std::uint32_t node, std::uint64_t term, int asked_ms) {
+    return {.term = term, .node = node, .address = {}, .applied = 0, .requested_at = at(asked_ms)};
   }
   const load::Gap no_gap_{};  // No gap is open, because acknowledgements are arriving.
-  Outages outages_{milliseconds(50)};
+  OutageDetector detector_{milliseconds(50)};
 };
 
-TEST_F(OutagesTest, LeaderChangeIsReportedEvenWithShortGap) {
-  EXPECT_THAT(outages_.take(leads(2, 7, 0), no_gap_), IsEmpty());
-  outages_.add({{at(100), at(106)}, {at(1'000), at(1'026)}, {at(1'030), at(1'036)}});
-  EXPECT_THAT(outages_.take(leads(2, 7, 990), no_gap_), IsEmpty());
-  EXPECT_THAT(outages_.take(leads(1, 8, 1'060), no_gap_), IsEmpty()) << "a longer one may follow";
-  EXPECT_THAT(outages_.take(leads(1, 8, 1'600), no_gap_),
+TEST_F(OutageDetectorTest, LeaderChangeIsReportedEvenWithShortGap) {
+  EXPECT_THAT(detector_.take_completed(leadership(2, 7, 0), no_gap_), IsEmpty());
+  detector_.add({{at(100), at(106)}, {at(1'000), at(1'026)}, {at(1'030), at(1'036)}});
+  EXPECT_THAT(detector_.take_completed(leadership(2, 7, 990), no_gap_), IsEmpty());
+  EXPECT_THAT(detector_.take_completed(leadership(1, 8, 1'060), no_gap_), IsEmpty())
+      << "a longer one may follow";
+  EXPECT_THAT(detector_.take_completed(leadership(1, 8, 1'600), no_gap_),
               ElementsAre(Outage{.gap = {at(1'000), at(1'026)}, .leader_before = 2, .leader_after = 1}));
-  EXPECT_THAT(outages_.take(leads(1, 8, 5'000), no_gap_), IsEmpty()) << "the short ones are worth no word";
+  EXPECT_THAT(detector_.take_completed(leadership(1, 8, 5'000), no_gap_), IsEmpty())
+      << "the short ones are worth no word";
 }
 
 // The new leader is observed before it has acknowledged any write.
-TEST_F(OutagesTest, GapThatOutlastsElectionIsAttributedToIt) {
-  (void)outages_.take(leads(2, 7, 900), no_gap_);
-  outages_.add({{at(980), at(1'000)}});
-  EXPECT_THAT(outages_.take(leads(3, 8, 1'030), {at(1'000), at(1'030)}), IsEmpty());
-  EXPECT_THAT(outages_.take(leads(1, 9, 1'300), {at(1'000), at(1'300)}), IsEmpty()) << "and another one";
-  EXPECT_THAT(outages_.take(leads(1, 9, 1'900), {at(1'000), at(1'900)}), IsEmpty());
-  outages_.add({{at(1'000), at(2'000)}});
-  EXPECT_THAT(outages_.take(leads(1, 9, 2'010), no_gap_),
+TEST_F(OutageDetectorTest, GapThatOutlastsElectionIsAttributedToIt) {
+  (void)detector_.take_completed(leadership(2, 7, 900), no_gap_);
+  detector_.add({{at(980), at(1'000)}});
+  EXPECT_THAT(detector_.take_completed(leadership(3, 8, 1'030), {at(1'000), at(1'030)}), IsEmpty());
+  EXPECT_THAT(detector_.take_completed(leadership(1, 9, 1'300), {at(1'000), at(1'300)}), IsEmpty())
+      << "and another one";
+  EXPECT_THAT(detector_.take_completed(leadership(1, 9, 1'900), {at(1'000), at(1'900)}), IsEmpty());
+  detector_.add({{at(1'000), at(2'000)}});
+  EXPECT_THAT(detector_.take_completed(leadership(1, 9, 2'010), no_gap_),
               ElementsAre(Outage{.gap = {at(1'000), at(2'000)}, .leader_before = 2, .leader_after = 1}));
-  EXPECT_THAT(outages_.take(leads(1, 9, 9'000), no_gap_), IsEmpty());
+  EXPECT_THAT(detector_.take_completed(leadership(1, 9, 9'000), no_gap_), IsEmpty());
 }
 
-TEST_F(OutagesTest, LongGapUnderSameLeaderIsReportedAfterSettling) {
-  (void)outages_.take(leads(2, 7, 0), no_gap_);
-  outages_.add({{at(100), at(400)}});
-  EXPECT_THAT(outages_.take(leads(2, 7, 420), no_gap_), IsEmpty())
+TEST_F(OutageDetectorTest, LongGapUnderSameLeaderIsReportedAfterSettling) {
+  (void)detector_.take_completed(leadership(2, 7, 0), no_gap_);
+  detector_.add({{at(100), at(400)}});
+  EXPECT_THAT(detector_.take_completed(leadership(2, 7, 420), no_gap_), IsEmpty())
       << "a node may not have heard of the next one yet";
-  EXPECT_THAT(outages_.take(leads(2, 7, 950), no_gap_),
+  EXPECT_THAT(detector_.take_completed(leadership(2, 7, 950), no_gap_),
               ElementsAre(Outage{.gap = {at(100), at(400)}, .leader_before = 2, .leader_after = 2}));
-  EXPECT_THAT(outages_.take(leads(2, 7, 1'500), no_gap_), IsEmpty());
+  EXPECT_THAT(detector_.take_completed(leadership(2, 7, 1'500), no_gap_), IsEmpty());
 }
 
-TEST_F(OutagesTest, FinishReportsOutageInProgress) {
-  (void)outages_.take(leads(2, 7, 0), no_gap_);
-  outages_.add({{at(100), at(200)}, {at(300), at(310)}});
-  EXPECT_THAT(outages_.finish({at(400), at(900)}),
+TEST_F(OutageDetectorTest, FinishReportsOutageInProgress) {
+  (void)detector_.take_completed(leadership(2, 7, 0), no_gap_);
+  detector_.add({{at(100), at(200)}, {at(300), at(310)}});
+  EXPECT_THAT(detector_.finish({at(400), at(900)}),
               ElementsAre(Outage{.gap = {at(100), at(200)}, .leader_before = 2, .leader_after = 2},
-                          Outage{.gap = {at(400), at(900)}, .leader_before = 2, .is_over = false}));
+                          Outage{.gap = {at(400), at(900)}, .leader_before = 2, .has_ended = false}));
 }
 
-TEST_F(OutagesTest, FinishReportsUnsettledLeaderChange) {
-  (void)outages_.take(leads(2, 7, 0), no_gap_);
-  EXPECT_THAT(outages_.take(leads(1, 8, 100), no_gap_), IsEmpty());
-  EXPECT_THAT(outages_.finish(no_gap_),
+TEST_F(OutageDetectorTest, FinishReportsUnsettledLeaderChange) {
+  (void)detector_.take_completed(leadership(2, 7, 0), no_gap_);
+  EXPECT_THAT(detector_.take_completed(leadership(1, 8, 100), no_gap_), IsEmpty());
+  EXPECT_THAT(detector_.finish(no_gap_),
               ElementsAre(Outage{.gap = {at(100), at(100)}, .leader_before = 2, .leader_after = 1}));
 }
 
-TEST_F(OutagesTest, FormatsOutageAsTextAndJson) {
+TEST_F(OutageDetectorTest, FormatsOutageAsTextAndJson) {
   const Outage change{.gap = {at(0), at(26)}, .leader_before = 2, .leader_after = 1};
   EXPECT_THAT(describe(change), HasSubstr("  no answer for 26.0 ms, node 2 led, now node 1"));
   EXPECT_THAT(describe(Outage{.gap = {at(0), at(300)}, .leader_before = 2, .leader_after = 2}),

@@ -26,13 +26,13 @@ using ::testing::Not;
 using ::testing::SizeIs;
 
 // Matches any text that would make the user believe that a message was not sent.
-::testing::Matcher<std::string> says_it_failed() {
+::testing::Matcher<std::string> reports_failure() {
   return ::testing::AnyOf(HasSubstr("NOT SENT"), HasSubstr("failed"), HasSubstr("refused"));
 }
 
 // Scripts the server for a conversation between ann (account 1) and bob (account 2). It records what ann
 // sends and marks as read, and delivers the messages that the test sends as bob.
-class Bob {
+class FakeConversation {
  public:
   [[nodiscard]] Script script() {
     Script script;
@@ -56,7 +56,7 @@ class Bob {
     script.mark_read = [this](grpc::ServerContext&, const v1::MarkReadRequest& request,
                               v1::MarkReadResponse&) {
       const std::scoped_lock lock(mutex_);
-      read_.insert(read_.end(), request.message_ids().begin(), request.message_ids().end());
+      marked_read_.insert(marked_read_.end(), request.message_ids().begin(), request.message_ids().end());
       return grpc::Status::OK;
     };
     script.send_message = [this](grpc::ServerContext&, const v1::SendMessageRequest& request,
@@ -65,7 +65,7 @@ class Bob {
         return refused_status(grpc::StatusCode::NOT_FOUND, "Recipient does not exist.", 9);
       }
       if (request.body().starts_with("lose ")) {
-        if (grpc::Status lost = lose(request.request_id(), request.body()); !lost.ok()) {
+        if (grpc::Status lost = simulate_lost_reply(request.request_id(), request.body()); !lost.ok()) {
           return lost;
         }
       }
@@ -81,10 +81,10 @@ class Bob {
       start.mutable_heartbeat();
       writer.Write(start);
       const bool ended = wait_until([&] {
-        if (const auto said = take()) {
+        if (const auto incoming = take_incoming()) {
           v1::WatchResponse event;
-          event.set_position(said->id());
-          *event.mutable_message() = *said;
+          event.set_position(incoming->id());
+          *event.mutable_message() = *incoming;
           writer.Write(event);
         }
         return context.IsCancelled();
@@ -95,17 +95,17 @@ class Bob {
     return script;
   }
 
-  void say(const std::string& body) {
+  void send_as_bob(const std::string& body) {
     const std::scoped_lock lock(mutex_);
-    said_ = message(++next_id_, 2, body);
+    incoming_ = message(++next_id_, 2, body);
   }
   [[nodiscard]] std::vector<std::string> sent() {
     const std::scoped_lock lock(mutex_);
     return sent_;
   }
-  [[nodiscard]] std::vector<std::uint64_t> read() {
+  [[nodiscard]] std::vector<std::uint64_t> marked_read() {
     const std::scoped_lock lock(mutex_);
-    return read_;
+    return marked_read_;
   }
   // Returns the request id of every attempt to send a message that starts with "lose ".
   [[nodiscard]] std::vector<std::string> request_ids() {
@@ -113,13 +113,13 @@ class Bob {
     return request_ids_;
   }
   // Unblocks the retries that follow a lost reply. The test calls this once the screen shows the notice.
-  void go_on() { go_on_ = true; }
+  void allow_retries() { are_retries_allowed_ = true; }
 
  private:
   // Handles one attempt to send a message that starts with "lose ". The first attempt fails as if its reply
   // was lost, the second is refused for overload, and the third succeeds. "lose late" is also refused once
   // before this sequence begins. "lose for good" never succeeds, but keeps being refused for overload.
-  grpc::Status lose(const std::string& request_id, const std::string& body) {
+  grpc::Status simulate_lost_reply(const std::string& request_id, const std::string& body) {
     std::size_t attempt = 0;
     {
       const std::scoped_lock lock(mutex_);
@@ -133,7 +133,7 @@ class Bob {
     if (attempt == late + 1) {
       return {grpc::StatusCode::UNAVAILABLE, "the reply was lost"};
     }
-    EXPECT_TRUE(wait_until([this] { return go_on_.load(); }));
+    EXPECT_TRUE(wait_until([this] { return are_retries_allowed_.load(); }));
     if (attempt == late + 2 || body == "lose for good") {
       return refused_status(grpc::StatusCode::RESOURCE_EXHAUSTED, "too much to do");
     }
@@ -148,29 +148,29 @@ class Bob {
     message.set_body(body);
     return message;
   }
-  std::optional<v1::Message> take() {
+  std::optional<v1::Message> take_incoming() {
     const std::scoped_lock lock(mutex_);
-    return std::exchange(said_, std::nullopt);
+    return std::exchange(incoming_, std::nullopt);
   }
   std::mutex mutex_;
   std::uint64_t next_id_ = 20;
-  std::optional<v1::Message> said_;
+  std::optional<v1::Message> incoming_;
   std::vector<std::string> sent_;
-  std::vector<std::uint64_t> read_;
+  std::vector<std::uint64_t> marked_read_;
   std::vector<std::string> request_ids_;
-  std::atomic<bool> go_on_ = false;
+  std::atomic<bool> are_retries_allowed_ = false;
 };
 
 class ChatScreen : public ::testing::Test {
  protected:
-  ChatScreen() : server_(bob_.script()), cli_(to_string(server_.address())) {
+  ChatScreen() : server_(conversation_.script()), cli_(to_string(server_.address())) {
     EXPECT_EQ(cli_.run({"login", "ann", "--password-stdin"}, "password\n").exit_code, 0);
   }
   [[nodiscard]] std::string command(const std::string& locale = "C.UTF-8") const {
     return fmt::format("XDG_CONFIG_HOME={} LC_ALL={} TZ=UTC {} chat bob; echo left with $?",
                        cli_.config_home().string(), locale, program("parley").string());
   }
-  Bob bob_;
+  FakeConversation conversation_;
   ScriptedServer server_;
   CliRunner cli_;
 };
@@ -181,7 +181,7 @@ TEST_F(ChatScreen, IncomingMessageAppearsAboveHalfTypedLine) {
   terminal.type("half a line, über");
   terminal.press("Left");
   ASSERT_TRUE(terminal.wait_for("half a line, über"));
-  bob_.say("hello, hear \x1b[2Jme");
+  conversation_.send_as_bob("hello, hear \x1b[2Jme");
   ASSERT_TRUE(terminal.wait_for("bob: hello, hear \\x1b[2Jme")) << terminal.screen();
   ASSERT_TRUE(terminal.wait_until([](const std::string& screen) {
     const auto line = screen.find("\nann> half a line, über");
@@ -191,8 +191,8 @@ TEST_F(ChatScreen, IncomingMessageAppearsAboveHalfTypedLine) {
   terminal.type("e");  // The cursor must still be before the last letter.
   terminal.press("Enter");
   ASSERT_TRUE(terminal.wait_for("you: half a line, übeer")) << terminal.screen();
-  EXPECT_THAT(bob_.sent(), ElementsAre("half a line, übeer"));
-  EXPECT_THAT(bob_.read(), ElementsAre(5, 21)) << "what was shown is marked as read";
+  EXPECT_THAT(conversation_.sent(), ElementsAre("half a line, übeer"));
+  EXPECT_THAT(conversation_.marked_read(), ElementsAre(5, 21)) << "what was shown is marked as read";
   terminal.type("/quit");
   terminal.press("Enter");
   EXPECT_TRUE(terminal.wait_for("left with 0")) << terminal.screen();
@@ -206,8 +206,8 @@ TEST_F(ChatScreen, BlankLineIsNotSent) {
     terminal.press("Enter");
   }
   ASSERT_TRUE(terminal.wait_for("you: and then")) << terminal.screen();
-  EXPECT_THAT(bob_.sent(), ElementsAre("and then"));
-  EXPECT_THAT(terminal.screen(), Not(says_it_failed()));
+  EXPECT_THAT(conversation_.sent(), ElementsAre("and then"));
+  EXPECT_THAT(terminal.screen(), Not(reports_failure()));
 }
 
 TEST_F(ChatScreen, WrappedLineSurvivesIncomingMessage) {
@@ -216,14 +216,14 @@ TEST_F(ChatScreen, WrappedLineSurvivesIncomingMessage) {
   const std::string line = "one two three four five six seven eight nine ten eleven twelve";
   terminal.type(line);
   ASSERT_TRUE(terminal.wait_for("twelve"));
-  bob_.say("in between");
+  conversation_.send_as_bob("in between");
   ASSERT_TRUE(terminal.wait_for("bob: in between")) << terminal.screen();
   terminal.press("Enter");
-  ASSERT_TRUE(terminal.wait_until([this](const std::string&) { return !bob_.sent().empty(); }));
-  EXPECT_THAT(bob_.sent(), ElementsAre(line));
+  ASSERT_TRUE(terminal.wait_until([this](const std::string&) { return !conversation_.sent().empty(); }));
+  EXPECT_THAT(conversation_.sent(), ElementsAre(line));
 }
 
-std::size_t count(const std::string& screen, std::string_view text) {
+std::size_t count_occurrences(const std::string& screen, std::string_view text) {
   std::size_t found = 0;
   for (auto at = screen.find(text); at != std::string::npos; at = screen.find(text, at + 1)) {
     ++found;
@@ -240,13 +240,13 @@ TEST_F(ChatScreen, ResizingDoesNotDuplicateInputLine) {
     terminal.resize(columns, 24);
     terminal.type("!");  // The line is redrawn before the next key is handled.
     ASSERT_TRUE(terminal.wait_until([&](const std::string& screen) {
-      return screen.contains('!') && count(screen, "begin") == 1;
+      return screen.contains('!') && count_occurrences(screen, "begin") == 1;
     })) << terminal.screen();
     terminal.press("BSpace");
     ASSERT_TRUE(terminal.wait_until([&](const std::string& screen) { return !screen.contains('!'); }))
         << terminal.screen();
   }
-  EXPECT_EQ(count(terminal.screen(), "from yesterday"), 1U) << terminal.screen();
+  EXPECT_EQ(count_occurrences(terminal.screen(), "from yesterday"), 1U) << terminal.screen();
 }
 
 TEST_F(ChatScreen, WrappedLineAppearsOnceAfterSending) {
@@ -264,14 +264,14 @@ TEST_F(ChatScreen, WrappedLineAppearsOnceAfterSending) {
     terminal.type(line);
     terminal.press("Enter");
     ASSERT_TRUE(terminal.wait_until([this, &line](const std::string&) {
-      const auto sent = bob_.sent();
+      const auto sent = conversation_.sent();
       return !sent.empty() && sent.back() == line;
     })) << terminal.screen();
   }
   ASSERT_TRUE(terminal.wait_until([&](const std::string& screen) {
-    return count(screen, "you: begin") == lines.size();
+    return count_occurrences(screen, "you: begin") == lines.size();
   })) << terminal.screen();
-  EXPECT_EQ(count(terminal.screen(), "begin"), lines.size()) << terminal.screen();
+  EXPECT_EQ(count_occurrences(terminal.screen(), "begin"), lines.size()) << terminal.screen();
 }
 
 TEST_F(ChatScreen, InputTallerThanScreenIsShownInPart) {
@@ -285,26 +285,26 @@ TEST_F(ChatScreen, InputTallerThanScreenIsShownInPart) {
   terminal.type("\x1b[200~" + line + "\x1b[201~");
   ASSERT_TRUE(terminal.wait_until([&](const std::string&) { return terminal.last_line() == "end"; }))
       << terminal.screen();
-  const int above = terminal.rows_above();
+  const int above = terminal.scrollback_rows();
   terminal.type(" of it");
   ASSERT_TRUE(terminal.wait_for("end of it")) << terminal.screen();
-  EXPECT_EQ(terminal.rows_above(), above) << "what is typed pushes nothing up";
+  EXPECT_EQ(terminal.scrollback_rows(), above) << "what is typed pushes nothing up";
   terminal.press("Home");
   ASSERT_TRUE(terminal.wait_until([](const std::string& screen) {
     return screen.starts_with("ann> begin\n") && screen.contains("row 16") && !screen.contains("row 17");
   })) << terminal.screen();
   terminal.type("x");
   ASSERT_TRUE(terminal.wait_for("ann> xbegin")) << terminal.screen();
-  EXPECT_EQ(terminal.rows_above(), above);
+  EXPECT_EQ(terminal.scrollback_rows(), above);
   terminal.press("End");
   ASSERT_TRUE(terminal.wait_for("end of it")) << terminal.screen();
   terminal.resize(40, 16);
   terminal.type(".");
   ASSERT_TRUE(terminal.wait_for("end of it.")) << terminal.screen();
-  EXPECT_EQ(count(terminal.transcript(), "from yesterday"), 1U) << terminal.transcript();
+  EXPECT_EQ(count_occurrences(terminal.transcript(), "from yesterday"), 1U) << terminal.transcript();
   terminal.press("Enter");
-  ASSERT_TRUE(terminal.wait_until([this](const std::string&) { return !bob_.sent().empty(); }));
-  EXPECT_THAT(bob_.sent(), ElementsAre("x" + line + " of it."));
+  ASSERT_TRUE(terminal.wait_until([this](const std::string&) { return !conversation_.sent().empty(); }));
+  EXPECT_THAT(conversation_.sent(), ElementsAre("x" + line + " of it."));
 }
 
 TEST_F(ChatScreen, EnterErasesWrappedPrompt) {
@@ -325,7 +325,7 @@ TEST_F(ChatScreen, PastedTextIsOneMessage) {
   terminal.type("\x1b[200~milk\t2\nbread\t1\n\x1b[201~");
   terminal.press("Enter");
   ASSERT_TRUE(terminal.wait_for("you: milk    2")) << terminal.screen();
-  EXPECT_THAT(bob_.sent(), ElementsAre("milk\t2\nbread\t1"));
+  EXPECT_THAT(conversation_.sent(), ElementsAre("milk\t2\nbread\t1"));
 }
 
 TEST_F(ChatScreen, EveryAcceptLineKeySendsTheLine) {
@@ -336,7 +336,7 @@ TEST_F(ChatScreen, EveryAcceptLineKeySendsTheLine) {
     terminal.press(key);
     ASSERT_TRUE(terminal.wait_for(fmt::format("you: {}", key))) << terminal.screen();
   }
-  EXPECT_THAT(bob_.sent(), ElementsAre("C-o", "C-j", "C-m"));
+  EXPECT_THAT(conversation_.sent(), ElementsAre("C-o", "C-j", "C-m"));
 }
 
 TEST_F(ChatScreen, PathIsNotParsedAsSlashCommand) {
@@ -354,7 +354,8 @@ TEST_F(ChatScreen, PathIsNotParsedAsSlashCommand) {
   ASSERT_TRUE(terminal.wait_for("left with 0")) << terminal.screen();
   EXPECT_THAT(terminal.screen(), HasSubstr("there is no command /nosuch thing; /help tells which there are, "
                                            "//nosuch thing sends it"));
-  EXPECT_THAT(bob_.sent(), ElementsAre("/srv/data is full", "/Help", "//nas/share/file", "// a note", "/ 2"));
+  EXPECT_THAT(conversation_.sent(),
+              ElementsAre("/srv/data is full", "/Help", "//nas/share/file", "// a note", "/ 2"));
 }
 
 // readline overestimates the width of joined emoji, so its own redraw would erase lines above the input.
@@ -370,9 +371,9 @@ TEST_F(ChatScreen, JoinedEmojiDoNotEraseLinesAbove) {
   terminal.type("a");
   terminal.press("Enter");
   ASSERT_TRUE(terminal.wait_for("you: begin")) << terminal.screen();
-  EXPECT_THAT(bob_.sent(), ElementsAre(text + "ab"));
+  EXPECT_THAT(conversation_.sent(), ElementsAre(text + "ab"));
   EXPECT_THAT(terminal.screen(), HasSubstr("from yesterday"));
-  EXPECT_EQ(count(terminal.screen(), "begin"), 1U) << terminal.screen();
+  EXPECT_EQ(count_occurrences(terminal.screen(), "begin"), 1U) << terminal.screen();
 }
 
 TEST_F(ChatScreen, AcceptsUnicodeInputInAnyLocale) {
@@ -386,7 +387,7 @@ TEST_F(ChatScreen, AcceptsUnicodeInputInAnyLocale) {
     terminal.type(".");
     terminal.press("Enter");
     ASSERT_TRUE(terminal.wait_for("you: " + text + ".")) << terminal.screen();
-    EXPECT_EQ(bob_.sent().back(), text + ".");
+    EXPECT_EQ(conversation_.sent().back(), text + ".");
   }
 }
 
@@ -439,9 +440,9 @@ TEST_F(ChatScreen, EditingHistoryEntryLeavesOriginalUnchanged) {
   terminal.press("Up");
   terminal.press("Up");
   terminal.press("Enter");
-  ASSERT_TRUE(terminal.wait_until([this](const std::string&) { return bob_.sent().size() == 3; }))
+  ASSERT_TRUE(terminal.wait_until([this](const std::string&) { return conversation_.sent().size() == 3; }))
       << terminal.screen();
-  EXPECT_THAT(bob_.sent(), ElementsAre("one", "one more", "one"));
+  EXPECT_THAT(conversation_.sent(), ElementsAre("one", "one more", "one"));
 }
 
 TEST_F(ChatScreen, RefusedMessageIsMarkedNotSent) {
@@ -465,11 +466,11 @@ TEST_F(ChatScreen, J22_LostReplyIsShownAsUnknownAndRetriedUntilSent) {
   terminal.press("Enter");
   ASSERT_TRUE(terminal.wait_for("-- unknown whether it was sent, asking again: \"lose my reply\""))
       << terminal.screen();
-  EXPECT_THAT(terminal.screen(), AllOf(Not(says_it_failed()), Not(HasSubstr("you: lose my reply"))));
-  bob_.go_on();
+  EXPECT_THAT(terminal.screen(), AllOf(Not(reports_failure()), Not(HasSubstr("you: lose my reply"))));
+  conversation_.allow_retries();
   ASSERT_TRUE(terminal.wait_for("you: lose my reply")) << terminal.screen();
-  EXPECT_THAT(terminal.screen(), Not(says_it_failed()));
-  EXPECT_THAT(bob_.request_ids(), AllOf(SizeIs(3), Each(bob_.request_ids().front())));
+  EXPECT_THAT(terminal.screen(), Not(reports_failure()));
+  EXPECT_THAT(conversation_.request_ids(), AllOf(SizeIs(3), Each(conversation_.request_ids().front())));
   terminal.type("/quit");
   terminal.press("Enter");
   EXPECT_TRUE(terminal.wait_for("left with 0")) << terminal.screen();
@@ -484,7 +485,7 @@ TEST_F(ChatScreen, J22_ReportsOutcomeThatBecomesUnknownOnLaterAttempt) {
   ASSERT_TRUE(terminal.wait_for("-- not sent yet, asking again: \"lose late\"")) << terminal.screen();
   ASSERT_TRUE(terminal.wait_for("-- unknown whether it was sent, asking again: \"lose late\""))
       << terminal.screen();
-  bob_.go_on();
+  conversation_.allow_retries();
   EXPECT_TRUE(terminal.wait_for("you: lose late")) << terminal.screen();
 }
 
@@ -494,14 +495,14 @@ TEST_F(ChatScreen, J22_QuittingDuringRetryReportsUnknownOutcomeAndRetryCommand) 
   terminal.type("lose for good");
   terminal.press("Enter");
   ASSERT_TRUE(terminal.wait_for("-- unknown whether it was sent, asking again")) << terminal.screen();
-  bob_.go_on();
+  conversation_.allow_retries();
   terminal.type("/quit");
   terminal.press("Enter");
   ASSERT_TRUE(terminal.wait_for("left with 4")) << terminal.screen();
-  EXPECT_THAT(
-      terminal.screen(),
-      AllOf(HasSubstr("!! UNKNOWN whether it was sent: \"lose for good\""), Not(says_it_failed()),
-            HasSubstr("parley send bob --recipient-id 2 --request-id " + bob_.request_ids().front())));
+  EXPECT_THAT(terminal.screen(),
+              AllOf(HasSubstr("!! UNKNOWN whether it was sent: \"lose for good\""), Not(reports_failure()),
+                    HasSubstr("parley send bob --recipient-id 2 --request-id " +
+                              conversation_.request_ids().front())));
 }
 
 }  // namespace

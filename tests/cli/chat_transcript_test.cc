@@ -23,43 +23,45 @@ v1::Message message(std::uint64_t id, std::uint64_t sender, std::uint64_t recipi
   return message;
 }
 
-ChatLog log_of_ann_and_bob() { return ChatLog({.own_id = 1, .peer_id = 2, .peer = "bob"}); }
+ChatTranscript transcript_of_ann_and_bob() {
+  return ChatTranscript({.own_id = 1, .peer_id = 2, .peer = "bob"});
+}
 
 TEST(ChatTranscript, ShowsEachMessageOnlyOnce) {
-  ChatLog log = log_of_ann_and_bob();
-  EXPECT_THAT(log.message(message(7, 2, 1, "hi")), Optional(HasSubstr("bob: hi")));
+  ChatTranscript transcript = transcript_of_ann_and_bob();
+  EXPECT_THAT(transcript.line_for_message(message(7, 2, 1, "hi")), Optional(HasSubstr("bob: hi")));
   v1::WatchResponse event;
   event.set_position(7);
   *event.mutable_message() = message(7, 2, 1, "hi");
-  EXPECT_EQ(log.event(event), std::nullopt);
-  EXPECT_THAT(log.message(message(8, 1, 2, "yes?")), Optional(HasSubstr("you: yes?")));
+  EXPECT_EQ(transcript.line_for_event(event), std::nullopt);
+  EXPECT_THAT(transcript.line_for_message(message(8, 1, 2, "yes?")), Optional(HasSubstr("you: yes?")));
 }
 
 TEST(ChatTranscript, CollectsIdsOfShownUnreadMessages) {
-  ChatLog log = log_of_ann_and_bob();
+  ChatTranscript transcript = transcript_of_ann_and_bob();
   v1::Message old = message(5, 2, 1, "old");
   old.set_read(true);
   for (const auto& one : {old, message(6, 1, 2, "own"), message(7, 2, 1, "new")}) {
-    EXPECT_TRUE(log.message(one).has_value());
+    EXPECT_TRUE(transcript.line_for_message(one).has_value());
   }
-  EXPECT_THAT(log.take_unread(), ElementsAre(7));
-  EXPECT_THAT(log.take_unread(), IsEmpty());
+  EXPECT_THAT(transcript.take_unread(), ElementsAre(7));
+  EXPECT_THAT(transcript.take_unread(), IsEmpty());
 }
 
 TEST(ChatTranscript, OnlyAnnouncesMessagesOfOtherConversations) {
-  ChatLog log = log_of_ann_and_bob();
-  EXPECT_THAT(log.message(message(7, 3, 1, "psst")), Optional(HasSubstr("eve wrote to you")));
-  EXPECT_EQ(log.message(message(8, 1, 3, "what?")), std::nullopt);
-  EXPECT_THAT(log.take_unread(), IsEmpty());
+  ChatTranscript transcript = transcript_of_ann_and_bob();
+  EXPECT_THAT(transcript.line_for_message(message(7, 3, 1, "psst")), Optional(HasSubstr("eve wrote to you")));
+  EXPECT_EQ(transcript.line_for_message(message(8, 1, 3, "what?")), std::nullopt);
+  EXPECT_THAT(transcript.take_unread(), IsEmpty());
 }
 
 TEST(ChatTranscript, ReportsDeletionOnlyOfThePeersAccountId) {
-  ChatLog log = log_of_ann_and_bob();
+  ChatTranscript transcript = transcript_of_ann_and_bob();
   v1::WatchResponse gone;
   gone.mutable_account_gone()->set_account_id(9);
-  EXPECT_EQ(log.event(gone), std::nullopt);
+  EXPECT_EQ(transcript.line_for_event(gone), std::nullopt);
   gone.mutable_account_gone()->set_account_id(2);
-  EXPECT_THAT(log.event(gone), Optional(HasSubstr("bob has deleted")));
+  EXPECT_THAT(transcript.line_for_event(gone), Optional(HasSubstr("bob has deleted")));
 }
 
 }  // namespace

@@ -19,7 +19,7 @@ namespace {
 
 using std::chrono::steady_clock;
 
-constexpr std::chrono::minutes kLongest{2};
+constexpr std::chrono::minutes kRunTimeout{2};
 
 struct Pipe {
   Pipe() { base::ensure(::pipe2(ends.data(), O_CLOEXEC) == 0, "a pipe"); }
@@ -39,7 +39,7 @@ struct Pipe {
 };
 
 // Actions to take while the program runs.
-struct Watched {
+struct RunHooks {
   std::function<bool(const std::string& out)> until;  // `signal` is sent once, when this returns true.
   int signal = 0;
   CliRunner::OnErr on_err;
@@ -83,28 +83,28 @@ class Child {
     ::fcntl(in_.ends[1], F_SETFL, O_NONBLOCK);
   }
 
-  CliResult wait(std::string input, const Watched& watched) {
-    const auto deadline = steady_clock::now() + kLongest;
+  CliResult wait(std::string input, const RunHooks& hooks) {
+    const auto deadline = steady_clock::now() + kRunTimeout;
     CliResult result;
     bool signalled = false;
     while ((out_.ends[0] >= 0 || err_.ends[0] >= 0) && steady_clock::now() < deadline) {
       if (input.empty()) {
         in_.close_end(1);
       }
-      std::array<pollfd, 3> files = {pollfd{.fd = out_.ends[0], .events = POLLIN, .revents = 0},
-                                     pollfd{.fd = err_.ends[0], .events = POLLIN, .revents = 0},
-                                     pollfd{.fd = in_.ends[1], .events = POLLOUT, .revents = 0}};
-      ::poll(files.data(), files.size(), 100);
-      read_some(out_, files[0], result.out);
-      const std::size_t told_bytes = result.err.size();
-      read_some(err_, files[1], result.err);
-      if (watched.on_err && result.err.size() != told_bytes) {
-        watched.on_err(result.err);
+      std::array<pollfd, 3> fds = {pollfd{.fd = out_.ends[0], .events = POLLIN, .revents = 0},
+                                   pollfd{.fd = err_.ends[0], .events = POLLIN, .revents = 0},
+                                   pollfd{.fd = in_.ends[1], .events = POLLOUT, .revents = 0}};
+      ::poll(fds.data(), fds.size(), 100);
+      read_some(out_, fds[0], result.out);
+      const std::size_t previous_err_bytes = result.err.size();
+      read_some(err_, fds[1], result.err);
+      if (hooks.on_err && result.err.size() != previous_err_bytes) {
+        hooks.on_err(result.err);
       }
-      write_some(files[2], input);
-      if (watched.until && !signalled && watched.until(result.out)) {
+      write_some(fds[2], input);
+      if (hooks.until && !signalled && hooks.until(result.out)) {
         signalled = true;
-        ::kill(pid_, watched.signal);
+        ::kill(pid_, hooks.signal);
       }
     }
     if (steady_clock::now() >= deadline) {
@@ -124,10 +124,10 @@ class Child {
       return;
     }
     std::array<char, 65536> buffer{};
-    const ssize_t got = ::read(polled.fd, buffer.data(), buffer.size());
-    if (got > 0) {
-      into.append(buffer.data(), static_cast<std::size_t>(got));
-    } else if (got == 0 || errno != EINTR) {
+    const ssize_t read_bytes = ::read(polled.fd, buffer.data(), buffer.size());
+    if (read_bytes > 0) {
+      into.append(buffer.data(), static_cast<std::size_t>(read_bytes));
+    } else if (read_bytes == 0 || errno != EINTR) {
       pipe.close_end(0);
     }
   }
@@ -150,7 +150,7 @@ class Child {
 };
 
 CliResult run_program(const std::vector<std::string>& arguments, const CliRunner& runner,
-                      const std::string& input, const Watched& watched) {
+                      const std::string& input, const RunHooks& hooks) {
   ::signal(SIGPIPE, SIG_IGN);
   std::vector<std::string> all = runner.wrapper();
   all.push_back(program("parley").string());
@@ -158,7 +158,7 @@ CliResult run_program(const std::vector<std::string>& arguments, const CliRunner
     all.insert(all.end(), {"--servers", runner.servers()});
   }
   all.insert(all.end(), arguments.begin(), arguments.end());
-  return Child(all, runner.config_home().string()).wait(input, watched);
+  return Child(all, runner.config_home().string()).wait(input, hooks);
 }
 
 }  // namespace
@@ -198,13 +198,14 @@ CliResult CliRunner::run(const std::vector<std::string>& arguments, const std::s
 
 CliResult CliRunner::run_until(const std::vector<std::string>& arguments, const std::string& until,
                                int signal) const {
-  const auto is_said = [&until](const std::string& out) { return out.contains(until); };
-  return run_program(arguments, *this, {}, {.until = is_said, .signal = signal});
+  const auto is_printed = [&until](const std::string& out) { return out.contains(until); };
+  return run_program(arguments, *this, {}, {.until = is_printed, .signal = signal});
 }
 
 CliResult CliRunner::run_signalled(const std::vector<std::string>& arguments, int signal,
-                                   const std::function<bool()>& is_time, const std::string& input) const {
-  const auto until = [&is_time](const std::string&) { return is_time(); };
+                                   const std::function<bool()>& should_signal,
+                                   const std::string& input) const {
+  const auto until = [&should_signal](const std::string&) { return should_signal(); };
   return run_program(arguments, *this, input, {.until = until, .signal = signal});
 }
 

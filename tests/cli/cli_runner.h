@@ -51,7 +51,7 @@ class CliRunner {
                                     int signal) const;
   // Like run(), but sends `signal` once `should_signal` returns true.
   [[nodiscard]] CliResult run_signalled(const std::vector<std::string>& arguments, int signal,
-                                        const std::function<bool()>& is_time,
+                                        const std::function<bool()>& should_signal,
                                         const std::string& input = {}) const;
   // Like run(), but calls `on_err` with all of stderr so far whenever more arrives.
   [[nodiscard]] CliResult run_watched(const std::vector<std::string>& arguments, const std::string& input,

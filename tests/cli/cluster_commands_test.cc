@@ -33,10 +33,10 @@ class CliCluster : public ::testing::Test {
     auto admin = gateway::AdminSocket::listen(folder_.path().string(), *server_);
     EXPECT_TRUE(admin);
     admin_ = *std::move(admin);
-    api_.node.answer_orders([this](const node::ClusterOrder& order) {
+    api_.node.set_admin_handler([this](const node::AdminOperation& operation) {
       const std::scoped_lock lock(mutex_);
-      orders_.push_back(order);
-      return answer_;
+      operations_.push_back(operation);
+      return outcome_;
     });
   }
 
@@ -45,9 +45,9 @@ class CliCluster : public ::testing::Test {
     arguments.insert(arguments.end(), {"--data", folder_.path().string()});
     return CliRunner("").run(arguments);
   }
-  void answer(node::OrderOutcome outcome) {
+  void set_outcome(node::AdminOutcome outcome) {
     const std::scoped_lock lock(mutex_);
-    answer_ = std::move(outcome);
+    outcome_ = std::move(outcome);
   }
 
   test::Api api_;
@@ -56,8 +56,8 @@ class CliCluster : public ::testing::Test {
   std::unique_ptr<gateway::Gateway> server_;
   std::unique_ptr<gateway::AdminSocket> admin_;
   std::mutex mutex_;
-  std::vector<node::ClusterOrder> orders_;
-  node::OrderOutcome answer_ = node::MembersChanged{base::Position(12)};
+  std::vector<node::AdminOperation> operations_;
+  node::AdminOutcome outcome_ = node::MembersChanged{base::Position(12)};
 };
 
 TEST_F(CliCluster, SendsEachAdminOperationAndPrintsItsResult) {
@@ -76,62 +76,62 @@ TEST_F(CliCluster, SendsEachAdminOperationAndPrintsItsResult) {
   const auto replaced = run({"replace", "3"});
   EXPECT_EQ(replaced.out,
             "the old node 3 is out; start the new one with --id 3, --join and an empty --data folder\n");
-  answer(node::LeaderChanged{base::NodeId(2), 5});
+  set_outcome(node::LeaderChanged{base::NodeId(2), 5});
   EXPECT_EQ(run({"transfer"}).out, "node 2 leads now\n");
   EXPECT_EQ(run({"transfer", "2"}).exit_code, 0);
-  EXPECT_THAT(orders_,
+  EXPECT_THAT(operations_,
               ElementsAre(node::AddNode{base::NodeId(4), "192.0.2.4:7701"},
                           node::RemoveNode{base::NodeId(4), false}, node::ReplaceNode{base::NodeId(3)},
                           node::TransferLeadership{}, node::TransferLeadership{base::NodeId(2)}));
 }
 
 TEST_F(CliCluster, VerifyListsEachNodeAndFailsOnMismatch) {
-  const auto compared = [](const std::vector<node::Likeness>& nodes) {
+  const auto compared = [](const std::vector<node::StateMatch>& nodes) {
     node::StatesCompared outcome{.position = base::Position(40), .nodes = {}};
-    for (const node::Likeness likeness : nodes) {
+    for (const node::StateMatch likeness : nodes) {
       outcome.nodes.push_back({base::NodeId(static_cast<std::uint32_t>(outcome.nodes.size() + 1)), likeness});
     }
     return outcome;
   };
-  using enum node::Likeness;
-  answer(compared({same, same, silent}));
-  const auto well = run({"verify"});
-  EXPECT_EQ(well.exit_code, 0) << well.err;
-  EXPECT_EQ(well.out,
+  using enum node::StateMatch;
+  set_outcome(compared({same, same, unreachable}));
+  const auto matching = run({"verify"});
+  EXPECT_EQ(matching.exit_code, 0) << matching.err;
+  EXPECT_EQ(matching.out,
             "node  position  data\n"
             "   1        40  the same\n"
             "   2        40  the same\n"
             "   3         -  no answer\n");
-  answer(compared({same, differs, same}));
-  const auto ill = run({"verify"});
-  EXPECT_EQ(ill.exit_code, 1);
-  EXPECT_THAT(ill.out, HasSubstr("   2        40  DIFFERENT"));
+  set_outcome(compared({same, differs, same}));
+  const auto mismatching = run({"verify"});
+  EXPECT_EQ(mismatching.exit_code, 1);
+  EXPECT_THAT(mismatching.out, HasSubstr("   2        40  DIFFERENT"));
   EXPECT_EQ(run({"verify", "--json"}).exit_code, 1);
   EXPECT_THAT(run({"verify", "--json"}).out, HasSubstr("\"likeness\":\"LIKENESS_DIFFERS\""));
-  answer(compared({disputed, disputed, silent}));
+  set_outcome(compared({disputed, disputed, unreachable}));
   EXPECT_EQ(run({"verify"}).exit_code, 1);
-  answer(compared({not_counted, not_counted, silent}));
+  set_outcome(compared({not_reported, not_reported, unreachable}));
   EXPECT_EQ(run({"verify"}).exit_code, 3) << "nobody knows yet";
 }
 
 TEST_F(CliCluster, ExitCodeDistinguishesRefusedUnavailableAndUnknown) {
-  answer(node::OrderRefused{node::OrderRefusal::loses_spare});
+  set_outcome(node::AdminRefused{node::AdminRefusal::loses_fault_tolerance});
   const auto refused = run({"remove", "3"});
   EXPECT_EQ(refused.exit_code, 1);
   EXPECT_THAT(refused.err, AllOf(HasSubstr("the next failure stops the cluster"), HasSubstr("--force")));
   EXPECT_THAT(refused.out, IsEmpty());
-  answer(node::OrderRefused{node::OrderRefusal::change_in_progress});
+  set_outcome(node::AdminRefused{node::AdminRefusal::change_in_progress});
   EXPECT_EQ(run({"remove", "3"}).exit_code, 3);
-  answer(node::OrderUnknown{});
+  set_outcome(node::AdminOutcomeUnknown{});
   const auto unknown = run({"remove", "3", "--force"});
   EXPECT_EQ(unknown.exit_code, 4);
   EXPECT_THAT(unknown.err, HasSubstr("outcome unknown"));
-  EXPECT_EQ(orders_.back(), (node::ClusterOrder(node::RemoveNode{base::NodeId(3), true})));
+  EXPECT_EQ(operations_.back(), (node::AdminOperation(node::RemoveNode{base::NodeId(3), true})));
 }
 
 TEST_F(CliCluster, JsonPrintsTheApiResponse) {
   EXPECT_EQ(run({"add", "4", "192.0.2.4:7701", "--json"}).out, "{\"position\":\"12\"}\n");
-  answer(node::OrderRefused{node::OrderRefusal::not_member});
+  set_outcome(node::AdminRefused{node::AdminRefusal::not_member});
   EXPECT_THAT(run({"replace", "9", "--json"}).err, HasSubstr("\"reason\":\"NOT_A_MEMBER\""));
 }
 
@@ -151,26 +151,26 @@ TEST_F(CliCluster, StatusNeedsNoLogin) {
 
 TEST_F(CliCluster, ExplainsDataFolderWithoutRunningNode) {
   const TempFolder empty;
-  const auto nowhere = CliRunner("").run({"cluster", "remove", "3", "--data", empty.path().string()});
-  EXPECT_EQ(nowhere.exit_code, 2);
-  EXPECT_THAT(nowhere.err, AllOf(HasSubstr("no node runs with its data in " + empty.path().string()),
+  const auto no_node = CliRunner("").run({"cluster", "remove", "3", "--data", empty.path().string()});
+  EXPECT_EQ(no_node.exit_code, 2);
+  EXPECT_THAT(no_node.err, AllOf(HasSubstr("no node runs with its data in " + empty.path().string()),
                                  HasSubstr("--data")));
   EXPECT_EQ(CliRunner("").run({"cluster", "remove", "3", "--data", "/does/not/exist"}).exit_code, 2);
 }
 
 TEST_F(CliCluster, RejectsInvalidNodeIdsAndAddresses) {
-  for (const std::vector<std::string>& wrong : {std::vector<std::string>{"add", "4"},
-                                                {"add", "0", "192.0.2.4:7701"},
-                                                {"add", "4", "192.0.2.4"},
-                                                {"add", "4", "192.0.2.4:1,192.0.2.5:1"},
-                                                {"add", "1000001", "192.0.2.4:7701"},
-                                                {"remove"},
-                                                {"remove", "x"},
-                                                {"transfer", "0"},
-                                                {"remove", "3", "4"}}) {
-    EXPECT_EQ(run(wrong).exit_code, 2) << wrong.back();
+  for (const std::vector<std::string>& invalid : {std::vector<std::string>{"add", "4"},
+                                                  {"add", "0", "192.0.2.4:7701"},
+                                                  {"add", "4", "192.0.2.4"},
+                                                  {"add", "4", "192.0.2.4:1,192.0.2.5:1"},
+                                                  {"add", "1000001", "192.0.2.4:7701"},
+                                                  {"remove"},
+                                                  {"remove", "x"},
+                                                  {"transfer", "0"},
+                                                  {"remove", "3", "4"}}) {
+    EXPECT_EQ(run(invalid).exit_code, 2) << invalid.back();
   }
-  EXPECT_THAT(orders_, IsEmpty());
+  EXPECT_THAT(operations_, IsEmpty());
 }
 
 }  // namespace

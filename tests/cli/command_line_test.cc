@@ -19,30 +19,30 @@ class CommandLine : public ::testing::Test {
  protected:
   CommandLine() {
     program_.name = "parley";
-    program_.options = {{.name = "--json", .value = {}, .about = {}, .take = flag_into(json_)},
+    program_.options = {{.name = "--json", .value_name = {}, .help = {}, .parse = flag_into(json_)},
                         {.name = "--servers",
-                         .value = "HOST:PORT,...",
-                         .about = {},
-                         .take = addresses_into(servers_),
-                         .is_list = true}};
-    Command& send = program_.commands.emplace_back(Command{.name = "send"});
-    send.arguments = {{.name = "NAME", .about = {}, .take = text_into(name_)},
-                      {.name = "TEXT", .arity = Arity::text, .about = {}, .take = words_into(text_)}};
-    send.options = {{.name = "--recipient-id", .value = "ID", .about = {}, .take = count_into(id_)}};
-    Command& users = program_.commands.emplace_back(Command{.name = "users"});
-    users.arguments = {{.name = "PATTERN", .arity = Arity::optional, .about = {}, .take = text_into(name_)}};
-    Command& read = program_.commands.emplace_back(Command{.name = "read"});
-    read.arguments = {{.name = "ID", .arity = Arity::many, .about = {}, .take = ids_into(ids_)}};
+                         .value_name = "HOST:PORT,...",
+                         .help = {},
+                         .parse = addresses_into(servers_),
+                         .is_repeatable = true}};
+    Command& send = program_.subcommands.emplace_back(Command{.name = "send"});
+    send.arguments = {{.name = "NAME", .help = {}, .parse = text_into(name_)},
+                      {.name = "TEXT", .arity = Arity::text, .help = {}, .parse = words_into(text_)}};
+    send.options = {{.name = "--recipient-id", .value_name = "ID", .help = {}, .parse = count_into(id_)}};
+    Command& users = program_.subcommands.emplace_back(Command{.name = "users"});
+    users.arguments = {{.name = "PATTERN", .arity = Arity::optional, .help = {}, .parse = text_into(name_)}};
+    Command& read = program_.subcommands.emplace_back(Command{.name = "read"});
+    read.arguments = {{.name = "ID", .arity = Arity::many, .help = {}, .parse = ids_into(ids_)}};
   }
 
-  Parsed parse_words(const std::vector<std::string>& words) {
+  ParsedCommandLine parse_words(const std::vector<std::string>& words) {
     json_ = false;
     id_ = 0;
     name_.clear();
     text_.clear();
     ids_.clear();
     servers_.clear();
-    return parse(program_, words);
+    return parse_command_line(program_, words);
   }
 
   Command program_;
@@ -90,12 +90,12 @@ TEST_F(CommandLine, FreeTextIsPassedUnchanged) {
     SCOPED_TRACE(::testing::PrintToString(text));
     std::vector<std::string> words = {"send", "bob"};
     words.insert(words.end(), text.begin(), text.end());
-    EXPECT_EQ(parse_words(words).mistake, "");
+    EXPECT_EQ(parse_words(words).error, "");
     EXPECT_EQ(text_, text);
     EXPECT_FALSE(json_);
     words.insert(words.begin() + 2, "--");
     words.insert(words.end(), {"--json", "-h"});
-    EXPECT_EQ(parse_words(words).mistake, "") << "after -- nothing is an option";
+    EXPECT_EQ(parse_words(words).error, "") << "after -- nothing is an option";
     EXPECT_EQ(text_, std::vector<std::string>(words.begin() + 3, words.end()));
     EXPECT_FALSE(json_);
   }
@@ -110,7 +110,7 @@ TEST_F(CommandLine, OptionsMayPrecedeOrFollowFreeText) {
         {"send", "bob", "hi", "all", "--recipient-id", "7", "--json=true"},
         {"send", "--recipient-id=7", "--json", "--", "bob", "hi", "all"}}) {
     SCOPED_TRACE(::testing::PrintToString(words));
-    EXPECT_EQ(parse_words(words).mistake, "");
+    EXPECT_EQ(parse_words(words).error, "");
     EXPECT_TRUE(json_);
     EXPECT_EQ(name_, "bob");
     EXPECT_THAT(text_, ElementsAre("hi", "all"));
@@ -125,46 +125,45 @@ TEST_F(CommandLine, RejectsLikelyMistypedOption) {
                                                 {"send", "bob", "hi", "--help"},
                                                 {"send", "bob", "--nosuch=1", "hi"}}) {
     SCOPED_TRACE(::testing::PrintToString(words));
-    const Parsed parsed = parse_words(words);
-    EXPECT_EQ(parsed.wish, Wish::mistake);
-    EXPECT_THAT(parsed.mistake, HasSubstr("parley send NAME -- TEXT"));
+    const ParsedCommandLine parsed = parse_words(words);
+    EXPECT_EQ(parsed.action, ParseAction::error);
+    EXPECT_THAT(parsed.error, HasSubstr("parley send NAME -- TEXT"));
   }
-  EXPECT_EQ(parse_words({"users", "-n", "2", "3"}).mistake, "not expected: -n 3");
-  EXPECT_EQ(parse_words({"--jsn", "send", "bob", "hi"}).mistake, "not expected: --jsn; did you mean --json?");
-  EXPECT_THAT(parse_words({"send", "bob", "hi", "--recipient-id"}).mistake,
+  EXPECT_EQ(parse_words({"users", "-n", "2", "3"}).error, "not expected: -n 3");
+  EXPECT_EQ(parse_words({"--jsn", "send", "bob", "hi"}).error, "not expected: --jsn; did you mean --json?");
+  EXPECT_THAT(parse_words({"send", "bob", "hi", "--recipient-id"}).error,
               AllOf(HasSubstr("--recipient-id needs a value"), HasSubstr("-- TEXT")));
-  EXPECT_EQ(parse_words({"send", "bob", "--"}).mistake, "TEXT is required; - reads it from standard input");
+  EXPECT_EQ(parse_words({"send", "bob", "--"}).error, "TEXT is required; - reads it from standard input");
 }
 
 TEST_F(CommandLine, PatternsArePassedUnchanged) {
   for (const char* const pattern : {"[ab]*", "[ab]", "a,b", "{}", "-*", "", "++"}) {
-    EXPECT_EQ(parse_words({"users", pattern}).mistake, "");
+    EXPECT_EQ(parse_words({"users", pattern}).error, "");
     EXPECT_EQ(name_, pattern);
   }
 }
 
 TEST_F(CommandLine, AcceptsIdsWithBracketsAndCommas) {
-  EXPECT_EQ(parse_words({"read", "[12]", "15,", "16, 17", "18"}).mistake, "");
+  EXPECT_EQ(parse_words({"read", "[12]", "15,", "16, 17", "18"}).error, "");
   EXPECT_THAT(ids_, ElementsAre(12, 15, 16, 17, 18));
-  EXPECT_THAT(parse_words({"read", "[]"}).mistake, HasSubstr("\"[]\" is not a whole number"));
-  EXPECT_THAT(parse_words({"read", "1", ""}).mistake, HasSubstr("\"\" is not a whole number"));
+  EXPECT_THAT(parse_words({"read", "[]"}).error, HasSubstr("\"[]\" is not a whole number"));
+  EXPECT_THAT(parse_words({"read", "1", ""}).error, HasSubstr("\"\" is not a whole number"));
 }
 
 TEST_F(CommandLine, ServerListMayContainSpaces) {
-  EXPECT_EQ(parse_words({"--servers", "a:1, b:2", "users", "--servers", " [::1]:3 "}).mistake, "");
+  EXPECT_EQ(parse_words({"--servers", "a:1, b:2", "users", "--servers", " [::1]:3 "}).error, "");
   EXPECT_THAT(servers_, ElementsAre("a:1", "b:2", "[::1]:3"));
-  EXPECT_THAT(parse_words({"--servers", "a b:1", "users"}).mistake,
-              HasSubstr("there is a space in \"a b:1\""));
-  EXPECT_THAT(parse_words({"--servers", " ", "users"}).mistake, HasSubstr("an address is missing"));
+  EXPECT_THAT(parse_words({"--servers", "a b:1", "users"}).error, HasSubstr("there is a space in \"a b:1\""));
+  EXPECT_THAT(parse_words({"--servers", " ", "users"}).error, HasSubstr("an address is missing"));
 }
 
 TEST_F(CommandLine, HelpDescribesThePrecedingCommand) {
-  const Parsed all = parse_words({"--help"});
-  EXPECT_EQ(all.wish, Wish::help);
-  EXPECT_THAT(help_of(all.path), HasSubstr("\nSubcommands:\n  send"));
-  const Parsed send = parse_words({"send", "bob", "--help"});
-  EXPECT_EQ(send.wish, Wish::help);
-  EXPECT_THAT(help_of(send.path), HasSubstr("Usage: parley send [OPTIONS] NAME TEXT..."));
+  const ParsedCommandLine all = parse_words({"--help"});
+  EXPECT_EQ(all.action, ParseAction::help);
+  EXPECT_THAT(format_help(all.path), HasSubstr("\nSubcommands:\n  send"));
+  const ParsedCommandLine send = parse_words({"send", "bob", "--help"});
+  EXPECT_EQ(send.action, ParseAction::help);
+  EXPECT_THAT(format_help(send.path), HasSubstr("Usage: parley send [OPTIONS] NAME TEXT..."));
   EXPECT_THAT(text_, IsEmpty());
 }
 

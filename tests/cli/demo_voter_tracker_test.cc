@@ -13,53 +13,55 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
-class WhoVotes : public ::testing::Test {
+class VoterTrackerTest : public ::testing::Test {
  protected:
-  WhoVotes() { EXPECT_THAT(told({.term = 2, .votes = {{1, true}, {2, true}, {3, true}}}), IsEmpty()); }
+  VoterTrackerTest() {
+    EXPECT_THAT(changes_after({.term = 2, .is_voter = {{1, true}, {2, true}, {3, true}}}), IsEmpty());
+  }
 
-  [[nodiscard]] std::vector<std::string> told(const Members& members) {
+  [[nodiscard]] std::vector<std::string> changes_after(const Members& members) {
     std::vector<std::string> texts;
-    for (const Votes::Change& change : votes_.look(members)) {
+    for (const VoterTracker::Change& change : tracker_.update(members)) {
       texts.push_back(change.text);
     }
     return texts;
   }
-  Votes votes_;
+  VoterTracker tracker_;
 };
 
-TEST_F(WhoVotes, WipedNodeIsJoiningThenLearnerThenVoter) {
-  votes_.came_empty(3);
-  EXPECT_THAT(told({.term = 2, .votes = {{1, true}, {2, true}, {3, true}}}), IsEmpty())
+TEST_F(VoterTrackerTest, WipedNodeIsJoiningThenLearnerThenVoter) {
+  tracker_.on_started_empty(3);
+  EXPECT_THAT(changes_after({.term = 2, .is_voter = {{1, true}, {2, true}, {3, true}}}), IsEmpty())
       << "that is what it was before";
-  EXPECT_EQ(votes_.standing(3), Standing::joining);
-  EXPECT_THAT(told({.term = 2, .votes = {{1, true}, {2, true}, {3, false}}}), IsEmpty());
-  EXPECT_EQ(votes_.standing(3), Standing::learner);
-  EXPECT_EQ(votes_.newcomer(), 3);
-  EXPECT_THAT(votes_.voters(), ElementsAre(1, 2));
-  EXPECT_THAT(told({.term = 2, .votes = {{1, true}, {2, true}, {3, true}}}),
+  EXPECT_EQ(tracker_.membership(3), Membership::joining);
+  EXPECT_THAT(changes_after({.term = 2, .is_voter = {{1, true}, {2, true}, {3, false}}}), IsEmpty());
+  EXPECT_EQ(tracker_.membership(3), Membership::learner);
+  EXPECT_EQ(tracker_.joining_node(), 3);
+  EXPECT_THAT(tracker_.voters(), ElementsAre(1, 2));
+  EXPECT_THAT(changes_after({.term = 2, .is_voter = {{1, true}, {2, true}, {3, true}}}),
               ElementsAre("node 3 has caught up: it votes"));
-  EXPECT_EQ(votes_.standing(3), Standing::voter);
-  EXPECT_FALSE(votes_.newcomer());
+  EXPECT_EQ(tracker_.membership(3), Membership::voter);
+  EXPECT_FALSE(tracker_.joining_node());
 }
 
-TEST_F(WhoVotes, NewNodeIsJoiningUntilLeaderListsIt) {
-  votes_.came_empty(4);
-  EXPECT_THAT(told({.term = 2, .votes = {{1, true}, {2, true}, {3, true}}}), IsEmpty());
-  EXPECT_EQ(votes_.standing(4), Standing::joining);
-  EXPECT_THAT(told({.term = 2, .votes = {{1, true}, {2, true}, {3, true}, {4, true}}}),
+TEST_F(VoterTrackerTest, NewNodeIsJoiningUntilLeaderListsIt) {
+  tracker_.on_started_empty(4);
+  EXPECT_THAT(changes_after({.term = 2, .is_voter = {{1, true}, {2, true}, {3, true}}}), IsEmpty());
+  EXPECT_EQ(tracker_.membership(4), Membership::joining);
+  EXPECT_THAT(changes_after({.term = 2, .is_voter = {{1, true}, {2, true}, {3, true}, {4, true}}}),
               ElementsAre("node 4 has caught up: it votes"))
       << "nobody was asked while it learned";
 }
 
-TEST_F(WhoVotes, ReportsDemotionAndPromotionOfAbsentNodes) {
-  EXPECT_THAT(told({.term = 3, .votes = {{1, true}, {2, false}, {3, false}}}),
+TEST_F(VoterTrackerTest, ReportsDemotionAndPromotionOfAbsentNodes) {
+  EXPECT_THAT(changes_after({.term = 3, .is_voter = {{1, true}, {2, false}, {3, false}}}),
               ElementsAre("nodes 2 and 3 stayed away: the majority is counted without them"));
-  EXPECT_FALSE(votes_.newcomer()) << "it has its data";
-  EXPECT_THAT(told({.term = 2, .votes = {{1, true}, {2, true}, {3, true}}}), IsEmpty())
+  EXPECT_FALSE(tracker_.joining_node()) << "it has its data";
+  EXPECT_THAT(changes_after({.term = 2, .is_voter = {{1, true}, {2, true}, {3, true}}}), IsEmpty())
       << "an old leader's view";
-  EXPECT_THAT(told({}), IsEmpty()) << "nobody leads";
-  EXPECT_EQ(votes_.standing(2), Standing::learner);
-  EXPECT_THAT(told({.term = 3, .votes = {{1, true}, {2, true}, {3, false}}}),
+  EXPECT_THAT(changes_after({}), IsEmpty()) << "nobody leads";
+  EXPECT_EQ(tracker_.membership(2), Membership::learner);
+  EXPECT_THAT(changes_after({.term = 3, .is_voter = {{1, true}, {2, true}, {3, false}}}),
               ElementsAre("node 2 has caught up: it votes"));
 }
 

@@ -10,14 +10,14 @@ namespace {
 
 // Diagnoses two healthy nodes and `third`, and returns the findings that are not OK. A "!" after the subject
 // marks an error, and a ":" marks a warning.
-std::string ailments(const NodeReport& third) {
+std::string problems_with(const NodeReport& third) {
   std::string all;
   for (const Finding& finding : diagnose(
            {{.id = 1, .report = NodeReport()}, {.id = 2, .report = NodeReport()}, {.id = 3, .report = third}},
            true)) {
-    EXPECT_EQ(finding.cure.empty(), finding.health == Health::ok) << finding.what;
+    EXPECT_EQ(finding.remedy.empty(), finding.health == Health::ok) << finding.description;
     if (finding.health != Health::ok) {
-      all += finding.subject + (finding.health == Health::wrong ? "! " : ": ") + finding.what;
+      all += finding.subject + (finding.health == Health::wrong ? "! " : ": ") + finding.description;
     }
   }
   return all;
@@ -25,30 +25,33 @@ std::string ailments(const NodeReport& third) {
 
 TEST(Diagnosis, SuggestsReplacingNodeOnlyIfMajorityIsReachable) {
   const auto proposes_replace = [](bool is_writable) {
-    const std::vector<NodeSeen> nodes = {{.id = 1, .report = NodeReport()},
-                                         {.id = 2, .report = NodeReport{.is_writable = is_writable}},
-                                         {.id = 3, .closed_ports = {"--peer 192.0.2.3:7701"}}};
+    const std::vector<NodeObservation> nodes = {{.id = 1, .report = NodeReport()},
+                                                {.id = 2, .report = NodeReport{.is_writable = is_writable}},
+                                                {.id = 3, .closed_ports = {"--peer 192.0.2.3:7701"}}};
     return std::ranges::any_of(diagnose(nodes, is_writable),
-                               [](const Finding& finding) { return finding.cure.contains("replace"); });
+                               [](const Finding& finding) { return finding.remedy.contains("replace"); });
   };
   EXPECT_TRUE(proposes_replace(true));
   EXPECT_FALSE(proposes_replace(false));
 }
 
 TEST(Diagnosis, ReportsEachProblemWithItsNode) {
-  EXPECT_EQ(ailments({.free_bytes = 2e9, .sync_s = 0.01, .clock_ahead_s = 4, .certificate_left_s = 2e6}), "");
-  EXPECT_EQ(ailments({.free_bytes = 500 << 20}), "disk: node 3 has 500 MiB free");
-  EXPECT_EQ(ailments({.is_disk_full = true, .free_bytes = 5 << 20}), "disk! node 3 has 5 MiB free");
-  EXPECT_EQ(ailments({.sync_s = 0.2}), "disk: node 3 takes 200 ms for a write");
-  EXPECT_EQ(ailments({.lacking_chunks = 40}), "files! node 3 lacks about 40 chunks of files");
-  EXPECT_EQ(ailments({.is_file_disk_full = true}), "files! node 3 has no free space for more files");
-  EXPECT_EQ(ailments({.clock_ahead_s = -60}), "clock: node 3 is 60 s behind this machine");
-  EXPECT_EQ(ailments({.certificate_left_s = -1}), "certificates! node 3 shows one that has expired");
-  EXPECT_EQ(ailments({.takes_clear = true}), "certificates: node 3 speaks in clear with other machines");
-  EXPECT_EQ(ailments({.unproven_name = "a.example"}),
+  EXPECT_EQ(
+      problems_with({.free_bytes = 2e9, .mean_sync_s = 0.01, .clock_ahead_s = 4, .certificate_left_s = 2e6}),
+      "");
+  EXPECT_EQ(problems_with({.free_bytes = 500 << 20}), "disk: node 3 has 500 MiB free");
+  EXPECT_EQ(problems_with({.is_disk_full = true, .free_bytes = 5 << 20}), "disk! node 3 has 5 MiB free");
+  EXPECT_EQ(problems_with({.mean_sync_s = 0.2}), "disk: node 3 takes 200 ms for a write");
+  EXPECT_EQ(problems_with({.missing_chunks = 40}), "files! node 3 lacks about 40 chunks of files");
+  EXPECT_EQ(problems_with({.is_file_disk_full = true}), "files! node 3 has no free space for more files");
+  EXPECT_EQ(problems_with({.clock_ahead_s = -60}), "clock: node 3 is 60 s behind this machine");
+  EXPECT_EQ(problems_with({.certificate_left_s = -1}), "certificates! node 3 shows one that has expired");
+  EXPECT_EQ(problems_with({.accepts_plaintext = true}),
+            "certificates: node 3 speaks in clear with other machines");
+  EXPECT_EQ(problems_with({.uncovered_host_name = "a.example"}),
             "certificates: node 3 shows one that is not for a.example");
-  EXPECT_TRUE(ailments({.version = "9.0"}).ends_with("on nodes 1, 2; 9.0 on node 3"));
-  EXPECT_EQ(ailments({.is_writable = false}),
+  EXPECT_TRUE(problems_with({.version = "9.0"}).ends_with("on nodes 1, 2; 9.0 on node 3"));
+  EXPECT_EQ(problems_with({.is_writable = false}),
             "majority: voters at work: 2 of 3; the next failure stops the chat");
 }
 
@@ -60,7 +63,7 @@ TEST(Diagnosis, NamesTheNewestVersionDuringAnUpgrade) {
                true)
           .back();
   EXPECT_EQ(versions.health, Health::warning);
-  EXPECT_EQ(versions.cure, "upgrade the other nodes to 0.10.20280101000000+gabcdef0, one at a time");
+  EXPECT_EQ(versions.remedy, "upgrade the other nodes to 0.10.20280101000000+gabcdef0, one at a time");
 }
 
 TEST(Diagnosis, MentionsRecoveryOnlyIfMostVotersAreSilent) {
@@ -70,10 +73,10 @@ TEST(Diagnosis, MentionsRecoveryOnlyIfMostVotersAreSilent) {
                      {.id = 3}},
                     false)
         .front()
-        .cure.contains("--recover-alone");
+        .remedy.contains("--recover-alone");
   };
   EXPECT_TRUE(mentions_recovery(std::nullopt));
-  EXPECT_TRUE(mentions_recovery(NodeReport{.is_foreign = true}));
+  EXPECT_TRUE(mentions_recovery(NodeReport{.is_in_other_cluster = true}));
   EXPECT_FALSE(mentions_recovery(NodeReport{.is_writable = true}));
   EXPECT_FALSE(mentions_recovery(NodeReport{.is_writable = false}));
 }

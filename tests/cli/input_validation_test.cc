@@ -53,20 +53,20 @@ class CountingServer {
 struct BadInput {
   std::vector<std::string> arguments;
   std::string input;
-  std::string names;  // Text that the error message must contain.
+  std::string expected_text;  // Text that the error message must contain.
   int exit_code = 1;
 };
 
 void expect_all_refused(const std::vector<BadInput>& cases) {
   CountingServer server;
-  const ScriptedPerson ann(server.script());
+  const LoggedInUser ann(server.script());
   for (const BadInput& bad : cases) {
     SCOPED_TRACE(::testing::PrintToString(bad.arguments));
     const auto result = ann.run(bad.arguments, bad.input);
     EXPECT_EQ(result.exit_code, bad.exit_code) << result.out << result.err;
     EXPECT_THAT(result.out, IsEmpty());
-    EXPECT_THAT(result.err, AllOf(HasSubstr("parley: "), HasSubstr(bad.names), Not(HasSubstr("protobuf")),
-                                  Not(HasSubstr("\xff"))));
+    EXPECT_THAT(result.err, AllOf(HasSubstr("parley: "), HasSubstr(bad.expected_text),
+                                  Not(HasSubstr("protobuf")), Not(HasSubstr("\xff"))));
     EXPECT_THAT(lines_of(result.err), SizeIs(bad.exit_code == 2 ? 2 : 1)) << result.err;
   }
   EXPECT_EQ(server.calls(), 0) << "nothing was sent";
@@ -175,7 +175,7 @@ TEST(CliInput, OptionTakesOneWordAndTextTakesTheRest) {
     body = request.body();
     return grpc::Status::OK;
   };
-  ScriptedPerson ann(script);
+  LoggedInUser ann(script);
   const std::string servers = ann.cli().servers();
   EXPECT_EQ(ann.run({"send", "bob", "read", "inbox", "-5"}).exit_code, 0);
   EXPECT_EQ(body, "read inbox -5");
@@ -192,7 +192,7 @@ TEST(CliInput, InvalidSavedTokenIsReportedAndFixedByLogin) {
   for (const std::string& token : tokens) {
     SCOPED_TRACE(token.substr(0, 20));
     CountingServer server;
-    const ScriptedPerson ann(server.script());
+    const LoggedInUser ann(server.script());
     std::ofstream(ann.profile()) << "account = \"ann\"\naccount_id = 41\ntoken = \"" << token << "\"\n";
     const auto result = ann.run({"send", "bob", "hi"});
     EXPECT_EQ(result.exit_code, 1) << result.err;
@@ -214,7 +214,7 @@ TEST(CliInput, LibraryLogOutputIsSuppressed) {
     response.add_messages()->set_body("no text \xff");
     return grpc::Status::OK;
   };
-  const ScriptedPerson ann(script);
+  const LoggedInUser ann(script);
   const auto result = ann.run({"inbox", "--timeout", "2"});
   EXPECT_NE(result.exit_code, 0);
   EXPECT_THAT(result.out, IsEmpty());

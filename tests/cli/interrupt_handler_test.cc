@@ -18,10 +18,10 @@ namespace {
 // signal must still terminate the process.
 TEST(InterruptHandlerDeathTest, EnablingTerminationActsOnEarlierSignal) {
   const auto begin_after_a_signal = [] {
-    Interruption interruption;
+    InterruptHandler handler;
     ::kill(::getpid(), SIGTERM);
-    if (testing::wait_until([&] { return interruption.signal()->load() == SIGTERM; })) {
-      interruption.ends_at_once(true);
+    if (testing::wait_until([&] { return handler.first_signal()->load() == SIGTERM; })) {
+      handler.set_terminate_on_signal(true);
     }
     std::_Exit(0);
   };
@@ -30,28 +30,30 @@ TEST(InterruptHandlerDeathTest, EnablingTerminationActsOnEarlierSignal) {
 
 // Users often press Ctrl-C twice, and closing the terminal afterwards sends SIGHUP.
 TEST(InterruptHandlerDeathTest, SecondSignalDoesNotTerminateDuringCleanup) {
-  const auto take_two = [] {
-    const Interruption::Signal first = [] {
-      const Interruption interruption({.again_ends = false});
+  const auto send_two_signals = [] {
+    const InterruptHandler::SharedSignal first = [] {
+      const InterruptHandler handler({.second_signal_terminates = false});
       ::kill(::getpid(), SIGINT);
-      const bool is_asked = testing::wait_until([&] { return interruption.stop_token().stop_requested(); });
+      const bool is_stop_requested =
+          testing::wait_until([&] { return handler.stop_token().stop_requested(); });
       ::kill(::getpid(), SIGHUP);
-      return is_asked ? interruption.signal() : nullptr;
+      return is_stop_requested ? handler.first_signal() : nullptr;
     }();  // The handler's destructor consumes pending signals.
     std::_Exit(first && first->load() == SIGINT ? 7 : 1);
   };
-  EXPECT_EXIT(take_two(), ::testing::ExitedWithCode(7), "");
+  EXPECT_EXIT(send_two_signals(), ::testing::ExitedWithCode(7), "");
 }
 
 TEST(InterruptHandlerDeathTest, IgnoresSignalsRightAfterConstruction) {
   const auto begin_after_a_burst = [] {
-    const Signals held;
+    const SignalFd held;
     ::kill(::getpid(), SIGINT);
     std::stop_token stop;
     {
-      const Interruption interruption({.again_ends = false, .deaf_for = std::chrono::hours(1)});
+      const InterruptHandler handler(
+          {.second_signal_terminates = false, .ignore_for = std::chrono::hours(1)});
       ::kill(::getpid(), SIGTERM);
-      stop = interruption.stop_token();
+      stop = handler.stop_token();
     }
     std::_Exit(stop.stop_requested() || held.take() ? 1 : 7);
   };

@@ -23,40 +23,40 @@ using ::testing::IsEmpty;
 using ::testing::Not;
 
 // Holds each request without responding until the client cancels it.
-class Silent {
+class UnresponsiveHandler {
  public:
-  grpc::Status keep(grpc::ServerContext& context) {
-    has_come_ = true;
+  grpc::Status hold(grpc::ServerContext& context) {
+    has_request_ = true;
     EXPECT_TRUE(wait_until([&] { return context.IsCancelled(); })) << "it was not given up";
     return grpc::Status::CANCELLED;
   }
-  [[nodiscard]] bool has_come() const { return has_come_; }
+  [[nodiscard]] bool has_request() const { return has_request_; }
 
  private:
-  std::atomic<bool> has_come_ = false;
+  std::atomic<bool> has_request_ = false;
 };
 
-Script silent_script(Silent& silent, std::string& request_id) {
+Script unresponsive_script(UnresponsiveHandler& handler, std::string& request_id) {
   Script script;
   script.send_message = [&](grpc::ServerContext& context, const v1::SendMessageRequest& request,
                             v1::SendMessageResponse&) {
     request_id = request.request_id();
-    return silent.keep(context);
+    return handler.hold(context);
   };
   script.list_messages = [&](grpc::ServerContext& context, const v1::ListMessagesRequest&,
-                             v1::ListMessagesResponse&) { return silent.keep(context); };
+                             v1::ListMessagesResponse&) { return handler.hold(context); };
   return script;
 }
 
 class CliInterruption : public ::testing::Test {
  protected:
   [[nodiscard]] CliResult interrupt(const std::vector<std::string>& arguments, int signal) {
-    return ann_.cli().run_signalled(arguments, signal, [this] { return silent_.has_come(); });
+    return ann_.cli().run_signalled(arguments, signal, [this] { return handler_.has_request(); });
   }
 
-  Silent silent_;
+  UnresponsiveHandler handler_;
   std::string request_id_;
-  ScriptedPerson ann_{silent_script(silent_, request_id_)};
+  LoggedInUser ann_{unresponsive_script(handler_, request_id_)};
 };
 
 TEST_F(CliInterruption, InterruptedWriteReportsUnknownOutcomeAndRequestId) {
@@ -105,7 +105,7 @@ TEST_F(CliInterruption, SignalTerminatesProcessBlockedOnOutput) {
     ++pages;
     return grpc::Status::OK;
   };
-  ScriptedPerson ben(script);
+  LoggedInUser ben(script);
   ben.cli().set_wrapper(
       {"/bin/sh", "-c", R"(mkfifo "$XDG_CONFIG_HOME/f"; exec 3<>"$XDG_CONFIG_HOME/f"; exec "$@" >&3)", "sh"});
   const auto result = ben.cli().run_signalled({"inbox"}, SIGTERM, [&pages] { return pages.load() > 0; });
@@ -124,9 +124,9 @@ TEST(CliOutput, ReportsUnwritableStdout) {
     response.mutable_message()->set_id(12);
     return grpc::Status::OK;
   };
-  ScriptedPerson ann(script);
-  for (const std::string nowhere : {"/dev/full", "&-"}) {
-    ann.cli().set_wrapper({"/bin/sh", "-c", R"("$@" >)" + nowhere, "sh"});
+  LoggedInUser ann(script);
+  for (const std::string unwritable : {"/dev/full", "&-"}) {
+    ann.cli().set_wrapper({"/bin/sh", "-c", R"("$@" >)" + unwritable, "sh"});
     const auto list = ann.run({"inbox"});
     EXPECT_EQ(list.exit_code, 2) << list.err;
     EXPECT_THAT(list.err, HasSubstr("standard output cannot be written"));

@@ -21,7 +21,7 @@ using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 using ::testing::Not;
 
-struct Command {
+struct CommandCase {
   std::vector<std::string> arguments;  // The arguments after the command's name.
   std::string input;
   bool needs_login = true;
@@ -31,7 +31,7 @@ struct Command {
 
 // Returns one invocation of each command, by name. `export`, `open`, `demo` and `bench` need real nodes to
 // produce a JSON result, and `chat` never produces one, so only their errors are tested here.
-std::map<std::string, Command> all_commands() {
+std::map<std::string, CommandCase> all_commands() {
   const std::string password = "correct horse\n";
   return {
       {"register", {{"bob", "--password-stdin"}, password, false}},
@@ -76,7 +76,7 @@ std::map<std::string, Command> all_commands() {
 }
 
 // Returns the command names that --help lists under "Subcommands:".
-std::set<std::string> commands_of_help() {
+std::set<std::string> commands_in_help() {
   std::set<std::string> names;
   bool inside = false;
   for (const std::string& line : lines_of(CliRunner("").run({"--help"}).out)) {
@@ -91,7 +91,7 @@ std::set<std::string> commands_of_help() {
   return names;
 }
 
-std::vector<std::string> in_json(const std::string& name, const Command& command) {
+std::vector<std::string> in_json(const std::string& name, const CommandCase& command) {
   std::vector<std::string> arguments = {name};
   arguments.insert(arguments.end(), command.arguments.begin(), command.arguments.end());
   arguments.emplace_back("--json");  // Other tests put --json before the command.
@@ -99,7 +99,7 @@ std::vector<std::string> in_json(const std::string& name, const Command& command
 }
 
 template <class Request, class Response>
-Handler<Request, Response> answers() {
+Handler<Request, Response> ok_handler() {
   return [](grpc::ServerContext&, const Request&, Response& response) {
     if constexpr (requires { response.add_messages(); }) {
       response.add_messages()->set_body("one\ntwo \xe2\x80\xae\x1b[2J");
@@ -112,7 +112,7 @@ Handler<Request, Response> answers() {
   };
 }
 
-Script script_that_answers() {
+Script succeeding_script() {
   Script script;
   script.create_account = [](grpc::ServerContext&, const v1::CreateAccountRequest&,
                              v1::CreateAccountResponse& response) {
@@ -120,16 +120,16 @@ Script script_that_answers() {
     response.set_token(kScriptedToken);
     return grpc::Status::OK;
   };
-  script.log_out = answers<v1::LogOutRequest, v1::LogOutResponse>();
-  script.change_password = answers<v1::ChangePasswordRequest, v1::ChangePasswordResponse>();
-  script.delete_account = answers<v1::DeleteAccountRequest, v1::DeleteAccountResponse>();
-  script.list_accounts = answers<v1::ListAccountsRequest, v1::ListAccountsResponse>();
-  script.send_message = answers<v1::SendMessageRequest, v1::SendMessageResponse>();
-  script.list_messages = answers<v1::ListMessagesRequest, v1::ListMessagesResponse>();
-  script.mark_read = answers<v1::MarkReadRequest, v1::MarkReadResponse>();
-  script.delete_messages = answers<v1::DeleteMessagesRequest, v1::DeleteMessagesResponse>();
-  script.get_unread_counts = answers<v1::GetUnreadCountsRequest, v1::GetUnreadCountsResponse>();
-  script.get_status = answers<v1::GetStatusRequest, v1::GetStatusResponse>();
+  script.log_out = ok_handler<v1::LogOutRequest, v1::LogOutResponse>();
+  script.change_password = ok_handler<v1::ChangePasswordRequest, v1::ChangePasswordResponse>();
+  script.delete_account = ok_handler<v1::DeleteAccountRequest, v1::DeleteAccountResponse>();
+  script.list_accounts = ok_handler<v1::ListAccountsRequest, v1::ListAccountsResponse>();
+  script.send_message = ok_handler<v1::SendMessageRequest, v1::SendMessageResponse>();
+  script.list_messages = ok_handler<v1::ListMessagesRequest, v1::ListMessagesResponse>();
+  script.mark_read = ok_handler<v1::MarkReadRequest, v1::MarkReadResponse>();
+  script.delete_messages = ok_handler<v1::DeleteMessagesRequest, v1::DeleteMessagesResponse>();
+  script.get_unread_counts = ok_handler<v1::GetUnreadCountsRequest, v1::GetUnreadCountsResponse>();
+  script.get_status = ok_handler<v1::GetStatusRequest, v1::GetStatusResponse>();
   script.watch = [](grpc::ServerContext&, const v1::WatchRequest&,
                     grpc::ServerWriter<v1::WatchResponse>& writer) {
     v1::WatchResponse response;
@@ -154,11 +154,11 @@ void expect_error_in_json(const CliResult& result, int exit_code, const std::str
 }
 
 TEST(CliJson, TestTableCoversEveryCommandInHelp) {
-  std::set<std::string> here;
+  std::set<std::string> covered;
   for (const auto& [name, command] : all_commands()) {
-    here.insert(name);
+    covered.insert(name);
   }
-  EXPECT_EQ(commands_of_help(), here);
+  EXPECT_EQ(commands_in_help(), covered);
 }
 
 TEST(CliJson, ResultsAreOneObjectPerLine) {
@@ -168,7 +168,7 @@ TEST(CliJson, ResultsAreOneObjectPerLine) {
       continue;
     }
     SCOPED_TRACE(name);
-    const ScriptedPerson ann(script_that_answers());
+    const LoggedInUser ann(succeeding_script());
     const auto result = ann.run(in_json(name, command), command.input);
     EXPECT_EQ(result.exit_code, 0) << result.err;
     EXPECT_TRUE(are_json_objects(result.out)) << result.out;
@@ -199,7 +199,7 @@ TEST(CliJson, ServerErrorIsOneObject) {
     script.get_unread_counts = refuse;
     script.get_status = refuse;
     script.watch = refuse;
-    const ScriptedPerson ann(script);
+    const LoggedInUser ann(script);
     const bool is_log_in = name == "login";
     const auto result = ann.run(in_json(name, command), is_log_in ? "wrong horse\n" : command.input);
     // The scripted server has no handlers for the commands without `has_result`.
@@ -211,8 +211,8 @@ TEST(CliJson, ServerErrorIsOneObject) {
 TEST(CliJson, NotLoggedInOrUnavailableErrorIsOneObject) {
   for (const auto& [name, command] : all_commands()) {
     SCOPED_TRACE(name);
-    const CliRunner stranger("127.0.0.1:1");
-    const auto result = stranger.run(in_json(name, command), command.input);
+    const CliRunner logged_out("127.0.0.1:1");
+    const auto result = logged_out.run(in_json(name, command), command.input);
     if (command.calls_a_node) {
       expect_error_in_json(result, command.needs_login ? 1 : 3,
                            command.needs_login ? "UNAUTHENTICATED" : "UNAVAILABLE");
@@ -250,7 +250,7 @@ TEST(CliJson, UsageErrorIsOneObject) {
 }
 
 TEST(CliJson, DamagedProfileErrorIsOneObject) {
-  const ScriptedPerson ann({});
+  const LoggedInUser ann({});
   std::ofstream(ann.profile()) << "servers = [\n";
   const auto result = ann.run({"--json", "inbox"});
   expect_error_in_json(result, 1, "FAILED_PRECONDITION");
@@ -262,21 +262,21 @@ TEST(CliJson, ErrorWithInvalidUtf8IsStillValidJson) {
   script.list_messages = [](grpc::ServerContext&, const v1::ListMessagesRequest&, v1::ListMessagesResponse&) {
     return grpc::Status(grpc::StatusCode::NOT_FOUND, "there is no \xff\x1b[2J");
   };
-  const ScriptedPerson ann(script);
+  const LoggedInUser ann(script);
   expect_error_in_json(ann.run({"--json", "inbox"}), 1, "NOT_FOUND");
   EXPECT_THAT(ann.run({"inbox"}).err, HasSubstr("parley: there is no \\xff\\x1b[2J"));
 }
 
 TEST(CliJson, StalenessAndWatchNoticesAreObjects) {
-  const ScriptedPerson ann(script_that_answers());
+  const LoggedInUser ann(succeeding_script());
   const auto stale = ann.run({"inbox", "--stale", "--json"});
   EXPECT_TRUE(are_json_objects(stale.err)) << stale.err;
   EXPECT_THAT(stale.err, HasSubstr("{\"asOf\":{"));
   const auto watch = ann.run({"watch", "--count", "1", "--json"});
   EXPECT_TRUE(are_json_objects(watch.err)) << watch.err;
   EXPECT_THAT(watch.err, HasSubstr("{\"watching\":{"));
-  const auto people = ann.run({"watch", "--count", "1"});
-  EXPECT_THAT(people.err, AllOf(HasSubstr("parley: watching at "), Not(HasSubstr("{"))));
+  const auto as_text = ann.run({"watch", "--count", "1"});
+  EXPECT_THAT(as_text.err, AllOf(HasSubstr("parley: watching at "), Not(HasSubstr("{"))));
 }
 
 }  // namespace

@@ -31,9 +31,9 @@ inline constexpr const char* kScriptedToken = "token-of-ann";
   return script;
 }
 
-class ScriptedPerson {
+class LoggedInUser {
  public:
-  explicit ScriptedPerson(Script script)
+  explicit LoggedInUser(Script script)
       : server_(with_log_in(std::move(script))), cli_(to_string(server_.address())) {
     const auto result = cli_.run({"login", "ann", "--password-stdin"}, "correct horse\n");
     EXPECT_EQ(result.exit_code, 0) << result.err;

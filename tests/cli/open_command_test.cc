@@ -29,12 +29,12 @@ using ::testing::HasSubstr;
 constexpr const char* kReady = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n{\"ready\":true,\"reasons\":[]}";
 constexpr const char* kAlive =
     "HTTP/1.1 503 Service Unavailable\r\n\r\n{\"ready\":false,\"reasons\":[\"no leader\"]}";
-constexpr const char* kStranger = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nOK";
+constexpr const char* kOtherServer = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nOK";
 
 // A loopback server that sends the same fixed response on every connection.
-class Page {
+class FakeHttpServer {
  public:
-  explicit Page(std::string answer) : answer_(std::move(answer)) {
+  explicit FakeHttpServer(std::string http_response) : http_response_(std::move(http_response)) {
     listener_ = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     sockaddr_in address{};
     address.sin_family = AF_INET;
@@ -47,13 +47,13 @@ class Page {
     port_ = ntohs(address.sin_port);
     thread_ = std::jthread([this](const std::stop_token& stop) { run(stop); });
   }
-  ~Page() {
+  ~FakeHttpServer() {
     thread_.request_stop();
     thread_.join();
     ::close(listener_);
   }
-  Page(const Page&) = delete;
-  Page& operator=(const Page&) = delete;
+  FakeHttpServer(const FakeHttpServer&) = delete;
+  FakeHttpServer& operator=(const FakeHttpServer&) = delete;
   [[nodiscard]] std::string address() const { return fmt::format("127.0.0.1:{}", port_); }
   [[nodiscard]] std::string url() const { return fmt::format("http://{}/", address()); }
 
@@ -66,15 +66,15 @@ class Page {
       }
       const int client = ::accept4(listener_, nullptr, nullptr, SOCK_CLOEXEC);
       // Wait only briefly for a request, because an idle gRPC client connects without sending anything.
-      pollfd said{.fd = client, .events = POLLIN, .revents = 0};
-      ::poll(&said, 1, 100);
+      pollfd request_poll{.fd = client, .events = POLLIN, .revents = 0};
+      ::poll(&request_poll, 1, 100);
       std::array<char, 1000> buffer{};
       ::recv(client, buffer.data(), buffer.size(), MSG_DONTWAIT);
-      ::send(client, answer_.data(), answer_.size(), MSG_NOSIGNAL);
+      ::send(client, http_response_.data(), http_response_.size(), MSG_NOSIGNAL);
       ::close(client);
     }
   }
-  std::string answer_;
+  std::string http_response_;
   int listener_ = -1;
   std::uint16_t port_ = 0;
   std::jthread thread_;
@@ -102,24 +102,25 @@ class Open : public ::testing::Test {
 };
 
 TEST_F(Open, PrefersReadyNodeAndSkipsOtherHttpServers) {
-  const Page stranger(kStranger);
-  const Page alive(kAlive);
-  const Page ready(kReady);
+  const FakeHttpServer other_server(kOtherServer);
+  const FakeHttpServer alive(kAlive);
+  const FakeHttpServer ready(kReady);
   const std::string dead = "127.0.0.1:1";
   auto result =
       cli_.run({"open", "--print", "--http",
-                fmt::format("{},{},{},{}", dead, stranger.address(), alive.address(), ready.address())});
+                fmt::format("{},{},{},{}", dead, other_server.address(), alive.address(), ready.address())});
   EXPECT_EQ(result.exit_code, 0) << result.err;
   EXPECT_EQ(result.out, ready.url() + "\n");
-  result = cli_.run({"open", "--print", "--http", fmt::format("{},{}", stranger.address(), alive.address())});
+  result =
+      cli_.run({"open", "--print", "--http", fmt::format("{},{}", other_server.address(), alive.address())});
   EXPECT_EQ(result.out, alive.url() + "\n") << "its page tells that there is no majority";
-  result = cli_.run({"open", "--print", "--http", fmt::format("{},{}", dead, stranger.address())});
+  result = cli_.run({"open", "--print", "--http", fmt::format("{},{}", dead, other_server.address())});
   EXPECT_EQ(result.exit_code, 3);
   EXPECT_THAT(result.err, AllOf(HasSubstr("no node serves its page at " + dead), HasSubstr("--http")));
 }
 
 TEST_F(Open, UsesAddressesFromClusterStatusWhenLoggedIn) {
-  const Page ready(kReady);
+  const FakeHttpServer ready(kReady);
   Script script;
   script.log_in = [](grpc::ServerContext&, const v1::LogInRequest&, v1::LogInResponse& response) {
     response.mutable_account()->set_name("ann");
@@ -144,7 +145,7 @@ TEST_F(Open, UsesAddressesFromClusterStatusWhenLoggedIn) {
 }
 
 TEST_F(Open, AcceptsUrlWithPathOrHttps) {
-  const Page ready(kReady);
+  const FakeHttpServer ready(kReady);
   const std::string under_a_path = ready.url() + "chat/";
   EXPECT_EQ(cli_.run({"open", "--print", "--http", under_a_path}).out, under_a_path + "\n");
   // An HTTPS address gets no request. It only has to accept the connection.
@@ -153,7 +154,7 @@ TEST_F(Open, AcceptsUrlWithPathOrHttps) {
 }
 
 TEST_F(Open, OpensBrowserIfThereIsADisplay) {
-  const Page ready(kReady);
+  const FakeHttpServer ready(kReady);
   put_browser_on_the_path(":7");
   EXPECT_EQ(cli_.run({"open", "--print", "--http", ready.address()}).exit_code, 0);
   EXPECT_EQ(opened(), "") << "--print only prints";
@@ -164,7 +165,7 @@ TEST_F(Open, OpensBrowserIfThereIsADisplay) {
 }
 
 TEST_F(Open, ReportsMissingDisplay) {
-  const Page ready(kReady);
+  const FakeHttpServer ready(kReady);
   put_browser_on_the_path("");
   const auto result = cli_.run({"open", "--http", ready.address()});
   EXPECT_EQ(result.exit_code, 0);
@@ -175,10 +176,11 @@ TEST_F(Open, ReportsMissingDisplay) {
 
 // The address of the web app is given to a command that needs the client port.
 TEST(ConnectionDiagnosis, ExplainsWebPortGivenAsClientPort) {
-  const Page page(kReady);
-  const auto result = CliRunner(page.address()).run({"login", "ann", "--password-stdin"}, "correct horse\n");
+  const FakeHttpServer web_app(kReady);
+  const auto result =
+      CliRunner(web_app.address()).run({"login", "ann", "--password-stdin"}, "correct horse\n");
   EXPECT_EQ(result.exit_code, 3);
-  EXPECT_EQ(result.err, "parley: unavailable: " + page.address() +
+  EXPECT_EQ(result.err, "parley: unavailable: " + web_app.address() +
                             " serves the page; clients use another port (default 7700)\n");
 }
 

@@ -29,9 +29,9 @@ using ::testing::Not;
 constexpr const char* kPasswordLine = "correct horse\n";
 
 // Logs ann in to a scripted server that accepts every write, and gives access to her profile file.
-class AnnsProfile {
+class ProfileFixture {
  public:
-  AnnsProfile() : server_(script()), cli_(to_string(server_.address())) {
+  ProfileFixture() : server_(script()), cli_(to_string(server_.address())) {
     const auto result = cli_.run({"login", "ann", "--password-stdin"}, kPasswordLine);
     EXPECT_EQ(result.exit_code, 0) << result.err;
     writes_ = 0;
@@ -51,27 +51,27 @@ class AnnsProfile {
   }
   [[nodiscard]] int writes() const { return writes_; }
   // Makes the server replace the profile file with a folder during each write, so that saving it fails.
-  void spoil_at_write() { spoils_ = true; }
+  void break_profile_on_write() { breaks_profile_ = true; }
   // Makes the server hold each write without responding until the client cancels it.
-  void be_silent() { is_silent_ = true; }
+  void stop_responding() { is_unresponsive_ = true; }
 
  private:
   [[nodiscard]] std::filesystem::path folder() const { return cli_.config_home() / "parley"; }
 
   grpc::Status write(grpc::ServerContext& context) {
     ++writes_;
-    if (is_silent_) {
+    if (is_unresponsive_) {
       EXPECT_TRUE(wait_until([&] { return context.IsCancelled(); })) << "it was not given up";
       return grpc::Status::CANCELLED;
     }
-    if (spoils_) {
+    if (breaks_profile_) {
       std::filesystem::remove_all(file());
       std::filesystem::create_directories(file());
     }
     return grpc::Status::OK;
   }
   template <class Request, class Response>
-  Handler<Request, Response> done() {
+  Handler<Request, Response> ok_handler() {
     return [this](grpc::ServerContext& context, const Request& request, Response& response) {
       if constexpr (requires { response.set_token(kScriptedToken); }) {
         response.mutable_account()->set_name(request.name());
@@ -83,16 +83,16 @@ class AnnsProfile {
   }
   Script script() {
     Script script;
-    script.create_account = done<v1::CreateAccountRequest, v1::CreateAccountResponse>();
-    script.log_in = done<v1::LogInRequest, v1::LogInResponse>();
-    script.log_out = done<v1::LogOutRequest, v1::LogOutResponse>();
-    script.delete_account = done<v1::DeleteAccountRequest, v1::DeleteAccountResponse>();
+    script.create_account = ok_handler<v1::CreateAccountRequest, v1::CreateAccountResponse>();
+    script.log_in = ok_handler<v1::LogInRequest, v1::LogInResponse>();
+    script.log_out = ok_handler<v1::LogOutRequest, v1::LogOutResponse>();
+    script.delete_account = ok_handler<v1::DeleteAccountRequest, v1::DeleteAccountResponse>();
     return script;
   }
 
   std::atomic<int> writes_ = 0;
-  std::atomic<bool> spoils_ = false;
-  std::atomic<bool> is_silent_ = false;
+  std::atomic<bool> breaks_profile_ = false;
+  std::atomic<bool> is_unresponsive_ = false;
   ScriptedServer server_;
   CliRunner cli_;
 };
@@ -100,8 +100,8 @@ class AnnsProfile {
 struct ProfileChange {
   std::vector<std::string> arguments;
   std::string input;
-  std::string said;        // Printed on stdout when the write succeeds.
-  int exit_code_not_kept;  // The exit code if the write succeeds but the profile cannot be saved.
+  std::string success_text;  // Printed on stdout when the write succeeds.
+  int exit_code_if_unsaved;  // The exit code if the write succeeds but the profile cannot be saved.
 };
 
 std::vector<ProfileChange> all_profile_changes() {
@@ -119,7 +119,7 @@ std::vector<std::string> full_disk() {
 TEST(CliProfile, FullDiskIsDetectedBeforeCallingNode) {
   for (const ProfileChange& change : all_profile_changes()) {
     SCOPED_TRACE(change.arguments.front());
-    AnnsProfile ann;
+    ProfileFixture ann;
     const std::string before = ann.text();
     EXPECT_THAT(before, HasSubstr(kScriptedToken));
     ann.cli().set_wrapper(full_disk());
@@ -144,11 +144,11 @@ TEST(CliProfile, FullDiskIsDetectedBeforeCallingNode) {
 TEST(CliProfile, CompletedWriteIsReportedAsDoneEvenIfProfileCannotBeSaved) {
   for (const ProfileChange& change : all_profile_changes()) {
     SCOPED_TRACE(change.arguments.front());
-    AnnsProfile ann;
-    ann.spoil_at_write();
+    ProfileFixture ann;
+    ann.break_profile_on_write();
     const auto result = ann.cli().run(change.arguments, change.input);
-    EXPECT_EQ(result.exit_code, change.exit_code_not_kept) << result.err;
-    EXPECT_THAT(result.out, HasSubstr(change.said));
+    EXPECT_EQ(result.exit_code, change.exit_code_if_unsaved) << result.err;
+    EXPECT_THAT(result.out, HasSubstr(change.success_text));
     EXPECT_THAT(result.err, AllOf(HasSubstr("parley: it is done, but the session "),
                                   HasSubstr("cannot write " + ann.file().string() + ": ")));
     EXPECT_EQ(ann.writes(), 1);
@@ -159,12 +159,12 @@ TEST(CliProfile, CompletedWriteIsReportedAsDoneEvenIfProfileCannotBeSaved) {
 TEST(CliProfile, JsonDoesNotReportRefusalIfProfileCannotBeSaved) {
   for (const ProfileChange& change : all_profile_changes()) {
     SCOPED_TRACE(change.arguments.front());
-    AnnsProfile ann;
-    ann.spoil_at_write();
+    ProfileFixture ann;
+    ann.break_profile_on_write();
     auto in_json = change.arguments;
     in_json.emplace_back("--json");
     const auto result = ann.cli().run(in_json, change.input);
-    EXPECT_EQ(result.exit_code, change.exit_code_not_kept) << result.err;
+    EXPECT_EQ(result.exit_code, change.exit_code_if_unsaved) << result.err;
     EXPECT_TRUE(is_json_object(result.out)) << result.out;
     EXPECT_TRUE(is_json_object(result.err)) << result.err;
     EXPECT_THAT(result.err,
@@ -176,14 +176,14 @@ TEST(CliProfile, JsonDoesNotReportRefusalIfProfileCannotBeSaved) {
 TEST(CliProfile, InterruptLeavesNoTemporaryFile) {
   for (const ProfileChange& change : all_profile_changes()) {
     SCOPED_TRACE(change.arguments.front());
-    AnnsProfile ann;
+    ProfileFixture ann;
     const std::string before = ann.text();
-    ann.be_silent();
-    auto patient = change.arguments;
-    patient.insert(patient.end(), {"--timeout", "100"});
+    ann.stop_responding();
+    auto with_long_timeout = change.arguments;
+    with_long_timeout.insert(with_long_timeout.end(), {"--timeout", "100"});
     std::vector<std::string> files;
     const auto result = ann.cli().run_signalled(
-        patient, SIGTERM,
+        with_long_timeout, SIGTERM,
         [&] {
           if (ann.writes() == 0) {
             return false;
@@ -200,7 +200,7 @@ TEST(CliProfile, InterruptLeavesNoTemporaryFile) {
 }
 
 TEST(CliProfile, UncreatableConfigFolderIsProfileError) {
-  AnnsProfile ann;
+  ProfileFixture ann;
   ann.cli().set_wrapper({"/usr/bin/env", "XDG_CONFIG_HOME=/proc"});
   for (const char* const command : {"register", "login"}) {
     SCOPED_TRACE(command);
@@ -213,7 +213,7 @@ TEST(CliProfile, UncreatableConfigFolderIsProfileError) {
 }
 
 TEST(CliProfile, InvalidProfileIsNotReportedAsLoggedOut) {
-  AnnsProfile ann;
+  ProfileFixture ann;
   std::ofstream(ann.file()) << "account = 'ann'\ntoken = 5\n";
   const auto number = ann.cli().run({"inbox"});
   EXPECT_EQ(number.exit_code, 1) << number.err;

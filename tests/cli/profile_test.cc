@@ -38,10 +38,11 @@ class ProfileTest : public ::testing::Test {
     return names;
   }
   // Reserves space for `largest`, and then saves `profile` in that space.
-  [[nodiscard]] static std::expected<void, std::string> keep(const ProfileStore& store,
-                                                             const Profile& largest, const Profile& profile) {
-    auto room = store.make_room(largest);
-    return room ? room->keep(profile) : std::unexpected(room.error());
+  [[nodiscard]] static std::expected<void, std::string> reserve_and_save(const ProfileStore& store,
+                                                                         const Profile& largest,
+                                                                         const Profile& profile) {
+    auto reserved = store.reserve_file(largest);
+    return reserved ? reserved->commit(profile) : std::unexpected(reserved.error());
   }
   std::filesystem::path root_;
 };
@@ -52,7 +53,7 @@ TEST_F(ProfileTest, SavesProfileWithOwnerOnlyPermissions) {
   EXPECT_EQ(store.load(), Profile{});
   const Profile profile{
       .servers = {"a:1", "[::1]:2"}, .account = "ann", .account_id = 1ULL << 62U, .token = "s3cret\"\\"};
-  ASSERT_TRUE(keep(store, profile, profile).has_value());
+  ASSERT_TRUE(reserve_and_save(store, profile, profile).has_value());
   EXPECT_EQ(store.load(), profile);
   EXPECT_EQ(mode(root_ / "config" / "parley"), 0700U);
   EXPECT_EQ(mode(root_ / "config" / "parley" / "work.toml"), 0600U);
@@ -64,22 +65,22 @@ TEST_F(ProfileTest, SavedProfileMayBeSmallerThanReservation) {
   const ProfileStore store(root_, "p");
   const Profile largest{.servers = {"a:1", "b:2"}, .account = "ann", .token = std::string(256, 'x')};
   for (const Profile& profile : {Profile{.account = "ann", .token = "t"}, largest, Profile{}}) {
-    ASSERT_TRUE(keep(store, largest, profile).has_value());
+    ASSERT_TRUE(reserve_and_save(store, largest, profile).has_value());
     EXPECT_EQ(store.load(), profile);
   }
-  ASSERT_TRUE(keep(store, largest, {}).has_value());
+  ASSERT_TRUE(reserve_and_save(store, largest, {}).has_value());
   const auto size_bytes = std::filesystem::file_size(root_ / "p.toml");
-  ASSERT_TRUE(keep(store, {}, {}).has_value());
+  ASSERT_TRUE(reserve_and_save(store, {}, {}).has_value());
   EXPECT_EQ(std::filesystem::file_size(root_ / "p.toml"), size_bytes);
 }
 
 TEST_F(ProfileTest, ReservationAllocatesSpaceAndReleasesItIfUnused) {
   const ProfileStore store(root_, "p");
   const Profile before{.account = "ann", .token = "t"};
-  ASSERT_TRUE(keep(store, before, before).has_value());
+  ASSERT_TRUE(reserve_and_save(store, before, before).has_value());
   {
-    const auto room = store.make_room({.token = std::string(256, 'x')});
-    ASSERT_TRUE(room.has_value());
+    const auto reserved = store.reserve_file({.token = std::string(256, 'x')});
+    ASSERT_TRUE(reserved.has_value());
     ASSERT_THAT(files_in(root_), SizeIs(2));
     for (const auto& entry : std::filesystem::directory_iterator(root_)) {
       EXPECT_GE(entry.file_size(), entry.path() == store.file() ? 1U : 256U) << entry.path();
@@ -92,12 +93,12 @@ TEST_F(ProfileTest, ReservationAllocatesSpaceAndReleasesItIfUnused) {
 TEST_F(ProfileTest, FailedRenameLeavesNoTemporaryFile) {
   const ProfileStore store(root_, "p");
   {
-    auto room = store.make_room({});
-    ASSERT_TRUE(room.has_value());
+    auto reserved = store.reserve_file({});
+    ASSERT_TRUE(reserved.has_value());
     std::filesystem::create_directories(root_ / "p.toml");
-    const auto kept = room->keep({});
-    ASSERT_FALSE(kept.has_value());
-    EXPECT_THAT(kept.error(), HasSubstr("cannot write " + (root_ / "p.toml").string() + ": "));
+    const auto saved = reserved->commit({});
+    ASSERT_FALSE(saved.has_value());
+    EXPECT_THAT(saved.error(), HasSubstr("cannot write " + (root_ / "p.toml").string() + ": "));
   }
   EXPECT_THAT(files_in(root_), ElementsAre("p.toml"));
 }
@@ -108,7 +109,7 @@ TEST_F(ProfileTest, SavingTightensPermissionsOfExistingFile) {
   ::chmod((root_ / "parley" / "default.toml").c_str(), 0644);
   const ProfileStore store(root_ / "parley", "default");
   EXPECT_EQ(store.load()->token, "x");
-  ASSERT_TRUE(keep(store, {}, {}).has_value());
+  ASSERT_TRUE(reserve_and_save(store, {}, {}).has_value());
   EXPECT_EQ(mode(root_ / "parley" / "default.toml"), 0600U);
 }
 
@@ -122,7 +123,7 @@ TEST_F(ProfileTest, SyntaxErrorNamesFileAndLine) {
 
 TEST_F(ProfileTest, InvalidProfileErrorStatesTheCause) {
   const ProfileStore store(root_, "p");
-  for (const auto& [text, why] : std::vector<std::pair<std::string, std::string>>{
+  for (const auto& [text, expected_error] : std::vector<std::pair<std::string, std::string>>{
            {"token = 5", "line 2: token must be a text"},
            {"account = ['ann']", "line 2: account must be a text"},
            {"account_id = '1'", "line 2: account_id must be a whole"},
@@ -131,7 +132,7 @@ TEST_F(ProfileTest, InvalidProfileErrorStatesTheCause) {
     std::ofstream(root_ / "p.toml") << "# it is damaged\n" << text << "\n";
     const auto profile = store.load();
     ASSERT_FALSE(profile.has_value()) << text;
-    EXPECT_THAT(profile.error(), HasSubstr("p.toml: " + why));
+    EXPECT_THAT(profile.error(), HasSubstr("p.toml: " + expected_error));
   }
   std::ofstream(root_ / "p.toml") << "token = 't'\nof_a_later_version = 5\n";
   EXPECT_EQ(store.load()->token, "t");

@@ -7,9 +7,9 @@ namespace parley::cli {
 namespace {
 
 TEST(Progress, LineIsTruncatedToTerminalWidth) {
-  EXPECT_EQ(progress_row("sending", 3, 80), "sending ... 3 s");
-  EXPECT_EQ(progress_row("Gr\u00fc\u00dfe an Bob", 12, 14), "Gr\u00fc\u00df ... 12 s");
-  EXPECT_EQ(progress_row("sending", 3, 5), " ... 3 s");
+  EXPECT_EQ(format_progress_line("sending", 3, 80), "sending ... 3 s");
+  EXPECT_EQ(format_progress_line("Gr\u00fc\u00dfe an Bob", 12, 14), "Gr\u00fc\u00df ... 12 s");
+  EXPECT_EQ(format_progress_line("sending", 3, 5), " ... 3 s");
 }
 
 }  // namespace

@@ -7,40 +7,40 @@ namespace parley::cli {
 namespace {
 
 TEST(TerminalEscaping, EscapesControlCharacters) {
-  EXPECT_EQ(terminal_line("\x1b[31mred\x1b[0m"), "\\x1b[31mred\\x1b[0m");
-  EXPECT_EQ(terminal_line("a\nb\rc\td\x7f"), "a\\nb\\rc\\td\\x7f");
-  EXPECT_EQ(terminal_line("\xc2\x9b"
-                          "31m"),
+  EXPECT_EQ(escape_line("\x1b[31mred\x1b[0m"), "\\x1b[31mred\\x1b[0m");
+  EXPECT_EQ(escape_line("a\nb\rc\td\x7f"), "a\\nb\\rc\\td\\x7f");
+  EXPECT_EQ(escape_line("\xc2\x9b"
+                        "31m"),
             "\\x9b31m")
       << "the C1 form of ESC [";
-  EXPECT_EQ(terminal_line("a\xe2\x80\xae"
-                          "b"),
+  EXPECT_EQ(escape_line("a\xe2\x80\xae"
+                        "b"),
             "a\\u{202e}b");
-  EXPECT_EQ(terminal_line("\xe2\x81\xa6"), "\\u{2066}");
-  EXPECT_EQ(terminal_line("\xf3\xa0\x80\x81"), "\\u{e0001}");
-  EXPECT_EQ(terminal_line(std::string_view("\0", 1)), "\\x00");
+  EXPECT_EQ(escape_line("\xe2\x81\xa6"), "\\u{2066}");
+  EXPECT_EQ(escape_line("\xf3\xa0\x80\x81"), "\\u{e0001}");
+  EXPECT_EQ(escape_line(std::string_view("\0", 1)), "\\x00");
 }
 
 TEST(TerminalEscaping, LeavesOrdinaryTextUnchanged) {
   const std::string text =
       "Grüße, 世界, می\u200cخواهم, \xf0\x9f\x91\xa9\xe2\x80\x8d\xf0\x9f\x9a\x80, שלום \\ \"";
-  EXPECT_EQ(terminal_line(text), text);
+  EXPECT_EQ(escape_line(text), text);
 }
 
 TEST(TerminalEscaping, EscapesInvalidUtf8) {
-  EXPECT_EQ(terminal_line("\xff\xc3"), "\\xff\\xc3");
-  EXPECT_EQ(terminal_line("\xc0\x9b"), "\\xc0\\x9b") << "overlong";
-  EXPECT_EQ(terminal_line("\xed\xa0\x80"), "\\xed\\xa0\\x80") << "surrogate";
+  EXPECT_EQ(escape_line("\xff\xc3"), "\\xff\\xc3");
+  EXPECT_EQ(escape_line("\xc0\x9b"), "\\xc0\\x9b") << "overlong";
+  EXPECT_EQ(escape_line("\xed\xa0\x80"), "\\xed\\xa0\\x80") << "surrogate";
 }
 
 TEST(TerminalEscaping, IndentsContinuationLinesSoTheyCannotForgeOutput) {
-  EXPECT_EQ(terminal_block("a\n[12] 2026-01-01 bob: b", "  "), "a\n  [12] 2026-01-01 bob: b");
+  EXPECT_EQ(escape_multiline("a\n[12] 2026-01-01 bob: b", "  "), "a\n  [12] 2026-01-01 bob: b");
   const std::string ordinary =
       "\U0001f3f4\U000e0067\U000e0062\U000e0073\U000e0063\U000e0074\U000e007f \u05e9\u05dc\u200f! "
       "Donau\u00adschiff \u200b";
-  EXPECT_EQ(terminal_block(ordinary, ""), ordinary);
-  EXPECT_EQ(terminal_block("a\u202eb", ""), "a\\u{202e}b") << "what turns the rest of the line around";
-  EXPECT_EQ(terminal_block("a\r\nb\rc\v\u0085d\u2028e", "  "), "a\n  b\n  c\n  \n  d\n  e");
+  EXPECT_EQ(escape_multiline(ordinary, ""), ordinary);
+  EXPECT_EQ(escape_multiline("a\u202eb", ""), "a\\u{202e}b") << "what turns the rest of the line around";
+  EXPECT_EQ(escape_multiline("a\r\nb\rc\v\u0085d\u2028e", "  "), "a\n  b\n  c\n  \n  d\n  e");
 }
 
 TEST(TerminalEscaping, InvisibleCharactersCountAsBlank) {
@@ -54,14 +54,14 @@ TEST(TerminalEscaping, InvisibleCharactersCountAsBlank) {
 }
 
 TEST(TerminalEscaping, PrefixEndsAtCharacterBoundary) {
-  EXPECT_EQ(beginning("Gr\u00fc\u00dfe", 3), "Gr\u00fc");
-  EXPECT_EQ(beginning("\u4e16\u754c", 5), "\u4e16\u754c");
-  EXPECT_EQ(beginning("\xff\u754c", 1), "\xff");
-  EXPECT_EQ(beginning("ab", 0), "");
+  EXPECT_EQ(utf8_prefix("Gr\u00fc\u00dfe", 3), "Gr\u00fc");
+  EXPECT_EQ(utf8_prefix("\u4e16\u754c", 5), "\u4e16\u754c");
+  EXPECT_EQ(utf8_prefix("\xff\u754c", 1), "\xff");
+  EXPECT_EQ(utf8_prefix("ab", 0), "");
 }
 
 TEST(TerminalEscaping, EscapedJsonKeepsItsMeaning) {
-  EXPECT_EQ(terminal_json("\"\xe2\x80\xae\xf3\xa0\x80\x81\""), "\"\\u202e\\udb40\\udc01\"");
+  EXPECT_EQ(escape_json("\"\xe2\x80\xae\xf3\xa0\x80\x81\""), "\"\\u202e\\udb40\\udc01\"");
 }
 
 TEST(TerminalEscaping, ConvertsInvalidUtf8ToValidUtf8) {
@@ -69,10 +69,10 @@ TEST(TerminalEscaping, ConvertsInvalidUtf8ToValidUtf8) {
   EXPECT_TRUE(is_utf8("Gr\u00fc\u00dfe, \u4e16\u754c \x1b\n"));
   for (const char* const bad : {"\xff", "a\xc3", "\xc0\x9b", "\xed\xa0\x80", "\xf4\x90\x80\x80"}) {
     EXPECT_FALSE(is_utf8(bad));
-    EXPECT_TRUE(is_utf8(valid_utf8(bad)));
+    EXPECT_TRUE(is_utf8(escape_invalid_utf8(bad)));
   }
-  EXPECT_EQ(valid_utf8("\u00fc\xff\x1b\xc3"), "\u00fc\\xff\x1b\\xc3") << "nothing else is changed";
-  EXPECT_EQ(terminal_json("\"\xff\""), "\"\\ufffd\"") << "JSON stays JSON";
+  EXPECT_EQ(escape_invalid_utf8("\u00fc\xff\x1b\xc3"), "\u00fc\\xff\x1b\\xc3") << "nothing else is changed";
+  EXPECT_EQ(escape_json("\"\xff\""), "\"\\ufffd\"") << "JSON stays JSON";
 }
 
 }  // namespace

@@ -23,16 +23,16 @@ using ::testing::HasSubstr;
 using ::testing::Not;
 
 // Records the message bodies and passwords that the server receives.
-class Post {
+class TextRecorder {
  public:
   [[nodiscard]] Script script() {
     Script script;
     script.send_message = [this](grpc::ServerContext&, const v1::SendMessageRequest& request,
-                                 v1::SendMessageResponse&) { return note(request.body()); };
+                                 v1::SendMessageResponse&) { return record(request.body()); };
     script.create_account = [this](grpc::ServerContext&, const v1::CreateAccountRequest& request,
                                    v1::CreateAccountResponse& response) {
       response.set_token(kScriptedToken);
-      return note(request.password());
+      return record(request.password());
     };
     return script;
   }
@@ -42,7 +42,7 @@ class Post {
   }
 
  private:
-  grpc::Status note(const std::string& text) {
+  grpc::Status record(const std::string& text) {
     const std::scoped_lock lock(mutex_);
     texts_.push_back(text);
     return grpc::Status::OK;
@@ -52,29 +52,30 @@ class Post {
 };
 
 TEST(CliText, SendsMessageExactlyAsTyped) {
-  Post post;
-  const ScriptedPerson ann(post.script());
+  TextRecorder recorder;
+  const LoggedInUser ann(recorder.script());
   for (const std::string text :
        {"[milk, bread]", "[]", "{}", "-hello there", "100% \"sure\" a=b @file", "  two  blanks "}) {
     EXPECT_EQ(ann.run({"send", "bob", text}).exit_code, 0);
-    EXPECT_THAT(post.take(), ElementsAre(text));
+    EXPECT_THAT(recorder.take(), ElementsAre(text));
   }
   EXPECT_EQ(ann.run({"send", "bob", "I", "like", "", "C", "++"}).exit_code, 0);
-  EXPECT_THAT(post.take(), ElementsAre("I like  C ++"));
+  EXPECT_THAT(recorder.take(), ElementsAre("I like  C ++"));
 }
 
 TEST(CliText, NormalizesWindowsEncodingsAndLineEndings) {
-  Post post;
-  const ScriptedPerson ann(post.script());
-  for (const std::string& letter : {"\xef\xbb\xbf"
-                                    "Dear Bob,\r\nat six.\r\n"s,
-                                    "\xff\xfe"
-                                    "D\0e\0a\0r\0 \0B\0o\0b\0,\0\r\0\n\0a\0t\0 \0s\0i\0x\0.\0\r\0\n\0"s}) {
-    EXPECT_EQ(ann.run({"send", "bob", "-"}, letter).exit_code, 0);
-    EXPECT_THAT(post.take(), ElementsAre("Dear Bob,\nat six."));
+  TextRecorder recorder;
+  const LoggedInUser ann(recorder.script());
+  for (const std::string& file_content :
+       {"\xef\xbb\xbf"
+        "Dear Bob,\r\nat six.\r\n"s,
+        "\xff\xfe"
+        "D\0e\0a\0r\0 \0B\0o\0b\0,\0\r\0\n\0a\0t\0 \0s\0i\0x\0.\0\r\0\n\0"s}) {
+    EXPECT_EQ(ann.run({"send", "bob", "-"}, file_content).exit_code, 0);
+    EXPECT_THAT(recorder.take(), ElementsAre("Dear Bob,\nat six."));
   }
   EXPECT_EQ(ann.run({"send", "bob", "see you\r\nat six\r"}).exit_code, 0);
-  EXPECT_THAT(post.take(), ElementsAre("see you\nat six"));
+  EXPECT_THAT(recorder.take(), ElementsAre("see you\nat six"));
   const auto latin = ann.run({"send", "bob", "-"},
                              "Gr\xfc\xdf"
                              "e\n");
@@ -83,19 +84,19 @@ TEST(CliText, NormalizesWindowsEncodingsAndLineEndings) {
 }
 
 TEST(CliText, RejectsBlankMessage) {
-  Post post;
-  const ScriptedPerson ann(post.script());
+  TextRecorder recorder;
+  const LoggedInUser ann(recorder.script());
   for (const std::string blank : {"", "   ", "\t\n", "\u00a0\u3000", "\u2003"}) {
     const auto result = ann.run({"send", "bob", blank});
     EXPECT_EQ(result.exit_code, 1);
     EXPECT_EQ(result.err, "parley: the message is empty\n");
   }
   EXPECT_EQ(ann.run({"send", "bob", "-"}, "\r\n").exit_code, 1);
-  EXPECT_THAT(post.take(), ElementsAre());
+  EXPECT_THAT(recorder.take(), ElementsAre());
 }
 
 TEST(CliText, ReportsDirectoryAsUnreadableStdin) {
-  ScriptedPerson ann({});
+  LoggedInUser ann({});
   ann.cli().set_wrapper({"/bin/sh", "-c", R"("$@" </tmp)", "sh"});
   const auto result = ann.run({"send", "bob", "-"});
   EXPECT_EQ(result.exit_code, 2);
@@ -103,21 +104,21 @@ TEST(CliText, ReportsDirectoryAsUnreadableStdin) {
 }
 
 TEST(CliText, StripsBomAndLineEndingFromPassword) {
-  Post post;
-  const ScriptedPerson ann(post.script());
+  TextRecorder recorder;
+  const LoggedInUser ann(recorder.script());
   for (const std::string line : {"battery staple\r\n",
                                  "\xef\xbb\xbf"
                                  "battery staple\n",
                                  "battery staple"}) {
     EXPECT_EQ(ann.run({"--profile", "bob", "register", "bob", "--password-stdin"}, line).exit_code, 0);
-    EXPECT_THAT(post.take(), ElementsAre("battery staple"));
+    EXPECT_THAT(recorder.take(), ElementsAre("battery staple"));
   }
   const std::string longest(128, 'p');
   EXPECT_EQ(
       ann.run({"--profile", "bob", "register", "bob", "--password-stdin"}, "\xef\xbb\xbf" + longest + "\r\n")
           .exit_code,
       0);
-  EXPECT_THAT(post.take(), ElementsAre(longest));
+  EXPECT_THAT(recorder.take(), ElementsAre(longest));
 }
 
 // An account may have been registered when the CLI still took a trailing "\r" as part of the password.
@@ -131,7 +132,7 @@ TEST(CliText, RetriesWrongPasswordWithItsCarriageReturn) {
                ? grpc::Status::OK
                : refused_status(grpc::StatusCode::UNAUTHENTICATED, "wrong name or password");
   };
-  const ScriptedPerson ann(script);
+  const LoggedInUser ann(script);
   EXPECT_EQ(ann.run({"passwd", "--password-stdin"}, "correct horse\r\nbattery staple\r\n").exit_code, 0);
   EXPECT_THAT(tried, ElementsAre("correct horse", "correct horse\r"));
 }
@@ -152,7 +153,7 @@ class PasswordOnATerminal : public ::testing::Test {
     terminal_.press("Enter");
   }
 
-  ScriptedPerson ann_{{}};
+  LoggedInUser ann_{{}};
   Tmux terminal_{fmt::format("XDG_CONFIG_HOME={} PS1='$ ' bash --norc --noprofile -i",
                              ann_.cli().config_home().string()),
                  100, 24};
@@ -169,7 +170,7 @@ TEST_F(PasswordOnATerminal, CanBeInterruptedAfterPartialInput) {
 }
 
 TEST(CliText, SignalAtPasswordPromptRestoresEcho) {
-  ScriptedPerson ann({});
+  LoggedInUser ann({});
   const Tmux terminal(fmt::format("XDG_CONFIG_HOME={} sh -c 'trap : QUIT; {} login ann; cat'",
                                   ann.cli().config_home().string(), program("parley").string()),
                       100, 24);

@@ -45,8 +45,8 @@ std::string Tmux::tmux(const std::string& arguments) const {
   base::ensure(pipe != nullptr, "tmux can be started");
   std::string out;
   std::array<char, 4096> buffer{};
-  while (const std::size_t got = std::fread(buffer.data(), 1, buffer.size(), pipe)) {
-    out.append(buffer.data(), got);
+  while (const std::size_t read_bytes = std::fread(buffer.data(), 1, buffer.size(), pipe)) {
+    out.append(buffer.data(), read_bytes);
   }
   ::pclose(pipe);
   return out;
@@ -80,7 +80,7 @@ std::string Tmux::last_line() const {
   return line_break == std::string::npos ? text : text.substr(line_break + 1);
 }
 
-int Tmux::rows_above() const { return std::stoi(tmux("display-message -p '#{history_size}'")); }
+int Tmux::scrollback_rows() const { return std::stoi(tmux("display-message -p '#{history_size}'")); }
 
 bool Tmux::wait_until(const std::function<bool(const std::string&)>& wanted) const {
   return testing::wait_until([&] { return wanted(screen()); });

@@ -21,7 +21,7 @@ class Tmux {
   [[nodiscard]] std::string screen() const;      // The visible lines, without trailing spaces.
   [[nodiscard]] std::string transcript() const;  // The scrollback followed by the visible lines.
   [[nodiscard]] std::string last_line() const;   // The last visible line that is not empty.
-  [[nodiscard]] int rows_above() const;          // The number of rows in the scrollback.
+  [[nodiscard]] int scrollback_rows() const;     // The number of rows in the scrollback.
   // Waits until `wanted` returns true for the screen's contents. Returns false after a minute.
   [[nodiscard]] bool wait_until(const std::function<bool(const std::string& screen)>& wanted) const;
   [[nodiscard]] bool wait_for(const std::string& text) const;

@@ -26,33 +26,34 @@ using ::testing::IsEmpty;
 using ::testing::Not;
 using ::testing::SizeIs;
 
-constexpr const char* kAskingAgain = "outcome unknown, asking again";
+constexpr const char* kRetryNotice = "outcome unknown, asking again";
 
-enum class End : std::uint8_t { done, refused_in_the_log, never_told };
+enum class FinalOutcome : std::uint8_t { done, refused_in_the_log, stays_unknown };
 
 // Scripts the attempts of one write. The first attempt fails as if its reply was lost. The second waits until
 // the CLI has printed its retry notice, and is then refused for overload, which does not settle the first
 // attempt. Later attempts get the given FinalOutcome.
 class LostReply {
  public:
-  explicit LostReply(End end) : end_(end) {}
+  explicit LostReply(FinalOutcome final_outcome) : final_outcome_(final_outcome) {}
 
-  grpc::Status answer(const std::string& request_id) {
-    const std::size_t attempt = note(request_id);
+  grpc::Status handle_attempt(const std::string& request_id) {
+    const std::size_t attempt = record_attempt(request_id);
     if (attempt == 1) {
       return {grpc::StatusCode::UNAVAILABLE, "the reply was lost"};
     }
-    EXPECT_TRUE(wait_until([this] { return told_.load(); })) << "its user was not told";
-    if (attempt == 2 || end_ == End::never_told) {
+    EXPECT_TRUE(wait_until([this] { return has_seen_notice_.load(); })) << "its user was not told";
+    if (attempt == 2 || final_outcome_ == FinalOutcome::stays_unknown) {
       return refused_status(grpc::StatusCode::RESOURCE_EXHAUSTED, "too much to do");
     }
-    return end_ == End::done ? grpc::Status::OK
-                             : refused_status(grpc::StatusCode::NOT_FOUND, "there is no such thing", 9);
+    return final_outcome_ == FinalOutcome::done
+               ? grpc::Status::OK
+               : refused_status(grpc::StatusCode::NOT_FOUND, "there is no such thing", 9);
   }
   // Unblocks the retries once stderr (`err`) contains the retry notice `wanted`.
-  void look(const std::string& err, const std::string& wanted) {
+  void on_stderr(const std::string& err, const std::string& wanted) {
     if (err.contains(wanted)) {
-      told_ = true;
+      has_seen_notice_ = true;
     }
   }
   [[nodiscard]] std::vector<std::string> ids() const {
@@ -61,33 +62,33 @@ class LostReply {
   }
 
  private:
-  std::size_t note(const std::string& request_id) {
+  std::size_t record_attempt(const std::string& request_id) {
     const std::scoped_lock lock(mutex_);
     ids_.push_back(request_id);
     return ids_.size();
   }
-  const End end_;
-  std::atomic<bool> told_ = false;
+  const FinalOutcome final_outcome_;
+  std::atomic<bool> has_seen_notice_ = false;
   mutable std::mutex mutex_;
   std::vector<std::string> ids_;
 };
 
 template <class Request, class Response>
-Handler<Request, Response> loses(LostReply& reply) {
+Handler<Request, Response> lost_reply_handler(LostReply& reply) {
   return [&reply](grpc::ServerContext&, const Request& request, Response&) {
-    return reply.answer(request.request_id());
+    return reply.handle_attempt(request.request_id());
   };
 }
 
-Script script_that_loses(LostReply& reply) {
+Script lost_reply_script(LostReply& reply) {
   Script script;
-  script.create_account = loses<v1::CreateAccountRequest, v1::CreateAccountResponse>(reply);
-  script.log_out = loses<v1::LogOutRequest, v1::LogOutResponse>(reply);
-  script.change_password = loses<v1::ChangePasswordRequest, v1::ChangePasswordResponse>(reply);
-  script.delete_account = loses<v1::DeleteAccountRequest, v1::DeleteAccountResponse>(reply);
-  script.send_message = loses<v1::SendMessageRequest, v1::SendMessageResponse>(reply);
-  script.mark_read = loses<v1::MarkReadRequest, v1::MarkReadResponse>(reply);
-  script.delete_messages = loses<v1::DeleteMessagesRequest, v1::DeleteMessagesResponse>(reply);
+  script.create_account = lost_reply_handler<v1::CreateAccountRequest, v1::CreateAccountResponse>(reply);
+  script.log_out = lost_reply_handler<v1::LogOutRequest, v1::LogOutResponse>(reply);
+  script.change_password = lost_reply_handler<v1::ChangePasswordRequest, v1::ChangePasswordResponse>(reply);
+  script.delete_account = lost_reply_handler<v1::DeleteAccountRequest, v1::DeleteAccountResponse>(reply);
+  script.send_message = lost_reply_handler<v1::SendMessageRequest, v1::SendMessageResponse>(reply);
+  script.mark_read = lost_reply_handler<v1::MarkReadRequest, v1::MarkReadResponse>(reply);
+  script.delete_messages = lost_reply_handler<v1::DeleteMessagesRequest, v1::DeleteMessagesResponse>(reply);
   return script;
 }
 
@@ -107,9 +108,10 @@ std::vector<Write> all_writes() {
           {{"logout"}, ""}};
 }
 
-std::size_t times_in(const std::string& text, const std::string& what) {
+std::size_t count_occurrences(const std::string& text, const std::string& pattern) {
   std::size_t found = 0;
-  for (std::size_t at = text.find(what); at != std::string::npos; at = text.find(what, at + what.size())) {
+  for (std::size_t at = text.find(pattern); at != std::string::npos;
+       at = text.find(pattern, at + pattern.size())) {
     ++found;
   }
   return found;
@@ -117,23 +119,23 @@ std::size_t times_in(const std::string& text, const std::string& what) {
 
 CliResult run_write(const Write& write, LostReply& reply, const std::string& timeout_s,
                     const std::vector<std::string>& more = {}) {
-  ScriptedPerson ann(script_that_loses(reply));
+  LoggedInUser ann(lost_reply_script(reply));
   std::vector<std::string> arguments = {"--timeout", timeout_s};
   arguments.insert(arguments.end(), more.begin(), more.end());
   arguments.insert(arguments.end(), write.arguments.begin(), write.arguments.end());
-  const std::string wanted = more.empty() ? kAskingAgain : R"({"retry":{)";
+  const std::string wanted = more.empty() ? kRetryNotice : R"({"retry":{)";
   return ann.cli().run_watched(arguments, write.input,
-                               [&](const std::string& err) { reply.look(err, wanted); });
+                               [&](const std::string& err) { reply.on_stderr(err, wanted); });
 }
 
 TEST(CliOutcome, J22_SuccessfulRetryIsReportedAsDone) {
   for (const Write& write : all_writes()) {
     SCOPED_TRACE(write.arguments.front());
-    LostReply reply(End::done);
+    LostReply reply(FinalOutcome::done);
     const auto result = run_write(write, reply, "60");
     EXPECT_EQ(result.exit_code, 0) << result.err;
     EXPECT_THAT(result.out, Not(IsEmpty()));
-    EXPECT_EQ(times_in(result.err, kAskingAgain), 1U) << result.err;
+    EXPECT_EQ(count_occurrences(result.err, kRetryNotice), 1U) << result.err;
     EXPECT_THAT(lines_of(result.err), SizeIs(1)) << "nothing else was wrong in the end";
     EXPECT_THAT(result.err, AllOf(HasSubstr("the reply was lost"), Not(HasSubstr("failed"))));
     EXPECT_THAT(reply.ids(), AllOf(SizeIs(3), Each(reply.ids().front())));
@@ -143,14 +145,14 @@ TEST(CliOutcome, J22_SuccessfulRetryIsReportedAsDone) {
 TEST(CliOutcome, J22_RetryRefusedInTheLogIsReportedAsRefused) {
   for (const Write& write : all_writes()) {
     SCOPED_TRACE(write.arguments.front());
-    LostReply reply(End::refused_in_the_log);
+    LostReply reply(FinalOutcome::refused_in_the_log);
     const auto result = run_write(write, reply, "60");
     EXPECT_EQ(result.exit_code, 1) << result.err;
     EXPECT_THAT(result.out, IsEmpty());
-    const auto told = lines_of(result.err);
-    ASSERT_THAT(told, SizeIs(2)) << result.err;
-    EXPECT_THAT(told[0], HasSubstr(kAskingAgain));
-    EXPECT_EQ(told[1], "parley: there is no such thing");
+    const auto err_lines = lines_of(result.err);
+    ASSERT_THAT(err_lines, SizeIs(2)) << result.err;
+    EXPECT_THAT(err_lines[0], HasSubstr(kRetryNotice));
+    EXPECT_EQ(err_lines[1], "parley: there is no such thing");
     EXPECT_THAT(reply.ids(), AllOf(SizeIs(3), Each(reply.ids().front())));
   }
 }
@@ -160,16 +162,16 @@ TEST(CliOutcome, J22_OverloadUntilTimeoutIsReportedAsUnknown) {
   const std::vector<Write> writes = all_writes();
   for (const Write& write : {writes.front(), writes[3], writes.back()}) {
     SCOPED_TRACE(write.arguments.front());
-    LostReply reply(End::never_told);
+    LostReply reply(FinalOutcome::stays_unknown);
     const auto result = run_write(write, reply, "6");
     EXPECT_EQ(result.exit_code, 4) << result.err;
     EXPECT_THAT(result.out, IsEmpty());
-    const auto told = lines_of(result.err);
-    ASSERT_THAT(told, SizeIs(3)) << result.err;
-    EXPECT_THAT(told[0], HasSubstr(kAskingAgain));
-    EXPECT_THAT(told[1], HasSubstr("outcome unknown: it may have happened, or may still happen"));
+    const auto err_lines = lines_of(result.err);
+    ASSERT_THAT(err_lines, SizeIs(3)) << result.err;
+    EXPECT_THAT(err_lines[0], HasSubstr(kRetryNotice));
+    EXPECT_THAT(err_lines[1], HasSubstr("outcome unknown: it may have happened, or may still happen"));
     ASSERT_THAT(reply.ids(), AllOf(Not(IsEmpty()), Each(reply.ids().front())));
-    EXPECT_THAT(told[2], HasSubstr("--request-id " + reply.ids().front()));
+    EXPECT_THAT(err_lines[2], HasSubstr("--request-id " + reply.ids().front()));
     EXPECT_THAT(result.err, AllOf(Not(HasSubstr("failed")), Not(HasSubstr("refused"))));
   }
 }
@@ -179,7 +181,7 @@ TEST(CliOutcome, J22_EveryWriteAcceptsRequestIdOption) {
   const std::string id = "01890a5d-ac96-774c-bcce-b302099a8057";
   for (Write write : all_writes()) {
     SCOPED_TRACE(write.arguments.front());
-    LostReply reply(End::done);
+    LostReply reply(FinalOutcome::done);
     write.arguments.insert(write.arguments.end(), {"--request-id", id});
     EXPECT_EQ(run_write(write, reply, "60").exit_code, 0);
     EXPECT_THAT(reply.ids(), AllOf(SizeIs(3), Each(id)));
@@ -187,36 +189,36 @@ TEST(CliOutcome, J22_EveryWriteAcceptsRequestIdOption) {
 }
 
 TEST(CliOutcome, J22_RetryNoticeAndOutcomeAreJsonObjects) {
-  LostReply done(End::done);
+  LostReply done(FinalOutcome::done);
   const Write send{{"send", "bob", "once"}, ""};
   auto result = run_write(send, done, "60", {"--json"});
   EXPECT_EQ(result.exit_code, 0) << result.err;
   EXPECT_TRUE(is_json_object(result.out)) << result.out;
-  auto told = lines_of(result.err);
-  ASSERT_THAT(told, SizeIs(1)) << result.err;
-  EXPECT_TRUE(is_json_object(told[0])) << told[0];
-  EXPECT_THAT(told[0], AllOf(HasSubstr(R"("retry":{"server":)"), HasSubstr("OUTCOME_UNKNOWN")));
+  auto err_lines = lines_of(result.err);
+  ASSERT_THAT(err_lines, SizeIs(1)) << result.err;
+  EXPECT_TRUE(is_json_object(err_lines[0])) << err_lines[0];
+  EXPECT_THAT(err_lines[0], AllOf(HasSubstr(R"("retry":{"server":)"), HasSubstr("OUTCOME_UNKNOWN")));
 
-  LostReply never_told(End::never_told);
-  result = run_write(send, never_told, "6", {"--json"});
+  LostReply stays_unknown(FinalOutcome::stays_unknown);
+  result = run_write(send, stays_unknown, "6", {"--json"});
   EXPECT_EQ(result.exit_code, 4) << result.err;
   EXPECT_THAT(result.out, IsEmpty());
-  told = lines_of(result.err);
-  ASSERT_THAT(told, SizeIs(2)) << result.err;
-  EXPECT_TRUE(is_json_object(told[0])) << told[0];
-  EXPECT_TRUE(is_json_object(told[1])) << told[1];
-  ASSERT_THAT(never_told.ids(), Not(IsEmpty()));
-  EXPECT_THAT(told[1], AllOf(HasSubstr("OUTCOME_UNKNOWN"), Not(HasSubstr("OUTCOME_REFUSED")),
-                             HasSubstr("\"requestId\":\"" + never_told.ids().front() + "\"")));
+  err_lines = lines_of(result.err);
+  ASSERT_THAT(err_lines, SizeIs(2)) << result.err;
+  EXPECT_TRUE(is_json_object(err_lines[0])) << err_lines[0];
+  EXPECT_TRUE(is_json_object(err_lines[1])) << err_lines[1];
+  ASSERT_THAT(stays_unknown.ids(), Not(IsEmpty()));
+  EXPECT_THAT(err_lines[1], AllOf(HasSubstr("OUTCOME_UNKNOWN"), Not(HasSubstr("OUTCOME_REFUSED")),
+                                  HasSubstr("\"requestId\":\"" + stays_unknown.ids().front() + "\"")));
 }
 
 TEST(CliOutcome, J22_LoginIsRetriedAndReportedAsSafeToRepeat) {
   std::atomic<int> attempts = 0;
-  std::atomic<bool> is_lost_for_good = false;
+  std::atomic<bool> loses_every_reply = false;
   Script script;
   script.log_in = [&](grpc::ServerContext&, const v1::LogInRequest&, v1::LogInResponse& response) {
     response.set_token("t");
-    return is_lost_for_good || ++attempts == 1
+    return loses_every_reply || ++attempts == 1
                ? grpc::Status(grpc::StatusCode::UNAVAILABLE, "the reply was lost")
                : grpc::Status::OK;
   };
@@ -224,8 +226,8 @@ TEST(CliOutcome, J22_LoginIsRetriedAndReportedAsSafeToRepeat) {
   const CliRunner cli(to_string(server.address()));
   auto result = cli.run({"login", "ann", "--password-stdin", "--timeout", "60"}, "correct horse\n");
   EXPECT_EQ(result.exit_code, 0) << result.err;
-  EXPECT_EQ(times_in(result.err, kAskingAgain), 1U) << result.err;
-  is_lost_for_good = true;
+  EXPECT_EQ(count_occurrences(result.err, kRetryNotice), 1U) << result.err;
+  loses_every_reply = true;
   result = cli.run({"login", "ann", "--password-stdin", "--timeout", "5"}, "correct horse\n");
   EXPECT_EQ(result.exit_code, 4) << result.err;
   EXPECT_THAT(result.err, HasSubstr("the same command again does no harm"));
@@ -233,22 +235,22 @@ TEST(CliOutcome, J22_LoginIsRetriedAndReportedAsSafeToRepeat) {
 
 // On a terminal, the result replaces the progress line.
 TEST(CliOutcome, ProgressLineIsErasedWhenCommandEnds) {
-  std::atomic<bool> go_on = false;
+  std::atomic<bool> may_respond = false;
   Script script;
   script.send_message = [&](grpc::ServerContext&, const v1::SendMessageRequest&,
                             v1::SendMessageResponse& response) {
-    EXPECT_TRUE(wait_until([&] { return go_on.load(); }));
+    EXPECT_TRUE(wait_until([&] { return may_respond.load(); }));
     response.mutable_message()->set_id(77);
     response.mutable_message()->set_recipient("bob");
     return grpc::Status::OK;
   };
-  ScriptedPerson ann(script);
+  LoggedInUser ann(script);
   // Print an empty line first, because the top line scrolls away when tmux appends its "Pane is dead" notice.
   const Tmux terminal(fmt::format("echo; XDG_CONFIG_HOME={} {} send bob hello; echo left with $?",
                                   ann.cli().config_home().string(), program("parley").string()),
                       100, 24);
   EXPECT_TRUE(terminal.wait_for("sending ... ")) << terminal.screen();
-  go_on = true;
+  may_respond = true;
   ASSERT_TRUE(terminal.wait_for("left with 0")) << terminal.screen();
   EXPECT_THAT("\n" + terminal.screen(), AllOf(HasSubstr("\nsent [77] to bob\n"), Not(HasSubstr("sending"))));
 }

@@ -43,7 +43,7 @@ ClientOptions options_for(std::vector<base::Address> servers) {
   return options;
 }
 
-v1::SendMessageRequest hello() {
+v1::SendMessageRequest hello_request() {
   v1::SendMessageRequest request;
   request.set_recipient("bob");
   request.set_body("hello");
@@ -52,9 +52,9 @@ v1::SendMessageRequest hello() {
 
 // A fake SendMessage handler that records the request ids, and fails the first `faults` attempts with
 // `fault`.
-class Sends {
+class FakeSendHandler {
  public:
-  Sends(int faults, grpc::Status fault) : faults_(faults), fault_(std::move(fault)) {}
+  FakeSendHandler(int faults, grpc::Status fault) : faults_(faults), fault_(std::move(fault)) {}
   [[nodiscard]] Script script() {
     Script script;
     script.send_message = [this](grpc::ServerContext&, const v1::SendMessageRequest& request,
@@ -82,13 +82,13 @@ class Sends {
 };
 
 TEST(Client, RetriesWithTheSameRequestId) {
-  Sends sends(2, {grpc::StatusCode::UNAVAILABLE, "reply lost"});
+  FakeSendHandler sends(2, {grpc::StatusCode::UNAVAILABLE, "reply lost"});
   const ScriptedServer first(sends.script());
   const ScriptedServer second(sends.script());
   Client client(options_for({first.address(), second.address()}));
-  std::vector<Retry> retries;
-  const auto outcome =
-      client.send_message(hello(), {.on_retry = [&](const Retry& retry) { retries.push_back(retry); }});
+  std::vector<RetryInfo> retries;
+  const auto outcome = client.send_message(
+      hello_request(), {.on_retry = [&](const RetryInfo& retry) { retries.push_back(retry); }});
   ASSERT_TRUE(std::holds_alternative<Done<v1::SendMessageResponse>>(outcome));
   const auto ids = sends.ids();
   ASSERT_THAT(ids, SizeIs(3));
@@ -100,10 +100,10 @@ TEST(Client, RetriesWithTheSameRequestId) {
 }
 
 TEST(Client, FailsOverToLiveServer) {
-  Sends sends(0, grpc::Status::OK);
-  const ScriptedServer living(sends.script());
-  Client client(options_for({dead_address(), dead_address(), living.address()}));
-  EXPECT_TRUE(std::holds_alternative<Done<v1::SendMessageResponse>>(client.send_message(hello())));
+  FakeSendHandler sends(0, grpc::Status::OK);
+  const ScriptedServer live_server(sends.script());
+  Client client(options_for({dead_address(), dead_address(), live_server.address()}));
+  EXPECT_TRUE(std::holds_alternative<Done<v1::SendMessageResponse>>(client.send_message(hello_request())));
 }
 
 TEST(Client, GivesUpAndListsServersWhenNoneListens) {
@@ -111,8 +111,8 @@ TEST(Client, GivesUpAndListsServersWhenNoneListens) {
   auto options = options_for(dead);
   options.timeout = seconds(600);  // Longer than the test may run.
   Client client(std::move(options));
-  const CallOptions call{.nobody_after = milliseconds(100)};
-  const auto outcome = client.send_message(hello(), call);
+  const CallOptions call{.unreachable_timeout = milliseconds(100)};
+  const auto outcome = client.send_message(hello_request(), call);
   const auto* const refused = std::get_if<Refused>(&outcome);
   ASSERT_NE(refused, nullptr);
   EXPECT_EQ(refused->error.code, base::Code::unavailable);
@@ -125,31 +125,31 @@ TEST(Client, GivesUpAndListsServersWhenNoneListens) {
 }
 
 TEST(Client, KeepsRetryingWhileOneNodeResponds) {
-  Sends sends(5, refused_status(grpc::StatusCode::UNAVAILABLE, "no leader"));
-  const ScriptedServer living(sends.script());
-  Client client(options_for({dead_address(), living.address(), dead_address()}));
-  const auto outcome = client.send_message(hello(), {.nobody_after = milliseconds(0)});
+  FakeSendHandler sends(5, refused_status(grpc::StatusCode::UNAVAILABLE, "no leader"));
+  const ScriptedServer live_server(sends.script());
+  Client client(options_for({dead_address(), live_server.address(), dead_address()}));
+  const auto outcome = client.send_message(hello_request(), {.unreachable_timeout = milliseconds(0)});
   EXPECT_TRUE(std::holds_alternative<Done<v1::SendMessageResponse>>(outcome));
 }
 
 TEST(Client, KeepsRetryingUnknownWriteEvenIfNoServerListens) {
-  Sends sends(100, {grpc::StatusCode::UNAVAILABLE, "reply lost"});
+  FakeSendHandler sends(100, {grpc::StatusCode::UNAVAILABLE, "reply lost"});
   auto server = std::make_unique<ScriptedServer>(sends.script());
   const base::Address address = server->address();
   Client client(options_for({address}));
   int refusals = 0;
-  Sends later(0, grpc::Status::OK);
-  std::unique_ptr<ScriptedServer> back;
+  FakeSendHandler later(0, grpc::Status::OK);
+  std::unique_ptr<ScriptedServer> restarted;
   const auto outcome = client.send_message(
-      hello(), {.on_retry =
-                    [&](const Retry& retry) {
-                      server.reset();
-                      refusals += retry.error.reason == "NO_CONNECTION" ? 1 : 0;
-                      if (refusals == 3 && !back) {
-                        back = std::make_unique<ScriptedServer>(later.script(), address.port);
-                      }
-                    },
-                .nobody_after = milliseconds(0)});
+      hello_request(), {.on_retry =
+                            [&](const RetryInfo& retry) {
+                              server.reset();
+                              refusals += retry.error.reason == "NO_CONNECTION" ? 1 : 0;
+                              if (refusals == 3 && !restarted) {
+                                restarted = std::make_unique<ScriptedServer>(later.script(), address.port);
+                              }
+                            },
+                        .unreachable_timeout = milliseconds(0)});
   EXPECT_TRUE(std::holds_alternative<Done<v1::SendMessageResponse>>(outcome));
   EXPECT_EQ(later.ids(), std::vector<std::string>{sends.ids().front()});
 }
@@ -167,26 +167,26 @@ TEST(Client, ReportsNoLeaderErrorRatherThanDeadServer) {
   const ScriptedServer alive(script);
   Client client(options_for({alive.address(), dead_address(), dead_address(), dead_address()}));
   const CallOptions call{.timeout = milliseconds(4'000)};
-  const auto outcome = client.send_message(hello(), call);
+  const auto outcome = client.send_message(hello_request(), call);
   const auto* const refused = std::get_if<Refused>(&outcome);
   ASSERT_NE(refused, nullptr);
   EXPECT_EQ(refused->error.message, "No leader");
-  const auto answer = client.get_account({}, call);
-  ASSERT_FALSE(answer);
-  EXPECT_EQ(answer.error().message, "No leader");
+  const auto result = client.get_account({}, call);
+  ASSERT_FALSE(result);
+  EXPECT_EQ(result.error().message, "No leader");
 }
 
 TEST(Client, SpreadsCallsOverServers) {
-  Sends here(0, grpc::Status::OK);
-  Sends there(0, grpc::Status::OK);
-  const ScriptedServer first(here.script());
-  const ScriptedServer second(there.script());
+  FakeSendHandler first_sends(0, grpc::Status::OK);
+  FakeSendHandler second_sends(0, grpc::Status::OK);
+  const ScriptedServer first(first_sends.script());
+  const ScriptedServer second(second_sends.script());
   Client client(options_for({first.address(), second.address()}));
   for (int i = 0; i < 10; ++i) {
-    ASSERT_TRUE(std::holds_alternative<Done<v1::SendMessageResponse>>(client.send_message(hello())));
+    ASSERT_TRUE(std::holds_alternative<Done<v1::SendMessageResponse>>(client.send_message(hello_request())));
   }
-  EXPECT_THAT(here.ids(), SizeIs(5));
-  EXPECT_THAT(there.ids(), SizeIs(5));
+  EXPECT_THAT(first_sends.ids(), SizeIs(5));
+  EXPECT_THAT(second_sends.ids(), SizeIs(5));
 }
 
 // A last attempt with only a few milliseconds left would time out, and turn the refusal into an unknown
@@ -208,14 +208,14 @@ TEST(Client, DoesNotRetryRefusedWriteJustBeforeDeadline) {
   };
   const ScriptedServer server(script);
   Client client(options_for({server.address()}));
-  const auto outcome = client.send_message(hello(), {.timeout = milliseconds(4'000)});
+  const auto outcome = client.send_message(hello_request(), {.timeout = milliseconds(4'000)});
   EXPECT_TRUE(std::holds_alternative<Refused>(outcome));
   EXPECT_EQ(attempts, 1);
 }
 
 TEST(Client, WriteWithoutConnectionIsRefusedNotUnknown) {
   Client client(options_for({dead_address(), dead_address()}));
-  const auto outcome = client.send_message(hello(), {.timeout = milliseconds(500)});
+  const auto outcome = client.send_message(hello_request(), {.timeout = milliseconds(500)});
   ASSERT_TRUE(std::holds_alternative<Refused>(outcome));
   EXPECT_EQ(std::get<Refused>(outcome).error.code, base::Code::unavailable);
 }
@@ -230,7 +230,7 @@ TEST(Client, J22_LostReplyThenOverloadIsUnknownNotRefused) {
   };
   const ScriptedServer server(script);
   Client client(options_for({server.address()}));
-  const auto outcome = client.send_message(hello(), {.timeout = milliseconds(4'000)});
+  const auto outcome = client.send_message(hello_request(), {.timeout = milliseconds(4'000)});
   ASSERT_TRUE(std::holds_alternative<Unknown>(outcome));
   EXPECT_TRUE(base::parse_request_id(std::get<Unknown>(outcome).request_id).has_value());
   EXPECT_GT(attempts.load(), 1);
@@ -245,7 +245,7 @@ TEST(Client, RefusalWithPositionAfterALostReplyIsFinal) {
   };
   const ScriptedServer server(script);
   Client client(options_for({server.address()}));
-  const auto outcome = client.send_message(hello());
+  const auto outcome = client.send_message(hello_request());
   ASSERT_TRUE(std::holds_alternative<Refused>(outcome));
   EXPECT_EQ(std::get<Refused>(outcome).error.message, "Recipient does not exist.");
   EXPECT_EQ(std::get<Refused>(outcome).error.position.value(), 9U);
@@ -272,7 +272,7 @@ TEST(Client, RegeneratesRejectedRequestIdFromServerTime) {
   options.unix_ms = [] { return std::int64_t{1'000}; };
   Client client(std::move(options));
   for (int i = 0; i < 2; ++i) {
-    ASSERT_TRUE(std::holds_alternative<Done<v1::SendMessageResponse>>(client.send_message(hello())));
+    ASSERT_TRUE(std::holds_alternative<Done<v1::SendMessageResponse>>(client.send_message(hello_request())));
   }
   EXPECT_THAT(times, ::testing::ElementsAre(1'000, kServerTime_ms, kServerTime_ms));
 }
@@ -282,13 +282,13 @@ TEST(Client, RegeneratesRejectedRequestIdFromServerTime) {
 // test.
 TEST(Client, RegeneratesRequestIdWhenClockIsDaysBehind) {
   constexpr std::int64_t kServerTime_ms = 1'800'000'000'000;
-  constexpr std::int64_t kTwoDaysBack_ms = kServerTime_ms - 2 * base::kResultLifetime_ms;
+  constexpr std::int64_t kTwoDaysBack_ms = kServerTime_ms - 2 * base::kStoredResultLifetime_ms;
   std::vector<std::int64_t> times;
   Script script;
   script.send_message = [&](grpc::ServerContext&, const v1::SendMessageRequest& request,
                             v1::SendMessageResponse&) {
     times.push_back(base::parse_request_id(request.request_id())->unix_ms());
-    if (times.back() > kServerTime_ms - base::kResultLifetime_ms) {
+    if (times.back() > kServerTime_ms - base::kStoredResultLifetime_ms) {
       return grpc::Status::OK;
     }
     v1::ErrorInfo info;
@@ -303,13 +303,13 @@ TEST(Client, RegeneratesRequestIdWhenClockIsDaysBehind) {
   options.unix_ms = [] { return kTwoDaysBack_ms; };
   Client client(std::move(options));
   for (int i = 0; i < 2; ++i) {
-    ASSERT_TRUE(std::holds_alternative<Done<v1::SendMessageResponse>>(client.send_message(hello())));
+    ASSERT_TRUE(std::holds_alternative<Done<v1::SendMessageResponse>>(client.send_message(hello_request())));
   }
   EXPECT_THAT(times, ::testing::ElementsAre(kTwoDaysBack_ms, kServerTime_ms, kServerTime_ms));
 
-  v1::SendMessageRequest again = hello();
+  v1::SendMessageRequest again = hello_request();
   again.set_request_id(base::to_string(base::make_request_id(kTwoDaysBack_ms, {})));
-  const auto outcome = client.send_message(again, {.unknown_before = true});
+  const auto outcome = client.send_message(again, {.previously_unknown = true});
   ASSERT_TRUE(std::holds_alternative<Unknown>(outcome));
   EXPECT_EQ(std::get<Unknown>(outcome).request_id, again.request_id());
 }
@@ -322,36 +322,37 @@ TEST(Client, FailsOverFromSilentServer) {
     EXPECT_TRUE(testing::wait_until([&] { return context.IsCancelled() || release; }));
     return grpc::Status(grpc::StatusCode::CANCELLED, "");
   };
-  Sends sends(0, grpc::Status::OK);
+  FakeSendHandler sends(0, grpc::Status::OK);
   const ScriptedServer first(silent);
   const ScriptedServer second(sends.script());
   ClientOptions options = options_for({first.address(), second.address()});
   options.attempt_timeout = milliseconds(300);
   Client client(std::move(options));
-  EXPECT_TRUE(std::holds_alternative<Done<v1::SendMessageResponse>>(client.send_message(hello())));
+  EXPECT_TRUE(std::holds_alternative<Done<v1::SendMessageResponse>>(client.send_message(hello_request())));
   release = true;
 }
 
 TEST(Client, ReconnectsToServerThatComesBack) {
   const base::Address address = dead_address();
   Client client(options_for({address}));
-  EXPECT_TRUE(std::holds_alternative<Refused>(client.send_message(hello(), {.timeout = milliseconds(300)})));
-  Sends sends(0, grpc::Status::OK);
+  EXPECT_TRUE(
+      std::holds_alternative<Refused>(client.send_message(hello_request(), {.timeout = milliseconds(300)})));
+  FakeSendHandler sends(0, grpc::Status::OK);
   const ScriptedServer server(sends.script(), address.port);
-  EXPECT_TRUE(std::holds_alternative<Done<v1::SendMessageResponse>>(client.send_message(hello())));
+  EXPECT_TRUE(std::holds_alternative<Done<v1::SendMessageResponse>>(client.send_message(hello_request())));
 }
 
 TEST(Client, DeadServerDoesNotDelayCalls) {
-  Sends sends(0, grpc::Status::OK);
-  const ScriptedServer living(sends.script());
-  ClientOptions options = options_for({dead_address(), living.address()});
+  FakeSendHandler sends(0, grpc::Status::OK);
+  const ScriptedServer live_server(sends.script());
+  ClientOptions options = options_for({dead_address(), live_server.address()});
   options.timeout = std::chrono::minutes(30);
   options.connect_timeout = std::chrono::minutes(10);  // A call that waited for this would fail the test.
-  options.skip = {.first = milliseconds(0), .most = milliseconds(0)};
+  options.skip_times = {.initial = milliseconds(0), .max = milliseconds(0)};
   Client client(options);
   const auto begin = std::chrono::steady_clock::now();
   for (int call = 0; call < 6; ++call) {
-    ASSERT_TRUE(std::holds_alternative<Done<v1::SendMessageResponse>>(client.send_message(hello())));
+    ASSERT_TRUE(std::holds_alternative<Done<v1::SendMessageResponse>>(client.send_message(hello_request())));
   }
   EXPECT_LT(std::chrono::steady_clock::now() - begin, std::chrono::minutes(5));
 }
@@ -360,7 +361,7 @@ TEST(Client, StopTokenCancelsCall) {
   Client client(options_for({dead_address()}));
   std::stop_source stop;
   const std::jthread stopper([&stop] { stop.request_stop(); });
-  const auto outcome = client.send_message(hello(), {.stop = stop.get_token()});
+  const auto outcome = client.send_message(hello_request(), {.stop = stop.get_token()});
   EXPECT_TRUE(std::holds_alternative<Refused>(outcome));
 }
 
@@ -384,9 +385,9 @@ TEST(Client, RetriesReadUntilItSucceeds) {
   Client client(std::move(options));
   v1::GetAccountRequest request;
   request.set_name("bob");
-  const auto answer = client.get_account(request);
-  ASSERT_TRUE(answer.has_value());
-  EXPECT_EQ(answer->account().name(), "bob");
+  const auto result = client.get_account(request);
+  ASSERT_TRUE(result.has_value());
+  EXPECT_EQ(result->account().name(), "bob");
   EXPECT_EQ(authorization, "Bearer secret");
 }
 
@@ -405,14 +406,14 @@ TEST(Client, RejectsResponseFromDifferentCluster) {
   Client client(options_for({ours.address(), other.address()}));
   ASSERT_TRUE(client.get_account({}).has_value());
   EXPECT_EQ(client.cluster_id(), "aa");
-  const auto answer = client.get_account({});
-  ASSERT_FALSE(answer.has_value());
-  EXPECT_EQ(answer.error().reason, "OTHER_CLUSTER");
+  const auto result = client.get_account({});
+  ASSERT_FALSE(result.has_value());
+  EXPECT_EQ(result.error().reason, "OTHER_CLUSTER");
 }
 
 // Returns a request that serializes to exactly `size_bytes`. It has a request id, so the client adds nothing.
 v1::SendMessageRequest request_of_size(std::size_t size_bytes) {
-  v1::SendMessageRequest request = hello();
+  v1::SendMessageRequest request = hello_request();
   request.set_request_id("01890a5d-ac96-774b-bcce-b302099a8057");
   request.set_body(std::string(size_bytes, 'x'));
   request.mutable_body()->resize(size_bytes - (request.ByteSizeLong() - size_bytes));
@@ -421,7 +422,7 @@ v1::SendMessageRequest request_of_size(std::size_t size_bytes) {
 }
 
 TEST(Client, DoesNotSendOversizedRequest) {
-  Sends sends(0, grpc::Status::OK);
+  FakeSendHandler sends(0, grpc::Status::OK);
   const ScriptedServer server(sends.script());
   Client client(options_for({server.address()}));
   for (const std::size_t size_bytes : {base::kMaxRequestBytes + 1, 5 * base::kMaxRequestBytes}) {
@@ -434,15 +435,15 @@ TEST(Client, DoesNotSendOversizedRequest) {
     EXPECT_EQ(refused->error.reason, "REQUEST_TOO_LARGE");
     EXPECT_THAT(refused->error.message, ::testing::HasSubstr("at most 1048576"));
     EXPECT_THAT(refused->error.limit, ::testing::HasSubstr("1048576"));
-    const auto again = client.send_message(request, {.unknown_before = true});
+    const auto again = client.send_message(request, {.previously_unknown = true});
     const auto* const unknown = std::get_if<Unknown>(&again);
     ASSERT_NE(unknown, nullptr) << "what became of the earlier one is still not known";
     EXPECT_EQ(unknown->request_id, request.request_id());
     EXPECT_EQ(unknown->error.outcome, base::Outcome::unknown);
   }
-  v1::GetAccountRequest look;
-  look.set_name(std::string(base::kMaxRequestBytes, 'x'));
-  const auto found = client.get_account(look);
+  v1::GetAccountRequest lookup;
+  lookup.set_name(std::string(base::kMaxRequestBytes, 'x'));
+  const auto found = client.get_account(lookup);
   ASSERT_FALSE(found.has_value());
   EXPECT_EQ(found.error().reason, "REQUEST_TOO_LARGE");
   EXPECT_THAT(sends.ids(), SizeIs(0));
@@ -454,11 +455,11 @@ TEST(Client, DoesNotSendOversizedRequest) {
 // gRPC returns the same error for a request that is too large for the server and for a response that is too
 // large for the client. The error therefore does not show whether the write took effect.
 TEST(Client, GrpcSizeErrorHasUnknownOutcome) {
-  Sends sends(
+  FakeSendHandler sends(
       100, {grpc::StatusCode::RESOURCE_EXHAUSTED, "Received message larger than max (5242880 vs. 4194304)"});
   const ScriptedServer server(sends.script());
   Client client(options_for({server.address()}));
-  EXPECT_TRUE(std::holds_alternative<Unknown>(client.send_message(hello())));
+  EXPECT_TRUE(std::holds_alternative<Unknown>(client.send_message(hello_request())));
 }
 
 TEST(Client, PassesErrorInfoFieldsToCaller) {

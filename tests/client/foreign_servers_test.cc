@@ -59,9 +59,9 @@ class PeerPort {
 };
 
 // A fake node that returns the same status for every call. It records the request ids of the sends.
-class SameAnswer {
+class FixedStatusNode {
  public:
-  explicit SameAnswer(grpc::Status status) : status_(std::move(status)) {}
+  explicit FixedStatusNode(grpc::Status status) : status_(std::move(status)) {}
 
   [[nodiscard]] Script script() {
     Script script;
@@ -102,7 +102,7 @@ class SameAnswer {
   std::vector<std::string> ids_;
 };
 
-grpc::Status of_another_cluster() {
+grpc::Status foreign_token_status() {
   v1::ErrorInfo info;
   info.set_reason("TOKEN_MALFORMED");
   info.set_outcome(v1::OUTCOME_REFUSED);
@@ -112,7 +112,7 @@ grpc::Status of_another_cluster() {
 
 // Returns options with which the first attempt goes to the first server, and failed servers are never
 // skipped.
-ClientOptions options_of_list(std::vector<base::Address> servers) {
+ClientOptions options_without_skipping(std::vector<base::Address> servers) {
   ClientOptions options;
   options.servers = std::move(servers);
   options.token = "of-our-cluster";
@@ -120,11 +120,11 @@ ClientOptions options_of_list(std::vector<base::Address> servers) {
   // Tests count attempts, so use long timeouts that a slow machine cannot exceed.
   options.connect_timeout = options.attempt_timeout = options.keepalive_interval = seconds(20);
   options.first_server = 0;
-  options.skip = {.first = milliseconds(0), .most = milliseconds(0)};
+  options.skip_times = {.initial = milliseconds(0), .max = milliseconds(0)};
   return options;
 }
 
-v1::SendMessageRequest note_to_bob() {
+v1::SendMessageRequest request_to_bob() {
   v1::SendMessageRequest request;
   request.set_recipient("bob");
   request.set_body("hello");
@@ -132,7 +132,7 @@ v1::SendMessageRequest note_to_bob() {
 }
 
 // Expects `outcome` to be Refused, and returns its error.
-base::Error error_of_refused(const WriteOutcome<v1::SendMessageResponse>& outcome) {
+base::Error expect_refused(const WriteOutcome<v1::SendMessageResponse>& outcome) {
   const auto* const refused = std::get_if<Refused>(&outcome);
   EXPECT_NE(refused, nullptr) << "index " << outcome.index();
   return refused == nullptr ? base::Error{} : refused->error;
@@ -143,7 +143,7 @@ class StopAfter {
  public:
   explicit StopAfter(int attempts) : attempts_(attempts) {}
   [[nodiscard]] CallOptions call() {
-    return {.stop = stop_.get_token(), .on_retry = [this](const Retry& retry) {
+    return {.stop = stop_.get_token(), .on_retry = [this](const RetryInfo& retry) {
               if (retry.attempts >= attempts_) {
                 stop_.request_stop();
               }
@@ -156,16 +156,16 @@ class StopAfter {
 };
 
 TEST(ForeignServers, FailsOverFromPeerPortWithSameRequestId) {
-  SameAnswer node(grpc::Status::OK);
+  FixedStatusNode node(grpc::Status::OK);
   const PeerPort peer;
   const ScriptedServer server(node.script());
   for (int attempt = 0; attempt < 4; ++attempt) {
-    Client client(options_of_list({peer.address(), server.address()}));
-    std::vector<Retry> retries;
-    auto request = note_to_bob();
+    Client client(options_without_skipping({peer.address(), server.address()}));
+    std::vector<RetryInfo> retries;
+    auto request = request_to_bob();
     request.set_request_id("01890a5d-ac96-774c-bcce-b302099a8057");
     const auto outcome =
-        client.send_message(request, {.on_retry = [&](const Retry& retry) { retries.push_back(retry); }});
+        client.send_message(request, {.on_retry = [&](const RetryInfo& retry) { retries.push_back(retry); }});
     EXPECT_TRUE(std::holds_alternative<Done<v1::SendMessageResponse>>(outcome));
     ASSERT_THAT(retries, SizeIs(1));
     EXPECT_EQ(retries[0].error.outcome, base::Outcome::refused) << "nothing happened there";
@@ -177,23 +177,23 @@ TEST(ForeignServers, FailsOverFromPeerPortWithSameRequestId) {
 TEST(ForeignServers, RefusesCallIfAllServersArePeerPorts) {
   const PeerPort first;
   const PeerPort second;
-  Client client(options_of_list({first.address(), second.address()}));
-  const base::Error error = error_of_refused(client.send_message(note_to_bob()));
-  EXPECT_EQ(error.reason, kNoClientPort);
+  Client client(options_without_skipping({first.address(), second.address()}));
+  const base::Error error = expect_refused(client.send_message(request_to_bob()));
+  EXPECT_EQ(error.reason, kNoClientPortReason);
   EXPECT_EQ(error.outcome, base::Outcome::refused);
   EXPECT_THAT(error.message, HasSubstr(base::to_string(first.address()) + " does not take clients' calls"));
-  const auto answer = client.get_account({});
-  ASSERT_FALSE(answer.has_value());
-  EXPECT_EQ(answer.error().reason, kNoClientPort);
+  const auto result = client.get_account({});
+  ASSERT_FALSE(result.has_value());
+  EXPECT_EQ(result.error().reason, kNoClientPortReason);
 }
 
 TEST(ForeignServers, PeerPortNeverTurnsUnknownIntoRefused) {
-  SameAnswer lost({grpc::StatusCode::UNAVAILABLE, "the reply was lost"});
+  FixedStatusNode lost({grpc::StatusCode::UNAVAILABLE, "the reply was lost"});
   const ScriptedServer server(lost.script());
   const PeerPort peer;
-  Client client(options_of_list({server.address(), peer.address()}));
+  Client client(options_without_skipping({server.address(), peer.address()}));
   StopAfter two(2);
-  const auto outcome = client.send_message(note_to_bob(), two.call());
+  const auto outcome = client.send_message(request_to_bob(), two.call());
   const auto* const unknown = std::get_if<Unknown>(&outcome);
   ASSERT_NE(unknown, nullptr);
   EXPECT_EQ(unknown->error.message, "the reply was lost");
@@ -210,28 +210,28 @@ TEST(ForeignServers, UnparsableResponseIsNotMistakenForPeerPort) {
     return grpc::Status::OK;
   };
   const ScriptedServer server(script);
-  Client client(options_of_list({server.address()}));
-  EXPECT_TRUE(std::holds_alternative<Unknown>(client.send_message(note_to_bob())));
+  Client client(options_without_skipping({server.address()}));
+  EXPECT_TRUE(std::holds_alternative<Unknown>(client.send_message(request_to_bob())));
 }
 
 TEST(ForeignServers, UnimplementedErrorFromNodeIsFinal) {
-  SameAnswer first(refused_status(grpc::StatusCode::UNIMPLEMENTED, ""));
-  SameAnswer second(grpc::Status::OK);
-  const ScriptedServer here(first.script());
-  const ScriptedServer there(second.script());
-  Client client(options_of_list({here.address(), there.address()}));
-  EXPECT_EQ(error_of_refused(client.send_message(note_to_bob())).reason, "SCRIPTED");
+  FixedStatusNode first(refused_status(grpc::StatusCode::UNIMPLEMENTED, ""));
+  FixedStatusNode second(grpc::Status::OK);
+  const ScriptedServer first_server(first.script());
+  const ScriptedServer second_server(second.script());
+  Client client(options_without_skipping({first_server.address(), second_server.address()}));
+  EXPECT_EQ(expect_refused(client.send_message(request_to_bob())).reason, "SCRIPTED");
   EXPECT_THAT(second.ids(), SizeIs(0));
 }
 
 TEST(ForeignServers, FailsOverFromNodeOfAnotherCluster) {
-  SameAnswer other(of_another_cluster());
-  SameAnswer ours(grpc::Status::OK);
+  FixedStatusNode other(foreign_token_status());
+  FixedStatusNode ours(grpc::Status::OK);
   const ScriptedServer first(other.script());
   const ScriptedServer second(ours.script());
   for (int attempt = 0; attempt < 4; ++attempt) {
-    Client client(options_of_list({first.address(), second.address()}));
-    EXPECT_TRUE(std::holds_alternative<Done<v1::SendMessageResponse>>(client.send_message(note_to_bob())));
+    Client client(options_without_skipping({first.address(), second.address()}));
+    EXPECT_TRUE(std::holds_alternative<Done<v1::SendMessageResponse>>(client.send_message(request_to_bob())));
     EXPECT_TRUE(client.get_account({}).has_value());
   }
   EXPECT_THAT(other.ids(), SizeIs(4));
@@ -239,31 +239,31 @@ TEST(ForeignServers, FailsOverFromNodeOfAnotherCluster) {
 }
 
 TEST(ForeignServers, PrefersNodeErrorToPeerPortErrorIfAllAreForeign) {
-  SameAnswer other(of_another_cluster());
+  FixedStatusNode other(foreign_token_status());
   const ScriptedServer first(other.script());
   const ScriptedServer second(other.script());
   const PeerPort peer;
-  Client client(options_of_list({first.address(), second.address(), peer.address()}));
-  const CallOptions call{.nobody_after = milliseconds(0)};
-  const base::Error error = error_of_refused(client.send_message(note_to_bob(), call));
+  Client client(options_without_skipping({first.address(), second.address(), peer.address()}));
+  const CallOptions call{.unreachable_timeout = milliseconds(0)};
+  const base::Error error = expect_refused(client.send_message(request_to_bob(), call));
   EXPECT_EQ(error.code, base::Code::unauthenticated);
   EXPECT_EQ(error.reason, "TOKEN_MALFORMED");
   EXPECT_THAT(other.ids(), SizeIs(2)) << "each was asked once";
-  const auto answer = client.get_account({}, call);
-  ASSERT_FALSE(answer.has_value());
-  EXPECT_EQ(answer.error().reason, "TOKEN_MALFORMED");
+  const auto result = client.get_account({}, call);
+  ASSERT_FALSE(result.has_value());
+  EXPECT_EQ(result.error().reason, "TOKEN_MALFORMED");
   EXPECT_EQ(other.reads(), 2);
 }
 
 // The dead node may belong to the client's cluster and come back, so the error must not be TOKEN_MALFORMED.
 TEST(ForeignServers, ReportsNoConnectionIfOnlyOwnNodeIsDead) {
-  SameAnswer other(of_another_cluster());
+  FixedStatusNode other(foreign_token_status());
   const ScriptedServer first(other.script());
   const base::Address dead = dead_address();
   const PeerPort peer;
-  Client client(options_of_list({first.address(), dead, peer.address()}));
-  const CallOptions call{.nobody_after = milliseconds(0)};
-  const base::Error error = error_of_refused(client.send_message(note_to_bob(), call));
+  Client client(options_without_skipping({first.address(), dead, peer.address()}));
+  const CallOptions call{.unreachable_timeout = milliseconds(0)};
+  const base::Error error = expect_refused(client.send_message(request_to_bob(), call));
   EXPECT_EQ(error.code, base::Code::unavailable);
   EXPECT_EQ(error.reason, "NO_CONNECTION");
   EXPECT_THAT(error.message, HasSubstr(base::to_string(dead)));
@@ -272,74 +272,76 @@ TEST(ForeignServers, ReportsNoConnectionIfOnlyOwnNodeIsDead) {
 }
 
 TEST(ForeignServers, ReportsOwnNodeErrorWhicheverServerWasTriedLast) {
-  SameAnswer other(of_another_cluster());
-  SameAnswer ours(refused_status(grpc::StatusCode::RESOURCE_EXHAUSTED, "too much to do"));
+  FixedStatusNode other(foreign_token_status());
+  FixedStatusNode ours(refused_status(grpc::StatusCode::RESOURCE_EXHAUSTED, "too much to do"));
   const ScriptedServer first(other.script());
   const ScriptedServer second(ours.script());
   for (const int attempts : {2, 3}) {
-    Client client(options_of_list({first.address(), second.address()}));
+    Client client(options_without_skipping({first.address(), second.address()}));
     StopAfter write(attempts);
-    EXPECT_EQ(error_of_refused(client.send_message(note_to_bob(), write.call())).message, "too much to do");
+    EXPECT_EQ(expect_refused(client.send_message(request_to_bob(), write.call())).message, "too much to do");
   }
   for (const int attempts : {2, 3}) {
-    Client client(options_of_list({first.address(), second.address()}));
+    Client client(options_without_skipping({first.address(), second.address()}));
     StopAfter read(attempts);
-    const auto answer = client.get_account({}, read.call());
-    ASSERT_FALSE(answer.has_value());
-    EXPECT_EQ(answer.error().message, "too much to do");
+    const auto result = client.get_account({}, read.call());
+    ASSERT_FALSE(result.has_value());
+    EXPECT_EQ(result.error().message, "too much to do");
   }
 }
 
 // Records a watch's connections and errors as lines of text.
-class WatchedWords final : public WatchHandler {
+class WatchLog final : public WatchHandler {
  public:
-  void on_connected(const std::string& server, std::uint64_t) override { say("connected " + server); }
+  void on_connected(const std::string& server, std::uint64_t) override { record("connected " + server); }
   void on_event(const v1::WatchResponse&) override {}
   void on_resync() override {}
-  void on_trouble(const std::string&, const base::Error& error) override { say("trouble " + error.reason); }
-  void on_end(const base::Error& error) override { say("end " + error.reason); }
+  void on_stream_error(const std::string&, const base::Error& error) override {
+    record("trouble " + error.reason);
+  }
+  void on_end(const base::Error& error) override { record("end " + error.reason); }
 
   std::vector<std::string> wait_for(const std::string& last) {
     std::unique_lock lock(mutex_);
     EXPECT_TRUE(changed_.wait_for(lock, std::chrono::minutes(1), [&] {
-      return !words_.empty() && words_.back() == last;
+      return !lines_.empty() && lines_.back() == last;
     })) << last;
-    return words_;
+    return lines_;
   }
 
  private:
-  void say(std::string word) {
+  void record(std::string line) {
     const std::scoped_lock lock(mutex_);
-    words_.push_back(std::move(word));
+    lines_.push_back(std::move(line));
     changed_.notify_all();
   }
   std::mutex mutex_;
   std::condition_variable changed_;
-  std::vector<std::string> words_;
+  std::vector<std::string> lines_;
 };
 
 TEST(ForeignServers, WatchFailsOverToNodeOfOwnCluster) {
-  SameAnswer other(of_another_cluster());
-  SameAnswer ours(grpc::Status::OK);
+  FixedStatusNode other(foreign_token_status());
+  FixedStatusNode ours(grpc::Status::OK);
   const PeerPort peer;
   const ScriptedServer first(other.script());
   const ScriptedServer second(ours.script());
-  Client client(options_of_list({peer.address(), first.address(), second.address()}));
-  WatchedWords words;
-  const Watch watch(client, {}, words);
+  Client client(options_without_skipping({peer.address(), first.address(), second.address()}));
+  WatchLog watch_log;
+  const Watch watch(client, {}, watch_log);
   const std::string connected = "connected " + base::to_string(second.address());
-  EXPECT_THAT(words.wait_for(connected),
+  EXPECT_THAT(watch_log.wait_for(connected),
               ElementsAre("trouble NO_CLIENT_PORT", "trouble TOKEN_MALFORMED", connected));
 }
 
 TEST(ForeignServers, WatchEndsIfAllServersAreForeign) {
-  SameAnswer other(of_another_cluster());
+  FixedStatusNode other(foreign_token_status());
   const PeerPort peer;
   const ScriptedServer first(other.script());
-  Client client(options_of_list({first.address(), peer.address()}));
-  WatchedWords words;
-  const Watch watch(client, {}, words);
-  EXPECT_THAT(words.wait_for("end TOKEN_MALFORMED"),
+  Client client(options_without_skipping({first.address(), peer.address()}));
+  WatchLog watch_log;
+  const Watch watch(client, {}, watch_log);
+  EXPECT_THAT(watch_log.wait_for("end TOKEN_MALFORMED"),
               ElementsAre("trouble TOKEN_MALFORMED", "end TOKEN_MALFORMED"));
 }
 

@@ -19,12 +19,12 @@ using std::chrono::milliseconds;
 using Time = MajorityProbe::Time;
 
 // A probe for a watch at the first of `servers` servers. No request is ever sent.
-class Probe {
+class ProbeHarness {
  public:
-  explicit Probe(std::size_t servers) : client_(options(servers)), probe_(client_.impl(), 0, queue_) {}
+  explicit ProbeHarness(std::size_t servers) : client_(options(servers)), probe_(client_.impl(), 0, queue_) {}
 
   // Passes a heartbeat with these values to the probe, and returns when the next probe is due.
-  [[nodiscard]] Time due(bool writable, std::optional<std::uint32_t> age_ms, Time now) {
+  [[nodiscard]] Time due_after_heartbeat(bool writable, std::optional<std::uint32_t> age_ms, Time now) {
     v1::Heartbeat heartbeat;
     heartbeat.set_writable(writable);
     if (age_ms) {
@@ -48,34 +48,35 @@ class Probe {
 };
 
 TEST(MajorityProbe, DoesNotProbeWhileNodeIsWritableAndUpToDate) {
-  Probe probe(3);
+  ProbeHarness probe(3);
   const auto now = std::chrono::steady_clock::now();
   for (const auto age_ms : {0U, 1'000U, 3'000U, 5'999U}) {
-    EXPECT_EQ(probe.due(true, age_ms, now), Time::max()) << age_ms;
+    EXPECT_EQ(probe.due_after_heartbeat(true, age_ms, now), Time::max()) << age_ms;
   }
-  EXPECT_EQ(probe.due(true, std::nullopt, now), Time::max()) << "one that says nothing of its age";
+  EXPECT_EQ(probe.due_after_heartbeat(true, std::nullopt, now), Time::max())
+      << "one that says nothing of its age";
 }
 
 TEST(MajorityProbe, ProbesWhileWritableNodeIsFarBehind) {
-  Probe probe(3);
+  ProbeHarness probe(3);
   const auto now = std::chrono::steady_clock::now();
-  EXPECT_EQ(probe.due(true, 6'000, now), now);
-  EXPECT_EQ(probe.due(true, 1'000, now), Time::max());
-  EXPECT_EQ(probe.due(true, 7'000, now), now);
+  EXPECT_EQ(probe.due_after_heartbeat(true, 6'000, now), now);
+  EXPECT_EQ(probe.due_after_heartbeat(true, 1'000, now), Time::max());
+  EXPECT_EQ(probe.due_after_heartbeat(true, 7'000, now), now);
 }
 
 TEST(MajorityProbe, AllowsTimeForElectionBeforeProbing) {
   const auto now = std::chrono::steady_clock::now();
-  EXPECT_EQ(Probe(3).due(false, 1'000, now), now + milliseconds(2'000));
-  EXPECT_EQ(Probe(3).due(false, 5'000, now), now);
-  EXPECT_EQ(Probe(3).due(false, std::nullopt, now), now);
+  EXPECT_EQ(ProbeHarness(3).due_after_heartbeat(false, 1'000, now), now + milliseconds(2'000));
+  EXPECT_EQ(ProbeHarness(3).due_after_heartbeat(false, 5'000, now), now);
+  EXPECT_EQ(ProbeHarness(3).due_after_heartbeat(false, std::nullopt, now), now);
 }
 
 TEST(MajorityProbe, NeverProbesWithSingleServer) {
-  Probe probe(1);
+  ProbeHarness probe(1);
   const auto now = std::chrono::steady_clock::now();
-  EXPECT_EQ(probe.due(true, 7'000, now), Time::max());
-  EXPECT_EQ(probe.due(false, 7'000, now), Time::max());
+  EXPECT_EQ(probe.due_after_heartbeat(true, 7'000, now), Time::max());
+  EXPECT_EQ(probe.due_after_heartbeat(false, 7'000, now), Time::max());
 }
 
 }  // namespace

@@ -10,12 +10,12 @@ namespace {
 
 TEST(RequestIdGenerator, UsesServerTimeOnceKnown) {
   std::int64_t now = 1'000'000;
-  RequestIds ids([&now] { return now; });
-  EXPECT_EQ(base::parse_request_id(ids.make())->unix_ms(), 1'000'000);
-  ids.learn(5'000'000);
+  RequestIdGenerator ids([&now] { return now; });
+  EXPECT_EQ(base::parse_request_id(ids.generate())->unix_ms(), 1'000'000);
+  ids.set_server_time(5'000'000);
   now += 7;
-  EXPECT_EQ(base::parse_request_id(ids.make())->unix_ms(), 5'000'007);
-  EXPECT_NE(ids.make(), ids.make());
+  EXPECT_EQ(base::parse_request_id(ids.generate())->unix_ms(), 5'000'007);
+  EXPECT_NE(ids.generate(), ids.generate());
 }
 
 }  // namespace

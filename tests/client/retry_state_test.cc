@@ -11,86 +11,88 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-constexpr Attempts::Time kStart{seconds(100)};
+constexpr RetryState::Time kStart{seconds(100)};
 
-AttemptError answer(base::Code code, const std::string& message, bool is_stranger = false) {
+AttemptError node_error(base::Code code, const std::string& message, bool is_foreign = false) {
   return {.error = base::refused(code, "TEST", message),
-          .reached = Reached::answered,
-          .is_stranger = is_stranger};
+          .delivery = Delivery::answered,
+          .is_foreign = is_foreign};
 }
 AttemptError no_connection() {
   return {.error = base::refused(base::Code::unavailable, "NO_CONNECTION", "cannot connect"),
-          .reached = Reached::no};
+          .delivery = Delivery::not_sent};
 }
 
-class AttemptsTest : public ::testing::Test {
+class RetryStateTest : public ::testing::Test {
  protected:
-  AttemptError fail(std::size_t server, AttemptError failure, bool was_refused = false) {
-    attempts_.begin(server);
-    return attempts_.failed(std::move(failure), was_refused, now_);
+  AttemptError fail(std::size_t server, AttemptError failure, bool connection_refused = false) {
+    retry_state_.begin_attempt(server);
+    return retry_state_.record_failure(std::move(failure), connection_refused, now_);
   }
-  [[nodiscard]] std::string told(const AttemptError& last) const {
-    return attempts_.to_tell(last.error).message;
+  [[nodiscard]] std::string reported_message(const AttemptError& last) const {
+    return retry_state_.error_to_report(last.error).message;
   }
 
-  Attempts::Time now_ = kStart;
-  Attempts attempts_{2, {.deadline = kStart + seconds(10), .nobody_after = milliseconds(1'000)}};
+  RetryState::Time now_ = kStart;
+  RetryState retry_state_{2, {.deadline = kStart + seconds(10), .unreachable_timeout = milliseconds(1'000)}};
 };
 
-TEST_F(AttemptsTest, ClusterIsUnreachableOnceAllServersRefusedForLongEnough) {
-  EXPECT_FALSE(attempts_.is_nobody_there(now_));
+TEST_F(RetryStateTest, ClusterIsUnreachableOnceAllServersRefusedForLongEnough) {
+  EXPECT_FALSE(retry_state_.is_cluster_unreachable(now_));
   fail(0, no_connection(), true);
   now_ += seconds(5);
-  EXPECT_FALSE(attempts_.is_nobody_there(now_)) << "the other one was not asked";
+  EXPECT_FALSE(retry_state_.is_cluster_unreachable(now_)) << "the other one was not asked";
   fail(1, no_connection(), true);
-  EXPECT_FALSE(attempts_.is_nobody_there(now_ + milliseconds(999)));
-  EXPECT_TRUE(attempts_.is_nobody_there(now_ + milliseconds(1'000)));
+  EXPECT_FALSE(retry_state_.is_cluster_unreachable(now_ + milliseconds(999)));
+  EXPECT_TRUE(retry_state_.is_cluster_unreachable(now_ + milliseconds(1'000)));
   fail(0, no_connection());
-  EXPECT_FALSE(attempts_.is_nobody_there(now_ + seconds(9))) << "one is silent, and not away";
+  EXPECT_FALSE(retry_state_.is_cluster_unreachable(now_ + seconds(9))) << "one is silent, and not away";
 }
 
-TEST_F(AttemptsTest, TriesOtherServerAtOnceThenBacksOff) {
+TEST_F(RetryStateTest, TriesOtherServerAtOnceThenBacksOff) {
   fail(0, no_connection(), true);
-  EXPECT_EQ(attempts_.next(now_, milliseconds(0)), now_);
+  EXPECT_EQ(retry_state_.next_attempt_time(now_, milliseconds(0)), now_);
   fail(1, no_connection(), true);
-  EXPECT_EQ(attempts_.next(now_, milliseconds(0)), now_ + milliseconds(50));
-  EXPECT_EQ(attempts_.next(now_, milliseconds(300)), now_ + milliseconds(300)) << "the server asked for it";
+  EXPECT_EQ(retry_state_.next_attempt_time(now_, milliseconds(0)), now_ + milliseconds(50));
+  EXPECT_EQ(retry_state_.next_attempt_time(now_, milliseconds(300)), now_ + milliseconds(300))
+      << "the server asked for it";
   for (std::size_t i = 0; i < 20; ++i) {
-    fail(i % 2, answer(base::Code::unavailable, "no leader"));
+    fail(i % 2, node_error(base::Code::unavailable, "no leader"));
   }
-  EXPECT_EQ(attempts_.next(now_, milliseconds(0)), now_ + milliseconds(500));
+  EXPECT_EQ(retry_state_.next_attempt_time(now_, milliseconds(0)), now_ + milliseconds(500));
 }
 
-TEST_F(AttemptsTest, StartsNoAttemptTooCloseToDeadline) {
+TEST_F(RetryStateTest, StartsNoAttemptTooCloseToDeadline) {
   fail(0, no_connection(), true);
-  attempts_.need(milliseconds(100));
-  EXPECT_TRUE(attempts_.next(kStart + milliseconds(9'899), milliseconds(0)));
-  EXPECT_FALSE(attempts_.next(kStart + milliseconds(9'900), milliseconds(0)));
-  EXPECT_EQ(attempts_.connected_by(), kStart + milliseconds(9'900));
+  retry_state_.set_min_attempt_time(milliseconds(100));
+  EXPECT_TRUE(retry_state_.next_attempt_time(kStart + milliseconds(9'899), milliseconds(0)));
+  EXPECT_FALSE(retry_state_.next_attempt_time(kStart + milliseconds(9'900), milliseconds(0)));
+  EXPECT_EQ(retry_state_.connect_deadline(), kStart + milliseconds(9'900));
 }
 
-TEST_F(AttemptsTest, ReportsNoLeaderErrorRatherThanDeadServer) {
-  fail(0, answer(base::Code::unavailable, "no leader"));
-  EXPECT_EQ(told(fail(1, no_connection(), true)), "no leader");
-  EXPECT_EQ(told(fail(0, answer(base::Code::not_found, "no such account"))), "no such account");
+TEST_F(RetryStateTest, ReportsNoLeaderErrorRatherThanDeadServer) {
+  fail(0, node_error(base::Code::unavailable, "no leader"));
+  EXPECT_EQ(reported_message(fail(1, no_connection(), true)), "no leader");
+  EXPECT_EQ(reported_message(fail(0, node_error(base::Code::not_found, "no such account"))),
+            "no such account");
 }
 
-TEST_F(AttemptsTest, ReportsForeignServerErrorOnlyIfAllAreForeign) {
+TEST_F(RetryStateTest, ReportsForeignServerErrorOnlyIfAllAreForeign) {
   fail(0, no_connection());
-  const AttemptError one = fail(1, answer(base::Code::unauthenticated, "another cluster's token", true));
-  EXPECT_TRUE(one.is_stranger);
-  EXPECT_EQ(told(one), "cannot connect");
-  const AttemptError all = fail(0, answer(base::Code::unauthenticated, "another cluster's token", true));
-  EXPECT_FALSE(all.is_stranger);
-  EXPECT_EQ(told(all), "another cluster's token");
-  EXPECT_FALSE(attempts_.is_nobody_there(now_ + seconds(9)));
+  const AttemptError one = fail(1, node_error(base::Code::unauthenticated, "another cluster's token", true));
+  EXPECT_TRUE(one.is_foreign);
+  EXPECT_EQ(reported_message(one), "cannot connect");
+  const AttemptError all = fail(0, node_error(base::Code::unauthenticated, "another cluster's token", true));
+  EXPECT_FALSE(all.is_foreign);
+  EXPECT_EQ(reported_message(all), "another cluster's token");
+  EXPECT_FALSE(retry_state_.is_cluster_unreachable(now_ + seconds(9)));
 }
 
-TEST_F(AttemptsTest, ReportedErrorKeepsOutcomeOfCall) {
-  fail(0, answer(base::Code::unavailable, "no leader"));
+TEST_F(RetryStateTest, ReportedErrorKeepsOutcomeOfCall) {
+  fail(0, node_error(base::Code::unavailable, "no leader"));
   AttemptError last = fail(1, no_connection(), true);
   last.error.outcome = base::Outcome::unknown;
-  EXPECT_EQ(attempts_.to_tell(last.error).outcome, base::Outcome::unknown);
+  EXPECT_EQ(retry_state_.error_to_report(last.error).outcome, base::Outcome::unknown);
 }
 
 }  // namespace

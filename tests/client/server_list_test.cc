@@ -12,7 +12,7 @@ namespace {
 using std::chrono::milliseconds;
 using ::testing::ElementsAre;
 
-constexpr SkipTimes kSkip{.first = milliseconds(100), .most = milliseconds(300)};
+constexpr SkipTimes kSkip{.initial = milliseconds(100), .max = milliseconds(300)};
 
 std::vector<std::size_t> picks(ServerList& servers, ServerList::Time now, int count) {
   std::vector<std::size_t> result;
@@ -30,22 +30,22 @@ TEST(ServerList, PicksServersRoundRobin) {
 TEST(ServerList, SkipsFailedServerWithExponentialBackoff) {
   ServerList servers(3, 0, kSkip);
   ServerList::Time now{std::chrono::hours(1)};
-  servers.failed(1, now);
+  servers.record_failure(1, now);
   EXPECT_THAT(picks(servers, now, 4), ElementsAre(0, 2, 0, 2));
   now += milliseconds(100);
   EXPECT_THAT(picks(servers, now, 3), ElementsAre(0, 1, 2));
-  servers.failed(1, now);
+  servers.record_failure(1, now);
   EXPECT_THAT(picks(servers, now + milliseconds(199), 3), ElementsAre(0, 2, 0));
-  servers.succeeded(1);
+  servers.record_success(1);
   EXPECT_THAT(picks(servers, now, 3), ElementsAre(1, 2, 0));
 }
 
 TEST(ServerList, PicksEarliestToRecoverWhenAllHaveFailed) {
   ServerList servers(2, 0, kSkip);
   const ServerList::Time now{std::chrono::hours(1)};
-  servers.failed(0, now);
-  servers.failed(1, now + milliseconds(10));
-  EXPECT_FALSE(servers.any_well(now));
+  servers.record_failure(0, now);
+  servers.record_failure(1, now + milliseconds(10));
+  EXPECT_FALSE(servers.any_healthy(now));
   EXPECT_EQ(servers.pick(now), 0U);
   EXPECT_EQ(servers.pick(now, 0), 1U);
 }
@@ -56,7 +56,7 @@ TEST(ServerList, AvoidsServerOnlyIfAnotherIsHealthy) {
   ServerList two(2, 0, kSkip);
   const ServerList::Time now{std::chrono::hours(1)};
   EXPECT_EQ(two.pick(now, 0), 1U);
-  two.failed(1, now);
+  two.record_failure(1, now);
   EXPECT_EQ(two.pick(now, 0), 0U);
 }
 

@@ -67,7 +67,7 @@ class Recorder final : public WatchHandler {
     }
   }
   void on_resync() override { add("resync"); }
-  void on_trouble(const std::string&, const base::Error& error) override {
+  void on_stream_error(const std::string&, const base::Error& error) override {
     add(error.reason == "CUT_OFF" ? "cut off" : "trouble");
   }
   void on_end(const base::Error& error) override { add("end " + base::to_string(error.code)); }
@@ -94,10 +94,11 @@ class Recorder final : public WatchHandler {
 
 // A fake Watch method that serves its n-th stream with the n-th function. The last stream stays open unless
 // its function returns an error.
-class Streams {
+class FakeWatchMethod {
  public:
-  using Play = std::function<grpc::Status(const v1::WatchRequest&, Writer&)>;
-  explicit Streams(std::vector<Play> plays) : plays_(std::move(plays)) {}
+  using StreamScript = std::function<grpc::Status(const v1::WatchRequest&, Writer&)>;
+  explicit FakeWatchMethod(std::vector<StreamScript> stream_scripts)
+      : stream_scripts_(std::move(stream_scripts)) {}
 
   [[nodiscard]] Script script() {
     Script script;
@@ -108,9 +109,9 @@ class Streams {
         number = requests_.size();
         requests_.push_back(request);
       }
-      if (number < plays_.size()) {
-        const grpc::Status status = plays_[number](request, writer);
-        if (number + 1 < plays_.size() || !status.ok()) {
+      if (number < stream_scripts_.size()) {
+        const grpc::Status status = stream_scripts_[number](request, writer);
+        if (number + 1 < stream_scripts_.size() || !status.ok()) {
           return status;
         }
       }
@@ -125,15 +126,15 @@ class Streams {
   }
 
  private:
-  const std::vector<Play> plays_;
+  const std::vector<StreamScript> stream_scripts_;
   std::mutex mutex_;
   std::vector<v1::WatchRequest> requests_;
 };
 
 // A fake GetStatus method, which responds to the MajorityProbe and counts the requests.
-class Statuses {
+class FakeStatusMethod {
  public:
-  explicit Statuses(bool writable, std::string cluster = "c1")
+  explicit FakeStatusMethod(bool writable, std::string cluster = "c1")
       : is_writable_(writable), cluster_(std::move(cluster)) {}
 
   void add_to(Script& script) {
@@ -145,7 +146,7 @@ class Statuses {
       response.set_cluster_id(cluster_);
       response.set_writable(is_writable_);
       response.mutable_as_of()->set_age_ms(is_writable_ ? age_ms_.load() : 5'000);
-      ++asked_;
+      ++request_count_;
       return grpc::Status::OK;
     };
   }
@@ -153,14 +154,14 @@ class Statuses {
   // Sets the age that is reported while the node is writable.
   void set_age_ms(std::uint32_t age_ms) { age_ms_ = age_ms; }
   // Sets a function to call before each response.
-  void on_asked(std::function<void()> action) { action_ = std::move(action); }
-  [[nodiscard]] int asked() const { return asked_; }
+  void on_request(std::function<void()> action) { action_ = std::move(action); }
+  [[nodiscard]] int request_count() const { return request_count_; }
 
  private:
   std::atomic<bool> is_writable_;
   std::atomic<std::uint32_t> age_ms_ = 20;
   const std::string cluster_;
-  std::atomic<int> asked_ = 0;
+  std::atomic<int> request_count_ = 0;
   std::function<void()> action_;
 };
 
@@ -173,41 +174,41 @@ Client make_client(const std::vector<base::Address>& servers) {
 }
 
 TEST(Watch, ResumesAtAnotherNodeFromLastPosition) {
-  Streams here({[](const v1::WatchRequest&, Writer& writer) {
+  FakeWatchMethod origin({[](const v1::WatchRequest&, Writer& writer) {
     writer.Write(heartbeat(10));
     writer.Write(message(11));
     writer.Write(message(13));
     return grpc::Status(grpc::StatusCode::UNAVAILABLE, "killed");
   }});
-  Streams there({[](const v1::WatchRequest&, Writer& writer) {
+  FakeWatchMethod destination({[](const v1::WatchRequest&, Writer& writer) {
     writer.Write(heartbeat(13));
     writer.Write(message(13));  // A duplicate.
     writer.Write(message(15));
     return grpc::Status::OK;
   }});
-  const ScriptedServer first(here.script());
-  const ScriptedServer second(there.script());
+  const ScriptedServer first(origin.script());
+  const ScriptedServer second(destination.script());
   Client client = make_client({first.address(), second.address()});
   Recorder recorder;
   const Watch watch(client, {}, recorder);
   EXPECT_THAT(recorder.wait_for("event 15"),
               ElementsAre("connected 10", "event 11", "event 13", "trouble", "connected 13", "event 15"));
-  EXPECT_FALSE(here.requests()[0].has_after_position());
-  EXPECT_EQ(there.requests()[0].after_position(), 13U);
-  EXPECT_EQ(there.requests()[0].cluster_id(), "c1");
+  EXPECT_FALSE(origin.requests()[0].has_after_position());
+  EXPECT_EQ(destination.requests()[0].after_position(), 13U);
+  EXPECT_EQ(destination.requests()[0].cluster_id(), "c1");
 }
 
 TEST(Watch, HeartbeatsAdvanceResumePosition) {
-  Streams streams({[](const v1::WatchRequest&, Writer& writer) {
-                     writer.Write(heartbeat(10));
-                     writer.Write(heartbeat(40));
-                     return grpc::Status(grpc::StatusCode::UNAVAILABLE, "killed");
-                   },
-                   [](const v1::WatchRequest&, Writer& writer) {
-                     writer.Write(heartbeat(40));
-                     writer.Write(message(41));
-                     return grpc::Status::OK;
-                   }});
+  FakeWatchMethod streams({[](const v1::WatchRequest&, Writer& writer) {
+                             writer.Write(heartbeat(10));
+                             writer.Write(heartbeat(40));
+                             return grpc::Status(grpc::StatusCode::UNAVAILABLE, "killed");
+                           },
+                           [](const v1::WatchRequest&, Writer& writer) {
+                             writer.Write(heartbeat(40));
+                             writer.Write(message(41));
+                             return grpc::Status::OK;
+                           }});
   const ScriptedServer server(streams.script());
   Client client = make_client({server.address()});
   Recorder recorder;
@@ -217,17 +218,17 @@ TEST(Watch, HeartbeatsAdvanceResumePosition) {
 }
 
 TEST(Watch, ReportsResyncOnceNextStreamHasStarted) {
-  Streams streams({[](const v1::WatchRequest&, Writer& writer) {
-                     v1::WatchResponse response;
-                     response.mutable_resync()->set_oldest_position(500);
-                     writer.Write(response);
-                     return grpc::Status::OK;
-                   },
-                   [](const v1::WatchRequest&, Writer& writer) {
-                     writer.Write(heartbeat(900, "c2"));
-                     writer.Write(message(901));
-                     return grpc::Status::OK;
-                   }});
+  FakeWatchMethod streams({[](const v1::WatchRequest&, Writer& writer) {
+                             v1::WatchResponse response;
+                             response.mutable_resync()->set_oldest_position(500);
+                             writer.Write(response);
+                             return grpc::Status::OK;
+                           },
+                           [](const v1::WatchRequest&, Writer& writer) {
+                             writer.Write(heartbeat(900, "c2"));
+                             writer.Write(message(901));
+                             return grpc::Status::OK;
+                           }});
   const ScriptedServer server(streams.script());
   Client client = make_client({server.address()});
   Recorder recorder;
@@ -237,17 +238,17 @@ TEST(Watch, ReportsResyncOnceNextStreamHasStarted) {
 }
 
 TEST(Watch, LeavesSilentNode) {
-  Streams silent({[](const v1::WatchRequest&, Writer& writer) {
+  FakeWatchMethod silent({[](const v1::WatchRequest&, Writer& writer) {
     writer.Write(heartbeat(1));
     return grpc::Status::OK;
   }});
-  Streams lively({[](const v1::WatchRequest&, Writer& writer) {
+  FakeWatchMethod responsive({[](const v1::WatchRequest&, Writer& writer) {
     writer.Write(heartbeat(1));
     writer.Write(message(2));
     return grpc::Status::OK;
   }});
   const ScriptedServer first(silent.script());
-  const ScriptedServer second(lively.script());
+  const ScriptedServer second(responsive.script());
   Client client = make_client({first.address(), second.address()});
   Recorder recorder;
   const Watch watch(client, {.silence_limit = seconds(3)}, recorder);
@@ -255,57 +256,58 @@ TEST(Watch, LeavesSilentNode) {
 }
 
 TEST(Watch, SwitchesNodeOnRequest) {
-  Streams here({[](const v1::WatchRequest&, Writer& writer) {
+  FakeWatchMethod origin({[](const v1::WatchRequest&, Writer& writer) {
     writer.Write(heartbeat(1));
     return grpc::Status::OK;
   }});
-  Streams there({[](const v1::WatchRequest&, Writer& writer) {
+  FakeWatchMethod destination({[](const v1::WatchRequest&, Writer& writer) {
     writer.Write(heartbeat(1));
     writer.Write(message(2));
     return grpc::Status::OK;
   }});
-  const ScriptedServer first(here.script());
-  const ScriptedServer second(there.script());
+  const ScriptedServer first(origin.script());
+  const ScriptedServer second(destination.script());
   Client client = make_client({first.address(), second.address()});
   Recorder recorder;
   Watch watch(client, {}, recorder);
   recorder.wait_for("connected 1");
-  watch.move();
+  watch.switch_server();
   recorder.wait_for("event 2");
 }
 
 // Returns a long silence limit, because the scripted node sends no heartbeats while the other nodes are
 // probed.
-WatchStart patient() { return {.silence_limit = seconds(60)}; }
+WatchOptions long_silence_limit() { return {.silence_limit = seconds(60)}; }
 
 TEST(Watch, LeavesCutOffNodeForWritableNode) {
-  Streams here({[](const v1::WatchRequest&, Writer& writer) {
+  FakeWatchMethod origin({[](const v1::WatchRequest&, Writer& writer) {
     writer.Write(heartbeat(10));
     writer.Write(message(11));
     writer.Write(cut_off_heartbeat(11));
     return grpc::Status::OK;
   }});
-  Streams nowhere({});
-  Streams there({[](const v1::WatchRequest&, Writer& writer) {
+  FakeWatchMethod unused_node({});
+  FakeWatchMethod destination({[](const v1::WatchRequest&, Writer& writer) {
     writer.Write(heartbeat(11));
     writer.Write(message(11));  // A duplicate.
     writer.Write(message(12));
     return grpc::Status::OK;
   }});
-  Statuses cut_off_too(false);
-  Statuses other_cluster(true, "c2");
+  FakeStatusMethod cut_off_too(false);
+  FakeStatusMethod other_cluster(true, "c2");
   // Servers are probed from a random start, so this one becomes writable only after the other two were
   // probed.
-  Statuses well(false);
-  well.on_asked([&] {
-    if (cut_off_too.asked() > 0 && other_cluster.asked() > 0) {
-      well.set_writable();
+  FakeStatusMethod healthy(false);
+  healthy.on_request([&] {
+    if (cut_off_too.request_count() > 0 && other_cluster.request_count() > 0) {
+      healthy.set_writable();
     }
   });
-  std::vector<Script> scripts = {here.script(), nowhere.script(), nowhere.script(), there.script()};
+  std::vector<Script> scripts = {origin.script(), unused_node.script(), unused_node.script(),
+                                 destination.script()};
   cut_off_too.add_to(scripts[1]);
   other_cluster.add_to(scripts[2]);
-  well.add_to(scripts[3]);
+  healthy.add_to(scripts[3]);
   const ScriptedServer first(scripts[0]);
   const ScriptedServer second(scripts[1]);
   const ScriptedServer third(scripts[2]);
@@ -313,82 +315,82 @@ TEST(Watch, LeavesCutOffNodeForWritableNode) {
   Client client = make_client(
       {first.address(), testing::dead_address(), second.address(), third.address(), fourth.address()});
   Recorder recorder;
-  const Watch watch(client, patient(), recorder);
+  const Watch watch(client, long_silence_limit(), recorder);
   EXPECT_THAT(recorder.wait_for("event 12"),
               ElementsAre("connected 10", "event 11", "cut off", "connected 11", "event 12"));
-  EXPECT_EQ(there.requests()[0].after_position(), 11U);
-  EXPECT_THAT(nowhere.requests(), ::testing::IsEmpty());
-  EXPECT_GE(cut_off_too.asked(), 1);
-  EXPECT_GE(other_cluster.asked(), 1);
+  EXPECT_EQ(destination.requests()[0].after_position(), 11U);
+  EXPECT_THAT(unused_node.requests(), ::testing::IsEmpty());
+  EXPECT_GE(cut_off_too.request_count(), 1);
+  EXPECT_GE(other_cluster.request_count(), 1);
 }
 
 // The watched node sends `bad_heartbeat`, and the other node is no better until `recover` is called. Checks
 // that the watch stays and keeps probing until then, and moves afterwards.
-void stays_until(Statuses& other, v1::WatchResponse (*trouble)(std::uint64_t),
-                 const std::function<void()>& mend) {
-  Streams here({[&other, trouble](const v1::WatchRequest&, Writer& writer) {
-    writer.Write(trouble(10));
-    EXPECT_TRUE(testing::wait_until([&] { return other.asked() >= 3; }));
-    writer.Write(trouble(10));
+void expect_stays_until_recovery(FakeStatusMethod& other, v1::WatchResponse (*bad_heartbeat)(std::uint64_t),
+                                 const std::function<void()>& recover) {
+  FakeWatchMethod origin({[&other, bad_heartbeat](const v1::WatchRequest&, Writer& writer) {
+    writer.Write(bad_heartbeat(10));
+    EXPECT_TRUE(testing::wait_until([&] { return other.request_count() >= 3; }));
+    writer.Write(bad_heartbeat(10));
     writer.Write(message(11));  // The watch must still be on this stream.
     return grpc::Status::OK;
   }});
-  Streams there({[](const v1::WatchRequest&, Writer& writer) {
+  FakeWatchMethod destination({[](const v1::WatchRequest&, Writer& writer) {
     writer.Write(heartbeat(12));
     return grpc::Status::OK;
   }});
-  Script script = there.script();
+  Script script = destination.script();
   other.add_to(script);
-  const ScriptedServer first(here.script());
+  const ScriptedServer first(origin.script());
   const ScriptedServer second(script);
   Client client = make_client({first.address(), second.address()});
   Recorder recorder;
-  const Watch watch(client, patient(), recorder);
+  const Watch watch(client, long_silence_limit(), recorder);
   EXPECT_THAT(recorder.wait_for("event 11"), ElementsAre("connected 10", "event 11"));
-  mend();
+  recover();
   EXPECT_THAT(recorder.wait_for("connected 12"),
               ElementsAre("connected 10", "event 11", "cut off", "connected 12"));
 }
 
 TEST(Watch, StaysAndKeepsProbingWhileNoNodeHasMajority) {
-  Statuses other(false);
-  stays_until(other, cut_off_heartbeat, [&other] { other.set_writable(); });
+  FakeStatusMethod other(false);
+  expect_stays_until_recovery(other, cut_off_heartbeat, [&other] { other.set_writable(); });
 }
 
 TEST(Watch, LeavesWritableNodeThatIsFarBehind) {
-  Streams here({[](const v1::WatchRequest&, Writer& writer) {
+  FakeWatchMethod origin({[](const v1::WatchRequest&, Writer& writer) {
     writer.Write(heartbeat(10));
     writer.Write(message(11));
     writer.Write(behind_heartbeat(11));
     return grpc::Status::OK;
   }});
-  Streams there({[](const v1::WatchRequest&, Writer& writer) {
+  FakeWatchMethod destination({[](const v1::WatchRequest&, Writer& writer) {
     writer.Write(heartbeat(11));
     writer.Write(message(12));
     return grpc::Status::OK;
   }});
-  Statuses well(true);
-  Script script = there.script();
-  well.add_to(script);
-  const ScriptedServer first(here.script());
+  FakeStatusMethod healthy(true);
+  Script script = destination.script();
+  healthy.add_to(script);
+  const ScriptedServer first(origin.script());
   const ScriptedServer second(script);
   Client client = make_client({first.address(), second.address()});
   Recorder recorder;
-  const Watch watch(client, patient(), recorder);
+  const Watch watch(client, long_silence_limit(), recorder);
   EXPECT_THAT(recorder.wait_for("event 12"),
               ElementsAre("connected 10", "event 11", "cut off", "connected 11", "event 12"));
-  EXPECT_EQ(there.requests()[0].after_position(), 11U);
+  EXPECT_EQ(destination.requests()[0].after_position(), 11U);
 }
 
 // Otherwise watches would circle between nodes that are all overloaded.
 TEST(Watch, StaysWhileOtherNodesAreBehindToo) {
-  Statuses other(true);
+  FakeStatusMethod other(true);
   other.set_age_ms(4'000);
-  stays_until(other, behind_heartbeat, [&other] { other.set_age_ms(20); });
+  expect_stays_until_recovery(other, behind_heartbeat, [&other] { other.set_age_ms(20); });
 }
 
 TEST(Watch, EndsWhenSessionEnds) {
-  Streams streams({[](const v1::WatchRequest&, Writer& writer) {
+  FakeWatchMethod streams({[](const v1::WatchRequest&, Writer& writer) {
     writer.Write(heartbeat(1));
     return refused_status(grpc::StatusCode::UNAUTHENTICATED, "logged out");
   }});

@@ -43,23 +43,24 @@
 namespace parley {
 namespace {
 
-std::string as_file(std::string_view bytes) {
+std::string write_input_file(std::string_view bytes) {
   std::ofstream("input", std::ios::binary) << bytes;
   return "input";
 }
 
 // Removes the first line from `bytes` and returns it.
-std::string first_line(std::string_view& bytes) {
+std::string take_line(std::string_view& bytes) {
   std::string line(bytes.substr(0, bytes.find('\n')));
   bytes.remove_prefix(std::min(bytes.size(), line.size() + 1));
   return line;
 }
 
-void read_call(gateway::Request request) {
-  const gateway::Callee* const callee = gateway::find_callee(request.path);
-  if (const auto dialect = callee != nullptr ? gateway::Dialect::of(request, callee->kind) : std::nullopt) {
+void parse_call(gateway::Request request) {
+  const gateway::RpcMethod* const callee = gateway::find_rpc_method(request.path);
+  if (const auto dialect =
+          callee != nullptr ? gateway::Dialect::detect(request, callee->kind) : std::nullopt) {
     std::ignore = dialect->check_headers(request);
-    std::ignore = gateway::announced_bytes(request);
+    std::ignore = gateway::announced_message_bytes(request);
     auto message = dialect->take_message(request);
     const auto decoded =
         message ? *gateway::try_decode(*callee, *message, std::numeric_limits<std::size_t>::max())
@@ -71,11 +72,11 @@ void read_call(gateway::Request request) {
 }
 
 // Parses a download request. The request's body doubles as the name and the media type of the file.
-void read_download(const gateway::Request& request) {
-  const auto asked = gateway::file_asked(request);
-  base::ensure(!service::open_ticket(asked.ticket, asked.id, {}, 0), "no ticket is made up");
-  const auto head =
-      gateway::file_head(asked, {request.body, service::media_type_of(request.body, request.body), 1'000});
+void parse_download(const gateway::Request& request) {
+  const auto download = gateway::parse_download_request(request);
+  base::ensure(!service::decrypt_ticket(download.ticket, download.id, {}, 0), "no ticket is made up");
+  const auto head = gateway::make_download_head(
+      download, {request.body, service::media_type_of(request.body, request.body), 1'000});
   base::ensure(head.offset_bytes <= 1'000 && head.response.length_bytes() <= 1'000 - head.offset_bytes,
                "a range lies in its file");
   for (const auto& [name, value] : head.response.headers) {
@@ -84,98 +85,98 @@ void read_download(const gateway::Request& request) {
   }
 }
 
-void http(std::string_view bytes) {
-  gateway::RequestReader reader({.max_header_bytes = 1'024, .max_body_bytes = 1'024});
-  gateway::RequestReader::Progress progress;
+void fuzz_http(std::string_view bytes) {
+  gateway::Http1Parser reader({.max_header_bytes = 1'024, .max_body_bytes = 1'024});
+  gateway::Http1Parser::Progress progress;
   do {
     progress = reader.feed(bytes);
     bytes.remove_prefix(progress.consumed_bytes);
-  } while (!progress.refusal && !progress.is_done && progress.consumed_bytes > 0 && !bytes.empty());
-  if (!progress.is_done || progress.refusal) {
+  } while (!progress.rejection && !progress.is_done && progress.consumed_bytes > 0 && !bytes.empty());
+  if (!progress.is_done || progress.rejection) {
     return;
   }
-  if (const auto request = reader.take()) {
-    std::ignore = gateway::Origins({}).judge(*request);
+  if (const auto request = reader.take_request()) {
+    std::ignore = gateway::OriginPolicy({}).check(*request);
     const std::array proxies = {*base::IpNetwork::parse("::/0")};
     std::ignore =
         service::origin_of(gateway::client_address("::1", *request, proxies), request->header("user-agent"));
-    request->path.starts_with(gateway::kFilesPrefix) ? read_download(*request) : read_call(*request);
+    request->path.starts_with(gateway::kFilesPrefix) ? parse_download(*request) : parse_call(*request);
   }
 }
 
 // The input holds the path on its first line, the content type on its second, and then the body.
-void connect(std::string_view bytes) {
-  read_call({.verb = gateway::Verb::post,
-             .path = first_line(bytes),
-             .headers = {{"content-type", first_line(bytes)},
-                         {"grpc-encoding", "gzip"},
-                         {"connect-content-encoding", "gzip"}},
-             .body = std::string(bytes),
-             .version = gateway::HttpVersion::http_2});
+void fuzz_connect(std::string_view bytes) {
+  parse_call({.verb = gateway::Verb::post,
+              .path = take_line(bytes),
+              .headers = {{"content-type", take_line(bytes)},
+                          {"grpc-encoding", "gzip"},
+                          {"connect-content-encoding", "gzip"}},
+              .body = std::string(bytes),
+              .version = gateway::HttpVersion::http_2});
 }
 
 // Provides everything that a connection needs to run. It responds to each request with the request's body.
-class Echo final : public gateway::RequestHandler, public gateway::PeerWire::Owner {
+class EchoServer final : public gateway::RequestHandler, public gateway::PeerWire::Owner {
  public:
   // Passes the first half of `bytes` to a new connection as data that was already read, and sends the second
   // half over its socket.
-  void hear(std::string_view bytes, const auto& make_connection) {
+  void feed(std::string_view bytes, const auto& make_connection) {
     std::array<int, 2> ends{};
     base::ensure(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends.data()) == 0,
                  "a pair of sockets");
-    const base::Descriptor far(ends[1]);
+    const base::FileDescriptor client_end(ends[1]);
     const std::string_view rest = bytes.substr(bytes.size() / 2);
     std::ignore = ::write(ends[1], rest.data(), rest.size());
     const auto connection = make_connection(std::make_unique<gateway::Socket>(loop, ends[0]));
     loop.start();
-    loop.run([&] { connection->start(bytes.substr(0, bytes.size() / 2)); });
-    loop.run([] {});
-    loop.run([&] { loop.at_end_of_turn([&] { connection->close(); }); });
+    loop.run_and_wait([&] { connection->start(bytes.substr(0, bytes.size() / 2)); });
+    loop.run_and_wait([] {});
+    loop.run_and_wait([&] { loop.defer([&] { connection->close(); }); });
     loop.stop();
   }
 
   void handle(const std::shared_ptr<gateway::Exchange>& exchange, gateway::Request request) override {
-    read_call(request);
+    parse_call(request);
     exchange->respond({.body = std::move(request.body)});
   }
-  std::shared_ptr<gateway::Listener> listen(const std::shared_ptr<gateway::Exchange>&,
-                                            const gateway::Request&) override {
+  std::shared_ptr<gateway::MessageReceiver> open_message_stream(const std::shared_ptr<gateway::Exchange>&,
+                                                                const gateway::Request&) override {
     return nullptr;
   }
-  gateway::Response refusal(const gateway::Request& head, unsigned status,
-                            const base::Error& error) override {
-    return gateway::refusal_of(head, status, error);
+  gateway::Response make_rejection(const gateway::Request& head, unsigned status,
+                                   const base::Error& error) override {
+    return gateway::rejection_response(head, status, error);
   }
   void on_frame(std::string_view frame) override { std::ignore = node::decode_frame(frame); }
-  void on_room() override {}
-  void on_end(const gateway::WireEnd&) override {}
+  void on_writable() override {}
+  void on_end(const gateway::WireEndReason&) override {}
 
   std::array<char, 4'096> scratch{};
-  gateway::ConnectionHome home{.loop = loop,
-                               .handler = *this,
-                               .scratch = scratch,
-                               .gone = [](std::uint64_t) {},
-                               .answers = std::make_shared<service::AnswerBudget>(1'000'000)};
-  gateway::Loop loop;  // Declared last, so that its queued tasks are destroyed before `context`.
+  gateway::ConnectionContext context{.loop = loop,
+                                     .handler = *this,
+                                     .scratch = scratch,
+                                     .remove_connection = [](std::uint64_t) {},
+                                     .response_budget = std::make_shared<service::ResponseBudget>(1'000'000)};
+  gateway::EventLoop loop;  // Declared last, so that its queued tasks are destroyed before `context`.
 };
 
-void http2(std::string_view bytes) {
-  Echo echo;
-  echo.hear(bytes, [&echo](auto socket) {
-    return std::make_shared<gateway::Http2Connection>(echo.home,
-                                                      gateway::Accepted{.socket = std::move(socket)});
+void fuzz_http2(std::string_view bytes) {
+  EchoServer echo;
+  echo.feed(bytes, [&echo](auto socket) {
+    return std::make_shared<gateway::Http2Connection>(echo.context,
+                                                      gateway::AcceptedSocket{.socket = std::move(socket)});
   });
 }
 
-void peer_wire(std::string_view bytes) {
-  Echo echo;
-  echo.hear(bytes, [&echo](auto socket) {
+void fuzz_peer_wire(std::string_view bytes) {
+  EchoServer echo;
+  echo.feed(bytes, [&echo](auto socket) {
     return std::make_shared<gateway::FrameWire>(echo.loop, std::move(socket), echo.scratch,
-                                                gateway::WirePace(), echo);
+                                                gateway::KeepaliveOptions(), echo);
   });
 }
 
-void peer_frame(std::string_view bytes) {
+void fuzz_peer_frame(std::string_view bytes) {
   if (const auto messages = node::decode_frame(bytes)) {
     base::ensure(node::decode_frame(node::encode_frame(*messages)) == messages, "a frame comes back");
   }
@@ -183,7 +184,7 @@ void peer_frame(std::string_view bytes) {
 
 // Parses the input as a log segment, and also directly as each kind of record body. A mutated record fails
 // its checksum, so the segment parser alone would never reach the body decoders.
-void log_record(std::string_view bytes) {
+void fuzz_log(std::string_view bytes) {
   if (const auto header = wal::decode_segment_header(bytes.substr(0, wal::kSegmentHeaderBytes))) {
     for (std::uint64_t at = wal::kSegmentHeaderBytes;
          const auto batch = wal::read_batch(bytes, at, header->salt, {});) {
@@ -194,81 +195,91 @@ void log_record(std::string_view bytes) {
   std::ignore = wal::decode_segment_start(bytes);
   std::ignore = wal::decode_hard_state(bytes);
   std::ignore = wal::decode_compaction(bytes);
-  std::ignore = wal::decode_peers_stored(bytes);
+  std::ignore = wal::decode_peer_positions(bytes);
   for (std::uint8_t kind = 0; kind < 6; ++kind) {
     std::ignore = wal::decode_entry({.type = wal::RecordType::entry, .entry_kind = kind, .body = bytes});
   }
 }
 
-void command(std::string_view bytes) {
+void fuzz_command(std::string_view bytes) {
   if (const auto decoded = chat::decode_command(bytes)) {
     base::ensure(chat::decode_command(chat::encode(*decoded)) == decoded, "a command comes back");
   }
 }
 
-void snapshot(std::string_view bytes) {
-  if (const chat::StateOptions state{.path = as_file(bytes)}; chat::inspect_state(state)) {
-    std::ignore = chat::visit_blobs(state, [](const base::NamedBlob&) { return true; });
+void fuzz_snapshot(std::string_view bytes) {
+  if (const chat::StateOptions state{.path = write_input_file(bytes)}; chat::inspect_state(state)) {
+    std::ignore = chat::visit_blobs(state, [](const base::ReferencedBlob&) { return true; });
   }
 }
 
-void backup_file(std::string_view bytes) {
+void fuzz_backup(std::string_view bytes) {
   backup::Unpacker unpacker(
       [](std::string_view state, std::uint64_t offset_bytes, const backup::Contents& contents) {
         base::ensure(offset_bytes + state.size() <= contents.state_bytes ||
                          offset_bytes + state.size() - contents.state_bytes <= contents.blob_bytes,
                      "no more comes than was said");
         std::ignore = backup::describe(contents);
-        return backup::Done();
+        return backup::Status();
       });
-  if (unpacker.take(bytes)) {
+  if (unpacker.feed(bytes)) {
     std::ignore = unpacker.finish();
   }
 }
 
-void config(std::string_view bytes) { std::ignore = parleyd::parse_options({"--config", as_file(bytes)}); }
+void fuzz_config(std::string_view bytes) {
+  std::ignore = parleyd::parse_options({"--config", write_input_file(bytes)});
+}
 
-void page_token(std::string_view bytes) {
-  base::ensure(!chat::open_page_token({.query = "another"}, bytes), "no token is made up");
+void fuzz_page_token(std::string_view bytes) {
+  base::ensure(!chat::decode_page_token({.query = "another"}, bytes), "no token is made up");
   const std::string_view cursor = bytes.substr(0, 32);
-  base::ensure(chat::open_page_token({}, chat::make_page_token({}, cursor)) == cursor, "a cursor comes back");
+  base::ensure(chat::decode_page_token({}, chat::make_page_token({}, cursor)) == cursor,
+               "a cursor comes back");
 }
 
 // The input holds the pattern on its first line, followed by the name to match.
-void glob(std::string_view bytes) {
-  if (const auto pattern = chat::Glob::parse(first_line(bytes)); pattern && pattern->matches(bytes)) {
+void fuzz_glob(std::string_view bytes) {
+  if (const auto pattern = chat::Glob::parse(take_line(bytes)); pattern && pattern->matches(bytes)) {
     base::ensure(bytes.starts_with(pattern->prefix()), "every match has the prefix");
   }
 }
 
 // Fuzzes the parsers of text that users type: search queries, names, emoji and mentions.
-void text(std::string_view bytes) {
+void fuzz_text(std::string_view bytes) {
   if (!chat::is_utf8(bytes)) {
     return;
   }
   std::ignore = chat::parse_search(bytes, INT32_MIN);
   std::ignore = chat::check_emoji(bytes);
-  std::ignore = chat::mentions_in(bytes);
+  std::ignore = chat::find_mentions(bytes);
   base::ensure(!chat::search_words(bytes).contains('"'), "words stay inside their quotes");
   const auto file = chat::check_file_name(bytes);
   base::ensure(
-      !file || chat::well_formed(chat::CreateFile{{.id = {{1}}}, {chat::AccountId(1), {{1}}}, {*file}}),
+      !file || chat::check_well_formed(chat::CreateFile{{.id = {{1}}}, {chat::AccountId(1), {{1}}}, {*file}}),
       "the log takes every file's name");
   for (const auto& name : {chat::check_room_name(bytes), chat::check_display_name(bytes)}) {
     base::ensure(
-        !name || chat::well_formed(chat::SetProfile{{.id = {{1}}}, {chat::AccountId(1), {{1}}}, *name}),
+        !name || chat::check_well_formed(chat::SetProfile{{.id = {{1}}}, {chat::AccountId(1), {{1}}}, *name}),
         "the log takes every name");
   }
 }
 
-auto chosen_parser() {
+auto select_parser() {
   google::protobuf::SetLogHandler(nullptr);
-  const std::map<std::string_view, void (*)(std::string_view)> parsers = {
-      {"http", http},          {"connect", connect}, {"peer_frame", peer_frame},
-      {"log", log_record},     {"command", command}, {"snapshot", snapshot},
-      {"backup", backup_file}, {"config", config},   {"page_token", page_token},
-      {"glob", glob},          {"text", text},       {"http2", http2},
-      {"peer_wire", peer_wire}};
+  const std::map<std::string_view, void (*)(std::string_view)> parsers = {{"http", fuzz_http},
+                                                                          {"connect", fuzz_connect},
+                                                                          {"peer_frame", fuzz_peer_frame},
+                                                                          {"log", fuzz_log},
+                                                                          {"command", fuzz_command},
+                                                                          {"snapshot", fuzz_snapshot},
+                                                                          {"backup", fuzz_backup},
+                                                                          {"config", fuzz_config},
+                                                                          {"page_token", fuzz_page_token},
+                                                                          {"glob", fuzz_glob},
+                                                                          {"text", fuzz_text},
+                                                                          {"http2", fuzz_http2},
+                                                                          {"peer_wire", fuzz_peer_wire}};
   const char* const name = std::getenv("PARLEY_PARSER");
   base::ensure(name != nullptr && parsers.contains(name), "PARLEY_PARSER names a parser");
   return parsers.at(name);
@@ -279,7 +290,7 @@ auto chosen_parser() {
 
 // NOLINTBEGIN(readability-identifier-naming): libFuzzer requires these names
 extern "C" int LLVMFuzzerTestOneInput(const char* bytes, std::size_t size_bytes) {
-  static const auto parser = parley::chosen_parser();
+  static const auto parser = parley::select_parser();
   parser({bytes, size_bytes});
   return 0;
 }
@@ -298,8 +309,8 @@ extern "C" std::size_t LLVMFuzzerCustomMutator(char* bytes, std::size_t size_byt
   do {  // Skip zero bytes, which fill the unused middle of a page.
     at = random() % size_bytes;
   } while (bytes[at] == '\0');
-  const std::size_t stretch_bytes = std::min<std::size_t>(8, size_bytes - at);
-  LLVMFuzzerMutate(bytes + at, stretch_bytes, stretch_bytes);
+  const std::size_t span_bytes = std::min<std::size_t>(8, size_bytes - at);
+  LLVMFuzzerMutate(bytes + at, span_bytes, span_bytes);
   return size_bytes;
 }
 // NOLINTEND(readability-identifier-naming)

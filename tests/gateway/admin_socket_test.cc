@@ -40,7 +40,7 @@ class AdminSocket : public ::testing::Test {
   std::unique_ptr<gateway::Gateway> server_;
 };
 
-const client::AdminCall kPatient{.timeout = std::chrono::seconds(60), .stop = {}};
+const client::AdminCallOptions kLongTimeoutCall{.timeout = std::chrono::seconds(60), .stop = {}};
 
 TEST_F(AdminSocket, NeedsNoTokenAndGrantsNothingToNetworkClients) {
   const TemporaryFolder folder;
@@ -49,46 +49,48 @@ TEST_F(AdminSocket, NeedsNoTokenAndGrantsNothingToNetworkClients) {
   const std::filesystem::path file = folder.path() + "/admin.sock";
   EXPECT_EQ(std::filesystem::status(file).permissions(),
             std::filesystem::perms::owner_read | std::filesystem::perms::owner_write);
-  auto admin = client::Admin::connect(folder.path());
+  auto admin = client::AdminClient::connect(folder.path());
   ASSERT_TRUE(admin) << admin.error();
-  const auto status = admin->status(kPatient);
+  const auto status = admin->status(kLongTimeoutCall);
   ASSERT_TRUE(status) << status.error().message;
   EXPECT_EQ(status->version(), "test");
-  api_.node.answer_orders([](const node::ClusterOrder&) { return node::MembersChanged{base::Position(8)}; });
+  api_.node.set_admin_handler(
+      [](const node::AdminOperation&) { return node::MembersChanged{base::Position(8)}; });
   v1::RemoveNodeRequest remove;
   remove.set_node_id(3);
-  const auto removed = admin->write<v1::RemoveNodeResponse>(remove, kPatient);
+  const auto removed = admin->write<v1::RemoveNodeResponse>(remove, kLongTimeoutCall);
   ASSERT_TRUE(std::holds_alternative<client::Done<v1::RemoveNodeResponse>>(removed));
   // Over the network, RemoveNode fails even with a valid token, and GetStatus needs a token.
-  const User alice = api_.create("alice");
+  const User alice = api_.create_account("alice");
   const auto cluster = v1::ClusterService::NewStub(grpc::CreateChannel(
       "127.0.0.1:" + std::to_string(server_->port()), grpc::InsecureChannelCredentials()));
-  grpc::ClientContext removing;
-  removing.AddMetadata("authorization", alice.authorization());
-  v1::RemoveNodeResponse nothing;
-  EXPECT_EQ(cluster->RemoveNode(&removing, remove, &nothing).error_code(),
+  grpc::ClientContext remove_context;
+  remove_context.AddMetadata("authorization", alice.authorization());
+  v1::RemoveNodeResponse remove_response;
+  EXPECT_EQ(cluster->RemoveNode(&remove_context, remove, &remove_response).error_code(),
             grpc::StatusCode::PERMISSION_DENIED);
-  grpc::ClientContext asking;
-  v1::GetStatusResponse no_status;
-  EXPECT_EQ(cluster->GetStatus(&asking, {}, &no_status).error_code(), grpc::StatusCode::UNAUTHENTICATED);
+  grpc::ClientContext status_context;
+  v1::GetStatusResponse status_response;
+  EXPECT_EQ(cluster->GetStatus(&status_context, {}, &status_response).error_code(),
+            grpc::StatusCode::UNAUTHENTICATED);
   socket->reset();
   EXPECT_FALSE(std::filesystem::exists(file));
-  EXPECT_TRUE(admin->status(kPatient)) << "a connection that is open goes with the server";
+  EXPECT_TRUE(admin->status(kLongTimeoutCall)) << "a connection that is open goes with the server";
 }
 
 TEST_F(AdminSocket, ReplacesStaleSocketButNoOtherFile) {
   const TemporaryFolder folder;
   const std::filesystem::path file = folder.path() + "/admin.sock";
-  const auto stale = base::listen_locally(folder.path(), "admin.sock");
+  const auto stale = base::listen_on_unix_socket(folder.path(), "admin.sock");
   ASSERT_TRUE(stale);
   ::close(*stale);  // Leaves the socket file behind, as SIGKILL would.
-  EXPECT_EQ(client::Admin::connect(folder.path()).error(), ECONNREFUSED);
+  EXPECT_EQ(client::AdminClient::connect(folder.path()).error(), ECONNREFUSED);
   {
     const auto socket = gateway::AdminSocket::listen(folder.path(), *server_);
     ASSERT_TRUE(socket) << socket.error();
-    EXPECT_TRUE(client::Admin::connect(folder.path()));
+    EXPECT_TRUE(client::AdminClient::connect(folder.path()));
   }
-  EXPECT_EQ(client::Admin::connect(folder.path()).error(), ENOENT);
+  EXPECT_EQ(client::AdminClient::connect(folder.path()).error(), ENOENT);
   std::ofstream(file) << "somebody's";
   const auto socket = gateway::AdminSocket::listen(folder.path(), *server_);
   ASSERT_FALSE(socket);
@@ -102,9 +104,9 @@ TEST_F(AdminSocket, WorksInFolderWithLongPath) {
   std::filesystem::create_directories(deep);
   const auto socket = gateway::AdminSocket::listen(deep, *server_);
   ASSERT_TRUE(socket) << socket.error();
-  auto admin = client::Admin::connect(deep);
+  auto admin = client::AdminClient::connect(deep);
   ASSERT_TRUE(admin) << admin.error();
-  EXPECT_TRUE(admin->status(kPatient));
+  EXPECT_TRUE(admin->status(kLongTimeoutCall));
 }
 
 }  // namespace

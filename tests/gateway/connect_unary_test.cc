@@ -18,17 +18,17 @@ using ::testing::StartsWith;
 class Connect : public GatewayFixture {
  protected:
   // Extracts the ErrorInfo from an error response, and checks that the body has Connect's JSON error format.
-  static v1::ErrorInfo info_of(const HttpReply& reply) {
-    const std::string mark = R"("details":[{"type":"parley.v1.ErrorInfo","value":")";
-    const auto begin = reply.body.find(mark);
+  static v1::ErrorInfo error_info_of(const HttpReply& reply) {
+    const std::string prefix = R"("details":[{"type":"parley.v1.ErrorInfo","value":")";
+    const auto begin = reply.body.find(prefix);
     EXPECT_NE(begin, std::string::npos) << reply.body;
     EXPECT_EQ(reply.header("content-type"), kJson);
     v1::ErrorInfo info;
     if (begin == std::string::npos) {
       return info;
     }
-    const auto end = reply.body.find('"', begin + mark.size());
-    const std::string text = reply.body.substr(begin + mark.size(), end - begin - mark.size());
+    const auto end = reply.body.find('"', begin + prefix.size());
+    const std::string text = reply.body.substr(begin + prefix.size(), end - begin - prefix.size());
     std::string bytes(text.size(), '\0');
     std::size_t size = 0;
     EXPECT_EQ(
@@ -64,7 +64,7 @@ TEST_F(Connect, CreatesAccountInProtobuf) {
   create.set_name("alice");
   create.set_password("password one");
   const auto created =
-      ask("POST", kAccounts + "CreateAccount", {{"Content-Type", kProto}}, create.SerializeAsString());
+      round_trip("POST", kAccounts + "CreateAccount", {{"Content-Type", kProto}}, create.SerializeAsString());
   ASSERT_EQ(created.status, 200) << created.body;
   EXPECT_EQ(created.header("content-type"), kProto);
   v1::CreateAccountResponse account;
@@ -73,72 +73,72 @@ TEST_F(Connect, CreatesAccountInProtobuf) {
 }
 
 TEST_F(Connect, JsonIncludesZeroValuesAndEmptyLists) {
-  const User alice = api_.create("alice");
+  const User alice = api_.create_account("alice");
   const auto counts = post_json(kMessages + "GetUnreadCounts", "{}", alice.authorization());
   EXPECT_THAT(counts.body, HasSubstr(R"("counts":[])"));
   EXPECT_THAT(counts.body, HasSubstr(R"("total":"0")"));
 }
 
 TEST_F(Connect, UnknownFieldsAreIgnored) {
-  const User alice = api_.create("alice");
-  const auto answer =
+  const User alice = api_.create_account("alice");
+  const auto reply =
       post_json(kAccounts + "GetAccount", R"({"name":"alice","later":{"a":[1]}})", alice.authorization());
-  EXPECT_EQ(answer.status, 200) << answer.body;
+  EXPECT_EQ(reply.status, 200) << reply.body;
 }
 
 TEST_F(Connect, ErrorBodyIsJsonForBothCodecs) {
-  const User alice = api_.create("alice");
+  const User alice = api_.create_account("alice");
   v1::SendMessageRequest send;
   send.set_recipient("nobody");
   send.set_body("hello");
-  const auto proto =
-      ask("POST", kMessages + "SendMessage",
-          {{"Content-Type", kProto}, {"Authorization", alice.authorization()}}, send.SerializeAsString());
+  const auto proto = round_trip("POST", kMessages + "SendMessage",
+                                {{"Content-Type", kProto}, {"Authorization", alice.authorization()}},
+                                send.SerializeAsString());
   const auto json =
       post_json(kMessages + "SendMessage", R"({"recipient":"nobody","body":"hello"})", alice.authorization());
   for (const auto& reply : {proto, json}) {
     EXPECT_EQ(reply.status, 404);
     EXPECT_THAT(reply.body, StartsWith(R"({"code":"not_found","message":"Recipient does not exist.")"));
-    const auto info = info_of(reply);
+    const auto info = error_info_of(reply);
     EXPECT_EQ(info.outcome(), v1::OUTCOME_REFUSED);
     EXPECT_FALSE(info.reason().empty());
     EXPECT_NE(info.position(), 0U) << "decided in the log";
   }
 }
 
-struct Mapped {
+struct CodeMapping {
   base::Code code;
   std::string name;
   int status;
 };
 
 TEST_F(Connect, MapsEveryErrorCodeToConnectNameAndHttpStatus) {
-  const User alice = api_.create("alice");
+  const User alice = api_.create_account("alice");
   using base::Code;
-  for (const Mapped& row :
-       std::initializer_list<Mapped>{{Code::cancelled, "canceled", 499},
-                                     {Code::unknown, "unknown", 500},
-                                     {Code::invalid_argument, "invalid_argument", 400},
-                                     {Code::deadline_exceeded, "deadline_exceeded", 504},
-                                     {Code::not_found, "not_found", 404},
-                                     {Code::already_exists, "already_exists", 409},
-                                     {Code::permission_denied, "permission_denied", 403},
-                                     {Code::resource_exhausted, "resource_exhausted", 429},
-                                     {Code::failed_precondition, "failed_precondition", 400},
-                                     {Code::aborted, "aborted", 409},
-                                     {Code::out_of_range, "out_of_range", 400},
-                                     {Code::unimplemented, "unimplemented", 501},
-                                     {Code::internal, "internal", 500},
-                                     {Code::unavailable, "unavailable", 503},
-                                     {Code::data_loss, "data_loss", 500},
-                                     {Code::unauthenticated, "unauthenticated", 401}}) {
+  for (const CodeMapping& row :
+       std::initializer_list<CodeMapping>{{Code::cancelled, "canceled", 499},
+                                          {Code::unknown, "unknown", 500},
+                                          {Code::invalid_argument, "invalid_argument", 400},
+                                          {Code::deadline_exceeded, "deadline_exceeded", 504},
+                                          {Code::not_found, "not_found", 404},
+                                          {Code::already_exists, "already_exists", 409},
+                                          {Code::permission_denied, "permission_denied", 403},
+                                          {Code::resource_exhausted, "resource_exhausted", 429},
+                                          {Code::failed_precondition, "failed_precondition", 400},
+                                          {Code::aborted, "aborted", 409},
+                                          {Code::out_of_range, "out_of_range", 400},
+                                          {Code::unimplemented, "unimplemented", 501},
+                                          {Code::internal, "internal", 500},
+                                          {Code::unavailable, "unavailable", 503},
+                                          {Code::data_loss, "data_loss", 500},
+                                          {Code::unauthenticated, "unauthenticated", 401}}) {
     api_.node.refuse_writes(base::outcome_unknown(row.code, "PLANTED", "A \"quoted\"\nreason\x01."));
     const auto reply =
         post_json(kMessages + "SendMessage", R"({"recipient":"alice","body":"x"})", alice.authorization());
     EXPECT_EQ(reply.status, row.status) << row.name;
     EXPECT_THAT(reply.body, StartsWith("{\"code\":\"" + row.name +
                                        "\",\"message\":\"A \\\"quoted\\\"\\nreason\\u0001.\""));
-    EXPECT_EQ(info_of(reply).outcome(), v1::OUTCOME_UNKNOWN);
+    EXPECT_EQ(error_info_of(reply).outcome(), v1::OUTCOME_UNKNOWN);
   }
 }
 
@@ -146,20 +146,21 @@ TEST_F(Connect, UnsupportedContentTypeReturns415) {
   for (const std::string type :
        {"", "text/plain", "application/json; charset=latin1", "application/connect+json", "application/grpc",
         "application/x-www-form-urlencoded"}) {
-    const auto reply = ask("POST", kAccounts + "LogIn", {{"Content-Type", type}}, "{}");
+    const auto reply = round_trip("POST", kAccounts + "LogIn", {{"Content-Type", type}}, "{}");
     EXPECT_EQ(reply.status, 415) << type;
     EXPECT_THAT(reply.header("accept-post"), HasSubstr(kJson));
   }
-  EXPECT_EQ(ask("POST", kMessages + "Watch", {{"Content-Type", kJson}}, "{}").status, 415);
+  EXPECT_EQ(round_trip("POST", kMessages + "Watch", {{"Content-Type", kJson}}, "{}").status, 415);
   EXPECT_EQ(
-      ask("POST", kAccounts + "LogIn", {{"Content-Type", "Application/JSON; charset=UTF-8"}}, "{}").status,
+      round_trip("POST", kAccounts + "LogIn", {{"Content-Type", "Application/JSON; charset=UTF-8"}}, "{}")
+          .status,
       400)
       << "the type is right, the name is not";
 }
 
 TEST_F(Connect, NonPostRequestReturns405AndWritesNothing) {
   for (const char* verb : {"GET", "HEAD", "PUT", "DELETE", "PATCH", "TRACE"}) {
-    const auto reply = ask(verb, kAccounts + "CreateAccount?connect=v1&encoding=json&message=%7B%7D");
+    const auto reply = round_trip(verb, kAccounts + "CreateAccount?connect=v1&encoding=json&message=%7B%7D");
     EXPECT_EQ(reply.status, 405) << verb;
     EXPECT_EQ(reply.header("allow"), "POST");
   }
@@ -169,10 +170,10 @@ TEST_F(Connect, NonPostRequestReturns405AndWritesNothing) {
 TEST_F(Connect, UnknownMethodOrPathReturns404) {
   const auto reply = post_json(kMessages + "Absent", "{}");
   EXPECT_EQ(reply.status, 404);
-  EXPECT_EQ(info_of(reply).reason(), "NO_SUCH_METHOD");
+  EXPECT_EQ(error_info_of(reply).reason(), "NO_SUCH_METHOD");
   EXPECT_EQ(post_json("/parley.v1.Absent/SendMessage", "{}").status, 404);
   EXPECT_EQ(post_json("/parley.v1.MessageService", "{}").status, 404);
-  EXPECT_EQ(ask("GET", "/nothing").status, 404);
+  EXPECT_EQ(round_trip("GET", "/nothing").status, 404);
 }
 
 TEST_F(Connect, MalformedJsonGetsDescriptiveError) {
@@ -191,22 +192,22 @@ TEST_F(Connect, MalformedJsonGetsDescriptiveError) {
 TEST_F(Connect, RejectsInvalidUtf8) {
   const auto json = post_json(kAccounts + "LogIn", "{\"name\":\"\xff\"}");
   EXPECT_EQ(json.status, 400);
-  EXPECT_EQ(info_of(json).reason(), "INVALID_UTF8");
-  const auto proto = ask("POST", kAccounts + "LogIn", {{"Content-Type", kProto}}, "\x0a\x01\xff");
+  EXPECT_EQ(error_info_of(json).reason(), "INVALID_UTF8");
+  const auto proto = round_trip("POST", kAccounts + "LogIn", {{"Content-Type", kProto}}, "\x0a\x01\xff");
   EXPECT_EQ(proto.status, 400);
-  EXPECT_EQ(info_of(proto).reason(), "INVALID_UTF8");
-  EXPECT_EQ(info_of(proto).field(), "name");
+  EXPECT_EQ(error_info_of(proto).reason(), "INVALID_UTF8");
+  EXPECT_EQ(error_info_of(proto).field(), "name");
   const auto half = post_json(kAccounts + "LogIn", R"({"name":"\ud800","password":"x"})");
   EXPECT_EQ(half.status, 400) << "half of a surrogate pair: " << half.body;
 }
 
 TEST_F(Connect, TimeoutHeaderMustHaveOneToTenDigits) {
-  const User alice = api_.create("alice");
+  const User alice = api_.create_account("alice");
   for (const std::string text : {"", "x", "-1", "12345678901", "1.5", " ", "1 2", "+1"}) {
     const auto reply = post_json(kAccounts + "GetAccount", R"({"name":"alice"})", alice.authorization(),
                                  {{"Connect-Timeout-Ms", text}});
     EXPECT_EQ(reply.status, 400) << "'" << text << "' " << reply.body;
-    EXPECT_EQ(info_of(reply).reason(), "INVALID_TIMEOUT");
+    EXPECT_EQ(error_info_of(reply).reason(), "INVALID_TIMEOUT");
   }
   for (const std::string text : {"60000", "9999999999", "0000060000"}) {
     EXPECT_EQ(post_json(kAccounts + "GetAccount", R"({"name":"alice"})", alice.authorization(),
@@ -222,12 +223,13 @@ TEST_F(Connect, TimeoutHeaderMustHaveOneToTenDigits) {
 }
 
 TEST_F(Connect, RejectsUnsupportedProtocolVersionAndCompression) {
-  EXPECT_EQ(info_of(post_json(kAccounts + "LogIn", "{}", {}, {{"Connect-Protocol-Version", "2"}})).reason(),
-            "PROTOCOL_VERSION");
-  const auto packed = post_json(kAccounts + "LogIn", "{}", {}, {{"Content-Encoding", "br"}});
-  EXPECT_EQ(packed.status, 501);
-  EXPECT_EQ(info_of(packed).reason(), "COMPRESSION");
-  const User alice = api_.create("alice");
+  EXPECT_EQ(
+      error_info_of(post_json(kAccounts + "LogIn", "{}", {}, {{"Connect-Protocol-Version", "2"}})).reason(),
+      "PROTOCOL_VERSION");
+  const auto compressed = post_json(kAccounts + "LogIn", "{}", {}, {{"Content-Encoding", "br"}});
+  EXPECT_EQ(compressed.status, 501);
+  EXPECT_EQ(error_info_of(compressed).reason(), "COMPRESSION");
+  const User alice = api_.create_account("alice");
   EXPECT_EQ(post_json(kAccounts + "GetAccount", R"({"name":"alice"})", alice.authorization(),
                       {{"Connect-Protocol-Version", "1"}, {"Content-Encoding", "identity"}})
                 .status,
@@ -236,8 +238,8 @@ TEST_F(Connect, RejectsUnsupportedProtocolVersionAndCompression) {
 
 TEST_F(Connect, RejectsAdminOperationsOverTheNetwork) {
   for (const char* method : {"AddNode", "RemoveNode", "ReplaceNode", "TransferLeadership", "VerifyNodes"}) {
-    const auto reply =
-        post_json(kCluster + method, "{}", api_.create("x" + std::to_string(method[2])).authorization());
+    const auto reply = post_json(kCluster + method, "{}",
+                                 api_.create_account("x" + std::to_string(method[2])).authorization());
     EXPECT_EQ(reply.status, 403) << method;
     EXPECT_THAT(reply.body, HasSubstr("permission_denied"));
   }
@@ -251,22 +253,22 @@ TEST_F(Connect, RoutesEveryUnaryMethodByName) {
     const std::string path = "/" + std::string(method.service) + "/" + std::string(method.name);
     const auto reply = post_json(path, "{}");
     EXPECT_EQ(reply.status == 200, method.name == "GetRegistration") << path << " without a token";
-    EXPECT_TRUE(reply.status == 200 || !info_of(reply).reason().empty()) << path;
+    EXPECT_TRUE(reply.status == 200 || !error_info_of(reply).reason().empty()) << path;
   }
 }
 
 TEST_F(Connect, ClientDisconnectDoesNotCancelWrite) {
-  const User alice = api_.create("alice");
+  const User alice = api_.create_account("alice");
   const auto before = api_.node.writes();
-  api_.node.hold_answers(true);
+  api_.node.hold_requests(true);
   {
     auto connection = connect();
     ASSERT_TRUE(connection.request("POST", kMessages + "SendMessage",
                                    {{"Content-Type", kJson}, {"Authorization", alice.authorization()}},
                                    R"({"recipient":"alice","body":"still sent"})"));
-    ASSERT_TRUE(wait_until([&] { return api_.node.held() > 0; }));
+    ASSERT_TRUE(wait_until([&] { return api_.node.held_count() > 0; }));
   }
-  api_.node.hold_answers(false);
+  api_.node.hold_requests(false);
   EXPECT_TRUE(wait_until([&] { return api_.node.writes() == before + 1; }));
 }
 
@@ -274,11 +276,11 @@ TEST_F(Connect, HalfClosedClientStillGetsResponse) {
   auto connection = connect();
   ASSERT_TRUE(connection.request("GET", "/healthz", {}));
   connection.finish_sending();
-  EXPECT_EQ(connection.reply().value_or(HttpReply{}).status, 200);
+  EXPECT_EQ(connection.read_reply().value_or(HttpReply{}).status, 200);
 }
 
 TEST_F(Connect, EveryResponseHasSecurityHeaders) {
-  for (const auto& reply : {ask("GET", "/healthz"), ask("GET", "/nothing"),
+  for (const auto& reply : {round_trip("GET", "/healthz"), round_trip("GET", "/nothing"),
                             post_json(kAccounts + "LogIn", "{}"), post_json(kAccounts + "Absent", "{}")}) {
     EXPECT_THAT(reply.header("date"), ::testing::EndsWith(" GMT"));
     EXPECT_EQ(reply.header("x-content-type-options"), "nosniff");
@@ -290,7 +292,7 @@ TEST_F(Connect, EveryResponseHasSecurityHeaders) {
 }
 
 // A stub node that implements only status(). It reports no cluster, no majority and a full disk.
-class LonelyNode : public node::ChatNode {
+class UnreadyNode : public node::ChatNode {
  public:
   void write(chat::Command, node::Deadline, node::WriteCallback) override {}
   void read(node::ReadMode, node::Deadline, node::ReadCallback) override {}
@@ -300,9 +302,9 @@ class LonelyNode : public node::ChatNode {
   }
   void call_leader(node::CallToLeader, node::ApiCallback) override {}
   void set_api_handler(std::weak_ptr<node::ApiHandler>) override {}
-  void change_cluster(node::ClusterOrder, node::Deadline, node::OrderCallback) override {}
+  void run_admin_operation(node::AdminOperation, node::Deadline, node::AdminCallback) override {}
   void back_up(std::shared_ptr<node::BackupSink>) override {}
-  [[nodiscard]] node::BlobDesk& blobs() override { std::abort(); }
+  [[nodiscard]] node::BlobAccess& blobs() override { std::abort(); }
   [[nodiscard]] node::NodeStatus status() const override {
     node::NodeStatus status;
     status.trouble = "the disk is \"full\"";
@@ -313,25 +315,25 @@ class LonelyNode : public node::ChatNode {
 };
 
 TEST_F(Connect, ReadyzListsReasonsWhenNodeIsNotReady) {
-  LonelyNode lonely;
+  UnreadyNode unready;
   auto gateway = *gateway::Gateway::listen({.listen = {"127.0.0.1", 0}, .advertise = {}, .limits = {}});
-  gateway->serve(*api_.service, lonely, metrics_);
+  gateway->serve(*api_.service, unready, metrics_);
   HttpConnection connection("127.0.0.1", gateway->port());
-  const auto reply = connection.ask("GET", "/readyz");
+  const auto reply = connection.round_trip("GET", "/readyz");
   EXPECT_EQ(reply.status, 503);
   EXPECT_EQ(reply.body, R"({"ready":false,"reasons":["no cluster yet: it waits for the other nodes",)"
                         R"("no word from a majority since it started","the disk is \"full\""]})");
-  EXPECT_EQ(connection.ask("GET", "/healthz").status, 200);
+  EXPECT_EQ(connection.round_trip("GET", "/healthz").status, 200);
 }
 
 TEST_F(Connect, MetricsCountRequestsAndStreams) {
-  const User alice = api_.create("alice");
+  const User alice = api_.create_account("alice");
   EXPECT_EQ(post_json(kAccounts + "GetAccount", R"({"name":"alice"})", alice.authorization()).status, 200);
   EXPECT_EQ(post_json(kAccounts + "GetAccount", R"({"name":"bob"})", alice.authorization()).status, 404);
   auto watching = connect();
   begin_stream(watching, kMessages + "Watch", alice, kStreamJson, "{}");
-  ASSERT_TRUE(watching.envelope());
-  const auto reply = ask("GET", "/metrics");
+  ASSERT_TRUE(watching.read_envelope());
+  const auto reply = round_trip("GET", "/metrics");
   EXPECT_EQ(reply.status, 200);
   EXPECT_THAT(reply.header("content-type"), StartsWith("text/plain; version=0.0.4"));
   for (const char* line :
@@ -348,12 +350,12 @@ TEST_F(Connect, MetricsCountRequestsAndStreams) {
 }
 
 TEST_F(Connect, ServesHealthzAndReadyz) {
-  EXPECT_EQ(ask("GET", "/healthz").body, R"({"alive":true})");
-  const auto ready = ask("GET", "/readyz");
+  EXPECT_EQ(round_trip("GET", "/healthz").body, R"({"alive":true})");
+  const auto ready = round_trip("GET", "/readyz");
   EXPECT_EQ(ready.status, 200);
   EXPECT_EQ(ready.body, R"({"ready":true,"reasons":[]})");
-  EXPECT_EQ(ask("POST", "/healthz").status, 405);
-  const auto head = connect().ask("HEAD", "/healthz");
+  EXPECT_EQ(round_trip("POST", "/healthz").status, 405);
+  const auto head = connect().round_trip("HEAD", "/healthz");
   EXPECT_EQ(head.status, 200);
   EXPECT_TRUE(head.body.empty());
 }

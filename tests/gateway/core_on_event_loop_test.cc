@@ -14,34 +14,34 @@ namespace {
 
 TEST(CoreOnEventLoop, IteratesWhenWokenOrDueButNotAfterEnd) {
   using std::chrono::milliseconds;
-  const auto loop = std::make_shared<Loop>();
+  const auto loop = std::make_shared<EventLoop>();
   loop->start();
-  const auto core = core_on_loop(loop);
-  std::atomic<int> turns = 0;
-  std::atomic<milliseconds> every = milliseconds(std::chrono::hours(1));
+  const auto core = make_core_on_event_loop(loop);
+  std::atomic<int> iterations = 0;
+  std::atomic<milliseconds> interval = milliseconds(std::chrono::hours(1));
   core->wake();  // Harmless although no iteration callback is set yet.
-  core->begin([&] {
-    EXPECT_TRUE(core->is_this_thread());
-    const auto next = std::chrono::steady_clock::now() + every.load();
-    ++turns;
+  core->start([&] {
+    EXPECT_TRUE(core->is_current_thread());
+    const auto next = std::chrono::steady_clock::now() + interval.load();
+    ++iterations;
     return next;
   });
-  EXPECT_FALSE(core->is_this_thread());
-  EXPECT_TRUE(parley::testing::wait_until([&] { return turns == 1; }));
-  loop->run([&] {
+  EXPECT_FALSE(core->is_current_thread());
+  EXPECT_TRUE(parley::testing::wait_until([&] { return iterations == 1; }));
+  loop->run_and_wait([&] {
     core->wake();
     core->wake();
   });
-  EXPECT_TRUE(parley::testing::wait_until([&] { return turns == 2; })) << "one for both";
-  every = milliseconds(1);
+  EXPECT_TRUE(parley::testing::wait_until([&] { return iterations == 2; })) << "one for both";
+  interval = milliseconds(1);
   core->wake();
-  EXPECT_TRUE(parley::testing::wait_until([&] { return turns > 10; }))
+  EXPECT_TRUE(parley::testing::wait_until([&] { return iterations > 10; }))
       << "an earlier time replaces the later";
-  core->end();
-  const int last = turns;
+  core->stop();
+  const int last = iterations;
   core->wake();
   loop->stop();
-  EXPECT_EQ(turns, last);
+  EXPECT_EQ(iterations, last);
 }
 
 }  // namespace

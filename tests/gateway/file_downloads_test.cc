@@ -27,12 +27,12 @@ class Downloads : public GatewayFixture {
     create.set_name("a.txt");
     create.set_size_bytes(content_.size());
     file_ = api_.call<v1::CreateFileResponse>(create, ann_.authorization()).value().file_id();
-    ASSERT_TRUE(write(0));
+    ASSERT_TRUE(write_chunk(0));
     v1::GetFileRequest get;
     get.set_file_id(file_);
     path_ = "/" + api_.call<v1::GetFileResponse>(get, ann_.authorization()).value().path();
   }
-  bool write(std::size_t chunk) {
+  bool write_chunk(std::size_t chunk) {
     v1::WriteFileRequest request;
     request.set_file_id(file_);
     request.set_offset_bytes(chunk * base::kChunkBytes);
@@ -40,45 +40,45 @@ class Downloads : public GatewayFixture {
     return api_.call<v1::WriteFileResponse>(request, ann_.authorization()).has_value();
   }
 
-  const User ann_ = api_.create("ann");
+  const User ann_ = api_.create_account("ann");
   const std::string content_ = std::string(base::kChunkBytes, 'a') + "end";
   std::uint64_t file_ = 0;
   std::string path_;
 };
 
 TEST_F(Downloads, FileIsIncompleteUntilMajorityStoresEveryChunk) {
-  api_.node.blobs().puts_end = std::unexpected(base::Error{.code = base::Code::unavailable});
-  EXPECT_FALSE(write(1));
-  EXPECT_EQ(connect().ask("GET", path_).body, "This file is not uploaded to its end.\n");
+  api_.node.blobs().put_result = std::unexpected(base::Error{.code = base::Code::unavailable});
+  EXPECT_FALSE(write_chunk(1));
+  EXPECT_EQ(connect().round_trip("GET", path_).body, "This file is not uploaded to its end.\n");
 }
 
 TEST_F(Downloads, DownloadLinkExpiresAfterAnHour) {
-  ASSERT_TRUE(write(1));
+  ASSERT_TRUE(write_chunk(1));
   auto connection = connect();
-  EXPECT_TRUE(connection.ask("GET", path_).body == content_);
+  EXPECT_TRUE(connection.round_trip("GET", path_).body == content_);
   api_.node.advance_clock_ms(3'000'000);
-  EXPECT_EQ(connection.ask("GET", path_, {{"Range", "bytes=-5"}}).body, "aaend");
+  EXPECT_EQ(connection.round_trip("GET", path_, {{"Range", "bytes=-5"}}).body, "aaend");
   api_.node.advance_clock_ms(600'000);
-  EXPECT_EQ(connection.ask("GET", path_).status, 401);
+  EXPECT_EQ(connection.round_trip("GET", path_).status, 401);
 }
 
 TEST_F(Downloads, SucceedsWhileStaleReadsLagBehind) {
   api_.node.freeze_stale_reads(true);
-  ASSERT_TRUE(write(1));
-  EXPECT_TRUE(connect().ask("GET", path_).body == content_);
+  ASSERT_TRUE(write_chunk(1));
+  EXPECT_TRUE(connect().round_trip("GET", path_).body == content_);
   api_.node.freeze_stale_reads(false);
 }
 
 TEST_F(Downloads, MissingChunkAbortsDownloadVisibly) {
-  ASSERT_TRUE(write(1));
-  api_.node.blobs().kept.erase(blobs::make_blob("end").hash);
+  ASSERT_TRUE(write_chunk(1));
+  api_.node.blobs().stored.erase(blobs::make_blob("end").hash);
   auto connection = connect();
-  EXPECT_EQ(connection.ask("GET", path_, {{"Range", "bytes=-1"}}).status, 500);
+  EXPECT_EQ(connection.round_trip("GET", path_, {{"Range", "bytes=-1"}}).status, 500);
   ASSERT_TRUE(connection.request("GET", path_, {}));
   // If the connection stayed open, the client would mistake the response to this request for the rest of the
   // file.
   ASSERT_TRUE(connection.request("GET", "/healthz", {}));
-  EXPECT_FALSE(connection.reply());
+  EXPECT_FALSE(connection.read_reply());
 }
 
 // Provides complete uploaded files of any name, type and size.
@@ -118,14 +118,14 @@ class FileServing : public GatewayFixture {
   // arrive before the response to that call.
   [[nodiscard]] std::size_t bytes_ahead_of_a_call(const RawHttp2& client) const {
     constexpr std::uint32_t kCallStream = 999;
-    const auto let_the_node_work = [this] {
+    const auto wait_for_node_progress = [this] {
       for (int round_trips = 0; round_trips < 50; ++round_trips) {
         EXPECT_EQ(post_json(kMessages + "GetUnreadCounts", "{}", ann_.authorization()).status, 200);
       }
     };
-    let_the_node_work();
+    wait_for_node_progress();
     client.request(kCallStream, "/healthz", {{"priority", "u=1, i"}});
-    let_the_node_work();
+    wait_for_node_progress();
     std::size_t ahead_bytes = 0;
     while (const auto received = client.receive()) {
       if (received->stream == kCallStream && received->type == RawHttp2::Type::data) {
@@ -137,7 +137,7 @@ class FileServing : public GatewayFixture {
     return ahead_bytes;
   }
 
-  const User ann_ = api_.create("ann");
+  const User ann_ = api_.create_account("ann");
 };
 
 TEST_F(FileServing, ConditionalRequestsFollowRfc9110) {
@@ -155,13 +155,16 @@ TEST_F(FileServing, ConditionalRequestsFollowRfc9110) {
       {"If-None-Match", "\"another\", W/" + tag, 304, 0},
       {"If-None-Match", "*", 304, 0}};
   for (const auto& [name, value, status, size_bytes] : cases) {
-    const HttpReply reply = ask("GET", "/files/" + id, authorized({{"Range", "bytes=6-"}, {name, value}}));
+    const HttpReply reply =
+        round_trip("GET", "/files/" + id, authorized({{"Range", "bytes=6-"}, {name, value}}));
     EXPECT_EQ(reply.status, status) << name << ": " << value;
     EXPECT_EQ(reply.body.size(), size_bytes) << name << ": " << value;
   }
-  EXPECT_EQ(ask("GET", "/files/" + id, authorized({{"Range", "bytes=99-"}, {"If-Range", "\"old\""}})).status,
-            200);
-  EXPECT_EQ(ask("HEAD", "/files/" + id, authorized({{"Range", "bytes=6-"}})).header("content-length"), "10");
+  EXPECT_EQ(
+      round_trip("GET", "/files/" + id, authorized({{"Range", "bytes=99-"}, {"If-Range", "\"old\""}})).status,
+      200);
+  EXPECT_EQ(round_trip("HEAD", "/files/" + id, authorized({{"Range", "bytes=6-"}})).header("content-length"),
+            "10");
 }
 
 TEST_F(FileServing, AudioAndVideoAreServedInlineWithStandardContentType) {
@@ -175,11 +178,11 @@ TEST_F(FileServing, AudioAndVideoAreServedInlineWithStandardContentType) {
       {"a.AAC", "", "audio/aac"},
       {"a.opus", "", "audio/ogg"}};
   for (const auto& [name, type, served_type] : cases) {
-    const HttpReply reply = ask("GET", "/files/" + upload(3, name, type), authorized());
+    const HttpReply reply = round_trip("GET", "/files/" + upload(3, name, type), authorized());
     EXPECT_EQ(reply.header("content-type"), served_type) << name << " as " << type;
     EXPECT_TRUE(reply.header("content-disposition").starts_with("inline")) << name << " as " << type;
   }
-  EXPECT_EQ(ask("GET", "/files/" + upload(3, "a", "audio/x+xml"), authorized()).header("content-type"),
+  EXPECT_EQ(round_trip("GET", "/files/" + upload(3, "a", "audio/x+xml"), authorized()).header("content-type"),
             "application/octet-stream");
 }
 
@@ -205,16 +208,16 @@ class SlowDownloads : public FileServing {
  protected:
   static constexpr std::size_t kPieceBytes = 16UL * 1024;
   static constexpr std::chrono::milliseconds kPausePerPiece{40};
-  static constexpr std::chrono::seconds kPatience{30};
+  static constexpr std::chrono::seconds kWaitTimeout{30};
 
   SlowDownloads()
       : FileServing({.write_timeout = std::chrono::milliseconds(800),
-                     .answer_timeout = std::chrono::milliseconds(300),
+                     .response_timeout = std::chrono::milliseconds(300),
                      .ping_after = std::chrono::milliseconds(200),
                      .ping_timeout = std::chrono::milliseconds(200)}) {}
 
   [[nodiscard]] bool has_other_connections() const {
-    return !ask("GET", "/metrics").body.contains("parley_http_connections 1\n");
+    return !round_trip("GET", "/metrics").body.contains("parley_http_connections 1\n");
   }
 };
 
@@ -231,7 +234,8 @@ TEST_F(SlowDownloads, CompleteOverHttp1) {
       return size_bytes > 0;
     };
     // The first MiB is read slowly, and the rest at full speed.
-    std::ignore = wait_until([&] { return !read_piece() || read_bytes >= kMib; }, kPatience, kPausePerPiece);
+    std::ignore =
+        wait_until([&] { return !read_piece() || read_bytes >= kMib; }, kWaitTimeout, kPausePerPiece);
     while (read_bytes < 6 * kMib) {
       if (!read_piece()) {
         return false;
@@ -239,7 +243,7 @@ TEST_F(SlowDownloads, CompleteOverHttp1) {
     }
     return true;
   };
-  EXPECT_TRUE(wait_until(download, kPatience));
+  EXPECT_TRUE(wait_until(download, kWaitTimeout));
 }
 
 TEST_F(SlowDownloads, CompleteOverHttp2AndLeaveTheConnectionUsable) {
@@ -260,22 +264,22 @@ TEST_F(SlowDownloads, CompleteOverHttp2AndLeaveTheConnectionUsable) {
       }
       return false;
     };
-    return wait_until(read_frame_and_stop, kPatience, kPausePerPiece) && received && received->stream == 3;
+    return wait_until(read_frame_and_stop, kWaitTimeout, kPausePerPiece) && received && received->stream == 3;
   };
-  EXPECT_TRUE(wait_until(download, kPatience));
+  EXPECT_TRUE(wait_until(download, kWaitTimeout));
 }
 
 TEST_F(SlowDownloads, AClientThatStopsReadingIsStillDisconnected) {
   const std::string path = "/files/" + upload(6 * kMib);
   HttpConnection http1 = connect(kSmallBufferBytes);
   ASSERT_TRUE(http1.request("GET", path, authorized()));
-  ASSERT_TRUE(http1.reply_head());
+  ASSERT_TRUE(http1.read_reply_head());
   const RawHttp2 http2(port(), kSmallBufferBytes);
   http2.request(1, path, authorized());
   ASSERT_TRUE(http2.receive());
   const RawHttp2 ignores_pings(port());
   ASSERT_TRUE(ignores_pings.receive());
-  EXPECT_TRUE(wait_until([this] { return !has_other_connections(); }, kPatience));
+  EXPECT_TRUE(wait_until([this] { return !has_other_connections(); }, kWaitTimeout));
 }
 
 }  // namespace

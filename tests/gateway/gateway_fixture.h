@@ -28,8 +28,8 @@ inline const std::string kStreamProto = "application/connect+proto";
 class GatewayFixture : public ::testing::Test {
  protected:
   explicit GatewayFixture(gateway::GatewayLimits limits = {},
-                          service::ServiceOptions service = quick_options())
-      : api_(counted(std::move(service))) {
+                          service::ServiceOptions service = fast_service_options())
+      : api_(with_metrics(std::move(service))) {
     auto listening =
         gateway::Gateway::listen({.listen = {"127.0.0.1", 0}, .advertise = {}, .limits = limits});
     EXPECT_TRUE(listening) << (listening ? "" : listening.error());
@@ -43,9 +43,9 @@ class GatewayFixture : public ::testing::Test {
   }
 
   // Sends one request on a new connection and returns the response.
-  [[nodiscard]] HttpReply ask(std::string_view verb, std::string_view target, const Headers& headers = {},
-                              std::string_view body = {}) const {
-    return connect().ask(verb, target, headers, body);
+  [[nodiscard]] HttpReply round_trip(std::string_view verb, std::string_view target,
+                                     const Headers& headers = {}, std::string_view body = {}) const {
+    return connect().round_trip(verb, target, headers, body);
   }
   [[nodiscard]] HttpReply post_json(std::string_view target, std::string_view body,
                                     const std::string& authorization = {}, Headers headers = {}) const {
@@ -53,7 +53,7 @@ class GatewayFixture : public ::testing::Test {
     if (!authorization.empty()) {
       headers.emplace_back("Authorization", authorization);
     }
-    return ask("POST", target, headers, body);
+    return round_trip("POST", target, headers, body);
   }
 
   // Starts a streaming call on `connection` and returns the response's status and headers.
@@ -62,15 +62,15 @@ class GatewayFixture : public ::testing::Test {
     headers.emplace_back("Content-Type", type);
     headers.emplace_back("Authorization", user.authorization());
     EXPECT_TRUE(connection.request("POST", method, headers, as_envelope(message)));
-    const auto head = connection.reply_head();
+    const auto head = connection.read_reply_head();
     EXPECT_TRUE(head);
     return head.value_or(HttpReply{});
   }
 
   // Returns `options` with a callback that records every call in `metrics_`.
-  service::ServiceOptions counted(service::ServiceOptions options) {
-    options.on_answer = [this](const auto& method, base::Code code, auto took) {
-      metrics_.on_answer(method, code, took);
+  service::ServiceOptions with_metrics(service::ServiceOptions options) {
+    options.on_response = [this](const auto& method, base::Code code, auto duration) {
+      metrics_.record_call(method, code, duration);
     };
     return options;
   }

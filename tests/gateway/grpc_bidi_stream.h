@@ -12,9 +12,9 @@
 
 namespace parley::test {
 
-class ReflectionTalk {
+class GrpcBidiStream {
  public:
-  explicit ReflectionTalk(
+  explicit GrpcBidiStream(
       const std::shared_ptr<grpc::Channel>& channel,
       const std::string& path = "/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo")
       : stub_(channel) {
@@ -22,13 +22,15 @@ class ReflectionTalk {
     call_->StartCall(nullptr);
     EXPECT_TRUE(wait());
   }
-  ~ReflectionTalk() { context_.TryCancel(); }
-  ReflectionTalk(const ReflectionTalk&) = delete;
-  ReflectionTalk& operator=(const ReflectionTalk&) = delete;
+  ~GrpcBidiStream() { context_.TryCancel(); }
+  GrpcBidiStream(const GrpcBidiStream&) = delete;
+  GrpcBidiStream& operator=(const GrpcBidiStream&) = delete;
 
   // Sends `request` and reads one response. Returns nullopt if the stream has ended.
-  std::optional<std::string> ask(const std::string& request) { return say(request) ? read() : std::nullopt; }
-  bool say(const std::string& request) {
+  std::optional<std::string> round_trip(const std::string& request) {
+    return write(request) ? read() : std::nullopt;
+  }
+  bool write(const std::string& request) {
     const grpc::Slice slice(request);
     call_->Write(grpc::ByteBuffer(&slice, 1), nullptr);
     return wait();
@@ -43,7 +45,7 @@ class ReflectionTalk {
     return std::string(reinterpret_cast<const char*>(flat.begin()), flat.size());
   }
   // Half-closes the stream and returns its final status.
-  grpc::Status end() {
+  grpc::Status finish() {
     call_->WritesDone(nullptr);
     (void)wait();
     grpc::Status status;

@@ -35,10 +35,10 @@ gateway::GatewayOptions loopback(const gateway::GatewayLimits& limits = {}) {
   return {.listen = {"127.0.0.1", 0}, .clients = {}, .advertise = {}, .limits = limits};
 }
 
-class RpcServer : public ::testing::Test {
+class GrpcApi : public ::testing::Test {
  protected:
-  explicit RpcServer(const gateway::GatewayLimits& limits = {},
-                     service::ServiceOptions service = quick_options())
+  explicit GrpcApi(const gateway::GatewayLimits& limits = {},
+                   service::ServiceOptions service = fast_service_options())
       : api_(std::move(service)) {
     auto started = gateway::Gateway::listen(loopback(limits));
     EXPECT_TRUE(started) << (started ? "" : started.error());
@@ -53,8 +53,8 @@ class RpcServer : public ::testing::Test {
   [[nodiscard]] std::string target() const { return "127.0.0.1:" + std::to_string(server_->port()); }
 
   // Makes a unary call to `path` with `bytes` as the request message, which need not be valid.
-  grpc::Status call_raw(const std::string& path, const std::string& bytes, std::string* answer = nullptr,
-                        const std::string& authorization = {}) {
+  grpc::Status call_raw(const std::string& path, const std::string& bytes,
+                        std::string* response_bytes = nullptr, const std::string& authorization = {}) {
     grpc::CompletionQueue queue;
     grpc::GenericStub stub(channel_);
     grpc::ClientContext context;
@@ -72,14 +72,14 @@ class RpcServer : public ::testing::Test {
     bool ok = false;
     EXPECT_TRUE(queue.Next(&tag, &ok));
     grpc::Slice flat;
-    if (answer != nullptr && status.ok() && response.DumpToSingleSlice(&flat).ok()) {
-      answer->assign(reinterpret_cast<const char*>(flat.begin()), flat.size());
+    if (response_bytes != nullptr && status.ok() && response.DumpToSingleSlice(&flat).ok()) {
+      response_bytes->assign(reinterpret_cast<const char*>(flat.begin()), flat.size());
     }
     return status;
   }
 
   // Sends messages until the unread watch of `user` overflows gRPC's window and the server's queue, and ends.
-  void fill_up(const User& user) {
+  void overflow_watch(const User& user) {
     const std::string body(base::kMaxBodyBytes, 'x');
     EXPECT_TRUE(wait_until(
         [&] {
@@ -108,7 +108,7 @@ base::Error details(const grpc::Status& status) {
   return error.value_or(base::Error{});
 }
 
-TEST_F(RpcServer, CreatesAccountAndSendsMessage) {
+TEST_F(GrpcApi, CreatesAccountAndSendsMessage) {
   v1::CreateAccountRequest create;
   create.set_name("alice");
   create.set_password("password one");
@@ -127,7 +127,7 @@ TEST_F(RpcServer, CreatesAccountAndSendsMessage) {
   EXPECT_EQ(sent.message().body(), "hello");
 }
 
-TEST_F(RpcServer, ErrorDetailsContainErrorInfo) {
+TEST_F(GrpcApi, ErrorDetailsContainErrorInfo) {
   grpc::ClientContext context;
   v1::LogInRequest request;
   request.set_name("two words");
@@ -141,7 +141,7 @@ TEST_F(RpcServer, ErrorDetailsContainErrorInfo) {
   EXPECT_EQ(error.message, status.error_message());
 }
 
-TEST_F(RpcServer, RoutesEveryMethodByName) {
+TEST_F(GrpcApi, RoutesEveryMethodByName) {
   for (const auto& method : service::methods()) {
     const auto path = "/" + std::string(method.service) + "/" + std::string(method.name);
     const auto status = call_raw(path, "");
@@ -152,7 +152,7 @@ TEST_F(RpcServer, RoutesEveryMethodByName) {
   EXPECT_EQ(absent.error_code(), grpc::StatusCode::UNIMPLEMENTED);
 }
 
-TEST_F(RpcServer, InvalidUtf8ErrorNamesTheField) {
+TEST_F(GrpcApi, InvalidUtf8ErrorNamesTheField) {
   for (const auto& method : service::methods()) {
     const auto* type = google::protobuf::DescriptorPool::generated_pool()->FindMessageTypeByName(
         "parley.v1." + std::string(method.name) + "Request");
@@ -172,53 +172,53 @@ TEST_F(RpcServer, InvalidUtf8ErrorNamesTheField) {
   }
 }
 
-TEST_F(RpcServer, ReflectionListsTheServices) {
-  ReflectionTalk talk(channel_);
-  const auto listed = talk.ask(reflection_request(7, "*"));
+TEST_F(GrpcApi, ReflectionListsTheServices) {
+  GrpcBidiStream reflection(channel_);
+  const auto listed = reflection.round_trip(reflection_request(7, "*"));
   ASSERT_TRUE(listed);
   for (const char* name : {"parley.v1.AccountService", "parley.v1.MessageService", "parley.v1.ClusterService",
                            "grpc.health.v1.Health", "grpc.reflection.v1alpha.ServerReflection"}) {
     EXPECT_THAT(*listed, HasSubstr(name));
   }
-  EXPECT_TRUE(talk.end().ok());
+  EXPECT_TRUE(reflection.finish().ok());
 }
 
-TEST_F(RpcServer, ReflectionReturnsDescriptorsWithTheirImports) {
-  ReflectionTalk talk(channel_);
-  const auto by_symbol = talk.ask(reflection_request(4, "parley.v1.MessageService"));
+TEST_F(GrpcApi, ReflectionReturnsDescriptorsWithTheirImports) {
+  GrpcBidiStream reflection(channel_);
+  const auto by_symbol = reflection.round_trip(reflection_request(4, "parley.v1.MessageService"));
   ASSERT_TRUE(by_symbol);
   for (const char* part : {"parley/v1/api.proto", "SendMessageRequest", "google/protobuf/timestamp.proto"}) {
     EXPECT_THAT(*by_symbol, HasSubstr(part));
   }
-  const auto by_name = talk.ask(reflection_request(3, "google/protobuf/timestamp.proto"));
+  const auto by_name = reflection.round_trip(reflection_request(3, "google/protobuf/timestamp.proto"));
   ASSERT_TRUE(by_name);
   EXPECT_THAT(*by_name, HasSubstr("nanos"));
-  const auto absent = talk.ask(reflection_request(4, "parley.v1.Nothing"));
+  const auto absent = reflection.round_trip(reflection_request(4, "parley.v1.Nothing"));
   ASSERT_TRUE(absent);
   EXPECT_THAT(*absent, HasSubstr("There is no parley.v1.Nothing here."));
-  const auto nothing_asked = talk.ask("");
-  ASSERT_TRUE(nothing_asked);
-  EXPECT_THAT(*nothing_asked, HasSubstr("asks nothing"));
+  const auto empty_request_reply = reflection.round_trip("");
+  ASSERT_TRUE(empty_request_reply);
+  EXPECT_THAT(*empty_request_reply, HasSubstr("asks nothing"));
 }
 
-TEST_F(RpcServer, ReflectionRejectsMalformedRequest) {
-  ReflectionTalk talk(channel_);
-  EXPECT_FALSE(talk.ask("\x3a\x7f"));
-  EXPECT_EQ(talk.end().error_code(), grpc::StatusCode::INVALID_ARGUMENT);
+TEST_F(GrpcApi, ReflectionRejectsMalformedRequest) {
+  GrpcBidiStream reflection(channel_);
+  EXPECT_FALSE(reflection.round_trip("\x3a\x7f"));
+  EXPECT_EQ(reflection.finish().error_code(), grpc::StatusCode::INVALID_ARGUMENT);
 }
 
-TEST_F(RpcServer, ReflectionRejectsOversizedRequest) {
-  ReflectionTalk talk(channel_);
-  EXPECT_FALSE(talk.ask(std::string(5 * base::kMaxRequestBytes, 'x')));
-  const auto status = talk.end();
+TEST_F(GrpcApi, ReflectionRejectsOversizedRequest) {
+  GrpcBidiStream reflection(channel_);
+  EXPECT_FALSE(reflection.round_trip(std::string(5 * base::kMaxRequestBytes, 'x')));
+  const auto status = reflection.finish();
   EXPECT_EQ(status.error_code(), grpc::StatusCode::INVALID_ARGUMENT);
   EXPECT_EQ(details(status).reason, "REQUEST_TOO_LARGE");
 }
 
-TEST_F(RpcServer, HealthCheckReportsServing) {
-  std::string answer;
-  ASSERT_TRUE(call_raw("/grpc.health.v1.Health/Check", "", &answer).ok());
-  EXPECT_EQ(answer, "\x08\x01");
+TEST_F(GrpcApi, HealthCheckReportsServing) {
+  std::string response_bytes;
+  ASSERT_TRUE(call_raw("/grpc.health.v1.Health/Check", "", &response_bytes).ok());
+  EXPECT_EQ(response_bytes, "\x08\x01");
 }
 
 grpc::Status check_health(const std::shared_ptr<grpc::Channel>& channel, const std::string& service,
@@ -230,7 +230,7 @@ grpc::Status check_health(const std::shared_ptr<grpc::Channel>& channel, const s
   return health->Check(&context, request, &response);
 }
 
-TEST_F(RpcServer, HealthCheckAcceptsOnlyKnownServiceNames) {
+TEST_F(GrpcApi, HealthCheckAcceptsOnlyKnownServiceNames) {
   using grpc::health::v1::HealthCheckResponse;
   HealthCheckResponse response;
   ASSERT_TRUE(check_health(channel_, "parley.v1.MessageService", response).ok());
@@ -239,7 +239,7 @@ TEST_F(RpcServer, HealthCheckAcceptsOnlyKnownServiceNames) {
             grpc::StatusCode::NOT_FOUND);
 }
 
-TEST_F(RpcServer, HealthWatchReportsNotServingOnShutdown) {
+TEST_F(GrpcApi, HealthWatchReportsNotServingOnShutdown) {
   using grpc::health::v1::HealthCheckResponse;
   const auto health = grpc::health::v1::Health::NewStub(channel_);
   grpc::ClientContext context;
@@ -264,7 +264,7 @@ TEST_F(RpcServer, HealthWatchReportsNotServingOnShutdown) {
 }
 
 // The server rejects these requests by the length in their envelope header, whichever method is called.
-TEST_F(RpcServer, OversizedRequestErrorStatesTheLimit) {
+TEST_F(GrpcApi, OversizedRequestErrorStatesTheLimit) {
   for (const char* path : {"/parley.v1.MessageService/SendMessage", "/parley.v1.MessageService/Watch",
                            "/grpc.health.v1.Health/Check", "/grpc.health.v1.Health/Watch"}) {
     for (const std::size_t size_bytes :
@@ -282,8 +282,8 @@ TEST_F(RpcServer, OversizedRequestErrorStatesTheLimit) {
   EXPECT_EQ(api_.service->open_streams(), 0U);
 }
 
-TEST_F(RpcServer, GzipIsTheOnlyCompressionAndIsLimitedAfterInflating) {
-  const User alice = api_.create("alice");
+TEST_F(GrpcApi, GzipIsTheOnlyCompressionAndIsLimitedAfterInflating) {
+  const User alice = api_.create_account("alice");
   const auto send = [&](grpc_compression_algorithm algorithm, std::size_t body_bytes) {
     grpc::ClientContext context;
     authorize(context, alice);
@@ -301,9 +301,9 @@ TEST_F(RpcServer, GzipIsTheOnlyCompressionAndIsLimitedAfterInflating) {
   EXPECT_TRUE(send(GRPC_COMPRESS_GZIP, base::kMaxBodyBytes).ok());
 }
 
-TEST_F(RpcServer, CallFailsAtClientDeadline) {
-  const User alice = api_.create("alice");
-  api_.node.hold_answers(true);
+TEST_F(GrpcApi, CallFailsAtClientDeadline) {
+  const User alice = api_.create_account("alice");
+  api_.node.hold_requests(true);
   grpc::ClientContext context;
   authorize(context, alice);
   context.set_deadline(std::chrono::system_clock::now() + 50ms);
@@ -312,7 +312,7 @@ TEST_F(RpcServer, CallFailsAtClientDeadline) {
   v1::GetAccountResponse response;
   const auto status = accounts_->GetAccount(&context, request, &response);
   EXPECT_EQ(status.error_code(), grpc::StatusCode::DEADLINE_EXCEEDED);
-  api_.node.hold_answers(false);
+  api_.node.hold_requests(false);
 }
 
 int connect_to(std::uint16_t port) {
@@ -325,7 +325,7 @@ int connect_to(std::uint16_t port) {
   return fd;
 }
 
-TEST_F(RpcServer, SurvivesRandomBytesOnThePort) {
+TEST_F(GrpcApi, SurvivesRandomBytesOnThePort) {
   std::mt19937 random(7);
   for (int round = 0; round < 50; ++round) {
     std::string bytes = round % 2 == 0 ? "" : "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
@@ -336,12 +336,12 @@ TEST_F(RpcServer, SurvivesRandomBytesOnThePort) {
     (void)!send(fd, bytes.data(), bytes.size(), MSG_NOSIGNAL);
     close(fd);
   }
-  std::string answer;
-  EXPECT_TRUE(call_raw("/grpc.health.v1.Health/Check", "", &answer).ok());
+  std::string response_bytes;
+  EXPECT_TRUE(call_raw("/grpc.health.v1.Health/Check", "", &response_bytes).ok());
 }
 
-TEST_F(RpcServer, WatchDeliversEventsAndEndsWhenClientCancels) {
-  const User alice = api_.create("alice");
+TEST_F(GrpcApi, WatchDeliversEventsAndEndsWhenClientCancels) {
+  const User alice = api_.create_account("alice");
   {
     grpc::ClientContext context;
     authorize(context, alice);
@@ -360,8 +360,8 @@ TEST_F(RpcServer, WatchDeliversEventsAndEndsWhenClientCancels) {
 
 // Replayed events must be flushed immediately. The deadline expires before the server's keepalive ping, which
 // would flush them too.
-TEST_F(RpcServer, ResumedWatchReplaysMissedMessagesImmediately) {
-  const User alice = api_.create("alice");
+TEST_F(GrpcApi, ResumedWatchReplaysMissedMessagesImmediately) {
+  const User alice = api_.create_account("alice");
   v1::WatchRequest from;
   from.set_after_position(api_.send(alice, "alice", "seen").id());
   const auto second = api_.send(alice, "alice", "missed");
@@ -381,7 +381,7 @@ TEST_F(RpcServer, ResumedWatchReplaysMissedMessagesImmediately) {
   EXPECT_FALSE(stream->Finish().ok());
 }
 
-TEST_F(RpcServer, WatchWithoutTokenFailsWithReason) {
+TEST_F(GrpcApi, WatchWithoutTokenFailsWithReason) {
   grpc::ClientContext context;
   const auto stream = messages_->Watch(&context, v1::WatchRequest());
   v1::WatchResponse response;
@@ -391,8 +391,8 @@ TEST_F(RpcServer, WatchWithoutTokenFailsWithReason) {
   EXPECT_EQ(details(status).reason, "TOKEN_MISSING");
 }
 
-TEST_F(RpcServer, ServesManyConcurrentCalls) {
-  const User alice = api_.create("alice");
+TEST_F(GrpcApi, ServesManyConcurrentCalls) {
+  const User alice = api_.create_account("alice");
   constexpr int kCalls = 500;
   grpc::CompletionQueue queue;
   std::vector<grpc::ClientContext> contexts(kCalls);
@@ -418,14 +418,14 @@ TEST_F(RpcServer, ServesManyConcurrentCalls) {
 }
 
 // The server must not treat many cancellations as an attack and close the connection that the watch uses.
-TEST_F(RpcServer, StreamSurvivesManyCancelledCallsOnItsConnection) {
-  const User alice = api_.create("alice");
+TEST_F(GrpcApi, StreamSurvivesManyCancelledCallsOnItsConnection) {
+  const User alice = api_.create_account("alice");
   grpc::ClientContext watching;
   authorize(watching, alice);
   const auto stream = messages_->Watch(&watching, v1::WatchRequest());
   v1::WatchResponse response;
   ASSERT_TRUE(stream->Read(&response));
-  api_.node.hold_answers(true);
+  api_.node.hold_requests(true);
   v1::GetAccountRequest request;
   request.set_name("alice");
   for (int i = 0; i < 1'300; ++i) {
@@ -442,7 +442,7 @@ TEST_F(RpcServer, StreamSurvivesManyCancelledCallsOnItsConnection) {
     ASSERT_TRUE(queue.Next(&tag, &ok));
     EXPECT_EQ(status.error_code(), grpc::StatusCode::CANCELLED);
   }
-  api_.node.hold_answers(false);
+  api_.node.hold_requests(false);
   const auto sent = api_.send(alice, "alice", "still here");
   do {
     ASSERT_TRUE(stream->Read(&response));
@@ -451,14 +451,14 @@ TEST_F(RpcServer, StreamSurvivesManyCancelledCallsOnItsConnection) {
   EXPECT_FALSE(stream->Finish().ok());
 }
 
-TEST_F(RpcServer, StopEndsStreamsAndFailsPendingCalls) {
-  const User alice = api_.create("alice");
+TEST_F(GrpcApi, StopEndsStreamsAndFailsPendingCalls) {
+  const User alice = api_.create_account("alice");
   grpc::ClientContext watch_context;
   authorize(watch_context, alice);
   const auto stream = messages_->Watch(&watch_context, v1::WatchRequest());
   v1::WatchResponse response;
   ASSERT_TRUE(stream->Read(&response));
-  api_.node.hold_answers(true);
+  api_.node.hold_requests(true);
   std::thread waiting([&] {
     grpc::ClientContext context;
     authorize(context, alice);
@@ -468,24 +468,24 @@ TEST_F(RpcServer, StopEndsStreamsAndFailsPendingCalls) {
     v1::SendMessageResponse sent;
     EXPECT_FALSE(messages_->SendMessage(&context, request, &sent).ok()) << "its node never answered";
   });
-  ASSERT_TRUE(wait_until([&] { return api_.node.held() == 1; }));
+  ASSERT_TRUE(wait_until([&] { return api_.node.held_count() == 1; }));
   api_.service->begin_shutdown();
   server_->stop(100ms);
   waiting.join();
   while (stream->Read(&response)) {
   }
   EXPECT_EQ(stream->Finish().error_code(), grpc::StatusCode::UNAVAILABLE);
-  api_.node.hold_answers(false);  // The late responses must be dropped safely.
+  api_.node.hold_requests(false);  // The late responses must be dropped safely.
 }
 
-TEST_F(RpcServer, DuringStartupCallsWaitAndHealthReportsNotServing) {
+TEST_F(GrpcApi, DuringStartupCallsWaitAndHealthReportsNotServing) {
   auto listening = gateway::Gateway::listen(loopback());
   ASSERT_TRUE(listening);
   channel_ = grpc::CreateChannel("127.0.0.1:" + std::to_string((*listening)->port()),
                                  grpc::InsecureChannelCredentials());
-  std::string answer;
-  ASSERT_TRUE(call_raw("/grpc.health.v1.Health/Check", "", &answer).ok());
-  EXPECT_EQ(answer, "\x08\x02");
+  std::string response_bytes;
+  ASSERT_TRUE(call_raw("/grpc.health.v1.Health/Check", "", &response_bytes).ok());
+  EXPECT_EQ(response_bytes, "\x08\x02");
   std::thread waiting([&] {
     EXPECT_EQ(call_raw("/parley.v1.ClusterService/GetStatus", "").error_code(),
               grpc::StatusCode::UNAUTHENTICATED);
@@ -494,25 +494,25 @@ TEST_F(RpcServer, DuringStartupCallsWaitAndHealthReportsNotServing) {
   waiting.join();
 }
 
-TEST_F(RpcServer, ListenFailsIfPortIsInUse) {
+TEST_F(GrpcApi, ListenFailsIfPortIsInUse) {
   const auto second = gateway::Gateway::listen(
       {.listen = {"127.0.0.1", server_->port()}, .clients = {}, .advertise = {}, .limits = {}});
   ASSERT_FALSE(second);
   EXPECT_THAT(second.error(), HasSubstr(target()));
 }
 
-class SlowWatcher : public RpcServer {
+class SlowWatcher : public GrpcApi {
  protected:
-  SlowWatcher() : RpcServer({.cut_off_grace = 60s, .max_queued_events = 16}) {}
+  SlowWatcher() : GrpcApi({.cut_off_grace = 60s, .max_queued_events = 16}) {}
 };
 
 TEST_F(SlowWatcher, IsCutOffWithStreamTooSlowError) {
-  const User alice = api_.create("alice");
+  const User alice = api_.create_account("alice");
   grpc::ClientContext context;
   authorize(context, alice);
   const auto stream = messages_->Watch(&context, v1::WatchRequest());
   ASSERT_TRUE(wait_until([&] { return api_.node.watchers() == 1; }));
-  fill_up(alice);
+  overflow_watch(alice);
   v1::WatchResponse response;
   std::uint64_t last = 0;
   while (stream->Read(&response)) {
@@ -524,18 +524,18 @@ TEST_F(SlowWatcher, IsCutOffWithStreamTooSlowError) {
   EXPECT_EQ(details(status).reason, "STREAM_TOO_SLOW");
 }
 
-class DeafWatcher : public RpcServer {
+class StalledWatcher : public GrpcApi {
  protected:
-  DeafWatcher() : RpcServer({.cut_off_grace = 50ms, .max_queued_events = 16}) {}
+  StalledWatcher() : GrpcApi({.cut_off_grace = 50ms, .max_queued_events = 16}) {}
 };
 
-TEST_F(DeafWatcher, IsCancelledAfterGracePeriod) {
-  const User alice = api_.create("alice");
+TEST_F(StalledWatcher, IsCancelledAfterGracePeriod) {
+  const User alice = api_.create_account("alice");
   grpc::ClientContext context;
   authorize(context, alice);
   const auto stream = messages_->Watch(&context, v1::WatchRequest());
   ASSERT_TRUE(wait_until([&] { return api_.node.watchers() == 1; }));
-  fill_up(alice);
+  overflow_watch(alice);
   EXPECT_TRUE(wait_until([&] { return api_.service->open_streams() == 0; })) << "nothing is kept for it";
   v1::WatchResponse response;
   while (stream->Read(&response)) {
@@ -544,10 +544,10 @@ TEST_F(DeafWatcher, IsCancelledAfterGracePeriod) {
 }
 
 // Provides a client that requests 1 MiB pages of messages and does not open its window to receive them.
-class UnreadAnswers : public RpcServer {
+class UnreadResponses : public GrpcApi {
  protected:
-  explicit UnreadAnswers(const gateway::GatewayLimits& limits = {.cut_off_grace = 60s})
-      : RpcServer(limits, options()) {
+  explicit UnreadResponses(const gateway::GatewayLimits& limits = {.cut_off_grace = 60s})
+      : GrpcApi(limits, options()) {
     const std::string body(base::kMaxBodyBytes, 'x');
     for (int i = 0; i < 64; ++i) {
       (void)api_.send(alice_, "alice", body);
@@ -559,13 +559,13 @@ class UnreadAnswers : public RpcServer {
   }
 
   static service::ServiceOptions options() {
-    auto options = quick_options();
-    options.max_answer_bytes_in_flight = 8UL * 1024 * 1024;
+    auto options = fast_service_options();
+    options.max_response_bytes_in_flight = 8UL * 1024 * 1024;
     return options;
   }
 
   // A call of which only the response headers are read until finish() is called.
-  struct Unread {
+  struct UnreadCall {
     grpc::ClientContext context;
     grpc::CompletionQueue queue;
     v1::ListMessagesResponse response;
@@ -577,7 +577,7 @@ class UnreadAnswers : public RpcServer {
       bool ok = false;
       return queue.Next(&tag, &ok) && ok;
     }
-    [[nodiscard]] grpc::Status end() {
+    [[nodiscard]] grpc::Status finish() {
       call->Finish(&response, &status, nullptr);
       EXPECT_TRUE(wait());
       return status;
@@ -585,8 +585,8 @@ class UnreadAnswers : public RpcServer {
   };
 
   // Starts a call and waits for the headers of its response, which may be an error.
-  [[nodiscard]] std::unique_ptr<Unread> ask() const {
-    auto unread = std::make_unique<Unread>();
+  [[nodiscard]] std::unique_ptr<UnreadCall> start_unread_call() const {
+    auto unread = std::make_unique<UnreadCall>();
     authorize(unread->context, alice_);
     unread->call = stub_->PrepareAsyncListMessages(&unread->context, page(), &unread->queue);
     unread->call->StartCall();
@@ -618,20 +618,20 @@ class UnreadAnswers : public RpcServer {
     return request;
   }
 
-  [[nodiscard]] std::size_t waiting_bytes() const { return api_.service->load().answer_bytes_in_flight; }
+  [[nodiscard]] std::size_t unread_bytes() const { return api_.service->load().response_bytes_in_flight; }
 
-  const User alice_ = api_.create("alice");
+  const User alice_ = api_.create_account("alice");
   std::unique_ptr<v1::MessageService::Stub> stub_;
 };
 
-TEST_F(UnreadAnswers, AreLimitedInTotalSize) {
+TEST_F(UnreadResponses, AreLimitedInTotalSize) {
   EXPECT_TRUE(list().ok());
-  std::vector<std::unique_ptr<Unread>> unread;
+  std::vector<std::unique_ptr<UnreadCall>> unread;
   for (int i = 0; i < 12; ++i) {
-    unread.push_back(ask());
+    unread.push_back(start_unread_call());
   }
-  EXPECT_GT(waiting_bytes(), 4UL * 1024 * 1024);
-  EXPECT_LE(waiting_bytes(), options().max_answer_bytes_in_flight);
+  EXPECT_GT(unread_bytes(), 4UL * 1024 * 1024);
+  EXPECT_LE(unread_bytes(), options().max_response_bytes_in_flight);
   const auto refused = list();
   EXPECT_EQ(refused.error_code(), grpc::StatusCode::RESOURCE_EXHAUSTED);
   const auto error = details(refused);
@@ -639,32 +639,32 @@ TEST_F(UnreadAnswers, AreLimitedInTotalSize) {
   EXPECT_EQ(error.outcome, base::Outcome::refused);
   EXPECT_GT(error.retry_after_ms, 0U);
   EXPECT_TRUE(send().ok()) << "small answers have their room";
-  EXPECT_TRUE(unread.front()->end().ok()) << "who reads after all gets all";
+  EXPECT_TRUE(unread.front()->finish().ok()) << "who reads after all gets all";
   EXPECT_GT(unread.front()->response.messages_size(), 50);
-  for (const auto& one : unread) {
-    one->context.TryCancel();
+  for (const auto& pending : unread) {
+    pending->context.TryCancel();
   }
   for (std::size_t i = 1; i < unread.size(); ++i) {
-    EXPECT_FALSE(unread[i]->end().ok());
+    EXPECT_FALSE(unread[i]->finish().ok());
   }
-  EXPECT_TRUE(wait_until([&] { return waiting_bytes() == 0; }));
+  EXPECT_TRUE(wait_until([&] { return unread_bytes() == 0; }));
   EXPECT_TRUE(list().ok());
 }
 
-class HurriedAnswers : public UnreadAnswers {
+class ResponseTimeout : public UnreadResponses {
  protected:
-  HurriedAnswers() : UnreadAnswers({.answer_timeout = 300ms}) {}
+  ResponseTimeout() : UnreadResponses({.response_timeout = 300ms}) {}
 };
 
-TEST_F(HurriedAnswers, DropsUnreadResponse) {
-  const auto unread = ask();
-  EXPECT_TRUE(wait_until([&] { return waiting_bytes() == 0; })) << "nothing is kept for it";
-  EXPECT_FALSE(unread->end().ok());
+TEST_F(ResponseTimeout, DropsUnreadResponse) {
+  const auto unread = start_unread_call();
+  EXPECT_TRUE(wait_until([&] { return unread_bytes() == 0; })) << "nothing is kept for it";
+  EXPECT_FALSE(unread->finish().ok());
   EXPECT_TRUE(wait_until([&] { return send().ok(); })) << "others are answered in that time";
 }
 
-TEST_F(HurriedAnswers, DropsUnreadRestOfEndedStream) {
-  const User bob = api_.create("bob");
+TEST_F(ResponseTimeout, DropsUnreadRestOfEndedStream) {
+  const User bob = api_.create_account("bob");
   grpc::ClientContext context;
   authorize(context, bob);
   const auto stream = stub_->Watch(&context, v1::WatchRequest());
@@ -672,46 +672,46 @@ TEST_F(HurriedAnswers, DropsUnreadRestOfEndedStream) {
   for (int i = 0; i < 16; ++i) {  // Overflows the window, but not the server's queue.
     (void)api_.send(bob, "bob", std::string(base::kMaxBodyBytes, 'x'));
   }
-  ASSERT_TRUE(wait_until([&] { return waiting_bytes() > 0; }));
+  ASSERT_TRUE(wait_until([&] { return unread_bytes() > 0; }));
   EXPECT_EQ(api_.service->open_streams(), 1U);
   ASSERT_TRUE(api_.call<v1::LogOutResponse>(v1::LogOutRequest(), bob.authorization()));
   EXPECT_TRUE(wait_until([&] { return api_.service->open_streams() == 0; }));
-  EXPECT_TRUE(wait_until([&] { return waiting_bytes() == 0; }));
+  EXPECT_TRUE(wait_until([&] { return unread_bytes() == 0; }));
   v1::WatchResponse response;
   while (stream->Read(&response)) {
   }
   EXPECT_FALSE(stream->Finish().ok());
 }
 
-TEST_F(UnreadAnswers, IncludeQueuedStreamEvents) {
+TEST_F(UnreadResponses, IncludeQueuedStreamEvents) {
   grpc::ClientContext context;
   authorize(context, alice_);
   const auto stream = stub_->Watch(&context, v1::WatchRequest());
   ASSERT_TRUE(wait_until([&] { return api_.node.watchers() == 1; }));
-  std::size_t most_bytes = 0;
+  std::size_t peak_bytes = 0;
   const std::string body(base::kMaxBodyBytes, 'x');
   EXPECT_TRUE(wait_until(
       [&] {
         (void)api_.send(alice_, "alice", body);
-        most_bytes = std::max(most_bytes, waiting_bytes());
+        peak_bytes = std::max(peak_bytes, unread_bytes());
         return api_.node.watchers() == 0;
       },
       std::chrono::minutes(1), 0ms));
-  EXPECT_GT(most_bytes, 100'000U);
-  EXPECT_LT(most_bytes, 1'000'000U) << "far below what one stream may have where there is room";
+  EXPECT_GT(peak_bytes, 100'000U);
+  EXPECT_LT(peak_bytes, 1'000'000U) << "far below what one stream may have where there is room";
   v1::WatchResponse response;
   while (stream->Read(&response)) {
   }
   EXPECT_EQ(details(stream->Finish()).reason, "STREAM_TOO_SLOW");
-  EXPECT_TRUE(wait_until([&] { return waiting_bytes() == 0; }));
+  EXPECT_TRUE(wait_until([&] { return unread_bytes() == 0; }));
 }
 
-class FewStreams : public RpcServer {
+class StreamLimits : public GrpcApi {
  protected:
-  FewStreams() : RpcServer({.max_health_watches = 1, .max_reflections = 1}) {}
+  StreamLimits() : GrpcApi({.max_health_watches = 1, .max_reflection_streams = 1}) {}
 };
 
-TEST_F(FewStreams, LimitHealthWatches) {
+TEST_F(StreamLimits, LimitHealthWatches) {
   const auto health = grpc::health::v1::Health::NewStub(channel_);
   grpc::health::v1::HealthCheckResponse response;
   {
@@ -731,60 +731,60 @@ TEST_F(FewStreams, LimitHealthWatches) {
   EXPECT_TRUE(wait_until([&] {
     grpc::ClientContext context;
     const auto later = health->Watch(&context, {});
-    const bool is_taken = later->Read(&response);
+    const bool is_accepted = later->Read(&response);
     context.TryCancel();
     (void)later->Finish();
-    return is_taken;
+    return is_accepted;
   }));
 }
 
-TEST_F(FewStreams, LimitReflectionStreams) {
-  ReflectionTalk first(channel_);
-  EXPECT_TRUE(first.ask(reflection_request(7, "*")));
+TEST_F(StreamLimits, LimitReflectionStreams) {
+  GrpcBidiStream first(channel_);
+  EXPECT_TRUE(first.round_trip(reflection_request(7, "*")));
   {
-    ReflectionTalk second(channel_);
-    const auto status = second.end();
+    GrpcBidiStream second(channel_);
+    const auto status = second.finish();
     EXPECT_EQ(status.error_code(), grpc::StatusCode::RESOURCE_EXHAUSTED);
     EXPECT_EQ(details(status).reason, "TOO_MANY_STREAMS");
   }
-  EXPECT_TRUE(first.end().ok());
-  EXPECT_TRUE(wait_until([&] { return ReflectionTalk(channel_).end().ok(); }));
+  EXPECT_TRUE(first.finish().ok());
+  EXPECT_TRUE(wait_until([&] { return GrpcBidiStream(channel_).finish().ok(); }));
 }
 
-class HurriedReflection : public RpcServer {
+class ReflectionWriteTimeout : public GrpcApi {
  protected:
-  HurriedReflection() : RpcServer({.write_timeout = 300ms, .max_reflections = 1}) {}
+  ReflectionWriteTimeout() : GrpcApi({.write_timeout = 300ms, .max_reflection_streams = 1}) {}
 };
 
-TEST_F(HurriedReflection, EndsStreamThatClientDoesNotRead) {
+TEST_F(ReflectionWriteTimeout, EndsStreamThatClientDoesNotRead) {
   grpc::ChannelArguments arguments;
   arguments.SetInt(GRPC_ARG_HTTP2_BDP_PROBE, 0);  // Stops gRPC from enlarging the window.
   // Retry if the machine pauses for so long that even the first response times out.
-  std::optional<ReflectionTalk> deaf;
+  std::optional<GrpcBidiStream> stalled;
   ASSERT_TRUE(wait_until([&] {
-    deaf.emplace(grpc::CreateCustomChannel(target(), grpc::InsecureChannelCredentials(), arguments));
-    return deaf->ask(reflection_request(7, "*")).has_value();
+    stalled.emplace(grpc::CreateCustomChannel(target(), grpc::InsecureChannelCredentials(), arguments));
+    return stalled->round_trip(reflection_request(7, "*")).has_value();
   })) << "it has the one place";
   for (int i = 0; i < 200; ++i) {  // The responses far exceed the window.
-    (void)deaf->say(reflection_request(4, "parley.v1.MessageService"));
+    (void)stalled->write(reflection_request(4, "parley.v1.MessageService"));
   }
-  EXPECT_TRUE(wait_until([&] { return ReflectionTalk(channel_).end().ok(); }));
-  while (deaf->read()) {
+  EXPECT_TRUE(wait_until([&] { return GrpcBidiStream(channel_).finish().ok(); }));
+  while (stalled->read()) {
   }
-  EXPECT_FALSE(deaf->end().ok());
+  EXPECT_FALSE(stalled->finish().ok());
 }
 
 // The timeout applies to each response, not to the stream. The test retries in case the machine pauses.
-TEST_F(HurriedReflection, KeepsStreamThatClientReads) {
+TEST_F(ReflectionWriteTimeout, KeepsStreamThatClientReads) {
   EXPECT_TRUE(wait_until([&] {
-    ReflectionTalk talk(channel_);
+    GrpcBidiStream reflection(channel_);
     const auto end = std::chrono::steady_clock::now() + 1s;
     while (std::chrono::steady_clock::now() < end) {
-      if (!talk.ask(reflection_request(7, "*"))) {
+      if (!reflection.round_trip(reflection_request(7, "*"))) {
         return false;
       }
     }
-    return talk.end().ok();
+    return reflection.finish().ok();
   }));
 }
 

@@ -36,7 +36,7 @@ class Gzip : public GatewayFixture {
     return json;
   }
 
-  const User alice_ = api_.create("alice");
+  const User alice_ = api_.create_account("alice");
 };
 
 TEST_F(Gzip, TheSizeLimitAppliesToTheInflatedBytes) {
@@ -67,10 +67,10 @@ TEST_F(Gzip, DamagedDataIsRefused) {
 }
 
 TEST_F(Gzip, AnEmptyBodyIsNotInflated) {
-  EXPECT_EQ(
-      ask("POST", kAccounts + "GetRegistration", {{"Content-Type", kProto}, {"Content-Encoding", "gzip"}})
-          .status,
-      200);
+  EXPECT_EQ(round_trip("POST", kAccounts + "GetRegistration",
+                       {{"Content-Type", kProto}, {"Content-Encoding", "gzip"}})
+                .status,
+            200);
 }
 
 TEST_F(Gzip, EnvelopeFlagDecidesWhetherStreamRequestIsInflated) {
@@ -83,10 +83,10 @@ TEST_F(Gzip, EnvelopeFlagDecidesWhetherStreamRequestIsInflated) {
       ASSERT_TRUE(connection.request(
           "POST", kMessages + "Watch",
           {{"Content-Type", type}, {header, "gzip"}, {"Authorization", alice_.authorization()}}, body));
-      ASSERT_TRUE(connection.reply_head());
-      EXPECT_THAT(connection.envelope().value_or(Envelope{}).message, HasSubstr("heartbeat"));
+      ASSERT_TRUE(connection.read_reply_head());
+      EXPECT_THAT(connection.read_envelope().value_or(Envelope{}).message, HasSubstr("heartbeat"));
       (void)api_.send(alice_, "alice", "still open");
-      EXPECT_THAT(connection.envelope().value_or(Envelope{}).message, HasSubstr("still open"));
+      EXPECT_THAT(connection.read_envelope().value_or(Envelope{}).message, HasSubstr("still open"));
     }
   }
 }

@@ -28,10 +28,10 @@ class Limits : public GatewayFixture {
   using GatewayFixture::GatewayFixture;
 
   // Sends `bytes` and returns the response. Also checks that the server then closes the connection.
-  [[nodiscard]] HttpReply refusal_of(std::string_view bytes) const {
+  [[nodiscard]] HttpReply rejection_for(std::string_view bytes) const {
     auto connection = connect();
     (void)connection.send(bytes);
-    const auto reply = connection.reply().value_or(HttpReply{});
+    const auto reply = connection.read_reply().value_or(HttpReply{});
     EXPECT_EQ(reply.header("connection"), "close");
     EXPECT_TRUE(connection.is_closed_by_peer());
     return reply;
@@ -39,15 +39,16 @@ class Limits : public GatewayFixture {
 };
 
 TEST_F(Limits, HeadersAreAtMost16KiB) {
-  EXPECT_EQ(ask("GET", "/healthz", {{"X-Large", std::string(15'000, 'x')}}).status, 200);
-  const auto reply = refusal_of("GET /healthz HTTP/1.1\r\nHost: x\r\nX-Large: " + std::string(40'000, 'x'));
+  EXPECT_EQ(round_trip("GET", "/healthz", {{"X-Large", std::string(15'000, 'x')}}).status, 200);
+  const auto reply =
+      rejection_for("GET /healthz HTTP/1.1\r\nHost: x\r\nX-Large: " + std::string(40'000, 'x'));
   EXPECT_EQ(reply.status, 431);
   EXPECT_THAT(reply.body, HasSubstr("16384"));
-  EXPECT_EQ(refusal_of("GET /" + std::string(200'000, 'x') + " HTTP/1.1\r\n").status, 431);
+  EXPECT_EQ(rejection_for("GET /" + std::string(200'000, 'x') + " HTTP/1.1\r\n").status, 431);
 }
 
 TEST_F(Limits, BodyIsAtMostOneMibPlusEnvelopeHeader) {
-  const User alice = api_.create("alice");
+  const User alice = api_.create_account("alice");
   const auto fits =
       post_json(kAccounts + "GetAccount",
                 R"({"name":"alice","x":")" + std::string(base::kMaxRequestBytes - 100, 'x') + "\"}",
@@ -55,8 +56,8 @@ TEST_F(Limits, BodyIsAtMostOneMibPlusEnvelopeHeader) {
   EXPECT_EQ(fits.status, 200) << fits.body;
   // A Content-Length over the limit is rejected before any of the body is read.
   const auto announced =
-      refusal_of("POST " + kAccounts + "LogIn HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: " + kJson +
-                 "\r\nContent-Length: 99999999\r\n\r\n");
+      rejection_for("POST " + kAccounts + "LogIn HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: " + kJson +
+                    "\r\nContent-Length: 99999999\r\n\r\n");
   EXPECT_EQ(announced.status, 413);
   EXPECT_EQ(announced.body, gateway::error_json(base::request_too_large(99'999'999)));
   // A chunked body announces no length, so it is rejected once it exceeds the limit.
@@ -65,10 +66,10 @@ TEST_F(Limits, BodyIsAtMostOneMibPlusEnvelopeHeader) {
   for (int i = 0; i < 200; ++i) {
     chunked += "2000\r\n" + std::string(0x2000, 'x') + "\r\n";
   }
-  const auto untold = refusal_of(chunked);
-  EXPECT_EQ(untold.status, 413);
-  EXPECT_EQ(untold.body, gateway::error_json(base::request_too_large(std::nullopt)));
-  EXPECT_THAT(untold.body, HasSubstr("at most 1048576"));
+  const auto unannounced = rejection_for(chunked);
+  EXPECT_EQ(unannounced.status, 413);
+  EXPECT_EQ(unannounced.body, gateway::error_json(base::request_too_large(std::nullopt)));
+  EXPECT_THAT(unannounced.body, HasSubstr("at most 1048576"));
 }
 
 // Chunk extensions and trailers count towards the header limit, not the body limit.
@@ -76,13 +77,13 @@ TEST_F(Limits, ChunkHeadersAndTrailersAreAtMost16KiB) {
   const std::string head = "POST " + kAccounts +
                            "LogIn HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: " + kJson +
                            "\r\nTransfer-Encoding: chunked\r\n\r\n";
-  const std::string much(100'000, 'x');
-  EXPECT_EQ(refusal_of(head + "2;" + much).status, 431);
-  EXPECT_EQ(refusal_of(head + "2\r\n{}\r\n0\r\nX-Large: " + much).status, 431);
+  const std::string oversized(100'000, 'x');
+  EXPECT_EQ(rejection_for(head + "2;" + oversized).status, 431);
+  EXPECT_EQ(rejection_for(head + "2\r\n{}\r\n0\r\nX-Large: " + oversized).status, 431);
 }
 
 TEST(Http1Parser, WaitsForTheEndOfAnEmptyChunkedBody) {
-  gateway::RequestReader reader({.max_header_bytes = 1'024, .max_body_bytes = 1'024});
+  gateway::Http1Parser reader({.max_header_bytes = 1'024, .max_body_bytes = 1'024});
   EXPECT_FALSE(reader.feed("POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n").is_done);
   EXPECT_EQ(reader.feed("0\r\n\r").consumed_bytes, 0U);
   EXPECT_TRUE(reader.feed("0\r\n\r\n").is_done);
@@ -93,7 +94,7 @@ TEST_F(Limits, AcceptsChunkedRequest) {
   ASSERT_TRUE(connection.send(
       "POST " + kAccounts + "LogIn HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: " + kJson +
       "\r\nTransfer-Encoding: chunked\r\n\r\n8\r\n{\"name\":\r\n8\r\n\"nobody\"\r\n1\r\n}\r\n0\r\n\r\n"));
-  const auto reply = connection.reply().value_or(HttpReply{});
+  const auto reply = connection.read_reply().value_or(HttpReply{});
   EXPECT_THAT(reply.status, AnyOf(Eq(400), Eq(401))) << reply.body;
 }
 
@@ -101,9 +102,9 @@ TEST_F(Limits, AnswersExpectHeaderWith100Continue) {
   auto connection = connect();
   ASSERT_TRUE(connection.send("POST " + kAccounts + "LogIn HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: " +
                               kJson + "\r\nContent-Length: 2\r\nExpect: 100-continue\r\n\r\n"));
-  EXPECT_EQ(connection.reply().value_or(HttpReply{}).status, 100);
+  EXPECT_EQ(connection.read_reply().value_or(HttpReply{}).status, 100);
   ASSERT_TRUE(connection.send("{}"));
-  EXPECT_EQ(connection.reply().value_or(HttpReply{}).status, 400);
+  EXPECT_EQ(connection.read_reply().value_or(HttpReply{}).status, 400);
 }
 
 TEST_F(Limits, RejectsMalformedHttp) {
@@ -117,10 +118,10 @@ TEST_F(Limits, RejectsMalformedHttp) {
         "POST /x HTTP/1.1\r\nHost: x\r\nContent-Length: 1\r\nContent-Length: 2\r\n\r\nab",
         "POST /x HTTP/1.1\r\nHost: x\r\nContent-Length: -1\r\n\r\n",
         "POST /x HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n\r\n"}) {
-    EXPECT_THAT(refusal_of(bytes).status, AnyOf(Eq(400), Eq(505))) << bytes;
+    EXPECT_THAT(rejection_for(bytes).status, AnyOf(Eq(400), Eq(505))) << bytes;
   }
-  EXPECT_EQ(refusal_of("POST " + kAccounts +
-                       "LogIn HTTP/1.1\r\nHost: 127.0.0.1\r\nAuthorization: a\r\nAuthorization: b\r\n\r\n")
+  EXPECT_EQ(rejection_for("POST " + kAccounts +
+                          "LogIn HTTP/1.1\r\nHost: 127.0.0.1\r\nAuthorization: a\r\nAuthorization: b\r\n\r\n")
                 .status,
             400);
 }
@@ -128,11 +129,11 @@ TEST_F(Limits, RejectsMalformedHttp) {
 TEST_F(Limits, HostInAbsoluteTargetOverridesHostHeader) {
   auto connection = connect();
   ASSERT_TRUE(connection.send("GET http://evil.example/x HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n"));
-  EXPECT_EQ(connection.reply().value_or(HttpReply{}).status, 421) << "the target counts, not the header";
+  EXPECT_EQ(connection.read_reply().value_or(HttpReply{}).status, 421) << "the target counts, not the header";
 }
 
 TEST_F(Limits, PipelinedRequestsAreAnsweredInOrder) {
-  const User alice = api_.create("alice");
+  const User alice = api_.create_account("alice");
   auto connection = connect();
   std::string all;
   for (int i = 0; i < 200; ++i) {
@@ -144,22 +145,22 @@ TEST_F(Limits, PipelinedRequestsAreAnsweredInOrder) {
   }
   ASSERT_TRUE(connection.send(all));
   for (int i = 0; i < 200; ++i) {
-    EXPECT_THAT(connection.reply().value_or(HttpReply{}).body,
+    EXPECT_THAT(connection.read_reply().value_or(HttpReply{}).body,
                 HasSubstr("\"body\":\"" + std::to_string(i) + "\""));
-    EXPECT_EQ(connection.reply().value_or(HttpReply{}).body, R"({"alive":true})");
+    EXPECT_EQ(connection.read_reply().value_or(HttpReply{}).body, R"({"alive":true})");
   }
 }
 
 TEST_F(Limits, Http10RequestIsAnsweredThenConnectionCloses) {
   auto connection = connect();
   ASSERT_TRUE(connection.send("GET /healthz HTTP/1.0\r\n\r\n"));
-  EXPECT_EQ(connection.reply().value_or(HttpReply{}).status, 200);
+  EXPECT_EQ(connection.read_reply().value_or(HttpReply{}).status, 200);
   EXPECT_TRUE(connection.is_closed_by_peer());
 }
 
 // Corrupts valid requests as a faulty proxy or network might. The process must keep serving other clients.
 TEST_F(Limits, SurvivesRandomlyMutatedRequests) {
-  const User alice = api_.create("alice");
+  const User alice = api_.create_account("alice");
   const std::string body = R"({"recipient":"alice","body":"hello","requestId":""})";
   const std::vector<std::string> seeds = {
       "POST " + kMessages + "SendMessage HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: " + kJson +
@@ -201,13 +202,13 @@ TEST_F(Limits, SurvivesRandomlyMutatedRequests) {
     connection.finish_sending();
     ASSERT_TRUE(connection.is_closed_by_peer()) << "round " << round;
   }
-  EXPECT_EQ(ask("GET", "/healthz").status, 200);
+  EXPECT_EQ(round_trip("GET", "/healthz").status, 200);
   EXPECT_TRUE(wait_until([this] { return api_.service->open_streams() == 0; }));
 }
 
-class Hurried : public Limits {
+class ShortTimeouts : public Limits {
  protected:
-  Hurried() : Limits(limits()) {}
+  ShortTimeouts() : Limits(limits()) {}
   static gateway::GatewayLimits limits() {
     gateway::GatewayLimits limits;
     limits.header_timeout = 2s;
@@ -217,40 +218,40 @@ class Hurried : public Limits {
   }
 };
 
-TEST_F(Hurried, DisconnectsClientThatTricklesHeaders) {
+TEST_F(ShortTimeouts, DisconnectsClientThatTricklesHeaders) {
   auto connection = connect();
   ASSERT_TRUE(connection.send("GET /healthz HTTP/1.1\r\n"));
   const bool refused = wait_until([&connection] { return !connection.send("X-Drip: x\r\n"); }, 60s, 200ms);
   EXPECT_TRUE(refused) << "bytes that come one by one do not buy time";
 }
 
-TEST_F(Hurried, IncompleteRequestGets408) {
-  EXPECT_EQ(refusal_of("GET /healthz HT").status, 408);
-  EXPECT_EQ(refusal_of("POST /x HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\n\r\nabc").status, 408);
+TEST_F(ShortTimeouts, IncompleteRequestGets408) {
+  EXPECT_EQ(rejection_for("GET /healthz HT").status, 408);
+  EXPECT_EQ(rejection_for("POST /x HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\n\r\nabc").status, 408);
 }
 
-TEST_F(Hurried, IdleConnectionIsClosedWithoutResponse) {
+TEST_F(ShortTimeouts, IdleConnectionIsClosedWithoutResponse) {
   auto fresh = connect();
-  EXPECT_FALSE(fresh.reply());
-  auto asked_before = connect();
-  EXPECT_EQ(asked_before.ask("GET", "/healthz").status, 200);
-  EXPECT_TRUE(asked_before.is_closed_by_peer());
+  EXPECT_FALSE(fresh.read_reply());
+  auto used = connect();
+  EXPECT_EQ(used.round_trip("GET", "/healthz").status, 200);
+  EXPECT_TRUE(used.is_closed_by_peer());
 }
 
-TEST_F(Hurried, OpenStreamDoesNotCountAsIdle) {
-  const User alice = api_.create("alice");
+TEST_F(ShortTimeouts, OpenStreamDoesNotCountAsIdle) {
+  const User alice = api_.create_account("alice");
   auto connection = connect();
   begin_stream(connection, kMessages + "Watch", alice, kStreamJson, "{}");
-  ASSERT_TRUE(connection.envelope());
+  ASSERT_TRUE(connection.read_envelope());
   EXPECT_TRUE(connect().is_closed_by_peer()) << "as long as that takes";
   EXPECT_TRUE(connect().is_closed_by_peer());
   (void)api_.send(alice, "alice", "later");
-  EXPECT_TRUE(connection.envelope());
+  EXPECT_TRUE(connection.read_envelope());
 }
 
-class Full : public Limits {
+class ConnectionLimit : public Limits {
  protected:
-  Full() : Limits(limits()) {}
+  ConnectionLimit() : Limits(limits()) {}
   static gateway::GatewayLimits limits() {
     gateway::GatewayLimits limits;
     limits.max_connections = 20;
@@ -258,26 +259,26 @@ class Full : public Limits {
   }
 };
 
-TEST_F(Full, ExcessConnectionGets503) {
-  const User alice = api_.create("alice");
+TEST_F(ConnectionLimit, ExcessConnectionGets503) {
+  const User alice = api_.create_account("alice");
   std::vector<std::unique_ptr<HttpConnection>> watching;
   for (int i = 0; i < 20; ++i) {
     watching.push_back(std::make_unique<HttpConnection>("127.0.0.1", port()));
     begin_stream(*watching.back(), kMessages + "Watch", alice, kStreamJson, "{}");
   }
   auto one_more = connect();
-  const auto reply = one_more.reply().value_or(HttpReply{});
+  const auto reply = one_more.read_reply().value_or(HttpReply{});
   EXPECT_EQ(reply.status, 503);
   EXPECT_THAT(reply.body, HasSubstr("too many connections"));
   watching.clear();
-  EXPECT_TRUE(wait_until([this] { return ask("GET", "/healthz").status == 200; }));
+  EXPECT_TRUE(wait_until([this] { return round_trip("GET", "/healthz").status == 200; }));
 }
 
 // A rejected connection that the client keeps open also uses a file descriptor, so their number is limited
 // too.
-class Crowded : public Limits {
+class RejectedConnectionLimit : public Limits {
  protected:
-  Crowded() : Limits(limits()) {}
+  RejectedConnectionLimit() : Limits(limits()) {}
   static gateway::GatewayLimits limits() {
     gateway::GatewayLimits limits;
     limits.max_connections = 3;
@@ -287,30 +288,30 @@ class Crowded : public Limits {
   }
 };
 
-TEST_F(Crowded, FurtherConnectionsAreClosedWithoutResponse) {
-  std::vector<std::unique_ptr<HttpConnection>> inside;
+TEST_F(RejectedConnectionLimit, FurtherConnectionsAreClosedWithoutResponse) {
+  std::vector<std::unique_ptr<HttpConnection>> accepted;
   for (int i = 0; i < 3; ++i) {
-    inside.push_back(std::make_unique<HttpConnection>("127.0.0.1", port()));
-    EXPECT_EQ(inside.back()->ask("GET", "/healthz").status, 200);
+    accepted.push_back(std::make_unique<HttpConnection>("127.0.0.1", port()));
+    EXPECT_EQ(accepted.back()->round_trip("GET", "/healthz").status, 200);
   }
   auto fourth = connect();
   auto fifth = connect();
-  EXPECT_EQ(fourth.reply().value_or(HttpReply{}).status, 503);
-  EXPECT_EQ(fifth.reply().value_or(HttpReply{}).status, 503);
+  EXPECT_EQ(fourth.read_reply().value_or(HttpReply{}).status, 503);
+  EXPECT_EQ(fifth.read_reply().value_or(HttpReply{}).status, 503);
   auto sixth = connect();
-  EXPECT_FALSE(sixth.reply());
+  EXPECT_FALSE(sixth.read_reply());
   EXPECT_TRUE(sixth.is_closed_by_peer());
-  EXPECT_EQ(inside.front()->ask("GET", "/healthz").status, 200);
-  inside.clear();
-  EXPECT_TRUE(wait_until([this] { return ask("GET", "/healthz").status == 200; }));
+  EXPECT_EQ(accepted.front()->round_trip("GET", "/healthz").status, 200);
+  accepted.clear();
+  EXPECT_TRUE(wait_until([this] { return round_trip("GET", "/healthz").status == 200; }));
 }
 
-class Uploads : public Limits {
+class RequestBodyBudget : public Limits {
  protected:
-  Uploads() : Limits(limits()) {}
+  RequestBodyBudget() : Limits(limits()) {}
   static gateway::GatewayLimits limits() {
     gateway::GatewayLimits limits;
-    limits.max_coming_body_bytes = 1'100'000;
+    limits.max_incoming_body_bytes = 1'100'000;
     return limits;
   }
   static std::string head(std::size_t length) {
@@ -325,12 +326,12 @@ class Uploads : public Limits {
   }
 };
 
-TEST_F(Uploads, LimitsLargeBodiesInTotalButAdmitsSmallBodies) {
-  const User alice = api_.create("alice");
+TEST_F(RequestBodyBudget, LimitsLargeBodiesInTotalButAdmitsSmallBodies) {
+  const User alice = api_.create_account("alice");
   {
     auto first = connect();
     ASSERT_TRUE(first.send(head(1'048'000)));
-    EXPECT_EQ(first.reply().value_or(HttpReply{}).status, 100);
+    EXPECT_EQ(first.read_reply().value_or(HttpReply{}).status, 100);
     ASSERT_TRUE(first.send(std::string(1'047'999, 'x')));
     EXPECT_TRUE(wait_until([&] { return send_message(alice, 100'000) == 503; }));
     EXPECT_EQ(send_message(alice, 60'000), 200) << "though all together are more than large ones may be";
@@ -340,8 +341,8 @@ TEST_F(Uploads, LimitsLargeBodiesInTotalButAdmitsSmallBodies) {
 
 // Only received bytes count against the budget, so clients that announce a body and never send it cannot
 // block other clients.
-TEST_F(Uploads, AnnouncedButUnsentBodiesUseNoBudget) {
-  const User alice = api_.create("alice");
+TEST_F(RequestBodyBudget, AnnouncedButUnsentBodiesUseNoBudget) {
+  const User alice = api_.create_account("alice");
   std::vector<std::unique_ptr<HttpConnection>> silent;
   for (int i = 0; i < 256; ++i) {
     silent.push_back(std::make_unique<HttpConnection>("127.0.0.1", port()));
@@ -349,7 +350,7 @@ TEST_F(Uploads, AnnouncedButUnsentBodiesUseNoBudget) {
         i % 2 == 0
             ? head(base::kMaxRequestBytes)
             : "POST /x HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nTransfer-Encoding: chunked\r\n\r\n"));
-    EXPECT_EQ(silent.back()->reply().value_or(HttpReply{}).status, 100) << "it is taken";
+    EXPECT_EQ(silent.back()->read_reply().value_or(HttpReply{}).status, 100) << "it is taken";
   }
   EXPECT_EQ(send_message(alice, 0), 200);
   EXPECT_EQ(send_message(alice, 1'000'000), 200);
@@ -358,17 +359,17 @@ TEST_F(Uploads, AnnouncedButUnsentBodiesUseNoBudget) {
 std::chrono::microseconds used_cpu_time() {
   rusage used{};
   getrusage(RUSAGE_SELF, &used);
-  const auto of = [](const timeval& time) {
+  const auto to_duration = [](const timeval& time) {
     return std::chrono::seconds(time.tv_sec) + std::chrono::microseconds(time.tv_usec);
   };
-  return of(used.ru_utime) + of(used.ru_stime);
+  return to_duration(used.ru_utime) + to_duration(used.ru_stime);
 }
 
 // Without a free file descriptor, accept() fails. The gateway must wait without spinning, and accept the
 // connection once descriptors are available again.
 TEST_F(Limits, GoesOnAfterFilesHaveRunOut) {
-  auto inside = connect();
-  EXPECT_EQ(inside.ask("GET", "/healthz").status, 200);
+  auto accepted = connect();
+  EXPECT_EQ(accepted.round_trip("GET", "/healthz").status, 200);
   const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
   sockaddr_in address{};
   address.sin_family = AF_INET;
@@ -379,8 +380,9 @@ TEST_F(Limits, GoesOnAfterFilesHaveRunOut) {
   const rlimit none{.rlim_cur = 0, .rlim_max = before.rlim_max};
   ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &none), 0);
   ASSERT_EQ(::connect(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address), 0);
-  const std::string_view question = "GET /healthz HTTP/1.1\r\nHost: x\r\n\r\n";
-  ASSERT_EQ(send(fd, question.data(), question.size(), MSG_NOSIGNAL), static_cast<ssize_t>(question.size()));
+  const std::string_view request_bytes = "GET /healthz HTTP/1.1\r\nHost: x\r\n\r\n";
+  ASSERT_EQ(send(fd, request_bytes.data(), request_bytes.size(), MSG_NOSIGNAL),
+            static_cast<ssize_t>(request_bytes.size()));
   const auto cpu_before = used_cpu_time();
   // Use a receive timeout, because poll() also fails when RLIMIT_NOFILE is zero.
   const timeval a_second{.tv_sec = 1, .tv_usec = 0};
@@ -388,10 +390,10 @@ TEST_F(Limits, GoesOnAfterFilesHaveRunOut) {
   char first = 0;
   EXPECT_EQ(recv(fd, &first, 1, 0), -1) << "nothing could take it";
   EXPECT_LT(used_cpu_time() - cpu_before, 500ms) << "and nobody tried without end";
-  EXPECT_EQ(inside.ask("GET", "/healthz").status, 200) << "those who are in are served";
+  EXPECT_EQ(accepted.round_trip("GET", "/healthz").status, 200) << "those who are in are served";
   ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &before), 0);
-  const timeval patience{.tv_sec = 60, .tv_usec = 0};
-  setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
+  const timeval long_timeout{.tv_sec = 60, .tv_usec = 0};
+  setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &long_timeout, sizeof long_timeout);
   EXPECT_EQ(recv(fd, &first, 1, 0), 1);
   close(fd);
 }

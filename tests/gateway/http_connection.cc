@@ -15,7 +15,7 @@
 namespace parley::test {
 namespace {
 
-std::string lower(std::string text) {
+std::string to_lower(std::string text) {
   std::ranges::transform(text, text.begin(),
                          [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; });
   return text;
@@ -26,9 +26,9 @@ std::string lower(std::string text) {
 HttpConnection::HttpConnection(const std::string& host, std::uint16_t port, int receive_buffer_bytes)
     : fd_(socket(host.contains(':') ? AF_INET6 : AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)),
       host_header_((host.contains(':') ? "[" + host + "]" : host) + ":" + std::to_string(port)) {
-  const timeval patience{.tv_sec = 60, .tv_usec = 0};
-  setsockopt(fd_, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
-  setsockopt(fd_, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof patience);
+  const timeval timeout{.tv_sec = 60, .tv_usec = 0};
+  setsockopt(fd_, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
+  setsockopt(fd_, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
   if (receive_buffer_bytes != 0) {
     setsockopt(fd_, SOL_SOCKET, SO_RCVBUF, &receive_buffer_bytes, sizeof receive_buffer_bytes);
   }
@@ -85,20 +85,20 @@ bool HttpConnection::request(std::string_view verb, std::string_view target, con
 
 void HttpConnection::finish_sending() const { shutdown(fd_, SHUT_WR); }
 
-bool HttpConnection::fill() {
-  std::array<char, 16'384> some{};
-  const auto size = recv(fd_, some.data(), some.size(), 0);
+bool HttpConnection::receive_more() {
+  std::array<char, 16'384> received{};
+  const auto size = recv(fd_, received.data(), received.size(), 0);
   if (size <= 0) {
     return false;
   }
-  buffer_.append(some.data(), static_cast<std::size_t>(size));
+  buffer_.append(received.data(), static_cast<std::size_t>(size));
   return true;
 }
 
-std::optional<std::string> HttpConnection::line() {
+std::optional<std::string> HttpConnection::read_line() {
   auto end = buffer_.find("\r\n");
   while (end == std::string::npos) {
-    if (!fill()) {
+    if (!receive_more()) {
       return std::nullopt;
     }
     end = buffer_.find("\r\n");
@@ -108,9 +108,9 @@ std::optional<std::string> HttpConnection::line() {
   return text;
 }
 
-std::optional<std::string> HttpConnection::exactly(std::size_t size_bytes) {
+std::optional<std::string> HttpConnection::read_exactly(std::size_t size_bytes) {
   while (buffer_.size() < size_bytes) {
-    if (!fill()) {
+    if (!receive_more()) {
       return std::nullopt;
     }
   }
@@ -119,119 +119,119 @@ std::optional<std::string> HttpConnection::exactly(std::size_t size_bytes) {
   return bytes;
 }
 
-std::optional<std::string> HttpConnection::chunk() {
-  const auto size_text = line();
+std::optional<std::string> HttpConnection::read_chunk() {
+  const auto size_text = read_line();
   std::size_t size_bytes = 0;
   if (!size_text ||
       std::from_chars(size_text->data(), size_text->data() + size_text->size(), size_bytes, 16).ec !=
           std::errc()) {
     return std::nullopt;
   }
-  auto bytes = exactly(size_bytes);
-  const auto end = line();
+  auto bytes = read_exactly(size_bytes);
+  const auto end = read_line();
   return bytes && end && end->empty() ? bytes : std::nullopt;
 }
 
-std::optional<HttpReply> HttpConnection::reply_head() {
-  const auto first = line();
-  if (!first || !first->starts_with("HTTP/1.1 ") || first->size() < 12) {
+std::optional<HttpReply> HttpConnection::read_reply_head() {
+  const auto status_line = read_line();
+  if (!status_line || !status_line->starts_with("HTTP/1.1 ") || status_line->size() < 12) {
     return std::nullopt;
   }
   HttpReply reply;
-  std::from_chars(first->data() + 9, first->data() + 12, reply.status);
-  for (auto field = line(); !field || !field->empty(); field = line()) {
+  std::from_chars(status_line->data() + 9, status_line->data() + 12, reply.status);
+  for (auto field = read_line(); !field || !field->empty(); field = read_line()) {
     const auto colon = field ? field->find(": ") : std::string::npos;
     if (colon == std::string::npos) {
       return std::nullopt;
     }
-    reply.headers[lower(field->substr(0, colon))] = field->substr(colon + 2);
+    reply.headers[to_lower(field->substr(0, colon))] = field->substr(colon + 2);
   }
   is_chunked_ = reply.header("transfer-encoding") == "chunked";
   return reply;
 }
 
-std::optional<HttpReply> HttpConnection::reply(bool is_head) {
-  auto reply = reply_head();
-  if (!reply || is_head || reply->status == 204 || reply->status == 304 || reply->status == 100) {
-    return reply;
+std::optional<HttpReply> HttpConnection::read_reply(bool is_head) {
+  auto response = read_reply_head();
+  if (!response || is_head || response->status == 204 || response->status == 304 || response->status == 100) {
+    return response;
   }
-  if (reply->header("transfer-encoding") == "chunked") {
-    for (auto part = chunk(); !part || !part->empty(); part = chunk()) {
+  if (response->header("transfer-encoding") == "chunked") {
+    for (auto part = read_chunk(); !part || !part->empty(); part = read_chunk()) {
       if (!part) {
         return std::nullopt;
       }
-      reply->body += *part;
+      response->body += *part;
     }
-    return reply;
+    return response;
   }
-  const std::string length = reply->header("content-length");
-  auto body = exactly(length.empty() ? 0 : std::stoul(length));
+  const std::string length = response->header("content-length");
+  auto body = read_exactly(length.empty() ? 0 : std::stoul(length));
   if (!body) {
     return std::nullopt;
   }
-  reply->body = *std::move(body);
-  return reply;
+  response->body = *std::move(body);
+  return response;
 }
 
-std::optional<std::string> HttpConnection::part() {
+std::optional<std::string> HttpConnection::read_body_part() {
   if (is_chunked_) {
-    return chunk();
+    return read_chunk();
   }
   if (buffer_.empty()) {
-    (void)fill();
+    (void)receive_more();
   }
   return std::exchange(buffer_, {});
 }
 
-std::optional<Envelope> HttpConnection::envelope() {
-  const auto have = [this](std::size_t size_bytes) {
-    while (unchunked_.size() < size_bytes) {
-      const auto more = part();
+std::optional<Envelope> HttpConnection::read_envelope() {
+  const auto buffer_at_least = [this](std::size_t size_bytes) {
+    while (stream_bytes_.size() < size_bytes) {
+      const auto more = read_body_part();
       if (!more || more->empty()) {
         return false;
       }
-      unchunked_ += *more;
+      stream_bytes_ += *more;
     }
     return true;
   };
-  if (!have(5)) {
+  if (!buffer_at_least(5)) {
     return std::nullopt;
   }
   std::size_t size_bytes = 0;
   for (std::size_t i = 1; i < 5; ++i) {
-    size_bytes = (size_bytes << 8U) | static_cast<unsigned char>(unchunked_[i]);
+    size_bytes = (size_bytes << 8U) | static_cast<unsigned char>(stream_bytes_[i]);
   }
-  if (!have(5 + size_bytes)) {
+  if (!buffer_at_least(5 + size_bytes)) {
     return std::nullopt;
   }
-  Envelope envelope{static_cast<std::uint8_t>(unchunked_[0]), unchunked_.substr(5, size_bytes)};
-  unchunked_.erase(0, 5 + size_bytes);
-  return envelope;
+  Envelope result{static_cast<std::uint8_t>(stream_bytes_[0]), stream_bytes_.substr(5, size_bytes)};
+  stream_bytes_.erase(0, 5 + size_bytes);
+  return result;
 }
 
-bool HttpConnection::ends() {
-  if (!unchunked_.empty()) {
+bool HttpConnection::is_end_of_body() {
+  if (!stream_bytes_.empty()) {
     return false;
   }
-  const auto last = part();
+  const auto last = read_body_part();
   return last && last->empty();
 }
 
 bool HttpConnection::is_closed_by_peer() const {
-  std::array<char, 4'096> some{};
+  std::array<char, 4'096> received{};
   ssize_t size = 1;
   while (size > 0) {
-    size = recv(fd_, some.data(), some.size(), 0);
+    size = recv(fd_, received.data(), received.size(), 0);
   }
   return size == 0 || (errno != EAGAIN && errno != EWOULDBLOCK);
 }
 
-HttpReply HttpConnection::ask(std::string_view verb, std::string_view target, const Headers& headers,
-                              std::string_view body) {
+HttpReply HttpConnection::round_trip(std::string_view verb, std::string_view target, const Headers& headers,
+                                     std::string_view body) {
   if (!request(verb, target, headers, body)) {
     return {};
   }
-  return reply(verb == "HEAD").value_or(HttpReply{});
+  return read_reply(verb == "HEAD").value_or(HttpReply{});
 }
 
 std::string as_envelope(std::string_view message, std::uint8_t flags) {

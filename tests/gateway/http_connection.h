@@ -47,34 +47,34 @@ class HttpConnection {
 
   // The next three methods return nullopt if the connection ends or nothing arrives for a minute. Set
   // `is_head` to read the response to a HEAD request, which has no body.
-  [[nodiscard]] std::optional<HttpReply> reply(bool is_head = false);
+  [[nodiscard]] std::optional<HttpReply> read_reply(bool is_head = false);
   // Reads only the status and the headers, so that the body can be read as a stream of envelopes.
-  [[nodiscard]] std::optional<HttpReply> reply_head();
-  [[nodiscard]] std::optional<Envelope> envelope();
+  [[nodiscard]] std::optional<HttpReply> read_reply_head();
+  [[nodiscard]] std::optional<Envelope> read_envelope();
   // Returns true if the body ends here: the terminating chunk follows or, for a body that is not chunked, the
   // connection ends. Call this after reading the last envelope.
-  [[nodiscard]] bool ends();
+  [[nodiscard]] bool is_end_of_body();
   // Discards input until the server closes the connection. Returns false after a minute of silence.
   [[nodiscard]] bool is_closed_by_peer() const;
   [[nodiscard]] int descriptor() const { return fd_; }
 
   // Sends a request and reads its response. Returns status 0 if either step fails.
-  [[nodiscard]] HttpReply ask(std::string_view verb, std::string_view target, const Headers& headers = {},
-                              std::string_view body = {});
+  [[nodiscard]] HttpReply round_trip(std::string_view verb, std::string_view target,
+                                     const Headers& headers = {}, std::string_view body = {});
 
  private:
-  bool fill();  // Appends received bytes to `buffer_`. Returns false on close, error or timeout.
-  [[nodiscard]] std::optional<std::string> line();
-  [[nodiscard]] std::optional<std::string> exactly(std::size_t size_bytes);
-  [[nodiscard]] std::optional<std::string> chunk();  // Returns "" for the terminating chunk.
+  bool receive_more();  // Appends received bytes to `buffer_`. Returns false on close, error or timeout.
+  [[nodiscard]] std::optional<std::string> read_line();
+  [[nodiscard]] std::optional<std::string> read_exactly(std::size_t size_bytes);
+  [[nodiscard]] std::optional<std::string> read_chunk();  // Returns "" for the terminating chunk.
   // Reads the next piece of a streamed body, chunked or not. Returns "" at the end of the body.
-  [[nodiscard]] std::optional<std::string> part();
+  [[nodiscard]] std::optional<std::string> read_body_part();
 
   int fd_ = -1;
   std::string host_header_;
   std::string buffer_;
   bool is_chunked_ = true;  // Whether the body of the latest response is chunked.
-  std::string unchunked_;
+  std::string stream_bytes_;
 };
 
 // Frames `message` with the 5-byte envelope header: one byte of flags and a big-endian length.

@@ -14,7 +14,7 @@
 namespace parley::test {
 namespace {
 
-constexpr std::string_view kGreeting = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
+constexpr std::string_view kClientPreface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 constexpr char kData = 0;
 constexpr char kHeaders = 1;
 constexpr char kReset = 3;
@@ -27,17 +27,18 @@ std::string frame(char type, char stream, const std::string& content, char flags
 std::string reset(char stream) { return frame(kReset, stream, {0, 0, 0, 8}); }
 
 TEST(IdleStreamResetFilter, DropsIdleResetsHoweverInputIsSplit) {
-  const std::string begun = std::string(kGreeting) + frame(kSettings, 0, "") + frame(kHeaders, 3, "head");
+  const std::string opening =
+      std::string(kClientPreface) + frame(kSettings, 0, "") + frame(kHeaders, 3, "head");
   const std::string later = frame(kData, 3, reset(9)) + reset(3) + reset(1) + frame(kHeaders, 7, "head");
-  const std::string all = begun + reset(5) + later + reset(9) + reset(11) + reset(7);
+  const std::string all = opening + reset(5) + later + reset(9) + reset(11) + reset(7);
   for (std::size_t size_bytes = 1; size_bytes <= all.size(); ++size_bytes) {
-    gateway::EarlyResets early_resets;
-    std::string taken;
+    gateway::IdleStreamResetFilter reset_filter;
+    std::string output;
     for (std::size_t at = 0; at < all.size(); at += size_bytes) {
-      early_resets.leave_out(std::string_view(all).substr(at, size_bytes),
-                             [&taken](std::string_view bytes) { taken += bytes; });
+      reset_filter.filter(std::string_view(all).substr(at, size_bytes),
+                          [&output](std::string_view bytes) { output += bytes; });
     }
-    ASSERT_EQ(taken, begun + later + reset(7)) << "in pieces of " << size_bytes;
+    ASSERT_EQ(output, opening + later + reset(7)) << "in pieces of " << size_bytes;
   }
 }
 
@@ -45,18 +46,18 @@ class Http2 : public GatewayFixture {};
 
 TEST_F(Http2, ResetOfIdleStreamIsIgnoredForGrpcCoreClients) {
   const HttpConnection connection = connect();
-  constexpr char kEndOfAll = 5;                                 // END_HEADERS | END_STREAM
+  constexpr char kEndHeadersAndStream = 5;                      // END_HEADERS | END_STREAM
   const std::string get = "\x82\x86\x04\x08/healthz\x01\x01x";  // HPACK: GET, http, path, authority
   // The server recognises gRPC's core library by its private setting 0xfe03.
   const std::string grpc_core_setting = {'\xfe', 3, 0, 0, 0, 1};
-  ASSERT_TRUE(connection.send(std::string(kGreeting) + frame(kSettings, 0, grpc_core_setting) + reset(1) +
-                              frame(kHeaders, 3, get, kEndOfAll)));
-  std::string answer;
-  std::array<char, 4096> some{};
-  while (answer.find(R"({"alive":true})") == std::string::npos) {
-    const ssize_t size = recv(connection.descriptor(), some.data(), some.size(), 0);
+  ASSERT_TRUE(connection.send(std::string(kClientPreface) + frame(kSettings, 0, grpc_core_setting) +
+                              reset(1) + frame(kHeaders, 3, get, kEndHeadersAndStream)));
+  std::string received_bytes;
+  std::array<char, 4096> buffer{};
+  while (received_bytes.find(R"({"alive":true})") == std::string::npos) {
+    const ssize_t size = recv(connection.descriptor(), buffer.data(), buffer.size(), 0);
     ASSERT_GT(size, 0) << "the connection has ended";
-    answer.append(some.data(), static_cast<std::size_t>(size));
+    received_bytes.append(buffer.data(), static_cast<std::size_t>(size));
   }
 }
 

@@ -36,12 +36,12 @@ namespace {
 using namespace std::chrono_literals;
 using parley::testing::wait_until;
 
-raft::Member member(std::uint32_t id, std::uint64_t life = 1) {
-  return {base::NodeId(id), base::Incarnation(life)};
+raft::Member member(std::uint32_t id, std::uint64_t incarnation = 1) {
+  return {base::NodeId(id), base::Incarnation(incarnation)};
 }
 
 // Records every callback that it receives from the transport.
-class Witness : public node::PeerHandler {
+class RecordingHandler : public node::PeerHandler {
  public:
   std::expected<void, std::string> on_hello(const node::Hello& hello) override {
     const std::scoped_lock lock(mutex);
@@ -55,24 +55,24 @@ class Witness : public node::PeerHandler {
     const std::scoped_lock lock(mutex);
     refusals[peer.value()] = reason;
   }
-  void on_messages(const node::Speaker& from, std::vector<node::PeerMessage> messages) override {
+  void on_messages(const node::PeerIdentity& from, std::vector<node::PeerMessage> messages) override {
     const std::scoped_lock lock(mutex);
-    signs_of_life += messages.empty() ? 1 : 0;
+    empty_deliveries += messages.empty() ? 1 : 0;
     for (const node::PeerMessage& message : messages) {
       if (const auto* write = std::get_if<node::ForwardWrite>(&message)) {
         received[from.member.id.value()].push_back(write->forward_id);
       }
     }
   }
-  void on_link_up(const node::Speaker& peer) override {
+  void on_link_up(const node::PeerIdentity& peer) override {
     const std::scoped_lock lock(mutex);
     up[peer.member.id.value()] = peer.member;
-    ++ups;
+    ++link_up_count;
   }
-  void on_link_down(const raft::Member& peer, node::LinkLoss why) override {
+  void on_link_down(const raft::Member& peer, node::LinkLoss cause) override {
     const std::scoped_lock lock(mutex);
     up.erase(peer.id.value());
-    losses.push_back(why);
+    losses.push_back(cause);
   }
 
   bool is_up(std::uint32_t id) {
@@ -84,7 +84,7 @@ class Witness : public node::PeerHandler {
     return received[id].size();
   }
 
-  std::atomic<int> signs_of_life = 0;
+  std::atomic<int> empty_deliveries = 0;
   std::mutex mutex;
   std::vector<node::Hello> hellos;
   std::set<std::uint32_t> refused_ids;
@@ -92,22 +92,22 @@ class Witness : public node::PeerHandler {
   std::map<std::uint32_t, std::vector<std::uint64_t>> received;
   std::map<std::uint32_t, raft::Member> up;
   std::vector<node::LinkLoss> losses;
-  int ups = 0;
+  int link_up_count = 0;
 };
 
 // A started transport on a loopback port, with its recorder.
 struct Peer {
-  explicit Peer(raft::Member who, std::uint16_t port = 0, gateway::PeerTransportOptions options = {},
-                std::uint64_t the_process = 0)
-      : self(who), process(the_process) {
+  explicit Peer(raft::Member identity, std::uint16_t port = 0, gateway::PeerTransportOptions options = {},
+                std::uint64_t process_number = 0)
+      : self(identity), process(process_number) {
     options.listen = {"127.0.0.1", port};
     auto listening = gateway::PeerTransport::listen(std::move(options));
     EXPECT_TRUE(listening) << (listening ? "" : listening.error());
     transport = *std::move(listening);
-    transport->start(hello(), witness);
+    transport->start(hello(), recorder);
   }
   [[nodiscard]] node::Hello hello() const {
-    return {.self = self, .peer_address = address(), .process = process};
+    return {.self = self, .peer_address = address(), .process_run_id = process};
   }
   [[nodiscard]] std::string address() const { return "127.0.0.1:" + std::to_string(transport->port()); }
   // Makes node `id` the only peer to dial. Id 0 accepts whichever node answers at `addresses`.
@@ -115,16 +115,16 @@ struct Peer {
     transport->set_peers({{base::NodeId(id), std::move(addresses)}});
   }
   [[nodiscard]] bool send(std::uint32_t to, std::uint64_t number, std::size_t size_bytes = 10) const {
-    const bool taken = transport->send(
+    const bool queued = transport->send(
         base::NodeId(to),
         node::ForwardWrite{.forward_id = number, .command = base::Payload(std::string(size_bytes, 'c'))});
     transport->flush();
-    return taken;
+    return queued;
   }
 
   raft::Member self;
   std::uint64_t process;
-  Witness witness;
+  RecordingHandler recorder;
   std::unique_ptr<gateway::PeerTransport> transport;
 };
 
@@ -134,8 +134,8 @@ TEST(PeerTransport, LargeCallRepliesDoNotFillLink) {
   Peer a(member(1));
   Peer b(member(2));
   a.dial(2, {b.address()});
-  ASSERT_TRUE(wait_until([&] { return a.witness.is_up(2); }));
-  int taken = 0;
+  ASSERT_TRUE(wait_until([&] { return a.recorder.is_up(2); }));
+  int queued = 0;
   const auto answer = [&](std::size_t size_bytes) {
     return a.transport->send(
         base::NodeId(2),
@@ -143,14 +143,14 @@ TEST(PeerTransport, LargeCallRepliesDoNotFillLink) {
   };
   EXPECT_TRUE(answer(3UL * 1024 * 1024)) << "one of any size, where none waits";
   for (int i = 0; i < 10; ++i) {
-    taken += answer(1024UL * 1024) ? 1 : 0;
+    queued += answer(1024UL * 1024) ? 1 : 0;
   }
-  EXPECT_LE(taken, 4) << "the loop may have taken some meanwhile";
+  EXPECT_LE(queued, 4) << "the loop may have taken some meanwhile";
   EXPECT_TRUE(answer(1024)) << "a small one always";
   EXPECT_TRUE(a.send(2, 7));
-  ASSERT_TRUE(wait_until([&] { return b.witness.received_from(1) == 1; }));
+  ASSERT_TRUE(wait_until([&] { return b.recorder.received_from(1) == 1; }));
   ASSERT_TRUE(wait_until([&] { return answer(1024UL * 1024); })) << "there is room again";
-  EXPECT_GT(b.witness.signs_of_life, 0) << "while a large one came";
+  EXPECT_GT(b.recorder.empty_deliveries, 0) << "while a large one came";
 }
 
 TEST(PeerTransport, DeliversMessagesInOrder) {
@@ -158,36 +158,36 @@ TEST(PeerTransport, DeliversMessagesInOrder) {
   Peer b(member(2));
   EXPECT_FALSE(a.send(2, 0)) << "not dialled yet";
   a.dial(2, {b.address()});
-  ASSERT_TRUE(wait_until([&] { return a.witness.is_up(2); }));
+  ASSERT_TRUE(wait_until([&] { return a.recorder.is_up(2); }));
   constexpr std::uint64_t kMessages = 20'000;
   for (std::uint64_t i = 0; i < kMessages; ++i) {
     ASSERT_TRUE(wait_until([&] { return a.send(2, i, 300); }, 60s, 1ms));
   }
-  ASSERT_TRUE(wait_until([&] { return b.witness.received_from(1) == kMessages; }));
+  ASSERT_TRUE(wait_until([&] { return b.recorder.received_from(1) == kMessages; }));
   for (std::uint64_t i = 0; i < kMessages; ++i) {
-    ASSERT_EQ(b.witness.received[1][i], i);
+    ASSERT_EQ(b.recorder.received[1][i], i);
   }
-  EXPECT_EQ(b.witness.hellos.at(0), a.hello());
+  EXPECT_EQ(b.recorder.hellos.at(0), a.hello());
 }
 
 TEST(PeerTransport, UpdatedHelloIsSentOnOpenConnections) {
   Peer a(member(1));
   Peer b(member(2));
   a.dial(2, {b.address()});
-  ASSERT_TRUE(wait_until([&] { return a.witness.is_up(2); }));
+  ASSERT_TRUE(wait_until([&] { return a.recorder.is_up(2); }));
   auto later = a.hello();
   later.cluster_id.bytes.fill(9);
   a.transport->set_hello(later);
   ASSERT_TRUE(wait_until([&] {
-    const std::scoped_lock lock(b.witness.mutex);
-    return !b.witness.hellos.empty() && b.witness.hellos.back() == later;
+    const std::scoped_lock lock(b.recorder.mutex);
+    return !b.recorder.hellos.empty() && b.recorder.hellos.back() == later;
   })) << "by the dialler";
   auto answer = b.hello();
   answer.cluster_id.bytes.fill(9);
   b.transport->set_hello(answer);
   EXPECT_TRUE(wait_until([&] {
-    const std::scoped_lock lock(a.witness.mutex);
-    return a.witness.hellos.back() == answer;
+    const std::scoped_lock lock(a.recorder.mutex);
+    return a.recorder.hellos.back() == answer;
   })) << "by the dialled";
 }
 
@@ -196,37 +196,37 @@ TEST(PeerTransport, ReportsLostPeerAndReconnects) {
   auto b = std::make_unique<Peer>(member(2));
   const auto port = b->transport->port();
   a.dial(2, {b->address()});
-  ASSERT_TRUE(wait_until([&] { return a.witness.is_up(2); }));
+  ASSERT_TRUE(wait_until([&] { return a.recorder.is_up(2); }));
   b.reset();
-  ASSERT_TRUE(wait_until([&] { return !a.witness.is_up(2); }));
-  EXPECT_EQ(a.witness.losses.at(0), node::LinkLoss::closed);
+  ASSERT_TRUE(wait_until([&] { return !a.recorder.is_up(2); }));
+  EXPECT_EQ(a.recorder.losses.at(0), node::LinkLoss::closed);
   EXPECT_FALSE(a.send(2, 1));
   Peer again(member(2, 2), port);
-  ASSERT_TRUE(wait_until([&] { return a.witness.is_up(2); }));
-  EXPECT_EQ(a.witness.up.at(2), member(2, 2));
+  ASSERT_TRUE(wait_until([&] { return a.recorder.is_up(2); }));
+  EXPECT_EQ(a.recorder.up.at(2), member(2, 2));
   ASSERT_TRUE(a.send(2, 7));
-  EXPECT_TRUE(wait_until([&] { return again.witness.received_from(1) == 1; }));
+  EXPECT_TRUE(wait_until([&] { return again.recorder.received_from(1) == 1; }));
 }
 
 TEST(PeerTransport, ReportsRejectedHelloWithReasonAndRetries) {
   Peer a(member(1));
   Peer b(member(2));
   {
-    const std::scoped_lock lock(b.witness.mutex);
-    b.witness.refused_ids = {1};
+    const std::scoped_lock lock(b.recorder.mutex);
+    b.recorder.refused_ids = {1};
   }
   a.dial(2, {b.address()});
   ASSERT_TRUE(wait_until([&] {
-    const std::scoped_lock lock(a.witness.mutex);
-    return a.witness.refusals.contains(2);
+    const std::scoped_lock lock(a.recorder.mutex);
+    return a.recorder.refusals.contains(2);
   }));
-  EXPECT_EQ(a.witness.refusals.at(2), "node 1 is not of this cluster");
-  EXPECT_FALSE(a.witness.is_up(2));
+  EXPECT_EQ(a.recorder.refusals.at(2), "node 1 is not of this cluster");
+  EXPECT_FALSE(a.recorder.is_up(2));
   {
-    const std::scoped_lock lock(b.witness.mutex);
-    b.witness.refused_ids.clear();
+    const std::scoped_lock lock(b.recorder.mutex);
+    b.recorder.refused_ids.clear();
   }
-  EXPECT_TRUE(wait_until([&] { return a.witness.is_up(2); })) << "it goes on trying";
+  EXPECT_TRUE(wait_until([&] { return a.recorder.is_up(2); })) << "it goes on trying";
 }
 
 TEST(PeerTransport, SkipsAddressThatAnswersWithAnotherNodeId) {
@@ -234,31 +234,31 @@ TEST(PeerTransport, SkipsAddressThatAnswersWithAnotherNodeId) {
   const Peer wrong(member(3));
   const Peer b(member(2));
   a.dial(2, {wrong.address(), "127.0.0.1:1", b.address()});
-  ASSERT_TRUE(wait_until([&] { return a.witness.is_up(2); }));
-  EXPECT_EQ(a.witness.up.at(2), member(2));
-  EXPECT_EQ(a.witness.ups, 1);
+  ASSERT_TRUE(wait_until([&] { return a.recorder.is_up(2); }));
+  EXPECT_EQ(a.recorder.up.at(2), member(2));
+  EXPECT_EQ(a.recorder.link_up_count, 1);
 }
 
 TEST(PeerTransport, DisconnectsPeerThatIsNoLongerListed) {
   Peer a(member(1));
   const Peer b(member(2));
   a.dial(2, {b.address()});
-  ASSERT_TRUE(wait_until([&] { return a.witness.is_up(2); }));
+  ASSERT_TRUE(wait_until([&] { return a.recorder.is_up(2); }));
   a.dial(2, {"127.0.0.1:1"});
   EXPECT_TRUE(a.send(2, 1)) << "a link that works stays, whatever its addresses are now";
   a.transport->set_peers({});
-  ASSERT_TRUE(wait_until([&] { return !a.witness.is_up(2); }));
-  EXPECT_EQ(a.witness.losses.at(0), node::LinkLoss::replaced);
+  ASSERT_TRUE(wait_until([&] { return !a.recorder.is_up(2); }));
+  EXPECT_EQ(a.recorder.losses.at(0), node::LinkLoss::closed_locally);
 }
 
 TEST(PeerTransport, LearnsIdOfPeerDialledByAddressFromHello) {
   Peer a(member(4));
   Peer b(member(2));
   a.dial(0, {"127.0.0.1:1", b.address()});
-  ASSERT_TRUE(wait_until([&] { return a.witness.is_up(2); }));
-  EXPECT_EQ(a.witness.up.at(2), member(2));
+  ASSERT_TRUE(wait_until([&] { return a.recorder.is_up(2); }));
+  EXPECT_EQ(a.recorder.up.at(2), member(2));
   ASSERT_TRUE(a.send(2, 7));
-  EXPECT_TRUE(wait_until([&] { return b.witness.received_from(4) == 1; }));
+  EXPECT_TRUE(wait_until([&] { return b.recorder.received_from(4) == 1; }));
   EXPECT_FALSE(a.send(0, 8)) << "nobody has no id";
 }
 
@@ -266,46 +266,46 @@ TEST(PeerTransport, LearnsIdOfPeerDialledByAddressFromHello) {
 TEST(PeerTransport, KeepsLinkWhenPeerDialledByAddressIsListedById) {
   Peer a(member(4));
   Peer b(member(2));
-  const node::PeerAddresses whoever{.id = {}, .addresses = {b.address()}};
-  const node::PeerAddresses named{.id = base::NodeId(2), .addresses = {"127.0.0.1:1"}};
-  a.transport->set_peers({whoever});
-  ASSERT_TRUE(wait_until([&] { return a.witness.is_up(2); }));
-  a.transport->set_peers({named, whoever});
+  const node::PeerAddresses by_address{.id = {}, .addresses = {b.address()}};
+  const node::PeerAddresses by_id{.id = base::NodeId(2), .addresses = {"127.0.0.1:1"}};
+  a.transport->set_peers({by_address});
+  ASSERT_TRUE(wait_until([&] { return a.recorder.is_up(2); }));
+  a.transport->set_peers({by_id, by_address});
   EXPECT_TRUE(a.send(2, 1));
-  a.transport->set_peers({named});
+  a.transport->set_peers({by_id});
   EXPECT_TRUE(a.send(2, 2));
-  ASSERT_TRUE(wait_until([&] { return b.witness.received_from(4) == 2; }));
-  EXPECT_EQ(a.witness.ups, 1);
-  EXPECT_TRUE(a.witness.losses.empty());
+  ASSERT_TRUE(wait_until([&] { return b.recorder.received_from(4) == 2; }));
+  EXPECT_EQ(a.recorder.link_up_count, 1);
+  EXPECT_TRUE(a.recorder.losses.empty());
   a.transport->set_peers({});
-  EXPECT_TRUE(wait_until([&] { return !a.witness.is_up(2); }));
+  EXPECT_TRUE(wait_until([&] { return !a.recorder.is_up(2); }));
 }
 
 TEST(PeerTransport, RejectionByPeerDialledByAddressIsReportedWithIdZero) {
   Peer a(member(4));
   Peer b(member(2));
   {
-    const std::scoped_lock lock(b.witness.mutex);
-    b.witness.refused_ids = {4};
+    const std::scoped_lock lock(b.recorder.mutex);
+    b.recorder.refused_ids = {4};
   }
   a.dial(0, {b.address()});
   ASSERT_TRUE(wait_until([&] {
-    const std::scoped_lock lock(a.witness.mutex);
-    return a.witness.refusals.contains(0);
+    const std::scoped_lock lock(a.recorder.mutex);
+    return a.recorder.refusals.contains(0);
   }));
   {
-    const std::scoped_lock lock(b.witness.mutex);
-    b.witness.refused_ids.clear();
+    const std::scoped_lock lock(b.recorder.mutex);
+    b.recorder.refused_ids.clear();
   }
-  EXPECT_TRUE(wait_until([&] { return a.witness.is_up(2); })) << "it goes on asking";
+  EXPECT_TRUE(wait_until([&] { return a.recorder.is_up(2); })) << "it goes on asking";
 }
 
 TEST(PeerTransport, DoesNotLinkToItself) {
   Peer a(member(4));
   const Peer b(member(2));
   a.transport->set_peers({{.id = {}, .addresses = {a.address(), b.address()}}});
-  ASSERT_TRUE(wait_until([&] { return a.witness.is_up(2); }));
-  EXPECT_FALSE(a.witness.is_up(4));
+  ASSERT_TRUE(wait_until([&] { return a.recorder.is_up(2); }));
+  EXPECT_FALSE(a.recorder.is_up(4));
 }
 
 sockaddr_in loopback_address(std::uint16_t port) {
@@ -353,7 +353,7 @@ class Relay {
   explicit Relay(std::uint16_t target)
       : target_(target), thread_([this](const std::stop_token& stop) { run(stop); }) {}
   [[nodiscard]] std::string address() const { return port_.address(); }
-  void break_and_lead_to(std::uint16_t target) {
+  void break_and_redirect(std::uint16_t target) {
     const std::scoped_lock lock(mutex_);
     target_ = target;
     is_breaking_ = true;
@@ -363,7 +363,7 @@ class Relay {
   using Pair = std::array<int, 2>;
 
   // Copies the available bytes from one socket to the other. Returns false if either has been closed.
-  static bool pass(int from, int to) {
+  static bool forward_bytes(int from, int to) {
     std::array<char, 16'384> buffer{};
     const ssize_t got = recv(from, buffer.data(), buffer.size(), 0);
     for (ssize_t sent = 0; sent < got;) {
@@ -400,8 +400,8 @@ class Relay {
       poll(files.data(), files.size(), 20);
       std::size_t at = 1;
       std::erase_if(pairs, [&](const Pair& pair) {
-        const bool is_open = (files[at].revents == 0 || pass(pair[0], pair[1])) &&
-                             (files[at + 1].revents == 0 || pass(pair[1], pair[0]));
+        const bool is_open = (files[at].revents == 0 || forward_bytes(pair[0], pair[1])) &&
+                             (files[at + 1].revents == 0 || forward_bytes(pair[1], pair[0]));
         at += 2;
         if (!is_open) {
           close_both(pair);
@@ -428,24 +428,25 @@ TEST(PeerTransport, KeepsOneLinkPerPeerDespiteSeveralAddresses) {
   auto b = std::make_unique<Peer>(member(2));
   const Peer c(member(3));
   const auto port = b->transport->port();
-  const std::string other_way = "localhost:" + std::to_string(port);
+  const std::string other_address = "localhost:" + std::to_string(port);
   // Any of the links to node 2 may connect first, but only the link that is listed by id remains.
   a.transport->set_peers({{.id = {}, .addresses = {b->address()}},
-                          {.id = {}, .addresses = {other_way}},
+                          {.id = {}, .addresses = {other_address}},
                           {.id = {}, .addresses = {c.address()}},
                           {.id = base::NodeId(2), .addresses = {b->address()}}});
-  ASSERT_TRUE(wait_until([&] { return a.witness.is_up(2) && a.witness.is_up(3); }));
+  ASSERT_TRUE(wait_until([&] { return a.recorder.is_up(2) && a.recorder.is_up(3); }));
   ASSERT_TRUE(wait_until([&] { return a.send(2, 1); }));
-  ASSERT_TRUE(wait_until([&] { return b->witness.received_from(4) > 0; }));
+  ASSERT_TRUE(wait_until([&] { return b->recorder.received_from(4) > 0; }));
   {
-    const std::scoped_lock lock(a.witness.mutex);
-    EXPECT_EQ(a.witness.ups - static_cast<int>(a.witness.losses.size()), 2) << "each once at a time";
-    EXPECT_THAT(a.witness.losses, ::testing::Each(node::LinkLoss::replaced));
+    const std::scoped_lock lock(a.recorder.mutex);
+    EXPECT_EQ(a.recorder.link_up_count - static_cast<int>(a.recorder.losses.size()), 2)
+        << "each once at a time";
+    EXPECT_THAT(a.recorder.losses, ::testing::Each(node::LinkLoss::closed_locally));
   }
   b.reset();
-  ASSERT_TRUE(wait_until([&] { return !a.witness.is_up(2); }));
+  ASSERT_TRUE(wait_until([&] { return !a.recorder.is_up(2); }));
   const Peer again(member(2, 2), port);
-  EXPECT_TRUE(wait_until([&] { return a.witness.is_up(2); })) << "found again";
+  EXPECT_TRUE(wait_until([&] { return a.recorder.is_up(2); })) << "found again";
 }
 
 // Rule 10 ("or met another process"). The redial succeeds immediately, so only the process number in the
@@ -463,20 +464,20 @@ TEST(PeerTransport, ReportsLossIfRedialReachesAnotherProcess) {
     Relay relay(first.transport->port());
     Peer a(member(1), 0, {.handshake_timeout = 60s});  // Rules out a loss by handshake timeout.
     a.dial(2, {relay.address()});
-    ASSERT_TRUE(wait_until([&] { return a.witness.is_up(2); }));
-    relay.break_and_lead_to(second.transport->port());
+    ASSERT_TRUE(wait_until([&] { return a.recorder.is_up(2); }));
+    relay.break_and_redirect(second.transport->port());
     ASSERT_TRUE(wait_until([&] {
-      const std::scoped_lock lock(a.witness.mutex);
-      return a.witness.ups == 2;
+      const std::scoped_lock lock(a.recorder.mutex);
+      return a.recorder.link_up_count == 2;
     })) << "from process "
         << first_process << " to " << second_process;
     {
-      const std::scoped_lock lock(a.witness.mutex);
-      EXPECT_THAT(a.witness.losses, ::testing::ElementsAre(node::LinkLoss::closed));
-      EXPECT_EQ(a.witness.up.at(2), member(2));
+      const std::scoped_lock lock(a.recorder.mutex);
+      EXPECT_THAT(a.recorder.losses, ::testing::ElementsAre(node::LinkLoss::closed));
+      EXPECT_EQ(a.recorder.up.at(2), member(2));
     }
     ASSERT_TRUE(a.send(2, 7));
-    EXPECT_TRUE(wait_until([&] { return second.witness.received_from(1) == 1; }));
+    EXPECT_TRUE(wait_until([&] { return second.recorder.received_from(1) == 1; }));
   }
 }
 
@@ -487,24 +488,24 @@ TEST(PeerTransport, ReportsNoLossIfRedialReachesSameProcess) {
     Relay relay(b.transport->port());
     Peer a(member(1), 0, {.handshake_timeout = 60s});
     a.dial(2, {relay.address()});
-    ASSERT_TRUE(wait_until([&] { return a.witness.is_up(2); }));
-    relay.break_and_lead_to(b.transport->port());
+    ASSERT_TRUE(wait_until([&] { return a.recorder.is_up(2); }));
+    relay.break_and_redirect(b.transport->port());
     ASSERT_TRUE(wait_until([&] {
-      const std::scoped_lock lock(b.witness.mutex);
-      return b.witness.hellos.size() == 2;
+      const std::scoped_lock lock(b.recorder.mutex);
+      return b.recorder.hellos.size() == 2;
     })) << "it comes again";
-    ASSERT_TRUE(wait_until([&] { return a.send(2, 7) && b.witness.received_from(1) > 0; }));
-    const std::scoped_lock lock(a.witness.mutex);
-    EXPECT_THAT(a.witness.losses, ::testing::IsEmpty());
-    EXPECT_EQ(a.witness.ups, 1);
+    ASSERT_TRUE(wait_until([&] { return a.send(2, 7) && b.recorder.received_from(1) > 0; }));
+    const std::scoped_lock lock(a.recorder.mutex);
+    EXPECT_THAT(a.recorder.losses, ::testing::IsEmpty());
+    EXPECT_EQ(a.recorder.link_up_count, 1);
   }
 }
 
 // A gRPC peer that answers each Hello with its own Hello and then closes the stream.
-class HastyPeer : public grpc::CallbackGenericService {
+class ClosingPeer : public grpc::CallbackGenericService {
  public:
-  explicit HastyPeer(raft::Member self) {
-    const std::array<node::PeerMessage, 1> hello = {node::Hello{.self = self, .process = 11}};
+  explicit ClosingPeer(raft::Member self) {
+    const std::array<node::PeerMessage, 1> hello = {node::Hello{.self = self, .process_run_id = 11}};
     const grpc::Slice slice(node::encode_frame(hello));
     answer_ = grpc::ByteBuffer(&slice, 1);
     grpc::ServerBuilder builder;
@@ -513,21 +514,21 @@ class HastyPeer : public grpc::CallbackGenericService {
     server_ = builder.BuildAndStart();
     EXPECT_NE(server_, nullptr);
   }
-  ~HastyPeer() override { server_->Shutdown(std::chrono::system_clock::now()); }
-  HastyPeer(const HastyPeer&) = delete;
-  HastyPeer& operator=(const HastyPeer&) = delete;
+  ~ClosingPeer() override { server_->Shutdown(std::chrono::system_clock::now()); }
+  ClosingPeer(const ClosingPeer&) = delete;
+  ClosingPeer& operator=(const ClosingPeer&) = delete;
 
   grpc::ServerGenericBidiReactor* CreateReactor(grpc::GenericCallbackServerContext* /*call*/) override {
     calls_ += 1;
-    return new Talk(answer_);  // Deletes itself in OnDone().
+    return new HelloReactor(answer_);  // Deletes itself in OnDone().
   }
   [[nodiscard]] std::string address() const { return "127.0.0.1:" + std::to_string(port_); }
   [[nodiscard]] int calls() const { return calls_; }
 
  private:
-  class Talk : public grpc::ServerGenericBidiReactor {
+  class HelloReactor : public grpc::ServerGenericBidiReactor {
    public:
-    explicit Talk(const grpc::ByteBuffer& answer) : answer_(answer) { StartRead(&hello_); }
+    explicit HelloReactor(const grpc::ByteBuffer& answer) : answer_(answer) { StartRead(&hello_); }
     void OnReadDone(bool ok) override {
       if (ok) {
         StartWriteAndFinish(&answer_, {}, grpc::Status::OK);
@@ -549,30 +550,30 @@ class HastyPeer : public grpc::CallbackGenericService {
 };
 
 TEST(PeerTransport, PeerThatClosesAfterHelloIsRedialledOnceThenReportedLost) {
-  const HastyPeer hasty(member(2));
-  Peer a(member(1), 0, {.handshake_timeout = 60s, .min_backoff = 1h, .max_backoff = 1h, .settled_after = 1h});
-  a.dial(2, {hasty.address()});
+  const ClosingPeer closing_peer(member(2));
+  Peer a(member(1), 0, {.handshake_timeout = 60s, .min_backoff = 1h, .max_backoff = 1h, .stable_after = 1h});
+  a.dial(2, {closing_peer.address()});
   ASSERT_TRUE(wait_until([&] {
-    const std::scoped_lock lock(a.witness.mutex);
-    return !a.witness.losses.empty();
+    const std::scoped_lock lock(a.recorder.mutex);
+    return !a.recorder.losses.empty();
   })) << "it goes on for ever as if nothing had happened";
-  EXPECT_EQ(hasty.calls(), 2) << "once, and again at once";
-  EXPECT_FALSE(a.witness.is_up(2));
+  EXPECT_EQ(closing_peer.calls(), 2) << "once, and again at once";
+  EXPECT_FALSE(a.recorder.is_up(2));
   EXPECT_FALSE(a.send(2, 1));
-  const std::scoped_lock lock(a.witness.mutex);
-  EXPECT_THAT(a.witness.losses, ::testing::ElementsAre(node::LinkLoss::closed));
-  EXPECT_EQ(a.witness.ups, 1);
+  const std::scoped_lock lock(a.recorder.mutex);
+  EXPECT_THAT(a.recorder.losses, ::testing::ElementsAre(node::LinkLoss::closed));
+  EXPECT_EQ(a.recorder.link_up_count, 1);
 }
 
 TEST(PeerTransport, BackoffGrowsWhilePeerKeepsClosingAfterHello) {
-  const HastyPeer hasty(member(2));
+  const ClosingPeer closing_peer(member(2));
   Peer a(member(1), 0,
-         {.handshake_timeout = 60s, .min_backoff = 20ms, .max_backoff = 1h, .settled_after = 1h});
-  a.dial(2, {hasty.address()});
+         {.handshake_timeout = 60s, .min_backoff = 20ms, .max_backoff = 1h, .stable_after = 1h});
+  a.dial(2, {closing_peer.address()});
   const auto has_lost = [&](std::size_t times) {
     return wait_until([&] {
-      const std::scoped_lock lock(a.witness.mutex);
-      return a.witness.losses.size() >= times;
+      const std::scoped_lock lock(a.recorder.mutex);
+      return a.recorder.losses.size() >= times;
     });
   };
   const auto start = std::chrono::steady_clock::now();
@@ -583,22 +584,21 @@ TEST(PeerTransport, BackoffGrowsWhilePeerKeepsClosingAfterHello) {
 TEST(PeerTransport, StableConnectionIsAlwaysRedialledImmediately) {
   Peer b(member(2), 0, {}, 11);
   Relay relay(b.transport->port());
-  Peer a(member(1), 0,
-         {.handshake_timeout = 60s, .min_backoff = 1h, .max_backoff = 1h, .settled_after = 0ms});
+  Peer a(member(1), 0, {.handshake_timeout = 60s, .min_backoff = 1h, .max_backoff = 1h, .stable_after = 0ms});
   a.dial(2, {relay.address()});
-  ASSERT_TRUE(wait_until([&] { return a.witness.is_up(2); }));
+  ASSERT_TRUE(wait_until([&] { return a.recorder.is_up(2); }));
   for (std::size_t times = 1; times <= 3; ++times) {
-    relay.break_and_lead_to(b.transport->port());
+    relay.break_and_redirect(b.transport->port());
     ASSERT_TRUE(wait_until([&] {
-      const std::scoped_lock lock(a.witness.mutex);
-      return a.witness.hellos.size() == times + 1;
+      const std::scoped_lock lock(a.recorder.mutex);
+      return a.recorder.hellos.size() == times + 1;
     })) << "it is not answered again: "
         << times;
   }
-  ASSERT_TRUE(wait_until([&] { return a.send(2, 7) && b.witness.received_from(1) > 0; }));
-  const std::scoped_lock lock(a.witness.mutex);
-  EXPECT_THAT(a.witness.losses, ::testing::IsEmpty());
-  EXPECT_EQ(a.witness.ups, 1);
+  ASSERT_TRUE(wait_until([&] { return a.send(2, 7) && b.recorder.received_from(1) > 0; }));
+  const std::scoped_lock lock(a.recorder.mutex);
+  EXPECT_THAT(a.recorder.losses, ::testing::IsEmpty());
+  EXPECT_EQ(a.recorder.link_up_count, 1);
 }
 
 // During a rolling upgrade, nodes of the older release still use gRPC between peers.
@@ -608,25 +608,25 @@ TEST(PeerTransport, AcceptsOlderNodeThatUsesGrpc) {
     const std::array<node::PeerMessage, 1> messages = {std::move(message)};
     return node::encode_frame(messages);
   };
-  const auto talk_to_b = [&b] {
-    return ReflectionTalk(grpc::CreateChannel(b.address(), grpc::InsecureChannelCredentials()),
+  const auto open_stream_to_b = [&b] {
+    return GrpcBidiStream(grpc::CreateChannel(b.address(), grpc::InsecureChannelCredentials()),
                           "/parley.internal.v1.PeerService/Stream");
   };
-  ReflectionTalk talk = talk_to_b();
-  const auto answer = talk.ask(frame(node::Hello{.self = member(1)}));
+  GrpcBidiStream stream = open_stream_to_b();
+  const auto answer = stream.round_trip(frame(node::Hello{.self = member(1)}));
   ASSERT_TRUE(answer);
   const auto messages = node::decode_frame(*answer);
   ASSERT_TRUE(messages);
   EXPECT_EQ(std::get<node::Hello>(messages->at(0)), b.hello());
-  ASSERT_TRUE(talk.say(frame(node::ForwardWrite{.forward_id = 7, .command = base::Payload("c")})));
-  EXPECT_TRUE(wait_until([&] { return b.witness.received_from(1) == 1; }));
+  ASSERT_TRUE(stream.write(frame(node::ForwardWrite{.forward_id = 7, .command = base::Payload("c")})));
+  EXPECT_TRUE(wait_until([&] { return b.recorder.received_from(1) == 1; }));
   {
-    const std::scoped_lock lock(b.witness.mutex);
-    b.witness.refused_ids = {3};
+    const std::scoped_lock lock(b.recorder.mutex);
+    b.recorder.refused_ids = {3};
   }
-  ReflectionTalk refused = talk_to_b();
-  EXPECT_FALSE(refused.ask(frame(node::Hello{.self = member(3)})));
-  const grpc::Status end = refused.end();
+  GrpcBidiStream refused = open_stream_to_b();
+  EXPECT_FALSE(refused.round_trip(frame(node::Hello{.self = member(3)})));
+  const grpc::Status end = refused.finish();
   EXPECT_EQ(end.error_code(), grpc::StatusCode::FAILED_PRECONDITION);
   EXPECT_EQ(end.error_message(), "node 3 is not of this cluster");
 }
@@ -636,28 +636,28 @@ TEST(PeerTransport, TriesNextAddressAfterHandshakeTimeout) {
   const FrozenPort frozen;
   const Peer b(member(2));
   a.dial(2, {frozen.address(), b.address()});
-  EXPECT_TRUE(wait_until([&] { return a.witness.is_up(2); }));
+  EXPECT_TRUE(wait_until([&] { return a.recorder.is_up(2); }));
 }
 
 TEST(PeerTransport, SendQueueOfLinkIsBounded) {
   // A receiver that blocks in on_messages() while the test holds `gate`.
-  class Slow : public Witness {
+  class BlockingHandler : public RecordingHandler {
    public:
-    void on_messages(const node::Speaker& from, std::vector<node::PeerMessage> messages) override {
+    void on_messages(const node::PeerIdentity& from, std::vector<node::PeerMessage> messages) override {
       const std::scoped_lock lock(gate);
-      Witness::on_messages(from, std::move(messages));
+      RecordingHandler::on_messages(from, std::move(messages));
     }
     std::mutex gate;
   };
-  Slow slow;
+  BlockingHandler blocking_handler;
   auto listening = gateway::PeerTransport::listen({.listen = {"127.0.0.1", 0}});
   ASSERT_TRUE(listening);
   const std::string address = "127.0.0.1:" + std::to_string((*listening)->port());
-  (*listening)->start({.self = member(2), .peer_address = address}, slow);
+  (*listening)->start({.self = member(2), .peer_address = address}, blocking_handler);
   Peer a(member(1), 0, {.max_queued_messages = 100, .max_queued_size_bytes = 1'000'000});
   a.dial(2, {address});
-  ASSERT_TRUE(wait_until([&] { return a.witness.is_up(2); }));
-  std::unique_lock frozen(slow.gate);
+  ASSERT_TRUE(wait_until([&] { return a.recorder.is_up(2); }));
+  std::unique_lock frozen(blocking_handler.gate);
   std::uint64_t sent = 0;
   // The receiver is now blocked. The socket buffers and the queue fill up, and then send() fails.
   constexpr std::uint64_t kTooMany = 100'000;
@@ -666,7 +666,8 @@ TEST(PeerTransport, SendQueueOfLinkIsBounded) {
   }
   EXPECT_LT(sent, kTooMany);
   frozen.unlock();
-  EXPECT_TRUE(wait_until([&] { return slow.received_from(1) == sent; })) << "what was taken arrives";
+  EXPECT_TRUE(wait_until([&] { return blocking_handler.received_from(1) == sent; }))
+      << "what was taken arrives";
   EXPECT_TRUE(a.send(2, sent)) << "and there is room again";
   (*listening)->stop();
 }
@@ -685,7 +686,7 @@ TEST(PeerTransport, SurvivesRandomBytesOnThePort) {
     close(fd);
   }
   a.dial(2, {b.address()});
-  EXPECT_TRUE(wait_until([&] { return a.witness.is_up(2); }));
+  EXPECT_TRUE(wait_until([&] { return a.recorder.is_up(2); }));
 }
 
 TEST(PeerTransport, CanBeDestroyedAtAnyMoment) {
@@ -694,7 +695,7 @@ TEST(PeerTransport, CanBeDestroyedAtAnyMoment) {
     Peer a(member(1, static_cast<std::uint64_t>(round) + 1));
     a.dial(2, {b.address(), "127.0.0.1:1"});
     if (round % 3 == 0) {
-      ASSERT_TRUE(wait_until([&] { return a.witness.is_up(2); }));
+      ASSERT_TRUE(wait_until([&] { return a.recorder.is_up(2); }));
       (void)a.send(2, 1);
     }
   }
@@ -703,22 +704,22 @@ TEST(PeerTransport, CanBeDestroyedAtAnyMoment) {
 // The event loop keeps running after each transport is destroyed. AddressSanitizer reports any leftover
 // callback that uses the transport.
 TEST(PeerTransport, LeavesNoCallbacksOnSharedEventLoop) {
-  const auto loop = std::make_shared<gateway::Loop>();
+  const auto loop = std::make_shared<gateway::EventLoop>();
   loop->start();
   const Peer other(member(2));
   for (int round = 0; round < 5; ++round) {
-    Witness witness;
+    RecordingHandler recorder;
     auto transport = gateway::PeerTransport::listen({.listen = {.host = "127.0.0.1", .port = 0}}, loop);
     ASSERT_TRUE(transport.has_value());
-    (*transport)->start({.self = member(1)}, witness);
+    (*transport)->start({.self = member(1)}, recorder);
     (*transport)->set_peers({{base::NodeId(2), {other.address(), "127.0.0.1:1"}}});
     if (round % 2 == 0) {
-      ASSERT_TRUE(wait_until([&] { return witness.is_up(2); }));
+      ASSERT_TRUE(wait_until([&] { return recorder.is_up(2); }));
     }
     transport->reset();
   }
   std::promise<void> later;
-  loop->run([&] { loop->post_after(300ms, [&later] { later.set_value(); }); });
+  loop->run_and_wait([&] { loop->post_after(300ms, [&later] { later.set_value(); }); });
   later.get_future().wait();
   loop->stop();
 }

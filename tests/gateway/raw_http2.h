@@ -70,12 +70,12 @@ class RawHttp2 {
   // Returns nullopt if the connection has ended, or after a minute of silence.
   [[nodiscard]] std::optional<Frame> receive() const {
     std::string head(9, '\0');
-    if (!fill(head)) {
+    if (!read_exactly(head)) {
       return std::nullopt;
     }
     Frame frame{static_cast<Type>(head[3]), decode(head.substr(5)),
                 std::string(decode(head.substr(0, 3)), '\0'), static_cast<std::uint8_t>(head[4])};
-    return fill(frame.payload) ? std::optional(frame) : std::nullopt;
+    return read_exactly(frame.payload) ? std::optional(frame) : std::nullopt;
   }
 
  private:
@@ -93,7 +93,7 @@ class RawHttp2 {
     }
     return number;
   }
-  [[nodiscard]] bool fill(std::string& bytes) const {
+  [[nodiscard]] bool read_exactly(std::string& bytes) const {
     return bytes.empty() || recv(connection_.descriptor(), bytes.data(), bytes.size(), MSG_WAITALL) ==
                                 static_cast<ssize_t>(bytes.size());
   }

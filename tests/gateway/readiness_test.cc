@@ -17,7 +17,7 @@ using grpc::health::v1::HealthCheckRequest;
 using grpc::health::v1::HealthCheckResponse;
 
 // A node that is ready only while the test sets `has_majority`.
-class WaveringNode : public LocalNode {
+class SwitchableNode : public LocalNode {
  public:
   using LocalNode::LocalNode;
   [[nodiscard]] node::NodeStatus status() const override {
@@ -62,7 +62,7 @@ TEST(Readiness, WaitsForACommittedPromotionAndForFiles) {
     EXPECT_EQ(node::why_not_ready(status).size(), 1U);
   }
   status.blob_state = node::BlobState::current;
-  status.lacking_blobs = 1;
+  status.missing_blobs = 1;
   status.is_blob_disk_full = true;
   EXPECT_TRUE(node::why_not_ready(status).empty());
 }
@@ -70,7 +70,7 @@ TEST(Readiness, WaitsForACommittedPromotionAndForFiles) {
 TEST(Health, FollowsTheReadinessOfTheNode) {
   const Api api;
   const TemporaryFolder folder;
-  WaveringNode node(folder.path());
+  SwitchableNode node(folder.path());
   gateway::Metrics metrics("test");
   auto server =
       gateway::Gateway::listen({.listen = {"127.0.0.1", 0}, .clients = {}, .advertise = {}, .limits = {}});
@@ -78,19 +78,19 @@ TEST(Health, FollowsTheReadinessOfTheNode) {
   (*server)->serve(*api.service, node, metrics);
   const auto stub = grpc::health::v1::Health::NewStub(grpc::CreateChannel(
       "127.0.0.1:" + std::to_string((*server)->port()), grpc::InsecureChannelCredentials()));
-  grpc::ClientContext watching;
-  const auto watch = stub->Watch(&watching, HealthCheckRequest());
+  grpc::ClientContext watch_context;
+  const auto watch = stub->Watch(&watch_context, HealthCheckRequest());
   for (const bool is_ready : {false, true, false}) {
     node.has_majority = is_ready;
     const auto expected = is_ready ? HealthCheckResponse::SERVING : HealthCheckResponse::NOT_SERVING;
     HealthCheckResponse response;
-    grpc::ClientContext asking;
-    ASSERT_TRUE(stub->Check(&asking, HealthCheckRequest(), &response).ok());
+    grpc::ClientContext check_context;
+    ASSERT_TRUE(stub->Check(&check_context, HealthCheckRequest(), &response).ok());
     EXPECT_EQ(response.status(), expected);
     ASSERT_TRUE(watch->Read(&response));
     EXPECT_EQ(response.status(), expected);
   }
-  watching.TryCancel();
+  watch_context.TryCancel();
 }
 
 }  // namespace

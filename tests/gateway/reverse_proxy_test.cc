@@ -12,12 +12,12 @@ using ::testing::HasSubstr;
 const std::string kUpstream = "127.0.0.1:8080";  // The Host header that nginx sends by default.
 const std::string kCreateEve = R"({"name":"eve","password":"password one"})";
 
-class InFront : public GatewayFixture {
+class BehindProxy : public GatewayFixture {
  protected:
   // Calls CreateAccount with the headers that a proxy would forward. Status 200, or 409 when the account
   // already exists, shows that the Host and Origin checks passed.
-  [[nodiscard]] HttpReply create(const std::string& host, const std::string& origin,
-                                 const std::string& site = {}) const {
+  [[nodiscard]] HttpReply create_account(const std::string& host, const std::string& origin,
+                                         const std::string& site = {}) const {
     Headers headers = {{"Host", host}, {"Origin", origin}};
     if (!site.empty()) {
       headers.emplace_back("Sec-Fetch-Site", site);
@@ -32,8 +32,8 @@ class InFront : public GatewayFixture {
   }
 };
 
-TEST_F(InFront, StreamOverHttp10EndsByClosingConnection) {
-  const User alice = api_.create("alice");
+TEST_F(BehindProxy, StreamOverHttp10EndsByClosingConnection) {
+  const User alice = api_.create_account("alice");
   for (const char* keep : {"", "Connection: keep-alive\r\n"}) {
     auto connection = connect();
     const std::string body = as_envelope("{}");
@@ -42,57 +42,60 @@ TEST_F(InFront, StreamOverHttp10EndsByClosingConnection) {
                         "Content-Type: " + kStreamJson + "\r\nAuthorization: " + alice.authorization() +
                         "\r\nConnect-Timeout-Ms: 2000\r\nContent-Length: " + std::to_string(body.size()) +
                         "\r\n\r\n" + body));
-    const auto head = connection.reply_head().value_or(HttpReply{});
+    const auto head = connection.read_reply_head().value_or(HttpReply{});
     EXPECT_EQ(head.status, 200);
     EXPECT_FALSE(head.headers.contains("transfer-encoding"));
     EXPECT_FALSE(head.headers.contains("content-length"));
     EXPECT_EQ(head.header("connection"), "close");
     EXPECT_EQ(head.header("x-accel-buffering"), "no") << "nginx would wait until there is more";
     EXPECT_THAT(head.header("cache-control"), HasSubstr("no-transform")) << "or compress it";
-    EXPECT_THAT(connection.envelope().value_or(Envelope{}).message, HasSubstr("heartbeat"));
+    EXPECT_THAT(connection.read_envelope().value_or(Envelope{}).message, HasSubstr("heartbeat"));
     const auto sent = api_.send(alice, "alice", "hello");
-    EXPECT_THAT(connection.envelope().value_or(Envelope{}).message, HasSubstr("hello"));
-    const auto end = connection.envelope().value_or(Envelope{});
+    EXPECT_THAT(connection.read_envelope().value_or(Envelope{}).message, HasSubstr("hello"));
+    const auto end = connection.read_envelope().value_or(Envelope{});
     EXPECT_EQ(end.flags, 2);
     EXPECT_THAT(end.message, HasSubstr("deadline_exceeded"));
-    EXPECT_TRUE(connection.ends());
+    EXPECT_TRUE(connection.is_end_of_body());
   }
 }
 
 // Browsers send Sec-Fetch-Site only for pages that were loaded over TLS or from the local machine. DNS
 // rebinding cannot affect such pages, so the node trusts them without --advertise-http.
-TEST_F(InFront, HttpsOriginNeedsNoAdvertiseFlag) {
-  EXPECT_EQ(create(kUpstream, "https://chat.example.org", "same-origin").status, 200) << "nginx";
-  EXPECT_EQ(create("chat.example.org", "https://chat.example.org", "same-origin").status, 409) << "Caddy";
-  EXPECT_EQ(create("chat.backend.internal", "https://chat.example.org", "same-origin").status, 409);
-  EXPECT_EQ(create(kUpstream, "http://localhost:9000", "same-origin").status, 409);
-  EXPECT_EQ(ask("GET", "/", {{"Host", "chat.example.org"}, {"Sec-Fetch-Site", "none"}}).status, 200);
+TEST_F(BehindProxy, HttpsOriginNeedsNoAdvertiseFlag) {
+  EXPECT_EQ(create_account(kUpstream, "https://chat.example.org", "same-origin").status, 200) << "nginx";
+  EXPECT_EQ(create_account("chat.example.org", "https://chat.example.org", "same-origin").status, 409)
+      << "Caddy";
+  EXPECT_EQ(create_account("chat.backend.internal", "https://chat.example.org", "same-origin").status, 409);
+  EXPECT_EQ(create_account(kUpstream, "http://localhost:9000", "same-origin").status, 409);
+  EXPECT_EQ(round_trip("GET", "/", {{"Host", "chat.example.org"}, {"Sec-Fetch-Site", "none"}}).status, 200);
 }
 
-TEST_F(InFront, IpAddressOriginNeedsNoAdvertiseFlag) {
-  EXPECT_EQ(create(kUpstream, "http://192.0.2.7").status, 200);
-  EXPECT_EQ(create("upstream", "http://[2001:db8::7]:81").status, 409);
-  EXPECT_EQ(ask("GET", "/", {{"Host", "upstream"}}).status, 200);
+TEST_F(BehindProxy, IpAddressOriginNeedsNoAdvertiseFlag) {
+  EXPECT_EQ(create_account(kUpstream, "http://192.0.2.7").status, 200);
+  EXPECT_EQ(create_account("upstream", "http://[2001:db8::7]:81").status, 409);
+  EXPECT_EQ(round_trip("GET", "/", {{"Host", "upstream"}}).status, 200);
 }
 
-TEST_F(InFront, ProxyMaySendAnyHostHeader) {
+TEST_F(BehindProxy, ProxyMaySendAnyHostHeader) {
   const std::string backend = "chat.backend.example";
-  EXPECT_EQ(ask("GET", "/", {{"Host", backend}, {"X-Forwarded-For", "192.0.2.9"}}).status, 200) << "Apache";
+  EXPECT_EQ(round_trip("GET", "/", {{"Host", backend}, {"X-Forwarded-For", "192.0.2.9"}}).status, 200)
+      << "Apache";
   auto nginx = connect();
   ASSERT_TRUE(nginx.send("GET / HTTP/1.0\r\nHost: " + backend + "\r\nConnection: close\r\n\r\n"));
-  EXPECT_EQ(nginx.reply().value_or(HttpReply{}).status, 200);
+  EXPECT_EQ(nginx.read_reply().value_or(HttpReply{}).status, 200);
   const auto gateway = listen({.listen = {"127.0.0.1", 0},
                                .advertise = *base::parse_web_address("http://chat.example.org"),
                                .limits = {}});
   gateway->serve(*api_.service, api_.node, metrics_);
   const auto reply =
       HttpConnection("127.0.0.1", gateway->port())
-          .ask("POST", kAccounts + "CreateAccount",
-               {{"Host", backend}, {"Origin", "http://chat.example.org"}, {"Content-Type", kJson}}, "{}");
+          .round_trip("POST", kAccounts + "CreateAccount",
+                      {{"Host", backend}, {"Origin", "http://chat.example.org"}, {"Content-Type", kJson}},
+                      "{}");
   EXPECT_EQ(reply.status, 400) << "carried out, and refused for its content";
 }
 
-TEST_F(InFront, RejectsForeignHostsAndOrigins) {
+TEST_F(BehindProxy, RejectsForeignHostsAndOrigins) {
   const struct {
     std::string host;
     std::string origin;
@@ -110,16 +113,16 @@ TEST_F(InFront, RejectsForeignHostsAndOrigins) {
       {"evil.example", "http://192.0.2.7", ""},
   };
   for (const auto& row : rows) {
-    const auto status = create(row.host, row.origin, row.site).status;
+    const auto status = create_account(row.host, row.origin, row.site).status;
     EXPECT_EQ(status, row.host == kUpstream ? 403 : 421) << row.host << ' ' << row.origin << ' ' << row.site;
   }
   // A preflight shows that the call is cross-origin, so it is rejected whatever the origin looks like.
   for (const char* origin : {"http://192.0.2.7", "https://evil.example"}) {
-    const auto preflight = ask("OPTIONS", kAccounts + "CreateAccount",
-                               {{"Host", kUpstream},
-                                {"Origin", origin},
-                                {"Sec-Fetch-Site", "same-origin"},
-                                {"Access-Control-Request-Method", "POST"}});
+    const auto preflight = round_trip("OPTIONS", kAccounts + "CreateAccount",
+                                      {{"Host", kUpstream},
+                                       {"Origin", origin},
+                                       {"Sec-Fetch-Site", "same-origin"},
+                                       {"Access-Control-Request-Method", "POST"}});
     EXPECT_EQ(preflight.status, 403);
     EXPECT_EQ(preflight.header("access-control-allow-origin"), "");
   }
@@ -127,7 +130,7 @@ TEST_F(InFront, RejectsForeignHostsAndOrigins) {
 }
 
 // Returns the value that an error message suggests for --advertise-http, or "" if it suggests none.
-std::string advised_value(const std::string& text) {
+std::string suggested_address(const std::string& text) {
   const std::string flag = "--advertise-http ";
   const auto begin = text.find(flag);
   return begin == std::string::npos
@@ -136,7 +139,7 @@ std::string advised_value(const std::string& text) {
                            text.find_first_of(" \"", begin + flag.size()) - begin - flag.size());
 }
 
-TEST_F(InFront, AddressSuggestedByRejectionFixesTheRequest) {
+TEST_F(BehindProxy, AddressSuggestedByRejectionFixesTheRequest) {
   const struct {
     std::string host;
     std::string origin;
@@ -145,27 +148,28 @@ TEST_F(InFront, AddressSuggestedByRejectionFixesTheRequest) {
               {kUpstream, "http://chat.example.org"},
               {kUpstream, "https://chat.example.org:8443"}};
   for (const auto& row : rows) {
-    const auto refusal = create(row.host, row.origin);
+    const auto refusal = create_account(row.host, row.origin);
     EXPECT_THAT(refusal.status, ::testing::AnyOf(403, 421));
-    const auto advised = base::parse_web_address(advised_value(refusal.body));
-    ASSERT_TRUE(advised) << refusal.body;
-    const auto gateway = listen({.listen = {"127.0.0.1", 0}, .advertise = *advised, .limits = {}});
+    const auto suggested = base::parse_web_address(suggested_address(refusal.body));
+    ASSERT_TRUE(suggested) << refusal.body;
+    const auto gateway = listen({.listen = {"127.0.0.1", 0}, .advertise = *suggested, .limits = {}});
     gateway->serve(*api_.service, api_.node, metrics_);
-    const auto reply = HttpConnection("127.0.0.1", gateway->port())
-                           .ask("POST", kAccounts + "CreateAccount",
-                                {{"Host", row.host}, {"Origin", row.origin}, {"Content-Type", kJson}}, "{}");
+    const auto reply =
+        HttpConnection("127.0.0.1", gateway->port())
+            .round_trip("POST", kAccounts + "CreateAccount",
+                        {{"Host", row.host}, {"Origin", row.origin}, {"Content-Type", kJson}}, "{}");
     EXPECT_EQ(reply.status, 400) << "carried out, and refused for its content";
   }
-  EXPECT_EQ(advised_value(ask("GET", "/", {{"Host", "evil.example;reboot"}}).body), "");
+  EXPECT_EQ(suggested_address(round_trip("GET", "/", {{"Host", "evil.example;reboot"}}).body), "");
 }
 
 // The node does not strip prefixes or normalise paths. Otherwise a path that the proxy blocks, such as
 // /metrics, would be reachable under another spelling.
-TEST_F(InFront, UnstrippedPathPrefixIsRejectedWithExplanation) {
+TEST_F(BehindProxy, UnstrippedPathPrefixIsRejectedWithExplanation) {
   for (const char* path : {"/chat/", "//", "//metrics", "/chat/metrics"}) {
-    const auto lost = ask("GET", path);
-    EXPECT_EQ(lost.status, 404) << path;
-    EXPECT_THAT(lost.body, HasSubstr("proxy_pass"));
+    const auto not_found = round_trip("GET", path);
+    EXPECT_EQ(not_found.status, 404) << path;
+    EXPECT_THAT(not_found.body, HasSubstr("proxy_pass"));
   }
   EXPECT_EQ(post_json("/" + kAccounts + "CreateAccount", kCreateEve).status, 405);
 }
@@ -174,36 +178,36 @@ bool has_ipv6() {
   return gateway::Gateway::listen({.listen = {"::1", 0}, .advertise = {}, .limits = {}}).has_value();
 }
 
-TEST_F(InFront, ListensOnEveryAddressOfHostName) {
+TEST_F(BehindProxy, ListensOnEveryAddressOfHostName) {
   for (const char* name : {"localhost", "::"}) {
     const auto gateway = listen({.listen = {name, 0}, .advertise = {}, .limits = {}});
     gateway->serve(*api_.service, api_.node, metrics_);
-    EXPECT_EQ(HttpConnection("127.0.0.1", gateway->port()).ask("GET", "/healthz").status, 200) << name;
+    EXPECT_EQ(HttpConnection("127.0.0.1", gateway->port()).round_trip("GET", "/healthz").status, 200) << name;
     if (has_ipv6()) {
-      EXPECT_EQ(HttpConnection("::1", gateway->port()).ask("GET", "/healthz").status, 200) << name;
+      EXPECT_EQ(HttpConnection("::1", gateway->port()).round_trip("GET", "/healthz").status, 200) << name;
     }
   }
 }
 
-TEST_F(InFront, Ipv4WildcardDoesNotBindIpv6) {
+TEST_F(BehindProxy, Ipv4WildcardDoesNotBindIpv6) {
   const auto gateway = listen({.listen = {"0.0.0.0", 0}, .advertise = {}, .limits = {}});
   gateway->serve(*api_.service, api_.node, metrics_);
-  EXPECT_EQ(HttpConnection("127.0.0.1", gateway->port()).ask("GET", "/healthz").status, 200);
+  EXPECT_EQ(HttpConnection("127.0.0.1", gateway->port()).round_trip("GET", "/healthz").status, 200);
   if (has_ipv6()) {
     EXPECT_TRUE(
         gateway::Gateway::listen({.listen = {"::1", gateway->port()}, .advertise = {}, .limits = {}}));
   }
 }
 
-TEST_F(InFront, ListenErrorStatesTheCause) {
-  const auto why = [](const std::string& host, std::uint16_t port) {
+TEST_F(BehindProxy, ListenErrorStatesTheCause) {
+  const auto listen_error = [](const std::string& host, std::uint16_t port) {
     const auto listening = gateway::Gateway::listen({.listen = {host, port}, .advertise = {}, .limits = {}});
     return listening ? "" : listening.error();
   };
-  EXPECT_THAT(why("127.0.0.1", port()), HasSubstr("the address is in use"));
-  EXPECT_THAT(why("localhost", port()), HasSubstr("the address is in use"));
-  EXPECT_THAT(why("192.0.2.7", 0), HasSubstr("no such address"));
-  EXPECT_THAT(why("no host", 0), HasSubstr("cannot be resolved"));
+  EXPECT_THAT(listen_error("127.0.0.1", port()), HasSubstr("the address is in use"));
+  EXPECT_THAT(listen_error("localhost", port()), HasSubstr("the address is in use"));
+  EXPECT_THAT(listen_error("192.0.2.7", 0), HasSubstr("no such address"));
+  EXPECT_THAT(listen_error("no host", 0), HasSubstr("cannot be resolved"));
 }
 
 }  // namespace

@@ -62,18 +62,18 @@ TEST(FairQueue, NewClientsDoNotStarveExistingClient) {
 }
 
 TEST(EventLoop, BusyClientDoesNotStarveOtherWork) {
-  Loop loop;
+  EventLoop loop;
   loop.start();
-  std::function<void(Lane)> forever = [&](Lane lane) {
+  std::function<void(TaskKind)> forever = [&](TaskKind lane) {
     loop.post_for(kGreedy, lane, [&forever, lane] { forever(lane); });
   };
-  forever(Lane::requests);
-  forever(Lane::streams);
+  forever(TaskKind::requests);
+  forever(TaskKind::streams);
   std::atomic<int> done = 0;
-  loop.post_for(kModest, Lane::requests, [&] { ++done; });
-  loop.post_for(kModest, Lane::streams, [&] { ++done; });
-  loop.run([&] {
-    loop.at_end_of_turn([&] { ++done; });
+  loop.post_for(kModest, TaskKind::requests, [&] { ++done; });
+  loop.post_for(kModest, TaskKind::streams, [&] { ++done; });
+  loop.run_and_wait([&] {
+    loop.defer([&] { ++done; });
     loop.post_after(1ms, [&] { ++done; });
   });
   EXPECT_TRUE(wait_until([&] { return done == 4; }));
@@ -132,8 +132,8 @@ TEST_F(BusyWorkerPool, RejectsClientsWithBacklogBeforeNewClients) {
 }
 
 TEST(EventEncoder, StreamsShareEncodedEventAndItsBudgetCharge) {
-  const Callee& watch = *find_callee("/parley.v1.MessageService/Watch");
-  const auto budget = std::make_shared<service::AnswerBudget>(1'000'000);
+  const RpcMethod& watch = *find_rpc_method("/parley.v1.MessageService/Watch");
+  const auto budget = std::make_shared<service::ResponseBudget>(1'000'000);
   v1::WatchResponse event;
   event.mutable_message()->set_body(std::string(10'000, 'x'));
   EventEncoder encoder;

@@ -19,12 +19,12 @@ using namespace std::chrono_literals;
 using parley::testing::wait_until;
 using ::testing::HasSubstr;
 
-constexpr std::size_t kMaxAnswerBytes = 8UL * 1024 * 1024;
-constexpr std::string_view kPage = R"({"pageSize":500})";
+constexpr std::size_t kResponseBudgetBytes = 8UL * 1024 * 1024;
+constexpr std::string_view kListRequest = R"({"pageSize":500})";
 
-class UnreadAnswers : public GatewayFixture {
+class UnreadResponses : public GatewayFixture {
  protected:
-  explicit UnreadAnswers(gateway::GatewayLimits limits = {}) : GatewayFixture(limits, options()) {
+  explicit UnreadResponses(gateway::GatewayLimits limits = {}) : GatewayFixture(limits, options()) {
     const std::string body(base::kMaxBodyBytes, 'x');
     for (int i = 0; i < 64; ++i) {
       (void)api_.send(alice_, "alice", body);
@@ -32,40 +32,40 @@ class UnreadAnswers : public GatewayFixture {
   }
 
   static service::ServiceOptions options() {
-    auto options = quick_options();
-    options.max_answer_bytes_in_flight = kMaxAnswerBytes;
+    auto options = fast_service_options();
+    options.max_response_bytes_in_flight = kResponseBudgetBytes;
     return options;
   }
 
   // Requests a 1 MiB page of messages so many times that the responses overflow the kernel's socket buffers.
-  [[nodiscard]] std::unique_ptr<HttpConnection> ask_and_do_not_read() const {
+  [[nodiscard]] std::unique_ptr<HttpConnection> request_without_reading() const {
     auto connection = std::make_unique<HttpConnection>("127.0.0.1", port(), 4'096);
     for (int i = 0; i < 24; ++i) {
       EXPECT_TRUE(connection->request("POST", kMessages + "ListMessages",
                                       {{"Content-Type", kJson}, {"Authorization", alice_.authorization()}},
-                                      kPage));
+                                      kListRequest));
     }
     return connection;
   }
 
   [[nodiscard]] HttpReply list() const {
-    return post_json(kMessages + "ListMessages", kPage, alice_.authorization());
+    return post_json(kMessages + "ListMessages", kListRequest, alice_.authorization());
   }
 
-  [[nodiscard]] std::size_t waiting_bytes() const { return api_.service->load().answer_bytes_in_flight; }
+  [[nodiscard]] std::size_t unread_bytes() const { return api_.service->load().response_bytes_in_flight; }
 
-  const User alice_ = api_.create("alice");
+  const User alice_ = api_.create_account("alice");
 };
 
-TEST_F(UnreadAnswers, AreLimitedInTotalSize) {
+TEST_F(UnreadResponses, AreLimitedInTotalSize) {
   EXPECT_EQ(list().status, 200);
   std::vector<std::unique_ptr<HttpConnection>> unread;
   for (int i = 0; i < 12; ++i) {
-    unread.push_back(ask_and_do_not_read());
+    unread.push_back(request_without_reading());
   }
   HttpReply refused;
   EXPECT_TRUE(wait_until([&] {
-    EXPECT_LE(waiting_bytes(), kMaxAnswerBytes);
+    EXPECT_LE(unread_bytes(), kResponseBudgetBytes);
     refused = list();
     return refused.status != 200;
   }));
@@ -79,12 +79,12 @@ TEST_F(UnreadAnswers, AreLimitedInTotalSize) {
           .status,
       200);
   unread.clear();
-  EXPECT_TRUE(wait_until([&] { return waiting_bytes() == 0; }));
+  EXPECT_TRUE(wait_until([&] { return unread_bytes() == 0; }));
   EXPECT_EQ(list().status, 200);
 }
 
-TEST_F(UnreadAnswers, DoNotBlockWrites) {
-  const auto held = api_.service->answers()->charge(3 * kMaxAnswerBytes);
+TEST_F(UnreadResponses, DoNotBlockWrites) {
+  const auto held = api_.service->response_budget()->charge(3 * kResponseBudgetBytes);
   EXPECT_EQ(list().status, 429);
   EXPECT_EQ(post_json(kAccounts + "LogIn", R"({"name":"alice","password":"password one"})").status, 200);
   EXPECT_EQ(
@@ -94,64 +94,64 @@ TEST_F(UnreadAnswers, DoNotBlockWrites) {
 }
 
 // Control characters are the worst case for JSON, which escapes each one as six bytes.
-TEST_F(UnreadAnswers, EventWhoseJsonExceedsBudgetEndsItsStream) {
+TEST_F(UnreadResponses, EventWhoseJsonExceedsBudgetEndsItsStream) {
   const std::string unprintable(base::kMaxBodyBytes, '\x01');
   auto connection = connect();
   begin_stream(connection, kMessages + "Watch", alice_, kStreamJson, "{}");
-  ASSERT_TRUE(connection.envelope()) << "the heartbeat";
+  ASSERT_TRUE(connection.read_envelope()) << "the heartbeat";
   (void)api_.send(alice_, "alice", unprintable);
-  EXPECT_GT(connection.envelope().value_or(Envelope{}).message.size(), 6 * base::kMaxBodyBytes)
+  EXPECT_GT(connection.read_envelope().value_or(Envelope{}).message.size(), 6 * base::kMaxBodyBytes)
       << "where there is room";
-  EXPECT_TRUE(wait_until([&] { return waiting_bytes() == 0; }));
-  const auto held = api_.service->answers()->charge(kMaxAnswerBytes);
+  EXPECT_TRUE(wait_until([&] { return unread_bytes() == 0; }));
+  const auto held = api_.service->response_budget()->charge(kResponseBudgetBytes);
   (void)api_.send(alice_, "alice", std::string(base::kMaxBodyBytes, 'x'));
-  EXPECT_GT(connection.envelope().value_or(Envelope{}).message.size(), base::kMaxBodyBytes)
+  EXPECT_GT(connection.read_envelope().value_or(Envelope{}).message.size(), base::kMaxBodyBytes)
       << "20 KiB have always room";
   (void)api_.send(alice_, "alice", unprintable);
-  const auto end = connection.envelope();
+  const auto end = connection.read_envelope();
   ASSERT_TRUE(end);
   EXPECT_EQ(end->flags, 2) << end->message.size();
   EXPECT_THAT(end->message.substr(0, 200), HasSubstr("resource_exhausted"));
-  EXPECT_TRUE(connection.ends());
+  EXPECT_TRUE(connection.is_end_of_body());
   EXPECT_TRUE(wait_until([&] { return api_.service->open_streams() == 0; }));
-  EXPECT_EQ(waiting_bytes(), held.bytes());
-  EXPECT_EQ(connection.ask("GET", "/healthz").status, 200) << "the connection goes on";
+  EXPECT_EQ(unread_bytes(), held.bytes());
+  EXPECT_EQ(connection.round_trip("GET", "/healthz").status, 200) << "the connection goes on";
 }
 
 // The 421 response repeats the request's Host header, so a client can make it large without calling the API.
-TEST_F(UnreadAnswers, BudgetAlsoAppliesToNonApiResponses) {
+TEST_F(UnreadResponses, BudgetAlsoAppliesToNonApiResponses) {
   const Headers headers = {{"Host", std::string(9'000, 'x')}};
-  EXPECT_EQ(ask("GET", "/", headers).status, 421);
-  const auto held = api_.service->answers()->charge(kMaxAnswerBytes);
-  EXPECT_EQ(ask("GET", "/", headers).status, 429);
-  EXPECT_EQ(ask("GET", "/healthz").status, 200);
+  EXPECT_EQ(round_trip("GET", "/", headers).status, 421);
+  const auto held = api_.service->response_budget()->charge(kResponseBudgetBytes);
+  EXPECT_EQ(round_trip("GET", "/", headers).status, 429);
+  EXPECT_EQ(round_trip("GET", "/healthz").status, 200);
 }
 
-TEST_F(UnreadAnswers, DoNotBlockHealthAndMetricsEndpoints) {
+TEST_F(UnreadResponses, DoNotBlockHealthAndMetricsEndpoints) {
   for (const auto& method : service::methods()) {
     for (int code = 0; code <= static_cast<int>(base::Code::unauthenticated); ++code) {
-      metrics_.on_answer(method, static_cast<base::Code>(code), 1ms);
+      metrics_.record_call(method, static_cast<base::Code>(code), 1ms);
     }
   }
-  ASSERT_GT(ask("GET", "/metrics").body.size(), 16UL * 1024) << "more than is answered uncharged";
-  const auto held = api_.service->answers()->charge(2 * kMaxAnswerBytes);
+  ASSERT_GT(round_trip("GET", "/metrics").body.size(), 16UL * 1024) << "more than is answered uncharged";
+  const auto held = api_.service->response_budget()->charge(2 * kResponseBudgetBytes);
   EXPECT_EQ(list().status, 429);
   for (const char* page : {"/healthz", "/readyz", "/metrics"}) {
-    EXPECT_EQ(ask("GET", page).status, 200) << page;
+    EXPECT_EQ(round_trip("GET", page).status, 200) << page;
   }
-  const auto reply = ask("GET", "/metrics");
+  const auto reply = round_trip("GET", "/metrics");
   EXPECT_THAT(reply.body, HasSubstr("\nparley_answer_bytes_in_flight "));
   EXPECT_GT(reply.body.size(), 16UL * 1024);
-  EXPECT_EQ(waiting_bytes(), held.bytes());
+  EXPECT_EQ(unread_bytes(), held.bytes());
 }
 
 TEST(SharedResponseCache, ReturnsSameResponseForOneSecond) {
-  gateway::SharedPage page;
+  gateway::SharedResponseCache page;
   const auto start = std::chrono::steady_clock::now();
-  const auto first = page.take("first", start);
-  EXPECT_EQ(page.take("second", start + 999ms), first);
+  const auto first = page.get_or_store("first", start);
+  EXPECT_EQ(page.get_or_store("second", start + 999ms), first);
   EXPECT_EQ(*first, "first");
-  EXPECT_EQ(*page.take("third", start + 1s), "third");
+  EXPECT_EQ(*page.get_or_store("third", start + 1s), "third");
   EXPECT_EQ(*first, "first") << "whoever still writes it has it";
 }
 
@@ -160,8 +160,8 @@ class UnreadEvents : public GatewayFixture {
   static constexpr std::size_t kMaxBytes = 2UL * 1024 * 1024;
   UnreadEvents() : GatewayFixture({}, options()) {}
   static service::ServiceOptions options() {
-    auto options = quick_options();
-    options.max_answer_bytes_in_flight = kMaxBytes;
+    auto options = fast_service_options();
+    options.max_response_bytes_in_flight = kMaxBytes;
     return options;
   }
 };
@@ -169,7 +169,7 @@ class UnreadEvents : public GatewayFixture {
 // One account opens streams that it does not read, and sends itself messages that grow sixfold as JSON.
 TEST_F(UnreadEvents, AreLimitedAndDoNotBlockWrites) {
   constexpr std::size_t kStreams = 48;
-  const User alice = api_.create("alice");
+  const User alice = api_.create_account("alice");
   std::vector<std::unique_ptr<HttpConnection>> unread;
   for (std::size_t i = 0; i < kStreams; ++i) {
     unread.push_back(std::make_unique<HttpConnection>("127.0.0.1", port(), 4'096));
@@ -181,39 +181,39 @@ TEST_F(UnreadEvents, AreLimitedAndDoNotBlockWrites) {
     body += "\\u0001";
   }
   auto writer = connect();
-  std::size_t most_bytes = 0;
+  std::size_t peak_bytes = 0;
   // Send until the kernel's socket buffers are full and the server has cut off every watch.
   for (int sent = 0; sent < 500 && api_.node.watchers() > 0; ++sent) {
-    const auto reply = writer.ask("POST", kMessages + "SendMessage",
-                                  {{"Content-Type", kJson}, {"Authorization", alice.authorization()}},
-                                  R"({"recipient":"alice","body":")" + body + R"("})");
+    const auto reply = writer.round_trip("POST", kMessages + "SendMessage",
+                                         {{"Content-Type", kJson}, {"Authorization", alice.authorization()}},
+                                         R"({"recipient":"alice","body":")" + body + R"("})");
     ASSERT_EQ(reply.status, 200) << sent << ": " << reply.body.substr(0, 200);
-    most_bytes = std::max(most_bytes, api_.service->load().answer_bytes_in_flight);
+    peak_bytes = std::max(peak_bytes, api_.service->load().response_bytes_in_flight);
   }
   EXPECT_EQ(api_.node.watchers(), 0U) << "who does not read is cut off";
-  EXPECT_LE(most_bytes, kMaxBytes + kStreams * 40 * 1024);
+  EXPECT_LE(peak_bytes, kMaxBytes + kStreams * 40 * 1024);
 }
 
-class HurriedAnswers : public UnreadAnswers {
+class ResponseTimeout : public UnreadResponses {
  protected:
-  HurriedAnswers() : UnreadAnswers(limits()) {}
+  ResponseTimeout() : UnreadResponses(limits()) {}
   static gateway::GatewayLimits limits() {
     gateway::GatewayLimits limits;
-    limits.answer_timeout = 3s;
+    limits.response_timeout = 3s;
     limits.write_timeout = 10min;  // Must not fire. Every byte that the client reads restarts it.
     return limits;
   }
 };
 
-TEST_F(HurriedAnswers, IsNotExtendedByTrickleReading) {
-  const auto drip = ask_and_do_not_read();
-  ASSERT_TRUE(wait_until([&] { return waiting_bytes() > 0; }));
-  std::array<char, 1'024> some{};
+TEST_F(ResponseTimeout, IsNotExtendedByTrickleReading) {
+  const auto slow_reader = request_without_reading();
+  ASSERT_TRUE(wait_until([&] { return unread_bytes() > 0; }));
+  std::array<char, 1'024> buffer{};
   EXPECT_TRUE(wait_until([&] {
-    (void)!recv(drip->descriptor(), some.data(), some.size(), MSG_DONTWAIT);
-    return ask("GET", "/metrics").body.find("parley_http_connections 1\n") != std::string::npos;
+    (void)!recv(slow_reader->descriptor(), buffer.data(), buffer.size(), MSG_DONTWAIT);
+    return round_trip("GET", "/metrics").body.find("parley_http_connections 1\n") != std::string::npos;
   })) << "none but the one that asks is left";
-  EXPECT_TRUE(wait_until([&] { return waiting_bytes() == 0; }));
+  EXPECT_TRUE(wait_until([&] { return unread_bytes() == 0; }));
 }
 
 }  // namespace

@@ -10,7 +10,7 @@ using gateway::EmbeddedFile;
 using ::testing::HasSubstr;
 using ::testing::Not;
 
-class PageFiles : public ::testing::Test {
+class WebAppFiles : public ::testing::Test {
  protected:
   static constexpr std::array<EmbeddedFile, 3> kFiles = {{
       {"/", "text/html; charset=utf-8", "aa", "<html>", "B", "G"},
@@ -19,12 +19,12 @@ class PageFiles : public ::testing::Test {
   }};
 
   static std::optional<gateway::Response> get(const std::string& path, const std::string& accepted = {},
-                                              const std::string& known = {}) {
+                                              const std::string& if_none_match = {}) {
     gateway::Request request;
     request.verb = gateway::Verb::get;
     request.path = path;
-    request.headers = {{"accept-encoding", accepted}, {"if-none-match", known}};
-    return gateway::Page(kFiles).get(request, "'self' http://127.0.0.1:8081", false);
+    request.headers = {{"accept-encoding", accepted}, {"if-none-match", if_none_match}};
+    return gateway::WebAppServer(kFiles).get(request, "'self' http://127.0.0.1:8081", false);
   }
   static std::string header(const gateway::Response& response, std::string_view name) {
     const auto found =
@@ -33,7 +33,7 @@ class PageFiles : public ::testing::Test {
   }
 };
 
-TEST_F(PageFiles, ServesSmallestAcceptedEncoding) {
+TEST_F(WebAppFiles, ServesSmallestAcceptedEncoding) {
   struct Row {
     const char* accepted;
     const char* coding;
@@ -55,26 +55,27 @@ TEST_F(PageFiles, ServesSmallestAcceptedEncoding) {
   }
 }
 
-TEST_F(PageFiles, OverTlsOnlyTheHtmlDocumentIsUncompressed) {
+TEST_F(WebAppFiles, OverTlsOnlyTheHtmlDocumentIsUncompressed) {
   for (const auto& [path, bytes] : {std::pair("/", "<html>"), {"/assets/page-1x2y.js", "B2"}}) {
-    EXPECT_EQ(
-        gateway::Page(kFiles).get({.path = path, .headers = {{"accept-encoding", "br"}}}, "", true)->bytes(),
-        bytes);
+    EXPECT_EQ(gateway::WebAppServer(kFiles)
+                  .get({.path = path, .headers = {{"accept-encoding", "br"}}}, "", true)
+                  ->bytes(),
+              bytes);
   }
 }
 
-TEST_F(PageFiles, OnlyFilesWithHashedNamesAreCachedAsImmutable) {
+TEST_F(WebAppFiles, OnlyFilesWithHashedNamesAreCachedAsImmutable) {
   EXPECT_THAT(header(*get("/assets/page-1x2y.js"), "Cache-Control"), HasSubstr("immutable"));
   EXPECT_EQ(header(*get("/"), "Cache-Control"), "no-cache");
   EXPECT_EQ(header(*get("/icon.png"), "Cache-Control"), "no-cache");
 }
 
-TEST_F(PageFiles, MatchingEtagReturns304) {
+TEST_F(WebAppFiles, MatchingEtagReturns304) {
   const std::string etag = header(*get("/", "br"), "ETag");
   EXPECT_EQ(etag, "\"aa-br\"");
-  for (const std::string& known : {etag, "W/" + etag, "\"zz\", " + etag, std::string("*")}) {
-    const auto response = get("/", "br", known);
-    EXPECT_EQ(response->status, 304U) << known;
+  for (const std::string& if_none_match : {etag, "W/" + etag, "\"zz\", " + etag, std::string("*")}) {
+    const auto response = get("/", "br", if_none_match);
+    EXPECT_EQ(response->status, 304U) << if_none_match;
     EXPECT_TRUE(response->bytes().empty());
     EXPECT_EQ(header(*response, "ETag"), etag);
   }
@@ -82,7 +83,7 @@ TEST_F(PageFiles, MatchingEtagReturns304) {
   EXPECT_EQ(get("/", "br", "\"aa\"")->status, 200U);
 }
 
-TEST_F(PageFiles, ContentSecurityPolicyAllowsOnlyOwnFilesAndClusterNodes) {
+TEST_F(WebAppFiles, ContentSecurityPolicyAllowsOnlyOwnFilesAndClusterNodes) {
   const std::string policy = header(*get("/"), "Content-Security-Policy");
   for (const char* part :
        {"default-src 'none'", "script-src 'self'", "style-src 'self'", "base-uri 'none'",
@@ -92,34 +93,34 @@ TEST_F(PageFiles, ContentSecurityPolicyAllowsOnlyOwnFilesAndClusterNodes) {
   EXPECT_THAT(policy, Not(HasSubstr("unsafe")));
 }
 
-TEST_F(PageFiles, UnknownPathsAreNotServed) {
+TEST_F(WebAppFiles, UnknownPathsAreNotServed) {
   EXPECT_TRUE(get("/index.html"));
   for (const char* path : {"", "/x", "/assets/", "/assets/../", "//", "/ASSETS/page-1x2y.js", "*"}) {
     EXPECT_FALSE(get(path)) << path;
   }
 }
 
-using PageOfThisProgram = GatewayFixture;
+using EmbeddedWebApp = GatewayFixture;
 
-TEST_F(PageOfThisProgram, IsServed) {
-  const auto page = ask("GET", "/");
+TEST_F(EmbeddedWebApp, IsServed) {
+  const auto page = round_trip("GET", "/");
   ASSERT_EQ(page.status, 200);
   EXPECT_THAT(page.body, HasSubstr("<div id=\"app\""));
-  const std::string mark = "src=\".";  // The URL is relative, so the app works under a path prefix.
-  const auto begin = page.body.find(mark);
+  const std::string prefix = "src=\".";  // The URL is relative, so the app works under a path prefix.
+  const auto begin = page.body.find(prefix);
   ASSERT_NE(begin, std::string::npos);
-  const auto end = page.body.find('"', begin + mark.size());
-  const std::string script = page.body.substr(begin + mark.size(), end - begin - mark.size());
-  const auto plain = ask("GET", script);
-  const auto packed = ask("GET", script, {{"Accept-Encoding", "gzip, br"}});
+  const auto end = page.body.find('"', begin + prefix.size());
+  const std::string script = page.body.substr(begin + prefix.size(), end - begin - prefix.size());
+  const auto plain = round_trip("GET", script);
+  const auto compressed = round_trip("GET", script, {{"Accept-Encoding", "gzip, br"}});
   EXPECT_EQ(plain.status, 200) << script;
   EXPECT_THAT(plain.header("content-type"), HasSubstr("javascript"));
-  EXPECT_EQ(packed.header("content-encoding"), "br");
-  EXPECT_LT(packed.body.size(), plain.body.size());
-  EXPECT_THAT(packed.header("cache-control"), HasSubstr("immutable"));
-  EXPECT_EQ(ask("GET", "/sw.js").header("cache-control"), "no-cache");
-  EXPECT_EQ(ask("POST", "/").status, 405);
-  const auto head = ask("HEAD", "/");
+  EXPECT_EQ(compressed.header("content-encoding"), "br");
+  EXPECT_LT(compressed.body.size(), plain.body.size());
+  EXPECT_THAT(compressed.header("cache-control"), HasSubstr("immutable"));
+  EXPECT_EQ(round_trip("GET", "/sw.js").header("cache-control"), "no-cache");
+  EXPECT_EQ(round_trip("POST", "/").status, 405);
+  const auto head = round_trip("HEAD", "/");
   EXPECT_EQ(head.header("content-length"), std::to_string(page.body.size()));
   EXPECT_THAT(head.header("content-security-policy"),
               HasSubstr("connect-src 'self' http://localhost:" + std::to_string(port())));

@@ -8,30 +8,32 @@ namespace parley::load {
 namespace {
 
 using std::chrono::milliseconds;
-using enum StreamCheck::Verdict;
+using enum StreamChecker::Verdict;
 
-Deliveries::Time at(int ms) { return Deliveries::Time(std::chrono::seconds(100) + milliseconds(ms)); }
+DeliveryTracker::Time at(int ms) {
+  return DeliveryTracker::Time(std::chrono::seconds(100) + milliseconds(ms));
+}
 
 TEST(StreamChecker, AcceptsOwnMessagesInIncreasingOrder) {
-  StreamCheck check("ann");
-  EXPECT_EQ(check.judge(3, "ann", "bob"), good);
-  EXPECT_EQ(check.judge(5, "bob", "ann"), good);
+  StreamChecker checker("ann");
+  EXPECT_EQ(checker.check(3, "ann", "bob"), ok);
+  EXPECT_EQ(checker.check(5, "bob", "ann"), ok);
 }
 
 TEST(StreamChecker, DetectsRepeatedOrOutOfOrderMessage) {
-  StreamCheck check("ann");
-  EXPECT_EQ(check.judge(3, "ann", "bob"), good);
-  EXPECT_EQ(check.judge(3, "ann", "bob"), repeated);
-  EXPECT_EQ(check.judge(9, "ann", "bob"), good);
-  EXPECT_EQ(check.judge(5, "ann", "bob"), repeated) << "a resume that went back";
+  StreamChecker checker("ann");
+  EXPECT_EQ(checker.check(3, "ann", "bob"), ok);
+  EXPECT_EQ(checker.check(3, "ann", "bob"), repeated);
+  EXPECT_EQ(checker.check(9, "ann", "bob"), ok);
+  EXPECT_EQ(checker.check(5, "ann", "bob"), repeated) << "a resume that went back";
 }
 
 TEST(StreamChecker, DetectsMessageBetweenOtherAccounts) {
-  EXPECT_EQ(StreamCheck("ann").judge(3, "bob", "carl"), foreign);
+  EXPECT_EQ(StreamChecker("ann").check(3, "bob", "carl"), foreign);
 }
 
 TEST(DeliveryTracker, MessageIsCompleteOnceAllStreamsReceivedIt) {
-  Deliveries deliveries;
+  DeliveryTracker deliveries;
   deliveries.on_event(7, at(4));  // Arrives before the send is acknowledged.
   deliveries.on_sent(7, 3, at(0), at(5));
   EXPECT_EQ(deliveries.missing(), 2U);
@@ -42,20 +44,20 @@ TEST(DeliveryTracker, MessageIsCompleteOnceAllStreamsReceivedIt) {
   EXPECT_EQ(deliveries.from_send().count(), 3U);
   EXPECT_EQ(deliveries.from_send().max(), milliseconds(9));
   EXPECT_EQ(deliveries.from_send_to_last().max(), milliseconds(9));
-  EXPECT_EQ(deliveries.from_answer_to_last().max(), milliseconds(4));
+  EXPECT_EQ(deliveries.from_ack_to_last().max(), milliseconds(4));
 }
 
 TEST(DeliveryTracker, DeliveryBeforeAcknowledgementCountsAsZeroDelay) {
-  Deliveries deliveries;
+  DeliveryTracker deliveries;
   deliveries.on_event(7, at(3));
   deliveries.on_sent(7, 1, at(0), at(5));
   EXPECT_EQ(deliveries.missing(), 0U);
-  EXPECT_EQ(deliveries.from_answer_to_last().max(), milliseconds(0));
+  EXPECT_EQ(deliveries.from_ack_to_last().max(), milliseconds(0));
   EXPECT_EQ(deliveries.from_send_to_last().max(), milliseconds(3));
 }
 
 TEST(DeliveryTracker, CountsUndeliveredEventAsMissing) {
-  Deliveries deliveries;
+  DeliveryTracker deliveries;
   for (const std::uint64_t position : {3U, 5U, 9U}) {
     deliveries.on_sent(position, 2, at(0), at(1));
     deliveries.on_event(position, at(2));
@@ -69,17 +71,17 @@ TEST(DeliveryTracker, CountsUndeliveredEventAsMissing) {
 // A send that was never acknowledged may or may not have taken effect, so no stream is required to receive
 // it.
 TEST(DeliveryTracker, UnacknowledgedMessageIsNeverMissing) {
-  Deliveries deliveries;
+  DeliveryTracker deliveries;
   deliveries.on_event(7, at(3));
   EXPECT_EQ(deliveries.missing(), 0U);
 }
 
 TEST(DeliveryTracker, ResettingLatenciesKeepsMessagesInFlight) {
-  Deliveries deliveries;
+  DeliveryTracker deliveries;
   deliveries.on_sent(3, 1, at(0), at(1));
   deliveries.on_event(3, at(2));
   deliveries.on_sent(5, 1, at(2), at(3));
-  deliveries.forget_latencies();
+  deliveries.reset_latencies();
   EXPECT_EQ(deliveries.from_send().count(), 0U);
   EXPECT_EQ(deliveries.missing(), 1U);
   deliveries.on_event(5, at(4));

@@ -14,7 +14,7 @@ namespace {
 
 using std::chrono::nanoseconds;
 
-nanoseconds exact(std::vector<nanoseconds> durations, double q) {
+nanoseconds exact_quantile(std::vector<nanoseconds> durations, double q) {
   std::ranges::sort(durations);
   const auto rank = static_cast<std::size_t>(std::ceil(q * static_cast<double>(durations.size())));
   return durations[std::max<std::size_t>(rank, 1) - 1];
@@ -26,32 +26,33 @@ void expect_close(const std::vector<nanoseconds>& durations) {
     histogram.add(duration);
   }
   EXPECT_EQ(histogram.count(), durations.size());
-  EXPECT_EQ(histogram.max(), exact(durations, 1));
+  EXPECT_EQ(histogram.max(), exact_quantile(durations, 1));
   for (const double q : {0.0, 0.1, 0.5, 0.9, 0.99, 0.999, 1.0}) {
-    const auto right = static_cast<double>(exact(durations, q).count());
-    EXPECT_NEAR(static_cast<double>(histogram.quantile(q).count()), right, right * 0.01) << "quantile " << q;
+    const auto expected = static_cast<double>(exact_quantile(durations, q).count());
+    EXPECT_NEAR(static_cast<double>(histogram.quantile(q).count()), expected, expected * 0.01)
+        << "quantile " << q;
   }
 }
 
 TEST(Histogram, AgreesWithExactQuantiles) {
   std::mt19937_64 random(1);
-  std::lognormal_distribution<double> answers(std::log(5e6), 1.2);
-  std::uniform_int_distribution<std::int64_t> anything(0, 3'600'000'000'000);
-  std::vector<nanoseconds> like_answers;
+  std::lognormal_distribution<double> latency_distribution(std::log(5e6), 1.2);
+  std::uniform_int_distribution<std::int64_t> uniform_distribution(0, 3'600'000'000'000);
+  std::vector<nanoseconds> typical_latencies;
   std::vector<nanoseconds> up_to_an_hour;
   for (int i = 0; i < 100'000; ++i) {
-    like_answers.emplace_back(static_cast<std::int64_t>(answers(random)));
-    up_to_an_hour.emplace_back(anything(random));
+    typical_latencies.emplace_back(static_cast<std::int64_t>(latency_distribution(random)));
+    up_to_an_hour.emplace_back(uniform_distribution(random));
   }
-  expect_close(like_answers);
+  expect_close(typical_latencies);
   expect_close(up_to_an_hour);
 }
 
 TEST(Histogram, AgreesWithExactQuantilesAtBucketEdges) {
   std::vector<nanoseconds> edges;
   for (int bit = 0; bit < 62; ++bit) {
-    for (const std::int64_t beside : {-1, 0, 1}) {
-      edges.emplace_back(std::max<std::int64_t>((std::int64_t{1} << bit) + beside, 0));
+    for (const std::int64_t offset : {-1, 0, 1}) {
+      edges.emplace_back(std::max<std::int64_t>((std::int64_t{1} << bit) + offset, 0));
     }
   }
   for (const nanoseconds edge : edges) {

@@ -29,9 +29,9 @@ constexpr std::size_t kOperations = 40;
 
 // A fake message service that counts the attempts of each request id. It responds to the first, third, fifth
 // (and so on) attempt with `first`, and to the others with OK.
-class Post {
+class FakeMessageService {
  public:
-  explicit Post(grpc::Status first) : first_(std::move(first)) {}
+  explicit FakeMessageService(grpc::Status first) : first_(std::move(first)) {}
 
   [[nodiscard]] Script script() {
     Script script;
@@ -61,89 +61,90 @@ LoadOptions options_for(const ScriptedServer& server) {
   return {.servers = {server.address()},
           .accounts = {{.name = "ann", .token = "a"}, {.name = "bob", .token = "b"}},
           .clients = 4,
-          .most_operations = kOperations};
+          .max_operations = kOperations};
 }
 
-Figures run_all(LoadOptions options) {
-  Load load(std::move(options));
-  Figures figures(steady_clock::now());
-  load.run_until(steady_clock::now() + seconds(60), figures);
-  EXPECT_TRUE(load.is_over());
-  return figures;
+LoadStats run_all(LoadOptions options) {
+  LoadGenerator load(std::move(options));
+  LoadStats stats(steady_clock::now());
+  load.run_until(steady_clock::now() + seconds(60), stats);
+  EXPECT_TRUE(load.is_finished());
+  return stats;
 }
 
 TEST(LoadGenerator, EachSendHasItsOwnRequestId) {
-  Post post(grpc::Status::OK);
-  const ScriptedServer server(post.script());
+  FakeMessageService service(grpc::Status::OK);
+  const ScriptedServer server(service.script());
   std::set<std::uint64_t> positions;
   LoadOptions options = options_for(server);
-  options.on_sent = [&positions](const Sent& sent) {
+  options.on_sent = [&positions](const AcknowledgedSend& sent) {
     EXPECT_NE(sent.sender, sent.recipient);
     positions.insert(sent.position);
   };
-  const Figures figures = run_all(std::move(options));
-  EXPECT_EQ(figures.sends.acknowledged, kOperations);
-  EXPECT_EQ(figures.sends.latencies.count(), kOperations);
-  EXPECT_EQ(figures.sends.errors + figures.retries, 0U) << figures.last_error;
-  EXPECT_THAT(post.attempts(), SizeIs(kOperations));
+  const LoadStats stats = run_all(std::move(options));
+  EXPECT_EQ(stats.sends.acknowledged, kOperations);
+  EXPECT_EQ(stats.sends.latencies.count(), kOperations);
+  EXPECT_EQ(stats.sends.errors + stats.retries, 0U) << stats.last_error;
+  EXPECT_THAT(service.attempts(), SizeIs(kOperations));
   EXPECT_THAT(positions, SizeIs(kOperations));
 }
 
 TEST(LoadGenerator, RetriesUnknownOutcomeWithSameRequestId) {
-  Post post(testing::unknown_status(grpc::StatusCode::UNAVAILABLE, "the leader is lost"));
-  const ScriptedServer server(post.script());
-  const Figures figures = run_all(options_for(server));
-  EXPECT_EQ(figures.sends.acknowledged, kOperations);
-  EXPECT_EQ(figures.sends.errors, 0U);
-  EXPECT_EQ(figures.retries, kOperations);
-  EXPECT_THAT(post.attempts(), SizeIs(kOperations));
-  for (const auto& [request_id, attempts] : post.attempts()) {
+  FakeMessageService service(testing::unknown_status(grpc::StatusCode::UNAVAILABLE, "the leader is lost"));
+  const ScriptedServer server(service.script());
+  const LoadStats stats = run_all(options_for(server));
+  EXPECT_EQ(stats.sends.acknowledged, kOperations);
+  EXPECT_EQ(stats.sends.errors, 0U);
+  EXPECT_EQ(stats.retries, kOperations);
+  EXPECT_THAT(service.attempts(), SizeIs(kOperations));
+  for (const auto& [request_id, attempts] : service.attempts()) {
     EXPECT_EQ(attempts, 2) << request_id;
   }
 }
 
 TEST(LoadGenerator, RefusalCountsAsErrorWithoutLatency) {
-  Post post(testing::refused_status(grpc::StatusCode::NOT_FOUND, "Recipient does not exist.", 7));
-  const ScriptedServer server(post.script());
-  const Figures figures = run_all(options_for(server));
-  EXPECT_EQ(figures.sends.errors, kOperations);
-  EXPECT_EQ(figures.sends.acknowledged + figures.sends.latencies.count() + figures.retries, 0U);
-  EXPECT_THAT(figures.last_error, ::testing::HasSubstr("Recipient does not exist."));
+  FakeMessageService service(
+      testing::refused_status(grpc::StatusCode::NOT_FOUND, "Recipient does not exist.", 7));
+  const ScriptedServer server(service.script());
+  const LoadStats stats = run_all(options_for(server));
+  EXPECT_EQ(stats.sends.errors, kOperations);
+  EXPECT_EQ(stats.sends.acknowledged + stats.sends.latencies.count() + stats.retries, 0U);
+  EXPECT_THAT(stats.last_error, ::testing::HasSubstr("Recipient does not exist."));
 }
 
 TEST(LoadGenerator, TimeoutCountsAsErrorWithLatency) {
   LoadOptions options{.servers = {testing::dead_address()},
                       .accounts = {{.name = "ann", .token = "a"}},
                       .clients = 2,
-                      .most_operations = 2,
+                      .max_operations = 2,
                       .timeout = milliseconds(300)};
-  const Figures figures = run_all(std::move(options));
-  EXPECT_EQ(figures.sends.errors, 2U);
-  EXPECT_EQ(figures.sends.latencies.count(), 2U);
-  EXPECT_GT(figures.retries, 0U);
+  const LoadStats stats = run_all(std::move(options));
+  EXPECT_EQ(stats.sends.errors, 2U);
+  EXPECT_EQ(stats.sends.latencies.count(), 2U);
+  EXPECT_GT(stats.retries, 0U);
 }
 
 TEST(LoadGenerator, DeadServerCausesNoErrorsWhileAnotherIsUp) {
-  Post post(grpc::Status::OK);
-  const ScriptedServer server(post.script());
+  FakeMessageService service(grpc::Status::OK);
+  const ScriptedServer server(service.script());
   LoadOptions options = options_for(server);
   options.servers = {testing::dead_address(), server.address()};
-  const Figures figures = run_all(std::move(options));
-  EXPECT_EQ(figures.sends.acknowledged, kOperations);
-  EXPECT_EQ(figures.sends.errors, 0U);
+  const LoadStats stats = run_all(std::move(options));
+  EXPECT_EQ(stats.sends.acknowledged, kOperations);
+  EXPECT_EQ(stats.sends.errors, 0U);
 }
 
 TEST(LoadGenerator, CountsReadsAndSendsSeparately) {
-  Post post(grpc::Status::OK);
-  const ScriptedServer server(post.script());
+  FakeMessageService service(grpc::Status::OK);
+  const ScriptedServer server(service.script());
   LoadOptions options = options_for(server);
   options.reads_percent = 50;
-  options.most_operations = 400;
-  const Figures figures = run_all(std::move(options));
-  EXPECT_EQ(figures.sends.acknowledged + figures.reads.acknowledged, 400U);
-  EXPECT_EQ(figures.sends.acknowledged, post.attempts().size());
-  EXPECT_GT(figures.sends.acknowledged, 100U);
-  EXPECT_GT(figures.reads.acknowledged, 100U);
+  options.max_operations = 400;
+  const LoadStats stats = run_all(std::move(options));
+  EXPECT_EQ(stats.sends.acknowledged + stats.reads.acknowledged, 400U);
+  EXPECT_EQ(stats.sends.acknowledged, service.attempts().size());
+  EXPECT_GT(stats.sends.acknowledged, 100U);
+  EXPECT_GT(stats.reads.acknowledged, 100U);
 }
 
 // The server blocks the only client's first call, so the operations that fall due after it cannot start.
@@ -160,32 +161,32 @@ TEST(LoadGenerator, RecordsWaitingTimeOfOperationsThatNeverStarted) {
   LoadOptions options = options_for(server);
   options.clients = 1;
   options.rate_per_s = 1'000;
-  options.most_operations.reset();
-  Load load(std::move(options));
-  Figures figures(steady_clock::now());
-  load.run_until(steady_clock::now() + milliseconds(200), figures);
-  EXPECT_FALSE(load.drain_until(steady_clock::now(), figures));
-  EXPECT_GE(figures.not_begun, 199U);
-  EXPECT_EQ(figures.sends.latencies.count(), figures.not_begun);
-  EXPECT_GE(figures.sends.latencies.max(), milliseconds(190));
+  options.max_operations.reset();
+  LoadGenerator load(std::move(options));
+  LoadStats stats(steady_clock::now());
+  load.run_until(steady_clock::now() + milliseconds(200), stats);
+  EXPECT_FALSE(load.drain_until(steady_clock::now(), stats));
+  EXPECT_GE(stats.not_started, 199U);
+  EXPECT_EQ(stats.sends.latencies.count(), stats.not_started);
+  EXPECT_GE(stats.sends.latencies.max(), milliseconds(190));
   opened.set_value();
-  EXPECT_TRUE(load.drain_until(steady_clock::now() + seconds(60), figures));
-  EXPECT_EQ(figures.sends.acknowledged, 1U);
+  EXPECT_TRUE(load.drain_until(steady_clock::now() + seconds(60), stats));
+  EXPECT_EQ(stats.sends.acknowledged, 1U);
 }
 
-void expect_all_given_up(LoadOptions options) {
+void expect_all_cancelled(LoadOptions options) {
   const std::size_t clients = options.clients;
-  options.most_operations.reset();
-  Load load(std::move(options));
-  Figures figures(steady_clock::now());
-  load.run_until(steady_clock::now() + milliseconds(100), figures);
-  EXPECT_FALSE(load.drain_until(steady_clock::now(), figures));
-  load.give_up(figures);
-  EXPECT_EQ(figures.sends.errors, clients);
-  EXPECT_EQ(figures.sends.latencies.count(), clients);
-  EXPECT_GE(figures.sends.latencies.max(), milliseconds(90));
-  EXPECT_EQ(figures.sends.acknowledged, 0U);
-  EXPECT_TRUE(load.drain_until(steady_clock::now(), figures)) << "nothing is under way";
+  options.max_operations.reset();
+  LoadGenerator load(std::move(options));
+  LoadStats stats(steady_clock::now());
+  load.run_until(steady_clock::now() + milliseconds(100), stats);
+  EXPECT_FALSE(load.drain_until(steady_clock::now(), stats));
+  load.cancel_remaining(stats);
+  EXPECT_EQ(stats.sends.errors, clients);
+  EXPECT_EQ(stats.sends.latencies.count(), clients);
+  EXPECT_GE(stats.sends.latencies.max(), milliseconds(90));
+  EXPECT_EQ(stats.sends.acknowledged, 0U);
+  EXPECT_TRUE(load.drain_until(steady_clock::now(), stats)) << "nothing is under way";
 }
 
 // If cancelled operations were not recorded, the statistics would omit exactly the slowest ones.
@@ -199,16 +200,16 @@ TEST(LoadGenerator, CancelledCallsCountAsErrorsWithLatency) {
     return grpc::Status::OK;
   };
   const ScriptedServer server(std::move(script));
-  expect_all_given_up(options_for(server));
+  expect_all_cancelled(options_for(server));
   opened.set_value();
 }
 
 TEST(LoadGenerator, CancelledRetriesCountAsErrorsWithLatency) {
-  expect_all_given_up({.servers = {testing::dead_address()}, .accounts = {{.name = "ann", .token = "a"}}});
+  expect_all_cancelled({.servers = {testing::dead_address()}, .accounts = {{.name = "ann", .token = "a"}}});
 }
 
 // A fake account service that tracks which accounts exist. An account's token is its name.
-class Registry {
+class FakeAccountService {
  public:
   [[nodiscard]] Script script() {
     Script script;
@@ -225,7 +226,8 @@ class Registry {
       const std::scoped_lock lock(mutex_);
       const auto token = context.client_metadata().find("authorization")->second;
       names_.erase(std::string(token.begin(), token.end()).substr(std::string("Bearer ").size()));
-      return keeps_all_ ? testing::refused_status(grpc::StatusCode::UNAUTHENTICATED, "no") : grpc::Status::OK;
+      return refuses_deletions_ ? testing::refused_status(grpc::StatusCode::UNAUTHENTICATED, "no")
+                                : grpc::Status::OK;
     };
     return script;
   }
@@ -234,48 +236,49 @@ class Registry {
     return names_;
   }
   void lose_replies(bool loses) { loses_replies_ = loses; }
-  void keep_all() { keeps_all_ = true; }
+  void refuse_deletions() { refuses_deletions_ = true; }
 
  private:
   std::mutex mutex_;
   std::set<std::string> names_;
   std::atomic<bool> loses_replies_ = false;
-  std::atomic<bool> keeps_all_ = false;
+  std::atomic<bool> refuses_deletions_ = false;
 };
 
-class AccountsTest : public ::testing::Test {
+class TemporaryAccountsTest : public ::testing::Test {
  protected:
-  Registry registry_;
-  const ScriptedServer server_{registry_.script()};
+  FakeAccountService service_;
+  const ScriptedServer server_{service_.script()};
   client::Client client_{{.servers = {server_.address()}}};
-  Accounts accounts_{client_, "bench"};
+  TemporaryAccounts accounts_{client_, "bench"};
 };
 
-TEST_F(AccountsTest, CreatesAndDeletesAccounts) {
-  EXPECT_EQ(accounts_.make(3, {}), std::nullopt);
-  EXPECT_THAT(registry_.names(), SizeIs(3));
-  EXPECT_THAT(registry_.names(), ::testing::Each(::testing::MatchesRegex("bench-[a-z0-9]+-[123]")));
+TEST_F(TemporaryAccountsTest, CreatesAndDeletesAccounts) {
+  EXPECT_EQ(accounts_.create(3, {}), std::nullopt);
+  EXPECT_THAT(service_.names(), SizeIs(3));
+  EXPECT_THAT(service_.names(), ::testing::Each(::testing::MatchesRegex("bench-[a-z0-9]+-[123]")));
   EXPECT_THAT(accounts_.remove({}), IsEmpty());
-  EXPECT_THAT(registry_.names(), IsEmpty());
+  EXPECT_THAT(service_.names(), IsEmpty());
 }
 
-TEST_F(AccountsTest, DeletesAccountWhoseCreationHadUnknownOutcome) {
-  registry_.lose_replies(true);
-  EXPECT_NE(accounts_.make(3, {.timeout = milliseconds(300)}), std::nullopt);
-  EXPECT_THAT(registry_.names(), SizeIs(1));
-  registry_.lose_replies(false);
+TEST_F(TemporaryAccountsTest, DeletesAccountWhoseCreationHadUnknownOutcome) {
+  service_.lose_replies(true);
+  EXPECT_NE(accounts_.create(3, {.timeout = milliseconds(300)}), std::nullopt);
+  EXPECT_THAT(service_.names(), SizeIs(1));
+  service_.lose_replies(false);
   EXPECT_THAT(accounts_.remove({}), IsEmpty());
-  EXPECT_THAT(registry_.names(), IsEmpty());
+  EXPECT_THAT(service_.names(), IsEmpty());
 }
 
-TEST_F(AccountsTest, ReportsAccountsThatCannotBeDeleted) {
-  EXPECT_EQ(accounts_.make(2, {}), std::nullopt);
+TEST_F(TemporaryAccountsTest, ReportsAccountsThatCannotBeDeleted) {
+  EXPECT_EQ(accounts_.create(2, {}), std::nullopt);
   const std::vector<Account> all = accounts_.all();
-  registry_.keep_all();
-  const std::vector<AccountLeft> left = accounts_.remove({});
-  EXPECT_THAT(left, ::testing::ElementsAre(::testing::Field(&AccountLeft::name, all[0].name),
-                                           ::testing::Field(&AccountLeft::name, all[1].name)));
-  EXPECT_THAT(left, ::testing::Each(::testing::Field(&AccountLeft::password, ::testing::SizeIs(32))));
+  service_.refuse_deletions();
+  const std::vector<LeftoverAccount> leftovers = accounts_.remove({});
+  EXPECT_THAT(leftovers, ::testing::ElementsAre(::testing::Field(&LeftoverAccount::name, all[0].name),
+                                                ::testing::Field(&LeftoverAccount::name, all[1].name)));
+  EXPECT_THAT(leftovers,
+              ::testing::Each(::testing::Field(&LeftoverAccount::password, ::testing::SizeIs(32))));
 }
 
 }  // namespace

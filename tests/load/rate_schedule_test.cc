@@ -9,41 +9,41 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-class Pacing : public ::testing::Test {
+class RateScheduleTest : public ::testing::Test {
  protected:
-  const Pace::Time start_ = Pace::Time(seconds(1'000));
+  const RateSchedule::Time start_ = RateSchedule::Time(seconds(1'000));
 };
 
-TEST_F(Pacing, OperationsAreDueAtFixedIntervals) {
-  Pace pace(start_, 100);
+TEST_F(RateScheduleTest, OperationsAreDueAtFixedIntervals) {
+  RateSchedule schedule(start_, 100);
   for (int i = 0; i < 5; ++i) {
-    EXPECT_EQ(pace.next(), start_ + milliseconds(10 * i));
-    EXPECT_EQ(pace.take(pace.next()), start_ + milliseconds(10 * i));
+    EXPECT_EQ(schedule.next_due(), start_ + milliseconds(10 * i));
+    EXPECT_EQ(schedule.take(schedule.next_due()), start_ + milliseconds(10 * i));
   }
 }
 
-TEST_F(Pacing, LateOperationIsMeasuredFromItsDueTime) {
-  Pace pace(start_, 100);
-  const Pace::Time late = start_ + seconds(1);
-  int begun = 0;
-  for (; pace.next() <= late; ++begun) {
-    EXPECT_EQ(pace.take(late), begun < 100 ? start_ + milliseconds(10 * begun) : late);
+TEST_F(RateScheduleTest, LateOperationIsMeasuredFromItsDueTime) {
+  RateSchedule schedule(start_, 100);
+  const RateSchedule::Time late = start_ + seconds(1);
+  int started = 0;
+  for (; schedule.next_due() <= late; ++started) {
+    EXPECT_EQ(schedule.take(late), started < 100 ? start_ + milliseconds(10 * started) : late);
   }
-  EXPECT_EQ(begun, 101) << "none was left out";
+  EXPECT_EQ(started, 101) << "none was left out";
 }
 
-TEST_F(Pacing, TimerInaccuracyDoesNotCountAsLatency) {
-  Pace pace(start_, 100);
-  EXPECT_EQ(pace.take(start_ + milliseconds(1)), start_ + milliseconds(1));
-  EXPECT_EQ(pace.next(), start_ + milliseconds(10)) << "nor does it slow the rest down";
+TEST_F(RateScheduleTest, TimerInaccuracyDoesNotCountAsLatency) {
+  RateSchedule schedule(start_, 100);
+  EXPECT_EQ(schedule.take(start_ + milliseconds(1)), start_ + milliseconds(1));
+  EXPECT_EQ(schedule.next_due(), start_ + milliseconds(10)) << "nor does it slow the rest down";
 }
 
-TEST_F(Pacing, DoesNotDriftOverADay) {
-  Pace pace(start_, 3);  // The interval is not a whole number of nanoseconds.
+TEST_F(RateScheduleTest, DoesNotDriftOverADay) {
+  RateSchedule schedule(start_, 3);  // The interval is not a whole number of nanoseconds.
   for (int i = 0; i < 3 * 86'400; ++i) {
-    (void)pace.take(pace.next());
+    (void)schedule.take(schedule.next_due());
   }
-  EXPECT_EQ(pace.next(), start_ + std::chrono::hours(24));
+  EXPECT_EQ(schedule.next_due(), start_ + std::chrono::hours(24));
 }
 
 }  // namespace

@@ -11,57 +11,57 @@ namespace {
 
 using std::chrono::milliseconds;
 
-class HomesTest : public ::testing::Test {
+class ServerAffinityTest : public ::testing::Test {
  protected:
-  [[nodiscard]] static Homes::Time at(int ms) {
-    return Homes::Time(std::chrono::seconds(100) + milliseconds(ms));
+  [[nodiscard]] static ServerAffinity::Time at(int ms) {
+    return ServerAffinity::Time(std::chrono::seconds(100) + milliseconds(ms));
   }
-  Homes homes_{3, {.first = milliseconds(500), .most = milliseconds(2'000)}};
+  ServerAffinity affinity_{3, {.initial = milliseconds(500), .max = milliseconds(2'000)}};
 };
 
-TEST_F(HomesTest, ClientsUsePreferredServerWhileAllAreHealthy) {
-  for (std::size_t home = 0; home < 7; ++home) {
-    EXPECT_EQ(homes_.choose(home, std::nullopt, at(0)), home % 3);
+TEST_F(ServerAffinityTest, ClientsUsePreferredServerWhileAllAreHealthy) {
+  for (std::size_t preferred = 0; preferred < 7; ++preferred) {
+    EXPECT_EQ(affinity_.choose(preferred, std::nullopt, at(0)), preferred % 3);
   }
 }
 
-TEST_F(HomesTest, FailedServerIsAvoidedAndProbedByOneCall) {
-  homes_.on_failure(1, at(0));
-  EXPECT_EQ(homes_.choose(1, std::nullopt, at(499)), 2U);
-  EXPECT_EQ(homes_.choose(1, std::nullopt, at(500)), 1U);
-  EXPECT_EQ(homes_.choose(1, std::nullopt, at(501)), 2U) << "nobody else until that one has told";
-  homes_.on_answer(1);
-  EXPECT_EQ(homes_.choose(1, std::nullopt, at(502)), 1U);
-  EXPECT_EQ(homes_.choose(1, std::nullopt, at(502)), 1U);
+TEST_F(ServerAffinityTest, FailedServerIsAvoidedAndProbedByOneCall) {
+  affinity_.on_failure(1, at(0));
+  EXPECT_EQ(affinity_.choose(1, std::nullopt, at(499)), 2U);
+  EXPECT_EQ(affinity_.choose(1, std::nullopt, at(500)), 1U);
+  EXPECT_EQ(affinity_.choose(1, std::nullopt, at(501)), 2U) << "nobody else until that one has told";
+  affinity_.on_response(1);
+  EXPECT_EQ(affinity_.choose(1, std::nullopt, at(502)), 1U);
+  EXPECT_EQ(affinity_.choose(1, std::nullopt, at(502)), 1U);
 }
 
-TEST_F(HomesTest, ProbesOfFailedServerBackOff) {
+TEST_F(ServerAffinityTest, ProbesOfFailedServerBackOff) {
   int tries = 0;
   for (int ms = 0; ms < 20'000; ms += 10) {
-    if (homes_.choose(1, std::nullopt, at(ms)) == 1) {
+    if (affinity_.choose(1, std::nullopt, at(ms)) == 1) {
       ++tries;
-      homes_.on_failure(1, at(ms));
+      affinity_.on_failure(1, at(ms));
     }
   }
   EXPECT_GE(tries, 8);
   EXPECT_LE(tries, 14);
 }
 
-TEST_F(HomesTest, RetryGoesToAnotherServerEvenIfAllHaveFailed) {
-  EXPECT_EQ(homes_.choose(1, 1, at(0)), 2U) << "the others do not know yet that it fails";
-  std::set<std::size_t> asked;
+TEST_F(ServerAffinityTest, RetryGoesToAnotherServerEvenIfAllHaveFailed) {
+  EXPECT_EQ(affinity_.choose(1, 1, at(0)), 2U) << "the others do not know yet that it fails";
+  std::set<std::size_t> chosen;
   for (std::size_t server = 0; server < 3; ++server) {
-    homes_.on_failure(server, at(0));
+    affinity_.on_failure(server, at(0));
   }
   for (std::size_t last = 0; last < 3; ++last) {
-    const std::size_t next = homes_.choose(last, last, at(1));
+    const std::size_t next = affinity_.choose(last, last, at(1));
     EXPECT_NE(next, last);
-    asked.insert(next);
+    chosen.insert(next);
   }
-  EXPECT_GE(asked.size(), 2U);
-  Homes alone(1);
-  alone.on_failure(0, at(0));
-  EXPECT_EQ(alone.choose(0, 0, at(1)), 0U);
+  EXPECT_GE(chosen.size(), 2U);
+  ServerAffinity single_server(1);
+  single_server.on_failure(0, at(0));
+  EXPECT_EQ(single_server.choose(0, 0, at(1)), 0U);
 }
 
 }  // namespace

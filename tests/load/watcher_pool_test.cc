@@ -17,14 +17,14 @@ using boost::asio::ip::tcp;
 TEST(WatcherPool, DropsSilentNodeAndReportsTheSilence) {
   boost::asio::io_context loop;
   const tcp::acceptor frozen(loop, tcp::endpoint(boost::asio::ip::address_v4::loopback(), 0));
-  const Watchers watchers({.servers = {{.host = "127.0.0.1", .port = frozen.local_endpoint().port()}},
-                           .accounts = {{.name = "ann", .token = "a"}},
-                           .streams = 2,
-                           .server = {},
-                           .most_silence = std::chrono::milliseconds(100)});
-  EXPECT_TRUE(testing::wait_until([&] { return watchers.seen().lost >= 4; })) << "each asks again";
-  EXPECT_THAT(watchers.seen().last_loss, ::testing::HasSubstr("silent for 0.1 s"));
-  EXPECT_EQ(watchers.seen().served, 0U);
+  const WatcherPool watchers({.servers = {{.host = "127.0.0.1", .port = frozen.local_endpoint().port()}},
+                              .accounts = {{.name = "ann", .token = "a"}},
+                              .streams = 2,
+                              .server = {},
+                              .silence_limit = std::chrono::milliseconds(100)});
+  EXPECT_TRUE(testing::wait_until([&] { return watchers.stats().lost >= 4; })) << "each asks again";
+  EXPECT_THAT(watchers.stats().last_loss_reason, ::testing::HasSubstr("silent for 0.1 s"));
+  EXPECT_EQ(watchers.stats().served, 0U);
 }
 
 }  // namespace

@@ -27,7 +27,7 @@ class ConfigFile : public ::testing::Test {
     std::ofstream(path_, std::ios::binary) << text;
     return path_;
   }
-  std::string mistake(const std::string& text) const {
+  std::string read_error(const std::string& text) const {
     const auto settings = read_config_file(write(text));
     EXPECT_FALSE(settings);
     return settings ? std::string() : settings.error();
@@ -78,24 +78,25 @@ TEST_F(ConfigFile, CommandLineOverridesTheFile) {
 }
 
 TEST_F(ConfigFile, RejectsUnknownKeyAndSuggestsASimilarOne) {
-  EXPECT_THAT(mistake("id = 1\ndta = \"x\"\n"),
+  EXPECT_THAT(read_error("id = 1\ndta = \"x\"\n"),
               AllOf(HasSubstr("line 2"), HasSubstr("\"dta\""), HasSubstr("did you mean \"data\"")));
-  EXPECT_THAT(mistake("clients = \"127.0.0.1:1\"\n"), HasSubstr("mean \"client\""));
-  EXPECT_THAT(mistake("advertise_peer = \"127.0.0.1:1\"\n"), HasSubstr("mean \"advertise-peer\""));
-  EXPECT_THAT(mistake("port = 7700\n"), AllOf(Not(HasSubstr("did you mean")), HasSubstr("client, cluster")));
-  EXPECT_THAT(mistake("ID = 1\n"), HasSubstr("mean \"id\""));
-  EXPECT_THAT(mistake("[table]\nid = 1\n"), HasSubstr("\"table\" is a section"));
+  EXPECT_THAT(read_error("clients = \"127.0.0.1:1\"\n"), HasSubstr("mean \"client\""));
+  EXPECT_THAT(read_error("advertise_peer = \"127.0.0.1:1\"\n"), HasSubstr("mean \"advertise-peer\""));
+  EXPECT_THAT(read_error("port = 7700\n"),
+              AllOf(Not(HasSubstr("did you mean")), HasSubstr("client, cluster")));
+  EXPECT_THAT(read_error("ID = 1\n"), HasSubstr("mean \"id\""));
+  EXPECT_THAT(read_error("[table]\nid = 1\n"), HasSubstr("\"table\" is a section"));
 }
 
 TEST_F(ConfigFile, RejectsValuesOfTheWrongType) {
-  EXPECT_THAT(mistake("id = \"one\"\n"), AllOf(HasSubstr("\"id\""), HasSubstr("a number")));
-  EXPECT_THAT(mistake("data = 7\n"), AllOf(HasSubstr("\"data\""), HasSubstr("a text in quotes")));
-  EXPECT_THAT(mistake("insecure = 1\n"), HasSubstr("true or false"));
-  EXPECT_THAT(mistake("cluster = \"\"\n"), AllOf(HasSubstr("line 1"), HasSubstr("\"cluster\" is empty")));
+  EXPECT_THAT(read_error("id = \"one\"\n"), AllOf(HasSubstr("\"id\""), HasSubstr("a number")));
+  EXPECT_THAT(read_error("data = 7\n"), AllOf(HasSubstr("\"data\""), HasSubstr("a text in quotes")));
+  EXPECT_THAT(read_error("insecure = 1\n"), HasSubstr("true or false"));
+  EXPECT_THAT(read_error("cluster = \"\"\n"), AllOf(HasSubstr("line 1"), HasSubstr("\"cluster\" is empty")));
 }
 
 TEST_F(ConfigFile, ResetIsAllowedOnlyOnTheCommandLine) {
-  EXPECT_THAT(mistake("reset = true\n"), HasSubstr("command line"));
+  EXPECT_THAT(read_error("reset = true\n"), HasSubstr("command line"));
 }
 
 // These mistakes are typical of users who do not know TOML, or who paste text from a web page.
@@ -113,9 +114,9 @@ TEST_F(ConfigFile, SyntaxErrorReportsTheLineAndHowToFixIt) {
       {"id = 010", "\"id\" must be a number"},
       {"id = 0x10", "\"id\" must be a number"},
   };
-  for (const auto& [line, cure] : cases) {
-    EXPECT_THAT(mistake(std::string("peer = \"127.0.0.1:1\"\n") + line + "\n"),
-                AllOf(HasSubstr(path_), HasSubstr("line 2: "), HasSubstr(cure)))
+  for (const auto& [line, advice] : cases) {
+    EXPECT_THAT(read_error(std::string("peer = \"127.0.0.1:1\"\n") + line + "\n"),
+                AllOf(HasSubstr(path_), HasSubstr("line 2: "), HasSubstr(advice)))
         << line;
   }
 }
@@ -131,10 +132,11 @@ TEST_F(ConfigFile, InvalidValueIsReportedWithItsLineAndKey) {
       {"join = \"127.0.0.1:7711\"", "line 2: join: "},
       {"priority = 1001", "line 2: priority: "},
       {"id = 0", "line 2: id: "}};
-  for (const auto& [line, told] : cases) {
+  for (const auto& [line, expected] : cases) {
     const auto options = parse_options({"--config", write(std::string("# a node\n") + line + "\n")});
     ASSERT_FALSE(options) << line;
-    EXPECT_THAT(options.error().text, AllOf(HasSubstr(path_), HasSubstr(told), Not(HasSubstr("--cluster"))));
+    EXPECT_THAT(options.error().text,
+                AllOf(HasSubstr(path_), HasSubstr(expected), Not(HasSubstr("--cluster"))));
   }
 }
 
@@ -147,17 +149,17 @@ TEST_F(ConfigFile, AcceptsBomAndAnyLineEndingButOnlyUtf8) {
     EXPECT_EQ(settings->at("data").text, "x");
   }
   const std::string utf16 = std::string("\xff\xfei\0d\0=\0", 8) + std::string("2\0", 2);
-  EXPECT_THAT(mistake(utf16), AllOf(HasSubstr("UTF-16"), HasSubstr("save it as UTF-8")));
-  EXPECT_THAT(mistake(utf16.substr(2)), HasSubstr("save it as UTF-8")) << "without its mark";
-  EXPECT_THAT(mistake("data = \"K\xfc"
-                      "che\"\n"),
+  EXPECT_THAT(read_error(utf16), AllOf(HasSubstr("UTF-16"), HasSubstr("save it as UTF-8")));
+  EXPECT_THAT(read_error(utf16.substr(2)), HasSubstr("save it as UTF-8")) << "without its mark";
+  EXPECT_THAT(read_error("data = \"K\xfc"
+                         "che\"\n"),
               HasSubstr("not UTF-8; save it as UTF-8"));
 }
 
 // A file that is empty because copying it failed must not bootstrap a single-node cluster.
 TEST_F(ConfigFile, RejectsFileWithoutSettings) {
   for (const char* text : {"", "\n\n", " \t\r\n", "# id = 2\n", "\xef\xbb\xbf"}) {
-    EXPECT_THAT(mistake(text), HasSubstr("sets nothing")) << text;
+    EXPECT_THAT(read_error(text), HasSubstr("sets nothing")) << text;
   }
 }
 

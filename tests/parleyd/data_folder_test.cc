@@ -21,9 +21,11 @@ class DataFolder : public ::testing::Test {
  protected:
   void SetUp() override { fs::create_directories(path_ / "log"); }
   void TearDown() override { fs::remove_all(path_); }
-  void put(const std::string& name) const { std::ofstream(path_ / name) << "content"; }
+  void create_file(const std::string& name) const { std::ofstream(path_ / name) << "content"; }
 
-  [[nodiscard]] std::expected<void, std::string> empty() const { return empty_data_folder(*files_, path_); }
+  [[nodiscard]] std::expected<void, std::string> reset_folder() const {
+    return empty_data_folder(*files_, path_);
+  }
 
   const std::unique_ptr<wal::FileSystem> files_ = wal::make_posix_file_system();
   const fs::path path_ = fs::temp_directory_path() / ("parleyd-folder-" + std::to_string(::getpid()));
@@ -35,9 +37,9 @@ TEST_F(DataFolder, ResetDeletesTheNodesFiles) {
   for (const char* name :
        {kSegment, "state.db", "state.db-wal", "state.db-shm", "state.db.of-lost-log-1", "state-2.db",
         "state-2.db.of-lost-log-0", "copy-7.db", "incoming.db", "removed", "admin.sock"}) {
-    put(name);
+    create_file(name);
   }
-  ASSERT_TRUE(empty());
+  ASSERT_TRUE(reset_folder());
   fs::remove(path_ / "log/lock");
   EXPECT_TRUE(fs::is_empty(path_ / "log"));
   fs::remove(path_ / "log");
@@ -46,19 +48,19 @@ TEST_F(DataFolder, ResetDeletesTheNodesFiles) {
 
 // Such files appear if the folder is the root of a volume, or has been opened in a file manager.
 TEST_F(DataFolder, ResetKeepsFilesOfFileSystemsAndDesktops) {
-  put("state.db");
-  put(kSegment);
-  const std::vector<std::string> theirs = {".DS_Store",     "._state.db",         ".Trash-1000",
-                                           "log/.DS_Store", "log/.nfs0000000001", "log/lock"};
-  for (const std::string& name : theirs) {
-    put(name);
+  create_file("state.db");
+  create_file(kSegment);
+  const std::vector<std::string> foreign_files = {".DS_Store",     "._state.db",         ".Trash-1000",
+                                                  "log/.DS_Store", "log/.nfs0000000001", "log/lock"};
+  for (const std::string& name : foreign_files) {
+    create_file(name);
   }
   fs::create_directory(path_ / "lost+found");
-  ASSERT_TRUE(empty());
+  ASSERT_TRUE(reset_folder());
   EXPECT_FALSE(fs::exists(path_ / "state.db"));
   EXPECT_FALSE(fs::exists(path_ / kSegment));
   EXPECT_TRUE(fs::exists(path_ / "lost+found"));
-  for (const std::string& name : theirs) {
+  for (const std::string& name : foreign_files) {
     EXPECT_TRUE(fs::exists(path_ / name)) << name;
   }
 }
@@ -68,21 +70,21 @@ TEST_F(DataFolder, ResetEmptiesALinkedBlobFolderButKeepsTheLink) {
   fs::create_directory(path_ / ".snapshot/disk/lost+found");
   fs::create_directory_symlink(".snapshot/disk", path_ / "blobs");
   for (const char* name : {"blobs/0a/0a1b", "blobs/of-cluster-1", "blobs/thesis.tex"}) {
-    put(name);
+    create_file(name);
   }
-  ASSERT_FALSE(empty());
+  ASSERT_FALSE(reset_folder());
   fs::remove(path_ / "blobs/thesis.tex");
-  ASSERT_TRUE(empty());
+  ASSERT_TRUE(reset_folder());
   EXPECT_TRUE(fs::remove(path_ / "blobs/lost+found"));
   EXPECT_TRUE(fs::is_empty(path_ / ".snapshot/disk"));
 }
 
 TEST_F(DataFolder, ResetDeletesNothingIfTheFolderHasUnknownFiles) {
-  put("state.db");
-  put(kSegment);
+  create_file("state.db");
+  create_file(kSegment);
   for (const char* name : {"thesis.tex", "log/thesis.log"}) {
-    put(name);
-    const auto refused = empty();
+    create_file(name);
+    const auto refused = reset_folder();
     ASSERT_FALSE(refused);
     EXPECT_THAT(refused.error(), ::testing::HasSubstr("thesis"));
     EXPECT_TRUE(fs::exists(path_ / "state.db"));
@@ -92,32 +94,32 @@ TEST_F(DataFolder, ResetDeletesNothingIfTheFolderHasUnknownFiles) {
 }
 
 TEST_F(DataFolder, ResetDeletesNothingWhileAnotherProcessHoldsTheLock) {
-  put("state.db");
-  put(kSegment);
+  create_file("state.db");
+  create_file(kSegment);
   auto lock = files_->lock_folder(path_ / "log");
   ASSERT_TRUE(lock);
-  const auto refused = empty();
+  const auto refused = reset_folder();
   ASSERT_FALSE(refused);
   EXPECT_THAT(refused.error(), ::testing::HasSubstr("another process works on this folder"));
   EXPECT_TRUE(fs::exists(path_ / "state.db"));
   EXPECT_TRUE(fs::exists(path_ / kSegment));
   lock->reset();
-  EXPECT_TRUE(empty());
+  EXPECT_TRUE(reset_folder());
 }
 
 TEST_F(DataFolder, SettingAsideKeepsAllFiles) {
   fs::create_directories(path_ / "blobs/0a");
   const std::vector<std::string> names = {kSegment, "state.db", "state.db-wal", "blobs/0a/0a1b"};
   for (const std::string& name : names) {
-    put(name);
+    create_file(name);
   }
   const auto first = set_data_folder_aside(*files_, path_.string() + "/");
   ASSERT_TRUE(first) << first.error();
   EXPECT_EQ(set_data_folder_aside(*files_, path_), "");
-  put("state.db");
+  create_file("state.db");
   const auto second = set_data_folder_aside(*files_, path_);
   ASSERT_TRUE(second) << second.error();
-  ASSERT_TRUE(empty());
+  ASSERT_TRUE(reset_folder());
   EXPECT_NE(*first, *second);
   EXPECT_TRUE(fs::exists(*second + "/state.db"));
   for (const std::string& name : names) {

@@ -29,7 +29,7 @@ constexpr const char* kTime = "[0-9]{4}-[0-9]{2}-[0-9]{2} [0-9]{2}:[0-9]{2}:[0-9
 
 TEST(Logging, LinesStartWithTimeAndLevel) {
   Pipe pipe;
-  const auto logger = make_logger(make_log_writer(pipe.writing()));
+  const auto logger = make_logger(make_log_writer(pipe.write_fd()));
   logger->info("{} is here", 7);
   EXPECT_THAT(pipe.read_until("here\n"), MatchesRegex(std::string(kTime) + "info    7 is here\n"));
   logger->debug("not told");
@@ -38,15 +38,15 @@ TEST(Logging, LinesStartWithTimeAndLevel) {
 }
 
 TEST(Logging, ReportsDroppedLines) {
-  constexpr int kBound = 8'192;
+  constexpr int kMaxQueuedLines = 8'192;
   Pipe pipe;
   pipe.fill();
-  const auto logger = make_logger(make_log_writer(pipe.writing()));
-  for (int number = 0; number < kBound + 3; ++number) {
+  const auto logger = make_logger(make_log_writer(pipe.write_fd()));
+  for (int number = 0; number < kMaxQueuedLines + 3; ++number) {
     logger->info("line {}.", number);
   }
   const std::string text = pipe.read_until("them\n");
-  const std::string last = fmt::format("line {}.\n", kBound - 1);
+  const std::string last = fmt::format("line {}.\n", kMaxQueuedLines - 1);
   const std::size_t at = text.find(last);
   ASSERT_NE(at, std::string::npos) << text.substr(text.size() - std::min<std::size_t>(text.size(), 300));
   EXPECT_THAT(text.substr(at + last.size()),
@@ -55,7 +55,7 @@ TEST(Logging, ReportsDroppedLines) {
 
 [[noreturn]] void fail_to_start() {
   {
-    const LogLines lines;
+    const LoggingScope lines;
     spdlog::error("cannot start");
   }
   ::_exit(3);
@@ -68,17 +68,17 @@ TEST(Logging, ReportsDroppedLines) {
 
 [[noreturn]] void stop_with_stderr_at(int file) {
   ::dup2(file, STDERR_FILENO);
-  const LogLines lines;
+  const LoggingScope lines;
   spdlog::info("before");
   spdlog::critical("broken");
   base::stop_process("broken");
 }
 
-[[noreturn]] void open_a_file_without_standard_files() {
+[[noreturn]] void open_file_after_closing_standard_descriptors() {
   for (const int file : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
     ::close(file);
   }
-  base::occupy_standard_files();
+  base::reserve_standard_descriptors();
   const int file = ::open("/dev/null", O_WRONLY);
   ::_exit(file > STDERR_FILENO && ::write(STDERR_FILENO, "x", 1) < 0 ? 0 : 1);
 }
@@ -90,7 +90,7 @@ TEST(LoggingDeathTest, ErrorIsWrittenBeforeTheProcessExits) {
 TEST(LoggingDeathTest, ProcessExitsEvenIfStderrIsBlocked) {
   Pipe pipe;
   pipe.fill();
-  EXPECT_EXIT(fail_with_stderr_at(pipe.writing()), ExitedWithCode(3), "");
+  EXPECT_EXIT(fail_with_stderr_at(pipe.write_fd()), ExitedWithCode(3), "");
 }
 
 TEST(LoggingDeathTest, LinesAreWrittenBeforeABrokenInvariantAborts) {
@@ -101,11 +101,11 @@ TEST(LoggingDeathTest, LinesAreWrittenBeforeABrokenInvariantAborts) {
 TEST(LoggingDeathTest, BrokenInvariantAbortsEvenIfStderrIsBlocked) {
   Pipe pipe;
   pipe.fill();
-  EXPECT_EXIT(stop_with_stderr_at(pipe.writing()), KilledBySignal(SIGABRT), "");
+  EXPECT_EXIT(stop_with_stderr_at(pipe.write_fd()), KilledBySignal(SIGABRT), "");
 }
 
 TEST(LoggingDeathTest, ClosedStandardDescriptorsAreNotReused) {
-  EXPECT_EXIT(open_a_file_without_standard_files(), ExitedWithCode(0), "");
+  EXPECT_EXIT(open_file_after_closing_standard_descriptors(), ExitedWithCode(0), "");
 }
 
 }  // namespace

@@ -12,7 +12,7 @@ using ::testing::AllOf;
 using ::testing::HasSubstr;
 using ::testing::Not;
 
-std::string mistake(const std::vector<std::string>& arguments) {
+std::string usage_error_of(const std::vector<std::string>& arguments) {
   const auto options = parse_options(arguments);
   EXPECT_FALSE(options) << "nothing is wrong with it";
   if (options) {
@@ -52,31 +52,32 @@ TEST(Options, PeerAddressDefaultsToTheClusterListEntry) {
 }
 
 TEST(Options, RejectsInvalidAddresses) {
-  EXPECT_THAT(mistake({"--client", "http://127.0.0.1:7700/"}),
+  EXPECT_THAT(usage_error_of({"--client", "http://127.0.0.1:7700/"}),
               AllOf(HasSubstr("--client"), HasSubstr("127.0.0.1:7700")));
-  EXPECT_THAT(mistake({"--peer", "127.0.0.1"}), AllOf(HasSubstr("--peer"), HasSubstr("port")));
-  EXPECT_THAT(mistake({"--peer", "127.0.0.1:65536"}), HasSubstr("65535"));
-  EXPECT_THAT(mistake({"--advertise-client", "grpc://x:1"}), HasSubstr("--advertise-client"));
-  EXPECT_THAT(mistake({"--cluster", "1=tcp://127.0.0.1:7701"}), HasSubstr("scheme"));
+  EXPECT_THAT(usage_error_of({"--peer", "127.0.0.1"}), AllOf(HasSubstr("--peer"), HasSubstr("port")));
+  EXPECT_THAT(usage_error_of({"--peer", "127.0.0.1:65536"}), HasSubstr("65535"));
+  EXPECT_THAT(usage_error_of({"--advertise-client", "grpc://x:1"}), HasSubstr("--advertise-client"));
+  EXPECT_THAT(usage_error_of({"--cluster", "1=tcp://127.0.0.1:7701"}), HasSubstr("scheme"));
 }
 
 TEST(Options, RejectsInvalidClusterLists) {
-  EXPECT_THAT(mistake({"--cluster", "127.0.0.1:7701"}), HasSubstr("ID=HOST:PORT"));
-  EXPECT_THAT(mistake({"--cluster", "0=127.0.0.1:7701"}), HasSubstr("ID=HOST:PORT"));
-  EXPECT_THAT(mistake({"--cluster", " , "}), HasSubstr("names no node"));
-  EXPECT_THAT(mistake({"--cluster", "1=127.0.0.1:1;2=127.0.0.1:2"}), HasSubstr("by commas"));
-  EXPECT_THAT(mistake({"--cluster", "1=127.0.0.1:1,1=127.0.0.1:2"}), HasSubstr("node 1 is named twice"));
-  EXPECT_THAT(mistake({"--id", "9", "--cluster", "1=127.0.0.1:1"}),
+  EXPECT_THAT(usage_error_of({"--cluster", "127.0.0.1:7701"}), HasSubstr("ID=HOST:PORT"));
+  EXPECT_THAT(usage_error_of({"--cluster", "0=127.0.0.1:7701"}), HasSubstr("ID=HOST:PORT"));
+  EXPECT_THAT(usage_error_of({"--cluster", " , "}), HasSubstr("names no node"));
+  EXPECT_THAT(usage_error_of({"--cluster", "1=127.0.0.1:1;2=127.0.0.1:2"}), HasSubstr("by commas"));
+  EXPECT_THAT(usage_error_of({"--cluster", "1=127.0.0.1:1,1=127.0.0.1:2"}),
+              HasSubstr("node 1 is named twice"));
+  EXPECT_THAT(usage_error_of({"--id", "9", "--cluster", "1=127.0.0.1:1"}),
               AllOf(HasSubstr("names node 1,"), HasSubstr("this one, which is node 9")));
-  EXPECT_THAT(mistake({"--id", "0"}), HasSubstr("--id"));
-  EXPECT_THAT(mistake({"--cluster", "1=127.0.0.1:1,2=127.0.0.1:2,3=127.0.0.1:1"}),
+  EXPECT_THAT(usage_error_of({"--id", "0"}), HasSubstr("--id"));
+  EXPECT_THAT(usage_error_of({"--cluster", "1=127.0.0.1:1,2=127.0.0.1:2,3=127.0.0.1:1"}),
               AllOf(HasSubstr("nodes 1 and 3"), HasSubstr("one address, 127.0.0.1:1")));
-  EXPECT_THAT(mistake({"--cluster", "1=127.0.0.1:1,2=0.0.0.0:2"}), HasSubstr("0.0.0.0:2"));
+  EXPECT_THAT(usage_error_of({"--cluster", "1=127.0.0.1:1,2=0.0.0.0:2"}), HasSubstr("0.0.0.0:2"));
 }
 
 TEST(Options, DescribesTheAwaitedNodes) {
   const auto others = [](const char* list) {
-    return describe_others(*parse_options({"--id", "2", "--cluster", list}));
+    return describe_awaited_nodes(*parse_options({"--id", "2", "--cluster", list}));
   };
   EXPECT_EQ(others("1=127.0.0.1:1,2=127.0.0.1:2,3=127.0.0.1:3"), "nodes 1, 3");
   EXPECT_EQ(others("2=127.0.0.1:2,3=127.0.0.1:3"), "node 3");
@@ -92,7 +93,7 @@ TEST(Options, ClusterListToleratesWhitespaceAndLeadingZeros) {
     ASSERT_TRUE(options) << options.error().text;
     EXPECT_EQ(options->cluster, plain->cluster) << list;
   }
-  EXPECT_THAT(mistake({"--cluster", "1=127.0.0.1:7701 2=127.0.0.1:7711"}), HasSubstr("space"));
+  EXPECT_THAT(usage_error_of({"--cluster", "1=127.0.0.1:7701 2=127.0.0.1:7711"}), HasSubstr("space"));
 }
 
 TEST(Options, NodeIdMustBeADecimalNumberInRange) {
@@ -105,21 +106,22 @@ TEST(Options, NodeIdMustBeADecimalNumberInRange) {
   }
   for (const char* text : {"0", "0x10", "0b1", "-1", "1.0", "1e3", "1'0", "1 0", "one", "1000001",
                            "99999999999", "4294967297", "++1", "+", " "}) {
-    EXPECT_THAT(mistake({"--id", text}),
+    EXPECT_THAT(usage_error_of({"--id", text}),
                 AllOf(HasSubstr("--id: "), HasSubstr(text), HasSubstr("1 to 1000000")));
-    EXPECT_THAT(mistake({"--cluster", std::string(text) + "=127.0.0.1:7701"}), HasSubstr("ID=HOST:PORT"));
+    EXPECT_THAT(usage_error_of({"--cluster", std::string(text) + "=127.0.0.1:7701"}),
+                HasSubstr("ID=HOST:PORT"));
   }
 }
 
 TEST(Options, RejectsClientOrHttpPortInTheClusterList) {
   const std::string two = "1=127.0.0.1:7700,2=127.0.0.1:7710";
-  EXPECT_THAT(mistake({"--cluster", two}),
+  EXPECT_THAT(usage_error_of({"--cluster", two}),
               AllOf(HasSubstr("--cluster: 127.0.0.1:7700"), HasSubstr("--client")));
-  EXPECT_THAT(mistake({"--cluster", two, "--peer", "127.0.0.1:7701"}), HasSubstr("(--client)"));
-  EXPECT_THAT(mistake({"--cluster", two, "--peer", "127.0.0.1:7701", "--client", "localhost:7700"}),
+  EXPECT_THAT(usage_error_of({"--cluster", two, "--peer", "127.0.0.1:7701"}), HasSubstr("(--client)"));
+  EXPECT_THAT(usage_error_of({"--cluster", two, "--peer", "127.0.0.1:7701", "--client", "localhost:7700"}),
               HasSubstr("(--client)"));
-  EXPECT_THAT(mistake({"--cluster", "1=127.0.0.1:8080,2=127.0.0.1:8081"}), HasSubstr("(--http)"));
-  EXPECT_THAT(mistake({"--cluster", "1=127.0.0.1:7700"}), HasSubstr("(--client)"));
+  EXPECT_THAT(usage_error_of({"--cluster", "1=127.0.0.1:8080,2=127.0.0.1:8081"}), HasSubstr("(--http)"));
+  EXPECT_THAT(usage_error_of({"--cluster", "1=127.0.0.1:7700"}), HasSubstr("(--client)"));
   // With port forwarding, peers may reach this node at an external port whose number equals its local client
   // port. The list is therefore accepted if --advertise-peer names another address.
   EXPECT_TRUE(
@@ -130,14 +132,14 @@ TEST(Options, RejectsClientOrHttpPortInTheClusterList) {
 TEST(Options, ClientPortInASingleNodeListIsOnlyAWarning) {
   const auto alone = parse_options({"--cluster", "1=127.0.0.1:7700", "--peer", "127.0.0.1:7701"});
   ASSERT_TRUE(alone) << alone.error().text;
-  EXPECT_THAT(wrong_port_in_cluster(*alone).value_or(""), HasSubstr("(--client)"));
-  EXPECT_FALSE(wrong_port_in_cluster(*parse_options({})));
+  EXPECT_THAT(find_wrong_port_in_cluster(*alone).value_or(""), HasSubstr("(--client)"));
+  EXPECT_FALSE(find_wrong_port_in_cluster(*parse_options({})));
 }
 
 TEST(Options, WarnsOfLoopbackAddressesInAMultiMachineList) {
   const auto warning = [](const std::string& list) {
     const auto options = parse_options({"--insecure", "--peer", "192.0.2.1:7701", "--cluster", list});
-    return unreachable_in_cluster(*options, [](const std::string& host) { return host == "this-host"; })
+    return find_loopback_in_cluster(*options, [](const std::string& host) { return host == "this-host"; })
         .value_or("");
   };
   EXPECT_THAT(warning("1=127.0.0.1:7701,2=192.0.2.2:7701"), HasSubstr("127.0.0.1:7701 leads every machine"));
@@ -152,29 +154,31 @@ TEST(Options, RejectsEmptyValues) {
   for (const char* flag :
        {"--config", "--data", "--client", "--peer", "--http", "--cluster", "--advertise-client",
         "--advertise-peer", "--advertise-http", "--join", "--priority"}) {
-    EXPECT_THAT(mistake({flag, ""}), HasSubstr(flag));
-    EXPECT_THAT(mistake({std::string(flag) + "="}), HasSubstr(flag));
-    EXPECT_THAT(mistake({flag}), HasSubstr(flag));
-    EXPECT_THAT(mistake({flag, "--insecure"}), HasSubstr(flag));
+    EXPECT_THAT(usage_error_of({flag, ""}), HasSubstr(flag));
+    EXPECT_THAT(usage_error_of({std::string(flag) + "="}), HasSubstr(flag));
+    EXPECT_THAT(usage_error_of({flag}), HasSubstr(flag));
+    EXPECT_THAT(usage_error_of({flag, "--insecure"}), HasSubstr(flag));
   }
 }
 
 TEST(Options, RejectsTheSameAddressForTwoListeners) {
-  EXPECT_THAT(mistake({"--client", "127.0.0.1:7701"}),
+  EXPECT_THAT(usage_error_of({"--client", "127.0.0.1:7701"}),
               AllOf(HasSubstr("--client"), HasSubstr("--peer"), HasSubstr("127.0.0.1:7701")));
-  EXPECT_THAT(mistake({"--http", "127.0.0.1:7700"}), HasSubstr("127.0.0.1:7700"));
+  EXPECT_THAT(usage_error_of({"--http", "127.0.0.1:7700"}), HasSubstr("127.0.0.1:7700"));
 }
 
 TEST(Options, RejectsRepeatedClusterOrAdvertiseFlagButNotRepeatedData) {
-  EXPECT_THAT(mistake({"--id", "2", "--cluster", "1=127.0.0.1:10", "--cluster", "2=127.0.0.1:20"}),
+  EXPECT_THAT(usage_error_of({"--id", "2", "--cluster", "1=127.0.0.1:10", "--cluster", "2=127.0.0.1:20"}),
               HasSubstr("--cluster is given 2 times; write one list"));
-  EXPECT_THAT(mistake({"--advertise-http", "https://a.example", "--advertise-http", "https://b.example"}),
-              HasSubstr("told one address"));
+  EXPECT_THAT(
+      usage_error_of({"--advertise-http", "https://a.example", "--advertise-http", "https://b.example"}),
+      HasSubstr("told one address"));
   EXPECT_TRUE(parse_options({"--data", "one", "--data", "two"})) << "a script's, and that of who calls it";
 }
 
 TEST(Options, RejectsUnexpandedTildeInPath) {
-  EXPECT_THAT(mistake({"--data", "~/parley"}), AllOf(HasSubstr("--data"), HasSubstr("write the whole path")));
+  EXPECT_THAT(usage_error_of({"--data", "~/parley"}),
+              AllOf(HasSubstr("--data"), HasSubstr("write the whole path")));
   EXPECT_TRUE(parse_options({"--data", "/srv/~old"}));
 }
 
@@ -184,7 +188,7 @@ TEST(Options, WarnsIfPeerPortDiffersFromTheClusterList) {
     more.insert(more.begin(), list.begin(), list.end());
     const auto options = parse_options(more);
     EXPECT_TRUE(options);
-    return other_port_than_listed(*options).value_or("");
+    return find_peer_port_mismatch(*options).value_or("");
   };
   EXPECT_THAT(with({"127.0.0.1:11"}), AllOf(HasSubstr("port 11"), HasSubstr("tells the others 10")));
   EXPECT_EQ(with({"127.0.0.1:10"}), "");
@@ -192,17 +196,17 @@ TEST(Options, WarnsIfPeerPortDiffersFromTheClusterList) {
 }
 
 TEST(Options, NonLoopbackAddressWithoutTlsNeedsInsecure) {
-  EXPECT_THAT(mistake({"--client", "192.0.2.1:7700"}), HasSubstr("--insecure"));
-  EXPECT_THAT(mistake({"--peer", "192.0.2.1:7701"}), HasSubstr("--insecure"));
-  EXPECT_THAT(mistake({"--http", "192.0.2.1:8080"}), HasSubstr("--insecure"));
+  EXPECT_THAT(usage_error_of({"--client", "192.0.2.1:7700"}), HasSubstr("--insecure"));
+  EXPECT_THAT(usage_error_of({"--peer", "192.0.2.1:7701"}), HasSubstr("--insecure"));
+  EXPECT_THAT(usage_error_of({"--http", "192.0.2.1:8080"}), HasSubstr("--insecure"));
   const auto allowed = parse_options({"--client", "192.0.2.1:7700", "--insecure"});
   ASSERT_TRUE(allowed);
   EXPECT_EQ(exposed_addresses(*allowed), (std::vector<base::Address>{{"192.0.2.1", 7700}}));
 }
 
 TEST(Options, WildcardAddressNeedsAnAdvertisedAddress) {
-  EXPECT_THAT(mistake({"--client", "0.0.0.0:7700", "--insecure"}), HasSubstr("--advertise-client"));
-  EXPECT_THAT(mistake({"--http", "0.0.0.0:8080", "--insecure"}), HasSubstr("--advertise-http"));
+  EXPECT_THAT(usage_error_of({"--client", "0.0.0.0:7700", "--insecure"}), HasSubstr("--advertise-client"));
+  EXPECT_THAT(usage_error_of({"--http", "0.0.0.0:8080", "--insecure"}), HasSubstr("--advertise-http"));
   const auto named =
       parse_options({"--client", "0.0.0.0:7700", "--insecure", "--advertise-client", "192.0.2.1:7700"});
   ASSERT_TRUE(named) << named.error().text;
@@ -210,17 +214,22 @@ TEST(Options, WildcardAddressNeedsAnAdvertisedAddress) {
 }
 
 TEST(Options, RecognizesEverySpellingOfTheWildcardAddress) {
-  for (const std::string every : {"*:8080", ":8080", "[::]:8080", "0:8080", "[0::0]:8080"}) {
-    EXPECT_THAT(mistake({"--http", every, "--insecure"}), HasSubstr("--advertise-http")) << every;
-    EXPECT_THAT(mistake({"--client", every, "--insecure"}), HasSubstr("--advertise-client")) << every;
-    EXPECT_THAT(mistake({"--http", every, "--advertise-http", "192.0.2.1:8080"}), HasSubstr("--insecure"))
-        << every;
-    const auto named = parse_options({"--http", every, "--insecure", "--advertise-http", "192.0.2.1:8080"});
+  for (const std::string wildcard : {"*:8080", ":8080", "[::]:8080", "0:8080", "[0::0]:8080"}) {
+    EXPECT_THAT(usage_error_of({"--http", wildcard, "--insecure"}), HasSubstr("--advertise-http"))
+        << wildcard;
+    EXPECT_THAT(usage_error_of({"--client", wildcard, "--insecure"}), HasSubstr("--advertise-client"))
+        << wildcard;
+    EXPECT_THAT(usage_error_of({"--http", wildcard, "--advertise-http", "192.0.2.1:8080"}),
+                HasSubstr("--insecure"))
+        << wildcard;
+    const auto named =
+        parse_options({"--http", wildcard, "--insecure", "--advertise-http", "192.0.2.1:8080"});
     ASSERT_TRUE(named) << named.error().text;
-    EXPECT_TRUE(base::is_every_address(named->http));
+    EXPECT_TRUE(base::is_wildcard_address(named->http));
   }
-  EXPECT_THAT(mistake({"--peer", "*:7701", "--insecure"}), HasSubstr("--advertise-peer"));
-  EXPECT_THAT(mistake({"--peer", "::1:7701"}), HasSubstr("\"::1:7701\" is not an address: an IPv6 host"));
+  EXPECT_THAT(usage_error_of({"--peer", "*:7701", "--insecure"}), HasSubstr("--advertise-peer"));
+  EXPECT_THAT(usage_error_of({"--peer", "::1:7701"}),
+              HasSubstr("\"::1:7701\" is not an address: an IPv6 host"));
 }
 
 TEST(Options, AdvertiseHttpAcceptsAUrl) {
@@ -231,9 +240,9 @@ TEST(Options, AdvertiseHttpAcceptsAUrl) {
   ASSERT_TRUE(address) << address.error().text;
   EXPECT_EQ(base::to_string(address->advertise_http), "chat.example.org:8081");
   EXPECT_EQ(base::to_string(parse_options({})->advertise_http), "127.0.0.1:8080");
-  EXPECT_THAT(mistake({"--advertise-http", "chat.example.org"}),
+  EXPECT_THAT(usage_error_of({"--advertise-http", "chat.example.org"}),
               AllOf(HasSubstr("--advertise-http"), HasSubstr("https://chat.example.org")));
-  EXPECT_THAT(mistake({"--advertise-http", "http://0.0.0.0:8080"}), HasSubstr("--advertise-http"));
+  EXPECT_THAT(usage_error_of({"--advertise-http", "http://0.0.0.0:8080"}), HasSubstr("--advertise-http"));
 }
 
 TEST(Options, HelpListsTheFlags) {
@@ -262,13 +271,13 @@ TEST(Options, JoiningNodeHasNoBootstrapList) {
   EXPECT_EQ(options->join, (std::vector<base::Address>{{"127.0.0.1", 7701}, {"127.0.0.1", 7711}}));
   EXPECT_TRUE(options->cluster.empty());
   EXPECT_EQ(options->peer.port, 7731);
-  EXPECT_EQ(describe_others(*options), "the cluster at 127.0.0.1:7701, 127.0.0.1:7711 to take it in");
+  EXPECT_EQ(describe_awaited_nodes(*options), "the cluster at 127.0.0.1:7701, 127.0.0.1:7711 to take it in");
 }
 
 TEST(Options, RejectsInvalidJoinAddresses) {
   const auto join = [](const char* addresses, std::vector<std::string> more = {"--id", "4"}) {
     more.insert(more.end(), {"--join", addresses});
-    return mistake(more);
+    return usage_error_of(more);
   };
   EXPECT_THAT(join("127.0.0.1:7711", {}), AllOf(HasSubstr("--join: "), HasSubstr("--id")));
   EXPECT_THAT(join("127.0.0.1:7711", {"--id", "2", "--cluster", "1=127.0.0.1:7701,2=127.0.0.1:7721"}),
@@ -283,14 +292,14 @@ TEST(Options, RejectsInvalidJoinAddresses) {
   EXPECT_THAT(join("127.0.0.1:1,127.0.0.1:2,127.0.0.1:3,127.0.0.1:4,127.0.0.1:5,127.0.0.1:6,127.0.0.1:7,"
                    "127.0.0.1:8,127.0.0.1:9,127.0.0.1:10"),
               HasSubstr("at most 9"));
-  EXPECT_THAT(mistake({"--id", "4", "--join", "127.0.0.1:7711", "--join", "127.0.0.1:7721"}),
+  EXPECT_THAT(usage_error_of({"--id", "4", "--join", "127.0.0.1:7711", "--join", "127.0.0.1:7721"}),
               HasSubstr("--join is given 2 times; write one list"));
 }
 
 // The cluster has to connect back to the joining node, but the default --peer is a loopback address.
 TEST(Options, JoiningARemoteClusterNeedsAReachablePeerAddress) {
   EXPECT_THAT(
-      mistake({"--id", "4", "--join", "192.0.2.1:7701"}),
+      usage_error_of({"--id", "4", "--join", "192.0.2.1:7701"}),
       AllOf(HasSubstr("192.0.2.1:7701 cannot reach this one at 127.0.0.1:7701"), HasSubstr("--peer")));
   EXPECT_TRUE(
       parse_options({"--id", "4", "--join", "192.0.2.1:7701", "--peer", "192.0.2.4:7701", "--insecure"}));
@@ -302,16 +311,16 @@ TEST(Options, APriorityIsANumberUpTo1000) {
   EXPECT_EQ(parse_options({"--priority", "1000"})->priority, 1000U);
   EXPECT_EQ(parse_options({"--priority", "0"})->priority, 0U);
   for (const char* text : {"1001", "-1", "high", "1.5"}) {
-    EXPECT_THAT(mistake({"--priority", text}), AllOf(HasSubstr(text), HasSubstr("0 to 1000")));
+    EXPECT_THAT(usage_error_of({"--priority", text}), AllOf(HasSubstr(text), HasSubstr("0 to 1000")));
   }
 }
 
 TEST(Options, RejectsUnknownFlagsAndExtraArguments) {
-  EXPECT_THAT(mistake({"--clinet", "127.0.0.1:1"}),
+  EXPECT_THAT(usage_error_of({"--clinet", "127.0.0.1:1"}),
               AllOf(HasSubstr("--clinet"), HasSubstr("mean --client?")));
-  EXPECT_THAT(mistake({"-data", "x"}), HasSubstr("mean --data?"));
-  EXPECT_THAT(mistake({"--port=7700"}), AllOf(HasSubstr("no flag --port"), Not(HasSubstr("mean"))));
-  EXPECT_THAT(mistake({"stray", "--id", "2", "more"}), HasSubstr("not expected: \"stray\""));
+  EXPECT_THAT(usage_error_of({"-data", "x"}), HasSubstr("mean --data?"));
+  EXPECT_THAT(usage_error_of({"--port=7700"}), AllOf(HasSubstr("no flag --port"), Not(HasSubstr("mean"))));
+  EXPECT_THAT(usage_error_of({"stray", "--id", "2", "more"}), HasSubstr("not expected: \"stray\""));
 }
 
 }  // namespace

@@ -25,13 +25,13 @@ class Pipe {
   }
   ~Pipe() {
     ::close(ends_[0]);
-    close_writing();
+    close_write_end();
   }
   Pipe(const Pipe&) = delete;
   Pipe& operator=(const Pipe&) = delete;
 
-  [[nodiscard]] int writing() const { return ends_[1]; }
-  void close_writing() {
+  [[nodiscard]] int write_fd() const { return ends_[1]; }
+  void close_write_end() {
     if (ends_[1] >= 0) {
       ::close(ends_[1]);
       ends_[1] = -1;
@@ -44,7 +44,7 @@ class Pipe {
     set_blocking(false);
     for (const std::size_t size : {page.size(), std::size_t{1}}) {
       ssize_t written = 0;
-      while ((written = ::write(writing(), page.data(), size)) > 0) {
+      while ((written = ::write(write_fd(), page.data(), size)) > 0) {
         filler_bytes_ += static_cast<std::size_t>(written);
       }
     }
@@ -52,18 +52,18 @@ class Pipe {
   }
 
   void set_blocking(bool blocking) const {
-    const int flags = ::fcntl(writing(), F_GETFL);
-    ::fcntl(writing(), F_SETFL, blocking ? flags & ~O_NONBLOCK : flags | O_NONBLOCK);
+    const int flags = ::fcntl(write_fd(), F_GETFL);
+    ::fcntl(write_fd(), F_SETFL, blocking ? flags & ~O_NONBLOCK : flags | O_NONBLOCK);
   }
 
   // Reads until the text ends with `suffix`, all writing ends are closed, or no byte arrives for two minutes.
   // Returns the text.
-  std::string read_until(std::string_view last) {
-    constexpr int kPatience_ms = 120'000;
+  std::string read_until(std::string_view suffix) {
+    constexpr int kTimeout_ms = 120'000;
     std::string text;
     std::array<char, 4096> part{};
     pollfd reading{.fd = ends_[0], .events = POLLIN, .revents = 0};
-    while ((last.empty() || !text.ends_with(last)) && ::poll(&reading, 1, kPatience_ms) == 1) {
+    while ((suffix.empty() || !text.ends_with(suffix)) && ::poll(&reading, 1, kTimeout_ms) == 1) {
       const ssize_t size = ::read(ends_[0], part.data(), part.size());
       if (size <= 0) {
         break;

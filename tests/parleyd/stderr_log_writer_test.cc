@@ -25,17 +25,18 @@ namespace {
 using namespace std::chrono_literals;
 using testing::Pipe;
 
-constexpr auto kLogPatience = 60s;
+constexpr auto kWriteTimeout = 60s;
 
-std::unique_ptr<LogWriter> writer_to(int file, std::size_t max_lines, std::size_t max_bytes) {
-  return std::make_unique<LogWriter>(LogWriterOptions{
-      .file = file, .max_lines = max_lines, .max_bytes = max_bytes, .lost_line = [](std::uint64_t lost) {
-        return fmt::format("{} lost\n", lost);
-      }});
+std::unique_ptr<StderrLogWriter> writer_to(int file, std::size_t max_lines, std::size_t max_bytes) {
+  return std::make_unique<StderrLogWriter>(StderrLogWriterOptions{
+      .file = file,
+      .max_lines = max_lines,
+      .max_bytes = max_bytes,
+      .format_dropped_line = [](std::uint64_t dropped) { return fmt::format("{} lost\n", dropped); }});
 }
 
-std::unique_ptr<LogWriter> writer_to(const Pipe& pipe) {
-  return writer_to(pipe.writing(), 100'000, 10'000'000);
+std::unique_ptr<StderrLogWriter> writer_to(const Pipe& pipe) {
+  return writer_to(pipe.write_fd(), 100'000, 10'000'000);
 }
 
 std::string numbered(int number) { return fmt::format("line {:04}\n", number); }
@@ -50,17 +51,17 @@ std::string first_lines(int count) {
 
 // Reads until `dropped` lines have been reported as dropped, and returns the lines before the first report.
 // The total may be spread over several reports, depending on when the writer thread ran.
-std::string read_until_lost(Pipe& pipe, std::uint64_t lost) {
+std::string read_until_drops_reported(Pipe& pipe, std::uint64_t dropped) {
   std::string before;
-  std::uint64_t told = 0;
-  while (told < lost) {
+  std::uint64_t reported = 0;
+  while (reported < dropped) {
     const std::string text = pipe.read_until(" lost\n");
     std::istringstream lines(text);
     for (std::string line; std::getline(lines, line);) {
       if (line.ends_with(" lost")) {
-        told += std::stoull(line);
+        reported += std::stoull(line);
       } else {
-        EXPECT_EQ(told, 0U) << line << " comes after what was lost behind it";
+        EXPECT_EQ(reported, 0U) << line << " comes after what was lost behind it";
         before += line + '\n';
       }
     }
@@ -68,19 +69,19 @@ std::string read_until_lost(Pipe& pipe, std::uint64_t lost) {
       break;
     }
   }
-  EXPECT_EQ(told, lost);
+  EXPECT_EQ(reported, dropped);
   return before;
 }
 
 TEST(StderrLogWriter, NeverBlocksAndReportsDroppedLinesInOrder) {
   Pipe pipe;
   pipe.fill();
-  const auto writer = writer_to(pipe.writing(), 100, 10'000'000);
+  const auto writer = writer_to(pipe.write_fd(), 100, 10'000'000);
   for (int number = 0; number < 1'000; ++number) {
     writer->push(numbered(number));
   }
-  EXPECT_EQ(read_until_lost(pipe, 900), first_lines(100));
-  ASSERT_TRUE(writer->wait_until_written(kLogPatience));
+  EXPECT_EQ(read_until_drops_reported(pipe, 900), first_lines(100));
+  ASSERT_TRUE(writer->wait_until_written(kWriteTimeout));
   writer->push("again\n");
   EXPECT_EQ(pipe.read_until("again\n"), "again\n");
 }
@@ -88,20 +89,20 @@ TEST(StderrLogWriter, NeverBlocksAndReportsDroppedLinesInOrder) {
 TEST(StderrLogWriter, LimitsQueuedBytes) {
   Pipe pipe;
   pipe.fill();
-  const auto writer = writer_to(pipe.writing(), 100, 5 * numbered(0).size());
+  const auto writer = writer_to(pipe.write_fd(), 100, 5 * numbered(0).size());
   for (int number = 0; number < 8; ++number) {
     writer->push(numbered(number));
   }
   writer->push("\n");  // This line would fit, but it is dropped because the lines before it were.
-  EXPECT_EQ(read_until_lost(pipe, 4), first_lines(5));
+  EXPECT_EQ(read_until_drops_reported(pipe, 4), first_lines(5));
 }
 
 TEST(StderrLogWriter, DropsOnlyTheLineThatExceedsTheQueue) {
   Pipe pipe;
-  const auto writer = writer_to(pipe.writing(), 100, 10);
+  const auto writer = writer_to(pipe.write_fd(), 100, 10);
   writer->push(std::string(11, 'x'));
   EXPECT_EQ(pipe.read_until(" lost\n"), "1 lost\n");
-  ASSERT_TRUE(writer->wait_until_written(kLogPatience));
+  ASSERT_TRUE(writer->wait_until_written(kWriteTimeout));
   writer->push("short\n");
   EXPECT_EQ(pipe.read_until("short\n"), "short\n");
 }
@@ -121,9 +122,9 @@ TEST(StderrLogWriter, KeepsEachThreadsOrderAndFlushesOnStop) {
       });
     }
   }
-  EXPECT_TRUE(writer->end(kLogPatience));
+  EXPECT_TRUE(writer->stop(kWriteTimeout));
   writer.reset();
-  pipe.close_writing();
+  pipe.close_write_end();
   std::array<int, 4> next{};
   std::istringstream lines(read.get());
   std::size_t thread = 0;
@@ -140,10 +141,10 @@ TEST(StderrLogWriter, StopAbandonsABlockedWriterThread) {
   {
     const auto writer = writer_to(pipe);
     writer->push("left behind\n");
-    EXPECT_FALSE(writer->end(10ms));
+    EXPECT_FALSE(writer->stop(10ms));
     writer->push("too late\n");
   }
-  pipe.close_writing();  // The writer thread has its own duplicate of the descriptor.
+  pipe.close_write_end();  // The writer thread has its own duplicate of the descriptor.
   EXPECT_EQ(pipe.read_until_closed(), "left behind\n");
 }
 
@@ -152,13 +153,13 @@ TEST(StderrLogWriter, ReportsWhetherAllLinesAreWritten) {
   const auto writer = writer_to(pipe);
   EXPECT_TRUE(writer->wait_until_written(0ms)) << "nothing was pushed";
   writer->push("written\n");
-  EXPECT_TRUE(writer->wait_until_written(kLogPatience));
+  EXPECT_TRUE(writer->wait_until_written(kWriteTimeout));
   EXPECT_EQ(pipe.read_until("written\n"), "written\n");
   pipe.fill();
   writer->push("waits\n");
   EXPECT_FALSE(writer->wait_until_written(10ms));
   EXPECT_EQ(pipe.read_until("waits\n"), "waits\n");
-  EXPECT_TRUE(writer->wait_until_written(kLogPatience));
+  EXPECT_TRUE(writer->wait_until_written(kWriteTimeout));
 }
 
 TEST(StderrLogWriter, LosesNothingOnANonBlockingPipe) {
@@ -180,7 +181,7 @@ TEST(StderrLogWriter, UnwritableFileDoesNotBlock) {
     for (int number = 0; number < 1'000; ++number) {
       writer->push(numbered(number));
     }
-    EXPECT_TRUE(writer->end(kLogPatience));
+    EXPECT_TRUE(writer->stop(kWriteTimeout));
   }
   ::close(full_disk);
 }

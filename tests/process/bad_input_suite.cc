@@ -30,48 +30,49 @@ using ::testing::HasSubstr;
 // Fetches all pages of a list and appends one line for each item. Page tokens and read positions are left
 // out, because maintenance commands change them.
 template <class Request, class Call, class Items>
-void tell_pages(std::vector<std::string>& lines, const std::string& what, Request request, const Call& call,
-                const Items& items) {
+void append_pages(std::vector<std::string>& lines, const std::string& label, Request request,
+                  const Call& call, const Items& items) {
   request.set_page_size(2);
   do {
     const auto page = call(request);
     if (!page) {
-      ADD_FAILURE() << what << ": " << page.error().message;
+      ADD_FAILURE() << label << ": " << page.error().message;
       return;
     }
     for (const auto& item : items(*page)) {
-      lines.push_back(what + ": " + item.ShortDebugString());
+      lines.push_back(label + ": " + item.ShortDebugString());
     }
     request.set_page_token(page->next_page_token());
   } while (!request.page_token().empty());
 }
 
-void tell_messages(std::vector<std::string>& lines, const std::string& what, client::Client& client,
-                   const v1::ListMessagesRequest& request) {
-  tell_pages(
-      lines, what, request, [&](const auto& asked) { return client.list_messages(asked); },
+void append_messages(std::vector<std::string>& lines, const std::string& label, client::Client& client,
+                     const v1::ListMessagesRequest& request) {
+  append_pages(
+      lines, label, request, [&](const auto& page_request) { return client.list_messages(page_request); },
       [](const auto& page) { return page.messages(); });
 }
 
 // Appends lines for everything that the client's account can see.
-void tell_all(std::vector<std::string>& lines, client::Client& client) {
-  v1::ListAccountsRequest everybody;
-  everybody.set_pattern("*");
-  tell_pages(
-      lines, "account", everybody, [&](const auto& asked) { return client.list_accounts(asked); },
+void append_visible_state(std::vector<std::string>& lines, client::Client& client) {
+  v1::ListAccountsRequest all_accounts;
+  all_accounts.set_pattern("*");
+  append_pages(
+      lines, "account", all_accounts,
+      [&](const auto& page_request) { return client.list_accounts(page_request); },
       [](const auto& page) { return page.accounts(); });
-  tell_pages(
+  append_pages(
       lines, "unread", v1::GetUnreadCountsRequest(),
-      [&](const auto& asked) { return client.get_unread_counts(asked); },
+      [&](const auto& page_request) { return client.get_unread_counts(page_request); },
       [](const auto& page) { return page.counts(); });
-  tell_messages(lines, "inbox", client, {});
+  append_messages(lines, "inbox", client, {});
   const auto conversations = client.list_conversations({});
   ASSERT_TRUE(conversations.has_value()) << conversations.error().message;
   for (const v1::Conversation& conversation : conversations->conversations()) {
     lines.push_back("conversation: " + conversation.ShortDebugString());
     v1::ListMessagesRequest both_directions;
     both_directions.set_conversation_id(conversation.id());
-    tell_messages(lines, "said", client, both_directions);
+    append_messages(lines, "said", client, both_directions);
   }
 }
 
@@ -86,12 +87,12 @@ class BadInputSuite : public ::testing::Test {
     bob_ = sign_up(*client_, "bob");
     client_->set_token(bob_);
     v1::MarkReadRequest read;
-    read.add_message_ids(send_note(*client_, "ann", "one"));
+    read.add_message_ids(send_text(*client_, "ann", "one"));
     v1::DeleteMessagesRequest remove;
-    remove.add_message_ids(send_note(*client_, "ann", "two"));
-    EXPECT_NE(send_note(*client_, "ann", "three"), 0U);
+    remove.add_message_ids(send_text(*client_, "ann", "two"));
+    EXPECT_NE(send_text(*client_, "ann", "three"), 0U);
     client_->set_token(ann_);
-    EXPECT_NE(send_note(*client_, "bob", "four"), 0U);
+    EXPECT_NE(send_text(*client_, "bob", "four"), 0U);
     expect_done(client_->mark_read(read));
     expect_done(client_->delete_messages(remove));
     before_ = visible_at(1);
@@ -111,10 +112,10 @@ class BadInputSuite : public ::testing::Test {
   // Returns everything that ann and bob can see through `node`.
   [[nodiscard]] std::vector<std::string> visible_at(int node) const {
     std::vector<std::string> lines;
-    const auto here = cluster_.client({node});
+    const auto node_client = cluster_.client({node});
     for (const std::string& token : {ann_, bob_}) {
-      here->set_token(token);
-      tell_all(lines, *here);
+      node_client->set_token(token);
+      append_visible_state(lines, *node_client);
     }
     return lines;
   }
@@ -131,16 +132,16 @@ class BadInputSuite : public ::testing::Test {
   }
 
   template <class Outcome>
-  static void expect_refused(const Outcome& outcome, const std::string& names, base::Code code) {
+  static void expect_refused(const Outcome& outcome, const std::string& expected_text, base::Code code) {
     const auto* const refused = std::get_if<client::Refused>(&outcome);
-    ASSERT_NE(refused, nullptr) << names;
+    ASSERT_NE(refused, nullptr) << expected_text;
     EXPECT_EQ(base::to_string(refused->error.code), base::to_string(code)) << refused->error.message;
-    EXPECT_THAT(refused->error.message, HasSubstr(names));
+    EXPECT_THAT(refused->error.message, HasSubstr(expected_text));
     EXPECT_NE(refused->error.reason, "");
   }
   template <class Outcome>
-  static void expect_invalid(const Outcome& outcome, const std::string& names) {
-    expect_refused(outcome, names, base::Code::invalid_argument);
+  static void expect_invalid(const Outcome& outcome, const std::string& expected_text) {
+    expect_refused(outcome, expected_text, base::Code::invalid_argument);
   }
 
   // Sends `bytes` unchanged as the request of `method` to node 1, and returns the call's status.
@@ -174,9 +175,9 @@ class BadInputSuite : public ::testing::Test {
   void expect_alive() {
     expect_nothing_changed();
     for (const int node : cluster_.ids()) {
-      const auto here = cluster_.client({node});
-      here->set_token(ann_);
-      EXPECT_NE(send_note(*here, "ann", "still here"), 0U) << "node " << node;
+      const auto node_client = cluster_.client({node});
+      node_client->set_token(ann_);
+      EXPECT_NE(send_text(*node_client, "ann", "still here"), 0U) << "node " << node;
       EXPECT_TRUE(cluster_.is_running(node));
     }
     before_ = visible_at(1);
@@ -191,30 +192,30 @@ class BadInputSuite : public ::testing::Test {
 
 // Tests the fixture itself. Its check that nothing changed would be worthless if it could miss a change.
 TEST_F(BadInputSuite, FixtureDetectsEveryKindOfChange) {
-  const auto expect_seen = [this](const std::string& what) {
+  const auto expect_seen = [this](const std::string& label) {
     for (const int node : cluster_.ids()) {
-      EXPECT_NE(visible_at(node), before_) << what << ", node " << node;
+      EXPECT_NE(visible_at(node), before_) << label << ", node " << node;
     }
     before_ = visible_at(1);
   };
   const std::string carl = sign_up(*client_, "carl");
   expect_seen("an account");
-  const std::uint64_t note = send_note(*client_, "bob", "five");
-  ASSERT_NE(note, 0U);
+  const std::uint64_t position = send_text(*client_, "bob", "five");
+  ASSERT_NE(position, 0U);
   expect_seen("a message");
   client_->set_token(bob_);
   v1::MarkReadRequest read;
-  read.add_message_ids(note);
+  read.add_message_ids(position);
   expect_done(client_->mark_read(read));
   expect_seen("a message that was read");
   v1::DeleteMessagesRequest remove;
-  remove.add_message_ids(note);
+  remove.add_message_ids(position);
   expect_done(client_->delete_messages(remove));
   expect_seen("a message that was deleted");
   client_->set_token(carl);
-  v1::DeleteAccountRequest leave;
-  leave.set_password("correct horse");
-  expect_done(client_->delete_account(leave));
+  v1::DeleteAccountRequest delete_request;
+  delete_request.set_password("correct horse");
+  expect_done(client_->delete_account(delete_request));
   expect_seen("an account that is gone");
 }
 
@@ -242,9 +243,9 @@ TEST_F(BadInputSuite, RejectsInvalidNamesAndPasswords) {
     change.set_password("correct horse");
     change.set_new_password(password);
     expect_invalid(client_->change_password(change), "8 to 128");
-    v1::DeleteAccountRequest leave;
-    leave.set_password(password);
-    expect_invalid(client_->delete_account(leave), "8 to 128");
+    v1::DeleteAccountRequest delete_request;
+    delete_request.set_password(password);
+    expect_invalid(client_->delete_account(delete_request), "8 to 128");
   }
 }
 
@@ -291,11 +292,12 @@ TEST_F(BadInputSuite, RejectsOversizedRequests) {
           call_raw("/parley.v1.MessageService/" + method, send.SerializeAsString(), "Bearer " + ann_);
       EXPECT_EQ(status.error_code(), grpc::StatusCode::INVALID_ARGUMENT) << status.error_message();
       EXPECT_THAT(status.error_message(), HasSubstr("at most 1048576"));
-      const auto told = client::to_attempt_error(status);
-      EXPECT_EQ(told.reached, client::Reached::answered) << "without ErrorInfo: " << status.error_message();
-      EXPECT_EQ(told.error.outcome, base::Outcome::refused);
-      EXPECT_EQ(told.error.reason, "REQUEST_TOO_LARGE");
-      EXPECT_THAT(told.error.limit, HasSubstr("1048576"));
+      const auto decoded = client::to_attempt_error(status);
+      EXPECT_EQ(decoded.delivery, client::Delivery::answered)
+          << "without ErrorInfo: " << status.error_message();
+      EXPECT_EQ(decoded.error.outcome, base::Outcome::refused);
+      EXPECT_EQ(decoded.error.reason, "REQUEST_TOO_LARGE");
+      EXPECT_THAT(decoded.error.limit, HasSubstr("1048576"));
     }
     expect_invalid(client_->send_message(send), "1048576");
   }
@@ -358,7 +360,7 @@ TEST_F(BadInputSuite, ClientPortRefusesAdminOperations) {
 TEST_F(BadInputSuite, SurvivesGarbageOnEveryPort) {
   std::minstd_rand random(7);
   for (const int node : cluster_.ids()) {
-    for (const base::Address& address : cluster_.listening(node)) {
+    for (const base::Address& address : cluster_.listen_addresses(node)) {
       for (int round = 0; round < 20; ++round) {
         const int socket = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
         sockaddr_in to{};

@@ -26,22 +26,22 @@ using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
 // Generous, because hashing passwords is slow on a busy machine.
-constexpr const char* kPatience_s = "60";
+constexpr const char* kTimeout_s = "60";
 // More log entries than the benchmark needs to create its accounts. After this many entries, it is sending
 // messages.
-constexpr std::uint64_t kMoreThanAccounts = 100;
+constexpr std::uint64_t kSetupEntries = 100;
 
 // Parses one JSON object that `parley bench` printed.
-class Figures {
+class BenchResult {
  public:
-  explicit Figures(const std::string& json) {
+  explicit BenchResult(const std::string& json) {
     EXPECT_TRUE(google::protobuf::util::JsonStringToMessage(json, &object_).ok()) << json;
   }
   [[nodiscard]] const google::protobuf::Value& at(const std::string& key) const {
-    static const google::protobuf::Value kNothing;
+    static const google::protobuf::Value kMissing;
     const auto found = object_.fields().find(key);
     EXPECT_NE(found, object_.fields().end()) << key << " is not there";
-    return found == object_.fields().end() ? kNothing : found->second;
+    return found == object_.fields().end() ? kMissing : found->second;
   }
   [[nodiscard]] double number(const std::string& key) const {
     EXPECT_TRUE(at(key).has_number_value()) << key << " is no number";
@@ -73,26 +73,26 @@ class BenchSuite : public ::testing::Test {
     return status ? status->applied_index() : 0;
   }
 
-  [[nodiscard]] Figures bench(std::vector<std::string> arguments) const {
+  [[nodiscard]] BenchResult bench(std::vector<std::string> arguments) const {
     arguments.insert(arguments.begin(), "bench");
     arguments.insert(arguments.end(),
-                     {"--seconds", "1", "--warmup", "0.2", "--json", "--timeout", kPatience_s});
+                     {"--seconds", "1", "--warmup", "0.2", "--json", "--timeout", kTimeout_s});
     const CliResult result = ann_.run(arguments);
     EXPECT_EQ(result.exit_code, 0) << result.err;
     EXPECT_TRUE(is_json_object(result.out)) << result.out;
-    Figures figures(result.out);
-    EXPECT_GT(figures.number("acknowledged"), 0);
-    EXPECT_GT(figures.number("acknowledged_per_s"), 0);
-    EXPECT_EQ(figures.number("errors"), 0);
-    EXPECT_GE(figures.number("longest_gap_ms"), 0);
-    EXPECT_GT(figures.number("cpu_us_per_ack"), 0);
+    BenchResult measured(result.out);
+    EXPECT_GT(measured.number("acknowledged"), 0);
+    EXPECT_GT(measured.number("acknowledged_per_s"), 0);
+    EXPECT_EQ(measured.number("errors"), 0);
+    EXPECT_GE(measured.number("longest_gap_ms"), 0);
+    EXPECT_GT(measured.number("cpu_us_per_ack"), 0);
     double last = 0;
     for (const char* const key : {"p50_ms", "p90_ms", "p99_ms", "p999_ms", "max_ms"}) {
-      EXPECT_GE(figures.number(key), last) << key;
-      last = figures.number(key);
+      EXPECT_GE(measured.number(key), last) << key;
+      last = measured.number(key);
     }
     EXPECT_GT(last, 0);
-    return figures;
+    return measured;
   }
 
   Cluster cluster_{3};
@@ -101,44 +101,44 @@ class BenchSuite : public ::testing::Test {
 
 TEST_F(BenchSuite, MeasuresSends) {
   EXPECT_EQ(bench({"send", "--clients", "8"}).number("clients"), 8);
-  const Figures steady = bench({"send", "--rate", "100"});
+  const BenchResult steady = bench({"send", "--rate", "100"});
   EXPECT_EQ(steady.number("rate_per_s"), 100);
-  const CliResult for_people =
-      ann_.run({"bench", "send", "--seconds", "0.5", "--warmup", "0", "--timeout", kPatience_s});
-  EXPECT_EQ(for_people.exit_code, 0) << for_people.err;
-  EXPECT_THAT(for_people.out, HasSubstr("send: 64 clients at 3 of 3 nodes, 200 bytes a message, "));
-  EXPECT_THAT(for_people.err, IsEmpty());
+  const CliResult as_text =
+      ann_.run({"bench", "send", "--seconds", "0.5", "--warmup", "0", "--timeout", kTimeout_s});
+  EXPECT_EQ(as_text.exit_code, 0) << as_text.err;
+  EXPECT_THAT(as_text.out, HasSubstr("send: 64 clients at 3 of 3 nodes, 200 bytes a message, "));
+  EXPECT_THAT(as_text.err, IsEmpty());
 }
 
 TEST_F(BenchSuite, MeasuresReadsAndMixedLoad) {
-  const Figures reads = bench({"read", "--clients", "8"});
+  const BenchResult reads = bench({"read", "--clients", "8"});
   EXPECT_EQ(reads.at("sends").struct_value().fields().at("acknowledged").number_value(), 0);
   (void)bench({"read", "--stale"});
-  const Figures mix = bench({"mix", "--reads", "50"});
+  const BenchResult mix = bench({"mix", "--reads", "50"});
   for (const char* const kind : {"sends", "reads"}) {
     EXPECT_GT(mix.at(kind).struct_value().fields().at("acknowledged").number_value(), 0);
   }
 }
 
 TEST_F(BenchSuite, WatchersSeeEveryMessageOnce) {
-  const Figures figures = bench({"watch", "--watchers", "20"});
-  EXPECT_EQ(figures.number("watchers"), 20);
-  EXPECT_GE(figures.number("events"), figures.number("acknowledged") * 10)
+  const BenchResult measured = bench({"watch", "--watchers", "20"});
+  EXPECT_EQ(measured.number("watchers"), 20);
+  EXPECT_GE(measured.number("events"), measured.number("acknowledged") * 10)
       << "two accounts with five watchers each";
-  EXPECT_EQ(figures.number("missing") + figures.number("doubled") + figures.number("foreign") +
-                figures.number("resyncs"),
+  EXPECT_EQ(measured.number("missing") + measured.number("doubled") + measured.number("foreign") +
+                measured.number("resyncs"),
             0);
 }
 
 TEST_F(BenchSuite, CtrlCPrintsResultAndDeletesAccounts) {
   const std::uint64_t before = applied();
   const CliResult result = ann_.run_signalled(
-      {"bench", "send", "--warmup", "0", "--seconds", "100", "--json", "--timeout", kPatience_s}, SIGINT,
-      [&] { return applied() > before + kMoreThanAccounts; });
+      {"bench", "send", "--warmup", "0", "--seconds", "100", "--json", "--timeout", kTimeout_s}, SIGINT,
+      [&] { return applied() > before + kSetupEntries; });
   EXPECT_EQ(result.exit_code, 0) << result.err;
-  const Figures figures(result.out);
-  EXPECT_GT(figures.number("acknowledged"), 0);
-  EXPECT_LT(figures.number("seconds"), 100);
+  const BenchResult measured(result.out);
+  EXPECT_GT(measured.number("acknowledged"), 0);
+  EXPECT_LT(measured.number("seconds"), 100);
 }
 
 // The signals imitate a user who presses Ctrl-C twice while the terminal is being closed.
@@ -148,14 +148,14 @@ TEST_F(BenchSuite, BurstOfSignalsStillDeletesAccounts) {
   const std::uint64_t before = applied();
   Process sends(
       {"env", "XDG_CONFIG_HOME=" + home.path().string(), program("parley").string(), "--servers",
-       cluster_.servers(), "--timeout", kPatience_s, "bench", "send", "--warmup", "0", "--seconds", "100"},
+       cluster_.servers(), "--timeout", kTimeout_s, "bench", "send", "--warmup", "0", "--seconds", "100"},
       output);
-  ASSERT_TRUE(wait_until([&] { return applied() > before + kMoreThanAccounts; }));
+  ASSERT_TRUE(wait_until([&] { return applied() > before + kSetupEntries; }));
   for (const int signal : {SIGINT, SIGHUP, SIGTERM, SIGINT}) {
     sends.send_signal(signal);
   }
-  ASSERT_TRUE(sends.wait_for_end(std::chrono::minutes(1)));
-  EXPECT_EQ(sends.status(), 0);
+  ASSERT_TRUE(sends.wait_for_exit(std::chrono::minutes(1)));
+  EXPECT_EQ(sends.wait_status(), 0);
 }
 
 TEST_F(BenchSuite, FailoverReportNamesOldAndNewLeader) {
@@ -169,25 +169,25 @@ TEST_F(BenchSuite, FailoverReportNamesOldAndNewLeader) {
   const std::uint64_t before = applied();
   Process failover(
       {"env", "XDG_CONFIG_HOME=" + home.path().string(), program("parley").string(), "--servers",
-       cluster_.servers(), "--json", "--timeout", kPatience_s, "bench", "failover", "--warmup", "0"},
+       cluster_.servers(), "--json", "--timeout", kTimeout_s, "bench", "failover", "--warmup", "0"},
       output);
-  ASSERT_TRUE(wait_until([&] { return applied() > before + kMoreThanAccounts; })) << text();
+  ASSERT_TRUE(wait_until([&] { return applied() > before + kSetupEntries; })) << text();
   const int killed = cluster_.wait_for_leader();
   cluster_.stop(killed, SIGKILL);
-  const std::string led = "\"leader_before\":" + std::to_string(killed);
-  EXPECT_TRUE(wait_until([&] { return text().contains(led); })) << text();
+  const std::string expected_text = "\"leader_before\":" + std::to_string(killed);
+  EXPECT_TRUE(wait_until([&] { return text().contains(expected_text); })) << text();
   failover.send_signal(SIGINT);
-  ASSERT_TRUE(failover.wait_for_end(std::chrono::minutes(1))) << text();
-  EXPECT_EQ(failover.status(), 0) << text();
-  const Figures figures(lines_of(text()).back());
-  EXPECT_EQ(figures.number("errors"), 0) << text();
-  bool is_told = false;
-  for (const auto& value : figures.at("interruptions").list_value().values()) {
+  ASSERT_TRUE(failover.wait_for_exit(std::chrono::minutes(1))) << text();
+  EXPECT_EQ(failover.wait_status(), 0) << text();
+  const BenchResult measured(lines_of(text()).back());
+  EXPECT_EQ(measured.number("errors"), 0) << text();
+  bool is_reported = false;
+  for (const auto& value : measured.at("interruptions").list_value().values()) {
     const auto& interruption = value.struct_value().fields();
-    is_told = is_told || (interruption.at("leader_before").number_value() == killed &&
-                          interruption.at("leader_after").number_value() != killed);
+    is_reported = is_reported || (interruption.at("leader_before").number_value() == killed &&
+                                  interruption.at("leader_after").number_value() != killed);
   }
-  EXPECT_TRUE(is_told) << text();
+  EXPECT_TRUE(is_reported) << text();
 }
 
 }  // namespace

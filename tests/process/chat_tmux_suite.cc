@@ -23,9 +23,9 @@ class ChatTmuxSuite : public ::testing::Test {
     EXPECT_EQ(ann_.run({"register", "ann", "--password-stdin"}, "correct horse\n").exit_code, 0);
     EXPECT_EQ(bob_.run({"register", "bob", "--password-stdin"}, "correct horse\n").exit_code, 0);
   }
-  [[nodiscard]] static std::string chat(const CliRunner& who, const std::string& with) {
+  [[nodiscard]] static std::string chat_command(const CliRunner& user, const std::string& peer) {
     return fmt::format("XDG_CONFIG_HOME={} LC_ALL=C.UTF-8 {} chat {}; echo left with $?",
-                       who.config_home().string(), program("parley").string(), with);
+                       user.config_home().string(), program("parley").string(), peer);
   }
   Cluster cluster_{3};
   CliRunner ann_;
@@ -34,7 +34,7 @@ class ChatTmuxSuite : public ::testing::Test {
 
 TEST_F(ChatTmuxSuite, IncomingMessageKeepsHalfTypedLine) {
   EXPECT_EQ(bob_.run({"send", "ann", "from", "before"}).exit_code, 0);
-  const Tmux ann(chat(ann_, "bob"), 80, 24);
+  const Tmux ann(chat_command(ann_, "bob"), 80, 24);
   ASSERT_TRUE(ann.wait_for("bob: from before")) << ann.screen();
   ann.type("half a line");
   ASSERT_TRUE(ann.wait_for("ann> half a line")) << ann.screen();
@@ -56,8 +56,8 @@ TEST_F(ChatTmuxSuite, IncomingMessageKeepsHalfTypedLine) {
 }
 
 TEST_F(ChatTmuxSuite, TwoUsersChatThroughFailover) {
-  const Tmux ann(chat(ann_, "bob"), 80, 24);
-  const Tmux bob(chat(bob_, "ann"), 80, 24);
+  const Tmux ann(chat_command(ann_, "bob"), 80, 24);
+  const Tmux bob(chat_command(bob_, "ann"), 80, 24);
   ASSERT_TRUE(ann.wait_for("you are talking to bob"));
   ASSERT_TRUE(bob.wait_for("you are talking to ann"));
   ann.type("one");

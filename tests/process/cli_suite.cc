@@ -29,7 +29,7 @@ using ::testing::SizeIs;
 constexpr const char* kPassword = "correct horse\n";
 
 template <class Message>
-Message parsed(const std::string& json) {
+Message parse_json(const std::string& json) {
   Message message;
   const auto status = google::protobuf::util::JsonStringToMessage(json, &message);
   EXPECT_TRUE(status.ok()) << json;
@@ -48,10 +48,10 @@ class CliSuite : public ::testing::Test {
     EXPECT_EQ(result.exit_code, 0) << result.err;
     EXPECT_THAT(result.out, out);
   }
-  static void expect_refused(const CliResult& result, const std::string& why, int exit_code = 1) {
+  static void expect_refused(const CliResult& result, const std::string& message, int exit_code = 1) {
     EXPECT_EQ(result.exit_code, exit_code) << result.out << result.err;
     EXPECT_THAT(result.out, IsEmpty());
-    EXPECT_THAT(result.err, HasSubstr(why));
+    EXPECT_THAT(result.err, HasSubstr(message));
   }
   // Extracts the message id from output such as "sent [12] to bob".
   static std::string id_of(const CliResult& sent) {
@@ -91,30 +91,30 @@ TEST_F(CliSuite, BasicAccountAndMessageCommandsWork) {
 }
 
 TEST_F(CliSuite, ClusterCommandsNeedNoLoginWithAccessToDataFolder) {
-  const CliRunner nobody("");
+  const CliRunner anonymous("");
   for (const int node : cluster_.ids()) {
     const std::string folder = cluster_.data_folder(node).string();
-    expect_done(nobody.run({"cluster", "status", "--data", folder}), HasSubstr("leader"));
+    expect_done(anonymous.run({"cluster", "status", "--data", folder}), HasSubstr("leader"));
     // Node 99 does not exist, so the removal is refused.
-    expect_refused(nobody.run({"cluster", "remove", "99", "--data", folder}), "");
+    expect_refused(anonymous.run({"cluster", "remove", "99", "--data", folder}), "");
   }
 }
 
 TEST_F(CliSuite, JsonOutputParsesAsApiMessages) {
-  const auto sent = parsed<v1::SendMessageResponse>(ann_.run({"--json", "send", "bob", "hi"}).out);
+  const auto sent = parse_json<v1::SendMessageResponse>(ann_.run({"--json", "send", "bob", "hi"}).out);
   EXPECT_EQ(sent.message().body(), "hi");
   const auto inbox = lines_of(bob_.run({"inbox", "--json"}).out);
   ASSERT_THAT(inbox, SizeIs(1));
-  EXPECT_EQ(parsed<v1::Message>(inbox[0]).id(), sent.message().id());
+  EXPECT_EQ(parse_json<v1::Message>(inbox[0]).id(), sent.message().id());
   EXPECT_THAT(lines_of(ann_.run({"users", "--json", "[ab]*"}).out), SizeIs(2));
-  EXPECT_EQ(parsed<v1::GetUnreadCountsResponse>(bob_.run({"unread", "--json"}).out).total(), 1U);
-  const auto status = parsed<v1::GetStatusResponse>(bob_.run({"cluster", "status", "--json"}).out);
+  EXPECT_EQ(parse_json<v1::GetUnreadCountsResponse>(bob_.run({"unread", "--json"}).out).total(), 1U);
+  const auto status = parse_json<v1::GetStatusResponse>(bob_.run({"cluster", "status", "--json"}).out);
   EXPECT_EQ(status.nodes_size(), 3);
   EXPECT_TRUE(status.writable());
   const auto watched = lines_of(
       bob_.run({"watch", "--json", "--after", std::to_string(sent.position() - 1), "--count", "1"}).out);
   ASSERT_THAT(watched, Not(IsEmpty()));
-  EXPECT_EQ(parsed<v1::WatchResponse>(watched.back()).message().body(), "hi");
+  EXPECT_EQ(parse_json<v1::WatchResponse>(watched.back()).message().body(), "hi");
 }
 
 TEST_F(CliSuite, ProfilesHoldSeparateSessions) {
@@ -191,28 +191,28 @@ TEST_F(CliSuite, J22_LostReplyIsReportedAsUnknownUntilRetrySucceeds) {
   const CliRunner through_proxy(to_string(proxy.address()));
   expect_done(through_proxy.run({"login", "ann", "--password-stdin"}, kPassword), HasSubstr("ann"));
   proxy.drop_data_replies();
-  bool was_told = false;
+  bool saw_retry_notice = false;
   const auto result =
       through_proxy.run_watched({"send", "bob", "once", "--timeout", "60"}, "", [&](const std::string& err) {
         if (err.contains("outcome unknown, asking again")) {
-          was_told = true;
+          saw_retry_notice = true;
           proxy.pass_replies();
         }
       });
-  EXPECT_TRUE(was_told) << result.err;
+  EXPECT_TRUE(saw_retry_notice) << result.err;
   expect_done(result, HasSubstr("to bob"));
   EXPECT_THAT(lines_of(result.err), SizeIs(1)) << result.err;
   EXPECT_THAT(lines_of(bob_.run({"inbox"}).out), ElementsAre(HasSubstr("once")));
 }
 
 // Records what ann can see through the CLI, to check later that refused commands changed nothing.
-class SeenByAnn {
+class VisibleStateCheck {
  public:
-  explicit SeenByAnn(const CliRunner& ann) : ann_(ann), before_(rows()) {}
-  void expect_nothing_changed() const { EXPECT_EQ(rows(), before_); }
+  explicit VisibleStateCheck(const CliRunner& ann) : ann_(ann), before_(visible_state()) {}
+  void expect_nothing_changed() const { EXPECT_EQ(visible_state(), before_); }
 
  private:
-  [[nodiscard]] std::string rows() const {
+  [[nodiscard]] std::string visible_state() const {
     return ann_.run({"users"}).out + ann_.run({"inbox"}).out + ann_.run({"history", "bob"}).out +
            ann_.run({"unread"}).out;
   }
@@ -223,23 +223,24 @@ class SeenByAnn {
 TEST_F(CliSuite, BadInputIsRefusedWithMessageNamingTheLimit) {
   const std::string id = id_of(ann_.run({"send", "ann", "a", "note"}));
   expect_done(bob_.run({"send", "ann", "hello"}), HasSubstr("sent"));
-  const SeenByAnn unchanged(ann_);
-  const CliRunner nobody(cluster_.servers());
-  expect_refused(nobody.run({"register", "", "--password-stdin"}, kPassword), "32");
-  expect_refused(nobody.run({"register", std::string(33, 'a'), "--password-stdin"}, kPassword), "32");
-  expect_refused(nobody.run({"register", "a b", "--password-stdin"}, kPassword), "a-z");
+  const VisibleStateCheck unchanged(ann_);
+  const CliRunner anonymous(cluster_.servers());
+  expect_refused(anonymous.run({"register", "", "--password-stdin"}, kPassword), "32");
+  expect_refused(anonymous.run({"register", std::string(33, 'a'), "--password-stdin"}, kPassword), "32");
+  expect_refused(anonymous.run({"register", "a b", "--password-stdin"}, kPassword), "a-z");
   for (const char* const name : {"a\x1b[2J", "a\nb", "a\x7f", "a\xc2\x9b", "a\xe2\x80\xae", "b\xff"}) {
-    const auto result = nobody.run({"register", name, "--password-stdin"}, kPassword);
+    const auto result = anonymous.run({"register", name, "--password-stdin"}, kPassword);
     expect_refused(result, "1 to 32 of a-z 0-9 . _ -");
     expect_refused(ann_.run({"send", name, "hello"}), "1 to 32 of a-z 0-9 . _ -");
     EXPECT_THAT(lines_of(result.err), SizeIs(1)) << "nothing in it breaks the line";
   }
-  expect_refused(nobody.run({"register", "carl", "--password-stdin"}, "short\n"), "8 to 128 bytes");
-  expect_refused(nobody.run({"register", "carl", "--password-stdin"}, "\n"), "8 to 128 bytes");
-  expect_refused(nobody.run({"register", "carl", "--password-stdin"}, "no text: \xff\n"),
+  expect_refused(anonymous.run({"register", "carl", "--password-stdin"}, "short\n"), "8 to 128 bytes");
+  expect_refused(anonymous.run({"register", "carl", "--password-stdin"}, "\n"), "8 to 128 bytes");
+  expect_refused(anonymous.run({"register", "carl", "--password-stdin"}, "no text: \xff\n"),
                  "the password is not UTF-8");
   expect_refused(ann_.run({"passwd", "--password-stdin"}, "correct horse\nshort\n"), "8 to 128 bytes");
-  expect_refused(nobody.run({"register", "carl", "--password-stdin"}, std::string(129, 'p') + "\n"), "128");
+  expect_refused(anonymous.run({"register", "carl", "--password-stdin"}, std::string(129, 'p') + "\n"),
+                 "128");
   expect_refused(ann_.run({"send", "bob", ""}), "the message is empty");
   expect_refused(ann_.run({"send", "bob", "-"}, std::string(16'385, 'x')), "16");
   expect_refused(ann_.run({"send", "bob", "no text: \xff"}), "UTF-8");
@@ -260,7 +261,7 @@ TEST_F(CliSuite, BadInputIsRefusedWithMessageNamingTheLimit) {
 // A user may list a peer port by mistake, such as 7701 instead of 7700. The CLI picks its first server at
 // random, so the test sends several messages.
 TEST_F(CliSuite, SkipsPeerPortInServerListAndReportsItIfAlone) {
-  const std::string peer_port = to_string(cluster_.listening(1).at(1));
+  const std::string peer_port = to_string(cluster_.listen_addresses(1).at(1));
   ann_.set_servers(peer_port + "," + cluster_.servers({2}));
   for (int i = 0; i < 6; ++i) {
     expect_done(ann_.run({"send", "bob", "hello"}), HasSubstr("to bob"));

@@ -33,21 +33,21 @@ class CountedNode {
  public:
   CountedNode() {
     const int file = ::open(path().c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-    base::ensure(file >= 0 && ::ftruncate(file, sizeof(CostPage)) == 0, "a file can be made");
-    void* const memory = ::mmap(nullptr, sizeof(CostPage), PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
+    base::ensure(file >= 0 && ::ftruncate(file, sizeof(CostCounters)) == 0, "a file can be made");
+    void* const memory = ::mmap(nullptr, sizeof(CostCounters), PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
     ::close(file);
     base::ensure(memory != MAP_FAILED, "a file can be mapped");
-    page_ = static_cast<CostPage*>(memory);
+    page_ = static_cast<CostCounters*>(memory);
   }
-  ~CountedNode() { ::munmap(page_, sizeof(CostPage)); }
+  ~CountedNode() { ::munmap(page_, sizeof(CostCounters)); }
   CountedNode(const CountedNode&) = delete;
   CountedNode& operator=(const CountedNode&) = delete;
 
   [[nodiscard]] std::vector<std::string> wrapper() const {
     return {"env", "LD_PRELOAD=" + program("tests/libparley_count_preload.so").string(),
-            std::string(kCostPageVariable) + "=" + path()};
+            std::string(kCostCountersVariable) + "=" + path()};
   }
-  [[nodiscard]] Cost so_far() const {
+  [[nodiscard]] Cost totals() const {
     return {.allocations = static_cast<double>(page_->allocations),
             .socket_calls = static_cast<double>(page_->socket_calls),
             .file_calls = static_cast<double>(page_->file_calls),
@@ -57,36 +57,36 @@ class CountedNode {
  private:
   [[nodiscard]] std::string path() const { return (folder_.path() / "page").string(); }
   TempFolder folder_;
-  CostPage* page_ = nullptr;
+  CostCounters* page_ = nullptr;
 };
 
 // Calls `operation` `count` times and returns the node's average cost per call. `idle` is the node's cost per
 // second when idle, which is subtracted.
-template <class What>
-Cost cost_of(const CountedNode& node, int count, const Cost& idle, What what) {
-  const Cost before = node.so_far();
+template <class Operation>
+Cost cost_of(const CountedNode& node, int count, const Cost& idle, Operation operation) {
+  const Cost before = node.totals();
   const Clock::time_point began = Clock::now();
   for (int i = 0; i < count; ++i) {
-    what();
+    operation();
   }
   const double seconds = std::chrono::duration<double>(Clock::now() - began).count();
-  const Cost after = node.so_far();
-  const auto each = [&](double Cost::* kind) {
+  const Cost after = node.totals();
+  const auto per_call = [&](double Cost::* kind) {
     return (after.*kind - before.*kind - idle.*kind * seconds) / count;
   };
-  return {.allocations = each(&Cost::allocations),
-          .socket_calls = each(&Cost::socket_calls),
-          .file_calls = each(&Cost::file_calls),
-          .frames = each(&Cost::frames)};
+  return {.allocations = per_call(&Cost::allocations),
+          .socket_calls = per_call(&Cost::socket_calls),
+          .file_calls = per_call(&Cost::file_calls),
+          .frames = per_call(&Cost::frames)};
 }
 
 // Measures the cost per second of an idle node, which comes from heartbeats and ticks.
 Cost idle_per_s(const CountedNode& node) {
-  const Cost before = node.so_far();
+  const Cost before = node.totals();
   const Clock::time_point began = Clock::now();
-  EXPECT_TRUE(wait_until([&] { return node.so_far().socket_calls > before.socket_calls + 200; }));
+  EXPECT_TRUE(wait_until([&] { return node.totals().socket_calls > before.socket_calls + 200; }));
   const double seconds = std::chrono::duration<double>(Clock::now() - began).count();
-  const Cost after = node.so_far();
+  const Cost after = node.totals();
   return {.allocations = (after.allocations - before.allocations) / seconds,
           .socket_calls = (after.socket_calls - before.socket_calls) / seconds,
           .file_calls = (after.file_calls - before.file_calls) / seconds,
@@ -107,7 +107,7 @@ TEST(CostSuite, SendStaysWithinAllocationAndSyscallBudget) {
   const auto created = client->create_account(account);
   const auto* const done = std::get_if<client::Done<v1::CreateAccountResponse>>(&created);
   ASSERT_NE(done, nullptr);
-  client->set_token(done->answer.token());
+  client->set_token(done->response.token());
   const auto send = [&client] {
     v1::SendMessageRequest message;
     message.set_recipient("ann");
@@ -120,17 +120,17 @@ TEST(CostSuite, SendStaysWithinAllocationAndSyscallBudget) {
   for (const int node : cluster.ids()) {
     const CountedNode& counted = nodes.at(static_cast<std::size_t>(node - 1));
     const Cost idle = idle_per_s(counted);
-    const Cost one = cost_of(counted, 400, idle, send);
+    const Cost per_send = cost_of(counted, 400, idle, send);
     fmt::print("node {}{}: {:.0f} allocations, {:.1f} calls of sockets, {:.1f} of files, {:.1f} frames\n",
-               node, node == leader ? " leads" : "", one.allocations, one.socket_calls, one.file_calls,
-               one.frames);
-    EXPECT_LT(one.allocations, node == leader ? 300 : 110);
-    EXPECT_LT(one.socket_calls, node == leader ? 28 : 15);
-    EXPECT_LT(one.file_calls, 3);
+               node, node == leader ? " leads" : "", per_send.allocations, per_send.socket_calls,
+               per_send.file_calls, per_send.frames);
+    EXPECT_LT(per_send.allocations, node == leader ? 300 : 110);
+    EXPECT_LT(per_send.socket_calls, node == leader ? 28 : 15);
+    EXPECT_LT(per_send.file_calls, 3);
     // The leader sends the client three frames (headers, message and trailers), and each follower two (the
     // entry and its commit).
-    EXPECT_LT(one.frames, node == leader ? 9 : 3);
-    EXPECT_GT(counted.so_far().frames, 0);
+    EXPECT_LT(per_send.frames, node == leader ? 9 : 3);
+    EXPECT_GT(counted.totals().frames, 0);
   }
 }
 

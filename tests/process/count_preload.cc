@@ -17,54 +17,55 @@
 
 namespace {
 
-using parley::testing::CostPage;
+using parley::testing::CostCounters;
 
 // Returns the original function that this library overrides under `name`.
 template <class Function>
-Function* next(const char* name) {
+Function* next_symbol(const char* name) {
   return reinterpret_cast<Function*>(::dlsym(RTLD_NEXT, name));
 }
 
-CostPage* map_page() {
-  static CostPage nowhere{};  // Used if the program was started without a file for the counters.
-  const char* const path = std::getenv(parley::testing::kCostPageVariable);
+CostCounters* map_counters() {
+  static CostCounters unshared{};  // Used if the program was started without a file for the counters.
+  const char* const path = std::getenv(parley::testing::kCostCountersVariable);
   const int file = path == nullptr ? -1 : ::open(path, O_RDWR | O_CLOEXEC);
   void* const memory =
-      file < 0 ? MAP_FAILED : ::mmap(nullptr, sizeof(CostPage), PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
-  return memory == MAP_FAILED ? &nowhere : static_cast<CostPage*>(memory);
+      file < 0 ? MAP_FAILED
+               : ::mmap(nullptr, sizeof(CostCounters), PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
+  return memory == MAP_FAILED ? &unshared : static_cast<CostCounters*>(memory);
 }
 
 // Whether the calling thread's costs are ignored, which is true for the search thread. That thread indexes
 // messages only while sends arrive slowly, so counting it would make sends look more expensive on a busy
 // machine.
-bool& is_left_out() {
-  [[gnu::tls_model("initial-exec")]] thread_local bool of_this_thread = false;
-  return of_this_thread;
+bool& is_thread_ignored() {
+  [[gnu::tls_model("initial-exec")]] thread_local bool is_ignored = false;
+  return is_ignored;
 }
 
-CostPage& page() {
-  static CostPage* const mapped = map_page();
-  static CostPage aside{};
-  return is_left_out() ? aside : *mapped;
+CostCounters& counters() {
+  static CostCounters* const mapped = map_counters();
+  static CostCounters ignored{};
+  return is_thread_ignored() ? ignored : *mapped;
 }
 
 // Counts the peer frames in one write (see docs/architecture.md for their format). A socket is recognized as
 // a peer connection by its greeting. This relies on a node writing whole frames, which it does as long as the
 // peer keeps reading.
-void count_frames_for_nodes(int socket, const iovec& written) {
-  constexpr std::size_t kHeadBytes = 5;
-  static std::array<bool, 1024> is_for_node{};
+void count_peer_frames(int socket, const iovec& written) {
+  constexpr std::size_t kHeaderBytes = 5;
+  static std::array<bool, 1024> is_peer_socket{};
   std::string_view bytes(static_cast<const char*>(written.iov_base), written.iov_len);
-  bool& counts = is_for_node.at(static_cast<std::size_t>(socket));
-  counts = counts || bytes.starts_with("PARLEY NODE");
-  while (counts && bytes.size() >= kHeadBytes) {
+  bool& is_peer = is_peer_socket.at(static_cast<std::size_t>(socket));
+  is_peer = is_peer || bytes.starts_with("PARLEY NODE");
+  while (is_peer && bytes.size() >= kHeaderBytes) {
     std::uint32_t size_bytes = 0;
     bytes.copy(reinterpret_cast<char*>(&size_bytes), sizeof size_bytes);
-    if (kHeadBytes + size_bytes > bytes.size()) {
+    if (kHeaderBytes + size_bytes > bytes.size()) {
       return;  // This is the greeting, or the descriptor has been reused for another connection.
     }
-    ++page().frames;
-    bytes.remove_prefix(kHeadBytes + size_bytes);
+    ++counters().frames;
+    bytes.remove_prefix(kHeaderBytes + size_bytes);
   }
 }
 
@@ -73,8 +74,8 @@ void count_frames_for_nodes(int socket, const iovec& written) {
 // tcmalloc defines its own operator new, which does not call malloc(), so it is counted separately.
 // NOLINTNEXTLINE(misc-new-delete-overloads,cert-dcl54-cpp)
 void* operator new(std::size_t size) {
-  static auto* const real = next<void*(std::size_t)>("_Znwm");
-  ++page().allocations;
+  static auto* const real = next_symbol<void*(std::size_t)>("_Znwm");
+  ++counters().allocations;
   return real(size);
 }
 
@@ -82,70 +83,70 @@ void* operator new(std::size_t size) {
 extern "C" {
 
 void* malloc(std::size_t size) {
-  static auto* const real = next<void*(std::size_t)>("malloc");
-  ++page().allocations;
+  static auto* const real = next_symbol<void*(std::size_t)>("malloc");
+  ++counters().allocations;
   return real(size);
 }
 
 int pthread_setname_np(pthread_t thread, const char* name) noexcept {
-  static auto* const real = next<int(pthread_t, const char*)>("pthread_setname_np");
-  is_left_out() = std::string_view(name) == "search";
+  static auto* const real = next_symbol<int(pthread_t, const char*)>("pthread_setname_np");
+  is_thread_ignored() = std::string_view(name) == "search";
   return real(thread, name);
 }
 
 ssize_t nghttp2_session_mem_send(void* session, const std::uint8_t** frame) {
-  static auto* const real = next<ssize_t(void*, const std::uint8_t**)>("nghttp2_session_mem_send");
+  static auto* const real = next_symbol<ssize_t(void*, const std::uint8_t**)>("nghttp2_session_mem_send");
   const ssize_t size = real(session, frame);
-  page().frames += size > 0 ? 1 : 0;
+  counters().frames += size > 0 ? 1 : 0;
   return size;
 }
 
 ssize_t sendmsg(int socket, const msghdr* message, int flags) {
-  static auto* const real = next<ssize_t(int, const msghdr*, int)>("sendmsg");
-  count_frames_for_nodes(socket, *message->msg_iov);
-  ++page().socket_calls;
+  static auto* const real = next_symbol<ssize_t(int, const msghdr*, int)>("sendmsg");
+  count_peer_frames(socket, *message->msg_iov);
+  ++counters().socket_calls;
   return real(socket, message, flags);
 }
 ssize_t send(int socket, const void* bytes, std::size_t size, int flags) {
-  static auto* const real = next<ssize_t(int, const void*, std::size_t, int)>("send");
-  ++page().socket_calls;
+  static auto* const real = next_symbol<ssize_t(int, const void*, std::size_t, int)>("send");
+  ++counters().socket_calls;
   return real(socket, bytes, size, flags);
 }
 ssize_t recvmsg(int socket, msghdr* message, int flags) {
-  static auto* const real = next<ssize_t(int, msghdr*, int)>("recvmsg");
-  ++page().socket_calls;
+  static auto* const real = next_symbol<ssize_t(int, msghdr*, int)>("recvmsg");
+  ++counters().socket_calls;
   return real(socket, message, flags);
 }
 ssize_t recv(int socket, void* bytes, std::size_t size, int flags) {
-  static auto* const real = next<ssize_t(int, void*, std::size_t, int)>("recv");
-  ++page().socket_calls;
+  static auto* const real = next_symbol<ssize_t(int, void*, std::size_t, int)>("recv");
+  ++counters().socket_calls;
   return real(socket, bytes, size, flags);
 }
-int epoll_wait(int poll, epoll_event* events, int most, int timeout_ms) {
-  static auto* const real = next<int(int, epoll_event*, int, int)>("epoll_wait");
-  ++page().socket_calls;
-  return real(poll, events, most, timeout_ms);
+int epoll_wait(int poll, epoll_event* events, int max_events, int timeout_ms) {
+  static auto* const real = next_symbol<int(int, epoll_event*, int, int)>("epoll_wait");
+  ++counters().socket_calls;
+  return real(poll, events, max_events, timeout_ms);
 }
 
 ssize_t pwrite64(int file, const void* bytes, std::size_t size, off_t offset) {
-  static auto* const real = next<ssize_t(int, const void*, std::size_t, off_t)>("pwrite64");
-  ++page().file_calls;
+  static auto* const real = next_symbol<ssize_t(int, const void*, std::size_t, off_t)>("pwrite64");
+  ++counters().file_calls;
   return real(file, bytes, size, offset);
 }
 ssize_t pwrite(int file, const void* bytes, std::size_t size, off_t offset) {
   return pwrite64(file, bytes, size, offset);
 }
 ssize_t pread64(int file, void* bytes, std::size_t size, off_t offset) {
-  static auto* const real = next<ssize_t(int, void*, std::size_t, off_t)>("pread64");
-  ++page().file_calls;
+  static auto* const real = next_symbol<ssize_t(int, void*, std::size_t, off_t)>("pread64");
+  ++counters().file_calls;
   return real(file, bytes, size, offset);
 }
 ssize_t pread(int file, void* bytes, std::size_t size, off_t offset) {
   return pread64(file, bytes, size, offset);
 }
 int fdatasync(int file) {
-  static auto* const real = next<int(int)>("fdatasync");
-  ++page().file_calls;
+  static auto* const real = next_symbol<int(int)>("fdatasync");
+  ++counters().file_calls;
   return real(file);
 }
 }

@@ -33,29 +33,29 @@ class DemoSuite : public ::testing::Test {
   [[nodiscard]] std::string folder() const { return folder_.path().string(); }
 
   // Returns the command lines of all parleyd processes that use this test's folder.
-  [[nodiscard]] std::vector<std::string> nodes_left() const {
-    std::vector<std::string> left;
+  [[nodiscard]] std::vector<std::string> running_nodes() const {
+    std::vector<std::string> commands;
     std::error_code error;
     for (const auto& process : std::filesystem::directory_iterator("/proc", error)) {
       std::ifstream file(process.path() / "cmdline");
       const std::string command{std::istreambuf_iterator<char>(file), {}};
       if (command.contains(folder()) && command.contains("parleyd")) {
-        left.push_back(command);
+        commands.push_back(command);
       }
     }
-    return left;
+    return commands;
   }
-  [[nodiscard]] bool all_nodes_end() const {
-    return wait_until([this] { return nodes_left().empty(); });
+  [[nodiscard]] bool wait_until_nodes_exit() const {
+    return wait_until([this] { return running_nodes().empty(); });
   }
-  [[nodiscard]] std::string on_a_terminal() const {
+  [[nodiscard]] std::string interactive_command() const {
     return fmt::format("XDG_CONFIG_HOME={0} LC_ALL=C.UTF-8 {1} demo --data {0}; echo left with $?", folder(),
                        program("parley").string());
   }
 
   // Runs the demo in automatic mode with the script `keys`, or its full script if `keys` is empty, and
   // returns the output. This does not use CliRunner, whose timeout is too short on a slow or busy machine.
-  [[nodiscard]] std::string output_of_the_script(const std::string& keys = {}) const {
+  [[nodiscard]] std::string run_auto_demo(const std::string& keys = {}) const {
     const TempFolder home;
     const auto output = home.path() / "output";
     std::vector<std::string> command = {"env",
@@ -71,30 +71,31 @@ class DemoSuite : public ::testing::Test {
       command.insert(command.end(), {"--script", keys});
     }
     Process demo(command, output);
-    const bool is_over = demo.wait_for_end(std::chrono::minutes(5));
+    const bool has_exited = demo.wait_for_exit(std::chrono::minutes(5));
     std::ostringstream text;
     text << std::ifstream(output).rdbuf();
-    EXPECT_TRUE(is_over && WIFEXITED(demo.status()) && WEXITSTATUS(demo.status()) == 0)
-        << (is_over ? "" : "it still runs\n") << text.str();
+    EXPECT_TRUE(has_exited && WIFEXITED(demo.wait_status()) && WEXITSTATUS(demo.wait_status()) == 0)
+        << (has_exited ? "" : "it still runs\n") << text.str();
     return text.str();
   }
 
   // Presses `key` and returns whether the text `expected` then appears. While there is no leader, the demo
   // ignores the key and shows a notice. In that case the key is pressed again after the notice disappears.
   [[nodiscard]] static bool press_until(const Tmux& terminal, const std::string& key,
-                                        const std::string& seen) {
-    const std::string nobody = "nobody leads right now";
+                                        const std::string& expected) {
+    const std::string no_leader_notice = "nobody leads right now";
     return wait_until([&] {
-      if (!terminal.wait_until([&](const std::string& screen) { return !screen.contains(nobody); })) {
+      if (!terminal.wait_until(
+              [&](const std::string& screen) { return !screen.contains(no_leader_notice); })) {
         return false;
       }
       terminal.press(key);
-      bool is_seen = false;
-      const bool is_answered = terminal.wait_until([&](const std::string& screen) {
-        is_seen = screen.contains(seen);
-        return is_seen || screen.contains(nobody);
+      bool has_appeared = false;
+      const bool has_reacted = terminal.wait_until([&](const std::string& screen) {
+        has_appeared = screen.contains(expected);
+        return has_appeared || screen.contains(no_leader_notice);
       });
-      return is_answered && is_seen;
+      return has_reacted && has_appeared;
     });
   }
 
@@ -103,16 +104,16 @@ class DemoSuite : public ::testing::Test {
 };
 
 TEST_F(DemoSuite, FullAutoScriptLosesAndDuplicatesNothing) {
-  const std::string out = output_of_the_script();
+  const std::string out = run_auto_demo();
   EXPECT_THAT(out, AllOf(ContainsRegex("lost +0\n"), ContainsRegex("doubled +0\n")));
   EXPECT_THAT(out, ContainsRegex("acknowledged +[0-9,]*[1-9]"));
-  for (const char* const told :
+  for (const char* const pattern :
        {"killed node [1-5], the leader", "started node [1-5] again", "froze node [1-5]",
         "thawed node [1-5] again", "cut off node [1-5]", "plugged in node [1-5] again",
         "stopped all five nodes", "started all five nodes again"}) {
-    EXPECT_THAT(out, ContainsRegex(told));
+    EXPECT_THAT(out, ContainsRegex(pattern));
   }
-  EXPECT_THAT(nodes_left(), IsEmpty());
+  EXPECT_THAT(running_nodes(), IsEmpty());
 
   // Run again on the same folder. The accounts already exist, and only the new messages are counted.
   const auto again =
@@ -123,7 +124,7 @@ TEST_F(DemoSuite, FullAutoScriptLosesAndDuplicatesNothing) {
 }
 
 TEST_F(DemoSuite, WipedAndAddedNodesCatchUpAndBecomeVoters) {
-  const std::string out = output_of_the_script("wa");
+  const std::string out = run_auto_demo("wa");
   EXPECT_THAT(out, AllOf(ContainsRegex("lost +0\n"), ContainsRegex("doubled +0\n")));
   EXPECT_THAT(out, ContainsRegex("wiped the disk of node [1-5]: no write"));
   EXPECT_THAT(out, ContainsRegex("node [1-5] has caught up: it votes"));
@@ -131,7 +132,7 @@ TEST_F(DemoSuite, WipedAndAddedNodesCatchUpAndBecomeVoters) {
   EXPECT_THAT(out, HasSubstr("Counted at all six nodes"));
 
   // Run again on the same folder. Node 6 is a member from the start, and one more node can be added.
-  const Tmux terminal(on_a_terminal(), 80, 24);
+  const Tmux terminal(interactive_command(), 80, 24);
   ASSERT_TRUE(terminal.wait_for("LEADER")) << terminal.screen();
   ASSERT_TRUE(terminal.wait_for("6    runs     follower")) << terminal.screen();
   terminal.press("a");
@@ -145,11 +146,11 @@ TEST_F(DemoSuite, WipedAndAddedNodesCatchUpAndBecomeVoters) {
   terminal.press("q");
   ASSERT_TRUE(terminal.wait_for("left with 0")) << terminal.screen();
   EXPECT_THAT(terminal.screen(), AllOf(ContainsRegex("lost +0\n"), HasSubstr("Counted at all seven nodes")));
-  EXPECT_THAT(nodes_left(), IsEmpty());
+  EXPECT_THAT(running_nodes(), IsEmpty());
 }
 
 TEST_F(DemoSuite, ScreenShowsEffectOfEachKey) {
-  const Tmux terminal(on_a_terminal(), 90, 30);
+  const Tmux terminal(interactive_command(), 90, 30);
   ASSERT_TRUE(terminal.wait_for("LEADER")) << terminal.screen();
   ASSERT_TRUE(terminal.wait_until([](const std::string& screen) { return screen.contains("█"); }))
       << terminal.screen();
@@ -168,11 +169,11 @@ TEST_F(DemoSuite, ScreenShowsEffectOfEachKey) {
   terminal.press("q");
   ASSERT_TRUE(terminal.wait_for("left with 0")) << terminal.screen();
   EXPECT_THAT(terminal.screen(), AllOf(ContainsRegex("lost +0\n"), ContainsRegex("doubled +0\n")));
-  EXPECT_THAT(nodes_left(), IsEmpty());
+  EXPECT_THAT(running_nodes(), IsEmpty());
 }
 
 TEST_F(DemoSuite, ReportsLostMajorityAndStillCountsMessagesAfterCtrlC) {
-  const Tmux terminal(on_a_terminal() + "; read -p 'echo? ' word; echo \"[$word]\"", 90, 30);
+  const Tmux terminal(interactive_command() + "; read -p 'echo? ' word; echo \"[$word]\"", 90, 30);
   ASSERT_TRUE(terminal.wait_for("LEADER")) << terminal.screen();
   // Kill four nodes rather than three. If the kills are slow, the first two nodes are demoted meanwhile, and
   // a third kill would leave a majority.
@@ -188,7 +189,7 @@ TEST_F(DemoSuite, ReportsLostMajorityAndStillCountsMessagesAfterCtrlC) {
   EXPECT_THAT(terminal.screen(), ContainsRegex("lost +0\n"));
   terminal.type("typed");
   ASSERT_TRUE(terminal.wait_for("echo? typed")) << "the terminal echoes again: " << terminal.screen();
-  EXPECT_THAT(nodes_left(), IsEmpty());
+  EXPECT_THAT(running_nodes(), IsEmpty());
 }
 
 TEST_F(DemoSuite, NodesExitWhenDemoIsTerminatedOrKilled) {
@@ -196,7 +197,7 @@ TEST_F(DemoSuite, NodesExitWhenDemoIsTerminatedOrKilled) {
     const auto result =
         cli_.run_until({"demo", "--auto", "--pause", "100", "--data", folder()}, "(leader)", signal);
     EXPECT_EQ(result.exit_code, signal == SIGTERM ? 3 : -1) << result.out << result.err;
-    EXPECT_TRUE(all_nodes_end()) << "signal " << signal;
+    EXPECT_TRUE(wait_until_nodes_exit()) << "signal " << signal;
   }
 }
 

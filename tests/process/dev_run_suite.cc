@@ -35,7 +35,7 @@ using ::testing::IsEmpty;
 using ::testing::Not;
 using ::testing::SizeIs;
 
-constexpr std::chrono::minutes kPatience{2};
+constexpr std::chrono::minutes kWaitTimeout{2};
 
 // Returns whether `pid` is a running parleyd. It checks the command line, because the id may have been reused
 // and an exited process has an empty command line.
@@ -61,34 +61,34 @@ class DevRun {
   ~DevRun() {
     if (process_->is_running()) {
       process_->send_signal(SIGTERM);
-      EXPECT_TRUE(process_->wait_for_end(kPatience));
+      EXPECT_TRUE(process_->wait_for_exit(kWaitTimeout));
     }
     if (::testing::Test::HasFailure()) {
-      fmt::print("---- ./dev run said\n{}\n", said());
+      fmt::print("---- ./dev run said\n{}\n", output());
     }
   }
   DevRun(const DevRun&) = delete;
   DevRun& operator=(const DevRun&) = delete;
 
-  [[nodiscard]] std::string said() const {
+  [[nodiscard]] std::string output() const {
     std::ostringstream text;
     text << std::ifstream(log_).rdbuf();
     return text.str();
   }
-  [[nodiscard]] bool wait_until_said(const std::string& what) {
-    return wait_until([&] { return said().contains(what) || !process_->is_running(); }, kPatience) &&
-           said().contains(what);
+  [[nodiscard]] bool wait_for_output(const std::string& expected) {
+    return wait_until([&] { return output().contains(expected) || !process_->is_running(); }, kWaitTimeout) &&
+           output().contains(expected);
   }
   // Returns the first capture group of the first match of `pattern` in the output.
-  [[nodiscard]] std::string found(const std::string& pattern) const {
-    const std::string text = said();
+  [[nodiscard]] std::string first_match(const std::string& pattern) const {
+    const std::string text = output();
     std::smatch match;
     EXPECT_TRUE(std::regex_search(text, match, std::regex(pattern))) << pattern;
     return match.empty() ? "" : match[1].str();
   }
   // Returns the first capture group of every match of `pattern` in the output.
-  [[nodiscard]] std::vector<std::string> all_found(const std::string& pattern) const {
-    const std::string text = said();
+  [[nodiscard]] std::vector<std::string> all_matches(const std::string& pattern) const {
+    const std::string text = output();
     const std::regex expression(pattern);
     std::vector<std::string> all;
     for (std::sregex_iterator match(text.begin(), text.end(), expression); match != std::sregex_iterator();
@@ -98,15 +98,15 @@ class DevRun {
     return all;
   }
   [[nodiscard]] std::vector<std::string> nodes() const {
-    return all_found("(node \\d+ +client .*) process \\d+");
+    return all_matches("(node \\d+ +client .*) process \\d+");
   }
   // Sends SIGINT, as Ctrl-C does, and expects all nodes that the script started to exit.
   void interrupt() {
-    const auto pids = all_found("node \\d+ +client .* process (\\d+)");
+    const auto pids = all_matches("node \\d+ +client .* process (\\d+)");
     ASSERT_THAT(pids, Not(IsEmpty()));
     process_->send_signal(SIGINT);
-    ASSERT_TRUE(process_->wait_for_end(kPatience));
-    EXPECT_TRUE(WIFEXITED(process_->status()));
+    ASSERT_TRUE(process_->wait_for_exit(kWaitTimeout));
+    EXPECT_TRUE(WIFEXITED(process_->wait_status()));
     for (const std::string& pid : pids) {
       EXPECT_FALSE(is_node(pid)) << "process " << pid << " still runs";
     }
@@ -117,16 +117,16 @@ class DevRun {
   std::unique_ptr<Process> process_;
 };
 
-int number_in(const std::string& text) {
+int parse_int(const std::string& text) {
   int number = 0;
   std::from_chars(text.data(), text.data() + text.size(), number);
   return number;
 }
 
 // Occupies a loopback port, as another program would.
-class TakenPort {
+class OccupiedPort {
  public:
-  explicit TakenPort(int port) : file_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
+  explicit OccupiedPort(int port) : file_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
     const int yes = 1;
     ::setsockopt(file_, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
     sockaddr_in address{};
@@ -137,9 +137,9 @@ class TakenPort {
     const bool is_bound = ::bind(file_, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
     base::ensure(is_bound && ::listen(file_, 64) == 0, "a port that was left is free");
   }
-  ~TakenPort() { ::close(file_); }
-  TakenPort(const TakenPort&) = delete;
-  TakenPort& operator=(const TakenPort&) = delete;
+  ~OccupiedPort() { ::close(file_); }
+  OccupiedPort(const OccupiedPort&) = delete;
+  OccupiedPort& operator=(const OccupiedPort&) = delete;
 
  private:
   int file_;
@@ -153,29 +153,30 @@ TEST(DevRunSuite, KilledNodeRestartsAndDataSurvivesMoveToOtherPorts) {
   std::string last_client_port;
   {
     DevRun run(folder, "first", {"--nodes", "3"});
-    ASSERT_TRUE(run.wait_until_said("Ctrl-C stops all nodes")) << run.said();
-    const std::string servers = run.found("--profile alice --servers ([^']+)");
-    first_client_port = run.found("node 1 +client 127.0.0.1:(\\d+)");
-    last_client_port = run.found("node 3 +client 127.0.0.1:(\\d+)");
+    ASSERT_TRUE(run.wait_for_output("Ctrl-C stops all nodes")) << run.output();
+    const std::string servers = run.first_match("--profile alice --servers ([^']+)");
+    first_client_port = run.first_match("node 1 +client 127.0.0.1:(\\d+)");
+    last_client_port = run.first_match("node 3 +client 127.0.0.1:(\\d+)");
     alice.set_servers(servers);
     bob.set_servers(servers);
     ASSERT_EQ(alice.run({"register", "alice", "--password-stdin"}, "correct horse\n").exit_code, 0);
     ASSERT_EQ(bob.run({"register", "bob", "--password-stdin"}, "correct horse\n").exit_code, 0);
     ASSERT_EQ(alice.run({"send", "bob", "Are you there?"}).exit_code, 0);
 
-    const int pid = number_in(run.found("node 2 .* process (\\d+)"));
+    const int pid = parse_int(run.first_match("node 2 .* process (\\d+)"));
     ASSERT_GT(pid, 1);
     ::kill(pid, SIGKILL);
-    ASSERT_TRUE(run.wait_until_said("To start it again"));
+    ASSERT_TRUE(run.wait_for_output("To start it again"));
     ASSERT_EQ(alice.run({"send", "bob", "One node is dead."}).exit_code, 0);
-    Process again({"bash", "-c", "exec " + run.found("To start it again[^\n]*\n *([^\n]+)")},
-                  folder.path() / "again");
-    bob.set_servers(run.found("node 2 +client (\\S+)"));
-    EXPECT_TRUE(wait_until([&] { return bob.run({"inbox"}).out.contains("One node is dead."); }, kPatience));
-    EXPECT_TRUE(is_node(run.found("node 3 .* process (\\d+)")));
+    Process restarted({"bash", "-c", "exec " + run.first_match("To start it again[^\n]*\n *([^\n]+)")},
+                      folder.path() / "again");
+    bob.set_servers(run.first_match("node 2 +client (\\S+)"));
+    EXPECT_TRUE(
+        wait_until([&] { return bob.run({"inbox"}).out.contains("One node is dead."); }, kWaitTimeout));
+    EXPECT_TRUE(is_node(run.first_match("node 3 .* process (\\d+)")));
     run.interrupt();
-    again.send_signal(SIGTERM);
-    ASSERT_TRUE(again.wait_for_end(kPatience));
+    restarted.send_signal(SIGTERM);
+    ASSERT_TRUE(restarted.wait_for_exit(kWaitTimeout));
     // Other users of the machine must have no access to the data. This is checked after the nodes have
     // stopped, because running nodes rename and remove files.
     for (const auto& entry : std::filesystem::recursive_directory_iterator(folder.path() / "data")) {
@@ -185,11 +186,11 @@ TEST(DevRunSuite, KilledNodeRestartsAndDataSurvivesMoveToOtherPorts) {
   }
   // Occupy one port, as the last surviving node of another cluster would. Such a node dials its peers on the
   // neighbouring ports, so the script must move all nodes to another range.
-  const TakenPort taken(number_in(last_client_port));
+  const OccupiedPort occupied(parse_int(last_client_port));
   DevRun run(folder, "second", {});
-  ASSERT_TRUE(run.wait_until_said("Ctrl-C stops all nodes")) << run.said();
-  EXPECT_NE(run.found("node 1 +client 127.0.0.1:(\\d+)"), first_client_port);
-  bob.set_servers(run.found("--profile alice --servers ([^']+)"));
+  ASSERT_TRUE(run.wait_for_output("Ctrl-C stops all nodes")) << run.output();
+  EXPECT_NE(run.first_match("node 1 +client 127.0.0.1:(\\d+)"), first_client_port);
+  bob.set_servers(run.first_match("--profile alice --servers ([^']+)"));
   EXPECT_THAT(bob.run({"inbox"}).out, AllOf(HasSubstr("Are you there?"), HasSubstr("One node is dead.")));
   run.interrupt();
 }
@@ -202,9 +203,9 @@ TEST(DevRunSuite, StartsFiveNodesByDefaultAndReusesPorts) {
   for (const std::string& round : {std::string("first"), std::string("second")}) {
     SCOPED_TRACE(round);
     DevRun run(folder, round, {});
-    ASSERT_TRUE(run.wait_until_said("Ctrl-C stops all nodes")) << run.said();
+    ASSERT_TRUE(run.wait_for_output("Ctrl-C stops all nodes")) << run.output();
     ASSERT_THAT(run.nodes(), SizeIs(5));
-    const std::string servers = run.found("--profile alice --servers ([^']+)");
+    const std::string servers = run.first_match("--profile alice --servers ([^']+)");
     EXPECT_EQ(std::ranges::count(servers, ','), 4) << servers;
     alice.set_servers(servers);
     bob.set_servers(servers);
@@ -219,7 +220,7 @@ TEST(DevRunSuite, StartsFiveNodesByDefaultAndReusesPorts) {
       EXPECT_THAT(bob.run({"inbox"}).out,
                   AllOf(HasSubstr("In the first run."), HasSubstr("In the second run.")));
     }
-    for (const std::string& pid : run.all_found("node \\d+ +client .* process (\\d+)")) {
+    for (const std::string& pid : run.all_matches("node \\d+ +client .* process (\\d+)")) {
       EXPECT_TRUE(is_node(pid)) << pid;
     }
     run.interrupt();

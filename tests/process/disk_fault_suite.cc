@@ -28,9 +28,9 @@ using ::testing::Not;
 // Large enough to fill whole pages of the log, which a later batch cannot rewrite by chance.
 const std::string kLargeBody(16'384, 'x');
 
-std::vector<std::string> bodies(const std::vector<Acknowledged>& messages) {
+std::vector<std::string> bodies(const std::vector<MessageRecord>& messages) {
   std::vector<std::string> bodies;
-  for (const Acknowledged& message : messages) {
+  for (const MessageRecord& message : messages) {
     bodies.push_back(message.body);
   }
   return bodies;
@@ -41,7 +41,7 @@ class DiskFaultSuite : public ::testing::Test {
   [[nodiscard]] NodeFaults& faults(int node) { return faults_[static_cast<std::size_t>(node - 1)]; }
 
   void sign_up_ann() { ann_ = sign_up(*cluster_.client(), "ann"); }
-  [[nodiscard]] std::unique_ptr<client::Client> at(const std::vector<int>& nodes) {
+  [[nodiscard]] std::unique_ptr<client::Client> client_for(const std::vector<int>& nodes) {
     auto client = cluster_.client(nodes);
     client->set_token(ann_);
     return client;
@@ -50,10 +50,10 @@ class DiskFaultSuite : public ::testing::Test {
   [[nodiscard]] std::vector<std::string> stale_inbox(int node) {
     v1::ListMessagesRequest list;
     list.set_stale(true);
-    const auto answer = at({node})->list_messages(list);
-    EXPECT_TRUE(answer.has_value()) << answer.error().message;
+    const auto response = client_for({node})->list_messages(list);
+    EXPECT_TRUE(response.has_value()) << response.error().message;
     std::vector<std::string> inbox;
-    for (const v1::Message& message : answer.value_or(v1::ListMessagesResponse()).messages()) {
+    for (const v1::Message& message : response.value_or(v1::ListMessagesResponse()).messages()) {
       inbox.push_back(message.body());
     }
     return inbox;
@@ -74,12 +74,12 @@ void DiskFaultSuite::run_j2(LogSync sync) {
   const int victim = cluster_.all_but(leader)[0];
   const int other = cluster_.all_but(leader)[1];
   sign_up_ann();
-  cluster_.wait_until_applied(cluster_.ids(), send_note(*at({leader}), "ann", "before"));
+  cluster_.wait_until_applied(cluster_.ids(), send_text(*client_for({leader}), "ann", "before"));
   cluster_.freeze(other);
   faults(victim).set_log_sync(sync);
   std::uint64_t position = 0;
   std::jthread sender(
-      [&, client = at({leader, victim})] { position = send_note(*client, "ann", kLargeBody); });
+      [&, client = client_for({leader, victim})] { position = send_text(*client, "ann", kLargeBody); });
   if (sync == LogSync::stalls) {
     ASSERT_TRUE(wait_until([&] { return faults(victim).is_stalled(); }));
     cluster_.stop(victim, SIGKILL);
@@ -110,21 +110,22 @@ TEST_F(DiskFaultSuite, J02_WriteSurvivesFailedSyncAndLaterPowerFailure) { run_j2
 
 TEST_F(DiskFaultSuite, J02_FailedSyncOnLeaderLosesNothing) {
   const int leader = cluster_.wait_for_leader();
-  Talk talk(cluster_, "bob", "carl");
-  talk.wait_for_more(20);
+  SendWorkload workload(cluster_, "bob", "carl");
+  workload.wait_for_more(20);
   faults(leader).set_log_sync(LogSync::fails);
   ASSERT_TRUE(wait_until([&] { return !cluster_.is_running(leader); })) << "it ends itself";
   EXPECT_THAT(cluster_.log(leader), HasSubstr("write and sync"));
-  talk.wait_for_more(20);
+  workload.wait_for_more(20);
   [[maybe_unused]] const int pages = faults(leader).lose_power(cluster_.data_folder(leader));
   faults(leader).set_log_sync(LogSync::works);
   cluster_.start(leader);
   cluster_.wait_for_leader();
-  talk.wait_for_more(5);
-  talk.finish();
-  EXPECT_THAT(talk.complaints(), IsEmpty());
+  workload.wait_for_more(5);
+  workload.finish();
+  EXPECT_THAT(workload.errors(), IsEmpty());
   for (const int node : cluster_.ids()) {
-    EXPECT_EQ(inbox_of(cluster_, {node}, talk.recipient_token()), talk.acknowledged()) << "node " << node;
+    EXPECT_EQ(inbox_of(cluster_, {node}, workload.recipient_token()), workload.acknowledged())
+        << "node " << node;
   }
 }
 
@@ -133,9 +134,9 @@ TEST_F(DiskFaultSuite, J02_FailedSyncOnLeaderLosesNothing) {
 TEST_F(DiskFaultSuite, J03_LeaderAppliesOnlyEntriesItHasStored) {
   const int leader = cluster_.wait_for_leader();
   sign_up_ann();
-  cluster_.wait_until_applied(cluster_.ids(), send_note(*at({leader}), "ann", "before"));
+  cluster_.wait_until_applied(cluster_.ids(), send_text(*client_for({leader}), "ann", "before"));
   faults(leader).set_log_sync(LogSync::stalls);
-  const std::uint64_t position = send_note(*at(cluster_.all_but(leader)), "ann", "by the others");
+  const std::uint64_t position = send_text(*client_for(cluster_.all_but(leader)), "ann", "by the others");
   ASSERT_NE(position, 0U);
   cluster_.wait_until_applied(cluster_.all_but(leader), position);
   EXPECT_TRUE(wait_until([&] { return faults(leader).is_stalled(); }));
@@ -156,11 +157,11 @@ TEST_F(DiskFaultSuite, J03_LeaderAppliesOnlyEntriesItHasStored) {
 }
 
 // Makes a stale read and returns the age that the response reports.
-std::uint32_t stale_age_ms(client::Client& here) {
+std::uint32_t stale_age_ms(client::Client& node_client) {
   v1::ListMessagesRequest list;
   list.set_stale(true);
   list.set_newest_first(true);
-  const auto stale = here.list_messages(list);
+  const auto stale = node_client.list_messages(list);
   EXPECT_TRUE(stale.has_value()) << stale.error().message;
   EXPECT_GT(stale.value_or(v1::ListMessagesResponse()).messages_size(), 0);
   EXPECT_TRUE(!stale || stale->as_of().has_age_ms());
@@ -170,19 +171,19 @@ std::uint32_t stale_age_ms(client::Client& here) {
 // Checks that a node which cannot write its state still answers stale reads, with their age, and forwards all
 // other calls to the leader. Returns false if the node managed to write its state meanwhile, in which case
 // the checks prove nothing.
-bool serves_while_full(const Cluster& cluster, int full, const Talk& talk) {
-  const auto here = cluster.client({full});
-  here->set_token(talk.recipient_token());
+bool serves_while_full(const Cluster& cluster, int full, const SendWorkload& workload) {
+  const auto node_client = cluster.client({full});
+  node_client->set_token(workload.recipient_token());
   // Wait until the state is older than a linearizable read can be, even on a busy machine.
-  EXPECT_TRUE(wait_until([&] { return stale_age_ms(*here) > 5'000; })) << "a stale answer gets older";
-  const std::uint32_t age_ms = stale_age_ms(*here);
+  EXPECT_TRUE(wait_until([&] { return stale_age_ms(*node_client) > 5'000; })) << "a stale answer gets older";
+  const std::uint32_t age_ms = stale_age_ms(*node_client);
   // The node still forwards writes to the leader.
-  EXPECT_NE(send_note(*here, "ann", "through the full node"), 0U);
+  EXPECT_NE(send_text(*node_client, "ann", "through the full node"), 0U);
   // A linearizable read through the node sees every acknowledged message, and is newer than the node's own
   // state.
-  const std::uint64_t acknowledged = talk.count();
-  EXPECT_GE(inbox_of(*here).size(), acknowledged);
-  const auto page = here->list_messages(v1::ListMessagesRequest());
+  const std::uint64_t acknowledged = workload.count();
+  EXPECT_GE(inbox_of(*node_client).size(), acknowledged);
+  const auto page = node_client->list_messages(v1::ListMessagesRequest());
   EXPECT_TRUE(page.has_value()) << page.error().message;
   EXPECT_LT(page.value_or(v1::ListMessagesResponse()).as_of().age_ms(), age_ms);
   // Logging in works, and so does the new session, although the node's own state does not contain it.
@@ -192,11 +193,11 @@ bool serves_while_full(const Cluster& cluster, int full, const Talk& talk) {
   const auto outcome = cluster.client({full})->log_in(log_in);
   const auto* const session = std::get_if<client::Done<v1::LogInResponse>>(&outcome);
   EXPECT_NE(session, nullptr);
-  const auto anew = cluster.client({full});
-  anew->set_token(session == nullptr ? "" : session->answer.token());
-  EXPECT_NE(send_note(*anew, "ann", "by a session that the full node does not know"), 0U);
-  EXPECT_GE(inbox_of(*anew).size(), acknowledged);
-  return stale_age_ms(*here) > age_ms;
+  const auto new_session_client = cluster.client({full});
+  new_session_client->set_token(session == nullptr ? "" : session->response.token());
+  EXPECT_NE(send_text(*new_session_client, "ann", "by a session that the full node does not know"), 0U);
+  EXPECT_GE(inbox_of(*new_session_client).size(), acknowledged);
+  return stale_age_ms(*node_client) > age_ms;
 }
 
 // The disk of the leader's state.db fills up, but the disk of its log does not. Another node must take over,
@@ -209,32 +210,34 @@ TEST(SmallDiskSuite, J19_LeaderWithFullStateDiskHandsOverAndKeepsServing) {
   }
   cluster.start_all();
   const int full = cluster.wait_for_leader();
-  Talk talk(cluster, "ann", "bob");
-  talk.wait_for_more(50);
+  SendWorkload workload(cluster, "ann", "bob");
+  workload.wait_for_more(50);
   SmallDisk& disk = *disks[static_cast<std::size_t>(full - 1)];
   disk.fill();
   ASSERT_TRUE(wait_until([&] { return cluster.log(full).contains("cannot apply"); })) << cluster.log(full);
   EXPECT_TRUE(wait_until([&] { return cluster.wait_for_leader() != full; })) << "another one leads";
-  talk.wait_for_more(50);
+  workload.wait_for_more(50);
   EXPECT_TRUE(cluster.is_running(full));
   // After the node reopens the state, SQLite can overwrite space that its WAL already occupies, so one more
   // write may succeed. Repeat until the state stays unwritable throughout the checks.
-  bool is_shown = false;
-  for (int times = 1; times <= 10 && !is_shown && !HasFailure(); ++times) {
+  bool is_verified = false;
+  for (int times = 1; times <= 10 && !is_verified && !HasFailure(); ++times) {
     disk.fill();
-    is_shown = serves_while_full(cluster, full, talk);
+    is_verified = serves_while_full(cluster, full, workload);
   }
-  EXPECT_TRUE(is_shown) << "all the while it was full";
+  EXPECT_TRUE(is_verified) << "all the while it was full";
 
-  disk.make_room();
-  talk.wait_for_more(20);
-  talk.finish();
-  EXPECT_THAT(talk.complaints(), IsEmpty());
-  fmt::print("the leader's state is full: longest gap {} ms\n", talk.longest_gap().count());
-  EXPECT_LT(talk.longest_gap(), std::chrono::seconds(30));  // Generous, because other tests run concurrently.
-  cluster.wait_until_applied(cluster.ids(), talk.acknowledged().back().id);
+  disk.remove_filler();
+  workload.wait_for_more(20);
+  workload.finish();
+  EXPECT_THAT(workload.errors(), IsEmpty());
+  fmt::print("the leader's state is full: longest gap {} ms\n", workload.longest_gap().count());
+  EXPECT_LT(workload.longest_gap(),
+            std::chrono::seconds(30));  // Generous, because other tests run concurrently.
+  cluster.wait_until_applied(cluster.ids(), workload.acknowledged().back().id);
   for (const int node : cluster.ids()) {
-    EXPECT_EQ(inbox_of(cluster, {node}, talk.recipient_token()), talk.acknowledged()) << "node " << node;
+    EXPECT_EQ(inbox_of(cluster, {node}, workload.recipient_token()), workload.acknowledged())
+        << "node " << node;
   }
   EXPECT_THAT(cluster.log(full), Not(HasSubstr("panic")));
 }
@@ -259,64 +262,65 @@ class FullDiskSuite : public ::testing::Test {
 // The leader's disk fills up completely. The node must keep running and hand over, and its log must wait for
 // free space.
 TEST_F(FullDiskSuite, F01_NodeWithFullDiskWaitsForFreeSpaceAndCatchesUp) {
-  constexpr int kLarge = 600;  // More large messages than fit into the log's preallocated space.
+  constexpr int kLargeMessages = 600;  // More large messages than fit into the log's preallocated space.
   const int full = leader_;
-  Talk talk(cluster_, "ann", "bob");
-  talk.wait_for_more(20);
+  SendWorkload workload(cluster_, "ann", "bob");
+  workload.wait_for_more(20);
   disk(full).fill();
   ASSERT_TRUE(wait_until([&] { return cluster_.wait_for_leader() != full; })) << "another one leads";
-  talk.wait_for_more(20);
+  workload.wait_for_more(20);
   const auto client = cluster_.client(cluster_.all_but(full));
-  client->set_token(talk.sender_token());
-  for (int i = 0; i < kLarge; ++i) {
-    ASSERT_NE(send_note(*client, "ann", kLargeBody), 0U);
+  client->set_token(workload.sender_token());
+  for (int i = 0; i < kLargeMessages; ++i) {
+    ASSERT_NE(send_text(*client, "ann", kLargeBody), 0U);
   }
   EXPECT_TRUE(wait_until([&] { return cluster_.log(full).contains("the log waits"); }));
   EXPECT_THAT(cluster_.log(full), HasSubstr("disk is full"));
   EXPECT_TRUE(cluster_.is_running(full));
 
-  disk(full).make_room();
-  talk.wait_for_more(20);
-  talk.finish();
-  EXPECT_THAT(talk.complaints(), IsEmpty());
-  cluster_.wait_until_applied(cluster_.ids(), talk.acknowledged().back().id);
+  disk(full).remove_filler();
+  workload.wait_for_more(20);
+  workload.finish();
+  EXPECT_THAT(workload.errors(), IsEmpty());
+  cluster_.wait_until_applied(cluster_.ids(), workload.acknowledged().back().id);
   for (const int node : cluster_.ids()) {
-    EXPECT_EQ(inbox_of(cluster_, {node}, talk.recipient_token()), talk.acknowledged()) << "node " << node;
+    EXPECT_EQ(inbox_of(cluster_, {node}, workload.recipient_token()), workload.acknowledged())
+        << "node " << node;
   }
 }
 
 TEST_F(FullDiskSuite, F12_NodeOnReadOnlyDiskLogsReasonAndExits) {
-  Talk talk(cluster_, "ann", "bob");
-  talk.wait_for_more(20);
+  SendWorkload workload(cluster_, "ann", "bob");
+  workload.wait_for_more(20);
   cluster_.stop(leader_, SIGTERM);
   disk(leader_).set_read_only(true);
   cluster_.start(leader_);
   ASSERT_TRUE(wait_until([&] { return !cluster_.is_running(leader_); }));
   EXPECT_THAT(cluster_.log(leader_),
               HasSubstr(cluster_.data_folder(leader_).string() + ": its file system is read-only"));
-  talk.wait_for_more(20);
+  workload.wait_for_more(20);
   disk(leader_).set_read_only(false);
   cluster_.start(leader_);
-  talk.finish();
-  EXPECT_THAT(talk.complaints(), IsEmpty());
-  cluster_.wait_until_applied(cluster_.ids(), talk.acknowledged().back().id);
+  workload.finish();
+  EXPECT_THAT(workload.errors(), IsEmpty());
+  cluster_.wait_until_applied(cluster_.ids(), workload.acknowledged().back().id);
 }
 
 TEST_F(FullDiskSuite, F01_WritesAreRefusedWhileAllDisksAreFullAndThenResume) {
   constexpr std::uint64_t kLeft_bytes = 6UL * 1024 * 1024;
-  Talk talk(cluster_, "ann", "bob");
-  talk.wait_for_more(20);
-  talk.finish();
+  SendWorkload workload(cluster_, "ann", "bob");
+  workload.wait_for_more(20);
+  workload.finish();
   for (const int node : cluster_.ids()) {
     disk(node).fill(kLeft_bytes);
   }
   // Wait until some node reports all disks as full. Until each node has checked its disk, leadership keeps
   // moving on, and reports about the other nodes arrive late.
-  const auto knows_of_all = [&](int node) {
+  const auto sees_all_disks_full = [&](int node) {
     const auto status = cluster_.status(node);
     return status && std::ranges::all_of(status->nodes(), &v1::Node::disk_full);
   };
-  ASSERT_TRUE(wait_until([&] { return std::ranges::any_of(cluster_.ids(), knows_of_all); }));
+  ASSERT_TRUE(wait_until([&] { return std::ranges::any_of(cluster_.ids(), sees_all_disks_full); }));
   for (const int node : cluster_.ids()) {
     ASSERT_TRUE(wait_until([&] {
       const auto status = cluster_.status(node);
@@ -324,7 +328,7 @@ TEST_F(FullDiskSuite, F01_WritesAreRefusedWhileAllDisksAreFullAndThenResume) {
     })) << "node "
         << node;
     const auto client = cluster_.client({node});
-    client->set_token(talk.sender_token());
+    client->set_token(workload.sender_token());
     v1::SendMessageRequest message;
     message.set_recipient("bob");
     message.set_body("too much");
@@ -333,19 +337,20 @@ TEST_F(FullDiskSuite, F01_WritesAreRefusedWhileAllDisksAreFullAndThenResume) {
     ASSERT_NE(refused, nullptr) << "node " << node;
     EXPECT_EQ(refused->error.reason, "DISK_FULL");
     EXPECT_THAT(refused->error.message, HasSubstr("are full"));
-    EXPECT_EQ(inbox_of(cluster_, {node}, talk.recipient_token()), talk.acknowledged()) << "node " << node;
+    EXPECT_EQ(inbox_of(cluster_, {node}, workload.recipient_token()), workload.acknowledged())
+        << "node " << node;
   }
 
   for (const int node : cluster_.ids()) {
-    disk(node).make_room();
+    disk(node).remove_filler();
   }
   const auto client = cluster_.client();
-  client->set_token(talk.sender_token());
-  ASSERT_TRUE(wait_until([&] { return send_note(*client, "bob", "there is room") != 0; }));
-  auto expected = bodies(talk.acknowledged());
+  client->set_token(workload.sender_token());
+  ASSERT_TRUE(wait_until([&] { return send_text(*client, "bob", "there is room") != 0; }));
+  auto expected = bodies(workload.acknowledged());
   expected.emplace_back("there is room");
   for (const int node : cluster_.ids()) {
-    EXPECT_EQ(bodies(inbox_of(cluster_, {node}, talk.recipient_token())), expected) << "node " << node;
+    EXPECT_EQ(bodies(inbox_of(cluster_, {node}, workload.recipient_token())), expected) << "node " << node;
     EXPECT_TRUE(cluster_.is_running(node));
   }
 }

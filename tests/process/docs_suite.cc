@@ -28,17 +28,17 @@ using ::testing::SizeIs;
 
 constexpr int kFirstHttpPort = 8080;  // Node 1's HTTP port in the docs.
 
-std::vector<fs::path> pages() {
+std::vector<fs::path> doc_pages() {
   const char* const source = std::getenv("PARLEY_SOURCE_DIR");  // NOLINT(concurrency-mt-unsafe): one thread
   base::ensure(source != nullptr, "ctest names the source folder");
-  std::vector<fs::path> pages = {fs::path(source) / "README.md", fs::path(source) / "CONTRIBUTING.md"};
+  std::vector<fs::path> doc_pages = {fs::path(source) / "README.md", fs::path(source) / "CONTRIBUTING.md"};
   for (const auto& entry : fs::directory_iterator(fs::path(source) / "docs")) {
-    // The commands in operating.md need separate machines. tests/operating/manual_soak.py runs them.
+    // The commands in docs/operating.md need separate machines. tests/operating/manual_soak.py runs them.
     if (entry.path().extension() == ".md" && entry.path().stem() != "operating") {
-      pages.push_back(entry.path());
+      doc_pages.push_back(entry.path());
     }
   }
-  return pages;
+  return doc_pages;
 }
 
 std::string text_of(const fs::path& path) {
@@ -85,9 +85,9 @@ std::vector<std::string> differences_from(const fs::path& path, std::vector<DocC
 TEST(DocsSuite, EveryCurlExamplePrintsDocumentedOutput) {
   constexpr int kTries = 3;
   std::ptrdiff_t examples = 0;
-  for (const fs::path& path : pages()) {
+  for (const fs::path& path : doc_pages()) {
     const DocPage page = read_doc_page(text_of(path), "curl");
-    EXPECT_THAT(page.complaints, IsEmpty()) << path;
+    EXPECT_THAT(page.errors, IsEmpty()) << path;
     if (page.commands.empty()) {
       continue;
     }
@@ -116,7 +116,7 @@ TEST(DocsSuite, ParsesCommandsAndOutputFromMarkdown) {
   EXPECT_EQ(page.commands[0].output, "out\n\nput\n");
   EXPECT_EQ(page.commands[1].text, "A=1\n");
   EXPECT_EQ(page.commands[1].output, "");
-  EXPECT_THAT(page.complaints, ::testing::ElementsAre(::testing::StartsWith("line 14:")));
+  EXPECT_THAT(page.errors, ::testing::ElementsAre(::testing::StartsWith("line 14:")));
 }
 
 TEST(DocsSuite, OutputComparisonIgnoresOnlyVariableParts) {

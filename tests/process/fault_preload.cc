@@ -31,8 +31,8 @@
 
 namespace {
 
-using parley::testing::FaultPage;
-using parley::testing::kFaultPageSize_bytes;
+using parley::testing::FaultControl;
+using parley::testing::kDiskPageSize_bytes;
 using parley::testing::LogSync;
 
 constexpr std::int64_t kNsPerMs = 1'000'000;
@@ -41,7 +41,7 @@ constexpr std::int64_t kSlice_ns = 50 * kNsPerMs;
 
 // Returns the original function that this library overrides under `name`.
 template <class Function>
-Function* next(const char* name) {
+Function* next_symbol(const char* name) {
   return reinterpret_cast<Function*>(::dlsym(RTLD_NEXT, name));
 }
 
@@ -65,25 +65,27 @@ int kernel_clock_gettime(clockid_t clock, timespec* time) {
 #endif
 }
 
-FaultPage* map_page() {
-  const char* const path = std::getenv(parley::testing::kFaultPageVariable);
+FaultControl* map_control() {
+  const char* const path = std::getenv(parley::testing::kFaultControlVariable);
   const int file = path == nullptr ? -1 : ::open(path, O_RDWR | O_CLOEXEC);
   if (file < 0) {
     return nullptr;
   }
-  void* const memory = ::mmap(nullptr, sizeof(FaultPage), PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
+  void* const memory = ::mmap(nullptr, sizeof(FaultControl), PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
   ::close(file);
-  return memory == MAP_FAILED ? nullptr : static_cast<FaultPage*>(memory);
+  return memory == MAP_FAILED ? nullptr : static_cast<FaultControl*>(memory);
 }
 
 // Returns null if the program was started without a FaultControl file.
-FaultPage* page() {
-  static FaultPage* const mapped = map_page();
+FaultControl* fault_control() {
+  static FaultControl* const mapped = map_control();
   return mapped;
 }
 
-std::int64_t offset_ns() { return page() == nullptr ? 0 : page()->wall_offset_ms.load() * kNsPerMs; }
-bool is_wall(clockid_t clock) { return clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE; }
+std::int64_t offset_ns() {
+  return fault_control() == nullptr ? 0 : fault_control()->wall_offset_ms.load() * kNsPerMs;
+}
+bool is_wall_clock(clockid_t clock) { return clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE; }
 std::int64_t to_ns(const timespec& time) { return time.tv_sec * kNsPerSecond + time.tv_nsec; }
 timespec to_timespec(std::int64_t ns) { return {.tv_sec = ns / kNsPerSecond, .tv_nsec = ns % kNsPerSecond}; }
 std::int64_t kernel_wall_ns() {
@@ -94,14 +96,14 @@ std::int64_t kernel_wall_ns() {
 
 // One slice of a wait for a deadline on the node's shifted clock. `until` is the end of the slice on the
 // kernel's clock, and `is_last` is set if the real deadline is reached then.
-struct Slice {
+struct WaitSlice {
   timespec until;
   bool is_last;
 };
-Slice slice_of(const timespec& until) {
-  const std::int64_t wanted_ns = std::max<std::int64_t>(to_ns(until) - offset_ns(), 0);
-  const std::int64_t longest_ns = kernel_wall_ns() + kSlice_ns;
-  return {.until = to_timespec(std::min(wanted_ns, longest_ns)), .is_last = wanted_ns <= longest_ns};
+WaitSlice next_slice(const timespec& until) {
+  const std::int64_t deadline_ns = std::max<std::int64_t>(to_ns(until) - offset_ns(), 0);
+  const std::int64_t slice_end_ns = kernel_wall_ns() + kSlice_ns;
+  return {.until = to_timespec(std::min(deadline_ns, slice_end_ns)), .is_last = deadline_ns <= slice_end_ns};
 }
 
 // ---- Log files ----
@@ -119,32 +121,32 @@ bool is_log_file(int file) {
 //   .dirty       The next successful sync makes the page durable.
 //   .clean       A sync has failed. Later syncs skip the page unless it is written again.
 //   .unfinished  The copy is incomplete.
-struct Unsynced {
+struct UnsyncedPages {
   std::string folder;
   std::string prefix;  // "INODE-". The page number follows it.
 
-  [[nodiscard]] static Unsynced of(int file) {
-    const char* const folder = std::getenv(parley::testing::kUnsyncedVariable);
+  [[nodiscard]] static UnsyncedPages of(int file) {
+    const char* const folder = std::getenv(parley::testing::kUnsyncedFolderVariable);
     struct stat status{};
     if (folder == nullptr || !is_log_file(file) || ::fstat(file, &status) != 0) {
       return {};
     }
     return {.folder = folder, .prefix = std::to_string(status.st_ino) + "-"};
   }
-  [[nodiscard]] bool is_kept() const { return !folder.empty(); }
+  [[nodiscard]] bool is_tracked() const { return !folder.empty(); }
   [[nodiscard]] std::string path(std::uint64_t number, const char* kind) const {
     return folder + "/" + prefix + std::to_string(number) + kind;
   }
 
   // Called before a page is written. Saves the page's on-disk content unless it is already saved, and marks
   // the page dirty.
-  void keep(int file, std::uint64_t number) const {
+  void save_page(int file, std::uint64_t number) const {
     const std::string dirty = path(number, ".dirty");
     if (::rename(path(number, ".clean").c_str(), dirty.c_str()) == 0 || ::access(dirty.c_str(), F_OK) == 0) {
       return;
     }
-    alignas(kFaultPageSize_bytes) std::array<char, kFaultPageSize_bytes> bytes{};
-    const auto at = static_cast<off_t>(number * kFaultPageSize_bytes);
+    alignas(kDiskPageSize_bytes) std::array<char, kDiskPageSize_bytes> bytes{};
+    const auto at = static_cast<off_t>(number * kDiskPageSize_bytes);
     if (::pread(file, bytes.data(), bytes.size(), at) != static_cast<ssize_t>(bytes.size())) {
       return;  // The page is past the end of a file that is still being created.
     }
@@ -158,20 +160,20 @@ struct Unsynced {
   }
 
   // Discards the saved content of a page that has become durable.
-  void forget(std::uint64_t number) const {
+  void discard_page(std::uint64_t number) const {
     ::unlink(path(number, ".dirty").c_str());
     ::unlink(path(number, ".clean").c_str());
   }
 
   // Called after a sync. A successful sync makes the dirty pages durable. A failed sync writes nothing, but
   // marks the pages clean, as Linux does.
-  void synced(bool worked) const {
+  void on_sync(bool succeeded) const {
     for (const auto& entry : std::filesystem::directory_iterator(folder)) {
       const std::string name = entry.path().filename().string();
       if (!name.starts_with(prefix) || !name.ends_with(".dirty")) {
         continue;
       }
-      if (worked) {
+      if (succeeded) {
         ::unlink(entry.path().c_str());
       } else {
         std::filesystem::rename(entry.path(),
@@ -183,12 +185,12 @@ struct Unsynced {
 
 // Blocks while syncs are set to stall. Returns false if they are set to fail.
 bool wait_for_disk() {
-  while (page()->log_sync == LogSync::stalls) {
-    page()->is_stalled = 1;
-    const timespec moment = {.tv_sec = 0, .tv_nsec = kNsPerMs};
-    ::clock_nanosleep(CLOCK_MONOTONIC, 0, &moment, nullptr);
+  while (fault_control()->log_sync == LogSync::stalls) {
+    fault_control()->is_stalled = 1;
+    const timespec interval = {.tv_sec = 0, .tv_nsec = kNsPerMs};
+    ::clock_nanosleep(CLOCK_MONOTONIC, 0, &interval, nullptr);
   }
-  return page()->log_sync != LogSync::fails;
+  return fault_control()->log_sync != LogSync::fails;
 }
 
 // Returns whether the file was opened with O_DSYNC, so that a write is durable when it returns.
@@ -197,28 +199,28 @@ bool is_synced_write(int file) {
 }
 
 ssize_t write_at(int file, const void* bytes, std::size_t size, off_t offset) {
-  static auto* const real = next<ssize_t(int, const void*, std::size_t, off_t)>("pwrite");
-  const Unsynced unsynced = Unsynced::of(file);
-  const auto each_page = [&](auto what) {
-    const auto first = static_cast<std::uint64_t>(offset) / kFaultPageSize_bytes;
-    const auto last = (static_cast<std::uint64_t>(offset) + size - 1) / kFaultPageSize_bytes;
-    for (std::uint64_t number = first; unsynced.is_kept() && size > 0 && number <= last; ++number) {
-      what(number);
+  static auto* const real = next_symbol<ssize_t(int, const void*, std::size_t, off_t)>("pwrite");
+  const UnsyncedPages unsynced = UnsyncedPages::of(file);
+  const auto for_each_page = [&](auto action) {
+    const auto first = static_cast<std::uint64_t>(offset) / kDiskPageSize_bytes;
+    const auto last = (static_cast<std::uint64_t>(offset) + size - 1) / kDiskPageSize_bytes;
+    for (std::uint64_t number = first; unsynced.is_tracked() && size > 0 && number <= last; ++number) {
+      action(number);
     }
   };
-  const bool is_synced = page() != nullptr && is_synced_write(file) && is_log_file(file);
-  if (is_synced && page()->log_sync == LogSync::fails) {
+  const bool is_synced = fault_control() != nullptr && is_synced_write(file) && is_log_file(file);
+  if (is_synced && fault_control()->log_sync == LogSync::fails) {
     errno = EIO;
     return -1;
   }
-  each_page([&](std::uint64_t number) { unsynced.keep(file, number); });
+  for_each_page([&](std::uint64_t number) { unsynced.save_page(file, number); });
   const ssize_t written = real(file, bytes, size, offset);
   if (is_synced && !wait_for_disk()) {
     errno = EIO;
     return -1;
   }
   if (is_synced) {
-    each_page([&](std::uint64_t number) { unsynced.forget(number); });
+    for_each_page([&](std::uint64_t number) { unsynced.discard_page(number); });
   }
   return written;
 }
@@ -231,7 +233,7 @@ extern "C" {
 
 int clock_gettime(clockid_t clock, timespec* time) {
   const int code = kernel_clock_gettime(clock, time);
-  if (code == 0 && is_wall(clock)) {
+  if (code == 0 && is_wall_clock(clock)) {
     *time = to_timespec(to_ns(*time) + offset_ns());
   }
   return code;
@@ -253,12 +255,12 @@ std::time_t time(std::time_t* time) {
 
 int pthread_cond_clockwait(pthread_cond_t* condition, pthread_mutex_t* mutex, clockid_t clock,
                            const timespec* until) {
-  static auto* const real =
-      next<int(pthread_cond_t*, pthread_mutex_t*, clockid_t, const timespec*)>("pthread_cond_clockwait");
+  static auto* const real = next_symbol<int(pthread_cond_t*, pthread_mutex_t*, clockid_t, const timespec*)>(
+      "pthread_cond_clockwait");
   if (clock != CLOCK_REALTIME) {
     return real(condition, mutex, clock, until);
   }
-  const Slice slice = slice_of(*until);
+  const WaitSlice slice = next_slice(*until);
   const int code = real(condition, mutex, clock, &slice.until);
   return code == ETIMEDOUT && !slice.is_last ? 0 : code;
 }
@@ -271,7 +273,7 @@ int pthread_cond_timedwait(pthread_cond_t* condition, pthread_mutex_t* mutex, co
 
 // NOLINTBEGIN(cppcoreguidelines-pro-type-vararg): as the C library declares it
 long syscall(long number, ...) {
-  static auto* const real = next<long(long, ...)>("syscall");
+  static auto* const real = next_symbol<long(long, ...)>("syscall");
   std::array<long, 6> words{};
   va_list arguments;
   va_start(arguments, number);
@@ -286,7 +288,7 @@ long syscall(long number, ...) {
   if (!waits_on_wall) {
     return real(number, words[0], words[1], words[2], words[3], words[4], words[5]);
   }
-  const Slice slice = slice_of(*until);
+  const WaitSlice slice = next_slice(*until);
   const long code = real(number, words[0], words[1], words[2], &slice.until, words[4], words[5]);
   if (code == -1 && errno == ETIMEDOUT && !slice.is_last) {
     errno = EINTR;
@@ -303,13 +305,13 @@ ssize_t pwrite64(int file, const void* bytes, std::size_t size, off_t offset) {
 }
 
 int fdatasync(int file) {
-  static auto* const real = next<int(int)>("fdatasync");
-  if (page() == nullptr || !is_log_file(file)) {
+  static auto* const real = next_symbol<int(int)>("fdatasync");
+  if (fault_control() == nullptr || !is_log_file(file)) {
     return real(file);
   }
   const bool works = wait_for_disk();
-  if (const Unsynced unsynced = Unsynced::of(file); unsynced.is_kept()) {
-    unsynced.synced(works);
+  if (const UnsyncedPages unsynced = UnsyncedPages::of(file); unsynced.is_tracked()) {
+    unsynced.on_sync(works);
   }
   if (!works) {
     errno = EIO;

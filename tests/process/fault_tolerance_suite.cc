@@ -26,9 +26,9 @@ using std::chrono::steady_clock;
 using ::testing::ElementsAreArray;
 using ::testing::IsEmpty;
 
-constexpr std::chrono::seconds kMostGap{15};
+constexpr std::chrono::seconds kMaxGap{15};
 
-void go_both(Cluster& cluster, std::pair<int, int> pair, int signal) {
+void fail_pair(Cluster& cluster, std::pair<int, int> pair, int signal) {
   if (signal == SIGSTOP) {
     cluster.freeze(pair.first);
     cluster.freeze(pair.second);
@@ -37,7 +37,7 @@ void go_both(Cluster& cluster, std::pair<int, int> pair, int signal) {
   }
 }
 
-void come_back_both(Cluster& cluster, std::pair<int, int> pair, int signal) {
+void recover_pair(Cluster& cluster, std::pair<int, int> pair, int signal) {
   if (signal == SIGSTOP) {
     cluster.thaw(pair.first);
     cluster.thaw(pair.second);
@@ -75,25 +75,26 @@ std::uint64_t term_of(Cluster& cluster) {
 
 // Stops the workload and checks that every node has each acknowledged message exactly once, in the same
 // order.
-void check(Cluster& cluster, Talk& talk) {
-  talk.finish();
+void finish_and_verify(Cluster& cluster, SendWorkload& workload) {
+  workload.finish();
   cluster.wait_for_leader();
-  EXPECT_THAT(talk.complaints(), IsEmpty());
-  ASSERT_GT(talk.acknowledged().size(), 0U);
+  EXPECT_THAT(workload.errors(), IsEmpty());
+  ASSERT_GT(workload.acknowledged().size(), 0U);
   for (const int node : cluster.ids()) {
-    EXPECT_EQ(inbox_of(cluster, {node}, talk.recipient_token()), talk.acknowledged()) << "node " << node;
+    EXPECT_EQ(inbox_of(cluster, {node}, workload.recipient_token()), workload.acknowledged())
+        << "node " << node;
   }
-  fmt::print("{} messages acknowledged; longest gap {} ms\n", talk.acknowledged().size(),
-             talk.longest_gap().count());
-  EXPECT_LT(talk.longest_gap(), kMostGap);
+  fmt::print("{} messages acknowledged; longest gap {} ms\n", workload.acknowledged().size(),
+             workload.longest_gap().count());
+  EXPECT_LT(workload.longest_gap(), kMaxGap);
 }
 
 // Checks that a read at each returned node sees all acknowledged messages, even if that node was the leader
 // before.
-void expect_up_to_date(const Cluster& cluster, std::pair<int, int> pair, const Talk& talk) {
+void expect_up_to_date(const Cluster& cluster, std::pair<int, int> pair, const SendWorkload& workload) {
   for (const int node : {pair.first, pair.second}) {
-    const std::uint64_t acknowledged = talk.count();
-    EXPECT_GE(inbox_of(cluster, {node}, talk.recipient_token()).size(), acknowledged) << "node " << node;
+    const std::uint64_t acknowledged = workload.count();
+    EXPECT_GE(inbox_of(cluster, {node}, workload.recipient_token()).size(), acknowledged) << "node " << node;
   }
 }
 
@@ -104,7 +105,7 @@ std::unique_ptr<client::Client> client_for(const Cluster& cluster, int signal) {
   client::ClientOptions options = cluster.client_options();
   if (signal == SIGSTOP) {
     options.attempt_timeout = milliseconds(500);
-    options.skip.first = milliseconds(3'000);
+    options.skip_times.initial = milliseconds(3'000);
   }
   return std::make_unique<client::Client>(std::move(options));
 }
@@ -115,23 +116,23 @@ TEST_P(EveryPairOfFive, FailsAndRecoversTwiceWithoutLosingMessages) {
   const int signal = GetParam();
   Cluster cluster(5);
   const std::uint64_t term = term_of(cluster);
-  Talk talk(client_for(cluster, signal), client_for(cluster, signal), "ann", "bob");
-  talk.wait_for_more(10);
+  SendWorkload workload(client_for(cluster, signal), client_for(cluster, signal), "ann", "bob");
+  workload.wait_for_more(10);
   // The first pair includes the leader.
   for (const auto& pair : pairs_of(leader_first(cluster, cluster.wait_for_leader()))) {
     SCOPED_TRACE(fmt::format("nodes {} and {}", pair.first, pair.second));
     for (const bool is_first_time : {true, false}) {
-      go_both(cluster, pair, signal);
-      talk.wait_for_more(10);
-      come_back_both(cluster, pair, signal);
-      talk.wait_for_more(10);
+      fail_pair(cluster, pair, signal);
+      workload.wait_for_more(10);
+      recover_pair(cluster, pair, signal);
+      workload.wait_for_more(10);
       // After the second failure, the next pair fails at once, whether or not this pair has caught up.
       if (is_first_time) {
-        expect_up_to_date(cluster, pair, talk);
+        expect_up_to_date(cluster, pair, workload);
       }
     }
   }
-  check(cluster, talk);
+  finish_and_verify(cluster, workload);
   EXPECT_GT(term_of(cluster), term) << "the leader was among them";
 }
 
@@ -143,44 +144,45 @@ INSTANTIATE_TEST_SUITE_P(Long, EveryPairOfFive, ::testing::Values(SIGKILL, SIGST
 
 TEST(FaultToleranceSuite, SurvivesRepeatedKillsOfLeaderAndFollower) {
   Cluster cluster(5);
-  Talk talk(cluster, "ann", "bob");
+  SendWorkload workload(cluster, "ann", "bob");
   for (int round = 0; round < 5; ++round) {
     const int leader = cluster.wait_for_leader();
     const std::pair pair{leader, cluster.any_follower(leader)};
-    go_both(cluster, pair, SIGKILL);
-    talk.wait_for_more(10);
-    come_back_both(cluster, pair, SIGKILL);
-    talk.wait_for_more(10);
+    fail_pair(cluster, pair, SIGKILL);
+    workload.wait_for_more(10);
+    recover_pair(cluster, pair, SIGKILL);
+    workload.wait_for_more(10);
   }
-  check(cluster, talk);
+  finish_and_verify(cluster, workload);
 }
 
 TEST(LongFaultToleranceSuite, SurvivesFreezeOfLeaderAndFollower) {
   Cluster cluster(5);
-  Talk talk(cluster, "ann", "bob");
+  SendWorkload workload(cluster, "ann", "bob");
   for (int round = 0; round < 2; ++round) {
     const int leader = cluster.wait_for_leader();
     const std::pair pair{leader, cluster.any_follower(leader)};
-    go_both(cluster, pair, SIGSTOP);
-    talk.wait_for_more(10);
-    come_back_both(cluster, pair, SIGSTOP);
-    talk.wait_for_more(10);
+    fail_pair(cluster, pair, SIGSTOP);
+    workload.wait_for_more(10);
+    recover_pair(cluster, pair, SIGSTOP);
+    workload.wait_for_more(10);
   }
-  check(cluster, talk);
+  finish_and_verify(cluster, workload);
 }
 
 // Restarts the nodes one after another, as an upgrade does, while clients send messages.
 TEST(FaultToleranceSuite, RollingRestartUnderLoadLosesNothing) {
-  constexpr int kTalks = 6;
+  constexpr int kWorkloads = 6;
   Cluster cluster(5);
   const int leader = cluster.wait_for_leader();
-  std::vector<std::unique_ptr<Talk>> talks;
-  for (int i = 1; i <= kTalks; ++i) {
-    talks.push_back(std::make_unique<Talk>(cluster, fmt::format("ann.{}", i), fmt::format("bob.{}", i)));
+  std::vector<std::unique_ptr<SendWorkload>> workloads;
+  for (int i = 1; i <= kWorkloads; ++i) {
+    workloads.push_back(
+        std::make_unique<SendWorkload>(cluster, fmt::format("ann.{}", i), fmt::format("bob.{}", i)));
   }
   const auto wait_for_all = [&] {
-    for (const auto& talk : talks) {
-      talk->wait_for_more(10);
+    for (const auto& workload : workloads) {
+      workload->wait_for_more(10);
     }
   };
   wait_for_all();
@@ -196,30 +198,30 @@ TEST(FaultToleranceSuite, RollingRestartUnderLoadLosesNothing) {
     cluster.wait_for_leader();
     wait_for_all();
   }
-  for (const auto& talk : talks) {
-    check(cluster, *talk);
+  for (const auto& workload : workloads) {
+    finish_and_verify(cluster, *workload);
   }
   fmt::print("a node took {} ms to stop at most\n", longest_stop.count());
 }
 
 // Expects the node to refuse a write with NO_LEADER. The client makes one attempt with long timeouts, so the
 // error comes from the node and not from the client library.
-void expect_refusal_of_a_write(const Cluster& cluster, int node, const std::string& bob) {
+void expect_write_refused(const Cluster& cluster, int node, const std::string& bob) {
   auto options = cluster.client_options({node});
   options.token = bob;
   options.attempt_timeout = options.timeout;
   options.connect_timeout = options.timeout;
   options.keepalive_interval = options.timeout;
-  client::Client patient(std::move(options));
-  v1::SendMessageRequest note;
-  note.set_recipient("bob");
-  note.set_body("while three are dead");
+  client::Client one_shot_client(std::move(options));
+  v1::SendMessageRequest request;
+  request.set_recipient("bob");
+  request.set_body("while three are dead");
   std::stop_source first;
   const auto began = steady_clock::now();
-  const auto outcome = patient.send_message(
-      note, {.timeout = {}, .stop = first.get_token(), .on_retry = [&](const client::Retry&) {
-               first.request_stop();
-             }});
+  const auto outcome = one_shot_client.send_message(
+      request, {.timeout = {}, .stop = first.get_token(), .on_retry = [&](const client::RetryInfo&) {
+                  first.request_stop();
+                }});
   ASSERT_TRUE(std::holds_alternative<client::Refused>(outcome));
   EXPECT_EQ(std::get<client::Refused>(outcome).error.reason, "NO_LEADER");
   // The node must refuse the write well before the call's one-minute deadline.
@@ -230,38 +232,38 @@ void expect_refusal_of_a_write(const Cluster& cluster, int node, const std::stri
 // their age.
 void expect_stale_reads_only(const Cluster& cluster, int node, const std::string& bob) {
   SCOPED_TRACE(fmt::format("node {}", node));
-  expect_refusal_of_a_write(cluster, node, bob);
-  const auto here = cluster.client({node});
-  here->set_token(bob);
+  expect_write_refused(cluster, node, bob);
+  const auto node_client = cluster.client({node});
+  node_client->set_token(bob);
   v1::ListMessagesRequest list;
-  const auto linearizable = here->list_messages(list, {.timeout = std::chrono::seconds(3)});
+  const auto linearizable = node_client->list_messages(list, {.timeout = std::chrono::seconds(3)});
   ASSERT_FALSE(linearizable.has_value());
   list.set_stale(true);
-  const auto stale = here->list_messages(list);
+  const auto stale = node_client->list_messages(list);
   ASSERT_TRUE(stale.has_value()) << stale.error().message;
   ASSERT_EQ(stale->messages_size(), 1);
   EXPECT_EQ(stale->messages(0).body(), "before");
   ASSERT_TRUE(stale->as_of().has_age_ms());
   const auto age_ms = stale->as_of().age_ms();
   EXPECT_TRUE(wait_until([&] {
-    const auto later = here->list_messages(list);
+    const auto later = node_client->list_messages(list);
     return later && later->as_of().age_ms() > age_ms;
   })) << "a stale answer gets older";
 }
 
 // Expects writes and linearizable reads to work through each of `nodes`, and the refused writes to have had
 // no effect.
-void expect_all_is_back(const Cluster& cluster, const std::vector<int>& nodes, const std::string& bob) {
+void expect_service_restored(const Cluster& cluster, const std::vector<int>& nodes, const std::string& bob) {
   std::vector<std::string> sent = {"before"};
   for (const int node : nodes) {
-    const auto here = cluster.client({node});
-    here->set_token(bob);
+    const auto node_client = cluster.client({node});
+    node_client->set_token(bob);
     sent.push_back(fmt::format("after, through node {}", node));
-    EXPECT_NE(send_note(*here, "bob", sent.back()), 0U) << "node " << node;
+    EXPECT_NE(send_text(*node_client, "bob", sent.back()), 0U) << "node " << node;
   }
   for (const int node : nodes) {
     std::vector<std::string> bodies;
-    for (const Acknowledged& message : inbox_of(cluster, {node}, bob)) {
+    for (const MessageRecord& message : inbox_of(cluster, {node}, bob)) {
       bodies.push_back(message.body);
     }
     EXPECT_THAT(bodies, ElementsAreArray(sent)) << "node " << node;
@@ -273,11 +275,11 @@ class ThreeOfFiveDead : public ::testing::TestWithParam<bool> {};
 TEST_P(ThreeOfFiveDead, ServesOnlyStaleReadsUntilThirdNodeReturns) {
   const bool with_leader = GetParam();
   Cluster cluster(5);
-  const auto everywhere = cluster.client();
+  const auto any_node = cluster.client();
   const int leader = cluster.wait_for_leader();
-  const std::string bob = sign_up(*everywhere, "bob");
-  everywhere->set_token(bob);
-  const std::uint64_t before = send_note(*everywhere, "bob", "before");
+  const std::string bob = sign_up(*any_node, "bob");
+  any_node->set_token(bob);
+  const std::uint64_t before = send_text(*any_node, "bob", "before");
   ASSERT_NE(before, 0U);
   cluster.wait_until_applied(cluster.ids(), before);
 
@@ -287,22 +289,22 @@ TEST_P(ThreeOfFiveDead, ServesOnlyStaleReadsUntilThirdNodeReturns) {
     dead.push_back(leader);
   }
   cluster.stop(dead, SIGKILL);
-  std::vector<int> living = cluster.ids();
-  std::erase_if(living, [&](int node) { return std::ranges::find(dead, node) != dead.end(); });
+  std::vector<int> survivors = cluster.ids();
+  std::erase_if(survivors, [&](int node) { return std::ranges::find(dead, node) != dead.end(); });
   // Wait until all survivors report that they cannot write, so that none forwards a write to a node that
   // still considers itself the leader.
   ASSERT_TRUE(wait_until([&] {
-    return std::ranges::all_of(living, [&](int node) {
+    return std::ranges::all_of(survivors, [&](int node) {
       const auto status = cluster.status(node);
       return status && !status->writable();
     });
   }));
-  for (const int node : living) {
+  for (const int node : survivors) {
     expect_stale_reads_only(cluster, node, bob);
   }
   cluster.start(dead.front());
-  living.push_back(dead.front());
-  expect_all_is_back(cluster, living, bob);
+  survivors.push_back(dead.front());
+  expect_service_restored(cluster, survivors, bob);
 }
 
 INSTANTIATE_TEST_SUITE_P(TheLeaderAmongThem, ThreeOfFiveDead, ::testing::Values(true));

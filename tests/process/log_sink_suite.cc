@@ -72,10 +72,10 @@ std::vector<std::string> redirected(const std::string& redirections) {
 std::vector<std::string> stale_bodies(client::Client& client) {
   v1::ListMessagesRequest list;
   list.set_stale(true);
-  const auto answer = client.list_messages(list);
-  EXPECT_TRUE(answer.has_value()) << answer.error().message;
+  const auto response = client.list_messages(list);
+  EXPECT_TRUE(response.has_value()) << response.error().message;
   std::vector<std::string> bodies;
-  for (const v1::Message& message : answer.value_or(v1::ListMessagesResponse()).messages()) {
+  for (const v1::Message& message : response.value_or(v1::ListMessagesResponse()).messages()) {
     bodies.push_back(message.body());
   }
   return bodies;
@@ -89,16 +89,16 @@ TEST(LogSinkSuite, FullStderrPipeDoesNotBlockNodes) {
   const int first_leader = cluster.wait_for_leader();
   const auto ann = cluster.client();
   ann->set_token(sign_up(*ann, "ann"));
-  const std::uint64_t position = send_note(*ann, "ann", "before");
+  const std::uint64_t position = send_text(*ann, "ann", "before");
   ASSERT_NE(position, 0U);
   cluster.wait_until_applied(cluster.ids(), position);
 
-  Talk talk(cluster, "bob", "carl");
+  SendWorkload workload(cluster, "bob", "carl");
   cluster.stop(first_leader, SIGTERM);  // Also expects exit code 0 within 30 s.
   const int leader = cluster.wait_for_leader();
-  talk.wait_for_more(20);  // The remaining nodes commit writes although their stderr is full.
-  talk.finish();
-  EXPECT_THAT(talk.complaints(), IsEmpty());
+  workload.wait_for_more(20);  // The remaining nodes commit writes although their stderr is full.
+  workload.finish();
+  EXPECT_THAT(workload.errors(), IsEmpty());
   const auto follower = cluster.client({cluster.any_follower(leader)});
   follower->set_token(ann->token());
   EXPECT_EQ(stale_bodies(*follower), std::vector<std::string>{"before"});
@@ -114,16 +114,16 @@ TEST(LogSinkSuite, QueuedLogLinesAreWrittenOncePipeIsRead) {
       {.nodes = 1, .wrapper = [&pipe](int) { return redirected("2>'" + pipe.path().string() + "'"); }});
   cluster.wait_for_leader();
   std::string text;
-  const auto comes = [&](const std::string& what) {
+  const auto wait_for_output = [&](const std::string& expected) {
     return wait_until([&] {
       text += pipe.read();
-      return text.contains(what);
+      return text.contains(expected);
     });
   };
-  EXPECT_TRUE(comes("ready: node 1")) << text;
-  EXPECT_TRUE(comes(" leads")) << text;
+  EXPECT_TRUE(wait_for_output("ready: node 1")) << text;
+  EXPECT_TRUE(wait_for_output(" leads")) << text;
   cluster.stop_all(SIGTERM);
-  EXPECT_TRUE(comes("stopped\n")) << text;
+  EXPECT_TRUE(wait_for_output("stopped\n")) << text;
   EXPECT_FALSE(text.contains("lost: nobody took")) << text;
 }
 
@@ -140,7 +140,7 @@ TEST(LogSinkSuite, ClosedStandardStreamsAreReopenedAsDevNull) {
   cluster.wait_for_leader();
   const auto ann = cluster.client();
   ann->set_token(sign_up(*ann, "ann"));
-  EXPECT_NE(send_note(*ann, "ann", "hello"), 0U);
+  EXPECT_NE(send_text(*ann, "ann", "hello"), 0U);
   int pid = 0;
   std::ifstream(pid_file) >> pid;
   for (const int file : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {

@@ -13,15 +13,15 @@
 namespace parley::testing {
 namespace {
 
-enum class Through : bool { leader, follower };
+enum class EntryNode : bool { leader, follower };
 
-struct Way {
+struct DialectParam {
   std::string name;
   std::string prefix;  // Starts the account names, because all dialects share one cluster.
   ApiFactory api;
 };
 
-class MainSuite : public ::testing::TestWithParam<std::tuple<Way, Through>> {
+class MainSuite : public ::testing::TestWithParam<std::tuple<DialectParam, EntryNode>> {
  protected:
   static std::shared_ptr<Cluster>& cluster() {
     static std::shared_ptr<Cluster> cluster;
@@ -34,16 +34,16 @@ class MainSuite : public ::testing::TestWithParam<std::tuple<Way, Through>> {
   // role than the test's name says, which is harmless.
   void run(const std::string& name) {
     const int leader = cluster()->wait_for_leader();
-    const auto& [way, through] = GetParam();
-    const bool is_leader = through == Through::leader;
-    const auto api = way.api(*cluster(), {is_leader ? leader : cluster()->any_follower(leader)});
-    const World world{.api = api.get()};
-    for (const Case& one : all_cases(world, way.prefix + (is_leader ? "l." : "f."))) {
-      if (one.name != name) {
+    const auto& [dialect, entry_node] = GetParam();
+    const bool is_leader = entry_node == EntryNode::leader;
+    const auto api = dialect.api(*cluster(), {is_leader ? leader : cluster()->any_follower(leader)});
+    const CaseContext context{.api = api.get()};
+    for (const Case& test_case : all_cases(context, dialect.prefix + (is_leader ? "l." : "f."))) {
+      if (test_case.name != name) {
         continue;
       }
-      for (const Step& step : one.steps) {
-        SCOPED_TRACE(one.name + ": " + step.name);
+      for (const Step& step : test_case.steps) {
+        SCOPED_TRACE(test_case.name + ": " + step.name);
         step.run();
         ASSERT_FALSE(HasFatalFailure());
       }
@@ -67,31 +67,31 @@ PARLEY_MAIN_CASE(PagesWhileMessagesComeAndGo)
 PARLEY_MAIN_CASE(UnreadCounts)
 PARLEY_MAIN_CASE(MarkRead)
 PARLEY_MAIN_CASE(Delete)
-PARLEY_MAIN_CASE(Team)
+PARLEY_MAIN_CASE(TeamScenario)
 #undef PARLEY_MAIN_CASE
 
 // Fails if a case is added without being listed above.
-TEST(MainCases, ListsAllThirteenCases) { EXPECT_EQ(all_cases(World{}, "x").size(), 13U); }
+TEST(MainCases, ListsAllThirteenCases) { EXPECT_EQ(all_cases(CaseContext{}, "x").size(), 13U); }
 
-std::string name_of(const ::testing::TestParamInfo<MainSuite::ParamType>& way) {
-  return std::get<0>(way.param).name +
-         (std::get<1>(way.param) == Through::leader ? "ThroughTheLeader" : "ThroughAFollower");
+std::string name_of(const ::testing::TestParamInfo<MainSuite::ParamType>& dialect) {
+  return std::get<0>(dialect.param).name +
+         (std::get<1>(dialect.param) == EntryNode::leader ? "ThroughTheLeader" : "ThroughAFollower");
 }
 
-const Way kGrpc{"Grpc", "m", grpc_api};
-const Way kConnectJson{"ConnectJson", "j", connect_json_api};
-const Way kConnectProto{"ConnectProto", "p", connect_proto_api};
+const DialectParam kGrpc{"Grpc", "m", grpc_api};
+const DialectParam kConnectJson{"ConnectJson", "j", connect_json_api};
+const DialectParam kConnectProto{"ConnectProto", "p", connect_proto_api};
 
 // The default run covers each dialect and each role at least once. The remaining combinations are long tests.
 INSTANTIATE_TEST_SUITE_P(Api, MainSuite,
-                         ::testing::Values(std::tuple(kGrpc, Through::leader),
-                                           std::tuple(kConnectJson, Through::follower),
-                                           std::tuple(kConnectProto, Through::follower)),
+                         ::testing::Values(std::tuple(kGrpc, EntryNode::leader),
+                                           std::tuple(kConnectJson, EntryNode::follower),
+                                           std::tuple(kConnectProto, EntryNode::follower)),
                          name_of);
 INSTANTIATE_TEST_SUITE_P(Long, MainSuite,
-                         ::testing::Values(std::tuple(kGrpc, Through::follower),
-                                           std::tuple(kConnectJson, Through::leader),
-                                           std::tuple(kConnectProto, Through::leader)),
+                         ::testing::Values(std::tuple(kGrpc, EntryNode::follower),
+                                           std::tuple(kConnectJson, EntryNode::leader),
+                                           std::tuple(kConnectProto, EntryNode::leader)),
                          name_of);
 
 }  // namespace

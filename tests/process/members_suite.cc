@@ -27,39 +27,40 @@ namespace {
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
-void expect_to_vote(Cluster& cluster, int node, const Talk& talk) {
-  wait_until_it_votes(cluster, node);
-  talk.wait_for_more(5);
+void expect_becomes_voter(Cluster& cluster, int node, const SendWorkload& workload) {
+  wait_until_voter(cluster, node);
+  workload.wait_for_more(5);
 }
 
 // Stops the workload and checks that each of `members` has every acknowledged message exactly once, in the
 // same order.
-void check(Cluster& cluster, const std::vector<int>& members, Talk& talk) {
-  talk.finish();
-  EXPECT_THAT(talk.complaints(), IsEmpty());
-  ASSERT_GT(talk.acknowledged().size(), 0U);
+void finish_and_verify(Cluster& cluster, const std::vector<int>& members, SendWorkload& workload) {
+  workload.finish();
+  EXPECT_THAT(workload.errors(), IsEmpty());
+  ASSERT_GT(workload.acknowledged().size(), 0U);
   for (const int node : members) {
-    EXPECT_EQ(inbox_of(cluster, {node}, talk.recipient_token()), talk.acknowledged()) << "node " << node;
+    EXPECT_EQ(inbox_of(cluster, {node}, workload.recipient_token()), workload.acknowledged())
+        << "node " << node;
   }
-  fmt::print("{} messages acknowledged; longest gap {} ms\n", talk.acknowledged().size(),
-             talk.longest_gap().count());
+  fmt::print("{} messages acknowledged; longest gap {} ms\n", workload.acknowledged().size(),
+             workload.longest_gap().count());
 }
 
 TEST(MembersSuite, WipedVoterRejoinsAutomaticallyAndVotes) {
   Cluster cluster(3);
   const int leader = cluster.wait_for_leader();
   const int wiped = cluster.any_follower(leader);
-  Talk talk(cluster, "ann", "bob");
-  talk.wait_for_more(10);
-  lose_disk(cluster, wiped);
-  expect_to_vote(cluster, wiped, talk);
+  SendWorkload workload(cluster, "ann", "bob");
+  workload.wait_for_more(10);
+  wipe_and_restart(cluster, wiped);
+  expect_becomes_voter(cluster, wiped, workload);
   // With the third node dead, a majority requires the wiped node's vote.
   const int third = 6 - leader - wiped;
   cluster.stop(third, SIGKILL);
-  talk.wait_for_more(10);
+  workload.wait_for_more(10);
   cluster.start(third);
   cluster.wait_for_leader();
-  check(cluster, cluster.ids(), talk);
+  finish_and_verify(cluster, cluster.ids(), workload);
 }
 
 // Stops the node, copies its data folder, and restarts the node. Returns the path of the copy.
@@ -76,10 +77,10 @@ std::filesystem::path copy_folder(Cluster& cluster, int node) {
 TEST(MembersSuite, NodeRestoredFromOldCopyRejoinsAsNewIncarnation) {
   Cluster cluster(3);
   const int old = cluster.any_follower(cluster.wait_for_leader());
-  Talk talk(cluster, "ann", "bob");
-  talk.wait_for_more(10);
+  SendWorkload workload(cluster, "ann", "bob");
+  workload.wait_for_more(10);
   const std::filesystem::path copy = copy_folder(cluster, old);
-  talk.wait_for_more(100);
+  workload.wait_for_more(100);
   cluster.wait_until_applied({old}, 50);
   cluster.stop(old, SIGKILL);
   cluster.wipe(old);
@@ -87,42 +88,42 @@ TEST(MembersSuite, NodeRestoredFromOldCopyRejoinsAsNewIncarnation) {
   cluster.start(old);
   EXPECT_TRUE(wait_until([&] { return cluster.log(old).contains("it is emptied, and made anew"); }))
       << cluster.log(old);
-  expect_to_vote(cluster, old, talk);
-  check(cluster, cluster.ids(), talk);
+  expect_becomes_voter(cluster, old, workload);
+  finish_and_verify(cluster, cluster.ids(), workload);
 }
 
 TEST(MembersSuite, NodesJoinAreReplacedAndAreRemovedUnderLoad) {
-  Cluster cluster({.nodes = 5, .founders = 3});
+  Cluster cluster({.nodes = 5, .initial_nodes = 3});
   cluster.wait_for_leader();
-  Talk talk(cluster, "ann", "bob");
-  talk.wait_for_more(10);
+  SendWorkload workload(cluster, "ann", "bob");
+  workload.wait_for_more(10);
   for (const int joining : {4, 5}) {
     cluster.start(joining);
   }
   for (const int joining : {4, 5}) {
-    expect_to_vote(cluster, joining, talk);
+    expect_becomes_voter(cluster, joining, workload);
   }
   // Replace nodes 1 and 2 under a leader that is not in the --cluster list, and node 3 while it is the
   // leader.
-  order(cluster, 2, {"transfer", "4"}, "node 4 leads now");
+  run_admin_operation(cluster, 2, {"transfer", "4"}, "node 4 leads now");
   for (const int old : {1, 2, 3}) {
     SCOPED_TRACE(fmt::format("node {} is replaced", old));
     if (old == 3) {
-      order(cluster, 5, {"transfer", "3"}, "node 3 leads now");
+      run_admin_operation(cluster, 5, {"transfer", "3"}, "node 3 leads now");
     }
-    lose_disk(cluster, old);
-    expect_to_vote(cluster, old, talk);
+    wipe_and_restart(cluster, old);
+    expect_becomes_voter(cluster, old, workload);
   }
-  order(cluster, 1, {"remove", "3"}, "node 3 is removed; 4 nodes that vote are left");
-  const std::vector<int> left = cluster.all_but(3);
+  run_admin_operation(cluster, 1, {"remove", "3"}, "node 3 is removed; 4 nodes that vote are left");
+  const std::vector<int> remaining = cluster.all_but(3);
   EXPECT_TRUE(wait_until([&] {
-    return std::ranges::all_of(left, [&](int node) {
-      return voters_seen_by(cluster, node) == std::set<int>(left.begin(), left.end());
+    return std::ranges::all_of(remaining, [&](int node) {
+      return healthy_voters(cluster, node) == std::set<int>(remaining.begin(), remaining.end());
     });
   }));
   EXPECT_TRUE(wait_until([&] { return !cluster.is_running(3); })) << "it does not end by itself";
-  talk.wait_for_more(10);
-  check(cluster, left, talk);
+  workload.wait_for_more(10);
+  finish_and_verify(cluster, remaining, workload);
 }
 
 // Rule 13: a row of one node's state is changed on disk. The node cannot detect this alone, but only by
@@ -130,8 +131,8 @@ TEST(MembersSuite, NodesJoinAreReplacedAndAreRemovedUnderLoad) {
 TEST(MembersSuite, DivergedNodeIsReportedAndReplacesItsState) {
   Cluster cluster(3);
   const int changed = cluster.any_follower(cluster.wait_for_leader());
-  Talk talk(cluster, "ann", "bob");
-  talk.wait_for_more(10);
+  SendWorkload workload(cluster, "ann", "bob");
+  workload.wait_for_more(10);
   cluster.stop(changed, SIGTERM);
   {
     SQLite::Database state((cluster.data_folder(changed) / "state.db").string(), SQLite::OPEN_READWRITE);
@@ -140,30 +141,30 @@ TEST(MembersSuite, DivergedNodeIsReportedAndReplacesItsState) {
   cluster.start(changed);
   cluster.wait_for_leader();
   const CliRunner cli(cluster.servers());
-  CliResult said;
+  CliResult result;
   const auto verify = [&] {
-    said = cli.run({"cluster", "verify", "--data", cluster.data_folder(1).string()});
-    return said.exit_code;
+    result = cli.run({"cluster", "verify", "--data", cluster.data_folder(1).string()});
+    return result.exit_code;
   };
-  ASSERT_TRUE(wait_until([&] { return verify() == 1; }, std::chrono::minutes(1))) << said.out << said.err;
+  ASSERT_TRUE(wait_until([&] { return verify() == 1; }, std::chrono::minutes(1))) << result.out << result.err;
   const auto line = fmt::format("\n   {}", changed);
-  EXPECT_THAT(said.out.substr(said.out.find(line)), HasSubstr("DIFFERENT: it takes those of the others"));
-  const auto are_all_the_same = [&] {
-    return verify() == 0 && !said.out.contains("no answer") && !said.out.contains("not known yet");
+  EXPECT_THAT(result.out.substr(result.out.find(line)), HasSubstr("DIFFERENT: it takes those of the others"));
+  const auto all_states_match = [&] {
+    return verify() == 0 && !result.out.contains("no answer") && !result.out.contains("not known yet");
   };
-  EXPECT_TRUE(wait_until(are_all_the_same, std::chrono::minutes(1)))
-      << said.out << said.err << cluster.log(changed);
+  EXPECT_TRUE(wait_until(all_states_match, std::chrono::minutes(1)))
+      << result.out << result.err << cluster.log(changed);
   EXPECT_TRUE(std::filesystem::exists(cluster.data_folder(changed) / "state.db.given-up"));
-  check(cluster, cluster.ids(), talk);
+  finish_and_verify(cluster, cluster.ids(), workload);
 }
 
 // Two of three machines are lost permanently, and the survivor is recovered with --recover-alone.
 TEST(MembersSuite, SingleSurvivorRecoversClusterAfterMajorityLoss) {
   Cluster cluster(3);
   cluster.wait_for_leader();
-  Talk talk(cluster, "ann", "bob");
-  talk.wait_for_more(50);
-  talk.finish();
+  SendWorkload workload(cluster, "ann", "bob");
+  workload.wait_for_more(50);
+  workload.finish();
   const std::string old_id = cluster.status(1).value_or(v1::GetStatusResponse()).cluster_id();
   cluster.wait_until_applied({3}, 50);
   cluster.stop({1, 2, 3}, SIGKILL);
@@ -173,22 +174,22 @@ TEST(MembersSuite, SingleSurvivorRecoversClusterAfterMajorityLoss) {
   const std::vector<std::string> command = {program("parleyd").string(),     "--id",           "3", "--data",
                                             cluster.data_folder(3).string(), "--recover-alone"};
   Process recovery(command, output);
-  ASSERT_TRUE(recovery.wait_for_end(std::chrono::minutes(1)));
-  EXPECT_EQ(recovery.status(), 0) << text_of(output);
-  EXPECT_THAT(text_of(output), HasSubstr("Node 3 was one of the cluster of nodes 1, 2, 3."));
-  EXPECT_THAT(text_of(output), HasSubstr("Node 3 is a cluster of its own now"));
+  ASSERT_TRUE(recovery.wait_for_exit(std::chrono::minutes(1)));
+  EXPECT_EQ(recovery.wait_status(), 0) << read_file_or_empty(output);
+  EXPECT_THAT(read_file_or_empty(output), HasSubstr("Node 3 was one of the cluster of nodes 1, 2, 3."));
+  EXPECT_THAT(read_file_or_empty(output), HasSubstr("Node 3 is a cluster of its own now"));
   cluster.start(3);
   EXPECT_EQ(cluster.wait_for_leader_among({3}), 3);
-  EXPECT_EQ(inbox_of(cluster, {3}, talk.recipient_token()), talk.acknowledged());
+  EXPECT_EQ(inbox_of(cluster, {3}, workload.recipient_token()), workload.acknowledged());
   EXPECT_NE(cluster.status(3).value_or(v1::GetStatusResponse()).cluster_id(), old_id);
   // The other two nodes join the recovered cluster with empty disks and their unchanged command lines.
   cluster.start(1);
   cluster.start(2);
-  Talk more(cluster, "carl", "dora");
-  expect_to_vote(cluster, 1, more);
-  expect_to_vote(cluster, 2, more);
-  check(cluster, cluster.ids(), more);
-  EXPECT_EQ(inbox_of(cluster, {1}, talk.recipient_token()), talk.acknowledged());
+  SendWorkload later_workload(cluster, "carl", "dora");
+  expect_becomes_voter(cluster, 1, later_workload);
+  expect_becomes_voter(cluster, 2, later_workload);
+  finish_and_verify(cluster, cluster.ids(), later_workload);
+  EXPECT_EQ(inbox_of(cluster, {1}, workload.recipient_token()), workload.acknowledged());
 }
 
 // Appends flags to `command` that put all of a node's listeners on free ports.
@@ -213,38 +214,39 @@ std::string peer_address_of(Cluster& cluster, std::uint32_t id) {
 TEST(MembersSuite, NewNodeWithIdOfRunningMemberIsRefused) {
   Cluster cluster(3);
   cluster.wait_for_leader();
-  const std::string own = peer_address_of(cluster, 3);
-  const Process another(
-      on_free_ports({program("parleyd").string(), "--id", "3", "--data",
-                     (cluster.folder() / "another").string(), "--join", to_string(cluster.listening(1)[1])}),
-      cluster.folder() / "another.log");
+  const std::string original_address = peer_address_of(cluster, 3);
+  const Process another(on_free_ports({program("parleyd").string(), "--id", "3", "--data",
+                                       (cluster.folder() / "another").string(), "--join",
+                                       to_string(cluster.listen_addresses(1)[1])}),
+                        cluster.folder() / "another.log");
   EXPECT_TRUE(wait_until([&] { return cluster.log(1).contains("a node 3 is a member already"); }))
       << cluster.log(1);
-  Talk talk(cluster, "ann", "bob");
-  talk.wait_for_more(100);
-  EXPECT_EQ(peer_address_of(cluster, 3), own);
-  EXPECT_TRUE(voters_seen_by(cluster, 3).contains(3));
-  check(cluster, cluster.ids(), talk);
+  SendWorkload workload(cluster, "ann", "bob");
+  workload.wait_for_more(100);
+  EXPECT_EQ(peer_address_of(cluster, 3), original_address);
+  EXPECT_TRUE(healthy_voters(cluster, 3).contains(3));
+  finish_and_verify(cluster, cluster.ids(), workload);
 }
 
 // If a machine is cloned and both copies run, admitting both would let one member vote twice.
 TEST(MembersSuite, CloneOfRunningNodeIsRefused) {
   Cluster cluster(3);
   const int original = cluster.any_follower(cluster.wait_for_leader());
-  Talk talk(cluster, "ann", "bob");
-  talk.wait_for_more(10);
+  SendWorkload workload(cluster, "ann", "bob");
+  workload.wait_for_more(10);
   const std::filesystem::path copy = copy_folder(cluster, original);
-  expect_to_vote(cluster, original, talk);
-  const std::string own = peer_address_of(cluster, static_cast<std::uint32_t>(original));
+  expect_becomes_voter(cluster, original, workload);
+  const std::string original_address = peer_address_of(cluster, static_cast<std::uint32_t>(original));
   const std::filesystem::path log = cluster.folder() / "copy.log";
   const Process clone(on_free_ports({program("parleyd").string(), "--id", std::to_string(original), "--data",
-                                     copy.string(), "--cluster", cluster.members_list(cluster.ids())}),
+                                     copy.string(), "--cluster", cluster.cluster_list(cluster.ids())}),
                       log);
-  EXPECT_TRUE(wait_until([&] { return text_of(log).contains("If one is a copy"); })) << text_of(log);
-  talk.wait_for_more(100);
-  EXPECT_EQ(peer_address_of(cluster, static_cast<std::uint32_t>(original)), own);
-  expect_to_vote(cluster, original, talk);
-  check(cluster, cluster.ids(), talk);
+  EXPECT_TRUE(wait_until([&] { return read_file_or_empty(log).contains("If one is a copy"); }))
+      << read_file_or_empty(log);
+  workload.wait_for_more(100);
+  EXPECT_EQ(peer_address_of(cluster, static_cast<std::uint32_t>(original)), original_address);
+  expect_becomes_voter(cluster, original, workload);
+  finish_and_verify(cluster, cluster.ids(), workload);
 }
 
 }  // namespace

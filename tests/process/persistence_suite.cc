@@ -18,21 +18,21 @@ class PersistenceSuite : public ::testing::TestWithParam<int> {};
 
 TEST_P(PersistenceSuite, AllCasesPassWithFullRestartBetweenSteps) {
   Cluster cluster(5);
-  World world;
-  const auto cases = all_cases(world, "p.");
+  CaseContext context;
+  const auto cases = all_cases(context, "p.");
   std::size_t rounds = 0;
-  for (const Case& one : cases) {
-    rounds = std::max(rounds, one.steps.size());
+  for (const Case& test_case : cases) {
+    rounds = std::max(rounds, test_case.steps.size());
   }
   for (std::size_t round = 0; round < rounds; ++round) {
     const int leader = cluster.wait_for_leader();
     // Alternate between the leader and a follower.
     const auto api = grpc_api(cluster, {round % 2 == 0 ? leader : cluster.any_follower(leader)});
-    world.api = api.get();
-    for (const Case& one : cases) {
-      if (round < one.steps.size()) {
-        SCOPED_TRACE(one.name + ": " + one.steps[round].name);
-        one.steps[round].run();
+    context.api = api.get();
+    for (const Case& test_case : cases) {
+      if (round < test_case.steps.size()) {
+        SCOPED_TRACE(test_case.name + ": " + test_case.steps[round].name);
+        test_case.steps[round].run();
         ASSERT_FALSE(HasFatalFailure());
       }
     }

@@ -20,9 +20,9 @@ using ::testing::Not;
 enum class Bug : std::uint8_t { none, stale_read, applied_twice };
 
 // An in-memory chat server with a single inbox. Its bug occurs when the inbox holds five messages.
-class Chat {
+class FakeChatServer {
  public:
-  explicit Chat(Bug bug) : bug_(bug) {}
+  explicit FakeChatServer(Bug bug) : bug_(bug) {}
 
   [[nodiscard]] Script script() {
     Script script;
@@ -64,36 +64,37 @@ class Chat {
 };
 
 struct Findings {
-  std::vector<std::string> complaints;
-  bool inbox_is_as_acknowledged = false;
+  std::vector<std::string> errors;
+  bool inbox_matches_acknowledged = false;
 };
 
-Findings talk_at(Bug bug) {
-  Chat chat(bug);
+Findings run_workload_against(Bug bug) {
+  FakeChatServer chat(bug);
   const ScriptedServer server(chat.script());
   const auto client = [&server] {
     return std::make_unique<client::Client>(client::ClientOptions{.servers = {server.address()}});
   };
-  Talk talk(client(), client(), "ann", "bob");
-  talk.wait_for_more(20);
-  talk.finish();
-  return {.complaints = talk.complaints(),
-          .inbox_is_as_acknowledged = inbox_of(*client()) == talk.acknowledged()};
+  SendWorkload workload(client(), client(), "ann", "bob");
+  workload.wait_for_more(20);
+  workload.finish();
+  return {.errors = workload.errors(),
+          .inbox_matches_acknowledged = inbox_of(*client()) == workload.acknowledged()};
 }
 
 TEST(PlantedBugs, ReportsNothingForCorrectServer) {
-  const Findings findings = talk_at(Bug::none);
-  EXPECT_THAT(findings.complaints, IsEmpty());
-  EXPECT_TRUE(findings.inbox_is_as_acknowledged);
+  const Findings findings = run_workload_against(Bug::none);
+  EXPECT_THAT(findings.errors, IsEmpty());
+  EXPECT_TRUE(findings.inbox_matches_acknowledged);
 }
 
 TEST(PlantedBugs, DetectsStaleRead) {
-  EXPECT_THAT(talk_at(Bug::stale_read).complaints, Not(IsEmpty()));
-  EXPECT_THAT(talk_at(Bug::stale_read).complaints.front(), HasSubstr("read after message 5 shows message 4"));
+  EXPECT_THAT(run_workload_against(Bug::stale_read).errors, Not(IsEmpty()));
+  EXPECT_THAT(run_workload_against(Bug::stale_read).errors.front(),
+              HasSubstr("read after message 5 shows message 4"));
 }
 
 TEST(PlantedBugs, DetectsWriteAppliedTwice) {
-  EXPECT_FALSE(talk_at(Bug::applied_twice).inbox_is_as_acknowledged);
+  EXPECT_FALSE(run_workload_against(Bug::applied_twice).inbox_matches_acknowledged);
 }
 
 }  // namespace

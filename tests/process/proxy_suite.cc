@@ -25,11 +25,12 @@ namespace {
 namespace fs = std::filesystem;
 using ::testing::HasSubstr;
 
-constexpr std::string_view kName = "chat.example.org";
-constexpr std::string_view kNode = "127.0.0.1:8080";  // The node's address in docs/proxies.md.
+constexpr std::string_view kHostName = "chat.example.org";
+constexpr std::string_view kDocumentedNodeAddress =
+    "127.0.0.1:8080";  // The node's address in docs/proxies.md.
 
 // The folder and the port that one proxy process uses.
-struct Place {
+struct ProxyEnvironment {
   fs::path folder;
   std::uint16_t port = 0;
 };
@@ -39,8 +40,8 @@ struct Place {
 struct Proxy {
   std::string name;
   // The text in the documented block that the test replaces with its own listen address.
-  std::string documented_port;
-  std::function<std::vector<std::string>(const Place&, const std::string& block)> start;
+  std::string documented_listen_address;
+  std::function<std::vector<std::string>(const ProxyEnvironment&, const std::string& block)> start;
 };
 
 std::string text_of(const fs::path& path) {
@@ -69,31 +70,31 @@ std::string find_program(const std::string& name) {
   return "false";
 }
 
-std::string write_config(const Place& place, const std::string& text) {
-  const fs::path path = place.folder / "proxy.conf";
+std::string write_config(const ProxyEnvironment& environment, const std::string& text) {
+  const fs::path path = environment.folder / "proxy.conf";
   std::ofstream(path) << text;
   return path;
 }
 
-std::vector<std::string> start_nginx(const Place& place, const std::string& block) {
+std::vector<std::string> start_nginx(const ProxyEnvironment& environment, const std::string& block) {
   std::string http = "access_log off; gzip on;\n";
   for (const char* kind : {"client_body", "proxy", "fastcgi", "uwsgi", "scgi"}) {
-    http += fmt::format("{}_temp_path {}/{};\n", kind, place.folder.string(), kind);
+    http += fmt::format("{}_temp_path {}/{};\n", kind, environment.folder.string(), kind);
   }
   const auto config = write_config(
-      place,
+      environment,
       fmt::format(
           "daemon off; master_process off; error_log stderr; pid {}/pid;\nevents {{}}\nhttp {{\n{}{}}}\n",
-          place.folder.string(), http, block));
-  return {find_program("nginx"), "-p", place.folder, "-e", "stderr", "-c", config};
+          environment.folder.string(), http, block));
+  return {find_program("nginx"), "-p", environment.folder, "-e", "stderr", "-c", config};
 }
 
-std::vector<std::string> start_caddy(const Place& place, const std::string& block) {
-  const auto config = write_config(place, "{\nadmin off\nauto_https off\n}\n" + block);
+std::vector<std::string> start_caddy(const ProxyEnvironment& environment, const std::string& block) {
+  const auto config = write_config(environment, "{\nadmin off\nauto_https off\n}\n" + block);
   return {"env",
-          "HOME=" + place.folder.string(),
-          "XDG_CONFIG_HOME=" + place.folder.string(),
-          "XDG_DATA_HOME=" + place.folder.string(),
+          "HOME=" + environment.folder.string(),
+          "XDG_CONFIG_HOME=" + environment.folder.string(),
+          "XDG_DATA_HOME=" + environment.folder.string(),
           find_program("caddy"),
           "run",
           "--adapter",
@@ -102,31 +103,31 @@ std::vector<std::string> start_caddy(const Place& place, const std::string& bloc
           config};
 }
 
-std::vector<std::string> start_apache(const Place& place, const std::string& block) {
-  const std::string folder = place.folder;
+std::vector<std::string> start_apache(const ProxyEnvironment& environment, const std::string& block) {
+  const std::string folder = environment.folder;
   std::string modules;
   for (const char* name : {"mpm_event", "authz_core", "proxy", "proxy_http"}) {
     modules += fmt::format("LoadModule {0}_module /usr/lib/apache2/modules/mod_{0}.so\n", name);
   }
-  const auto config =
-      write_config(place, fmt::format("ServerRoot {0}\nServerName localhost\nDefaultRuntimeDir {0}\nPidFile "
-                                      "{0}/pid\nErrorLog {0}/error.log\n"
-                                      "User nobody\nGroup nogroup\n{1}Listen 127.0.0.1:{2}\n{3}",
-                                      folder, modules, place.port, block));
+  const auto config = write_config(
+      environment, fmt::format("ServerRoot {0}\nServerName localhost\nDefaultRuntimeDir {0}\nPidFile "
+                               "{0}/pid\nErrorLog {0}/error.log\n"
+                               "User nobody\nGroup nogroup\n{1}Listen 127.0.0.1:{2}\n{3}",
+                               folder, modules, environment.port, block));
   // With -X, Apache runs as a single process, so it is killed when the test exits.
   return {find_program("apache2"), "-X", "-f", config};
 }
 
 const std::vector<Proxy>& proxies() {
   static const std::vector<Proxy> all = {{"nginx", "listen 80", start_nginx},
-                                         {"caddyfile", std::string(kName), start_caddy},
+                                         {"caddyfile", std::string(kHostName), start_caddy},
                                          {"apache", "*:80", start_apache}};
   return all;
 }
 
 // Replaces the first occurrence of `what`. Fails the test if the documented configuration does not contain
 // it.
-std::string replaced(std::string text, std::string_view what, const std::string& with) {
+std::string replace_first(std::string text, std::string_view what, const std::string& with) {
   const auto at = text.find(what);
   EXPECT_NE(at, std::string::npos) << "the page's configuration has no " << what;
   return at == std::string::npos ? text : text.replace(at, what.size(), with);
@@ -135,7 +136,7 @@ std::string replaced(std::string text, std::string_view what, const std::string&
 class ProxySuite : public ::testing::TestWithParam<Proxy> {
  protected:
   // Returns the fenced block of docs/proxies.md whose language tag is the proxy's name.
-  static std::string documented() {
+  static std::string documented_block() {
     const std::string page = text_of(source_folder() / "docs/proxies.md");
     const std::string fence = "\n```" + GetParam().name + "\n";
     const auto begin = page.find(fence);
@@ -146,40 +147,43 @@ class ProxySuite : public ::testing::TestWithParam<Proxy> {
   }
 
   void start_proxy() {
-    place_ = {folder_.path(), free_port()};
-    const std::string here = GetParam().name == "nginx" ? fmt::format("listen 127.0.0.1:{}", place_.port)
-                             : GetParam().name == "caddyfile"
-                                 ? fmt::format("http://{}:{}", kName, place_.port)
-                                 : fmt::format("127.0.0.1:{}", place_.port);
-    std::string block = replaced(documented(), GetParam().documented_port, here);
-    block = replaced(std::move(block), kNode, base::to_string(cluster_.http_address(1)));
-    proxy_.emplace(GetParam().start(place_, block), folder_.path() / "proxy.log");
-    EXPECT_TRUE(wait_until([this] { return ask("GET", "/healthz", {}).status == 200; }))
+    environment_ = {folder_.path(), free_port()};
+    const std::string listen_address =
+        GetParam().name == "nginx"       ? fmt::format("listen 127.0.0.1:{}", environment_.port)
+        : GetParam().name == "caddyfile" ? fmt::format("http://{}:{}", kHostName, environment_.port)
+                                         : fmt::format("127.0.0.1:{}", environment_.port);
+    std::string block =
+        replace_first(documented_block(), GetParam().documented_listen_address, listen_address);
+    block =
+        replace_first(std::move(block), kDocumentedNodeAddress, base::to_string(cluster_.http_address(1)));
+    proxy_.emplace(GetParam().start(environment_, block), folder_.path() / "proxy.log");
+    EXPECT_TRUE(wait_until([this] { return send_request("GET", "/healthz", {}).status == 200; }))
         << text_of(folder_.path() / "proxy.log") << text_of(folder_.path() / "error.log");
   }
 
   [[nodiscard]] test::Headers browser_headers(const test::Headers& more) const {
-    test::Headers headers = {{"Host", fmt::format("{}:{}", kName, place_.port)}};
+    test::Headers headers = {{"Host", fmt::format("{}:{}", kHostName, environment_.port)}};
     headers.insert(headers.end(), more.begin(), more.end());
     return headers;
   }
-  [[nodiscard]] test::HttpReply ask(std::string_view verb, std::string_view path, const test::Headers& more,
-                                    std::string_view body = {}) const {
-    return test::HttpConnection("127.0.0.1", place_.port).ask(verb, path, browser_headers(more), body);
+  [[nodiscard]] test::HttpReply send_request(std::string_view verb, std::string_view path,
+                                             const test::Headers& more, std::string_view body = {}) const {
+    return test::HttpConnection("127.0.0.1", environment_.port)
+        .round_trip(verb, path, browser_headers(more), body);
   }
   // Makes a unary call through the proxy, with the headers that the web app sends.
   template <class Response, class Request>
   Response call(const std::string& method, const Request& request, const std::string& token) const {
-    const auto reply = ask("POST", "/parley.v1." + method, page_headers("application/proto", token),
-                           request.SerializeAsString());
+    const auto reply = send_request("POST", "/parley.v1." + method,
+                                    web_app_headers("application/proto", token), request.SerializeAsString());
     EXPECT_EQ(reply.status, 200) << method << ": " << reply.body;
     Response response;
     EXPECT_TRUE(response.ParseFromString(reply.body));
     return response;
   }
-  [[nodiscard]] static test::Headers page_headers(const std::string& type, const std::string& token) {
+  [[nodiscard]] static test::Headers web_app_headers(const std::string& type, const std::string& token) {
     test::Headers headers = {
-        {"Origin", fmt::format("https://{}", kName)},  // As if TLS were terminated further in front.
+        {"Origin", fmt::format("https://{}", kHostName)},  // As if TLS were terminated further in front.
         {"Sec-Fetch-Site", "same-origin"},
         {"Accept-Encoding", "gzip, deflate, br"},
         {"Connect-Protocol-Version", "1"},
@@ -192,14 +196,14 @@ class ProxySuite : public ::testing::TestWithParam<Proxy> {
 
   Cluster cluster_{1};
   TempFolder folder_;
-  Place place_;
+  ProxyEnvironment environment_;
   std::optional<Process> proxy_;
 };
 
 TEST_P(ProxySuite, ServesWebAppAndStreamsEventsWithoutBuffering) {
   cluster_.wait_for_leader();
   start_proxy();
-  EXPECT_THAT(ask("GET", "/", {{"Sec-Fetch-Site", "none"}}).body, HasSubstr("<div id=\"app\""));
+  EXPECT_THAT(send_request("GET", "/", {{"Sec-Fetch-Site", "none"}}).body, HasSubstr("<div id=\"app\""));
   v1::CreateAccountRequest ann;
   ann.set_name("ann");
   ann.set_password("password-ann");
@@ -211,14 +215,14 @@ TEST_P(ProxySuite, ServesWebAppAndStreamsEventsWithoutBuffering) {
   std::optional<test::HttpConnection> stream;
   v1::WatchResponse event;
   ASSERT_TRUE(wait_until([&] {
-    stream.emplace("127.0.0.1", place_.port);
+    stream.emplace("127.0.0.1", environment_.port);
     EXPECT_TRUE(stream->request("POST", "/parley.v1.MessageService/Watch",
-                                browser_headers(page_headers("application/connect+proto", token)),
+                                browser_headers(web_app_headers("application/connect+proto", token)),
                                 test::as_envelope("")));
-    const auto head = stream->reply_head().value_or(test::HttpReply{});
+    const auto head = stream->read_reply_head().value_or(test::HttpReply{});
     EXPECT_EQ(head.status, 200);
     EXPECT_EQ(head.header("content-encoding"), "");
-    return event.ParseFromString(stream->envelope().value_or(test::Envelope{}).message) &&
+    return event.ParseFromString(stream->read_envelope().value_or(test::Envelope{}).message) &&
            event.has_heartbeat();
   }));
 
@@ -227,7 +231,7 @@ TEST_P(ProxySuite, ServesWebAppAndStreamsEventsWithoutBuffering) {
   message.set_body(std::string(15'000, 'x'));  // Larger than a proxy's read buffer.
   const auto sent = call<v1::SendMessageResponse>("MessageService/SendMessage", message, token);
   do {
-    ASSERT_TRUE(event.ParseFromString(stream->envelope().value_or(test::Envelope{}).message));
+    ASSERT_TRUE(event.ParseFromString(stream->read_envelope().value_or(test::Envelope{}).message));
   } while (event.has_heartbeat());
   EXPECT_EQ(event.message().id(), sent.message().id());
 }

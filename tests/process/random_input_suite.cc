@@ -44,7 +44,7 @@ std::vector<const MethodDescriptor*> all_methods() {
 }
 
 // The columns that change with every log entry, even if its command is refused.
-constexpr std::array<std::string_view, 6> kMovesWithTheLog = {
+constexpr std::array<std::string_view, 6> kChangedByEveryEntry = {
     "state.applied",          // The entry's position.
     "state.cluster_time_ms",  // The entry's timestamp.
     "state.wall_unix_ms",     // The entry's timestamp.
@@ -69,7 +69,7 @@ std::vector<std::string> all_rows(SQLite::Database& state) {
       std::string row = table;
       for (int i = 0; i < query.getColumnCount(); ++i) {
         const std::string column = table + "." + query.getColumnName(i);
-        if (std::ranges::find(kMovesWithTheLog, column) == kMovesWithTheLog.end()) {
+        if (std::ranges::find(kChangedByEveryEntry, column) == kChangedByEveryEntry.end()) {
           row += "|" + query.getColumn(i).getString();
         }
       }
@@ -117,8 +117,8 @@ class RandomInputSuite : public ::testing::TestWithParam<const MethodDescriptor*
 
   void renew_user() {
     static int number = 0;
-    world_.api = apis_.front().get();
-    user_ = std::make_unique<Person>(world_, fmt::format("mallory{}", ++number));
+    context_.api = apis_.front().get();
+    user_ = std::make_unique<TestUser>(context_, fmt::format("mallory{}", ++number));
     PARLEY_ASSERT_OK(user_->sign_up());
     const auto sent = user_->send(user_->name(), "before");
     PARLEY_ASSERT_OK(sent);
@@ -131,10 +131,10 @@ class RandomInputSuite : public ::testing::TestWithParam<const MethodDescriptor*
     auto& state = *states_[static_cast<std::size_t>(node - 1)];
     EXPECT_TRUE(wait_until([&] {
       // A linearizable read makes the node commit its applied entries to state.db.
-      v1::GetAccountRequest look;
-      look.set_name(user_->name());
+      v1::GetAccountRequest request;
+      request.set_name(user_->name());
       v1::GetAccountResponse found;
-      return api(node).call("GetAccount", user_->token(), look, found).has_value() &&
+      return api(node).call("GetAccount", user_->token(), request, found).has_value() &&
              state.execAndGet("SELECT count(*) FROM deletion").getInt() == 0;
     }));
     return all_rows(state);
@@ -142,11 +142,11 @@ class RandomInputSuite : public ::testing::TestWithParam<const MethodDescriptor*
 
   static std::unique_ptr<Cluster> shared_cluster;
 
-  World world_;
+  CaseContext context_;
   std::vector<std::unique_ptr<ApiUnderTest>> apis_;  // These three vectors are indexed by node id - 1.
   std::vector<std::unique_ptr<RawApi>> raw_apis_;
   std::vector<std::unique_ptr<SQLite::Database>> states_;
-  std::unique_ptr<Person> user_;
+  std::unique_ptr<TestUser> user_;
   std::uint64_t message_id_ = 0;
 };
 
@@ -171,7 +171,7 @@ TEST_P(RandomInputSuite, RefusedRequestsChangeNothing) {
                           .password = user_->password(),
                           .account_id = user_->id(),
                           .message_id = message_id_,
-                          .request_id = client::RequestIds({}).make()});
+                          .request_id = client::RequestIdGenerator({}).generate()});
     std::string bytes;
     if (mutator.below(3) == 0) {
       bytes = message->SerializeAsString();
@@ -181,22 +181,22 @@ TEST_P(RandomInputSuite, RefusedRequestsChangeNothing) {
       bytes = message->SerializePartialAsString();
     }
     decoded += std::unique_ptr<Message>(message->New())->ParseFromString(bytes) ? 1 : 0;
-    const auto answer =
+    const auto response =
         raw_api(node).call_bytes(method.service()->full_name(), method.name(), user_->token(), bytes, limit);
-    if (!answer) {
-      EXPECT_NE(base::to_string(answer.error().code), "INTERNAL") << answer.error().message;
-      EXPECT_NE(answer.error().message, "");
+    if (!response) {
+      EXPECT_NE(base::to_string(response.error().code), "INTERNAL") << response.error().message;
+      EXPECT_NE(response.error().message, "");
     }
-    if (!answer && answer.error().outcome == base::Outcome::refused) {
+    if (!response && response.error().outcome == base::Outcome::refused) {
       ++refused;
       EXPECT_EQ(rows_at(node), rows) << method.name() << ", round " << round << ": "
-                                     << answer.error().message;
+                                     << response.error().message;
       continue;
     }
     // The mutated request was still valid, or its outcome is unknown (as after a change of leader). Either
     // way it may have changed rows, so read them again.
-    unknown += answer ? 0 : 1;
-    if (!user_->unread().has_value()) {
+    unknown += response ? 0 : 1;
+    if (!user_->unread_counts().has_value()) {
       ASSERT_NO_FATAL_FAILURE(renew_user());
     }
     rows = rows_at(node);

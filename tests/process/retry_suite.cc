@@ -35,12 +35,12 @@ using ::testing::StartsWith;
 // The name of the one write that is refused by a log entry, so that the refusal is its stored result.
 constexpr const char* kRefusedWrite = "SendMessage to nobody";
 
-std::string new_request_id() { return client::RequestIds({}).make(); }
+std::string new_request_id() { return client::RequestIdGenerator({}).generate(); }
 
 // Formats the part of an outcome that a retry must repeat. Leaves out the session token and its expiry,
 // because a retry gets new ones.
 template <class Answer>
-std::string told(const client::WriteOutcome<Answer>& outcome) {
+std::string describe_outcome(const client::WriteOutcome<Answer>& outcome) {
   if (const auto* const refused = std::get_if<client::Refused>(&outcome)) {
     return fmt::format("refused {} {} at {}", base::to_string(refused->error.code), refused->error.reason,
                        refused->error.position.value());
@@ -48,7 +48,7 @@ std::string told(const client::WriteOutcome<Answer>& outcome) {
   if (const auto* const unknown = std::get_if<client::Unknown>(&outcome)) {
     return "unknown: " + unknown->error.message;
   }
-  Answer answer = std::get<client::Done<Answer>>(outcome).answer;
+  Answer answer = std::get<client::Done<Answer>>(outcome).response;
   if constexpr (requires { answer.clear_token(); }) {
     answer.clear_token();
     answer.clear_expires_at();
@@ -57,67 +57,67 @@ std::string told(const client::WriteOutcome<Answer>& outcome) {
 }
 
 // Returns the last position in a string that describe_outcome() returned.
-std::uint64_t position_in(const std::string& told) {
+std::uint64_t position_in(const std::string& description) {
   static const std::regex pattern("(?:position: | at )(\\d+)");
   std::uint64_t position = 0;
-  for (std::sregex_iterator match(told.begin(), told.end(), pattern); match != std::sregex_iterator();
-       ++match) {
+  for (std::sregex_iterator match(description.begin(), description.end(), pattern);
+       match != std::sregex_iterator(); ++match) {
     position = std::stoull((*match)[1].str());
   }
   return position;
 }
 
 // The session tokens of the accounts that the writes use, and the ids of two messages that bob has received.
-struct People {
+struct Accounts {
   std::string prefix;  // Starts the name of each account.
   std::string ann;
   std::string bob;
-  std::string leaver;
-  std::string changer;
-  std::string goner;
+  std::string logs_out;
+  std::string changes_password;
+  std::string deletes_account;
   std::uint64_t to_read = 0;
   std::uint64_t to_delete = 0;
 };
 
-People make_people(client::Client& client, const std::string& prefix) {
-  People people{.prefix = prefix};
-  people.ann = sign_up(client, prefix + "ann");
-  people.bob = sign_up(client, prefix + "bob");
-  people.leaver = sign_up(client, prefix + "leaver");
-  people.changer = sign_up(client, prefix + "changer");
-  people.goner = sign_up(client, prefix + "goner");
-  client.set_token(people.ann);
-  people.to_read = send_note(client, prefix + "bob", "to be read");
-  people.to_delete = send_note(client, prefix + "bob", "to be deleted");
-  return people;
+Accounts create_accounts(client::Client& client, const std::string& prefix) {
+  Accounts users{.prefix = prefix};
+  users.ann = sign_up(client, prefix + "ann");
+  users.bob = sign_up(client, prefix + "bob");
+  users.logs_out = sign_up(client, prefix + "leaver");
+  users.changes_password = sign_up(client, prefix + "changer");
+  users.deletes_account = sign_up(client, prefix + "goner");
+  client.set_token(users.ann);
+  users.to_read = send_text(client, prefix + "bob", "to be read");
+  users.to_delete = send_text(client, prefix + "bob", "to be deleted");
+  return users;
 }
 
 // A write that can be sent repeatedly, always with the same request id.
 struct Write {
   std::string name;
   std::string token;
-  std::function<std::string(client::Client&)> ask;
+  std::function<std::string(client::Client&)> attempt;
 };
 
 // Returns one write of each basic kind. LogIn is left out, because it has no request id and opens a new
 // session each time.
-std::vector<Write> all_writes(const People& people) {
+std::vector<Write> all_writes(const Accounts& users) {
   v1::CreateAccountRequest create;
-  create.set_name(people.prefix + "new");
+  create.set_name(users.prefix + "new");
   create.set_password("correct horse");
   create.set_request_id(new_request_id());
   v1::SendMessageRequest message;
-  message.set_recipient(people.prefix + "bob");
+  message.set_recipient(users.prefix + "bob");
   message.set_body("once");
   message.set_request_id(new_request_id());
   v1::SendMessageRequest to_nobody = message;
-  to_nobody.set_recipient(people.prefix + "nobody");
+  to_nobody.set_recipient(users.prefix + "nobody");
   to_nobody.set_request_id(new_request_id());
   v1::MarkReadRequest read;
-  read.add_message_ids(people.to_read);
+  read.add_message_ids(users.to_read);
   read.set_request_id(new_request_id());
   v1::DeleteMessagesRequest remove;
-  remove.add_message_ids(people.to_delete);
+  remove.add_message_ids(users.to_delete);
   remove.set_request_id(new_request_id());
   v1::LogOutRequest log_out;
   log_out.set_request_id(new_request_id());
@@ -125,29 +125,33 @@ std::vector<Write> all_writes(const People& people) {
   change.set_password("correct horse");
   change.set_new_password("battery staple");
   change.set_request_id(new_request_id());
-  v1::DeleteAccountRequest gone;
-  gone.set_password("correct horse");
-  gone.set_request_id(new_request_id());
+  v1::DeleteAccountRequest delete_request;
+  delete_request.set_password("correct horse");
+  delete_request.set_request_id(new_request_id());
   return {
-      {"CreateAccount", "", [=](client::Client& client) { return told(client.create_account(create)); }},
-      {"SendMessage", people.ann, [=](client::Client& client) { return told(client.send_message(message)); }},
-      {kRefusedWrite, people.ann,
-       [=](client::Client& client) { return told(client.send_message(to_nobody)); }},
-      {"MarkRead", people.bob, [=](client::Client& client) { return told(client.mark_read(read)); }},
-      {"DeleteMessages", people.bob,
-       [=](client::Client& client) { return told(client.delete_messages(remove)); }},
-      {"LogOut", people.leaver, [=](client::Client& client) { return told(client.log_out(log_out)); }},
-      {"ChangePassword", people.changer,
-       [=](client::Client& client) { return told(client.change_password(change)); }},
-      {"DeleteAccount", people.goner,
-       [=](client::Client& client) { return told(client.delete_account(gone)); }},
+      {"CreateAccount", "",
+       [=](client::Client& client) { return describe_outcome(client.create_account(create)); }},
+      {"SendMessage", users.ann,
+       [=](client::Client& client) { return describe_outcome(client.send_message(message)); }},
+      {kRefusedWrite, users.ann,
+       [=](client::Client& client) { return describe_outcome(client.send_message(to_nobody)); }},
+      {"MarkRead", users.bob,
+       [=](client::Client& client) { return describe_outcome(client.mark_read(read)); }},
+      {"DeleteMessages", users.bob,
+       [=](client::Client& client) { return describe_outcome(client.delete_messages(remove)); }},
+      {"LogOut", users.logs_out,
+       [=](client::Client& client) { return describe_outcome(client.log_out(log_out)); }},
+      {"ChangePassword", users.changes_password,
+       [=](client::Client& client) { return describe_outcome(client.change_password(change)); }},
+      {"DeleteAccount", users.deletes_account,
+       [=](client::Client& client) { return describe_outcome(client.delete_account(delete_request)); }},
   };
 }
 
-std::string ask_at(const Cluster& cluster, int node, const Write& write) {
+std::string send_at(const Cluster& cluster, int node, const Write& write) {
   const auto client = cluster.client({node});
   client->set_token(write.token);
-  return write.ask(*client);
+  return write.attempt(*client);
 }
 
 // Returns the new session's token, or an empty string if the login did not succeed.
@@ -157,15 +161,15 @@ std::string log_in(client::Client& client, const std::string& name, const std::s
   request.set_password(password);
   const auto outcome = client.log_in(request);
   const auto* const done = std::get_if<client::Done<v1::LogInResponse>>(&outcome);
-  return done == nullptr ? "" : done->answer.token();
+  return done == nullptr ? "" : done->response.token();
 }
 
-bool is_session(client::Client& client, const std::string& token) {
+bool is_valid_session(client::Client& client, const std::string& token) {
   client.set_token(token);
   return client.list_messages({}).has_value();
 }
 
-bool is_account(client::Client& client, const std::string& name) {
+bool account_exists(client::Client& client, const std::string& name) {
   v1::GetAccountRequest request;
   request.set_name(name);
   return client.get_account(request).has_value();
@@ -173,41 +177,41 @@ bool is_account(client::Client& client, const std::string& name) {
 
 // Returns whether every write of all_writes() has taken effect exactly once. The refused write has no effect
 // to check.
-bool all_are_done(client::Client& client, const People& people) {
-  if (is_session(client, people.leaver) || is_session(client, people.goner)) {
+bool all_writes_took_effect(client::Client& client, const Accounts& users) {
+  if (is_valid_session(client, users.logs_out) || is_valid_session(client, users.deletes_account)) {
     return false;
   }
-  client.set_token(people.bob);
+  client.set_token(users.bob);
   const auto inbox = client.list_messages({});
-  return is_account(client, people.prefix + "new") && !is_account(client, people.prefix + "goner") && inbox &&
-         inbox->messages_size() == 2 && inbox->messages(0).id() == people.to_read &&
+  return account_exists(client, users.prefix + "new") && !account_exists(client, users.prefix + "goner") &&
+         inbox && inbox->messages_size() == 2 && inbox->messages(0).id() == users.to_read &&
          inbox->messages(0).read() && inbox->messages(1).body() == "once" &&
-         log_in(client, people.prefix + "changer", "correct horse").empty() &&
-         !log_in(client, people.prefix + "changer", "battery staple").empty();
+         log_in(client, users.prefix + "changer", "correct horse").empty() &&
+         !log_in(client, users.prefix + "changer", "battery staple").empty();
 }
 
 // New sessions for the users who logged out, changed their password or deleted their account. If a retry were
 // executed a second time, it would end one of these sessions.
-struct NextLives {
-  std::string leaver;
-  std::string changer;
-  std::string goner;
+struct NewSessions {
+  std::string logs_out;
+  std::string changes_password;
+  std::string deletes_account;
   std::uint64_t position = 0;  // The position of a write made after all three sessions were opened.
 };
 
-NextLives live_on(client::Client& client, const People& people) {
-  NextLives lives;
-  lives.leaver = log_in(client, people.prefix + "leaver", "correct horse");
-  lives.changer = log_in(client, people.prefix + "changer", "battery staple");
-  lives.goner = sign_up(client, people.prefix + "goner");
-  client.set_token(people.bob);
-  lives.position = send_note(client, people.prefix + "ann", "all is done");
-  EXPECT_NE(lives.position, 0U);
-  return lives;
+NewSessions open_new_sessions(client::Client& client, const Accounts& users) {
+  NewSessions sessions;
+  sessions.logs_out = log_in(client, users.prefix + "leaver", "correct horse");
+  sessions.changes_password = log_in(client, users.prefix + "changer", "battery staple");
+  sessions.deletes_account = sign_up(client, users.prefix + "goner");
+  client.set_token(users.bob);
+  sessions.position = send_text(client, users.prefix + "ann", "all is done");
+  EXPECT_NE(sessions.position, 0U);
+  return sessions;
 }
 
 template <class Answer>
-std::string shown(base::Result<Answer> answer) {
+std::string describe_response(base::Result<Answer> answer) {
   if (!answer) {
     ADD_FAILURE() << answer.error().message;
     return answer.error().message;
@@ -217,23 +221,24 @@ std::string shown(base::Result<Answer> answer) {
 }
 
 // Returns, as text, everything that ann and bob can see: accounts, messages, conversations and unread counts.
-std::string picture(client::Client& client, const People& people) {
+std::string visible_state(client::Client& client, const Accounts& users) {
   v1::ListAccountsRequest accounts;
-  accounts.set_pattern(people.prefix + "*");
-  client.set_token(people.bob);
-  std::string picture = shown(client.list_accounts(accounts));
-  for (const std::string& token : {people.ann, people.bob}) {
+  accounts.set_pattern(users.prefix + "*");
+  client.set_token(users.bob);
+  std::string visible_state = describe_response(client.list_accounts(accounts));
+  for (const std::string& token : {users.ann, users.bob}) {
     client.set_token(token);
     v1::ListMessagesRequest conversation;
-    conversation.set_peer(people.prefix + (token == people.ann ? "bob" : "ann"));
-    picture += shown(client.list_messages({})) + shown(client.list_messages(conversation)) +
-               shown(client.list_conversations({})) + shown(client.get_unread_counts({}));
+    conversation.set_peer(users.prefix + (token == users.ann ? "bob" : "ann"));
+    visible_state +=
+        describe_response(client.list_messages({})) + describe_response(client.list_messages(conversation)) +
+        describe_response(client.list_conversations({})) + describe_response(client.get_unread_counts({}));
   }
-  return picture;
+  return visible_state;
 }
 
 // Records a watch's events as text, except for heartbeats.
-class Events final : public client::WatchHandler {
+class EventRecorder final : public client::WatchHandler {
  public:
   void on_connected(const std::string&, std::uint64_t) override {}
   void on_event(const v1::WatchResponse& event) override {
@@ -242,7 +247,7 @@ class Events final : public client::WatchHandler {
     }
   }
   void on_resync() override { add("resync"); }
-  void on_trouble(const std::string&, const base::Error&) override {}
+  void on_stream_error(const std::string&, const base::Error&) override {}
   void on_end(const base::Error& error) override { add("end: " + error.message); }
 
   [[nodiscard]] std::vector<std::string> all() const {
@@ -273,7 +278,7 @@ class RetrySuite : public ::testing::Test {
       EXPECT_EQ(is_refused, write.name == kRefusedWrite) << write.name << ": " << first.at(write.name);
       EXPECT_FALSE(first.at(write.name).starts_with("unknown")) << write.name << ": " << first.at(write.name);
       for (const int node : cluster_.ids()) {
-        EXPECT_EQ(ask_at(cluster_, node, write), first.at(write.name))
+        EXPECT_EQ(send_at(cluster_, node, write), first.at(write.name))
             << write.name << " again, at node " << node;
       }
     }
@@ -281,49 +286,52 @@ class RetrySuite : public ::testing::Test {
 
   // Checks that the visible state still equals `before`, that the new sessions are still valid, and that
   // watchers have received no event since those sessions were opened.
-  void expect_nothing_changed(const People& people, const NextLives& lives, const std::string& before) const {
+  void expect_nothing_changed(const Accounts& users, const NewSessions& sessions,
+                              const std::string& before) const {
     const auto client = cluster_.client();
-    EXPECT_EQ(picture(*client, people), before);
-    for (const std::string& token : {lives.leaver, lives.changer, lives.goner}) {
-      EXPECT_TRUE(is_session(*client, token)) << (token == lives.leaver    ? "leaver"
-                                                  : token == lives.changer ? "changer"
-                                                                           : "goner");
+    EXPECT_EQ(visible_state(*client, users), before);
+    for (const std::string& token :
+         {sessions.logs_out, sessions.changes_password, sessions.deletes_account}) {
+      EXPECT_TRUE(is_valid_session(*client, token)) << (token == sessions.logs_out           ? "leaver"
+                                                        : token == sessions.changes_password ? "changer"
+                                                                                             : "goner");
     }
-    client->set_token(people.ann);
-    EXPECT_NE(send_note(*client, people.prefix + "bob", "the next event"), 0U);
-    for (const std::string& token : {people.ann, people.bob}) {
+    client->set_token(users.ann);
+    EXPECT_NE(send_text(*client, users.prefix + "bob", "the next event"), 0U);
+    for (const std::string& token : {users.ann, users.bob}) {
       client->set_token(token);
-      Events events;
-      const client::Watch watch(*client, {.after_position = lives.position}, events);
+      EventRecorder events;
+      const client::Watch watch(*client, {.after_position = sessions.position}, events);
       EXPECT_TRUE(wait_until([&] {
         const auto all = events.all();
         return std::ranges::find(all, "the next event") != all.end();
       }));
-      EXPECT_THAT(events.all(), ElementsAre("the next event")) << (token == people.ann ? "ann" : "bob");
+      EXPECT_THAT(events.all(), ElementsAre("the next event")) << (token == users.ann ? "ann" : "bob");
     }
   }
 
   // Sends every write once, calls `fault`, and then retries every write at every node.
   void run(const std::string& prefix, const std::function<void()>& fault) {
-    const auto everywhere = cluster_.client();
-    const People people = make_people(*everywhere, prefix);
-    const auto writes = all_writes(people);
+    const auto any_node = cluster_.client();
+    const Accounts users = create_accounts(*any_node, prefix);
+    const auto writes = all_writes(users);
     const int leader = cluster_.wait_for_leader();
     std::map<std::string, std::string> first;
     for (const Write& write : writes) {
-      first[write.name] = ask_at(cluster_, leader, write);
+      first[write.name] = send_at(cluster_, leader, write);
     }
-    ASSERT_TRUE(all_are_done(*everywhere, people));
-    const NextLives lives = live_on(*everywhere, people);
-    const std::string before = picture(*everywhere, people);
+    ASSERT_TRUE(all_writes_took_effect(*any_node, users));
+    const NewSessions sessions = open_new_sessions(*any_node, users);
+    const std::string before = visible_state(*any_node, users);
     fault();
     cluster_.wait_for_leader();
     expect_first_results(writes, first);
-    expect_nothing_changed(people, lives, before);
+    expect_nothing_changed(users, sessions, before);
   }
 
   // Sends every write to `node` through a proxy that drops the replies.
-  void lose_replies(int node, const std::vector<Write>& writes, const std::string& any_token) const {
+  void send_with_lost_replies(int node, const std::vector<Write>& writes,
+                              const std::string& any_token) const {
     FaultyProxy proxy(cluster_.client_address(node));
     client::ClientOptions options;
     options.servers = {proxy.address()};
@@ -345,7 +353,7 @@ class RetrySuite : public ::testing::Test {
     {
       std::vector<std::jthread> threads;
       for (std::size_t i = 0; i < writes.size(); ++i) {
-        threads.emplace_back([&, i] { answers[i] = writes[i].ask(*clients[i]); });
+        threads.emplace_back([&, i] { answers[i] = writes[i].attempt(*clients[i]); });
       }
     }
     EXPECT_THAT(answers, Each(StartsWith("unknown")));
@@ -377,28 +385,28 @@ TEST_F(RetrySuite, ReturnsFirstResultAfterFullRestartWithNewLeader) {
 }
 
 TEST_F(RetrySuite, ReturnsFirstResultAtAnotherNodeAfterLostReply) {
-  const auto everywhere = cluster_.client();
-  const People people = make_people(*everywhere, "p.");
-  const auto writes = all_writes(people);
+  const auto any_node = cluster_.client();
+  const Accounts users = create_accounts(*any_node, "p.");
+  const auto writes = all_writes(users);
   const int leader = cluster_.wait_for_leader();
   const std::uint64_t before = applied_at(leader);
-  lose_replies(leader, writes, people.bob);
+  send_with_lost_replies(leader, writes, users.bob);
   // Wait for the writes' effects rather than for a position, because maintenance entries also advance the
   // position.
-  ASSERT_TRUE(wait_until([&] { return all_are_done(*everywhere, people); }, std::chrono::minutes(2)));
-  const NextLives lives = live_on(*everywhere, people);
-  const std::string seen = picture(*everywhere, people);
+  ASSERT_TRUE(wait_until([&] { return all_writes_took_effect(*any_node, users); }, std::chrono::minutes(2)));
+  const NewSessions sessions = open_new_sessions(*any_node, users);
+  const std::string seen = visible_state(*any_node, users);
   std::map<std::string, std::string> first;
   for (const Write& write : writes) {
-    first[write.name] = ask_at(cluster_, cluster_.any_follower(leader), write);
+    first[write.name] = send_at(cluster_, cluster_.any_follower(leader), write);
     EXPECT_GT(position_in(first[write.name]), before) << first[write.name];
     // The refused write had no effect to wait for, so its position may be later. expect_first_results() still
     // shows that its result is stored.
-    EXPECT_TRUE(position_in(first[write.name]) < lives.position || write.name == kRefusedWrite)
+    EXPECT_TRUE(position_in(first[write.name]) < sessions.position || write.name == kRefusedWrite)
         << "the second attempt was not remembered, but executed: " << first[write.name];
   }
   expect_first_results(writes, first);
-  expect_nothing_changed(people, lives, seen);
+  expect_nothing_changed(users, sessions, seen);
 }
 
 // J5: the retry of a send returns the first result even if the recipient has been deleted since.
@@ -411,13 +419,14 @@ TEST_F(RetrySuite, ReturnsFirstResultAfterRecipientIsDeleted) {
   message.set_body("once");
   message.set_request_id(new_request_id());
   client->set_token(ann);
-  const std::string first = told(client->send_message(message));
+  const std::string first = describe_outcome(client->send_message(message));
   client->set_token(bob);
-  v1::DeleteAccountRequest gone;
-  gone.set_password("correct horse");
-  ASSERT_TRUE(std::holds_alternative<client::Done<v1::DeleteAccountResponse>>(client->delete_account(gone)));
+  v1::DeleteAccountRequest delete_request;
+  delete_request.set_password("correct horse");
+  ASSERT_TRUE(std::holds_alternative<client::Done<v1::DeleteAccountResponse>>(
+      client->delete_account(delete_request)));
   client->set_token(ann);
-  EXPECT_EQ(told(client->send_message(message)), first);
+  EXPECT_EQ(describe_outcome(client->send_message(message)), first);
 }
 
 // J5: a retry with a different password must reveal nothing about the first result.

@@ -37,7 +37,7 @@ TEST(SafetySuite, J01_WipedVoterDoesNotVoteAsOldIncarnation) {
   const std::string ann = sign_up(*client, "ann");
   client->set_token(ann);
   cluster.freeze(b);
-  ASSERT_NE(send_note(*client, "ann", "X"), 0U);
+  ASSERT_NE(send_text(*client, "ann", "X"), 0U);
   cluster.stop(c, SIGKILL);
   cluster.wipe(c);
   cluster.stop(a, SIGKILL);
@@ -47,12 +47,13 @@ TEST(SafetySuite, J01_WipedVoterDoesNotVoteAsOldIncarnation) {
   ASSERT_TRUE(wait_until([&] {
     return cluster.log(c).contains(fmt::format("a node {} is a member already", c));
   })) << cluster.log(c);
-  const auto there = cluster.client({b, c});
-  there->set_token(ann);
-  v1::SendMessageRequest note;
-  note.set_recipient("ann");
-  note.set_body("Y");
-  EXPECT_FALSE(std::holds_alternative<Sent>(there->send_message(note, {.timeout = std::chrono::seconds(6)})));
+  const auto other_client = cluster.client({b, c});
+  other_client->set_token(ann);
+  v1::SendMessageRequest request;
+  request.set_recipient("ann");
+  request.set_body("Y");
+  EXPECT_FALSE(std::holds_alternative<Sent>(
+      other_client->send_message(request, {.timeout = std::chrono::seconds(6)})));
   // Once A is back, X is still there, and C is admitted as a new member and receives X.
   cluster.start(a);
   cluster.wait_for_leader_among({a, b});
@@ -80,29 +81,31 @@ TEST(SafetySuite, J01_MismatchedClusterListsAreRefused) {
   Cluster cluster({.nodes = 3, .start_now = false});
   cluster.start(1);
   cluster.start(2);
-  cluster.start_with_other_list(3);
-  const std::string list = cluster.members_list({1, 2, 3});
-  const std::string other_list = cluster.members_list({2, 3});
-  const auto says = [&](int node, const std::string& what) { return cluster.log(node).contains(what); };
+  cluster.start_with_mismatched_cluster_list(3);
+  const std::string list = cluster.cluster_list({1, 2, 3});
+  const std::string other_list = cluster.cluster_list({2, 3});
+  const auto log_contains = [&](int node, const std::string& text) {
+    return cluster.log(node).contains(text);
+  };
   for (const int node : {1, 2}) {
     // The node that accepts the connection refuses it, and the connecting node receives the reason.
     const std::string refused = fmt::format(
         "the --cluster lists differ: node 3 has \"{}\", node {} has \"{}\"", other_list, node, list);
-    EXPECT_TRUE(wait_until([&] { return says(node, "not taken in by node 3: " + refused); }))
+    EXPECT_TRUE(wait_until([&] { return log_contains(node, "not taken in by node 3: " + refused); }))
         << cluster.log(node);
-    EXPECT_TRUE(wait_until([&] { return says(3, "is refused: " + refused); })) << cluster.log(3);
+    EXPECT_TRUE(wait_until([&] { return log_contains(3, "is refused: " + refused); })) << cluster.log(3);
   }
   // If several nodes refuse a node, its log names only one of them.
-  const auto says_by_whom = [&](int by) {
-    return says(
+  const auto logs_refusal_by = [&](int by) {
+    return log_contains(
         3, fmt::format("not taken in by node {0}: the --cluster lists differ: node {0} has \"{1}\", node 3 "
                        "has \"{2}\"",
                        by, list, other_list));
   };
-  EXPECT_TRUE(wait_until([&] { return says_by_whom(1) || says_by_whom(2); })) << cluster.log(3);
+  EXPECT_TRUE(wait_until([&] { return logs_refusal_by(1) || logs_refusal_by(2); })) << cluster.log(3);
   for (const int node : cluster.ids()) {
     EXPECT_TRUE(cluster.is_running(node)) << "node " << node;
-    EXPECT_FALSE(says(node, " leads")) << cluster.log(node);
+    EXPECT_FALSE(log_contains(node, " leads")) << cluster.log(node);
   }
   // With the correct list, node 3 is admitted.
   cluster.stop(3, SIGTERM);
@@ -114,29 +117,29 @@ TEST(SafetySuite, J01_MismatchedClusterListsAreRefused) {
 TEST(SafetySuite, J04_LoggedOutTokenIsRefusedAtOnceOnOtherNodes) {
   Cluster cluster(3);
   cluster.wait_for_leader();
-  const auto everywhere = cluster.client();
-  [[maybe_unused]] const std::string ann = sign_up(*everywhere, "ann");
+  const auto any_node = cluster.client();
+  [[maybe_unused]] const std::string ann = sign_up(*any_node, "ann");
   for (int round = 0; round < 10; ++round) {
     v1::LogInRequest log_in;
     log_in.set_name("ann");
     log_in.set_password("correct horse");
-    const auto session = everywhere->log_in(log_in);
+    const auto session = any_node->log_in(log_in);
     ASSERT_TRUE(std::holds_alternative<client::Done<v1::LogInResponse>>(session));
-    const std::string token = std::get<client::Done<v1::LogInResponse>>(session).answer.token();
-    const auto here = cluster.client({1 + round % 3});
-    const auto there = cluster.client({1 + (round + 1) % 3});
-    here->set_token(token);
-    there->set_token(token);
+    const std::string token = std::get<client::Done<v1::LogInResponse>>(session).response.token();
+    const auto first_client = cluster.client({1 + round % 3});
+    const auto other_client = cluster.client({1 + (round + 1) % 3});
+    first_client->set_token(token);
+    other_client->set_token(token);
     // A new token is valid at once on another node (scenario I5).
-    ASSERT_TRUE(there->list_messages({}).has_value());
-    ASSERT_TRUE(std::holds_alternative<client::Done<v1::LogOutResponse>>(here->log_out({})));
-    const auto read = there->list_messages({});
+    ASSERT_TRUE(other_client->list_messages({}).has_value());
+    ASSERT_TRUE(std::holds_alternative<client::Done<v1::LogOutResponse>>(first_client->log_out({})));
+    const auto read = other_client->list_messages({});
     ASSERT_FALSE(read.has_value());
     EXPECT_EQ(base::to_string(read.error().code), "UNAUTHENTICATED");
-    v1::SendMessageRequest note;
-    note.set_recipient("ann");
-    note.set_body("after");
-    const auto write = there->send_message(note);
+    v1::SendMessageRequest request;
+    request.set_recipient("ann");
+    request.set_body("after");
+    const auto write = other_client->send_message(request);
     ASSERT_TRUE(std::holds_alternative<client::Refused>(write));
     EXPECT_EQ(base::to_string(std::get<client::Refused>(write).error.code), "UNAUTHENTICATED");
   }
@@ -146,10 +149,10 @@ TEST(SafetySuite, J04_LoggedOutTokenIsRefusedAtOnceOnOtherNodes) {
 TEST(SafetySuite, J04_OnlyOneConcurrentPasswordChangeSucceeds) {
   Cluster cluster(3);
   cluster.wait_for_leader();
-  const auto everywhere = cluster.client();
+  const auto any_node = cluster.client();
   for (int round = 0; round < 5; ++round) {
     const std::string name = fmt::format("ann{}", round);
-    const std::string token = sign_up(*everywhere, name);
+    const std::string token = sign_up(*any_node, name);
     std::vector<int> done(3, 0);
     {
       std::vector<std::jthread> racers;
@@ -173,7 +176,7 @@ TEST(SafetySuite, J04_OnlyOneConcurrentPasswordChangeSucceeds) {
       v1::LogInRequest log_in;
       log_in.set_name(name);
       log_in.set_password(fmt::format("password of racer {}", racer));
-      EXPECT_EQ(std::holds_alternative<client::Done<v1::LogInResponse>>(everywhere->log_in(log_in)) ? 1 : 0,
+      EXPECT_EQ(std::holds_alternative<client::Done<v1::LogInResponse>>(any_node->log_in(log_in)) ? 1 : 0,
                 done[static_cast<std::size_t>(racer)]);
     }
   }
@@ -184,12 +187,12 @@ TEST(SafetySuite, J04_OnlyOneConcurrentPasswordChangeSucceeds) {
 TEST(SafetySuite, J04_LoginRacingPasswordChangeLeavesNoValidSession) {
   Cluster cluster(3);
   cluster.wait_for_leader();
-  const auto everywhere = cluster.client();
+  const auto any_node = cluster.client();
   for (int round = 0; round < 3; ++round) {
     v1::LogInRequest log_in;
     log_in.set_name(fmt::format("ann{}", round));
     log_in.set_password("correct horse");
-    const std::string token = sign_up(*everywhere, log_in.name());
+    const std::string token = sign_up(*any_node, log_in.name());
     std::vector<std::vector<std::string>> opened(3);  // The tokens that the logins returned, for each node.
     std::atomic<int> tries = 0;
     std::atomic<bool> is_changed = false;
@@ -211,7 +214,7 @@ TEST(SafetySuite, J04_LoginRacingPasswordChangeLeavesNoValidSession) {
             const auto* const done = std::get_if<client::Done<v1::LogInResponse>>(&outcome);
             EXPECT_FALSE(was_changed && done != nullptr) << "the old password opened a session";
             if (done != nullptr) {
-              opened[racer].push_back(done->answer.token());
+              opened[racer].push_back(done->response.token());
             }
             ++tries;
           }
@@ -235,8 +238,8 @@ TEST(SafetySuite, J04_LoginRacingPasswordChangeLeavesNoValidSession) {
     for (const auto& tokens : opened) {
       for (const std::string& old : tokens) {
         ++sessions;
-        everywhere->set_token(old);
-        const auto read = everywhere->list_messages({});
+        any_node->set_token(old);
+        const auto read = any_node->list_messages({});
         ASSERT_FALSE(read.has_value()) << "a session of the old password lives";
         EXPECT_EQ(base::to_string(read.error().code), "UNAUTHENTICATED");
       }
@@ -247,18 +250,18 @@ TEST(SafetySuite, J04_LoginRacingPasswordChangeLeavesNoValidSession) {
 
 // Waits until `node` has swept all messages of the account that was deleted at position `deleted_at`, and
 // returns the node's applied position at that time.
-std::uint64_t position_without_rows(const Cluster& cluster, int node, std::uint64_t deleted_at) {
+std::uint64_t wait_until_swept(const Cluster& cluster, int node, std::uint64_t deleted_at) {
   SQLite::Database state((cluster.data_folder(node) / "state.db").string(), SQLite::OPEN_READONLY, 10'000);
   std::uint64_t swept_at = 0;
   EXPECT_TRUE(wait_until(
       [&] {
         // A single statement reads both values from the same read snapshot.
-        SQLite::Statement look(state,
-                               "SELECT (SELECT applied FROM state), "
-                               "(SELECT count(*) FROM message WHERE body = 'to be deleted')");
-        EXPECT_TRUE(look.executeStep());
-        swept_at = static_cast<std::uint64_t>(look.getColumn(0).getInt64());
-        return look.getColumn(1).getInt() == 0 && swept_at >= deleted_at;
+        SQLite::Statement query(state,
+                                "SELECT (SELECT applied FROM state), "
+                                "(SELECT count(*) FROM message WHERE body = 'to be deleted')");
+        EXPECT_TRUE(query.executeStep());
+        swept_at = static_cast<std::uint64_t>(query.getColumn(0).getInt64());
+        return query.getColumn(1).getInt() == 0 && swept_at >= deleted_at;
       },
       std::chrono::minutes(2)));
   return swept_at;
@@ -266,14 +269,14 @@ std::uint64_t position_without_rows(const Cluster& cluster, int node, std::uint6
 
 // Fills an account's inbox and deletes the account. Returns how many messages other users sent between the
 // deletion and the end of the sweep.
-std::uint64_t sends_while_an_account_is_swept(Cluster& cluster, const std::string& dan, int round) {
+std::uint64_t count_sends_during_sweep(Cluster& cluster, const std::string& dan, int round) {
   constexpr int kSenders = 16;
   constexpr int kMessages = 4'000;
-  constexpr int kRowsOfACommand = 500;
+  constexpr int kRowsPerCommand = 500;
   const int leader = cluster.wait_for_leader();
-  const auto everywhere = cluster.client();
+  const auto any_node = cluster.client();
   const std::string name = fmt::format("eve{}", round);
-  const std::string eve = sign_up(*everywhere, name);
+  const std::string eve = sign_up(*any_node, name);
   {
     std::vector<std::jthread> senders;
     for (int sender = 0; sender < kSenders; ++sender) {
@@ -281,38 +284,37 @@ std::uint64_t sends_while_an_account_is_swept(Cluster& cluster, const std::strin
         const auto client = cluster.client({leader});
         client->set_token(dan);
         for (int i = 0; i < kMessages / kSenders; ++i) {
-          EXPECT_NE(send_note(*client, name, "to be deleted"), 0U);
+          EXPECT_NE(send_text(*client, name, "to be deleted"), 0U);
         }
       });
     }
   }
-  Talk talk(cluster, fmt::format("ann{}", round), fmt::format("bob{}", round));
-  talk.wait_for_more(5);
-  everywhere->set_token(eve);
-  v1::DeleteAccountRequest gone;
-  gone.set_password("correct horse");
-  const auto outcome = everywhere->delete_account(gone);
+  SendWorkload workload(cluster, fmt::format("ann{}", round), fmt::format("bob{}", round));
+  workload.wait_for_more(5);
+  any_node->set_token(eve);
+  v1::DeleteAccountRequest delete_request;
+  delete_request.set_password("correct horse");
+  const auto outcome = any_node->delete_account(delete_request);
   const auto* const done = std::get_if<client::Done<v1::DeleteAccountResponse>>(&outcome);
   if (done == nullptr) {
     ADD_FAILURE() << "the account is not deleted";
     return 0;
   }
-  const auto deleted_at = done->answer.position();
-  everywhere->set_token(dan);
-  EXPECT_EQ(inbox_of(*everywhere).size(), 0U);
-  const std::uint64_t swept_at = position_without_rows(cluster, leader, deleted_at);
-  talk.wait_for_more(5);
-  talk.finish();
-  EXPECT_THAT(talk.complaints(), ::testing::IsEmpty());
-  const auto meanwhile =
-      static_cast<std::uint64_t>(std::ranges::count_if(talk.acknowledged(), [&](const Acknowledged& message) {
-        return message.id > deleted_at && message.id <= swept_at;
-      }));
+  const auto deleted_at = done->response.position();
+  any_node->set_token(dan);
+  EXPECT_EQ(inbox_of(*any_node).size(), 0U);
+  const std::uint64_t swept_at = wait_until_swept(cluster, leader, deleted_at);
+  workload.wait_for_more(5);
+  workload.finish();
+  EXPECT_THAT(workload.errors(), ::testing::IsEmpty());
+  const auto interleaved_sends = static_cast<std::uint64_t>(std::ranges::count_if(
+      workload.acknowledged(),
+      [&](const MessageRecord& message) { return message.id > deleted_at && message.id <= swept_at; }));
   fmt::print("{} messages were deleted within {} entries, {} of them sends of others\n", kMessages,
-             swept_at - deleted_at, meanwhile);
+             swept_at - deleted_at, interleaved_sends);
   // The sweep needs at least this many entries, not counting the workload's sends.
-  EXPECT_GE(swept_at - deleted_at - meanwhile, std::uint64_t{kMessages / kRowsOfACommand});
-  return meanwhile;
+  EXPECT_GE(swept_at - deleted_at - interleaved_sends, std::uint64_t{kMessages / kRowsPerCommand});
+  return interleaved_sends;
 }
 
 // J9: when an account with many received messages is deleted, the messages disappear for both sides at once.
@@ -321,13 +323,13 @@ TEST(SafetySuite, J09_AccountWithManyMessagesIsDeletedInSteps) {
   Cluster cluster(3);
   cluster.wait_for_leader();
   const std::string dan = sign_up(*cluster.client(), "dan");
-  bool others_went_on = false;
+  bool has_interleaved_sends = false;
   // The sweep has few steps, and on a busy machine it can finish before another send arrives. So try several
   // times.
-  for (int round = 1; round <= 4 && !others_went_on && !HasFailure(); ++round) {
-    others_went_on = sends_while_an_account_is_swept(cluster, dan, round) > 0;
+  for (int round = 1; round <= 4 && !has_interleaved_sends && !HasFailure(); ++round) {
+    has_interleaved_sends = count_sends_during_sweep(cluster, dan, round) > 0;
   }
-  EXPECT_TRUE(others_went_on);
+  EXPECT_TRUE(has_interleaved_sends);
 }
 
 // J17: a flipped bit in the middle of the log stops the node, which logs the damaged file's name. The other
@@ -339,7 +341,7 @@ TEST(SafetySuite, J17_FlippedBitInLogStopsNodeAndNamesFile) {
   client->set_token(sign_up(*client, "ann"));
   std::uint64_t last = 0;
   for (int i = 0; i < 50; ++i) {
-    last = send_note(*client, "ann", fmt::format("a body to be damaged {}", i));
+    last = send_text(*client, "ann", fmt::format("a body to be damaged {}", i));
     ASSERT_NE(last, 0U);
   }
   const int victim = cluster.all_but(leader)[0];
@@ -363,7 +365,7 @@ TEST(SafetySuite, J17_FlippedBitInLogStopsNodeAndNamesFile) {
   cluster.start(victim);
   ASSERT_TRUE(wait_until([&] { return !cluster.is_running(victim); })) << cluster.log(victim);
   EXPECT_THAT(cluster.log(victim), HasSubstr(damaged.filename().string()));
-  EXPECT_NE(send_note(*client, "ann", "the others go on"), 0U);
+  EXPECT_NE(send_text(*client, "ann", "the others go on"), 0U);
 }
 
 // J20: all addresses change between a stop and a start. The nodes must reconnect and keep every message.
@@ -375,7 +377,7 @@ TEST(SafetySuite, J20_ClusterKeepsAllMessagesWhenAllAddressesChange) {
     const auto client = cluster.client();
     client->set_token(ann);
     for (int i = 0; i < 20; ++i) {
-      ASSERT_NE(send_note(*client, "ann", fmt::format("message {}", i)), 0U);
+      ASSERT_NE(send_text(*client, "ann", fmt::format("message {}", i)), 0U);
     }
   }
   const auto before = inbox_of(cluster, {}, ann);

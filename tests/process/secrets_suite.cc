@@ -28,7 +28,7 @@ std::string read_file(const std::filesystem::path& path) {
 }
 
 // Decodes unpadded base64url. Returns an empty string if `text` is invalid.
-std::string decoded(const std::string& text) {
+std::string decode_base64url(const std::string& text) {
   static constexpr std::string_view kAlphabet =
       "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
   std::string bytes;
@@ -52,13 +52,15 @@ std::string decoded(const std::string& text) {
 class SecretsSuite : public ::testing::Test {
  protected:
   // Registers a secret to search for, with a description for the failure message.
-  void add_secret(const std::string& what, const std::string& secret) { secrets_[secret] = what; }
-  void add_token(const std::string& what, const std::string& token) {
-    add_secret(what, token);
-    const std::string bytes = decoded(token);
+  void add_secret(const std::string& description, const std::string& secret) {
+    secrets_[secret] = description;
+  }
+  void add_token(const std::string& description, const std::string& token) {
+    add_secret(description, token);
+    const std::string bytes = decode_base64url(token);
     ASSERT_GE(bytes.size(), 32U);
-    add_secret(what + ", as bytes", bytes.substr(0, 32));
-    add_secret(what + ", in hexadecimal", base::to_hex(bytes.substr(0, 32)));
+    add_secret(description + ", as bytes", bytes.substr(0, 32));
+    add_secret(description + ", in hexadecimal", base::to_hex(bytes.substr(0, 32)));
   }
 
   // Returns the data files and logs, of all nodes, that contain `needle`.
@@ -73,14 +75,14 @@ class SecretsSuite : public ::testing::Test {
   }
 
   void expect_no_secret() const {
-    for (const auto& [secret, what] : secrets_) {
-      EXPECT_THAT(files_with(secret), ::testing::IsEmpty()) << what;
+    for (const auto& [secret, description] : secrets_) {
+      EXPECT_THAT(files_with(secret), ::testing::IsEmpty()) << description;
     }
     // Check that the search works: it must find a message body.
     EXPECT_THAT(files_with("a body that may be found"), ::testing::Not(::testing::IsEmpty()));
   }
 
-  void expect_closed_to_others() const {
+  void expect_private_permissions() const {
     for (const int node : cluster_.ids()) {
       std::vector<std::filesystem::path> paths = {cluster_.data_folder(node)};
       for (const auto& entry : std::filesystem::recursive_directory_iterator(cluster_.data_folder(node))) {
@@ -107,8 +109,8 @@ class SecretsSuite : public ::testing::Test {
 TEST_F(SecretsSuite, NoFileOrLogContainsPasswordOrToken) {
   cluster_.wait_for_leader();
   const auto api = grpc_api(cluster_, {});
-  const World world{.api = api.get()};
-  Person ann(world, "ann");
+  const CaseContext context{.api = api.get()};
+  TestUser ann(context, "ann");
   ann.set_password("first password of ann 8f3a");
   add_secret("the first password", ann.password());
   ASSERT_TRUE(ann.sign_up().has_value());
@@ -116,7 +118,7 @@ TEST_F(SecretsSuite, NoFileOrLogContainsPasswordOrToken) {
   ASSERT_TRUE(ann.log_in().has_value());
   add_token("the token of LogIn", ann.token());
 
-  Person stranger(world, "ann");
+  TestUser stranger(context, "ann");
   stranger.set_password("mistyped password 51c0");
   add_secret("a wrong password", stranger.password());
   EXPECT_FALSE(stranger.log_in().has_value());
@@ -126,16 +128,16 @@ TEST_F(SecretsSuite, NoFileOrLogContainsPasswordOrToken) {
   ann.set_password("second password of ann 77be");
   ASSERT_TRUE(ann.send("ann", "a body that may be found").has_value());
   EXPECT_FALSE(ann.send("nobody", "refused").has_value());
-  const auto there = cluster_.client();
-  there->set_token("not-a-token-of-this-cluster-4242");
-  add_secret("a malformed token", there->token());
-  EXPECT_FALSE(there->list_messages({}).has_value());
+  const auto bad_token_client = cluster_.client();
+  bad_token_client->set_token("not-a-token-of-this-cluster-4242");
+  add_secret("a malformed token", bad_token_client->token());
+  EXPECT_FALSE(bad_token_client->list_messages({}).has_value());
 
   expect_no_secret();  // Check while the nodes are running, and again after they stop.
-  expect_closed_to_others();
+  expect_private_permissions();
   cluster_.stop_all(SIGTERM);
   expect_no_secret();
-  expect_closed_to_others();
+  expect_private_permissions();
 }
 
 TEST_F(SecretsSuite, DataIsPrivateEvenWithPermissiveUmask) {
@@ -147,7 +149,7 @@ TEST_F(SecretsSuite, DataIsPrivateEvenWithPermissiveUmask) {
   const mode_t before = ::umask(0);
   cluster_.start_all();
   cluster_.wait_for_new_cluster();
-  expect_closed_to_others();
+  expect_private_permissions();
   ::umask(before);
 }
 

@@ -45,10 +45,10 @@ std::vector<int> all_but(int node) {
 
 class SeveralMachinesSuite : public ::testing::Test {
  protected:
-  [[nodiscard]] std::map<std::string, int> counted(const std::vector<int>& nodes,
-                                                   const std::string& token) const {
+  [[nodiscard]] std::map<std::string, int> count_by_body(const std::vector<int>& nodes,
+                                                         const std::string& token) const {
     std::map<std::string, int> counts;
-    for (const Acknowledged& message : inbox_of(cluster_, nodes, token)) {
+    for (const MessageRecord& message : inbox_of(cluster_, nodes, token)) {
       ++counts[message.body];
     }
     return counts;
@@ -60,43 +60,44 @@ class SeveralMachinesSuite : public ::testing::Test {
 
 TEST_F(SeveralMachinesSuite, AllNodesServeClientsIncludingNodeBehindGateway) {
   cluster_.wait_for_leader();
-  const auto everywhere = cluster_.client();
-  const std::string ann = sign_up(*everywhere, "ann");
+  const auto any_node = cluster_.client();
+  const std::string ann = sign_up(*any_node, "ann");
   for (const int node : cluster_.ids()) {
-    const auto here = cluster_.client({node});
-    here->set_token(ann);
-    v1::SendMessageRequest note;
-    note.set_recipient("ann");
-    note.set_body(fmt::format("through {}", node));
-    EXPECT_TRUE(std::holds_alternative<client::Done<v1::SendMessageResponse>>(here->send_message(note)))
+    const auto node_client = cluster_.client({node});
+    node_client->set_token(ann);
+    v1::SendMessageRequest request;
+    request.set_recipient("ann");
+    request.set_body(fmt::format("through {}", node));
+    EXPECT_TRUE(
+        std::holds_alternative<client::Done<v1::SendMessageResponse>>(node_client->send_message(request)))
         << "node " << node;
   }
   EXPECT_EQ(inbox_of(cluster_, {kMachines}, ann).size(), 5U);
   // Each node announces its addresses in the log, so any node can report the addresses of all nodes.
-  std::map<int, std::string> told;
+  std::map<int, std::string> reported;
   std::map<int, std::string> advertised;
   for (const int node : cluster_.ids()) {
     advertised[node] = to_string(cluster_.client_address(node));
   }
   EXPECT_TRUE(wait_until([&] {
     const auto status = cluster_.status(kMachines).value_or(v1::GetStatusResponse());
-    told.clear();
+    reported.clear();
     for (const v1::Node& node : status.nodes()) {
-      told[static_cast<int>(node.id())] = node.client_addr();
+      reported[static_cast<int>(node.id())] = node.client_addr();
     }
-    return told == advertised;
-  })) << ::testing::PrintToString(told);
+    return reported == advertised;
+  })) << ::testing::PrintToString(reported);
 }
 
-std::vector<Acknowledged> of_ann(const std::vector<Acknowledged>& inbox) {
-  std::vector<Acknowledged> sent;
+std::vector<MessageRecord> workload_messages(const std::vector<MessageRecord>& inbox) {
+  std::vector<MessageRecord> sent;
   std::ranges::copy_if(inbox, std::back_inserter(sent),
-                       [](const Acknowledged& message) { return message.body.starts_with("message "); });
+                       [](const MessageRecord& message) { return message.body.starts_with("message "); });
   return sent;
 }
 
 // The outcomes of eve's writes that were not acknowledged.
-struct Told {
+struct UnacknowledgedWrites {
   // The request id of each write with an unknown outcome, keyed by message body.
   std::map<std::string, std::string> request_ids;
   std::vector<std::string> refused;  // The bodies of the refused writes.
@@ -104,9 +105,9 @@ struct Told {
 
 // Sends messages from eve to herself through one node, one after another, until a write has an unknown
 // outcome. This keeps a write in flight at the moment when the node is cut off.
-class WritesUnderWay {
+class BackgroundWriter {
  public:
-  WritesUnderWay(const Cluster& cluster, int node, std::string name, const std::string& token)
+  BackgroundWriter(const Cluster& cluster, int node, std::string name, const std::string& token)
       : name_(std::move(name)), client_(cluster.client({node})) {
     client_->set_token(token);
     thread_ = std::jthread([this](const std::stop_token& stop) { run(stop); });
@@ -118,19 +119,21 @@ class WritesUnderWay {
     thread_.request_stop();
     thread_.join();
   }
-  [[nodiscard]] const Told& told() const { return told_; }  // Call only after finish().
+  [[nodiscard]] const UnacknowledgedWrites& unacknowledged() const {
+    return unacknowledged_;
+  }  // Call only after finish().
 
  private:
   void run(const std::stop_token& stop) {
-    for (int number = 0; told_.request_ids.empty() && !stop.stop_requested(); ++number) {
-      v1::SendMessageRequest note;
-      note.set_recipient("eve");
-      note.set_body(fmt::format("{} {}", name_, number));
-      const auto outcome = client_->send_message(note, {.timeout = {}, .stop = stop});
+    for (int number = 0; unacknowledged_.request_ids.empty() && !stop.stop_requested(); ++number) {
+      v1::SendMessageRequest request;
+      request.set_recipient("eve");
+      request.set_body(fmt::format("{} {}", name_, number));
+      const auto outcome = client_->send_message(request, {.timeout = {}, .stop = stop});
       if (const auto* const unknown = std::get_if<client::Unknown>(&outcome)) {
-        told_.request_ids[note.body()] = unknown->request_id;
+        unacknowledged_.request_ids[request.body()] = unknown->request_id;
       } else if (std::holds_alternative<client::Refused>(outcome)) {
-        told_.refused.push_back(note.body());
+        unacknowledged_.refused.push_back(request.body());
       } else {
         ++done_;
       }
@@ -140,11 +143,11 @@ class WritesUnderWay {
   const std::string name_;
   const std::unique_ptr<client::Client> client_;
   std::atomic<int> done_ = 0;
-  Told told_;
+  UnacknowledgedWrites unacknowledged_;
   std::jthread thread_;
 };
 
-void send_to_a_leader_without_followers(CliRunner& eve, const std::string& name, Told& told) {
+void send_to_isolated_leader(CliRunner& eve, const std::string& name, UnacknowledgedWrites& unacknowledged) {
   for (int i = 0; i < 2; ++i) {
     const std::string body = fmt::format("{} {}", name, i);
     const auto result = eve.run({"send", "eve", body, "--timeout", "4"});
@@ -153,9 +156,9 @@ void send_to_a_leader_without_followers(CliRunner& eve, const std::string& name,
     std::smatch match;
     if (std::regex_search(result.err, match, std::regex("--request-id (\\S+)"))) {
       EXPECT_EQ(result.exit_code, 4);
-      told.request_ids[body] = match[1].str();
+      unacknowledged.request_ids[body] = match[1].str();
     } else if (result.exit_code == 3) {
-      told.refused.push_back(body);
+      unacknowledged.refused.push_back(body);
     }
   }
 }
@@ -165,18 +168,18 @@ TEST_F(SeveralMachinesSuite, PartitionedLeaderAcknowledgesNothing) {
   const std::string token = sign_up(*cluster_.client(), "eve");
   CliRunner eve(cluster_.servers());
   ASSERT_EQ(eve.run({"login", "eve", "--password-stdin"}, "correct horse\n").exit_code, 0);
-  Talk talk(cluster_, "ann", "bob");
-  Told told;
-  for (int round = 0; round < 2 || (told.request_ids.empty() && round < 8); ++round) {
+  SendWorkload workload(cluster_, "ann", "bob");
+  UnacknowledgedWrites reported;
+  for (int round = 0; round < 2 || (reported.request_ids.empty() && round < 8); ++round) {
     const int leader = cluster_.wait_for_leader();
-    WritesUnderWay under_way(cluster_, leader, fmt::format("under way {}", round), token);
-    ASSERT_TRUE(wait_until([&] { return under_way.done() > 0; }));
+    BackgroundWriter writer(cluster_, leader, fmt::format("under way {}", round), token);
+    ASSERT_TRUE(wait_until([&] { return writer.done() > 0; }));
     network_.cut(leader);
     // Write at once from the leader's own machine. Unless the host is busy, the leader has not noticed the
     // partition yet.
-    eve.set_wrapper(network_.on(leader));
-    eve.set_servers(to_string(network_.own_addresses(leader).client));
-    send_to_a_leader_without_followers(eve, fmt::format("cut {}", round), told);
+    eve.set_wrapper(network_.command_prefix(leader));
+    eve.set_servers(to_string(network_.local_addresses(leader).client));
+    send_to_isolated_leader(eve, fmt::format("cut {}", round), reported);
     // The isolated node must fail a linearizable read, but answer a stale read and report its age.
     EXPECT_EQ(eve.run({"inbox", "--timeout", "4"}).exit_code, 3);
     const auto stale = eve.run({"inbox", "--stale"});
@@ -184,43 +187,45 @@ TEST_F(SeveralMachinesSuite, PartitionedLeaderAcknowledgesNothing) {
     EXPECT_THAT(stale.err, HasSubstr("ms old"));
     // The majority elects a new leader and keeps accepting writes.
     cluster_.wait_for_leader_among(all_but(leader));
-    talk.wait_for_more(20);
-    under_way.finish();
-    told.request_ids.insert(under_way.told().request_ids.begin(), under_way.told().request_ids.end());
-    std::ranges::copy(under_way.told().refused, std::back_inserter(told.refused));
+    workload.wait_for_more(20);
+    writer.finish();
+    reported.request_ids.insert(writer.unacknowledged().request_ids.begin(),
+                                writer.unacknowledged().request_ids.end());
+    std::ranges::copy(writer.unacknowledged().refused, std::back_inserter(reported.refused));
     network_.heal(leader);
     cluster_.wait_for_leader();
-    talk.wait_for_more(5);
+    workload.wait_for_more(5);
   }
-  talk.finish();
-  EXPECT_THAT(talk.complaints(), IsEmpty());
-  fmt::print("{} messages acknowledged; longest gap {} ms; {} outcomes unknown\n", talk.acknowledged().size(),
-             talk.longest_gap().count(), told.request_ids.size());
-  EXPECT_LT(talk.longest_gap(), std::chrono::seconds(30));  // Generous, because other tests run concurrently.
+  workload.finish();
+  EXPECT_THAT(workload.errors(), IsEmpty());
+  fmt::print("{} messages acknowledged; longest gap {} ms; {} outcomes unknown\n",
+             workload.acknowledged().size(), workload.longest_gap().count(), reported.request_ids.size());
+  EXPECT_LT(workload.longest_gap(),
+            std::chrono::seconds(30));  // Generous, because other tests run concurrently.
 
-  const auto before = counted({}, token);
+  const auto before = count_by_body({}, token);
   for (const auto& [body, count] : before) {
     EXPECT_EQ(count, 1) << body;
   }
-  for (const std::string& body : told.refused) {
+  for (const std::string& body : reported.refused) {
     EXPECT_FALSE(before.contains(body)) << body << " was refused, and has happened";
   }
-  ASSERT_THAT(told.request_ids, Not(IsEmpty()));
+  ASSERT_THAT(reported.request_ids, Not(IsEmpty()));
   // A retry with the same request id resolves each unknown outcome, and the message then exists exactly once.
   eve.set_wrapper({});
   eve.set_servers(cluster_.servers());
-  for (const auto& [body, request_id] : told.request_ids) {
+  for (const auto& [body, request_id] : reported.request_ids) {
     const auto again = eve.run({"send", "eve", body, "--request-id", request_id});
     EXPECT_EQ(again.exit_code, 0) << again.err;
-    EXPECT_EQ(counted({}, token)[body], 1) << body;
+    EXPECT_EQ(count_by_body({}, token)[body], 1) << body;
   }
-  const auto first = inbox_of(cluster_, {1}, talk.recipient_token());
+  const auto first = inbox_of(cluster_, {1}, workload.recipient_token());
   const auto own = inbox_of(cluster_, {1}, token);
   for (const int node : cluster_.ids()) {
-    EXPECT_EQ(inbox_of(cluster_, {node}, talk.recipient_token()), first) << "node " << node;
+    EXPECT_EQ(inbox_of(cluster_, {node}, workload.recipient_token()), first) << "node " << node;
     EXPECT_EQ(inbox_of(cluster_, {node}, token), own) << "node " << node;
   }
-  EXPECT_EQ(of_ann(first), talk.acknowledged());
+  EXPECT_EQ(workload_messages(first), workload.acknowledged());
 }
 
 // J10: a follower must not depose the leader when its link goes down and up, or when it is frozen for a
@@ -232,9 +237,9 @@ TEST_F(SeveralMachinesSuite, J10_FlakyOrFrozenFollowerDoesNotDeposeLeader) {
     const std::regex pattern("no leader");
     return std::distance(std::sregex_iterator(log.begin(), log.end(), pattern), std::sregex_iterator());
   };
-  Talk talk(cluster_, "ann", "bob");
-  bool is_undisturbed = false;
-  for (int attempt = 0; attempt < 10 && !is_undisturbed; ++attempt) {
+  SendWorkload workload(cluster_, "ann", "bob");
+  bool leader_unchanged = false;
+  for (int attempt = 0; attempt < 10 && !leader_unchanged; ++attempt) {
     const int leader = cluster_.wait_for_leader();
     const auto term = cluster_.status(leader).value_or(v1::GetStatusResponse()).term();
     const int follower = cluster_.any_follower(leader);
@@ -242,20 +247,20 @@ TEST_F(SeveralMachinesSuite, J10_FlakyOrFrozenFollowerDoesNotDeposeLeader) {
       const auto before = times_leaderless(follower);
       network_.cut(follower);
       ASSERT_TRUE(wait_until([&] { return times_leaderless(follower) > before; })) << "it notices";
-      talk.wait_for_more(20);
+      workload.wait_for_more(20);
       network_.heal(follower);
       cluster_.wait_for_leader();
       cluster_.freeze(follower);
-      talk.wait_for_more(100);
+      workload.wait_for_more(100);
       cluster_.thaw(follower);
       cluster_.wait_for_leader();
     }
     const auto after = cluster_.status(leader).value_or(v1::GetStatusResponse());
-    is_undisturbed = after.role() == v1::ROLE_LEADER && after.term() == term;
+    leader_unchanged = after.role() == v1::ROLE_LEADER && after.term() == term;
   }
-  EXPECT_TRUE(is_undisturbed);
-  talk.finish();
-  EXPECT_THAT(talk.complaints(), IsEmpty());
+  EXPECT_TRUE(leader_unchanged);
+  workload.finish();
+  EXPECT_THAT(workload.errors(), IsEmpty());
 }
 
 }  // namespace

@@ -27,34 +27,35 @@ std::string text_of(const std::filesystem::path& file) {
   return text.str();
 }
 
-enum class Ports : std::uint8_t { its_own, others };
+enum class Ports : std::uint8_t { same_as_node, unused };
 
 class StartUpSuite : public ::testing::Test {
  protected:
   // Starts a second parleyd with the id `node` on the data folder of node `owner`. Expects it to exit with
   // code 1, and returns its output.
-  std::string fails_to_start(int node, int owner, Ports ports, const std::vector<std::string>& more = {}) {
+  std::string expect_start_failure(int node, int owner, Ports ports,
+                                   const std::vector<std::string>& extra_flags = {}) {
     std::vector<std::string> command = {program("parleyd").string(),
                                         "--id",
                                         std::to_string(node),
                                         "--data",
                                         cluster_.data_folder(owner).string(),
                                         "--cluster",
-                                        cluster_.members_list(cluster_.ids())};
-    const std::vector<base::Address> own = cluster_.listening(node);
+                                        cluster_.cluster_list(cluster_.ids())};
+    const std::vector<base::Address> own = cluster_.listen_addresses(node);
     std::size_t at = 0;
     for (const char* flag : {"--client", "--peer", "--http"}) {
       const base::Address address =
-          ports == Ports::its_own ? own.at(at) : base::Address{"127.0.0.1", free_port()};
+          ports == Ports::same_as_node ? own.at(at) : base::Address{"127.0.0.1", free_port()};
       command.insert(command.end(), {flag, base::to_string(address)});
       ++at;
     }
-    command.insert(command.end(), more.begin(), more.end());
+    command.insert(command.end(), extra_flags.begin(), extra_flags.end());
     const auto file = cluster_.folder() / ("second-" + std::to_string(++starts_) + ".log");
     Process second(command, file);
-    EXPECT_TRUE(second.wait_for_end(std::chrono::minutes(1))) << "it runs";
-    EXPECT_TRUE(WIFEXITED(second.status())) << second.status();
-    EXPECT_EQ(WEXITSTATUS(second.status()), 1);
+    EXPECT_TRUE(second.wait_for_exit(std::chrono::minutes(1))) << "it runs";
+    EXPECT_TRUE(WIFEXITED(second.wait_status())) << second.wait_status();
+    EXPECT_EQ(WEXITSTATUS(second.wait_status()), 1);
     return text_of(file);
   }
 
@@ -69,14 +70,16 @@ TEST_F(StartUpSuite, SecondProcessOnFolderInUseChangesNothingEvenWithReset) {
   const auto client = cluster_.client();
   const std::string ann = sign_up(*client, "ann");
   client->set_token(ann);
-  ASSERT_NE(send_note(*client, "ann", "before"), 0U);
+  ASSERT_NE(send_text(*client, "ann", "before"), 0U);
   for (const int node : cluster_.ids()) {
-    EXPECT_THAT(fails_to_start(node, node, Ports::its_own, {"--reset"}), HasSubstr("the address is in use"));
-    EXPECT_THAT(fails_to_start(node, node, Ports::others, {"--reset"}),
+    EXPECT_THAT(expect_start_failure(node, node, Ports::same_as_node, {"--reset"}),
+                HasSubstr("the address is in use"));
+    EXPECT_THAT(expect_start_failure(node, node, Ports::unused, {"--reset"}),
                 HasSubstr("another process works on this folder"));
-    EXPECT_THAT(fails_to_start(node, node, Ports::others), HasSubstr("another process works on this folder"));
+    EXPECT_THAT(expect_start_failure(node, node, Ports::unused),
+                HasSubstr("another process works on this folder"));
   }
-  ASSERT_NE(send_note(*client, "ann", "after"), 0U);
+  ASSERT_NE(send_text(*client, "ann", "after"), 0U);
   cluster_.wait_for_leader();
   cluster_.stop_all(SIGKILL);
   cluster_.start_all();
@@ -95,13 +98,13 @@ TEST_F(StartUpSuite, RefusesFolderOfAnotherNodeAndNamesItsOwner) {
   const std::string ann = sign_up(*client, "ann");
   cluster_.stop(2, SIGTERM);
   cluster_.stop(3, SIGKILL);
-  EXPECT_THAT(fails_to_start(3, 2, Ports::its_own), HasSubstr("is the folder of node 2"));
-  EXPECT_THAT(fails_to_start(2, 3, Ports::its_own), HasSubstr("is the folder of node 3"));
+  EXPECT_THAT(expect_start_failure(3, 2, Ports::same_as_node), HasSubstr("is the folder of node 2"));
+  EXPECT_THAT(expect_start_failure(2, 3, Ports::same_as_node), HasSubstr("is the folder of node 3"));
   cluster_.start(2);
   cluster_.start(3);
   cluster_.wait_for_leader();
   client->set_token(ann);
-  EXPECT_NE(send_note(*client, "ann", "all is well"), 0U);
+  EXPECT_NE(send_text(*client, "ann", "all is well"), 0U);
 }
 
 // Tools wait for the log line "ready: ", so a node must not log it before the cluster is bootstrapped.
@@ -122,41 +125,43 @@ TEST(StartUp, LogsMissingNodesUntilBootstrapAndThenReady) {
 }
 
 TEST(StartUp, LogsPeerAddressThatIsClientPortOrUnresolvable) {
-  Cluster alone(1);  // Its client and HTTP ports are listed below as the peer addresses of nodes 6 and 7.
-  const std::string client = base::to_string(alone.listening(1).at(0));
-  const std::string http = base::to_string(alone.listening(1).at(2));
+  Cluster single_node(
+      1);  // Its client and HTTP ports are listed below as the peer addresses of nodes 6 and 7.
+  const std::string client = base::to_string(single_node.listen_addresses(1).at(0));
+  const std::string http = base::to_string(single_node.listen_addresses(1).at(2));
   const std::string own = "127.0.0.1:" + std::to_string(free_port());
-  const std::filesystem::path said = alone.folder() / "second.log";
+  const std::filesystem::path output = single_node.folder() / "second.log";
   const Process waiting(
-      {program("parleyd").string(), "--id", "5", "--data", (alone.folder() / "5").string(), "--client",
+      {program("parleyd").string(), "--id", "5", "--data", (single_node.folder() / "5").string(), "--client",
        "127.0.0.1:" + std::to_string(free_port()), "--http", "127.0.0.1:" + std::to_string(free_port()),
        "--cluster", "5=" + own + ",6=" + client + ",7=" + http + ",8=nosuch.invalid:7701"},
-      said);
-  for (const std::string& slip :
+      output);
+  for (const std::string& expected_line :
        {client + " is listed as node 6, but clients are served there",
         http + " is listed as node 7, but clients are served there",
         std::string("nosuch.invalid:7701 is listed as node 8, but the host name cannot be resolved")}) {
-    EXPECT_TRUE(wait_until([&] { return text_of(said).contains(slip); })) << slip << "\n" << text_of(said);
+    EXPECT_TRUE(wait_until([&] { return text_of(output).contains(expected_line); })) << expected_line << "\n"
+                                                                                     << text_of(output);
   }
 }
 
 TEST(StartUp, RefusesSingleNodeFolderWithLargerClusterList) {
-  Cluster alone(1);
-  const auto client = alone.client();
+  Cluster single_node(1);
+  const auto client = single_node.client();
   const std::string ann = sign_up(*client, "ann");
-  alone.stop(1, SIGTERM);
-  const std::filesystem::path said = alone.folder() / "second.log";
-  Process second(
-      {program("parleyd").string(), "--data", alone.data_folder(1).string(), "--cluster",
-       alone.members_list({1}) + ",2=127.0.0.1:" + std::to_string(free_port()), "--client",
-       base::to_string(alone.listening(1).at(0)), "--http", base::to_string(alone.listening(1).at(2))},
-      said);
-  EXPECT_TRUE(second.wait_for_end(std::chrono::minutes(1))) << "it runs";
-  EXPECT_EQ(WEXITSTATUS(second.status()), 1);
-  EXPECT_THAT(text_of(said), HasSubstr("belongs to a cluster of one, node 1"));
-  alone.start(1);  // The node still starts with its original --cluster list.
+  single_node.stop(1, SIGTERM);
+  const std::filesystem::path output = single_node.folder() / "second.log";
+  Process second({program("parleyd").string(), "--data", single_node.data_folder(1).string(), "--cluster",
+                  single_node.cluster_list({1}) + ",2=127.0.0.1:" + std::to_string(free_port()), "--client",
+                  base::to_string(single_node.listen_addresses(1).at(0)), "--http",
+                  base::to_string(single_node.listen_addresses(1).at(2))},
+                 output);
+  EXPECT_TRUE(second.wait_for_exit(std::chrono::minutes(1))) << "it runs";
+  EXPECT_EQ(WEXITSTATUS(second.wait_status()), 1);
+  EXPECT_THAT(text_of(output), HasSubstr("belongs to a cluster of one, node 1"));
+  single_node.start(1);  // The node still starts with its original --cluster list.
   client->set_token(ann);
-  EXPECT_NE(send_note(*client, "ann", "still here"), 0U);
+  EXPECT_NE(send_text(*client, "ann", "still here"), 0U);
 }
 
 }  // namespace

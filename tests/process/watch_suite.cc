@@ -30,14 +30,14 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
-struct Connected {
+struct WatchConnection {
   std::string server;
   std::uint64_t position = 0;       // The position at which the stream starts.
   std::size_t messages_before = 0;  // How many messages the watch had received before this connection.
 };
 
 // Records everything that a watch reports. Thread-safe.
-class Seen final : public client::WatchHandler {
+class WatchRecorder final : public client::WatchHandler {
  public:
   void on_connected(const std::string& server, std::uint64_t position) override {
     const std::scoped_lock lock(mutex_);
@@ -52,23 +52,22 @@ class Seen final : public client::WatchHandler {
     if (event.has_message()) {
       messages_.push_back({.id = event.message().id(), .body = event.message().body()});
       if (event.position() != event.message().id()) {
-        complaints_.push_back(
-            fmt::format("message {} at position {}", event.message().id(), event.position()));
+        errors_.push_back(fmt::format("message {} at position {}", event.message().id(), event.position()));
       }
     }
   }
-  void on_resync() override { complain("resync"); }
-  void on_trouble(const std::string&, const base::Error& error) override {
+  void on_resync() override { add_error("resync"); }
+  void on_stream_error(const std::string&, const base::Error& error) override {
     const std::scoped_lock lock(mutex_);
-    troubles_.push_back(error.reason);
+    disconnect_reasons_.push_back(error.reason);
   }
-  void on_end(const base::Error& error) override { complain("end: " + error.message); }
+  void on_end(const base::Error& error) override { add_error("end: " + error.message); }
 
-  [[nodiscard]] std::vector<Acknowledged> messages() const {
+  [[nodiscard]] std::vector<MessageRecord> messages() const {
     const std::scoped_lock lock(mutex_);
     return messages_;
   }
-  [[nodiscard]] std::vector<Connected> connections() const {
+  [[nodiscard]] std::vector<WatchConnection> connections() const {
     const std::scoped_lock lock(mutex_);
     return connections_;
   }
@@ -80,18 +79,18 @@ class Seen final : public client::WatchHandler {
   // Returns the number of messages received over the connection with this index.
   [[nodiscard]] std::size_t messages_over(std::size_t connection) const {
     const std::scoped_lock lock(mutex_);
-    const bool is_left = connection + 1 < connections_.size();
-    return (is_left ? connections_[connection + 1].messages_before : messages_.size()) -
+    const bool has_ended = connection + 1 < connections_.size();
+    return (has_ended ? connections_[connection + 1].messages_before : messages_.size()) -
            connections_[connection].messages_before;
   }
-  [[nodiscard]] std::vector<std::string> complaints() const {
+  [[nodiscard]] std::vector<std::string> errors() const {
     const std::scoped_lock lock(mutex_);
-    return complaints_;
+    return errors_;
   }
   // Returns the error reason for each time that the watch gave up on a node.
-  [[nodiscard]] std::vector<std::string> troubles() const {
+  [[nodiscard]] std::vector<std::string> disconnect_reasons() const {
     const std::scoped_lock lock(mutex_);
-    return troubles_;
+    return disconnect_reasons_;
   }
   [[nodiscard]] bool wait_for_connections(std::size_t count) const {
     return wait_until([&] { return connections().size() >= count; });
@@ -109,16 +108,16 @@ class Seen final : public client::WatchHandler {
   }
 
  private:
-  void complain(const std::string& what) {
+  void add_error(const std::string& description) {
     const std::scoped_lock lock(mutex_);
-    complaints_.push_back(what);
+    errors_.push_back(description);
   }
   mutable std::mutex mutex_;
-  std::vector<Acknowledged> messages_;
-  std::vector<Connected> connections_;
+  std::vector<MessageRecord> messages_;
+  std::vector<WatchConnection> connections_;
   int heartbeats_ = 0;
-  std::vector<std::string> complaints_;
-  std::vector<std::string> troubles_;
+  std::vector<std::string> errors_;
+  std::vector<std::string> disconnect_reasons_;
 };
 
 std::uint64_t applied_at(Cluster& cluster, int node) {
@@ -137,10 +136,10 @@ class MovingWatch : public ::testing::Test {
  protected:
   void SetUp() override {
     cluster_.wait_for_leader();
-    talk_.emplace(cluster_, "ann", "bob");
-    watcher_->set_token(talk_->recipient_token());
-    watch_.emplace(*watcher_, client::WatchStart{.after_position = 0}, seen_);
-    ASSERT_TRUE(seen_.wait_for_connections(1));
+    workload_.emplace(cluster_, "ann", "bob");
+    watcher_->set_token(workload_->recipient_token());
+    watch_.emplace(*watcher_, client::WatchOptions{.after_position = 0}, recorder_);
+    ASSERT_TRUE(recorder_.wait_for_connections(1));
   }
 
   [[nodiscard]] std::string address(int node) const { return to_string(cluster_.client_address(node)); }
@@ -149,9 +148,9 @@ class MovingWatch : public ::testing::Test {
   }
 
   // Returns a follower to which the watch is not connected.
-  [[nodiscard]] int elsewhere(int leader) const {
+  [[nodiscard]] int unwatched_follower(int leader) const {
     for (const int node : cluster_.all_but(leader)) {
-      if (address(node) != seen_.connections().back().server) {
+      if (address(node) != recorder_.connections().back().server) {
         return node;
       }
     }
@@ -159,10 +158,10 @@ class MovingWatch : public ::testing::Test {
   }
 
   // Makes the watch reconnect to another node. Returns false if it does not connect in time.
-  [[nodiscard]] bool move() {
-    const std::size_t connections = seen_.connections().size();
-    watch_->move();
-    return seen_.wait_for_connections(connections + 1);
+  [[nodiscard]] bool move_watch() {
+    const std::size_t connections = recorder_.connections().size();
+    watch_->switch_server();
+    return recorder_.wait_for_connections(connections + 1);
   }
 
   // Stalls the node's log, so that the node falls behind the watch from now on.
@@ -175,30 +174,30 @@ class MovingWatch : public ::testing::Test {
   // node has sent two heartbeats or the watch has left it, and checks that the node sent no messages.
   void visit_lagging(int node) {
     // Wait for messages that cannot be part of a batch that was started before the disk stalled.
-    ASSERT_TRUE(seen_.wait_for_messages(talk_->count() + 3));
-    bool is_there = false;
-    for (int moves = 0; moves < 20 && !is_there; ++moves) {
-      ASSERT_TRUE(move());
-      is_there = seen_.connections().back().server == address(node);
+    ASSERT_TRUE(recorder_.wait_for_messages(workload_->count() + 3));
+    bool is_at_node = false;
+    for (int moves = 0; moves < 20 && !is_at_node; ++moves) {
+      ASSERT_TRUE(move_watch());
+      is_at_node = recorder_.connections().back().server == address(node);
     }
-    ASSERT_TRUE(is_there) << "the watch has not come to node " << node;
-    const auto connections = seen_.connections();
+    ASSERT_TRUE(is_at_node) << "the watch has not come to node " << node;
+    const auto connections = recorder_.connections();
     std::size_t visit = connections.size() - 1;
     while (connections[visit].server != address(node)) {
       --visit;  // The watch has already left the node.
     }
     ASSERT_LT(applied_at(cluster_, node), connections[visit].position) << "it is behind the watch";
     EXPECT_TRUE(wait_until(
-        [&] { return seen_.heartbeats() >= 2 || seen_.connections().size() > connections.size(); }));
-    EXPECT_EQ(seen_.messages_over(visit), 0U) << "all that this node has, the watch has seen";
+        [&] { return recorder_.heartbeats() >= 2 || recorder_.connections().size() > connections.size(); }));
+    EXPECT_EQ(recorder_.messages_over(visit), 0U) << "all that this node has, the watch has seen";
     ASSERT_LT(applied_at(cluster_, node), connections[visit].position);
   }
 
   std::vector<NodeFaults> faults_{5};
   Cluster cluster_{with_faults({.nodes = 5}, faults_)};
   std::unique_ptr<client::Client> watcher_ = cluster_.client();
-  Seen seen_;
-  std::optional<Talk> talk_;
+  WatchRecorder recorder_;
+  std::optional<SendWorkload> workload_;
   std::optional<client::Watch> watch_;
 };
 
@@ -210,8 +209,8 @@ TEST_F(MovingWatch, DeliversEachMessageOnceThroughTenFailovers) {
     if (round % 2 == 1) {
       // First move the watch off the leader. Otherwise killing the leader would disconnect the watch, which
       // might then reconnect to the lagging node too early.
-      ASSERT_TRUE(seen_.connections().back().server != address(leader) || move());
-      lagging = elsewhere(leader);
+      ASSERT_TRUE(recorder_.connections().back().server != address(leader) || move_watch());
+      lagging = unwatched_follower(leader);
       make_lag(lagging);
     }
     cluster_.stop(leader, SIGKILL);
@@ -222,26 +221,26 @@ TEST_F(MovingWatch, DeliversEachMessageOnceThroughTenFailovers) {
         return;
       }
     } else {
-      EXPECT_TRUE(move());
+      EXPECT_TRUE(move_watch());
     }
     // The watch keeps receiving messages, from this node or another.
-    EXPECT_TRUE(seen_.wait_for_messages(talk_->count() + 20));
+    EXPECT_TRUE(recorder_.wait_for_messages(workload_->count() + 20));
     cluster_.start(leader);
   }
-  talk_->finish();
-  ASSERT_FALSE(talk_->acknowledged().empty());
-  EXPECT_TRUE(seen_.wait_for_message(talk_->acknowledged().back().id));
-  EXPECT_EQ(seen_.messages(), talk_->acknowledged());
-  EXPECT_THAT(seen_.complaints(), IsEmpty());
-  EXPECT_THAT(talk_->complaints(), IsEmpty());
-  const auto connections = seen_.connections();
+  workload_->finish();
+  ASSERT_FALSE(workload_->acknowledged().empty());
+  EXPECT_TRUE(recorder_.wait_for_message(workload_->acknowledged().back().id));
+  EXPECT_EQ(recorder_.messages(), workload_->acknowledged());
+  EXPECT_THAT(recorder_.errors(), IsEmpty());
+  EXPECT_THAT(workload_->errors(), IsEmpty());
+  const auto connections = recorder_.connections();
   std::set<std::string> servers;
   for (std::size_t i = 0; i < connections.size(); ++i) {
     servers.insert(connections[i].server);
     EXPECT_TRUE(i == 0 || connections[i].server != connections[i - 1].server) << "reconnect " << i;
   }
   EXPECT_GT(servers.size(), 2U);
-  fmt::print("{} messages over {} connections\n", talk_->acknowledged().size(), connections.size());
+  fmt::print("{} messages over {} connections\n", workload_->acknowledged().size(), connections.size());
 }
 
 // A node that is cut off from its peers still sends heartbeats to its watchers. The client must detect the
@@ -249,39 +248,40 @@ TEST_F(MovingWatch, DeliversEachMessageOnceThroughTenFailovers) {
 TEST(WatchSuite, WatchLeavesNodeThatIsCutOffFromPeers) {
   Network network(3);
   Cluster cluster(network.cluster_options());
-  for (const bool leads : {false, true}) {
+  for (const bool victim_is_leader : {false, true}) {
     const int leader = cluster.wait_for_leader();
-    const int victim = leads ? leader : cluster.any_follower(leader);
-    Talk talk(cluster, leads ? "ann.2" : "ann.1", leads ? "bob.2" : "bob.1");
+    const int victim = victim_is_leader ? leader : cluster.any_follower(leader);
+    SendWorkload workload(cluster, victim_is_leader ? "ann.2" : "ann.1",
+                          victim_is_leader ? "bob.2" : "bob.1");
     client::ClientOptions options;
     for (const int node : cluster.ids()) {
       options.servers.push_back(cluster.client_address(node));
     }
     options.first_server = static_cast<std::size_t>(victim - 1);
-    options.token = talk.recipient_token();
+    options.token = workload.recipient_token();
     client::Client watcher(std::move(options));
-    Seen seen;
-    const client::Watch watch(watcher, {.after_position = 0}, seen);
-    ASSERT_TRUE(seen.wait_for_connections(1));
-    EXPECT_EQ(seen.connections().front().server, to_string(cluster.client_address(victim)));
+    WatchRecorder recorder;
+    const client::Watch watch(watcher, {.after_position = 0}, recorder);
+    ASSERT_TRUE(recorder.wait_for_connections(1));
+    EXPECT_EQ(recorder.connections().front().server, to_string(cluster.client_address(victim)));
     network.cut_from_peers(victim);
-    EXPECT_TRUE(seen.wait_for_connections(2));
-    EXPECT_THAT(seen.troubles(), ElementsAre("CUT_OFF"));
-    talk.wait_for_more(20);
-    talk.finish();
+    EXPECT_TRUE(recorder.wait_for_connections(2));
+    EXPECT_THAT(recorder.disconnect_reasons(), ElementsAre("CUT_OFF"));
+    workload.wait_for_more(20);
+    workload.finish();
     // The watch receives the messages that the majority committed, before the partition heals.
-    EXPECT_TRUE(seen.wait_for_message(talk.acknowledged().back().id));
-    EXPECT_EQ(seen.messages(), talk.acknowledged());
-    EXPECT_THAT(seen.complaints(), IsEmpty());
-    EXPECT_THAT(talk.complaints(), IsEmpty());
+    EXPECT_TRUE(recorder.wait_for_message(workload.acknowledged().back().id));
+    EXPECT_EQ(recorder.messages(), workload.acknowledged());
+    EXPECT_THAT(recorder.errors(), IsEmpty());
+    EXPECT_THAT(workload.errors(), IsEmpty());
     network.heal_from_peers(victim);
   }
 }
 
 // Reads a Watch stream directly over gRPC. The client library would hide old or duplicate events.
-class NodeStream {
+class RawWatchStream {
  public:
-  NodeStream(const Cluster& cluster, int node, const std::string& token, std::uint64_t after)
+  RawWatchStream(const Cluster& cluster, int node, const std::string& token, std::uint64_t after)
       : stub_(v1::MessageService::NewStub(grpc::CreateChannel(to_string(cluster.client_address(node)),
                                                               grpc::InsecureChannelCredentials()))) {
     context_.set_wait_for_ready(true);
@@ -289,16 +289,16 @@ class NodeStream {
     request_.set_after_position(after);
     thread_ = std::jthread([this] { read(); });
   }
-  ~NodeStream() {
+  ~RawWatchStream() {
     context_.TryCancel();
     thread_.join();
   }
-  NodeStream(const NodeStream&) = delete;
-  NodeStream& operator=(const NodeStream&) = delete;
+  RawWatchStream(const RawWatchStream&) = delete;
+  RawWatchStream& operator=(const RawWatchStream&) = delete;
 
-  [[nodiscard]] std::vector<v1::WatchResponse> told() const {
+  [[nodiscard]] std::vector<v1::WatchResponse> responses() const {
     const std::scoped_lock lock(mutex_);
-    return told_;
+    return responses_;
   }
 
  private:
@@ -307,7 +307,7 @@ class NodeStream {
     v1::WatchResponse response;
     while (reader->Read(&response)) {
       const std::scoped_lock lock(mutex_);
-      told_.push_back(response);
+      responses_.push_back(response);
     }
     [[maybe_unused]] const grpc::Status status = reader->Finish();
   }
@@ -316,13 +316,13 @@ class NodeStream {
   grpc::ClientContext context_;
   v1::WatchRequest request_;
   mutable std::mutex mutex_;
-  std::vector<v1::WatchResponse> told_;
+  std::vector<v1::WatchResponse> responses_;
   std::jthread thread_;
 };
 
-std::vector<Acknowledged> messages_in(const std::vector<v1::WatchResponse>& told) {
-  std::vector<Acknowledged> messages;
-  for (const v1::WatchResponse& response : told) {
+std::vector<MessageRecord> messages_in(const std::vector<v1::WatchResponse>& responses) {
+  std::vector<MessageRecord> messages;
+  for (const v1::WatchResponse& response : responses) {
     if (response.has_message()) {
       messages.push_back({.id = response.position(), .body = response.message().body()});
     }
@@ -337,47 +337,47 @@ TEST(WatchSuite, LaggingNodeSendsOnlyHeartbeatsUntilItReachesStartPosition) {
   const int lagging = cluster.any_follower(leader);
   NodeFaults& fault = faults[static_cast<std::size_t>(lagging - 1)];
   const auto others = cluster.all_but(lagging);
-  Talk talk(cluster.client(others), cluster.client(others), "ann", "bob");
-  talk.wait_for_more(5);
+  SendWorkload workload(cluster.client(others), cluster.client(others), "ann", "bob");
+  workload.wait_for_more(5);
   // The follower must apply the entry that created bob's session before its disk stalls.
   cluster.wait_until_applied({lagging}, applied_at(cluster, leader));
   fault.set_log_sync(LogSync::stalls);
   ASSERT_TRUE(wait_until([&] { return fault.is_stalled(); }));
-  talk.wait_for_more(50);
-  talk.finish();
-  const auto& sent = talk.acknowledged();
+  workload.wait_for_more(50);
+  workload.finish();
+  const auto& sent = workload.acknowledged();
   const std::size_t middle = sent.size() - 4;
   const std::uint64_t after = sent[middle].id;
-  const NodeStream stream(cluster, lagging, talk.recipient_token(), after);
-  ASSERT_TRUE(wait_until([&] { return stream.told().size() >= 2; }));
+  const RawWatchStream stream(cluster, lagging, workload.recipient_token(), after);
+  ASSERT_TRUE(wait_until([&] { return stream.responses().size() >= 2; }));
   EXPECT_LT(applied_at(cluster, lagging), after) << "it is behind the position";
-  for (const v1::WatchResponse& response : stream.told()) {
+  for (const v1::WatchResponse& response : stream.responses()) {
     EXPECT_TRUE(response.has_heartbeat() && response.position() == after) << response.ShortDebugString();
   }
   fault.set_log_sync(LogSync::works);
-  const std::vector<Acknowledged> rest(sent.begin() + static_cast<std::ptrdiff_t>(middle) + 1, sent.end());
-  EXPECT_TRUE(wait_until([&] { return messages_in(stream.told()).size() >= rest.size(); }));
+  const std::vector<MessageRecord> rest(sent.begin() + static_cast<std::ptrdiff_t>(middle) + 1, sent.end());
+  EXPECT_TRUE(wait_until([&] { return messages_in(stream.responses()).size() >= rest.size(); }));
   // Wait for two more heartbeats, to check that no further messages follow.
-  const std::size_t so_far = stream.told().size();
-  EXPECT_TRUE(wait_until([&] { return stream.told().size() >= so_far + 2; }));
-  EXPECT_EQ(messages_in(stream.told()), rest);
-  EXPECT_THAT(talk.complaints(), IsEmpty());
+  const std::size_t count_before = stream.responses().size();
+  EXPECT_TRUE(wait_until([&] { return stream.responses().size() >= count_before + 2; }));
+  EXPECT_EQ(messages_in(stream.responses()), rest);
+  EXPECT_THAT(workload.errors(), IsEmpty());
 }
 
 TEST(WatchSuite, LogoutAtOneNodeEndsWatchAtAnother) {
   Cluster cluster(3);
   const int leader = cluster.wait_for_leader();
-  const auto here = cluster.client({leader});
-  const auto there = cluster.client({cluster.any_follower(leader)});
-  const std::string token = sign_up(*here, "ann");
-  here->set_token(token);
-  there->set_token(token);
-  Seen seen;
-  const client::Watch watch(*there, {}, seen);
-  ASSERT_TRUE(seen.wait_for_connections(1));
-  ASSERT_TRUE(std::holds_alternative<client::Done<v1::LogOutResponse>>(here->log_out({})));
-  EXPECT_TRUE(wait_until([&] { return !seen.complaints().empty(); }));
-  EXPECT_THAT(seen.complaints(), ::testing::ElementsAre(::testing::StartsWith("end: ")));
+  const auto leader_client = cluster.client({leader});
+  const auto follower_client = cluster.client({cluster.any_follower(leader)});
+  const std::string token = sign_up(*leader_client, "ann");
+  leader_client->set_token(token);
+  follower_client->set_token(token);
+  WatchRecorder recorder;
+  const client::Watch watch(*follower_client, {}, recorder);
+  ASSERT_TRUE(recorder.wait_for_connections(1));
+  ASSERT_TRUE(std::holds_alternative<client::Done<v1::LogOutResponse>>(leader_client->log_out({})));
+  EXPECT_TRUE(wait_until([&] { return !recorder.errors().empty(); }));
+  EXPECT_THAT(recorder.errors(), ::testing::ElementsAre(::testing::StartsWith("end: ")));
 }
 
 }  // namespace

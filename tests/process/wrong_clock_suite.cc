@@ -30,14 +30,14 @@ using Sent = client::Done<v1::SendMessageResponse>;
 constexpr hours kYearAhead{365 * 24};
 constexpr hours kTwoDaysBack{-48};
 // The tolerance for comparing times. It is far smaller than any clock offset that these tests use.
-constexpr hours kNear{1};
+constexpr hours kTolerance{1};
 
 system_clock::time_point to_time(const google::protobuf::Timestamp& time) {
   return system_clock::time_point(std::chrono::seconds(time.seconds()));
 }
 
 bool is_near(system_clock::time_point one, system_clock::time_point other) {
-  return one - other < kNear && other - one < kNear;
+  return one - other < kTolerance && other - one < kTolerance;
 }
 
 std::string request_id_at(system_clock::time_point time) {
@@ -54,58 +54,58 @@ class WrongClockSuite : public ::testing::TestWithParam<hours> {
     ann_->set_token(sign_up(*ann_, "ann"));
     first_.set_recipient("ann");
     first_.set_body("first");
-    first_.set_request_id(client::RequestIds({}).make());
+    first_.set_request_id(client::RequestIdGenerator({}).generate());
     const auto outcome = ann_->send_message(first_);
     ASSERT_TRUE(std::holds_alternative<Sent>(outcome));
-    first_position_ = std::get<Sent>(outcome).answer.position();
+    first_position_ = std::get<Sent>(outcome).response.position();
   }
 
   // Checks, through each node in turn, that a client with a correct clock is unaffected. The sends continue
   // for 200 ms at each node, which is longer than a leader needs to read its clock again.
-  void expect_honest_clients_go_on() {
+  void expect_clients_unaffected() {
     for (const int node : cluster_.ids()) {
       SCOPED_TRACE(fmt::format("node {}", node));
-      const auto here = cluster_.client({node});
-      here->set_token(ann_->token());
+      const auto node_client = cluster_.client({node});
+      node_client->set_token(ann_->token());
       const auto until = std::chrono::steady_clock::now() + milliseconds(200);
       do {
-        v1::SendMessageRequest note;
-        note.set_recipient("ann");
-        note.set_body("honest");
-        const auto outcome = here->send_message(note);
+        v1::SendMessageRequest request;
+        request.set_recipient("ann");
+        request.set_body("honest");
+        const auto outcome = node_client->send_message(request);
         ASSERT_TRUE(std::holds_alternative<Sent>(outcome));
-        const auto& message = std::get<Sent>(outcome).answer.message();
+        const auto& message = std::get<Sent>(outcome).response.message();
         ASSERT_TRUE(is_near(to_time(message.sent_at()), system_clock::now())) << message.ShortDebugString();
       } while (std::chrono::steady_clock::now() < until);
-      expect_result_is_kept(*here);
-      expect_session_lasts_a_month(*here);
-      expect_id_of_next_year_is_refused(*here);
+      expect_result_is_kept(*node_client);
+      expect_session_lasts_a_month(*node_client);
+      expect_id_of_next_year_is_refused(*node_client);
     }
   }
 
-  void expect_result_is_kept(client::Client& here) const {
-    const auto again = here.send_message(first_);
+  void expect_result_is_kept(client::Client& node_client) const {
+    const auto again = node_client.send_message(first_);
     ASSERT_TRUE(std::holds_alternative<Sent>(again));
-    EXPECT_EQ(std::get<Sent>(again).answer.position(), first_position_);
+    EXPECT_EQ(std::get<Sent>(again).response.position(), first_position_);
   }
 
-  static void expect_session_lasts_a_month(client::Client& here) {
+  static void expect_session_lasts_a_month(client::Client& node_client) {
     v1::LogInRequest log_in;
     log_in.set_name("ann");
     log_in.set_password("correct horse");
-    const auto outcome = here.log_in(log_in);
+    const auto outcome = node_client.log_in(log_in);
     ASSERT_TRUE(std::holds_alternative<client::Done<v1::LogInResponse>>(outcome));
-    const auto expires = to_time(std::get<client::Done<v1::LogInResponse>>(outcome).answer.expires_at());
+    const auto expires = to_time(std::get<client::Done<v1::LogInResponse>>(outcome).response.expires_at());
     EXPECT_TRUE(is_near(expires, system_clock::now() + hours(30 * 24)))
         << (expires - system_clock::now()) / hours(24) << " days";
   }
 
-  static void expect_id_of_next_year_is_refused(client::Client& here) {
-    v1::SendMessageRequest note;
-    note.set_recipient("ann");
-    note.set_body("of next year");
-    note.set_request_id(request_id_at(system_clock::now() + kYearAhead));
-    const auto outcome = here.send_message(note);
+  static void expect_id_of_next_year_is_refused(client::Client& node_client) {
+    v1::SendMessageRequest request;
+    request.set_recipient("ann");
+    request.set_body("of next year");
+    request.set_request_id(request_id_at(system_clock::now() + kYearAhead));
+    const auto outcome = node_client.send_message(request);
     ASSERT_TRUE(std::holds_alternative<client::Refused>(outcome));
     const auto& error = std::get<client::Refused>(outcome).error;
     EXPECT_EQ(base::to_string(error.code), "FAILED_PRECONDITION") << error.message;
@@ -116,7 +116,7 @@ class WrongClockSuite : public ::testing::TestWithParam<hours> {
   void expect_every_message_once() {
     const auto all = inbox_of(cluster_, {1}, ann_->token());
     EXPECT_EQ(all.front().body, "first");
-    for (const Acknowledged& message : all) {
+    for (const MessageRecord& message : all) {
       EXPECT_NE(message.body, "of next year");
     }
     for (const int node : cluster_.ids()) {
@@ -139,13 +139,13 @@ TEST_P(WrongClockSuite, J16_ToleratesNodeThatStartsWithWrongClock) {
   cluster_.start_all();
   cluster_.wait_for_leader();
   ASSERT_NO_FATAL_FAILURE(sign_up_ann());
-  ASSERT_NO_FATAL_FAILURE(expect_honest_clients_go_on());
+  ASSERT_NO_FATAL_FAILURE(expect_clients_unaffected());
   // Kill and restart the node with the wrong clock.
   cluster_.stop(1, SIGKILL);
   cluster_.wait_for_leader_among({2, 3});
   cluster_.start(1);
   cluster_.wait_for_leader();
-  ASSERT_NO_FATAL_FAILURE(expect_honest_clients_go_on());
+  ASSERT_NO_FATAL_FAILURE(expect_clients_unaffected());
   expect_every_message_once();
 }
 
@@ -154,18 +154,18 @@ TEST_P(WrongClockSuite, J16_ToleratesLeaderClockJumpingAndReturning) {
   const int leader = cluster_.wait_for_leader();
   ASSERT_NO_FATAL_FAILURE(sign_up_ann());
   faults(leader).set_wall_offset(GetParam());
-  ASSERT_NO_FATAL_FAILURE(expect_honest_clients_go_on());
+  ASSERT_NO_FATAL_FAILURE(expect_clients_unaffected());
   // The next leader continues from the time that the previous leader wrote to the log.
   cluster_.stop(leader, SIGKILL);
   const int next = cluster_.wait_for_leader_among(cluster_.all_but(leader));
   cluster_.start(leader);
   cluster_.wait_for_leader();
-  ASSERT_NO_FATAL_FAILURE(expect_honest_clients_go_on());
+  ASSERT_NO_FATAL_FAILURE(expect_clients_unaffected());
   // Correct this clock before shifting the next, because two wrong clocks would be a majority of three.
   faults(leader).set_wall_offset(hours(0));
-  ASSERT_NO_FATAL_FAILURE(expect_honest_clients_go_on());
+  ASSERT_NO_FATAL_FAILURE(expect_clients_unaffected());
   faults(next).set_wall_offset(GetParam());
-  ASSERT_NO_FATAL_FAILURE(expect_honest_clients_go_on());
+  ASSERT_NO_FATAL_FAILURE(expect_clients_unaffected());
   expect_every_message_once();
 }
 
@@ -174,7 +174,7 @@ TEST_P(WrongClockSuite, J16_ToleratesFollowerClockJump) {
   const int leader = cluster_.wait_for_leader();
   ASSERT_NO_FATAL_FAILURE(sign_up_ann());
   faults(cluster_.any_follower(leader)).set_wall_offset(GetParam());
-  ASSERT_NO_FATAL_FAILURE(expect_honest_clients_go_on());
+  ASSERT_NO_FATAL_FAILURE(expect_clients_unaffected());
   expect_every_message_once();
 }
 
@@ -185,36 +185,36 @@ TEST_P(WrongClockSuite, J16_LeaderReconnectsToRestartedFollowerAfterClockJump) {
   cluster_.start_all();
   cluster_.wait_for_leader();
   ASSERT_NO_FATAL_FAILURE(sign_up_ann());
-  bool led_all_along = false;
-  for (int attempt = 0; attempt < 5 && !led_all_along; ++attempt) {
+  bool leader_unchanged = false;
+  for (int attempt = 0; attempt < 5 && !leader_unchanged; ++attempt) {
     const int leader = cluster_.wait_for_leader();
     const auto before = cluster_.status(leader).value_or(v1::GetStatusResponse());
     faults(leader).set_wall_offset(GetParam());
-    ASSERT_NO_FATAL_FAILURE(expect_honest_clients_go_on());
+    ASSERT_NO_FATAL_FAILURE(expect_clients_unaffected());
     const int follower = cluster_.any_follower(leader);
     cluster_.stop(follower, SIGKILL);
-    const auto here = cluster_.client({leader});
-    here->set_token(ann_->token());
-    const std::uint64_t position = send_note(*here, "ann", "while one is away");
+    const auto node_client = cluster_.client({leader});
+    node_client->set_token(ann_->token());
+    const std::uint64_t position = send_text(*node_client, "ann", "while one is away");
     ASSERT_NE(position, 0U);
     cluster_.start(follower);
     cluster_.wait_until_applied({follower}, position);
     const auto after = cluster_.status(leader).value_or(v1::GetStatusResponse());
-    led_all_along = after.role() == v1::ROLE_LEADER && after.term() == before.term();
+    leader_unchanged = after.role() == v1::ROLE_LEADER && after.term() == before.term();
     // Correct this clock before the next attempt, because two wrong clocks would be a majority of three.
     faults(leader).set_wall_offset(hours(0));
   }
-  EXPECT_TRUE(led_all_along);
+  EXPECT_TRUE(leader_unchanged);
 }
 
 // A client with a wrong clock must use the server's time in its request ids.
 TEST_P(WrongClockSuite, J16_ClientWithWrongClockCanWrite) {
   cluster_.start_all();
   cluster_.wait_for_leader();
-  NodeFaults own;
-  own.set_wall_offset(GetParam());
+  NodeFaults client_faults;
+  client_faults.set_wall_offset(GetParam());
   CliRunner ann(cluster_.servers());
-  ann.set_wrapper(own.wrapper());
+  ann.set_wrapper(client_faults.wrapper());
   ASSERT_EQ(ann.run({"register", "ann", "--password-stdin"}, "correct horse\n").exit_code, 0);
   const auto sent = ann.run({"send", "ann", "from another year"});
   EXPECT_EQ(sent.exit_code, 0) << sent.err;

@@ -21,8 +21,8 @@ Configuration joint_configuration() {
           .removed = {member(9, 9), member(2, 21), member(2, 20)}};
 }
 
-Founding founding() {
-  Founding value{.configuration = joint_configuration(), .state_seed = std::string(32, '\x5a')};
+BootstrapRecord example_bootstrap_record() {
+  BootstrapRecord value{.configuration = joint_configuration(), .state_seed = std::string(32, '\x5a')};
   for (std::size_t i = 0; i < value.cluster_id.bytes.size(); ++i) {
     value.cluster_id.bytes[i] = static_cast<std::uint8_t>(i + 1);
   }
@@ -32,8 +32,8 @@ Founding founding() {
 TEST(Codec, RoundTripsConfigurationAndBootstrapRecord) {
   EXPECT_EQ(decode_configuration(encode(Configuration{})), Configuration{});
   EXPECT_EQ(decode_configuration(encode(joint_configuration())), joint_configuration());
-  EXPECT_EQ(decode_founding(encode(founding())), founding());
-  EXPECT_EQ(decode_founding(encode(Founding{})), Founding{});
+  EXPECT_EQ(decode_founding(encode(example_bootstrap_record())), example_bootstrap_record());
+  EXPECT_EQ(decode_founding(encode(BootstrapRecord{})), BootstrapRecord{});
 }
 
 // This layout is stored on disk, so it must match docs/log-format.md byte for byte.
@@ -66,11 +66,11 @@ TEST(Codec, RejectsTruncatedAndExtendedInput) {
     EXPECT_FALSE(decode_configuration(configuration.substr(0, size))) << size;
   }
   EXPECT_FALSE(decode_configuration(configuration + '\0'));
-  const std::string whole = encode(founding());
-  for (std::size_t size = 0; size < whole.size(); ++size) {
-    EXPECT_FALSE(decode_founding(whole.substr(0, size))) << size;
+  const std::string encoded = encode(example_bootstrap_record());
+  for (std::size_t size = 0; size < encoded.size(); ++size) {
+    EXPECT_FALSE(decode_founding(encoded.substr(0, size))) << size;
   }
-  EXPECT_FALSE(decode_founding(whole + '\0'));
+  EXPECT_FALSE(decode_founding(encoded + '\0'));
 }
 
 TEST(Codec, RejectsUnsortedListsAndZeroIds) {
@@ -83,10 +83,10 @@ TEST(Codec, RejectsUnsortedListsAndZeroIds) {
 // The encoding is canonical: any bytes that decode successfully must encode back to the same bytes.
 TEST(Codec, MutatedBytesAreRejectedOrEncodeBackUnchanged) {
   std::mt19937_64 random(20261120);
-  const std::string whole = encode(founding());
+  const std::string encoded = encode(example_bootstrap_record());
   int decoded = 0;
   for (int round = 0; round < 20'000; ++round) {
-    std::string bytes = whole;
+    std::string bytes = encoded;
     for (std::uint64_t flips = 1 + random() % 3; flips > 0; --flips) {
       bytes[random() % bytes.size()] = static_cast<char>(random());
     }

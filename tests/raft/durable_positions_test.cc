@@ -10,22 +10,22 @@ namespace {
 
 using testing::member;
 
-StoredPlace place(std::uint32_t id, std::uint64_t term, std::uint64_t index) {
+DurablePosition durable_position(std::uint32_t id, std::uint64_t term, std::uint64_t index) {
   return {.member = member(id), .term = Term(term), .index = Index(index)};
 }
 
 TEST(DurablePositions, DetectsLogBehindRecordedPosition) {
-  StoredPlaces places(member(1), {place(1, 2, 7)});
-  EXPECT_FALSE(places.has_lost(member(1), Term(2), Index(7)));
-  EXPECT_TRUE(places.has_lost(member(1), Term(2), Index(6)));
-  EXPECT_TRUE(places.has_lost(member(1), Term(1), Index(90))) << "its term has gone back";
+  DurablePositions positions(member(1), {durable_position(1, 2, 7)});
+  EXPECT_FALSE(positions.has_lost(member(1), Term(2), Index(7)));
+  EXPECT_TRUE(positions.has_lost(member(1), Term(2), Index(6)));
+  EXPECT_TRUE(positions.has_lost(member(1), Term(1), Index(90))) << "its term has gone back";
   // A shorter log in a later term is no rollback. A new leader may have overwritten uncommitted entries.
-  EXPECT_FALSE(places.has_lost(member(1), Term(3), Index(4)));
-  places.hear({place(1, 2, 9), place(2, 1, 1)});
-  places.hear({place(1, 1, 40)});
-  EXPECT_TRUE(places.has_lost(member(1), Term(2), Index(8)));
-  EXPECT_FALSE(places.has_lost(member(1), Term(2), Index(9)));
-  EXPECT_FALSE(places.has_lost(member(1, 77), Term(1), Index(1))) << "another life";
+  EXPECT_FALSE(positions.has_lost(member(1), Term(3), Index(4)));
+  positions.hear({durable_position(1, 2, 9), durable_position(2, 1, 1)});
+  positions.hear({durable_position(1, 1, 40)});
+  EXPECT_TRUE(positions.has_lost(member(1), Term(2), Index(8)));
+  EXPECT_FALSE(positions.has_lost(member(1), Term(2), Index(9)));
+  EXPECT_FALSE(positions.has_lost(member(1, 77), Term(1), Index(1))) << "another life";
 }
 
 TEST(DurablePositions, ForgetsNonMembers) {
@@ -33,9 +33,10 @@ TEST(DurablePositions, ForgetsNonMembers) {
   log.compaction = {
       .index = Index(5), .term = Term(2), .configuration = {.voters = testing::members({1, 2, 3})}};
   const Core core(Config{.self = member(1)}, std::move(log), Index(5));
-  StoredPlaces places(member(1), {place(1, 2, 5), place(3, 2, 5), place(4, 2, 5)});
-  places.look(core);
-  EXPECT_EQ(places.all(), (std::vector{place(1, 2, 5), place(3, 2, 5)}));
+  DurablePositions positions(
+      member(1), {durable_position(1, 2, 5), durable_position(3, 2, 5), durable_position(4, 2, 5)});
+  positions.look(core);
+  EXPECT_EQ(positions.all(), (std::vector{durable_position(1, 2, 5), durable_position(3, 2, 5)}));
 }
 
 }  // namespace

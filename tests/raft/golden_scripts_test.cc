@@ -44,29 +44,29 @@ std::vector<std::string> lines_of(const std::filesystem::path& path) {
 }
 
 // Runs the script and returns its text, with each expected output replaced by the actual output.
-std::string play(const std::vector<std::string>& lines) {
-  ScriptWorld world;
-  std::string played;
+std::string replay(const std::vector<std::string>& lines) {
+  ScriptedCluster cluster;
+  std::string actual;
   std::vector<std::string> commands;
-  bool in_answer = false;
+  bool in_expected_output = false;
   for (const std::string& line : lines) {
-    if (in_answer) {
+    if (in_expected_output) {
       if (!line.empty()) continue;
-      in_answer = false;
+      in_expected_output = false;
     }
-    played += line + "\n";
+    actual += line + "\n";
     if (line == "----") {
-      std::string answer;
-      for (const std::string& command : commands) answer += world.run(command);
-      played += answer.empty() ? "ok\n" : answer;
+      std::string printed;
+      for (const std::string& command : commands) printed += cluster.run(command);
+      actual += printed.empty() ? "ok\n" : printed;
       commands.clear();
-      in_answer = true;
+      in_expected_output = true;
     } else if (!line.empty() && line.front() != '#') {
       commands.push_back(line);
     }
   }
   EXPECT_TRUE(commands.empty()) << "commands without ----";
-  return played;
+  return actual;
 }
 
 std::string joined(const std::vector<std::string>& lines) {
@@ -81,13 +81,13 @@ TEST_P(Script, MatchesExpectedOutput) {
   const std::filesystem::path path = testdata() / (GetParam() + ".txt");
   const std::vector<std::string> lines = lines_of(path);
   // replay() ends every line with a newline, as joined() does, so the two texts can be compared directly.
-  const std::string played = play(lines);
-  EXPECT_EQ(played.find("BROKEN"), std::string::npos) << played;
+  const std::string actual = replay(lines);
+  EXPECT_EQ(actual.find("BROKEN"), std::string::npos) << actual;
   if (std::getenv("PARLEY_REWRITE") != nullptr) {  // NOLINT(concurrency-mt-unsafe): one thread
-    std::ofstream(path) << played;
+    std::ofstream(path) << actual;
     return;
   }
-  EXPECT_EQ(joined(lines), played);
+  EXPECT_EQ(joined(lines), actual);
 }
 
 INSTANTIATE_TEST_SUITE_P(All, Script, ::testing::ValuesIn(scenario_names()),

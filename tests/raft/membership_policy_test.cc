@@ -17,96 +17,97 @@ namespace {
 // Long enough to catch up and commit a membership change, but shorter than a new member waits for promotion.
 constexpr int kTicksToReturn = 5;
 
-StewardAnswer refused(StewardError why, std::vector<NodeId> nodes = {}) {
-  return std::unexpected(StewardRefusal{.why = why, .nodes = std::move(nodes)});
+PolicyResult refused(PolicyError error, std::vector<NodeId> nodes = {}) {
+  return std::unexpected(PolicyRefusal{.why = error, .nodes = std::move(nodes)});
 }
 
-class StewardshipTest : public ::testing::Test {
+class MembershipPolicyTest : public ::testing::Test {
  protected:
   static auto remove(std::uint32_t id, bool force = false) {
-    return
-        [=](const Stewardship& steward, const Core& core) { return steward.remove(core, NodeId(id), force); };
+    return [=](const MembershipPolicy& policy, const Core& core) {
+      return policy.remove(core, NodeId(id), force);
+    };
   }
   static auto replace(std::uint32_t id) {
-    return [=](const Stewardship& steward, const Core& core) { return steward.replace(core, NodeId(id)); };
+    return [=](const MembershipPolicy& policy, const Core& core) { return policy.replace(core, NodeId(id)); };
   }
   static auto add(std::uint32_t id, std::uint64_t incarnation = 1) {
-    return [=](const Stewardship& steward, const Core& core) {
-      return steward.add(core, member(id, incarnation));
+    return [=](const MembershipPolicy& policy, const Core& core) {
+      return policy.add(core, member(id, incarnation));
     };
   }
-  static auto transfer(const StewardedCluster& cluster, std::uint32_t id) {
-    return [&cluster, id](const Stewardship& steward, const Core& core) {
-      return steward.transfer(core, cluster.candidacies, NodeId(id));
+  static auto transfer(const PolicyCluster& cluster, std::uint32_t id) {
+    return [&cluster, id](const MembershipPolicy& policy, const Core& core) {
+      return policy.transfer(core, cluster.candidacies, NodeId(id));
     };
   }
-  static bool becomes(StewardedCluster& cluster, const std::string& members) {
+  static bool wait_for_members(PolicyCluster& cluster, const std::string& members) {
     const bool done = cluster.tick_until([&] { return cluster.members() == members; });
     EXPECT_EQ(cluster.members(), members);
     return done;
   }
 };
 
-TEST_F(StewardshipTest, GrowsFromThreeToFiveAndShrinksBack) {
-  StewardedCluster cluster(3);
+TEST_F(MembershipPolicyTest, GrowsFromThreeToFiveAndShrinksBack) {
+  PolicyCluster cluster(3);
   cluster.tick(20);
   cluster.start_empty("4");
-  ASSERT_TRUE(becomes(cluster, "1 2 3 4"));
+  ASSERT_TRUE(wait_for_members(cluster, "1 2 3 4"));
   cluster.start_empty("5");
-  ASSERT_TRUE(becomes(cluster, "1 2 3 4 5"));
+  ASSERT_TRUE(wait_for_members(cluster, "1 2 3 4 5"));
   for (const std::uint32_t id : {1U, 2U}) {
-    ASSERT_TRUE(cluster.tick_until([&] { return cluster.ask(remove(id)).has_value(); }));
-    ASSERT_TRUE(cluster.works());
+    ASSERT_TRUE(cluster.tick_until([&] { return cluster.run_operation(remove(id)).has_value(); }));
+    ASSERT_TRUE(cluster.can_commit());
   }
-  ASSERT_TRUE(becomes(cluster, "3 4 5"));
+  ASSERT_TRUE(wait_for_members(cluster, "3 4 5"));
   cluster.tick(100);
   EXPECT_EQ(cluster.members(), "3 4 5");
 }
 
-TEST_F(StewardshipTest, SecondNodeStaysLearnerUntilThirdJoins) {
-  StewardedCluster cluster(1);
+TEST_F(MembershipPolicyTest, SecondNodeStaysLearnerUntilThirdJoins) {
+  PolicyCluster cluster(1);
   cluster.tick(20);
   cluster.start_empty("2");
-  ASSERT_TRUE(becomes(cluster, "1 + 2"));
+  ASSERT_TRUE(wait_for_members(cluster, "1 + 2"));
   cluster.tick(100);
   EXPECT_EQ(cluster.members(), "1 + 2");
   cluster.crash("2");
-  EXPECT_TRUE(cluster.works()) << "who came is not needed yet";
+  EXPECT_TRUE(cluster.can_commit()) << "who came is not needed yet";
   cluster.restart("2");
   cluster.start_empty("3");
-  ASSERT_TRUE(becomes(cluster, "1 2 3"));
+  ASSERT_TRUE(wait_for_members(cluster, "1 2 3"));
 }
 
-TEST_F(StewardshipTest, EachNodeCanBeWipedAndRejoin) {
-  StewardedCluster cluster(3);
+TEST_F(MembershipPolicyTest, EachNodeCanBeWipedAndRejoin) {
+  PolicyCluster cluster(3);
   cluster.tick(20);
   const std::vector<std::string> after = {"1@2 2 3", "1@2 2@2 3", "1@2 2@2 3@2"};
   for (std::size_t i = 0; i < after.size(); ++i) {
     const std::string name = std::to_string(i + 1);
     cluster.crash(name);
     cluster.start_empty(name + "@2");
-    ASSERT_TRUE(cluster.works());
-    ASSERT_TRUE(becomes(cluster, after[i]));
+    ASSERT_TRUE(cluster.can_commit());
+    ASSERT_TRUE(wait_for_members(cluster, after[i]));
   }
 }
 
-TEST_F(StewardshipTest, RejectsNewIncarnationWhileOldIsAlive) {
-  StewardedCluster cluster(3);
+TEST_F(MembershipPolicyTest, RejectsNewIncarnationWhileOldIsAlive) {
+  PolicyCluster cluster(3);
   cluster.tick(30);
   cluster.start_empty("2@9");
   cluster.tick(100);
   EXPECT_EQ(cluster.members(), "1 2 3");
-  EXPECT_EQ(cluster.answers.at("2@9"), refused(StewardError::id_lives));
+  EXPECT_EQ(cluster.join_results.at("2@9"), refused(PolicyError::id_lives));
   EXPECT_EQ(cluster.changes, 0);
 }
 
-TEST_F(StewardshipTest, FiveNodesSurviveThreeSuccessiveFailuresAndRecover) {
-  StewardedCluster cluster(5);
+TEST_F(MembershipPolicyTest, FiveNodesSurviveThreeSuccessiveFailuresAndRecover) {
+  PolicyCluster cluster(5);
   cluster.tick(20);
   for (int alive = 5; alive > 2; --alive) {
     cluster.crash(cluster.leader());
-    ASSERT_TRUE(cluster.works()) << alive - 1 << " alive";
-    cluster.tick(2 * static_cast<int>(StewardedCluster::kLimits.gone_ticks));
+    ASSERT_TRUE(cluster.can_commit()) << alive - 1 << " alive";
+    cluster.tick(2 * static_cast<int>(PolicyCluster::kLimits.gone_ticks));
   }
   // The policy never goes below three voters, so one of the three remaining voters is a crashed node.
   EXPECT_EQ(cluster.core(cluster.leader()).configuration().voters.size(), 3U);
@@ -114,11 +115,11 @@ TEST_F(StewardshipTest, FiveNodesSurviveThreeSuccessiveFailuresAndRecover) {
   for (const std::string name : {"1", "2", "3", "4", "5"}) {
     if (cluster.is_down(name)) cluster.restart(name);
   }
-  ASSERT_TRUE(becomes(cluster, "1 2 3 4 5"));
+  ASSERT_TRUE(wait_for_members(cluster, "1 2 3 4 5"));
 }
 
-TEST_F(StewardshipTest, SingleFailedNodeOfFiveStaysVoter) {
-  StewardedCluster cluster(5);
+TEST_F(MembershipPolicyTest, SingleFailedNodeOfFiveStaysVoter) {
+  PolicyCluster cluster(5);
   cluster.tick(20);
   cluster.crash(cluster.leader() == "5" ? "4" : "5");
   cluster.tick(200);
@@ -126,12 +127,12 @@ TEST_F(StewardshipTest, SingleFailedNodeOfFiveStaysVoter) {
   EXPECT_EQ(cluster.changes, 0);
 }
 
-TEST_F(StewardshipTest, ReturningVoterIsPromotedImmediatelyEveryTime) {
-  StewardedCluster cluster(3);
+TEST_F(MembershipPolicyTest, ReturningVoterIsPromotedImmediatelyEveryTime) {
+  PolicyCluster cluster(3);
   cluster.tick(20);
   cluster.start_empty("4");
-  ASSERT_TRUE(becomes(cluster, "1 2 3 4"));
-  ASSERT_TRUE(cluster.ask(transfer(cluster, 1)).has_value());
+  ASSERT_TRUE(wait_for_members(cluster, "1 2 3 4"));
+  ASSERT_TRUE(cluster.run_operation(transfer(cluster, 1)).has_value());
   cluster.changes = 0;
   for (int i = 0; i < 40; ++i) {
     cluster.crash("4");
@@ -144,18 +145,18 @@ TEST_F(StewardshipTest, ReturningVoterIsPromotedImmediatelyEveryTime) {
   EXPECT_EQ(cluster.changes, 2 * 40) << "one demotion and one promotion per absence";
 }
 
-TEST_F(StewardshipTest, FiveNodesSurviveTwoFailuresRightAfterDemotedVotersReturn) {
+TEST_F(MembershipPolicyTest, FiveNodesSurviveTwoFailuresRightAfterDemotedVotersReturn) {
   for (const bool changes_leader : {false, true}) {
     SCOPED_TRACE(changes_leader ? "another leader promotes them" : "the same leader promotes them");
-    StewardedCluster cluster(5);
+    PolicyCluster cluster(5);
     cluster.tick(20);
-    ASSERT_TRUE(cluster.ask(transfer(cluster, 1)).has_value());
+    ASSERT_TRUE(cluster.run_operation(transfer(cluster, 1)).has_value());
     cluster.tick(5);
     cluster.crash("4");
     cluster.crash("5");
-    ASSERT_TRUE(becomes(cluster, "1 2 3 + 4 5"));
+    ASSERT_TRUE(wait_for_members(cluster, "1 2 3 + 4 5"));
     if (changes_leader) {
-      ASSERT_TRUE(cluster.ask(transfer(cluster, 2)).has_value());
+      ASSERT_TRUE(cluster.run_operation(transfer(cluster, 2)).has_value());
       ASSERT_TRUE(cluster.tick_until([&] { return cluster.leader() == "2"; }));
     }
     cluster.restart("4");
@@ -164,111 +165,112 @@ TEST_F(StewardshipTest, FiveNodesSurviveTwoFailuresRightAfterDemotedVotersReturn
     ASSERT_EQ(cluster.members(), "1 2 3 4 5");
     cluster.crash("1");
     cluster.crash("2");
-    EXPECT_TRUE(cluster.works());
+    EXPECT_TRUE(cluster.can_commit());
   }
 }
 
-TEST_F(StewardshipTest, NewMemberMustKeepUpBeforePromotion) {
-  StewardedCluster cluster(3);
+TEST_F(MembershipPolicyTest, NewMemberMustKeepUpBeforePromotion) {
+  PolicyCluster cluster(3);
   cluster.tick(20);
   cluster.start_empty("4");
-  ASSERT_TRUE(becomes(cluster, "1 2 3 + 4"));
-  cluster.tick(static_cast<int>(StewardedCluster::kLimits.settled_ticks) - 2);
+  ASSERT_TRUE(wait_for_members(cluster, "1 2 3 + 4"));
+  cluster.tick(static_cast<int>(PolicyCluster::kLimits.settled_ticks) - 2);
   EXPECT_EQ(cluster.members(), "1 2 3 + 4");
-  EXPECT_TRUE(becomes(cluster, "1 2 3 4"));
+  EXPECT_TRUE(wait_for_members(cluster, "1 2 3 4"));
 }
 
 // Nodes crash, restart, or come back with empty logs, one at a time and only while a majority of the voters
 // keeps running. Only the policy changes the membership, and in the end all five nodes must be voters.
-TEST_F(StewardshipTest, RecoversFromRandomCrashesAndWipesThatKeepMajority) {
+TEST_F(MembershipPolicyTest, RecoversFromRandomCrashesAndWipesThatKeepMajority) {
   for (std::uint64_t seed = 1; seed <= 6; ++seed) {
     SCOPED_TRACE(seed);
     Random random(seed);
-    StewardedCluster cluster(5);
+    PolicyCluster cluster(5);
     cluster.lose_messages(seed);
-    std::vector<std::uint64_t> lives(5, 1);
+    std::vector<std::uint64_t> incarnations(5, 1);
     const auto name = [&](std::size_t i) {
-      return std::to_string(i + 1) + (lives[i] > 1 ? "@" + std::to_string(lives[i]) : "");
+      return std::to_string(i + 1) + (incarnations[i] > 1 ? "@" + std::to_string(incarnations[i]) : "");
     };
     for (int event = 0; event < 40; ++event) {
       cluster.tick(static_cast<int>(random.below(60)));
       const std::size_t i = random.below(5);
       if (cluster.is_down(name(i))) {
         cluster.restart(name(i));
-      } else if (cluster.can_spare(name(i))) {
+      } else if (cluster.has_majority_without(name(i))) {
         cluster.crash(name(i));
-        if (random.below(3) == 0 && lives[i] < 9) {
-          ++lives[i];
+        if (random.below(3) == 0 && incarnations[i] < 9) {
+          ++incarnations[i];
           cluster.start_empty(name(i));
         }
       }
-      ASSERT_TRUE(cluster.works());
+      ASSERT_TRUE(cluster.can_commit());
     }
-    cluster.lose_none();
+    cluster.stop_losing_messages();
     for (std::size_t i = 0; i < 5; ++i) {
       if (cluster.is_down(name(i))) cluster.restart(name(i));
     }
-    ASSERT_TRUE(becomes(cluster, name(0) + " " + name(1) + " " + name(2) + " " + name(3) + " " + name(4)));
+    ASSERT_TRUE(
+        wait_for_members(cluster, name(0) + " " + name(1) + " " + name(2) + " " + name(3) + " " + name(4)));
   }
 }
 
-TEST_F(StewardshipTest, RejectsInvalidAdminOperationsWithReason) {
-  StewardedCluster cluster(3);
+TEST_F(MembershipPolicyTest, RejectsInvalidAdminOperationsWithReason) {
+  PolicyCluster cluster(3);
   cluster.tick(20);
-  ASSERT_TRUE(cluster.ask(transfer(cluster, 1)).has_value());
+  ASSERT_TRUE(cluster.run_operation(transfer(cluster, 1)).has_value());
   ASSERT_TRUE(cluster.tick_until([&] { return cluster.leader() == "1"; }));
   cluster.tick(5);
-  EXPECT_EQ(cluster.ask(add(2)), refused(StewardError::already_member));
-  EXPECT_EQ(cluster.ask(add(2, 7)), refused(StewardError::already_member));
-  EXPECT_EQ(cluster.ask(remove(9)), refused(StewardError::not_member));
-  EXPECT_EQ(cluster.ask(replace(9)), refused(StewardError::not_member));
-  EXPECT_EQ(cluster.ask(replace(2)), refused(StewardError::still_alive));
-  EXPECT_EQ(cluster.ask(transfer(cluster, 9)), refused(StewardError::not_member));
-  EXPECT_EQ(cluster.ask(transfer(cluster, 1)), StewardAnswer(std::nullopt));
-  EXPECT_EQ(cluster.ask(remove(3)), refused(StewardError::loses_spare));
-  EXPECT_EQ(cluster.steward("2").remove(cluster.core("2"), NodeId(3), false),
-            refused(StewardError::not_leader));
+  EXPECT_EQ(cluster.run_operation(add(2)), refused(PolicyError::already_member));
+  EXPECT_EQ(cluster.run_operation(add(2, 7)), refused(PolicyError::already_member));
+  EXPECT_EQ(cluster.run_operation(remove(9)), refused(PolicyError::not_member));
+  EXPECT_EQ(cluster.run_operation(replace(9)), refused(PolicyError::not_member));
+  EXPECT_EQ(cluster.run_operation(replace(2)), refused(PolicyError::still_alive));
+  EXPECT_EQ(cluster.run_operation(transfer(cluster, 9)), refused(PolicyError::not_member));
+  EXPECT_EQ(cluster.run_operation(transfer(cluster, 1)), PolicyResult(std::nullopt));
+  EXPECT_EQ(cluster.run_operation(remove(3)), refused(PolicyError::loses_spare));
+  EXPECT_EQ(cluster.policy_of("2").remove(cluster.core("2"), NodeId(3), false),
+            refused(PolicyError::not_leader));
 
   cluster.crash("3");
   cluster.tick(10);
-  EXPECT_EQ(cluster.ask(transfer(cluster, 3)), refused(StewardError::silent));
-  EXPECT_EQ(cluster.ask(remove(2, true)), refused(StewardError::loses_majority, {NodeId(3)}));
-  EXPECT_EQ(cluster.ask(replace(2)), refused(StewardError::still_alive));
-  ASSERT_TRUE(cluster.ask(replace(3)).has_value());
-  EXPECT_EQ(cluster.ask(remove(3)), refused(StewardError::change_under_way));
-  ASSERT_TRUE(becomes(cluster, "1 2 + 3"));
-  EXPECT_EQ(cluster.ask(transfer(cluster, 3)), refused(StewardError::not_a_voter));
-  ASSERT_TRUE(cluster.ask(remove(3)).has_value());
-  ASSERT_TRUE(becomes(cluster, "1 2"));
-  ASSERT_TRUE(cluster.ask(remove(2)).has_value());
-  ASSERT_TRUE(becomes(cluster, "1"));
-  EXPECT_EQ(cluster.ask(remove(1, true)), refused(StewardError::only_voter));
-  EXPECT_EQ(cluster.ask(transfer(cluster, 0)), refused(StewardError::nobody_fit));
+  EXPECT_EQ(cluster.run_operation(transfer(cluster, 3)), refused(PolicyError::silent));
+  EXPECT_EQ(cluster.run_operation(remove(2, true)), refused(PolicyError::loses_majority, {NodeId(3)}));
+  EXPECT_EQ(cluster.run_operation(replace(2)), refused(PolicyError::still_alive));
+  ASSERT_TRUE(cluster.run_operation(replace(3)).has_value());
+  EXPECT_EQ(cluster.run_operation(remove(3)), refused(PolicyError::change_under_way));
+  ASSERT_TRUE(wait_for_members(cluster, "1 2 + 3"));
+  EXPECT_EQ(cluster.run_operation(transfer(cluster, 3)), refused(PolicyError::not_a_voter));
+  ASSERT_TRUE(cluster.run_operation(remove(3)).has_value());
+  ASSERT_TRUE(wait_for_members(cluster, "1 2"));
+  ASSERT_TRUE(cluster.run_operation(remove(2)).has_value());
+  ASSERT_TRUE(wait_for_members(cluster, "1"));
+  EXPECT_EQ(cluster.run_operation(remove(1, true)), refused(PolicyError::only_voter));
+  EXPECT_EQ(cluster.run_operation(transfer(cluster, 0)), refused(PolicyError::nobody_fit));
 }
 
-TEST_F(StewardshipTest, RejectsTenthMember) {
-  StewardedCluster cluster(3);
+TEST_F(MembershipPolicyTest, RejectsTenthMember) {
+  PolicyCluster cluster(3);
   cluster.tick(20);
   for (int id = 4; id <= 10; ++id) {
     cluster.start_empty(std::to_string(id));
     cluster.tick(20);
   }
   EXPECT_EQ(cluster.members(), "1 2 3 4 5 6 7 8 9");
-  EXPECT_EQ(cluster.answers.at("10"), refused(StewardError::too_many_members));
+  EXPECT_EQ(cluster.join_results.at("10"), refused(PolicyError::too_many_members));
 }
 
-TEST_F(StewardshipTest, EqualPrioritiesCauseNoHandover) {
-  StewardedCluster cluster(3);
+TEST_F(MembershipPolicyTest, EqualPrioritiesCauseNoHandover) {
+  PolicyCluster cluster(3);
   cluster.candidacies = {
       {NodeId(1), {.priority = 5}}, {NodeId(2), {.priority = 5}}, {NodeId(3), {.priority = 5}}};
   const std::string leader = cluster.leader();
   cluster.tick(300);
   EXPECT_EQ(cluster.leader(), leader);
-  EXPECT_EQ(cluster.hand_overs, 0);
+  EXPECT_EQ(cluster.handovers, 0);
 }
 
-TEST_F(StewardshipTest, HighestPriorityRegainsLeadershipWithGrowingDelay) {
-  StewardedCluster cluster(3);
+TEST_F(MembershipPolicyTest, HighestPriorityRegainsLeadershipWithGrowingDelay) {
+  PolicyCluster cluster(3);
   cluster.candidacies = {
       {NodeId(1), {.priority = 1}}, {NodeId(2), {.priority = 2}}, {NodeId(3), {.priority = 3}}};
   ASSERT_TRUE(cluster.tick_until([&] { return cluster.leader() == "3"; }));
@@ -291,8 +293,8 @@ TEST_F(StewardshipTest, HighestPriorityRegainsLeadershipWithGrowingDelay) {
   EXPECT_LT(waits[2], 1'000);
 }
 
-TEST_F(StewardshipTest, NeverHandsOverToIneligibleNode) {
-  StewardedCluster cluster(3);
+TEST_F(MembershipPolicyTest, NeverHandsOverToIneligibleNode) {
+  PolicyCluster cluster(3);
   cluster.tick(20);
   if (cluster.leader() == "1") {
     cluster.crash("1");
@@ -302,53 +304,53 @@ TEST_F(StewardshipTest, NeverHandsOverToIneligibleNode) {
   cluster.candidacies = {{NodeId(1), {.priority = 9, .is_fit = false}}};
   cluster.tick(300);
   EXPECT_NE(cluster.leader(), "1");
-  EXPECT_EQ(cluster.ask(transfer(cluster, 1)), refused(StewardError::not_fit));
-  EXPECT_EQ(cluster.hand_overs, 0);
+  EXPECT_EQ(cluster.run_operation(transfer(cluster, 1)), refused(PolicyError::not_fit));
+  EXPECT_EQ(cluster.handovers, 0);
   cluster.candidacies[NodeId(1)].is_fit = true;
   EXPECT_TRUE(cluster.tick_until([&] { return cluster.leader() == "1"; }));
 }
 
-TEST_F(StewardshipTest, IneligibleLeaderHandsOverToEligibleNode) {
-  StewardedCluster cluster(3);
+TEST_F(MembershipPolicyTest, IneligibleLeaderHandsOverToEligibleNode) {
+  PolicyCluster cluster(3);
   cluster.tick(20);
-  const std::string ill = cluster.leader();
-  const std::string also_ill = ill == "1" ? "2" : "1";
-  for (const std::string& name : {ill, also_ill}) {
+  const std::string ineligible = cluster.leader();
+  const std::string also_ineligible = ineligible == "1" ? "2" : "1";
+  for (const std::string& name : {ineligible, also_ineligible}) {
     cluster.candidacies[NodeId(static_cast<std::uint32_t>(std::stoul(name)))].is_fit = false;
   }
   cluster.tick(5);
-  EXPECT_EQ(cluster.hand_overs, 1);
-  EXPECT_EQ(cluster.leader(), ill == "3" ? "2" : "3");
+  EXPECT_EQ(cluster.handovers, 1);
+  EXPECT_EQ(cluster.leader(), ineligible == "3" ? "2" : "3");
   cluster.tick(100);
-  EXPECT_EQ(cluster.hand_overs, 1);
+  EXPECT_EQ(cluster.handovers, 1);
 }
 
 // While no other node has free disk space, the leader keeps leading.
-TEST_F(StewardshipTest, LeaderWithFullDiskHandsOverOnceAnotherNodeHasFreeSpace) {
-  StewardedCluster cluster(3);
+TEST_F(MembershipPolicyTest, LeaderWithFullDiskHandsOverOnceAnotherNodeHasFreeSpace) {
+  PolicyCluster cluster(3);
   cluster.tick(20);
   const std::string old = cluster.leader();
   for (std::uint32_t id = 1; id <= 3; ++id)
     cluster.candidacies[NodeId(id)] = {.priority = id, .is_sound = false};
   cluster.tick(300);
   EXPECT_EQ(cluster.leader(), old);
-  EXPECT_EQ(cluster.hand_overs, 0);
-  const std::uint32_t roomy = old == "1" ? 2 : 1;
-  cluster.candidacies[NodeId(roomy)].is_sound.reset();
+  EXPECT_EQ(cluster.handovers, 0);
+  const std::uint32_t node_with_space = old == "1" ? 2 : 1;
+  cluster.candidacies[NodeId(node_with_space)].is_sound.reset();
   cluster.tick(300);
   EXPECT_EQ(cluster.leader(), old) << "who has not said that it has room may have none";
-  cluster.candidacies[NodeId(roomy)].is_sound = true;
+  cluster.candidacies[NodeId(node_with_space)].is_sound = true;
   cluster.tick(10);
-  EXPECT_EQ(cluster.leader(), std::to_string(roomy));
+  EXPECT_EQ(cluster.leader(), std::to_string(node_with_space));
   cluster.tick(300);
-  EXPECT_EQ(cluster.leader(), std::to_string(roomy)) << "whatever the priority of the others";
+  EXPECT_EQ(cluster.leader(), std::to_string(node_with_space)) << "whatever the priority of the others";
 }
 
-TEST_F(StewardshipTest, OperatorsChoiceOfLeaderHoldsUntilThatNodeFails) {
-  StewardedCluster cluster(3);
+TEST_F(MembershipPolicyTest, OperatorsChoiceOfLeaderHoldsUntilThatNodeFails) {
+  PolicyCluster cluster(3);
   cluster.candidacies = {{NodeId(3), {.priority = 3}}};
   ASSERT_TRUE(cluster.tick_until([&] { return cluster.leader() == "3"; }));
-  ASSERT_TRUE(cluster.ask(transfer(cluster, 2)).has_value());
+  ASSERT_TRUE(cluster.run_operation(transfer(cluster, 2)).has_value());
   ASSERT_TRUE(cluster.tick_until([&] { return cluster.leader() == "2"; }));
   cluster.tick(500);
   EXPECT_EQ(cluster.leader(), "2");
@@ -357,16 +359,16 @@ TEST_F(StewardshipTest, OperatorsChoiceOfLeaderHoldsUntilThatNodeFails) {
 }
 
 // The preferred node responds to the leader but never campaigns, and the leader cannot see why.
-TEST_F(StewardshipTest, FailedHandoversAreRetriedWithBackoff) {
-  StewardedCluster cluster(3);
+TEST_F(MembershipPolicyTest, FailedHandoversAreRetriedWithBackoff) {
+  PolicyCluster cluster(3);
   cluster.tick(20);
   const std::string leader = cluster.leader();
-  const std::string deaf = leader == "3" ? "2" : "3";
-  cluster.forbid_campaign(deaf);
-  cluster.candidacies = {{NodeId(static_cast<std::uint32_t>(std::stoul(deaf))), {.priority = 3}}};
+  const std::string never_campaigns = leader == "3" ? "2" : "3";
+  cluster.forbid_campaign(never_campaigns);
+  cluster.candidacies = {{NodeId(static_cast<std::uint32_t>(std::stoul(never_campaigns))), {.priority = 3}}};
   cluster.tick(1'000);
-  EXPECT_GE(cluster.hand_overs, 3);
-  EXPECT_LE(cluster.hand_overs, 5);
+  EXPECT_GE(cluster.handovers, 3);
+  EXPECT_LE(cluster.handovers, 5);
   EXPECT_EQ(cluster.leader(), leader);
 }
 

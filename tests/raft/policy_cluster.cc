@@ -22,38 +22,38 @@ std::string names_of(const std::vector<Member>& members, const char* separator) 
 
 }  // namespace
 
-StewardedCluster::StewardedCluster(int voters) {
+PolicyCluster::PolicyCluster(int voters) {
   std::vector<std::string> names;
   for (int id = 1; id <= voters; ++id) names.push_back(std::to_string(id));
   run(fmt::format("cluster voters={}", fmt::join(names, ",")));
-  for (const std::string& name : names) stewards_.emplace(name, Stewardship(kLimits));
+  for (const std::string& name : names) policies_.emplace(name, MembershipPolicy(kLimits));
 }
 
-std::string StewardedCluster::run(const std::string& line) {
-  std::string answer = world_.run(line);
-  EXPECT_EQ(answer.find("BROKEN"), std::string::npos) << line << "\n" << answer;
-  return answer;
+std::string PolicyCluster::run(const std::string& line) {
+  std::string result = cluster_.run(line);
+  EXPECT_EQ(result.find("BROKEN"), std::string::npos) << line << "\n" << result;
+  return result;
 }
 
-void StewardedCluster::tick(int times) {
+void PolicyCluster::tick(int times) {
   for (; times > 0; --times) {
     run("tick");
     move_messages();
-    for (auto& [name, steward] : stewards_) {
+    for (auto& [name, policy] : policies_) {
       if (core(name).role() == Role::leader) run("propose " + name);
-      if (const auto decision = steward.tick(core(name), candidacies)) carry_out(name, *decision);
+      if (const auto decision = policy.tick(core(name), candidacies)) carry_out(name, *decision);
     }
-    for (const auto& [name, steward] : stewards_) {
-      if (core(name).last_index().is_none()) ask_to_be_taken_in(name);
+    for (const auto& [name, policy] : policies_) {
+      if (core(name).last_index().is_none()) request_join(name);
     }
-    for (const auto& [name, node] : world_.nodes()) {
+    for (const auto& [name, node] : cluster_.nodes()) {
       if (node.core && node.snapshot) run("install " + name);
       if (node.core && ++ticks_ % kCompactionTicks == 0) run("compact " + name + " waits=true");
     }
   }
 }
 
-void StewardedCluster::move_messages() {
+void PolicyCluster::move_messages() {
   if (!losses_) {
     run("stabilize");
     run("drop");  // Discards the messages to crashed nodes.
@@ -61,49 +61,49 @@ void StewardedCluster::move_messages() {
   }
   run("output");
   run("persist");
-  for (const auto& [name, steward] : stewards_) run("fetch " + name);
+  for (const auto& [name, policy] : policies_) run("fetch " + name);
   if (losses_->below(3) == 0) run("drop count=" + std::to_string(1 + losses_->below(3)));
   run("deliver");
 }
 
-bool StewardedCluster::tick_until(const std::function<bool()>& holds) {
+bool PolicyCluster::tick_until(const std::function<bool()>& condition) {
   for (int i = 0; i < 500; ++i) {
-    if (holds()) return true;
+    if (condition()) return true;
     tick();
   }
   return false;
 }
 
-void StewardedCluster::crash(const std::string& name) {
+void PolicyCluster::crash(const std::string& name) {
   run("crash " + name);
-  stewards_.erase(name);
+  policies_.erase(name);
 }
 
-void StewardedCluster::restart(const std::string& name) {
+void PolicyCluster::restart(const std::string& name) {
   run("restart " + name);
-  stewards_.emplace(name, Stewardship(kLimits));
+  policies_.emplace(name, MembershipPolicy(kLimits));
 }
 
-void StewardedCluster::start_empty(const std::string& name) {
+void PolicyCluster::start_empty(const std::string& name) {
   run("add-node " + name);
-  stewards_.emplace(name, Stewardship(kLimits));
+  policies_.emplace(name, MembershipPolicy(kLimits));
 }
 
-void StewardedCluster::ask_to_be_taken_in(const std::string& name) {
-  const Member asker = core(name).config().self;
-  for (const auto& [leading, steward] : stewards_) {
-    if (core(leading).role() != Role::leader) continue;
-    const StewardAnswer answer = steward.take_in(core(leading), asker);
-    answers.insert_or_assign(name, answer);
-    if (answer && *answer) carry_out(leading, **answer);
+void PolicyCluster::request_join(const std::string& name) {
+  const Member applicant = core(name).config().self;
+  for (const auto& [leader_name, policy] : policies_) {
+    if (core(leader_name).role() != Role::leader) continue;
+    const PolicyResult result = policy.take_in(core(leader_name), applicant);
+    join_results.insert_or_assign(name, result);
+    if (result && *result) carry_out(leader_name, **result);
     return;
   }
 }
 
-std::string StewardedCluster::leader() {
+std::string PolicyCluster::leader() {
   std::string found;
   const bool leads = tick_until([&] {
-    for (const auto& [name, steward] : stewards_) {
+    for (const auto& [name, policy] : policies_) {
       const Core& one = core(name);
       if (one.role() == Role::leader && one.term_has_commit() && one.lease_holds()) found = name;
     }
@@ -113,7 +113,7 @@ std::string StewardedCluster::leader() {
   return found;
 }
 
-std::string StewardedCluster::members() {
+std::string PolicyCluster::members() {
   const Status status = core(leader()).status();
   if (status.change_under_way) return "";
   const std::string voters = names_of(status.configuration.voters, " ");
@@ -122,14 +122,14 @@ std::string StewardedCluster::members() {
              : voters + " + " + names_of(status.configuration.learners, " ");
 }
 
-bool StewardedCluster::works() {
+bool PolicyCluster::can_commit() {
   const Index before = core(leader()).last_index();
   return tick_until([&] { return core(leader()).commit_index() > before; });
 }
 
-bool StewardedCluster::can_spare(const std::string& name) {
-  const std::string leading = leader();
-  const Status status = core(leading).status();
+bool PolicyCluster::has_majority_without(const std::string& name) {
+  const std::string leader_name = leader();
+  const Status status = core(leader_name).status();
   if (status.change_under_way) return false;
   const Member spared = core(name).config().self;
   const auto others = std::ranges::count_if(status.configuration.voters, [&](const Member& voter) {
@@ -139,15 +139,15 @@ bool StewardedCluster::can_spare(const std::string& name) {
   return static_cast<std::size_t>(others) > status.configuration.voters.size() / 2;
 }
 
-StewardAnswer StewardedCluster::ask(
-    const std::function<StewardAnswer(const Stewardship&, const Core&)>& order) {
-  const std::string leading = leader();
-  const StewardAnswer answer = order(steward(leading), core(leading));
-  if (answer && *answer) carry_out(leading, **answer);
-  return answer;
+PolicyResult PolicyCluster::run_operation(
+    const std::function<PolicyResult(const MembershipPolicy&, const Core&)>& operation) {
+  const std::string leader_name = leader();
+  const PolicyResult result = operation(policy_of(leader_name), core(leader_name));
+  if (result && *result) carry_out(leader_name, **result);
+  return result;
 }
 
-void StewardedCluster::carry_out(const std::string& leader, const Decision& decision) {
+void PolicyCluster::carry_out(const std::string& leader, const Decision& decision) {
   if (const auto* change = std::get_if<ChangeMembers>(&decision)) {
     ++changes;
     EXPECT_EQ(run(fmt::format("propose-configuration {} voters={} learners={}", leader,
@@ -156,9 +156,10 @@ void StewardedCluster::carry_out(const std::string& leader, const Decision& deci
   } else if (std::holds_alternative<StepDown>(decision)) {
     run("step-down " + leader);
   } else {
-    ++hand_overs;
-    const auto& [to, by_order] = std::get<HandOver>(decision);
-    run(fmt::format("transfer {} to={}{}", leader, describe(to).substr(1), by_order ? " by_order=true" : ""));
+    ++handovers;
+    const auto& [to, by_operator] = std::get<HandOver>(decision);
+    run(fmt::format("transfer {} to={}{}", leader, describe(to).substr(1),
+                    by_operator ? " by_order=true" : ""));
   }
 }
 

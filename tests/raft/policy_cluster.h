@@ -15,26 +15,26 @@
 
 namespace parley::raft::testing {
 
-class StewardedCluster {
+class PolicyCluster {
  public:
   // Short limits for tests. For comparison, an election takes 5 to 10 ticks.
-  static constexpr StewardshipLimits kLimits{
+  static constexpr MembershipPolicyLimits kLimits{
       .lives_ticks = 10, .settled_ticks = 5, .gone_ticks = 20, .patience_ticks = 30, .forgiven_ticks = 2'000};
 
   // Starts a cluster whose voters are the nodes 1 to `voters`.
-  explicit StewardedCluster(int voters);
+  explicit PolicyCluster(int voters);
 
   // Makes the network lossy: each message takes one tick, and some messages are dropped.
   void lose_messages(std::uint64_t seed) { losses_.emplace(seed); }
-  void lose_none() { losses_.reset(); }
+  void stop_losing_messages() { losses_.reset(); }
 
   void tick(int times = 1);
   // Ticks until `condition` is true. Returns false if that takes more than 500 ticks.
-  [[nodiscard]] bool tick_until(const std::function<bool()>& holds);
+  [[nodiscard]] bool tick_until(const std::function<bool()>& condition);
 
   void crash(const std::string& name);
   void restart(const std::string& name);
-  [[nodiscard]] bool is_down(const std::string& name) const { return !world_.nodes().at(name).core; }
+  [[nodiscard]] bool is_down(const std::string& name) const { return !cluster_.nodes().at(name).core; }
   // The node still follows, votes and responds, but never campaigns.
   void forbid_campaign(const std::string& name) { run("may-campaign " + name + " allowed=false"); }
   // Starts a node with an empty log. It asks the leader to admit it on every tick until it receives entries.
@@ -42,37 +42,38 @@ class StewardedCluster {
 
   // Ticks until there is an established leader, and returns its name.
   [[nodiscard]] std::string leader();
-  [[nodiscard]] const Core& core(const std::string& name) const { return *world_.nodes().at(name).core; }
-  [[nodiscard]] Stewardship& steward(const std::string& name) { return stewards_.at(name); }
+  [[nodiscard]] const Core& core(const std::string& name) const { return *cluster_.nodes().at(name).core; }
+  [[nodiscard]] MembershipPolicy& policy_of(const std::string& name) { return policies_.at(name); }
   // Returns the voters and learners in the form "1 2 3 + 4", or "" while a change is in progress.
   [[nodiscard]] std::string members();
   // Returns true if a new entry is committed within 500 ticks.
-  [[nodiscard]] bool works();
+  [[nodiscard]] bool can_commit();
 
   // Returns true if a majority of the voters would still be running without this node.
-  [[nodiscard]] bool can_spare(const std::string& name);
+  [[nodiscard]] bool has_majority_without(const std::string& name);
 
   // Runs an admin operation on the leader's policy, carries out the resulting decision if any, and returns
   // the result.
-  [[nodiscard]] StewardAnswer ask(const std::function<StewardAnswer(const Stewardship&, const Core&)>& order);
+  [[nodiscard]] PolicyResult run_operation(
+      const std::function<PolicyResult(const MembershipPolicy&, const Core&)>& operation);
   void carry_out(const std::string& leader, const Decision& decision);
 
   Candidacies candidacies;
-  std::map<std::string, StewardAnswer> answers;  // The latest result of each node's request to join.
-  int changes = 0;                               // The number of membership changes carried out.
-  int hand_overs = 0;
+  std::map<std::string, PolicyResult> join_results;  // The latest result of each node's request to join.
+  int changes = 0;                                   // The number of membership changes carried out.
+  int handovers = 0;
 
  private:
   std::string run(const std::string& line);
   void move_messages();
-  void ask_to_be_taken_in(const std::string& name);
+  void request_join(const std::string& name);
 
   static constexpr int kCompactionTicks = 40;  // Counts node ticks, so nodes compact at different times.
 
-  ScriptWorld world_;
+  ScriptedCluster cluster_;
   int ticks_ = 0;
   std::optional<Random> losses_;
-  std::map<std::string, Stewardship> stewards_;
+  std::map<std::string, MembershipPolicy> policies_;
 };
 
 }  // namespace parley::raft::testing

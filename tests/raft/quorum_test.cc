@@ -22,14 +22,14 @@ std::uint64_t value(const Configuration& configuration,
   });
 }
 
-struct Golden {
+struct QuorumCase {
   Configuration configuration;
   std::map<std::uint32_t, std::uint64_t> reached;
   std::uint64_t expected;
 };
 
 TEST(Quorum, ValueIsHighestReachedByMajority) {
-  const std::vector<Golden> table = {
+  const std::vector<QuorumCase> table = {
       {{.voters = members({1})}, {{1, 12}}, 12},
       {{.voters = members({1})}, {}, 0},
       {{.voters = members({1, 2})}, {{1, 12}, {2, 5}}, 5},
@@ -41,7 +41,8 @@ TEST(Quorum, ValueIsHighestReachedByMajority) {
       // Learners do not count.
       {{.voters = members({1, 2, 3}), .learners = members({4, 5})}, {{1, 9}, {4, 9}, {5, 9}}, 0},
   };
-  for (const Golden& golden : table) EXPECT_EQ(value(golden.configuration, golden.reached), golden.expected);
+  for (const QuorumCase& test_case : table)
+    EXPECT_EQ(value(test_case.configuration, test_case.reached), test_case.expected);
 }
 
 TEST(Quorum, JointValueNeedsBothMajorities) {
@@ -73,21 +74,21 @@ RC_GTEST_PROP(QuorumProperty, ValueIsLargestThatMajorityHasReached, ()) {
       rc::gen::container<std::vector<std::uint64_t>>(rc::gen::inRange<std::uint64_t>(0, 20)));
   auto sorted = reached;
   const std::uint64_t found = majority_value(sorted);
-  const auto have = [&](std::uint64_t v) {
+  const auto count_at_least = [&](std::uint64_t v) {
     return static_cast<std::size_t>(
         std::ranges::count_if(reached, [&](std::uint64_t one) { return one >= v; }));
   };
-  RC_ASSERT(have(found) * 2 > reached.size());
-  RC_ASSERT(have(found + 1) * 2 <= reached.size());
+  RC_ASSERT(count_at_least(found) * 2 > reached.size());
+  RC_ASSERT(count_at_least(found + 1) * 2 <= reached.size());
 }
 
 // Converts a bit mask to a set of the nodes 1 to 7.
 std::vector<Member> set_of(std::uint32_t bits) {
-  std::vector<Member> made;
+  std::vector<Member> result;
   for (std::uint32_t id = 1; id <= 7; ++id) {
-    if ((bits & (1U << (id - 1))) != 0) made.push_back(testing::member(id));
+    if ((bits & (1U << (id - 1))) != 0) result.push_back(testing::member(id));
   }
-  return made;
+  return result;
 }
 
 bool is_quorum(const Configuration& configuration, std::uint32_t bits) {
@@ -105,11 +106,11 @@ RC_GTEST_PROP(QuorumProperty, AnyTwoQuorumsIntersect, ()) {
   const Configuration last{.voters = joint.voters};
   const std::uint32_t first = set();
   const std::uint32_t second = set();
-  const bool meet = (first & second) != 0;
-  if (is_quorum(old, first) && is_quorum(joint, second)) RC_ASSERT(meet);
-  if (is_quorum(joint, first) && is_quorum(joint, second)) RC_ASSERT(meet);
-  if (is_quorum(last, first) && is_quorum(joint, second)) RC_ASSERT(meet);
-  if (is_quorum(old, first) && is_quorum(old, second)) RC_ASSERT(meet);
+  const bool do_intersect = (first & second) != 0;
+  if (is_quorum(old, first) && is_quorum(joint, second)) RC_ASSERT(do_intersect);
+  if (is_quorum(joint, first) && is_quorum(joint, second)) RC_ASSERT(do_intersect);
+  if (is_quorum(last, first) && is_quorum(joint, second)) RC_ASSERT(do_intersect);
+  if (is_quorum(old, first) && is_quorum(old, second)) RC_ASSERT(do_intersect);
 }
 
 }  // namespace

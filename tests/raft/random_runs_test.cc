@@ -19,36 +19,37 @@ namespace parley::raft::testing {
 namespace {
 
 // Makes a seeded sequence of calls that are valid in any state, and returns the core's outputs.
-std::vector<Output> feed(Core& core, std::uint64_t seed) {
+std::vector<Output> feed_random_inputs(Core& core, std::uint64_t seed) {
   constexpr std::uint64_t kFirstReadId = 1'000'000'000;  // Above all read ids that RandomRun uses.
   Random random(seed);
-  std::vector<Output> said;
+  std::vector<Output> outputs;
   for (std::uint64_t i = 0; i < 20; ++i) {
-    const std::uint64_t what = random.below(4);
-    if (what == 0) {
+    const std::uint64_t choice = random.below(4);
+    if (choice == 0) {
       core.tick();
-    } else if (what == 1) {
+    } else if (choice == 1) {
       [[maybe_unused]] const auto index = core.propose(Payload(fmt::format("value {}", i)));
-    } else if (what == 2) {
+    } else if (choice == 2) {
       core.read(kFirstReadId + i);
     } else {
-      said.push_back(core.take_output());
+      outputs.push_back(core.take_output());
     }
   }
-  said.push_back(core.take_output());
-  return said;
+  outputs.push_back(core.take_output());
+  return outputs;
 }
 
 // Checks that Core behaves as a value. Copies that get the same inputs stay equal and produce the same
 // outputs, a copy that gets another input differs, and the original is unaffected. Returns a description of
 // the first violation, or "".
-std::string not_a_value(const Core& core, std::uint64_t seed) {
+std::string check_value_semantics(const Core& core, std::uint64_t seed) {
   const Core before = core;  // NOLINT(performance-unnecessary-copy-initialization): the copy is the test
   const std::uint64_t hash_before = core.hash();
   if (before.hash() != hash_before || !(before == core)) return "a copy differs";
   Core one = core;
   Core other = core;
-  if (feed(one, seed) != feed(other, seed)) return "copies that hear the same say something else";
+  if (feed_random_inputs(one, seed) != feed_random_inputs(other, seed))
+    return "copies that hear the same say something else";
   if (!(one == other) || one.hash() != other.hash()) return "copies that hear the same differ";
   if (!(core == before) || core.hash() != hash_before) return "a copy shares something with its original";
   const auto& voters = core.configuration().voters;
@@ -64,10 +65,10 @@ std::string not_a_value(const Core& core, std::uint64_t seed) {
 }
 
 // One seeded run of a cluster under random commands.
-class Life {
+class RandomRun {
  public:
   // Every fourth seed has the full rate of faults. The other seeds have a half, a quarter or an eighth of it.
-  Life(std::uint64_t seed, int nodes) : random_(seed), calm_(1U << (seed % 4)) {
+  RandomRun(std::uint64_t seed, int nodes) : random_(seed), fault_divisor_(1U << (seed % 4)) {
     std::string voters;
     for (int i = 1; i <= nodes; ++i) {
       names_.push_back(std::to_string(i));
@@ -79,9 +80,9 @@ class Life {
         "max_uncommitted_bytes=2000 max_unapplied_bytes=300");
   }
 
-  void live(int steps) {
-    for (int i = 0; i < steps && broken_.empty(); ++i) {
-      if (random_.below(100) == 0) revolt();
+  void run_steps(int steps) {
+    for (int i = 0; i < steps && violation_.empty(); ++i) {
+      if (random_.below(100) == 0) provoke_election();
       run(random_command());
       if (i % 64 == 0) check_values(static_cast<std::uint64_t>(i));
     }
@@ -92,19 +93,19 @@ class Life {
   void heal() {
     run("heal");
     for (const std::string& name : names_) {
-      if (!world_.nodes().at(name).core) run("restart " + name);
+      if (!cluster_.nodes().at(name).core) run("restart " + name);
       run("may-campaign " + name);
       run("apply " + name + " hold=false");
       run("fetch " + name + " hold=false");
     }
-    for (int i = 0; i < 300 && broken_.empty(); ++i) {
+    for (int i = 0; i < 300 && violation_.empty(); ++i) {
       run("tick");
       run("stabilize");
       for (const std::string& name : names_) run("install " + name);
     }
     run("stabilize");
     for (const std::string& name : names_) {
-      if (world_.nodes().at(name).core->role() == Role::leader) run("propose " + name + " last");
+      if (cluster_.nodes().at(name).core->role() == Role::leader) run("propose " + name + " last");
     }
     for (int i = 0; i < 10; ++i) {
       run("tick");
@@ -114,15 +115,15 @@ class Life {
 
   // Returns "" if the leader has applied the entry "last" and all its voters have applied the same entries.
   // Otherwise describes the difference.
-  [[nodiscard]] std::string unequal() const {
+  [[nodiscard]] std::string check_convergence() const {
     const ScriptNode* leader = nullptr;
-    for (const auto& [name, node] : world_.nodes()) {
+    for (const auto& [name, node] : cluster_.nodes()) {
       if (node.core->role() == Role::leader) leader = &node;
     }
     if (leader == nullptr) return "no leader";
     if (leader->applied.empty() || leader->applied.back().data.view() != "last")
       return "the last entry is not there";
-    for (const auto& [name, node] : world_.nodes()) {
+    for (const auto& [name, node] : cluster_.nodes()) {
       const auto& voters = leader->core->configuration().voters;
       if (std::ranges::find(voters, node.config.self) == voters.end()) continue;
       if (node.applied != leader->applied) return "node " + name + " has applied something else";
@@ -130,45 +131,45 @@ class Life {
     return "";
   }
 
-  [[nodiscard]] const std::string& broken() const { return broken_; }
-  [[nodiscard]] const std::map<std::string, int>& done() const { return done_; }
-  [[nodiscard]] std::string story() const {
+  [[nodiscard]] const std::string& violation() const { return violation_; }
+  [[nodiscard]] const std::map<std::string, int>& event_counts() const { return event_counts_; }
+  [[nodiscard]] std::string recent_trace() const {
     std::string text;
-    const std::size_t from = story_.size() > 150 ? story_.size() - 150 : 0;
-    for (std::size_t i = from; i < story_.size(); ++i) text += story_[i];
+    const std::size_t from = trace_.size() > 150 ? trace_.size() - 150 : 0;
+    for (std::size_t i = from; i < trace_.size(); ++i) text += trace_[i];
     return text;
   }
 
  private:
   void check_values(std::uint64_t seed) {
-    for (const auto& [name, node] : world_.nodes()) {
+    for (const auto& [name, node] : cluster_.nodes()) {
       if (!node.core) continue;
-      const std::string wrong = not_a_value(*node.core, seed);
-      if (!wrong.empty()) broken_ = "node " + name + ": " + wrong;
-      ++done_["(compared)"];
+      const std::string problem = check_value_semantics(*node.core, seed);
+      if (!problem.empty()) violation_ = "node " + name + ": " + problem;
+      ++event_counts_["(compared)"];
     }
   }
 
   // Provokes a change of leader: most nodes forget their leader, and a random node campaigns.
-  void revolt() {
+  void provoke_election() {
     for (const std::string& name : names_) {
-      if (world_.nodes().at(name).core && random_.below(4) != 0) run("forget-leader " + name);
+      if (cluster_.nodes().at(name).core && random_.below(4) != 0) run("forget-leader " + name);
     }
     const std::string name = any_node();
-    if (world_.nodes().at(name).core) run("campaign " + name);
+    if (cluster_.nodes().at(name).core) run("campaign " + name);
   }
 
   std::string run(const std::string& line) {
-    const std::string answer = world_.run(line);
-    story_.push_back("> " + line + "\n" + answer);
-    ++done_[line.substr(0, line.find(' '))];
-    if (answer.find("committed") != std::string::npos) ++done_["(committed)"];
-    if (answer.find(" at ") != std::string::npos) ++done_["(read answered)"];
-    if (answer.find("installed") != std::string::npos) ++done_["(installed)"];
-    if (line.starts_with("propose-configuration") && answer.empty()) ++done_["(reconfigured)"];
-    if (answer.find("fetch from") != std::string::npos) ++done_["(fetched)"];
-    if (answer.find("BROKEN") != std::string::npos) broken_ = answer;
-    return answer;
+    const std::string printed = cluster_.run(line);
+    trace_.push_back("> " + line + "\n" + printed);
+    ++event_counts_[line.substr(0, line.find(' '))];
+    if (printed.find("committed") != std::string::npos) ++event_counts_["(committed)"];
+    if (printed.find(" at ") != std::string::npos) ++event_counts_["(read answered)"];
+    if (printed.find("installed") != std::string::npos) ++event_counts_["(installed)"];
+    if (line.starts_with("propose-configuration") && printed.empty()) ++event_counts_["(reconfigured)"];
+    if (printed.find("fetch from") != std::string::npos) ++event_counts_["(fetched)"];
+    if (printed.find("BROKEN") != std::string::npos) violation_ = printed;
+    return printed;
   }
 
   std::string any_node() { return names_[random_.below(names_.size())]; }
@@ -188,7 +189,7 @@ class Life {
 
   std::string random_command() {
     const std::string name = any_node();
-    const ScriptNode& node = world_.nodes().at(name);
+    const ScriptNode& node = cluster_.nodes().at(name);
     const std::uint64_t dice = random_.below(1000);
     if (!node.core)
       return dice < 150 ? fmt::format("restart {} lose={}", name, random_.below(4)) : "deliver count=2";
@@ -197,7 +198,7 @@ class Life {
     if (dice < 530) return node.writes.empty() ? "output " + name : "persist " + name + " count=1";
     if (dice < 760) return fmt::format("deliver count={}", 1 + random_.below(6));
     if (dice < 800) return fmt::format("deliver to={} count=3", name);
-    if (dice < 860) return random_.below(calm_) == 0 ? random_fault(name, dice) : "deliver count=4";
+    if (dice < 860) return random_.below(fault_divisor_) == 0 ? random_fault(name, dice) : "deliver count=4";
     return random_call(name, dice);
   }
 
@@ -227,61 +228,63 @@ class Life {
   }
 
   Random random_;
-  std::uint64_t calm_;
+  std::uint64_t fault_divisor_;
   std::vector<std::string> names_;
-  ScriptWorld world_;
+  ScriptedCluster cluster_;
   std::uint64_t next_id_ = 1;
-  std::vector<std::string> story_;
-  std::map<std::string, int> done_;
-  std::string broken_;
+  std::vector<std::string> trace_;
+  std::map<std::string, int> event_counts_;
+  std::string violation_;
 };
 
 const std::vector<std::string> kMustHappen = {
     "crash",   "restart", "drop",    "duplicate",   "reorder",         "isolate",   "transfer",
     "compact", "read",    "propose", "(committed)", "(read answered)", "(fetched)", "(compared)"};
 
-std::map<std::string, int> live_and_die(std::uint64_t first_seed, std::uint64_t seeds, int nodes, int steps) {
-  std::map<std::string, int> done;
+std::map<std::string, int> run_seeds(std::uint64_t first_seed, std::uint64_t seeds, int nodes, int steps) {
+  std::map<std::string, int> totals;
   for (std::uint64_t seed = first_seed; seed < first_seed + seeds; ++seed) {
-    Life life(seed, nodes);
-    life.live(steps);
-    EXPECT_EQ(life.broken(), "") << "seed " << seed << "\n" << life.story();
-    life.heal();
-    EXPECT_EQ(life.broken(), "") << "healing, seed " << seed << "\n" << life.story();
-    EXPECT_EQ(life.unequal(), "") << "seed " << seed << "\n" << life.story();
+    RandomRun random_run(seed, nodes);
+    random_run.run_steps(steps);
+    EXPECT_EQ(random_run.violation(), "") << "seed " << seed << "\n" << random_run.recent_trace();
+    random_run.heal();
+    EXPECT_EQ(random_run.violation(), "") << "healing, seed " << seed << "\n" << random_run.recent_trace();
+    EXPECT_EQ(random_run.check_convergence(), "") << "seed " << seed << "\n" << random_run.recent_trace();
     if (::testing::Test::HasFailure()) break;
-    for (const auto& [what, times] : life.done()) done[what] += times;
+    for (const auto& [event, times] : random_run.event_counts()) totals[event] += times;
   }
-  return done;
+  return totals;
 }
 
 // Checks that each kind of event occurred at least once, because otherwise the runs did not test it.
-void expect_happened(const std::map<std::string, int>& done, const std::vector<std::string>& what) {
-  for (const std::string& name : what) {
-    const int times = done.contains(name) ? done.at(name) : 0;
+void expect_happened(const std::map<std::string, int>& counts, const std::vector<std::string>& events) {
+  for (const std::string& name : events) {
+    const int times = counts.contains(name) ? counts.at(name) : 0;
     EXPECT_GT(times, 0) << name;
     ::testing::Test::RecordProperty(name, times);
   }
 }
 
 // Multiplies the number of runs by the environment variable PARLEY_LIVES, if it is set.
-std::uint64_t lives(std::uint64_t count) {
+std::uint64_t scaled_run_count(std::uint64_t count) {
   const char* factor = std::getenv("PARLEY_LIVES");  // NOLINT(concurrency-mt-unsafe): one thread
   return factor == nullptr ? count : count * std::stoull(factor);
 }
 
 TEST(RandomRuns, ThreeNodes) {
-  const auto done = live_and_die(1, lives(60), 3, 1500);
-  expect_happened(done, kMustHappen);
-  expect_happened(done, {"(installed)", "(reconfigured)"});
+  const auto event_counts = run_seeds(1, scaled_run_count(60), 3, 1500);
+  expect_happened(event_counts, kMustHappen);
+  expect_happened(event_counts, {"(installed)", "(reconfigured)"});
 }
 TEST(RandomRuns, FiveNodes) {
-  const auto done = live_and_die(1'000'000, lives(30), 5, 2000);
-  expect_happened(done, kMustHappen);
-  expect_happened(done, {"(installed)", "(reconfigured)"});
+  const auto event_counts = run_seeds(1'000'000, scaled_run_count(30), 5, 2000);
+  expect_happened(event_counts, kMustHappen);
+  expect_happened(event_counts, {"(installed)", "(reconfigured)"});
 }
 // With two nodes, every commit needs both, so neither node ever needs a snapshot.
-TEST(RandomRuns, TwoNodes) { expect_happened(live_and_die(2'000'000, lives(20), 2, 1000), kMustHappen); }
+TEST(RandomRuns, TwoNodes) {
+  expect_happened(run_seeds(2'000'000, scaled_run_count(20), 2, 1000), kMustHappen);
+}
 
 }  // namespace
 }  // namespace parley::raft::testing

@@ -76,14 +76,14 @@ Command Command::parse(const std::string& line) {
   return command;
 }
 
-std::string Command::text(const std::string& key, const std::string& otherwise) const {
+std::string Command::text(const std::string& key, const std::string& fallback) const {
   const auto found = options.find(key);
-  return found == options.end() ? otherwise : found->second;
+  return found == options.end() ? fallback : found->second;
 }
 
-std::uint64_t Command::number(const std::string& key, std::uint64_t otherwise) const {
+std::uint64_t Command::number(const std::string& key, std::uint64_t fallback) const {
   const auto found = options.find(key);
-  return found == options.end() ? otherwise : std::stoull(found->second);
+  return found == options.end() ? fallback : std::stoull(found->second);
 }
 
 void ScriptDisk::store(const StorageBatch& batch) {
@@ -112,8 +112,8 @@ RecoveredLog ScriptDisk::recover(std::size_t cached_entries) const {
     if (log.terms.empty() || log.terms.back().term != entry.term) {
       log.terms.push_back({.first = entry.index, .term = entry.term});
     }
-    if (auto brought = configuration_of(entry); brought && *brought) {
-      log.configurations.push_back({.index = entry.index, .configuration = **brought});
+    if (auto configuration = configuration_of(entry); configuration && *configuration) {
+      log.configurations.push_back({.index = entry.index, .configuration = **configuration});
     }
     log.last = entry.index;
   }
@@ -135,70 +135,70 @@ std::vector<Entry> ScriptDisk::read(Index first, std::size_t max_size_bytes) con
   return found;
 }
 
-const std::map<std::string, ScriptWorld::Handler>& ScriptWorld::handlers() {
+const std::map<std::string, ScriptedCluster::Handler>& ScriptedCluster::handlers() {
   static const std::map<std::string, Handler> kHandlers = {
-      {"cluster", &ScriptWorld::cluster},
-      {"add-node", &ScriptWorld::add_node},
-      {"set-log", &ScriptWorld::set_log},
-      {"crash", &ScriptWorld::crash},
-      {"restart", &ScriptWorld::restart},
-      {"campaign", &ScriptWorld::call},
-      {"forget-leader", &ScriptWorld::call},
-      {"step-down", &ScriptWorld::call},
-      {"may-campaign", &ScriptWorld::call},
-      {"commit-news-may-wait", &ScriptWorld::call},
-      {"transfer", &ScriptWorld::call},
-      {"read", &ScriptWorld::call},
-      {"found", &ScriptWorld::call},
-      {"propose", &ScriptWorld::propose},
-      {"propose-configuration", &ScriptWorld::propose_configuration},
-      {"tick", &ScriptWorld::tick},
-      {"compact", &ScriptWorld::compact},
-      {"install", &ScriptWorld::install},
-      {"fetch", &ScriptWorld::fetch},
-      {"output", &ScriptWorld::output},
-      {"persist", &ScriptWorld::persist},
-      {"report-persisted", &ScriptWorld::report_persisted},
-      {"apply", &ScriptWorld::apply},
-      {"deliver", &ScriptWorld::deliver},
-      {"drop", &ScriptWorld::drop},
-      {"reorder", &ScriptWorld::reorder},
-      {"duplicate", &ScriptWorld::duplicate},
-      {"isolate", &ScriptWorld::isolate},
-      {"heal", &ScriptWorld::isolate},
-      {"stabilize", &ScriptWorld::stabilize},
-      {"status", &ScriptWorld::show},
-      {"log", &ScriptWorld::show},
-      {"progress", &ScriptWorld::show},
-      {"disk", &ScriptWorld::show},
-      {"applied", &ScriptWorld::show},
-      {"network", &ScriptWorld::show},
+      {"cluster", &ScriptedCluster::cluster},
+      {"add-node", &ScriptedCluster::add_node},
+      {"set-log", &ScriptedCluster::set_log},
+      {"crash", &ScriptedCluster::crash},
+      {"restart", &ScriptedCluster::restart},
+      {"campaign", &ScriptedCluster::call},
+      {"forget-leader", &ScriptedCluster::call},
+      {"step-down", &ScriptedCluster::call},
+      {"may-campaign", &ScriptedCluster::call},
+      {"commit-news-may-wait", &ScriptedCluster::call},
+      {"transfer", &ScriptedCluster::call},
+      {"read", &ScriptedCluster::call},
+      {"found", &ScriptedCluster::call},
+      {"propose", &ScriptedCluster::propose},
+      {"propose-configuration", &ScriptedCluster::propose_configuration},
+      {"tick", &ScriptedCluster::tick},
+      {"compact", &ScriptedCluster::compact},
+      {"install", &ScriptedCluster::install},
+      {"fetch", &ScriptedCluster::fetch},
+      {"output", &ScriptedCluster::output},
+      {"persist", &ScriptedCluster::persist},
+      {"report-persisted", &ScriptedCluster::report_persisted},
+      {"apply", &ScriptedCluster::apply},
+      {"deliver", &ScriptedCluster::deliver},
+      {"drop", &ScriptedCluster::drop},
+      {"reorder", &ScriptedCluster::reorder},
+      {"duplicate", &ScriptedCluster::duplicate},
+      {"isolate", &ScriptedCluster::isolate},
+      {"heal", &ScriptedCluster::isolate},
+      {"stabilize", &ScriptedCluster::stabilize},
+      {"status", &ScriptedCluster::show},
+      {"log", &ScriptedCluster::show},
+      {"progress", &ScriptedCluster::show},
+      {"disk", &ScriptedCluster::show},
+      {"applied", &ScriptedCluster::show},
+      {"network", &ScriptedCluster::show},
   };
   return kHandlers;
 }
 
-std::string ScriptWorld::run(const std::string& line) {
+std::string ScriptedCluster::run(const std::string& line) {
   const Command command = Command::parse(line);
   const auto handler = handlers().find(command.name);
   if (handler == handlers().end()) throw std::invalid_argument("no such command: " + command.name);
-  std::string answer = (this->*handler->second)(command);
-  if (command.has("quiet")) answer.clear();
-  return answer + check();
+  std::string printed = (this->*handler->second)(command);
+  if (command.has("quiet")) printed.clear();
+  return printed + check_invariants();
 }
 
-ScriptNode& ScriptWorld::node(const std::string& word) {
+ScriptNode& ScriptedCluster::node(const std::string& word) {
   const auto found = nodes_.find(word);
   if (found == nodes_.end()) throw std::invalid_argument("no such node: " + word);
   return found->second;
 }
 
-Core& ScriptWorld::core(const std::string& word) {
+Core& ScriptedCluster::core(const std::string& word) {
   ScriptNode& named = node(word);
   if (!named.core) throw std::invalid_argument("crashed: " + word);
   return *named.core;
 }
 
-std::vector<std::string> ScriptWorld::names(const Command& command) const {
+std::vector<std::string> ScriptedCluster::names(const Command& command) const {
   if (!command.words.empty()) return command.words;
   std::vector<std::string> all;
   for (const auto& [name, node] : nodes_) {
@@ -211,49 +211,49 @@ std::vector<std::string> ScriptWorld::names(const Command& command) const {
 
 // `cluster voters=1,2,3 [learners=4] [election=N heartbeat=N max_...=N cached=N] [empty=1]` creates the
 // nodes. Each has already stored and applied entry 1, unless `empty` is given.
-std::string ScriptWorld::cluster(const Command& command) {
+std::string ScriptedCluster::cluster(const Command& command) {
   defaults_.timing.election_timeout_ticks = static_cast<std::uint32_t>(command.number("election", 5));
   defaults_.timing.heartbeat_ticks = static_cast<std::uint32_t>(command.number("heartbeat", 1));
   defaults_.flow = parse_flow(command, defaults_.flow);
   cached_entries_ = command.number("cached", cached_entries_);
   const Configuration configuration = parse_configuration(command);
-  Founding founding{.configuration = configuration, .state_seed = std::string(32, 's')};
-  founding.configuration.leaves_joint_by_itself = false;
-  founding_ = founding;
+  BootstrapRecord record{.configuration = configuration, .state_seed = std::string(32, 's')};
+  record.configuration.leaves_joint_by_itself = false;
+  bootstrap_record_ = record;
   for (const std::string& name :
        split(command.text("voters", "") + "," + command.text("learners", ""), ',')) {
-    ScriptNode& made = nodes_[name];
-    made.config = defaults_;
-    made.config.self = parse_member(name);
+    ScriptNode& created = nodes_[name];
+    created.config = defaults_;
+    created.config.self = parse_member(name);
     if (!command.has("empty")) {
-      made.disk.hard_state.term = Term(1);
-      made.disk.store({.entries = {{.index = Index(1),
-                                    .term = Term(1),
-                                    .kind = EntryKind::founding,
-                                    .data = Payload(encode(founding))}}});
-      made.applied = made.disk.entries();
-      made.applied_index = Index(1);
-      committed_.emplace(Index(1), made.applied.front());
+      created.disk.hard_state.term = Term(1);
+      created.disk.store({.entries = {{.index = Index(1),
+                                       .term = Term(1),
+                                       .kind = EntryKind::founding,
+                                       .data = Payload(encode(record))}}});
+      created.applied = created.disk.entries();
+      created.applied_index = Index(1);
+      committed_.emplace(Index(1), created.applied.front());
     }
-    start(made, 1);
+    start(created, 1);
   }
   return "";
 }
 
 // `add-node 4` starts a node with an empty log. It does not change the configuration.
-std::string ScriptWorld::add_node(const Command& command) {
+std::string ScriptedCluster::add_node(const Command& command) {
   for (const std::string& name : command.words) {
-    ScriptNode& made = nodes_[name];
-    made.config = defaults_;
-    made.config.self = parse_member(name);
-    start(made, 1);
+    ScriptNode& created = nodes_[name];
+    created.config = defaults_;
+    created.config.self = parse_member(name);
+    start(created, 1);
   }
   return "";
 }
 
 // `set-log 1 terms=1,1,2 [term=3]` stores one entry for each listed term after entry 1, sets the current
 // term, and restarts the node.
-std::string ScriptWorld::set_log(const Command& command) {
+std::string ScriptedCluster::set_log(const Command& command) {
   ScriptNode& changed = node(command.words.at(0));
   StorageBatch batch{.hard_state = HardState{}};
   Index index(1);
@@ -266,12 +266,12 @@ std::string ScriptWorld::set_log(const Command& command) {
   batch.hard_state->term =
       Term(command.number("term", std::max<std::uint64_t>(1, batch.hard_state->term.value())));
   changed.disk.store(batch);
-  before_.erase(command.words.at(0));
+  previous_cores_.erase(command.words.at(0));
   start(changed, 1);
   return "";
 }
 
-void ScriptWorld::start(ScriptNode& started, std::uint64_t seed) const {
+void ScriptedCluster::start(ScriptNode& started, std::uint64_t seed) const {
   started.config.seed = seed;
   started.writes.clear();
   started.fetches.clear();
@@ -280,7 +280,7 @@ void ScriptWorld::start(ScriptNode& started, std::uint64_t seed) const {
 }
 
 // Completes the write of the oldest pending batch, without notifying the core.
-void ScriptWorld::store(ScriptNode& node) {
+void ScriptedCluster::store(ScriptNode& node) {
   node.disk.store(node.writes.front());
   if (node.writes.front().installed) node.applied_before_install.reset();
   node.writes.pop_front();
@@ -288,7 +288,7 @@ void ScriptWorld::store(ScriptNode& node) {
 
 // `crash 1 [stored=N]` destroys the core and discards its pending batches. The first N of them still reach
 // the disk, although the core never learns of that.
-std::string ScriptWorld::crash(const Command& command) {
+std::string ScriptedCluster::crash(const Command& command) {
   for (const std::string& name : command.words) {
     ScriptNode& crashing = node(name);
     for (std::uint64_t left = command.number("stored", 0); left > 0 && !crashing.writes.empty(); --left) {
@@ -300,21 +300,21 @@ std::string ScriptWorld::crash(const Command& command) {
     }
     crashing.core.reset();
     crashing.writes.clear();
-    before_.erase(name);
+    previous_cores_.erase(name);
   }
   return "";
 }
 
 // `restart 1 [lose=N]` starts a new core from the node's disk. The state machine commits lazily, so it can
 // lose its last N applied entries.
-std::string ScriptWorld::restart(const Command& command) {
+std::string ScriptedCluster::restart(const Command& command) {
   for (const std::string& name : command.words) {
     ScriptNode& started = node(name);
     const std::uint64_t lost = std::min(command.number("lose", 0), started.applied_index.value());
     started.applied_index =
         std::max(started.disk.compaction.index, Index(started.applied_index.value() - lost));
     std::erase_if(started.applied, [&](const Entry& entry) { return entry.index > started.applied_index; });
-    before_.erase(name);
+    previous_cores_.erase(name);
     start(started, started.config.seed + 1);
   }
   return "";
@@ -323,7 +323,7 @@ std::string ScriptWorld::restart(const Command& command) {
 // ---- Commands that call a core ----
 
 // Handles the commands that map directly to one method of Core, such as `campaign 1` and `transfer 1 to=2`.
-std::string ScriptWorld::call(const Command& command) {
+std::string ScriptedCluster::call(const Command& command) {
   Core& called = core(command.words.at(0));
   if (command.name == "campaign") called.campaign();
   if (command.name == "forget-leader") called.forget_leader();
@@ -342,33 +342,33 @@ std::string ScriptWorld::call(const Command& command) {
   if (command.name == "found") {
     Configuration configuration = parse_configuration(command);
     configuration.leaves_joint_by_itself = false;
-    founding_ = {.configuration = configuration, .state_seed = std::string(32, 's')};
-    called.found(founding_);
+    bootstrap_record_ = {.configuration = configuration, .state_seed = std::string(32, 's')};
+    called.found(bootstrap_record_);
   }
   return "";
 }
 
 // `propose 1 text [count=N size=N]` proposes `count` entries, each padded to `size` bytes.
-std::string ScriptWorld::propose(const Command& command) {
+std::string ScriptedCluster::propose(const Command& command) {
   const std::string name = command.words.size() > 1 ? command.words.at(1) : "x";
-  std::string answer;
+  std::string printed;
   const std::uint64_t count = command.number("count", 1);
   for (std::uint64_t i = 0; i < count; ++i) {
     std::string text = count > 1 ? fmt::format("{}{}", name, i) : name;
     text.resize(std::max<std::size_t>(text.size(), command.number("size", 0)), '.');
     const auto index = core(command.words.at(0)).propose(Payload(text));
-    if (!index) answer += "refused: " + describe(index.error()) + "\n";
+    if (!index) printed += "refused: " + describe(index.error()) + "\n";
   }
-  return answer;
+  return printed;
 }
 
-std::string ScriptWorld::propose_configuration(const Command& command) {
+std::string ScriptedCluster::propose_configuration(const Command& command) {
   const auto index = core(command.words.at(0)).propose_configuration(parse_configuration(command));
   return index ? "" : fmt::format("refused, {}: {}\n", describe(index.error().error), index.error().why);
 }
 
 // `tick 1 [times=N]` advances the clocks of the given nodes.
-std::string ScriptWorld::tick(const Command& command) {
+std::string ScriptedCluster::tick(const Command& command) {
   for (const std::string& name : names(command)) {
     for (std::uint64_t i = 0; i < command.number("times", 1); ++i) core(name).tick();
   }
@@ -378,7 +378,7 @@ std::string ScriptWorld::tick(const Command& command) {
 // `compact 1 [index=N] [waits=true] [disk=later]` compacts the log up to `index`, by default the applied
 // index. With `waits`, it keeps the entries that a follower needs after a snapshot in progress. With `disk`,
 // only the core is notified, and the disk keeps the entries until the next compaction.
-std::string ScriptWorld::compact(const Command& command) {
+std::string ScriptedCluster::compact(const Command& command) {
   ScriptNode& compacting = node(command.words.at(0));
   Index index(command.number("index", compacting.applied_index.value()));
   if (command.has("waits")) index = std::min(index, compacting.core->needed_after_snapshot().value_or(index));
@@ -386,7 +386,7 @@ std::string ScriptWorld::compact(const Command& command) {
   const CompactionPoint point{.index = index,
                               .term = compacting.core->term_at(index).value(),
                               .configuration = compacting.core->configuration_at(index),
-                              .founding = founding_,
+                              .founding = bootstrap_record_,
                               .state_file = "state of " + command.words.at(0)};
   compacting.core->compacted(point);
   if (!command.has("disk")) compacting.disk.compact(point);
@@ -395,11 +395,11 @@ std::string ScriptWorld::compact(const Command& command) {
 
 // `install 2 [as_of=N]` completes the transfer of the snapshot that the node requested. With `as_of`, the
 // snapshot is at index N, which may be later than the offered index.
-std::string ScriptWorld::install(const Command& command) {
+std::string ScriptedCluster::install(const Command& command) {
   ScriptNode& installing = node(command.words.at(0));
   if (!installing.snapshot) return "nothing was offered\n";
   SnapshotWanted wanted = *std::exchange(installing.snapshot, std::nullopt);
-  if (wanted.point.founding != founding_) return "BROKEN: who was founded is not told\n";
+  if (wanted.point.founding != bootstrap_record_) return "BROKEN: who was founded is not told\n";
   if (!wanted.point.state_file.empty()) return "BROKEN: a file of another node is told\n";
   if (command.has("as_of")) {
     const Core& source = core(std::to_string(wanted.from.id.value()));
@@ -421,7 +421,7 @@ std::string ScriptWorld::install(const Command& command) {
 
 // `fetch 1 [hold=true|false]` completes the core's pending reads from disk. While `hold` is true, `stabilize`
 // does not complete them.
-std::string ScriptWorld::fetch(const Command& command) {
+std::string ScriptedCluster::fetch(const Command& command) {
   ScriptNode& reading = node(command.words.at(0));
   if (command.has("hold")) reading.holds_fetches = command.text("hold", "") == "true";
   for (const FetchRequest& request : std::exchange(reading.fetches, {})) {
@@ -432,36 +432,36 @@ std::string ScriptWorld::fetch(const Command& command) {
 
 // ---- Commands that drive the disks, the state machines and the network ----
 
-std::string ScriptWorld::take_messages(ScriptNode& from, Output& output) {
-  std::string answer;
+std::string ScriptedCluster::take_messages(ScriptNode& from, Output& output) {
+  std::string printed;
   for (Message& message : output.messages) {
-    answer += "  send " + describe(message) + "\n";
+    printed += "  send " + describe(message) + "\n";
     if (!isolated_.contains(from.config.self.id) && !isolated_.contains(message.to.id)) {
       network_.push_back(std::move(message));
     }
   }
-  return answer;
+  return printed;
 }
 
 // Takes and prints the core's output. Queues its batch, messages and fetches, and applies committed entries.
-std::string ScriptWorld::take_output(ScriptNode& from) {
+std::string ScriptedCluster::take_output(ScriptNode& from) {
   Output output = from.core->take_output();
   if (output.empty()) return "";
-  std::string answer = describe(from.config.self) + " output:\n";
+  std::string printed = describe(from.config.self) + " output:\n";
   if (output.leadership_changed) {
     const auto leader = from.core->leader();
-    answer += fmt::format("  {} term={} leader={}\n", describe(from.core->role()), from.core->term().value(),
-                          leader ? describe(*leader) : "none");
+    printed += fmt::format("  {} term={} leader={}\n", describe(from.core->role()), from.core->term().value(),
+                           leader ? describe(*leader) : "none");
   }
   if (output.store) {
-    answer += "  store " + describe(*output.store) + "\n";
+    printed += "  store " + describe(*output.store) + "\n";
     from.writes.push_back(std::move(*output.store));
   }
-  answer += take_messages(from, output);
+  printed += take_messages(from, output);
   for (const Entry& entry : output.committed) {
-    answer += "  committed " + describe(entry) + "\n";
+    printed += "  committed " + describe(entry) + "\n";
     const auto [known, is_new] = committed_.emplace(entry.index, entry);
-    if (!is_new && known->second != entry) answer += "  BROKEN: two entries were committed at one index\n";
+    if (!is_new && known->second != entry) printed += "  BROKEN: two entries were committed at one index\n";
     from.applied.push_back(entry);
   }
   if (!output.committed.empty() && !from.holds_apply) {
@@ -470,62 +470,62 @@ std::string ScriptWorld::take_output(ScriptNode& from) {
   }
   for (const ReadReady& read : output.reads) {
     const Index acknowledged = reads_[{describe(from.config.self).substr(1), read.read_id}];
-    if (read.index && *read.index < acknowledged) answer += "  BROKEN: a stale read\n";
-    answer += read.index ? fmt::format("  read {} at {}\n", read.read_id, read.index->value())
-                         : fmt::format("  read {} failed\n", read.read_id);
+    if (read.index && *read.index < acknowledged) printed += "  BROKEN: a stale read\n";
+    printed += read.index ? fmt::format("  read {} at {}\n", read.read_id, read.index->value())
+                          : fmt::format("  read {} failed\n", read.read_id);
   }
   for (FetchRequest& request : output.fetches) {
-    answer += fmt::format("  fetch from {} for {}\n", request.first.value(), describe(request.peer));
+    printed += fmt::format("  fetch from {} for {}\n", request.first.value(), describe(request.peer));
     from.fetches.push_back(std::move(request));
   }
   if (output.snapshot) {
-    answer += fmt::format("  wants snapshot {}/{} from {}\n", output.snapshot->point.index.value(),
-                          output.snapshot->point.term.value(), describe(output.snapshot->from));
+    printed += fmt::format("  wants snapshot {}/{} from {}\n", output.snapshot->point.index.value(),
+                           output.snapshot->point.term.value(), describe(output.snapshot->from));
     from.snapshot = std::move(output.snapshot);
   }
-  return answer;
+  return printed;
 }
 
-std::string ScriptWorld::output(const Command& command) {
-  std::string answer;
-  for (const std::string& name : names(command)) answer += take_output(node(name));
-  return answer.empty() ? "nothing\n" : answer;
+std::string ScriptedCluster::output(const Command& command) {
+  std::string printed;
+  for (const std::string& name : names(command)) printed += take_output(node(name));
+  return printed.empty() ? "nothing\n" : printed;
 }
 
 // `persist 1 [count=N]` completes the first N pending batches in order, by default all of them.
-std::string ScriptWorld::persist(const Command& command) {
-  std::string answer;
+std::string ScriptedCluster::persist(const Command& command) {
+  std::string printed;
   for (const std::string& name : names(command)) {
     ScriptNode& writing = node(name);
     for (std::uint64_t left = command.number("count", writing.writes.size()); left > 0; --left) {
       const std::uint64_t number = writing.writes.front().number;
       store(writing);
       writing.core->persisted(number);
-      answer += fmt::format("{} stored #{}\n", describe(writing.config.self), number);
+      printed += fmt::format("{} stored #{}\n", describe(writing.config.self), number);
     }
   }
-  return answer;
+  return printed;
 }
 
 // `report-persisted 1 number=N` only calls Core::persisted(), to simulate a repeated or late notification.
-std::string ScriptWorld::report_persisted(const Command& command) {
+std::string ScriptedCluster::report_persisted(const Command& command) {
   core(command.words.at(0)).persisted(command.number("number", 0));
   return "";
 }
 
 // `apply 1 [hold=true|false] [up_to=N]` controls the applied index that is reported to the core. While `hold`
 // is true, only `up_to` advances it.
-std::string ScriptWorld::apply(const Command& command) {
+std::string ScriptedCluster::apply(const Command& command) {
   ScriptNode& applying = node(command.words.at(0));
   if (command.has("hold")) applying.holds_apply = command.text("hold", "") == "true";
-  const Index given = applying.core->machine().unapplied.given();
+  const Index given = applying.core->machine().unapplied.last_delivered();
   if (command.has("up_to")) applying.applied_index = Index(command.number("up_to", 0));
   if (!applying.holds_apply) applying.applied_index = given;
   applying.core->applied(applying.applied_index);
   return "";
 }
 
-bool ScriptWorld::matches(const Message& message, const Command& command) const {
+bool ScriptedCluster::matches(const Message& message, const Command& command) const {
   if (command.has("from") && message.from != parse_member(command.text("from", ""))) return false;
   if (command.has("to") && message.to != parse_member(command.text("to", ""))) return false;
   if (command.has("kind")) {
@@ -538,8 +538,8 @@ bool ScriptWorld::matches(const Message& message, const Command& command) const 
 
 // `deliver [from=] [to=] [kind=] [count=N]` delivers the matching messages in order. `kind` matches any word
 // of a message's description. `drop` takes the same options.
-std::string ScriptWorld::deliver(const Command& command) {
-  std::string answer;
+std::string ScriptedCluster::deliver(const Command& command) {
+  std::string printed;
   std::uint64_t left = command.number("count", network_.size());
   std::deque<Message> waiting = std::exchange(network_, {});
   for (Message& message : waiting) {
@@ -549,39 +549,39 @@ std::string ScriptWorld::deliver(const Command& command) {
       continue;
     }
     --left;
-    answer += "deliver " + describe(message) + "\n";
+    printed += "deliver " + describe(message) + "\n";
     if (const auto to = nodes_.find(name); to != nodes_.end() && to->second.core)
       to->second.core->step(message);
   }
-  return answer;
+  return printed;
 }
 
-std::string ScriptWorld::drop(const Command& command) {
-  std::string answer;
+std::string ScriptedCluster::drop(const Command& command) {
+  std::string printed;
   std::uint64_t left = command.number("count", network_.size());
   std::erase_if(network_, [&](const Message& message) {
     if (left == 0 || !matches(message, command)) return false;
     --left;
-    answer += "drop " + describe(message) + "\n";
+    printed += "drop " + describe(message) + "\n";
     return true;
   });
-  return answer;
+  return printed;
 }
 
 // `reorder [from=] [to=] [kind=]` reverses the order of the matching messages.
-std::string ScriptWorld::reorder(const Command& command) {
-  std::vector<std::size_t> places;
+std::string ScriptedCluster::reorder(const Command& command) {
+  std::vector<std::size_t> positions;
   for (std::size_t i = 0; i < network_.size(); ++i) {
-    if (matches(network_[i], command)) places.push_back(i);
+    if (matches(network_[i], command)) positions.push_back(i);
   }
-  for (std::size_t i = 0; i < places.size() / 2; ++i) {
-    std::swap(network_[places[i]], network_[places[places.size() - 1 - i]]);
+  for (std::size_t i = 0; i < positions.size() / 2; ++i) {
+    std::swap(network_[positions[i]], network_[positions[positions.size() - 1 - i]]);
   }
-  return fmt::format("{} reversed\n", places.size());
+  return fmt::format("{} reversed\n", positions.size());
 }
 
 // `duplicate [from=] [to=] [kind=]` adds a copy of each matching message to the end of the queue.
-std::string ScriptWorld::duplicate(const Command& command) {
+std::string ScriptedCluster::duplicate(const Command& command) {
   std::vector<Message> copies;
   std::ranges::copy_if(network_, std::back_inserter(copies),
                        [&](const Message& message) { return matches(message, command); });
@@ -590,7 +590,7 @@ std::string ScriptWorld::duplicate(const Command& command) {
 }
 
 // `isolate 1` drops all messages to and from the node, including queued messages. `heal` ends all isolation.
-std::string ScriptWorld::isolate(const Command& command) {
+std::string ScriptedCluster::isolate(const Command& command) {
   if (command.name == "heal") isolated_.clear();
   for (const std::string& name : command.words) {
     const NodeId id = node(name).config.self.id;
@@ -604,22 +604,22 @@ std::string ScriptWorld::isolate(const Command& command) {
 // `stabilize [nodes...] [until=leader]` takes outputs, completes disk operations and delivers messages for
 // the given nodes until nothing is left to do. With `until`, it stops as soon as one more of these nodes is a
 // leader, before that leader's first output is taken.
-std::string ScriptWorld::stabilize(const Command& command) {
-  std::string answer;
+std::string ScriptedCluster::stabilize(const Command& command) {
+  std::string printed;
   const std::vector<std::string> among = names(command);
   const auto is_among = [&](const Message& message) {
     return std::ranges::find(among, describe(message.to).substr(1)) != among.end();
   };
   const auto leads = [&](const std::string& name) { return core(name).role() == Role::leader; };
-  const auto led = std::ranges::count_if(among, leads);
+  const auto leaders_before = std::ranges::count_if(among, leads);
   for (int round = 0; round < 1000; ++round) {
-    if (command.has("until") && std::ranges::count_if(among, leads) > led) return answer;
+    if (command.has("until") && std::ranges::count_if(among, leads) > leaders_before) return printed;
     bool moved = false;
     for (const std::string& name : among) {
       ScriptNode& moving = node(name);
-      const std::string said = take_output(moving);
-      moved |= !said.empty();
-      answer += said;
+      const std::string node_output = take_output(moving);
+      moved |= !node_output.empty();
+      printed += node_output;
       while (!moving.writes.empty()) {
         const std::uint64_t number = moving.writes.front().number;
         store(moving);
@@ -640,88 +640,88 @@ std::string ScriptWorld::stabilize(const Command& command) {
       moved = true;
       core(describe(message.to).substr(1)).step(message);
     }
-    if (!moved) return answer.empty() ? "nothing\n" : answer;
+    if (!moved) return printed.empty() ? "nothing\n" : printed;
   }
-  return answer + "BROKEN: it never comes to rest\n";
+  return printed + "BROKEN: it never comes to rest\n";
 }
 
 // ---- Commands that print state ----
 
-std::string ScriptWorld::show(const Command& command) {
-  std::string answer;
+std::string ScriptedCluster::show(const Command& command) {
+  std::string printed;
   if (command.name == "network") {
-    for (const Message& message : network_) answer += describe(message) + "\n";
-    return answer.empty() ? "empty\n" : answer;
+    for (const Message& message : network_) printed += describe(message) + "\n";
+    return printed.empty() ? "empty\n" : printed;
   }
   for (const std::string& name : names(command)) {
     ScriptNode& shown = node(name);
     const std::string self = describe(shown.config.self);
-    if (command.name == "status") answer += self + ": " + describe(shown.core->status()) + "\n";
-    if (command.name == "progress") answer += describe_progress(*shown.core);
+    if (command.name == "status") printed += self + ": " + describe(shown.core->status()) + "\n";
+    if (command.name == "progress") printed += describe_progress(*shown.core);
     if (command.name == "disk") {
-      answer += self + ": " + describe(shown.disk.hard_state) + "\n";
-      for (const Entry& entry : shown.disk.entries()) answer += "  " + describe(entry) + "\n";
+      printed += self + ": " + describe(shown.disk.hard_state) + "\n";
+      for (const Entry& entry : shown.disk.entries()) printed += "  " + describe(entry) + "\n";
     }
     if (command.name == "applied") {
-      answer += self + ":";
+      printed += self + ":";
       for (const Entry& entry : shown.applied) {
-        if (entry.kind == EntryKind::command) answer += " " + describe(entry);
+        if (entry.kind == EntryKind::command) printed += " " + describe(entry);
       }
-      answer += "\n";
+      printed += "\n";
     }
     if (command.name == "log") {
-      answer += self + ":";
+      printed += self + ":";
       for (Index at(1); at <= shown.core->last_index(); at = at.next()) {
         if (const auto term = shown.core->term_at(at))
-          answer += fmt::format(" {}/{}", at.value(), term->value());
+          printed += fmt::format(" {}/{}", at.value(), term->value());
       }
-      answer += "\n";
+      printed += "\n";
     }
   }
-  return answer;
+  return printed;
 }
 
 // ---- Invariants ----
 
 // Checks log matching (Raft thesis 3.5): if two logs have the same term at an index, they also agree at all
 // earlier indexes.
-void ScriptWorld::check_pair(const Core& one, const Core& other, std::string& broken) const {
+void ScriptedCluster::check_log_matching(const Core& one, const Core& other, std::string& violations) const {
   bool agreed = false;
-  for (Index at = std::min(one.last_index(), other.last_index()); !at.is_none(); at = before(at)) {
+  for (Index at = std::min(one.last_index(), other.last_index()); !at.is_none(); at = previous_index(at)) {
     const auto left = one.term_at(at);
     const auto right = other.term_at(at);
     if (!left || !right) return;
-    if (agreed && *left != *right) broken += fmt::format("BROKEN: logs do not match at {}\n", at.value());
+    if (agreed && *left != *right) violations += fmt::format("BROKEN: logs do not match at {}\n", at.value());
     agreed = agreed || *left == *right;
   }
 }
 
-std::string ScriptWorld::check() {
-  std::string broken;
+std::string ScriptedCluster::check_invariants() {
+  std::string violations;
   for (const auto& [name, node] : nodes_) {
     if (!node.core) continue;
     for (const std::string& rule : broken_invariants(*node.core))
-      broken += "BROKEN at " + name + ": " + rule + "\n";
-    if (const auto before_it = before_.find(name); before_it != before_.end()) {
-      for (const std::string& rule : broken_changes(before_it->second, *node.core)) {
-        broken += "BROKEN at " + name + ": " + rule + "\n";
+      violations += "BROKEN at " + name + ": " + rule + "\n";
+    if (const auto previous = previous_cores_.find(name); previous != previous_cores_.end()) {
+      for (const std::string& rule : broken_changes(previous->second, *node.core)) {
+        violations += "BROKEN at " + name + ": " + rule + "\n";
       }
     }
-    before_.insert_or_assign(name, *node.core);
+    previous_cores_.insert_or_assign(name, *node.core);
     if (node.core->role() == Role::leader) {
       const auto [leader, is_new] = leaders_.emplace(node.core->term(), node.config.self);
-      if (leader->second != node.config.self) broken += "BROKEN: two leaders in one term\n";
+      if (leader->second != node.config.self) violations += "BROKEN: two leaders in one term\n";
       for (const auto& [index, entry] : committed_) {
         if (!is_new || index < node.core->machine().log.compaction().index) continue;
         if (node.core->term_at(index) != entry.term)
-          broken += "BROKEN: a new leader lacks a committed entry\n";
+          violations += "BROKEN: a new leader lacks a committed entry\n";
       }
     }
     for (const auto& [other_name, other] : nodes_) {
-      if (other.core && name < other_name) check_pair(*node.core, *other.core, broken);
+      if (other.core && name < other_name) check_log_matching(*node.core, *other.core, violations);
     }
   }
-  return broken;
+  return violations;
 }
 
 }  // namespace parley::raft::testing

@@ -26,8 +26,8 @@ struct Command {
 
   [[nodiscard]] static Command parse(const std::string& line);
   [[nodiscard]] bool has(const std::string& key) const { return options.contains(key); }
-  [[nodiscard]] std::string text(const std::string& key, const std::string& otherwise) const;
-  [[nodiscard]] std::uint64_t number(const std::string& key, std::uint64_t otherwise) const;
+  [[nodiscard]] std::string text(const std::string& key, const std::string& fallback) const;
+  [[nodiscard]] std::uint64_t number(const std::string& key, std::uint64_t fallback) const;
 };
 
 // A node's simulated log on disk. It holds only the batches whose write has completed.
@@ -64,7 +64,7 @@ struct ScriptNode {
   bool holds_apply = false;
 };
 
-class ScriptWorld {
+class ScriptedCluster {
  public:
   // Runs one line of a script and returns its output. Each violated invariant adds a line with "BROKEN".
   [[nodiscard]] std::string run(const std::string& line);
@@ -72,7 +72,7 @@ class ScriptWorld {
   [[nodiscard]] const std::map<std::string, ScriptNode>& nodes() const { return nodes_; }
 
  private:
-  using Handler = std::string (ScriptWorld::*)(const Command&);
+  using Handler = std::string (ScriptedCluster::*)(const Command&);
   static const std::map<std::string, Handler>& handlers();
 
   // Commands that create, crash and restart nodes.
@@ -111,17 +111,17 @@ class ScriptWorld {
   static void store(ScriptNode& node);
   void start(ScriptNode& node, std::uint64_t seed) const;
   bool matches(const Message& message, const Command& command) const;
-  std::string check();
-  void check_pair(const Core& one, const Core& other, std::string& broken) const;
+  std::string check_invariants();
+  void check_log_matching(const Core& one, const Core& other, std::string& violations) const;
 
   std::map<std::string, ScriptNode> nodes_;
   std::deque<Message> network_;
   std::set<NodeId> isolated_;
   Config defaults_;
-  Founding founding_;
+  BootstrapRecord bootstrap_record_;
   std::size_t cached_entries_ = 1000;
-  std::map<std::string, Core> before_;  // A copy of each core after the previous command.
-  std::map<Term, Member> leaders_;      // The leader of every term so far.
+  std::map<std::string, Core> previous_cores_;  // A copy of each core after the previous command.
+  std::map<Term, Member> leaders_;              // The leader of every term so far.
   // For each (node, read id), the highest index that any node had delivered when the read began.
   std::map<std::pair<std::string, std::uint64_t>, Index> reads_;
   std::map<Index, Entry> committed_;  // Every entry that any node has delivered as committed.

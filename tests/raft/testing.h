@@ -16,9 +16,9 @@ inline Member member(std::uint32_t id, std::uint64_t incarnation = 1) {
 }
 
 inline std::vector<Member> members(std::initializer_list<std::uint32_t> ids) {
-  std::vector<Member> made;
-  for (const std::uint32_t id : ids) made.push_back(member(id));
-  return made;
+  std::vector<Member> result;
+  for (const std::uint32_t id : ids) result.push_back(member(id));
+  return result;
 }
 
 inline Entry entry(std::uint64_t index, std::uint64_t term, std::string data = "x") {

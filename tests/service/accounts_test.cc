@@ -18,7 +18,7 @@ v1::LogInRequest log_in_request(const std::string& name, const std::string& pass
   return request;
 }
 
-v1::GetAccountRequest look_up(const std::string& name) {
+v1::GetAccountRequest get_account_request(const std::string& name) {
   v1::GetAccountRequest request;
   request.set_name(name);
   return request;
@@ -35,7 +35,8 @@ TEST(Accounts, CreateAccountReturnsAnAccountAndASession) {
   EXPECT_EQ(created->account().id(), created->position());
   EXPECT_GT(created->account().created_at().seconds(), 0);
   EXPECT_GT(created->expires_at().seconds(), created->account().created_at().seconds());
-  const auto found = api.call<v1::GetAccountResponse>(look_up("ALICE"), "Bearer " + created->token());
+  const auto found =
+      api.call<v1::GetAccountResponse>(get_account_request("ALICE"), "Bearer " + created->token());
   ASSERT_TRUE(found);
   EXPECT_EQ(found->account().id(), created->account().id());
   EXPECT_GE(found->as_of().position(), created->position());
@@ -44,7 +45,7 @@ TEST(Accounts, CreateAccountReturnsAnAccountAndASession) {
 
 TEST(Accounts, TakenNameIsAFinalRefusal) {
   Api api;
-  (void)api.create("alice");
+  (void)api.create_account("alice");
   v1::CreateAccountRequest request;
   request.set_name("ALICE");
   request.set_password("password two");
@@ -57,7 +58,7 @@ TEST(Accounts, TakenNameIsAFinalRefusal) {
 
 TEST(Accounts, UnknownNameAndWrongPasswordGetTheSameError) {
   Api api;
-  (void)api.create("alice");
+  (void)api.create_account("alice");
   const auto unknown = api.call<v1::LogInResponse>(log_in_request("bob", "password one"));
   const auto wrong = api.call<v1::LogInResponse>(log_in_request("alice", "password two"));
   ASSERT_FALSE(unknown);
@@ -68,21 +69,21 @@ TEST(Accounts, UnknownNameAndWrongPasswordGetTheSameError) {
 
 TEST(Accounts, LogInOpensASeparateSession) {
   Api api;
-  const User alice = api.create("alice");
+  const User alice = api.create_account("alice");
   const auto second = api.call<v1::LogInResponse>(log_in_request("Alice", alice.password));
   ASSERT_TRUE(second);
   EXPECT_NE(second->token(), alice.token);
   EXPECT_EQ(second->account().id(), alice.id);
   EXPECT_TRUE(api.call<v1::LogOutResponse>(v1::LogOutRequest(), alice.authorization()));
-  const auto ended = api.call<v1::GetAccountResponse>(look_up("alice"), alice.authorization());
+  const auto ended = api.call<v1::GetAccountResponse>(get_account_request("alice"), alice.authorization());
   ASSERT_FALSE(ended);
   EXPECT_EQ(ended.error().code, base::Code::unauthenticated);
-  EXPECT_TRUE(api.call<v1::GetAccountResponse>(look_up("alice"), "Bearer " + second->token()));
+  EXPECT_TRUE(api.call<v1::GetAccountResponse>(get_account_request("alice"), "Bearer " + second->token()));
 }
 
 TEST(Accounts, LoggedOutSessionCannotWriteEvenIfItWasCached) {
   Api api;
-  const User alice = api.create("alice");
+  const User alice = api.create_account("alice");
   (void)api.send(alice, "alice", "known here now");
   ASSERT_TRUE(api.call<v1::LogOutResponse>(v1::LogOutRequest(), alice.authorization()));
   v1::SendMessageRequest request;
@@ -95,22 +96,22 @@ TEST(Accounts, LoggedOutSessionCannotWriteEvenIfItWasCached) {
 
 TEST(Accounts, ChangingThePasswordEndsTheOtherSessions) {
   Api api;
-  const User alice = api.create("alice");
+  const User alice = api.create_account("alice");
   const auto other = api.call<v1::LogInResponse>(log_in_request("alice", alice.password));
   ASSERT_TRUE(other);
   v1::ChangePasswordRequest change;
   change.set_password(alice.password);
   change.set_new_password("password two");
   ASSERT_TRUE(api.call<v1::ChangePasswordResponse>(change, alice.authorization()));
-  EXPECT_TRUE(api.call<v1::GetAccountResponse>(look_up("alice"), alice.authorization()));
-  EXPECT_FALSE(api.call<v1::GetAccountResponse>(look_up("alice"), "Bearer " + other->token()));
+  EXPECT_TRUE(api.call<v1::GetAccountResponse>(get_account_request("alice"), alice.authorization()));
+  EXPECT_FALSE(api.call<v1::GetAccountResponse>(get_account_request("alice"), "Bearer " + other->token()));
   EXPECT_FALSE(api.call<v1::LogInResponse>(log_in_request("alice", alice.password)));
   EXPECT_TRUE(api.call<v1::LogInResponse>(log_in_request("alice", "password two")));
 }
 
 TEST(Accounts, WrongPasswordCannotChangeThePasswordOrDeleteTheAccount) {
   Api api;
-  const User alice = api.create("alice");
+  const User alice = api.create_account("alice");
   v1::ChangePasswordRequest change;
   change.set_password("not the password");
   change.set_new_password("password two");
@@ -126,16 +127,16 @@ TEST(Accounts, WrongPasswordCannotChangeThePasswordOrDeleteTheAccount) {
 
 TEST(Accounts, ReusedNameBelongsToANewAccount) {
   Api api;
-  const User bob = api.create("bob");  // The first account becomes the admin.
-  const User alice = api.create("alice");
+  const User bob = api.create_account("bob");  // The first account becomes the admin.
+  const User alice = api.create_account("alice");
   (void)api.send(bob, "alice", "for the first alice");
   v1::DeleteAccountRequest remove;
   remove.set_password(alice.password);
   ASSERT_TRUE(api.call<v1::DeleteAccountResponse>(remove, alice.authorization()));
-  const auto gone = api.call<v1::GetAccountResponse>(look_up("alice"), bob.authorization());
-  ASSERT_FALSE(gone);
-  EXPECT_EQ(gone.error().code, base::Code::not_found);
-  const User second = api.create("alice");
+  const auto deleted = api.call<v1::GetAccountResponse>(get_account_request("alice"), bob.authorization());
+  ASSERT_FALSE(deleted);
+  EXPECT_EQ(deleted.error().code, base::Code::not_found);
+  const User second = api.create_account("alice");
   EXPECT_NE(second.id, alice.id);
   const auto inbox = api.call<v1::ListMessagesResponse>(v1::ListMessagesRequest(), second.authorization());
   ASSERT_TRUE(inbox);
@@ -152,9 +153,9 @@ TEST(Accounts, ReusedNameBelongsToANewAccount) {
 
 TEST(Accounts, ListsByGlobInPages) {
   Api api;
-  const User alice = api.create("alice");
+  const User alice = api.create_account("alice");
   for (const char* name : {"bob", "bert", "carol"}) {
-    (void)api.create(name);
+    (void)api.create_account(name);
   }
   v1::ListAccountsRequest request;
   request.set_pattern("b*");
@@ -177,7 +178,7 @@ TEST(Accounts, ListsByGlobInPages) {
 
 TEST(Accounts, EveryUnaryMethodExceptLoginAndRegistrationNeedsAToken) {
   Api api;
-  (void)api.create("alice");
+  (void)api.create_account("alice");
   for (const auto& method : service::methods()) {
     if (method.name == "CreateAccount" || method.name == "LogIn" || method.name == "GetRegistration" ||
         method.name == "GetLink" || method.kind != service::MethodKind::unary) {
@@ -185,10 +186,10 @@ TEST(Accounts, EveryUnaryMethodExceptLoginAndRegistrationNeedsAToken) {
     }
     for (const char* authorization :
          {"", "Bearer", "Bearer ", "Basic abc", "Bearer not-a-token", "Bearer \x01\x02\xff"}) {
-      const auto refused = api.raw(method.service, method.name, "", authorization);
+      const auto refused = api.call_raw(method.service, method.name, "", authorization);
       ASSERT_FALSE(refused) << method.name;
       if (refused.error().code == base::Code::invalid_argument ||
-          (method.is_order && refused.error().code == base::Code::permission_denied)) {
+          (method.is_admin_operation && refused.error().code == base::Code::permission_denied)) {
         continue;  // The empty request is invalid for this method, or the method is only for operators.
       }
       EXPECT_EQ(refused.error().code, base::Code::unauthenticated)
@@ -200,42 +201,43 @@ TEST(Accounts, EveryUnaryMethodExceptLoginAndRegistrationNeedsAToken) {
 
 TEST(Accounts, RejectsTokenWithOneChangedCharacter) {
   Api api;
-  const User alice = api.create("alice");
+  const User alice = api.create_account("alice");
   for (std::size_t i = 0; i < alice.token.size(); ++i) {
     std::string token = alice.token;
     token[i] = token[i] == 'A' ? 'B' : 'A';
-    const auto refused = api.call<v1::GetAccountResponse>(look_up("alice"), "Bearer " + token);
+    const auto refused = api.call<v1::GetAccountResponse>(get_account_request("alice"), "Bearer " + token);
     ASSERT_FALSE(refused) << i;
     EXPECT_EQ(refused.error().code, base::Code::unauthenticated);
   }
-  EXPECT_TRUE(api.call<v1::GetAccountResponse>(look_up("alice"), "bEaReR " + alice.token));
+  EXPECT_TRUE(api.call<v1::GetAccountResponse>(get_account_request("alice"), "bEaReR " + alice.token));
 }
 
 // J4: a login with the old password races a password change. A second Service, which stands for another node,
 // makes the change.
 TEST(Accounts, J4_LogInRacingAPasswordChangeLeavesNoValidSession) {
   Api api;
-  service::Service other(api.node, quick_options());
-  const User alice = api.create("alice");
+  service::Service other(api.node, fast_service_options());
+  const User alice = api.create_account("alice");
   v1::ChangePasswordRequest change;
   change.set_password(alice.password);
   change.set_new_password("password two");
-  api.node.hold_answers(true);
+  api.node.hold_requests(true);
   std::promise<bool> changed;
   other.call(*service::find_method("parley.v1.AccountService", "ChangePassword"), change.SerializeAsString(),
              {.authorization = alice.authorization()},
              [&](const base::Result<std::string>& result) { changed.set_value(result.has_value()); });
-  auto logged_in = api.begin("parley.v1.AccountService", "LogIn",
-                             log_in_request("alice", alice.password).SerializeAsString());
+  auto logged_in = api.start_call("parley.v1.AccountService", "LogIn",
+                                  log_in_request("alice", alice.password).SerializeAsString());
   // Both calls are now waiting. Once they are released, either write can be applied first.
-  api.node.hold_answers(false);
+  api.node.hold_requests(false);
   const auto session = logged_in.get();
   EXPECT_TRUE(changed.get_future().get());
   // In either order, no session that was opened with the old password remains valid.
   if (session) {
     v1::LogInResponse response;
     ASSERT_TRUE(response.ParseFromString(*session));
-    EXPECT_FALSE(api.call<v1::GetAccountResponse>(look_up("alice"), "Bearer " + response.token()));
+    EXPECT_FALSE(
+        api.call<v1::GetAccountResponse>(get_account_request("alice"), "Bearer " + response.token()));
   } else {
     EXPECT_EQ(session.error().code, base::Code::unauthenticated);
   }
@@ -243,20 +245,21 @@ TEST(Accounts, J4_LogInRacingAPasswordChangeLeavesNoValidSession) {
 
 TEST(Accounts, J4_ExactlyOneOfTwoRacingPasswordChangesSucceeds) {
   Api api;
-  service::Service other(api.node, quick_options());
-  const User alice = api.create("alice");
+  service::Service other(api.node, fast_service_options());
+  const User alice = api.create_account("alice");
   std::promise<base::Result<std::string>> second;
   v1::ChangePasswordRequest change;
   change.set_password(alice.password);
   change.set_new_password("password two");
   const auto first_bytes = change.SerializeAsString();
   change.set_new_password("password three");
-  api.node.hold_answers(true);
-  auto first = api.begin("parley.v1.AccountService", "ChangePassword", first_bytes, alice.authorization());
+  api.node.hold_requests(true);
+  auto first =
+      api.start_call("parley.v1.AccountService", "ChangePassword", first_bytes, alice.authorization());
   other.call(*service::find_method("parley.v1.AccountService", "ChangePassword"), change.SerializeAsString(),
              {.authorization = alice.authorization()},
              [&](base::Result<std::string> result) { second.set_value(std::move(result)); });
-  api.node.hold_answers(false);
+  api.node.hold_requests(false);
   const bool first_won = first.get().has_value();
   const bool second_won = second.get_future().get().has_value();
   EXPECT_NE(first_won, second_won);
@@ -266,7 +269,7 @@ TEST(Accounts, J4_ExactlyOneOfTwoRacingPasswordChangesSucceeds) {
 
 TEST(Accounts, AnyAccountCanGetTheStatus) {
   Api api;
-  const User alice = api.create("alice");
+  const User alice = api.create_account("alice");
   const auto status = api.call<v1::GetStatusResponse>(v1::GetStatusRequest(), alice.authorization());
   ASSERT_TRUE(status);
   EXPECT_EQ(status->version(), "test");
@@ -278,7 +281,7 @@ TEST(Accounts, AnyAccountCanGetTheStatus) {
 }
 
 TEST(Accounts, NodeIsUnavailableBeforeBootstrap) {
-  Api api(quick_options(), false);
+  Api api(fast_service_options(), false);
   const auto refused = api.call<v1::LogInResponse>(log_in_request("alice", "password one"));
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, base::Code::unavailable) << refused.error().message;

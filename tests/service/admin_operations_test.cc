@@ -18,7 +18,8 @@ using ::testing::HasSubstr;
 constexpr std::string_view kCluster = "parley.v1.ClusterService";
 
 template <class Response, class Request>
-base::Result<Response> order(service::Service& service, const Request& request, bool is_operator = true) {
+base::Result<Response> call_cluster_method(service::Service& service, const Request& request,
+                                           bool is_operator = true) {
   std::promise<base::Result<std::string>> promise;
   auto future = promise.get_future();
   service.call(*service::find_method(kCluster, Api::method_of<Request>()), request.SerializeAsString(),
@@ -48,11 +49,11 @@ Request request_for(std::uint32_t id) {
 }
 
 // A node that refuses every admin operation as not_leader, and forwards calls to `leader`.
-class FollowingNode : public LocalNode {
+class ForwardingFollower : public LocalNode {
  public:
-  FollowingNode(const std::string& folder, LocalNode& leader) : LocalNode(folder), leader_(leader) {}
-  void change_cluster(node::ClusterOrder, node::Deadline, node::OrderCallback done) override {
-    done(node::OrderRefused{node::OrderRefusal::not_leader});
+  ForwardingFollower(const std::string& folder, LocalNode& leader) : LocalNode(folder), leader_(leader) {}
+  void run_admin_operation(node::AdminOperation, node::Deadline, node::AdminCallback done) override {
+    done(node::AdminRefused{node::AdminRefusal::not_leader});
   }
   void call_leader(node::CallToLeader call, node::ApiCallback done) override {
     calls.push_back(call);
@@ -64,100 +65,106 @@ class FollowingNode : public LocalNode {
   LocalNode& leader_;
 };
 
-class Orders : public ::testing::Test {
+class AdminOperations : public ::testing::Test {
  protected:
-  Orders() {
-    api_.node.answer_orders([this](const node::ClusterOrder& order) {
-      taken_.push_back(order);
-      return answer_;
+  AdminOperations() {
+    api_.node.set_admin_handler([this](const node::AdminOperation& operation) {
+      received_.push_back(operation);
+      return outcome_;
     });
   }
   Api api_;
-  std::vector<node::ClusterOrder> taken_;
-  node::OrderOutcome answer_ = node::MembersChanged{base::Position(77)};
+  std::vector<node::AdminOperation> received_;
+  node::AdminOutcome outcome_ = node::MembersChanged{base::Position(77)};
 };
 
-TEST_F(Orders, AreAcceptedOnlyOnTheAdminSocket) {
-  const User alice = api_.create("alice");
+TEST_F(AdminOperations, AreAcceptedOnlyOnTheAdminSocket) {
+  const User alice = api_.create_account("alice");
   for (const char* method : {"AddNode", "RemoveNode", "ReplaceNode", "TransferLeadership", "VerifyNodes"}) {
-    const auto refused = api_.raw(kCluster, method, "", alice.authorization());
+    const auto refused = api_.call_raw(kCluster, method, "", alice.authorization());
     ASSERT_FALSE(refused) << method;
     EXPECT_EQ(refused.error().code, base::Code::permission_denied);
     EXPECT_THAT(refused.error().message, HasSubstr(method));
   }
-  EXPECT_TRUE(taken_.empty());
+  EXPECT_TRUE(received_.empty());
 }
 
-TEST_F(Orders, ReachTheNodeUnchanged) {
-  const auto added = order<v1::AddNodeResponse>(*api_.service, add_request(4, "192.0.2.4:7701"));
+TEST_F(AdminOperations, ReachTheNodeUnchanged) {
+  const auto added =
+      call_cluster_method<v1::AddNodeResponse>(*api_.service, add_request(4, "192.0.2.4:7701"));
   ASSERT_TRUE(added) << added.error().message;
   EXPECT_EQ(added->position(), 77U);
   auto remove = request_for<v1::RemoveNodeRequest>(3);
   remove.set_force(true);
-  EXPECT_TRUE(order<v1::RemoveNodeResponse>(*api_.service, remove));
-  EXPECT_TRUE(order<v1::ReplaceNodeResponse>(*api_.service, request_for<v1::ReplaceNodeRequest>(2)));
-  answer_ = node::LeaderChanged{base::NodeId(2), 9};
-  const auto moved = order<v1::TransferLeadershipResponse>(*api_.service, v1::TransferLeadershipRequest());
+  EXPECT_TRUE(call_cluster_method<v1::RemoveNodeResponse>(*api_.service, remove));
+  EXPECT_TRUE(
+      call_cluster_method<v1::ReplaceNodeResponse>(*api_.service, request_for<v1::ReplaceNodeRequest>(2)));
+  outcome_ = node::LeaderChanged{base::NodeId(2), 9};
+  const auto moved =
+      call_cluster_method<v1::TransferLeadershipResponse>(*api_.service, v1::TransferLeadershipRequest());
   ASSERT_TRUE(moved) << moved.error().message;
   EXPECT_EQ(moved->leader_id(), 2U);
   EXPECT_EQ(moved->term(), 9U);
-  EXPECT_THAT(taken_, ElementsAre(node::AddNode{base::NodeId(4), "192.0.2.4:7701"},
-                                  node::RemoveNode{base::NodeId(3), true}, node::ReplaceNode{base::NodeId(2)},
-                                  node::TransferLeadership{}));
+  EXPECT_THAT(received_, ElementsAre(node::AddNode{base::NodeId(4), "192.0.2.4:7701"},
+                                     node::RemoveNode{base::NodeId(3), true},
+                                     node::ReplaceNode{base::NodeId(2)}, node::TransferLeadership{}));
 }
 
-TEST_F(Orders, VerifyNodesReportsEachNode) {
-  answer_ = node::StatesCompared{.position = base::Position(40),
-                                 .nodes = {{base::NodeId(1), node::Likeness::same},
-                                           {base::NodeId(2), node::Likeness::differs},
-                                           {base::NodeId(3), node::Likeness::silent}}};
-  const auto compared = order<v1::VerifyNodesResponse>(*api_.service, v1::VerifyNodesRequest());
+TEST_F(AdminOperations, VerifyNodesReportsEachNode) {
+  outcome_ = node::StatesCompared{.position = base::Position(40),
+                                  .nodes = {{base::NodeId(1), node::StateMatch::same},
+                                            {base::NodeId(2), node::StateMatch::differs},
+                                            {base::NodeId(3), node::StateMatch::unreachable}}};
+  const auto compared = call_cluster_method<v1::VerifyNodesResponse>(*api_.service, v1::VerifyNodesRequest());
   ASSERT_TRUE(compared) << compared.error().message;
-  EXPECT_THAT(taken_, ElementsAre(node::VerifyStates{}));
+  EXPECT_THAT(received_, ElementsAre(node::VerifyStates{}));
   EXPECT_EQ(compared->position(), 40U);
   ASSERT_EQ(compared->nodes_size(), 3);
   EXPECT_EQ(compared->nodes(0).likeness(), v1::LIKENESS_SAME);
   EXPECT_EQ(compared->nodes(1).node_id(), 2U);
   EXPECT_EQ(compared->nodes(1).likeness(), v1::LIKENESS_DIFFERS);
   EXPECT_EQ(compared->nodes(2).likeness(), v1::LIKENESS_SILENT);
-  answer_ = node::OrderRefused{node::OrderRefusal::older_release, {base::NodeId(3)}};
-  const auto refused = order<v1::VerifyNodesResponse>(*api_.service, v1::VerifyNodesRequest());
+  outcome_ = node::AdminRefused{node::AdminRefusal::older_release, {base::NodeId(3)}};
+  const auto refused = call_cluster_method<v1::VerifyNodesResponse>(*api_.service, v1::VerifyNodesRequest());
   ASSERT_FALSE(refused);
   EXPECT_THAT(refused.error().message, HasSubstr("node 3"));
 }
 
-TEST_F(Orders, RemoveNodeReportsTheRemainingFaultTolerance) {
+TEST_F(AdminOperations, RemoveNodeReportsTheRemainingFaultTolerance) {
   api_.node.adjust_status([](node::NodeStatus& status) {
     status.nodes.clear();
     for (std::uint32_t id = 1; id <= 6; ++id) {
       status.nodes.push_back({.id = base::NodeId(id), .is_voter = id != 6, .healthy = id != 2});
     }
   });
-  const auto removed = order<v1::RemoveNodeResponse>(*api_.service, request_for<v1::RemoveNodeRequest>(2));
+  const auto removed =
+      call_cluster_method<v1::RemoveNodeResponse>(*api_.service, request_for<v1::RemoveNodeRequest>(2));
   ASSERT_TRUE(removed);
   EXPECT_EQ(removed->voters(), 4U) << "1, 3, 4, 5; node 6 only learns";
   EXPECT_EQ(removed->may_fail(), 1U);
-  const auto worse = order<v1::RemoveNodeResponse>(*api_.service, request_for<v1::RemoveNodeRequest>(1));
+  const auto worse =
+      call_cluster_method<v1::RemoveNodeResponse>(*api_.service, request_for<v1::RemoveNodeRequest>(1));
   ASSERT_TRUE(worse);
   EXPECT_EQ(worse->may_fail(), 0U) << "of 2, 3, 4, 5 one is gone already";
 }
 
-TEST_F(Orders, InvalidNodeIdOrAddressIsRejectedByTheService) {
+TEST_F(AdminOperations, InvalidNodeIdOrAddressIsRejectedByTheService) {
   for (const auto& [id, address] :
        {std::pair(0U, "192.0.2.4:7701"), std::pair(1'000'001U, "192.0.2.4:7701"), std::pair(4U, "192.0.2.4"),
         std::pair(4U, ""), std::pair(4U, "0.0.0.0:1"), std::pair(4U, "tcp://192.0.2.4:7701")}) {
-    const auto refused = order<v1::AddNodeResponse>(*api_.service, add_request(id, address));
+    const auto refused = call_cluster_method<v1::AddNodeResponse>(*api_.service, add_request(id, address));
     ASSERT_FALSE(refused) << id << " " << address;
     EXPECT_EQ(refused.error().code, base::Code::invalid_argument);
   }
-  EXPECT_FALSE(order<v1::RemoveNodeResponse>(*api_.service, v1::RemoveNodeRequest()));
-  EXPECT_FALSE(order<v1::ReplaceNodeResponse>(*api_.service, v1::ReplaceNodeRequest()));
-  EXPECT_TRUE(taken_.empty());
+  EXPECT_FALSE(call_cluster_method<v1::RemoveNodeResponse>(*api_.service, v1::RemoveNodeRequest()));
+  EXPECT_FALSE(call_cluster_method<v1::ReplaceNodeResponse>(*api_.service, v1::ReplaceNodeRequest()));
+  EXPECT_TRUE(received_.empty());
 }
 
-TEST_F(Orders, RefusalExplainsTheCauseAndTheRemedy) {
-  answer_ = node::OrderRefused{node::OrderRefusal::loses_majority, {base::NodeId(2), base::NodeId(3)}};
-  const auto refused = order<v1::RemoveNodeResponse>(*api_.service, request_for<v1::RemoveNodeRequest>(1));
+TEST_F(AdminOperations, RefusalExplainsTheCauseAndTheRemedy) {
+  outcome_ = node::AdminRefused{node::AdminRefusal::loses_majority, {base::NodeId(2), base::NodeId(3)}};
+  const auto refused =
+      call_cluster_method<v1::RemoveNodeResponse>(*api_.service, request_for<v1::RemoveNodeRequest>(1));
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().reason, "LOSES_MAJORITY");
   EXPECT_EQ(refused.error().outcome, base::Outcome::refused);
@@ -165,53 +172,56 @@ TEST_F(Orders, RefusalExplainsTheCauseAndTheRemedy) {
       refused.error().message,
       "Without node 1 the cluster has no majority: nodes 2, 3 are not in touch or behind. Bring back who "
       "is missing first.");
-  answer_ = node::OrderUnknown{};
-  const auto unknown = order<v1::RemoveNodeResponse>(*api_.service, request_for<v1::RemoveNodeRequest>(1));
+  outcome_ = node::AdminOutcomeUnknown{};
+  const auto unknown =
+      call_cluster_method<v1::RemoveNodeResponse>(*api_.service, request_for<v1::RemoveNodeRequest>(1));
   ASSERT_FALSE(unknown);
   EXPECT_EQ(unknown.error().outcome, base::Outcome::unknown);
 }
 
 // Every kind of refusal must have a reason, and a message in which all placeholders are filled in.
-TEST_F(Orders, EveryRefusalHasAReasonAndACompleteMessage) {
-  for (int why = 1; why <= static_cast<int>(node::OrderRefusal::older_release); ++why) {
-    if (why == static_cast<int>(node::OrderRefusal::not_leader)) {
+TEST_F(AdminOperations, EveryRefusalHasAReasonAndACompleteMessage) {
+  for (int refusal = 1; refusal <= static_cast<int>(node::AdminRefusal::older_release); ++refusal) {
+    if (refusal == static_cast<int>(node::AdminRefusal::not_leader)) {
       continue;
     }
-    answer_ = node::OrderRefused{static_cast<node::OrderRefusal>(why)};
+    outcome_ = node::AdminRefused{static_cast<node::AdminRefusal>(refusal)};
     for (const auto& error :
-         {order<v1::AddNodeResponse>(*api_.service, add_request(4, "192.0.2.4:7701")).error(),
-          order<v1::RemoveNodeResponse>(*api_.service, request_for<v1::RemoveNodeRequest>(3)).error(),
-          order<v1::TransferLeadershipResponse>(*api_.service, request_for<v1::TransferLeadershipRequest>(2))
+         {call_cluster_method<v1::AddNodeResponse>(*api_.service, add_request(4, "192.0.2.4:7701")).error(),
+          call_cluster_method<v1::RemoveNodeResponse>(*api_.service, request_for<v1::RemoveNodeRequest>(3))
+              .error(),
+          call_cluster_method<v1::TransferLeadershipResponse>(*api_.service,
+                                                              request_for<v1::TransferLeadershipRequest>(2))
               .error()}) {
-      EXPECT_FALSE(error.reason.empty()) << why;
+      EXPECT_FALSE(error.reason.empty()) << refusal;
       EXPECT_EQ(error.message.find_first_of("{}"), std::string::npos) << error.message;
       EXPECT_TRUE(error.message.ends_with('.')) << error.message;
     }
   }
 }
 
-TEST_F(Orders, FollowerForwardsThemToTheLeader) {
+TEST_F(AdminOperations, FollowerForwardsThemToTheLeader) {
   TemporaryFolder folder;
-  FollowingNode node(folder.path(), api_.node);
-  service::Service service(node, quick_options());
+  ForwardingFollower node(folder.path(), api_.node);
+  service::Service service(node, fast_service_options());
   auto request = add_request(4, "192.0.2.4:7701");
   request.set_request_id("01890a5d-ac96-774c-bcce-b302099a8057");
-  const auto added = order<v1::AddNodeResponse>(service, request);
+  const auto added = call_cluster_method<v1::AddNodeResponse>(service, request);
   ASSERT_TRUE(added) << added.error().message;
   EXPECT_EQ(added->position(), 77U);
   ASSERT_EQ(node.calls.size(), 1U);
-  EXPECT_FALSE(node.calls.front().is_repeatable) << "the leader does not remember it";
-  answer_ = node::OrderRefused{node::OrderRefusal::already_member};
-  const auto refused = order<v1::AddNodeResponse>(service, add_request(4, "192.0.2.4:7701"));
+  EXPECT_FALSE(node.calls.front().is_idempotent) << "the leader does not remember it";
+  outcome_ = node::AdminRefused{node::AdminRefusal::already_member};
+  const auto refused = call_cluster_method<v1::AddNodeResponse>(service, add_request(4, "192.0.2.4:7701"));
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().reason, "ALREADY_MEMBER");
   // An operation that did not arrive on the admin socket is not forwarded.
-  EXPECT_FALSE(order<v1::AddNodeResponse>(service, add_request(4, "192.0.2.4:7701"), false));
+  EXPECT_FALSE(call_cluster_method<v1::AddNodeResponse>(service, add_request(4, "192.0.2.4:7701"), false));
   EXPECT_EQ(node.calls.size(), 2U);
 }
 
-TEST_F(Orders, NonLeaderFailsAForwardedOperationSoThatItIsRetriedAtTheLeader) {
-  answer_ = node::OrderRefused{node::OrderRefusal::not_leader};
+TEST_F(AdminOperations, NonLeaderFailsAForwardedOperationSoThatItIsRetriedAtTheLeader) {
+  outcome_ = node::AdminRefused{node::AdminRefusal::not_leader};
   std::promise<base::Result<std::string>> promise;
   api_.node.api_handler()->on_call(
       {.method = "parley.v1.ClusterService/RemoveNode",
@@ -221,58 +231,58 @@ TEST_F(Orders, NonLeaderFailsAForwardedOperationSoThatItIsRetriedAtTheLeader) {
       [&](base::Result<std::string> result) { promise.set_value(std::move(result)); });
   const auto result = promise.get_future().get();
   ASSERT_FALSE(result);
-  EXPECT_NE(result.error().trouble, base::NodeTrouble::none) << "so that the present leader is asked";
+  EXPECT_NE(result.error().node_problem, base::NodeProblem::none) << "so that the present leader is asked";
 }
 
-TEST_F(Orders, StatusNeedsNoTokenOnTheAdminSocket) {
-  const auto status = order<v1::GetStatusResponse>(*api_.service, v1::GetStatusRequest());
+TEST_F(AdminOperations, StatusNeedsNoTokenOnTheAdminSocket) {
+  const auto status = call_cluster_method<v1::GetStatusResponse>(*api_.service, v1::GetStatusRequest());
   ASSERT_TRUE(status) << status.error().message;
   EXPECT_EQ(status->role(), v1::ROLE_LEADER);
-  EXPECT_FALSE(order<v1::GetStatusResponse>(*api_.service, v1::GetStatusRequest(), false));
+  EXPECT_FALSE(call_cluster_method<v1::GetStatusResponse>(*api_.service, v1::GetStatusRequest(), false));
 }
 
-TEST_F(Orders, RemoveNeedsTheRemainingNodesToHaveAllFiles) {
-  const auto remove = [this](bool is_running, std::optional<blobs::Report> staying, bool force = false) {
+TEST_F(AdminOperations, RemoveNeedsTheRemainingNodesToHaveAllFiles) {
+  const auto remove = [this](bool is_running, std::optional<blobs::ScrubReport> staying, bool force = false) {
     api_.node.adjust_status([is_running](node::NodeStatus& status) {
       status.nodes = {{.id = base::NodeId(1)}, {.id = base::NodeId(2), .healthy = is_running}};
     });
     api_.node.blobs().reports = {{base::NodeId(1), staying}, {base::NodeId(2), {}}};
     auto request = request_for<v1::RemoveNodeRequest>(2);
     request.set_force(force);
-    const auto answer = order<v1::RemoveNodeResponse>(*api_.service, request);
+    const auto answer = call_cluster_method<v1::RemoveNodeResponse>(*api_.service, request);
     return answer ? "ok" : answer.error().reason;
   };
-  const blobs::Report whole{.is_finished = true};
-  const blobs::Report lacking{.is_finished = true, .lacking = 1};
+  const blobs::ScrubReport complete{.is_finished = true};
+  const blobs::ScrubReport incomplete{.is_finished = true, .missing = 1};
   EXPECT_EQ(remove(true, {}), "FILES_NOT_COPIED");
-  EXPECT_EQ(remove(true, blobs::Report()), "FILES_NOT_COPIED");
-  EXPECT_EQ(remove(true, lacking), "FILES_NOT_COPIED");
+  EXPECT_EQ(remove(true, blobs::ScrubReport()), "FILES_NOT_COPIED");
+  EXPECT_EQ(remove(true, incomplete), "FILES_NOT_COPIED");
   // A node that is down may only be stopped, and still have the chunk.
-  EXPECT_EQ(remove(false, lacking), "FILES_NOT_COPIED");
-  EXPECT_TRUE(taken_.empty());
-  EXPECT_EQ(remove(true, whole), "ok");
+  EXPECT_EQ(remove(false, incomplete), "FILES_NOT_COPIED");
+  EXPECT_TRUE(received_.empty());
+  EXPECT_EQ(remove(true, complete), "ok");
   EXPECT_EQ(remove(true, {}, true), "ok");
-  EXPECT_EQ(remove(false, whole), "ok");
+  EXPECT_EQ(remove(false, complete), "ok");
 }
 
-TEST_F(Orders, ReplaceNeedsAnotherNodeWithAllFiles) {
-  const auto replace = [this](std::optional<blobs::Report> second, bool force = false) {
+TEST_F(AdminOperations, ReplaceNeedsAnotherNodeWithAllFiles) {
+  const auto replace = [this](std::optional<blobs::ScrubReport> second, bool force = false) {
     api_.node.adjust_status([](node::NodeStatus& status) {
       status.nodes = {{.id = base::NodeId(1)}, {.id = base::NodeId(2)}, {.id = base::NodeId(3)}};
     });
     api_.node.blobs().reports = {
-        {base::NodeId(1), blobs::Report{.is_finished = true, .blobs = 9, .lacking = 2}},
+        {base::NodeId(1), blobs::ScrubReport{.is_finished = true, .blobs = 9, .missing = 2}},
         {base::NodeId(2), std::move(second)},
         {base::NodeId(3), {}}};
     auto request = request_for<v1::ReplaceNodeRequest>(3);
     request.set_force(force);
-    const auto answer = order<v1::ReplaceNodeResponse>(*api_.service, request);
+    const auto answer = call_cluster_method<v1::ReplaceNodeResponse>(*api_.service, request);
     return answer ? "ok" : answer.error().message;
   };
   EXPECT_THAT(replace({}), HasSubstr("node 1 lacks 2 of 9 chunks; node 2 did not answer"));
-  EXPECT_THAT(replace(blobs::Report()), HasSubstr("node 2 is still checking"));
-  EXPECT_TRUE(taken_.empty());
-  EXPECT_EQ(replace(blobs::Report{.is_finished = true}), "ok");
+  EXPECT_THAT(replace(blobs::ScrubReport()), HasSubstr("node 2 is still checking"));
+  EXPECT_TRUE(received_.empty());
+  EXPECT_EQ(replace(blobs::ScrubReport{.is_finished = true}), "ok");
   EXPECT_EQ(replace({}, true), "ok");
 }
 

@@ -23,18 +23,19 @@ TemporaryFolder::~TemporaryFolder() {
   std::filesystem::remove_all(path_, ignored);
 }
 
-service::ServiceOptions quick_options() {
+service::ServiceOptions fast_service_options() {
   return {.version = "test",
           .password_cost = {.passes = crypto_pwhash_OPSLIMIT_MIN,
                             .memory_size_bytes = crypto_pwhash_MEMLIMIT_MIN}};
 }
 
-Api::Api(service::ServiceOptions options, bool founded)
-    : node(folder.path(), founded), service(std::make_unique<service::Service>(node, std::move(options))) {}
+Api::Api(service::ServiceOptions options, bool bootstrapped)
+    : node(folder.path(), bootstrapped),
+      service(std::make_unique<service::Service>(node, std::move(options))) {}
 
-std::future<base::Result<std::string>> Api::begin(std::string_view service_name, std::string_view method,
-                                                  std::string_view request, std::string authorization,
-                                                  std::optional<node::Deadline> deadline) const {
+std::future<base::Result<std::string>> Api::start_call(std::string_view service_name, std::string_view method,
+                                                       std::string_view request, std::string authorization,
+                                                       std::optional<node::Deadline> deadline) const {
   const auto id = service::find_method(service_name, method);
   EXPECT_TRUE(id) << method;
   std::promise<base::Result<std::string>> promise;
@@ -46,9 +47,9 @@ std::future<base::Result<std::string>> Api::begin(std::string_view service_name,
   return future;
 }
 
-base::Result<std::string> Api::raw(std::string_view service_name, std::string_view method,
-                                   std::string_view request, std::string authorization) const {
-  auto future = begin(service_name, method, request, std::move(authorization));
+base::Result<std::string> Api::call_raw(std::string_view service_name, std::string_view method,
+                                        std::string_view request, std::string authorization) const {
+  auto future = start_call(service_name, method, request, std::move(authorization));
   if (future.wait_for(60s) != std::future_status::ready) {
     ADD_FAILURE() << method << " was not answered";
     return std::unexpected(base::Error{});
@@ -56,7 +57,7 @@ base::Result<std::string> Api::raw(std::string_view service_name, std::string_vi
   return future.get();
 }
 
-User Api::create(const std::string& name) const {
+User Api::create_account(const std::string& name) const {
   User user{.name = name};
   v1::CreateAccountRequest request;
   request.set_name(name);
@@ -96,7 +97,7 @@ std::string fresh_request_id(const LocalNode& node) {
   return base::to_string(base::make_request_id(node.server_time_unix_ms(), random));
 }
 
-bool Recorder::send(std::string message) {
+bool StreamRecorder::send(std::string message) {
   {
     const std::scoped_lock lock(mutex_);
     if (messages_.size() >= max_unread_) {
@@ -108,15 +109,15 @@ bool Recorder::send(std::string message) {
   return true;
 }
 
-void Recorder::finish(const base::Error& why) {
+void StreamRecorder::finish(const base::Error& status) {
   {
     const std::scoped_lock lock(mutex_);
-    end_ = why;
+    end_ = status;
   }
   changed_.notify_all();
 }
 
-std::optional<std::string> Recorder::next_bytes() {
+std::optional<std::string> StreamRecorder::next_bytes() {
   std::unique_lock lock(mutex_);
   changed_.wait_for(lock, 60s, [this] { return !messages_.empty() || end_; });
   if (messages_.empty()) {
@@ -127,7 +128,7 @@ std::optional<std::string> Recorder::next_bytes() {
   return message;
 }
 
-std::optional<base::Error> Recorder::wait_for_end() {
+std::optional<base::Error> StreamRecorder::wait_for_end() {
   std::unique_lock lock(mutex_);
   changed_.wait_for(lock, 60s, [this] { return end_.has_value(); });
   return end_;

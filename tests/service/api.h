@@ -36,7 +36,7 @@ class TemporaryFolder {
 };
 
 // Returns options with libsodium's lowest password-hashing cost, because the tests hash many passwords.
-[[nodiscard]] service::ServiceOptions quick_options();
+[[nodiscard]] service::ServiceOptions fast_service_options();
 
 struct User {
   std::string name;
@@ -48,22 +48,23 @@ struct User {
 
 class Api {
  public:
-  explicit Api(service::ServiceOptions options = quick_options(), bool founded = true);
+  explicit Api(service::ServiceOptions options = fast_service_options(), bool bootstrapped = true);
 
   // Starts a call to a unary method, and returns a future for the serialized response.
-  [[nodiscard]] std::future<base::Result<std::string>> begin(
+  [[nodiscard]] std::future<base::Result<std::string>> start_call(
       std::string_view service, std::string_view method, std::string_view request,
       std::string authorization = {}, std::optional<node::Deadline> deadline = {}) const;
   // Like start_call(), but waits for the response. Fails the test after 60 seconds.
-  [[nodiscard]] base::Result<std::string> raw(std::string_view service, std::string_view method,
-                                              std::string_view request, std::string authorization = {}) const;
+  [[nodiscard]] base::Result<std::string> call_raw(std::string_view service, std::string_view method,
+                                                   std::string_view request,
+                                                   std::string authorization = {}) const;
 
   // Calls the method that the request's type names, such as CreateAccount for CreateAccountRequest.
   template <class Response, class Request>
   [[nodiscard]] base::Result<Response> call(const Request& request,
                                             const std::string& authorization = {}) const {
     const auto bytes =
-        raw(service_of<Request>(), method_of<Request>(), request.SerializeAsString(), authorization);
+        call_raw(service_of<Request>(), method_of<Request>(), request.SerializeAsString(), authorization);
     if (!bytes) {
       return std::unexpected(bytes.error());
     }
@@ -72,7 +73,7 @@ class Api {
     return response;
   }
 
-  [[nodiscard]] User create(const std::string& name) const;
+  [[nodiscard]] User create_account(const std::string& name) const;
   // Sends a direct message, expects success, and returns the message.
   [[nodiscard]] v1::Message send(const User& from, const std::string& to, const std::string& body) const;
 
@@ -97,11 +98,11 @@ class Api {
 
 // Collects the responses of a stream, so that a test can wait for them. Once `max_unread` responses are
 // queued, send() fails, as it does for a slow client. Thread-safe.
-class Recorder : public service::ReplyStream {
+class StreamRecorder : public service::ReplyStream {
  public:
-  explicit Recorder(std::size_t max_unread = 1'000'000) : max_unread_(max_unread) {}
+  explicit StreamRecorder(std::size_t max_unread = 1'000'000) : max_unread_(max_unread) {}
   [[nodiscard]] bool send(std::string message) override;
-  void finish(const base::Error& why) override;
+  void finish(const base::Error& status) override;
 
   // Waits for the next response. Returns nullopt if the stream ends or 60 seconds pass first.
   template <class Response>

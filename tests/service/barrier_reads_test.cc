@@ -27,10 +27,10 @@ using ::testing::IsEmpty;
 class SteppedNode final : public node::ChatNode {
  public:
   [[nodiscard]] node::Deadline now() const { return now_; }
-  [[nodiscard]] std::size_t under_way() const { return reads_.size(); }
+  [[nodiscard]] std::size_t reads_in_flight() const { return reads_.size(); }
 
-  void step(milliseconds takes) {
-    now_ += takes;
+  void step(milliseconds elapsed) {
+    now_ += elapsed;
     ASSERT_FALSE(reads_.empty());
     Read read = std::move(reads_.front());
     reads_.pop_front();
@@ -52,9 +52,9 @@ class SteppedNode final : public node::ChatNode {
   }
   void call_leader(node::CallToLeader, node::ApiCallback) override {}
   void set_api_handler(std::weak_ptr<node::ApiHandler>) override {}
-  void change_cluster(node::ClusterOrder, node::Deadline, node::OrderCallback) override {}
+  void run_admin_operation(node::AdminOperation, node::Deadline, node::AdminCallback) override {}
   void back_up(std::shared_ptr<node::BackupSink>) override {}
-  [[nodiscard]] node::BlobDesk& blobs() override { std::abort(); }
+  [[nodiscard]] node::BlobAccess& blobs() override { std::abort(); }
   [[nodiscard]] node::NodeStatus status() const override { return {}; }
   [[nodiscard]] std::optional<chat::TokenKey> token_key() const override { return std::nullopt; }
   [[nodiscard]] std::int64_t server_time_unix_ms() const override { return 0; }
@@ -71,68 +71,68 @@ class SteppedNode final : public node::ChatNode {
 class BarrierReadsTest : public ::testing::Test {
  protected:
   // Starts a read. When the read completes, its name and outcome are appended to outcomes_.
-  void ask(const std::string& name, milliseconds patience) {
+  void start_read(const std::string& name, milliseconds timeout) {
     reads_->read(
-        node_.now() + patience, [this, name](const base::Result<chat::Reader*>& reader, const node::AsOf&) {
-          answers_.push_back(name + (reader ? ": served" : ": " + base::to_string(reader.error().code)));
+        node_.now() + timeout, [this, name](const base::Result<chat::Reader*>& reader, const node::AsOf&) {
+          outcomes_.push_back(name + (reader ? ": served" : ": " + base::to_string(reader.error().code)));
         });
   }
-  [[nodiscard]] std::vector<std::string> take_answers() { return std::exchange(answers_, {}); }
+  [[nodiscard]] std::vector<std::string> take_outcomes() { return std::exchange(outcomes_, {}); }
 
   SteppedNode node_;
   std::shared_ptr<BarrierReads> reads_ =
       std::make_shared<BarrierReads>(node_, [this] { return node_.now(); });
-  std::vector<std::string> answers_;
+  std::vector<std::string> outcomes_;
 };
 
 TEST_F(BarrierReadsTest, ShortDeadlinesDoNotDelayACallerWithALongDeadline) {
-  ask("first", seconds(10));
-  ask("patient", seconds(10));
+  start_read("first", seconds(10));
+  start_read("patient", seconds(10));
   for (int round = 0; round < 2; ++round) {
-    ask("hasty", milliseconds(1));
+    start_read("hasty", milliseconds(1));
     node_.step(milliseconds(5));
   }
-  EXPECT_THAT(take_answers(), ElementsAre("first: served", "hasty: DEADLINE_EXCEEDED", "patient: served",
-                                          "hasty: DEADLINE_EXCEEDED"));
-  EXPECT_EQ(node_.under_way(), 0U);
+  EXPECT_THAT(take_outcomes(), ElementsAre("first: served", "hasty: DEADLINE_EXCEEDED", "patient: served",
+                                           "hasty: DEADLINE_EXCEEDED"));
+  EXPECT_EQ(node_.reads_in_flight(), 0U);
 }
 
 // "patient" and "hasty" both have time left when their shared read starts, but it ends after the deadline of
 // "hasty".
 TEST_F(BarrierReadsTest, EachCallerInABatchKeepsItsOwnDeadline) {
-  ask("first", seconds(10));
-  ask("patient", seconds(10));
-  ask("hasty", milliseconds(8));
+  start_read("first", seconds(10));
+  start_read("patient", seconds(10));
+  start_read("hasty", milliseconds(8));
   node_.step(milliseconds(5));
-  EXPECT_THAT(take_answers(), ElementsAre("first: served"));
+  EXPECT_THAT(take_outcomes(), ElementsAre("first: served"));
   node_.step(milliseconds(5));
-  EXPECT_THAT(take_answers(), ElementsAre("patient: served", "hasty: DEADLINE_EXCEEDED"));
+  EXPECT_THAT(take_outcomes(), ElementsAre("patient: served", "hasty: DEADLINE_EXCEEDED"));
 }
 
 // When a read times out, it is restarted for the callers that still have time. The other callers fail.
 TEST_F(BarrierReadsTest, TimedOutBatchIsRetriedForCallersWithTimeLeft) {
-  ask("patient", seconds(10));
-  ask("waits", seconds(10));
-  ask("late", milliseconds(500));
+  start_read("patient", seconds(10));
+  start_read("waits", seconds(10));
+  start_read("late", milliseconds(500));
   node_.step(seconds(2));
-  EXPECT_THAT(take_answers(), ElementsAre("late: DEADLINE_EXCEEDED"));
-  ASSERT_EQ(node_.under_way(), 1U);
+  EXPECT_THAT(take_outcomes(), ElementsAre("late: DEADLINE_EXCEEDED"));
+  ASSERT_EQ(node_.reads_in_flight(), 1U);
   node_.step(milliseconds(5));
-  EXPECT_THAT(take_answers(), ElementsAre("patient: served", "waits: served"));
-  EXPECT_EQ(node_.under_way(), 0U);
+  EXPECT_THAT(take_outcomes(), ElementsAre("patient: served", "waits: served"));
+  EXPECT_EQ(node_.reads_in_flight(), 0U);
 }
 
 TEST_F(BarrierReadsTest, StartsNoReadWhenAllDeadlinesHaveExpired) {
-  ask("one", milliseconds(1));
-  ask("two", milliseconds(1));
-  EXPECT_THAT(take_answers(), IsEmpty());
+  start_read("one", milliseconds(1));
+  start_read("two", milliseconds(1));
+  EXPECT_THAT(take_outcomes(), IsEmpty());
   node_.step(milliseconds(5));
-  EXPECT_THAT(take_answers(), ElementsAre("one: DEADLINE_EXCEEDED", "two: DEADLINE_EXCEEDED"));
-  ASSERT_EQ(node_.under_way(), 0U);
-  ask("three", seconds(1));
-  ASSERT_EQ(node_.under_way(), 1U) << "nothing is in flight any more";
+  EXPECT_THAT(take_outcomes(), ElementsAre("one: DEADLINE_EXCEEDED", "two: DEADLINE_EXCEEDED"));
+  ASSERT_EQ(node_.reads_in_flight(), 0U);
+  start_read("three", seconds(1));
+  ASSERT_EQ(node_.reads_in_flight(), 1U) << "nothing is in flight any more";
   node_.step(milliseconds(5));
-  EXPECT_THAT(take_answers(), ElementsAre("three: served"));
+  EXPECT_THAT(take_outcomes(), ElementsAre("three: served"));
 }
 
 }  // namespace

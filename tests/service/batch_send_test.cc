@@ -9,7 +9,7 @@ namespace {
 
 using ::testing::ElementsAre;
 
-class SendMany : public ::testing::Test {
+class BatchSendTest : public ::testing::Test {
  protected:
   void add(const std::string& recipient, const std::string& body) {
     v1::SendMessageRequest& message = *request_.add_messages();
@@ -31,12 +31,12 @@ class SendMany : public ::testing::Test {
   }
 
   Api api_;
-  User alice_ = api_.create("alice");
-  User bob_ = api_.create("bob");
+  User alice_ = api_.create_account("alice");
+  User bob_ = api_.create_account("bob");
   v1::SendMessagesRequest request_;
 };
 
-TEST_F(SendMany, MessagesGetPositionsInRequestOrder) {
+TEST_F(BatchSendTest, MessagesGetPositionsInRequestOrder) {
   for (const char* body : {"one", "two", "three"}) {
     add("bob", body);
   }
@@ -65,7 +65,7 @@ class GroupRecorder : public service::Executor {
   const std::uint64_t writes_before_;
 };
 
-TEST_F(SendMany, LargeCallIsProposedInGroupsWhileAnotherSessionIsActive) {
+TEST_F(BatchSendTest, LargeCallIsProposedInGroupsWhileAnotherSessionIsActive) {
   for (int i = 0; i < 70; ++i) {
     add("bob", "a line of an import");
   }
@@ -73,10 +73,12 @@ TEST_F(SendMany, LargeCallIsProposedInGroupsWhileAnotherSessionIsActive) {
     (void)api_.send(user, "bob", "hello");
     const auto recorder = std::make_shared<GroupRecorder>(api_.node);
     std::promise<bool> is_sent;
-    api_.service->call(
-        *service::find_method("parley.v1.MessageService", "SendMessages"), request_.SerializeAsString(),
-        {.authorization = alice_.authorization(), .executor = recorder},
-        [&is_sent](const base::Result<service::Answer>& result) { is_sent.set_value(result.has_value()); });
+    api_.service->call(*service::find_method("parley.v1.MessageService", "SendMessages"),
+                       request_.SerializeAsString(),
+                       {.authorization = alice_.authorization(), .executor = recorder},
+                       [&is_sent](const base::Result<service::EncodedResponse>& result) {
+                         is_sent.set_value(result.has_value());
+                       });
     EXPECT_TRUE(is_sent.get_future().get());
     return recorder->writes;
   };
@@ -91,7 +93,7 @@ class PausedExecutor : public service::Executor {
   std::vector<std::move_only_function<void()>> tasks;
 };
 
-TEST_F(SendMany, ConcurrentCallsShareOneGroupBudget) {
+TEST_F(BatchSendTest, ConcurrentCallsShareOneGroupBudget) {
   for (int i = 0; i < 70; ++i) {
     add("bob", "a line of an import");
   }
@@ -103,7 +105,7 @@ TEST_F(SendMany, ConcurrentCallsShareOneGroupBudget) {
     api_.service->call(*service::find_method("parley.v1.MessageService", "SendMessages"),
                        request_.SerializeAsString(),
                        {.authorization = alice_.authorization(), .executor = executor},
-                       [](const base::Result<service::Answer>&) {});
+                       [](const base::Result<service::EncodedResponse>&) {});
     return api_.node.writes() - writes_before;
   };
   EXPECT_EQ(first_group_size(), 32U);
@@ -113,7 +115,7 @@ TEST_F(SendMany, ConcurrentCallsShareOneGroupBudget) {
   executor->tasks.clear();
 }
 
-TEST_F(SendMany, RefusedMessageDoesNotStopTheOthers) {
+TEST_F(BatchSendTest, RefusedMessageDoesNotStopTheOthers) {
   add("bob", "one");
   add("nobody-there", "two");
   add("bob", "three");
@@ -127,7 +129,7 @@ TEST_F(SendMany, RefusedMessageDoesNotStopTheOthers) {
   EXPECT_THAT(received(), ElementsAre("one", "three"));
 }
 
-TEST_F(SendMany, RetryReturnsFirstResultsEvenAfterLogOut) {
+TEST_F(BatchSendTest, RetryReturnsFirstResultsEvenAfterLogOut) {
   add("bob", "one");
   const auto first = send();
   add("bob", "two");
@@ -145,7 +147,7 @@ TEST_F(SendMany, RetryReturnsFirstResultsEvenAfterLogOut) {
   EXPECT_THAT(received(), ElementsAre("one", "two"));
 }
 
-TEST_F(SendMany, InvalidMessageOrCountFailsTheWholeCall) {
+TEST_F(BatchSendTest, InvalidMessageOrCountFailsTheWholeCall) {
   add("bob", "one");
   add("bob", "");
   const auto empty = send();
@@ -161,7 +163,7 @@ TEST_F(SendMany, InvalidMessageOrCountFailsTheWholeCall) {
   EXPECT_THAT(received(), ElementsAre());
 }
 
-TEST_F(SendMany, ErrorSharedByAllMessagesBecomesTheCallsError) {
+TEST_F(BatchSendTest, ErrorSharedByAllMessagesBecomesTheCallsError) {
   add("bob", "one");
   add("bob", "two");
   v1::LogOutRequest log_out;

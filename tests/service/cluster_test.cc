@@ -25,19 +25,19 @@ using node::testing::TestCluster;
 using parley::testing::wait_until;
 using ::testing::ElementsAre;
 
-class ServicesOfACluster : public ::testing::Test {
+class ServiceCluster : public ::testing::Test {
  protected:
   void SetUp() override {
     cluster_.start_all();
     static_cast<void>(cluster_.wait_for_leader());
-    cluster_.wait_until_equal();
+    cluster_.wait_until_caught_up();
     for (std::uint32_t id = 1; id <= 3; ++id) {
-      serve(id);
+      start_service(id);
     }
   }
-  void serve(std::uint32_t id) {
-    auto options = quick_options();
-    options.look_at_session_every = std::chrono::milliseconds(0);
+  void start_service(std::uint32_t id) {
+    auto options = fast_service_options();
+    options.session_check_interval = std::chrono::milliseconds(0);
     services_[id] = std::make_unique<service::Service>(cluster_.node(id), std::move(options));
   }
   void stop(std::uint32_t id) {
@@ -100,9 +100,9 @@ class ServicesOfACluster : public ::testing::Test {
     return bodies;
   }
   // Backdates the node's only session by one day, so that it is due for renewal. The node must be stopped.
-  void age_sessions(std::uint32_t id) const {
+  void backdate_sessions(std::uint32_t id) const {
     SQLite::Database state(cluster_.folder(id) + "/state.db", SQLite::OPEN_READWRITE);
-    const std::string day = std::to_string(chat::kSessionRenewal_ms);
+    const std::string day = std::to_string(chat::kSessionRenewalInterval_ms);
     EXPECT_EQ(state.exec("UPDATE session SET created_ms = created_ms - " + day +
                          ", expires_ms = expires_ms - " + day),
               1);
@@ -137,7 +137,7 @@ class ServicesOfACluster : public ::testing::Test {
   std::map<std::uint32_t, std::unique_ptr<service::Service>> services_;
 };
 
-TEST_F(ServicesOfACluster, J19_FollowerWithFullDiskServesClientsThroughTheLeader) {
+TEST_F(ServiceCluster, J19_FollowerWithFullDiskServesClientsThroughTheLeader) {
   const std::uint32_t leader = cluster_.wait_for_leader();
   const std::uint32_t full = cluster_.other_than(leader);
   const std::string anna = sign_up(full, "anna");
@@ -158,15 +158,15 @@ TEST_F(ServicesOfACluster, J19_FollowerWithFullDiskServesClientsThroughTheLeader
   kill(leader);
   EXPECT_THAT(inbox(full, second), ElementsAre("one", "two"));
   send(full, second, "three");
-  const std::uint32_t heir = 6 - leader - full;
-  EXPECT_EQ(cluster_.wait_for_leader(), heir);
+  const std::uint32_t new_leader = 6 - leader - full;
+  EXPECT_EQ(cluster_.wait_for_leader(), new_leader);
   EXPECT_THAT(inbox(full, second), ElementsAre("one", "two", "three"));
   disks_.at(full)->set_full(false);
   EXPECT_TRUE(wait_until([&] { return cluster_.node(full).status().trouble.empty(); }));
   EXPECT_THAT(inbox(full, anna), ElementsAre("one", "two", "three")) << "by itself again";
 }
 
-TEST_F(ServicesOfACluster, J19_LeaderWhoseDiskFillsUpKeepsServingClients) {
+TEST_F(ServiceCluster, J19_LeaderWhoseDiskFillsUpKeepsServingClients) {
   const std::uint32_t full = cluster_.wait_for_leader();
   const std::string anna = sign_up(full, "anna");
   send(full, anna, "one");
@@ -180,20 +180,20 @@ TEST_F(ServicesOfACluster, J19_LeaderWhoseDiskFillsUpKeepsServingClients) {
 }
 
 // A node whose release does not support RenewSession would stop applying at the first such command.
-TEST_F(ServicesOfACluster, SessionsAreRenewedOnceTheLastNodeIsUpgraded) {
+TEST_F(ServiceCluster, SessionsAreRenewedOnceTheLastNodeIsUpgraded) {
   const std::string anna = sign_up(1, "anna");
-  cluster_.wait_until_equal();
+  cluster_.wait_until_caught_up();
   for (const std::uint32_t id : {1U, 2U, 3U}) {
     stop(id);
-    age_sessions(id);
+    backdate_sessions(id);
   }
   newest_commands_[3] = 0;
   cluster_.start_all();
-  serve(1);
-  serve(2);
+  start_service(1);
+  start_service(2);
   static_cast<void>(cluster_.wait_for_leader());
   for (const std::uint32_t id : {1U, 2U}) {
-    ASSERT_TRUE(wait_until([&] { return cluster_.node(id).status().newest_common_of_heard == 0; }));
+    ASSERT_TRUE(wait_until([&] { return cluster_.node(id).status().newest_common_command_of_seen == 0; }));
     static_cast<void>(inbox(id, anna));
     // If the read had proposed a renewal, the renewal would precede this send in the log.
     send(id, anna, "one");

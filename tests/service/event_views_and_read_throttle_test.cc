@@ -28,16 +28,17 @@ TEST(EventViewCache, EveryViewerGetsExactlyTheirOwnView) {
   message.sender = chat::AccountId(1);
   message.request_id = "the sender's request";
   message.details = chat::SharedDetails(details);
-  std::vector<chat::Listener> members;
+  std::vector<chat::RoomMember> members;
   for (std::uint64_t id = 1; id <= 7; ++id) {
-    members.push_back({.account = chat::AccountId(id), .reads_after = chat::MessageId(id == 4 ? 30 : 0)});
+    members.push_back({.account = chat::AccountId(id), .visible_after = chat::MessageId(id == 4 ? 30 : 0)});
   }
-  chat::Event event{
-      .author = chat::AccountId(5), .request_id = "the author's request", .room = chat::Listeners(members)};
-  EventViews views;
-  for (const auto& what :
-       std::vector<decltype(event.what)>{chat::MessageSent{message}, chat::MessageChanged{message}}) {
-    event.what = what;
+  chat::Event event{.author = chat::AccountId(5),
+                    .request_id = "the author's request",
+                    .room_members = chat::RoomMemberList(members)};
+  EventViewCache views;
+  for (const auto& payload :
+       std::vector<decltype(event.payload)>{chat::MessageSent{message}, chat::MessageChanged{message}}) {
+    event.payload = payload;
     const auto shared = std::make_shared<const chat::Event>(event);
     for (const std::uint64_t id : {6U, 1U, 2U, 3U, 4U, 5U, 7U}) {
       v1::WatchResponse expected;
@@ -51,7 +52,7 @@ TEST(EventViewCache, EveryViewerGetsExactlyTheirOwnView) {
 class ThrottledReads : public ::testing::Test {
  protected:
   bool admit(const ReadThrottle::Key& key = {}) {
-    return throttle_->admit(key, [this](const auto& permit) { in_node_.push_back(permit); });
+    return throttle_->admit(key, [this](const auto& permit) { admitted_reads_.push_back(permit); });
   }
   // Queues a long backlog of reads, and then completes `count` reads that each report `query_time`.
   void run_reads(int count, std::chrono::nanoseconds query_time) {
@@ -59,21 +60,21 @@ class ThrottledReads : public ::testing::Test {
       EXPECT_TRUE(admit());
     }
     for (int i = 0; i < count; ++i) {
-      const auto permit = in_node_.front();
-      in_node_.pop_front();
+      const auto permit = admitted_reads_.front();
+      admitted_reads_.pop_front();
       permit->release(query_time);
     }
   }
 
   std::shared_ptr<ReadThrottle> throttle_ = std::make_shared<ReadThrottle>();
-  std::deque<std::shared_ptr<ReadThrottle::Permit>> in_node_;
+  std::deque<std::shared_ptr<ReadThrottle::Permit>> admitted_reads_;
 };
 
 TEST_F(ThrottledReads, AdmitsExpensiveReadsOneAtATimeAndCheapReadsTogether) {
   run_reads(100, 10ms);
-  EXPECT_EQ(in_node_.size(), 1U);
+  EXPECT_EQ(admitted_reads_.size(), 1U);
   run_reads(100, 40us);
-  EXPECT_GT(in_node_.size(), 90U);
+  EXPECT_GT(admitted_reads_.size(), 90U);
 }
 
 TEST_F(ThrottledReads, BacklogIsBoundedAndDoesNotDelayOtherSessionsOrStaleReads) {
@@ -81,13 +82,13 @@ TEST_F(ThrottledReads, BacklogIsBoundedAndDoesNotDelayOtherSessionsOrStaleReads)
   while (admitted < 100'000 && admit()) {
     ++admitted;
   }
-  const std::size_t started = in_node_.size();
+  const std::size_t started = admitted_reads_.size();
   EXPECT_EQ(admitted, started + ReadThrottle::kMaxWaitingReads);
   ReadThrottle::Key other;
   other.session.bytes[0] = 1;
   EXPECT_TRUE(admit(other));
   EXPECT_TRUE(admit({.is_stale = true}));
-  EXPECT_EQ(in_node_.size(), started + 2);
+  EXPECT_EQ(admitted_reads_.size(), started + 2);
 }
 
 }  // namespace

@@ -41,10 +41,10 @@ class LocalNode::LocalSubscription : public node::Subscription {
   const std::uint64_t id_;
 };
 
-LocalNode::LocalNode(const std::string& folder, bool founded)
+LocalNode::LocalNode(const std::string& folder, bool bootstrapped)
     : state_path_(folder + "/state.db"), state_(must(chat::StateMachine::open({.path = state_path_}))) {
-  if (founded) {
-    must(state_->apply_founding(base::Position(1), test_cluster(), std::string(32, 's')));
+  if (bootstrapped) {
+    must(state_->apply_bootstrap(base::Position(1), test_cluster(), std::string(32, 's')));
     must(state_->commit());
   }
 }
@@ -72,11 +72,11 @@ void LocalNode::write_locked(const chat::Command& command, node::WriteCallback d
   }
   ++writes_;
   const auto position = state_->applied().next();
-  const chat::Stamp stamp{clock_ms_.load() + static_cast<std::int64_t>(position.value()),
-                          server_time_unix_ms()};
+  const chat::Timestamp stamp{clock_ms_.load() + static_cast<std::int64_t>(position.value()),
+                              server_time_unix_ms()};
   auto applied = must(state_->apply(position, stamp, chat::encode(command)));
   must(state_->commit());
-  give_out(applied.events);
+  publish_events(applied.events);
   if (std::exchange(lose_next_reply_, false)) {
     done(std::unexpected(
         base::outcome_unknown(base::Code::unavailable, "LEADER_LOST", "The reply was lost.")));
@@ -123,29 +123,29 @@ std::unique_ptr<node::Subscription> LocalNode::watch(const node::WatchStart& sta
                                                      std::shared_ptr<node::WatchSink> sink) {
   const std::scoped_lock lock(mutex_);
   const auto id = next_watcher_++;
-  bool goes_on = true;
+  bool stays_open = true;
   if (!start.cluster_id.empty() && start.cluster_id != base::to_string(test_cluster())) {
-    goes_on = sink->on_resync(base::Position(1));
+    stays_open = sink->on_resync(base::Position(1));
   }
-  goes_on = goes_on && sink->on_heartbeat(as_of().position, as_of(), true);
-  if (goes_on && start.after) {
+  stays_open = stays_open && sink->on_heartbeat(as_of().position, as_of(), true);
+  if (stays_open && start.after) {
     auto reader = take_reader();
     must(reader->begin());
-    const auto events = reader->events_after(start.account, *start.after, 1'000);
+    const auto events = reader->account_events_after(start.account, *start.after, 1'000);
     reader->end();
     free_readers_.push_back(std::move(reader));
     base::ensure(events && *events, "a test resumes within the horizon");
     for (const auto& event : **events) {
-      goes_on = goes_on && sink->on_event(event);
+      stays_open = stays_open && sink->on_event(event);
     }
   }
-  if (goes_on) {
+  if (stays_open) {
     watchers_.emplace(id, Watcher{start, std::move(sink)});
   }
   return std::make_unique<LocalSubscription>(*this, id);
 }
 
-void LocalNode::give_out(const std::vector<chat::SharedEvent>& events) {
+void LocalNode::publish_events(const std::vector<chat::SharedEvent>& events) {
   for (const auto& event : events) {
     for (auto item = watchers_.begin(); item != watchers_.end();) {
       const auto& [start, sink] = item->second;
@@ -153,17 +153,17 @@ void LocalNode::give_out(const std::vector<chat::SharedEvent>& events) {
         ++item;
         continue;
       }
-      bool goes_on = true;
-      if (const auto* ended = std::get_if<chat::SessionsEnded>(&event->what)) {
+      bool stays_open = true;
+      if (const auto* ended = std::get_if<chat::SessionsEnded>(&event->payload)) {
         const bool all = ended->sessions.empty() && start.session != ended->kept;
-        goes_on = !all && std::ranges::find(ended->sessions, start.session) == ended->sessions.end();
-        if (!goes_on) {
+        stays_open = !all && std::ranges::find(ended->sessions, start.session) == ended->sessions.end();
+        if (!stays_open) {
           sink->on_end(base::refused(base::Code::unauthenticated, "SESSION_ENDED", "The session has ended."));
         }
       } else {
-        goes_on = sink->on_event(event);
+        stays_open = sink->on_event(event);
       }
-      item = goes_on ? std::next(item) : watchers_.erase(item);
+      item = stays_open ? std::next(item) : watchers_.erase(item);
     }
   }
 }
@@ -182,7 +182,7 @@ void LocalNode::drop_watcher(std::uint64_t id) {
 
 void LocalNode::call_leader(node::CallToLeader, node::ApiCallback done) {
   ++calls_to_leader_;
-  done(std::unexpected(base::refused(base::NodeTrouble::state_failed, "This node leads.")));
+  done(std::unexpected(base::refused(base::NodeProblem::state_failed, "This node leads.")));
 }
 
 void LocalNode::set_api_handler(std::weak_ptr<node::ApiHandler> handler) {
@@ -190,18 +190,19 @@ void LocalNode::set_api_handler(std::weak_ptr<node::ApiHandler> handler) {
   api_handler_ = std::move(handler);
 }
 
-void LocalNode::change_cluster(node::ClusterOrder order, node::Deadline, node::OrderCallback done) {
-  std::function<node::OrderOutcome(const node::ClusterOrder&)> answer;
+void LocalNode::run_admin_operation(node::AdminOperation operation, node::Deadline,
+                                    node::AdminCallback done) {
+  std::function<node::AdminOutcome(const node::AdminOperation&)> handler;
   {
     const std::scoped_lock lock(mutex_);
-    answer = answer_orders_;
+    handler = admin_handler_;
   }
-  done(answer ? answer(order) : node::OrderRefused{node::OrderRefusal::not_leader});
+  done(handler ? handler(operation) : node::AdminRefused{node::AdminRefusal::not_leader});
 }
 
-void LocalNode::answer_orders(std::function<node::OrderOutcome(const node::ClusterOrder&)> answer) {
+void LocalNode::set_admin_handler(std::function<node::AdminOutcome(const node::AdminOperation&)> handler) {
   const std::scoped_lock lock(mutex_);
-  answer_orders_ = std::move(answer);
+  admin_handler_ = std::move(handler);
 }
 
 std::shared_ptr<node::ApiHandler> LocalNode::api_handler() const {
@@ -223,7 +224,7 @@ node::NodeStatus LocalNode::status() const {
       {.id = base::NodeId(1), .is_leader = true, .peer_address = "127.0.0.1:7701", .healthy = true}};
   status.writable = true;
   status.newest_common_command = chat::kNewestCommand;
-  status.newest_common_of_heard = chat::kNewestCommand;
+  status.newest_common_command_of_seen = chat::kNewestCommand;
   status.acknowledged_writes = writes_;
   status.leader_changes = {
       {.term = 1, .leader = base::NodeId(1), .at_unix_ms = 1'700'000'000'000, .gap_ms = 12}};
@@ -256,7 +257,7 @@ void LocalNode::refuse_writes(std::optional<base::Error> error) {
   refusal_ = std::move(error);
 }
 
-void LocalNode::hold_answers(bool hold) {
+void LocalNode::hold_requests(bool hold) {
   std::vector<std::move_only_function<void()>> released;
   {
     const std::scoped_lock lock(mutex_);
@@ -292,7 +293,7 @@ void LocalNode::adjust_status(std::function<void(node::NodeStatus&)> adjust) {
   adjust_status_ = std::move(adjust);
 }
 
-std::size_t LocalNode::held() const {
+std::size_t LocalNode::held_count() const {
   const std::scoped_lock lock(mutex_);
   return held_.size();
 }

@@ -21,7 +21,7 @@ namespace parley::test {
 class LocalNode : public node::ChatNode {
  public:
   // Opens a state in `folder`. If `bootstrapped` is true, also applies the bootstrap entry.
-  explicit LocalNode(const std::string& folder, bool founded = true);
+  explicit LocalNode(const std::string& folder, bool bootstrapped = true);
   ~LocalNode() override;
   LocalNode(const LocalNode&) = delete;
   LocalNode& operator=(const LocalNode&) = delete;
@@ -34,7 +34,8 @@ class LocalNode : public node::ChatNode {
   void call_leader(node::CallToLeader call, node::ApiCallback done) override;
   void set_api_handler(std::weak_ptr<node::ApiHandler> handler) override;
   // Responds through the function given to set_admin_handler(), or with not_leader if there is none.
-  void change_cluster(node::ClusterOrder order, node::Deadline deadline, node::OrderCallback done) override;
+  void run_admin_operation(node::AdminOperation operation, node::Deadline deadline,
+                           node::AdminCallback done) override;
   void back_up(std::shared_ptr<node::BackupSink>) override {}
   [[nodiscard]] MemoryBlobs& blobs() override { return blobs_; }
   [[nodiscard]] node::NodeStatus status() const override;
@@ -46,14 +47,14 @@ class LocalNode : public node::ChatNode {
   // All writes fail with `error`, until this is called again with nullopt.
   void refuse_writes(std::optional<base::Error> error);
   // Queues linearizable reads and writes instead of running them. Passing false runs the queued requests.
-  void hold_answers(bool hold);
+  void hold_requests(bool hold);
   // Stale reads keep seeing the current state, until this is called with false.
   void freeze_stale_reads(bool freeze);
   // Runs `action` once, just before the next write is applied.
   void before_next_write(std::function<void()> action);
   // Sends a heartbeat to every watch.
   void heartbeat();
-  void answer_orders(std::function<node::OrderOutcome(const node::ClusterOrder&)> answer);
+  void set_admin_handler(std::function<node::AdminOutcome(const node::AdminOperation&)> handler);
   // status() passes its result through `adjust`, until this is called again.
   void adjust_status(std::function<void(node::NodeStatus&)> adjust);
 
@@ -63,7 +64,7 @@ class LocalNode : public node::ChatNode {
   [[nodiscard]] std::uint64_t calls_to_leader() const { return calls_to_leader_; }
   [[nodiscard]] std::shared_ptr<node::ApiHandler> api_handler() const;
   [[nodiscard]] std::size_t watchers() const;
-  [[nodiscard]] std::size_t held() const;  // The number of requests queued by hold_requests().
+  [[nodiscard]] std::size_t held_count() const;  // The number of requests queued by hold_requests().
   void advance_clock_ms(std::int64_t ms) { clock_ms_ += ms; }
 
  private:
@@ -75,7 +76,7 @@ class LocalNode : public node::ChatNode {
 
   void write_locked(const chat::Command& command, node::WriteCallback done);
   void read_locked(node::ReadMode mode, node::ReadCallback done);
-  void give_out(const std::vector<chat::SharedEvent>& events);
+  void publish_events(const std::vector<chat::SharedEvent>& events);
   void drop_watcher(std::uint64_t id);
   [[nodiscard]] node::AsOf as_of() const;
   [[nodiscard]] std::unique_ptr<chat::Reader> take_reader();
@@ -99,7 +100,7 @@ class LocalNode : public node::ChatNode {
   std::weak_ptr<node::ApiHandler> api_handler_;
   std::atomic<std::int64_t> clock_ms_{0};
   std::function<void(node::NodeStatus&)> adjust_status_;
-  std::function<node::OrderOutcome(const node::ClusterOrder&)> answer_orders_;
+  std::function<node::AdminOutcome(const node::AdminOperation&)> admin_handler_;
 };
 
 }  // namespace parley::test

@@ -8,22 +8,22 @@
 
 namespace parley::test {
 
-struct MemoryBlobs final : node::BlobDesk {
+struct MemoryBlobs final : node::BlobAccess {
   void put(blobs::Blob blob, node::Deadline, blobs::PutDone done) override {
-    if (puts_end) {
-      kept[blob.hash] = blob.data;
+    if (put_result) {
+      stored[blob.hash] = blob.data;
     }
-    done(puts_end);
+    done(put_result);
   }
   void get(const base::BlobHash& hash, node::Deadline, blobs::GetDone done) override {
-    done(kept.contains(hash) ? base::Result<base::Payload>(kept[hash])
-                             : std::unexpected(base::Error{.code = base::Code::data_loss}));
+    done(stored.contains(hash) ? base::Result<base::Payload>(stored[hash])
+                               : std::unexpected(base::Error{.code = base::Code::data_loss}));
   }
   void survey(base::Position, node::Deadline, blobs::SurveyDone done) override { done(reports); }
 
-  std::map<base::BlobHash, base::Payload> kept;
-  base::Result<void> puts_end;  // The result of every put(). If it is an error, nothing is stored.
-  blobs::Reports reports;       // The result of every survey().
+  std::map<base::BlobHash, base::Payload> stored;
+  base::Result<void> put_result;  // The result of every put(). If it is an error, nothing is stored.
+  blobs::ScrubReports reports;    // The result of every survey().
 };
 
 }  // namespace parley::test

@@ -22,8 +22,8 @@ using testing::IsEmpty;
 
 TEST(Messages, SentMessageIsVisibleToSenderAndRecipient) {
   Api api;
-  const User alice = api.create("alice");
-  const User bob = api.create("bob");
+  const User alice = api.create_account("alice");
+  const User bob = api.create_account("bob");
   const auto sent = api.send(alice, "BOB", "hello");
   EXPECT_EQ(sent.sender(), "alice");
   EXPECT_EQ(sent.recipient(), "bob");
@@ -45,14 +45,14 @@ TEST(Messages, SentMessageIsVisibleToSenderAndRecipient) {
 
 TEST(Messages, MessageToSelfIsAlreadyRead) {
   Api api;
-  const User alice = api.create("alice");
+  const User alice = api.create_account("alice");
   EXPECT_TRUE(api.send(alice, "alice", "note").read());
 }
 
 TEST(Messages, MarkReadReturnsTheIdsThatItAppliedTo) {
   Api api;
-  const User alice = api.create("alice");
-  const User bob = api.create("bob");
+  const User alice = api.create_account("alice");
+  const User bob = api.create_account("bob");
   const auto first = api.send(alice, "bob", "one");
   const auto second = api.send(alice, "bob", "two");
   v1::MarkReadRequest request;
@@ -67,16 +67,16 @@ TEST(Messages, MarkReadReturnsTheIdsThatItAppliedTo) {
   EXPECT_THAT(marked->message_ids(), testing::UnorderedElementsAre(first.id(), second.id()));
   v1::ListMessagesRequest unread;
   unread.set_unread_only(true);
-  const auto left = api.call<v1::ListMessagesResponse>(unread, bob.authorization());
-  ASSERT_TRUE(left);
-  EXPECT_THAT(bodies(*left), IsEmpty());
+  const auto still_unread = api.call<v1::ListMessagesResponse>(unread, bob.authorization());
+  ASSERT_TRUE(still_unread);
+  EXPECT_THAT(bodies(*still_unread), IsEmpty());
 }
 
 TEST(Messages, ListsUnreadCountsAndConversations) {
   Api api;
-  const User alice = api.create("alice");
-  const User bob = api.create("bob");
-  const User carol = api.create("carol");
+  const User alice = api.create_account("alice");
+  const User bob = api.create_account("bob");
+  const User carol = api.create_account("carol");
   (void)api.send(alice, "carol", "one");
   (void)api.send(alice, "carol", "two");
   (void)api.send(bob, "carol", "three");
@@ -96,8 +96,8 @@ TEST(Messages, ListsUnreadCountsAndConversations) {
 
 TEST(Messages, DeletionHidesAMessageOnlyFromTheCaller) {
   Api api;
-  const User alice = api.create("alice");
-  const User bob = api.create("bob");
+  const User alice = api.create_account("alice");
+  const User bob = api.create_account("bob");
   const auto sent = api.send(alice, "bob", "hello");
   v1::DeleteMessagesRequest request;
   request.add_message_ids(sent.id());
@@ -114,7 +114,7 @@ TEST(Messages, DeletionHidesAMessageOnlyFromTheCaller) {
 
 TEST(Messages, PagesThroughTheInboxInBothOrders) {
   Api api;
-  const User alice = api.create("alice");
+  const User alice = api.create_account("alice");
   for (const char* body : {"1", "2", "3"}) {
     (void)api.send(alice, "alice", body);
   }
@@ -138,13 +138,13 @@ TEST(Messages, PagesThroughTheInboxInBothOrders) {
 
 TEST(Messages, OtherAccountsCannotReadMarkOrDeleteAMessage) {
   Api api;
-  const User alice = api.create("alice");
-  (void)api.create("bob");
-  const User eve = api.create("eve");
+  const User alice = api.create_account("alice");
+  (void)api.create_account("bob");
+  const User eve = api.create_account("eve");
   const auto sent = api.send(alice, "bob", "for bob alone");
-  v1::ListMessagesRequest look;
-  look.set_conversation_id(sent.conversation_id());
-  const auto seen = api.call<v1::ListMessagesResponse>(look, eve.authorization());
+  v1::ListMessagesRequest list_request;
+  list_request.set_conversation_id(sent.conversation_id());
+  const auto seen = api.call<v1::ListMessagesResponse>(list_request, eve.authorization());
   EXPECT_TRUE(!seen || seen->messages_size() == 0);
   v1::DeleteMessagesRequest remove;
   remove.add_message_ids(sent.id());
@@ -168,7 +168,7 @@ TEST(Messages, OtherAccountsCannotReadMarkOrDeleteAMessage) {
 
 TEST(Messages, StaleReadReportsItsAgeAndNeedsNoReadBarrier) {
   Api api;
-  const User alice = api.create("alice");
+  const User alice = api.create_account("alice");
   v1::ListMessagesRequest request;
   request.set_stale(true);
   const auto barriers = api.node.linearizable_reads();

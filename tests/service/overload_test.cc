@@ -19,77 +19,78 @@ namespace {
 using namespace std::chrono_literals;
 
 TEST(Overload, CallsInFlightAreBounded) {
-  auto options = quick_options();
+  auto options = fast_service_options();
   options.max_calls_in_flight = 3;
   Api api(options);
-  const User alice = api.create("alice");
+  const User alice = api.create_account("alice");
   v1::GetAccountRequest request;
   request.set_name("alice");
-  api.node.hold_answers(true);
+  api.node.hold_requests(true);
   std::vector<std::future<base::Result<std::string>>> waiting;
   for (int i = 0; i < 3; ++i) {
-    waiting.push_back(api.begin("parley.v1.AccountService", "GetAccount", request.SerializeAsString(),
-                                alice.authorization()));
+    waiting.push_back(api.start_call("parley.v1.AccountService", "GetAccount", request.SerializeAsString(),
+                                     alice.authorization()));
   }
-  const auto refused =
-      api.raw("parley.v1.AccountService", "GetAccount", request.SerializeAsString(), alice.authorization());
+  const auto refused = api.call_raw("parley.v1.AccountService", "GetAccount", request.SerializeAsString(),
+                                    alice.authorization());
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, base::Code::resource_exhausted);
   EXPECT_EQ(refused.error().outcome, base::Outcome::refused);
   EXPECT_GT(refused.error().retry_after_ms, 0U);
-  api.node.hold_answers(false);
+  api.node.hold_requests(false);
   for (auto& call : waiting) {
     EXPECT_TRUE(call.get());
   }
-  EXPECT_TRUE(
-      api.raw("parley.v1.AccountService", "GetAccount", request.SerializeAsString(), alice.authorization()));
+  EXPECT_TRUE(api.call_raw("parley.v1.AccountService", "GetAccount", request.SerializeAsString(),
+                           alice.authorization()));
 }
 
 // A request that can never be accepted must not get an overload error, which would invite a retry.
 TEST(Overload, OversizedRequestIsReportedAsTooLargeRatherThanAsOverload) {
-  auto options = quick_options();
+  auto options = fast_service_options();
   options.max_request_bytes_in_flight = 1'000;
   const Api api(options);
   const auto too_large =
-      api.raw("parley.v1.MessageService", "SendMessage", std::string(base::kMaxRequestBytes + 1, 'x'));
+      api.call_raw("parley.v1.MessageService", "SendMessage", std::string(base::kMaxRequestBytes + 1, 'x'));
   ASSERT_FALSE(too_large);
   EXPECT_EQ(too_large.error().reason, "REQUEST_TOO_LARGE");
-  const auto too_much = api.raw("parley.v1.MessageService", "SendMessage", std::string(2'000, 'x'));
+  const auto too_much = api.call_raw("parley.v1.MessageService", "SendMessage", std::string(2'000, 'x'));
   ASSERT_FALSE(too_much);
   EXPECT_EQ(too_much.error().reason, "OVERLOADED");
 }
 
 // Keeps responses without releasing them, as the gateway must when a client does not read.
-class HeldAnswers : public ::testing::Test {
+class UnreadResponses : public ::testing::Test {
  protected:
   static constexpr std::size_t kMaxBytes = 400'000;
   static service::ServiceOptions options() {
-    auto options = quick_options();
-    options.max_answer_bytes_in_flight = kMaxBytes;
+    auto options = fast_service_options();
+    options.max_response_bytes_in_flight = kMaxBytes;
     return options;
   }
 
   template <class Request>
-  void hold(const Request& request) {
-    api_.service->call(*service::find_method(Api::service_of<Request>(), Api::method_of<Request>()),
-                       request.SerializeAsString(), {.authorization = alice_.authorization()},
-                       [this](base::Result<service::Answer> answer) { held_.push_back(std::move(answer)); });
+  void call_without_reading(const Request& request) {
+    api_.service->call(
+        *service::find_method(Api::service_of<Request>(), Api::method_of<Request>()),
+        request.SerializeAsString(), {.authorization = alice_.authorization()},
+        [this](base::Result<service::EncodedResponse> response) { held_.push_back(std::move(response)); });
   }
-  [[nodiscard]] std::size_t used_bytes() const { return api_.service->load().answer_bytes_in_flight; }
+  [[nodiscard]] std::size_t used_bytes() const { return api_.service->load().response_bytes_in_flight; }
 
   Api api_{options()};
-  const User alice_ = api_.create("alice");
-  std::vector<base::Result<service::Answer>> held_;
+  const User alice_ = api_.create_account("alice");
+  std::vector<base::Result<service::EncodedResponse>> held_;
 };
 
-TEST_F(HeldAnswers, FullBudgetRefusesReadsBeforeWrites) {
+TEST_F(UnreadResponses, FullBudgetRefusesReadsBeforeWrites) {
   const std::string body(base::kMaxBodyBytes, 'x');
   for (int i = 0; i < 5; ++i) {
     (void)api_.send(alice_, "alice", body);
   }
   EXPECT_EQ(used_bytes(), 0U) << "what was taken no longer counts";
   for (int i = 0; i < 4; ++i) {
-    hold(v1::ListMessagesRequest());
+    call_without_reading(v1::ListMessagesRequest());
   }
   ASSERT_EQ(held_.size(), 4U);
   EXPECT_TRUE(held_[2]);
@@ -104,7 +105,7 @@ TEST_F(HeldAnswers, FullBudgetRefusesReadsBeforeWrites) {
   send.set_body(body);
   const auto read_bytes = used_bytes();
   while (used_bytes() < kMaxBytes) {
-    hold(send);
+    call_without_reading(send);
     ASSERT_TRUE(held_.back()) << "it was done";
   }
   const auto no_read =
@@ -112,7 +113,7 @@ TEST_F(HeldAnswers, FullBudgetRefusesReadsBeforeWrites) {
   ASSERT_FALSE(no_read);
   EXPECT_EQ(no_read.error().reason, "OVERLOADED");
   while (used_bytes() < read_bytes + kMaxBytes) {
-    hold(send);
+    call_without_reading(send);
     ASSERT_TRUE(held_.back()) << "what reads have filled keeps no write from being begun";
   }
   const auto writes = api_.node.writes();
@@ -126,25 +127,25 @@ TEST_F(HeldAnswers, FullBudgetRefusesReadsBeforeWrites) {
   EXPECT_TRUE(api_.call<v1::SendMessageResponse>(send, alice_.authorization()));
 }
 
-TEST_F(HeldAnswers, ReadResponsesNeverBlockWrites) {
-  const auto held = api_.service->answers()->charge(10 * kMaxBytes);
+TEST_F(UnreadResponses, ReadResponsesNeverBlockWrites) {
+  const auto held = api_.service->response_budget()->charge(10 * kMaxBytes);
   EXPECT_FALSE(api_.call<v1::GetUnreadCountsResponse>(v1::GetUnreadCountsRequest(), alice_.authorization()));
   v1::LogInRequest log_in;
   log_in.set_name("alice");
   log_in.set_password(alice_.password);
   EXPECT_TRUE(api_.call<v1::LogInResponse>(log_in));
-  (void)api_.create("bob");
+  (void)api_.create_account("bob");
   (void)api_.send(alice_, "bob", "hello");
 }
 
-TEST_F(HeldAnswers, StreamResponsesAreBoundedAndNeverBlockWrites) {
+TEST_F(UnreadResponses, StreamResponsesAreBoundedAndNeverBlockWrites) {
   constexpr std::size_t kStreams = 40;
   const std::string event(base::kMaxBodyBytes, 'x');
   std::vector<std::unique_ptr<service::Outbox>> unread;
   std::vector<service::Outbox::Next> being_written;
   for (std::size_t i = 0; i < kStreams; ++i) {
     auto& outbox = *unread.emplace_back(std::make_unique<service::Outbox>(100, 100 * kMaxBytes, [] {}));
-    outbox.use_budget(api_.service->answers());
+    outbox.use_budget(api_.service->response_budget());
     ASSERT_TRUE(outbox.send(event)) << "one has always room";
     being_written.push_back(outbox.next());
     while (outbox.send(event)) {
@@ -178,7 +179,7 @@ TEST(Outbox, DiscardsQueuedMessagesAfterCutOff) {
   service::Outbox outbox(10, 1'000, [] {});
   ASSERT_TRUE(outbox.send("not written"));
   ASSERT_TRUE(outbox.send("after it"));
-  outbox.finish(base::refused(base::NodeTrouble::shutting_down, "Over."));
+  outbox.finish(base::refused(base::NodeProblem::shutting_down, "Over."));
   EXPECT_TRUE(outbox.next().message);
   outbox.cut_off(reader_too_slow());
   EXPECT_TRUE(outbox.is_cut_off());
@@ -190,7 +191,7 @@ TEST(Outbox, DiscardsQueuedMessagesAfterCutOff) {
 
 TEST(Outbox, CutsOffSlowReadersButKeepsServingFastOnes) {
   constexpr std::size_t kMaxBytes = 4UL * 1024 * 1024;
-  const auto budget = std::make_shared<service::AnswerBudget>(kMaxBytes);
+  const auto budget = std::make_shared<service::ResponseBudget>(kMaxBytes);
   const auto open = [&] {
     auto outbox = std::make_unique<service::Outbox>(1'000'000, kMaxBytes, [] {});
     outbox->use_budget(budget);
@@ -225,7 +226,7 @@ TEST(Outbox, CutsOffSlowReadersButKeepsServingFastOnes) {
 }
 
 TEST(Overload, PasswordQueueIsBounded) {
-  auto options = quick_options();
+  auto options = fast_service_options();
   options.password_cost.passes = 20'000;  // Slow enough that the queue fills up during the first hash.
   options.max_waiting_passwords = 1;
   Api api(options);
@@ -234,7 +235,7 @@ TEST(Overload, PasswordQueueIsBounded) {
     v1::CreateAccountRequest request;
     request.set_name("user" + std::to_string(i));
     request.set_password("password one");
-    calls.push_back(api.begin("parley.v1.AccountService", "CreateAccount", request.SerializeAsString()));
+    calls.push_back(api.start_call("parley.v1.AccountService", "CreateAccount", request.SerializeAsString()));
   }
   int done = 0;
   int refused = 0;
@@ -254,13 +255,13 @@ TEST(Overload, PasswordQueueIsBounded) {
 
 TEST(Overload, WriteWithExpiredDeadlineIsNotProposed) {
   Api api;
-  const User alice = api.create("alice");
+  const User alice = api.create_account("alice");
   v1::SendMessageRequest request;
   request.set_recipient("alice");
   request.set_body("late");
   const auto writes = api.node.writes();
-  const auto refused = api.begin("parley.v1.MessageService", "SendMessage", request.SerializeAsString(),
-                                 alice.authorization(), std::chrono::steady_clock::now() - 1ms)
+  const auto refused = api.start_call("parley.v1.MessageService", "SendMessage", request.SerializeAsString(),
+                                      alice.authorization(), std::chrono::steady_clock::now() - 1ms)
                            .get();
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, base::Code::deadline_exceeded);
@@ -270,15 +271,15 @@ TEST(Overload, WriteWithExpiredDeadlineIsNotProposed) {
 
 TEST(Overload, SessionMissingFromTheLocalStateIsLookedUpAfterAReadBarrier) {
   Api api;
-  const User alice = api.create("alice");
+  const User alice = api.create_account("alice");
   api.node.freeze_stale_reads(true);
   v1::LogInRequest log_in;
   log_in.set_name("alice");
   log_in.set_password(alice.password);
-  service::Service elsewhere(api.node, quick_options());
+  service::Service other_service(api.node, fast_service_options());
   std::promise<base::Result<std::string>> opened;
-  elsewhere.call(*service::find_method("parley.v1.AccountService", "LogIn"), log_in.SerializeAsString(), {},
-                 [&](base::Result<std::string> result) { opened.set_value(std::move(result)); });
+  other_service.call(*service::find_method("parley.v1.AccountService", "LogIn"), log_in.SerializeAsString(),
+                     {}, [&](base::Result<std::string> result) { opened.set_value(std::move(result)); });
   const auto bytes = opened.get_future().get();
   ASSERT_TRUE(bytes);
   v1::LogInResponse session;
@@ -296,24 +297,24 @@ TEST(Overload, SessionMissingFromTheLocalStateIsLookedUpAfterAReadBarrier) {
 
 TEST(Overload, CallsWithEndedSessionsShareOneReadBarrierAtATime) {
   Api api;
-  const User alice = api.create("alice");
+  const User alice = api.create_account("alice");
   ASSERT_TRUE(api.call<v1::LogOutResponse>(v1::LogOutRequest(), alice.authorization()));
-  service::Service fresh(api.node, quick_options());
+  service::Service fresh(api.node, fast_service_options());
   v1::ListMessagesRequest stale;
   stale.set_stale(true);
   const auto before = api.node.linearizable_reads();
-  api.node.hold_answers(true);
+  api.node.hold_requests(true);
   constexpr int kCalls = 200;
-  std::vector<std::promise<base::Result<std::string>>> answers(kCalls);
-  for (auto& answer : answers) {
+  std::vector<std::promise<base::Result<std::string>>> responses(kCalls);
+  for (auto& response : responses) {
     fresh.call(*service::find_method("parley.v1.MessageService", "ListMessages"), stale.SerializeAsString(),
                {.authorization = alice.authorization()},
-               [&](base::Result<std::string> result) { answer.set_value(std::move(result)); });
+               [&](base::Result<std::string> result) { response.set_value(std::move(result)); });
   }
   EXPECT_EQ(api.node.linearizable_reads(), before + 1);
-  api.node.hold_answers(false);
-  for (auto& answer : answers) {
-    const auto result = answer.get_future().get();
+  api.node.hold_requests(false);
+  for (auto& response : responses) {
+    const auto result = response.get_future().get();
     ASSERT_FALSE(result);
     EXPECT_EQ(result.error().code, base::Code::unauthenticated);
   }
@@ -323,7 +324,7 @@ TEST(Overload, CallsWithEndedSessionsShareOneReadBarrierAtATime) {
 // The service's part of J6 and J22 (tests/scenarios.md): it passes on the node's outcome unchanged.
 TEST(Overload, J6_UnknownOutcomeIsReportedAsUnknown) {
   Api api;
-  const User alice = api.create("alice");
+  const User alice = api.create_account("alice");
   api.node.lose_next_reply();
   v1::SendMessageRequest request;
   request.set_recipient("alice");

@@ -44,9 +44,9 @@ class Passwords : public ::testing::Test {
 };
 
 // While this object exists, the process's address space can grow by only a quarter of what one hash needs.
-class NoMoreMemory {
+class MemoryLimit {
  public:
-  NoMoreMemory() {
+  MemoryLimit() {
     getrlimit(RLIMIT_AS, &before_);
     std::size_t pages = 0;
     std::ifstream("/proc/self/statm") >> pages;
@@ -54,9 +54,9 @@ class NoMoreMemory {
     limit.rlim_cur = pages * static_cast<std::size_t>(sysconf(_SC_PAGESIZE)) + kMemory_bytes / 4;
     EXPECT_EQ(setrlimit(RLIMIT_AS, &limit), 0);
   }
-  ~NoMoreMemory() { setrlimit(RLIMIT_AS, &before_); }
-  NoMoreMemory(const NoMoreMemory&) = delete;
-  NoMoreMemory& operator=(const NoMoreMemory&) = delete;
+  ~MemoryLimit() { setrlimit(RLIMIT_AS, &before_); }
+  MemoryLimit(const MemoryLimit&) = delete;
+  MemoryLimit& operator=(const MemoryLimit&) = delete;
 
  private:
   rlimit before_{};
@@ -65,23 +65,23 @@ class NoMoreMemory {
 TEST(PasswordQueue, ServesTheLeastSuspiciousFirstAndRefusesTheMostSuspicious) {
   const auto later = std::chrono::steady_clock::now() + std::chrono::minutes(5);
   std::latch is_busy(1);
-  std::latch may_go_on(1);
+  std::latch may_continue(1);
   std::latch answered(5);
   std::vector<std::string> order;
   PasswordPool pool({.passes = 1, .memory_size_bytes = 8'192}, 1, 4);
   pool.hash("first", {}, later, [&](const auto&) {
     is_busy.count_down();
-    may_go_on.wait();
+    may_continue.wait();
   });
   is_busy.wait();
-  for (const Asker& asker :
-       {Asker{"wave", 1}, Asker{"crowd", 1}, Asker{"guesser", 9}, Asker{"crowd", 1}, Asker{"owner", 1}}) {
-    pool.verify({}, "password", asker, later, [&, asker](const auto& result) {
-      order.push_back(asker.network + (result ? "" : " refused"));
+  for (const Requester& requester : {Requester{"wave", 1}, Requester{"crowd", 1}, Requester{"guesser", 9},
+                                     Requester{"crowd", 1}, Requester{"owner", 1}}) {
+    pool.verify({}, "password", requester, later, [&, requester](const auto& result) {
+      order.push_back(requester.network + (result ? "" : " refused"));
       answered.count_down();
     });
   }
-  may_go_on.count_down();
+  may_continue.count_down();
   answered.wait();
   EXPECT_EQ(order, (std::vector<std::string>{"guesser refused", "owner", "wave", "crowd", "crowd"}));
 }
@@ -122,7 +122,7 @@ TEST_F(Passwords, OutOfMemoryIsAnErrorRatherThanAWrongPassword) {
   ASSERT_TRUE(hashed.has_value());
   base::Result<bool> answer = true;
   {
-    const NoMoreMemory none;
+    const MemoryLimit memory_limit;
     answer = verify(*hashed, "correct horse");
   }
   ASSERT_FALSE(answer.has_value());

@@ -24,7 +24,7 @@ constexpr std::uint32_t kSeed = 20'261'120;
 constexpr int kRoundsPerMethod = 60;
 
 // Columns that change with every log entry, even if its command is refused.
-constexpr std::array<std::string_view, 6> kMovesWithTheLog = {
+constexpr std::array<std::string_view, 6> kAlwaysChangingColumns = {
     "state.applied",          // The applied position.
     "state.cluster_time_ms",  // The entry's timestamp.
     "state.wall_unix_ms",     // The entry's timestamp.
@@ -50,7 +50,7 @@ std::vector<std::string> all_rows(const std::string& path) {
       std::string row = table;
       for (int i = 0; i < query.getColumnCount(); ++i) {
         const std::string column = table + "." + query.getColumnName(i);
-        if (std::ranges::find(kMovesWithTheLog, column) == kMovesWithTheLog.end()) {
+        if (std::ranges::find(kAlwaysChangingColumns, column) == kAlwaysChangingColumns.end()) {
           row += "|" + query.getColumn(i).getString();
         }
       }
@@ -64,9 +64,9 @@ std::vector<std::string> all_rows(const std::string& path) {
 base::Result<std::string> call_any(Api& api, const service::MethodInfo& method, const std::string& bytes,
                                    const User& user) {
   if (method.kind == service::MethodKind::unary) {
-    return api.raw(method.service, method.name, bytes, user.authorization());
+    return api.call_raw(method.service, method.name, bytes, user.authorization());
   }
-  const auto recorder = std::make_shared<Recorder>();
+  const auto recorder = std::make_shared<StreamRecorder>();
   const auto handle = api.service->open(*service::find_method(method.service, method.name), bytes,
                                         {.authorization = user.authorization()}, recorder);
   const auto first = recorder->next_bytes();
@@ -89,7 +89,7 @@ TEST_P(RandomInput, RefusedRequestsChangeNothing) {
   ASSERT_NE(type, nullptr);
   Api api;
   testing::Mutator mutator(kSeed + static_cast<std::uint32_t>(GetParam()));
-  User user = api.create("mallory0");
+  User user = api.create_account("mallory0");
   auto message_id = api.send(user, user.name, "before").id();
   auto rows = all_rows(api.node.state_path());
   google::protobuf::DynamicMessageFactory factory;
@@ -123,7 +123,7 @@ TEST_P(RandomInput, RefusedRequestsChangeNothing) {
     // The mutated request was still valid, so it may have changed the state. If it ended the user's session,
     // continue with a new account.
     if (!api.call<v1::GetStatusResponse>(v1::GetStatusRequest(), user.authorization())) {
-      user = api.create("mallory" + std::to_string(round + 1));
+      user = api.create_account("mallory" + std::to_string(round + 1));
       message_id = api.send(user, user.name, "before").id();
     }
     rows = all_rows(api.node.state_path());

@@ -21,14 +21,14 @@ base::Result<Response> lose_and_retry(Api& api, const Request& request, const st
 
 TEST(Retry, J5_LogOutReturnsFirstResultAfterItsSessionEnded) {
   Api api;
-  const User alice = api.create("alice");
+  const User alice = api.create_account("alice");
   v1::LogOutRequest request;
   request.set_request_id(fresh_request_id(api.node));
   const auto retried = lose_and_retry<v1::LogOutResponse>(api, request, alice.authorization());
   ASSERT_TRUE(retried) << retried.error().message;
   EXPECT_GT(retried->position(), 0U);
   // The retry also works through another Service, which has never cached this session.
-  service::Service other(api.node, quick_options());
+  service::Service other(api.node, fast_service_options());
   std::promise<base::Result<std::string>> elsewhere;
   other.call(*service::find_method("parley.v1.AccountService", "LogOut"), request.SerializeAsString(),
              {.authorization = alice.authorization()},
@@ -47,7 +47,7 @@ TEST(Retry, J5_LogOutReturnsFirstResultAfterItsSessionEnded) {
 
 TEST(Retry, J5_ChangePasswordReturnsFirstResultAfterThePasswordChanged) {
   Api api;
-  const User alice = api.create("alice");
+  const User alice = api.create_account("alice");
   v1::ChangePasswordRequest request;
   request.set_password(alice.password);
   request.set_new_password("password two");
@@ -60,7 +60,7 @@ TEST(Retry, J5_ChangePasswordReturnsFirstResultAfterThePasswordChanged) {
 
 TEST(Retry, J5_DeleteAccountReturnsFirstResultAfterTheAccountIsDeleted) {
   Api api;
-  const User alice = api.create("alice");
+  const User alice = api.create_account("alice");
   v1::DeleteAccountRequest request;
   request.set_password(alice.password);
   request.set_request_id(fresh_request_id(api.node));
@@ -73,8 +73,8 @@ TEST(Retry, J5_DeleteAccountReturnsFirstResultAfterTheAccountIsDeleted) {
 
 TEST(Retry, J5_SendReturnsFirstResultAfterTheRecipientIsDeleted) {
   Api api;
-  const User alice = api.create("alice");
-  const User bob = api.create("bob");
+  const User alice = api.create_account("alice");
+  const User bob = api.create_account("bob");
   v1::SendMessageRequest request;
   request.set_recipient("bob");
   request.set_body("once");
@@ -128,7 +128,7 @@ TEST(Retry, J5_CreateAccountWithAnotherPasswordRevealsNothingAboutTheFirst) {
 
 TEST(Retry, RepeatedSendIsAppliedOnce) {
   Api api;
-  const User alice = api.create("alice");
+  const User alice = api.create_account("alice");
   v1::SendMessageRequest request;
   request.set_recipient("alice");
   request.set_body("once");
@@ -150,13 +150,13 @@ TEST(Retry, RepeatedSendIsAppliedOnce) {
 
 TEST(Retry, ARefusalDecidedInTheLogIsFinal) {
   Api api;
-  const User alice = api.create("alice");
+  const User alice = api.create_account("alice");
   v1::SendMessageRequest request;
   request.set_recipient("bob");
   request.set_body("to nobody");
   request.set_request_id(fresh_request_id(api.node));
   const auto first = api.call<v1::SendMessageResponse>(request, alice.authorization());
-  (void)api.create("bob");
+  (void)api.create_account("bob");
   const auto second = api.call<v1::SendMessageResponse>(request, alice.authorization());
   ASSERT_FALSE(first);
   ASSERT_FALSE(second);
@@ -170,7 +170,7 @@ TEST(Retry, ARefusalDecidedInTheLogIsFinal) {
 // client can make a valid id.
 TEST(Retry, J16_RequestIdFarInTheFutureIsRefusedWithTheServerTime) {
   Api api;
-  const User alice = api.create("alice");
+  const User alice = api.create_account("alice");
   v1::SendMessageRequest request;
   request.set_recipient("alice");
   request.set_body("from the future");
@@ -187,7 +187,7 @@ TEST(Retry, J16_RequestIdFarInTheFutureIsRefusedWithTheServerTime) {
 
 TEST(Retry, WritesWithoutRequestIdAreNotDeduplicated) {
   Api api;
-  const User alice = api.create("alice");
+  const User alice = api.create_account("alice");
   const auto first = api.send(alice, "alice", "same words");
   const auto second = api.send(alice, "alice", "same words");
   EXPECT_NE(first.id(), second.id());

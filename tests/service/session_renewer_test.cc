@@ -12,21 +12,21 @@
 namespace parley::test {
 namespace {
 
-constexpr std::int64_t kDay_ms = chat::kSessionRenewal_ms;
+constexpr std::int64_t kDay_ms = chat::kSessionRenewalInterval_ms;
 
-service::ServiceOptions always_looking() {
-  auto options = quick_options();
-  options.look_at_session_every = std::chrono::milliseconds(0);
+service::ServiceOptions options_checking_every_use() {
+  auto options = fast_service_options();
+  options.session_check_interval = std::chrono::milliseconds(0);
   return options;
 }
 
 // Advances cluster time by applying a Tick command, as the leader does.
-void pass(Api& api, std::int64_t ms) {
+void advance_cluster_time(Api& api, std::int64_t ms) {
   api.node.advance_clock_ms(ms);
   api.node.write(chat::Tick{}, {}, [](const base::Result<chat::CommandResult>&) {});
 }
 
-bool is_let_in(const Api& api, const User& user, bool stale = false) {
+bool is_authenticated(const Api& api, const User& user, bool stale = false) {
   v1::GetAccountRequest request;
   request.set_name(user.name);
   request.set_stale(stale);
@@ -36,66 +36,66 @@ bool is_let_in(const Api& api, const User& user, bool stale = false) {
 void use_for_three_months(Api& api, const std::function<void()>& use) {
   for (int day = 0; day < 90; day += 9) {
     use();
-    pass(api, 9 * kDay_ms);
+    advance_cluster_time(api, 9 * kDay_ms);
   }
 }
 
 TEST(SessionRenewal, ReadsKeepASessionAlive) {
-  Api api(always_looking());
-  const User alice = api.create("alice");
-  const User bob = api.create("bob");
-  use_for_three_months(api, [&] { EXPECT_TRUE(is_let_in(api, alice)); });
-  EXPECT_TRUE(is_let_in(api, alice));
-  EXPECT_FALSE(is_let_in(api, bob)) << "who did not look in for 30 days logs in again";
+  Api api(options_checking_every_use());
+  const User alice = api.create_account("alice");
+  const User bob = api.create_account("bob");
+  use_for_three_months(api, [&] { EXPECT_TRUE(is_authenticated(api, alice)); });
+  EXPECT_TRUE(is_authenticated(api, alice));
+  EXPECT_FALSE(is_authenticated(api, bob)) << "who did not look in for 30 days logs in again";
 }
 
 TEST(SessionRenewal, WritesKeepASessionAlive) {
-  Api api(always_looking());
-  const User alice = api.create("alice");
+  Api api(options_checking_every_use());
+  const User alice = api.create_account("alice");
   use_for_three_months(api, [&] { (void)api.send(alice, "alice", "a note"); });
-  EXPECT_TRUE(is_let_in(api, alice));
+  EXPECT_TRUE(is_authenticated(api, alice));
 }
 
 TEST(SessionRenewal, OpenStreamKeepsASessionAlive) {
   for (const char* method : {"Watch", "WatchStatus"}) {
-    Api api(always_looking());
-    const User alice = api.create("alice");
-    const auto recorder = std::make_shared<Recorder>();
+    Api api(options_checking_every_use());
+    const User alice = api.create_account("alice");
+    const auto recorder = std::make_shared<StreamRecorder>();
     const auto handle = api.service->open(*service::find_method(Api::service_of_method(method), method), "",
                                           {.authorization = alice.authorization()}, recorder);
     ASSERT_TRUE(recorder->next_bytes());
     use_for_three_months(api, [&] { api.node.heartbeat(); });
-    EXPECT_TRUE(is_let_in(api, alice)) << method;
+    EXPECT_TRUE(is_authenticated(api, alice)) << method;
   }
 }
 
 TEST(SessionRenewal, ProposesOneRenewalADay) {
-  Api api(always_looking());
-  const User alice = api.create("alice");
+  Api api(options_checking_every_use());
+  const User alice = api.create_account("alice");
   const auto writes_of_a_day = [&] {
     const auto before = api.node.writes();
     for (int i = 0; i < 50; ++i) {
-      EXPECT_TRUE(is_let_in(api, alice));
+      EXPECT_TRUE(is_authenticated(api, alice));
     }
     return api.node.writes() - before;
   };
   EXPECT_EQ(writes_of_a_day(), 0U) << "opened today";
   for (int day = 0; day < 3; ++day) {
-    pass(api, kDay_ms);
+    advance_cluster_time(api, kDay_ms);
     EXPECT_EQ(writes_of_a_day(), 1U);
   }
 }
 
 TEST(SessionRenewal, CallsDoNotWaitAndShareOneRenewal) {
   Api api;
-  const User alice = api.create("alice");
-  pass(api, kDay_ms);
-  api.node.hold_answers(true);
+  const User alice = api.create_account("alice");
+  advance_cluster_time(api, kDay_ms);
+  api.node.hold_requests(true);
   for (int i = 0; i < 10; ++i) {
-    EXPECT_TRUE(is_let_in(api, alice, true));
+    EXPECT_TRUE(is_authenticated(api, alice, true));
   }
-  EXPECT_EQ(api.node.held(), 1U);
-  api.node.hold_answers(false);
+  EXPECT_EQ(api.node.held_count(), 1U);
+  api.node.hold_requests(false);
 }
 
 // All streams on a node send their heartbeats together, and right after an upgrade all sessions are due for
@@ -104,54 +104,54 @@ TEST(SessionRenewal, LimitsConcurrentRenewalsButEventuallyRenewsAll) {
   Api api;
   std::vector<User> users;
   for (int i = 0; i < 40; ++i) {
-    users.push_back(api.create("user" + std::to_string(i)));
+    users.push_back(api.create_account("user" + std::to_string(i)));
   }
-  pass(api, kDay_ms);
+  advance_cluster_time(api, kDay_ms);
   const auto before = api.node.writes();
   const auto use_all = [&] {
     for (const User& user : users) {
-      EXPECT_TRUE(is_let_in(api, user, true));
+      EXPECT_TRUE(is_authenticated(api, user, true));
     }
   };
-  api.node.hold_answers(true);
+  api.node.hold_requests(true);
   use_all();
-  EXPECT_GT(api.node.held(), 0U);
-  EXPECT_LE(api.node.held(), users.size() / 2);
-  api.node.hold_answers(false);
+  EXPECT_GT(api.node.held_count(), 0U);
+  EXPECT_LE(api.node.held_count(), users.size() / 2);
+  api.node.hold_requests(false);
   use_all();
   EXPECT_EQ(api.node.writes() - before, users.size());
 }
 
 TEST(SessionRenewal, RequiresAWritableFreshStateAndSupportByAllMembers) {
-  Api api(always_looking());
-  const User alice = api.create("alice");
-  pass(api, kDay_ms);
+  Api api(options_checking_every_use());
+  const User alice = api.create_account("alice");
+  advance_cluster_time(api, kDay_ms);
   const auto writes_of_a_use = [&](const std::function<void(node::NodeStatus&)>& adjust) {
     const auto before = api.node.writes();
     api.node.adjust_status(adjust);
-    EXPECT_TRUE(is_let_in(api, alice));
+    EXPECT_TRUE(is_authenticated(api, alice));
     return api.node.writes() - before;
   };
-  const auto is_away = [](node::NodeStatus& status) { status.newest_common_command = 0; };
-  const auto is_older = [](node::NodeStatus& status) {
+  const auto has_unseen_member = [](node::NodeStatus& status) { status.newest_common_command = 0; };
+  const auto has_older_member = [](node::NodeStatus& status) {
     status.newest_common_command = 0;
-    status.newest_common_of_heard = 0;
+    status.newest_common_command_of_seen = 0;
   };
   EXPECT_EQ(writes_of_a_use([](auto& status) { status.writable = false; }), 0U);
   EXPECT_EQ(writes_of_a_use([](auto& status) { status.as_of.age_ms = 3'600'000; }), 0U)
       << "in a state that stands still a session is old at each look, though others renew it";
   EXPECT_EQ(writes_of_a_use([](auto& status) { status.as_of.age_ms.reset(); }), 0U);
-  EXPECT_EQ(writes_of_a_use(is_older), 0U);
-  EXPECT_EQ(writes_of_a_use(is_away), 0U) << "who was not heard yet may be of an older release";
+  EXPECT_EQ(writes_of_a_use(has_older_member), 0U);
+  EXPECT_EQ(writes_of_a_use(has_unseen_member), 0U) << "who was not heard yet may be of an older release";
   EXPECT_EQ(writes_of_a_use({}), 1U);
-  pass(api, kDay_ms);
-  EXPECT_EQ(writes_of_a_use(is_older), 0U) << "one went back to an older release";
-  EXPECT_EQ(writes_of_a_use(is_away), 1U) << "it knew how when this session was renewed before";
-  const User bob = api.create("bob");
-  pass(api, kDay_ms);
-  api.node.adjust_status(is_away);
+  advance_cluster_time(api, kDay_ms);
+  EXPECT_EQ(writes_of_a_use(has_older_member), 0U) << "one went back to an older release";
+  EXPECT_EQ(writes_of_a_use(has_unseen_member), 1U) << "it knew how when this session was renewed before";
+  const User bob = api.create_account("bob");
+  advance_cluster_time(api, kDay_ms);
+  api.node.adjust_status(has_unseen_member);
   const auto before = api.node.writes();
-  EXPECT_TRUE(is_let_in(api, bob));
+  EXPECT_TRUE(is_authenticated(api, bob));
   EXPECT_EQ(api.node.writes() - before, 1U) << "and so it does for every other session";
 }
 

@@ -8,16 +8,16 @@ namespace {
 
 template <class Request>
 std::unique_ptr<service::StreamHandle> open(Api& api, const Request& request, const User& user,
-                                            const std::shared_ptr<Recorder>& recorder) {
+                                            const std::shared_ptr<StreamRecorder>& recorder) {
   return api.service->open(*service::find_method(Api::service_of<Request>(), Api::method_of<Request>()),
                            request.SerializeAsString(), {.authorization = user.authorization()}, recorder);
 }
 
 TEST(Watch, SendsAHeartbeatFirstAndThenLiveEvents) {
   Api api;
-  const User alice = api.create("alice");
-  const User bob = api.create("bob");
-  const auto recorder = std::make_shared<Recorder>();
+  const User alice = api.create_account("alice");
+  const User bob = api.create_account("bob");
+  const auto recorder = std::make_shared<StreamRecorder>();
   const auto handle = open(api, v1::WatchRequest(), bob, recorder);
   const auto first = recorder->next<v1::WatchResponse>();
   ASSERT_TRUE(first);
@@ -42,12 +42,12 @@ TEST(Watch, SendsAHeartbeatFirstAndThenLiveEvents) {
 
 TEST(Watch, ResumesAfterAPosition) {
   Api api;
-  const User alice = api.create("alice");
+  const User alice = api.create_account("alice");
   const auto first = api.send(alice, "alice", "one");
   const auto second = api.send(alice, "alice", "two");
   v1::WatchRequest request;
   request.set_after_position(first.id());
-  const auto recorder = std::make_shared<Recorder>();
+  const auto recorder = std::make_shared<StreamRecorder>();
   const auto handle = open(api, request, alice, recorder);
   ASSERT_TRUE(recorder->next<v1::WatchResponse>()->has_heartbeat());
   const auto event = recorder->next<v1::WatchResponse>();
@@ -58,11 +58,11 @@ TEST(Watch, ResumesAfterAPosition) {
 
 TEST(Watch, AnotherClustersPositionCausesAResync) {
   Api api;
-  const User alice = api.create("alice");
+  const User alice = api.create_account("alice");
   v1::WatchRequest request;
   request.set_after_position(5);
   request.set_cluster_id(std::string(32, 'f'));
-  const auto recorder = std::make_shared<Recorder>();
+  const auto recorder = std::make_shared<StreamRecorder>();
   const auto handle = open(api, request, alice, recorder);
   const auto first = recorder->next<v1::WatchResponse>();
   ASSERT_TRUE(first);
@@ -71,8 +71,8 @@ TEST(Watch, AnotherClustersPositionCausesAResync) {
 
 TEST(Watch, EndsWithItsSession) {
   Api api;
-  const User alice = api.create("alice");
-  const auto recorder = std::make_shared<Recorder>();
+  const User alice = api.create_account("alice");
+  const auto recorder = std::make_shared<StreamRecorder>();
   const auto handle = open(api, v1::WatchRequest(), alice, recorder);
   ASSERT_TRUE(api.call<v1::LogOutResponse>(v1::LogOutRequest(), alice.authorization()));
   const auto end = recorder->wait_for_end();
@@ -82,23 +82,23 @@ TEST(Watch, EndsWithItsSession) {
 
 TEST(Watch, NeedsAValidSession) {
   Api api;
-  const User alice = api.create("alice");
+  const User alice = api.create_account("alice");
   ASSERT_TRUE(api.call<v1::LogOutResponse>(v1::LogOutRequest(), alice.authorization()));
-  const auto ended = std::make_shared<Recorder>();
+  const auto ended = std::make_shared<StreamRecorder>();
   const auto first = open(api, v1::WatchRequest(), alice, ended);
   ASSERT_TRUE(ended->wait_for_end());
   EXPECT_EQ(ended->wait_for_end()->code, base::Code::unauthenticated);
-  const auto nobody = std::make_shared<Recorder>();
-  const auto second = open(api, v1::WatchRequest(), User{}, nobody);
-  EXPECT_EQ(nobody->wait_for_end()->code, base::Code::unauthenticated);
+  const auto anonymous = std::make_shared<StreamRecorder>();
+  const auto second = open(api, v1::WatchRequest(), User{}, anonymous);
+  EXPECT_EQ(anonymous->wait_for_end()->code, base::Code::unauthenticated);
 }
 
 TEST(Watch, RejectsOutOfRangePosition) {
   Api api;
-  const User alice = api.create("alice");
+  const User alice = api.create_account("alice");
   v1::WatchRequest request;
   request.set_after_position(std::uint64_t{1} << 63);
-  const auto ended = std::make_shared<Recorder>();
+  const auto ended = std::make_shared<StreamRecorder>();
   const auto subscription = open(api, request, alice, ended);
   ASSERT_TRUE(ended->wait_for_end());
   EXPECT_EQ(ended->wait_for_end()->code, base::Code::invalid_argument);
@@ -108,8 +108,8 @@ TEST(Watch, RejectsOutOfRangePosition) {
 
 TEST(Watch, ASlowReaderIsCutOff) {
   Api api;
-  const User alice = api.create("alice");
-  const auto recorder = std::make_shared<Recorder>(3);
+  const User alice = api.create_account("alice");
+  const auto recorder = std::make_shared<StreamRecorder>(3);
   const auto handle = open(api, v1::WatchRequest(), alice, recorder);
   for (int i = 0; i < 5; ++i) {
     (void)api.send(alice, "alice", "event " + std::to_string(i));
@@ -122,8 +122,8 @@ TEST(Watch, ASlowReaderIsCutOff) {
 
 TEST(Watch, ClosingTheStreamEndsTheSubscription) {
   Api api;
-  const User alice = api.create("alice");
-  const auto recorder = std::make_shared<Recorder>();
+  const User alice = api.create_account("alice");
+  const auto recorder = std::make_shared<StreamRecorder>();
   auto handle = open(api, v1::WatchRequest(), alice, recorder);
   ASSERT_TRUE(recorder->next_bytes());
   EXPECT_EQ(api.node.watchers(), 1U);
@@ -134,8 +134,8 @@ TEST(Watch, ClosingTheStreamEndsTheSubscription) {
 
 TEST(Watch, ShutdownEndsAllStreams) {
   Api api;
-  const User alice = api.create("alice");
-  const auto recorder = std::make_shared<Recorder>();
+  const User alice = api.create_account("alice");
+  const auto recorder = std::make_shared<StreamRecorder>();
   const auto handle = open(api, v1::WatchRequest(), alice, recorder);
   api.service->begin_shutdown();
   EXPECT_EQ(recorder->wait_for_end()->code, base::Code::unavailable);
@@ -146,10 +146,10 @@ TEST(Watch, ShutdownEndsAllStreams) {
 
 TEST(WatchStatus, RepeatsUntilItsSessionEnds) {
   Api api;
-  const User alice = api.create("alice");
+  const User alice = api.create_account("alice");
   v1::WatchStatusRequest request;
   request.set_interval_ms(100);
-  const auto recorder = std::make_shared<Recorder>();
+  const auto recorder = std::make_shared<StreamRecorder>();
   const auto handle = open(api, request, alice, recorder);
   for (int i = 0; i < 3; ++i) {
     const auto status = recorder->next<v1::WatchStatusResponse>();
@@ -163,10 +163,10 @@ TEST(WatchStatus, RepeatsUntilItsSessionEnds) {
 
 TEST(WatchStatus, TheIntervalIsBounded) {
   Api api;
-  const User alice = api.create("alice");
+  const User alice = api.create_account("alice");
   v1::WatchStatusRequest request;
   request.set_interval_ms(1);
-  const auto recorder = std::make_shared<Recorder>();
+  const auto recorder = std::make_shared<StreamRecorder>();
   const auto handle = open(api, request, alice, recorder);
   const auto end = recorder->wait_for_end();
   ASSERT_TRUE(end);
@@ -175,7 +175,7 @@ TEST(WatchStatus, TheIntervalIsBounded) {
 
 TEST(Backup, IsDeniedToNonOperatorsWithAnErrorThatNamesTheMethod) {
   Api api;
-  const auto recorder = std::make_shared<Recorder>();
+  const auto recorder = std::make_shared<StreamRecorder>();
   const auto handle = open(api, v1::BackupRequest(), User{}, recorder);
   const auto end = recorder->wait_for_end();
   ASSERT_TRUE(end);

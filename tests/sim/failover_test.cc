@@ -24,9 +24,9 @@ double ms(Duration time) { return static_cast<double>(time.count()) / 1e3; }
 std::vector<Duration> kill_leaders(std::uint64_t kills, FailoverOptions options) {
   std::vector<Duration> gaps;
   for (options.seed = 1; options.seed <= kills; ++options.seed) {
-    const auto failover = replace_leader(options, LeaderTrouble::killed);
+    const auto failover = replace_leader(options, LeaderFault::killed);
     EXPECT_TRUE(failover) << "seed " << options.seed;
-    gaps.push_back(failover ? failover->gap : Duration::max());
+    gaps.push_back(failover ? failover->downtime : Duration::max());
   }
   std::ranges::sort(gaps);
   fmt::print("{} nodes: gap in virtual ms: median {:.1f}, longest {:.1f}\n", options.nodes,
@@ -36,7 +36,7 @@ std::vector<Duration> kill_leaders(std::uint64_t kills, FailoverOptions options)
 
 TEST(Failover, killed_leader_with_four_followers_no_split_vote) {
   for (std::uint64_t seed = 1; seed <= kSeeds / 15; ++seed) {
-    const auto failover = replace_leader({.seed = seed, .nodes = 5}, LeaderTrouble::killed);
+    const auto failover = replace_leader({.seed = seed, .nodes = 5}, LeaderFault::killed);
     ASSERT_TRUE(failover) << "seed " << seed;
     EXPECT_EQ(failover->terms, 1U) << "seed " << seed;
   }
@@ -48,7 +48,7 @@ TEST(Failover, killed_leader_with_four_followers_no_split_vote) {
 // take that long.
 TEST(Failover, candidate_that_campaigned_too_early_retries_before_election_timeout) {
   for (const std::uint32_t nodes : {3U, 5U}) {
-    const auto gaps = kill_leaders(kSeeds / 15, {.nodes = nodes, .news_spread = Duration(30'000)});
+    const auto gaps = kill_leaders(kSeeds / 15, {.nodes = nodes, .close_notice_spread = Duration(30'000)});
     EXPECT_LT(gaps[gaps.size() * 9 / 10], kElectionTimeout);
     EXPECT_LT(gaps.back(), 2 * kElectionTimeout);
   }
@@ -58,9 +58,9 @@ TEST(Failover, candidate_that_campaigned_too_early_retries_before_election_timeo
 // not abort the election by starting its next campaign.
 TEST(Failover, an_election_on_slow_disks_is_not_cut_short) {
   for (const std::uint32_t nodes : {3U, 5U}) {
-    const auto gaps = kill_leaders(
-        30,
-        {.nodes = nodes, .news_spread = Duration(5'000), .log_write = {Duration(40'000), Duration(50'000)}});
+    const auto gaps = kill_leaders(30, {.nodes = nodes,
+                                        .close_notice_spread = Duration(5'000),
+                                        .log_write = {Duration(40'000), Duration(50'000)}});
     EXPECT_LT(gaps[gaps.size() / 2], kElectionTimeout);
   }
 }
@@ -70,18 +70,18 @@ TEST(Failover, an_election_on_slow_disks_is_not_cut_short) {
 // timeout and no split vote.
 TEST(Failover, leader_with_stalled_or_full_disk_hands_over) {
   for (const std::uint32_t nodes : {3U, 5U}) {
-    for (const auto [trouble, limit] :
-         {std::pair(LeaderTrouble::disk_hangs, kElectionTimeout),
-          std::pair(LeaderTrouble::state_disk_full, kCommitDelay + Duration(150'000))}) {
+    for (const auto [fault, limit] :
+         {std::pair(LeaderFault::disk_hangs, kElectionTimeout),
+          std::pair(LeaderFault::state_disk_full, kCommitDelay + Duration(150'000))}) {
       Duration longest{0};
       for (std::uint64_t seed = 1; seed <= kSeeds / 30; ++seed) {
-        const auto failover = replace_leader({.seed = seed, .nodes = nodes}, trouble);
+        const auto failover = replace_leader({.seed = seed, .nodes = nodes}, fault);
         ASSERT_TRUE(failover) << "seed " << seed;
         EXPECT_EQ(failover->terms, 1U) << "seed " << seed;
-        longest = std::max(longest, failover->gap);
+        longest = std::max(longest, failover->downtime);
       }
       fmt::print("{} nodes, {}: longest gap {:.1f} virtual ms\n", nodes,
-                 trouble == LeaderTrouble::disk_hangs ? "the disk hangs" : "the state cannot be written",
+                 fault == LeaderFault::disk_hangs ? "the disk hangs" : "the state cannot be written",
                  ms(longest));
       EXPECT_LT(longest, limit);
     }
@@ -98,7 +98,7 @@ TEST(Failover, a_leader_stays_while_all_disks_stall_together) {
     for (const Duration lasts : {Duration(200'000), Duration(500'000), Duration(2'000'000)}) {
       for (std::size_t node = 0; node < nodes; ++node) {
         const Duration delay = rng.between(Duration(0), Duration(30'000));
-        stalls.push_back({.node = node, .begins = begins + delay, .lasts = lasts});
+        stalls.push_back({.node = node, .start = begins + delay, .duration = lasts});
       }
       begins += lasts + Duration(300'000);
     }
@@ -109,33 +109,34 @@ TEST(Failover, a_leader_stays_while_all_disks_stall_together) {
 
 // The followers store the write while the leader cannot, but only because the stall reaches them 20 ms later.
 TEST(Failover, a_leader_stays_when_a_common_stall_hits_its_write_first) {
-  const std::vector<DiskStall> stalls = {{.node = 0, .lasts = Duration(1'000'000)},
-                                         {.node = 1, .begins = Duration(20'000), .lasts = Duration(950'000)},
-                                         {.node = 2, .begins = Duration(20'000), .lasts = Duration(950'000)}};
+  const std::vector<DiskStall> stalls = {
+      {.node = 0, .duration = Duration(1'000'000)},
+      {.node = 1, .start = Duration(20'000), .duration = Duration(950'000)},
+      {.node = 2, .start = Duration(20'000), .duration = Duration(950'000)}};
   EXPECT_FALSE(time_until_leader_resigns({}, Traffic::single_write, stalls));
 }
 
 TEST(Failover, a_leader_stays_when_too_few_disks_work_to_elect_another) {
   EXPECT_FALSE(time_until_leader_resigns(
       {}, Traffic::steady,
-      {{.node = 0, .lasts = Duration(1'000'000)}, {.node = 1, .lasts = Duration(1'000'000)}}));
+      {{.node = 0, .duration = Duration(1'000'000)}, {.node = 1, .duration = Duration(1'000'000)}}));
 }
 
 TEST(Failover, a_leader_stays_when_its_stall_is_no_worse_than_the_followers_recent_ones) {
-  std::vector<DiskStall> stalls = {{.node = 1, .lasts = Duration(300'000)},
-                                   {.node = 2, .begins = Duration(500'000), .lasts = Duration(300'000)},
-                                   {.node = 0, .begins = Duration(1'000'000), .lasts = Duration(400'000)}};
+  std::vector<DiskStall> stalls = {{.node = 1, .duration = Duration(300'000)},
+                                   {.node = 2, .start = Duration(500'000), .duration = Duration(300'000)},
+                                   {.node = 0, .start = Duration(1'000'000), .duration = Duration(400'000)}};
   EXPECT_FALSE(time_until_leader_resigns({}, Traffic::steady, stalls));
-  stalls.back().lasts = Duration(3'000'000);
+  stalls.back().duration = Duration(3'000'000);
   const auto resigned = time_until_leader_resigns({}, Traffic::steady, stalls);
   ASSERT_TRUE(resigned) << "a disk that hangs is worse";
-  EXPECT_LT(*resigned - stalls.back().begins, 4 * kElectionTimeout);
+  EXPECT_LT(*resigned - stalls.back().start, 4 * kElectionTimeout);
 }
 
 TEST(Failover, an_idle_leader_whose_disk_hangs_hands_over_as_fast_as_a_busy_one) {
   for (std::uint64_t seed = 1; seed <= kSeeds / 60 + 1; ++seed) {
     const auto resigned = time_until_leader_resigns({.seed = seed}, Traffic::single_write,
-                                                    {{.node = 0, .lasts = Duration(3'000'000)}});
+                                                    {{.node = 0, .duration = Duration(3'000'000)}});
     ASSERT_TRUE(resigned) << "seed " << seed;
     EXPECT_LT(*resigned, kElectionTimeout * 2 / 3) << "seed " << seed;
   }
@@ -145,7 +146,7 @@ TEST(Failover, a_leader_resigns_when_all_disks_hang_for_long) {
   constexpr Duration kHang{8'000'000};
   const auto resigned = time_until_leader_resigns(
       {}, Traffic::steady,
-      {{.node = 0, .lasts = kHang}, {.node = 1, .lasts = kHang}, {.node = 2, .lasts = kHang}});
+      {{.node = 0, .duration = kHang}, {.node = 1, .duration = kHang}, {.node = 2, .duration = kHang}});
   ASSERT_TRUE(resigned);
   EXPECT_GT(*resigned, Duration(4'000'000));
   EXPECT_LT(*resigned, Duration(6'000'000));
@@ -161,18 +162,18 @@ TEST(Failover, leader_with_full_disk_stays_until_last_follower_has_caught_up) {
 // that clients get an error instead of waiting forever.
 TEST(Failover, leader_with_full_disk_steps_down_if_no_follower_makes_progress) {
   for (std::uint64_t seed = 1; seed <= kSeeds / 60 + 1; ++seed) {
-    const auto stayed = leader_among_the_ill_stays(seed);
-    ASSERT_TRUE(stayed) << "seed " << seed;
-    EXPECT_LT(*stayed, 5 * kElectionTimeout) << "seed " << seed;
+    const auto time_as_leader = time_until_step_down_without_successor(seed);
+    ASSERT_TRUE(time_as_leader) << "seed " << seed;
+    EXPECT_LT(*time_as_leader, 5 * kElectionTimeout) << "seed " << seed;
   }
 }
 
 TEST(Failover, failing_preferred_leader_backs_off_and_operator_transfer_persists) {
-  const auto favourite = favour_the_ill(1, 3);
-  ASSERT_TRUE(favourite);
-  EXPECT_GT(favourite->waits[1], favourite->waits[0] * 3 / 2);
-  EXPECT_GT(favourite->waits[2], favourite->waits[1] * 3 / 2);
-  EXPECT_TRUE(favourite->does_choice_stay);
+  const auto preferred = run_flaky_preferred_leader(1, 3);
+  ASSERT_TRUE(preferred);
+  EXPECT_GT(preferred->waits[1], preferred->waits[0] * 3 / 2);
+  EXPECT_GT(preferred->waits[2], preferred->waits[1] * 3 / 2);
+  EXPECT_TRUE(preferred->operator_choice_stays);
 }
 
 TEST(Failover, node_starved_for_a_second_deposes_nobody) {

@@ -14,10 +14,10 @@ namespace parley::sim {
 
 #ifdef PARLEY_SIM_SLOW_BUILD
 inline constexpr std::uint64_t kSeeds = 30;
-inline constexpr bool kDemandsEveryFault = false;  // Too few seeds to trigger the rare faults.
+inline constexpr bool kRequiresEveryFault = false;  // Too few seeds to trigger the rare faults.
 #else
 inline constexpr std::uint64_t kSeeds = 300;
-inline constexpr bool kDemandsEveryFault = true;
+inline constexpr bool kRequiresEveryFault = true;
 #endif
 
 }  // namespace parley::sim

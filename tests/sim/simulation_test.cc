@@ -19,16 +19,16 @@
 namespace parley::sim {
 namespace {
 
-void expect_well(const ShippedTotal& total, const ShippedSeeds& seeds) {
+void expect_no_failure(const RunTotals& total, const SeedRange& seeds) {
   if (total.failure) {
-    ADD_FAILURE() << "seed " << total.failure->seed << ": " << total.failure->what
-                  << "\nreplay: parley_sim --nodes " << seeds.of(total.failure->seed).nodes << " --seed "
-                  << total.failure->seed << " --trace";
+    ADD_FAILURE() << "seed " << total.failure->seed << ": " << total.failure->description
+                  << "\nreplay: parley_sim --nodes " << seeds.options_for(total.failure->seed).nodes
+                  << " --seed " << total.failure->seed << " --trace";
   }
 }
 
 // Returns those of `kinds` that do not occur in `faults`.
-std::vector<std::string_view> left_of(std::vector<std::string_view> kinds, const Counts& faults) {
+std::vector<std::string_view> kinds_not_seen(std::vector<std::string_view> kinds, const Counts& faults) {
   std::erase_if(kinds, [&](std::string_view kind) { return faults.contains(kind); });
   return kinds;
 }
@@ -37,45 +37,45 @@ std::vector<std::string_view> left_of(std::vector<std::string_view> kinds, const
 // rare kinds have occurred.
 TEST(Simulation, KeepsPromisesUnderRandomFaults) {
   for (const std::uint32_t nodes : {3U, 5U}) {
-    ShippedSeeds seeds{.options = {.nodes = nodes}, .last = kSeeds / 4};
-    const ShippedTotal total = soak_shipped(seeds);
-    expect_well(total, seeds);
+    SeedRange seeds{.options = {.nodes = nodes}, .last = kSeeds / 4};
+    const RunTotals total = run_seed_range(seeds);
+    expect_no_failure(total, seeds);
     EXPECT_GT(total.writes, 40 * total.seeds);
     EXPECT_GT(total.reads, 20 * total.seeds);
     EXPECT_GT(total.elections, 2 * total.seeds);
     EXPECT_GT(total.states_compared, 10 * total.seeds);
-    std::vector<std::string_view> kinds = ShippedNemesis::kinds(nodes);
+    std::vector<std::string_view> kinds = Nemesis::kinds(nodes);
     kinds.insert(kinds.end(), {"log_compacted", "snapshot_taken", "members_joint", "died_writing_log",
                                "died_compacting_log", "died_committing_state", "died_taking_snapshot",
                                "died_installing_snapshot", "chunk_acknowledged", "chunk_copied_before_ready",
                                "wiped_with_files"});
-    kinds = left_of(kinds, total.faults);
-    while (kDemandsEveryFault && !kinds.empty() && seeds.last < 4 * kSeeds && !HasFailure()) {
+    kinds = kinds_not_seen(kinds, total.faults);
+    while (kRequiresEveryFault && !kinds.empty() && seeds.last < 4 * kSeeds && !HasFailure()) {
       seeds.first = std::exchange(seeds.last, seeds.last + kSeeds / 12) + 1;
-      const ShippedTotal more = soak_shipped(seeds);
-      expect_well(more, seeds);
-      kinds = left_of(kinds, more.faults);
+      const RunTotals more = run_seed_range(seeds);
+      expect_no_failure(more, seeds);
+      kinds = kinds_not_seen(kinds, more.faults);
     }
-    EXPECT_TRUE(kinds.empty() || !kDemandsEveryFault)
+    EXPECT_TRUE(kinds.empty() || !kRequiresEveryFault)
         << fmt::format("never happened to {} nodes: {}", nodes, fmt::join(kinds, ", "));
   }
 }
 
 TEST(Simulation, KeepsPromisesWithOtherClusterSizes) {
   for (const std::uint32_t nodes : {1U, 2U, 4U, 7U}) {
-    const ShippedSeeds seeds{.options = {.nodes = nodes}, .last = kSeeds / 60 + 1};
-    expect_well(soak_shipped(seeds), seeds);
+    const SeedRange seeds{.options = {.nodes = nodes}, .last = kSeeds / 60 + 1};
+    expect_no_failure(run_seed_range(seeds), seeds);
   }
 }
 
 TEST(Simulation, SameSeedGivesSameRun) {
   std::vector<std::string> lines;
-  const auto once = run_shipped({.seed = 7});
-  const auto again = run_shipped({.seed = 7}, [&lines](const std::string& line) { lines.push_back(line); });
+  const auto once = run_seed({.seed = 7});
+  const auto again = run_seed({.seed = 7}, [&lines](const std::string& line) { lines.push_back(line); });
   EXPECT_EQ(once.hash, again.hash);
   EXPECT_EQ(once.virtual_time, again.virtual_time);
   EXPECT_FALSE(lines.empty());
-  EXPECT_NE(once.hash, run_shipped({.seed = 8}).hash);
+  EXPECT_NE(once.hash, run_seed({.seed = 8}).hash);
 }
 
 // Runs the seeds in seeds.txt, each of which once failed, as regression tests.
@@ -86,44 +86,45 @@ TEST(Simulation, RegressionSeedsPass) {
   ASSERT_TRUE(file);
   for (std::string line; std::getline(file, line);) {
     std::istringstream words(line);
-    ShippedSeeds seeds;
+    SeedRange seeds;
     if (line.empty() || line.starts_with('#')) {
       continue;
     }
     ASSERT_TRUE(words >> seeds.options.nodes >> seeds.first) << line;
     seeds.last = seeds.first;
-    expect_well(soak_shipped(seeds), seeds);
+    expect_no_failure(run_seed_range(seeds), seeds);
   }
 }
 
 TEST(Simulation, MinimizesFailureToFewestFaults) {
-  ShippedOptions failing{.seed = 1, .plant = ShippedPlant::lying_disk};
+  RunOptions failing{.seed = 1, .planted_bug = PlantedBug::lying_disk};
   const auto fails = [&failing] {
-    return soak_shipped({.options = failing, .first = failing.seed, .last = failing.seed})
+    return run_seed_range({.options = failing, .first = failing.seed, .last = failing.seed})
         .failure.has_value();
   };
   while (!fails()) {
     ++failing.seed;
   }
-  failing.most_deeds = fewest_deeds(failing);
-  EXPECT_LT(failing.most_deeds, 200U);
+  failing.max_faults = min_faults_to_fail(failing);
+  EXPECT_LT(failing.max_faults, 200U);
   EXPECT_TRUE(fails());
-  ASSERT_GT(failing.most_deeds, 0U);
-  --failing.most_deeds;
+  ASSERT_GT(failing.max_faults, 0U);
+  --failing.max_faults;
   EXPECT_FALSE(fails());
 }
 
-class ShippedPlanted : public testing::TestWithParam<ShippedPlant> {};
+class PlantedBugTest : public testing::TestWithParam<PlantedBug> {};
 
-TEST_P(ShippedPlanted, IsFound) {
-  EXPECT_TRUE(soak_shipped({.options = {.plant = GetParam()}, .mixes_sizes = true, .last = 200}).failure);
+TEST_P(PlantedBugTest, IsFound) {
+  EXPECT_TRUE(
+      run_seed_range({.options = {.planted_bug = GetParam()}, .mixes_sizes = true, .last = 200}).failure);
 }
 
-INSTANTIATE_TEST_SUITE_P(Bugs, ShippedPlanted,
-                         testing::Values(ShippedPlant::lying_disk, ShippedPlant::persisted_early,
-                                         ShippedPlant::stale_read, ShippedPlant::retry_as_new,
-                                         ShippedPlant::skip_entry, ShippedPlant::deaf_after_restart,
-                                         ShippedPlant::endless_queue, ShippedPlant::ready_without_files),
+INSTANTIATE_TEST_SUITE_P(Bugs, PlantedBugTest,
+                         testing::Values(PlantedBug::lying_disk, PlantedBug::persisted_early,
+                                         PlantedBug::stale_read, PlantedBug::retry_as_new,
+                                         PlantedBug::skip_entry, PlantedBug::deaf_after_restart,
+                                         PlantedBug::endless_queue, PlantedBug::ready_without_files),
                          [](const auto& plant) { return std::string(name(plant.param)); });
 
 }  // namespace

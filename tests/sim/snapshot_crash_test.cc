@@ -9,18 +9,18 @@
 namespace parley::sim {
 namespace {
 
-constexpr std::uint64_t kMostOperations = 200;
+constexpr std::uint64_t kMaxOperations = 200;
 
 TEST(SnapshotCrash, node_recovers_from_crash_at_every_step_of_snapshot_install) {
-  for (const DiskWork work : {DiskWork::takes_snapshot, DiskWork::installs_snapshot}) {
-    for (const Death how : {Death::killed, Death::power_failed}) {
+  for (const DiskWork work : {DiskWork::receives_snapshot, DiskWork::installs_snapshot}) {
+    for (const CrashKind crash_kind : {CrashKind::killed, CrashKind::power_failed}) {
       std::uint64_t operation = 0;
-      LateNode outcome = LateNode::came_back;
-      for (; outcome == LateNode::came_back && operation < kMostOperations; ++operation) {
-        outcome = die_while_catching_up({.work = work, .operation = operation, .how = how});
+      SnapshotCrashOutcome outcome = SnapshotCrashOutcome::recovered;
+      for (; outcome == SnapshotCrashOutcome::recovered && operation < kMaxOperations; ++operation) {
+        outcome = crash_while_catching_up({.work = work, .operation = operation, .kind = crash_kind});
       }
-      EXPECT_EQ(outcome, LateNode::did_not_die) << "operation " << operation - 1;
-      EXPECT_GT(operation, work == DiskWork::takes_snapshot ? 10U : 2U);
+      EXPECT_EQ(outcome, SnapshotCrashOutcome::did_not_crash) << "operation " << operation - 1;
+      EXPECT_GT(operation, work == DiskWork::receives_snapshot ? 10U : 2U);
     }
   }
 }

@@ -30,8 +30,8 @@ class SqliteDiskTest : public testing::Test {
     db_ = std::make_unique<SQLite::Database>(kPath, SQLite::OPEN_READWRITE | SQLite::OPEN_CREATE, 0,
                                              disk_.vfs());
   }
-  void say(const std::string& word) { db_->exec("INSERT INTO word VALUES ('" + word + "')"); }
-  [[nodiscard]] int words() const { return db_->execAndGet("SELECT count(*) FROM word").getInt(); }
+  void insert_word(const std::string& word) { db_->exec("INSERT INTO word VALUES ('" + word + "')"); }
+  [[nodiscard]] int word_count() const { return db_->execAndGet("SELECT count(*) FROM word").getInt(); }
 
   FaultyFileSystem files_{7};
   SqliteDisk disk_{files_};
@@ -39,45 +39,45 @@ class SqliteDiskTest : public testing::Test {
 };
 
 TEST_F(SqliteDiskTest, KillLosesOnlyUncommittedData) {
-  say("kept");
+  insert_word("kept");
   db_->exec("BEGIN");
-  say("lost");
+  insert_word("lost");
   files_.kill();
   db_.reset();
   open();
-  EXPECT_EQ(words(), 1);
+  EXPECT_EQ(word_count(), 1);
 }
 
 TEST_F(SqliteDiskTest, PowerFailureKeepsCheckpointedData) {
-  say("kept");
+  insert_word("kept");
   db_->exec("PRAGMA wal_checkpoint(TRUNCATE)");
   for (int i = 0; i < 50; ++i) {
-    say("unsynced");
+    insert_word("unsynced");
   }
   files_.kill();
   db_.reset();
   files_.crash();
   open();
   EXPECT_EQ(db_->execAndGet("PRAGMA integrity_check").getString(), "ok");
-  EXPECT_GE(words(), 1);
-  EXPECT_LT(words(), 51);
+  EXPECT_GE(word_count(), 1);
+  EXPECT_LT(word_count(), 51);
 }
 
 TEST_F(SqliteDiskTest, FullDiskRejectsWrites) {
   disk_.set_full(true);
-  EXPECT_THROW(say("much"), SQLite::Exception);
+  EXPECT_THROW(insert_word("much"), SQLite::Exception);
   disk_.set_full(false);
-  say("more");
-  EXPECT_EQ(words(), 1);
+  insert_word("more");
+  EXPECT_EQ(word_count(), 1);
 }
 
 TEST_F(SqliteDiskTest, ReaderKeepsItsSnapshotDuringWrites) {
-  say("one");
+  insert_word("one");
   SQLite::Database reader(kPath, SQLite::OPEN_READONLY, 0, disk_.vfs());
   const auto count = [&reader] { return reader.execAndGet("SELECT count(*) FROM word").getInt(); };
   reader.exec("BEGIN");
   EXPECT_EQ(count(), 1);
-  say("two");
+  insert_word("two");
   EXPECT_EQ(count(), 1);
   reader.exec("COMMIT");
   EXPECT_EQ(count(), 2);

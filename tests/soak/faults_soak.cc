@@ -33,23 +33,23 @@ constexpr int kNodes = 5;
 constexpr int kFlips = 3;  // The number of bits flipped in each file.
 constexpr int kSnapshotFlips = 10;
 constexpr std::uintmax_t kEnoughToDamage_bytes = 1024 * 1024;
-constexpr std::chrono::minutes kLong{10};
+constexpr std::chrono::minutes kLongTimeout{10};
 
-enum class Part : std::uint8_t { log, state };
-enum class Damage : std::uint8_t { bits, cut };
+enum class DamageTarget : std::uint8_t { log, state };
+enum class Damage : std::uint8_t { flip_bits, truncation };
 
 // Five nodes whose links can be cut and whose power can fail, with a workload of sends and reads.
-class Ground : public ::testing::Test {
+class FaultsSoakFixture : public ::testing::Test {
  protected:
-  Ground() : Ground({.people = 8, .habits = {.reads = 20}}, true) {}
+  FaultsSoakFixture() : FaultsSoakFixture({.users = 8, .mix = {.reads = 20}}, true) {}
   // `may_lose_power` slows the nodes down, because the fault library then saves a copy of each unsynced page.
-  Ground(CrowdOptions crowd, bool may_lose_power)
-      : may_lose_power_(may_lose_power), crowd_options_(std::move(crowd)) {
-    crowd_options_.seed = run_.seed;
+  FaultsSoakFixture(MixedWorkloadOptions workload_options, bool may_lose_power)
+      : may_lose_power_(may_lose_power), workload_options_(std::move(workload_options)) {
+    workload_options_.seed = soak_.seed;
   }
   void SetUp() override {
     cluster_.wait_for_leader();
-    crowd_.emplace(cluster_, crowd_options_);
+    workload_.emplace(cluster_, workload_options_);
   }
 
   [[nodiscard]] NodeFaults& faults(int node) { return faults_[static_cast<std::size_t>(node - 1)]; }
@@ -78,16 +78,16 @@ class Ground : public ::testing::Test {
   // Restarts the node and repairs it as an operator would. A node with a damaged log correctly refuses to
   // start, and is restarted with --reset. A node with a damaged state may repair itself; if it does not, its
   // state files are deleted.
-  void bring_back(int node) {
+  void restart_and_repair(int node) {
     if (!cluster_.is_running(node)) {
       cluster_.start(node);
     }
     if (wait_until(
-            [&] { return !cluster_.is_running(node) || voters_seen_by(cluster_, node).contains(node); }) &&
+            [&] { return !cluster_.is_running(node) || healthy_voters(cluster_, node).contains(node); }) &&
         cluster_.is_running(node)) {
       return;
     }
-    ++mended_by_hand_;
+    ++manual_repairs_;
     if (cluster_.is_running(node)) {
       cluster_.stop(node, SIGTERM);
       for (const auto& file : state_files(cluster_.data_folder(node))) {
@@ -99,44 +99,46 @@ class Ground : public ::testing::Test {
       cluster_.start(node);
       to_reset_.erase(node);
     }
-    wait_until_it_votes(cluster_, node);
+    wait_until_voter(cluster_, node);
   }
 
-  void end(const std::string& kind, const std::string& published) {
+  void finish_and_report(const std::string& kind, const std::string& jetstream_result) {
     for (const int node : cluster_.ids()) {
-      bring_back(node);
+      restart_and_repair(node);
     }
     std::string name = kind;
     std::ranges::replace(name, ' ', '-');
-    const Verdict verdict =
-        conclude(cluster_, *crowd_, cluster_.ids(), fmt::format("{}-{}", name, run_.seed));
-    say("{}: {} acknowledged, {} lost, {} doubled, {} diverged, {} other flaws ({} nodes were mended by "
+    const CheckResult result =
+        finish_and_check(cluster_, *workload_, cluster_.ids(), fmt::format("{}-{}", name, soak_.seed));
+    print_progress(
+        "{}: {} acknowledged, {} lost, {} doubled, {} diverged, {} other flaws ({} nodes were mended by "
         "hand, "
         "{} "
         "unsynced pages were lost). JetStream: {}",
-        kind, crowd_->acknowledged(), verdict[Flaw::lost], verdict[Flaw::doubled], verdict[Flaw::diverged],
-        verdict[Flaw::reordered] + verdict[Flaw::misread], mended_by_hand_, lost_pages_, published);
+        kind, workload_->acknowledged(), result[Anomaly::lost], result[Anomaly::duplicated],
+        result[Anomaly::diverged], result[Anomaly::reordered] + result[Anomaly::misread], manual_repairs_,
+        lost_pages_, jetstream_result);
   }
 
   const bool may_lose_power_;
-  const RunOptions run_ = run_options(1);
-  std::mt19937_64 random_{run_.seed};
-  int mended_by_hand_ = 0;
+  const SoakOptions soak_ = soak_options(1);
+  std::mt19937_64 random_{soak_.seed};
+  int manual_repairs_ = 0;
   int lost_pages_ = 0;
   std::set<int> to_reset_;
   // One spare machine, so that no node runs on the last machine, which is behind a gateway.
   Network network_{kNodes + 1};
   std::vector<NodeFaults> faults_{kNodes};
   Cluster cluster_{options()};
-  CrowdOptions crowd_options_;
-  std::optional<Crowd> crowd_;
+  MixedWorkloadOptions workload_options_;
+  std::optional<MixedWorkload> workload_;
 
  private:
   [[nodiscard]] ClusterOptions options() {
     ClusterOptions options = network_.cluster_options();
     options.nodes = kNodes;
     options.wrapper = [this](int node) {
-      std::vector<std::string> words = network_.on(node);
+      std::vector<std::string> words = network_.command_prefix(node);
       if (may_lose_power_) {
         std::ranges::copy(faults(node).wrapper(), std::back_inserter(words));
       }
@@ -153,26 +155,27 @@ class Ground : public ::testing::Test {
 // ---- Damaged files ----
 
 struct DamageCase {
-  Part part;
+  DamageTarget target;
   Damage damage;
   bool while_running;
-  const char* published;
+  const char* jetstream_result;
 };
 
 std::string name_of(const DamageCase& damage) {
-  return fmt::format("{} {} {}", damage.part == Part::log ? "log" : "state",
-                     damage.damage == Damage::bits ? "with flipped bits" : "cut short",
+  return fmt::format("{} {} {}", damage.target == DamageTarget::log ? "log" : "state",
+                     damage.damage == Damage::flip_bits ? "with flipped bits" : "cut short",
                      damage.while_running ? "while it runs" : "while it is down");
 }
 void PrintTo(const DamageCase& damage, std::ostream* out) { *out << name_of(damage); }
 
-class DamagedFiles : public Ground, public ::testing::WithParamInterface<DamageCase> {
+class DamagedFiles : public FaultsSoakFixture, public ::testing::WithParamInterface<DamageCase> {
  protected:
   void damage(int node) {
     const auto folder = cluster_.data_folder(node);
-    for (const auto& file : GetParam().part == Part::log ? log_files(folder) : state_files(folder)) {
-      if (GetParam().damage == Damage::cut) {
-        cut_short(file, random_);
+    for (const auto& file :
+         GetParam().target == DamageTarget::log ? log_files(folder) : state_files(folder)) {
+      if (GetParam().damage == Damage::truncation) {
+        truncate_randomly(file, random_);
       } else {
         for (int flip = 0; flip < kFlips; ++flip) {
           flip_bit(file, random_);
@@ -184,20 +187,20 @@ class DamagedFiles : public Ground, public ::testing::WithParamInterface<DamageC
 
 // Damages the files of two nodes, one of which is the leader.
 TEST_P(DamagedFiles, DamageOnMinorityLosesNothing) {
-  for (int round = 0; round < run_.rounds && !HasFailure(); ++round) {
-    crowd_->wait_for_more(100);
+  for (int round = 0; round < soak_.rounds && !HasFailure(); ++round) {
+    workload_->wait_for_more(100);
     const int leader = cluster_.wait_for_leader();
     const std::vector<int> victims = {leader, cluster_.any_follower(leader)};
     // Restart the nodes first, because a clean shutdown moves the content of SQLite's WAL into the database
     // file.
-    if (GetParam().part == Part::state) {
+    if (GetParam().target == DamageTarget::state) {
       cluster_.stop(victims, SIGTERM);
       std::ranges::for_each(victims, [this](int node) { cluster_.start(node); });
-      std::ranges::for_each(victims, [this](int node) { wait_until_it_votes(cluster_, node); });
+      std::ranges::for_each(victims, [this](int node) { wait_until_voter(cluster_, node); });
     }
     if (GetParam().while_running) {
       std::ranges::for_each(victims, [this](int node) { damage(node); });
-      crowd_->wait_for_more(100);
+      workload_->wait_for_more(100);
     }
     for (const int node : victims) {
       if (cluster_.is_running(node)) {
@@ -207,29 +210,30 @@ TEST_P(DamagedFiles, DamageOnMinorityLosesNothing) {
         damage(node);
       }
     }
-    crowd_->wait_for_more(20);
-    std::ranges::for_each(victims, [this](int node) { bring_back(node); });
+    workload_->wait_for_more(20);
+    std::ranges::for_each(victims, [this](int node) { restart_and_repair(node); });
   }
-  end(name_of(GetParam()), GetParam().published);
+  finish_and_report(name_of(GetParam()), GetParam().jetstream_result);
 }
 
-constexpr const char* kBits = "20,350 lost, 299,525 kept";
-constexpr const char* kCut = "acknowledged messages lost";
-INSTANTIATE_TEST_SUITE_P(Each, DamagedFiles,
-                         ::testing::Values(DamageCase{Part::log, Damage::bits, false, kBits},
-                                           DamageCase{Part::log, Damage::bits, true, kBits},
-                                           DamageCase{Part::log, Damage::cut, false, kCut},
-                                           DamageCase{Part::log, Damage::cut, true, kCut},
-                                           DamageCase{Part::state, Damage::bits, false, kBits},
-                                           DamageCase{Part::state, Damage::bits, true, kBits},
-                                           DamageCase{Part::state, Damage::cut, false, kCut},
-                                           DamageCase{Part::state, Damage::cut, true, kCut}));
+constexpr const char* kJetStreamBitFlips = "20,350 lost, 299,525 kept";
+constexpr const char* kJetStreamTruncation = "acknowledged messages lost";
+INSTANTIATE_TEST_SUITE_P(
+    Each, DamagedFiles,
+    ::testing::Values(DamageCase{DamageTarget::log, Damage::flip_bits, false, kJetStreamBitFlips},
+                      DamageCase{DamageTarget::log, Damage::flip_bits, true, kJetStreamBitFlips},
+                      DamageCase{DamageTarget::log, Damage::truncation, false, kJetStreamTruncation},
+                      DamageCase{DamageTarget::log, Damage::truncation, true, kJetStreamTruncation},
+                      DamageCase{DamageTarget::state, Damage::flip_bits, false, kJetStreamBitFlips},
+                      DamageCase{DamageTarget::state, Damage::flip_bits, true, kJetStreamBitFlips},
+                      DamageCase{DamageTarget::state, Damage::truncation, false, kJetStreamTruncation},
+                      DamageCase{DamageTarget::state, Damage::truncation, true, kJetStreamTruncation}));
 
 // A wiped node needs a snapshot, because the other nodes have compacted their logs. The test corrupts the
 // snapshot while the node is receiving it.
-class DamagedSnapshot : public Ground {
+class DamagedSnapshot : public FaultsSoakFixture {
  protected:
-  DamagedSnapshot() : Ground({.people = 32, .padding_bytes = 16'000}, false) {}
+  DamagedSnapshot() : FaultsSoakFixture({.users = 32, .padding_bytes = 16'000}, false) {}
 
   [[nodiscard]] bool is_log_compacted(int node) const {
     return log_files(cluster_.data_folder(node)).front().filename() != "00000000000000000001.log";
@@ -243,81 +247,81 @@ TEST_F(DamagedSnapshot, IsRejectedByReceiver) {
         return std::ranges::all_of(cluster_.all_but(victim),
                                    [&](int node) { return is_log_compacted(node); });
       },
-      kLong));
-  crowd_->finish();  // Otherwise the state would grow while it is being copied.
-  lose_disk(cluster_, victim);
+      kLongTimeout));
+  workload_->finish();  // Otherwise the state would grow while it is being copied.
+  wipe_and_restart(cluster_, victim);
   const auto incoming = cluster_.data_folder(victim) / "incoming.db";
-  const auto has_come = [&incoming] {
+  const auto has_enough_arrived = [&incoming] {
     std::error_code missing;
     const std::uintmax_t size_bytes = std::filesystem::file_size(incoming, missing);
     return !missing && size_bytes >= kEnoughToDamage_bytes;
   };
-  EXPECT_TRUE(wait_until(has_come, kLong, std::chrono::milliseconds(1)));
+  EXPECT_TRUE(wait_until(has_enough_arrived, kLongTimeout, std::chrono::milliseconds(1)));
   // Flip several bits, because a single flip may hit a byte that no row uses.
   for (int flip = 0; flip < kSnapshotFlips; ++flip) {
     flip_bit(incoming, random_);
   }
-  EXPECT_TRUE(wait_until([&] { return cluster_.log(victim).contains("was not taken"); }, kLong));
-  wait_until_it_votes(cluster_, victim, kLong);
-  end("snapshot with flipped bits", "the whole stream deleted");
+  EXPECT_TRUE(wait_until([&] { return cluster_.log(victim).contains("was not taken"); }, kLongTimeout));
+  wait_until_voter(cluster_, victim, kLongTimeout);
+  finish_and_report("snapshot with flipped bits", "the whole stream deleted");
 }
 
 // ---- Power failures ----
 
-class PowerFails : public Ground {
+class PowerFails : public FaultsSoakFixture {
  protected:
-  void end_without_power(const std::string& kind, const std::string& published) {
-    end(kind, published);
+  void finish_after_power_loss(const std::string& kind, const std::string& jetstream_result) {
+    finish_and_report(kind, jetstream_result);
     EXPECT_GT(lost_pages_, 0) << "the power failed between two writes each time";
   }
 };
 
 TEST_F(PowerFails, OnAllNodesAtOnceLosesNothing) {
-  for (int round = 0; round < run_.rounds && !HasFailure(); ++round) {
-    crowd_->wait_for_more(100);
+  for (int round = 0; round < soak_.rounds && !HasFailure(); ++round) {
+    workload_->wait_for_more(100);
     lose_power(cluster_.ids());
     cluster_.start_all();
-    crowd_->wait_for_more(20);
+    workload_->wait_for_more(20);
   }
-  end_without_power("power lost everywhere", "committed writes lost");
+  finish_after_power_loss("power lost everywhere", "committed writes lost");
 }
 
 // Two nodes are isolated while the other three acknowledge writes. One of those three loses power and
 // restarts, and must then form a majority with the two nodes that missed the writes.
 class PowerFailsAtOne : public PowerFails {
  protected:
-  template <class Hide, class Show>
-  void run(const Hide& hide, const Show& show) {
-    for (int round = 0; round < run_.rounds && !HasFailure(); ++round) {
+  template <class Isolate, class Reconnect>
+  void run(const Isolate& isolate, const Reconnect& reconnect) {
+    for (int round = 0; round < soak_.rounds && !HasFailure(); ++round) {
       const std::vector<int> nodes = shuffled();
-      hide(nodes[0]);
-      hide(nodes[1]);
-      crowd_->wait_for_more(50);
+      isolate(nodes[0]);
+      isolate(nodes[1]);
+      workload_->wait_for_more(50);
       lose_power({nodes[2]});
       cluster_.start(nodes[2]);
-      show(nodes[0]);
-      show(nodes[1]);
+      reconnect(nodes[0]);
+      reconnect(nodes[1]);
       // A node that was isolated for long has been demoted. Wait until all nodes are voters again.
-      EXPECT_TRUE(wait_until([&] { return voters_that_count(cluster_, nodes[3]).size() == kNodes; }));
-      hide(nodes[3]);
-      hide(nodes[4]);
-      crowd_->wait_for_more(50);
-      show(nodes[3]);
-      show(nodes[4]);
-      EXPECT_TRUE(wait_until([&] { return voters_that_count(cluster_, nodes[2]).size() == kNodes; }));
+      EXPECT_TRUE(wait_until([&] { return all_voters(cluster_, nodes[3]).size() == kNodes; }));
+      isolate(nodes[3]);
+      isolate(nodes[4]);
+      workload_->wait_for_more(50);
+      reconnect(nodes[3]);
+      reconnect(nodes[4]);
+      EXPECT_TRUE(wait_until([&] { return all_voters(cluster_, nodes[2]).size() == kNodes; }));
     }
   }
 };
 
 TEST_F(PowerFailsAtOne, LosesNothingWhileOthersAreFrozen) {
   run([this](int node) { cluster_.freeze(node); }, [this](int node) { cluster_.thaw(node); });
-  end_without_power("power lost at one, others frozen", "nodes disagree for good");
+  finish_after_power_loss("power lost at one, others frozen", "nodes disagree for good");
 }
 
 TEST_F(PowerFailsAtOne, LosesNothingWhileOthersAreCutOff) {
   run([this](int node) { network_.cut_from_peers(node); },
       [this](int node) { network_.heal_from_peers(node); });
-  end_without_power("power lost at one, others cut off", "nodes disagree for good");
+  finish_after_power_loss("power lost at one, others cut off", "nodes disagree for good");
 }
 
 }  // namespace

@@ -18,99 +18,104 @@ using std::chrono::steady_clock;
 
 // Starts from a correct history in which users 0 and 1 send, read, mark and delete messages. Each test then
 // alters the history or the inboxes.
-class JudgeTest : public ::testing::Test {
+class HistoryCheckerTest : public ::testing::Test {
  protected:
-  static Operation at(PersonNumber person, int began, int ended, std::uint64_t position,
-                      decltype(Operation::what) what) {
+  static Operation make_operation(UserNumber user, int began, int ended, std::uint64_t position,
+                                  decltype(Operation::details) details) {
     const auto moment = [](int ms) { return steady_clock::time_point(std::chrono::milliseconds(ms)); };
-    return {.person = person,
+    return {.user = user,
             .began = moment(began),
             .ended = moment(ended),
             .position = position,
-            .what = std::move(what)};
+            .details = std::move(details)};
   }
 
-  [[nodiscard]] Verdict verdict() const { return judge(history, {{1, inboxes}, {2, other_inboxes}}); }
+  [[nodiscard]] CheckResult check() const {
+    return check_history(history, {{1, inboxes}, {2, other_inboxes}});
+  }
   // Expects the checker to find `anomaly` and no other kind.
-  void expect_only(Flaw flaw) const {
-    const Verdict found = verdict();
-    EXPECT_GT(found[flaw], 0U);
-    for (std::size_t i = 0; i < found.flaws.size(); ++i) {
-      EXPECT_TRUE(found.flaws[i] == 0 || i == static_cast<std::size_t>(flaw))
+  void expect_only(Anomaly anomaly) const {
+    const CheckResult found = check();
+    EXPECT_GT(found[anomaly], 0U);
+    for (std::size_t i = 0; i < found.anomalies.size(); ++i) {
+      EXPECT_TRUE(found.anomalies[i] == 0 || i == static_cast<std::size_t>(anomaly))
           << ::testing::PrintToString(found.examples);
     }
   }
 
   std::vector<Operation> history = {
-      at(0, 0, 10, 5, Sent{.recipient = 1, .text = 1}),
-      at(0, 11, 20, 7, Sent{.recipient = 1, .text = 2}),
-      at(1, 12, 30, 6, Sent{.recipient = 0, .text = 3}),
-      at(1, 31, 32, 7, CountedUnread{.total = 2}),
-      at(1, 31, 40, 8, MarkedRead{.asked = {5, 6}, .done = {5}}),
-      at(0, 41, 50, 8, ReadConversation{.peer = 1, .at_most = 2, .seen = {{7, 2, false}, {6, 3, false}}}),
-      at(1, 41, 52, 9, Deleted{.asked = {7}, .done = {7}}),
-      at(1, 42, 53, 10, Deleted{.asked = {7}, .done = {}}),
-      at(1, 54, 55, 10, ReadConversation{.peer = 0, .at_most = 9, .seen = {{6, 3, false}, {5, 1, true}}}),
-      at(1, 54, 56, 10, CountedUnread{.total = 0}),
+      make_operation(0, 0, 10, 5, Sent{.recipient = 1, .number = 1}),
+      make_operation(0, 11, 20, 7, Sent{.recipient = 1, .number = 2}),
+      make_operation(1, 12, 30, 6, Sent{.recipient = 0, .number = 3}),
+      make_operation(1, 31, 32, 7, CountedUnread{.total = 2}),
+      make_operation(1, 31, 40, 8, MarkedRead{.requested_ids = {5, 6}, .applied_ids = {5}}),
+      make_operation(0, 41, 50, 8,
+                     ReadConversation{.peer = 1, .limit = 2, .seen = {{7, 2, false}, {6, 3, false}}}),
+      make_operation(1, 41, 52, 9, Deleted{.requested_ids = {7}, .applied_ids = {7}}),
+      make_operation(1, 42, 53, 10, Deleted{.requested_ids = {7}, .applied_ids = {}}),
+      make_operation(1, 54, 55, 10,
+                     ReadConversation{.peer = 0, .limit = 9, .seen = {{6, 3, false}, {5, 1, true}}}),
+      make_operation(1, 54, 56, 10, CountedUnread{.total = 0}),
   };
   Inboxes inboxes = {{0, {{6, 3, false}}}, {1, {{5, 1, true}}}};
   Inboxes other_inboxes = inboxes;
 };
 
-TEST_F(JudgeTest, AcceptsCorrectHistory) {
-  EXPECT_TRUE(verdict().is_clean()) << ::testing::PrintToString(verdict().examples);
+TEST_F(HistoryCheckerTest, AcceptsCorrectHistory) {
+  EXPECT_TRUE(check().is_clean()) << ::testing::PrintToString(check().examples);
 }
 
-TEST_F(JudgeTest, DetectsWriteLostByOneNode) {
+TEST_F(HistoryCheckerTest, DetectsWriteLostByOneNode) {
   other_inboxes[0].clear();
-  expect_only(Flaw::lost);
+  expect_only(Anomaly::lost);
   other_inboxes.clear();
-  expect_only(Flaw::lost);
+  expect_only(Anomaly::lost);
 }
 
-TEST_F(JudgeTest, DetectsWriteAppliedTwice) {
-  history.back().what = CountedUnread{.total = 0};
+TEST_F(HistoryCheckerTest, DetectsWriteAppliedTwice) {
+  history.back().details = CountedUnread{.total = 0};
   other_inboxes[0] = {{6, 3, false}, {6, 3, false}};
-  expect_only(Flaw::doubled);
+  expect_only(Anomaly::duplicated);
   other_inboxes = inboxes;
-  history.push_back(at(0, 60, 70, 11, Sent{.recipient = 1, .text = 4}));
-  history.push_back(at(1, 60, 70, 11, Sent{.recipient = 0, .text = 5}));
-  EXPECT_GT(verdict()[Flaw::doubled], 0U);
+  history.push_back(make_operation(0, 60, 70, 11, Sent{.recipient = 1, .number = 4}));
+  history.push_back(make_operation(1, 60, 70, 11, Sent{.recipient = 0, .number = 5}));
+  EXPECT_GT(check()[Anomaly::duplicated], 0U);
 }
 
-TEST_F(JudgeTest, DetectsWritesOrderedAgainstRealTime) {
+TEST_F(HistoryCheckerTest, DetectsWritesOrderedAgainstRealTime) {
   // Swap the positions, although message 1 was acknowledged before message 2 was sent.
   history[0].position = 7;
   history[1].position = 5;
-  EXPECT_GT(verdict()[Flaw::reordered], 0U);
+  EXPECT_GT(check()[Anomaly::reordered], 0U);
 }
 
-TEST_F(JudgeTest, DetectsInboxInWrongOrder) {
-  history.push_back(at(1, 60, 70, 11, Sent{.recipient = 0, .text = 4}));
+TEST_F(HistoryCheckerTest, DetectsInboxInWrongOrder) {
+  history.push_back(make_operation(1, 60, 70, 11, Sent{.recipient = 0, .number = 4}));
   inboxes[0] = {{6, 3, false}, {11, 4, false}};
   other_inboxes[0] = {{11, 4, false}, {6, 3, false}};
-  expect_only(Flaw::reordered);
+  expect_only(Anomaly::reordered);
 }
 
 // The stale read first reports its true, old position, and then claims a current one.
-TEST_F(JudgeTest, DetectsStaleRead) {
-  history.push_back(at(1, 60, 70, 5, ReadConversation{.peer = 0, .at_most = 9, .seen = {{5, 1, false}}}));
-  expect_only(Flaw::reordered);
+TEST_F(HistoryCheckerTest, DetectsStaleRead) {
+  history.push_back(
+      make_operation(1, 60, 70, 5, ReadConversation{.peer = 0, .limit = 9, .seen = {{5, 1, false}}}));
+  expect_only(Anomaly::reordered);
   history.back().position = 10;
-  expect_only(Flaw::misread);
+  expect_only(Anomaly::misread);
 }
 
-TEST_F(JudgeTest, DetectsWrongUnreadCountAndWrongMarkReadResult) {
-  history[3].what = CountedUnread{.total = 1};
-  expect_only(Flaw::misread);
-  history[3].what = CountedUnread{.total = 2};
-  history[4].what = MarkedRead{.asked = {5, 6}, .done = {}};
-  expect_only(Flaw::misread);
+TEST_F(HistoryCheckerTest, DetectsWrongUnreadCountAndWrongMarkReadResult) {
+  history[3].details = CountedUnread{.total = 1};
+  expect_only(Anomaly::misread);
+  history[3].details = CountedUnread{.total = 2};
+  history[4].details = MarkedRead{.requested_ids = {5, 6}, .applied_ids = {}};
+  expect_only(Anomaly::misread);
 }
 
-TEST_F(JudgeTest, DetectsDivergedNode) {
+TEST_F(HistoryCheckerTest, DetectsDivergedNode) {
   other_inboxes[1] = {{5, 1, false}};
-  expect_only(Flaw::diverged);
+  expect_only(Anomaly::diverged);
 }
 
 }  // namespace

@@ -23,22 +23,22 @@ namespace {
 
 constexpr int kNodes = 5;
 
-enum class Harm : std::uint8_t {
+enum class Fault : std::uint8_t {
   killed,
   frozen,
   cut_off,             // Cut off from both peers and clients.
-  cut_off_from_nodes,  // Clients can still reach the node.
+  cut_off_from_peers,  // Clients can still reach the node.
   count,
 };
-constexpr const char* kHarms[] = {"killed", "frozen", "cut off", "cut off from the nodes"};
+constexpr const char* kFaultNames[] = {"killed", "frozen", "cut off", "cut off from the nodes"};
 
-enum class Change : std::uint8_t { none, disk_lost, removed_and_joined };
+enum class MembershipChange : std::uint8_t { none, disk_lost, removed_and_joined };
 
 // The network has one spare machine, so that no node runs on the last machine, which is behind a gateway.
 ClusterOptions options_on(const Network& network) {
   ClusterOptions options = network.cluster_options();
   options.nodes = kNodes;
-  options.founders = 3;
+  options.initial_nodes = 3;
   return options;
 }
 
@@ -50,36 +50,36 @@ class HistorySoak : public ::testing::Test {
       cluster_.start(node);
     }
     for (const int node : {4, 5}) {
-      wait_until_it_votes(cluster_, node);
+      wait_until_voter(cluster_, node);
     }
   }
 
   std::uint64_t below(std::uint64_t bound) { return random_() % bound; }
 
-  void harm(int node, Harm harm) {
-    switch (harm) {
-      case Harm::killed:
+  void inject_fault(int node, Fault fault) {
+    switch (fault) {
+      case Fault::killed:
         cluster_.stop(node, SIGKILL);
         break;
-      case Harm::frozen:
+      case Fault::frozen:
         cluster_.freeze(node);
         break;
-      case Harm::cut_off:
+      case Fault::cut_off:
         network_.cut(node);
         break;
       default:
         network_.cut_from_peers(node);
     }
   }
-  void heal(int node, Harm harm) {
-    switch (harm) {
-      case Harm::killed:
+  void heal(int node, Fault fault) {
+    switch (fault) {
+      case Fault::killed:
         cluster_.start(node);
         break;
-      case Harm::frozen:
+      case Fault::frozen:
         cluster_.thaw(node);
         break;
-      case Harm::cut_off:
+      case Fault::cut_off:
         network_.heal(node);
         break;
       default:
@@ -87,93 +87,96 @@ class HistorySoak : public ::testing::Test {
     }
   }
 
-  void change(int node, Change change) {
-    if (change == Change::disk_lost) {
-      lose_disk(cluster_, node);
+  void change(int node, MembershipChange change) {
+    if (change == MembershipChange::disk_lost) {
+      wipe_and_restart(cluster_, node);
     } else {
-      order(cluster_, 1, {"remove", std::to_string(node), "--force"},
-            fmt::format("node {} is removed", node));
+      run_admin_operation(cluster_, 1, {"remove", std::to_string(node), "--force"},
+                          fmt::format("node {} is removed", node));
       EXPECT_TRUE(wait_until([&] { return !cluster_.is_running(node); })) << "it does not end by itself";
       cluster_.wipe(node);
       cluster_.start(node);
     }
-    wait_until_it_votes(cluster_, node);
+    wait_until_voter(cluster_, node);
   }
 
   // Waits until all nodes are voters again, though not necessarily caught up. A node that was unreachable for
   // long is demoted, and failing two other nodes then would leave no majority. `witness` had no fault in this
   // round, so its view of the configuration is current.
-  void wait_until_all_count(int witness) {
-    EXPECT_TRUE(wait_until([&] { return voters_that_count(cluster_, witness).size() == kNodes; }));
+  void wait_until_all_are_voters(int witness) {
+    EXPECT_TRUE(wait_until([&] { return all_voters(cluster_, witness).size() == kNodes; }));
   }
 
   void run_round(int round) {
     std::vector<int> nodes = cluster_.ids();
     std::ranges::shuffle(nodes, random_);
-    const auto kind = below(6) > 1    ? Change::none
-                      : below(2) == 0 ? Change::disk_lost
-                                      : Change::removed_and_joined;
+    const auto kind = below(6) > 1    ? MembershipChange::none
+                      : below(2) == 0 ? MembershipChange::disk_lost
+                                      : MembershipChange::removed_and_joined;
     // Spare node 1 during a membership change, because admin operations and joining nodes go to it. Only
     // nodes 4 and 5, which are not initial nodes, are ever removed.
-    if (kind != Change::none) {
+    if (kind != MembershipChange::none) {
       std::ranges::iter_swap(std::ranges::find(nodes, 1), nodes.end() - 1);
     }
-    if (kind == Change::removed_and_joined) {
+    if (kind == MembershipChange::removed_and_joined) {
       std::ranges::iter_swap(std::ranges::find(nodes, 4 + static_cast<int>(below(2))), nodes.begin());
     }
-    std::map<int, Harm> harmed;
+    std::map<int, Fault> faulty;
     for (const int node : {nodes[0], nodes[1]}) {
-      if (node != nodes[0] || kind == Change::none) {
-        harmed[node] = static_cast<Harm>(below(static_cast<std::uint64_t>(Harm::count)));
+      if (node != nodes[0] || kind == MembershipChange::none) {
+        faulty[node] = static_cast<Fault>(below(static_cast<std::uint64_t>(Fault::count)));
       }
     }
-    std::string story;
-    for (const auto& [node, what] : harmed) {
-      harm(node, what);
-      story += fmt::format("; {} {}", node, kHarms[static_cast<std::size_t>(what)]);
+    std::string description;
+    for (const auto& [node, fault] : faulty) {
+      inject_fault(node, fault);
+      description += fmt::format("; {} {}", node, kFaultNames[static_cast<std::size_t>(fault)]);
     }
-    if (kind != Change::none) {
+    if (kind != MembershipChange::none) {
       change(nodes[0], kind);
-      story += fmt::format("; {} {}", nodes[0],
-                           kind == Change::disk_lost ? "loses its disk" : "is removed, and joins anew");
+      description +=
+          fmt::format("; {} {}", nodes[0],
+                      kind == MembershipChange::disk_lost ? "loses its disk" : "is removed, and joins anew");
     }
-    crowd_.wait_for_more(20);
-    for (const auto& [node, what] : harmed) {
-      heal(node, what);
+    workload_.wait_for_more(20);
+    for (const auto& [node, fault] : faulty) {
+      heal(node, fault);
     }
-    crowd_.wait_for_more(5);
-    wait_until_all_count(nodes.back());
-    say("{:>4}: longest gap {:>5} ms{}", round, crowd_.take_longest_gap().count(), story);
+    workload_.wait_for_more(5);
+    wait_until_all_are_voters(nodes.back());
+    print_progress("{:>4}: longest gap {:>5} ms{}", round, workload_.take_longest_gap().count(), description);
   }
 
-  const RunOptions run_ = run_options(3);
-  std::mt19937_64 random_{run_.seed};
+  const SoakOptions soak_ = soak_options(3);
+  std::mt19937_64 random_{soak_.seed};
   Network network_{kNodes + 1};
   Cluster cluster_{options_on(network_)};
-  Crowd crowd_{cluster_,
-               {.people = 6,
-                .devices = 2,
-                .habits = {.reads = 25, .counts = 10, .marks = 10, .deletions = 5},
-                .seed = run_.seed,
-                .single_nodes = {1, 2, 3}}};
+  MixedWorkload workload_{cluster_,
+                          {.users = 6,
+                           .devices = 2,
+                           .mix = {.reads = 25, .counts = 10, .marks = 10, .deletions = 5},
+                           .seed = soak_.seed,
+                           .single_nodes = {1, 2, 3}}};
 };
 
 TEST_F(HistorySoak, HistoryStaysLinearizableUnderFaults) {
-  for (int round = 1; round <= run_.rounds && !HasFailure(); ++round) {
+  for (int round = 1; round <= soak_.rounds && !HasFailure(); ++round) {
     run_round(round);
   }
   for (const int node : cluster_.ids()) {
-    wait_until_it_votes(cluster_, node);
+    wait_until_voter(cluster_, node);
   }
-  const Verdict verdict = conclude(cluster_, crowd_, cluster_.ids(), fmt::format("history-{}", run_.seed));
+  const CheckResult result =
+      finish_and_check(cluster_, workload_, cluster_.ids(), fmt::format("history-{}", soak_.seed));
   std::map<std::size_t, std::size_t> kinds;
-  for (const Operation& operation : crowd_.history()) {
-    ++kinds[operation.what.index()];
+  for (const Operation& operation : workload_.history()) {
+    ++kinds[operation.details.index()];
   }
-  say("{} operations ({} sends, {} marks, {} deletions, {} reads, {} counts)", crowd_.history().size(),
-      kinds[0], kinds[1], kinds[2], kinds[3], kinds[4]);
-  say("lost {}, doubled {}, reordered {}, diverged {}, misread {}", verdict[Flaw::lost],
-      verdict[Flaw::doubled], verdict[Flaw::reordered], verdict[Flaw::diverged], verdict[Flaw::misread]);
+  print_progress("{} operations ({} sends, {} marks, {} deletions, {} reads, {} counts)",
+                 workload_.history().size(), kinds[0], kinds[1], kinds[2], kinds[3], kinds[4]);
+  print_progress("lost {}, doubled {}, reordered {}, diverged {}, misread {}", result[Anomaly::lost],
+                 result[Anomaly::duplicated], result[Anomaly::reordered], result[Anomaly::diverged],
+                 result[Anomaly::misread]);
 }
 
 }  // namespace

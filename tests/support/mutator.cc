@@ -47,7 +47,7 @@ std::uint64_t Mutator::below(std::uint64_t bound) {
   return std::uniform_int_distribution<std::uint64_t>(0, bound - 1)(random_);
 }
 
-std::string Mutator::text() {
+std::string Mutator::random_text() {
   static constexpr std::array<std::size_t, 10> kSizes = {0, 1, 5, 31, 33, 64, 65, 129, 16'385, 20'000};
   std::string bytes(kSizes.at(below(kSizes.size())), ' ');
   const auto kind = below(4);
@@ -60,7 +60,7 @@ std::string Mutator::text() {
   return bytes;
 }
 
-std::uint64_t Mutator::number() {
+std::uint64_t Mutator::random_number() {
   static constexpr std::array<std::uint64_t, 6> kNumbers = {0, 1, 2, 501, 0xffff'ffff, ~0ULL};
   return below(3) == 0 ? random_() : kNumbers.at(below(kNumbers.size()));
 }
@@ -85,18 +85,19 @@ void Mutator::mutate(Message& message) {
     reflection->ClearField(&message, field);
     const auto count = below(2) == 0 ? below(4) : 1'001;
     for (std::uint64_t i = 0; i < count; ++i) {
-      reflection->AddUInt64(&message, field, number());
+      reflection->AddUInt64(&message, field, random_number());
     }
   } else if (field->cpp_type() == FieldDescriptor::CPPTYPE_STRING) {
-    reflection->SetString(&message, field, text());
+    reflection->SetString(&message, field, random_text());
   } else if (field->cpp_type() == FieldDescriptor::CPPTYPE_UINT64) {
-    reflection->SetUInt64(&message, field, number());
+    reflection->SetUInt64(&message, field, random_number());
   } else if (field->cpp_type() == FieldDescriptor::CPPTYPE_UINT32) {
-    reflection->SetUInt32(&message, field, static_cast<std::uint32_t>(number()));
+    reflection->SetUInt32(&message, field, static_cast<std::uint32_t>(random_number()));
   } else if (field->cpp_type() == FieldDescriptor::CPPTYPE_INT32) {
-    reflection->SetInt32(&message, field, static_cast<std::int32_t>(static_cast<std::uint32_t>(number())));
+    reflection->SetInt32(&message, field,
+                         static_cast<std::int32_t>(static_cast<std::uint32_t>(random_number())));
   } else if (field->cpp_type() == FieldDescriptor::CPPTYPE_ENUM) {
-    reflection->SetEnumValue(&message, field, static_cast<int>(number()));
+    reflection->SetEnumValue(&message, field, static_cast<int>(random_number()));
   } else {
     reflection->SetBool(&message, field, below(2) == 0);
   }

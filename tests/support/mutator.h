@@ -32,8 +32,8 @@ class Mutator {
   void mutate_byte(std::string& bytes);
 
  private:
-  [[nodiscard]] std::string text();
-  [[nodiscard]] std::uint64_t number();
+  [[nodiscard]] std::string random_text();
+  [[nodiscard]] std::uint64_t random_number();
 
   std::mt19937_64 random_;
 };

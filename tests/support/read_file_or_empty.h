@@ -8,7 +8,7 @@
 
 namespace parley::testing {
 
-inline std::string text_of(const std::filesystem::path& file) {
+inline std::string read_file_or_empty(const std::filesystem::path& file) {
   std::ostringstream text;
   text << std::ifstream(file).rdbuf();
   return text.str();

@@ -12,14 +12,14 @@ namespace parley::testing {
 // so that a busy machine does not fail a test.
 template <std::predicate Condition>
 [[nodiscard]] bool wait_until(const Condition& condition,
-                              std::chrono::milliseconds deadline = std::chrono::minutes(1),
-                              std::chrono::milliseconds step = std::chrono::milliseconds(10)) {
-  const auto end = std::chrono::steady_clock::now() + deadline;
+                              std::chrono::milliseconds timeout = std::chrono::minutes(1),
+                              std::chrono::milliseconds poll_interval = std::chrono::milliseconds(10)) {
+  const auto end = std::chrono::steady_clock::now() + timeout;
   while (!condition()) {
     if (std::chrono::steady_clock::now() >= end) {
       return false;
     }
-    std::this_thread::sleep_for(step);
+    std::this_thread::sleep_for(poll_interval);
   }
   return true;
 }

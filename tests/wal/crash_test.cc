@@ -20,7 +20,7 @@ using sim::DiskFault;
 using sim::FaultyFileSystem;
 
 Options options(std::uint64_t seed) {
-  return {.segment_size_bytes = 4096, .seed = seed, .prepares_in_thread = false};
+  return {.segment_size_bytes = 4096, .seed = seed, .preallocates_in_thread = false};
 }
 
 // One step of a workload, as an operation on the log and the same operation on the model.
@@ -71,23 +71,23 @@ std::vector<Step> workload() {
 
 // The two contents that a log may have after a crash: the acknowledged steps alone, or those together with
 // the step that was in progress.
-struct Allowed {
+struct AllowedContents {
   Model acknowledged;
-  Model under_way;
+  Model with_pending_step;
   bool finished = false;  // True if every step was acknowledged.
 };
 
-Allowed run_workload(FaultyFileSystem& disk, std::uint64_t seed) {
-  Allowed allowed;
+AllowedContents run_workload(FaultyFileSystem& disk, std::uint64_t seed) {
+  AllowedContents allowed;
   auto opened = Log::open(disk, kFolder, options(seed));
   if (!opened) return allowed;
   for (const Step& step : workload()) {
-    step.on_model(allowed.under_way);
+    step.on_model(allowed.with_pending_step);
     if (!step.on_log(opened->log)) {
       EXPECT_FALSE(step.on_log(opened->log)) << "a log goes on after an error";
       return allowed;
     }
-    allowed.acknowledged = allowed.under_way;
+    allowed.acknowledged = allowed.with_pending_step;
   }
   allowed.finished = true;
   return allowed;
@@ -95,13 +95,13 @@ Allowed run_workload(FaultyFileSystem& disk, std::uint64_t seed) {
 
 // Opens the log without faults, and expects one of the allowed contents. Then checks that these contents and
 // a further append survive power failures.
-void expect_recovers(FaultyFileSystem& disk, const Allowed& allowed, std::uint64_t seed,
+void expect_recovers(FaultyFileSystem& disk, const AllowedContents& allowed, std::uint64_t seed,
                      const std::string& where) {
   Model found;
   {
     auto [log, recovered] = must_open(disk, options(seed));
     found = content_of(log, recovered);
-    EXPECT_THAT(found, testing::AnyOf(allowed.acknowledged, allowed.under_way)) << where;
+    EXPECT_THAT(found, testing::AnyOf(allowed.acknowledged, allowed.with_pending_step)) << where;
   }
   // The recovered contents must be durable, even if the power fails immediately.
   disk.crash();
@@ -129,7 +129,7 @@ TEST(LogCrash, E_survives_power_failure_at_every_operation_of_workload_and_recov
       FaultyFileSystem disk(seed);
       make_data_folder(disk);
       disk.inject(DiskFault::power_fails, k);
-      const Allowed allowed = run_workload(disk, seed);
+      const AllowedContents allowed = run_workload(disk, seed);
       finished = allowed.finished;
       disk.crash();
       for (int again = 0; again < 3 && !recovered_at_once; ++again) {
@@ -154,7 +154,7 @@ TEST(LogCrash, J2_any_operation_fails_then_a_restart_then_a_power_failure) {
       FaultyFileSystem disk(seed);
       make_data_folder(disk);
       disk.inject(DiskFault::fails, k);
-      const Allowed allowed = run_workload(disk, seed);
+      const AllowedContents allowed = run_workload(disk, seed);
       finished = allowed.finished;
       disk.clear_faults();
       disk.kill();
@@ -174,7 +174,7 @@ TEST(LogCrash, J2_any_operation_of_recovery_fails_then_a_restart_then_a_power_fa
       FaultyFileSystem disk(seed);
       make_data_folder(disk);
       disk.inject(DiskFault::power_fails, 20 + k * 2);
-      const Allowed allowed = run_workload(disk, seed);
+      const AllowedContents allowed = run_workload(disk, seed);
       disk.crash();
       disk.inject(DiskFault::fails, j);
       recovered_at_once = Log::open(disk, kFolder, options(seed + 7)).has_value() && !disk.has_injected();
@@ -270,7 +270,7 @@ class BuggyFileSystem : public FileSystem {
   DiskResult<void> make_folder(const std::string& path) override { return files_.make_folder(path); }
   DiskResult<void> sync_folder(const std::string& path) override { return files_.sync_folder(path); }
   DiskResult<std::vector<std::string>> list(const std::string& path) override { return files_.list(path); }
-  DiskResult<DiskRoom> room(const std::string& path) override { return files_.room(path); }
+  DiskResult<DiskSpace> disk_space(const std::string& path) override { return files_.disk_space(path); }
 
  private:
   DiskResult<std::unique_ptr<File>> wrap(DiskResult<std::unique_ptr<File>> file) const {
@@ -283,9 +283,10 @@ class BuggyFileSystem : public FileSystem {
 
 // Pretends to create folders, and fails every folder sync with `error`. It records the last path that it was
 // asked to sync.
-class UnopenedParent final : public BuggyFileSystem {
+class UnsyncableParentFileSystem final : public BuggyFileSystem {
  public:
-  UnopenedParent(FileSystem& files, int error) : BuggyFileSystem(files, Bug::none), error_(error) {}
+  UnsyncableParentFileSystem(FileSystem& files, int error)
+      : BuggyFileSystem(files, Bug::none), error_(error) {}
   DiskResult<void> make_folder(const std::string&) override { return {}; }
   DiskResult<void> sync_folder(const std::string& path) override {
     synced_ = path;
@@ -301,7 +302,7 @@ class UnopenedParent final : public BuggyFileSystem {
 // For each of 50 seeds: the sync of the last append fails, the process restarts and recovers the log, and
 // then the power fails. Returns how often the power failure lost an entry that the recovery had returned, or
 // left a log that cannot be opened.
-int times_told_and_lost(Bug bug) {
+int count_recovered_then_lost(Bug bug) {
   int lost = 0;
   for (std::uint64_t seed = 0; seed < 50; ++seed) {
     FaultyFileSystem disk(seed);
@@ -316,28 +317,28 @@ int times_told_and_lost(Bug bug) {
       disk.clear_faults();
     }
     disk.kill();
-    raft::Index told;
+    raft::Index reported;
     {
       const auto [log, recovered] = must_open(files);
-      told = recovered.log.last;
+      reported = recovered.log.last;
     }
     disk.crash();
     const auto again = Log::open(files, kFolder, small_options());
-    if (!again || again->recovered.log.last < told) ++lost;
+    if (!again || again->recovered.log.last < reported) ++lost;
   }
   return lost;
 }
 
 TEST(LogCrash, J2_a_batch_whose_sync_failed_is_written_again) {
-  EXPECT_EQ(times_told_and_lost(Bug::none), 0);
+  EXPECT_EQ(count_recovered_then_lost(Bug::none), 0);
 }
 
 TEST(LogCrash, planted_bug_last_batch_not_written_again_is_caught) {
-  EXPECT_GT(times_told_and_lost(Bug::does_not_write_last_batch_again), 5);
+  EXPECT_GT(count_recovered_then_lost(Bug::does_not_write_last_batch_again), 5);
 }
 
 TEST(LogCrash, planted_bug_skipped_sync_is_caught) {
-  EXPECT_GT(times_told_and_lost(Bug::skips_sync_of_batches), 5);
+  EXPECT_GT(count_recovered_then_lost(Bug::skips_sync_of_batches), 5);
 }
 
 TEST(LogCrash, planted_bug_disk_that_lies_about_syncs_is_caught) {
@@ -363,11 +364,11 @@ TEST(LogCrash, planted_bug_disk_that_lies_about_syncs_is_caught) {
 
 // Retries a step that failed for lack of space, as the disk thread does. If `seals_between` is set, a seal is
 // written before each retry, so that a shorter batch comes between the attempts.
-DiskResult<void> do_until_done(Log& log, const Step& step, bool seals_between) {
+DiskResult<void> run_with_retries(Log& log, const Step& step, bool seals_between) {
   DiskResult<void> done = step.on_log(log);
-  for (int times = 0; times < 20 && !done && done.error().may_pass(); ++times) {
+  for (int times = 0; times < 20 && !done && done.error().is_transient(); ++times) {
     if (seals_between) {
-      if (const auto sealed = log.seal(); !sealed && !sealed.error().may_pass()) return sealed;
+      if (const auto sealed = log.seal(); !sealed && !sealed.error().is_transient()) return sealed;
     }
     done = step.on_log(log);
   }
@@ -385,19 +386,19 @@ TEST(LogCrash, F_no_space_at_any_operation_is_retried) {
       const std::uint64_t seed = variant * 1000 + k;
       FaultyFileSystem disk(seed);
       make_data_folder(disk);
-      Allowed allowed;
+      AllowedContents allowed;
       {
         auto [log, recovered] = must_open(disk, options(seed));
         for (std::uint64_t i = 0; i < in_a_row; ++i) disk.inject(DiskFault::out_of_space, k + i);
         if (variant >= 6) disk.inject(DiskFault::power_fails, k + in_a_row + seed % 7);
         for (const Step& step : workload()) {
-          step.on_model(allowed.under_way);
-          const auto done = do_until_done(log, step, variant % 2 == 1);
+          step.on_model(allowed.with_pending_step);
+          const auto done = run_with_retries(log, step, variant % 2 == 1);
           if (!done) {
             ASSERT_TRUE(variant >= 6) << done.error().describe() << " at operation " << k;
             break;
           }
-          allowed.acknowledged = allowed.under_way;
+          allowed.acknowledged = allowed.with_pending_step;
         }
       }
       disk.clear_faults();
@@ -409,7 +410,7 @@ TEST(LogCrash, F_no_space_at_any_operation_is_retried) {
 }
 
 TEST(LogCrash, F_no_space_then_a_restart_then_space_again) {
-  std::set<std::uint64_t> where_it_ended;
+  std::set<std::uint64_t> last_indexes;
   for (std::uint64_t capacity = 16'000; capacity < 60'000; capacity += 700) {
     FaultyFileSystem disk(capacity);
     make_data_folder(disk);
@@ -424,7 +425,7 @@ TEST(LogCrash, F_no_space_then_a_restart_then_space_again) {
       }
     }
     ASSERT_LT(model.last(), raft::Index(199));
-    where_it_ended.insert(model.last().value());
+    last_indexes.insert(model.last().value());
     disk.kill();
     {
       // Opening the log needs no free space, and the segment has a reserve for a vote and a compaction.
@@ -448,7 +449,7 @@ TEST(LogCrash, F_no_space_then_a_restart_then_space_again) {
     ASSERT_EQ(content_of(log, recovered), model) << capacity;
     ASSERT_TRUE(log.append(batch({entry(model.last().value() + 1, 1, std::string(5000, 'g'))})));
   }
-  EXPECT_GT(where_it_ended.size(), 3);
+  EXPECT_GT(last_indexes.size(), 3);
 }
 
 // --- Compaction ---
@@ -488,7 +489,7 @@ TEST(LogCrash, J18_overwritten_entries_do_not_reappear_when_segments_are_deleted
 // obsolete segments still exist.
 std::vector<Step> steps_between_deletions() {
   const auto delete_segment = [](Log& log) -> DiskResult<void> {
-    const auto deleted = log.delete_covered();
+    const auto deleted = log.delete_compacted_segment();
     if (!deleted) return std::unexpected(deleted.error());
     EXPECT_TRUE(*deleted) << "the workload has run out of covered segments";
     return {};
@@ -518,22 +519,22 @@ TEST(LogCrash, appends_between_segment_deletions_survive_a_power_failure_at_ever
     const std::uint64_t k = run / kVariants;
     FaultyFileSystem disk(run);
     make_data_folder(disk);
-    Allowed allowed;
+    AllowedContents allowed;
     {
       auto [log, recovered] = must_open(disk, options(run));
       for (std::uint64_t index = 1; index <= 20; ++index) {
         raft::StorageBatch next = index == 1 ? vote(1, 2) : raft::StorageBatch();
         next.entries = {entry(index, 1, std::string(800, 'e'))};
         ASSERT_TRUE(log.append(next));
-        allowed.under_way.apply(next);
+        allowed.with_pending_step.apply(next);
       }
       disk.inject(DiskFault::power_fails, k);
       finished = std::ranges::all_of(steps_between_deletions(), [&](const Step& step) {
-        allowed.acknowledged = allowed.under_way;
-        step.on_model(allowed.under_way);
+        allowed.acknowledged = allowed.with_pending_step;
+        step.on_model(allowed.with_pending_step);
         return step.on_log(log).has_value();
       });
-      if (finished) allowed.acknowledged = allowed.under_way;
+      if (finished) allowed.acknowledged = allowed.with_pending_step;
     }
     disk.clear_faults();
     disk.crash();
@@ -551,17 +552,17 @@ TEST(LogCrash, J1_survives_power_failure_during_log_creation) {
       FaultyFileSystem disk(k);
       make_data_folder(disk);
       Options made = options(k);
-      made.prepares_in_thread = in_thread;
+      made.preallocates_in_thread = in_thread;
       disk.inject(DiskFault::power_fails, k);
-      raft::Incarnation told;
+      raft::Incarnation reported;
       if (const auto opened = Log::open(disk, kFolder, made)) {
-        told = opened->recovered.incarnation;
+        reported = opened->recovered.incarnation;
         finished = !disk.has_injected();
       }
       disk.crash();
       const auto [log, recovered] = must_open(disk, options(k + 1));
-      if (!told.is_none()) {
-        EXPECT_EQ(recovered.incarnation, told);
+      if (!reported.is_none()) {
+        EXPECT_EQ(recovered.incarnation, reported);
         EXPECT_FALSE(recovered.is_new);
       }
       EXPECT_EQ(recovered.log, raft::RecoveredLog{});
@@ -580,15 +581,15 @@ TEST(LogCrash, newly_created_data_folder_survives_power_failure) {
         disk.kill();
       }
       ASSERT_TRUE(make_durable_folder(disk, "data"));
-      raft::Incarnation told;
+      raft::Incarnation reported;
       {
         auto [log, recovered] = must_open(disk, options(seed));
-        told = recovered.incarnation;
+        reported = recovered.incarnation;
         ASSERT_TRUE(log.append(batch({entry(1, 1, "one")})));
       }
       disk.crash();
       const auto [log, recovered] = must_open(disk, options(seed + 1));
-      EXPECT_EQ(recovered.incarnation, told);
+      EXPECT_EQ(recovered.incarnation, reported);
       EXPECT_EQ(recovered.log.last, raft::Index(1));
     }
   }
@@ -613,11 +614,11 @@ TEST(LogCrash, planted_bug_unsynced_parent_of_data_folder_is_caught) {
 TEST(LogCrash, parent_folder_that_cannot_be_synced_is_tolerated_except_for_real_errors) {
   for (const int error : {EACCES, EROFS, EINVAL, EIO, EMFILE}) {
     FaultyFileSystem disk(1);
-    UnopenedParent files(disk, error);
-    for (const auto& [folder, above] : std::map<std::string, std::string>{
+    UnsyncableParentFileSystem files(disk, error);
+    for (const auto& [folder, parent] : std::map<std::string, std::string>{
              {"data", "."}, {"data/", "."}, {"/data", "/"}, {"/a/data", "/a"}, {"a/data//", "a"}}) {
       EXPECT_EQ(make_durable_folder(files, folder).has_value(), error != EIO && error != EMFILE) << error;
-      EXPECT_EQ(files.synced(), above) << folder;
+      EXPECT_EQ(files.synced(), parent) << folder;
     }
   }
 }
@@ -630,7 +631,7 @@ TEST(LogCrash, folder_without_segments_gets_new_incarnation_despite_other_files)
     const auto [log, recovered] = must_open(disk, options(1));
     first = recovered.incarnation;
   }
-  for (const std::string& path : disk.files()) disk.remove_for_good(path);
+  for (const std::string& path : disk.files()) disk.remove_durably(path);
   disk.set_content(kFolder + "/state.db", "other files are left");
   const auto [log, recovered] = must_open(disk, options(2));
   EXPECT_TRUE(recovered.is_new);

@@ -13,16 +13,16 @@
 namespace parley::wal {
 namespace {
 
-const Options kOptions = {.segment_size_bytes = 4096, .seed = 6, .prepares_in_thread = false};
+const Options kOptions = {.segment_size_bytes = 4096, .seed = 6, .preallocates_in_thread = false};
 
 bool is_segment(const std::string& path) { return path.ends_with(".log"); }
 
 std::expected<Log::Opened, OpenError> open_image(sim::FaultyFileSystem& disk, const Image& image) {
-  put_image(disk, image);
+  restore_image(disk, image);
   return Log::open(disk, kFolder, kOptions);
 }
 
-struct Batch {
+struct BatchLocation {
   std::string path;
   std::uint64_t begin = 0;
   std::uint64_t end = 0;
@@ -30,8 +30,8 @@ struct Batch {
 };
 
 // Returns the location of every batch in `image`, in log order.
-std::vector<Batch> batches_of(const Image& image) {
-  std::vector<Batch> batches;
+std::vector<BatchLocation> batches_of(const Image& image) {
+  std::vector<BatchLocation> batches;
   for (const auto& [path, content] : image) {
     if (!is_segment(path)) continue;
     const auto header = decode_segment_header(content);
@@ -50,12 +50,12 @@ std::uint64_t salt_of(const std::string& content) { return decode_segment_header
 // Returns the highest entry index in each file. A file without entries gets the value of the file before it.
 std::map<std::string, raft::Index> last_index_by_file(const Image& image) {
   std::map<std::string, raft::Index> last;
-  for (const Batch& place : batches_of(image)) {
-    const std::string& content = image.at(place.path);
-    const auto batch = read_batch(content, place.begin, salt_of(content), place.number);
+  for (const BatchLocation& location : batches_of(image)) {
+    const std::string& content = image.at(location.path);
+    const auto batch = read_batch(content, location.begin, salt_of(content), location.number);
     for (const RecordView& record : batch->records) {
       if (record.type == RecordType::entry) {
-        last[place.path] = std::max(last[place.path], decode_entry(record)->index);
+        last[location.path] = std::max(last[location.path], decode_entry(record)->index);
       }
     }
   }
@@ -71,21 +71,21 @@ void flip(std::string& content, std::size_t at) {
 // Flips a bit in byte `at` of file `path`, and checks the result of recovery (J17). A flip in the last batch
 // is a torn tail, so that batch is dropped. A flip in the unused space after the last batch loses nothing. A
 // flip anywhere else must be reported as damage in that file.
-void expect_right_judgement(const SmallLog& small, const Batch& last_batch, bool last_is_seal,
-                            const std::string& path, std::size_t at,
-                            const std::map<std::string, raft::Index>& last_indexes) {
-  Image image = small.image;
+void expect_recovery_after_flip(const SampleLog& sample, const BatchLocation& last_batch, bool last_is_seal,
+                                const std::string& path, std::size_t at,
+                                const std::map<std::string, raft::Index>& last_indexes) {
+  Image image = sample.image;
   flip(image.at(path), at);
   sim::FaultyFileSystem disk(3);
   const auto opened = open_image(disk, image);
   const bool in_last_batch = path == last_batch.path && at >= last_batch.begin && at < last_batch.end;
-  const bool behind = path == last_batch.path && at >= last_batch.end;
-  const bool in_next = path > last_batch.path && at >= kSegmentHeaderBytes;
-  if (in_last_batch || behind || in_next) {
+  const bool after_last_batch = path == last_batch.path && at >= last_batch.end;
+  const bool in_next_segment = path > last_batch.path && at >= kSegmentHeaderBytes;
+  if (in_last_batch || after_last_batch || in_next_segment) {
     ASSERT_TRUE(opened) << path << ' ' << at << ": " << opened.error().describe();
     EXPECT_TRUE(opened->recovered.dropped_torn_tail);
     const bool loses_batch = in_last_batch && !last_is_seal;
-    EXPECT_EQ(content_of(opened->log, opened->recovered), *(small.history.rbegin() + (loses_batch ? 1 : 0)))
+    EXPECT_EQ(content_of(opened->log, opened->recovered), *(sample.history.rbegin() + (loses_batch ? 1 : 0)))
         << path << ' ' << at;
     return;
   }
@@ -94,31 +94,31 @@ void expect_right_judgement(const SmallLog& small, const Batch& last_batch, bool
   EXPECT_EQ(opened.error().damage->file, path) << at;
   EXPECT_LE(opened.error().damage->offset_bytes, at);
   EXPECT_THAT(opened.error().describe(), testing::HasSubstr("entry"));
-  if (at >= kSegmentHeaderBytes && opened.error().damage->near_index) {
-    // `near_index` is the last good entry before the damage, so it is in this file or an earlier one.
-    EXPECT_LE(*opened.error().damage->near_index, last_indexes.at(path));
+  if (at >= kSegmentHeaderBytes && opened.error().damage->last_good_index) {
+    // `last_good_index` is the last good entry before the damage, so it is in this file or an earlier one.
+    EXPECT_LE(*opened.error().damage->last_good_index, last_indexes.at(path));
   }
 }
 
 TEST(LogDamage, sample_log_has_several_segments_and_is_compacted) {
-  const SmallLog small = make_small_log();
-  const std::vector<Batch> batches = batches_of(small.image);
-  EXPECT_GE(small.image.size(), 4);
+  const SampleLog sample = make_sample_log();
+  const std::vector<BatchLocation> batches = batches_of(sample.image);
+  EXPECT_GE(sample.image.size(), 4);
   EXPECT_GT(batches.front().number, 1) << "compaction deleted nothing";
   EXPECT_GE(batches.size(), 10);
   sim::FaultyFileSystem disk(3);
-  const auto opened = open_image(disk, small.image);
+  const auto opened = open_image(disk, sample.image);
   ASSERT_TRUE(opened) << opened.error().describe();
-  EXPECT_EQ(content_of(opened->log, opened->recovered), small.history.back());
+  EXPECT_EQ(content_of(opened->log, opened->recovered), sample.history.back());
 }
 
 TEST(LogDamage, J17_detects_flipped_bit_anywhere) {
-  const SmallLog small = make_small_log();
-  const Batch last_batch = batches_of(small.image).back();
-  const auto last_indexes = last_index_by_file(small.image);
-  for (const auto& [path, content] : small.image) {
+  const SampleLog sample = make_sample_log();
+  const BatchLocation last_batch = batches_of(sample.image).back();
+  const auto last_indexes = last_index_by_file(sample.image);
+  for (const auto& [path, content] : sample.image) {
     for (std::size_t at = 0; at < content.size(); ++at) {
-      expect_right_judgement(small, last_batch, false, path, at, last_indexes);
+      expect_recovery_after_flip(sample, last_batch, false, path, at, last_indexes);
       ASSERT_FALSE(HasFailure());
     }
   }
@@ -126,31 +126,31 @@ TEST(LogDamage, J17_detects_flipped_bit_anywhere) {
 
 // The seal is now the last batch, so no batch with entries can be dropped as a torn tail.
 TEST(LogDamage, J17_detects_flipped_bit_anywhere_in_a_sealed_log) {
-  SmallLog small = make_small_log();
+  SampleLog sample = make_sample_log();
   {
     sim::FaultyFileSystem disk(3);
-    auto opened = open_image(disk, small.image);
+    auto opened = open_image(disk, sample.image);
     ASSERT_TRUE(opened);
     ASSERT_TRUE(opened->log.seal());
-    small.image = image_of(disk);
+    sample.image = image_of(disk);
   }
-  const Batch seal = batches_of(small.image).back();
+  const BatchLocation seal = batches_of(sample.image).back();
   ASSERT_EQ(seal.end - seal.begin, kRecordHeaderBytes);
-  const auto last_indexes = last_index_by_file(small.image);
-  for (const auto& [path, content] : small.image) {
+  const auto last_indexes = last_index_by_file(sample.image);
+  for (const auto& [path, content] : sample.image) {
     for (std::size_t at = 0; at < content.size(); ++at) {
-      expect_right_judgement(small, seal, true, path, at, last_indexes);
+      expect_recovery_after_flip(sample, seal, true, path, at, last_indexes);
       ASSERT_FALSE(HasFailure());
     }
   }
 }
 
 TEST(LogDamage, F_file_truncated_at_every_length_or_grown_is_damage) {
-  const SmallLog small = make_small_log();
-  for (const auto& [path, content] : small.image) {
+  const SampleLog sample = make_sample_log();
+  for (const auto& [path, content] : sample.image) {
     for (std::size_t size = 0; size <= content.size() + 1; ++size) {
       if (size == content.size()) continue;
-      Image image = small.image;
+      Image image = sample.image;
       image[path].resize(size);
       sim::FaultyFileSystem disk(3);
       const auto opened = open_image(disk, image);
@@ -164,14 +164,14 @@ TEST(LogDamage, F_file_truncated_at_every_length_or_grown_is_damage) {
 // Deletes every non-empty subset of the segments. Recovery must report damage, unless all segments are gone.
 // In that case it creates a new log.
 TEST(LogDamage, J17_detects_lost_segments) {
-  const SmallLog small = make_small_log();
+  const SampleLog sample = make_sample_log();
   std::vector<std::string> paths;
-  for (const auto& [path, content] : small.image) {
+  for (const auto& [path, content] : sample.image) {
     if (is_segment(path)) paths.push_back(path);
   }
   ASSERT_LE(paths.size(), 8);
   for (std::uint64_t lost = 1; lost < (1ULL << paths.size()); ++lost) {
-    Image image = small.image;
+    Image image = sample.image;
     for (std::size_t i = 0; i < paths.size(); ++i) {
       if ((lost >> i & 1) != 0) image.erase(paths[i]);
     }
@@ -189,11 +189,11 @@ TEST(LogDamage, J17_detects_lost_segments) {
 }
 
 TEST(LogDamage, swapped_or_foreign_segments_are_damage) {
-  const SmallLog small = make_small_log();
-  const std::string first = small.image.begin()->first;
-  const std::string second = std::next(small.image.begin())->first;
+  const SampleLog sample = make_sample_log();
+  const std::string first = sample.image.begin()->first;
+  const std::string second = std::next(sample.image.begin())->first;
   {
-    Image image = small.image;
+    Image image = sample.image;
     std::swap(image[first], image[second]);
     sim::FaultyFileSystem disk(3);
     const auto opened = open_image(disk, image);
@@ -201,7 +201,7 @@ TEST(LogDamage, swapped_or_foreign_segments_are_damage) {
     EXPECT_THAT(opened.error().describe(), testing::HasSubstr("the file's content is segment"));
   }
   {
-    Image image = small.image;
+    Image image = sample.image;
     SegmentHeader header = *decode_segment_header(image[second]);
     header.incarnation = raft::Incarnation(header.incarnation.value() + 1);
     image[second].replace(0, kSegmentHeaderBytes, encode(header));
@@ -213,9 +213,9 @@ TEST(LogDamage, swapped_or_foreign_segments_are_damage) {
 }
 
 TEST(LogDamage, F_file_of_a_newer_version_is_refused_and_left_alone) {
-  const SmallLog small = make_small_log();
-  const std::string last = small.image.rbegin()->first;
-  Image image = small.image;
+  const SampleLog sample = make_sample_log();
+  const std::string last = sample.image.rbegin()->first;
+  Image image = sample.image;
   SegmentHeader header = *decode_segment_header(image[last]);
   header.version = kFormatVersion + 1;
   image[last].replace(0, kSegmentHeaderBytes, encode(header));
@@ -232,7 +232,7 @@ TEST(LogDamage, F_file_of_a_newer_version_is_refused_and_left_alone) {
 }
 
 TEST(LogDamage, recovery_does_not_modify_a_damaged_log) {
-  Image image = make_small_log().image;
+  Image image = make_sample_log().image;
   image[kFolder + "/00000000000000000099.tmp"] = "left over";
   flip(image.begin()->second, 200);
   sim::FaultyFileSystem disk(3);
@@ -244,43 +244,43 @@ TEST(LogDamage, recovery_does_not_modify_a_damaged_log) {
 // the start of a new batch of the same length, at the same offset. The two parts must not combine into a
 // valid batch, even if the zeros that the first recovery wrote never reached the disk.
 TEST(LogDamage, J17_parts_of_two_torn_batches_never_form_a_valid_batch) {
-  const SmallLog small = make_small_log();
+  const SampleLog sample = make_sample_log();
   const auto three = [](char letter) {
     return batch({entry(25, 2, std::string(200, letter)), entry(26, 2, std::string(200, letter)),
                   entry(27, 2, std::string(200, letter))});
   };
   const auto stored = [&](char letter) {
     sim::FaultyFileSystem disk(3);
-    auto opened = open_image(disk, small.image);
+    auto opened = open_image(disk, sample.image);
     EXPECT_TRUE(opened->log.append(three(letter)));
     return image_of(disk);
   };
   const Image old_batch = stored('o');
   const Image new_batch = stored('n');
-  const Batch place = batches_of(old_batch).back();
-  ASSERT_EQ(place.number, batches_of(new_batch).back().number);
+  const BatchLocation location = batches_of(old_batch).back();
+  ASSERT_EQ(location.number, batches_of(new_batch).back().number);
   const std::uint64_t first_record = kRecordHeaderBytes + 16 + 200;
-  for (std::uint64_t cut = 8; place.begin + cut < place.end; cut += 8) {
+  for (std::uint64_t cut = 8; location.begin + cut < location.end; cut += 8) {
     // After the first crash, the disk has the old batch without its first record.
     Image torn = old_batch;
-    torn[place.path].replace(place.begin, first_record, first_record, '\0');
+    torn[location.path].replace(location.begin, first_record, first_record, '\0');
     {
       sim::FaultyFileSystem disk(3);
       auto opened = open_image(disk, torn);
       ASSERT_TRUE(opened);
       EXPECT_TRUE(opened->recovered.dropped_torn_tail);
-      ASSERT_EQ(content_of(opened->log, opened->recovered), small.history.back());
-      EXPECT_TRUE(is_all_zero(disk.content(place.path).substr(place.begin)));
+      ASSERT_EQ(content_of(opened->log, opened->recovered), sample.history.back());
+      EXPECT_TRUE(is_all_zero(disk.content(location.path).substr(location.begin)));
     }
     // After the second crash, the disk has the start of the new batch, followed by zeros or the rest of the
     // old batch.
     for (const bool zeros_were_lost : {true, false}) {
-      Image mixed = zeros_were_lost ? torn : small.image;
-      mixed[place.path].replace(place.begin, cut, new_batch.at(place.path), place.begin, cut);
+      Image mixed = zeros_were_lost ? torn : sample.image;
+      mixed[location.path].replace(location.begin, cut, new_batch.at(location.path), location.begin, cut);
       sim::FaultyFileSystem disk(3);
       auto opened = open_image(disk, mixed);
       ASSERT_TRUE(opened) << cut;
-      ASSERT_EQ(content_of(opened->log, opened->recovered), small.history.back()) << cut;
+      ASSERT_EQ(content_of(opened->log, opened->recovered), sample.history.back()) << cut;
     }
   }
 }
@@ -289,19 +289,19 @@ TEST(LogDamage, J17_parts_of_two_torn_batches_never_form_a_valid_batch) {
 // be stored. Recovery must not take these for records. As a control, the test also forges a record with the
 // segment's real salt, which recovery must notice.
 TEST(LogDamage, J17_entry_data_that_looks_like_a_record_is_ignored) {
-  const SmallLog small = make_small_log();
-  const Batch last = batches_of(small.image).back();
-  const std::uint64_t salt = salt_of(small.image.at(last.path));
+  const SampleLog sample = make_sample_log();
+  const BatchLocation last = batches_of(sample.image).back();
+  const std::uint64_t salt = salt_of(sample.image.at(last.path));
   const std::uint64_t body_at = last.end + kRecordHeaderBytes + 16;
   for (const bool knows_salt : {false, true}) {
     BatchBuilder forged;
     forged.add(entry(26, 2, "forged"));
     std::string body(forged.finish(knows_salt ? salt : salt + 1, body_at, last.number + 2));
-    body += small.image.at(last.path).substr(last.begin, last.end - last.begin);
+    body += sample.image.at(last.path).substr(last.begin, last.end - last.begin);
     sim::FaultyFileSystem disk(3);
     Image image;
     {
-      auto opened = open_image(disk, small.image);
+      auto opened = open_image(disk, sample.image);
       ASSERT_TRUE(opened->log.append(batch({entry(25, 2, body)})));
       image = image_of(disk);
     }
@@ -314,7 +314,7 @@ TEST(LogDamage, J17_entry_data_that_looks_like_a_record_is_ignored) {
       continue;
     }
     ASSERT_TRUE(opened) << opened.error().describe();
-    EXPECT_EQ(content_of(opened->log, opened->recovered), small.history.back());
+    EXPECT_EQ(content_of(opened->log, opened->recovered), sample.history.back());
   }
 }
 
@@ -334,7 +334,7 @@ void change_segment_start(Image& image, const std::string& path,
       builder.add(record.type, record.body);
     }
   }
-  builder.begin_segment(start);
+  builder.prepend_segment_start(start);
   const std::string bytes(builder.finish(salt_of(content), kSegmentHeaderBytes, batch->number));
   ASSERT_EQ(bytes.size(), batch->end_bytes - kSegmentHeaderBytes) << "the change keeps the size";
   content.replace(kSegmentHeaderBytes, bytes.size(), bytes);
@@ -342,8 +342,8 @@ void change_segment_start(Image& image, const std::string& path,
 
 // Recovery checks each segment-start record against the result of replaying the earlier segments.
 TEST(LogDamage, segment_start_that_contradicts_earlier_segments_is_damage) {
-  const SmallLog small = make_small_log();
-  const std::string second = std::next(small.image.begin())->first;
+  const SampleLog sample = make_sample_log();
+  const std::string second = std::next(sample.image.begin())->first;
   const std::function<void(SegmentStart&)> changes[] = {
       [](SegmentStart& start) { start.last = start.last.next(); },
       [](SegmentStart& start) { start.last_term = start.last_term.next(); },
@@ -351,7 +351,7 @@ TEST(LogDamage, segment_start_that_contradicts_earlier_segments_is_damage) {
       [](SegmentStart& start) { start.hard_state.voted_for = member(9); },
   };
   for (const auto& change : changes) {
-    Image image = small.image;
+    Image image = sample.image;
     change_segment_start(image, second, change);
     sim::FaultyFileSystem disk(3);
     const auto opened = open_image(disk, image);
@@ -377,8 +377,8 @@ TEST(LogDamage, segment_start_that_contradicts_earlier_segments_is_damage) {
 // recomputed. This imitates a buggy writer or deliberate tampering.
 Image rebuild_with_changed_record(const Image& image, std::mt19937_64& random) {
   Image rebuilt = image;
-  const std::vector<Batch> batches = batches_of(image);
-  const Batch& chosen = batches[random() % batches.size()];
+  const std::vector<BatchLocation> batches = batches_of(image);
+  const BatchLocation& chosen = batches[random() % batches.size()];
   std::string& content = rebuilt[chosen.path];
   const std::uint64_t salt = salt_of(content);
   const auto batch = read_batch(content, chosen.begin, salt, std::nullopt);
@@ -413,11 +413,11 @@ Image rebuild_with_changed_record(const Image& image, std::mt19937_64& random) {
 }
 
 TEST(LogDamage, altered_record_with_valid_checksums_is_damage_or_recovers_consistently) {
-  const SmallLog small = make_small_log();
+  const SampleLog sample = make_sample_log();
   std::mt19937_64 random(20261120);
   int usable = 0;
   for (int round = 0; round < 4000; ++round) {
-    const Image image = rebuild_with_changed_record(small.image, random);
+    const Image image = rebuild_with_changed_record(sample.image, random);
     sim::FaultyFileSystem disk(3);
     auto opened = open_image(disk, image);
     if (!opened) {
@@ -440,18 +440,18 @@ TEST(LogDamage, altered_record_with_valid_checksums_is_damage_or_recovers_consis
 // Zeroes, copies, swaps or randomizes a block of 512 or 8 bytes. Recovery must either report damage, or
 // return contents that the log really had at some time.
 TEST(LogDamage, mangled_files_never_give_wrong_content) {
-  const SmallLog small = make_small_log();
+  const SampleLog sample = make_sample_log();
   std::mt19937_64 random(4711);
   int damaged = 0;
   for (int round = 0; round < 4000; ++round) {
-    Image image = small.image;
+    Image image = sample.image;
     auto file = std::next(image.begin(), static_cast<std::ptrdiff_t>(random() % image.size()));
     std::string& content = file->second;
     if (content.empty()) continue;
     const std::size_t granularity = random() % 2 == 0 ? 512 : 8;
-    const std::size_t places = content.size() / granularity;
-    const std::size_t at = random() % places * granularity;
-    const std::size_t from = random() % places * granularity;
+    const std::size_t block_count = content.size() / granularity;
+    const std::size_t at = random() % block_count * granularity;
+    const std::size_t from = random() % block_count * granularity;
     switch (random() % 4) {
       case 0:
         content.replace(at, granularity, granularity, '\0');
@@ -475,7 +475,7 @@ TEST(LogDamage, mangled_files_never_give_wrong_content) {
       ++damaged;
       continue;
     }
-    ASSERT_THAT(small.history, testing::Contains(content_of(opened->log, opened->recovered)));
+    ASSERT_THAT(sample.history, testing::Contains(content_of(opened->log, opened->recovered)));
     ASSERT_FALSE(HasFailure());
   }
   EXPECT_GT(damaged, 500);

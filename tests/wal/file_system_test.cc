@@ -11,9 +11,9 @@
 namespace parley::wal {
 namespace {
 
-class OneFile : public ::testing::Test {
+class PosixFileTest : public ::testing::Test {
  protected:
-  OneFile() {
+  PosixFileTest() {
     std::string folder = (std::filesystem::temp_directory_path() / "parley-file-XXXXXX").string();
     EXPECT_NE(::mkdtemp(folder.data()), nullptr);
     folder_ = folder;
@@ -36,14 +36,14 @@ std::string random_text(std::mt19937_64& random, std::size_t size_bytes) {
   return text;
 }
 
-TEST_F(OneFile, ConsecutiveSyncedWritesOfAnySizeAreStoredCorrectly) {
+TEST_F(PosixFileTest, ConsecutiveSyncedWritesOfAnySizeAreStoredCorrectly) {
   constexpr std::size_t kSizeBytes = std::size_t{8} << 20U;
   const auto file = make_file(kSizeBytes);
   std::mt19937_64 random(4711);
   std::string expected;
   while (expected.size() < kSizeBytes - 700'000) {
-    const std::size_t most = std::vector<std::size_t>{20, 4096, 20'000, 600'000}.at(random() % 4);
-    const std::string text = random_text(random, 1 + random() % most);
+    const std::size_t max_size = std::vector<std::size_t>{20, 4096, 20'000, 600'000}.at(random() % 4);
+    const std::string text = random_text(random, 1 + random() % max_size);
     ASSERT_TRUE(file->write_synced(expected.size(), text));
     expected += text;
     if (random() % 8 == 0) {  // Occasionally mix in a read and an unsynced write.
@@ -59,7 +59,7 @@ TEST_F(OneFile, ConsecutiveSyncedWritesOfAnySizeAreStoredCorrectly) {
   EXPECT_TRUE(files_->open(folder_ + "/file").value()->read_at(0, kSizeBytes).value() == expected);
 }
 
-TEST_F(OneFile, RepeatedSyncedWriteOverwritesFirst) {
+TEST_F(PosixFileTest, RepeatedSyncedWriteOverwritesFirst) {
   const auto file = make_file(64 * 1024);
   ASSERT_TRUE(file->write_synced(0, "begin"));
   ASSERT_TRUE(file->write_synced(5, std::string(9000, 'x')));

@@ -33,11 +33,12 @@ struct Model {
   }
 
   void compact(const raft::CompactionPoint& point) {
-    const bool has_it =
+    const bool has_point_entry =
         point.index == compaction.index || std::ranges::any_of(entries, [&](const raft::Entry& entry) {
           return entry.index == point.index && entry.term == point.term;
         });
-    std::erase_if(entries, [&](const raft::Entry& entry) { return !has_it || entry.index <= point.index; });
+    std::erase_if(entries,
+                  [&](const raft::Entry& entry) { return !has_point_entry || entry.index <= point.index; });
     compaction = point;
   }
 };
@@ -86,36 +87,36 @@ inline Image image_of(const sim::FaultyFileSystem& disk) {
   return image;
 }
 
-inline void put_image(sim::FaultyFileSystem& disk, const Image& image) {
+inline void restore_image(sim::FaultyFileSystem& disk, const Image& image) {
   make_data_folder(disk);
   for (const auto& [path, content] : image) disk.set_content(path, content);
 }
 
 // A sample log of a few small segments. It has votes, overwritten entries, configurations, batches of
 // different sizes, and a compaction that deleted segments. It does not end with a seal.
-struct SmallLog {
+struct SampleLog {
   Image image;
   std::vector<Model> history;  // The expected contents after each batch, oldest first.
 };
 
-inline SmallLog make_small_log() {
-  SmallLog made;
+inline SampleLog make_sample_log() {
+  SampleLog sample;
   sim::FaultyFileSystem disk(1);
   make_data_folder(disk);
   Model model;
   {
     auto [log, recovered] =
-        must_open(disk, {.segment_size_bytes = 4096, .seed = 5, .prepares_in_thread = false});
-    made.history.push_back(model);
+        must_open(disk, {.segment_size_bytes = 4096, .seed = 5, .preallocates_in_thread = false});
+    sample.history.push_back(model);
     const auto store = [&](const raft::StorageBatch& stored) {
       ASSERT_TRUE(log.append(stored));
       model.apply(stored);
-      made.history.push_back(model);
+      sample.history.push_back(model);
     };
     const auto compact_to = [&](const raft::CompactionPoint& at) {
       ASSERT_TRUE(compact(log, at));
       model.compact(at);
-      made.history.push_back(model);
+      sample.history.push_back(model);
     };
     store({.hard_state = raft::HardState{.term = raft::Term(1)}, .entries = {configuration_entry(1, 1, 3)}});
     for (std::uint64_t index = 2; index <= 12; ++index) {
@@ -130,8 +131,8 @@ inline SmallLog make_small_log() {
     store(batch({configuration_entry(21, 2, 5)}));
     store(batch({entry(22, 2, std::string(100, 'q')), entry(23, 2, "last but one"), entry(24, 2, "last")}));
   }
-  made.image = image_of(disk);
-  return made;
+  sample.image = image_of(disk);
+  return sample;
 }
 
 }  // namespace parley::wal

@@ -92,12 +92,12 @@ TEST_F(LogOnDisk, cannot_be_opened_while_another_machine_holds_the_lock) {
 TEST_F(LogOnDisk, is_private_to_its_owner_and_cannot_be_opened_twice) {
   ::umask(0);
   const auto opened = open();
-  struct ::stat about{};
-  ASSERT_EQ(::stat(folder().c_str(), &about), 0);
-  EXPECT_EQ(about.st_mode & 0777, 0700);
+  struct ::stat file_status{};
+  ASSERT_EQ(::stat(folder().c_str(), &file_status), 0);
+  EXPECT_EQ(file_status.st_mode & 0777, 0700);
   for (const auto& file : std::filesystem::directory_iterator(folder())) {
-    ASSERT_EQ(::stat(file.path().c_str(), &about), 0);
-    EXPECT_EQ(about.st_mode & 0777, 0600) << file.path();
+    ASSERT_EQ(::stat(file.path().c_str(), &file_status), 0);
+    EXPECT_EQ(file_status.st_mode & 0777, 0600) << file.path();
   }
   const auto second = Log::open(*files_, folder(), {});
   ASSERT_FALSE(second);
@@ -139,12 +139,12 @@ TEST_F(LogOnDisk, recovery_limits_the_entries_that_it_returns_in_memory) {
 // from a single version of the log.
 TEST_F(LogOnDisk, reads_are_consistent_during_concurrent_writes) {
   auto [log, recovered] = open({.segment_size_bytes = 16 * 1024, .seed = 9});
-  std::atomic<bool> stops = false;
+  std::atomic<bool> is_stopping = false;
   std::atomic<std::uint64_t> newest = 0;
   std::atomic<std::uint64_t> reads = 0;
   const Log& shared = log;
   std::thread reader([&] {
-    while (!stops || reads < 10) {
+    while (!is_stopping || reads < 10) {
       const std::uint64_t from = newest > 20 ? newest - 20 : 1;
       const auto entries = shared.read(raft::Index(from), 2000);
       ASSERT_TRUE(entries) << entries.error().describe();
@@ -175,7 +175,7 @@ TEST_F(LogOnDisk, reads_are_consistent_during_concurrent_writes) {
       ASSERT_TRUE(compact(log, point(last - 10, at->front().term.value())));
     }
   }
-  stops = true;
+  is_stopping = true;
   reader.join();
   EXPECT_GE(reads, 10);
 }
@@ -209,7 +209,7 @@ TEST(Log, F_no_space_for_preallocated_segment_is_retried) {
   make_data_folder(disk);
   disk.set_capacity_bytes(2ULL * 4096);  // Enough for the first two segments.
   auto [log, recovered] =
-      must_open(disk, {.segment_size_bytes = 4096, .seed = 1, .prepares_in_thread = true});
+      must_open(disk, {.segment_size_bytes = 4096, .seed = 1, .preallocates_in_thread = true});
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::minutes(1);
   while (disk.times_full() == 0 && std::chrono::steady_clock::now() < deadline) std::this_thread::yield();
   ASSERT_GT(disk.times_full(), 0);
@@ -221,19 +221,19 @@ TEST(Log, F_no_space_for_preallocated_segment_is_retried) {
 
 // A file system wrapper that fails selected operations with EMFILE, as if the process had run out of file
 // descriptors.
-class FewDescriptors final : public FileSystem {
+class DescriptorLimitedFileSystem final : public FileSystem {
  public:
   // The first `creates` calls of create() succeed, the next one fails, and all later ones succeed.
-  FewDescriptors(FileSystem& files, int creates) : files_(files), creates_left_(creates) {}
+  DescriptorLimitedFileSystem(FileSystem& files, int creates) : files_(files), creates_left_(creates) {}
   // While `is_exhausted` is true, every sync of a folder fails.
-  void use_up(bool used_up) { used_up_ = used_up; }
-  [[nodiscard]] int times_none() const { return times_none_; }
+  void set_exhausted(bool is_exhausted) { is_exhausted_ = is_exhausted; }
+  [[nodiscard]] int failure_count() const { return failure_count_; }
 
   DiskResult<std::unique_ptr<FolderLock>> lock_folder(const std::string& path) override {
     return files_.lock_folder(path);
   }
   DiskResult<std::unique_ptr<File>> create(const std::string& path) override {
-    if (creates_left_-- == 0) return none("create", path);
+    if (creates_left_-- == 0) return fail("create", path);
     return files_.create(path);
   }
   DiskResult<std::unique_ptr<File>> open(const std::string& path) override { return files_.open(path); }
@@ -243,22 +243,22 @@ class FewDescriptors final : public FileSystem {
   DiskResult<void> remove(const std::string& path) override { return files_.remove(path); }
   DiskResult<void> make_folder(const std::string& path) override { return files_.make_folder(path); }
   DiskResult<void> sync_folder(const std::string& path) override {
-    if (used_up_) return none("open folder", path);
+    if (is_exhausted_) return fail("open folder", path);
     return files_.sync_folder(path);
   }
   DiskResult<std::vector<std::string>> list(const std::string& path) override { return files_.list(path); }
-  DiskResult<DiskRoom> room(const std::string& path) override { return files_.room(path); }
+  DiskResult<DiskSpace> disk_space(const std::string& path) override { return files_.disk_space(path); }
 
  private:
-  std::unexpected<DiskError> none(std::string operation, const std::string& path) {
-    ++times_none_;
+  std::unexpected<DiskError> fail(std::string operation, const std::string& path) {
+    ++failure_count_;
     return std::unexpected(DiskError{.operation = std::move(operation), .path = path, .errno_value = EMFILE});
   }
 
   FileSystem& files_;
   std::atomic<int> creates_left_;
-  std::atomic<bool> used_up_ = false;
-  std::atomic<int> times_none_ = 0;
+  std::atomic<bool> is_exhausted_ = false;
+  std::atomic<int> failure_count_ = 0;
 };
 
 // Preallocating the next segment fails for lack of a file descriptor. A descriptor is available again by the
@@ -266,13 +266,13 @@ class FewDescriptors final : public FileSystem {
 TEST(Log, F_no_descriptor_for_preallocated_segment_is_retried) {
   sim::FaultyFileSystem disk(1);
   make_data_folder(disk);
-  FewDescriptors files(disk, 2);  // Only the first two segments are created without a failure.
+  DescriptorLimitedFileSystem files(disk, 2);  // Only the first two segments are created without a failure.
   auto [log, recovered] =
-      must_open(files, {.segment_size_bytes = 4096, .seed = 1, .prepares_in_thread = true});
+      must_open(files, {.segment_size_bytes = 4096, .seed = 1, .preallocates_in_thread = true});
   for (std::uint64_t index = 1; index <= 50; ++index) {
     ASSERT_TRUE(log.append(batch({entry(index, 1, std::string(500, 'f'))}))) << index;
   }
-  EXPECT_EQ(files.times_none(), 1);
+  EXPECT_EQ(files.failure_count(), 1);
 }
 
 // Syncing the folder fails after a segment was deleted. A later compaction must repeat that sync before it
@@ -280,20 +280,20 @@ TEST(Log, F_no_descriptor_for_preallocated_segment_is_retried) {
 TEST(Log, F_no_descriptor_for_folder_sync_after_compaction_is_retried) {
   sim::FaultyFileSystem disk(1);
   make_data_folder(disk);
-  FewDescriptors files(disk, INT_MAX);
+  DescriptorLimitedFileSystem files(disk, INT_MAX);
   {
     auto [log, recovered] = must_open(files);
     for (std::uint64_t index = 1; index <= 40; ++index) {
       ASSERT_TRUE(log.append(batch({entry(index, 1, std::string(1000, 'y'))})));
     }
     const std::size_t before = disk.files().size();
-    files.use_up(true);
+    files.set_exhausted(true);
     ASSERT_TRUE(compact(log, point(35, 1)));
     ASSERT_TRUE(log.append(vote(2, 1)));
     ASSERT_TRUE(compact(log, point(36, 1)));
-    EXPECT_EQ(files.times_none(), 2);
+    EXPECT_EQ(files.failure_count(), 2);
     EXPECT_EQ(disk.files().size(), before - 1) << "none goes before the one before it is gone for sure";
-    files.use_up(false);
+    files.set_exhausted(false);
     ASSERT_TRUE(compact(log, point(37, 1)));
     EXPECT_LT(disk.files().size(), before - 1);
   }
@@ -326,11 +326,11 @@ TEST(Log, overwritten_entries_are_gone) {
 TEST(Log, J18_metadata_survives_deletion_of_its_segments) {
   sim::FaultyFileSystem disk(1);
   make_data_folder(disk);
-  const std::vector<PeerStored> peers = {
+  const std::vector<PeerPosition> peers = {
       {.member = member(2), .term = raft::Term(5), .index = raft::Index(7)}};
   {
     auto [log, recovered] = must_open(disk);
-    log.remember(peers);
+    log.set_peer_positions(peers);
     ASSERT_TRUE(log.append(vote(5, 2)));
     ASSERT_TRUE(log.append(batch({configuration_entry(1, 5, 3), entry(2, 5, "x")})));
     for (std::uint64_t index = 3; index <= 40; ++index) {
@@ -341,13 +341,13 @@ TEST(Log, J18_metadata_survives_deletion_of_its_segments) {
     EXPECT_TRUE(log.read(raft::Index(38), 1)->empty());
     EXPECT_EQ(log.read(raft::Index(39), 1)->size(), 1);
   }
-  const std::vector<std::string> left = disk.files();
-  EXPECT_THAT(left, testing::Not(testing::Contains(kFolder + "/00000000000000000001.log")));
-  EXPECT_LE(left.size(), 4);
+  const std::vector<std::string> remaining = disk.files();
+  EXPECT_THAT(remaining, testing::Not(testing::Contains(kFolder + "/00000000000000000001.log")));
+  EXPECT_LE(remaining.size(), 4);
   auto [log, recovered] = must_open(disk);
   EXPECT_EQ(recovered.log.hard_state, *vote(5, 2).hard_state);
   EXPECT_EQ(recovered.log.compaction, point(38, 5, 3, "state-7.db"));
-  EXPECT_EQ(recovered.peers_stored, peers);
+  EXPECT_EQ(recovered.peer_positions, peers);
   EXPECT_EQ(recovered.log.last, raft::Index(41));
   EXPECT_EQ(recovered.log.entries.front().index, raft::Index(39));
   EXPECT_THAT(recovered.log.terms,
@@ -378,7 +378,7 @@ TEST(Log, segments_use_format_1_until_first_compaction) {
     ASSERT_TRUE(compact(log, point(39, 1)));
   }
   auto [log, recovered] = must_open(disk);
-  EXPECT_EQ(recovered.log.compaction.founding, founding());
+  EXPECT_EQ(recovered.log.compaction.founding, bootstrap_record());
   for (std::uint64_t index = 41; index <= 80; ++index) {
     ASSERT_TRUE(log.append(batch({entry(index, 1, std::string(1000, 'y'))})));
   }

@@ -23,9 +23,9 @@ inline raft::Member member(std::uint32_t id) {
 }
 
 inline raft::Configuration configuration(std::uint32_t members) {
-  raft::Configuration made;
-  for (std::uint32_t id = 1; id <= members; ++id) made.voters.push_back(member(id));
-  return made;
+  raft::Configuration result;
+  for (std::uint32_t id = 1; id <= members; ++id) result.voters.push_back(member(id));
+  return result;
 }
 
 inline raft::Entry entry(std::uint64_t index, std::uint64_t term, std::string data) {
@@ -45,7 +45,7 @@ inline raft::StorageBatch vote(std::uint64_t term, std::uint32_t member_id) {
   return {.hard_state = raft::HardState{.term = raft::Term(term), .voted_for = member(member_id)}};
 }
 
-inline raft::Founding founding() {
+inline raft::BootstrapRecord bootstrap_record() {
   return {.configuration = configuration(3), .cluster_id = {{7, 7}}, .state_seed = "seed"};
 }
 
@@ -54,7 +54,7 @@ inline raft::CompactionPoint point(std::uint64_t index, std::uint64_t term, std:
   return {.index = raft::Index(index),
           .term = raft::Term(term),
           .configuration = configuration(members),
-          .founding = founding(),
+          .founding = bootstrap_record(),
           .state_file = std::move(state_file)};
 }
 
@@ -62,14 +62,14 @@ inline raft::CompactionPoint point(std::uint64_t index, std::uint64_t term, std:
 inline DiskResult<void> compact(Log& log, const raft::CompactionPoint& at) {
   if (auto recorded = log.compact(at); !recorded) return recorded;
   while (true) {
-    const auto deleted = log.delete_covered();
+    const auto deleted = log.delete_compacted_segment();
     if (!deleted) return std::unexpected(deleted.error());
     if (!*deleted) return {};
   }
 }
 
 inline Options small_options(std::uint64_t seed = 1) {
-  return {.segment_size_bytes = kSmallSegmentBytes, .seed = seed, .prepares_in_thread = false};
+  return {.segment_size_bytes = kSmallSegmentBytes, .seed = seed, .preallocates_in_thread = false};
 }
 
 inline const std::string kFolder = "data/log";

@@ -15,16 +15,16 @@ using sim::DiskFault;
 using sim::FaultyFileSystem;
 
 // One random sequence of operations and faults on one log.
-class Life {
+class RandomLogRun {
  public:
-  explicit Life(std::uint64_t seed) : random_(seed), disk_(seed + 1) { make_data_folder(disk_); }
+  explicit RandomLogRun(std::uint64_t seed) : random_(seed), disk_(seed + 1) { make_data_folder(disk_); }
 
-  void live(int steps) {
+  void run_steps(int steps) {
     for (int i = 0; i < steps && !testing::Test::HasFailure(); ++i) {
       if (!opened_) {
         start();
       } else if (one_in(12)) {
-        die();
+        crash_or_kill();
       } else {
         step();
       }
@@ -40,33 +40,33 @@ class Life {
     const Options options{.segment_size_bytes = one_in(2) ? 4096U : 16384U,
                           .recovered_tail_bytes = one_in(2) ? 2000U : 1'000'000U,
                           .seed = random_(),
-                          .prepares_in_thread = false};
+                          .preallocates_in_thread = false};
     const bool injects = one_in(3);
     if (injects) disk_.inject(one_in(2) ? DiskFault::fails : DiskFault::power_fails, random_() % 60);
     auto opened = Log::open(disk_, kFolder, options);
     if (!opened) {
       ASSERT_TRUE(injects && disk_.has_injected()) << opened.error().describe();
       ++faults_;
-      die();
+      crash_or_kill();
       return;
     }
     disk_.clear_faults();
     opened_.emplace(std::move(*opened));
     if (disk_.has_injected()) {  // The fault may have been a power failure.
-      die();
+      crash_or_kill();
       return;
     }
     const Model found = content_of(opened_->log, opened_->recovered);
-    ASSERT_THAT(found, testing::AnyOf(acknowledged_, under_way_));
+    ASSERT_THAT(found, testing::AnyOf(acknowledged_, with_pending_step_));
     acknowledged_ = found;
-    under_way_ = found;
+    with_pending_step_ = found;
     if (!incarnation_.is_none()) {
       ASSERT_EQ(opened_->recovered.incarnation, incarnation_);
     }
     incarnation_ = opened_->recovered.incarnation;
   }
 
-  void die() {
+  void crash_or_kill() {
     opened_.reset();
     disk_.clear_faults();
     if (one_in(2) || disk_.has_injected()) {
@@ -104,11 +104,11 @@ class Life {
       ASSERT_TRUE(injects && disk_.has_injected()) << done.error().describe();
       ++faults_;
       // The process exits after the error, and the machine may also lose power.
-      die();
+      crash_or_kill();
       return;
     }
-    acknowledged_ = under_way_;
-    if (injects && disk_.has_injected()) die();
+    acknowledged_ = with_pending_step_;
+    if (injects && disk_.has_injected()) crash_or_kill();
     disk_.clear_faults();
   }
 
@@ -119,9 +119,9 @@ class Life {
         term_ += random_() % 2;
         batch = vote(term_, 1 + static_cast<std::uint32_t>(random_() % 3));
       }
-      std::uint64_t next = under_way_.last().value() + 1;
-      if (one_in(6) && !under_way_.entries.empty()) {
-        next = under_way_.entries[random_() % under_way_.entries.size()].index.value();
+      std::uint64_t next = with_pending_step_.last().value() + 1;
+      if (one_in(6) && !with_pending_step_.entries.empty()) {
+        next = with_pending_step_.entries[random_() % with_pending_step_.entries.size()].index.value();
         ++term_;
       }
       for (std::uint64_t more = random_() % 4; more > 0; --more, ++next) {
@@ -129,26 +129,26 @@ class Life {
         batch.entries.push_back(one_in(12) ? configuration_entry(next, term_, 1 + next % 5)
                                            : entry(next, term_, std::string(size, 'x')));
       }
-      under_way_.apply(batch);
+      with_pending_step_.apply(batch);
     }
     return log.append_all(batches);
   }
 
   DiskResult<void> compact(Log& log) {
-    if (under_way_.entries.empty()) return {};
-    const raft::Entry& at = under_way_.entries[random_() % under_way_.entries.size()];
+    if (with_pending_step_.entries.empty()) return {};
+    const raft::Entry& at = with_pending_step_.entries[random_() % with_pending_step_.entries.size()];
     const raft::CompactionPoint to = point(at.index.value(), at.term.value());
-    under_way_.compact(to);
+    with_pending_step_.compact(to);
     return wal::compact(log, to);
   }
 
   DiskResult<void> install(Log& log) {
     ++term_;
-    const std::uint64_t at = under_way_.compaction.index.value() + 1 + random_() % 20;
+    const std::uint64_t at = with_pending_step_.compaction.index.value() + 1 + random_() % 20;
     const raft::StorageBatch batch{.hard_state = vote(term_, 1).hard_state,
                                    .installed = point(at, term_, 3, "state-" + std::to_string(at)),
                                    .entries = {entry(at + 1, term_, "after the snapshot")}};
-    under_way_.apply(batch);
+    with_pending_step_.apply(batch);
     return log.append(batch);
   }
 
@@ -156,7 +156,7 @@ class Life {
   FaultyFileSystem disk_;
   std::optional<Log::Opened> opened_;
   Model acknowledged_;
-  Model under_way_;
+  Model with_pending_step_;
   raft::Incarnation incarnation_;
   std::uint64_t term_ = 1;
   int faults_ = 0;
@@ -164,19 +164,19 @@ class Life {
 
 // PARLEY_WAL_LIVES sets the number of runs, which the soak test raises. PARLEY_WAL_SEED sets the first seed.
 TEST(LogModel, random_operations_and_faults_match_model) {
-  const char* const lives_wanted = std::getenv("PARLEY_WAL_LIVES");
+  const char* const runs_setting = std::getenv("PARLEY_WAL_LIVES");
   const char* const first_seed = std::getenv("PARLEY_WAL_SEED");
-  const std::uint64_t lives = lives_wanted != nullptr ? std::strtoull(lives_wanted, nullptr, 10) : 200;
+  const std::uint64_t runs = runs_setting != nullptr ? std::strtoull(runs_setting, nullptr, 10) : 200;
   const std::uint64_t first = first_seed != nullptr ? std::strtoull(first_seed, nullptr, 10) : 1;
   int faults = 0;
-  for (std::uint64_t seed = first; seed < first + lives; ++seed) {
+  for (std::uint64_t seed = first; seed < first + runs; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
-    Life life(seed);
-    life.live(300);
-    faults += life.faults();
+    RandomLogRun run(seed);
+    run.run_steps(300);
+    faults += run.faults();
     ASSERT_FALSE(HasFailure());
   }
-  EXPECT_GT(faults, static_cast<int>(lives));
+  EXPECT_GT(faults, static_cast<int>(runs));
 }
 
 }  // namespace

@@ -9,11 +9,11 @@
 namespace parley::base {
 namespace {
 
-std::unexpected<std::string> wrong(std::string_view text, std::string_view why) {
+std::unexpected<std::string> address_error(std::string_view text, std::string_view reason) {
   std::string message = "\"";
   message.append(text)
       .append("\" is not an address: ")
-      .append(why)
+      .append(reason)
       .append("; write HOST:PORT, as 192.0.2.7:7700");
   return std::unexpected(std::move(message));
 }
@@ -34,13 +34,13 @@ std::expected<Address, std::string> parse_address(std::string_view text, bool al
     return std::unexpected("there is a space in \"" + std::string(text) + "\"");
   }
   if (const auto scheme = text.find("://"); scheme != std::string_view::npos) {
-    std::string without(text.substr(scheme + 3));
-    while (without.ends_with('/')) {
-      without.pop_back();
+    std::string without_scheme(text.substr(scheme + 3));
+    while (without_scheme.ends_with('/')) {
+      without_scheme.pop_back();
     }
-    const bool has_port = without.rfind(':') != std::string::npos && !without.ends_with(']');
-    return wrong(text, "it begins with a scheme; leave \"" + std::string(text.substr(0, scheme + 3)) +
-                           "\" out and write \"" + without + (has_port ? "" : ":PORT") + "\"");
+    const bool has_port = without_scheme.rfind(':') != std::string::npos && !without_scheme.ends_with(']');
+    return address_error(text, "it begins with a scheme; leave \"" + std::string(text.substr(0, scheme + 3)) +
+                                   "\" out and write \"" + without_scheme + (has_port ? "" : ":PORT") + "\"");
   }
   if (text.empty()) {
     return std::unexpected("an address is missing; write HOST:PORT, as 192.0.2.7:7700");
@@ -51,28 +51,28 @@ std::expected<Address, std::string> parse_address(std::string_view text, bool al
   const auto colon = text.rfind(':');
   const auto bracket = text.rfind(']');
   if (colon == std::string_view::npos || (bracket != std::string_view::npos && bracket + 1 != colon)) {
-    return wrong(text, "the port is missing");
+    return address_error(text, "the port is missing");
   }
   std::string_view host = text.substr(0, colon);
   const std::string_view port_text = text.substr(colon + 1);
   if (host.starts_with('[') && host.ends_with(']')) {
     host = host.substr(1, host.size() - 2);
   } else if (std::ranges::count(host, ':') == 1) {
-    return wrong(text, "there is one : too many");
+    return address_error(text, "there is one : too many");
   } else if (host.contains(':')) {
-    return wrong(text, "an IPv6 host stands in brackets");
+    return address_error(text, "an IPv6 host stands in brackets");
   }
   if (host.empty()) {
-    return wrong(text, "the host is missing");
+    return address_error(text, "the host is missing");
   }
   if (const auto at = host.find_first_of("/@,="); at != std::string_view::npos) {
-    return wrong(text, std::string("no host has a \"") + host[at] + "\" in it");
+    return address_error(text, std::string("no host has a \"") + host[at] + "\" in it");
   }
   unsigned port = 0;
   const auto [end, errc] = std::from_chars(port_text.data(), port_text.data() + port_text.size(), port);
   if (errc != std::errc() || end != port_text.data() + port_text.size() || port > 65535 ||
       (port == 0 && !allow_port_0)) {
-    return wrong(text, "the port must be a number from 1 to 65535");
+    return address_error(text, "the port must be a number from 1 to 65535");
   }
   return Address{std::string(host), static_cast<std::uint16_t>(port)};
 }

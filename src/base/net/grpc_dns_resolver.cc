@@ -4,6 +4,6 @@
 
 namespace parley::base {
 
-void use_system_names() { ::setenv("GRPC_DNS_RESOLVER", "native", 0); }
+void use_system_dns_resolver() { ::setenv("GRPC_DNS_RESOLVER", "native", 0); }
 
 }  // namespace parley::base

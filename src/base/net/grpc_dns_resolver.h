@@ -6,6 +6,6 @@ namespace parley::base {
 // Selects the system's resolver, unless the user has set GRPC_DNS_RESOLVER. gRPC's built-in resolver supports
 // only DNS and /etc/hosts, and ignores .local names and the other sources in /etc/nsswitch.conf. Call this
 // from main(), before gRPC is used and before any thread starts.
-void use_system_names();
+void use_system_dns_resolver();
 
 }  // namespace parley::base

@@ -28,28 +28,29 @@ bool is_ipv6(const std::string& host) {
 }  // namespace
 
 // The cache entry for one name. The lookup thread shares ownership, so the entry can outlive the resolver.
-struct HostFinder::Host {
+struct HostResolver::Host {
   std::mutex mutex;
   std::condition_variable changed;
   Addresses found;  // The result of the last successful lookup. A failed lookup does not clear it.
-  bool is_looking = false;
-  bool was_looked_up = false;
+  bool is_lookup_running = false;
+  bool has_finished_lookup = false;
 };
 
-HostFinder::HostFinder(std::function<Addresses(const std::string& host)> look) : look_(std::move(look)) {}
+HostResolver::HostResolver(std::function<Addresses(const std::string& host)> lookup)
+    : lookup_(std::move(lookup)) {}
 
-HostFinder::Addresses HostFinder::look_up(const std::string& host) {
-  addrinfo wanted{};
-  wanted.ai_socktype = SOCK_STREAM;
+HostResolver::Addresses HostResolver::system_lookup(const std::string& host) {
+  addrinfo hints{};
+  hints.ai_socktype = SOCK_STREAM;
   addrinfo* first = nullptr;
-  if (::getaddrinfo(host.c_str(), nullptr, &wanted, &first) != 0) {
+  if (::getaddrinfo(host.c_str(), nullptr, &hints, &first) != 0) {
     return {};
   }
-  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> places(first, &::freeaddrinfo);
+  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> results(first, &::freeaddrinfo);
   Addresses found;
-  for (const addrinfo* place = first; place != nullptr; place = place->ai_next) {
+  for (const addrinfo* result = first; result != nullptr; result = result->ai_next) {
     std::array<char, NI_MAXHOST> text{};
-    if (::getnameinfo(place->ai_addr, place->ai_addrlen, text.data(), text.size(), nullptr, 0,
+    if (::getnameinfo(result->ai_addr, result->ai_addrlen, text.data(), text.size(), nullptr, 0,
                       NI_NUMERICHOST) == 0 &&
         std::ranges::find(found, text.data()) == found.end()) {
       found.emplace_back(text.data());
@@ -58,8 +59,8 @@ HostFinder::Addresses HostFinder::look_up(const std::string& host) {
   return found;
 }
 
-std::expected<HostFinder::Addresses, HostFinder::Missing> HostFinder::find(const std::string& name,
-                                                                           Time deadline) {
+std::expected<HostResolver::Addresses, HostResolver::ResolveError> HostResolver::resolve(
+    const std::string& name, Time deadline) {
   if (is_ipv4(name) || is_ipv6(name)) {
     return Addresses{name};
   }
@@ -69,31 +70,32 @@ std::expected<HostFinder::Addresses, HostFinder::Missing> HostFinder::find(const
     host = hosts_.try_emplace(name, std::make_shared<Host>()).first->second;
   }
   std::unique_lock lock(host->mutex);
-  if (!std::exchange(host->is_looking, true)) {
+  if (!std::exchange(host->is_lookup_running, true)) {
     try {
-      std::thread([host, name, look = look_] {
-        Addresses found = look(name);
+      std::thread([host, name, lookup = lookup_] {
+        Addresses found = lookup(name);
         const std::scoped_lock guard(host->mutex);
         // DNS servers shuffle their records, so the same addresses in another order are not a change.
         if (!found.empty() && !std::ranges::is_permutation(found, host->found)) {
           host->found = std::move(found);
         }
-        host->is_looking = false;
-        host->was_looked_up = true;
+        host->is_lookup_running = false;
+        host->has_finished_lookup = true;
         host->changed.notify_all();
       }).detach();
     } catch (const std::system_error&) {
-      host->is_looking = false;  // The thread could not be created. The next call tries again.
+      host->is_lookup_running = false;  // The thread could not be created. The next call tries again.
     }
   }
-  host->changed.wait_until(lock, deadline, [&host] { return host->was_looked_up; });
+  host->changed.wait_until(lock, deadline, [&host] { return host->has_finished_lookup; });
   if (!host->found.empty()) {
     return host->found;
   }
-  return std::unexpected(host->was_looked_up ? Missing::no_such_host : Missing::not_yet_found);
+  return std::unexpected(host->has_finished_lookup ? ResolveError::no_such_host
+                                                   : ResolveError::lookup_pending);
 }
 
-std::string grpc_target(const HostFinder::Addresses& hosts, std::uint16_t port) {
+std::string grpc_target(const HostResolver::Addresses& hosts, std::uint16_t port) {
   const bool is_all_ipv4 = std::ranges::all_of(hosts, is_ipv4);
   std::string target = is_all_ipv4 ? "ipv4:" : "ipv6:";
   for (const std::string& host : hosts) {

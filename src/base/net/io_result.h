@@ -8,13 +8,13 @@
 
 namespace parley::base {
 
-struct Moved {
+struct IoResult {
   std::size_t bytes = 0;   // Zero if the socket would block or the connection has ended.
   bool has_ended = false;  // The connection was closed or has failed.
 };
 
 // Converts the return value of recv() or send(). It reads errno, so call it directly after the system call.
-[[nodiscard]] inline Moved moved(ssize_t size) {
+[[nodiscard]] inline IoResult to_io_result(ssize_t size) {
   if (size > 0) {
     return {.bytes = static_cast<std::size_t>(size)};
   }

@@ -8,7 +8,7 @@
 namespace parley::base {
 namespace {
 
-constexpr std::array<std::uint8_t, 12> kBeforeVersion4 = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
+constexpr std::array<std::uint8_t, 12> kIpv4MappedPrefix = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
 
 }  // namespace
 
@@ -18,49 +18,49 @@ std::optional<IpNetwork> IpNetwork::parse(std::string_view text) {
   if (host.starts_with('[') && host.ends_with(']')) {
     host = host.substr(1, host.size() - 2);
   }
-  const bool is_short = !host.contains(':');
-  const std::string whole = (is_short ? "::ffff:" : "") + std::string(host.substr(0, host.find('%')));
+  const bool is_ipv4_text = !host.contains(':');
+  const std::string ipv6_text = (is_ipv4_text ? "::ffff:" : "") + std::string(host.substr(0, host.find('%')));
   IpNetwork network;
-  if (::inet_pton(AF_INET6, whole.c_str(), network.bytes_.data()) != 1 ||
-      (is_short && !network.is_version_4())) {
+  if (::inet_pton(AF_INET6, ipv6_text.c_str(), network.bytes_.data()) != 1 ||
+      (is_ipv4_text && !network.is_version_4())) {
     return std::nullopt;
   }
   if (slash == std::string_view::npos) {
     return network;
   }
   unsigned bits = 0;
-  const unsigned most = is_short ? 32 : 128;
+  const unsigned max_bits = is_ipv4_text ? 32 : 128;
   const auto read = std::from_chars(text.begin() + slash + 1, text.end(), bits);
-  const bool is_good = read.ec == std::errc() && read.ptr == text.end() && bits <= most;
-  return is_good ? std::optional(network.cut_to(128 - most + bits)) : std::nullopt;
+  const bool is_valid = read.ec == std::errc() && read.ptr == text.end() && bits <= max_bits;
+  return is_valid ? std::optional(network.with_prefix_length(128 - max_bits + bits)) : std::nullopt;
 }
 
 bool IpNetwork::contains(const IpNetwork& other) const {
-  return other.bits_ >= bits_ && other.cut_to(bits_) == *this;
+  return other.prefix_bits_ >= prefix_bits_ && other.with_prefix_length(prefix_bits_) == *this;
 }
 
-IpNetwork IpNetwork::household() const { return is_version_4() ? *this : cut_to(64); }
+IpNetwork IpNetwork::subscriber_network() const { return is_version_4() ? *this : with_prefix_length(64); }
 
 std::string IpNetwork::address() const {
   std::array<char, INET6_ADDRSTRLEN> text{};
-  const std::size_t first = is_version_4() ? kBeforeVersion4.size() : 0;
+  const std::size_t first = is_version_4() ? kIpv4MappedPrefix.size() : 0;
   ::inet_ntop(first == 0 ? AF_INET6 : AF_INET, &bytes_[first], text.data(), text.size());
   return text.data();
 }
 
-IpNetwork IpNetwork::cut_to(unsigned bits) const {
-  IpNetwork cut = *this;
-  cut.bits_ = bits;
-  for (std::uint8_t& byte : cut.bytes_) {
+IpNetwork IpNetwork::with_prefix_length(unsigned bits) const {
+  IpNetwork truncated = *this;
+  truncated.prefix_bits_ = bits;
+  for (std::uint8_t& byte : truncated.bytes_) {
     const unsigned kept = std::min(bits, 8U);
     byte &= static_cast<std::uint8_t>(0xff00U >> kept);
     bits -= kept;
   }
-  return cut;
+  return truncated;
 }
 
 bool IpNetwork::is_version_4() const {
-  return std::equal(kBeforeVersion4.begin(), kBeforeVersion4.end(), bytes_.begin());
+  return std::equal(kIpv4MappedPrefix.begin(), kIpv4MappedPrefix.end(), bytes_.begin());
 }
 
 }  // namespace parley::base

@@ -17,17 +17,17 @@ class IpNetwork {
   [[nodiscard]] bool contains(const IpNetwork& other) const;
   // Returns the range that one Internet subscriber typically controls: the address itself for IPv4, and the
   // surrounding /64 for IPv6.
-  [[nodiscard]] IpNetwork household() const;
+  [[nodiscard]] IpNetwork subscriber_network() const;
   // Returns the first address of the range as text.
   [[nodiscard]] std::string address() const;
   bool operator==(const IpNetwork&) const = default;
 
  private:
-  [[nodiscard]] IpNetwork cut_to(unsigned bits) const;
+  [[nodiscard]] IpNetwork with_prefix_length(unsigned bits) const;
   [[nodiscard]] bool is_version_4() const;
 
   std::array<std::uint8_t, 16> bytes_{};  // IPv4 is stored in mapped form, as in ::ffff:192.0.2.1.
-  unsigned bits_ = 128;
+  unsigned prefix_bits_ = 128;
 };
 
 }  // namespace parley::base

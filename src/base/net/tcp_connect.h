@@ -8,7 +8,7 @@ namespace parley::base {
 
 // Starts connecting to `host`, which must be a numeric IP address. Returns a non-blocking socket that is
 // connected or still connecting, or -1 on failure. The caller must close the socket.
-[[nodiscard]] int begin_to_connect(const std::string& host, std::uint16_t port);
+[[nodiscard]] int start_connect(const std::string& host, std::uint16_t port);
 // Returns whether a connection from start_connect() succeeded. Call this once the socket is writable.
 [[nodiscard]] bool is_connected(int socket);
 

@@ -12,7 +12,9 @@ inline constexpr const char* kAdminSocketName = "admin.sock";
 
 // Creates a socket that only the current user can connect to. An existing socket of that name is replaced, so
 // the caller must ensure that no other process is using the folder.
-[[nodiscard]] std::expected<int, int> listen_locally(const std::string& folder, const std::string& name);
-[[nodiscard]] std::expected<int, int> connect_locally(const std::string& folder, const std::string& name);
+[[nodiscard]] std::expected<int, int> listen_on_unix_socket(const std::string& folder,
+                                                            const std::string& name);
+[[nodiscard]] std::expected<int, int> connect_to_unix_socket(const std::string& folder,
+                                                             const std::string& name);
 
 }  // namespace parley::base

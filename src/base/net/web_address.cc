@@ -5,28 +5,31 @@
 namespace parley::base {
 namespace {
 
-constexpr std::size_t kMaxBytes = 255;  // The longest address that all parts of a cluster can pass on.
+constexpr std::size_t kMaxWebAddressBytes =
+    255;  // The longest address that all parts of a cluster can pass on.
 
-std::uint16_t usual_port(WebScheme scheme) { return scheme == WebScheme::https ? 443 : 80; }
-WebScheme usual_scheme(std::uint16_t port) { return port == 443 ? WebScheme::https : WebScheme::http; }
+std::uint16_t default_port(WebScheme scheme) { return scheme == WebScheme::https ? 443 : 80; }
+WebScheme default_scheme(std::uint16_t port) { return port == 443 ? WebScheme::https : WebScheme::http; }
 
-char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
+char ascii_lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
 
-bool is_alphanumeric(char c) { return (lower(c) >= 'a' && lower(c) <= 'z') || (c >= '0' && c <= '9'); }
+bool is_alphanumeric(char c) {
+  return (ascii_lower(c) >= 'a' && ascii_lower(c) <= 'z') || (c >= '0' && c <= '9');
+}
 
-bool is_host(std::string_view host) {
+bool is_valid_host(std::string_view host) {
   return std::ranges::all_of(
       host, [](char c) { return is_alphanumeric(c) || c == '.' || c == '-' || c == '_' || c == ':'; });
 }
 
-bool is_path(std::string_view path) {
+bool is_valid_path(std::string_view path) {
   return !path.contains("//") && !path.contains("/../") && !path.contains("/./") &&
          std::ranges::all_of(
              path, [](char c) { return is_alphanumeric(c) || std::string_view("/.-_~%+@").contains(c); });
 }
 
-std::unexpected<std::string> wrong(std::string_view text, const std::string& why) {
-  return std::unexpected("\"" + std::string(text) + "\": " + why);
+std::unexpected<std::string> web_address_error(std::string_view text, const std::string& reason) {
+  return std::unexpected("\"" + std::string(text) + "\": " + reason);
 }
 
 }  // namespace
@@ -37,9 +40,9 @@ std::expected<WebAddress, std::string> parse_web_address(std::string_view text) 
   const auto scheme_end = text.find("://");
   if (scheme_end != std::string_view::npos) {
     std::string scheme(text.substr(0, scheme_end));
-    std::ranges::transform(scheme, scheme.begin(), lower);
+    std::ranges::transform(scheme, scheme.begin(), ascii_lower);
     if (scheme != "http" && scheme != "https") {
-      return wrong(text, "browsers use http:// or https://");
+      return web_address_error(text, "browsers use http:// or https://");
     }
     address.scheme = scheme == "https" ? WebScheme::https : WebScheme::http;
     authority.remove_prefix(scheme_end + 3);
@@ -49,52 +52,56 @@ std::expected<WebAddress, std::string> parse_web_address(std::string_view text) 
     if (!address.path.ends_with('/')) {
       address.path += '/';
     }
-    if (!is_path(address.path)) {
-      return wrong(text, "only a plain path may follow the host, as in https://example.org/chat/");
+    if (!is_valid_path(address.path)) {
+      return web_address_error(text,
+                               "only a plain path may follow the host, as in https://example.org/chat/");
     }
   }
   const bool has_port = authority.rfind(':') != std::string_view::npos && !authority.ends_with(']');
   if (!has_port && scheme_end == std::string_view::npos) {
-    return wrong(text, "write it as browsers do, https://" + std::string(text) + " or http://" +
-                           std::string(text) +
-                           (text.contains('/') ? "" : ", or with its port, " + std::string(text) + ":8080"));
+    return web_address_error(
+        text, "write it as browsers do, https://" + std::string(text) + " or http://" + std::string(text) +
+                  (text.contains('/') ? "" : ", or with its port, " + std::string(text) + ":8080"));
   }
-  auto at =
+  auto host_port =
       parse_address(has_port ? std::string(authority)
-                             : std::string(authority) + ":" + std::to_string(usual_port(address.scheme)));
-  if (!at) {
-    return std::unexpected(std::move(at).error());
+                             : std::string(authority) + ":" + std::to_string(default_port(address.scheme)));
+  if (!host_port) {
+    return std::unexpected(std::move(host_port).error());
   }
-  if (!is_host(at->host)) {
-    const bool is_ascii = std::ranges::all_of(at->host, [](char c) { return c >= 0; });
-    return wrong(text, is_ascii
-                           ? "the host has a character that no host has"
-                           : "write the host as the network has it, with xn--; browsers show that as well");
+  if (!is_valid_host(host_port->host)) {
+    const bool is_ascii = std::ranges::all_of(host_port->host, [](char c) { return c >= 0; });
+    return web_address_error(
+        text, is_ascii ? "the host has a character that no host has"
+                       : "write the host as the network has it, with xn--; browsers show that as well");
   }
-  if (text.size() > kMaxBytes) {
-    return wrong(text, "an address has at most " + std::to_string(kMaxBytes) + " bytes");
+  if (text.size() > kMaxWebAddressBytes) {
+    return web_address_error(text,
+                             "an address has at most " + std::to_string(kMaxWebAddressBytes) + " bytes");
   }
-  address.at = *std::move(at);
+  address.host_port = *std::move(host_port);
   if (scheme_end == std::string_view::npos) {
-    address.scheme = usual_scheme(address.at.port);
+    address.scheme = default_scheme(address.host_port.port);
   }
   return address;
 }
 
 std::string to_string(const WebAddress& address) {
-  const bool is_plain = address.path == "/" && address.scheme == usual_scheme(address.at.port);
-  return is_plain ? to_string(address.at) : url_of(address);
+  const bool is_plain = address.path == "/" && address.scheme == default_scheme(address.host_port.port);
+  return is_plain ? to_string(address.host_port) : url_of(address);
 }
 
-std::string origin_of(WebScheme scheme, const Address& at) {
-  std::string host = to_string(at);
-  if (at.port == usual_port(scheme)) {
+std::string origin_of(WebScheme scheme, const Address& host_port) {
+  std::string host = to_string(host_port);
+  if (host_port.port == default_port(scheme)) {
     host.resize(host.rfind(':'));
   }
-  std::ranges::transform(host, host.begin(), lower);
+  std::ranges::transform(host, host.begin(), ascii_lower);
   return (scheme == WebScheme::https ? "https://" : "http://") + host;
 }
 
-std::string url_of(const WebAddress& address) { return origin_of(address.scheme, address.at) + address.path; }
+std::string url_of(const WebAddress& address) {
+  return origin_of(address.scheme, address.host_port) + address.path;
+}
 
 }  // namespace parley::base

@@ -16,7 +16,7 @@ enum class WebScheme : std::uint8_t { http, https };
 
 struct WebAddress {
   WebScheme scheme = WebScheme::http;
-  Address at;
+  Address host_port;
   std::string path = "/";  // Begins and ends with '/'.
   auto operator<=>(const WebAddress&) const = default;
 };
@@ -31,7 +31,7 @@ struct WebAddress {
 
 // Returns the origin as browsers write it, such as "https://example.org". The scheme's default port is
 // omitted.
-[[nodiscard]] std::string origin_of(WebScheme scheme, const Address& at);
+[[nodiscard]] std::string origin_of(WebScheme scheme, const Address& host_port);
 // Returns the origin followed by the path.
 [[nodiscard]] std::string url_of(const WebAddress& address);
 

@@ -15,98 +15,100 @@ namespace {
 
 constexpr std::size_t kLongNameBytes = 240;  // A longer file name has no space for the temporary suffix.
 
-std::string folder_around(const std::string& path) {
+std::string parent_folder(const std::string& path) {
   const auto slash = path.rfind('/');
   return slash == std::string::npos ? "." : path.substr(0, slash + 1);
 }
 
 }  // namespace
 
-std::unexpected<std::string> file_trouble(std::string_view verb, const std::string& path) {
-  const std::string why = std::generic_category().message(errno);
-  return std::unexpected("cannot " + std::string(verb) + " " + path + ": " + why);
+std::unexpected<std::string> file_error(std::string_view verb, const std::string& path) {
+  const std::string reason = std::generic_category().message(errno);
+  return std::unexpected("cannot " + std::string(verb) + " " + path + ": " + reason);
 }
 
 std::expected<std::string, std::string> read_text_file(const std::string& path) {
   constexpr off_t kMaxTextBytes = 1024 * 1024;
-  const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
-  struct stat about{};
-  if (file.number() < 0 || ::fstat(file.number(), &about) != 0) {
-    return file_trouble("read", path);
+  const FileDescriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+  struct stat file_status{};
+  if (file.fd() < 0 || ::fstat(file.fd(), &file_status) != 0) {
+    return file_error("read", path);
   }
-  if (!S_ISREG(about.st_mode)) {
-    return std::unexpected(path +
-                           (S_ISDIR(about.st_mode) ? " is a folder; name the file in it" : " is not a file"));
+  if (!S_ISREG(file_status.st_mode)) {
+    return std::unexpected(
+        path + (S_ISDIR(file_status.st_mode) ? " is a folder; name the file in it" : " is not a file"));
   }
-  if (about.st_size > kMaxTextBytes) {
+  if (file_status.st_size > kMaxTextBytes) {
     return std::unexpected(path + " is larger than 1 MiB");
   }
-  std::string bytes(static_cast<std::size_t>(about.st_size), '\0');
-  const ssize_t got = ::read(file.number(), bytes.data(), bytes.size());
-  if (got < 0) {
-    return file_trouble("read", path);
+  std::string bytes(static_cast<std::size_t>(file_status.st_size), '\0');
+  const ssize_t read_bytes = ::read(file.fd(), bytes.data(), bytes.size());
+  if (read_bytes < 0) {
+    return file_error("read", path);
   }
-  bytes.resize(static_cast<std::size_t>(got));
-  return plain_text(bytes);
+  bytes.resize(static_cast<std::size_t>(read_bytes));
+  return normalize_text(bytes);
 }
 
-std::expected<NewFile, std::string> NewFile::begin(std::string path, mode_t mode) {
-  if (struct stat about{}; ::stat(path.c_str(), &about) == 0 && !S_ISREG(about.st_mode)) {
-    return std::unexpected(path +
-                           (S_ISDIR(about.st_mode) ? " is a folder; name a file in it" : " is not a file"));
+std::expected<AtomicFileWriter, std::string> AtomicFileWriter::create(std::string path, mode_t mode) {
+  if (struct stat file_status{}; ::stat(path.c_str(), &file_status) == 0 && !S_ISREG(file_status.st_mode)) {
+    return std::unexpected(
+        path + (S_ISDIR(file_status.st_mode) ? " is a folder; name a file in it" : " is not a file"));
   }
   const bool is_long = path.size() - (path.rfind('/') + 1) > kLongNameBytes;
-  std::string draft = (is_long ? folder_around(path) + "/" : path) + ".part-XXXXXX";
-  Descriptor file(::mkostemp(draft.data(), O_CLOEXEC));
-  if (file.number() < 0) {
-    return file_trouble("write", path);
+  std::string temporary_path = (is_long ? parent_folder(path) + "/" : path) + ".part-XXXXXX";
+  FileDescriptor file(::mkostemp(temporary_path.data(), O_CLOEXEC));
+  if (file.fd() < 0) {
+    return file_error("write", path);
   }
   // Failure is ignored, because some file systems (on USB sticks, for example) have no modes.
-  ::fchmod(file.number(), mode);
-  return NewFile(std::move(path), std::move(draft), std::move(file));
+  ::fchmod(file.fd(), mode);
+  return AtomicFileWriter(std::move(path), std::move(temporary_path), std::move(file));
 }
 
-NewFile::~NewFile() {
-  if (file_.number() >= 0) {
-    ::unlink(draft_.c_str());
+AtomicFileWriter::~AtomicFileWriter() {
+  if (file_.fd() >= 0) {
+    ::unlink(temporary_path_.c_str());
   }
 }
 
-std::expected<void, std::string> NewFile::give_to_folder_owner() {
+std::expected<void, std::string> AtomicFileWriter::chown_to_folder_owner() {
   struct stat folder{};
-  if (::geteuid() == 0 && (::stat(folder_around(path_).c_str(), &folder) != 0 ||
-                           ::fchown(file_.number(), folder.st_uid, folder.st_gid) != 0)) {
-    return file_trouble("give away", path_);
+  if (::geteuid() == 0 && (::stat(parent_folder(path_).c_str(), &folder) != 0 ||
+                           ::fchown(file_.fd(), folder.st_uid, folder.st_gid) != 0)) {
+    return file_error("give away", path_);
   }
   return {};
 }
 
-std::expected<void, std::string> NewFile::write(std::string_view bytes) {
+std::expected<void, std::string> AtomicFileWriter::write(std::string_view bytes) {
   while (!bytes.empty()) {
-    const ssize_t written = ::write(file_.number(), bytes.data(), bytes.size());
+    const ssize_t written = ::write(file_.fd(), bytes.data(), bytes.size());
     if (written >= 0) {
       bytes.remove_prefix(static_cast<std::size_t>(written));
     } else if (errno != EINTR) {
-      return file_trouble("write", path_);
+      return file_error("write", path_);
     }
   }
   return {};
 }
 
-std::expected<void, std::string> NewFile::keep_if_new() { return keep_as(RENAME_NOREPLACE); }
+std::expected<void, std::string> AtomicFileWriter::commit_if_absent() {
+  return commit_with_flags(RENAME_NOREPLACE);
+}
 
-std::expected<void, std::string> NewFile::keep_as(unsigned rename_flags) {
-  const auto renamed = [this](unsigned flags) {
-    return ::renameat2(AT_FDCWD, draft_.c_str(), AT_FDCWD, path_.c_str(), flags) == 0;
+std::expected<void, std::string> AtomicFileWriter::commit_with_flags(unsigned rename_flags) {
+  const auto try_rename = [this](unsigned flags) {
+    return ::renameat2(AT_FDCWD, temporary_path_.c_str(), AT_FDCWD, path_.c_str(), flags) == 0;
   };
   // NFS rejects rename flags with EINVAL. In that case, fall back to a plain rename.
-  if (::fsync(file_.number()) != 0 || (!renamed(rename_flags) && (errno != EINVAL || !renamed(0)))) {
-    return file_trouble("write", path_);
+  if (::fsync(file_.fd()) != 0 || (!try_rename(rename_flags) && (errno != EINVAL || !try_rename(0)))) {
+    return file_error("write", path_);
   }
-  file_ = Descriptor(-1);
-  const Descriptor folder(::open(folder_around(path_).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (folder.number() >= 0 && ::fsync(folder.number()) != 0 && errno != EINVAL) {
-    return file_trouble("sync the folder of", path_);
+  file_ = FileDescriptor(-1);
+  const FileDescriptor folder(::open(parent_folder(path_).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (folder.fd() >= 0 && ::fsync(folder.fd()) != 0 && errno != EINVAL) {
+    return file_error("sync the folder of", path_);
   }
   return {};
 }

@@ -17,36 +17,37 @@ namespace parley::base {
 [[nodiscard]] std::expected<std::string, std::string> read_text_file(const std::string& path);
 
 // Returns the error "cannot <verb> <path>: <description of errno>".
-[[nodiscard]] std::unexpected<std::string> file_trouble(std::string_view verb, const std::string& path);
+[[nodiscard]] std::unexpected<std::string> file_error(std::string_view verb, const std::string& path);
 
 // AtomicFileWriter writes to a temporary file, then syncs it and renames it to the final path. The file
 // therefore appears complete or not at all. Destroying the writer without a commit deletes the temporary
 // file. Not thread-safe.
-class NewFile {
+class AtomicFileWriter {
  public:
-  [[nodiscard]] static std::expected<NewFile, std::string> begin(std::string path, mode_t mode = 0600);
-  NewFile(NewFile&&) noexcept = default;
-  NewFile& operator=(NewFile&&) = delete;
-  ~NewFile();
+  [[nodiscard]] static std::expected<AtomicFileWriter, std::string> create(std::string path,
+                                                                           mode_t mode = 0600);
+  AtomicFileWriter(AtomicFileWriter&&) noexcept = default;
+  AtomicFileWriter& operator=(AtomicFileWriter&&) = delete;
+  ~AtomicFileWriter();
 
   // If the process runs as root, gives the file the same owner as its folder, so that a service that runs as
   // that user can use the file.
-  [[nodiscard]] std::expected<void, std::string> give_to_folder_owner();
+  [[nodiscard]] std::expected<void, std::string> chown_to_folder_owner();
   [[nodiscard]] std::expected<void, std::string> write(std::string_view bytes);
   // Publishes the file, and replaces any existing file at the path. A writer can commit only once.
-  [[nodiscard]] std::expected<void, std::string> keep() { return keep_as(0); }
+  [[nodiscard]] std::expected<void, std::string> commit() { return commit_with_flags(0); }
   // Like commit(), but fails if the path exists. On a file system without RENAME_NOREPLACE, such as NFS, it
   // behaves like commit().
-  [[nodiscard]] std::expected<void, std::string> keep_if_new();
+  [[nodiscard]] std::expected<void, std::string> commit_if_absent();
 
  private:
-  NewFile(std::string path, std::string draft, Descriptor file)
-      : path_(std::move(path)), draft_(std::move(draft)), file_(std::move(file)) {}
-  [[nodiscard]] std::expected<void, std::string> keep_as(unsigned rename_flags);
+  AtomicFileWriter(std::string path, std::string temporary_path, FileDescriptor file)
+      : path_(std::move(path)), temporary_path_(std::move(temporary_path)), file_(std::move(file)) {}
+  [[nodiscard]] std::expected<void, std::string> commit_with_flags(unsigned rename_flags);
 
   std::string path_;
-  std::string draft_;
-  Descriptor file_;  // Holds -1 after a commit or a move.
+  std::string temporary_path_;
+  FileDescriptor file_;  // Holds -1 after a commit or a move.
 };
 
 }  // namespace parley::base

@@ -7,7 +7,7 @@
 
 namespace parley::base {
 
-void occupy_standard_files() {
+void reserve_standard_descriptors() {
   for (const int file : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
     // A descriptor with FD_CLOEXEC cannot have been inherited across exec. It means that the stream was
     // closed and that a library's initializer has taken its number, as gRPC's does when it tests for eventfd

@@ -8,6 +8,6 @@ namespace parley::base {
 // (stdin for writing, the others for reading), so using the stream still fails as if it were closed.
 //
 // Call this at the start of main(), before any file or connection is opened.
-void occupy_standard_files();
+void reserve_standard_descriptors();
 
 }  // namespace parley::base

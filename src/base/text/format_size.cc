@@ -5,7 +5,7 @@
 
 namespace parley::base {
 
-std::string size_words(std::uint64_t size_bytes) {
+std::string format_size(std::uint64_t size_bytes) {
   constexpr std::array kUnits = {" B", " KB", " MB", " GB", " TB", " PB", " EB"};
   auto size = static_cast<double>(size_bytes);
   std::size_t unit = 0;

@@ -9,7 +9,9 @@ namespace {
 
 void append_utf8(std::string& out, std::uint32_t code_point) {
   const auto add = [&out](std::uint32_t byte) { out.push_back(static_cast<char>(byte)); };
-  const auto add_rest = [&add, code_point](unsigned shift) { add(0x80U | ((code_point >> shift) & 0x3fU)); };
+  const auto add_continuation = [&add, code_point](unsigned shift) {
+    add(0x80U | ((code_point >> shift) & 0x3fU));
+  };
   if (code_point < 0x80) {
     return add(code_point);
   }
@@ -17,17 +19,17 @@ void append_utf8(std::string& out, std::uint32_t code_point) {
     add(0xc0U | (code_point >> 6U));
   } else if (code_point < 0x10000) {
     add(0xe0U | (code_point >> 12U));
-    add_rest(6);
+    add_continuation(6);
   } else {
     add(0xf0U | (code_point >> 18U));
-    add_rest(12);
-    add_rest(6);
+    add_continuation(12);
+    add_continuation(6);
   }
-  add_rest(0);
+  add_continuation(0);
 }
 
 // `bytes` excludes the byte order mark. Returns nullopt if the length is odd or a surrogate is unpaired.
-std::optional<std::string> utf8_of_utf16(std::string_view bytes, bool is_big_endian) {
+std::optional<std::string> utf16_to_utf8(std::string_view bytes, bool is_big_endian) {
   const auto unit = [bytes, is_big_endian](std::size_t at) {
     const std::uint32_t first = static_cast<std::uint8_t>(bytes[at]);
     const std::uint32_t second = static_cast<std::uint8_t>(bytes[at + 1]);
@@ -52,7 +54,7 @@ std::optional<std::string> utf8_of_utf16(std::string_view bytes, bool is_big_end
   return out;
 }
 
-std::string with_plain_line_ends(std::string_view text) {
+std::string normalize_line_endings(std::string_view text) {
   std::string out;
   out.reserve(text.size());
   for (std::size_t at = 0; at < text.size(); ++at) {
@@ -67,14 +69,14 @@ std::string with_plain_line_ends(std::string_view text) {
 
 }  // namespace
 
-std::string plain_text(std::string_view bytes) {
+std::string normalize_text(std::string_view bytes) {
   const bool is_little_endian = bytes.starts_with("\xff\xfe");
   if (is_little_endian || bytes.starts_with("\xfe\xff")) {
-    const auto text = utf8_of_utf16(bytes.substr(2), !is_little_endian);
-    return text ? with_plain_line_ends(*text) : std::string(bytes);
+    const auto text = utf16_to_utf8(bytes.substr(2), !is_little_endian);
+    return text ? normalize_line_endings(*text) : std::string(bytes);
   }
-  return with_plain_line_ends(bytes.starts_with(kByteOrderMark) ? bytes.substr(kByteOrderMark.size())
-                                                                : bytes);
+  return normalize_line_endings(bytes.starts_with(kByteOrderMark) ? bytes.substr(kByteOrderMark.size())
+                                                                  : bytes);
 }
 
 }  // namespace parley::base

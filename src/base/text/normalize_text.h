@@ -11,6 +11,6 @@ inline constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
 // Removes the byte order mark and converts all line endings to \n. UTF-16 with a byte order mark, as
 // Notepad's "Unicode" format and PowerShell write it, is converted to UTF-8. Invalid encodings are not
 // repaired, so that the caller's validation can reject them.
-[[nodiscard]] std::string plain_text(std::string_view bytes);
+[[nodiscard]] std::string normalize_text(std::string_view bytes);
 
 }  // namespace parley::base

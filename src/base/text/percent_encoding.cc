@@ -4,7 +4,7 @@
 
 namespace parley::base {
 
-std::string percent_encoded(std::string_view bytes) {
+std::string percent_encode(std::string_view bytes) {
   constexpr std::string_view kUpperDigits = "0123456789ABCDEF";
   std::string encoded;
   for (const char c : bytes) {

@@ -7,6 +7,6 @@
 namespace parley::base {
 
 // The result is valid both as one segment of a URL path and as a header parameter value (RFC 8187).
-[[nodiscard]] std::string percent_encoded(std::string_view bytes);
+[[nodiscard]] std::string percent_encode(std::string_view bytes);
 
 }  // namespace parley::base

@@ -6,19 +6,19 @@
 namespace parley::base {
 namespace {
 
-constexpr std::string_view kBlanks[] = {" ", "\t", "\r", "\n", "\v", "\f", "\u00a0"};
+constexpr std::string_view kWhitespace[] = {" ", "\t", "\r", "\n", "\v", "\f", "\u00a0"};
 
 }  // namespace
 
 std::string_view trimmed(std::string_view text) {
-  const auto* const end = std::ranges::end(kBlanks);
+  const auto* const end = std::ranges::end(kWhitespace);
   const auto* blank = end;
   do {
-    blank = std::ranges::find_if(kBlanks, [text](std::string_view it) { return text.starts_with(it); });
+    blank = std::ranges::find_if(kWhitespace, [text](std::string_view it) { return text.starts_with(it); });
     text.remove_prefix(blank == end ? 0 : blank->size());
   } while (blank != end);
   do {
-    blank = std::ranges::find_if(kBlanks, [text](std::string_view it) { return text.ends_with(it); });
+    blank = std::ranges::find_if(kWhitespace, [text](std::string_view it) { return text.ends_with(it); });
     text.remove_suffix(blank == end ? 0 : blank->size());
   } while (blank != end);
   return text;

@@ -18,9 +18,9 @@
 
 namespace parley::base {
 
-enum class Consumers : std::uint8_t { one, several };
+enum class Consumers : std::uint8_t { single, multiple };
 
-template <class T, Consumers WhoPops = Consumers::one>
+template <class T, Consumers ConsumerMode = Consumers::single>
 class BoundedQueue {
  public:
   BoundedQueue(std::string name, std::size_t capacity_items)
@@ -46,7 +46,7 @@ class BoundedQueue {
   }
 
   // Waits until the queue has space for `item`. Returns false if the queue is closed.
-  [[nodiscard]] bool push_waiting(T&& item) {
+  [[nodiscard]] bool push_blocking(T&& item) {
     bool was_empty = false;
     {
       std::unique_lock lock(mutex_);
@@ -64,14 +64,14 @@ class BoundedQueue {
   // Removes and returns all items, after waiting until `deadline` for the first one. The result is empty if
   // the deadline has passed, or if the queue is closed and drained.
   [[nodiscard]] std::deque<T> pop_all_until(std::chrono::steady_clock::time_point deadline)
-    requires(WhoPops == Consumers::one)
+    requires(ConsumerMode == Consumers::single)
   {
     while (true) {
       {
         std::deque<T> taken;
         const std::scoped_lock lock(mutex_);
-        const bool is_over = closed_ || std::chrono::steady_clock::now() >= deadline;
-        if (!items_.empty() || is_over) {
+        const bool must_return = closed_ || std::chrono::steady_clock::now() >= deadline;
+        if (!items_.empty() || must_return) {
           taken.swap(items_);
           if (taken.size() >= capacity_items_) {
             not_full_.notify_all();
@@ -79,14 +79,14 @@ class BoundedQueue {
           return taken;
         }
       }
-      one_consumer_.wait_until(deadline);
+      consumer_parker_.wait_until(deadline);
     }
   }
 
   // Like pop_all_until(), but without a deadline. The result is empty only if the queue is closed and
   // drained.
   [[nodiscard]] std::deque<T> pop_all()
-    requires(WhoPops == Consumers::one)
+    requires(ConsumerMode == Consumers::single)
   {
     return pop_all_until(std::chrono::steady_clock::time_point::max());
   }
@@ -94,7 +94,7 @@ class BoundedQueue {
   // Waits until the queue has an item, then removes and returns up to `max_items` items. The result is empty
   // only if the queue is closed and drained.
   [[nodiscard]] std::deque<T> pop_some(std::size_t max_items)
-    requires(WhoPops == Consumers::several)
+    requires(ConsumerMode == Consumers::multiple)
   {
     std::deque<T> taken;
     {
@@ -115,7 +115,7 @@ class BoundedQueue {
       const std::scoped_lock lock(mutex_);
       closed_ = true;
     }
-    one_consumer_.wake();
+    consumer_parker_.wake();
     not_empty_.notify_all();
     not_full_.notify_all();
   }
@@ -128,17 +128,17 @@ class BoundedQueue {
  private:
   // A single consumer always takes all items, so only a push into an empty queue has to wake it.
   void wake_consumer(bool was_empty) {
-    if constexpr (WhoPops == Consumers::several) {
+    if constexpr (ConsumerMode == Consumers::multiple) {
       not_empty_.notify_one();
     } else if (was_empty) {
-      one_consumer_.wake();
+      consumer_parker_.wake();
     }
   }
 
   const std::string name_;
   const std::size_t capacity_items_;
   mutable std::mutex mutex_;
-  Parker one_consumer_;
+  Parker consumer_parker_;
   std::condition_variable not_empty_;  // Used only with multiple consumers.
   std::condition_variable not_full_;
   std::deque<T> items_;

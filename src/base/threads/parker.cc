@@ -17,16 +17,16 @@ static_assert(std::atomic<std::uint32_t>::is_always_lock_free && sizeof(std::ato
 void futex_wait(std::atomic<std::uint32_t>& word, std::uint32_t expected,
                 std::chrono::steady_clock::time_point deadline) {
   timespec until{};
-  const bool is_endless = deadline == std::chrono::steady_clock::time_point::max();
-  if (!is_endless) {
+  const bool has_no_deadline = deadline == std::chrono::steady_clock::time_point::max();
+  if (!has_no_deadline) {
     const auto since_boot =
         std::max(deadline.time_since_epoch(), std::chrono::steady_clock::duration::zero());
     const auto seconds = std::chrono::floor<std::chrono::seconds>(since_boot);
     until.tv_sec = seconds.count();
     until.tv_nsec = std::chrono::nanoseconds(since_boot - seconds).count();
   }
-  ::syscall(SYS_futex, &word, FUTEX_WAIT_BITSET_PRIVATE, expected, is_endless ? nullptr : &until, nullptr,
-            FUTEX_BITSET_MATCH_ANY);
+  ::syscall(SYS_futex, &word, FUTEX_WAIT_BITSET_PRIVATE, expected, has_no_deadline ? nullptr : &until,
+            nullptr, FUTEX_BITSET_MATCH_ANY);
 }
 
 }  // namespace

@@ -10,110 +10,112 @@ namespace {
 
 constexpr std::int64_t kLinkDay_ms = 24LL * 3600 * 1000;
 
-AccountId actor_of(const auto& command) { return command.authority.value_or(Authority{}).account; }
+AccountId actor_of(const auto& command) { return command.principal.value_or(Principal{}).account; }
 
-Action action_of(Registration way) {
-  if (way == Registration::by_invitation) {
-    return Action::required_invitations;
+AuditAction action_of(Registration registration) {
+  if (registration == Registration::by_invitation) {
+    return AuditAction::required_invitations;
   }
-  return way == Registration::open ? Action::opened_registration : Action::closed_registration;
+  return registration == Registration::open ? AuditAction::opened_registration
+                                            : AuditAction::closed_registration;
 }
 
-Action action_of(Standing standing) {
+AuditAction action_of(Standing standing) {
   if (standing == Standing::disabled) {
-    return Action::disabled;
+    return AuditAction::disabled;
   }
-  return standing == Standing::admin ? Action::made_admin : Action::made_member;
+  return standing == Standing::admin ? AuditAction::made_admin : AuditAction::made_member;
 }
 
 }  // namespace
 
-bool Turn::may_administer(const std::optional<Authority>& who) {
-  return !who || store_.access.standing(who->account) == Standing::admin;
+bool CommandExecutor::may_administer(const std::optional<Principal>& principal) {
+  return !principal || store_.access.standing(principal->account) == Standing::admin;
 }
 
-bool Turn::is_last_admin(AccountId account) {
+bool CommandExecutor::is_last_admin(AccountId account) {
   return has_format(StateFormat::fourth) && store_.access.standing(account) == Standing::admin &&
          !store_.access.has_admin_besides(account);
 }
 
-void Turn::set_standing(AccountId account, Standing standing) {
+void CommandExecutor::set_standing(AccountId account, Standing standing) {
   store_.access.set_standing(account, standing);
   store_.access.erase_links_of(account);
 }
 
-void Turn::audit(Action action, AccountId actor, AccountId subject, LinkId link) {
+void CommandExecutor::append_audit_entry(AuditAction action, AccountId actor, AccountId subject,
+                                         LinkId link) {
   const Origin from = origin_ != nullptr ? *origin_ : Origin{};
   store_.audit.append({position_, wall_unix_ms(), action, actor, subject, link, from.address, from.device},
                       limits_.max_audit_entries);
 }
 
-CommandResult Turn::apply(const WrongPassword& command) {
-  if (store_.guess_budget(command.name, command.account, command.origin).spent_until_unix_ms) {
-    return refuse(Verdict::too_many_guesses);
+CommandResult CommandExecutor::apply(const WrongPassword& command) {
+  if (store_.login_limit_status(command.name, command.account, command.origin).blocked_until_unix_ms) {
+    return refuse(Verdict::too_many_failed_logins);
   }
   // Only the first of a network's recent failed logins for a name goes into the audit log.
-  if (store_.guesses.insert(position_, command.name, command.origin.network, now_ms())) {
-    audit(Action::wrong_password, {}, command.account);
+  if (store_.failed_logins.insert(position_, command.name, command.origin.network, now_ms())) {
+    append_audit_entry(AuditAction::wrong_password, {}, command.account);
   }
-  return refuse(Verdict::password_changed);
+  return refuse(Verdict::password_rejected);
 }
 
-CommandResult Turn::apply(const ResetPassword& command) {
+CommandResult CommandExecutor::apply(const ResetPassword& command) {
   const auto link = store_.access.link(command.link, now_ms());
-  const auto account = link ? store_.accounts.find(link->resets) : std::nullopt;
+  const auto account = link ? store_.accounts.find(link->reset_account) : std::nullopt;
   if (!account) {
     return refuse(Verdict::no_such_link);
   }
   store_.accounts.set_password(account->id, account->password_version.next(), command.new_password_hash);
   store_.access.erase_links_of(account->id);
-  store_.guesses.note_home(account->id, command.origin.network, position_);
-  store_.guesses.forgive(key_of_name(account->name), command.origin.network);
+  store_.failed_logins.add_known_address(account->id, command.origin.network, position_);
+  store_.failed_logins.erase_failures(login_name_key(account->name), command.origin.network);
   end_all_sessions(account->id, {});
-  audit(Action::reset_password, account->id, account->id, link->id);
+  append_audit_entry(AuditAction::reset_password, account->id, account->id, link->id);
   return done({});
 }
 
-CommandResult Turn::apply(const EndSessions& command) {
+CommandResult CommandExecutor::apply(const EndSessions& command) {
   const AccountId actor = actor_of(command);
-  const auto account = command.whom ? store_.find(*command.whom) : store_.accounts.find(actor);
+  const auto account = command.target ? store_.find(*command.target) : store_.accounts.find(actor);
   if (!account) {
     return refuse(Verdict::no_such_account);
   }
-  if (account->id != actor && !may_administer(command.authority)) {
+  if (account->id != actor && !may_administer(command.principal)) {
     return refuse(Verdict::not_admin);
   }
-  const auto sessions = store_.sessions.of(account->id);
+  const auto sessions = store_.sessions.of_account(account->id);
   if (command.session) {
-    const auto session =
-        std::ranges::find(sessions, *command.session, [](const SessionRow& row) { return id_of(row.hash); });
+    const auto session = std::ranges::find(sessions, *command.session,
+                                           [](const SessionRow& row) { return session_id_of(row.hash); });
     if (session == sessions.end()) {
       return refuse(Verdict::no_such_session);
     }
     erase_session(*session);
-    end_sessions(account->id, {session->hash}, {});
+    emit_sessions_ended(account->id, {session->hash}, {});
   } else {
-    end_all_sessions(account->id, command.authority.value_or(Authority{}).session);
+    end_all_sessions(account->id, command.principal.value_or(Principal{}).session);
   }
-  if (store_.sessions.of(account->id).size() < sessions.size()) {
-    audit(Action::ended_sessions, actor, account->id);
+  if (store_.sessions.of_account(account->id).size() < sessions.size()) {
+    append_audit_entry(AuditAction::ended_sessions, actor, account->id);
   }
   return done(actor);
 }
 
-CommandResult Turn::apply(const SetRegistration& command) {
-  if (!may_administer(command.authority)) {
+CommandResult CommandExecutor::apply(const SetRegistration& command) {
+  if (!may_administer(command.principal)) {
     return refuse(Verdict::not_admin);
   }
   if (store_.access.registration() != command.registration) {
     store_.access.set_registration(command.registration);
-    audit(action_of(command.registration), actor_of(command), {});
+    append_audit_entry(action_of(command.registration), actor_of(command), {});
   }
   return done(actor_of(command));
 }
 
-CommandResult Turn::apply(const MakeLink& command) {
-  if (!may_administer(command.authority)) {
+CommandResult CommandExecutor::apply(const MakeLink& command) {
+  if (!may_administer(command.principal)) {
     return refuse(Verdict::not_admin);
   }
   LinkRow link{.id = LinkId(position_.value()),
@@ -121,8 +123,8 @@ CommandResult Turn::apply(const MakeLink& command) {
                .expires_ms = now_ms() + command.days * kLinkDay_ms,
                .expires_at_unix_ms = wall_unix_ms() + command.days * kLinkDay_ms,
                .uses_left = command.uses};
-  if (command.resets) {
-    const auto account = store_.find(*command.resets);
+  if (command.reset_account) {
+    const auto account = store_.find(*command.reset_account);
     if (!account) {
       return refuse(Verdict::no_such_account);
     }
@@ -131,9 +133,9 @@ CommandResult Turn::apply(const MakeLink& command) {
     }
     // A session token alone must not be enough to change the password of its own account.
     if (account->id == link.creator) {
-      return refuse(Verdict::own_standing);
+      return refuse(Verdict::targets_own_account);
     }
-    link.resets = account->id;
+    link.reset_account = account->id;
   } else if (store_.access.registration() == Registration::closed) {
     return refuse(Verdict::registration_closed);
   }
@@ -141,16 +143,17 @@ CommandResult Turn::apply(const MakeLink& command) {
     return refuse(Verdict::too_many_links);
   }
   store_.access.insert_link(link, command.hash);
-  audit(command.resets ? Action::created_reset_link : Action::created_invitation, link.creator, link.resets,
-        link.id);
+  append_audit_entry(
+      command.reset_account ? AuditAction::created_reset_link : AuditAction::created_invitation, link.creator,
+      link.reset_account, link.id);
   CommandResult result = done(link.creator);
   result.account_name = store_.name_of(link.creator);
   result.session_expires_at_unix_ms = link.expires_at_unix_ms;
   return result;
 }
 
-CommandResult Turn::apply(const RevokeLink& command) {
-  if (!may_administer(command.authority)) {
+CommandResult CommandExecutor::apply(const RevokeLink& command) {
+  if (!may_administer(command.principal)) {
     return refuse(Verdict::not_admin);
   }
   const auto links = store_.access.links(now_ms());
@@ -159,21 +162,21 @@ CommandResult Turn::apply(const RevokeLink& command) {
     return refuse(Verdict::no_such_link);
   }
   store_.access.erase_link(link->id);
-  audit(Action::revoked_link, actor_of(command), link->resets, link->id);
+  append_audit_entry(AuditAction::revoked_link, actor_of(command), link->reset_account, link->id);
   return done(actor_of(command));
 }
 
-CommandResult Turn::apply(const SetStanding& command) {
-  if (!may_administer(command.authority)) {
+CommandResult CommandExecutor::apply(const SetStanding& command) {
+  if (!may_administer(command.principal)) {
     return refuse(Verdict::not_admin);
   }
-  const auto account = store_.find(command.whom);
+  const auto account = store_.find(command.target);
   if (!account) {
     return refuse(Verdict::no_such_account);
   }
   // Admins cannot change their own status, so the chat keeps an admin even if two admins demote each other.
   if (account->id == actor_of(command)) {
-    return refuse(Verdict::own_standing);
+    return refuse(Verdict::targets_own_account);
   }
   if (const Standing before = store_.access.standing(account->id); before != command.standing) {
     // Only the operator can trigger this refusal, because any other caller is a second admin.
@@ -187,7 +190,7 @@ CommandResult Turn::apply(const SetStanding& command) {
     if (command.standing == Standing::disabled) {
       end_all_sessions(account->id, {});
     }
-    audit(action_of(command.standing), actor_of(command), account->id);
+    append_audit_entry(action_of(command.standing), actor_of(command), account->id);
   }
   return done(actor_of(command));
 }

@@ -8,28 +8,28 @@
 
 namespace parley::chat {
 
-CommandResult Turn::apply(const DeleteFile& command) {
-  const auto row = own_file(command.file, command.authority.account);
+CommandResult CommandExecutor::apply(const DeleteFile& command) {
+  const auto row = find_own_file(command.file, command.principal.account);
   if (!row) {
     return refuse(row.error());
   }
   if (has_format(StateFormat::fourth)) {
     delete_file(*row, row->owner, &command.request);
   } else {
-    store_.files.mark_gone(*row);
+    store_.files.mark_deleted(*row);
   }
   return done(row->owner);
 }
 
-CommandResult Turn::apply(const DeleteAccountFiles& command) {
-  if (!may_administer(command.authority)) {
+CommandResult CommandExecutor::apply(const DeleteAccountFiles& command) {
+  if (!may_administer(command.principal)) {
     return refuse(Verdict::not_admin);
   }
   const auto owner = store_.find_including_deleted(command.owner);
   if (!owner) {
     return refuse(Verdict::no_such_account);
   }
-  const AccountId actor = command.authority.value_or(Authority{}).account;
+  const AccountId actor = command.principal.value_or(Principal{}).account;
   if (command.file.is_none()) {
     // The cursor runs downwards from this position, so files that are created later are kept.
     store_.tasks.put(
@@ -37,32 +37,32 @@ CommandResult Turn::apply(const DeleteAccountFiles& command) {
          .subject = owner->id.value(),
          .cursor = position_.value(),
          .actor = actor});
-  } else if (const auto row = own_file(command.file, owner->id)) {
+  } else if (const auto row = find_own_file(command.file, owner->id)) {
     delete_file(*row, actor, &command.request);
   } else {
     return refuse(row.error());
   }
-  audit(Action::deleted_files, actor, owner->id);
+  append_audit_entry(AuditAction::deleted_files, actor, owner->id);
   return done(actor);
 }
 
 // A file has at most base::kMaxFileUses holders, so one command can remove the name from all messages.
-void Turn::delete_file(const FileRow& row, AccountId actor, const RequestKey* request) {
+void CommandExecutor::delete_file(const FileRow& row, AccountId actor, const RequestKey* request) {
   if (row.uses == 0) {
-    store_.files.mark_gone(row);
+    store_.files.mark_deleted(row);
     return;
   }
-  for (const Holder user : store_.files.holders_of(row.file.id)) {
-    remove_file_name(MessageId(user.value()), row.file.id);
+  for (const FileHolder file_holder : store_.files.holders_of(row.file.id)) {
+    remove_file_name(MessageId(file_holder.value()), row.file.id);
   }
-  store_.files.mark_gone(row);
+  store_.files.mark_deleted(row);
   Task task{.kind = TaskKind::announce_deleted_file, .subject = row.file.id.value(), .actor = actor};
   if (request == nullptr || !announce_deleted_file(task, request->id)) {
     store_.tasks.put(task);
   }
 }
 
-void Turn::remove_file_name(MessageId id, FileId file) {
+void CommandExecutor::remove_file_name(MessageId id, FileId file) {
   const auto message = store_.messages.find(id);
   if (!message) {
     return;  // The file is an account's or a room's picture, or its message has been erased.
@@ -75,29 +75,29 @@ void Turn::remove_file_name(MessageId id, FileId file) {
     store_.details.set_original_text({original->replaced_at, without_file_name(original->body, files, file)});
   }
   // Clients keep the copy of a message that has the higher version.
-  DetailRow details = store_.details.find(id).value_or(DetailRow{.message = id});
+  MessageDetailRow details = store_.details.find(id).value_or(MessageDetailRow{.message = id});
   details.version = position_;
   store_.details.put(details);
 }
 
-bool Turn::announce_deleted_file(Task& task, const base::RequestId& request_id) {
-  const std::vector<Holder> holders = store_.files.holders_of(FileId(task.subject));
-  const auto next = std::ranges::upper_bound(holders, Holder(task.cursor));
+bool CommandExecutor::announce_deleted_file(Task& task, const base::RequestId& request_id) {
+  const std::vector<FileHolder> holders = store_.files.holders_of(FileId(task.subject));
+  const auto next = std::ranges::upper_bound(holders, FileHolder(task.cursor));
   if (next == holders.end()) {
     return true;
   }
   task.cursor = next->value();
-  if (const MessageId message(task.cursor); store_.messages.place(message)) {
-    record({.author = task.actor,
-            .request_id = request_id,
-            .what = EventRecord::OfMessage{message, MessageChange::delete_file, {}}});
+  if (const MessageId message(task.cursor); store_.messages.location(message)) {
+    record_event({.author = task.actor,
+                  .request_id = request_id,
+                  .payload = EventRecord::MessagePayload{message, MessageChange::delete_file, {}}});
   } else if (const RoomId room(task.cursor); store_.rooms.find(room)) {
-    record({.author = task.actor, .request_id = request_id, .what = EventRecord::OfRoom{room}});
+    record_event({.author = task.actor, .request_id = request_id, .payload = EventRecord::RoomPayload{room}});
   } else if (const AccountId account(task.cursor); store_.is_alive(account)) {
     // A profile event describes its author, who must not be shown an admin's request id.
-    record({.author = account,
-            .request_id = account == task.actor ? request_id : base::RequestId{},
-            .what = EventRecord::OfProfile{}});
+    record_event({.author = account,
+                  .request_id = account == task.actor ? request_id : base::RequestId{},
+                  .payload = EventRecord::ProfilePayload{}});
   }
   return *next == holders.back();
 }

@@ -12,7 +12,7 @@ namespace {
 
 // Removes the parts of `message` that cannot be rebuilt from the stored result, so that the first response
 // and the response to a retry are equal.
-void make_answer(Message& message, const SendMessage& command) {
+void strip_for_response(Message& message, const SendMessage& command) {
   message.details = {};
   if (command.body.empty()) {
     message.body.clear();
@@ -21,66 +21,68 @@ void make_answer(Message& message, const SendMessage& command) {
 
 }  // namespace
 
-CommandResult Turn::apply(const SendMessage& command) {
+CommandResult CommandExecutor::apply(const SendMessage& command) {
   for (const FileId id : command.files) {
-    if (const auto file = usable_file(id, command.authority.account); !file) {
+    if (const auto file = find_usable_file(id, command.principal.account); !file) {
       return refuse(file.error());
     }
   }
   if (!command.room.is_none()) {
     return send_to_room(command);
   }
-  const AccountId sender = command.authority.account;
+  const AccountId sender = command.principal.account;
   const auto recipient = store_.accounts.find_alive(command.recipient);
   // The name may now belong to a different account than the sender intended (rule 17).
   if (!recipient || (!command.recipient_id.is_none() && command.recipient_id != recipient->id)) {
     return refuse(Verdict::no_such_recipient);
   }
-  const Pair pair = pair_of(sender, recipient->id);
+  const AccountPair pair = pair_of(sender, recipient->id);
   auto conversation = store_.conversations.find(pair);
   if (!conversation) {
     conversation = ConversationId(position_.value());
     store_.conversations.insert(*conversation, pair);
   }
-  const Lane lane = pair.is_self() ? kLaneRead : lane_from(pair, sender);
+  const Lane lane = pair.is_self() ? kLaneRead : lane_of_sender(pair, sender);
   CommandResult result = done(sender);
-  result.message = append(command, *conversation, lane, {});
-  emit(pair.is_self() ? std::vector{sender} : std::vector{sender, recipient->id}, sender, &command.request,
-       MessageSent{result.message});
-  make_answer(result.message, command);
+  result.message = insert_message(command, *conversation, lane, {});
+  emit_event(pair.is_self() ? std::vector{sender} : std::vector{sender, recipient->id}, sender,
+             &command.request, MessageSent{result.message});
+  strip_for_response(result.message, command);
   return result;
 }
 
-CommandResult Turn::send_to_room(const SendMessage& command) {
-  const AccountId sender = command.authority.account;
+CommandResult CommandExecutor::send_to_room(const SendMessage& command) {
+  const AccountId sender = command.principal.account;
   const auto room = store_.rooms.find(command.room);
-  Listeners members = room ? store_.rooms.listeners(room->id) : Listeners();
-  if (!room || find_listener(members, sender) == nullptr) {
-    return refuse(seat_in(store_, command.room, sender).error());
+  RoomMemberList members = room ? store_.rooms.member_list(room->id) : RoomMemberList();
+  if (!room || find_room_member(members, sender) == nullptr) {
+    return refuse(require_membership(store_, command.room, sender).error());
   }
   if (room->is_archived) {
     return refuse(Verdict::room_archived);
   }
   CommandResult result = done(sender);
-  result.message = append(command, room->id, kLaneOfRoom, mentioned_by(command, members));
-  emit({}, sender, &command.request, MessageSent{result.message}, std::move(members));
-  make_answer(result.message, command);
+  result.message = insert_message(command, room->id, kRoomLane, resolve_mentions(command, members));
+  emit_event({}, sender, &command.request, MessageSent{result.message}, std::move(members));
+  strip_for_response(result.message, command);
   result.message.recipient_name.clear();
   return result;
 }
 
-std::vector<AccountId> Turn::mentioned_by(const SendMessage& command, const Listeners& members) {
+std::vector<AccountId> CommandExecutor::resolve_mentions(const SendMessage& command,
+                                                         const RoomMemberList& members) {
   std::vector<AccountId> mentioned;
-  for (const std::string& typed : mentions_in(command.body)) {
+  for (const std::string& typed : find_mentions(command.body)) {
     // Trailing punctuation may belong to the sentence and not to the name, as in "Ask @ann."
-    const std::string bare = typed.substr(0, typed.find_last_not_of("._-") + 1);
-    if (bare == "all" && owns(store_, *store_.rooms.seat(command.room, command.authority.account))) {
+    const std::string without_punctuation = typed.substr(0, typed.find_last_not_of("._-") + 1);
+    if (without_punctuation == "all" &&
+        has_owner_rights(store_, *store_.rooms.find_membership(command.room, command.principal.account))) {
       return {AccountId()};
     }
-    const auto account =
-        store_.accounts.find_alive(typed).or_else([&] { return store_.accounts.find_alive(bare); });
-    if (account && account->id != command.authority.account &&
-        find_listener(members, account->id) != nullptr &&
+    const auto account = store_.accounts.find_alive(typed).or_else(
+        [&] { return store_.accounts.find_alive(without_punctuation); });
+    if (account && account->id != command.principal.account &&
+        find_room_member(members, account->id) != nullptr &&
         std::ranges::find(mentioned, account->id) == mentioned.end()) {
       mentioned.push_back(account->id);
     }
@@ -88,9 +90,9 @@ std::vector<AccountId> Turn::mentioned_by(const SendMessage& command, const List
   return mentioned;
 }
 
-Message Turn::append(const SendMessage& command, ConversationId conversation, Lane lane,
-                     const std::vector<AccountId>& mentioned) {
-  const AccountId sender = command.authority.account;
+Message CommandExecutor::insert_message(const SendMessage& command, ConversationId conversation, Lane lane,
+                                        const std::vector<AccountId>& mentioned) {
+  const AccountId sender = command.principal.account;
   MessageRow row{{MessageId(position_.value()), conversation, lane},
                  sender,
                  wall_unix_ms(),
@@ -99,16 +101,16 @@ Message Turn::append(const SendMessage& command, ConversationId conversation, La
   if (!command.files.empty()) {
     // A message without text gets the file names as its body, because search, quotes and clients without
     // support for files use only the body.
-    const std::string names = attach(command, conversation);
+    const std::string names = attach_files(command, conversation);
     row.body += row.body.empty() ? names : "";
   }
-  Message message = to_plain_message(store_, row, sender);
+  Message message = to_message_without_details(store_, row, sender);
   // If the quoted message has been deleted in the meantime, the reply is sent as an ordinary message.
-  const auto answered = command.reply_to.is_none() ? std::nullopt : store_.messages.place(command.reply_to);
-  const bool is_reply = answered && answered->conversation == conversation && sees(store_, sender, *answered);
+  const auto quoted = command.reply_to.is_none() ? std::nullopt : store_.messages.location(command.reply_to);
+  const bool is_reply = quoted && quoted->conversation == conversation && can_see(store_, sender, *quoted);
   store_.messages.insert(std::move(row));
   if (is_reply || !mentioned.empty() || !command.files.empty()) {
-    DetailRow details{.message = message.id, .reply_to = is_reply ? command.reply_to : MessageId()};
+    MessageDetailRow details{.message = message.id, .reply_to = is_reply ? command.reply_to : MessageId()};
     append_ids(details.mentioned, mentioned);
     store_.details.put(details);
     message.details = to_details(store_, details);
@@ -119,89 +121,90 @@ Message Turn::append(const SendMessage& command, ConversationId conversation, La
   return message;
 }
 
-std::size_t Turn::erase_message(MessageId id) {
+std::size_t CommandExecutor::erase_message(MessageId id) {
   store_.messages.erase(id);
-  return 1 + store_.details.abandon(id);
+  return 1 + store_.details.mark_orphaned(id);
 }
 
-std::size_t Turn::erase_details(MessageId id) {
-  return store_.details.erase(id) + store_.files.release(holder(id), now_ms());
+std::size_t CommandExecutor::erase_details(MessageId id) {
+  return store_.details.erase(id) + store_.files.release_uses(holder(id), now_ms());
 }
 
-CommandResult Turn::apply(const MarkRead& command) {
-  const AccountId reader = command.authority.account;
+CommandResult CommandExecutor::apply(const MarkRead& command) {
+  const AccountId reader = command.principal.account;
   CommandResult result = done(reader);
   // The newly read messages, grouped by sender. Messages that their sender no longer sees are grouped under
   // none.
-  std::map<AccountId, std::vector<MessageId>> read_of;
+  std::map<AccountId, std::vector<MessageId>> read_by_sender;
   for (const MessageId id : command.message_ids) {
-    const auto place = store_.messages.place(id);
-    const auto pair = place ? store_.conversations.members(place->conversation) : std::nullopt;
-    if (!pair || recipient_in(*pair, place->lane) != reader ||
-        (place->lane & kLaneHiddenFromRecipient) != 0) {
+    const auto location = store_.messages.location(id);
+    const auto pair = location ? store_.conversations.members(location->conversation) : std::nullopt;
+    if (!pair || recipient_in(*pair, location->lane) != reader ||
+        (location->lane & kLaneHiddenFromRecipient) != 0) {
       continue;
     }
     result.message_ids.push_back(id);
-    if ((place->lane & kLaneRead) == 0) {
-      store_.messages.move(*place, place->lane | kLaneRead);
-      const AccountId sender = sender_in(*pair, place->lane);
-      const bool seen = (place->lane & kLaneHiddenFromSender) == 0 && store_.is_alive(sender);
-      read_of[seen ? sender : AccountId()].push_back(id);
+    if ((location->lane & kLaneRead) == 0) {
+      store_.messages.move_to_lane(*location, location->lane | kLaneRead);
+      const AccountId sender = sender_in(*pair, location->lane);
+      const bool is_visible_to_sender =
+          (location->lane & kLaneHiddenFromSender) == 0 && store_.is_alive(sender);
+      read_by_sender[is_visible_to_sender ? sender : AccountId()].push_back(id);
     }
   }
   if (result.message_ids.empty()) {
     return refuse(Verdict::no_such_messages);
   }
-  if (!read_of.empty()) {
-    EventRecord::Read read;
-    for (auto& [sender, ids] : read_of) {
+  if (!read_by_sender.empty()) {
+    EventRecord::ReadPayload read;
+    for (auto& [sender, ids] : read_by_sender) {
       read.groups.push_back({.sender = sender, .ids = std::move(ids)});
     }
-    record({.author = reader, .request_id = command.request.id, .what = std::move(read)});
+    record_event({.author = reader, .request_id = command.request.id, .payload = std::move(read)});
   }
   return result;
 }
 
-CommandResult Turn::apply(const DeleteMessages& command) {
-  const AccountId account = command.authority.account;
+CommandResult CommandExecutor::apply(const DeleteMessages& command) {
+  const AccountId account = command.principal.account;
   CommandResult result = done(account);
   for (const MessageId id : command.message_ids) {
-    const auto place = store_.messages.place(id);
-    if (place && delete_from_view(*place, account)) {
+    const auto location = store_.messages.location(id);
+    if (location && delete_from_view(*location, account)) {
       result.message_ids.push_back(id);
     }
   }
   if (result.message_ids.empty()) {
     return refuse(Verdict::no_such_messages);
   }
-  record({.author = account,
-          .request_id = command.request.id,
-          .what = EventRecord::Deleted{result.message_ids}});
+  record_event({.author = account,
+                .request_id = command.request.id,
+                .payload = EventRecord::DeletedPayload{result.message_ids}});
   return result;
 }
 
-bool Turn::delete_from_view(const MessagePlace& place, AccountId account) {
-  const auto pair = store_.conversations.members(place.conversation);
+bool CommandExecutor::delete_from_view(const MessageLocation& location, AccountId account) {
+  const auto pair = store_.conversations.members(location.conversation);
   if (!pair || !pair->has(account)) {
     return false;
   }
   if (pair->is_self()) {
-    erase_message(place.id);
+    erase_message(location.id);
     return true;
   }
   const AccountId peer = pair->peer_of(account);
-  const bool is_sender = sender_in(*pair, place.lane) == account;
-  const Lane hides = is_sender ? kLaneHiddenFromSender : kLaneHiddenFromRecipient;
+  const bool is_sender = sender_in(*pair, location.lane) == account;
+  const Lane hidden_from_caller = is_sender ? kLaneHiddenFromSender : kLaneHiddenFromRecipient;
   const Lane hidden_from_peer = is_sender ? kLaneHiddenFromRecipient : kLaneHiddenFromSender;
   const bool peer_alive = store_.is_alive(peer);
   // Messages that a deleted account received are hidden from the sender too.
-  if ((place.lane & hides) != 0 || (is_sender && !peer_alive)) {
+  if ((location.lane & hidden_from_caller) != 0 || (is_sender && !peer_alive)) {
     return false;
   }
-  if ((place.lane & hidden_from_peer) != 0 || !peer_alive) {
-    erase_message(place.id);
+  if ((location.lane & hidden_from_peer) != 0 || !peer_alive) {
+    erase_message(location.id);
   } else {
-    store_.messages.move(place, place.lane | hides);
+    store_.messages.move_to_lane(location, location.lane | hidden_from_caller);
   }
   return true;
 }

@@ -10,18 +10,18 @@
 namespace parley::chat {
 namespace {
 
-constexpr std::size_t kSeeksOfConversation = 4;  // The cost of examining one conversation, counted in rows.
-constexpr std::size_t kRowsOfSeat = 3;           // The membership, its room, and the room's next owner.
-constexpr Lane kLanes = 16;
+constexpr std::size_t kRowsPerConversation = 4;  // The cost of examining one conversation, counted in rows.
+constexpr std::size_t kRowsPerMembership = 3;    // The membership, its room, and the room's next owner.
+constexpr Lane kDirectLaneCount = 16;
 
-bool is_due(const StateRow& row, const FormatLimits& limits, const ResultTable::Key& key) {
-  return row.results > limits.max_results ||
-         row.stamp.cluster_time_ms - key.cluster_time_ms >= base::kResultLifetime_ms;
+bool is_result_expired(const StateRow& row, const FormatLimits& limits, const ResultTable::Key& key) {
+  return row.result_count > limits.max_results ||
+         row.timestamp.cluster_time_ms - key.cluster_time_ms >= base::kStoredResultLifetime_ms;
 }
 
 // Returns the earliest cluster time at which a session, failed login, link or file expires.
 std::optional<std::int64_t> first_expiry_ms(Store& store) {
-  return std::ranges::min({store.sessions.first_expiry_ms(), store.guesses.first_expiry_ms(),
+  return std::ranges::min({store.sessions.first_expiry_ms(), store.failed_logins.first_expiry_ms(),
                            store.access.first_expiry_ms(), store.files.first_expiry_ms()},
                           {},
                           [](const std::optional<std::int64_t>& at_ms) { return at_ms.value_or(INT64_MAX); });
@@ -30,31 +30,31 @@ std::optional<std::int64_t> first_expiry_ms(Store& store) {
 }  // namespace
 
 // Touches at most max_rows_per_command rows, and leaves the remaining work to the next Sweep (rule 9).
-CommandResult Turn::apply(const Sweep&) {
+CommandResult CommandExecutor::apply(const Sweep&) {
   std::size_t budget = limits_.max_rows_per_command;
   sweep_sessions(budget);
-  budget -= store_.guesses.erase_expired(now_ms(), budget);
+  budget -= store_.failed_logins.erase_expired(now_ms(), budget);
   budget -= store_.access.erase_expired(now_ms(), budget);
-  while (budget > 0 && !store_.details.first_abandoned().is_none()) {
-    budget = spend(budget, erase_details(store_.details.first_abandoned()));
+  while (budget > 0 && !store_.details.first_orphaned().is_none()) {
+    budget = spend(budget, erase_details(store_.details.first_orphaned()));
   }
   budget -= store_.files.erase_expired(now_ms(), budget);
-  sweep_deletions(budget);
+  sweep_deleted_accounts(budget);
   sweep_tasks(budget);
   sweep_results(budget);
   return done({});
 }
 
 // StateMachine::apply has already raised the format.
-CommandResult Turn::apply(const RaiseFormat&) { return done({}); }
+CommandResult CommandExecutor::apply(const RaiseFormat&) { return done({}); }
 
 // StateMachine::apply has already advanced cluster time, which is the only purpose of a Tick.
-CommandResult Turn::apply(const Tick&) { return done({}); }
+CommandResult CommandExecutor::apply(const Tick&) { return done({}); }
 
 // StateMachine::apply itself records the state hash for the comparison.
-CommandResult Turn::apply(const CompareStates&) { return done({}); }
+CommandResult CommandExecutor::apply(const CompareStates&) { return done({}); }
 
-void Turn::sweep_sessions(std::size_t& budget) {
+void CommandExecutor::sweep_sessions(std::size_t& budget) {
   std::map<AccountId, std::vector<SessionHash>> ended;
   for (const SessionRow& session : store_.sessions.oldest(budget)) {
     if (session.expires_ms > now_ms() || budget == 0) {
@@ -64,41 +64,43 @@ void Turn::sweep_sessions(std::size_t& budget) {
     ended[session.account].push_back(session.hash);
   }
   for (auto& [account, sessions] : ended) {
-    end_sessions(account, std::move(sessions), {});
+    emit_sessions_ended(account, std::move(sessions), {});
   }
 }
 
 // Cleans up after deleted accounts, one account at a time and in three phases: notify the accounts that had a
 // direct conversation with it, remove it from its rooms, and erase its direct messages.
-void Turn::sweep_deletions(std::size_t& budget) {
+void CommandExecutor::sweep_deleted_accounts(std::size_t& budget) {
   // A position can have only one stored event, so the loop stops before a step that could record a second
   // event.
-  bool told_somebody = false;
+  bool has_notified = false;
   while (budget > 0) {
     auto deletion = store_.accounts.next_deletion();
     if (!deletion) {
       return;
     }
-    if (!deletion->told_all) {
-      if (told_somebody) {
+    if (!deletion->has_notified_all) {
+      if (has_notified) {
         return;
       }
-      told_somebody = true;
-      deletion->told_all = tell_peers(*deletion);
-      if (deletion->told_all) {
+      has_notified = true;
+      deletion->has_notified_all = notify_peers_of_deletion(*deletion);
+      if (deletion->has_notified_all) {
         deletion->after_peer = {};
       }
       store_.accounts.put_deletion(*deletion);
-      budget = spend(budget, limits_.max_peers_told_at_once);
-    } else if (const auto seats = store_.rooms.seats_of(deletion->account, {}, 1); !seats.empty()) {
-      if (std::exchange(told_somebody, true)) {
+      budget = spend(budget, limits_.max_peers_notified_at_once);
+    } else if (const auto memberships = store_.rooms.memberships_of(deletion->account, {}, 1);
+               !memberships.empty()) {
+      if (std::exchange(has_notified, true)) {
         return;
       }
-      remove_members(seats.front().room, {deletion->account});
-      record({.author = deletion->account,
-              .what = EventRecord::OfRoom{seats.front().room, MemberChange::remove, {deletion->account}}});
-      budget = spend(budget, kRowsOfSeat);
-    } else if (sweep_deletion(*deletion, budget)) {
+      remove_members(memberships.front().room, {deletion->account});
+      record_event({.author = deletion->account,
+                    .payload = EventRecord::RoomPayload{
+                        memberships.front().room, MemberChange::remove, {deletion->account}}});
+      budget = spend(budget, kRowsPerMembership);
+    } else if (clear_conversations(*deletion, budget)) {
       store_.accounts.erase_deletion(deletion->account);
       budget = spend(budget, 1);
     } else {
@@ -110,15 +112,15 @@ void Turn::sweep_deletions(std::size_t& budget) {
 
 // Erases the deleted account's direct messages, conversation by conversation. Returns whether all
 // conversations are finished.
-bool Turn::sweep_deletion(Deletion& deletion, std::size_t& budget) {
+bool CommandExecutor::clear_conversations(AccountDeletion& deletion, std::size_t& budget) {
   while (budget > 0) {
-    const auto members = store_.conversations.of(deletion.account, deletion.after_peer,
-                                                 std::max<std::size_t>(1, budget / kSeeksOfConversation));
+    const auto members = store_.conversations.of_account(
+        deletion.account, deletion.after_peer, std::max<std::size_t>(1, budget / kRowsPerConversation));
     if (members.empty()) {
       return true;
     }
-    for (const MemberRow& member : members) {
-      budget = spend(budget, kSeeksOfConversation);
+    for (const DirectConversationRow& member : members) {
+      budget = spend(budget, kRowsPerConversation);
       if (!clear_conversation(deletion.account, member, budget)) {
         return false;
       }
@@ -131,16 +133,17 @@ bool Turn::sweep_deletion(Deletion& deletion, std::size_t& budget) {
 // Erases the messages that the deleted account received, and the messages that it sent and the other account
 // has deleted. If neither account exists any more, erases all messages and the conversation itself. Returns
 // false if the budget ran out first.
-bool Turn::clear_conversation(AccountId gone, const MemberRow& member, std::size_t& budget) {
-  const Pair pair = pair_of(gone, member.peer);
-  const bool nobody_left = pair.is_self() || !store_.is_alive(member.peer);
-  const Lane received = lane_from(pair, member.peer);
-  for (Lane lane = 0; lane < kLanes; ++lane) {
+bool CommandExecutor::clear_conversation(AccountId deleted_account, const DirectConversationRow& member,
+                                         std::size_t& budget) {
+  const AccountPair pair = pair_of(deleted_account, member.peer);
+  const bool are_both_deleted = pair.is_self() || !store_.is_alive(member.peer);
+  const Lane received = lane_of_sender(pair, member.peer);
+  for (Lane lane = 0; lane < kDirectLaneCount; ++lane) {
     const bool is_received = (lane & kLaneFromHigh) == received;
-    if (!nobody_left && !is_received && (lane & kLaneHiddenFromRecipient) == 0) {
+    if (!are_both_deleted && !is_received && (lane & kLaneHiddenFromRecipient) == 0) {
       continue;
     }
-    const auto ids = store_.messages.first_of(member.conversation, lane, budget);
+    const auto ids = store_.messages.oldest_in_lane(member.conversation, lane, budget);
     for (const MessageId id : ids) {
       budget = budget == 0 ? 0 : spend(budget, erase_message(id));
     }
@@ -148,38 +151,40 @@ bool Turn::clear_conversation(AccountId gone, const MemberRow& member, std::size
       return false;
     }
   }
-  if (nobody_left) {
+  if (are_both_deleted) {
     store_.conversations.erase(member.conversation, pair);
     budget = spend(budget, 3);
   }
   return true;
 }
 
-void Turn::sweep_results(std::size_t& budget) {
-  if (const auto& first = store_.results.lowest(); !first || !is_due(store_.row, limits_, *first)) {
+void CommandExecutor::sweep_results(std::size_t& budget) {
+  if (const auto& first = store_.results.lowest();
+      !first || !is_result_expired(store_.state_row, limits_, *first)) {
     return;
   }
   for (const auto& key : store_.results.lowest(budget)) {
-    if (!is_due(store_.row, limits_, key)) {
+    if (!is_result_expired(store_.state_row, limits_, key)) {
       break;
     }
-    forget(key);
+    forget_result(key);
     budget = spend(budget, 1);
   }
 }
 
 bool has_sweep_work(Store& store, const FormatLimits& limits) {
-  const std::int64_t now_ms = store.row.stamp.cluster_time_ms;
+  const std::int64_t now_ms = store.state_row.timestamp.cluster_time_ms;
   const auto expires_ms = first_expiry_ms(store);
   const auto& result = store.results.lowest();
   return (expires_ms && *expires_ms <= now_ms) || store.accounts.has_deletions() || store.tasks.first() ||
-         !store.details.first_abandoned().is_none() || (result && is_due(store.row, limits, *result));
+         !store.details.first_orphaned().is_none() ||
+         (result && is_result_expired(store.state_row, limits, *result));
 }
 
 std::optional<std::int64_t> next_expiry_ms(Store& store) {
   auto next_ms = first_expiry_ms(store);
   if (const auto& result = store.results.lowest()) {
-    const std::int64_t forgotten_ms = result->cluster_time_ms + base::kResultLifetime_ms;
+    const std::int64_t forgotten_ms = result->cluster_time_ms + base::kStoredResultLifetime_ms;
     next_ms = next_ms ? std::min(*next_ms, forgotten_ms) : forgotten_ms;
   }
   return next_ms;

@@ -5,49 +5,49 @@
 
 namespace parley::chat {
 
-CommandResult Turn::apply(const CreateFile& command) {
-  const AccountId owner = command.authority.account;
-  const FileLabel& label = command.label;
+CommandResult CommandExecutor::apply(const CreateFile& command) {
+  const AccountId owner = command.principal.account;
+  const FileMetadata& metadata = command.metadata;
   const FileSpace space = store_.files.space(owner);
-  if (label.size_bytes > space.limits.file_bytes) {
+  if (metadata.size_bytes > space.limits.file_bytes) {
     return refuse(Verdict::file_too_large);
   }
-  if (space.account_used_bytes + charged_bytes(label) > space.limits.account_bytes) {
-    return refuse(Verdict::account_full);
+  if (space.account_used_bytes + charged_bytes(metadata) > space.limits.account_bytes) {
+    return refuse(Verdict::account_quota_exceeded);
   }
-  if (space.cluster_used_bytes + charged_bytes(label) > space.limits.cluster_bytes) {
-    return refuse(Verdict::cluster_full);
+  if (space.cluster_used_bytes + charged_bytes(metadata) > space.limits.cluster_bytes) {
+    return refuse(Verdict::cluster_quota_exceeded);
   }
-  const std::uint64_t unstored_bytes = label.size_bytes + label.preview_bytes;
-  store_.files.insert({.file = {FileId(position_.value()), label},
+  const std::uint64_t unstored_bytes = metadata.size_bytes + metadata.preview_bytes;
+  store_.files.insert({.file = {FileId(position_.value()), metadata},
                        .owner = owner,
                        .unstored_bytes = unstored_bytes,
                        .expires_ms = upload_expiry_ms(unstored_bytes)});
   return done(owner);
 }
 
-CommandResult Turn::apply(const NoteChunk& command) {
-  if (!is_authorized(command.authority)) {
+CommandResult CommandExecutor::apply(const NoteChunk& command) {
+  if (!is_authorized(command.principal)) {
     return refuse(Verdict::session_ended);
   }
-  auto row = own_file(command.file, command.authority.account);
+  auto row = find_own_file(command.file, command.principal.account);
   if (!row) {
     return refuse(row.error());
   }
-  if (command.size_bytes == 0 || command.size_bytes != bytes_of_chunk(row->file.label, command.number)) {
+  if (command.size_bytes == 0 || command.size_bytes != chunk_size_bytes(row->file.metadata, command.number)) {
     return refuse(Verdict::no_such_chunk);
   }
-  const auto known = store_.files.chunk(command.file, command.number);
-  if (known && known->hash != command.hash) {
+  const auto recorded = store_.files.chunk(command.file, command.number);
+  if (recorded && recorded->hash != command.hash) {
     return refuse(Verdict::chunk_differs);
   }
-  if (!known) {
+  if (!recorded) {
     if (command.is_stored) {
       // The chunk's hash was never recorded, so the scrubber may already have deleted its blob (rule 20).
       return refuse(Verdict::no_such_chunk);
     }
     store_.files.put_chunk(command.file, command.number, {command.hash, command.size_bytes, false});
-  } else if (command.is_stored && !known->is_stored) {
+  } else if (command.is_stored && !recorded->is_stored) {
     store_.files.put_chunk(command.file, command.number, {command.hash, command.size_bytes, true});
     row->unstored_bytes -= command.size_bytes;
     row->expires_ms = upload_expiry_ms(row->unstored_bytes);
@@ -56,53 +56,55 @@ CommandResult Turn::apply(const NoteChunk& command) {
   return done(row->owner);
 }
 
-std::int64_t Turn::upload_expiry_ms(std::uint64_t unstored_bytes) const {
+std::int64_t CommandExecutor::upload_expiry_ms(std::uint64_t unstored_bytes) const {
   const bool expires_soon = unstored_bytes > 0 && has_format(StateFormat::fourth);
   return now_ms() + (expires_soon ? kStalledUploadLifetime_ms : base::kUploadLifetime_ms);
 }
 
-CommandResult Turn::apply(const SetPicture& command) {
-  const AccountId account = command.authority.account;
+CommandResult CommandExecutor::apply(const SetPicture& command) {
+  const AccountId account = command.principal.account;
   const bool is_own = command.room.is_none();
-  if (const auto seat = seat_in(store_, command.room, account); !is_own && (!seat || !owns(store_, *seat))) {
-    return refuse(seat ? Verdict::not_owner : seat.error());
+  if (const auto membership = require_membership(store_, command.room, account);
+      !is_own && (!membership || !has_owner_rights(store_, *membership))) {
+    return refuse(membership ? Verdict::not_owner : membership.error());
   }
-  const Holder whose = is_own ? holder(account) : holder(command.room);
-  if (store_.files.picture_of(whose) == command.file) {
+  const FileHolder picture_holder = is_own ? holder(account) : holder(command.room);
+  if (store_.files.picture_of(picture_holder) == command.file) {
     return done(account);
   }
-  const auto row = usable_file(command.file, account);
+  const auto row = find_usable_file(command.file, account);
   if (!row && !command.file.is_none()) {
     return refuse(row.error());
   }
-  if (row && (!is_picture(row->file.label.media_type) || row->file.label.size_bytes == 0 ||
-              row->file.label.size_bytes > base::kChunkBytes)) {
-    return refuse(Verdict::no_picture);
+  if (row && (!is_picture_type(row->file.metadata.media_type) || row->file.metadata.size_bytes == 0 ||
+              row->file.metadata.size_bytes > base::kChunkBytes)) {
+    return refuse(Verdict::not_a_picture);
   }
-  store_.files.release(whose, now_ms());
+  store_.files.release_uses(picture_holder, now_ms());
   if (row) {
-    store_.files.use(whose, 0, *row, {});
+    store_.files.add_use(picture_holder, 0, *row, {});
   }
-  return is_own ? done(command, EventRecord::OfProfile{}) : done(command, EventRecord::OfRoom{command.room});
+  return is_own ? done(command, EventRecord::ProfilePayload{})
+                : done(command, EventRecord::RoomPayload{command.room});
 }
 
-CommandResult Turn::apply(const SetFileLimits& command) {
-  if (!may_administer(command.authority)) {
+CommandResult CommandExecutor::apply(const SetFileLimits& command) {
+  if (!may_administer(command.principal)) {
     return refuse(Verdict::not_admin);
   }
-  const AccountId actor = command.authority.value_or(Authority{}).account;
+  const AccountId actor = command.principal.value_or(Principal{}).account;
   const FileLimits before = store_.files.space({}).limits;
   const FileLimits after{command.file_bytes.value_or(before.file_bytes),
                          command.account_bytes.value_or(before.account_bytes),
                          command.cluster_bytes.value_or(before.cluster_bytes)};
   if (after != before) {
     store_.files.set_limits(after);
-    audit(Action::set_file_limits, actor, {});
+    append_audit_entry(AuditAction::set_file_limits, actor, {});
   }
   return done(actor);
 }
 
-std::expected<FileRow, Verdict> Turn::own_file(FileId id, AccountId account) {
+std::expected<FileRow, Verdict> CommandExecutor::find_own_file(FileId id, AccountId account) {
   auto row = store_.files.find(id);
   if (!row || row->owner != account) {
     return std::unexpected(Verdict::no_such_file);
@@ -110,22 +112,22 @@ std::expected<FileRow, Verdict> Turn::own_file(FileId id, AccountId account) {
   return *std::move(row);
 }
 
-std::expected<FileRow, Verdict> Turn::usable_file(FileId id, AccountId account) {
-  auto row = own_file(id, account);
+std::expected<FileRow, Verdict> CommandExecutor::find_usable_file(FileId id, AccountId account) {
+  auto row = find_own_file(id, account);
   if (row && row->unstored_bytes > 0) {
     return std::unexpected(Verdict::file_incomplete);
   }
   return row && row->uses >= base::kMaxFileUses ? std::unexpected(Verdict::too_many_uses) : row;
 }
 
-std::string Turn::attach(const SendMessage& command, ConversationId conversation) {
+std::string CommandExecutor::attach_files(const SendMessage& command, ConversationId conversation) {
   std::vector<File> files;
-  for (std::size_t place = 0; place < command.files.size(); ++place) {
-    FileRow row = *store_.files.find(command.files[place]);
+  for (std::size_t index = 0; index < command.files.size(); ++index) {
+    FileRow row = *store_.files.find(command.files[index]);
     files.push_back(row.file);
-    store_.files.use(holder(position_), place, std::move(row), conversation);
+    store_.files.add_use(holder(position_), index, std::move(row), conversation);
   }
-  return list_of_names(files);
+  return join_file_names(files);
 }
 
 }  // namespace parley::chat

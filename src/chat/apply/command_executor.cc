@@ -6,35 +6,36 @@
 
 namespace parley::chat {
 
-CommandResult Turn::run(const Command& command) {
+CommandResult CommandExecutor::run(const Command& command) {
   origin_ = origin(command);
   const RequestKey* key = request_key(command);
-  CommandResult result = key != nullptr ? with_request(*key, command) : decide(command);
-  result.server_time_unix_ms = server_time_unix_ms(store_.row);
+  CommandResult result = key != nullptr ? execute_once(*key, command) : execute(command);
+  result.server_time_unix_ms = server_time_unix_ms(store_.state_row);
   return result;
 }
 
-CommandResult Turn::with_request(const RequestKey& key, const Command& command) {
-  if (const auto stored = store_.results.find(key.id, owner_of(command))) {
+CommandResult CommandExecutor::execute_once(const RequestKey& key, const Command& command) {
+  if (const auto stored = store_.results.find(key.id, result_owner_of(command))) {
     if (stored->digest != key.content_digest) {
       return refuse(Verdict::request_id_reused);
     }
-    return rebuild(command, *stored, store_.accounts);
+    return rebuild_result(command, *stored, store_.accounts);
   }
-  if (const Verdict window = check_window(key.id); window != Verdict::done) {
+  if (const Verdict window = check_request_id_window(key.id); window != Verdict::done) {
     return refuse(window);
   }
-  if (const Authority* who = authority(command); who != nullptr && !is_authorized(*who)) {
+  if (const Principal* principal = principal_of(command);
+      principal != nullptr && !is_authorized(*principal)) {
     return refuse(Verdict::session_ended);
   }
-  CommandResult result = decide(command);
+  CommandResult result = execute(command);
   if (is_final(result.verdict)) {
-    remember(key, command, result);
+    store_result(key, command, result);
   }
   return result;
 }
 
-CommandResult Turn::decide(const Command& command) {
+CommandResult CommandExecutor::execute(const Command& command) {
   return std::visit([this](const auto& c) { return apply(c); }, command);
 }
 
@@ -44,62 +45,63 @@ CommandResult Turn::decide(const Command& command) {
 // The upper bound also follows the highest forgotten id. Suppose that a leader's clock was a year ahead, and
 // that ids from that time were used and forgotten. New ids must be higher than those, so they must be
 // accepted even after the clocks are corrected.
-Verdict Turn::check_window(const base::RequestId& id) const {
-  const StateRow& row = store_.row;
-  if (id <= row.forgotten) {
+Verdict CommandExecutor::check_request_id_window(const base::RequestId& id) const {
+  const StateRow& row = store_.state_row;
+  if (id <= row.highest_forgotten_id) {
     return Verdict::request_id_forgotten;
   }
-  const std::int64_t latest_ms = std::max(row.stamp.wall_unix_ms, row.forgotten.unix_ms());
+  const std::int64_t latest_ms = std::max(row.timestamp.wall_unix_ms, row.highest_forgotten_id.unix_ms());
   return id.unix_ms() > latest_ms + base::kMaxRequestIdAhead_ms ? Verdict::request_id_ahead : Verdict::done;
 }
 
-bool Turn::is_authorized(const Authority& authority) {
-  const auto session = store_.sessions.find(authority.session);
-  return session && session->account == authority.account && session->expires_ms > now_ms();
+bool CommandExecutor::is_authorized(const Principal& principal) {
+  const auto session = store_.sessions.find(principal.session);
+  return session && session->account == principal.account && session->expires_ms > now_ms();
 }
 
-CommandResult Turn::refuse(Verdict verdict) const {
+CommandResult CommandExecutor::refuse(Verdict verdict) const {
   CommandResult result;
   result.verdict = verdict;
   result.position = position_;
   return result;
 }
 
-CommandResult Turn::done(AccountId account) const {
+CommandResult CommandExecutor::done(AccountId account) const {
   CommandResult result;
   result.position = position_;
   result.account = account;
   return result;
 }
 
-void Turn::remember(const RequestKey& key, const Command& command, const CommandResult& result) {
-  store_.results.insert(key.id, {.owner = owner_of(command),
+void CommandExecutor::store_result(const RequestKey& key, const Command& command,
+                                   const CommandResult& result) {
+  store_.results.insert(key.id, {.owner = result_owner_of(command),
                                  .position = position_,
                                  .cluster_time_ms = now_ms(),
                                  .digest = key.content_digest,
                                  .verdict = result.verdict,
-                                 .session = mark_of(command),
-                                 .details = details_of(command, result)});
-  ++store_.row.results;
-  forget_beyond_limit();
+                                 .session = session_prefix_of(command),
+                                 .details = encode_result_details(command, result)});
+  ++store_.state_row.result_count;
+  forget_excess_results();
 }
 
 // Sweep commands normally delete old results, but they give priority to clients' writes. This function
 // enforces the limit even on a cluster that is always busy.
-void Turn::forget_beyond_limit() {
-  if (store_.row.results <= limits_.max_results) {
+void CommandExecutor::forget_excess_results() {
+  if (store_.state_row.result_count <= limits_.max_results) {
     return;
   }
-  const auto beyond = static_cast<std::size_t>(store_.row.results - limits_.max_results);
-  for (const auto& key : store_.results.lowest(std::min(beyond, limits_.forget_at_once))) {
-    forget(key);
+  const auto excess = static_cast<std::size_t>(store_.state_row.result_count - limits_.max_results);
+  for (const auto& key : store_.results.lowest(std::min(excess, limits_.max_results_forgotten_at_once))) {
+    forget_result(key);
   }
 }
 
-void Turn::forget(const ResultTable::Key& key) {
+void CommandExecutor::forget_result(const ResultTable::Key& key) {
   store_.results.erase(key);
-  --store_.row.results;
-  store_.row.forgotten = std::max(store_.row.forgotten, key.id);
+  --store_.state_row.result_count;
+  store_.state_row.highest_forgotten_id = std::max(store_.state_row.highest_forgotten_id, key.id);
 }
 
 }  // namespace parley::chat

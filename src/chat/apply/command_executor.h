@@ -19,10 +19,10 @@
 
 namespace parley::chat {
 
-class Turn {
+class CommandExecutor {
  public:
   // `store.state_row` must already contain the command's timestamp.
-  Turn(Store& store, const FormatLimits& limits, Position position)
+  CommandExecutor(Store& store, const FormatLimits& limits, Position position)
       : store_(store), limits_(limits), position_(position) {}
 
   // Applies the command. For a command with a request key, the steps follow rule 5: look for a stored result,
@@ -33,17 +33,17 @@ class Turn {
 
  private:
   // Stored results and helpers for all commands (chat/apply/command_executor.cc).
-  [[nodiscard]] CommandResult decide(const Command& command);
-  [[nodiscard]] CommandResult with_request(const RequestKey& key, const Command& command);
-  [[nodiscard]] Verdict check_window(const base::RequestId& id) const;
-  [[nodiscard]] bool is_authorized(const Authority& authority);
+  [[nodiscard]] CommandResult execute(const Command& command);
+  [[nodiscard]] CommandResult execute_once(const RequestKey& key, const Command& command);
+  [[nodiscard]] Verdict check_request_id_window(const base::RequestId& id) const;
+  [[nodiscard]] bool is_authorized(const Principal& principal);
   [[nodiscard]] CommandResult refuse(Verdict verdict) const;
   [[nodiscard]] CommandResult done(AccountId account) const;
-  void remember(const RequestKey& key, const Command& command, const CommandResult& result);
-  void forget_beyond_limit();
-  void forget(const ResultTable::Key& key);
-  [[nodiscard]] std::int64_t now_ms() const { return store_.row.stamp.cluster_time_ms; }
-  [[nodiscard]] std::int64_t wall_unix_ms() const { return store_.row.stamp.wall_unix_ms; }
+  void store_result(const RequestKey& key, const Command& command, const CommandResult& result);
+  void forget_excess_results();
+  void forget_result(const ResultTable::Key& key);
+  [[nodiscard]] std::int64_t now_ms() const { return store_.state_row.timestamp.cluster_time_ms; }
+  [[nodiscard]] std::int64_t wall_unix_ms() const { return store_.state_row.timestamp.wall_unix_ms; }
   [[nodiscard]] bool has_format(StateFormat format) const { return store_.format >= format; }
   // Returns the budget that remains after `cost`, but at least 0.
   [[nodiscard]] static std::size_t spend(std::size_t budget, std::size_t cost) {
@@ -53,17 +53,19 @@ class Turn {
   // Events (chat/apply/emit_events.cc).
   //
   // Produces an event for current watchers, without storing it in table `event`.
-  void emit(std::vector<AccountId> audience, AccountId author, const RequestKey* request,
-            decltype(Event::what) what, Listeners room = {});
+  void emit_event(std::vector<AccountId> audience, AccountId author, const RequestKey* request,
+                  decltype(Event::payload) payload, RoomMemberList room_members = {});
   // Stores the event for later replay, and produces it for current watchers. A command may call this only
   // once.
-  void record(EventRecord event);
+  void record_event(EventRecord event);
   // Records `payload` as the event of `command`, and returns a successful result.
-  [[nodiscard]] CommandResult done(const auto& command, decltype(EventRecord::what)&& what) {
-    record({.author = command.authority.account, .request_id = command.request.id, .what = std::move(what)});
-    return done(command.authority.account);
+  [[nodiscard]] CommandResult done(const auto& command, decltype(EventRecord::payload)&& payload) {
+    record_event({.author = command.principal.account,
+                  .request_id = command.request.id,
+                  .payload = std::move(payload)});
+    return done(command.principal.account);
   }
-  void end_sessions(AccountId account, std::vector<SessionHash> sessions, const SessionHash& kept);
+  void emit_sessions_ended(AccountId account, std::vector<SessionHash> sessions, const SessionHash& kept);
 
   // Accounts, sessions and profiles (chat/apply/apply_accounts_and_sessions.cc).
   [[nodiscard]] CommandResult apply(const CreateAccount& command);
@@ -77,11 +79,12 @@ class Turn {
   [[nodiscard]] CommandResult open_session(const AccountRow& account, const SessionHash& hash);
   // Notifies the next batch of accounts that had a direct conversation with the deleted account. Returns
   // whether all of them have now been notified.
-  [[nodiscard]] bool tell_peers(Deletion& deletion);
+  [[nodiscard]] bool notify_peers_of_deletion(AccountDeletion& deletion);
 
   // Decides whether a password that was verified before the proposal still counts. Returns `done` unless the
   // login rate limit is reached (rule 18), the password has changed, or the account was deleted (rule 4).
-  [[nodiscard]] Verdict judge_password(const std::optional<AccountRow>& account, PasswordVersion checked);
+  [[nodiscard]] Verdict recheck_password(const std::optional<AccountRow>& account,
+                                         PasswordVersion checked_version);
   // Returns the number of rows deleted.
   std::size_t erase_session(const SessionRow& session);
   void end_all_sessions(AccountId account, const SessionHash& kept);
@@ -95,12 +98,12 @@ class Turn {
   [[nodiscard]] CommandResult apply(const RevokeLink& command);
   [[nodiscard]] CommandResult apply(const SetStanding& command);
   // Whether the caller is an admin or the operator. The operator's commands have no principal.
-  [[nodiscard]] bool may_administer(const std::optional<Authority>& who);
+  [[nodiscard]] bool may_administer(const std::optional<Principal>& principal);
   // Whether the account must remain an admin because no other admin exists.
   [[nodiscard]] bool is_last_admin(AccountId account);
   // Also revokes the links that the account created, and the links that reset its password.
   void set_standing(AccountId account, Standing standing);
-  void audit(Action action, AccountId actor, AccountId subject, LinkId link = {});
+  void append_audit_entry(AuditAction action, AccountId actor, AccountId subject, LinkId link = {});
 
   // Sending messages, marking them as read and deleting them (chat/apply/apply_messages.cc).
   [[nodiscard]] CommandResult apply(const SendMessage& command);
@@ -108,24 +111,27 @@ class Turn {
   [[nodiscard]] CommandResult apply(const DeleteMessages& command);
   // Hides a direct message from `account`, and erases the message if the other account does not see it
   // either. Returns false if `account` could not see the message.
-  [[nodiscard]] bool delete_from_view(const MessagePlace& place, AccountId account);
+  [[nodiscard]] bool delete_from_view(const MessageLocation& location, AccountId account);
   [[nodiscard]] CommandResult send_to_room(const SendMessage& command);
   // Inserts the rows of a new message. Returns the message in the form that its event needs.
-  [[nodiscard]] Message append(const SendMessage& command, ConversationId conversation, Lane lane,
-                               const std::vector<AccountId>& mentioned);
+  [[nodiscard]] Message insert_message(const SendMessage& command, ConversationId conversation, Lane lane,
+                                       const std::vector<AccountId>& mentioned);
   // Returns the other members that the message mentions. For @all from an owner, returns a single none id.
-  [[nodiscard]] std::vector<AccountId> mentioned_by(const SendMessage& command, const Listeners& members);
+  [[nodiscard]] std::vector<AccountId> resolve_mentions(const SendMessage& command,
+                                                        const RoomMemberList& members);
   // Both functions return the number of rows changed. erase_message() leaves the message's details to a later
   // Sweep, which calls erase_details().
   std::size_t erase_message(MessageId id);
   std::size_t erase_details(MessageId id);
 
   // Edits, retractions, reactions and pins (chat/apply/apply_edits_reactions_pins.cc).
-  using Changed = std::expected<bool, Verdict>;  // False if the message was already as requested.
+  using ChangeResult = std::expected<bool, Verdict>;  // False if the message was already as requested.
   [[nodiscard]] CommandResult apply(const ChangeMessage& command);
-  [[nodiscard]] Changed rewrite(const ChangeMessage& command, const MessageRow& message, DetailRow& details);
-  [[nodiscard]] Changed react(const ChangeMessage& command);
-  [[nodiscard]] Changed pin(const ChangeMessage& command, ConversationId conversation, DetailRow& details);
+  [[nodiscard]] ChangeResult edit_or_retract(const ChangeMessage& command, const MessageRow& message,
+                                             MessageDetailRow& details);
+  [[nodiscard]] ChangeResult change_reaction(const ChangeMessage& command);
+  [[nodiscard]] ChangeResult change_pin(const ChangeMessage& command, ConversationId conversation,
+                                        MessageDetailRow& details);
   [[nodiscard]] Verdict check_pin_limits(AccountId account, ConversationId conversation);
 
   // Rooms and their members (chat/apply/apply_rooms.cc).
@@ -133,14 +139,14 @@ class Turn {
   [[nodiscard]] CommandResult apply(const UpdateRoom& command);
   [[nodiscard]] CommandResult apply(const JoinOrLeave& command);
   [[nodiscard]] CommandResult apply(const ChangeMembers& command);
-  [[nodiscard]] CommandResult apply(const SetSeat& command);
+  [[nodiscard]] CommandResult apply(const SetMemberState& command);
   // add_members() and set_owners() remove from `accounts` the accounts for which nothing changes. Pass none
   // as `added_by` if the limits on adding other users to rooms do not apply.
   [[nodiscard]] Verdict add_members(const Room& room, std::vector<AccountId>& accounts, AccountId added_by);
   [[nodiscard]] Verdict set_owners(RoomId room, std::vector<AccountId>& accounts, bool are_owners);
   void remove_members(RoomId room, const std::vector<AccountId>& accounts);
   // Returns the members who can own the room: owners first, then the others, each by time of joining.
-  [[nodiscard]] std::vector<Seat> owner_candidates(RoomId room, std::size_t limit);
+  [[nodiscard]] std::vector<RoomMembership> owner_candidates(RoomId room, std::size_t limit);
   // Makes the first candidate an owner unless a candidate already is one. Returns the new owner, or none.
   AccountId ensure_owner(RoomId room);
 
@@ -149,12 +155,12 @@ class Turn {
   [[nodiscard]] CommandResult apply(const NoteChunk& command);
   [[nodiscard]] CommandResult apply(const SetPicture& command);
   [[nodiscard]] CommandResult apply(const SetFileLimits& command);
-  [[nodiscard]] std::expected<FileRow, Verdict> own_file(FileId id, AccountId account);
+  [[nodiscard]] std::expected<FileRow, Verdict> find_own_file(FileId id, AccountId account);
   // Like find_own_file(), but also requires that the upload is complete and that the file has fewer than
   // base::kMaxFileUses uses.
-  [[nodiscard]] std::expected<FileRow, Verdict> usable_file(FileId id, AccountId account);
+  [[nodiscard]] std::expected<FileRow, Verdict> find_usable_file(FileId id, AccountId account);
   // Attaches the command's files to the message being sent. Returns the list of their names.
-  [[nodiscard]] std::string attach(const SendMessage& command, ConversationId conversation);
+  [[nodiscard]] std::string attach_files(const SendMessage& command, ConversationId conversation);
   // Returns when the file expires if no further chunk arrives and nothing uses the file.
   [[nodiscard]] std::int64_t upload_expiry_ms(std::uint64_t unstored_bytes) const;
 
@@ -174,7 +180,7 @@ class Turn {
   void queue_account_tasks(AccountId account);
   void sweep_tasks(std::size_t& budget);
   // These functions advance the task's cursor within the budget, and return whether the task is finished.
-  [[nodiscard]] bool advance(Task& task, std::size_t& budget);
+  [[nodiscard]] bool advance_task(Task& task, std::size_t& budget);
   [[nodiscard]] bool ensure_owners(Task& task, std::size_t& budget);
   [[nodiscard]] bool delete_files(Task& task, std::size_t& budget);
   [[nodiscard]] bool review_accounts(Task& task, std::size_t& budget);
@@ -186,17 +192,18 @@ class Turn {
   [[nodiscard]] CommandResult apply(const Tick& command);
   [[nodiscard]] CommandResult apply(const CompareStates& command);
   void sweep_sessions(std::size_t& budget);
-  void sweep_deletions(std::size_t& budget);
+  void sweep_deleted_accounts(std::size_t& budget);
   void sweep_results(std::size_t& budget);
-  [[nodiscard]] bool sweep_deletion(Deletion& deletion, std::size_t& budget);
-  [[nodiscard]] bool clear_conversation(AccountId gone, const MemberRow& member, std::size_t& budget);
+  [[nodiscard]] bool clear_conversations(AccountDeletion& deletion, std::size_t& budget);
+  [[nodiscard]] bool clear_conversation(AccountId deleted_account, const DirectConversationRow& member,
+                                        std::size_t& budget);
 
   Store& store_;
   const FormatLimits& limits_;
   Position position_;
   const Origin* origin_ = nullptr;  // Null if the command has no origin.
   std::vector<SharedEvent> events_;
-  bool has_record_ = false;  // Table `event` can hold only one row for each position.
+  bool has_recorded_event_ = false;  // Table `event` can hold only one row for each position.
 };
 
 // Whether a Sweep would have anything to do now.

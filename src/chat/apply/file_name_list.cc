@@ -13,21 +13,21 @@ constexpr std::string_view kDeletedFileName = "(file deleted)";
 
 }  // namespace
 
-std::string list_of_names(const std::vector<File>& files) {
+std::string join_file_names(const std::vector<File>& files) {
   std::string names;
   for (const File& file : files) {
     names.append(names.empty() ? "" : kNameSeparator);
-    names.append(file.is_gone() ? kDeletedFileName : std::string_view(file.label.name));
+    names.append(file.is_deleted() ? kDeletedFileName : std::string_view(file.metadata.name));
   }
   return names;
 }
 
 std::string without_file_name(const std::string& body, std::vector<File> files, FileId deleted) {
-  const bool is_list = body == list_of_names(files);
-  const bool had_deleted_files = std::ranges::any_of(files, &File::is_gone);
-  const std::string name = std::exchange(std::ranges::find(files, deleted, &File::id)->label.name, {});
+  const bool is_list = body == join_file_names(files);
+  const bool had_deleted_files = std::ranges::any_of(files, &File::is_deleted);
+  const std::string name = std::exchange(std::ranges::find(files, deleted, &File::id)->metadata.name, {});
   if (is_list) {
-    return list_of_names(files);
+    return join_file_names(files);
   }
   // A file that was deleted before format 4 left its name in the list. That name is no longer known, so the
   // list cannot be compared as a whole.

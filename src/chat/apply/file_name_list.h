@@ -10,7 +10,7 @@
 namespace parley::chat {
 
 // Joins the names with ", ". A deleted file is listed as "(file deleted)".
-[[nodiscard]] std::string list_of_names(const std::vector<File>& files);
+[[nodiscard]] std::string join_file_names(const std::vector<File>& files);
 
 // Returns `body` without the name of file `deleted` if the body is the list of `files`, and otherwise returns
 // the body unchanged. `files` are the message's files before the deletion.

@@ -6,19 +6,19 @@ namespace parley::chat {
 namespace {
 
 // What each step is charged against a sweep's budget, in rows.
-constexpr std::size_t kRowsOfOwnerCheck = 4;    // Membership, first candidate, promotion, event.
-constexpr std::size_t kRowsOfDeletedFile = 4;   // File, two rows of `space`, task.
-constexpr std::size_t kRowsOfFileUse = 3;       // Message, original text, details.
-constexpr std::size_t kRowsOfAccountCheck = 4;  // Account, status, two tasks.
+constexpr std::size_t kRowsPerOwnerCheck = 4;    // Membership, first candidate, promotion, event.
+constexpr std::size_t kRowsPerDeletedFile = 4;   // File, two rows of `space`, task.
+constexpr std::size_t kRowsPerFileUse = 3;       // Message, original text, details.
+constexpr std::size_t kRowsPerAccountCheck = 4;  // Account, status, two tasks.
 
 }  // namespace
 
-void Turn::queue_account_tasks(AccountId account) {
+void CommandExecutor::queue_account_tasks(AccountId account) {
   // A deleted account needs no task for owners: a Sweep removes it from its rooms, which appoints new owners.
-  if (store_.is_alive(account) && !store_.rooms.seats_of(account, {}, 1).empty()) {
+  if (store_.is_alive(account) && !store_.rooms.memberships_of(account, {}, 1).empty()) {
     store_.tasks.put({.kind = TaskKind::ensure_owners, .subject = account.value(), .actor = account});
   }
-  if (!store_.is_active(account) && !store_.files.of(account, FileId(position_.value()), 1).empty()) {
+  if (!store_.is_active(account) && !store_.files.owned_by(account, FileId(position_.value()), 1).empty()) {
     store_.tasks.put({.kind = TaskKind::delete_unsent_files,
                       .subject = account.value(),
                       .cursor = position_.value(),
@@ -27,14 +27,14 @@ void Turn::queue_account_tasks(AccountId account) {
 }
 
 // A watcher gets at most one event for each position, so the work stops once this sweep has an event.
-void Turn::sweep_tasks(std::size_t& budget) {
-  while (budget > 0 && !has_record_ && events_.empty()) {
+void CommandExecutor::sweep_tasks(std::size_t& budget) {
+  while (budget > 0 && !has_recorded_event_ && events_.empty()) {
     auto task = store_.tasks.first();
     if (!task) {
       return;
     }
     --budget;  // Charges for the task's own row.
-    if (!advance(*task, budget)) {
+    if (!advance_task(*task, budget)) {
       store_.tasks.put(*task);
       return;
     }
@@ -42,7 +42,7 @@ void Turn::sweep_tasks(std::size_t& budget) {
   }
 }
 
-bool Turn::advance(Task& task, std::size_t& budget) {
+bool CommandExecutor::advance_task(Task& task, std::size_t& budget) {
   switch (task.kind) {
     case TaskKind::ensure_owners:
       return ensure_owners(task, budget);
@@ -58,31 +58,32 @@ bool Turn::advance(Task& task, std::size_t& budget) {
   throw_damaged("a task of an unknown kind");
 }
 
-bool Turn::ensure_owners(Task& task, std::size_t& budget) {
-  for (; budget >= kRowsOfOwnerCheck && !has_record_; budget -= kRowsOfOwnerCheck) {
-    const auto seats = store_.rooms.seats_of(AccountId(task.subject), RoomId(task.cursor), 1);
-    if (seats.empty()) {
+bool CommandExecutor::ensure_owners(Task& task, std::size_t& budget) {
+  for (; budget >= kRowsPerOwnerCheck && !has_recorded_event_; budget -= kRowsPerOwnerCheck) {
+    const auto memberships = store_.rooms.memberships_of(AccountId(task.subject), RoomId(task.cursor), 1);
+    if (memberships.empty()) {
       return true;
     }
-    const RoomId room = seats.front().room;
+    const RoomId room = memberships.front().room;
     task.cursor = room.value();
     if (const AccountId owner = ensure_owner(room); !owner.is_none()) {
-      record({.author = task.actor, .what = EventRecord::OfRoom{room, MemberChange::make_owner, {owner}}});
+      record_event({.author = task.actor,
+                    .payload = EventRecord::RoomPayload{room, MemberChange::make_owner, {owner}}});
     }
   }
   return false;
 }
 
-bool Turn::delete_files(Task& task, std::size_t& budget) {
+bool CommandExecutor::delete_files(Task& task, std::size_t& budget) {
   while (true) {
-    const auto rows = store_.files.of(AccountId(task.subject), FileId(task.cursor), 1);
+    const auto rows = store_.files.owned_by(AccountId(task.subject), FileId(task.cursor), 1);
     if (rows.empty()) {
       return true;
     }
     const FileRow& row = rows.front();
     const bool is_kept = row.uses > 0 && task.kind == TaskKind::delete_unsent_files;
-    const std::size_t cost = is_kept ? 1 : kRowsOfDeletedFile + row.uses * kRowsOfFileUse;
-    static_assert(kRowsOfDeletedFile + base::kMaxFileUses * kRowsOfFileUse < base::kMaxRowsPerCommand,
+    const std::size_t cost = is_kept ? 1 : kRowsPerDeletedFile + row.uses * kRowsPerFileUse;
+    static_assert(kRowsPerDeletedFile + base::kMaxFileUses * kRowsPerFileUse < base::kMaxRowsPerCommand,
                   "any file fits into a sweep that has no other work");
     if (cost > budget) {
       return false;
@@ -96,8 +97,8 @@ bool Turn::delete_files(Task& task, std::size_t& budget) {
 }
 
 // Applies the rules of format 4 to the accounts that were disabled or deleted under an older format.
-bool Turn::review_accounts(Task& task, std::size_t& budget) {
-  for (; budget >= kRowsOfAccountCheck; budget -= kRowsOfAccountCheck) {
+bool CommandExecutor::review_accounts(Task& task, std::size_t& budget) {
+  for (; budget >= kRowsPerAccountCheck; budget -= kRowsPerAccountCheck) {
     const auto account = store_.accounts.next_id(AccountId(task.cursor));
     if (!account) {
       return true;

@@ -34,10 +34,10 @@ struct RequestKey {
 
 // The account and session on whose behalf a command runs. The state machine checks the session again when it
 // applies the command (rule 4).
-struct Authority {
+struct Principal {
   AccountId account;
   SessionHash session;
-  bool operator==(const Authority&) const = default;
+  bool operator==(const Principal&) const = default;
 };
 
 struct CreateAccount {
@@ -55,35 +55,35 @@ struct CreateAccount {
 struct LogIn {
   RequestKey request;
   AccountId account;
-  PasswordVersion checked;
+  PasswordVersion checked_version;
   SessionHash session;
   std::optional<Origin> origin;
   bool operator==(const LogIn&) const = default;
 };
 struct LogOut {
   RequestKey request;
-  Authority authority;
+  Principal principal;
   std::optional<Origin> origin;
   bool operator==(const LogOut&) const = default;
 };
 struct ChangePassword {
   RequestKey request;
-  Authority authority;
-  PasswordVersion checked;
+  Principal principal;
+  PasswordVersion checked_version;
   std::string new_password_hash;
   std::optional<Origin> origin;
   bool operator==(const ChangePassword&) const = default;
 };
 struct DeleteAccount {
   RequestKey request;
-  Authority authority;
-  PasswordVersion checked;
+  Principal principal;
+  PasswordVersion checked_version;
   std::optional<Origin> origin;
   bool operator==(const DeleteAccount&) const = default;
 };
 struct SendMessage {
   RequestKey request;
-  Authority authority;
+  Principal principal;
   std::string recipient;   // In lower case.
   AccountId recipient_id;  // If set, the name must still belong to this account (rule 17).
   std::string body;
@@ -102,14 +102,14 @@ struct SendMessage {
 };
 struct MarkRead {
   RequestKey request;
-  Authority authority;
+  Principal principal;
   std::vector<MessageId> message_ids;  // Between 1 and base::kMaxIdsPerRequest distinct ids.
   bool operator==(const MarkRead&) const = default;
 };
 // Deletes direct messages from the caller's own view. The other account still sees them.
 struct DeleteMessages {
   RequestKey request;
-  Authority authority;
+  Principal principal;
   std::vector<MessageId> message_ids;
   bool operator==(const DeleteMessages&) const = default;
 };
@@ -136,7 +136,7 @@ struct AnnounceNode {
 // opened or renewed less than a day ago.
 struct RenewSession {
   static constexpr std::uint32_t kNumber = 12;
-  Authority authority;
+  Principal principal;
   bool operator==(const RenewSession&) const = default;
 };
 
@@ -152,9 +152,9 @@ struct CompareStates {
 // 18).
 struct WrongPassword {
   RequestKey request;
-  std::optional<Authority> authority;
+  std::optional<Principal> principal;
   Origin origin;
-  NameKey name;
+  LoginNameKey name;
   AccountId account;  // None if no account has the name.
   // Whether this command replaces a DeleteAccount. If so, it is also accepted while the disk is nearly full,
   // as the DeleteAccount would have been.
@@ -174,49 +174,50 @@ struct ResetPassword {
 // has the rights of an admin.
 struct EndSessions {
   RequestKey request;
-  std::optional<Authority> authority;
+  std::optional<Principal> principal;
   Origin origin;
-  std::optional<Whom> whom;          // If absent, the caller's own account, which needs no admin rights.
+  std::optional<AccountRef> target;  // If absent, the caller's own account, which needs no admin rights.
   std::optional<SessionId> session;  // If absent, all sessions end except the caller's current one.
   bool operator==(const EndSessions&) const = default;
 };
 struct SetRegistration {
   RequestKey request;
-  std::optional<Authority> authority;
+  std::optional<Principal> principal;
   Origin origin;
   Registration registration{};
   bool operator==(const SetRegistration&) const = default;
 };
 struct MakeLink {
   RequestKey request;
-  std::optional<Authority> authority;
+  std::optional<Principal> principal;
   Origin origin;
   LinkHash hash;
-  std::optional<Whom> resets;  // The account whose password the link resets. Absent for an invitation.
+  std::optional<AccountRef>
+      reset_account;  // The account whose password the link resets. Absent for an invitation.
   std::uint32_t uses = 1;
   std::uint32_t days = 1;
   bool operator==(const MakeLink&) const = default;
 };
 struct RevokeLink {
   RequestKey request;
-  std::optional<Authority> authority;
+  std::optional<Principal> principal;
   Origin origin;
   LinkId link;
   bool operator==(const RevokeLink&) const = default;
 };
 struct SetStanding {
   RequestKey request;
-  std::optional<Authority> authority;
+  std::optional<Principal> principal;
   Origin origin;
-  Whom whom;
+  AccountRef target;
   Standing standing{};
   bool operator==(const SetStanding&) const = default;
 };
 
 struct CreateRoom {
   RequestKey request;
-  Authority authority;
-  FoldedName name;
+  Principal principal;
+  NormalizedName name;
   std::string topic;
   bool by_invitation = false;
   bool hides_past = false;
@@ -224,9 +225,9 @@ struct CreateRoom {
 };
 struct UpdateRoom {
   RequestKey request;
-  Authority authority;
+  Principal principal;
   RoomId room;
-  std::optional<FoldedName> name;
+  std::optional<NormalizedName> name;
   std::optional<std::string> topic;
   std::optional<bool> by_invitation;
   std::optional<bool> archived;
@@ -234,31 +235,31 @@ struct UpdateRoom {
 };
 struct JoinOrLeave {
   RequestKey request;
-  Authority authority;
+  Principal principal;
   RoomId room;
   bool joins = false;
   bool operator==(const JoinOrLeave&) const = default;
 };
 struct ChangeMembers {
   RequestKey request;
-  Authority authority;
+  Principal principal;
   RoomId room;
   MemberChange change{};
   std::vector<AccountId> accounts;
   bool operator==(const ChangeMembers&) const = default;
 };
 // Sets the caller's own read position or mute setting in a room. This is `set_seat` in command.proto.
-struct SetSeat {
+struct SetMemberState {
   RequestKey request;
-  Authority authority;
+  Principal principal;
   RoomId room;
   std::optional<MessageId> read_up_to;  // A none id marks all messages as read.
   std::optional<bool> muted;
-  bool operator==(const SetSeat&) const = default;
+  bool operator==(const SetMemberState&) const = default;
 };
 struct ChangeMessage {
   RequestKey request;
-  Authority authority;
+  Principal principal;
   MessageId message;
   MessageChange change{};
   std::string text;  // The new body for an edit, or the emoji for a reaction.
@@ -266,8 +267,8 @@ struct ChangeMessage {
 };
 struct SetProfile {
   RequestKey request;
-  Authority authority;
-  std::optional<FoldedName> display_name;
+  Principal principal;
+  std::optional<NormalizedName> display_name;
   std::optional<std::string> about;
   bool operator==(const SetProfile&) const = default;
 };
@@ -275,15 +276,15 @@ struct SetProfile {
 // Begins an upload, and reserves space for the whole file.
 struct CreateFile {
   RequestKey request;
-  Authority authority;
-  FileLabel label;
+  Principal principal;
+  FileMetadata metadata;
   bool operator==(const CreateFile&) const = default;
 };
 // Records the hash of a chunk. It is proposed twice for each chunk (rule 20): before the bytes are written to
 // any disk, and again with `is_stored` once a majority of the voters has them. The command is idempotent, so
 // it needs no request key.
 struct NoteChunk {
-  Authority authority;
+  Principal principal;
   FileId file;
   ChunkNumber number;
   std::uint32_t size_bytes = 0;
@@ -293,20 +294,20 @@ struct NoteChunk {
 };
 struct DeleteFile {
   RequestKey request;
-  Authority authority;
+  Principal principal;
   FileId file;
   bool operator==(const DeleteFile&) const = default;
 };
 struct SetPicture {
   RequestKey request;
-  Authority authority;
+  Principal principal;
   RoomId room;  // None sets the caller's profile picture.
   FileId file;  // None removes the picture.
   bool operator==(const SetPicture&) const = default;
 };
 struct SetFileLimits {
   RequestKey request;
-  std::optional<Authority> authority;
+  std::optional<Principal> principal;
   Origin origin;
   std::optional<std::uint64_t> file_bytes;
   std::optional<std::uint64_t> account_bytes;
@@ -323,21 +324,21 @@ struct RaiseFormat {
 // An admin or the operator deletes one file of an account, its unsent files, or all its files.
 struct DeleteAccountFiles {
   RequestKey request;
-  std::optional<Authority> authority;
+  std::optional<Principal> principal;
   Origin origin;
-  Whom owner;                  // If it has an id, this may be a deleted account.
+  AccountRef owner;            // If it has an id, this may be a deleted account.
   FileId file;                 // If set, only this file is deleted.
   bool includes_sent = false;  // Whether to delete the files that messages and pictures use, too.
   bool operator==(const DeleteAccountFiles&) const = default;
 };
 
 // The order must match command.proto: a command's field number there is its index here plus 1.
-using Command =
-    std::variant<CreateAccount, LogIn, LogOut, ChangePassword, DeleteAccount, SendMessage, MarkRead,
-                 DeleteMessages, Sweep, Tick, AnnounceNode, RenewSession, CompareStates, WrongPassword,
-                 ResetPassword, EndSessions, SetRegistration, MakeLink, RevokeLink, SetStanding, CreateRoom,
-                 UpdateRoom, JoinOrLeave, ChangeMembers, SetSeat, ChangeMessage, SetProfile, CreateFile,
-                 NoteChunk, DeleteFile, SetPicture, SetFileLimits, RaiseFormat, DeleteAccountFiles>;
+using Command = std::variant<CreateAccount, LogIn, LogOut, ChangePassword, DeleteAccount, SendMessage,
+                             MarkRead, DeleteMessages, Sweep, Tick, AnnounceNode, RenewSession, CompareStates,
+                             WrongPassword, ResetPassword, EndSessions, SetRegistration, MakeLink, RevokeLink,
+                             SetStanding, CreateRoom, UpdateRoom, JoinOrLeave, ChangeMembers, SetMemberState,
+                             ChangeMessage, SetProfile, CreateFile, NoteChunk, DeleteFile, SetPicture,
+                             SetFileLimits, RaiseFormat, DeleteAccountFiles>;
 
 // The number of the newest command in command.proto. A node stops applying when it encounters a command that
 // it does not support. Each node therefore sends this number in its Hello, and a command is proposed only
@@ -346,7 +347,7 @@ inline constexpr std::uint32_t kNewestCommand = std::variant_size_v<Command>;
 
 // Returns the state format that the command needs. Applying the command raises an older state to this format,
 // which therefore happens at the same position on every node (rule 19).
-[[nodiscard]] StateFormat format_of(const Command& command);
+[[nodiscard]] StateFormat required_format(const Command& command);
 // Returns the number of the newest command in `format`. A node that supports that command supports the
 // format.
 [[nodiscard]] std::uint32_t newest_command_of(StateFormat format);
@@ -361,11 +362,11 @@ inline constexpr std::uint32_t kNewestCommand = std::variant_size_v<Command>;
 
 // Checks the requirements that do not depend on the state, such as lengths, limits and mandatory ids. On
 // failure, returns a description of the first problem.
-[[nodiscard]] std::expected<void, std::string> well_formed(const Command& command);
+[[nodiscard]] std::expected<void, std::string> check_well_formed(const Command& command);
 
 // These functions return nullptr if the command does not carry the field.
 [[nodiscard]] const RequestKey* request_key(const Command& command);
-[[nodiscard]] const Authority* authority(const Command& command);
+[[nodiscard]] const Principal* principal_of(const Command& command);
 [[nodiscard]] const Origin* origin(const Command& command);
 
 }  // namespace parley::chat

@@ -17,54 +17,54 @@ namespace parley::chat {
 namespace {
 
 namespace pb = ::parley::internal::v1;
-using Wire = google::protobuf::Message;
-using WireField = google::protobuf::FieldDescriptor;
+using ProtoMessage = google::protobuf::Message;
+using ProtoField = google::protobuf::FieldDescriptor;
 
 constexpr std::size_t kArenaBytes = 2048;  // Enough for a decoded command, apart from its strings.
 
 static_assert(RenewSession::kNumber == pb::Command::kRenewSessionFieldNumber);
 static_assert(CompareStates::kNumber == pb::Command::kCompareStatesFieldNumber);
 
-std::string to_text(const IsBytes auto& value) { return {value.bytes.begin(), value.bytes.end()}; }
+std::string to_byte_string(const IsBytes auto& value) { return {value.bytes.begin(), value.bytes.end()}; }
 
 // Sets field `number` of `out` by reflection. Aborts the process if `T` does not match the field's type in
 // command.proto.
 template <class T>
-void put(Wire& out, int number, const T& value) {
-  const WireField* const field = out.GetDescriptor()->FindFieldByNumber(number);
-  const auto& wire = *out.GetReflection();
+void encode_field(ProtoMessage& out, int number, const T& value) {
+  const ProtoField* const field = out.GetDescriptor()->FindFieldByNumber(number);
+  const auto& reflection = *out.GetReflection();
   if constexpr (IsOptional<T>) {
     if (value) {
-      put(out, number, *value);
+      encode_field(out, number, *value);
     }
   } else if constexpr (HasFields<T>) {
-    Wire& inner = *wire.MutableMessage(&out, field);
-    for_each_field(value, [&inner, at = 0](const auto& part) mutable { put(inner, ++at, part); });
+    ProtoMessage& inner = *reflection.MutableMessage(&out, field);
+    for_each_field(value, [&inner, at = 0](const auto& part) mutable { encode_field(inner, ++at, part); });
   } else if constexpr (IsList<T>) {
     for (const auto id : value) {
-      wire.AddUInt64(&out, field, id.value());
+      reflection.AddUInt64(&out, field, id.value());
     }
   } else if constexpr (IsId<T>) {
-    put(out, number, value.value());
+    encode_field(out, number, value.value());
   } else if constexpr (IsBytes<T>) {
-    put(out, number, to_text(value));
+    encode_field(out, number, to_byte_string(value));
   } else if constexpr (Is<T, std::string>) {
-    wire.SetString(&out, field, value);
+    reflection.SetString(&out, field, value);
   } else if constexpr (Is<T, bool>) {
-    wire.SetBool(&out, field, value);
+    reflection.SetBool(&out, field, value);
   } else if constexpr (Is<T, std::uint64_t>) {
-    wire.SetUInt64(&out, field, value);
+    reflection.SetUInt64(&out, field, value);
   } else {
-    wire.SetUInt32(&out, field, static_cast<std::uint32_t>(value));
+    reflection.SetUInt32(&out, field, static_cast<std::uint32_t>(value));
   }
 }
 
 // Most commands are SendMessage, so this fast path avoids reflection.
-void put_send(pb::SendMessage& out, const SendMessage& send) {
-  out.mutable_request()->set_id(to_text(send.request.id));
+void encode_send_message(pb::SendMessage& out, const SendMessage& send) {
+  out.mutable_request()->set_id(to_byte_string(send.request.id));
   out.mutable_request()->set_content_digest(send.request.content_digest);
-  out.mutable_authority()->set_account(send.authority.account.value());
-  out.mutable_authority()->set_session(to_text(send.authority.session));
+  out.mutable_authority()->set_account(send.principal.account.value());
+  out.mutable_authority()->set_session(to_byte_string(send.principal.session));
   out.set_recipient(send.recipient);
   out.set_recipient_id(send.recipient_id.value());
   out.set_body(send.body);
@@ -76,18 +76,18 @@ void put_send(pb::SendMessage& out, const SendMessage& send) {
 }
 
 // Converts a parsed protobuf message to a Command, and keeps the first error that occurs.
-class Decoder {
+class CommandDecoder {
  public:
-  Command take_any(const pb::Command& from) {
-    known(from);
+  Command decode(const pb::Command& from) {
+    reject_unknown_fields(from);
     Command command;
     if (const int number = from.command_case(); number == pb::Command::COMMAND_NOT_SET) {
       fail("no command that this version knows");
     } else if (from.has_send_message()) {
-      take_send(from.send_message(), command.emplace<SendMessage>());
+      decode_send_message(from.send_message(), command.emplace<SendMessage>());
     } else {
       boost::mp11::mp_with_index<kNewestCommand>(static_cast<std::size_t>(number - 1), [&](auto index) {
-        take(from, number, command.emplace<index>());
+        decode_field(from, number, command.emplace<index>());
       });
     }
     return command;
@@ -96,48 +96,48 @@ class Decoder {
 
  private:
   template <class T>
-  void take(const Wire& from, int number, T& value) {
-    const WireField* const field = from.GetDescriptor()->FindFieldByNumber(number);
-    const auto& wire = *from.GetReflection();
+  void decode_field(const ProtoMessage& from, int number, T& value) {
+    const ProtoField* const field = from.GetDescriptor()->FindFieldByNumber(number);
+    const auto& reflection = *from.GetReflection();
     if constexpr (IsOptional<T>) {
-      if (wire.HasField(from, field)) {
-        take(from, number, value.emplace());
+      if (reflection.HasField(from, field)) {
+        decode_field(from, number, value.emplace());
       }
     } else if constexpr (HasFields<T>) {
-      const Wire& inner = wire.GetMessage(from, field);
-      known(inner);
-      for_each_field(value, [&, at = 0](auto& part) mutable { take(inner, ++at, part); });
+      const ProtoMessage& inner = reflection.GetMessage(from, field);
+      reject_unknown_fields(inner);
+      for_each_field(value, [&, at = 0](auto& part) mutable { decode_field(inner, ++at, part); });
     } else if constexpr (IsList<T>) {
-      for (int at = 0, size = wire.FieldSize(from, field); at < size; ++at) {
-        value.emplace_back(wire.GetRepeatedUInt64(from, field, at));
+      for (int at = 0, size = reflection.FieldSize(from, field); at < size; ++at) {
+        value.emplace_back(reflection.GetRepeatedUInt64(from, field, at));
       }
     } else if constexpr (IsId<T>) {
       typename T::rep plain{};
-      take(from, number, plain);
+      decode_field(from, number, plain);
       value = T(plain);
     } else if constexpr (IsBytes<T>) {
-      take_bytes(wire.GetString(from, field), value);
+      decode_bytes(reflection.GetString(from, field), value);
     } else if constexpr (Is<T, std::string>) {
-      value = wire.GetString(from, field);
+      value = reflection.GetString(from, field);
     } else if constexpr (Is<T, bool>) {
-      value = wire.GetBool(from, field);
+      value = reflection.GetBool(from, field);
     } else if constexpr (Is<T, std::uint64_t>) {
-      value = wire.GetUInt64(from, field);
+      value = reflection.GetUInt64(from, field);
     } else {
-      value = static_cast<T>(wire.GetUInt32(from, field));
-      if (static_cast<std::uint32_t>(value) != wire.GetUInt32(from, field)) {
+      value = static_cast<T>(reflection.GetUInt32(from, field));
+      if (static_cast<std::uint32_t>(value) != reflection.GetUInt32(from, field)) {
         fail("a choice that this version does not know");
       }
     }
   }
-  void take_send(const pb::SendMessage& from, SendMessage& send) {
-    known(from);
-    known(from.request());
-    known(from.authority());
-    take_bytes(from.request().id(), send.request.id);
+  void decode_send_message(const pb::SendMessage& from, SendMessage& send) {
+    reject_unknown_fields(from);
+    reject_unknown_fields(from.request());
+    reject_unknown_fields(from.authority());
+    decode_bytes(from.request().id(), send.request.id);
     send.request.content_digest = from.request().content_digest();
-    send.authority.account = AccountId(from.authority().account());
-    take_bytes(from.authority().session(), send.authority.session);
+    send.principal.account = AccountId(from.authority().account());
+    decode_bytes(from.authority().session(), send.principal.session);
     send.recipient = from.recipient();
     send.recipient_id = AccountId(from.recipient_id());
     send.body = from.body();
@@ -147,7 +147,7 @@ class Decoder {
       send.files.emplace_back(file);
     }
   }
-  void take_bytes(const std::string& from, IsBytes auto& to) {
+  void decode_bytes(const std::string& from, IsBytes auto& to) {
     if (from.size() != to.bytes.size()) {
       fail("an id or a hash has " + std::to_string(from.size()) + " bytes");
       return;
@@ -156,14 +156,14 @@ class Decoder {
   }
   // Rejects unknown fields. They come from a newer format, and ignoring them would change the command's
   // meaning.
-  void known(const Wire& from) {
+  void reject_unknown_fields(const ProtoMessage& from) {
     if (!from.GetReflection()->GetUnknownFields(from).empty()) {
       fail("a field that this version does not know");
     }
   }
-  void fail(std::string why) {
+  void fail(std::string reason) {
     if (error_.empty()) {
-      error_ = std::move(why);
+      error_ = std::move(reason);
     }
   }
 
@@ -173,13 +173,13 @@ class Decoder {
 }  // namespace
 
 std::string encode(const Command& command) {
-  const auto form = well_formed(command);
-  base::ensure(form.has_value(), form ? "" : form.error());
+  const auto validity = check_well_formed(command);
+  base::ensure(validity.has_value(), validity ? "" : validity.error());
   pb::Command out;
   if (const auto* const send = std::get_if<SendMessage>(&command)) {
-    put_send(*out.mutable_send_message(), *send);
+    encode_send_message(*out.mutable_send_message(), *send);
   } else {
-    std::visit([&](const auto& c) { put(out, static_cast<int>(command.index()) + 1, c); }, command);
+    std::visit([&](const auto& c) { encode_field(out, static_cast<int>(command.index()) + 1, c); }, command);
   }
   return out.SerializeAsString();
 }
@@ -195,13 +195,13 @@ std::expected<Command, std::string> decode_command(std::string_view bytes) {
       !from.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
     return std::unexpected("not a command of this version");
   }
-  Decoder decoder;
-  Command command = decoder.take_any(from);
+  CommandDecoder decoder;
+  Command command = decoder.decode(from);
   if (!decoder.error().empty()) {
     return std::unexpected(decoder.error());
   }
-  if (const auto form = well_formed(command); !form) {
-    return std::unexpected(form.error());
+  if (const auto validity = check_well_formed(command); !validity) {
+    return std::unexpected(validity.error());
   }
   return command;
 }

@@ -14,33 +14,33 @@
 namespace parley::chat {
 namespace {
 
-struct CanonicalForm {
-  std::string form;
+struct CanonicalEncoding {
+  std::string encoded;
 
   // Appends `value`, unless it only identifies the request, the caller or the caller's address.
   template <class T>
   void add(const T& value) {
-    if constexpr (Is<T, RequestKey> || std::convertible_to<T, std::optional<Authority>> ||
+    if constexpr (Is<T, RequestKey> || std::convertible_to<T, std::optional<Principal>> ||
                   std::convertible_to<T, std::optional<Origin>>) {
       return;
     } else if constexpr (IsOptional<T>) {
-      form.push_back(value ? '1' : '0');
+      encoded.push_back(value ? '1' : '0');
       if (value) {
         add(*value);
       }
     } else if constexpr (HasFields<T>) {
       for_each_field(value, [&](const auto& field) { add(field); });
     } else if constexpr (IsList<T>) {
-      append_ids(form, value);
+      append_ids(encoded, value);
     } else if constexpr (IsId<T>) {
-      base::append_le(form, value.value());
+      base::append_le(encoded, value.value());
     } else if constexpr (IsBytes<T>) {
-      form.append(value.bytes.begin(), value.bytes.end());
+      encoded.append(value.bytes.begin(), value.bytes.end());
     } else if constexpr (Is<T, std::string>) {
-      base::append_le(form, static_cast<std::uint32_t>(value.size()));
-      form.append(value);
+      base::append_le(encoded, static_cast<std::uint32_t>(value.size()));
+      encoded.append(value);
     } else {
-      base::append_le(form, static_cast<std::uint64_t>(value));
+      base::append_le(encoded, static_cast<std::uint64_t>(value));
     }
   }
   // These overloads omit password hashes, password versions and tokens, which can differ between attempts.
@@ -71,12 +71,12 @@ std::uint64_t content_digest(const Command& command) {
   if (request_key(command) == nullptr) {
     return 0;
   }
-  CanonicalForm canonical{std::string(1, static_cast<char>(command.index() + 1))};
+  CanonicalEncoding canonical{std::string(1, static_cast<char>(command.index() + 1))};
   std::visit([&canonical](const auto& c) { canonical.add(c); }, command);
   std::array<char, crypto_generichash_BYTES_MIN> digest{};
   const int failed = crypto_generichash(reinterpret_cast<unsigned char*>(digest.data()), digest.size(),
-                                        reinterpret_cast<const unsigned char*>(canonical.form.data()),
-                                        canonical.form.size(), nullptr, 0);
+                                        reinterpret_cast<const unsigned char*>(canonical.encoded.data()),
+                                        canonical.encoded.size(), nullptr, 0);
   base::ensure(failed == 0, "BLAKE2b takes any input");
   return base::read_le<std::uint64_t>({digest.data(), digest.size()}, 0);
 }

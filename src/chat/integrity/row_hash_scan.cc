@@ -9,14 +9,14 @@
 namespace parley::chat {
 namespace {
 
-struct WalkedTable {
+struct ScannedTable {
   std::string_view name;
   int key_columns;
-  const char* next_rows;
+  const char* next_rows_sql;
 };
 
 // Indexed by ReplicatedTable. The `state` table is not scanned, because its only row is kept in memory.
-constexpr std::array<WalkedTable, 30> kWalkedTables = {{
+constexpr std::array<ScannedTable, 30> kScannedTables = {{
     {"state", 0, ""},
     {"account", 1, "SELECT * FROM account WHERE id > ? ORDER BY id LIMIT ?"},
     {"session", 1, "SELECT * FROM session WHERE position > ? ORDER BY position LIMIT ?"},
@@ -54,11 +54,11 @@ constexpr std::array<WalkedTable, 30> kWalkedTables = {{
     {"task", 2, "SELECT * FROM task WHERE (kind, subject) > (?, ?) ORDER BY kind, subject LIMIT ?"},
     {"addition", 2, "SELECT * FROM addition WHERE (account, room) > (?, ?) ORDER BY account, room LIMIT ?"},
 }};
-constexpr auto kFirstTable = CountedTable::account;
-constexpr auto kLastOfFirstFormat = CountedTable::node;
-constexpr auto kEnd = static_cast<CountedTable>(kWalkedTables.size());
+constexpr auto kFirstTable = ReplicatedTable::account;
+constexpr auto kLastOfFirstFormat = ReplicatedTable::node;
+constexpr auto kEnd = static_cast<ReplicatedTable>(kScannedTables.size());
 
-std::size_t number_of(CountedTable table) { return static_cast<std::size_t>(table); }
+std::size_t table_index(ReplicatedTable table) { return static_cast<std::size_t>(table); }
 
 std::string_view bytes_at(sqlite3_stmt* row, int column) {
   const void* const bytes = sqlite3_column_blob(row, column);
@@ -68,67 +68,67 @@ std::string_view bytes_at(sqlite3_stmt* row, int column) {
 
 }  // namespace
 
-std::optional<CountedTable> walked_table(std::string_view name) {
-  for (std::size_t i = number_of(kFirstTable); i < kWalkedTables.size(); ++i) {
-    if (kWalkedTables[i].name == name) {
-      return static_cast<CountedTable>(i);
+std::optional<ReplicatedTable> scanned_table_named(std::string_view name) {
+  for (std::size_t i = table_index(kFirstTable); i < kScannedTables.size(); ++i) {
+    if (kScannedTables[i].name == name) {
+      return static_cast<ReplicatedTable>(i);
     }
   }
   return std::nullopt;
 }
 
-int key_columns(CountedTable table) { return kWalkedTables[number_of(table)].key_columns; }
+int key_columns(ReplicatedTable table) { return kScannedTables[table_index(table)].key_columns; }
 
-RowWalk::RowWalk(SQLite::Database& db) : db_(db) { begin_table(kFirstTable); }
+RowHashScan::RowHashScan(SQLite::Database& db) : db_(db) { begin_table(kFirstTable); }
 
-void RowWalk::Finalize::operator()(sqlite3_stmt* statement) const { sqlite3_finalize(statement); }
+void RowHashScan::Finalize::operator()(sqlite3_stmt* statement) const { sqlite3_finalize(statement); }
 
-sqlite3_stmt* RowWalk::prepare() {
-  if (!next_rows_) {
-    sqlite3_stmt* made = nullptr;
-    const int code =
-        sqlite3_prepare_v2(db_.getHandle(), kWalkedTables[number_of(at_)].next_rows, -1, &made, nullptr);
+sqlite3_stmt* RowHashScan::prepare() {
+  if (!next_rows_query_) {
+    sqlite3_stmt* statement = nullptr;
+    const int code = sqlite3_prepare_v2(
+        db_.getHandle(), kScannedTables[table_index(current_table_)].next_rows_sql, -1, &statement, nullptr);
     if (code != SQLITE_OK) {
       throw SQLite::Exception(db_.getHandle(), code);
     }
-    next_rows_.reset(made);
+    next_rows_query_.reset(statement);
   }
-  return next_rows_.get();
+  return next_rows_query_.get();
 }
 
-void RowWalk::begin_table(CountedTable table) {
-  at_ = table;
-  next_rows_.reset();
-  last_.clear();
+void RowHashScan::begin_table(ReplicatedTable table) {
+  current_table_ = table;
+  next_rows_query_.reset();
+  last_key_.clear();
   if (table == kEnd) {
     return;
   }
   // Start from a key that is lower than that of any row.
-  last_.assign(static_cast<std::size_t>(key_columns(table)), std::numeric_limits<std::int64_t>::min());
-  if (table == CountedTable::result) {
-    last_.front() = std::string();
+  last_key_.assign(static_cast<std::size_t>(key_columns(table)), std::numeric_limits<std::int64_t>::min());
+  if (table == ReplicatedTable::result) {
+    last_key_.front() = std::string();
   }
 }
 
-bool RowWalk::step(int max_rows) {
-  while (at_ != kEnd && max_rows > 0) {
-    const bool is_there = at_ <= kLastOfFirstFormat || next_rows_ ||
-                          db_.tableExists(std::string(kWalkedTables[number_of(at_)].name));
-    const int counted = is_there ? count_rows(max_rows) : 0;
-    if (counted < max_rows) {
-      begin_table(static_cast<CountedTable>(number_of(at_) + 1));
+bool RowHashScan::step(int max_rows) {
+  while (current_table_ != kEnd && max_rows > 0) {
+    const bool table_exists = current_table_ <= kLastOfFirstFormat || next_rows_query_ ||
+                              db_.tableExists(std::string(kScannedTables[table_index(current_table_)].name));
+    const int row_count = table_exists ? hash_rows(max_rows) : 0;
+    if (row_count < max_rows) {
+      begin_table(static_cast<ReplicatedTable>(table_index(current_table_) + 1));
     }
-    max_rows -= counted;
+    max_rows -= row_count;
   }
-  return at_ == kEnd;
+  return current_table_ == kEnd;
 }
 
 // Hashes at most `max_rows` rows of the current table and returns their number. It uses SQLite's C API,
 // because SQLiteCpp's column objects would take more time than all the other work together.
-int RowWalk::count_rows(int max_rows) {
+int RowHashScan::hash_rows(int max_rows) {
   sqlite3_stmt* const rows = prepare();
-  const std::unique_ptr<sqlite3_stmt, decltype(&sqlite3_reset)> reset_at_the_end(rows, &sqlite3_reset);
-  const RowKey after = last_;  // A copy, because bound values must not change while the query runs.
+  const std::unique_ptr<sqlite3_stmt, decltype(&sqlite3_reset)> reset_guard(rows, &sqlite3_reset);
+  const RowKey after = last_key_;  // A copy, because bound values must not change while the query runs.
   int parameter = 0;
   for (const auto& value : after) {
     if (const auto* number = std::get_if<std::int64_t>(&value)) {
@@ -140,17 +140,17 @@ int RowWalk::count_rows(int max_rows) {
   }
   sqlite3_bind_int(rows, ++parameter, max_rows);
   const int columns = sqlite3_column_count(rows);
-  int counted = 0;
+  int row_count = 0;
   int code = sqlite3_step(rows);
-  for (; code == SQLITE_ROW; code = sqlite3_step(rows), ++counted) {
-    RowHash hash(at_);
+  for (; code == SQLITE_ROW; code = sqlite3_step(rows), ++row_count) {
+    RowHash hash(current_table_);
     for (int column = 0; column < columns; ++column) {
       const bool is_number = sqlite3_column_type(rows, column) == SQLITE_INTEGER;
       const std::int64_t number = is_number ? sqlite3_column_int64(rows, column) : 0;
       const std::string_view bytes = is_number ? std::string_view() : bytes_at(rows, column);
       is_number ? hash.add(number) : hash.add(bytes);
-      if (const auto at = static_cast<std::size_t>(column); at < last_.size()) {
-        last_[at] = is_number ? RowKey::value_type(number) : std::string(bytes);
+      if (const auto at = static_cast<std::size_t>(column); at < last_key_.size()) {
+        last_key_[at] = is_number ? RowKey::value_type(number) : std::string(bytes);
       }
     }
     sum_ += hash.value();
@@ -158,7 +158,7 @@ int RowWalk::count_rows(int max_rows) {
   if (code != SQLITE_DONE) {
     throw SQLite::Exception(db_.getHandle(), code);
   }
-  return counted;
+  return row_count;
 }
 
 }  // namespace parley::chat

@@ -24,22 +24,22 @@ namespace parley::chat {
 using RowKey = std::vector<std::variant<std::int64_t, std::string>>;
 
 // Returns the table with this SQL name, or nullopt if the scan does not cover that table.
-[[nodiscard]] std::optional<CountedTable> walked_table(std::string_view name);
-[[nodiscard]] int key_columns(CountedTable table);
+[[nodiscard]] std::optional<ReplicatedTable> scanned_table_named(std::string_view name);
+[[nodiscard]] int key_columns(ReplicatedTable table);
 
-class RowWalk {
+class RowHashScan {
  public:
-  explicit RowWalk(SQLite::Database& db);
+  explicit RowHashScan(SQLite::Database& db);
 
   // Hashes at most `max_rows` further rows. Returns true once the scan is complete.
   [[nodiscard]] bool step(int max_rows);
 
-  [[nodiscard]] bool has_passed(CountedTable table) const { return table < at_; }
-  [[nodiscard]] bool is_at(CountedTable table) const { return table == at_; }
+  [[nodiscard]] bool has_passed(ReplicatedTable table) const { return table < current_table_; }
+  [[nodiscard]] bool is_at(ReplicatedTable table) const { return table == current_table_; }
   // Whether the scan has passed the row with this key in its current table.
-  [[nodiscard]] bool has_counted(const RowKey& key) const { return key <= last_; }
+  [[nodiscard]] bool has_passed_key(const RowKey& key) const { return key <= last_key_; }
   // Adjusts the sum for an inserted, updated or deleted row that the scan has already passed.
-  void add(std::uint64_t change) { sum_ += change; }
+  void add(std::uint64_t delta) { sum_ += delta; }
   [[nodiscard]] std::uint64_t sum() const { return sum_; }
 
  private:
@@ -47,14 +47,14 @@ class RowWalk {
     void operator()(sqlite3_stmt* statement) const;
   };
 
-  int count_rows(int max_rows);
+  int hash_rows(int max_rows);
   sqlite3_stmt* prepare();
-  void begin_table(CountedTable table);
+  void begin_table(ReplicatedTable table);
 
   SQLite::Database& db_;
-  CountedTable at_{};
-  std::unique_ptr<sqlite3_stmt, Finalize> next_rows_;  // The query for the current table.
-  RowKey last_;                                        // The key of the last row hashed in that table.
+  ReplicatedTable current_table_{};
+  std::unique_ptr<sqlite3_stmt, Finalize> next_rows_query_;  // The query for the current table.
+  RowKey last_key_;                                          // The key of the last row hashed in that table.
   std::uint64_t sum_ = 0;
 };
 

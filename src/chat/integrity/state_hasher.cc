@@ -9,7 +9,7 @@ namespace parley::chat {
 namespace {
 
 // More requests can arrive while a long recount is running. Beyond this limit, the oldest one is dropped.
-constexpr std::size_t kMostNoted = 8;
+constexpr std::size_t kMaxRecountRequests = 8;
 
 std::string_view bytes_of(sqlite3_value* value) {
   const void* const bytes = sqlite3_value_blob(value);
@@ -29,7 +29,7 @@ class ChangingRow {
         is_new_ ? sqlite3_preupdate_new(db_, at, &value) : sqlite3_preupdate_old(db_, at, &value);
     return code == SQLITE_OK ? value : nullptr;
   }
-  [[nodiscard]] std::optional<std::uint64_t> hash(CountedTable table) const {
+  [[nodiscard]] std::optional<std::uint64_t> hash(ReplicatedTable table) const {
     RowHash hash(table);
     const int columns = sqlite3_preupdate_count(db_);
     for (int at = 0; at < columns; ++at) {
@@ -45,7 +45,7 @@ class ChangingRow {
     }
     return hash.value();
   }
-  [[nodiscard]] std::optional<RowKey> key(CountedTable table) const {
+  [[nodiscard]] std::optional<RowKey> key(ReplicatedTable table) const {
     RowKey key;
     for (int at = 0; at < key_columns(table); ++at) {
       sqlite3_value* const value = column(at);
@@ -68,7 +68,7 @@ class ChangingRow {
 
 }  // namespace
 
-StateHasher::StateHasher(SQLite::Database& db, RowHints& hints) : db_(db), hints_(hints) {
+StateHasher::StateHasher(SQLite::Database& db, RowHashHints& hints) : db_(db), hints_(hints) {
   sqlite3_preupdate_hook(
       db_.getHandle(),
       [](void* self, sqlite3*, int operation, const char*, const char* table, sqlite3_int64, sqlite3_int64) {
@@ -79,92 +79,93 @@ StateHasher::StateHasher(SQLite::Database& db, RowHints& hints) : db_(db), hints
 
 StateHasher::~StateHasher() { sqlite3_preupdate_hook(db_.getHandle(), nullptr, nullptr); }
 
-void StateHasher::begin_with(const StateRow& row, const StoredHash& stored) {
+void StateHasher::reset(const StateRow& row, const StoredHash& stored) {
   hints_ = {};
-  walk_.reset();
-  noted_.clear();  // The rolled-back entries will be applied again and repeat their requests.
+  scan_.reset();
+  requests_.clear();  // The rolled-back entries will be applied again and repeat their requests.
   // An older release advances the applied position without updating the stored hash or its position.
   is_known_ =
       row.applied.is_none() || (stored.hash.version == kStateHashVersion && stored.position == row.applied);
   sum_ = row.applied.is_none() ? 0 : stored.hash.value - hash_of(row);
 }
 
-std::optional<StateHash> StateHasher::of(const StateRow& row) const {
+std::optional<StateHash> StateHasher::state_hash(const StateRow& row) const {
   if (!is_known_) {
     return std::nullopt;
   }
   return StateHash{.version = kStateHashVersion, .value = sum_ + hash_of(row)};
 }
 
-Recount StateHasher::recount(int max_rows) {
-  if (!walk_) {
-    walk_.emplace(db_);
+RehashStatus StateHasher::recount(int max_rows) {
+  if (!scan_) {
+    scan_.emplace(db_);
   }
-  if (!walk_->step(max_rows)) {
-    return Recount::under_way;
+  if (!scan_->step(max_rows)) {
+    return RehashStatus::in_progress;
   }
-  const std::uint64_t counted = walk_->sum();
-  walk_.reset();
+  const std::uint64_t recounted_sum = scan_->sum();
+  scan_.reset();
   // Applying an entry changes the running sum and the true sum by the same amount. So the difference between
   // the two sums was the same at each requested position as it is now.
-  const std::uint64_t off = counted - sum_;
+  const std::uint64_t difference = recounted_sum - sum_;
   const bool was_known = std::exchange(is_known_, true);
-  for (const Noted& noted : std::exchange(noted_, {})) {
-    const StateHash found{.version = kStateHashVersion, .value = noted.value + off};
-    counted_.push_back({.position = noted.position,
-                        .kept = was_known ? StateHash{found.version, noted.value} : found,
-                        .counted = found});
+  for (const RecountRequest& request : std::exchange(requests_, {})) {
+    const StateHash recounted_hash{.version = kStateHashVersion, .value = request.value + difference};
+    results_.push_back(
+        {.position = request.position,
+         .incremental = was_known ? StateHash{recounted_hash.version, request.value} : recounted_hash,
+         .recomputed = recounted_hash});
   }
   if (!was_known) {
-    sum_ = counted;
+    sum_ = recounted_sum;
   }
-  return counted == sum_ ? Recount::agrees : Recount::differs;
+  return recounted_sum == sum_ ? RehashStatus::agrees : RehashStatus::differs;
 }
 
-void StateHasher::note(const StateRow& row) {
-  if (noted_.size() == kMostNoted) {
-    noted_.erase(noted_.begin());
+void StateHasher::request_recount(const StateRow& row) {
+  if (requests_.size() == kMaxRecountRequests) {
+    requests_.erase(requests_.begin());
   }
-  noted_.push_back({.position = row.applied, .value = sum_ + hash_of(row)});
+  requests_.push_back({.position = row.applied, .value = sum_ + hash_of(row)});
 }
 
 void StateHasher::on_change(int operation, const char* name) {
-  const auto table = walked_table(name);
+  const auto table = scanned_table_named(name);
   if (!table) {
     return;
   }
-  if (hints_.table == *table && !hints_.changes.empty()) {
-    count(*table, true, hints_.changes.front());
-    hints_.changes = hints_.changes.subspan(1);
+  if (hints_.table == *table && !hints_.deltas.empty()) {
+    apply_delta(*table, true, hints_.deltas.front());
+    hints_.deltas = hints_.deltas.subspan(1);
     return;
   }
   if (operation != SQLITE_INSERT) {
-    const auto gone = ChangingRow(db_.getHandle(), false).hash(*table);
-    count(*table, false, gone ? std::optional(0 - *gone) : std::nullopt);
+    const auto old_hash = ChangingRow(db_.getHandle(), false).hash(*table);
+    apply_delta(*table, false, old_hash ? std::optional(0 - *old_hash) : std::nullopt);
   }
   if (operation != SQLITE_DELETE) {
-    count(*table, true, ChangingRow(db_.getHandle(), true).hash(*table));
+    apply_delta(*table, true, ChangingRow(db_.getHandle(), true).hash(*table));
   }
 }
 
-void StateHasher::count(CountedTable table, bool is_new, std::optional<std::uint64_t> change) {
-  bool is_readable = change.has_value();
-  bool was_walked = walk_ && walk_->has_passed(table);
-  if (walk_ && walk_->is_at(table)) {
+void StateHasher::apply_delta(ReplicatedTable table, bool is_new, std::optional<std::uint64_t> delta) {
+  bool is_readable = delta.has_value();
+  bool was_scanned = scan_ && scan_->has_passed(table);
+  if (scan_ && scan_->is_at(table)) {
     const auto key = ChangingRow(db_.getHandle(), is_new).key(table);
     is_readable = is_readable && key;
-    was_walked = key && walk_->has_counted(*key);
+    was_scanned = key && scan_->has_passed_key(*key);
   }
   if (!is_readable) {
     // The statement will most likely fail too. If it does not, a new recount restores the hash.
     is_known_ = false;
-    walk_.reset();
-    noted_.clear();
+    scan_.reset();
+    requests_.clear();
     return;
   }
-  sum_ += *change;
-  if (was_walked) {
-    walk_->add(*change);
+  sum_ += *delta;
+  if (was_scanned) {
+    scan_->add(*delta);
   }
 }
 

@@ -23,7 +23,7 @@ namespace parley::chat {
 class StateHasher {
  public:
   // The tables can put precomputed hash changes into `hints`, which spares this class from reading the rows.
-  StateHasher(SQLite::Database& db, RowHints& hints);
+  StateHasher(SQLite::Database& db, RowHashHints& hints);
   StateHasher(const StateHasher&) = delete;
   StateHasher& operator=(const StateHasher&) = delete;
   ~StateHasher();
@@ -31,36 +31,36 @@ class StateHasher {
   // Starts over from the hash that was stored with the last commit. Call it after opening the state and after
   // a rollback. If a release without this hash version made that commit, the hash is unknown until a recount
   // completes.
-  void begin_with(const StateRow& row, const StoredHash& stored);
+  void reset(const StateRow& row, const StoredHash& stored);
   // Returns the state hash including `row`, the single row of the `state` table, or nullopt if it is unknown.
-  [[nodiscard]] std::optional<StateHash> of(const StateRow& row) const;
+  [[nodiscard]] std::optional<StateHash> state_hash(const StateRow& row) const;
   // Continues the recount for at most `max_rows` rows. If the state hash was unknown, the result of a
   // completed recount becomes the state hash.
-  [[nodiscard]] Recount recount(int max_rows);
+  [[nodiscard]] RehashStatus recount(int max_rows);
   // Requests a recount of the state as of `row.applied`. Once the next recount completes,
   // take_recount_results() returns the running and the recounted hash at that position.
-  void note(const StateRow& row);
-  [[nodiscard]] bool wants_recount() const { return !is_known_ || !noted_.empty(); }
-  [[nodiscard]] std::vector<CountedState> take_counted() { return std::exchange(counted_, {}); }
+  void request_recount(const StateRow& row);
+  [[nodiscard]] bool wants_recount() const { return !is_known_ || !requests_.empty(); }
+  [[nodiscard]] std::vector<RecomputedHash> take_recount_results() { return std::exchange(results_, {}); }
 
  private:
   void on_change(int operation, const char* table);
   // Adds `delta` to the running sum, and also to the recount if that has already passed the row. `is_new`
   // tells whether `delta` belongs to the row's new or old values. `delta` is nullopt if the row could not be
   // read.
-  void count(CountedTable table, bool is_new, std::optional<std::uint64_t> change);
+  void apply_delta(ReplicatedTable table, bool is_new, std::optional<std::uint64_t> delta);
 
   SQLite::Database& db_;
-  RowHints& hints_;
+  RowHashHints& hints_;
   bool is_known_ = false;
   std::uint64_t sum_ = 0;  // The running sum over all rows except that of the `state` table.
-  std::optional<RowWalk> walk_;
-  struct Noted {
+  std::optional<RowHashScan> scan_;
+  struct RecountRequest {
     Position position;
     std::uint64_t value = 0;  // The running hash at `position`; it has the same error as sum_, if any.
   };
-  std::vector<Noted> noted_;
-  std::vector<CountedState> counted_;
+  std::vector<RecountRequest> requests_;
+  std::vector<RecomputedHash> results_;
 };
 
 }  // namespace parley::chat

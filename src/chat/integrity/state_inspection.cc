@@ -13,67 +13,68 @@
 namespace parley::chat {
 namespace {
 
-void go_on_unless(const std::stop_token& stop) {
+void throw_if_stopped(const std::stop_token& stop) {
   if (stop.stop_requested()) {
-    throw StateFailure{{.what = "not looked at to its end: this process is ending"}};
+    throw StateException{{.what = "not looked at to its end: this process is ending"}};
   }
 }
 
-std::uint64_t sum_of_rows(SQLite::Database& db, const std::stop_token& stop) {
+std::uint64_t sum_row_hashes(SQLite::Database& db, const std::stop_token& stop) {
   constexpr int kRowsPerStep = 100'000;
-  RowWalk walk(db);
-  while (!walk.step(kRowsPerStep)) {
-    go_on_unless(stop);
+  RowHashScan scan(db);
+  while (!scan.step(kRowsPerStep)) {
+    throw_if_stopped(stop);
   }
-  return walk.sum();
+  return scan.sum();
 }
 
 }  // namespace
 
-StateResult<StateOrigin> inspect_state(const StateOptions& options, const std::stop_token& stop) {
+StateResult<StateSummary> inspect_state(const StateOptions& options, const std::stop_token& stop) {
   try {
-    const auto db = open_unchanging(options);
+    const auto db = open_immutable(options);
     const std::stop_callback interrupt(stop, [&db] { sqlite3_interrupt(db->getHandle()); });
-    go_on_unless(stop);
+    throw_if_stopped(stop);
     require_schema(*db);
-    if (const std::string found = db->execAndGet("PRAGMA quick_check(1)").getString(); found != "ok") {
-      throw_damaged(found);
+    if (const std::string check_result = db->execAndGet("PRAGMA quick_check(1)").getString();
+        check_result != "ok") {
+      throw_damaged(check_result);
     }
     StateRowTable rows(*db);
     const StateRow row = rows.load();
-    const StateHash hash{.version = kStateHashVersion, .value = hash_of(row) + sum_of_rows(*db, stop)};
+    const StateHash hash{.version = kStateHashVersion, .value = hash_of(row) + sum_row_hashes(*db, stop)};
     if (has_hash_columns(*db)) {
       const StoredHash stored = rows.load_hash();
       if (stored.position == row.applied && stored.hash.version == hash.version && stored.hash != hash) {
         throw_damaged("its rows are not those that it was stored with");
       }
     }
-    return StateOrigin{.cluster_id = row.cluster_id, .applied = row.applied, .hash = hash};
-  } catch (const SQLite::Exception& thrown) {
-    return std::unexpected(describe(thrown).error);
-  } catch (const StateFailure& thrown) {
-    return std::unexpected(thrown.error);
+    return StateSummary{.cluster_id = row.cluster_id, .applied = row.applied, .hash = hash};
+  } catch (const SQLite::Exception& exception) {
+    return std::unexpected(to_failure(exception).error);
+  } catch (const StateException& exception) {
+    return std::unexpected(exception.error);
   }
 }
 
 StateResult<void> visit_blobs(const StateOptions& options,
-                              const std::function<bool(const base::NamedBlob&)>& visit) {
+                              const std::function<bool(const base::ReferencedBlob&)>& visit) {
   try {
-    const auto db = open_unchanging(options);
+    const auto db = open_immutable(options);
     const StateFormat format = StateRowTable(*db).load_format();
     FileTable files(*db, format);
-    for (unsigned shelf = 0; shelf < base::kShelves; ++shelf) {
-      for (const base::NamedBlob& blob : files.blobs_on(shelf)) {
+    for (unsigned bucket = 0; bucket < base::kBucketCount; ++bucket) {
+      for (const base::ReferencedBlob& blob : files.blobs_in_bucket(bucket)) {
         if (blob.is_stored && !visit(blob)) {
           return {};
         }
       }
     }
     return {};
-  } catch (const SQLite::Exception& thrown) {
-    return std::unexpected(describe(thrown).error);
-  } catch (const StateFailure& thrown) {
-    return std::unexpected(thrown.error);
+  } catch (const SQLite::Exception& exception) {
+    return std::unexpected(to_failure(exception).error);
+  } catch (const StateException& exception) {
+    return std::unexpected(exception.error);
   }
 }
 

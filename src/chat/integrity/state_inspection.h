@@ -8,25 +8,25 @@
 
 #include "base/blob_hash.h"
 #include "base/ids.h"
-#include "chat/state_machine.h"
+#include "chat/model/state_types.h"
 
 namespace parley::chat {
 
-struct StateOrigin {
+struct StateSummary {
   base::ClusterId cluster_id;  // None if the state has not applied the bootstrap entry.
   Position applied;
   StateHash hash;  // Computed from the rows in the file.
-  bool operator==(const StateOrigin&) const = default;
+  bool operator==(const StateSummary&) const = default;
 };
 
 // Verifies the file and returns its cluster, position and state hash. Returns an error if the file has an
 // unsupported format, is not a Parley state, has a damaged structure, or has rows that do not match its
 // stored state hash. Also returns an error if `stop` is requested.
-[[nodiscard]] StateResult<StateOrigin> inspect_state(const StateOptions& options,
-                                                     const std::stop_token& stop = {});
+[[nodiscard]] StateResult<StateSummary> inspect_state(const StateOptions& options,
+                                                      const std::stop_token& stop = {});
 
 // Calls `visit` for each blob that the state records as stored on a majority, until `visit` returns false.
 [[nodiscard]] StateResult<void> visit_blobs(const StateOptions& options,
-                                            const std::function<bool(const base::NamedBlob&)>& visit);
+                                            const std::function<bool(const base::ReferencedBlob&)>& visit);
 
 }  // namespace parley::chat

@@ -2,10 +2,11 @@
 
 #include <sodium.h>
 
+#include <span>
+
 #include "base/little_endian.h"
 #include "base/text/trim_and_split.h"
 #include "chat/model/account_names.h"
-#include "chat/sqlite/sqlite.h"
 
 namespace parley::chat {
 namespace {
@@ -16,16 +17,20 @@ std::array<std::uint8_t, crypto_hash_sha256_BYTES> sha256(std::string_view text)
   return hash;
 }
 
-}  // namespace
-
-LinkHash hash_of_code(std::string_view code) { return {sha256(fold_name(base::trimmed(code)))}; }
-
-SessionId id_of(const SessionHash& session) {
-  return SessionId(base::read_le<std::uint64_t>(blob_of(session.bytes).bytes, 0));
+std::string_view as_text(std::span<const std::uint8_t> bytes) {
+  return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
 }
 
-NameKey key_of_name(std::string_view name) {
-  return NameKey(base::read_le<std::uint32_t>(blob_of(sha256(name)).bytes, 0));
+}  // namespace
+
+LinkHash hash_link_code(std::string_view code) { return {sha256(fold_name(base::trimmed(code)))}; }
+
+SessionId session_id_of(const SessionHash& session) {
+  return SessionId(base::read_le<std::uint64_t>(as_text(session.bytes), 0));
+}
+
+LoginNameKey login_name_key(std::string_view name) {
+  return LoginNameKey(base::read_le<std::uint32_t>(as_text(sha256(name)), 0));
 }
 
 }  // namespace parley::chat

@@ -31,10 +31,10 @@ struct Origin {
 };
 
 // Refers to an account by name. If `id` is set, the name must still belong to that account (rule 17).
-struct Whom {
+struct AccountRef {
   std::string name;
   AccountId id;
-  bool operator==(const Whom&) const = default;
+  bool operator==(const AccountRef&) const = default;
 };
 
 // The position of the entry that created the link.
@@ -45,11 +45,12 @@ struct LinkHash {
   bool operator==(const LinkHash&) const = default;
 };
 // Ignores the code's case and any whitespace around it.
-[[nodiscard]] LinkHash hash_of_code(std::string_view code);
+[[nodiscard]] LinkHash hash_link_code(std::string_view code);
 
 struct Link {
   LinkId id;
-  std::string resets;      // The name of the account whose password the link resets. Empty for an invitation.
+  std::string
+      reset_account_name;  // The name of the account whose password the link resets. Empty for an invitation.
   std::string created_by;  // Empty if the operator created the link.
   std::int64_t expires_at_unix_ms = 0;
   std::uint32_t uses_left = 0;
@@ -57,7 +58,7 @@ struct Link {
 
 // Identifies a session in the list of sessions that users see. It cannot be used to authenticate.
 using SessionId = base::StrongId<struct SessionIdTag>;
-[[nodiscard]] SessionId id_of(const SessionHash& session);
+[[nodiscard]] SessionId session_id_of(const SessionHash& session);
 
 struct SessionView {
   SessionId id;
@@ -70,19 +71,19 @@ struct SessionView {
 // A hash of the account name in a login attempt. Failed logins are counted under this key whether or not an
 // account has that name. The name itself is not stored, because users sometimes type their password into the
 // name field.
-using NameKey = base::StrongId<struct NameKeyTag, std::uint32_t>;
-[[nodiscard]] NameKey key_of_name(std::string_view name);
+using LoginNameKey = base::StrongId<struct LoginNameKeyTag, std::uint32_t>;
+[[nodiscard]] LoginNameKey login_name_key(std::string_view name);
 
 // The state of the login rate limit for one network and one account name.
-struct GuessBudget {
-  std::optional<std::int64_t> spent_until_unix_ms;  // Absent if a login attempt is allowed now.
+struct LoginLimitStatus {
+  std::optional<std::int64_t> blocked_until_unix_ms;  // Absent if a login attempt is allowed now.
   // Orders waiting password checks, lowest first. It grows with the network's recent failed logins, and is 0
   // only for a known address of the account with no failed login for this name.
-  std::size_t suspicion = 0;
+  std::size_t suspicion_score = 0;
 };
 
 // The kind of an entry in the audit log.
-enum class Action : std::uint8_t {
+enum class AuditAction : std::uint8_t {
   registered = 1,
   logged_in = 2,
   logged_out = 3,
@@ -107,7 +108,7 @@ enum class Action : std::uint8_t {
 struct AuditEntry {
   Position position;
   std::int64_t at_unix_ms = 0;
-  Action action{};
+  AuditAction action{};
   AccountId actor;  // None for the operator or an unauthenticated caller.
   AccountId subject;
   LinkId link;

@@ -23,11 +23,11 @@ std::string fold_name(std::string_view text) {
   return folded;
 }
 
-bool is_name(std::string_view folded) {
+bool is_valid_name(std::string_view folded) {
   return !folded.empty() && folded.size() <= base::kMaxNameBytes && std::ranges::all_of(folded, is_name_char);
 }
 
-std::vector<std::string> mentions_in(std::string_view body) {
+std::vector<std::string> find_mentions(std::string_view body) {
   std::vector<std::string> names;
   if (!body.contains('@')) {
     return names;

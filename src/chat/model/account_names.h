@@ -12,11 +12,11 @@ namespace parley::chat {
 [[nodiscard]] std::string fold_name(std::string_view text);
 
 // Whether `folded`, a result of fold_name(), is a valid account name.
-[[nodiscard]] bool is_name(std::string_view folded);
+[[nodiscard]] bool is_valid_name(std::string_view folded);
 
 // Returns the first base::kMaxMentions names that follow an "@", in lower case. Ignores an "@" inside an
 // email address, a URL or backticks. The state machine calls this function, so changing its rules would
 // change the meaning of existing logs.
-[[nodiscard]] std::vector<std::string> mentions_in(std::string_view body);
+[[nodiscard]] std::vector<std::string> find_mentions(std::string_view body);
 
 }  // namespace parley::chat

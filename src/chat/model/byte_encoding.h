@@ -36,7 +36,7 @@ class ByteReader {
   template <class Id>
   std::vector<Id> take_ids() {
     std::vector<Id> ids;
-    for (auto left = take<std::uint32_t>(); left > 0 && !failed_; --left) {
+    for (auto remaining = take<std::uint32_t>(); remaining > 0 && !failed_; --remaining) {
       ids.emplace_back(take<std::uint64_t>());
     }
     return ids;

@@ -13,29 +13,29 @@
 
 namespace parley::chat {
 
-using Char = utf8proc_int32_t;
-using Chars = std::vector<Char>;
+using CodePoint = utf8proc_int32_t;
+using CodePoints = std::vector<CodePoint>;
 
 // Options for decode_utf8(): apply compatibility decomposition (NFKD) and case folding, and drop invisible
 // characters.
-inline constexpr unsigned kFolded =
+inline constexpr unsigned kFoldingOptions =
     UTF8PROC_DECOMPOSE | UTF8PROC_COMPAT | UTF8PROC_CASEFOLD | UTF8PROC_IGNORE;
 
 // Returns an empty list if `text` is not valid UTF-8.
-[[nodiscard]] inline Chars chars_of(std::string_view text, unsigned options = 0) {
-  Chars chars(text.size());
-  for (bool has_fitted = false; !has_fitted;) {
+[[nodiscard]] inline CodePoints decode_utf8(std::string_view text, unsigned options = 0) {
+  CodePoints chars(text.size());
+  for (bool fits = false; !fits;) {
     // NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange): a set of flags
-    const auto how = static_cast<utf8proc_option_t>(options);
+    const auto flags = static_cast<utf8proc_option_t>(options);
     const auto count = utf8proc_decompose(reinterpret_cast<const utf8proc_uint8_t*>(text.data()),
-                                          std::ssize(text), chars.data(), std::ssize(chars), how);
-    has_fitted = count <= std::ssize(chars);
+                                          std::ssize(text), chars.data(), std::ssize(chars), flags);
+    fits = count <= std::ssize(chars);
     chars.resize(count < 0 ? 0 : static_cast<std::size_t>(count));
   }
   return chars;
 }
 
-inline void append_char(std::string& out, Char c) {
+inline void append_utf8(std::string& out, CodePoint c) {
   std::array<utf8proc_uint8_t, 4> bytes{};
   out.append(bytes.begin(), bytes.begin() + utf8proc_encode_char(c, bytes.data()));
 }
@@ -48,12 +48,13 @@ inline void end_word(std::string& out) {
 }
 
 // Each range includes both of its ends.
-[[nodiscard]] inline bool is_within(Char c, std::initializer_list<std::pair<Char, Char>> ranges) {
+[[nodiscard]] inline bool is_in_ranges(CodePoint c,
+                                       std::initializer_list<std::pair<CodePoint, CodePoint>> ranges) {
   return std::ranges::any_of(ranges, [c](auto range) { return c >= range.first && c <= range.second; });
 }
 
-[[nodiscard]] inline bool is_pictograph(Char c) {
-  return utf8proc_category(c) == UTF8PROC_CATEGORY_SO || is_within(c, {{0x1f000, 0x1faff}});
+[[nodiscard]] inline bool is_pictograph(CodePoint c) {
+  return utf8proc_category(c) == UTF8PROC_CATEGORY_SO || is_in_ranges(c, {{0x1f000, 0x1faff}});
 }
 
 }  // namespace parley::chat

@@ -11,7 +11,7 @@ namespace {
 using base::Code;
 using base::Error;
 
-Error outside_window(bool is_forgotten) {
+Error request_id_window_error(bool is_forgotten) {
   if (is_forgotten) {
     return base::outcome_unknown(
         Code::failed_precondition, "REQUEST_ID_FORGOTTEN",
@@ -26,18 +26,18 @@ Error outside_window(bool is_forgotten) {
   return error;
 }
 
-struct VerdictWords {
+struct VerdictError {
   Verdict verdict;
   Code code;
   const char* reason;
   const char* field;
   const char* message;
 };
-constexpr auto kVerdictWords = std::to_array<VerdictWords>({
+constexpr auto kVerdictErrors = std::to_array<VerdictError>({
     {Verdict::name_taken, Code::already_exists, "NAME_TAKEN", "name", "This name is taken."},
     {Verdict::no_such_messages, Code::not_found, "MESSAGES_NOT_FOUND", "message_ids",
      "You have none of these messages."},
-    {Verdict::too_many_guesses, Code::resource_exhausted, "TOO_MANY_GUESSES", "password",
+    {Verdict::too_many_failed_logins, Code::resource_exhausted, "TOO_MANY_GUESSES", "password",
      "Too many wrong passwords. Try again in 15 minutes."},
     {Verdict::invitation_needed, Code::permission_denied, "INVITATION_NEEDED", "invitation",
      "New accounts need an invitation. Ask an admin for a link."},
@@ -50,7 +50,7 @@ constexpr auto kVerdictWords = std::to_array<VerdictWords>({
     {Verdict::not_admin, Code::permission_denied, "NOT_ADMIN", "", "Only an admin may do this."},
     {Verdict::no_such_session, Code::not_found, "SESSION_NOT_FOUND", "session_id",
      "There is no such session; it may have ended."},
-    {Verdict::own_standing, Code::failed_precondition, "OWN_STANDING", "name",
+    {Verdict::targets_own_account, Code::failed_precondition, "OWN_STANDING", "name",
      "You cannot do this to your own account. Another admin can."},
     {Verdict::too_many_links, Code::failed_precondition, "TOO_MANY_LINKS", "",
      "200 links are open, which is the limit. Revoke some."},
@@ -64,14 +64,15 @@ constexpr auto kVerdictWords = std::to_array<VerdictWords>({
      "Somebody whom you named is not in this room."},
     {Verdict::room_archived, Code::failed_precondition, "ROOM_ARCHIVED", "",
      "This room is archived. An owner can bring it back."},
-    {Verdict::too_many_seats, Code::failed_precondition, "TOO_MANY_MEMBERS", "",
+    {Verdict::too_many_memberships, Code::failed_precondition, "TOO_MANY_MEMBERS", "",
      "A room has at most 10,000 members, and a person at most 1,000 rooms."},
     {Verdict::last_owner, Code::failed_precondition, "LAST_OWNER", "",
      "A room needs an owner. Make somebody else one first."},
     {Verdict::no_such_message, Code::not_found, "MESSAGE_NOT_FOUND", "message_id",
      "You have no such message, or it was deleted."},
     {Verdict::not_author, Code::permission_denied, "NOT_AUTHOR", "", "Only its author may change a message."},
-    {Verdict::too_late, Code::failed_precondition, "TOO_LATE", "", "A message can be changed for 24 hours."},
+    {Verdict::edit_window_expired, Code::failed_precondition, "TOO_LATE", "",
+     "A message can be changed for 24 hours."},
     {Verdict::too_many_edits, Code::failed_precondition, "TOO_MANY_EDITS", "",
      "A message can be edited 20 times."},
     {Verdict::too_many_reactions, Code::failed_precondition, "TOO_MANY_REACTIONS", "",
@@ -82,9 +83,9 @@ constexpr auto kVerdictWords = std::to_array<VerdictWords>({
      "You have no such file, or it was deleted."},
     {Verdict::file_too_large, Code::failed_precondition, "FILE_TOO_LARGE", "size_bytes",
      "This file is larger than this chat allows."},
-    {Verdict::account_full, Code::failed_precondition, "ACCOUNT_FULL", "",
+    {Verdict::account_quota_exceeded, Code::failed_precondition, "ACCOUNT_FULL", "",
      "Your space for files has no room for this one. Delete some, or ask an admin for more."},
-    {Verdict::cluster_full, Code::failed_precondition, "CLUSTER_FULL", "",
+    {Verdict::cluster_quota_exceeded, Code::failed_precondition, "CLUSTER_FULL", "",
      "This chat's space for files has no room for this one. An admin can allow more."},
     {Verdict::file_incomplete, Code::failed_precondition, "FILE_INCOMPLETE", "file_id",
      "This file is not uploaded to its end."},
@@ -94,7 +95,7 @@ constexpr auto kVerdictWords = std::to_array<VerdictWords>({
      "Other bytes were written to this place of the file. Upload it anew."},
     {Verdict::too_many_uses, Code::failed_precondition, "TOO_MANY_USES", "file_id",
      "A file can be sent 100 times. Upload it anew."},
-    {Verdict::no_picture, Code::invalid_argument, "NOT_A_PICTURE", "file_id",
+    {Verdict::not_a_picture, Code::invalid_argument, "NOT_A_PICTURE", "file_id",
      "A picture is a PNG, JPEG, GIF, WebP or AVIF of up to 262 KB."},
     {Verdict::last_admin, Code::failed_precondition, "LAST_ADMIN", "",
      "This account is the chat's only admin. Make another account an admin first."},
@@ -116,35 +117,35 @@ Error error_of(Verdict verdict) {
       return recipient_not_found();
     case Verdict::session_ended:
       return session_ended();
-    case Verdict::password_changed:
+    case Verdict::password_rejected:
       return wrong_name_or_password();
     case Verdict::request_id_reused:
     // The caller sees this verdict only if the password is wrong, and must learn nothing about the first
     // request.
-    case Verdict::created_before:
+    case Verdict::created_by_earlier_attempt:
       return request_id_reused();
     case Verdict::request_id_forgotten:
-      return outside_window(true);
+      return request_id_window_error(true);
     case Verdict::request_id_ahead:
-      return outside_window(false);
+      return request_id_window_error(false);
     default:
       break;
   }
-  const auto* const words = std::ranges::find(kVerdictWords, verdict, &VerdictWords::verdict);
-  base::ensure(words != kVerdictWords.end(), "every verdict but done has its words");
-  Error error = base::refused(words->code, words->reason, words->message);
-  error.field = words->field;
+  const auto* const entry = std::ranges::find(kVerdictErrors, verdict, &VerdictError::verdict);
+  base::ensure(entry != kVerdictErrors.end(), "every verdict but done has its words");
+  Error error = base::refused(entry->code, entry->reason, entry->message);
+  error.field = entry->field;
   return error;
 }
 
 bool is_final(Verdict verdict) {
   switch (verdict) {
     case Verdict::session_ended:
-    case Verdict::password_changed:
+    case Verdict::password_rejected:
     case Verdict::request_id_reused:
     case Verdict::request_id_ahead:
-    case Verdict::created_before:
-    case Verdict::too_many_guesses:
+    case Verdict::created_by_earlier_attempt:
+    case Verdict::too_many_failed_logins:
       return false;
     default:
       return true;

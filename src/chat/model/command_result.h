@@ -22,7 +22,7 @@ enum class Verdict : std::uint8_t {
   no_such_messages = 3,  // The caller may not act on any of the given message ids.
   session_ended = 4,     // Not stored (rule 4).
   // The password was wrong, or it has changed since it was verified. Not stored.
-  password_changed = 5,
+  password_rejected = 5,
   // The request id was already used for different content. Not stored.
   request_id_reused = 6,
   // The request id is so old that its stored result may have been deleted, so the outcome is unknown. This
@@ -33,9 +33,9 @@ enum class Verdict : std::uint8_t {
   request_id_ahead = 8,
   // An earlier attempt of this CreateAccount created `account` at `position`, but with a different token. The
   // node must verify the password and then open a session with LogIn, or else return to_error() (rule 5).
-  created_before = 9,
+  created_by_earlier_attempt = 9,
   // The login rate limit was reached. This does not reveal whether the password was correct. Not stored.
-  too_many_guesses = 10,
+  too_many_failed_logins = 10,
   // All the following verdicts are stored. Their error messages are in the .cc file.
   invitation_needed = 11,
   registration_closed = 12,
@@ -44,7 +44,7 @@ enum class Verdict : std::uint8_t {
   not_admin = 15,
   no_such_account = 16,
   no_such_session = 17,
-  own_standing = 18,
+  targets_own_account = 18,
   too_many_links = 19,
   no_such_room = 20,
   room_name_taken = 21,
@@ -52,23 +52,23 @@ enum class Verdict : std::uint8_t {
   not_owner = 23,
   no_such_member = 24,
   room_archived = 25,
-  too_many_seats = 26,
+  too_many_memberships = 26,
   last_owner = 27,
   no_such_message = 28,
   not_author = 29,
-  too_late = 30,
+  edit_window_expired = 30,
   too_many_edits = 31,
   too_many_reactions = 32,
   too_many_pins = 33,
   no_such_file = 34,
   file_too_large = 35,
-  account_full = 36,
-  cluster_full = 37,
+  account_quota_exceeded = 36,
+  cluster_quota_exceeded = 37,
   file_incomplete = 38,
   no_such_chunk = 39,
   chunk_differs = 40,
   too_many_uses = 41,
-  no_picture = 42,
+  not_a_picture = 42,
   last_admin = 43,
   too_many_additions = 44,
   too_many_hidden_pins = 45,

@@ -53,8 +53,9 @@ Error bad_page_token() {
   return error;
 }
 
-Error state_unreadable(std::string_view why) {
-  return refused(base::NodeTrouble::state_unreadable, "This node cannot read its state: " + std::string(why));
+Error state_unreadable(std::string_view reason) {
+  return refused(base::NodeProblem::state_unreadable,
+                 "This node cannot read its state: " + std::string(reason));
 }
 
 }  // namespace parley::chat

@@ -24,6 +24,6 @@ namespace parley::chat {
 // The page token is malformed, or was issued for another account, query or cluster.
 [[nodiscard]] base::Error bad_page_token();
 // This node cannot read its state file. Another node may be able to serve the request.
-[[nodiscard]] base::Error state_unreadable(std::string_view why);
+[[nodiscard]] base::Error state_unreadable(std::string_view reason);
 
 }  // namespace parley::chat

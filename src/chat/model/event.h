@@ -30,10 +30,10 @@ struct MessagesDeleted {
   std::vector<MessageId> message_ids;
   bool operator==(const MessagesDeleted&) const = default;
 };
-struct AccountGone {
+struct AccountDeleted {
   AccountId account;
   std::string name;
-  bool operator==(const AccountGone&) const = default;
+  bool operator==(const AccountDeleted&) const = default;
 };
 // An internal event that is never sent to clients. It ends the watches of `sessions`. If that list is empty,
 // it ends the watches of all the account's sessions except `kept`.
@@ -59,11 +59,11 @@ struct RoomChanged {
   bool operator==(const RoomChanged&) const = default;
 };
 // A member's own read position or mute setting has changed. Only that member receives the event.
-struct SeatChanged {
+struct MemberStateChanged {
   RoomId room;
   MessageId read_up_to;
   bool is_muted = false;
-  bool operator==(const SeatChanged&) const = default;
+  bool operator==(const MemberStateChanged&) const = default;
 };
 // Every account receives this event.
 struct ProfileChanged {
@@ -72,20 +72,20 @@ struct ProfileChanged {
 };
 
 // The part of a room membership that decides which of the room's events the member receives.
-struct Listener {
+struct RoomMember {
   AccountId account;
-  Position since;         // The position at which the account joined.
-  MessageId reads_after;  // The member sees only messages with a higher id.
-  bool operator==(const Listener&) const = default;
+  Position joined_at;       // The position at which the account joined.
+  MessageId visible_after;  // The member sees only messages with a higher id.
+  bool operator==(const RoomMember&) const = default;
 };
 // A room's members, sorted by account id. All events of a room share one list until the membership changes,
 // so the cost of creating an event does not depend on the number of members.
-using Listeners = Shared<std::vector<Listener>>;
+using RoomMemberList = Shared<std::vector<RoomMember>>;
 
 // Returns nullptr if `account` is not in the list.
-[[nodiscard]] inline const Listener* find_listener(const Listeners& all, AccountId account) {
-  const auto found = std::ranges::lower_bound(*all, account, {}, &Listener::account);
-  return found != all->end() && found->account == account ? &*found : nullptr;
+[[nodiscard]] inline const RoomMember* find_room_member(const RoomMemberList& members, AccountId account) {
+  const auto found = std::ranges::lower_bound(*members, account, {}, &RoomMember::account);
+  return found != members->end() && found->account == account ? &*found : nullptr;
 }
 
 struct Event {
@@ -93,20 +93,20 @@ struct Event {
   std::vector<AccountId> audience;  // The accounts whose watchers receive the event.
   AccountId author;                 // Only this account's watchers are shown `request_id`.
   std::string request_id;
-  std::variant<MessageSent, MessagesRead, MessagesDeleted, AccountGone, SessionsEnded, MessageChanged,
-               RoomChanged, SeatChanged, ProfileChanged>
-      what;
-  Listeners room;  // Set instead of `audience` if the event goes to a room's members.
+  std::variant<MessageSent, MessagesRead, MessagesDeleted, AccountDeleted, SessionsEnded, MessageChanged,
+               RoomChanged, MemberStateChanged, ProfileChanged>
+      payload;
+  RoomMemberList room_members;  // Set instead of `audience` if the event goes to a room's members.
   bool operator==(const Event&) const = default;
 
-  [[nodiscard]] bool is_for_everybody() const { return std::holds_alternative<ProfileChanged>(what); }
-  [[nodiscard]] bool is_for(const Listener& member) const {
-    const auto* const changed = std::get_if<MessageChanged>(&what);
-    return member.since <= position && (changed == nullptr || changed->message.id > member.reads_after);
+  [[nodiscard]] bool is_for_everybody() const { return std::holds_alternative<ProfileChanged>(payload); }
+  [[nodiscard]] bool is_for(const RoomMember& member) const {
+    const auto* const changed = std::get_if<MessageChanged>(&payload);
+    return member.joined_at <= position && (changed == nullptr || changed->message.id > member.visible_after);
   }
   [[nodiscard]] bool is_for(AccountId account) const {
-    if (room) {
-      const Listener* const member = find_listener(room, account);
+    if (room_members) {
+      const RoomMember* const member = find_room_member(room_members, account);
       return member != nullptr && is_for(*member);
     }
     return is_for_everybody() || std::ranges::find(audience, account) != audience.end();

@@ -23,7 +23,7 @@ using ChunkNumber = base::StrongId<struct ChunkNumberTag, std::uint32_t>;
 }
 
 // Returns the size that the chunk must have, or 0 if the file has no such chunk.
-[[nodiscard]] inline std::uint64_t bytes_of_chunk(const FileLabel& file, ChunkNumber number) {
+[[nodiscard]] inline std::uint64_t chunk_size_bytes(const FileMetadata& file, ChunkNumber number) {
   if (number.is_none()) {
     return file.preview_bytes;
   }
@@ -33,7 +33,7 @@ using ChunkNumber = base::StrongId<struct ChunkNumberTag, std::uint32_t>;
 
 // Whether browsers can display this media type without running any code. The state machine calls this
 // function, so changing the list would change the meaning of existing logs.
-[[nodiscard]] inline bool is_picture(std::string_view type) {
+[[nodiscard]] inline bool is_picture_type(std::string_view type) {
   return type == "image/png" || type == "image/jpeg" || type == "image/gif" || type == "image/webp" ||
          type == "image/avif";
 }
@@ -68,7 +68,7 @@ struct FileView {
 // A file as an admin sees it.
 struct AccountFile {
   FileId id;
-  FileLabel label;
+  FileMetadata metadata;
   bool is_complete = false;
   std::uint32_t uses = 0;  // The number of messages and pictures that use the file.
 };

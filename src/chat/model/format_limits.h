@@ -11,19 +11,19 @@
 namespace parley::chat {
 
 // Using a session extends its lifetime, but at most once in this interval of cluster time.
-inline constexpr std::int64_t kSessionRenewal_ms = 24LL * 3600 * 1000;
+inline constexpr std::int64_t kSessionRenewalInterval_ms = 24LL * 3600 * 1000;
 
 // The login rate limit (docs/people.md). A failed login counts for kFailedLoginLifetime_ms, and further
 // attempts are refused while one of the limits below is reached. A "network" is an IPv4 address or an IPv6
 // /64 prefix. Only the first limit applies to a known address of the account, so that an attacker at another
 // address cannot lock the owner out.
-inline constexpr std::int64_t kGuessLifetime_ms = 15LL * 60 * 1000;
-inline constexpr std::size_t kGuessesOfNetworkAtName = 10;
-inline constexpr std::size_t kGuessesOfNetwork = 50;
+inline constexpr std::int64_t kFailedLoginLifetime_ms = 15LL * 60 * 1000;
+inline constexpr std::size_t kMaxFailedLoginsPerNetworkAndName = 10;
+inline constexpr std::size_t kMaxFailedLoginsPerNetwork = 50;
 // Once an account name has this many failed logins, each network is allowed only one failed login for it.
-inline constexpr std::size_t kGuessesUntilSiege = 20;
-inline constexpr std::size_t kGuessesAtName = 100;
-inline constexpr std::size_t kHomesOfAccount = 10;
+inline constexpr std::size_t kFailedLoginsBeforeStrictLimit = 20;
+inline constexpr std::size_t kMaxFailedLoginsPerName = 100;
+inline constexpr std::size_t kMaxKnownAddresses = 10;
 
 // The following limits apply from state format 4 on.
 
@@ -39,11 +39,11 @@ inline constexpr std::size_t kMaxPendingAdditions = 200;
 inline constexpr std::size_t kMaxPinsIncludingHidden = 250;
 
 struct FormatLimits {
-  std::int64_t max_results = base::kMaxResults;
-  std::size_t forget_at_once = 64;  // How many results beyond max_results one command deletes.
+  std::int64_t max_results = base::kMaxStoredResults;
+  std::size_t max_results_forgotten_at_once = 64;  // How many results beyond max_results one command deletes.
   std::size_t max_rows_per_command = base::kMaxRowsPerCommand;
-  std::size_t max_peers_told_at_once = 400;  // How many accounts one AccountDeleted event is sent to.
-  std::int64_t max_events = 100'000;         // The number of rows in table `event`.
+  std::size_t max_peers_notified_at_once = 400;  // How many accounts one AccountDeleted event is sent to.
+  std::int64_t max_events = 100'000;             // The number of rows in table `event`.
   std::int64_t max_events_bytes = 64LL * 1024 * 1024;  // The total size of those rows' details.
   std::size_t max_events_dropped_at_once = 400;
   // How far back a watch can resume. This bounds the cost of a replay, which scans messages by id.

@@ -20,7 +20,7 @@ std::size_t byte_of(char c) { return static_cast<unsigned char>(c); }
 // Parses the character set whose '[' is at index `at`, and returns the index after its ']'. A ']' at the
 // start of the set is a literal character, and so is a '-' at either end.
 std::expected<std::size_t, std::string> parse_set(std::string_view text, std::size_t at,
-                                                  std::bitset<256>& one_of) {
+                                                  std::bitset<256>& allowed_bytes) {
   ++at;
   const bool negated = at < text.size() && (text[at] == '!' || text[at] == '^');
   at += negated ? 1 : 0;
@@ -31,11 +31,11 @@ std::expected<std::size_t, std::string> parse_set(std::string_view text, std::si
         return std::unexpected("the pattern has a range that runs backwards");
       }
       for (std::size_t c = byte_of(text[at]); c <= byte_of(text[at + 2]); ++c) {
-        one_of.set(c);
+        allowed_bytes.set(c);
       }
       at += 3;
     } else {
-      one_of.set(byte_of(text[at]));
+      allowed_bytes.set(byte_of(text[at]));
       ++at;
     }
   }
@@ -43,7 +43,7 @@ std::expected<std::size_t, std::string> parse_set(std::string_view text, std::si
     return std::unexpected("the pattern has a \"[\" without its \"]\"");
   }
   if (negated) {
-    one_of.flip();
+    allowed_bytes.flip();
   }
   return at + 1;
 }
@@ -61,17 +61,17 @@ std::expected<Glob, std::string> Glob::parse(std::string_view pattern) {
     Step step;
     const char c = text[at];
     if (c == '[') {
-      const auto next = parse_set(text, at, step.one_of);
+      const auto next = parse_set(text, at, step.allowed_bytes);
       if (!next) {
         return std::unexpected(next.error());
       }
       at = *next;
     } else {
-      step.any_run = c == '*';
+      step.is_star = c == '*';
       if (c == '?') {
-        step.one_of.set();
+        step.allowed_bytes.set();
       } else {
-        step.one_of.set(byte_of(c));
+        step.allowed_bytes.set(byte_of(c));
       }
       ++at;
     }
@@ -82,7 +82,7 @@ std::expected<Glob, std::string> Glob::parse(std::string_view pattern) {
     glob.steps_.push_back(step);
   }
   if (glob.steps_.empty()) {
-    glob.steps_.push_back({.any_run = true, .one_of = {}});
+    glob.steps_.push_back({.is_star = true, .allowed_bytes = {}});
   }
   return glob;
 }
@@ -94,10 +94,10 @@ bool Glob::matches(std::string_view name) const {
   std::optional<std::size_t> retry_step;
   std::size_t retry_at = 0;
   while (at < name.size()) {
-    if (step < steps_.size() && steps_[step].any_run) {
+    if (step < steps_.size() && steps_[step].is_star) {
       retry_step = ++step;
       retry_at = at;
-    } else if (step < steps_.size() && steps_[step].one_of.test(byte_of(name[at]))) {
+    } else if (step < steps_.size() && steps_[step].allowed_bytes.test(byte_of(name[at]))) {
       ++step;
       ++at;
     } else if (retry_step) {
@@ -107,7 +107,7 @@ bool Glob::matches(std::string_view name) const {
       return false;
     }
   }
-  while (step < steps_.size() && steps_[step].any_run) {
+  while (step < steps_.size() && steps_[step].is_star) {
     ++step;
   }
   return step == steps_.size();

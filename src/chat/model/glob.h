@@ -25,8 +25,8 @@ class Glob {
   // One element of the pattern: either `*`, or the set of bytes that one character may be. Names are ASCII,
   // so each character is one byte.
   struct Step {
-    bool any_run = false;
-    std::bitset<256> one_of;
+    bool is_star = false;
+    std::bitset<256> allowed_bytes;
   };
   Glob() = default;
   std::vector<Step> steps_;

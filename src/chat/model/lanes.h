@@ -19,38 +19,41 @@ inline constexpr Lane kLaneHiddenFromRecipient = 2;
 inline constexpr Lane kLaneHiddenFromSender = 4;
 inline constexpr Lane kLaneFromHigh = 8;  // The sender is the account with the higher id.
 // The lane of all messages in a room. Read positions in a room are stored in the room memberships instead.
-inline constexpr Lane kLaneOfRoom = 16;
+inline constexpr Lane kRoomLane = 16;
 
 // The two accounts of a direct conversation, ordered by id. They are equal for messages to oneself.
-struct Pair {
+struct AccountPair {
   AccountId low;
   AccountId high;
-  auto operator<=>(const Pair&) const = default;
+  auto operator<=>(const AccountPair&) const = default;
 
   [[nodiscard]] bool is_self() const { return low == high; }
   [[nodiscard]] bool has(AccountId account) const { return account == low || account == high; }
   [[nodiscard]] AccountId peer_of(AccountId account) const { return account == low ? high : low; }
 };
 
-[[nodiscard]] inline Pair pair_of(AccountId a, AccountId b) { return a < b ? Pair{a, b} : Pair{b, a}; }
+[[nodiscard]] inline AccountPair pair_of(AccountId a, AccountId b) {
+  return a < b ? AccountPair{a, b} : AccountPair{b, a};
+}
 
 // Returns the lane of a new message from `sender`: unread, and hidden from neither account.
-[[nodiscard]] inline Lane lane_from(const Pair& pair, AccountId sender) {
+[[nodiscard]] inline Lane lane_of_sender(const AccountPair& pair, AccountId sender) {
   return sender == pair.high && !pair.is_self() ? kLaneFromHigh : 0;
 }
-[[nodiscard]] inline AccountId sender_in(const Pair& pair, Lane lane) {
+[[nodiscard]] inline AccountId sender_in(const AccountPair& pair, Lane lane) {
   return (lane & kLaneFromHigh) != 0 ? pair.high : pair.low;
 }
-[[nodiscard]] inline AccountId recipient_in(const Pair& pair, Lane lane) {
+[[nodiscard]] inline AccountId recipient_in(const AccountPair& pair, Lane lane) {
   return (lane & kLaneFromHigh) != 0 ? pair.low : pair.high;
 }
 
 // Returns the lanes of the messages that `account` has received and has not deleted.
-[[nodiscard]] inline std::vector<Lane> received_lanes(const Pair& pair, AccountId account, bool unread_only) {
+[[nodiscard]] inline std::vector<Lane> received_lanes(const AccountPair& pair, AccountId account,
+                                                      bool unread_only) {
   if (pair.is_self()) {
     return unread_only ? std::vector<Lane>{} : std::vector<Lane>{kLaneRead};
   }
-  const Lane from = lane_from(pair, pair.peer_of(account));
+  const Lane from = lane_of_sender(pair, pair.peer_of(account));
   if (unread_only) {
     return {from, from | kLaneHiddenFromSender};
   }
@@ -58,11 +61,11 @@ struct Pair {
 }
 
 // Returns the lanes of the messages that `account` has sent and has not deleted.
-[[nodiscard]] inline std::vector<Lane> sent_lanes(const Pair& pair, AccountId account) {
+[[nodiscard]] inline std::vector<Lane> sent_lanes(const AccountPair& pair, AccountId account) {
   if (pair.is_self()) {
     return {};  // Messages to oneself are already covered by received_lanes().
   }
-  const Lane from = lane_from(pair, account);
+  const Lane from = lane_of_sender(pair, account);
   return {from, from | kLaneRead, from | kLaneHiddenFromRecipient,
           from | kLaneHiddenFromRecipient | kLaneRead};
 }

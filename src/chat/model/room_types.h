@@ -13,10 +13,10 @@ namespace parley::chat {
 
 // A name as it is displayed, with a normalized key for comparing and searching. The key is computed before
 // the command is proposed, because nodes may have different versions of the Unicode tables.
-struct FoldedName {
+struct NormalizedName {
   std::string shown;
   std::string key;
-  bool operator==(const FoldedName&) const = default;
+  bool operator==(const NormalizedName&) const = default;
 };
 
 enum class MemberChange : std::uint8_t { none = 0, add = 1, remove = 2, make_owner = 3, make_member = 4 };
@@ -42,11 +42,11 @@ struct Room {
 };
 
 // Records that an account is a member of a room. The fields are the columns of the SQL table `seat`.
-struct Seat {
+struct RoomMembership {
   RoomId room;
   AccountId account;
-  Position since;         // The position at which the account joined.
-  MessageId reads_after;  // The member sees only messages with a higher id. None if the member sees all.
+  Position joined_at;       // The position at which the account joined.
+  MessageId visible_after;  // The member sees only messages with a higher id. None if the member sees all.
   MessageId read_up_to;
   bool is_owner = false;
   bool is_muted = false;
@@ -57,7 +57,7 @@ struct RoomView {
   RoomId id;
   Room room;
   // The viewer's membership, if any. The counts and the last message below are also specific to the viewer.
-  std::optional<Seat> seat;
+  std::optional<RoomMembership> membership;
   std::uint32_t unread_count = 0;
   std::uint32_t mention_count = 0;
   Quote last_message;
@@ -87,9 +87,9 @@ struct EarlierText {
 };
 
 // A message with its edit history and, in a room, the members who have read it.
-struct MessageStory {
+struct MessageWithHistory {
   Message message;
-  std::vector<EarlierText> earlier;
+  std::vector<EarlierText> earlier_texts;
   std::vector<std::string> read_by;  // The names of the first base::kMaxNamesShown readers.
   std::uint32_t read_by_count = 0;
 };

@@ -19,7 +19,7 @@ using TokenBytes = std::array<std::uint8_t, kTokenBytes>;
 
 // Returns the keyed BLAKE2b hash of `secret`, truncated to 64 bits. That is enough, because a token with a
 // forged tag still fails the lookup in the session table.
-std::array<std::uint8_t, kTagBytes> tag_of(const TokenKey& key, const std::uint8_t* secret) {
+std::array<std::uint8_t, kTagBytes> compute_token_tag(const TokenKey& key, const std::uint8_t* secret) {
   std::array<std::uint8_t, crypto_generichash_BYTES_MIN> full{};
   const int failed =
       crypto_generichash(full.data(), full.size(), secret, kSecretBytes, key.bytes.data(), key.bytes.size());
@@ -29,7 +29,7 @@ std::array<std::uint8_t, kTagBytes> tag_of(const TokenKey& key, const std::uint8
   return tag;
 }
 
-SessionHash hash_of(const std::uint8_t* secret) {
+SessionHash hash_secret(const std::uint8_t* secret) {
   SessionHash hash;
   static_assert(sizeof(hash.bytes) == crypto_hash_sha256_BYTES);
   crypto_hash_sha256(hash.bytes.data(), secret, kSecretBytes);
@@ -54,10 +54,10 @@ TokenKey derive_token_key(std::string_view state_seed) {
 NewToken make_token(const TokenKey& key, const std::array<std::uint8_t, 32>& random) {
   TokenBytes bytes{};
   std::copy(random.begin(), random.end(), bytes.begin());
-  const auto tag = tag_of(key, random.data());
+  const auto tag = compute_token_tag(key, random.data());
   std::copy(tag.begin(), tag.end(), bytes.begin() + kSecretBytes);
   NewToken token;
-  token.hash = hash_of(random.data());
+  token.hash = hash_secret(random.data());
   std::array<char, sodium_base64_ENCODED_LEN(kTokenBytes, sodium_base64_VARIANT_URLSAFE_NO_PADDING)> text{};
   sodium_bin2base64(text.data(), text.size(), bytes.data(), bytes.size(),
                     sodium_base64_VARIANT_URLSAFE_NO_PADDING);
@@ -74,11 +74,11 @@ std::optional<SessionHash> check_token(const TokenKey& key, std::string_view tex
   if (failed != 0 || size_bytes != bytes.size() || end != text.data() + text.size()) {
     return std::nullopt;
   }
-  const auto tag = tag_of(key, bytes.data());
+  const auto tag = compute_token_tag(key, bytes.data());
   if (sodium_memcmp(tag.data(), bytes.data() + kSecretBytes, tag.size()) != 0) {
     return std::nullopt;
   }
-  return hash_of(bytes.data());
+  return hash_secret(bytes.data());
 }
 
 }  // namespace parley::chat

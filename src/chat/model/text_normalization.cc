@@ -12,46 +12,46 @@
 namespace parley::chat {
 namespace {
 
-constexpr Char kAsEmoji = 0xfe0f;
-constexpr Char kKeycap = 0x20e3;
+constexpr CodePoint kEmojiVariationSelector = 0xfe0f;
+constexpr CodePoint kKeycap = 0x20e3;
 
 // Besides combining accents, this includes the vowel points of Hebrew and Arabic, which most writers omit.
-bool is_accent(Char c) {
-  return is_within(c, {{0x300, 0x36f}, {0x591, 0x5bd}, {0x5c1, 0x5c2}, {0x640, 0x640}, {0x64b, 0x65f}});
+bool is_accent(CodePoint c) {
+  return is_in_ranges(c, {{0x300, 0x36f}, {0x591, 0x5bd}, {0x5c1, 0x5c2}, {0x640, 0x640}, {0x64b, 0x65f}});
 }
 
 // Matches control characters, line and paragraph separators, and bidirectional overrides.
-bool is_control(Char c) {
-  return is_within(c, {{0, 0x1f}, {0x7f, 0x9f}, {0x2028, 0x202e}, {0x2066, 0x2069}});
+bool is_control(CodePoint c) {
+  return is_in_ranges(c, {{0, 0x1f}, {0x7f, 0x9f}, {0x2028, 0x202e}, {0x2066, 0x2069}});
 }
 
 // Emoji that Unicode classes as letters, punctuation or mathematical symbols.
-bool is_emoji_of_another_category(Char c) {
-  return is_within(c, {{0x203c, 0x203c},
-                       {0x2049, 0x2049},
-                       {0x2139, 0x2139},
-                       {0x2194, 0x2194},
-                       {0x25fb, 0x25fe},
-                       {0x2934, 0x2935},
-                       {0x3030, 0x3030},
-                       {0x303d, 0x303d}});
+bool is_emoji_of_another_category(CodePoint c) {
+  return is_in_ranges(c, {{0x203c, 0x203c},
+                          {0x2049, 0x2049},
+                          {0x2139, 0x2139},
+                          {0x2194, 0x2194},
+                          {0x25fb, 0x25fe},
+                          {0x2934, 0x2935},
+                          {0x3030, 0x3030},
+                          {0x303d, 0x303d}});
 }
 
 // utf8proc splits a sequence at an emoji that is newer than its tables. Unicode reserves these blocks for
 // pictographs, so an unassigned code point in them is segmented like a known pictograph.
-Char known_or_stand_in(Char c) {
-  constexpr Char kGrinningFace = 0x1f600;
-  return is_within(c, {{0x1f000, 0x1faff}}) && utf8proc_category(c) == UTF8PROC_CATEGORY_CN ? kGrinningFace
-                                                                                            : c;
+CodePoint replace_unassigned_pictograph(CodePoint c) {
+  constexpr CodePoint kGrinningFace = 0x1f600;
+  return is_in_ranges(c, {{0x1f000, 0x1faff}}) && utf8proc_category(c) == UTF8PROC_CATEGORY_CN ? kGrinningFace
+                                                                                               : c;
 }
 
 // Maps letters such as ø and ł to their base letter. Unicode does not decompose them into a letter and an
 // accent.
-Char without_stroke(Char c) {
-  constexpr std::u32string_view kWith = U"øłđħı";
-  constexpr std::string_view kWithout = "oldhi";
-  const std::size_t at = kWith.find(static_cast<char32_t>(c));
-  return at == std::u32string_view::npos ? c : static_cast<unsigned char>(kWithout[at]);
+CodePoint without_stroke(CodePoint c) {
+  constexpr std::u32string_view kWithStroke = U"øłđħı";
+  constexpr std::string_view kWithoutStroke = "oldhi";
+  const std::size_t at = kWithStroke.find(static_cast<char32_t>(c));
+  return at == std::u32string_view::npos ? c : static_cast<unsigned char>(kWithoutStroke[at]);
 }
 
 std::unexpected<base::Error> invalid_text(std::string_view field, const std::string& allowed) {
@@ -64,20 +64,20 @@ std::unexpected<base::Error> invalid_text(std::string_view field, const std::str
   return std::unexpected(std::move(error));
 }
 
-std::string_view without_front(std::string_view text, std::string_view front) {
-  return base::trimmed(text.substr(text.starts_with(front) ? front.size() : 0));
+std::string_view strip_prefix_and_trim(std::string_view text, std::string_view prefix) {
+  return base::trimmed(text.substr(text.starts_with(prefix) ? prefix.size() : 0));
 }
 
 // Folds `name` and collapses its spaces. Turkish has a dotted and a dotless i with their own capitals, so all
 // four become "i": U+0131 is the dotless i, and U+0307 is the dot that remains after folding the dotted
 // capital.
-std::string key_of(std::string_view name) {
+std::string normalized_name_key(std::string_view name) {
   std::string key;
-  for (const Char c : chars_of(name, kFolded)) {
+  for (const CodePoint c : decode_utf8(name, kFoldingOptions)) {
     if (utf8proc_category(c) == UTF8PROC_CATEGORY_ZS) {
       end_word(key);
     } else if (c != 0x307 || !key.ends_with('i')) {
-      append_char(key, c == 0x131 ? 'i' : c);
+      append_utf8(key, c == 0x131 ? 'i' : c);
     }
   }
   return std::string(base::trimmed(key));
@@ -86,8 +86,8 @@ std::string key_of(std::string_view name) {
 }  // namespace
 
 base::Result<std::string> check_line(std::string_view text, std::string_view field, std::size_t max_chars) {
-  text = without_front(text, base::kByteOrderMark);
-  const Chars chars = text.size() <= 4 * max_chars ? chars_of(text) : Chars(max_chars + 1);
+  text = strip_prefix_and_trim(text, base::kByteOrderMark);
+  const CodePoints chars = text.size() <= 4 * max_chars ? decode_utf8(text) : CodePoints(max_chars + 1);
   if (chars.size() > max_chars) {
     return invalid_text(field, "at most " + std::to_string(max_chars) + " characters");
   }
@@ -97,73 +97,78 @@ base::Result<std::string> check_line(std::string_view text, std::string_view fie
   return std::string(text);
 }
 
-base::Result<FoldedName> check_room_name(std::string_view text) {
-  text = without_front(text, base::kByteOrderMark);
+base::Result<NormalizedName> check_room_name(std::string_view text) {
+  text = strip_prefix_and_trim(text, base::kByteOrderMark);
   while (text.starts_with('#')) {
-    text = without_front(text, "#");
+    text = strip_prefix_and_trim(text, "#");
   }
-  const auto shown = check_line(text, "name", base::kMaxShownNameChars);
+  const auto shown = check_line(text, "name", base::kMaxDisplayNameChars);
   if (!shown) {
     return std::unexpected(shown.error());
   }
-  const FoldedName name{*shown, key_of(*shown)};
+  const NormalizedName name{*shown, normalized_name_key(*shown)};
   return name.key.empty() ? invalid_text("name", "1 to 64 characters that can be seen")
-                          : base::Result<FoldedName>(name);
+                          : base::Result<NormalizedName>(name);
 }
 
-base::Result<FoldedName> check_display_name(std::string_view text) {
-  const auto shown = check_line(text, "display_name", base::kMaxShownNameChars);
+base::Result<NormalizedName> check_display_name(std::string_view text) {
+  const auto shown = check_line(text, "display_name", base::kMaxDisplayNameChars);
   if (!shown) {
     return std::unexpected(shown.error());
   }
-  return key_of(*shown).empty() ? FoldedName() : FoldedName{*shown, letters_of(*shown)};
+  return normalized_name_key(*shown).empty() ? NormalizedName()
+                                             : NormalizedName{*shown, display_name_key(*shown)};
 }
 
 base::Result<std::string> check_file_name(std::string_view text) {
-  text = without_front(text.substr(text.find_last_of("/\\") + 1), base::kByteOrderMark);
+  text = strip_prefix_and_trim(text.substr(text.find_last_of("/\\") + 1), base::kByteOrderMark);
   if (text.find_first_not_of('.') == std::string_view::npos || text.size() > base::kMaxFileNameBytes) {
     return invalid_text("name", "a file's, of 1 to 255 bytes");
   }
   std::string name;
-  for (const Char c : chars_of(text)) {
-    append_char(name, is_control(c) ? '_' : c);
+  for (const CodePoint c : decode_utf8(text)) {
+    append_utf8(name, is_control(c) ? '_' : c);
   }
   return name;
 }
 
 base::Result<std::string> check_emoji(std::string_view text) {
   text = base::trimmed(text);
-  const Chars chars = text.size() <= base::kMaxEmojiBytes ? chars_of(text) : Chars();
-  const bool is_single = chars.size() == 1 || (chars.size() == 2 && chars.back() == kAsEmoji);
-  Char state = 0;
-  const auto is_break = [&state](Char a, Char b) { return utf8proc_grapheme_break_stateful(a, b, &state); };
+  const CodePoints chars = text.size() <= base::kMaxEmojiBytes ? decode_utf8(text) : CodePoints();
+  const bool is_single = chars.size() == 1 || (chars.size() == 2 && chars.back() == kEmojiVariationSelector);
+  CodePoint state = 0;
+  const auto is_break = [&state](CodePoint a, CodePoint b) {
+    return utf8proc_grapheme_break_stateful(a, b, &state);
+  };
   const bool is_emoji =
       !chars.empty() &&
       (is_pictograph(chars.front()) || is_emoji_of_another_category(chars.front()) ||
-       chars.back() == kKeycap || (chars.back() == kAsEmoji && is_within(chars.front(), {{0x203c, 0x303d}})));
-  if (!is_emoji || std::ranges::adjacent_find(chars, is_break, known_or_stand_in) != chars.end()) {
+       chars.back() == kKeycap ||
+       (chars.back() == kEmojiVariationSelector && is_in_ranges(chars.front(), {{0x203c, 0x303d}})));
+  if (!is_emoji ||
+      std::ranges::adjacent_find(chars, is_break, replace_unassigned_pictograph) != chars.end()) {
     return invalid_text("emoji", "one emoji, as 👍");
   }
   if (!is_single) {
     return std::string(text);
   }
   std::string emoji;
-  append_char(emoji, chars.front());
+  append_utf8(emoji, chars.front());
   // A wide character is shown as an emoji even without the selector.
   if (utf8proc_charwidth(chars.front()) < 2) {
-    append_char(emoji, kAsEmoji);
+    append_utf8(emoji, kEmojiVariationSelector);
   }
   return emoji;
 }
 
-std::string letters_of(std::string_view text) {
+std::string display_name_key(std::string_view text) {
   std::string letters;
-  for (const Char c : chars_of(text, kFolded)) {
+  for (const CodePoint c : decode_utf8(text, kFoldingOptions)) {
     const auto category = utf8proc_category(c);
     // This range of categories covers letters, marks and numbers.
     const bool is_letter = category >= UTF8PROC_CATEGORY_LU && category <= UTF8PROC_CATEGORY_NO;
     if ((is_letter || is_pictograph(c)) && !is_accent(c)) {
-      append_char(letters, without_stroke(c));
+      append_utf8(letters, without_stroke(c));
     }
   }
   return letters;

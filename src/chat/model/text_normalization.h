@@ -19,9 +19,9 @@ namespace parley::chat {
                                                    std::size_t max_chars);
 // The returned key ignores differences in case, Unicode composition, character width, spacing and invisible
 // characters.
-[[nodiscard]] base::Result<FoldedName> check_room_name(std::string_view text);
+[[nodiscard]] base::Result<NormalizedName> check_room_name(std::string_view text);
 // Accepts an empty name. The returned key is display_name_key() of the name.
-[[nodiscard]] base::Result<FoldedName> check_display_name(std::string_view text);
+[[nodiscard]] base::Result<NormalizedName> check_display_name(std::string_view text);
 // Strips any leading folders, and replaces control characters, line breaks and bidirectional overrides with
 // "_".
 [[nodiscard]] base::Result<std::string> check_file_name(std::string_view text);
@@ -32,6 +32,6 @@ namespace parley::chat {
 // Returns the letters, digits and pictographs of `text`, without case and accents. The state stores this
 // result as the key of a display name, so it must stay the same for the same text. Message search has its own
 // rules, in chat/search/search_words.h.
-[[nodiscard]] std::string letters_of(std::string_view text);
+[[nodiscard]] std::string display_name_key(std::string_view text);
 
 }  // namespace parley::chat

@@ -45,13 +45,13 @@ struct SessionHash {
 
 // The times that the leader adds to a command when it appends the command to the log (docs/architecture.md,
 // Time). The state machine has no other clock.
-struct Stamp {
+struct Timestamp {
   // Decides every expiry. It is 0 when the cluster is bootstrapped, and never decreases.
   std::int64_t cluster_time_ms = 0;
   // Provides the dates that users see, and the upper bound for new request ids. The edit window is also
   // measured in wall time.
   std::int64_t wall_unix_ms = 0;
-  auto operator<=>(const Stamp&) const = default;
+  auto operator<=>(const Timestamp&) const = default;
 };
 
 struct Account {
@@ -80,21 +80,21 @@ struct Reaction {
 };
 
 // The properties of a file, as declared by its uploader.
-struct FileLabel {
+struct FileMetadata {
   std::string name;  // Empty if the file was deleted.
   std::string media_type;
   std::uint64_t size_bytes = 0;
   std::uint32_t width = 0;
   std::uint32_t height = 0;
   std::uint32_t preview_bytes = 0;
-  bool operator==(const FileLabel&) const = default;
+  bool operator==(const FileMetadata&) const = default;
 };
 struct File {
   FileId id;
-  FileLabel label;
+  FileMetadata metadata;
   bool operator==(const File&) const = default;
 
-  [[nodiscard]] bool is_gone() const { return label.name.empty(); }
+  [[nodiscard]] bool is_deleted() const { return metadata.name.empty(); }
 };
 
 // The optional parts of a message. They are stored separately because most messages have none of them.

@@ -22,7 +22,7 @@ class LaneMerge {
   // Adds those messages in the given lanes whose ids are greater than `only_above`.
   void add(ConversationId conversation, const std::vector<Lane>& lanes, MessageId only_above = {}) {
     for (const Lane lane : lanes) {
-      push({newest_first_ ? from_ : std::max(from_, only_above), conversation, lane, only_above});
+      push_successor({newest_first_ ? from_ : std::max(from_, only_above), conversation, lane, only_above});
     }
   }
   // Adds a single message, without the rest of its lane.
@@ -32,12 +32,12 @@ class LaneMerge {
     }
   }
   [[nodiscard]] bool empty() const { return heads_.empty(); }
-  [[nodiscard]] MessageId next() const { return heads_.top().id; }
+  [[nodiscard]] MessageId peek() const { return heads_.top().id; }
   MessageId take() {
     const Head head = heads_.top();
     heads_.pop();
     if (!head.conversation.is_none()) {
-      push(head);
+      push_successor(head);
     }
     return head.id;
   }
@@ -49,13 +49,13 @@ class LaneMerge {
     Lane lane = 0;
     MessageId only_above;
   };
-  struct Later {
+  struct HeapOrder {
     bool newest_first;
     bool operator()(const Head& a, const Head& b) const { return newest_first ? a.id < b.id : a.id > b.id; }
   };
 
   // Pushes the message that follows `head.id` in its lane onto the heap, if there is one.
-  void push(Head head) {
+  void push_successor(Head head) {
     const auto id = newest_first_ ? messages_.last_below(head.conversation, head.lane, head.id)
                                   : messages_.first_above(head.conversation, head.lane, head.id);
     if (id > head.only_above) {
@@ -67,7 +67,7 @@ class LaneMerge {
   MessageTable& messages_;
   bool newest_first_;
   MessageId from_;
-  std::priority_queue<Head, std::vector<Head>, Later> heads_{Later{newest_first_}};
+  std::priority_queue<Head, std::vector<Head>, HeapOrder> heads_{HeapOrder{newest_first_}};
 };
 
 }  // namespace parley::chat

@@ -22,10 +22,11 @@ struct PageScope {
 
 [[nodiscard]] std::string make_page_token(const PageScope& scope, std::string_view cursor);
 // Returns the token's cursor, or nullopt if the token is malformed or was made for another scope.
-[[nodiscard]] std::optional<std::string> open_page_token(const PageScope& scope, std::string_view token);
+[[nodiscard]] std::optional<std::string> decode_page_token(const PageScope& scope, std::string_view token);
 
 // Variants of the two functions above for a cursor that is an id. An empty token decodes to id 0.
-[[nodiscard]] std::string token_after(const PageScope& scope, std::uint64_t id);
-[[nodiscard]] std::optional<std::uint64_t> last_of_page(const PageScope& scope, std::string_view token);
+[[nodiscard]] std::string make_id_page_token(const PageScope& scope, std::uint64_t id);
+[[nodiscard]] std::optional<std::uint64_t> decode_id_page_token(const PageScope& scope,
+                                                                std::string_view token);
 
 }  // namespace parley::chat

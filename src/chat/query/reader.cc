@@ -18,12 +18,12 @@ StateResult<std::unique_ptr<Reader>> Reader::open_for_test(const StateOptions& o
   try {
     auto db = open_for_reading(options);
     require_schema(*db);
-    require_not_given_up(*db);
+    require_not_diverged(*db);
     return std::unique_ptr<Reader>(new Reader(std::make_unique<State>(std::move(db), limits)));
-  } catch (const SQLite::Exception& thrown) {
-    return std::unexpected(describe(thrown).error);
-  } catch (const StateFailure& thrown) {
-    return std::unexpected(thrown.error);
+  } catch (const SQLite::Exception& exception) {
+    return std::unexpected(to_failure(exception).error);
+  } catch (const StateException& exception) {
+    return std::unexpected(exception.error);
   }
 }
 
@@ -35,10 +35,10 @@ StateResult<void> Reader::begin() {
     state_->in_snapshot = true;
     state_->store.reload();  // SQLite takes the read snapshot at the first read, not at BEGIN.
     return {};
-  } catch (const SQLite::Exception& thrown) {
-    error = describe(thrown).error;
-  } catch (const StateFailure& thrown) {
-    error = thrown.error;
+  } catch (const SQLite::Exception& exception) {
+    error = to_failure(exception).error;
+  } catch (const StateException& exception) {
+    error = exception.error;
   }
   end();
   return std::unexpected(std::move(error));
@@ -53,12 +53,12 @@ void Reader::end() {
   (void)state_->db->tryExec("ROLLBACK");
 }
 
-Position Reader::applied() const { return state_->store.row.applied; }
+Position Reader::applied() const { return state_->store.state_row.applied; }
 StateFormat Reader::format() const { return state_->store.format; }
-base::ClusterId Reader::cluster_id() const { return state_->store.row.cluster_id; }
+base::ClusterId Reader::cluster_id() const { return state_->store.state_row.cluster_id; }
 
 std::optional<TokenKey> Reader::token_key() const {
-  const StateRow& row = state_->store.row;
+  const StateRow& row = state_->store.state_row;
   return row.cluster_id.is_none() ? std::nullopt : std::optional(derive_token_key(row.seed));
 }
 
@@ -67,7 +67,7 @@ base::Result<std::optional<SessionInfo>> Reader::session(const SessionHash& hash
   return state_->query([&]() -> Answer {
     Store& store = state_->store;
     const auto session = store.sessions.find(hash);
-    if (!session || session->expires_ms <= store.row.stamp.cluster_time_ms) {
+    if (!session || session->expires_ms <= store.state_row.timestamp.cluster_time_ms) {
       return std::nullopt;
     }
     const auto account = store.accounts.find(session->account);
@@ -76,7 +76,7 @@ base::Result<std::optional<SessionInfo>> Reader::session(const SessionHash& hash
     }
     return SessionInfo{.account = account->id,
                        .account_name = account->name,
-                       .is_renewable = session->is_renewable(store.row.stamp.cluster_time_ms),
+                       .is_renewable = session->is_renewable(store.state_row.timestamp.cluster_time_ms),
                        .was_renewed = session->was_renewed(),
                        .format = store.format};
   });
@@ -136,7 +136,7 @@ base::Result<std::vector<NodeAddresses>> Reader::nodes() {
   });
 }
 
-base::Result<std::optional<CommandResult>> Reader::remembered(const Command& command) {
+base::Result<std::optional<CommandResult>> Reader::stored_result(const Command& command) {
   using Answer = base::Result<std::optional<CommandResult>>;
   return state_->query([&]() -> Answer {
     Store& store = state_->store;
@@ -144,18 +144,19 @@ base::Result<std::optional<CommandResult>> Reader::remembered(const Command& com
     if (key == nullptr) {
       return std::nullopt;
     }
-    const auto stored = store.results.find_matching(key->id, owner_of(command), mark_of(command));
+    const auto stored =
+        store.results.find_by_owner_or_session(key->id, result_owner_of(command), session_prefix_of(command));
     if (!stored) {
       return std::nullopt;
     }
     CommandResult result;
     if (stored->digest == key->content_digest) {
-      result = rebuild(command, *stored, store.accounts);
+      result = rebuild_result(command, *stored, store.accounts);
     } else {
       result.verdict = Verdict::request_id_reused;
       result.position = stored->position;
     }
-    result.server_time_unix_ms = server_time_unix_ms(store.row);
+    result.server_time_unix_ms = server_time_unix_ms(store.state_row);
     return result;
   });
 }

@@ -18,8 +18,8 @@
 #include "chat/model/command_result.h"
 #include "chat/model/event.h"
 #include "chat/model/session_token.h"
+#include "chat/model/state_types.h"
 #include "chat/model/types.h"
-#include "chat/state_machine.h"
 
 namespace parley::chat {
 
@@ -64,20 +64,20 @@ struct MessageQuery {
   MessageId beyond;  // If set, the first page starts after this message, in the order of the list.
   bool pinned_only = false;
 };
-struct ConversationRow {
+struct ConversationSummary {
   ConversationId id;
   std::string peer_name;
-  bool peer_gone = false;  // The peer's account is deleted.
+  bool is_peer_deleted = false;  // The peer's account is deleted.
   Message last_message;
   std::uint32_t unread_count = 0;
 };
-struct UnreadRow {
+struct UnreadCount {
   ConversationId conversation;
   std::string peer_name;
   std::uint32_t unread_count = 0;
 };
 struct UnreadPage {
-  Page<UnreadRow> page;
+  Page<UnreadCount> page;
   std::uint64_t total = 0;  // The unread messages in all direct conversations, not only on this page.
 };
 
@@ -117,12 +117,13 @@ class Reader {
   [[nodiscard]] base::Result<Page<Account>> accounts(AccountId caller, std::string_view glob,
                                                      const PageRequest& page);
   [[nodiscard]] base::Result<Page<Message>> messages(AccountId caller, const MessageQuery& query);
-  [[nodiscard]] base::Result<Page<ConversationRow>> conversations(AccountId caller, const PageRequest& page);
+  [[nodiscard]] base::Result<Page<ConversationSummary>> conversations(AccountId caller,
+                                                                      const PageRequest& page);
   [[nodiscard]] base::Result<UnreadPage> unread_counts(AccountId caller, const PageRequest& page);
   [[nodiscard]] base::Result<std::vector<NodeAddresses>> nodes();
 
   // Returns a message with its edit history and, in a room, the members who have read it.
-  [[nodiscard]] base::Result<MessageStory> message(AccountId caller, MessageId id);
+  [[nodiscard]] base::Result<MessageWithHistory> message(AccountId caller, MessageId id);
   // Looks up a room by `id` or, if `id` is none, by `key`, the folded form of its name.
   [[nodiscard]] base::Result<RoomView> room(AccountId caller, RoomId id, const std::string& key);
   [[nodiscard]] base::Result<Page<RoomView>> rooms(AccountId caller, bool joined_only,
@@ -131,7 +132,8 @@ class Reader {
                                                        const PageRequest& page);
   [[nodiscard]] base::Result<std::vector<Profile>> profiles(const std::vector<AccountId>& accounts);
   // Returns the profiles whose name or display name contains `search_text`.
-  [[nodiscard]] base::Result<Page<Profile>> people(std::string_view typed, const PageRequest& page);
+  [[nodiscard]] base::Result<Page<Profile>> search_profiles(std::string_view search_text,
+                                                            const PageRequest& page);
 
   [[nodiscard]] base::Result<FileView> file(AccountId caller, FileId id);
   // Returns the hash of a chunk, or nullopt if the file has no such chunk. Fails if the upload is incomplete.
@@ -144,10 +146,11 @@ class Reader {
   [[nodiscard]] base::Result<FileSpace> file_space(AccountId caller);
   // The service checks that the caller of these two queries is an admin.
   [[nodiscard]] base::Result<Page<FileUsage>> file_usage(const PageRequest& page);
-  [[nodiscard]] base::Result<Page<AccountFile>> account_files(const Whom& owner, const PageRequest& page);
+  [[nodiscard]] base::Result<Page<AccountFile>> account_files(const AccountRef& owner,
+                                                              const PageRequest& page);
   // Returns the blobs that the state references in whole buckets, starting at `first_bucket`. It stops after
   // the bucket that brings the result to 2,000 blobs or more.
-  [[nodiscard]] base::Result<base::NamedBlobs> blobs(unsigned first_shelf);
+  [[nodiscard]] base::Result<base::ReferencedBlobs> referenced_blobs(unsigned first_bucket);
   // Returns at most `limit` files that contain one of these blobs, in order of id. Checks no access rights.
   [[nodiscard]] base::Result<std::vector<OwnedFile>> files_with_blobs(
       const std::vector<base::BlobHash>& hashes, std::size_t limit);
@@ -161,13 +164,14 @@ class Reader {
   [[nodiscard]] base::Result<Page<AuditEntry>> audit_log(bool admins_only, const PageRequest& page);
   // Predicts whether the registration setting and the command's link would allow `command`, so that no
   // password is hashed for a command that would be refused. `command` must be CreateAccount or ResetPassword.
-  [[nodiscard]] base::Result<Verdict> admission(const Command& command);
-  [[nodiscard]] base::Result<GuessBudget> guess_budget(NameKey name, AccountId account, const Origin& from);
+  [[nodiscard]] base::Result<Verdict> precheck_access(const Command& command);
+  [[nodiscard]] base::Result<LoginLimitStatus> failed_login_budget(LoginNameKey name, AccountId account,
+                                                                   const Origin& from);
 
   // Returns the stored result for the command's request id, rebuilt for this command, if the result belongs
   // to the command's account or session. When a write fails its token or password check, the service calls
   // this in the same read snapshot, so that a retry still gets its first result (rule 5).
-  [[nodiscard]] base::Result<std::optional<CommandResult>> remembered(const Command& command);
+  [[nodiscard]] base::Result<std::optional<CommandResult>> stored_result(const Command& command);
 
   // Returns the events of all accounts after `after`, up to `until` or the end of the snapshot, so that one
   // scan can serve all resuming watches. Reads at most `limit` (and at most 1,000) rows each of messages and
@@ -176,9 +180,9 @@ class Reader {
                                                                    std::size_t limit);
   // Like events_between(), but for a single account. Returns at most `limit` events, oldest first. Fewer than
   // `limit` events means that the snapshot has no more.
-  [[nodiscard]] base::Result<std::optional<std::vector<SharedEvent>>> events_after(AccountId account,
-                                                                                   Position after,
-                                                                                   std::size_t limit);
+  [[nodiscard]] base::Result<std::optional<std::vector<SharedEvent>>> account_events_after(AccountId account,
+                                                                                           Position after,
+                                                                                           std::size_t limit);
   // The lowest value of `after` from which events can still be replayed.
   [[nodiscard]] base::Result<Position> oldest_replayable();
 

@@ -8,7 +8,7 @@ namespace parley::chat {
 namespace {
 
 Link to_link(Store& store, const LinkRow& row) {
-  return {row.id, store.name_of(row.resets), store.name_of(row.creator), row.expires_at_unix_ms,
+  return {row.id, store.name_of(row.reset_account), store.name_of(row.creator), row.expires_at_unix_ms,
           row.uses_left};
 }
 
@@ -45,14 +45,14 @@ base::Result<Link> Reader::link(const LinkHash& hash) {
 base::Result<std::vector<SessionView>> Reader::sessions(AccountId account) {
   return state_->query([&]() -> base::Result<std::vector<SessionView>> {
     Store& store = state_->store;
-    const std::int64_t to_wall_ms = store.row.stamp.wall_unix_ms - state_->now_ms();
+    const std::int64_t to_wall_ms = store.state_row.timestamp.wall_unix_ms - state_->now_ms();
     std::vector<SessionView> views;
-    for (const SessionRow& row : store.sessions.of(account) | std::views::reverse) {
+    for (const SessionRow& row : store.sessions.of_account(account) | std::views::reverse) {
       const DeviceRow device =
           store.access.device(row.hash).value_or(DeviceRow{.at_unix_ms = row.created_ms + to_wall_ms});
       const std::int64_t renewed_ms = row.expires_ms - base::kSessionLifetime_ms;
       if (row.expires_ms > state_->now_ms()) {
-        views.push_back({id_of(row.hash), device.address, device.name, device.at_unix_ms,
+        views.push_back({session_id_of(row.hash), device.address, device.name, device.at_unix_ms,
                          row.was_renewed() ? renewed_ms + to_wall_ms : device.at_unix_ms});
       }
     }
@@ -68,24 +68,27 @@ base::Result<Page<AuditEntry>> Reader::audit_log(bool admins_only, const PageReq
                                    });
 }
 
-base::Result<Verdict> Reader::admission(const Command& command) {
+base::Result<Verdict> Reader::precheck_access(const Command& command) {
   return state_->query([&]() -> base::Result<Verdict> {
     Store& store = state_->store;
-    if (store.results.find(request_key(command)->id, owner_of(command))) {
+    if (store.results.find(request_key(command)->id, result_owner_of(command))) {
       return Verdict::done;  // A retry must go to the log, which returns its stored result (rule 5).
     }
     if (const auto* const reset = std::get_if<ResetPassword>(&command)) {
       const auto link = store.access.link(reset->link, state_->now_ms());
-      return link && !link->resets.is_none() ? Verdict::done : Verdict::no_such_link;
+      return link && !link->reset_account.is_none() ? Verdict::done : Verdict::no_such_link;
     }
-    const auto admitted = store.access.admit(std::get<CreateAccount>(command).invitation, state_->now_ms());
+    const auto admitted =
+        store.access.check_registration(std::get<CreateAccount>(command).invitation, state_->now_ms());
     return admitted ? Verdict::done : admitted.error();
   });
 }
 
-base::Result<GuessBudget> Reader::guess_budget(NameKey name, AccountId account, const Origin& from) {
-  return state_->query(
-      [&]() -> base::Result<GuessBudget> { return state_->store.guess_budget(name, account, from); });
+base::Result<LoginLimitStatus> Reader::failed_login_budget(LoginNameKey name, AccountId account,
+                                                           const Origin& from) {
+  return state_->query([&]() -> base::Result<LoginLimitStatus> {
+    return state_->store.login_limit_status(name, account, from);
+  });
 }
 
 }  // namespace parley::chat

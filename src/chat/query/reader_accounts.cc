@@ -9,7 +9,7 @@
 namespace parley::chat {
 namespace {
 
-constexpr std::size_t kNamesAtOnce = 500;
+constexpr std::size_t kNamesPerFetch = 500;
 
 }  // namespace
 
@@ -30,7 +30,7 @@ base::Result<Page<Account>> Reader::accounts(AccountId caller, std::string_view 
     const PageScope scope = state_->scope(std::move(query));
     std::string after;
     if (!page.page_token.empty()) {
-      auto cursor = open_page_token(scope, page.page_token);
+      auto cursor = decode_page_token(scope, page.page_token);
       if (!cursor) {
         return std::unexpected(bad_page_token());
       }
@@ -38,26 +38,26 @@ base::Result<Page<Account>> Reader::accounts(AccountId caller, std::string_view 
     }
 
     Page<Account> found;
-    const auto full_at = static_cast<std::size_t>(*page_size);
-    std::size_t looked_at = 0;
+    const auto max_items = static_cast<std::size_t>(*page_size);
+    std::size_t names_scanned = 0;
     while (true) {
-      const auto rows = state_->store.accounts.names_from(pattern->prefix(), after, kNamesAtOnce);
+      const auto rows = state_->store.accounts.list_by_name(pattern->prefix(), after, kNamesPerFetch);
       for (const AccountRow& row : rows) {
         if (!row.name.starts_with(pattern->prefix())) {
           return found;
         }
-        if (found.items.size() == full_at || looked_at == base::kMaxGlobNamesLookedAt) {
+        if (found.items.size() == max_items || names_scanned == base::kMaxGlobNamesScanned) {
           found.next_page_token = make_page_token(scope, after);
           return found;
         }
-        ++looked_at;
+        ++names_scanned;
         after = row.name;
         if (pattern->matches(row.name)) {
           found.items.push_back(
               {.id = row.id, .name = row.name, .created_at_unix_ms = row.created_at_unix_ms});
         }
       }
-      if (rows.size() < kNamesAtOnce) {
+      if (rows.size() < kNamesPerFetch) {
         return found;
       }
     }

@@ -14,10 +14,10 @@ namespace {
 
 constexpr std::size_t kRowOverheadBytes = 64;
 
-std::optional<MessageId> last_visible(Store& store, AccountId caller, const MemberRow& member,
-                                      MessageId below) {
+std::optional<MessageId> last_visible_message(Store& store, AccountId caller,
+                                              const DirectConversationRow& member, MessageId below) {
   std::optional<MessageId> last;
-  for (const Lane lane : lanes_of(store, caller, pair_of(caller, member.peer))) {
+  for (const Lane lane : visible_lanes(store, caller, pair_of(caller, member.peer))) {
     const auto id = store.messages.last_below(member.conversation, lane, below);
     if (id && (!last || *last < *id)) {
       last = id;
@@ -26,7 +26,7 @@ std::optional<MessageId> last_visible(Store& store, AccountId caller, const Memb
   return last;
 }
 
-std::uint32_t count_unread(Store& store, AccountId caller, const MemberRow& member) {
+std::uint32_t count_unread(Store& store, AccountId caller, const DirectConversationRow& member) {
   std::int64_t count = 0;
   for (const Lane lane : received_lanes(pair_of(caller, member.peer), caller, true)) {
     count += store.messages.count(member.conversation, lane);
@@ -40,7 +40,7 @@ std::uint32_t count_unread(Store& store, AccountId caller, const MemberRow& memb
 // such a duplicate by its id.
 struct ConversationCursor {
   Position as_of;
-  MessageId below = kLastMessageId;
+  MessageId below = kMaxMessageId;
 };
 
 std::optional<ConversationCursor> parse_cursor(const std::optional<std::string>& bytes) {
@@ -56,14 +56,14 @@ std::optional<ConversationCursor> parse_cursor(const std::optional<std::string>&
 
 struct Candidate {
   MessageId last;
-  MemberRow member;
+  DirectConversationRow member;
 };
 
 std::vector<Candidate> candidates(Store& store, AccountId caller, const ConversationCursor& cursor) {
   std::vector<Candidate> found;
   const MessageId as_of(cursor.as_of.value() + 1);
-  for (const MemberRow& member : store.conversations.of(caller, {}, kMaxMembers)) {
-    const auto last = last_visible(store, caller, member, as_of);
+  for (const DirectConversationRow& member : store.conversations.of_account(caller, {}, kNoRowLimit)) {
+    const auto last = last_visible_message(store, caller, member, as_of);
     if (last && *last < cursor.below) {
       found.push_back({.last = *last, .member = member});
     }
@@ -72,14 +72,15 @@ std::vector<Candidate> candidates(Store& store, AccountId caller, const Conversa
   return found;
 }
 
-ConversationRow to_row(Store& store, AccountId caller, const MemberRow& member) {
-  ConversationRow row;
+ConversationSummary summarize_conversation(Store& store, AccountId caller,
+                                           const DirectConversationRow& member) {
+  ConversationSummary row;
   row.id = member.conversation;
   if (const auto peer = store.accounts.find(member.peer)) {
     row.peer_name = peer->name;
-    row.peer_gone = !peer->alive;
+    row.is_peer_deleted = !peer->alive;
   }
-  const auto last = last_visible(store, caller, member, kLastMessageId);
+  const auto last = last_visible_message(store, caller, member, kMaxMessageId);
   const auto message = last ? store.messages.find(*last) : std::nullopt;
   if (!message) {
     throw_damaged("an index entry without its message");
@@ -91,8 +92,8 @@ ConversationRow to_row(Store& store, AccountId caller, const MemberRow& member) 
 
 }  // namespace
 
-base::Result<Page<ConversationRow>> Reader::conversations(AccountId caller, const PageRequest& page) {
-  return state_->query([&]() -> base::Result<Page<ConversationRow>> {
+base::Result<Page<ConversationSummary>> Reader::conversations(AccountId caller, const PageRequest& page) {
+  return state_->query([&]() -> base::Result<Page<ConversationSummary>> {
     Store& store = state_->store;
     const auto page_size = check_page_size(page.page_size);
     if (!page_size) {
@@ -101,15 +102,15 @@ base::Result<Page<ConversationRow>> Reader::conversations(AccountId caller, cons
     std::string query = "conversations";
     base::append_le(query, caller.value());
     const PageScope scope = state_->scope(std::move(query));
-    ConversationCursor cursor{.as_of = store.row.applied};
+    ConversationCursor cursor{.as_of = store.state_row.applied};
     if (!page.page_token.empty()) {
-      const auto parsed = parse_cursor(open_page_token(scope, page.page_token));
+      const auto parsed = parse_cursor(decode_page_token(scope, page.page_token));
       if (!parsed) {
         return std::unexpected(bad_page_token());
       }
       cursor = *parsed;
     }
-    Page<ConversationRow> rows;
+    Page<ConversationSummary> rows;
     std::size_t size_bytes = 0;
     for (const Candidate& candidate : candidates(store, caller, cursor)) {
       if (rows.items.size() == static_cast<std::size_t>(*page_size) || size_bytes >= base::kMaxPageBytes) {
@@ -119,7 +120,7 @@ base::Result<Page<ConversationRow>> Reader::conversations(AccountId caller, cons
         rows.next_page_token = make_page_token(scope, last);
         return rows;
       }
-      rows.items.push_back(to_row(store, caller, candidate.member));
+      rows.items.push_back(summarize_conversation(store, caller, candidate.member));
       size_bytes += kRowOverheadBytes + rows.items.back().last_message.size_bytes();
       cursor.below = candidate.last;
     }
@@ -137,21 +138,22 @@ base::Result<UnreadPage> Reader::unread_counts(AccountId caller, const PageReque
     std::string query = "unread";
     base::append_le(query, caller.value());
     const PageScope scope = state_->scope(std::move(query));
-    const auto last = last_of_page(scope, page.page_token);
+    const auto last = decode_id_page_token(scope, page.page_token);
     if (!last) {
       return std::unexpected(bad_page_token());
     }
     AccountId after(*last);
     UnreadPage counts;
     bool full = false;
-    for (const MemberRow& member : store.conversations.of(caller, {}, kMaxMembers)) {  // Ordered by peer id.
+    for (const DirectConversationRow& member :
+         store.conversations.of_account(caller, {}, kNoRowLimit)) {  // Ordered by peer id.
       const std::uint32_t unread = count_unread(store, caller, member);
       counts.total += unread;
       if (unread == 0 || member.peer <= after || full) {
         continue;
       }
       if (counts.page.items.size() == static_cast<std::size_t>(*page_size)) {
-        counts.page.next_page_token = token_after(scope, after.value());
+        counts.page.next_page_token = make_id_page_token(scope, after.value());
         full = true;
         continue;
       }

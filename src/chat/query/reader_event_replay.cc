@@ -12,32 +12,32 @@
 namespace parley::chat {
 namespace {
 
-constexpr std::size_t kMaxRowsAtOnce = 1'000;
+constexpr std::size_t kMaxRowsPerFetch = 1'000;
 
 // Builds the MessageSent event of a message. Returns null if no account can see the message any more.
-SharedEvent sent_event(Store& store, const MessageRow& row) {
+SharedEvent make_sent_event(Store& store, const MessageRow& row) {
   Event event;
-  if (!address(event, store, row.place)) {
+  if (!set_event_audience(event, store, row.location)) {
     return nullptr;
   }
-  event.position = Position(row.place.id.value());
+  event.position = Position(row.location.id.value());
   event.author = row.sender;
   event.request_id = base::to_string(row.request_id);
-  event.what = MessageSent{to_message(store, row, AccountId())};
+  event.payload = MessageSent{to_message(store, row, AccountId())};
   return std::make_shared<const Event>(std::move(event));
 }
 
 // Iterates, in position order, over the events in the event table that are addressed to one account.
-class RecordsFor {
+class AccountEventCursor {
  public:
-  RecordsFor(Store& store, AccountId account, Position after)
-      : store_(store), account_(account), read_to_(after) {}
+  AccountEventCursor(Store& store, AccountId account, Position after)
+      : store_(store), account_(account), fetched_through_(after) {}
 
   // Returns the next event without consuming it, or null if there are no more.
-  const SharedEvent& next() {
+  const SharedEvent& peek() {
     while (!next_ && !(ready_.empty() && at_end_)) {
       if (ready_.empty()) {
-        read_on();
+        fetch_more();
       } else {
         next_ = std::move(ready_.front());
         ready_.pop_front();
@@ -48,12 +48,12 @@ class RecordsFor {
   SharedEvent take() { return std::exchange(next_, nullptr); }
 
  private:
-  void read_on() {
-    const auto records = store_.events.between(read_to_, store_.row.applied, kMaxRowsAtOnce);
-    at_end_ = records.size() < kMaxRowsAtOnce;
+  void fetch_more() {
+    const auto records = store_.events.between(fetched_through_, store_.state_row.applied, kMaxRowsPerFetch);
+    at_end_ = records.size() < kMaxRowsPerFetch;
     for (const EventRecord& record : records) {
-      read_to_ = record.position;
-      for (SharedEvent& event : expand(record, store_, account_)) {
+      fetched_through_ = record.position;
+      for (SharedEvent& event : expand_event(record, store_, account_)) {
         if (event->is_for(account_)) {
           ready_.push_back(std::move(event));
         }
@@ -63,7 +63,7 @@ class RecordsFor {
 
   Store& store_;
   AccountId account_;
-  Position read_to_;
+  Position fetched_through_;
   std::deque<SharedEvent> ready_;
   SharedEvent next_;
   bool at_end_ = false;
@@ -73,7 +73,7 @@ class RecordsFor {
 
 base::Result<Position> Reader::oldest_replayable() {
   return state_->query(
-      [&]() -> base::Result<Position> { return replay_horizon(state_->store.row, state_->limits); });
+      [&]() -> base::Result<Position> { return replay_horizon(state_->store.state_row, state_->limits); });
 }
 
 base::Result<std::optional<Replay>> Reader::events_between(Position after, Position until,
@@ -81,34 +81,34 @@ base::Result<std::optional<Replay>> Reader::events_between(Position after, Posit
   using Answer = base::Result<std::optional<Replay>>;
   return state_->query([&]() -> Answer {
     Store& store = state_->store;
-    if (after < replay_horizon(store.row, state_->limits)) {
+    if (after < replay_horizon(store.state_row, state_->limits)) {
       return std::nullopt;
     }
     Replay replay;
-    replay.through = std::max(after, std::min(until, store.row.applied));
-    const std::size_t rows_at_once = std::clamp<std::size_t>(limit, 1, kMaxRowsAtOnce);
-    const auto messages = store.messages.between(after, replay.through, rows_at_once);
-    const auto records = store.events.between(after, replay.through, rows_at_once);
+    replay.through = std::max(after, std::min(until, store.state_row.applied));
+    const std::size_t row_limit = std::clamp<std::size_t>(limit, 1, kMaxRowsPerFetch);
+    const auto messages = store.messages.between(after, replay.through, row_limit);
+    const auto records = store.events.between(after, replay.through, row_limit);
     // If either query reached its row limit, the replay is complete only up to that query's last row.
-    if (messages.size() == rows_at_once) {
-      replay.through = Position(messages.back().place.id.value());
+    if (messages.size() == row_limit) {
+      replay.through = Position(messages.back().location.id.value());
     }
-    if (records.size() == rows_at_once) {
+    if (records.size() == row_limit) {
       replay.through = std::min(replay.through, records.back().position);
     }
     auto record = records.begin();
     const auto expand_up_to = [&](Position position) {
       for (; record != records.end() && record->position <= position; ++record) {
-        std::ranges::move(expand(*record, store), std::back_inserter(replay.events));
+        std::ranges::move(expand_event(*record, store), std::back_inserter(replay.events));
       }
     };
     for (const MessageRow& row : messages) {
-      const Position position(row.place.id.value());
+      const Position position(row.location.id.value());
       if (position > replay.through) {
         break;
       }
       expand_up_to(position);
-      if (auto event = sent_event(store, row)) {
+      if (auto event = make_sent_event(store, row)) {
         replay.events.push_back(std::move(event));
       }
     }
@@ -119,31 +119,32 @@ base::Result<std::optional<Replay>> Reader::events_between(Position after, Posit
 
 // Unlike events_between(), this does not scan all messages. It merges the lanes of the account's own
 // conversations, so the number of messages in other conversations does not affect its cost.
-base::Result<std::optional<std::vector<SharedEvent>>> Reader::events_after(AccountId account, Position after,
-                                                                           std::size_t limit) {
+base::Result<std::optional<std::vector<SharedEvent>>> Reader::account_events_after(AccountId account,
+                                                                                   Position after,
+                                                                                   std::size_t limit) {
   using Answer = base::Result<std::optional<std::vector<SharedEvent>>>;
   return state_->query([&]() -> Answer {
     Store& store = state_->store;
-    if (after < replay_horizon(store.row, state_->limits)) {
+    if (after < replay_horizon(store.state_row, state_->limits)) {
       return std::nullopt;
     }
     LaneMerge messages(store.messages, false, MessageId(after.value()));
-    for (const MemberRow& member : store.conversations.of(account, {}, kMaxMembers)) {
-      messages.add(member.conversation, lanes_of(store, account, pair_of(account, member.peer)));
+    for (const DirectConversationRow& member : store.conversations.of_account(account, {}, kNoRowLimit)) {
+      messages.add(member.conversation, visible_lanes(store, account, pair_of(account, member.peer)));
     }
-    for (const Seat& seat : store.rooms.seats_of(account, {}, kMaxMembers)) {
-      messages.add(seat.room, {kLaneOfRoom}, MessageId(seat.since.value()));
+    for (const RoomMembership& membership : store.rooms.memberships_of(account, {}, kNoRowLimit)) {
+      messages.add(membership.room, {kRoomLane}, MessageId(membership.joined_at.value()));
     }
-    RecordsFor records(store, account, after);
+    AccountEventCursor records(store, account, after);
     std::vector<SharedEvent> found;
     while (found.size() < limit) {
-      const SharedEvent& record = records.next();
-      if (!messages.empty() && (!record || Position(messages.next().value()) < record->position)) {
+      const SharedEvent& record = records.peek();
+      if (!messages.empty() && (!record || Position(messages.peek().value()) < record->position)) {
         const auto row = store.messages.find(messages.take());
         if (!row) {
           throw_damaged("an index entry without its message");
         }
-        if (auto event = sent_event(store, *row); event && event->is_for(account)) {
+        if (auto event = make_sent_event(store, *row); event && event->is_for(account)) {
           found.push_back(std::move(event));
         }
       } else if (record) {

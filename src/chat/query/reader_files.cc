@@ -8,22 +8,23 @@
 namespace parley::chat {
 namespace {
 
-constexpr std::size_t kFileRowsLookedAt = 2'000;  // The number of rows after which a query stops scanning.
+constexpr std::size_t kMaxFileRowsScanned = 2'000;  // The number of rows after which a query stops scanning.
 
 // Whether `account` can see the message, account or room that uses a file.
-bool sees_holder(Store& store, AccountId account, Holder holder) {
-  if (const auto place = store.messages.place(MessageId(holder.value()))) {
-    return sees(store, account, *place);
+bool sees_holder(Store& store, AccountId account, FileHolder holder) {
+  if (const auto place = store.messages.location(MessageId(holder.value()))) {
+    return can_see(store, account, *place);
   }
-  return store.is_alive(AccountId(holder.value())) || !is_unknown_to(store, RoomId(holder.value()), account);
+  return store.is_alive(AccountId(holder.value())) ||
+         !is_room_hidden_from(store, RoomId(holder.value()), account);
 }
 
 // Returns the file if `account` owns it or can see anything that uses it.
-base::Result<FileRow> file_for(Store& store, AccountId account, FileId id) {
+base::Result<FileRow> find_visible_file(Store& store, AccountId account, FileId id) {
   auto row = store.files.find(id);
-  if (row && (row->owner == account || std::ranges::any_of(store.files.holders_of(id), [&](Holder holder) {
-                return sees_holder(store, account, holder);
-              }))) {
+  if (row && (row->owner == account ||
+              std::ranges::any_of(store.files.holders_of(id),
+                                  [&](FileHolder holder) { return sees_holder(store, account, holder); }))) {
     return *std::move(row);
   }
   return std::unexpected(error_of(Verdict::no_such_file));
@@ -31,8 +32,8 @@ base::Result<FileRow> file_for(Store& store, AccountId account, FileId id) {
 
 // Returns the conversation that `query` selects. The id is none if the query selects all conversations. The
 // result is nullopt if the caller has no conversation with the named peer.
-base::Result<std::optional<ConversationId>> conversation_asked(Store& store, AccountId caller,
-                                                               const MessageQuery& query) {
+base::Result<std::optional<ConversationId>> requested_conversation(Store& store, AccountId caller,
+                                                                   const MessageQuery& query) {
   const ConversationId id = query.conversation;
   if (!query.peer.empty()) {
     const auto peer = store.accounts.find_alive(fold_name(query.peer));
@@ -42,34 +43,35 @@ base::Result<std::optional<ConversationId>> conversation_asked(Store& store, Acc
     return store.conversations.find(pair_of(caller, peer->id));
   }
   if (const auto pair = store.conversations.members(id);
-      id.is_none() || (pair && pair->has(caller)) || store.rooms.seat(id, caller)) {
+      id.is_none() || (pair && pair->has(caller)) || store.rooms.find_membership(id, caller)) {
     return id;
   }
-  return std::unexpected(is_unknown_to(store, id, caller) ? conversation_not_found()
-                                                          : error_of(Verdict::not_in_room));
+  return std::unexpected(is_room_hidden_from(store, id, caller) ? conversation_not_found()
+                                                                : error_of(Verdict::not_in_room));
 }
 
 std::vector<FileRow> page_of_files(Store& store, AccountId owner, FileId last, std::size_t limit) {
-  return store.files.of(owner, last.is_none() ? FileId(INT64_MAX) : last, limit);
+  return store.files.owned_by(owner, last.is_none() ? FileId(INT64_MAX) : last, limit);
 }
 
 }  // namespace
 
 base::Result<FileView> Reader::file(AccountId caller, FileId id) {
   return state_->query([&]() -> base::Result<FileView> {
-    const auto row = file_for(state_->store, caller, id);
+    const auto row = find_visible_file(state_->store, caller, id);
     if (!row) {
       return std::unexpected(row.error());
     }
     const bool is_complete = row->unstored_bytes == 0;
-    return FileView{row->file, is_complete,
-                    is_complete ? row->file.label.size_bytes : state_->store.files.written_bytes(row->file)};
+    return FileView{
+        row->file, is_complete,
+        is_complete ? row->file.metadata.size_bytes : state_->store.files.written_bytes(row->file)};
   });
 }
 
 base::Result<std::optional<base::BlobHash>> Reader::chunk(AccountId caller, FileId id, ChunkNumber number) {
   return state_->query([&]() -> base::Result<std::optional<base::BlobHash>> {
-    const auto row = file_for(state_->store, caller, id);
+    const auto row = find_visible_file(state_->store, caller, id);
     if (!row || row->unstored_bytes > 0) {
       return std::unexpected(row ? error_of(Verdict::file_incomplete) : row.error());
     }
@@ -81,30 +83,30 @@ base::Result<std::optional<base::BlobHash>> Reader::chunk(AccountId caller, File
 base::Result<Page<Message>> Reader::messages_with_files(AccountId caller, const MessageQuery& query) {
   return state_->query([&]() -> base::Result<Page<Message>> {
     Store& store = state_->store;
-    const auto asked = conversation_asked(store, caller, query);
+    const auto requested = requested_conversation(store, caller, query);
     const auto page_size = check_page_size(query.page.page_size);
-    if (!asked || !page_size) {
-      return std::unexpected(asked ? page_size.error() : asked.error());
+    if (!requested || !page_size) {
+      return std::unexpected(requested ? page_size.error() : requested.error());
     }
     Page<Message> page;
-    if (!*asked) {
+    if (!*requested) {
       return page;
     }
-    const PageScope scope =
-        state_->scope("files " + std::to_string(caller.value()) + " " + std::to_string((*asked)->value()));
-    const auto last = last_of_page(scope, query.page.page_token);
+    const PageScope scope = state_->scope("files " + std::to_string(caller.value()) + " " +
+                                          std::to_string((*requested)->value()));
+    const auto last = decode_id_page_token(scope, query.page.page_token);
     if (!last) {
       return std::unexpected(bad_page_token());
     }
-    const auto ids =
-        store.files.messages(**asked, *last == 0 ? kLastMessageId : MessageId(*last), kFileRowsLookedAt + 1);
+    const auto ids = store.files.messages_with_files(
+        **requested, *last == 0 ? kMaxMessageId : MessageId(*last), kMaxFileRowsScanned + 1);
     for (std::size_t at = 0, size_bytes = 0; at < ids.size(); ++at) {
-      if (at == kFileRowsLookedAt || std::ssize(page.items) == *page_size ||
+      if (at == kMaxFileRowsScanned || std::ssize(page.items) == *page_size ||
           size_bytes >= base::kMaxPageBytes) {
-        page.next_page_token = token_after(scope, ids[at - 1].value());
+        page.next_page_token = make_id_page_token(scope, ids[at - 1].value());
         break;
       }
-      if (const auto place = store.messages.place(ids[at]); place && sees(store, caller, *place)) {
+      if (const auto place = store.messages.location(ids[at]); place && can_see(store, caller, *place)) {
         size_bytes +=
             page.items.emplace_back(to_message(store, *store.messages.find(ids[at]), caller)).size_bytes();
       }
@@ -137,7 +139,7 @@ base::Result<Page<FileUsage>> Reader::file_usage(const PageRequest& page) {
       });
 }
 
-base::Result<Page<AccountFile>> Reader::account_files(const Whom& owner, const PageRequest& page) {
+base::Result<Page<AccountFile>> Reader::account_files(const AccountRef& owner, const PageRequest& page) {
   return state_->query([&]() -> base::Result<Page<AccountFile>> {
     const auto account = state_->store.find_including_deleted(owner);
     if (!account) {
@@ -148,7 +150,7 @@ base::Result<Page<AccountFile>> Reader::account_files(const Whom& owner, const P
         [&](FileId last, std::size_t limit) {
           std::vector<AccountFile> files;
           for (FileRow& row : page_of_files(state_->store, account->id, last, limit)) {
-            files.push_back({row.file.id, std::move(row.file.label), row.unstored_bytes == 0, row.uses});
+            files.push_back({row.file.id, std::move(row.file.metadata), row.unstored_bytes == 0, row.uses});
           }
           return files;
         });
@@ -159,13 +161,14 @@ base::Result<FileSpace> Reader::file_space(AccountId caller) {
   return state_->query([&]() -> base::Result<FileSpace> { return state_->store.files.space(caller); });
 }
 
-base::Result<base::NamedBlobs> Reader::blobs(unsigned first_shelf) {
-  return state_->query([&]() -> base::Result<base::NamedBlobs> {
-    base::NamedBlobs named{.next_shelf = first_shelf};
-    while (named.next_shelf < base::kShelves && named.blobs.size() < kFileRowsLookedAt) {
-      std::ranges::copy(state_->store.files.blobs_on(named.next_shelf++), std::back_inserter(named.blobs));
+base::Result<base::ReferencedBlobs> Reader::referenced_blobs(unsigned first_bucket) {
+  return state_->query([&]() -> base::Result<base::ReferencedBlobs> {
+    base::ReferencedBlobs referenced{.next_bucket = first_bucket};
+    while (referenced.next_bucket < base::kBucketCount && referenced.blobs.size() < kMaxFileRowsScanned) {
+      std::ranges::copy(state_->store.files.blobs_in_bucket(referenced.next_bucket++),
+                        std::back_inserter(referenced.blobs));
     }
-    return named;
+    return referenced;
   });
 }
 
@@ -176,11 +179,11 @@ base::Result<std::vector<OwnedFile>> Reader::files_with_blobs(const std::vector<
     std::set<FileId> seen;
     std::vector<OwnedFile> files;
     for (auto hash = hashes.begin(); hash != hashes.end() && files.size() < limit; ++hash) {
-      for (const FileId id : store.files.with_blob(*hash, limit)) {
+      for (const FileId id : store.files.files_with_blob(*hash, limit)) {
         const auto row = files.size() < limit && seen.insert(id).second ? store.files.find(id) : std::nullopt;
         if (row) {
           const auto owner = store.accounts.find(row->owner);
-          files.push_back({id, row->file.label.name, owner ? owner->name : ""});
+          files.push_back({id, row->file.metadata.name, owner ? owner->name : ""});
         }
       }
     }

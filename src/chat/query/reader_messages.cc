@@ -13,22 +13,23 @@ namespace {
 
 void add_pinned(LaneMerge& merge, Store& store, AccountId caller, ConversationId conversation) {
   for (const MessageId id : store.details.pinned_in(conversation)) {
-    if (const auto place = store.messages.place(id); place && sees(store, caller, *place)) {
+    if (const auto place = store.messages.location(id); place && can_see(store, caller, *place)) {
       merge.add(id);
     }
   }
 }
 
 base::Result<void> add_room(LaneMerge& merge, Store& store, AccountId caller, const MessageQuery& query) {
-  const auto seat = seat_in(store, query.conversation, caller);
-  if (!seat) {
-    return std::unexpected(seat.error() == Verdict::no_such_room ? conversation_not_found()
-                                                                 : error_of(seat.error()));
+  const auto membership = require_membership(store, query.conversation, caller);
+  if (!membership) {
+    return std::unexpected(membership.error() == Verdict::no_such_room ? conversation_not_found()
+                                                                       : error_of(membership.error()));
   }
   if (query.pinned_only) {
-    add_pinned(merge, store, caller, seat->room);
+    add_pinned(merge, store, caller, membership->room);
   } else {
-    merge.add(seat->room, {kLaneOfRoom}, query.unread_only ? seat->read_up_to : seat->reads_after);
+    merge.add(membership->room, {kRoomLane},
+              query.unread_only ? membership->read_up_to : membership->visible_after);
   }
   return {};
 }
@@ -37,13 +38,13 @@ base::Result<void> add_room(LaneMerge& merge, Store& store, AccountId caller, co
 // member of the conversation.
 base::Result<void> add_lanes(LaneMerge& merge, Store& store, AccountId caller, const MessageQuery& query) {
   if (query.peer.empty() && query.conversation.is_none()) {
-    for (const MemberRow& member : store.conversations.of(caller, {}, kMaxMembers)) {
+    for (const DirectConversationRow& member : store.conversations.of_account(caller, {}, kNoRowLimit)) {
       merge.add(member.conversation, received_lanes(pair_of(caller, member.peer), caller, query.unread_only));
     }
     return {};
   }
   std::optional<ConversationId> conversation;
-  std::optional<Pair> pair;
+  std::optional<AccountPair> pair;
   if (!query.conversation.is_none()) {
     conversation = query.conversation;
     pair = store.conversations.members(query.conversation);
@@ -62,12 +63,12 @@ base::Result<void> add_lanes(LaneMerge& merge, Store& store, AccountId caller, c
     add_pinned(merge, store, caller, *conversation);
   } else if (conversation) {
     merge.add(*conversation,
-              query.unread_only ? received_lanes(*pair, caller, true) : lanes_of(store, caller, *pair));
+              query.unread_only ? received_lanes(*pair, caller, true) : visible_lanes(store, caller, *pair));
   }
   return {};
 }
 
-std::string scope_of(Store& store, AccountId caller, const MessageQuery& query) {
+std::string page_scope_text(Store& store, AccountId caller, const MessageQuery& query) {
   std::string text = "messages";
   base::append_le(text, caller.value());
   base::append_le(text, query.conversation.value());
@@ -86,7 +87,7 @@ Page<Message> take_page(Store& store, LaneMerge& merge, AccountId caller, std::s
   while (!merge.empty()) {
     const bool full = page.items.size() == page_size || size_bytes >= base::kMaxPageBytes;
     if (full) {
-      page.next_page_token = token_after(scope, page.items.back().id.value());
+      page.next_page_token = make_id_page_token(scope, page.items.back().id.value());
       return page;
     }
     auto row = store.messages.find(merge.take());
@@ -111,14 +112,14 @@ base::Result<Page<Message>> Reader::messages(AccountId caller, const MessageQuer
     if (!page_size) {
       return std::unexpected(page_size.error());
     }
-    const PageScope scope = state_->scope(scope_of(store, caller, query));
-    const auto last = last_of_page(scope, query.page.page_token);
+    const PageScope scope = state_->scope(page_scope_text(store, caller, query));
+    const auto last = decode_id_page_token(scope, query.page.page_token);
     if (!last) {
       return std::unexpected(bad_page_token());
     }
     const MessageId from = *last != 0 ? MessageId(*last) : query.beyond;
     LaneMerge merge(store.messages, query.newest_first,
-                    query.newest_first && from.is_none() ? kLastMessageId : from);
+                    query.newest_first && from.is_none() ? kMaxMessageId : from);
     if (auto added = add_lanes(merge, store, caller, query); !added) {
       return std::unexpected(std::move(added.error()));
     }
@@ -126,23 +127,24 @@ base::Result<Page<Message>> Reader::messages(AccountId caller, const MessageQuer
   });
 }
 
-base::Result<MessageStory> Reader::message(AccountId caller, MessageId id) {
-  return state_->query([&]() -> base::Result<MessageStory> {
+base::Result<MessageWithHistory> Reader::message(AccountId caller, MessageId id) {
+  return state_->query([&]() -> base::Result<MessageWithHistory> {
     Store& store = state_->store;
     const auto row = store.messages.find(id);
-    if (!row || !sees(store, caller, row->place)) {
+    if (!row || !can_see(store, caller, row->location)) {
       return std::unexpected(error_of(Verdict::no_such_message));
     }
-    MessageStory story{to_message(store, *row, caller), store.details.earlier_texts(id)};
-    for (const Seat& seat : store.rooms.seats_in(row->place.conversation, {}, kMaxMembers)) {
+    MessageWithHistory result{to_message(store, *row, caller), store.details.earlier_texts(id)};
+    for (const RoomMembership& membership :
+         store.rooms.memberships_in(row->location.conversation, {}, kNoRowLimit)) {
       // A member who joined after the message was sent does not count: their read position started beyond it.
-      const bool has_read =
-          seat.since.value() < id.value() && seat.read_up_to >= id && seat.account != row->sender;
-      if (has_read && ++story.read_by_count <= base::kMaxNamesShown) {
-        story.read_by.push_back(store.name_of(seat.account));
+      const bool has_read = membership.joined_at.value() < id.value() && membership.read_up_to >= id &&
+                            membership.account != row->sender;
+      if (has_read && ++result.read_by_count <= base::kMaxNamesShown) {
+        result.read_by.push_back(store.name_of(membership.account));
       }
     }
-    return story;
+    return result;
   });
 }
 

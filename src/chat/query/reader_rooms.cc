@@ -5,20 +5,20 @@
 namespace parley::chat {
 namespace {
 
-RoomView view_of(Store& store, UnreadCounter& unread, const Room& room, AccountId viewer) {
-  RoomView view{room.id, room, store.rooms.seat(room.id, viewer)};
+RoomView make_room_view(Store& store, UnreadCounter& unread, const Room& room, AccountId viewer) {
+  RoomView view{room.id, room, store.rooms.find_membership(room.id, viewer)};
   view.picture = store.files.picture_of(holder(room.id));
-  if (!view.seat) {
+  if (!view.membership) {
     return view;
   }
-  view.seat->is_owner = owns(store, *view.seat);
-  const auto last = store.messages.last_below(room.id, kLaneOfRoom, kLastMessageId);
-  if (last > view.seat->reads_after) {
+  view.membership->is_owner = has_owner_rights(store, *view.membership);
+  const auto last = store.messages.last_below(room.id, kRoomLane, kMaxMessageId);
+  if (last > view.membership->visible_after) {
     view.last_message = quote_of(store, *last);
   }
-  if (last > view.seat->read_up_to) {
-    view.unread_count = unread.count(store.messages, *view.seat, *last);
-    view.mention_count = store.rooms.count_mentions(*view.seat);
+  if (last > view.membership->read_up_to) {
+    view.unread_count = unread.count(store.messages, *view.membership, *last);
+    view.mention_count = store.rooms.count_mentions(*view.membership);
   }
   return view;
 }
@@ -28,26 +28,26 @@ RoomView view_of(Store& store, UnreadCounter& unread, const Room& room, AccountI
 base::Result<RoomView> Reader::room(AccountId caller, RoomId id, const std::string& key) {
   return state_->query([&]() -> base::Result<RoomView> {
     Store& store = state_->store;
-    id = id.is_none() ? store.rooms.with_key(key) : id;
-    if (is_unknown_to(store, id, caller)) {
+    id = id.is_none() ? store.rooms.find_by_key(key) : id;
+    if (is_room_hidden_from(store, id, caller)) {
       return std::unexpected(error_of(Verdict::no_such_room));
     }
-    return view_of(store, state_->unread, *store.rooms.find(id), caller);
+    return make_room_view(store, state_->unread, *store.rooms.find(id), caller);
   });
 }
 
 base::Result<Page<RoomView>> Reader::rooms(AccountId caller, bool joined_only, const PageRequest& page) {
-  const std::string what = (joined_only ? "rooms of " : "rooms for ") + std::to_string(caller.value());
-  return state_->paged<RoomView>(what, page, &RoomView::id, [&](RoomId last, std::size_t limit) {
+  const std::string query_name = (joined_only ? "rooms of " : "rooms for ") + std::to_string(caller.value());
+  return state_->paged<RoomView>(query_name, page, &RoomView::id, [&](RoomId last, std::size_t limit) {
     Store& store = state_->store;
     std::vector<RoomView> views;
     const auto add = [&](RoomId id) {
-      views.push_back(view_of(store, state_->unread, *store.rooms.find(id), caller));
+      views.push_back(make_room_view(store, state_->unread, *store.rooms.find(id), caller));
     };
     if (joined_only) {
-      std::ranges::for_each(store.rooms.seats_of(caller, last, limit), add, &Seat::room);
+      std::ranges::for_each(store.rooms.memberships_of(caller, last, limit), add, &RoomMembership::room);
     } else {
-      std::ranges::for_each(store.rooms.known_to(caller, last, limit), add);
+      std::ranges::for_each(store.rooms.visible_to(caller, last, limit), add);
     }
     return views;
   });
@@ -56,15 +56,15 @@ base::Result<Page<RoomView>> Reader::rooms(AccountId caller, bool joined_only, c
 base::Result<Page<MemberView>> Reader::members(AccountId caller, RoomId room, const PageRequest& page) {
   return state_->query([&]() -> base::Result<Page<MemberView>> {
     Store& store = state_->store;
-    if (is_unknown_to(store, room, caller)) {
+    if (is_room_hidden_from(store, room, caller)) {
       return std::unexpected(error_of(Verdict::no_such_room));
     }
     return state_->paged<MemberView>(
         "members " + std::to_string(room.value()), page, &MemberView::account,
         [&](AccountId last, std::size_t limit) {
           std::vector<MemberView> views;
-          for (const Seat& seat : store.rooms.seats_in(room, last, limit)) {
-            views.push_back({seat.account, profile_of(store, seat.account), seat.is_owner});
+          for (const RoomMembership& membership : store.rooms.memberships_in(room, last, limit)) {
+            views.push_back({membership.account, profile_of(store, membership.account), membership.is_owner});
           }
           return views;
         });
@@ -83,8 +83,8 @@ base::Result<std::vector<Profile>> Reader::profiles(const std::vector<AccountId>
   });
 }
 
-base::Result<Page<Profile>> Reader::people(std::string_view typed, const PageRequest& page) {
-  const std::string key = letters_of(typed);
+base::Result<Page<Profile>> Reader::search_profiles(std::string_view search_text, const PageRequest& page) {
+  const std::string key = display_name_key(search_text);
   return state_->paged<Profile>(
       "people " + key, page, &Profile::account, [&](AccountId last, std::size_t limit) {
         std::vector<Profile> found;

@@ -24,8 +24,8 @@ struct Reader::State {
   // Enough for the accounts in one page of results. Cached rows last for one snapshot only.
   static constexpr std::size_t kCacheRows = 2'000;
 
-  State(std::unique_ptr<SQLite::Database> opened, const FormatLimits& with)
-      : db(std::move(opened)), limits(with), store(*db, kCacheRows) {}
+  State(std::unique_ptr<SQLite::Database> opened, const FormatLimits& format_limits)
+      : db(std::move(opened)), limits(format_limits), store(*db, kCacheRows) {}
 
   // Runs `run` in the current read snapshot, and converts its exceptions to a STATE_UNREADABLE error.
   template <class Query>
@@ -33,10 +33,10 @@ struct Reader::State {
     base::ensure(in_snapshot, "a query runs between begin() and end()");
     try {
       return run();
-    } catch (const SQLite::Exception& thrown) {
-      return std::unexpected(state_unreadable(describe(thrown).error.what));
-    } catch (const StateFailure& thrown) {
-      return std::unexpected(state_unreadable(thrown.error.what));
+    } catch (const SQLite::Exception& exception) {
+      return std::unexpected(state_unreadable(to_failure(exception).error.what));
+    } catch (const StateException& exception) {
+      return std::unexpected(state_unreadable(exception.error.what));
     }
   }
 
@@ -44,31 +44,32 @@ struct Reader::State {
   // query in its page tokens. `fetch(last, limit)` must return at most `limit` items that follow the id
   // `last`, which is none for the first page.
   template <class Item, class Key>
-  base::Result<Page<Item>> paged(std::string what, const PageRequest& wanted, Key Item::* key, auto fetch) {
+  base::Result<Page<Item>> paged(std::string query_name, const PageRequest& request, Key Item::* key,
+                                 auto fetch) {
     return query([&]() -> base::Result<Page<Item>> {
-      const auto size = check_page_size(wanted.page_size);
+      const auto size = check_page_size(request.page_size);
       if (!size) {
         return std::unexpected(size.error());
       }
-      const PageScope bound = scope(std::move(what));
-      const auto last = last_of_page(bound, wanted.page_token);
+      const PageScope page_scope = scope(std::move(query_name));
+      const auto last = decode_id_page_token(page_scope, request.page_token);
       if (!last) {
         return std::unexpected(bad_page_token());
       }
       Page<Item> page{.items = fetch(Key(*last), static_cast<std::size_t>(*size) + 1)};
       if (std::ssize(page.items) > *size) {
         page.items.pop_back();
-        page.next_page_token = token_after(bound, (page.items.back().*key).value());
+        page.next_page_token = make_id_page_token(page_scope, (page.items.back().*key).value());
       }
       return page;
     });
   }
 
-  [[nodiscard]] std::int64_t now_ms() const { return store.row.stamp.cluster_time_ms; }
+  [[nodiscard]] std::int64_t now_ms() const { return store.state_row.timestamp.cluster_time_ms; }
 
   [[nodiscard]] PageScope scope(std::string query) const {
-    return {.key = derive_token_key(store.row.seed),
-            .cluster_id = store.row.cluster_id,
+    return {.key = derive_token_key(store.state_row.seed),
+            .cluster_id = store.state_row.cluster_id,
             .query = std::move(query)};
   }
 

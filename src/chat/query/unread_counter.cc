@@ -5,8 +5,8 @@
 
 namespace parley::chat {
 
-std::uint32_t UnreadCounter::count(MessageTable& messages, const Seat& seat, MessageId last) {
-  Window& window = window_of(seat.room, last);
+std::uint32_t UnreadCounter::count(MessageTable& messages, const RoomMembership& membership, MessageId last) {
+  Window& window = window_of(membership.room, last);
   std::vector<MessageSender>& cached = window.newest_first;
   const auto extend = [](std::vector<MessageSender>& newer, const std::vector<MessageSender>& older) {
     const std::size_t taken = std::min(older.size(), base::kMaxUnreadCounted - newer.size());
@@ -14,19 +14,20 @@ std::uint32_t UnreadCounter::count(MessageTable& messages, const Seat& seat, Mes
     newer.shrink_to_fit();
   };
   if (last > window.last) {
-    auto newer = messages.senders_in_room(seat.room, window.last, last, base::kMaxUnreadCounted);
+    auto newer = messages.senders_in_room(membership.room, window.last, last, base::kMaxUnreadCounted);
     extend(newer, cached);
     cached = std::move(newer);
     window.last = last;
   }
-  if (seat.read_up_to < window.after && cached.size() < base::kMaxUnreadCounted) {
-    extend(cached, messages.senders_in_room(seat.room, seat.read_up_to, window.after,
+  if (membership.read_up_to < window.after && cached.size() < base::kMaxUnreadCounted) {
+    extend(cached, messages.senders_in_room(membership.room, membership.read_up_to, window.after,
                                             base::kMaxUnreadCounted - cached.size()));
-    window.after = seat.read_up_to;
+    window.after = membership.read_up_to;
   }
-  return static_cast<std::uint32_t>(std::ranges::count_if(cached, [&seat](const MessageSender& message) {
-    return message.id > seat.read_up_to && message.sender != seat.account;
-  }));
+  return static_cast<std::uint32_t>(
+      std::ranges::count_if(cached, [&membership](const MessageSender& message) {
+        return message.id > membership.read_up_to && message.sender != membership.account;
+      }));
 }
 
 UnreadCounter::Window& UnreadCounter::window_of(RoomId room, MessageId last) {

@@ -21,7 +21,7 @@ class UnreadCounter {
  public:
   // Counts other members' messages after `membership.read_up_to`, among the room's newest kMaxUnreadCounted
   // messages. `last` is the room's last message in the current read snapshot.
-  [[nodiscard]] std::uint32_t count(MessageTable& messages, const Seat& seat, MessageId last);
+  [[nodiscard]] std::uint32_t count(MessageTable& messages, const RoomMembership& membership, MessageId last);
 
  private:
   // All messages of a room with an id in (after, last], or the newest kMaxUnreadCounted of them.

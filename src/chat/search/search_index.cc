@@ -29,12 +29,12 @@ constexpr const char* kIndexVersion = "4 ";
 constexpr std::size_t kRowsPerFetch = 100;
 constexpr std::size_t kBytesPerStep = 512UL * 1024;
 constexpr std::size_t kRowsPerClear = 1'000;
-constexpr std::size_t kRowsPerCheck = 5'000;  // Candidates that the exact query checks for one page.
-constexpr std::size_t kRowsOfGlance = 300;    // The same limit for the unscoped query.
-constexpr std::size_t kShortWordBytes = 3;    // Examples of short words are "the" and "会".
+constexpr std::size_t kMaxExactCandidates = 5'000;   // Candidates that the exact query checks for one page.
+constexpr std::size_t kMaxUnscopedCandidates = 300;  // The same limit for the unscoped query.
+constexpr std::size_t kShortWordBytes = 3;           // Examples of short words are "the" and "会".
 constexpr std::int32_t kMaxHits = 50;
-constexpr std::chrono::seconds kLongestSearch{2};
-constexpr int kStepsBetweenLooks = 100;  // In instructions of SQLite's virtual machine.
+constexpr std::chrono::seconds kMaxSearchTime{2};
+constexpr int kDeadlineCheckInterval = 100;  // In instructions of SQLite's virtual machine.
 
 constexpr const char* kIndexTables = R"sql(
 CREATE TABLE IF NOT EXISTS progress (whose TEXT PRIMARY KEY, messages INTEGER, events INTEGER);
@@ -42,10 +42,10 @@ CREATE TABLE IF NOT EXISTS deleted_account (account INTEGER PRIMARY KEY, below I
 )sql";
 
 // How far the index has processed the state. This is the row of the `progress` table.
-struct Followed {
-  std::string whose;  // The index version and the cluster id.
-  Position messages;  // Messages up to this position are indexed.
-  Position events;    // Edits and deletions up to this position are applied.
+struct IndexProgress {
+  std::string identity;  // The index version and the cluster id.
+  Position messages;     // Messages up to this position are indexed.
+  Position events;       // Edits and deletions up to this position are applied.
 };
 
 // A deleted account whose direct messages with an id under `below` have not been checked yet.
@@ -57,30 +57,30 @@ struct AccountToClear {
 // Returns a tag, which is an artificial word that is indexed with a message so that queries can filter by it.
 // `kind` is 'c' for the conversation, 's' for the sender, and 'p' for a participant in a direct conversation.
 // Real words never contain '_', so a query need not name the tags' column, which would halve its speed.
-std::string mark(char kind, auto id) { return std::string{'_', kind} + std::to_string(id.value()); }
+std::string make_tag(char kind, auto id) { return std::string{'_', kind} + std::to_string(id.value()); }
 
-std::vector<std::string_view> each_of(std::string_view words) {
-  std::vector<std::string_view> each;
+std::vector<std::string_view> split_words(std::string_view words) {
+  std::vector<std::string_view> result;
   for (const auto word : std::views::split(words, ' ')) {
     if (!word.empty()) {
-      each.emplace_back(word.begin(), word.end());
+      result.emplace_back(word.begin(), word.end());
     }
   }
-  return each;
+  return result;
 }
 
 bool is_short(std::string_view word) { return word.size() <= kShortWordBytes; }
 
 // Returns a tag for each pair of adjacent short words, such as " __one_of __of_the". Short words are common,
 // so a phrase query for them would scan most messages. Their pairs are much rarer.
-std::string pairs_in(const std::vector<std::string_view>& words) {
+std::string short_word_pairs(const std::vector<std::string_view>& words) {
   std::string pairs;
   std::size_t last = 0;  // The index of the previous pair's second word.
   for (std::size_t at = 1; at < words.size(); ++at) {
     if (is_short(words[at - 1]) && is_short(words[at])) {
       // Two pairs that are not adjacent must not look like one phrase, so a "_" is put between them.
-      const bool seems_to_go_on = last != at - 1 && words[last] == words[at - 1];
-      pairs.append(seems_to_go_on ? " _ __" : " __").append(words[at - 1]).append("_").append(words[at]);
+      const bool needs_separator = last != at - 1 && words[last] == words[at - 1];
+      pairs.append(needs_separator ? " _ __" : " __").append(words[at - 1]).append("_").append(words[at]);
       last = at;
     }
   }
@@ -88,76 +88,77 @@ std::string pairs_in(const std::vector<std::string_view>& words) {
 }
 
 // Returns the FTS5 expression that matches `phrase`.
-std::string match_of(const SearchQuery::Phrase& phrase) {
-  if (phrase.is_beginning) {
+std::string to_fts_query(const SearchQuery::Phrase& phrase) {
+  if (phrase.is_prefix) {
     return '"' + phrase.words + "\"* ";
   }
-  const auto words = each_of(phrase.words);
-  return '"' + (words.size() > 1 && std::ranges::all_of(words, is_short) ? pairs_in(words) : phrase.words) +
+  const auto words = split_words(phrase.words);
+  return '"' +
+         (words.size() > 1 && std::ranges::all_of(words, is_short) ? short_word_pairs(words) : phrase.words) +
          "\" ";
 }
 
-std::optional<AccountRow> person_named(Store& store, std::string_view typed) {
-  return store.accounts.find_alive(fold_name(typed.substr(typed.starts_with('@') ? 1 : 0)));
+std::optional<AccountRow> find_account_by_name(Store& store, std::string_view input) {
+  return store.accounts.find_alive(fold_name(input.substr(input.starts_with('@') ? 1 : 0)));
 }
 
 // Returns the FTS5 expression that limits a search to the conversation named by `in` or, if `in` is empty, to
 // all conversations of the caller.
-base::Result<std::string> marks_of_place(Store& store, AccountId caller, const std::string& in) {
+base::Result<std::string> conversation_filter(Store& store, AccountId caller, const std::string& in) {
   if (in.empty()) {
-    std::string marks = mark('p', caller);
-    for (const Seat& seat : store.rooms.seats_of(caller, {}, kMaxMembers)) {
-      marks += " OR " + mark('c', seat.room);
+    std::string tags = make_tag('p', caller);
+    for (const RoomMembership& membership : store.rooms.memberships_of(caller, {}, kNoRowLimit)) {
+      tags += " OR " + make_tag('c', membership.room);
     }
-    return marks;
+    return tags;
   }
   if (const auto name = check_room_name(in);
-      name && store.rooms.seat(store.rooms.with_key(name->key), caller)) {
-    return mark('c', store.rooms.with_key(name->key));
+      name && store.rooms.find_membership(store.rooms.find_by_key(name->key), caller)) {
+    return make_tag('c', store.rooms.find_by_key(name->key));
   }
-  if (const auto peer = person_named(store, in)) {
-    return mark('c', store.conversations.find(pair_of(caller, peer->id)).value_or(ConversationId()));
+  if (const auto peer = find_account_by_name(store, in)) {
+    return make_tag('c', store.conversations.find(pair_of(caller, peer->id)).value_or(ConversationId()));
   }
   return std::unexpected(invalid_search("in:" + in + " is none of your rooms, and nobody's name."));
 }
 
 // The two FTS5 queries for one search.
-struct Match {
+struct FtsQueries {
   std::string exact;  // Includes the filter for the conversations to search.
   // The same query without the list of the caller's conversations, each of which slows down every step. It is
   // tried first, and suffices if there are few matches or the caller can see most of them. Empty if it cannot
   // be used.
-  std::string glance;
+  std::string unscoped;
 };
 
-base::Result<Match> match_of(Store& store, AccountId caller, const SearchQuery& query) {
+base::Result<FtsQueries> to_fts_query(Store& store, AccountId caller, const SearchQuery& query) {
   std::string match;
   for (const SearchQuery::Phrase& phrase : query.phrases) {
-    match += match_of(phrase);
+    match += to_fts_query(phrase);
   }
   if (!query.from.empty()) {
-    const auto sender = person_named(store, query.from);
+    const auto sender = find_account_by_name(store, query.from);
     if (!sender && fold_name(query.from) != "me") {
       return std::unexpected(invalid_search("from:" + query.from + " is no account's name."));
     }
-    match += mark('s', sender ? sender->id : caller);
+    match += make_tag('s', sender ? sender->id : caller);
   }
-  auto place = marks_of_place(store, caller, query.in);
-  if (!place) {
-    return std::unexpected(place.error());
+  auto filter = conversation_filter(store, caller, query.in);
+  if (!filter) {
+    return std::unexpected(filter.error());
   }
-  return Match{match + (match.empty() ? "(" : " AND (") + *place + ")", query.in.empty() ? match : ""};
+  return FtsQueries{match + (match.empty() ? "(" : " AND (") + *filter + ")", query.in.empty() ? match : ""};
 }
 
 // Finds, by binary search, the id of the last message that was sent before `unix_ms`. The result is exact
 // only if the send times never went backwards.
-MessageId last_before(Store& store, std::int64_t unix_ms) {
+MessageId last_sent_before(Store& store, std::int64_t unix_ms) {
   std::uint64_t low = 0;
-  for (std::uint64_t high = store.row.applied.value(); low < high;) {
+  for (std::uint64_t high = store.state_row.applied.value(); low < high;) {
     const std::uint64_t middle = low + (high - low) / 2;
     const auto next = store.messages.between(Position(middle), Position(high), 1);
     if (!next.empty() && next.front().sent_at_unix_ms < unix_ms) {
-      low = next.front().place.id.value();
+      low = next.front().location.id.value();
     } else {
       high = middle;
     }
@@ -166,102 +167,102 @@ MessageId last_before(Store& store, std::int64_t unix_ms) {
 }
 
 // Returns the message just before or after `place` in its conversation, among those that the caller can see.
-Quote neighbour(Store& store, AccountId caller, const MessagePlace& place, bool is_before) {
+Quote neighbour(Store& store, AccountId caller, const MessageLocation& place, bool is_before) {
   LaneMerge merge(store.messages, is_before, place.id);
-  if (const auto seat = store.rooms.seat(place.conversation, caller)) {
-    merge.add(seat->room, {kLaneOfRoom}, seat->reads_after);
+  if (const auto membership = store.rooms.find_membership(place.conversation, caller)) {
+    merge.add(membership->room, {kRoomLane}, membership->visible_after);
   } else if (const auto pair = store.conversations.members(place.conversation)) {
-    merge.add(place.conversation, lanes_of(store, caller, *pair));
+    merge.add(place.conversation, visible_lanes(store, caller, *pair));
   }
-  return quote_of(store, merge.empty() ? MessageId() : merge.next());
+  return quote_of(store, merge.empty() ? MessageId() : merge.peek());
 }
 
 // Whether any account can still read the message. A direct message becomes unreadable when its recipient's
 // account is deleted, which is before a sweep removes its row.
-bool is_readable(Store& store, const MessagePlace& place) {
+bool is_readable(Store& store, const MessageLocation& place) {
   Event event;
-  return place.lane == kLaneOfRoom || address(event, store, place);
+  return place.lane == kRoomLane || set_event_audience(event, store, place);
 }
 
 // Returns the index entry for a message, or nullopt if search must not find the message.
 std::optional<SearchEntry> search_entry_of(Store& store, const MessageRow& row) {
-  const auto details = store.details.find(row.place.id);
-  if ((details && details->is_retracted) || !is_readable(store, row.place)) {
+  const auto details = store.details.find(row.location.id);
+  if ((details && details->is_retracted) || !is_readable(store, row.location)) {
     return std::nullopt;
   }
-  std::string marks = mark('c', row.place.conversation) + ' ' + mark('s', row.sender);
-  if (row.place.lane != kLaneOfRoom) {
-    const Pair pair = store.conversations.members(row.place.conversation).value_or(Pair());
-    marks += ' ' + mark('p', pair.low) + ' ' + mark('p', pair.high);
+  std::string tags = make_tag('c', row.location.conversation) + ' ' + make_tag('s', row.sender);
+  if (row.location.lane != kRoomLane) {
+    const AccountPair pair = store.conversations.members(row.location.conversation).value_or(AccountPair());
+    tags += ' ' + make_tag('p', pair.low) + ' ' + make_tag('p', pair.high);
   }
   std::string words = search_words(row.body);
   if (details) {  // Every message with files has a details row.
-    for (const File& file : store.files.used_by(holder(row.place.id))) {
-      words += ' ' + search_words(file.label.name);
+    for (const File& file : store.files.used_by(holder(row.location.id))) {
+      words += ' ' + search_words(file.metadata.name);
     }
   }
-  marks += pairs_in(each_of(words));
-  return SearchEntry{.id = row.place.id, .words = std::move(words), .marks = std::move(marks)};
+  tags += short_word_pairs(split_words(words));
+  return SearchEntry{.id = row.location.id, .words = std::move(words), .tags = std::move(tags)};
 }
 
 }  // namespace
 
 // The open index database. Its methods throw on errors.
-class SearchIndex::File {
+class SearchIndex::IndexFile {
  public:
-  File(const std::string& path, std::size_t shard_bytes)
-      : db_(open_for_one(path)), shards_(*db_, shard_bytes) {
+  IndexFile(const std::string& path, std::size_t shard_bytes)
+      : db_(open_exclusive(path)), shards_(*db_, shard_bytes) {
     db_->exec(kIndexTables);
     truncate_wal();  // The previous process run may have ended between a purge and its checkpoint.
   }
 
   // Loads the index's progress. Returns false if the index must be rebuilt, because it has another version or
   // cluster, or because the state has dropped events that the index has not processed.
-  bool begin_with(const StateRow& state) {
-    const std::string whose = kIndexVersion + base::to_string(state.cluster_id);
-    at_ = sql_.first<Followed>("SELECT whose, messages, events FROM progress")
-              .value_or(Followed{.whose = whose, .events = state.applied});
-    return at_.whose == whose && at_.events >= state.last_dropped_event;
+  bool load_progress(const StateRow& state) {
+    const std::string identity = kIndexVersion + base::to_string(state.cluster_id);
+    progress_ = sql_.first<IndexProgress>("SELECT whose, messages, events FROM progress")
+                    .value_or(IndexProgress{.identity = identity, .events = state.applied});
+    return progress_.identity == identity && progress_.events >= state.last_dropped_event;
   }
 
-  Progress follow(Store& store, Scope scope) {
-    const Position end = store.row.applied;
+  Progress advance(Store& store, Scope scope) {
+    const Position end = store.state_row.applied;
     const auto is_behind = [&] {
-      return at_.events < end || (scope == Scope::everything && at_.messages < end);
+      return progress_.events < end || (scope == Scope::everything && progress_.messages < end);
     };
     if (!is_behind() && !next_account_to_clear()) {
       return Progress::complete;
     }
     SQLite::Transaction transaction(*db_);
     for (step_bytes_ = 0; is_behind() && step_bytes_ < kBytesPerStep;) {
-      at_.events < end ? follow_events(store) : follow_messages(store);
+      progress_.events < end ? apply_events(store) : index_messages(store);
     }
     // After a failed commit the state can be older than the index, and show a deleted account as alive.
-    const bool may_clear = at_.events == end;
+    const bool may_clear = progress_.events == end;
     if (may_clear) {
       clear_deleted_account(store);
     }
-    sql_.change("INSERT OR REPLACE INTO progress (whose, messages, events) VALUES (?, ?, ?)", at_.whose,
-                at_.messages, at_.events);
+    sql_.execute("INSERT OR REPLACE INTO progress (whose, messages, events) VALUES (?, ?, ?)",
+                 progress_.identity, progress_.messages, progress_.events);
     shards_.save();
     transaction.commit();
     if (is_behind()) {
       return Progress::behind;
     }
-    return may_clear && next_account_to_clear() ? Progress::clearing_up : Progress::complete;
+    return may_clear && next_account_to_clear() ? Progress::cleaning_up : Progress::complete;
   }
 
   // Updates the entries of those hits that have lost a file, and returns whether any entry changed. This
   // covers deletions whose event is still to come, and the state formats before 4, which have no such event.
-  bool drop_deleted_file_names(Store& store, const std::vector<Hit>& hits) {
-    if (store.row.applied < at_.events) {
+  bool drop_deleted_file_names(Store& store, const std::vector<SearchHit>& hits) {
+    if (store.state_row.applied < progress_.events) {
       return false;  // A failed commit has rolled the state back, so its texts may be outdated.
     }
     SQLite::Transaction transaction(*db_);
     bool has_changed = false;
-    for (const Hit& hit : hits) {
+    for (const SearchHit& hit : hits) {
       const SharedDetails& details = hit.message.details;
-      if (details && std::ranges::any_of(details->files, &chat::File::is_gone) &&
+      if (details && std::ranges::any_of(details->files, &chat::File::is_deleted) &&
           update(store, hit.message.id)) {
         has_changed = true;
       }
@@ -290,61 +291,63 @@ class SearchIndex::File {
 
   // Calls `take` for the matches with an id in (above, below), newest first, until `take` returns false.
   // Throws SQLITE_INTERRUPT if the query runs for longer than kMaxSearchTime.
-  void each_match(const std::string& match, MessageId above, MessageId below,
-                  const std::function<bool(MessageId)>& take) {
+  void for_each_match(const std::string& match, MessageId above, MessageId below,
+                      const std::function<bool(MessageId)>& take) {
     using Clock = std::chrono::steady_clock;
-    Clock::time_point until = Clock::now() + kLongestSearch;
+    Clock::time_point until = Clock::now() + kMaxSearchTime;
     const auto is_late = [](void* end) {
       return Clock::now() > *static_cast<Clock::time_point*>(end) ? 1 : 0;
     };
-    sqlite3_progress_handler(db_->getHandle(), kStepsBetweenLooks, is_late, &until);
-    const std::shared_ptr<sqlite3> at_the_end(
+    sqlite3_progress_handler(db_->getHandle(), kDeadlineCheckInterval, is_late, &until);
+    const std::shared_ptr<sqlite3> handler_guard(
         db_->getHandle(), [](sqlite3* db) { sqlite3_progress_handler(db, 0, nullptr, nullptr); });
-    shards_.each_match(match, above, below, take);
+    shards_.for_each_match(match, above, below, take);
   }
 
  private:
-  void follow_messages(Store& store) {
-    const auto rows = store.messages.between(at_.messages, store.row.applied, kRowsPerFetch);
+  void index_messages(Store& store) {
+    const auto rows = store.messages.between(progress_.messages, store.state_row.applied, kRowsPerFetch);
     for (const MessageRow& row : rows) {
       step_bytes_ += sizeof row + row.body.size();
       if (const auto entry = search_entry_of(store, row)) {
         shards_.append(*entry);
       }
     }
-    at_.messages = rows.size() < kRowsPerFetch ? store.row.applied : Position(rows.back().place.id.value());
+    progress_.messages =
+        rows.size() < kRowsPerFetch ? store.state_row.applied : Position(rows.back().location.id.value());
   }
 
-  void follow_events(Store& store) {
-    const Position from = at_.events;
-    const auto records = store.events.between(from, store.row.applied, kRowsPerFetch);
-    at_.events = records.size() < kRowsPerFetch ? store.row.applied : records.back().position;
+  void apply_events(Store& store) {
+    const Position from = progress_.events;
+    const auto records = store.events.between(from, store.state_row.applied, kRowsPerFetch);
+    progress_.events = records.size() < kRowsPerFetch ? store.state_row.applied : records.back().position;
     for (const EventRecord& record : records) {
-      follow_event(store, record);
+      apply_event(store, record);
       if (step_bytes_ += sizeof record; step_bytes_ >= kBytesPerStep) {
-        at_.events = record.position;
+        progress_.events = record.position;
         break;
       }
     }
     // Deleting an account records no event if it has no undeleted peers, so check the audit log too.
-    for (const AccountId account : store.audit.subjects_between(Action::deleted_account, from, at_.events)) {
+    for (const AccountId account :
+         store.audit.subjects_between(AuditAction::deleted_account, from, progress_.events)) {
       note_deleted_account(account);
     }
   }
 
-  void follow_event(Store& store, const EventRecord& record) {
-    if (const auto* const deleted = std::get_if<EventRecord::Deleted>(&record.what)) {
+  void apply_event(Store& store, const EventRecord& record) {
+    if (const auto* const deleted = std::get_if<EventRecord::DeletedPayload>(&record.payload)) {
       std::ranges::for_each(deleted->ids, [&](MessageId id) { erase_if_unreadable(store, id); });
-    } else if (std::holds_alternative<EventRecord::Gone>(record.what)) {
+    } else if (std::holds_alternative<EventRecord::AccountDeletedPayload>(record.payload)) {
       note_deleted_account(record.author);  // The first state format has no audit log.
-    } else if (const auto* const changed = std::get_if<EventRecord::OfMessage>(&record.what);
+    } else if (const auto* const changed = std::get_if<EventRecord::MessagePayload>(&record.payload);
                changed != nullptr && changes_content(changed->change)) {
       update(store, changed->message);
     }
   }
 
   void note_deleted_account(AccountId account) {
-    sql_.change("INSERT OR IGNORE INTO deleted_account VALUES (?, ?)", account, kLastMessageId);
+    sql_.execute("INSERT OR IGNORE INTO deleted_account VALUES (?, ?)", account, kMaxMessageId);
   }
   std::optional<AccountToClear> next_account_to_clear() {
     return sql_.first<AccountToClear>("SELECT account, below FROM deleted_account");
@@ -359,15 +362,15 @@ class SearchIndex::File {
       return;
     }
     std::vector<MessageId> ids;
-    shards_.each_match(mark('p', next->account), {}, next->below, [&ids](MessageId id) {
+    shards_.for_each_match(make_tag('p', next->account), {}, next->below, [&ids](MessageId id) {
       ids.push_back(id);
       return ids.size() < kRowsPerClear;
     });
     std::ranges::for_each(ids, [&](MessageId id) { erase_if_unreadable(store, id); });
     if (ids.size() < kRowsPerClear) {
-      sql_.change("DELETE FROM deleted_account WHERE account = ?", next->account);
+      sql_.execute("DELETE FROM deleted_account WHERE account = ?", next->account);
     } else {
-      sql_.change("UPDATE deleted_account SET below = ? WHERE account = ?", ids.back(), next->account);
+      sql_.execute("UPDATE deleted_account SET below = ? WHERE account = ?", ids.back(), next->account);
     }
   }
 
@@ -389,7 +392,7 @@ class SearchIndex::File {
 
   void erase_if_unreadable(Store& store, MessageId id) {
     step_bytes_ += sizeof(MessageRow);
-    if (const auto place = store.messages.place(id); !place || !is_readable(store, *place)) {
+    if (const auto place = store.messages.location(id); !place || !is_readable(store, *place)) {
       shards_.erase(id);
     }
   }
@@ -401,7 +404,7 @@ class SearchIndex::File {
   std::unique_ptr<SQLite::Database> db_;
   Statements sql_{*db_, kAnyFormat, kAnyFormat};
   SearchShards shards_;
-  Followed at_;
+  IndexProgress progress_;
   std::size_t step_bytes_ = 0;  // Estimates the work done by the current call of advance().
   MessageId purged_through_;    // The highest id that the current purge pass has covered.
 };
@@ -428,17 +431,17 @@ base::Result<T> SearchIndex::catching_errors(auto work) {
   StateError error;
   try {
     return work();
-  } catch (const SQLite::Exception& thrown) {
-    error = describe(thrown).error;
-    const int code = thrown.getErrorCode() & 0xff;
+  } catch (const SQLite::Exception& exception) {
+    error = to_failure(exception).error;
+    const int code = exception.getErrorCode() & 0xff;
     if (code == SQLITE_INTERRUPT) {
       return std::unexpected(
           invalid_search("This search takes too long. Use rarer words, or in: and after:."));
     }
     code == SQLITE_FULL || code == SQLITE_IOERR || code == SQLITE_NOMEM || code == SQLITE_BUSY ? file_.reset()
                                                                                                : discard();
-  } catch (const StateFailure& thrown) {
-    error = thrown.error;
+  } catch (const StateException& exception) {
+    error = exception.error;
     file_.reset();  // Its list of shards may describe a transaction that was rolled back.
   }
   return std::unexpected(
@@ -447,23 +450,23 @@ base::Result<T> SearchIndex::catching_errors(auto work) {
 
 // Opens the index if necessary, replaces it if it does not fit the state, and then runs `work`.
 template <class T>
-base::Result<T> SearchIndex::with_file(Reader& state, auto work) {
+base::Result<T> SearchIndex::with_file(Reader& reader, auto work) {
   return catching_errors<T>([&]() -> base::Result<T> {
-    Store& store = state.state_->store;
+    Store& store = reader.state_->store;
     if (!file_ && has_file()) {
-      file_ = std::make_unique<File>(path_, shard_bytes_);
+      file_ = std::make_unique<IndexFile>(path_, shard_bytes_);
     }
-    if (!file_ || !has_file() || !file_->begin_with(store.row)) {
+    if (!file_ || !has_file() || !file_->load_progress(store.state_row)) {
       discard();
-      file_ = std::make_unique<File>(path_, shard_bytes_);
-      file_->begin_with(store.row);
+      file_ = std::make_unique<IndexFile>(path_, shard_bytes_);
+      file_->load_progress(store.state_row);
     }
     return work(store);
   });
 }
 
-base::Result<SearchIndex::Progress> SearchIndex::follow(Reader& state, Scope scope) {
-  return with_file<Progress>(state, [this, scope](Store& store) { return file_->follow(store, scope); });
+base::Result<SearchIndex::Progress> SearchIndex::advance(Reader& reader, Scope scope) {
+  return with_file<Progress>(reader, [this, scope](Store& store) { return file_->advance(store, scope); });
 }
 
 bool SearchIndex::needs_purge() const { return file_ && file_->needs_purge(); }
@@ -472,42 +475,43 @@ base::Result<bool> SearchIndex::purge_step() {
   return catching_errors<bool>([this] { return file_ && file_->purge_step(); });
 }
 
-base::Result<Page<Hit>> SearchIndex::find(Reader& state, AccountId caller, const SearchQuery& query,
-                                          const PageRequest& page) {
-  return with_file<Page<Hit>>(state, [&](Store& store) {
-    auto hits = find_indexed(state, caller, query, page);
+base::Result<Page<SearchHit>> SearchIndex::find(Reader& reader, AccountId caller, const SearchQuery& query,
+                                                const PageRequest& page) {
+  return with_file<Page<SearchHit>>(reader, [&](Store& store) {
+    auto hits = find_indexed(reader, caller, query, page);
     while (hits && file_->drop_deleted_file_names(store, hits->items)) {
-      hits = find_indexed(state, caller, query, page);
+      hits = find_indexed(reader, caller, query, page);
     }
     return hits;
   });
 }
 
-base::Result<Page<Hit>> SearchIndex::find_indexed(Reader& state, AccountId caller, const SearchQuery& query,
-                                                  const PageRequest& page) {
-  Store& store = state.state_->store;
-  const auto match = match_of(store, caller, query);
-  const PageScope scope = state.state_->scope("search p" + std::to_string(caller.value()));
-  const auto last = last_of_page(scope, page.page_token);
+base::Result<Page<SearchHit>> SearchIndex::find_indexed(Reader& reader, AccountId caller,
+                                                        const SearchQuery& query, const PageRequest& page) {
+  Store& store = reader.state_->store;
+  const auto match = to_fts_query(store, caller, query);
+  const PageScope scope = reader.state_->scope("search p" + std::to_string(caller.value()));
+  const auto last = decode_id_page_token(scope, page.page_token);
   if (!match || !last) {
     return std::unexpected(match ? bad_page_token() : match.error());
   }
-  const MessageId above = query.since_unix_ms ? last_before(store, *query.since_unix_ms) : MessageId();
-  MessageId below = query.before_unix_ms ? last_before(store, *query.before_unix_ms).next() : kLastMessageId;
+  const MessageId above = query.since_unix_ms ? last_sent_before(store, *query.since_unix_ms) : MessageId();
+  MessageId below =
+      query.before_unix_ms ? last_sent_before(store, *query.before_unix_ms).next() : kMaxMessageId;
   below = *last == 0 ? below : std::min(below, MessageId(*last));
-  const std::int32_t wanted = page.page_size <= 0 ? kMaxHits : std::min(page.page_size, kMaxHits);
-  Page<Hit> hits;
+  const std::int32_t max_hits = page.page_size <= 0 ? kMaxHits : std::min(page.page_size, kMaxHits);
+  Page<SearchHit> hits;
   // Adds the visible matches of an FTS5 query to `hits`, and lowers `below` as it goes. Returns true if it
   // stopped early, because the page is full or `max_rows` candidates have been checked.
-  const auto look = [&](const std::string& words, std::size_t max_rows) {
+  const auto collect_hits = [&](const std::string& fts_query, std::size_t max_rows) {
     bool has_more = false;
-    file_->each_match(words, above, below, [&](MessageId id) {
+    file_->for_each_match(fts_query, above, below, [&](MessageId id) {
       const auto row = store.messages.find(id);
-      const bool is_hit = row && sees(store, caller, row->place);
-      has_more = max_rows-- == 0 || (is_hit && std::ssize(hits.items) == wanted);
+      const bool is_hit = row && can_see(store, caller, row->location);
+      has_more = max_rows-- == 0 || (is_hit && std::ssize(hits.items) == max_hits);
       if (is_hit && !has_more) {
-        hits.items.push_back({to_message(store, *row, caller), neighbour(store, caller, row->place, true),
-                              neighbour(store, caller, row->place, false)});
+        hits.items.push_back({to_message(store, *row, caller), neighbour(store, caller, row->location, true),
+                              neighbour(store, caller, row->location, false)});
       }
       below = id.next();
       return !has_more;
@@ -516,8 +520,9 @@ base::Result<Page<Hit>> SearchIndex::find_indexed(Reader& state, AccountId calle
   };
   // Only the exact query may produce a page token. A token from the unscoped query would reveal that there
   // are matches in messages that the caller cannot see.
-  if ((match->glance.empty() || look(match->glance, kRowsOfGlance)) && look(match->exact, kRowsPerCheck)) {
-    hits.next_page_token = token_after(scope, below.value());
+  if ((match->unscoped.empty() || collect_hits(match->unscoped, kMaxUnscopedCandidates)) &&
+      collect_hits(match->exact, kMaxExactCandidates)) {
+    hits.next_page_token = make_id_page_token(scope, below.value());
   }
   return hits;
 }

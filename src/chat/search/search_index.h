@@ -18,7 +18,7 @@
 namespace parley::chat {
 
 // A matching message, with the messages just before and after it in its conversation.
-struct Hit {
+struct SearchHit {
   Message message;
   Quote before;
   Quote after;
@@ -37,11 +37,11 @@ class SearchIndex {
 
   // `behind` means that messages or events remain to be indexed. `cleaning_up` means that only the messages
   // of deleted accounts remain to be removed.
-  enum class Progress : std::uint8_t { behind, clearing_up, complete };
+  enum class Progress : std::uint8_t { behind, cleaning_up, complete };
   // With `changes_only`, the index applies edits and deletions but adds no new messages.
   enum class Scope : std::uint8_t { everything, changes_only };
   // Brings the index closer to the read snapshot of `reader`. One call takes a few tens of milliseconds.
-  [[nodiscard]] base::Result<Progress> follow(Reader& state, Scope scope = Scope::everything);
+  [[nodiscard]] base::Result<Progress> advance(Reader& reader, Scope scope = Scope::everything);
 
   // Whether the file still contains words that advance() has removed from the search results.
   [[nodiscard]] bool needs_purge() const;
@@ -50,25 +50,25 @@ class SearchIndex {
   [[nodiscard]] base::Result<bool> purge_step();
 
   // Returns the matches that `caller` may see, newest first. Finds only messages that are already indexed.
-  [[nodiscard]] base::Result<Page<Hit>> find(Reader& state, AccountId caller, const SearchQuery& query,
-                                             const PageRequest& page);
+  [[nodiscard]] base::Result<Page<SearchHit>> find(Reader& reader, AccountId caller, const SearchQuery& query,
+                                                   const PageRequest& page);
   // Returns false if the index file has not been created yet or was deleted. Always true for an in-memory
   // index.
   [[nodiscard]] bool has_file() const;
 
  private:
-  class File;
+  class IndexFile;
   template <class T>
-  base::Result<T> with_file(Reader& state, auto work);
+  base::Result<T> with_file(Reader& reader, auto work);
   template <class T>
   base::Result<T> catching_errors(auto work);
-  [[nodiscard]] base::Result<Page<Hit>> find_indexed(Reader& state, AccountId caller,
-                                                     const SearchQuery& query, const PageRequest& page);
+  [[nodiscard]] base::Result<Page<SearchHit>> find_indexed(Reader& reader, AccountId caller,
+                                                           const SearchQuery& query, const PageRequest& page);
   void discard();
 
   const std::string path_;
   const std::size_t shard_bytes_;
-  std::unique_ptr<File> file_;
+  std::unique_ptr<IndexFile> file_;
 };
 
 }  // namespace parley::chat

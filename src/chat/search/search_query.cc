@@ -12,16 +12,16 @@
 namespace parley::chat {
 namespace {
 
-constexpr std::size_t kShortestBeginningBytes = 3;  // A shorter prefix would match too many words.
+constexpr std::size_t kMinPrefixBytes = 3;  // A shorter prefix would match too many words.
 
 // Replaces typographic quotes, which phones insert, and the special whitespace of pasted text with their
 // ASCII equivalents.
-std::string with_plain_signs(std::string_view typed) {
-  std::string text(typed);
-  const auto replace = [&text](std::initializer_list<std::string_view> signs, const char* by) {
-    for (const std::string_view sign : signs) {
-      for (std::size_t at = text.find(sign); at != std::string::npos; at = text.find(sign, at)) {
-        text.replace(at, sign.size(), by);
+std::string normalize_quotes_and_spaces(std::string_view input) {
+  std::string text(input);
+  const auto replace = [&text](std::initializer_list<std::string_view> characters, const char* replacement) {
+    for (const std::string_view character : characters) {
+      for (std::size_t at = text.find(character); at != std::string::npos; at = text.find(character, at)) {
+        text.replace(at, character.size(), replacement);
       }
     }
   };
@@ -52,47 +52,49 @@ std::optional<std::chrono::sys_days> parse_day(std::string_view text) {
   }
   const std::chrono::year_month_day day{std::chrono::year(static_cast<int>(parts[0])),
                                         std::chrono::month(parts[1]), std::chrono::day(parts[2])};
-  const bool is_one =
+  const bool is_valid =
       text.empty() && parts[0] >= 1970 && parts[0] <= 9999 && parts[1] <= 12 && parts[2] <= 31 && day.ok();
-  return is_one ? std::optional<std::chrono::sys_days>(day) : std::nullopt;
+  return is_valid ? std::optional<std::chrono::sys_days>(day) : std::nullopt;
 }
 
 }  // namespace
 
-base::Error invalid_search(std::string why) {
-  auto error = base::refused(base::Code::invalid_argument, "INVALID_QUERY", std::move(why));
+base::Error invalid_search(std::string message) {
+  auto error = base::refused(base::Code::invalid_argument, "INVALID_QUERY", std::move(message));
   error.field = "query";
   return error;
 }
 
-base::Result<SearchQuery> parse_search(std::string_view typed, std::int32_t utc_offset_minutes) {
-  const auto line = check_line(typed.size() <= 4 * base::kMaxLineChars ? with_plain_signs(typed) : typed,
-                               "query", base::kMaxLineChars);
+base::Result<SearchQuery> parse_search(std::string_view input, std::int32_t utc_offset_minutes) {
+  const auto line =
+      check_line(input.size() <= 4 * base::kMaxLineChars ? normalize_quotes_and_spaces(input) : input,
+                 "query", base::kMaxLineChars);
   if (!line) {
     return std::unexpected(line.error());
   }
   SearchQuery query;
   for (std::string_view rest = *line; !rest.empty();) {
-    const std::string head = fold_name(rest.substr(0, rest.find(':') + 1));
+    const std::string keyword = fold_name(rest.substr(0, rest.find(':') + 1));
     std::string term = take_term(rest);
-    const bool is_day = head == "before:" || head == "after:";
-    if (!is_day && head != "from:" && head != "in:") {
+    const bool is_day = keyword == "before:" || keyword == "after:";
+    if (!is_day && keyword != "from:" && keyword != "in:") {
       if (std::string words = search_words(term); !words.empty()) {
-        const bool is_long = words.size() - (words.rfind(' ') + 1) >= kShortestBeginningBytes;
+        const bool is_long = words.size() - (words.rfind(' ') + 1) >= kMinPrefixBytes;
         query.phrases.push_back({std::move(words), is_long && term.ends_with('*')});
       }
       continue;
     }
-    term = term.size() == head.size() ? take_term(rest) : term.substr(head.size());  // Allows "from: ann".
+    term =
+        term.size() == keyword.size() ? take_term(rest) : term.substr(keyword.size());  // Allows "from: ann".
     if (!is_day) {
-      (head == "in:" ? query.in : query.from) = term;
+      (keyword == "in:" ? query.in : query.from) = term;
     } else if (const auto day = parse_day(term)) {
-      const bool is_after = head == "after:";
+      const bool is_after = keyword == "after:";
       const std::chrono::milliseconds at = day->time_since_epoch() + std::chrono::days(is_after ? 1 : 0) -
                                            std::chrono::minutes(utc_offset_minutes);
       (is_after ? query.since_unix_ms : query.before_unix_ms) = at.count();
     } else {
-      return std::unexpected(invalid_search("Write a day as " + head + "2026-12-24."));
+      return std::unexpected(invalid_search("Write a day as " + keyword + "2026-12-24."));
     }
   }
   if (query == SearchQuery()) {

@@ -14,8 +14,8 @@ namespace parley::chat {
 
 struct SearchQuery {
   struct Phrase {
-    std::string words;          // The output of search_words(), which contains no FTS5 operators.
-    bool is_beginning = false;  // The last word also matches longer words, as in "plan*".
+    std::string words;       // The output of search_words(), which contains no FTS5 operators.
+    bool is_prefix = false;  // The last word also matches longer words, as in "plan*".
     bool operator==(const Phrase&) const = default;
   };
   std::vector<Phrase> phrases;
@@ -27,7 +27,7 @@ struct SearchQuery {
 };
 
 // `utc_offset_minutes` is the user's time zone. It determines when the days in before: and after: begin.
-[[nodiscard]] base::Result<SearchQuery> parse_search(std::string_view typed, std::int32_t utc_offset_minutes);
-[[nodiscard]] base::Error invalid_search(std::string why);
+[[nodiscard]] base::Result<SearchQuery> parse_search(std::string_view input, std::int32_t utc_offset_minutes);
+[[nodiscard]] base::Error invalid_search(std::string message);
 
 }  // namespace parley::chat

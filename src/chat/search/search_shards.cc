@@ -40,29 +40,29 @@ struct SearchShards::Shard {
         optimize(db, "INSERT INTO " + table + " (" + table + ") VALUES ('optimize')") {}
 
   void insert(const SearchEntry& entry) {
-    Run(insert_row, entry.id, entry.words, entry.marks).finish();
-    row.size_bytes += entry.words.size() + entry.marks.size();
+    StatementRun(insert_row, entry.id, entry.words, entry.tags).execute();
+    row.size_bytes += entry.words.size() + entry.tags.size();
     is_saved = false;
   }
   std::vector<SearchEntry> entries_after(MessageId after) {
     std::vector<SearchEntry> entries;
-    for (Run run(select_rows, after, kRowsPerCopy); run.step();) {
-      entries.push_back({.id = run.id<MessageId>(0), .words = run.text(1), .marks = run.text(2)});
+    for (StatementRun run(select_rows, after, kRowsPerCopy); run.step();) {
+      entries.push_back({.id = run.id<MessageId>(0), .words = run.text(1), .tags = run.text(2)});
     }
     return entries;
   }
   // Merges the table's FTS5 segments into one b-tree, so that a query needs only one seek for each term.
-  void merge_segments() { Run(optimize).finish(); }
+  void merge_segments() { StatementRun(optimize).execute(); }
 
   Row row;
   bool is_saved = true;
   std::string table;
-  Prepared insert_row;
-  Prepared delete_row;
-  Prepared select_words;
-  Prepared select_rows;
-  Prepared select_matches;
-  Prepared optimize;
+  PreparedStatement insert_row;
+  PreparedStatement delete_row;
+  PreparedStatement select_words;
+  PreparedStatement select_rows;
+  PreparedStatement select_matches;
+  PreparedStatement optimize;
 };
 
 SearchShards::SearchShards(SQLite::Database& db, std::size_t shard_bytes)
@@ -110,8 +110,8 @@ void SearchShards::replace(const SearchEntry& entry) {
 
 void SearchShards::erase(MessageId id) {
   if (Shard* const shard = shard_of(id)) {
-    Run run(shard->delete_row, id);
-    run.finish();
+    StatementRun run(shard->delete_row, id);
+    run.execute();
     if (run.changes() > 0) {
       shard->row.is_dirty = true;
       shard->is_saved = false;
@@ -124,14 +124,14 @@ std::optional<std::string> SearchShards::words_of(MessageId id) {
   if (shard == nullptr) {
     return std::nullopt;
   }
-  Run run(shard->select_words, id);
+  StatementRun run(shard->select_words, id);
   return run.step() ? std::optional(run.text(0)) : std::nullopt;
 }
 
-void SearchShards::each_match(const std::string& match, MessageId above, MessageId below,
-                              const std::function<bool(MessageId)>& take) {
+void SearchShards::for_each_match(const std::string& match, MessageId above, MessageId below,
+                                  const std::function<bool(MessageId)>& take) {
   for (auto it = std::make_reverse_iterator(shards_.lower_bound(below)); it != shards_.rend(); ++it) {
-    for (Run run(it->second->select_matches, match, above, below); run.step();) {
+    for (StatementRun run(it->second->select_matches, match, above, below); run.step();) {
       if (!take(run.id<MessageId>(0))) {
         return;
       }
@@ -167,15 +167,15 @@ MessageId SearchShards::purge(MessageId first) {
     copy->merge_segments();
   }
   db_.exec("DROP TABLE " + old->table);
-  sql_.change("DELETE FROM shard WHERE number = ?", old->row.number);
+  sql_.execute("DELETE FROM shard WHERE number = ?", old->row.number);
   return last;
 }
 
 void SearchShards::save() {
   for (const auto& [first, shard] : shards_) {
     if (!std::exchange(shard->is_saved, true)) {
-      sql_.change("INSERT OR REPLACE INTO shard VALUES (?, ?, ?, ?)", shard->row.number, first,
-                  shard->row.size_bytes, shard->row.is_dirty);
+      sql_.execute("INSERT OR REPLACE INTO shard VALUES (?, ?, ?, ?)", shard->row.number, first,
+                   shard->row.size_bytes, shard->row.is_dirty);
     }
   }
 }

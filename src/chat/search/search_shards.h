@@ -25,7 +25,7 @@ namespace parley::chat {
 struct SearchEntry {
   MessageId id;
   std::string words;
-  std::string marks;  // Artificial words that identify the conversation, the sender and so on.
+  std::string tags;  // Artificial words that identify the conversation, the sender and so on.
 };
 
 class SearchShards {
@@ -45,8 +45,8 @@ class SearchShards {
   [[nodiscard]] std::optional<std::string> words_of(MessageId id);
   // Calls `take` for the matches of an FTS5 query with an id in (above, below), newest first, until `take`
   // returns false.
-  void each_match(const std::string& match, MessageId above, MessageId below,
-                  const std::function<bool(MessageId)>& take);
+  void for_each_match(const std::string& match, MessageId above, MessageId below,
+                      const std::function<bool(MessageId)>& take);
 
   // Returns the first message id of the first dirty shard that starts after `after`, or nullopt if none does.
   [[nodiscard]] std::optional<MessageId> next_dirty(MessageId after) const;

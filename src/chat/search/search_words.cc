@@ -10,7 +10,7 @@
 namespace parley::chat {
 namespace {
 
-constexpr Char kZeroWidthSpace = 0x200b;
+constexpr CodePoint kZeroWidthSpace = 0x200b;
 
 // Characters that writers use interchangeably, although Unicode normalization keeps them apart.
 constexpr auto kSpellings = std::to_array<std::pair<char32_t, std::u32string_view>>({
@@ -37,28 +37,28 @@ constexpr auto kSpellings = std::to_array<std::pair<char32_t, std::u32string_vie
     {U'\u0671', U"\u0627"},  // alef wasla: alef
 });
 
-bool is_combining_mark(Char c) {
+bool is_combining_mark(CodePoint c) {
   const auto category = utf8proc_category(c);
   return category >= UTF8PROC_CATEGORY_MN && category <= UTF8PROC_CATEGORY_ME;
 }
 
 // Whether search ignores `c`. This covers accents, the Hebrew and Arabic vowel signs that most writers leave
 // out, and U+0640 (tatweel), which only stretches a word.
-bool is_optional_mark(Char c) {
-  return c == 0x640 || (is_within(c, {{0x300, 0x36f}, {0x591, 0x6ff}}) && is_combining_mark(c));
+bool is_optional_mark(CodePoint c) {
+  return c == 0x640 || (is_in_ranges(c, {{0x300, 0x36f}, {0x591, 0x6ff}}) && is_combining_mark(c));
 }
 
 // Whether `letter` and `accent` form a distinct letter, so that the accent must be kept. That is so for the
 // Cyrillic й, ў, ї, ѓ and ќ, but not for ё, which is commonly typed as е.
-bool forms_own_letter(Char letter, Char accent) {
+bool forms_own_letter(CodePoint letter, CodePoint accent) {
   return (accent == 0x306 && (letter == U'и' || letter == U'у')) || (accent == 0x308 && letter == U'і') ||
          (accent == 0x301 && (letter == U'г' || letter == U'к'));
 }
 
 // Converts a decimal digit of any script to ASCII. Unicode encodes the digits of each script as a run from 0
 // to 9. Some runs are adjacent, which is why the distance from the first digit is taken modulo 10.
-Char ascii_digit(Char digit) {
-  Char first = digit;
+CodePoint ascii_digit(CodePoint digit) {
+  CodePoint first = digit;
   while (utf8proc_category(first - 1) == UTF8PROC_CATEGORY_ND) {
     --first;
   }
@@ -67,7 +67,7 @@ Char ascii_digit(Char digit) {
 
 // Signs such as ™, № and ½ decompose into letters or digits that must not join the neighbouring word.
 // Superscript and subscript digits do join it, so that "h2o" finds "H₂O".
-bool is_abbreviation_sign(Char c) {
+bool is_abbreviation_sign(CodePoint c) {
   const utf8proc_property_t& property = *utf8proc_get_property(c);
   if (property.category == UTF8PROC_CATEGORY_NO) {
     return property.decomp_type != UTF8PROC_DECOMP_TYPE_SUPER &&
@@ -77,34 +77,34 @@ bool is_abbreviation_sign(Char c) {
     return false;
   }
   std::string sign;
-  append_char(sign, c);
-  return chars_of(sign, kFolded).size() > 1;
+  append_utf8(sign, c);
+  return decode_utf8(sign, kFoldingOptions).size() > 1;
 }
 
 // Adds the word boundaries that normalization would lose.
 std::string with_explicit_boundaries(std::string_view text) {
   std::string spaced;
-  for (const Char c : chars_of(text)) {
+  for (const CodePoint c : decode_utf8(text)) {
     if (c == kZeroWidthSpace || is_abbreviation_sign(c)) {
       spaced.push_back(' ');
-      append_char(spaced, c);
+      append_utf8(spaced, c);
       spaced.push_back(' ');
     } else {
-      append_char(spaced, c);
+      append_utf8(spaced, c);
     }
   }
   return spaced;
 }
 
 // Reduces all spellings of a text to the same characters.
-Chars normalized_for_search(std::string_view text) {
+CodePoints normalized_for_search(std::string_view text) {
   if (std::ranges::all_of(text, [](unsigned char c) { return c < 0x80; })) {
-    Chars chars(text.begin(), text.end());
+    CodePoints chars(text.begin(), text.end());
     std::ranges::transform(chars, chars.begin(), utf8proc_tolower);
     return chars;
   }
-  Chars chars;
-  for (const Char c : chars_of(with_explicit_boundaries(text), kFolded)) {
+  CodePoints chars;
+  for (const CodePoint c : decode_utf8(with_explicit_boundaries(text), kFoldingOptions)) {
     const auto* const spelling =
         std::ranges::find(kSpellings, static_cast<char32_t>(c), &decltype(kSpellings)::value_type::first);
     if (spelling != kSpellings.end()) {
@@ -122,49 +122,49 @@ Chars normalized_for_search(std::string_view text) {
 }
 
 // Letters, marks and digits. Unicode counts U+02B9 to U+02BF as letters, but people type them as apostrophes.
-bool is_word_char(Char c) {
+bool is_word_char(CodePoint c) {
   const auto category = utf8proc_category(c);
   return category >= UTF8PROC_CATEGORY_LU && category <= UTF8PROC_CATEGORY_NO &&
-         !is_within(c, {{0x2b9, 0x2bf}});
+         !is_in_ranges(c, {{0x2b9, 0x2bf}});
 }
 
 // Whether each character of this script is indexed as a word of its own. Thai, Lao, Burmese, Khmer, Japanese
 // and Chinese have no spaces, and Korean attaches particles to its words.
-bool is_unspaced_script(Char c) {
-  return is_within(c, {{0xe00, 0xeff},
-                       {0x1000, 0x109f},
-                       {0x1100, 0x11ff},
-                       {0x1780, 0x17ff},
-                       {0x3005, 0x9fff},
-                       {0xac00, 0xd7ff},
-                       {0xf900, 0xfaff},
-                       {0x20000, 0x3ffff}});
+bool is_unspaced_script(CodePoint c) {
+  return is_in_ranges(c, {{0xe00, 0xeff},
+                          {0x1000, 0x109f},
+                          {0x1100, 0x11ff},
+                          {0x1780, 0x17ff},
+                          {0x3005, 0x9fff},
+                          {0xac00, 0xd7ff},
+                          {0xf900, 0xfaff},
+                          {0x20000, 0x3ffff}});
 }
 
 // Whether `c` is a regional indicator symbol. Two of these form a flag emoji.
-bool is_flag_half(Char c) { return is_within(c, {{0x1f1e6, 0x1f1ff}}); }
+bool is_regional_indicator(CodePoint c) { return is_in_ranges(c, {{0x1f1e6, 0x1f1ff}}); }
 
-std::size_t count_leading(std::span<const Char> text, auto matches) {
+std::size_t count_leading(std::span<const CodePoint> text, auto matches) {
   return static_cast<std::size_t>(std::ranges::find_if_not(text, matches) - text.begin());
 }
 
 // Returns the length of the "++", "#" or "+" that turns a single letter into a name, as in C++, C# and A+, or
 // 0 if there is no such suffix. `rest` is the text after the letter.
-std::size_t name_suffix_length(std::span<const Char> rest) {
-  const Char first = rest.empty() ? ' ' : rest[0];
-  const Char second = rest.size() < 2 ? ' ' : rest[1];
+std::size_t name_suffix_length(std::span<const CodePoint> rest) {
+  const CodePoint first = rest.empty() ? ' ' : rest[0];
+  const CodePoint second = rest.size() < 2 ? ' ' : rest[1];
   const bool word_follows = is_word_char(second) && !is_unspaced_script(second);
   if (first == '+') {
     return second == '+' ? 2 : word_follows ? 0 : 1;
   }
-  return first == '#' && (!word_follows || is_within(second, {{'0', '9'}})) ? 1 : 0;
+  return first == '#' && (!word_follows || is_in_ranges(second, {{'0', '9'}})) ? 1 : 0;
 }
 
 // The length of the word at the start of `text`, or 0 if no word starts there.
-std::size_t word_length(std::span<const Char> text, bool follows_word) {
-  const Char first = text[0];
+std::size_t word_length(std::span<const CodePoint> text, bool follows_word) {
+  const CodePoint first = text[0];
   if (is_pictograph(first)) {
-    return is_flag_half(first) && text.size() > 1 && is_flag_half(text[1]) ? 2 : 1;
+    return is_regional_indicator(first) && text.size() > 1 && is_regional_indicator(text[1]) ? 2 : 1;
   }
   if (!is_word_char(first)) {
     // The "++" of "Notepad++" is a word of its own, so that "notepad" still finds it.
@@ -174,21 +174,21 @@ std::size_t word_length(std::span<const Char> text, bool follows_word) {
     return 1 + count_leading(text.subspan(1), is_combining_mark);
   }
   const std::size_t length = count_leading(
-      text, [](Char c) { return is_word_char(c) && !is_unspaced_script(c) && !is_pictograph(c); });
-  return length == 1 && is_within(first, {{'a', 'z'}}) ? 1 + name_suffix_length(text.subspan(1)) : length;
+      text, [](CodePoint c) { return is_word_char(c) && !is_unspaced_script(c) && !is_pictograph(c); });
+  return length == 1 && is_in_ranges(first, {{'a', 'z'}}) ? 1 + name_suffix_length(text.subspan(1)) : length;
 }
 
 }  // namespace
 
 std::string search_words(std::string_view text) {
-  const Chars chars = normalized_for_search(text);
+  const CodePoints chars = normalized_for_search(text);
   std::string words;
   bool follows_word = false;
-  for (std::span<const Char> rest = chars; !rest.empty();) {
+  for (std::span<const CodePoint> rest = chars; !rest.empty();) {
     const std::size_t length = word_length(rest, follows_word);
     if (length > 0) {
       end_word(words);
-      std::ranges::for_each(rest.first(length), [&words](Char c) { append_char(words, c); });
+      std::ranges::for_each(rest.first(length), [&words](CodePoint c) { append_utf8(words, c); });
     }
     follows_word = length > 0;
     rest = rest.subspan(std::max<std::size_t>(length, 1));

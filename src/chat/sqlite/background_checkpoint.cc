@@ -21,14 +21,14 @@ constexpr ::off_t kPartBytes = ::off_t{512} * 1024;
 //
 // The kernel may report a write error only to this function and not to SQLite's sync, so the caller must
 // treat the error as a failed sync. Other errors, such as a kernel without sync_file_range(), are ignored.
-int write_out(const std::string& path) {
+int flush_in_parts(const std::string& path) {
   const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  struct ::stat about{};
+  struct ::stat file_info{};
   if (file < 0) {
     return 0;  // SQLite will report the problem when it opens the file.
   }
-  int error = ::fstat(file, &about) == 0 ? 0 : errno;
-  for (::off_t at = 0; error == 0 && at < about.st_size; at += kPartBytes) {
+  int error = ::fstat(file, &file_info) == 0 ? 0 : errno;
+  for (::off_t at = 0; error == 0 && at < file_info.st_size; at += kPartBytes) {
     error = ::sync_file_range(
                 file, at, kPartBytes,
                 SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER) == 0
@@ -40,11 +40,11 @@ int write_out(const std::string& path) {
 }
 
 // Returns null if the file cannot be opened, which can happen while another state file is replacing it.
-std::unique_ptr<SQLite::Database> open_or_nothing(const StateOptions& options) {
+std::unique_ptr<SQLite::Database> try_open_for_checkpoint(const StateOptions& options) {
   try {
-    return open_beside_writer(options);
-  } catch (const SQLite::Exception& thrown) {
-    if (thrown.getErrorCode() == SQLITE_CANTOPEN) {
+    return open_for_checkpoint(options);
+  } catch (const SQLite::Exception& exception) {
+    if (exception.getErrorCode() == SQLITE_CANTOPEN) {
       return nullptr;
     }
     throw;
@@ -53,30 +53,30 @@ std::unique_ptr<SQLite::Database> open_or_nothing(const StateOptions& options) {
 
 }  // namespace
 
-WalMoved move_wal(const StateOptions& options) {
-  WalMoved moved;
+CheckpointResult checkpoint_on_new_connection(const StateOptions& options) {
+  CheckpointResult result;
   try {
     // With a custom VFS, the path may not be a real file.
-    if (const int error = options.vfs.empty() ? write_out(options.path + "-wal") : 0; error != 0) {
-      moved.failure = Failure{
+    if (const int error = options.vfs.empty() ? flush_in_parts(options.path + "-wal") : 0; error != 0) {
+      result.failure = SqliteFailure{
           .error = {.what = "the state's WAL cannot be written: " + std::generic_category().message(error)},
           .sync_failed = true};
-      return moved;
+      return result;
     }
-    const auto db = open_or_nothing(options);
+    const auto db = try_open_for_checkpoint(options);
     if (!db) {
-      return moved;
+      return result;
     }
     const int code = sqlite3_wal_checkpoint_v2(db->getHandle(), nullptr, SQLITE_CHECKPOINT_PASSIVE, nullptr,
-                                               &moved.frames);
-    moved.frames = std::max(0, moved.frames);
+                                               &result.frames);
+    result.frames = std::max(0, result.frames);
     if (code != SQLITE_OK && (code & 0xff) != SQLITE_BUSY) {
       throw SQLite::Exception(db->getHandle(), code);
     }
-  } catch (const SQLite::Exception& thrown) {
-    moved.failure = describe(thrown);
+  } catch (const SQLite::Exception& exception) {
+    result.failure = to_failure(exception);
   }
-  return moved;
+  return result;
 }
 
 }  // namespace parley::chat

@@ -9,11 +9,11 @@
 
 namespace parley::chat {
 
-struct WalMoved {
+struct CheckpointResult {
   int frames = 0;  // How many frames of SQLite's WAL are now in the database file and synced.
-  std::optional<Failure> failure;
+  std::optional<SqliteFailure> failure;
 };
 
-[[nodiscard]] WalMoved move_wal(const StateOptions& options);
+[[nodiscard]] CheckpointResult checkpoint_on_new_connection(const StateOptions& options);
 
 }  // namespace parley::chat

@@ -24,22 +24,23 @@
 namespace parley::chat {
 namespace {
 
-constexpr std::string_view kWal = "-wal";
-constexpr std::string_view kSums = "-sums";
+constexpr std::string_view kWalSuffix = "-wal";
+constexpr std::string_view kChecksumFileSuffix = "-sums";
 constexpr std::string_view kMagic = "PARLSUM1";
-constexpr std::size_t kHeadBytes = 16;  // Magic, the WAL's salt, and a CRC of both.
+constexpr std::size_t kChecksumHeaderBytes = 16;  // Magic, the WAL's salt, and a CRC of both.
 // Sizes and offsets from the section "The WAL File Format" of SQLite's documentation.
-constexpr std::size_t kWalHeadBytes = 32;
-constexpr std::size_t kFrameHeadBytes = 24;
-constexpr std::size_t kFrameBytes = kFrameHeadBytes + PageSums::kPageBytes;
-constexpr std::size_t kSaltAt = 16;
-constexpr std::size_t kIndexHeadBytes = 96;  // Two copies of the header; see "The WAL-Index File Format".
-constexpr std::size_t kFrameSaltAt = 8;
-constexpr std::size_t kMostUnsyncedBytes = 512UL * 1024;
+constexpr std::size_t kWalHeaderBytes = 32;
+constexpr std::size_t kFrameHeaderBytes = 24;
+constexpr std::size_t kFrameBytes = kFrameHeaderBytes + PageChecksums::kPageBytes;
+constexpr std::size_t kSaltOffset = 16;
+constexpr std::size_t kWalIndexHeaderBytes =
+    96;  // Two copies of the header; see "The WAL-Index File Format".
+constexpr std::size_t kFrameSaltOffset = 8;
+constexpr std::size_t kMaxUnsyncedBytes = 512UL * 1024;
 constexpr std::size_t kAllPages = std::numeric_limits<std::size_t>::max();
 
 // Reads a big-endian 32-bit number at offset `at`. Returns 0 if `bytes` is too short.
-std::uint32_t big_endian(std::string_view bytes, std::size_t at) {
+std::uint32_t read_big_endian(std::string_view bytes, std::size_t at) {
   std::uint32_t value = 0;
   for (std::size_t i = 0; i < sizeof(value) && at + sizeof(value) <= bytes.size(); ++i) {
     value = value << 8U | static_cast<unsigned char>(bytes[at + i]);
@@ -48,19 +49,19 @@ std::uint32_t big_endian(std::string_view bytes, std::size_t at) {
 }
 
 // SQLite increments the salt each time that it restarts the WAL.
-std::uint32_t salt_of(std::string_view wal_head) { return big_endian(wal_head, kSaltAt); }
+std::uint32_t salt_of(std::string_view wal_header) { return read_big_endian(wal_header, kSaltOffset); }
 
-std::string head_of_sums(std::uint32_t salt) {
-  std::string head(kMagic);
-  base::append_le(head, salt);
-  base::append_le(head, base::crc32c(head));
-  return head;
+std::string checksum_file_header(std::uint32_t salt) {
+  std::string header(kMagic);
+  base::append_le(header, salt);
+  base::append_le(header, base::crc32c(header));
+  return header;
 }
 
 // The checksums of one database and its WAL, shared by all connections of this process.
-struct Database {
-  PageSums pages;
-  PageSums frames;
+struct DatabaseChecksums {
+  PageChecksums pages;
+  PageChecksums frames;
   std::atomic<std::uint32_t> salt = 0;       // Of the current WAL; zero if there is no WAL.
   std::atomic<bool> has_new_frames = false;  // Frames were written since the last completed checkpoint.
   std::atomic<bool> is_checked = false;
@@ -71,88 +72,90 @@ struct Database {
 
 // Returns the page number if the `size` bytes at offset `at` are exactly one page of the database.
 std::optional<std::size_t> page_at(std::size_t at, std::size_t size) {
-  const bool is_page = size == PageSums::kPageBytes && at % PageSums::kPageBytes == 0;
-  return is_page ? std::optional(at / PageSums::kPageBytes) : std::nullopt;
+  const bool is_page = size == PageChecksums::kPageBytes && at % PageChecksums::kPageBytes == 0;
+  return is_page ? std::optional(at / PageChecksums::kPageBytes) : std::nullopt;
 }
 // Returns the frame number if the `size` bytes at offset `at` are exactly the page of one WAL frame.
 std::optional<std::size_t> frame_at(std::size_t at, std::size_t size) {
-  const std::size_t begin = kWalHeadBytes + kFrameHeadBytes;
-  const bool is_page = size == PageSums::kPageBytes && at >= begin && (at - begin) % kFrameBytes == 0;
+  const std::size_t begin = kWalHeaderBytes + kFrameHeaderBytes;
+  const bool is_page = size == PageChecksums::kPageBytes && at >= begin && (at - begin) % kFrameBytes == 0;
   return is_page ? std::optional((at - begin) / kFrameBytes) : std::nullopt;
 }
 
 }  // namespace
 
-struct CheckedDisk::State {
+struct ChecksumVfs::State {
   explicit State(const std::string& real_name);
   State(const State&) = delete;
   State& operator=(const State&) = delete;
-  ~State() { sqlite3_vfs_unregister(&vfs); }
+  ~State() { sqlite3_vfs_unregister(&vfs_name); }
 
-  [[nodiscard]] std::shared_ptr<Database> find(const std::string& path);
+  [[nodiscard]] std::shared_ptr<DatabaseChecksums> find(const std::string& path);
   // Returns the checksums of the database at `path`, loading them from disk if no connection has them open. A
   // new writer passes `must_reload`, because the file may have been replaced since they were loaded.
-  [[nodiscard]] std::shared_ptr<Database> get(const std::string& path, bool begins_anew);
-  void load(const std::string& path, Database& database) const;
-  [[nodiscard]] int save(const std::string& path, Database& database) const;
-  [[nodiscard]] int try_to_save(const std::string& path, Database& database) const;
+  [[nodiscard]] std::shared_ptr<DatabaseChecksums> get_or_load(const std::string& path, bool must_reload);
+  void load(const std::string& path, DatabaseChecksums& database) const;
+  [[nodiscard]] int save(const std::string& path, DatabaseChecksums& database) const;
+  [[nodiscard]] int try_to_save(const std::string& path, DatabaseChecksums& database) const;
   // Discards all page checksums and empties the checksum file. If the file kept its blocks, the next save()
   // would write a valid header and so make the outdated blocks valid again.
-  [[nodiscard]] int forget_all(const std::string& path, Database& database) const;
+  [[nodiscard]] int discard_checksums(const std::string& path, DatabaseChecksums& database) const;
 
-  struct Calls;
+  struct Callbacks;
 
   sqlite3_vfs* real;
   std::string name;
   sqlite3_io_methods methods{};
-  sqlite3_vfs vfs{};
+  sqlite3_vfs vfs_name{};
   std::mutex mutex;
-  std::map<std::string, std::weak_ptr<Database>> databases;  // By path; guarded by mutex.
+  std::map<std::string, std::weak_ptr<DatabaseChecksums>> databases;  // By path; guarded by mutex.
 };
 
 // The callbacks of the VFS. SQLite allocates szOsFile bytes for each open file. They hold a Slot, followed by
 // the file object of the wrapped VFS.
-struct CheckedDisk::State::Calls {
+struct ChecksumVfs::State::Callbacks {
   enum class Kind : std::uint8_t { other, database, wal };
-  struct Open {
+  struct OpenFile {
     State* state;
     Kind kind;
     std::string path;  // The database's path, also if this file is its WAL.
-    std::shared_ptr<Database> database;
-    bool is_gentle = false;          // True for the connection that runs background checkpoints.
-    std::size_t unsynced_bytes = 0;  // Counted only if syncs_incrementally is set.
+    std::shared_ptr<DatabaseChecksums> database;
+    bool syncs_incrementally = false;  // True for the connection that runs background checkpoints.
+    std::size_t unsynced_bytes = 0;    // Counted only if syncs_incrementally is set.
   };
   struct Slot {
     sqlite3_file base;
-    Open* open;
+    OpenFile* open;
   };
   // NOLINTBEGIN(cppcoreguidelines-pro-type-reinterpret-cast): the VFS API extends sqlite3_file by casting
   static Slot& slot(sqlite3_file* file) { return *reinterpret_cast<Slot*>(file); }
   static sqlite3_file* real(sqlite3_file* file) { return reinterpret_cast<sqlite3_file*>(&slot(file) + 1); }
   // NOLINTEND(cppcoreguidelines-pro-type-reinterpret-cast)
-  static Open& open_file(sqlite3_file* file) { return *slot(file).open; }
-  static State& state(sqlite3_vfs* vfs) { return *static_cast<State*>(vfs->pAppData); }
+  static OpenFile& open_file(sqlite3_file* file) { return *slot(file).open; }
+  static State& state(sqlite3_vfs* vfs_name) { return *static_cast<State*>(vfs_name->pAppData); }
 
-  static int open(sqlite3_vfs* vfs, const char* name, sqlite3_file* file, int flags, int* out_flags) {
-    State& self = state(vfs);
+  static int open(sqlite3_vfs* vfs_name, const char* name, sqlite3_file* file, int flags, int* out_flags) {
+    State& self = state(vfs_name);
     file->pMethods = nullptr;
     const int code = self.real->xOpen(self.real, name, real(file), flags, out_flags);
     if (real(file)->pMethods == nullptr) {
       return code;
     }
-    auto open = std::make_unique<Open>(Open{.state = &self, .kind = Kind::other, .path = {}, .database = {}});
+    auto open =
+        std::make_unique<OpenFile>(OpenFile{.state = &self, .kind = Kind::other, .path = {}, .database = {}});
     if (code == SQLITE_OK && name != nullptr && (flags & (SQLITE_OPEN_MAIN_DB | SQLITE_OPEN_WAL)) != 0) {
       open->kind = (flags & SQLITE_OPEN_WAL) != 0 ? Kind::wal : Kind::database;
       open->path = name;
       if (open->kind == Kind::wal) {
-        open->path.resize(open->path.size() - kWal.size());
+        open->path.resize(open->path.size() - kWalSuffix.size());
       }
       // Only the writer opens the database with SQLITE_OPEN_CREATE. All other connections share the writer's
       // checksums.
-      const bool writes =
+      const bool is_writer =
           (flags & (SQLITE_OPEN_CREATE | SQLITE_OPEN_MAIN_DB)) == (SQLITE_OPEN_CREATE | SQLITE_OPEN_MAIN_DB);
-      open->is_gentle = open->kind == Kind::database && !writes && (flags & SQLITE_OPEN_READWRITE) != 0;
-      open->database = self.get(open->path, writes);
+      open->syncs_incrementally =
+          open->kind == Kind::database && !is_writer && (flags & SQLITE_OPEN_READWRITE) != 0;
+      open->database = self.get_or_load(open->path, is_writer);
     }
     slot(file).open = open.release();
     file->pMethods = &self.methods;
@@ -160,38 +163,39 @@ struct CheckedDisk::State::Calls {
   }
 
   static int close(sqlite3_file* file) {
-    const std::unique_ptr<Open> open(slot(file).open);
+    const std::unique_ptr<OpenFile> open(slot(file).open);
     return real(file)->pMethods->xClose(real(file));
   }
 
   static int read(sqlite3_file* file, void* to, int size, sqlite3_int64 offset) {
     const int code = real(file)->pMethods->xRead(real(file), to, size, offset);
-    const Open& open = open_file(file);
+    const OpenFile& open = open_file(file);
     if (code != SQLITE_OK || open.kind == Kind::other) {
       return code;
     }
     const std::string_view bytes(static_cast<const char*>(to), static_cast<std::size_t>(size));
     const auto at = static_cast<std::size_t>(offset);
-    Database& database = *open.database;
-    bool agrees = true;
+    DatabaseChecksums& database = *open.database;
+    bool is_intact = true;
     if (open.kind == Kind::wal) {
       if (const auto frame = frame_at(at, bytes.size())) {
-        agrees = database.frames.agrees(*frame, bytes);
-      } else if (const auto whole = frame_at(at + kFrameHeadBytes, bytes.size() - kFrameHeadBytes)) {
+        is_intact = database.frames.verify(*frame, bytes);
+      } else if (const auto whole_frame =
+                     frame_at(at + kFrameHeaderBytes, bytes.size() - kFrameHeaderBytes)) {
         // SQLite reads a whole frame, with its header, when it recovers the WAL. It verifies such a frame
         // with its own checksums, so the page's checksum is only recorded here.
-        database.frames.wrote(*whole, bytes.substr(kFrameHeadBytes));
+        database.frames.record(*whole_frame, bytes.substr(kFrameHeaderBytes));
       }
     } else if (const auto page = page_at(at, bytes.size()); page && database.is_checked) {
-      agrees = database.pages.agrees(*page, bytes);
-      if (!agrees && database.frames.has_anywhere(bytes)) {
+      is_intact = database.pages.verify(*page, bytes);
+      if (!is_intact && database.frames.matches_any_page(bytes)) {
         // The page equals a frame of the WAL, so it is not damaged: another process, such as the sqlite3
         // shell, has checkpointed the WAL.
-        database.pages.wrote(*page, bytes);
-        agrees = true;
+        database.pages.record(*page, bytes);
+        is_intact = true;
       }
     }
-    if (!agrees) {
+    if (!is_intact) {
       database.is_damaged = true;
       return SQLITE_IOERR_DATA;
     }
@@ -200,10 +204,10 @@ struct CheckedDisk::State::Calls {
 
   // Syncs after every kMaxUnsyncedBytes. The Raft log is on the same disk, and one large sync at the end of a
   // checkpoint would stall the log's writes.
-  static int sync_some(sqlite3_file* file, int size) {
-    Open& open = open_file(file);
+  static int sync_if_due(sqlite3_file* file, int size) {
+    OpenFile& open = open_file(file);
     open.unsynced_bytes += static_cast<std::size_t>(size);
-    if (open.unsynced_bytes < kMostUnsyncedBytes) {
+    if (open.unsynced_bytes < kMaxUnsyncedBytes) {
       return SQLITE_OK;
     }
     open.unsynced_bytes = 0;
@@ -211,49 +215,49 @@ struct CheckedDisk::State::Calls {
   }
 
   static int write(sqlite3_file* file, const void* from, int size, sqlite3_int64 offset) {
-    const Open& open = open_file(file);
+    const OpenFile& open = open_file(file);
     int code = real(file)->pMethods->xWrite(real(file), from, size, offset);
     if (open.kind == Kind::other) {
       return code;
     }
-    if (code == SQLITE_OK && open.is_gentle) {
-      code = sync_some(file, size);
+    if (code == SQLITE_OK && open.syncs_incrementally) {
+      code = sync_if_due(file, size);
     }
     const std::string_view bytes(static_cast<const char*>(from), static_cast<std::size_t>(size));
     const auto at = static_cast<std::size_t>(offset);
-    PageSums& sums = open.kind == Kind::wal ? open.database->frames : open.database->pages;
+    PageChecksums& checksums = open.kind == Kind::wal ? open.database->frames : open.database->pages;
     const auto page = open.kind == Kind::wal ? frame_at(at, bytes.size()) : page_at(at, bytes.size());
     if (page && code == SQLITE_OK) {
-      sums.wrote(*page, bytes);
+      checksums.record(*page, bytes);
       if (open.kind == Kind::wal) {
         open.database->has_new_frames = true;
       }
     } else if (page) {
-      sums.forget(*page, 1);
-    } else if (open.kind == Kind::wal && at == 0 && bytes.size() == kWalHeadBytes) {
+      checksums.invalidate(*page, 1);
+    } else if (open.kind == Kind::wal && at == 0 && bytes.size() == kWalHeaderBytes) {
       open.database->salt = salt_of(bytes);
       if (open.database->has_new_frames.exchange(false)) {
         // The WAL is restarting although this process has not checkpointed its frames. Another process must
         // have done that, so the page checksums are outdated.
-        return code == SQLITE_OK ? open.state->forget_all(open.path, *open.database) : code;
+        return code == SQLITE_OK ? open.state->discard_checksums(open.path, *open.database) : code;
       }
     } else if (open.kind == Kind::database) {
-      sums.forget(at / PageSums::kPageBytes, bytes.size() / PageSums::kPageBytes + 2);
+      checksums.invalidate(at / PageChecksums::kPageBytes, bytes.size() / PageChecksums::kPageBytes + 2);
     }
     return code;
   }
 
   static int truncate(sqlite3_file* file, sqlite3_int64 size) {
-    const Open& open = open_file(file);
+    const OpenFile& open = open_file(file);
     const int code = real(file)->pMethods->xTruncate(real(file), size);
     if (open.kind == Kind::database) {
-      open.database->pages.forget(static_cast<std::size_t>(size) / PageSums::kPageBytes, kAllPages);
+      open.database->pages.invalidate(static_cast<std::size_t>(size) / PageChecksums::kPageBytes, kAllPages);
     }
     return code;
   }
 
   static int sync(sqlite3_file* file, int flags) {
-    const Open& open = open_file(file);
+    const OpenFile& open = open_file(file);
     if (open.kind != Kind::database) {
       return real(file)->pMethods->xSync(real(file), flags);
     }
@@ -273,8 +277,8 @@ struct CheckedDisk::State::Calls {
   static int is_reserved(sqlite3_file* f, int* out) {
     return real(f)->pMethods->xCheckReservedLock(real(f), out);
   }
-  static int control(sqlite3_file* f, int what, void* argument) {
-    return real(f)->pMethods->xFileControl(real(f), what, argument);
+  static int control(sqlite3_file* f, int operation, void* argument) {
+    return real(f)->pMethods->xFileControl(real(f), operation, argument);
   }
   static int sector_size(sqlite3_file* f) { return real(f)->pMethods->xSectorSize(real(f)); }
   static int characteristics(sqlite3_file* f) { return real(f)->pMethods->xDeviceCharacteristics(real(f)); }
@@ -294,62 +298,63 @@ struct CheckedDisk::State::Calls {
   }
 };
 
-CheckedDisk::State::State(const std::string& real_name)
+ChecksumVfs::State::State(const std::string& real_name)
     : real(sqlite3_vfs_find(real_name.empty() ? nullptr : real_name.c_str())),
       name("parley-checked-" + std::to_string(std::bit_cast<std::uintptr_t>(this))) {
   base::ensure(real != nullptr, "the VFS below is registered");
   methods.iVersion = 2;  // Version 3 adds memory-mapped reads, which would bypass the checksums.
-  methods.xClose = Calls::close;
-  methods.xRead = Calls::read;
-  methods.xWrite = Calls::write;
-  methods.xTruncate = Calls::truncate;
-  methods.xSync = Calls::sync;
-  methods.xFileSize = Calls::size;
-  methods.xLock = Calls::lock;
-  methods.xUnlock = Calls::unlock;
-  methods.xCheckReservedLock = Calls::is_reserved;
-  methods.xFileControl = Calls::control;
-  methods.xSectorSize = Calls::sector_size;
-  methods.xDeviceCharacteristics = Calls::characteristics;
-  methods.xShmMap = Calls::map_memory;
-  methods.xShmLock = Calls::lock_memory;
-  methods.xShmBarrier = Calls::barrier;
-  methods.xShmUnmap = Calls::unmap_memory;
-  vfs = *real;
-  vfs.pNext = nullptr;
-  vfs.szOsFile = static_cast<int>(sizeof(Calls::Slot)) + real->szOsFile;
-  vfs.zName = name.c_str();
-  vfs.pAppData = this;
-  vfs.xOpen = Calls::open;
-  vfs.xDelete = [](sqlite3_vfs* self, const char* path, int syncs_folder) {
-    sqlite3_vfs* const below = Calls::state(self).real;
-    return below->xDelete(below, path, syncs_folder);
+  methods.xClose = Callbacks::close;
+  methods.xRead = Callbacks::read;
+  methods.xWrite = Callbacks::write;
+  methods.xTruncate = Callbacks::truncate;
+  methods.xSync = Callbacks::sync;
+  methods.xFileSize = Callbacks::size;
+  methods.xLock = Callbacks::lock;
+  methods.xUnlock = Callbacks::unlock;
+  methods.xCheckReservedLock = Callbacks::is_reserved;
+  methods.xFileControl = Callbacks::control;
+  methods.xSectorSize = Callbacks::sector_size;
+  methods.xDeviceCharacteristics = Callbacks::characteristics;
+  methods.xShmMap = Callbacks::map_memory;
+  methods.xShmLock = Callbacks::lock_memory;
+  methods.xShmBarrier = Callbacks::barrier;
+  methods.xShmUnmap = Callbacks::unmap_memory;
+  vfs_name = *real;
+  vfs_name.pNext = nullptr;
+  vfs_name.szOsFile = static_cast<int>(sizeof(Callbacks::Slot)) + real->szOsFile;
+  vfs_name.zName = name.c_str();
+  vfs_name.pAppData = this;
+  vfs_name.xOpen = Callbacks::open;
+  vfs_name.xDelete = [](sqlite3_vfs* self, const char* path, int syncs_folder) {
+    sqlite3_vfs* const wrapped = Callbacks::state(self).real;
+    return wrapped->xDelete(wrapped, path, syncs_folder);
   };
-  vfs.xAccess = [](sqlite3_vfs* self, const char* path, int flags, int* out) {
-    sqlite3_vfs* const below = Calls::state(self).real;
-    return below->xAccess(below, path, flags, out);
+  vfs_name.xAccess = [](sqlite3_vfs* self, const char* path, int flags, int* out) {
+    sqlite3_vfs* const wrapped = Callbacks::state(self).real;
+    return wrapped->xAccess(wrapped, path, flags, out);
   };
-  vfs.xFullPathname = [](sqlite3_vfs* self, const char* path, int size, char* out) {
-    sqlite3_vfs* const below = Calls::state(self).real;
-    return below->xFullPathname(below, path, size, out);
+  vfs_name.xFullPathname = [](sqlite3_vfs* self, const char* path, int size, char* out) {
+    sqlite3_vfs* const wrapped = Callbacks::state(self).real;
+    return wrapped->xFullPathname(wrapped, path, size, out);
   };
-  base::ensure(sqlite3_vfs_register(&vfs, 0) == SQLITE_OK, "SQLite takes another VFS");
+  base::ensure(sqlite3_vfs_register(&vfs_name, 0) == SQLITE_OK, "SQLite takes another VFS");
 }
 
-std::shared_ptr<Database> CheckedDisk::State::find(const std::string& path) {
+std::shared_ptr<DatabaseChecksums> ChecksumVfs::State::find(const std::string& path) {
   const std::scoped_lock lock(mutex);
   const auto found = databases.find(path);
   return found == databases.end() ? nullptr : found->second.lock();
 }
 
-std::shared_ptr<Database> CheckedDisk::State::get(const std::string& path, bool begins_anew) {
+std::shared_ptr<DatabaseChecksums> ChecksumVfs::State::get_or_load(const std::string& path,
+                                                                   bool must_reload) {
   const std::scoped_lock lock(mutex);
-  std::weak_ptr<Database>& known = databases[path];
-  std::shared_ptr<Database> database = begins_anew ? nullptr : known.lock();
+  std::weak_ptr<DatabaseChecksums>& cached = databases[path];
+  std::shared_ptr<DatabaseChecksums> database = must_reload ? nullptr : cached.lock();
   if (!database) {
-    database = std::make_shared<Database>();
+    database = std::make_shared<DatabaseChecksums>();
     load(path, *database);
-    known = database;
+    cached = database;
   }
   return database;
 }
@@ -357,68 +362,68 @@ std::shared_ptr<Database> CheckedDisk::State::get(const std::string& path, bool 
 // Loads the checksum file if it was saved for the current WAL or for the one before. In both cases, only the
 // pages in the current WAL can have changed since the file was saved. Their checksums are discarded, because
 // it is unknown which of those pages have already reached the database on disk.
-void CheckedDisk::State::load(const std::string& path, Database& database) const {
-  const auto wal = VfsFile::open(*real, path + std::string(kWal));
-  const std::string wal_head = wal ? wal->read(0, kWalHeadBytes) : "";
-  const auto file = VfsFile::open(*real, path + std::string(kSums));
-  const std::string head = file ? file->read(0, kHeadBytes) : "";
-  if (wal_head.size() == kWalHeadBytes) {
-    database.salt = salt_of(wal_head);
-    if (head == head_of_sums(database.salt) || head == head_of_sums(database.salt - 1)) {
-      database.pages.load(file->read(kHeadBytes, file->size_bytes() - kHeadBytes));
+void ChecksumVfs::State::load(const std::string& path, DatabaseChecksums& database) const {
+  const auto wal = VfsFile::open(*real, path + std::string(kWalSuffix));
+  const std::string wal_header = wal ? wal->read(0, kWalHeaderBytes) : "";
+  const auto file = VfsFile::open(*real, path + std::string(kChecksumFileSuffix));
+  const std::string header = file ? file->read(0, kChecksumHeaderBytes) : "";
+  if (wal_header.size() == kWalHeaderBytes) {
+    database.salt = salt_of(wal_header);
+    if (header == checksum_file_header(database.salt) || header == checksum_file_header(database.salt - 1)) {
+      database.pages.load(file->read(kChecksumHeaderBytes, file->size_bytes() - kChecksumHeaderBytes));
       const std::size_t end = wal->size_bytes();
-      for (std::size_t at = kWalHeadBytes; at + kFrameBytes <= end; at += kFrameBytes) {
-        const std::string frame = wal->read(at, kFrameHeadBytes);
-        if (big_endian(frame, kFrameSaltAt) != database.salt) {
+      for (std::size_t at = kWalHeaderBytes; at + kFrameBytes <= end; at += kFrameBytes) {
+        const std::string frame = wal->read(at, kFrameHeaderBytes);
+        if (read_big_endian(frame, kFrameSaltOffset) != database.salt) {
           break;  // This frame is left over from an earlier WAL.
         }
-        database.pages.forget(big_endian(frame, 0) - 1U, 1);
+        database.pages.invalidate(read_big_endian(frame, 0) - 1U, 1);
       }
       return;
     }
   }
-  if (!head.empty()) {
+  if (!header.empty()) {
     // An error is harmless: if the checksum file cannot be emptied, it cannot get a valid header either.
-    [[maybe_unused]] const int code = forget_all(path, database);
+    [[maybe_unused]] const int code = discard_checksums(path, database);
   }
 }
 
-int CheckedDisk::State::forget_all(const std::string& path, Database& database) const {
-  database.pages.forget(0, kAllPages);
-  const auto file = VfsFile::open(*real, path + std::string(kSums));
-  return file ? file->make_empty() : SQLITE_OK;
+int ChecksumVfs::State::discard_checksums(const std::string& path, DatabaseChecksums& database) const {
+  database.pages.invalidate(0, kAllPages);
+  const auto file = VfsFile::open(*real, path + std::string(kChecksumFileSuffix));
+  return file ? file->truncate_and_sync() : SQLITE_OK;
 }
 
-int CheckedDisk::State::try_to_save(const std::string& path, Database& database) const {
-  const auto blocks = database.pages.save();
-  const auto file = VfsFile::open(*real, path + std::string(kSums), VfsFile::Missing::is_made);
-  int code = file ? file->write(0, head_of_sums(database.salt)) : SQLITE_CANTOPEN;
-  for (const PageSums::Block& block : blocks) {
-    code = code == SQLITE_OK ? file->write(kHeadBytes + block.offset_bytes, block.bytes) : code;
+int ChecksumVfs::State::try_to_save(const std::string& path, DatabaseChecksums& database) const {
+  const auto blocks = database.pages.take_dirty_blocks();
+  const auto file = VfsFile::open(*real, path + std::string(kChecksumFileSuffix), VfsFile::IfMissing::create);
+  int code = file ? file->write(0, checksum_file_header(database.salt)) : SQLITE_CANTOPEN;
+  for (const PageChecksums::Block& block : blocks) {
+    code = code == SQLITE_OK ? file->write(kChecksumHeaderBytes + block.offset_bytes, block.bytes) : code;
   }
   return code == SQLITE_OK ? file->sync() : code;
 }
 
 // Saves the changed checksums. If that fails, empties the checksum file, because having no checksums is
 // better than having wrong ones.
-int CheckedDisk::State::save(const std::string& path, Database& database) const {
+int ChecksumVfs::State::save(const std::string& path, DatabaseChecksums& database) const {
   if (try_to_save(path, database) == SQLITE_OK) {
     return SQLITE_OK;
   }
-  database.pages.not_saved();
-  const auto file = VfsFile::open(*real, path + std::string(kSums));
-  return file ? file->make_empty() : SQLITE_OK;
+  database.pages.mark_all_dirty();
+  const auto file = VfsFile::open(*real, path + std::string(kChecksumFileSuffix));
+  return file ? file->truncate_and_sync() : SQLITE_OK;
 }
 
-CheckedDisk::CheckedDisk(const std::string& vfs) : state_(std::make_unique<State>(vfs)) {}
-CheckedDisk::~CheckedDisk() = default;
+ChecksumVfs::ChecksumVfs(const std::string& vfs_name) : state_(std::make_unique<State>(vfs_name)) {}
+ChecksumVfs::~ChecksumVfs() = default;
 
-const std::string& CheckedDisk::vfs() const { return state_->name; }
+const std::string& ChecksumVfs::vfs_name() const { return state_->name; }
 
-void CheckedDisk::begin_checking(const std::string& path, bool is_known) {
+void ChecksumVfs::begin_checking(const std::string& path, bool are_checksums_current) {
   if (const auto database = state_->find(path)) {
-    if (!is_known) {
-      [[maybe_unused]] const int code = state_->forget_all(path, *database);
+    if (!are_checksums_current) {
+      [[maybe_unused]] const int code = state_->discard_checksums(path, *database);
     }
     database->is_checked = true;
   }
@@ -426,15 +431,15 @@ void CheckedDisk::begin_checking(const std::string& path, bool is_known) {
 
 // Zeroes the header of the WAL index. To SQLite this looks as if a writer had crashed, so the next reader or
 // writer rebuilds the index from the WAL.
-void CheckedDisk::forget_moved(const std::string& path) {
+void ChecksumVfs::reset_wal_index(const std::string& path) {
   const auto database = state_->find(path);
   if (void volatile* const index = database ? database->wal_index.load() : nullptr) {
-    auto* const head = static_cast<unsigned char volatile*>(index);
-    std::fill_n(head, kIndexHeadBytes, static_cast<unsigned char>(0));
+    auto* const header = static_cast<unsigned char volatile*>(index);
+    std::fill_n(header, kWalIndexHeaderBytes, static_cast<unsigned char>(0));
   }
 }
 
-bool CheckedDisk::is_damaged(const std::string& path) const {
+bool ChecksumVfs::is_damaged(const std::string& path) const {
   const auto database = state_->find(path);
   return database && database->is_damaged;
 }

@@ -15,24 +15,24 @@
 
 namespace parley::chat {
 
-class CheckedDisk {
+class ChecksumVfs {
  public:
   // `vfs` is the name of the VFS to wrap. An empty name selects SQLite's default VFS.
-  explicit CheckedDisk(const std::string& vfs);
-  CheckedDisk(const CheckedDisk&) = delete;
-  CheckedDisk& operator=(const CheckedDisk&) = delete;
-  ~CheckedDisk();
+  explicit ChecksumVfs(const std::string& vfs_name);
+  ChecksumVfs(const ChecksumVfs&) = delete;
+  ChecksumVfs& operator=(const ChecksumVfs&) = delete;
+  ~ChecksumVfs();
 
   // The name under which this VFS is registered with SQLite.
-  [[nodiscard]] const std::string& vfs() const;
+  [[nodiscard]] const std::string& vfs_name() const;
 
   // Starts verifying the pages of the open database at `path`. Pass false for `are_checksums_current` if a
   // release without checksums may have written to the file. The stored checksums are then discarded.
-  void begin_checking(const std::string& path, bool is_known);
+  void begin_checking(const std::string& path, bool are_checksums_current);
   // Makes SQLite reread its WAL, so that the next checkpoint copies all frames to the database again. After a
   // failed sync, frames that SQLite counts as checkpointed may be missing from the disk. The database at
   // `path` must be open, and no connection may be writing to it.
-  void forget_moved(const std::string& path);
+  void reset_wal_index(const std::string& path);
   // Whether any connection has read a page of this database that did not match its checksum.
   [[nodiscard]] bool is_damaged(const std::string& path) const;
 

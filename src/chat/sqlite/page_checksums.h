@@ -12,18 +12,18 @@
 
 namespace parley::chat {
 
-class PageSums {
+class PageChecksums {
  public:
   static constexpr std::size_t kPageBytes = 4096;   // SQLite's default page size, which every state uses.
   static constexpr std::size_t kBlockBytes = 4096;  // 1,023 page checksums and a CRC of the block.
 
-  void wrote(std::size_t page, std::string_view bytes);
+  void record(std::size_t page, std::string_view bytes);
   // Returns false if `bytes` do not match the page's checksum. If the checksum is unknown, records it and
   // returns true.
-  [[nodiscard]] bool agrees(std::size_t page, std::string_view bytes);
-  void forget(std::size_t first, std::size_t count);
+  [[nodiscard]] bool verify(std::size_t page, std::string_view bytes);
+  void invalidate(std::size_t first, std::size_t count);
   // Whether the checksum of `bytes` equals that of any page.
-  [[nodiscard]] bool has_anywhere(std::string_view bytes);
+  [[nodiscard]] bool matches_any_page(std::string_view bytes);
 
   // Replaces all checksums with those in `blocks`, the concatenated blocks from take_dirty_blocks(). The
   // checksums in a damaged block become unknown.
@@ -33,16 +33,16 @@ class PageSums {
     std::string bytes;
   };
   // Returns the encoded blocks that have changed since the last call.
-  [[nodiscard]] std::vector<Block> save();
+  [[nodiscard]] std::vector<Block> take_dirty_blocks();
   // Makes the next take_dirty_blocks() return all blocks. Call it if the blocks could not be stored.
-  void not_saved();
+  void mark_all_dirty();
 
  private:
-  void set(std::size_t page, std::uint32_t sum);
+  void set(std::size_t page, std::uint32_t checksum);
 
   std::mutex mutex_;
-  std::vector<std::uint32_t> sums_;  // By page; zero if unknown; guarded by mutex_.
-  std::vector<bool> is_changed_;     // By block; guarded by mutex_.
+  std::vector<std::uint32_t> checksums_;  // By page; zero if unknown; guarded by mutex_.
+  std::vector<bool> is_dirty_;            // By block; guarded by mutex_.
 };
 
 }  // namespace parley::chat

@@ -18,46 +18,46 @@
 #include <utility>
 
 #include "base/strong_id.h"
-#include "chat/state_machine.h"
+#include "chat/model/state_types.h"
 
 namespace parley::chat {
 
 // Thrown for failures that SQLite does not report itself, such as inconsistent rows or a failed system call.
-struct StateFailure {
+struct StateException {
   StateError error;
 };
-[[noreturn]] void throw_damaged(std::string what);
+[[noreturn]] void throw_damaged(std::string description);
 
 // A StateError that also records whether a sync failed. After a failed sync, written data may be missing from
 // the disk although reads still return it from the page cache, so the file must be reopened.
-struct Failure {
+struct SqliteFailure {
   StateError error;
   bool sync_failed = false;
 };
-[[nodiscard]] Failure describe(const SQLite::Exception& thrown);
+[[nodiscard]] SqliteFailure to_failure(const SQLite::Exception& exception);
 
 // Opens the only connection that changes rows, in WAL mode with synchronous=NORMAL and without automatic
 // checkpoints. Creates the file if it is missing, and sets its mode to 0600.
 [[nodiscard]] std::unique_ptr<SQLite::Database> open_for_writing(const StateOptions& options);
 [[nodiscard]] std::unique_ptr<SQLite::Database> open_for_reading(const StateOptions& options);
 // Opens a second read-write connection, which may only run checkpoints while the writer stays open.
-[[nodiscard]] std::unique_ptr<SQLite::Database> open_beside_writer(const StateOptions& options);
+[[nodiscard]] std::unique_ptr<SQLite::Database> open_for_checkpoint(const StateOptions& options);
 // Opens, read-only, a complete file that no other connection has open. Takes no lock and creates no auxiliary
 // file. Throws if the file has a WAL.
-[[nodiscard]] std::unique_ptr<SQLite::Database> open_unchanging(const StateOptions& options);
+[[nodiscard]] std::unique_ptr<SQLite::Database> open_immutable(const StateOptions& options);
 // Creates the destination file of a copy. An incomplete copy is useless, so the connection has no journal and
 // never syncs. Throws if the file already exists.
-[[nodiscard]] std::unique_ptr<SQLite::Database> open_new_for_copy(const StateOptions& options);
+[[nodiscard]] std::unique_ptr<SQLite::Database> create_copy_destination(const StateOptions& options);
 // Opens a database other than the state, such as the search index, with an exclusive lock. Its only auxiliary
 // file is its WAL. An empty path opens an in-memory database.
-[[nodiscard]] std::unique_ptr<SQLite::Database> open_for_one(const std::string& path);
+[[nodiscard]] std::unique_ptr<SQLite::Database> open_exclusive(const std::string& path);
 // Deletes the file `options.path`, ignoring all errors.
 void remove_file(const StateOptions& options);
 
 // An SQL statement that is compiled on first use and then reused.
-class Prepared {
+class PreparedStatement {
  public:
-  Prepared(SQLite::Database& db, std::string sql) : db_(db), sql_(std::move(sql)) {}
+  PreparedStatement(SQLite::Database& db, std::string sql) : db_(db), sql_(std::move(sql)) {}
   [[nodiscard]] SQLite::Statement& get() {
     if (!statement_) {
       statement_.emplace(db_, sql_);
@@ -72,38 +72,38 @@ class Prepared {
 };
 
 // Marks bytes that are to be bound as an SQL BLOB.
-struct Blob {
+struct SqlBlob {
   std::string_view bytes;
 };
 template <class Array>
-[[nodiscard]] Blob blob_of(const Array& array) {
+[[nodiscard]] SqlBlob to_sql_blob(const Array& array) {
   return {{reinterpret_cast<const char*>(array.data()), array.size()}};
 }
 
 // One execution of a prepared statement. The destructor resets the statement, so that no cursor stays open.
 // Bound strings and blobs are not copied, so they must outlive this object.
-class Run {
+class StatementRun {
  public:
   template <class... Values>
-  explicit Run(Prepared& prepared, const Values&... values) : statement_(prepared.get()) {
+  explicit StatementRun(PreparedStatement& prepared, const Values&... values) : statement_(prepared.get()) {
     bind_next(values...);
   }
-  Run(const Run&) = delete;
-  Run& operator=(const Run&) = delete;
-  ~Run() { statement_.tryReset(); }
+  StatementRun(const StatementRun&) = delete;
+  StatementRun& operator=(const StatementRun&) = delete;
+  ~StatementRun() { statement_.tryReset(); }
 
   template <class... Values>
   void bind_next(const Values&... values) {
-    (bind(++bound_, values), ...);
+    (bind(++bound_count_, values), ...);
   }
   // Advances to the next result row. Returns false if there is none.
   [[nodiscard]] bool step() { return statement_.executeStep(); }
   // Runs a statement that returns no rows.
-  void finish() { statement_.exec(); }
+  void execute() { statement_.exec(); }
   [[nodiscard]] int changes() const { return statement_.getChanges(); }
 
   [[nodiscard]] std::int64_t integer(int column) const { return statement_.getColumn(column).getInt64(); }
-  [[nodiscard]] std::uint64_t number(int column) const {
+  [[nodiscard]] std::uint64_t unsigned_integer(int column) const {
     return static_cast<std::uint64_t>(statement_.getColumn(column).getInt64());
   }
   template <class Id>
@@ -133,19 +133,19 @@ class Run {
     statement_.bind(index, static_cast<std::int64_t>(id.value()));
   }
   void bind(int index, std::uint32_t value) { statement_.bind(index, value); }
-  template <class Choice>
-    requires std::is_enum_v<Choice>
-  void bind(int index, Choice value) {
+  template <class Enum>
+    requires std::is_enum_v<Enum>
+  void bind(int index, Enum value) {
     statement_.bind(index, static_cast<int>(value));
   }
   void bind(int index, const std::string& text) { statement_.bindNoCopy(index, text); }
-  void bind(int index, Blob blob) {
+  void bind(int index, SqlBlob blob) {
     const char* data = blob.bytes.empty() ? "" : blob.bytes.data();  // Null would bind SQL NULL.
     statement_.bindNoCopy(index, static_cast<const void*>(data), static_cast<int>(blob.bytes.size()));
   }
 
   SQLite::Statement& statement_;
-  int bound_ = 0;
+  int bound_count_ = 0;
 };
 
 }  // namespace parley::chat

@@ -4,8 +4,8 @@
 
 namespace parley::chat {
 
-StateCopy::StateCopy(SQLite::Database& source, const StateOptions& to)
-    : to_(to), file_(open_new_for_copy(to)) {
+StateCopy::StateCopy(SQLite::Database& source, const StateOptions& destination)
+    : destination_(destination), file_(create_copy_destination(destination)) {
   backup_.emplace(*file_, source);
 }
 
@@ -13,7 +13,7 @@ StateCopy::~StateCopy() {
   backup_.reset();
   file_.reset();
   if (!is_complete_) {
-    remove_file(to_);
+    remove_file(destination_);
   }
 }
 

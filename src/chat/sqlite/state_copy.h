@@ -17,7 +17,7 @@ namespace parley::chat {
 class StateCopy {
  public:
   // Throws if the destination file already exists or cannot be created.
-  StateCopy(SQLite::Database& source, const StateOptions& to);
+  StateCopy(SQLite::Database& source, const StateOptions& destination);
   StateCopy(const StateCopy&) = delete;
   StateCopy& operator=(const StateCopy&) = delete;
   // Deletes the destination file unless the copy is complete.
@@ -31,7 +31,7 @@ class StateCopy {
   [[nodiscard]] bool step(int max_pages);
 
  private:
-  StateOptions to_;
+  StateOptions destination_;
   std::unique_ptr<SQLite::Database> file_;
   std::optional<SQLite::Backup> backup_;  // Must be destroyed before either connection.
   bool is_complete_ = false;

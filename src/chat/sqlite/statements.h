@@ -26,18 +26,18 @@ class Statements {
  public:
   // `format` refers to the state's current format, which can change later. `since` is the format that added
   // the tables.
-  Statements(SQLite::Database& db, const StateFormat& format, StateFormat since)
-      : db_(db), format_(format), since_(since) {}
+  Statements(SQLite::Database& db, const StateFormat& format, StateFormat added_in)
+      : db_(db), format_(format), added_in_(added_in) {}
 
-  [[nodiscard]] bool has_tables() const { return format_ >= since_; }
+  [[nodiscard]] bool has_tables() const { return format_ >= added_in_; }
 
   // Returns all result rows. `Row` is a single value, or a struct with one member for each column.
   template <class Row>
   [[nodiscard]] std::vector<Row> all(Sql sql, const auto&... values) {
     std::vector<Row> rows;
     if (has_tables()) {
-      for (Run run(prepared(sql), values...); run.step();) {
-        read(run, 0, rows.emplace_back());
+      for (StatementRun run(prepared(sql), values...); run.step();) {
+        read_columns(run, 0, rows.emplace_back());
       }
     }
     return rows;
@@ -46,28 +46,28 @@ class Statements {
   template <class Row>
   [[nodiscard]] std::optional<Row> first(Sql sql, const auto&... values) {
     if (has_tables()) {
-      if (Run run(prepared(sql), values...); run.step()) {
+      if (StatementRun run(prepared(sql), values...); run.step()) {
         Row row{};
-        read(run, 0, row);
+        read_columns(run, 0, row);
         return row;
       }
     }
     return std::nullopt;
   }
   // Runs an INSERT, UPDATE or DELETE, and returns the number of rows that it changed.
-  std::size_t change(Sql sql, const auto&... values) {
+  std::size_t execute(Sql sql, const auto&... values) {
     if (!has_tables()) {
       return 0;
     }
-    Run run(prepared(sql), values...);
-    run.finish();
+    StatementRun run(prepared(sql), values...);
+    run.execute();
     return static_cast<std::size_t>(run.changes());
   }
 
  private:
   // Fills `into` from the columns that start at `column`. Returns the index of the first unread column.
   template <class T>
-  static int read(const Run& run, int column, T& into) {
+  static int read_columns(const StatementRun& run, int column, T& into) {
     if constexpr (std::is_same_v<T, std::string>) {
       into = run.text(column);
     } else if constexpr (std::is_scalar_v<T>) {
@@ -77,17 +77,19 @@ class Statements {
     } else if constexpr (requires { into.bytes.data(); }) {
       into.bytes = run.array<decltype(into.bytes)>(column);
     } else {
-      boost::pfr::for_each_field(into, [&](auto& member) { column = read(run, column, member); });
+      boost::pfr::for_each_field(into, [&](auto& member) { column = read_columns(run, column, member); });
       return column;
     }
     return column + 1;
   }
-  Prepared& prepared(Sql sql) { return prepared_.try_emplace(sql.text, db_, sql.text).first->second; }
+  PreparedStatement& prepared(Sql sql) {
+    return prepared_.try_emplace(sql.text, db_, sql.text).first->second;
+  }
 
   SQLite::Database& db_;
   const StateFormat& format_;
-  StateFormat since_;
-  std::unordered_map<const char*, Prepared> prepared_;
+  StateFormat added_in_;
+  std::unordered_map<const char*, PreparedStatement> prepared_;
 };
 
 }  // namespace parley::chat

@@ -7,52 +7,52 @@ namespace parley::chat {
 namespace {
 
 // SQLite's default VFS only supports writes under 128 KiB.
-constexpr std::size_t kMostAtOnce_bytes = 1 << 16;
+constexpr std::size_t kMaxTransferBytes = 1 << 16;
 
 }  // namespace
 
 VfsFile::VfsFile(const sqlite3_vfs& vfs, std::string path)
-    : path_(std::move(path)), memory_(static_cast<std::size_t>(vfs.szOsFile)) {
+    : path_(std::move(path)), file_storage_(static_cast<std::size_t>(vfs.szOsFile)) {
   path_.push_back('\0');  // A VFS may look for URI parameters after the name's terminating NUL.
 }
 
-std::unique_ptr<VfsFile> VfsFile::open(sqlite3_vfs& vfs, std::string path, Missing missing) {
-  int is_there = 0;
-  if (missing == Missing::is_none &&
-      (vfs.xAccess(&vfs, path.c_str(), SQLITE_ACCESS_EXISTS, &is_there) != SQLITE_OK || is_there == 0)) {
+std::unique_ptr<VfsFile> VfsFile::open(sqlite3_vfs& vfs, std::string path, IfMissing if_missing) {
+  int is_present = 0;
+  if (if_missing == IfMissing::fail &&
+      (vfs.xAccess(&vfs, path.c_str(), SQLITE_ACCESS_EXISTS, &is_present) != SQLITE_OK || is_present == 0)) {
     return nullptr;
   }
   std::unique_ptr<VfsFile> opened(new VfsFile(vfs, std::move(path)));
   // Open the file as a WAL, because a VFS takes no locks on that kind of file.
   int flags =
-      SQLITE_OPEN_READWRITE | SQLITE_OPEN_WAL | (missing == Missing::is_made ? SQLITE_OPEN_CREATE : 0);
+      SQLITE_OPEN_READWRITE | SQLITE_OPEN_WAL | (if_missing == IfMissing::create ? SQLITE_OPEN_CREATE : 0);
   const int code = vfs.xOpen(&vfs, opened->path_.c_str(), opened->file(), flags, &flags);
   return code == SQLITE_OK ? std::move(opened) : nullptr;
 }
 
 VfsFile::~VfsFile() {
   if (file()->pMethods != nullptr) {
-    calls().xClose(file());
+    methods().xClose(file());
   }
 }
 
 sqlite3_file* VfsFile::file() {
   // NOLINTNEXTLINE(cppcoreguidelines-pro-type-reinterpret-cast): the VFS API uses caller-allocated storage
-  return reinterpret_cast<sqlite3_file*>(memory_.data());
+  return reinterpret_cast<sqlite3_file*>(file_storage_.data());
 }
 
 std::size_t VfsFile::size_bytes() {
   sqlite3_int64 size = 0;
-  return calls().xFileSize(file(), &size) == SQLITE_OK ? static_cast<std::size_t>(size) : 0;
+  return methods().xFileSize(file(), &size) == SQLITE_OK ? static_cast<std::size_t>(size) : 0;
 }
 
 std::string VfsFile::read(std::size_t offset_bytes, std::size_t size_bytes) {
   const std::size_t end = std::min(this->size_bytes(), offset_bytes + size_bytes);
   std::string bytes(end > offset_bytes ? end - offset_bytes : 0, '\0');
-  for (std::size_t done = 0; done < bytes.size(); done += kMostAtOnce_bytes) {
+  for (std::size_t done = 0; done < bytes.size(); done += kMaxTransferBytes) {
     const auto at = static_cast<sqlite3_int64>(offset_bytes) + static_cast<sqlite3_int64>(done);
-    const auto length = static_cast<int>(std::min(bytes.size() - done, kMostAtOnce_bytes));
-    if (calls().xRead(file(), bytes.data() + done, length, at) != SQLITE_OK) {
+    const auto length = static_cast<int>(std::min(bytes.size() - done, kMaxTransferBytes));
+    if (methods().xRead(file(), bytes.data() + done, length, at) != SQLITE_OK) {
       return "";
     }
   }
@@ -61,19 +61,19 @@ std::string VfsFile::read(std::size_t offset_bytes, std::size_t size_bytes) {
 
 int VfsFile::write(std::size_t offset_bytes, std::string_view bytes) {
   int code = SQLITE_OK;
-  for (std::size_t done = 0; done < bytes.size() && code == SQLITE_OK; done += kMostAtOnce_bytes) {
+  for (std::size_t done = 0; done < bytes.size() && code == SQLITE_OK; done += kMaxTransferBytes) {
     const auto at = static_cast<sqlite3_int64>(offset_bytes) + static_cast<sqlite3_int64>(done);
-    const auto length = static_cast<int>(std::min(bytes.size() - done, kMostAtOnce_bytes));
-    code = calls().xWrite(file(), bytes.data() + done, length, at);
+    const auto length = static_cast<int>(std::min(bytes.size() - done, kMaxTransferBytes));
+    code = methods().xWrite(file(), bytes.data() + done, length, at);
   }
   return code;
 }
 
-int VfsFile::make_empty() {
-  const int code = calls().xTruncate(file(), 0);
+int VfsFile::truncate_and_sync() {
+  const int code = methods().xTruncate(file(), 0);
   return code == SQLITE_OK ? sync() : code;
 }
 
-int VfsFile::sync() { return calls().xSync(file(), SQLITE_SYNC_NORMAL | SQLITE_SYNC_DATAONLY); }
+int VfsFile::sync() { return methods().xSync(file(), SQLITE_SYNC_NORMAL | SQLITE_SYNC_DATAONLY); }
 
 }  // namespace parley::chat

@@ -15,10 +15,10 @@ namespace parley::chat {
 
 class VfsFile {
  public:
-  enum class Missing : std::uint8_t { is_none, is_made };
+  enum class IfMissing : std::uint8_t { fail, create };
   // Returns null if the file cannot be opened, or if it is missing and `if_missing` is `fail`.
   [[nodiscard]] static std::unique_ptr<VfsFile> open(sqlite3_vfs& vfs, std::string path,
-                                                     Missing missing = Missing::is_none);
+                                                     IfMissing if_missing = IfMissing::fail);
   VfsFile(const VfsFile&) = delete;
   VfsFile& operator=(const VfsFile&) = delete;
   ~VfsFile();
@@ -29,17 +29,17 @@ class VfsFile {
   // write(), sync() and truncate_and_sync() return a SQLite result code.
   [[nodiscard]] int write(std::size_t offset_bytes, std::string_view bytes);
   [[nodiscard]] int sync();
-  [[nodiscard]] int make_empty();
+  [[nodiscard]] int truncate_and_sync();
 
  private:
   VfsFile(const sqlite3_vfs& vfs, std::string path);
   [[nodiscard]] sqlite3_file* file();
-  [[nodiscard]] const sqlite3_io_methods& calls() { return *file()->pMethods; }
+  [[nodiscard]] const sqlite3_io_methods& methods() { return *file()->pMethods; }
 
   std::string path_;  // The VFS keeps a pointer to this string.
   // Storage for the VFS's sqlite3_file. It is larger than needed: it has szOsFile elements, not szOsFile
   // bytes.
-  std::vector<std::max_align_t> memory_;
+  std::vector<std::max_align_t> file_storage_;
 };
 
 }  // namespace parley::chat

@@ -10,6 +10,6 @@ namespace parley::chat {
 // Writes every byte of SQLite's WAL back in place, and syncs the file. A sync alone is not enough: after a
 // failed fdatasync the kernel marks the unwritten pages as clean, so the next fdatasync succeeds without
 // writing them. Throws StateException on failure.
-void write_wal_again(const StateOptions& options);
+void rewrite_wal(const StateOptions& options);
 
 }  // namespace parley::chat

@@ -11,14 +11,16 @@ constexpr int kRegistrationSetting = 1;
 
 // Each category of the audit log has its own size limit, so that a flood of logins or failed logins cannot
 // push out the record of what admins did. The SQL column is called `shelf`.
-enum class Shelf : std::uint8_t { admins = 1, people = 2, guesses = 3 };
+enum class AuditCategory : std::uint8_t { admins = 1, users = 2, failed_logins = 3 };
 
-Shelf shelf_of(const AuditEntry& entry) {
-  if (entry.action == Action::wrong_password) {
-    return Shelf::guesses;
+AuditCategory audit_category_of(const AuditEntry& entry) {
+  if (entry.action == AuditAction::wrong_password) {
+    return AuditCategory::failed_logins;
   }
-  const bool is_of_others = entry.action == Action::ended_sessions && entry.actor != entry.subject;
-  return is_of_others || entry.action >= Action::opened_registration ? Shelf::admins : Shelf::people;
+  const bool affects_other_account =
+      entry.action == AuditAction::ended_sessions && entry.actor != entry.subject;
+  return affects_other_account || entry.action >= AuditAction::opened_registration ? AuditCategory::admins
+                                                                                   : AuditCategory::users;
 }
 
 // Given the expiry times of failed logins, returns the time at which fewer than `limit` of them remain.
@@ -39,20 +41,20 @@ Registration AccessTable::registration() {
 }
 
 void AccessTable::set_registration(Registration registration) {
-  sql_.change("INSERT OR REPLACE INTO setting VALUES (?, ?)", kRegistrationSetting, registration);
+  sql_.execute("INSERT OR REPLACE INTO setting VALUES (?, ?)", kRegistrationSetting, registration);
 }
 
-std::expected<std::optional<LinkRow>, Verdict> AccessTable::admit(const std::optional<LinkHash>& invitation,
-                                                                  std::int64_t now_ms) {
-  const Registration way = registration();
-  if (way == Registration::closed) {
+std::expected<std::optional<LinkRow>, Verdict> AccessTable::check_registration(
+    const std::optional<LinkHash>& invitation, std::int64_t now_ms) {
+  const Registration mode = registration();
+  if (mode == Registration::closed) {
     return std::unexpected(Verdict::registration_closed);
   }
   if (const auto found = invitation ? link(*invitation, now_ms) : std::nullopt;
-      found && found->resets.is_none()) {
+      found && found->reset_account.is_none()) {
     return found;
   }
-  if (way == Registration::open) {
+  if (mode == Registration::open) {
     return std::nullopt;
   }
   return std::unexpected(invitation ? Verdict::no_such_link : Verdict::invitation_needed);
@@ -61,7 +63,7 @@ std::expected<std::optional<LinkRow>, Verdict> AccessTable::admit(const std::opt
 Standing AccessTable::standing(AccountId account) {
   // In format 1 the oldest account counts as the admin. The upgrade to format 2 stores the same choice.
   if (!sql_.has_tables()) {
-    Run oldest(oldest_account_);
+    StatementRun oldest(oldest_account_);
     return oldest.step() && oldest.id<AccountId>(0) == account ? Standing::admin : Standing::member;
   }
   return sql_.first<Standing>("SELECT standing FROM standing WHERE account = ?", account)
@@ -70,9 +72,9 @@ Standing AccessTable::standing(AccountId account) {
 
 void AccessTable::set_standing(AccountId account, Standing standing) {
   if (standing == Standing::member) {
-    sql_.change("DELETE FROM standing WHERE account = ?", account);
+    sql_.execute("DELETE FROM standing WHERE account = ?", account);
   } else {
-    sql_.change("INSERT OR REPLACE INTO standing VALUES (?, ?)", account, standing);
+    sql_.execute("INSERT OR REPLACE INTO standing VALUES (?, ?)", account, standing);
   }
 }
 
@@ -88,36 +90,36 @@ std::vector<LinkRow> AccessTable::links(std::int64_t now_ms) {
 
 std::optional<LinkRow> AccessTable::link(const LinkHash& hash, std::int64_t now_ms) {
   return sql_.first<LinkRow>("SELECT * FROM link WHERE hash = ? AND expires_ms > ? ORDER BY id",
-                             blob_of(hash.bytes), now_ms);
+                             to_sql_blob(hash.bytes), now_ms);
 }
 
 void AccessTable::insert_link(const LinkRow& link, const LinkHash& hash) {
-  forget_cached();
-  sql_.change("INSERT INTO link VALUES (?, ?, ?, ?, ?, ?, ?)", link.id, link.resets, link.creator,
-              link.expires_ms, link.expires_at_unix_ms, link.uses_left, blob_of(hash.bytes));
+  clear_cache();
+  sql_.execute("INSERT INTO link VALUES (?, ?, ?, ?, ?, ?, ?)", link.id, link.reset_account, link.creator,
+               link.expires_ms, link.expires_at_unix_ms, link.uses_left, to_sql_blob(hash.bytes));
 }
 
 void AccessTable::use_link(const LinkRow& link) {
   if (link.uses_left == 1) {
     erase_link(link.id);
   } else {
-    sql_.change("UPDATE link SET uses_left = uses_left - 1 WHERE id = ?", link.id);
+    sql_.execute("UPDATE link SET uses_left = uses_left - 1 WHERE id = ?", link.id);
   }
 }
 
 void AccessTable::erase_link(LinkId id) {
-  forget_cached();
-  sql_.change("DELETE FROM link WHERE id = ?", id);
+  clear_cache();
+  sql_.execute("DELETE FROM link WHERE id = ?", id);
 }
 
 void AccessTable::erase_links_of(AccountId account) {
-  forget_cached();
-  sql_.change("DELETE FROM link WHERE ? IN (creator, resets)", account);
+  clear_cache();
+  sql_.execute("DELETE FROM link WHERE ? IN (creator, resets)", account);
 }
 
 std::size_t AccessTable::erase_expired(std::int64_t now_ms, std::size_t limit) {
-  forget_cached();
-  return sql_.change(
+  clear_cache();
+  return sql_.execute(
       "DELETE FROM link WHERE id IN (SELECT id FROM link WHERE expires_ms <= ? ORDER BY id LIMIT ?)", now_ms,
       limit);
 }
@@ -132,29 +134,30 @@ std::optional<std::int64_t> AccessTable::first_expiry_ms() {
 
 std::optional<DeviceRow> AccessTable::device(const SessionHash& session) {
   return sql_.first<DeviceRow>("SELECT at_unix_ms, address, name FROM device WHERE session = ?",
-                               blob_of(session.bytes));
+                               to_sql_blob(session.bytes));
 }
 
 void AccessTable::insert_device(const SessionHash& session, const DeviceRow& device) {
-  sql_.change("INSERT INTO device VALUES (?, ?, ?, ?)", blob_of(session.bytes), device.at_unix_ms,
-              device.address, device.name);
+  sql_.execute("INSERT INTO device VALUES (?, ?, ?, ?)", to_sql_blob(session.bytes), device.at_unix_ms,
+               device.address, device.name);
 }
 
 std::size_t AccessTable::erase_device(const SessionHash& session) {
-  return sql_.change("DELETE FROM device WHERE session = ?", blob_of(session.bytes));
+  return sql_.execute("DELETE FROM device WHERE session = ?", to_sql_blob(session.bytes));
 }
 
-void AuditTable::append(const AuditEntry& entry, std::int64_t kept) {
-  const Shelf shelf = shelf_of(entry);
+void AuditTable::append(const AuditEntry& entry, std::int64_t max_entries) {
+  const AuditCategory category = audit_category_of(entry);
   const std::int64_t serial =
-      1 + sql_.first<std::int64_t>("SELECT serial FROM audit WHERE shelf = ? ORDER BY position DESC", shelf)
-              .value_or(0);
-  sql_.change("INSERT INTO audit VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)", entry.position, shelf, serial,
-              entry.at_unix_ms, entry.action, entry.actor, entry.subject, entry.link, entry.address,
-              entry.device);
-  if (serial > kept) {
-    sql_.change("DELETE FROM audit WHERE position = (SELECT min(position) FROM audit WHERE shelf = ?)",
-                shelf);
+      1 +
+      sql_.first<std::int64_t>("SELECT serial FROM audit WHERE shelf = ? ORDER BY position DESC", category)
+          .value_or(0);
+  sql_.execute("INSERT INTO audit VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)", entry.position, category, serial,
+               entry.at_unix_ms, entry.action, entry.actor, entry.subject, entry.link, entry.address,
+               entry.device);
+  if (serial > max_entries) {
+    sql_.execute("DELETE FROM audit WHERE position = (SELECT min(position) FROM audit WHERE shelf = ?)",
+                 category);
   }
 }
 
@@ -163,80 +166,82 @@ std::vector<AuditEntry> AuditTable::before(Position position, bool admins_only, 
       "SELECT position, at_unix_ms, action, actor, subject, link, address, device, "
       "(SELECT name FROM account WHERE id = actor), (SELECT name FROM account WHERE id = subject) "
       "FROM audit WHERE position < ? AND (NOT ? OR shelf = ?) ORDER BY position DESC LIMIT ?",
-      position, admins_only, Shelf::admins, limit);
+      position, admins_only, AuditCategory::admins, limit);
 }
 
-std::vector<AccountId> AuditTable::subjects_between(Action action, Position after, Position until) {
+std::vector<AccountId> AuditTable::subjects_between(AuditAction action, Position after, Position until) {
   return sql_.all<AccountId>("SELECT subject FROM audit WHERE position > ? AND position <= ? AND action = ?",
                              after, until, action);
 }
 
-void GuessTable::note_home(AccountId account, const std::string& network, Position position) {
-  sql_.change("DELETE FROM home WHERE account = ? AND network = ?", account, network);
-  sql_.change("INSERT INTO home VALUES (?, ?, ?)", account, position, network);
-  sql_.change(
+void FailedLoginTable::add_known_address(AccountId account, const std::string& network, Position position) {
+  sql_.execute("DELETE FROM home WHERE account = ? AND network = ?", account, network);
+  sql_.execute("INSERT INTO home VALUES (?, ?, ?)", account, position, network);
+  sql_.execute(
       "DELETE FROM home WHERE account = ?1 AND position = "
       "(SELECT position FROM home WHERE account = ?1 ORDER BY position DESC LIMIT 1 OFFSET ?2)",
-      account, kHomesOfAccount);
+      account, kMaxKnownAddresses);
 }
 
-void GuessTable::erase_homes(AccountId account) {
-  sql_.change("DELETE FROM home WHERE account = ?", account);
+void FailedLoginTable::erase_known_addresses(AccountId account) {
+  sql_.execute("DELETE FROM home WHERE account = ?", account);
 }
 
-std::vector<std::int64_t> GuessTable::expiries_ms(NameKey name, const std::string& network,
-                                                  std::int64_t now_ms) {
+std::vector<std::int64_t> FailedLoginTable::expiries_ms(LoginNameKey name, const std::string& network,
+                                                        std::int64_t now_ms) {
   return sql_.all<std::int64_t>(
       "SELECT expires_ms FROM guess WHERE name = ? AND network = ? AND expires_ms > ? ORDER BY position DESC",
       name, network, now_ms);
 }
 
-GuessBudget GuessTable::budget(NameKey name, AccountId account, const std::string& network,
-                               const Stamp& now) {
+LoginLimitStatus FailedLoginTable::limit_status(LoginNameKey name, AccountId account,
+                                                const std::string& network, const Timestamp& now) {
   const std::int64_t now_ms = now.cluster_time_ms;
-  const auto of_both = expiries_ms(name, network, now_ms);
-  std::int64_t until_ms = below_limit_at_ms(of_both, kGuessesOfNetworkAtName);
-  GuessBudget budget{.suspicion = of_both.size()};
+  const auto by_network_and_name = expiries_ms(name, network, now_ms);
+  std::int64_t until_ms = below_limit_at_ms(by_network_and_name, kMaxFailedLoginsPerNetworkAndName);
+  LoginLimitStatus status{.suspicion_score = by_network_and_name.size()};
   // The remaining limits apply only if the network is not a known address of the account.
   if (!sql_.first<int>("SELECT 1 FROM home WHERE account = ? AND network = ?", account, network)) {
-    const auto at_name = sql_.all<std::int64_t>(
+    const auto by_name = sql_.all<std::int64_t>(
         "SELECT expires_ms FROM guess WHERE name = ? AND expires_ms > ? ORDER BY position DESC", name,
         now_ms);
-    const auto of_network = sql_.all<std::int64_t>(
+    const auto by_network = sql_.all<std::int64_t>(
         "SELECT expires_ms FROM guess WHERE network = ? AND expires_ms > ? ORDER BY position DESC", network,
         now_ms);
-    until_ms =
-        std::max({until_ms, below_limit_at_ms(of_network, kGuessesOfNetwork),
-                  below_limit_at_ms(at_name, kGuessesAtName),
-                  std::min(below_limit_at_ms(at_name, kGuessesUntilSiege), below_limit_at_ms(of_both, 1))});
-    budget.suspicion = 1 + of_network.size();
+    until_ms = std::max({until_ms, below_limit_at_ms(by_network, kMaxFailedLoginsPerNetwork),
+                         below_limit_at_ms(by_name, kMaxFailedLoginsPerName),
+                         std::min(below_limit_at_ms(by_name, kFailedLoginsBeforeStrictLimit),
+                                  below_limit_at_ms(by_network_and_name, 1))});
+    status.suspicion_score = 1 + by_network.size();
   }
   if (until_ms != 0) {
-    budget.spent_until_unix_ms = now.wall_unix_ms + (until_ms - now_ms);
+    status.blocked_until_unix_ms = now.wall_unix_ms + (until_ms - now_ms);
   }
-  return budget;
+  return status;
 }
 
-bool GuessTable::insert(Position position, NameKey name, const std::string& network, std::int64_t now_ms) {
-  forget_cached();
-  sql_.change("INSERT INTO guess VALUES (?, ?, ?, ?)", position, now_ms + kGuessLifetime_ms, name, network);
+bool FailedLoginTable::insert(Position position, LoginNameKey name, const std::string& network,
+                              std::int64_t now_ms) {
+  clear_cache();
+  sql_.execute("INSERT INTO guess VALUES (?, ?, ?, ?)", position, now_ms + kFailedLoginLifetime_ms, name,
+               network);
   return expiries_ms(name, network, now_ms).size() == 1;
 }
 
-void GuessTable::forgive(NameKey name, const std::string& network) {
-  forget_cached();
-  sql_.change("DELETE FROM guess WHERE name = ? AND network = ?", name, network);
+void FailedLoginTable::erase_failures(LoginNameKey name, const std::string& network) {
+  clear_cache();
+  sql_.execute("DELETE FROM guess WHERE name = ? AND network = ?", name, network);
 }
 
-std::size_t GuessTable::erase_expired(std::int64_t now_ms, std::size_t limit) {
-  forget_cached();
-  return sql_.change(
+std::size_t FailedLoginTable::erase_expired(std::int64_t now_ms, std::size_t limit) {
+  clear_cache();
+  return sql_.execute(
       "DELETE FROM guess WHERE expires_ms <= ? AND position IN (SELECT position FROM guess ORDER BY position "
       "LIMIT ?)",
       now_ms, limit);
 }
 
-std::optional<std::int64_t> GuessTable::first_expiry_ms() {
+std::optional<std::int64_t> FailedLoginTable::first_expiry_ms() {
   if (!first_expiry_ms_) {
     first_expiry_ms_.emplace(sql_.first<std::int64_t>("SELECT expires_ms FROM guess ORDER BY position"));
   }

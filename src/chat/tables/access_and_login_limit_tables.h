@@ -19,7 +19,7 @@ namespace parley::chat {
 
 struct LinkRow {
   LinkId id;
-  AccountId resets;                     // The account whose password the link resets. None for an invitation.
+  AccountId reset_account;              // The account whose password the link resets. None for an invitation.
   AccountId creator;                    // None if the operator created the link.
   std::int64_t expires_ms = 0;          // In cluster time, which decides the expiry.
   std::int64_t expires_at_unix_ms = 0;  // In wall time, for display.
@@ -36,13 +36,13 @@ struct DeviceRow {
 class AccessTable {
  public:
   AccessTable(SQLite::Database& db, const StateFormat& format);
-  void forget_cached() { first_expiry_ms_.reset(); }
+  void clear_cache() { first_expiry_ms_.reset(); }
 
   [[nodiscard]] Registration registration();
   void set_registration(Registration registration);
   // Checks whether a new account may be created. On success, returns the invitation that the registration
   // uses, if any. Otherwise returns the reason for the refusal.
-  [[nodiscard]] std::expected<std::optional<LinkRow>, Verdict> admit(
+  [[nodiscard]] std::expected<std::optional<LinkRow>, Verdict> check_registration(
       const std::optional<LinkHash>& invitation, std::int64_t now_ms);
 
   [[nodiscard]] Standing standing(AccountId account);
@@ -70,7 +70,7 @@ class AccessTable {
 
  private:
   Statements sql_;
-  Prepared oldest_account_;
+  PreparedStatement oldest_account_;
   std::optional<std::optional<std::int64_t>> first_expiry_ms_;
 };
 
@@ -80,11 +80,11 @@ class AuditTable {
 
   // Appends the entry. If the entry's category then has more than `max_entries` entries, deletes the oldest
   // of them.
-  void append(const AuditEntry& entry, std::int64_t kept);
+  void append(const AuditEntry& entry, std::int64_t max_entries);
   // Returns the entries before `position`, newest first.
   [[nodiscard]] std::vector<AuditEntry> before(Position position, bool admins_only, std::size_t limit);
   // Returns the accounts to which `action` was done at a position in (after, until].
-  [[nodiscard]] std::vector<AccountId> subjects_between(Action action, Position after, Position until);
+  [[nodiscard]] std::vector<AccountId> subjects_between(AuditAction action, Position after, Position until);
 
  private:
   Statements sql_;
@@ -92,24 +92,25 @@ class AuditTable {
 
 // Implements the login rate limit, whose numbers are in chat/model/format_limits.h. A "network" is an IPv4
 // address or an IPv6 /64 prefix.
-class GuessTable {
+class FailedLoginTable {
  public:
-  GuessTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::teams) {}
-  void forget_cached() { first_expiry_ms_.reset(); }
+  FailedLoginTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::teams) {}
+  void clear_cache() { first_expiry_ms_.reset(); }
 
   // Records that the account has logged in from `network`. Only the latest kMaxKnownAddresses networks are
   // kept.
-  void note_home(AccountId account, const std::string& network, Position position);
-  void erase_homes(AccountId account);
+  void add_known_address(AccountId account, const std::string& network, Position position);
+  void erase_known_addresses(AccountId account);
 
   // Returns whether `network` may try a password for `name` now and, if not, until when it is blocked.
   // `account` is the account with that name, or none.
-  [[nodiscard]] GuessBudget budget(NameKey name, AccountId account, const std::string& network,
-                                   const Stamp& now);
+  [[nodiscard]] LoginLimitStatus limit_status(LoginNameKey name, AccountId account,
+                                              const std::string& network, const Timestamp& now);
   // Records a failed login. Returns whether it is the only unexpired failed login of this network for this
   // name.
-  [[nodiscard]] bool insert(Position position, NameKey name, const std::string& network, std::int64_t now_ms);
-  void forgive(NameKey name, const std::string& network);
+  [[nodiscard]] bool insert(Position position, LoginNameKey name, const std::string& network,
+                            std::int64_t now_ms);
+  void erase_failures(LoginNameKey name, const std::string& network);
   // Erases at most `limit` expired failed logins, and returns their number.
   std::size_t erase_expired(std::int64_t now_ms, std::size_t limit);
   // Returns the cluster time at which the next failed login expires. The result is cached.
@@ -117,7 +118,7 @@ class GuessTable {
 
  private:
   // Returns when each of the network's unexpired failed logins for `name` expires, latest first.
-  [[nodiscard]] std::vector<std::int64_t> expiries_ms(NameKey name, const std::string& network,
+  [[nodiscard]] std::vector<std::int64_t> expiries_ms(LoginNameKey name, const std::string& network,
                                                       std::int64_t now_ms);
 
   Statements sql_;

@@ -23,16 +23,16 @@ struct AccountRow {
 
 // The progress of the clean-up after a deleted account. The clean-up goes through the account's direct
 // conversations twice: first to notify the other account (the "peer") of each, then to erase messages.
-struct Deletion {
+struct AccountDeletion {
   AccountId account;
-  bool told_all = false;  // Whether every peer has been sent its AccountDeleted event.
-  AccountId after_peer;   // The last peer that the current pass has finished.
+  bool has_notified_all = false;  // Whether every peer has been sent its AccountDeleted event.
+  AccountId after_peer;           // The last peer that the current pass has finished.
 };
 
 class AccountTable {
  public:
   AccountTable(SQLite::Database& db, std::size_t cache_limit);
-  void forget_cached();
+  void clear_cache();
 
   [[nodiscard]] std::optional<AccountRow> find(AccountId id);
   [[nodiscard]] std::optional<AccountRow> find_alive(const std::string& name);
@@ -40,33 +40,33 @@ class AccountTable {
 
   void insert(const AccountRow& row, const std::string& password_hash);
   void set_password(AccountId id, PasswordVersion version, const std::string& password_hash);
-  void mark_gone(AccountId id);
+  void mark_deleted(AccountId id);
 
-  void put_deletion(const Deletion& deletion);
+  void put_deletion(const AccountDeletion& deletion);
   void erase_deletion(AccountId id);
   // Returns the unfinished clean-up with the lowest account id.
-  [[nodiscard]] std::optional<Deletion> next_deletion();
+  [[nodiscard]] std::optional<AccountDeletion> next_deletion();
   // Whether any clean-up is unfinished. The result is cached.
   [[nodiscard]] bool has_deletions();
 
   // Returns up to `limit` accounts that are not deleted, in name order. Each name is >= `from` and > `after`.
-  [[nodiscard]] std::vector<AccountRow> names_from(const std::string& from, const std::string& after,
-                                                   std::size_t limit);
+  [[nodiscard]] std::vector<AccountRow> list_by_name(const std::string& from, const std::string& after,
+                                                     std::size_t limit);
   // Returns the id of the next account after `after`, which may be a deleted account.
   [[nodiscard]] std::optional<AccountId> next_id(AccountId after);
 
  private:
-  Prepared find_;
-  Prepared find_name_;
-  Prepared find_hash_;
-  Prepared insert_;
-  Prepared set_password_;
-  Prepared mark_gone_;
-  Prepared put_deletion_;
-  Prepared erase_deletion_;
-  Prepared next_deletion_;
-  Prepared names_from_;
-  Prepared next_id_;
+  PreparedStatement find_;
+  PreparedStatement find_name_;
+  PreparedStatement find_hash_;
+  PreparedStatement insert_;
+  PreparedStatement set_password_;
+  PreparedStatement mark_deleted_;
+  PreparedStatement put_deletion_;
+  PreparedStatement erase_deletion_;
+  PreparedStatement next_deletion_;
+  PreparedStatement list_by_name_;
+  PreparedStatement next_id_;
   BoundedCache<AccountId, AccountRow> by_id_;
   BoundedCache<std::string, AccountId> by_name_;
   std::optional<bool> has_deletions_;

@@ -10,16 +10,16 @@ namespace {
 
 constexpr std::uint8_t kKindRead = 1;
 constexpr std::uint8_t kKindDeleted = 2;
-constexpr std::uint8_t kKindGone = 3;
-constexpr std::uint8_t kKindOfMessage = 4;
-constexpr std::uint8_t kKindOfRoom = 5;
-constexpr std::uint8_t kKindOfSeat = 6;
-constexpr std::uint8_t kKindOfProfile = 7;
+constexpr std::uint8_t kKindAccountDeleted = 3;
+constexpr std::uint8_t kKindMessage = 4;
+constexpr std::uint8_t kKindRoom = 5;
+constexpr std::uint8_t kKindMemberState = 6;
+constexpr std::uint8_t kKindProfile = 7;
 
-struct DetailsWriter {
+struct PayloadEncoder {
   std::string out;
 
-  void operator()(const EventRecord::Read& read) {
+  void operator()(const EventRecord::ReadPayload& read) {
     out.push_back(static_cast<char>(kKindRead));
     base::append_le(out, static_cast<std::uint32_t>(read.groups.size()));
     for (const auto& group : read.groups) {
@@ -27,37 +27,37 @@ struct DetailsWriter {
       append_ids(out, group.ids);
     }
   }
-  void operator()(const EventRecord::Deleted& deleted) {
+  void operator()(const EventRecord::DeletedPayload& deleted) {
     out.push_back(static_cast<char>(kKindDeleted));
     append_ids(out, deleted.ids);
   }
-  void operator()(const EventRecord::Gone& gone) {
-    out.push_back(static_cast<char>(kKindGone));
-    append_ids(out, gone.told);
+  void operator()(const EventRecord::AccountDeletedPayload& deleted) {
+    out.push_back(static_cast<char>(kKindAccountDeleted));
+    append_ids(out, deleted.notified);
   }
-  void operator()(const EventRecord::OfMessage& changed) {
-    out.push_back(static_cast<char>(kKindOfMessage));
+  void operator()(const EventRecord::MessagePayload& changed) {
+    out.push_back(static_cast<char>(kKindMessage));
     base::append_le(out, changed.message.value());
     out.push_back(static_cast<char>(changed.change));
     out += changed.emoji;
   }
-  void operator()(const EventRecord::OfRoom& changed) {
-    out.push_back(static_cast<char>(kKindOfRoom));
+  void operator()(const EventRecord::RoomPayload& changed) {
+    out.push_back(static_cast<char>(kKindRoom));
     base::append_le(out, changed.room.value());
     out.push_back(static_cast<char>(changed.change));
     append_ids(out, changed.accounts);
   }
-  void operator()(const SeatChanged& changed) {
-    out.push_back(static_cast<char>(kKindOfSeat));
+  void operator()(const MemberStateChanged& changed) {
+    out.push_back(static_cast<char>(kKindMemberState));
     base::append_le(out, changed.room.value());
     base::append_le(out, changed.read_up_to.value());
     out.push_back(static_cast<char>(changed.is_muted));
   }
-  void operator()(const EventRecord::OfProfile&) { out.push_back(static_cast<char>(kKindOfProfile)); }
+  void operator()(const EventRecord::ProfilePayload&) { out.push_back(static_cast<char>(kKindProfile)); }
 };
 
-EventRecord::Read take_read(ByteReader& in) {
-  EventRecord::Read read;
+EventRecord::ReadPayload decode_read_payload(ByteReader& in) {
+  EventRecord::ReadPayload read;
   const auto groups = in.take<std::uint32_t>();
   for (std::uint32_t i = 0; i < groups && !in.failed(); ++i) {
     const AccountId sender(in.take<std::uint64_t>());
@@ -66,33 +66,33 @@ EventRecord::Read take_read(ByteReader& in) {
   return read;
 }
 
-void take_details(EventRecord& record, std::string_view details) {
+void decode_payload(EventRecord& record, std::string_view details) {
   ByteReader in(details);
   switch (in.take<std::uint8_t>()) {
     case kKindRead:
-      record.what = take_read(in);
+      record.payload = decode_read_payload(in);
       break;
     case kKindDeleted:
-      record.what = EventRecord::Deleted{in.take_ids<MessageId>()};
+      record.payload = EventRecord::DeletedPayload{in.take_ids<MessageId>()};
       break;
-    case kKindGone:
-      record.what = EventRecord::Gone{in.take_ids<AccountId>()};
+    case kKindAccountDeleted:
+      record.payload = EventRecord::AccountDeletedPayload{in.take_ids<AccountId>()};
       break;
-    case kKindOfMessage:
-      record.what =
-          EventRecord::OfMessage{MessageId(in.take<std::uint64_t>()), MessageChange{in.take<std::uint8_t>()},
-                                 std::string(in.take_bytes(in.rest().size()))};
+    case kKindMessage:
+      record.payload = EventRecord::MessagePayload{MessageId(in.take<std::uint64_t>()),
+                                                   MessageChange{in.take<std::uint8_t>()},
+                                                   std::string(in.take_bytes(in.rest().size()))};
       break;
-    case kKindOfRoom:
-      record.what = EventRecord::OfRoom{RoomId(in.take<std::uint64_t>()),
-                                        MemberChange{in.take<std::uint8_t>()}, in.take_ids<AccountId>()};
+    case kKindRoom:
+      record.payload = EventRecord::RoomPayload{
+          RoomId(in.take<std::uint64_t>()), MemberChange{in.take<std::uint8_t>()}, in.take_ids<AccountId>()};
       break;
-    case kKindOfSeat:
-      record.what = SeatChanged{RoomId(in.take<std::uint64_t>()), MessageId(in.take<std::uint64_t>()),
-                                in.take<std::uint8_t>() != 0};
+    case kKindMemberState:
+      record.payload = MemberStateChanged{RoomId(in.take<std::uint64_t>()),
+                                          MessageId(in.take<std::uint64_t>()), in.take<std::uint8_t>() != 0};
       break;
-    case kKindOfProfile:
-      record.what = EventRecord::OfProfile{};
+    case kKindProfile:
+      record.payload = EventRecord::ProfilePayload{};
       break;
     default:
       throw_damaged("an event of an unknown kind");
@@ -113,34 +113,36 @@ EventTable::EventTable(SQLite::Database& db)
                "ORDER BY position LIMIT ?") {}
 
 std::int64_t EventTable::insert(const EventRecord& record) {
-  DetailsWriter writer;
-  std::visit(writer, record.what);
-  Run(insert_, record.position, record.author, blob_of(record.request_id.bytes), Blob{writer.out}).finish();
+  PayloadEncoder writer;
+  std::visit(writer, record.payload);
+  StatementRun(insert_, record.position, record.author, to_sql_blob(record.request_id.bytes),
+               SqlBlob{writer.out})
+      .execute();
   return static_cast<std::int64_t>(writer.out.size());
 }
 
 std::optional<EventTable::Dropped> EventTable::drop_oldest() {
   Dropped dropped;
   {
-    Run run(oldest_);
+    StatementRun run(oldest_);
     if (!run.step()) {
       return std::nullopt;
     }
     dropped = {.position = run.id<Position>(0), .size_bytes = run.integer(1)};
   }
-  Run(erase_, dropped.position).finish();
+  StatementRun(erase_, dropped.position).execute();
   return dropped;
 }
 
 std::vector<EventRecord> EventTable::between(Position after, Position until, std::size_t limit) {
   std::vector<EventRecord> records;
-  Run run(between_, after, until, static_cast<std::int64_t>(limit));
+  StatementRun run(between_, after, until, static_cast<std::int64_t>(limit));
   while (run.step()) {
     EventRecord record;
     record.position = run.id<Position>(0);
     record.author = run.id<AccountId>(1);
     record.request_id.bytes = run.array<decltype(record.request_id.bytes)>(2);
-    take_details(record, run.text(3));
+    decode_payload(record, run.text(3));
     records.push_back(std::move(record));
   }
   return records;

@@ -22,37 +22,39 @@ namespace parley::chat {
 struct EventRecord {
   // The messages of one sender that were marked as read. `sender` is none for messages that their sender no
   // longer sees.
-  struct ReadOf {
+  struct SenderGroup {
     AccountId sender;
     std::vector<MessageId> ids;
   };
-  struct Read {
-    std::vector<ReadOf> groups;
+  struct ReadPayload {
+    std::vector<SenderGroup> groups;
   };
-  struct Deleted {
+  struct DeletedPayload {
     std::vector<MessageId> ids;
   };
-  struct Gone {
-    std::vector<AccountId> told;
+  struct AccountDeletedPayload {
+    std::vector<AccountId> notified;
   };
   // The next three payloads hold no message text, room name or profile text. Their events are filled in from
   // the current rows, so that a replay cannot reveal text that has since been deleted.
-  struct OfMessage {
+  struct MessagePayload {
     MessageId message;
     MessageChange change{};
     std::string emoji;
   };
-  struct OfRoom {
+  struct RoomPayload {
     RoomId room;
     MemberChange change{};
     std::vector<AccountId> accounts;
   };
-  struct OfProfile {};
+  struct ProfilePayload {};
 
   Position position;
   AccountId author;  // The account that caused the event, or the account that was deleted.
   base::RequestId request_id;
-  std::variant<Read, Deleted, Gone, OfMessage, OfRoom, SeatChanged, OfProfile> what;
+  std::variant<ReadPayload, DeletedPayload, AccountDeletedPayload, MessagePayload, RoomPayload,
+               MemberStateChanged, ProfilePayload>
+      payload;
 };
 
 class EventTable {
@@ -70,10 +72,10 @@ class EventTable {
   [[nodiscard]] std::vector<EventRecord> between(Position after, Position until, std::size_t limit);
 
  private:
-  Prepared insert_;
-  Prepared oldest_;
-  Prepared erase_;
-  Prepared between_;
+  PreparedStatement insert_;
+  PreparedStatement oldest_;
+  PreparedStatement erase_;
+  PreparedStatement between_;
 };
 
 }  // namespace parley::chat

@@ -26,60 +26,60 @@ struct SpaceRow {
 
 // The id of something that uses files: a message with attachments, or an account or room with a picture.
 // These ids cannot collide, because each is the position of a different entry.
-using Holder = base::StrongId<struct HolderTag>;
-[[nodiscard]] Holder holder(auto id) { return Holder(id.value()); }
+using FileHolder = base::StrongId<struct FileHolderTag>;
+[[nodiscard]] FileHolder holder(auto id) { return FileHolder(id.value()); }
 
 // Returns how much the file counts towards the limits on file space.
-[[nodiscard]] inline std::uint64_t charged_bytes(const FileLabel& file) {
+[[nodiscard]] inline std::uint64_t charged_bytes(const FileMetadata& file) {
   return std::max(base::kMinChargedBytes, file.size_bytes + file.preview_bytes);
 }
 
 class FileTable {
  public:
   FileTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::files) {}
-  void forget_cached();
+  void clear_cache();
 
   // Returns nullopt if the file does not exist or was deleted.
   [[nodiscard]] std::optional<FileRow> find(FileId id);
   // Returns the owner's files with an id below `before`, newest first.
-  [[nodiscard]] std::vector<FileRow> of(AccountId owner, FileId before, std::size_t limit);
+  [[nodiscard]] std::vector<FileRow> owned_by(AccountId owner, FileId before, std::size_t limit);
   void insert(const FileRow& row);
   // Writes only `unstored_bytes`, `uses` and `expires_ms`.
   void update(const FileRow& row);
   // Marks the file as deleted and frees its space at once. A later Sweep erases its rows (rule 9).
-  void mark_gone(const FileRow& row);
+  void mark_deleted(const FileRow& row);
   // Returns the cluster time at which the next unused file expires. The result is cached.
   [[nodiscard]] std::optional<std::int64_t> first_expiry_ms();
   // Erases expired and deleted files with their chunks. Returns the number of rows touched, which is at most
   // `budget`.
   std::size_t erase_expired(std::int64_t now_ms, std::size_t budget);
 
-  [[nodiscard]] std::optional<base::NamedBlob> chunk(FileId file, ChunkNumber number);
-  void put_chunk(FileId file, ChunkNumber number, const base::NamedBlob& blob);
+  [[nodiscard]] std::optional<base::ReferencedBlob> chunk(FileId file, ChunkNumber number);
+  void put_chunk(FileId file, ChunkNumber number, const base::ReferencedBlob& blob);
   // Returns how many bytes are stored from the start of the file, up to the first gap.
   [[nodiscard]] std::uint64_t written_bytes(const File& file);
   // Returns, in hash order, the blobs that any chunk refers to and whose hash begins with the byte `bucket`.
-  [[nodiscard]] std::vector<base::NamedBlob> blobs_on(unsigned shelf);
+  [[nodiscard]] std::vector<base::ReferencedBlob> blobs_in_bucket(unsigned bucket);
   // Returns the files that contain the blob. May include deleted files that no Sweep has erased yet.
-  [[nodiscard]] std::vector<FileId> with_blob(const base::BlobHash& hash, std::size_t limit);
+  [[nodiscard]] std::vector<FileId> files_with_blob(const base::BlobHash& hash, std::size_t limit);
   // Returns whether the set of referenced blobs may have changed since the previous call. Always returns
   // false if the chat has never had a file.
-  [[nodiscard]] bool take_news();
+  [[nodiscard]] bool take_blobs_changed();
 
   // Records that `holder` uses the file as its attachment number `index`. `conversation` is none for a
   // picture.
-  void use(Holder holder, std::size_t place, FileRow file, ConversationId conversation);
+  void add_use(FileHolder holder, std::size_t index, FileRow file, ConversationId conversation);
   // Ends all of the holder's uses of files. A file that is then unused expires after
   // base::kUnusedFileLifetime_ms. Returns the number of rows changed.
-  std::size_t release(Holder holder, std::int64_t now_ms);
-  [[nodiscard]] std::vector<File> used_by(Holder holder);
-  [[nodiscard]] FileId picture_of(Holder holder);
+  std::size_t release_uses(FileHolder holder, std::int64_t now_ms);
+  [[nodiscard]] std::vector<File> used_by(FileHolder holder);
+  [[nodiscard]] FileId picture_of(FileHolder holder);
   // Returns the holders in ascending order, also after the file was deleted.
-  [[nodiscard]] std::vector<Holder> holders_of(FileId file);
+  [[nodiscard]] std::vector<FileHolder> holders_of(FileId file);
   // Returns the messages with attachments, newest first. If `conversation` is none, searches all
   // conversations.
-  [[nodiscard]] std::vector<MessageId> messages(ConversationId conversation, MessageId before,
-                                                std::size_t limit);
+  [[nodiscard]] std::vector<MessageId> messages_with_files(ConversationId conversation, MessageId before,
+                                                           std::size_t limit);
 
   [[nodiscard]] FileSpace space(AccountId account);
   // Returns, in id order, the accounts that use any space.
@@ -87,11 +87,11 @@ class FileTable {
   void set_limits(const FileLimits& limits);
 
  private:
-  void charge(AccountId account, std::int64_t more_bytes);
+  void charge(AccountId account, std::int64_t delta_bytes);
 
   Statements sql_;
   std::optional<std::optional<std::int64_t>> first_expiry_ms_;
-  bool has_news_ = true;
+  bool blobs_changed_ = true;
 };
 
 }  // namespace parley::chat

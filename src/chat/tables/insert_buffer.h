@@ -20,17 +20,17 @@
 namespace parley::chat {
 
 // Flushing this many rows takes about a millisecond, which delays the responses to the following commands.
-inline constexpr std::size_t kMostRowsBehind = 256;
+inline constexpr std::size_t kMaxBufferedRows = 256;
 
 // `Row::columns()` must return a tuple of the values of all columns, in the table's column order.
 template <class Row>
-class RowsBehind {
+class InsertBuffer {
  public:
-  RowsBehind(SQLite::Database& db, RowHints& hints, CountedTable table, std::string_view name)
+  InsertBuffer(SQLite::Database& db, RowHashHints& hints, ReplicatedTable table, std::string_view name)
       : hints_(hints),
         table_(table),
-        insert_one_(db, insert_of(name, 1)),
-        insert_many_(db, insert_of(name, kMany)) {}
+        insert_one_(db, insert_sql(name, 1)),
+        insert_many_(db, insert_sql(name, kRowsPerInsert)) {}
 
   void add(Row row) {
     hashes_.push_back(
@@ -39,35 +39,35 @@ class RowsBehind {
     rows_.push_back(std::move(row));
   }
   [[nodiscard]] std::span<const Row> rows() const { return rows_; }
-  [[nodiscard]] bool is_full() const { return rows_.size() >= kMostRowsBehind; }
+  [[nodiscard]] bool is_full() const { return rows_.size() >= kMaxBufferedRows; }
   // The amount that the buffered rows will add to the state hash when they are flushed.
   [[nodiscard]] std::uint64_t hash() const { return hash_; }
 
-  void write() {
+  void flush() {
     for (std::size_t at = 0; at < rows_.size();) {
-      const std::size_t count = rows_.size() - at >= kMany ? kMany : 1;
-      Run run(count == 1 ? insert_one_ : insert_many_);
+      const std::size_t count = rows_.size() - at >= kRowsPerInsert ? kRowsPerInsert : 1;
+      StatementRun run(count == 1 ? insert_one_ : insert_many_);
       for (const Row& row : rows().subspan(at, count)) {
         std::apply([&run](const auto&... values) { run.bind_next(values...); }, row.columns());
       }
-      finish_with_hints(run, hints_, {.table = table_, .changes = std::span(hashes_).subspan(at, count)});
+      execute_with_hints(run, hints_, {.table = table_, .deltas = std::span(hashes_).subspan(at, count)});
       at += count;
     }
-    drop();
+    discard();
   }
   // Discards the buffered rows without writing them. Call it after a rollback.
-  void drop() {
+  void discard() {
     rows_.clear();
     hashes_.clear();
     hash_ = 0;
   }
 
  private:
-  static constexpr std::size_t kMany = 32;
+  static constexpr std::size_t kRowsPerInsert = 32;
 
   // With OR FAIL, SQLite needs no statement journal to undo a partly executed INSERT. That is safe because
   // any error rolls back the whole transaction.
-  [[nodiscard]] static std::string insert_of(std::string_view name, std::size_t rows) {
+  [[nodiscard]] static std::string insert_sql(std::string_view name, std::size_t rows) {
     std::string row = "(?";
     for (std::size_t i = 1; i < std::tuple_size_v<decltype(std::declval<Row>().columns())>; ++i) {
       row += ", ?";
@@ -79,10 +79,10 @@ class RowsBehind {
     return sql;
   }
 
-  RowHints& hints_;
-  const CountedTable table_;
-  Prepared insert_one_;
-  Prepared insert_many_;
+  RowHashHints& hints_;
+  const ReplicatedTable table_;
+  PreparedStatement insert_one_;
+  PreparedStatement insert_many_;
   std::vector<Row> rows_;
   std::vector<std::uint64_t> hashes_;  // One for each element of rows_.
   std::uint64_t hash_ = 0;

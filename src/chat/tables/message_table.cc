@@ -5,7 +5,8 @@ namespace parley::chat {
 ConversationTable::ConversationTable(SQLite::Database& db, std::size_t cache_limit)
     : find_(db, "SELECT conversation FROM member WHERE account = ? AND peer = ?"),
       members_(db, "SELECT low, high FROM conversation WHERE id = ?"),
-      of_(db, "SELECT peer, conversation FROM member WHERE account = ? AND peer > ? ORDER BY peer LIMIT ?"),
+      of_account_(
+          db, "SELECT peer, conversation FROM member WHERE account = ? AND peer > ? ORDER BY peer LIMIT ?"),
       insert_(db, "INSERT INTO conversation (id, low, high) VALUES (?, ?, ?)"),
       insert_member_(db, "INSERT INTO member (account, peer, conversation) VALUES (?, ?, ?)"),
       erase_(db, "DELETE FROM conversation WHERE id = ?"),
@@ -13,68 +14,69 @@ ConversationTable::ConversationTable(SQLite::Database& db, std::size_t cache_lim
       by_pair_(cache_limit),
       by_id_(cache_limit) {}
 
-void ConversationTable::forget_cached() {
+void ConversationTable::clear_cache() {
   by_pair_.clear();
   by_id_.clear();
 }
 
-std::optional<ConversationId> ConversationTable::find(const Pair& pair) {
+std::optional<ConversationId> ConversationTable::find(const AccountPair& pair) {
   if (const ConversationId* cached = by_pair_.find(pair)) {
     return *cached;
   }
-  Run run(find_, pair.low, pair.high);
+  StatementRun run(find_, pair.low, pair.high);
   if (!run.step()) {
     return std::nullopt;
   }
   return by_pair_.put(pair, run.id<ConversationId>(0));
 }
 
-std::optional<Pair> ConversationTable::members(ConversationId id) {
-  if (const Pair* cached = by_id_.find(id)) {
+std::optional<AccountPair> ConversationTable::members(ConversationId id) {
+  if (const AccountPair* cached = by_id_.find(id)) {
     return *cached;
   }
-  Run run(members_, id);
+  StatementRun run(members_, id);
   if (!run.step()) {
     return std::nullopt;
   }
   return by_id_.put(id, {.low = run.id<AccountId>(0), .high = run.id<AccountId>(1)});
 }
 
-std::vector<MemberRow> ConversationTable::of(AccountId account, AccountId after_peer, std::size_t limit) {
-  std::vector<MemberRow> rows;
-  Run run(of_, account, after_peer, static_cast<std::int64_t>(limit));
+std::vector<DirectConversationRow> ConversationTable::of_account(AccountId account, AccountId after_peer,
+                                                                 std::size_t limit) {
+  std::vector<DirectConversationRow> rows;
+  StatementRun run(of_account_, account, after_peer, static_cast<std::int64_t>(limit));
   while (run.step()) {
     rows.push_back({.peer = run.id<AccountId>(0), .conversation = run.id<ConversationId>(1)});
   }
   return rows;
 }
 
-void ConversationTable::insert(ConversationId id, const Pair& pair) {
-  Run(insert_, id, pair.low, pair.high).finish();
-  Run(insert_member_, pair.low, pair.high, id).finish();
+void ConversationTable::insert(ConversationId id, const AccountPair& pair) {
+  StatementRun(insert_, id, pair.low, pair.high).execute();
+  StatementRun(insert_member_, pair.low, pair.high, id).execute();
   if (!pair.is_self()) {
-    Run(insert_member_, pair.high, pair.low, id).finish();
+    StatementRun(insert_member_, pair.high, pair.low, id).execute();
   }
   by_pair_.put(pair, id);
   by_id_.put(id, pair);
 }
 
-void ConversationTable::erase(ConversationId id, const Pair& pair) {
+void ConversationTable::erase(ConversationId id, const AccountPair& pair) {
   by_pair_.erase(pair);
   by_id_.erase(id);
-  Run(erase_, id).finish();
-  Run(erase_member_, pair.low, pair.high, id).finish();
+  StatementRun(erase_, id).execute();
+  StatementRun(erase_member_, pair.low, pair.high, id).execute();
   if (!pair.is_self()) {
-    Run(erase_member_, pair.high, pair.low, id).finish();
+    StatementRun(erase_member_, pair.high, pair.low, id).execute();
   }
 }
 
-MessageTable::MessageTable(SQLite::Database& db, RowHints& hints)
+MessageTable::MessageTable(SQLite::Database& db, RowHashHints& hints)
     : hints_(hints),
-      behind_(db, hints, CountedTable::message, "message"),
+      pending_(db, hints, ReplicatedTable::message, "message"),
       move_(db, "UPDATE message SET lane = ? WHERE id = ?"),
       erase_(db, "DELETE FROM message WHERE id = ?"),
-      place_(db, "SELECT id, conversation, lane FROM message WHERE id = ?"),
+      location_(db, "SELECT id, conversation, lane FROM message WHERE id = ?"),
       find_(db,
             "SELECT id, conversation, lane, sender, sent_at_unix_ms, request_id, body FROM message "
             "WHERE id = ?"),
@@ -84,7 +86,7 @@ MessageTable::MessageTable(SQLite::Database& db, RowHints& hints)
       last_below_(db,
                   "SELECT id FROM message WHERE conversation = ? AND lane = ? AND id < ? "
                   "ORDER BY id DESC LIMIT 1"),
-      first_of_(db, "SELECT id FROM message WHERE conversation = ? AND lane = ? ORDER BY id LIMIT ?"),
+      oldest_in_lane_(db, "SELECT id FROM message WHERE conversation = ? AND lane = ? ORDER BY id LIMIT ?"),
       count_(db, "SELECT count(*) FROM message WHERE conversation = ? AND lane = ?"),
       set_body_(db, "UPDATE message SET body = ? WHERE id = ?"),
       senders_(db,
@@ -96,13 +98,13 @@ MessageTable::MessageTable(SQLite::Database& db, RowHints& hints)
 
 namespace {
 
-MessagePlace read_place(const Run& run) {
+MessageLocation read_location(const StatementRun& run) {
   return {.id = run.id<MessageId>(0), .conversation = run.id<ConversationId>(1), .lane = run.integer(2)};
 }
 
-MessageRow read_message(const Run& run) {
+MessageRow read_message(const StatementRun& run) {
   MessageRow row;
-  row.place = read_place(run);
+  row.location = read_location(run);
   row.sender = run.id<AccountId>(3);
   row.sent_at_unix_ms = run.integer(4);
   row.request_id.bytes = run.array<decltype(row.request_id.bytes)>(5);
@@ -113,48 +115,49 @@ MessageRow read_message(const Run& run) {
 }  // namespace
 
 void MessageTable::insert(MessageRow row) {
-  behind_.add(std::move(row));
-  if (behind_.is_full()) {
-    behind_.write();
+  pending_.add(std::move(row));
+  if (pending_.is_full()) {
+    pending_.flush();
   }
 }
 
-void MessageTable::move(const MessagePlace& from, Lane lane) {
+void MessageTable::move_to_lane(const MessageLocation& from, Lane lane) {
   const auto id = static_cast<std::int64_t>(from.id.value());
   const std::uint64_t change = RowHash::hash_of_lane(id, lane) - RowHash::hash_of_lane(id, from.lane);
-  Run run(on_all(move_), lane, from.id);
-  finish_with_hints(run, hints_, {.table = CountedTable::message, .changes = {&change, 1}});
+  StatementRun run(flushed(move_), lane, from.id);
+  execute_with_hints(run, hints_, {.table = ReplicatedTable::message, .deltas = {&change, 1}});
 }
 
 void MessageTable::set_body(MessageId id, const std::string& body) {
-  Run(on_all(set_body_), body, id).finish();
+  StatementRun(flushed(set_body_), body, id).execute();
 }
 
-void MessageTable::erase(MessageId id) { Run(on_all(erase_), id).finish(); }
+void MessageTable::erase(MessageId id) { StatementRun(flushed(erase_), id).execute(); }
 
-std::optional<MessagePlace> MessageTable::place(MessageId id) {
-  Run run(on_all(place_), id);
-  return run.step() ? std::optional(read_place(run)) : std::nullopt;
+std::optional<MessageLocation> MessageTable::location(MessageId id) {
+  StatementRun run(flushed(location_), id);
+  return run.step() ? std::optional(read_location(run)) : std::nullopt;
 }
 
 std::optional<MessageRow> MessageTable::find(MessageId id) {
-  Run run(on_all(find_), id);
+  StatementRun run(flushed(find_), id);
   return run.step() ? std::optional(read_message(run)) : std::nullopt;
 }
 
-std::optional<MessageId> MessageTable::first_above(ConversationId conversation, Lane lane, MessageId than) {
-  Run run(on_all(first_above_), conversation, lane, than);
+std::optional<MessageId> MessageTable::first_above(ConversationId conversation, Lane lane, MessageId bound) {
+  StatementRun run(flushed(first_above_), conversation, lane, bound);
   return run.step() ? std::optional(run.id<MessageId>(0)) : std::nullopt;
 }
 
-std::optional<MessageId> MessageTable::last_below(ConversationId conversation, Lane lane, MessageId than) {
-  Run run(on_all(last_below_), conversation, lane, than);
+std::optional<MessageId> MessageTable::last_below(ConversationId conversation, Lane lane, MessageId bound) {
+  StatementRun run(flushed(last_below_), conversation, lane, bound);
   return run.step() ? std::optional(run.id<MessageId>(0)) : std::nullopt;
 }
 
-std::vector<MessageId> MessageTable::first_of(ConversationId conversation, Lane lane, std::size_t limit) {
+std::vector<MessageId> MessageTable::oldest_in_lane(ConversationId conversation, Lane lane,
+                                                    std::size_t limit) {
   std::vector<MessageId> ids;
-  Run run(on_all(first_of_), conversation, lane, static_cast<std::int64_t>(limit));
+  StatementRun run(flushed(oldest_in_lane_), conversation, lane, static_cast<std::int64_t>(limit));
   while (run.step()) {
     ids.push_back(run.id<MessageId>(0));
   }
@@ -162,14 +165,14 @@ std::vector<MessageId> MessageTable::first_of(ConversationId conversation, Lane 
 }
 
 std::int64_t MessageTable::count(ConversationId conversation, Lane lane) {
-  Run run(on_all(count_), conversation, lane);
+  StatementRun run(flushed(count_), conversation, lane);
   return run.step() ? run.integer(0) : 0;
 }
 
 std::vector<MessageSender> MessageTable::senders_in_room(RoomId room, MessageId after, MessageId last,
                                                          std::size_t limit) {
   std::vector<MessageSender> senders;
-  Run run(on_all(senders_), room, kLaneOfRoom, after, last, static_cast<std::int64_t>(limit));
+  StatementRun run(flushed(senders_), room, kRoomLane, after, last, static_cast<std::int64_t>(limit));
   while (run.step()) {
     senders.push_back({.id = run.id<MessageId>(0), .sender = run.id<AccountId>(1)});
   }
@@ -178,7 +181,7 @@ std::vector<MessageSender> MessageTable::senders_in_room(RoomId room, MessageId 
 
 std::vector<MessageRow> MessageTable::between(Position after, Position until, std::size_t limit) {
   std::vector<MessageRow> rows;
-  Run run(on_all(between_), after, until, static_cast<std::int64_t>(limit));
+  StatementRun run(flushed(between_), after, until, static_cast<std::int64_t>(limit));
   while (run.step()) {
     rows.push_back(read_message(run));
   }

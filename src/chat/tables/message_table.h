@@ -19,12 +19,12 @@
 namespace parley::chat {
 
 // The highest possible message id, which is the largest integer that SQLite can store.
-inline constexpr MessageId kLastMessageId(std::numeric_limits<std::int64_t>::max());
+inline constexpr MessageId kMaxMessageId(std::numeric_limits<std::int64_t>::max());
 // A `limit` that returns all rows.
-inline constexpr std::size_t kMaxMembers = std::numeric_limits<std::int64_t>::max();
+inline constexpr std::size_t kNoRowLimit = std::numeric_limits<std::int64_t>::max();
 
 // One of an account's direct conversations. `peer` is the other account in the conversation.
-struct MemberRow {
+struct DirectConversationRow {
   AccountId peer;
   ConversationId conversation;
 };
@@ -32,52 +32,53 @@ struct MemberRow {
 class ConversationTable {
  public:
   ConversationTable(SQLite::Database& db, std::size_t cache_limit);
-  void forget_cached();
+  void clear_cache();
 
-  [[nodiscard]] std::optional<ConversationId> find(const Pair& pair);
+  [[nodiscard]] std::optional<ConversationId> find(const AccountPair& pair);
   // Returns nullopt if `id` is not a direct conversation.
-  [[nodiscard]] std::optional<Pair> members(ConversationId id);
+  [[nodiscard]] std::optional<AccountPair> members(ConversationId id);
   // Returns up to `limit` of the account's direct conversations, ordered by peer id and starting after
   // `after_peer`.
-  [[nodiscard]] std::vector<MemberRow> of(AccountId account, AccountId after_peer, std::size_t limit);
+  [[nodiscard]] std::vector<DirectConversationRow> of_account(AccountId account, AccountId after_peer,
+                                                              std::size_t limit);
 
-  void insert(ConversationId id, const Pair& pair);
-  void erase(ConversationId id, const Pair& pair);
+  void insert(ConversationId id, const AccountPair& pair);
+  void erase(ConversationId id, const AccountPair& pair);
 
  private:
   struct PairHash {
-    std::size_t operator()(const Pair& pair) const noexcept {
+    std::size_t operator()(const AccountPair& pair) const noexcept {
       return static_cast<std::size_t>((pair.low.value() * 0x9e3779b97f4a7c15U) ^ pair.high.value());
     }
   };
-  Prepared find_;
-  Prepared members_;
-  Prepared of_;
-  Prepared insert_;
-  Prepared insert_member_;
-  Prepared erase_;
-  Prepared erase_member_;
-  BoundedCache<Pair, ConversationId, PairHash> by_pair_;
-  BoundedCache<ConversationId, Pair> by_id_;
+  PreparedStatement find_;
+  PreparedStatement members_;
+  PreparedStatement of_account_;
+  PreparedStatement insert_;
+  PreparedStatement insert_member_;
+  PreparedStatement erase_;
+  PreparedStatement erase_member_;
+  BoundedCache<AccountPair, ConversationId, PairHash> by_pair_;
+  BoundedCache<ConversationId, AccountPair> by_id_;
 };
 
 // A message's conversation and lane. They are enough to decide which accounts can see the message.
-struct MessagePlace {
+struct MessageLocation {
   MessageId id;
   ConversationId conversation;
   Lane lane = 0;
 };
 
 struct MessageRow {
-  MessagePlace place;
+  MessageLocation location;
   AccountId sender;
   std::int64_t sent_at_unix_ms = 0;
   base::RequestId request_id;
   std::string body;
 
   [[nodiscard]] auto columns() const {
-    return std::make_tuple(place.id, place.conversation, place.lane, sender, sent_at_unix_ms,
-                           blob_of(request_id.bytes), std::cref(body));
+    return std::make_tuple(location.id, location.conversation, location.lane, sender, sent_at_unix_ms,
+                           to_sql_blob(request_id.bytes), std::cref(body));
   }
 };
 
@@ -90,23 +91,24 @@ struct MessageSender {
 // first.
 class MessageTable {
  public:
-  MessageTable(SQLite::Database& db, RowHints& hints);
+  MessageTable(SQLite::Database& db, RowHashHints& hints);
 
-  void write_behind() { behind_.write(); }
-  [[nodiscard]] std::uint64_t hash_behind() const { return behind_.hash(); }
-  void forget_cached() { behind_.drop(); }
+  void flush_pending_rows() { pending_.flush(); }
+  [[nodiscard]] std::uint64_t pending_rows_hash() const { return pending_.hash(); }
+  void clear_cache() { pending_.discard(); }
 
   void insert(MessageRow row);
-  void move(const MessagePlace& from, Lane lane);
+  void move_to_lane(const MessageLocation& from, Lane lane);
   void set_body(MessageId id, const std::string& body);
   void erase(MessageId id);
 
-  [[nodiscard]] std::optional<MessagePlace> place(MessageId id);
+  [[nodiscard]] std::optional<MessageLocation> location(MessageId id);
   [[nodiscard]] std::optional<MessageRow> find(MessageId id);
   // Return the lane's lowest id above `bound` and its highest id below `bound`, respectively.
-  [[nodiscard]] std::optional<MessageId> first_above(ConversationId conversation, Lane lane, MessageId than);
-  [[nodiscard]] std::optional<MessageId> last_below(ConversationId conversation, Lane lane, MessageId than);
-  [[nodiscard]] std::vector<MessageId> first_of(ConversationId conversation, Lane lane, std::size_t limit);
+  [[nodiscard]] std::optional<MessageId> first_above(ConversationId conversation, Lane lane, MessageId bound);
+  [[nodiscard]] std::optional<MessageId> last_below(ConversationId conversation, Lane lane, MessageId bound);
+  [[nodiscard]] std::vector<MessageId> oldest_in_lane(ConversationId conversation, Lane lane,
+                                                      std::size_t limit);
   [[nodiscard]] std::int64_t count(ConversationId conversation, Lane lane);
   // Returns the newest `limit` messages of a room with an id in (after, last], newest first.
   [[nodiscard]] std::vector<MessageSender> senders_in_room(RoomId room, MessageId after, MessageId last,
@@ -117,24 +119,24 @@ class MessageTable {
  private:
   // Flushes the buffered rows and returns `statement`. Every statement goes through this function, so that it
   // sees all rows.
-  [[nodiscard]] Prepared& on_all(Prepared& statement) {
-    behind_.write();
+  [[nodiscard]] PreparedStatement& flushed(PreparedStatement& statement) {
+    pending_.flush();
     return statement;
   }
 
-  RowHints& hints_;
-  RowsBehind<MessageRow> behind_;
-  Prepared move_;
-  Prepared erase_;
-  Prepared place_;
-  Prepared find_;
-  Prepared first_above_;
-  Prepared last_below_;
-  Prepared first_of_;
-  Prepared count_;
-  Prepared set_body_;
-  Prepared senders_;
-  Prepared between_;
+  RowHashHints& hints_;
+  InsertBuffer<MessageRow> pending_;
+  PreparedStatement move_;
+  PreparedStatement erase_;
+  PreparedStatement location_;
+  PreparedStatement find_;
+  PreparedStatement first_above_;
+  PreparedStatement last_below_;
+  PreparedStatement oldest_in_lane_;
+  PreparedStatement count_;
+  PreparedStatement set_body_;
+  PreparedStatement senders_;
+  PreparedStatement between_;
 };
 
 }  // namespace parley::chat

@@ -19,12 +19,12 @@ class NodeTable {
   }
 
   void put(const AnnounceNode& node) {
-    Run(put_, node.node, node.incarnation, node.peer_address, node.client_address, node.http_address)
-        .finish();
+    StatementRun(put_, node.node, node.incarnation, node.peer_address, node.client_address, node.http_address)
+        .execute();
   }
   [[nodiscard]] std::vector<AnnounceNode> all() {
     std::vector<AnnounceNode> nodes;
-    Run run(all_);
+    StatementRun run(all_);
     while (run.step()) {
       nodes.push_back({.node = run.id<base::NodeId>(0),
                        .incarnation = run.id<base::Incarnation>(1),
@@ -36,8 +36,8 @@ class NodeTable {
   }
 
  private:
-  Prepared put_;
-  Prepared all_;
+  PreparedStatement put_;
+  PreparedStatement all_;
 };
 
 }  // namespace parley::chat

@@ -25,33 +25,34 @@ class RoomTable {
       : sql_(db, format, StateFormat::teams),
         additions_(db, format, StateFormat::fourth),
         rooms_(cache_limit),
-        listeners_(cache_limit) {}
-  void forget_cached();
+        member_lists_(cache_limit) {}
+  void clear_cache();
 
   // The results of both functions are cached, so that sending to a room normally needs no query. find()
   // returns nullptr if the room does not exist.
   [[nodiscard]] std::shared_ptr<const Room> find(RoomId id);
-  [[nodiscard]] Listeners listeners(RoomId id);
+  [[nodiscard]] RoomMemberList member_list(RoomId id);
   // Returns the room whose normalized name is `key`, or none if there is no such room.
-  [[nodiscard]] RoomId with_key(const std::string& key);
+  [[nodiscard]] RoomId find_by_key(const std::string& key);
   // Returns, in id order, the open rooms and the private rooms of which `account` is a member.
-  [[nodiscard]] std::vector<RoomId> known_to(AccountId account, RoomId after, std::size_t limit);
+  [[nodiscard]] std::vector<RoomId> visible_to(AccountId account, RoomId after, std::size_t limit);
   void insert(const Room& room, const std::string& key);
   // Writes the name, the topic, `by_invitation` and `is_archived`, and the key if one is given.
   void update(const Room& room, const std::optional<std::string>& key);
 
-  [[nodiscard]] std::optional<Seat> seat(RoomId room, AccountId account);
-  [[nodiscard]] std::vector<Seat> seats_in(RoomId room, AccountId after, std::size_t limit);
-  [[nodiscard]] std::vector<Seat> seats_of(AccountId account, RoomId after, std::size_t limit);
-  [[nodiscard]] std::size_t count_seats_of(AccountId account);
+  [[nodiscard]] std::optional<RoomMembership> find_membership(RoomId room, AccountId account);
+  [[nodiscard]] std::vector<RoomMembership> memberships_in(RoomId room, AccountId after, std::size_t limit);
+  [[nodiscard]] std::vector<RoomMembership> memberships_of(AccountId account, RoomId after,
+                                                           std::size_t limit);
+  [[nodiscard]] std::size_t count_memberships_of(AccountId account);
   // Returns the room's owners first and then its other members, each in the order in which they joined.
-  [[nodiscard]] std::vector<Seat> first_by_rank(RoomId room, std::size_t limit);
+  [[nodiscard]] std::vector<RoomMembership> first_by_rank(RoomId room, std::size_t limit);
   // Like first_by_rank(), but skips the members whose accounts are disabled or deleted.
-  [[nodiscard]] std::vector<Seat> first_active_by_rank(RoomId room, std::size_t limit);
+  [[nodiscard]] std::vector<RoomMembership> first_active_by_rank(RoomId room, std::size_t limit);
   // Inserting and erasing update the cached member list, so that a large room is not read again (rule 9).
-  void insert_seats(RoomId room, const std::vector<Seat>& seats);
-  void erase_seats(RoomId room, std::vector<AccountId> accounts);
-  void update_seat(const Seat& seat);
+  void insert_memberships(RoomId room, const std::vector<RoomMembership>& memberships);
+  void erase_memberships(RoomId room, std::vector<AccountId> accounts);
+  void update_membership(const RoomMembership& find_membership);
 
   // An addition records that another member put `account` into a room. The record is kept until the account
   // reads, mutes or leaves that room.
@@ -62,18 +63,18 @@ class RoomTable {
   // Pass none as `account` for a mention of @all.
   void insert_mention(RoomId room, AccountId account, MessageId message, AccountId sender);
   // Counts the member's unread mentions by other accounts, up to base::kMaxUnreadCounted.
-  [[nodiscard]] std::uint32_t count_mentions(const Seat& seat);
+  [[nodiscard]] std::uint32_t count_mentions(const RoomMembership& find_membership);
 
  private:
-  void add_to_member_count(RoomId room, std::int64_t more);
+  void add_to_member_count(RoomId room, std::int64_t delta);
 
   Statements sql_;
   Statements additions_;
   BoundedCache<RoomId, std::shared_ptr<const Room>> rooms_;
-  BoundedCache<RoomId, Listeners> listeners_;
+  BoundedCache<RoomId, RoomMemberList> member_lists_;
 };
 
-struct DetailRow {
+struct MessageDetailRow {
   MessageId message;
   Position version;  // The position of the last change to the message.
   MessageId reply_to;
@@ -94,21 +95,22 @@ struct OriginalText {
   std::string body;
 };
 
-class DetailTable {
+class MessageDetailTable {
  public:
-  DetailTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::teams) {}
+  MessageDetailTable(SQLite::Database& db, const StateFormat& format)
+      : sql_(db, format, StateFormat::teams) {}
 
   // Returns nullopt if the message has no details. It then has no edit history or reactions either.
-  [[nodiscard]] std::optional<DetailRow> find(MessageId message);
-  void put(const DetailRow& row);
+  [[nodiscard]] std::optional<MessageDetailRow> find(MessageId message);
+  void put(const MessageDetailRow& row);
   // Erases the details with the edit history and the reactions. Returns the number of rows deleted.
   std::size_t erase(MessageId message);
   // Marks the details of an erased message as orphaned. A message can have hundreds of reactions, so a later
   // Sweep erases the details (rule 9). Returns the number of rows changed.
-  std::size_t abandon(MessageId message);
+  std::size_t mark_orphaned(MessageId message);
   // Returns a message whose details are orphaned, or none if there is no such message. The result is cached.
-  [[nodiscard]] MessageId first_abandoned();
-  void forget_cached() { first_abandoned_.reset(); }
+  [[nodiscard]] MessageId first_orphaned();
+  void clear_cache() { first_orphaned_.reset(); }
   [[nodiscard]] std::vector<MessageId> pinned_in(ConversationId conversation);
 
   // Both functions return the oldest row first.
@@ -123,7 +125,7 @@ class DetailTable {
 
  private:
   Statements sql_;
-  std::optional<MessageId> first_abandoned_;
+  std::optional<MessageId> first_orphaned_;
 };
 
 struct ProfileRow {

@@ -17,7 +17,7 @@
 namespace parley::chat {
 
 // The replicated tables. The numbers are part of the row hashes, so they must never change.
-enum class CountedTable : std::uint8_t {
+enum class ReplicatedTable : std::uint8_t {
   state = 0,
   account = 1,
   session = 2,
@@ -52,19 +52,19 @@ enum class CountedTable : std::uint8_t {
 
 class RowHash {
  public:
-  explicit RowHash(CountedTable table)
-      : table_(table), state_(mixed(static_cast<std::uint64_t>(table) ^ kFirst, kSecond)) {}
+  explicit RowHash(ReplicatedTable table)
+      : table_(table), state_(mix(static_cast<std::uint64_t>(table) ^ kMix1, kMix2)) {}
 
   // Call add() once for each column, in the table's column order.
   void add(std::int64_t number) {
     const int column = column_++;
     if (column == 0) {
       key_ = number;
-    } else if (column == kLaneColumn && table_ == CountedTable::message) {
-      apart_ = hash_of_lane(key_, number);
+    } else if (column == kLaneColumn && table_ == ReplicatedTable::message) {
+      lane_hash_ = hash_of_lane(key_, number);
       return;
     }
-    state_ = mixed(static_cast<std::uint64_t>(number) ^ kFirst, state_ ^ kSecond);
+    state_ = mix(static_cast<std::uint64_t>(number) ^ kMix1, state_ ^ kMix2);
   }
   void add(int number) { add(std::int64_t{number}); }
   void add(std::uint64_t number) { add(static_cast<std::int64_t>(number)); }
@@ -72,60 +72,60 @@ class RowHash {
   void add(base::StrongId<Tag, Rep> id) {
     add(static_cast<std::int64_t>(id.value()));
   }
-  void add(Blob blob) { add(blob.bytes); }
+  void add(SqlBlob blob) { add(blob.bytes); }
   // Adds a text or blob. The length is hashed first, so that rows differ if the same bytes are split
   // differently between their columns.
   void add(std::string_view bytes) {
     ++column_;
-    state_ = mixed(bytes.size() ^ kSecond, state_ ^ kThird);
+    state_ = mix(bytes.size() ^ kMix2, state_ ^ kMix3);
     std::size_t at = 0;
-    for (; at + kStep <= bytes.size(); at += kStep) {
-      add_step(bytes, at);
+    for (; at + kBlockBytes <= bytes.size(); at += kBlockBytes) {
+      add_block(bytes, at);
     }
     if (at < bytes.size()) {
-      char last[kStep] = {};
+      char last[kBlockBytes] = {};
       std::copy(bytes.begin() + static_cast<std::ptrdiff_t>(at), bytes.end(), last);
-      add_step({last, kStep}, 0);
+      add_block({last, kBlockBytes}, 0);
     }
   }
-  [[nodiscard]] std::uint64_t value() const { return mixed(state_ ^ kThird, kFirst) + apart_; }
+  [[nodiscard]] std::uint64_t value() const { return mix(state_ ^ kMix3, kMix1) + lane_hash_; }
 
   // The lane's contribution to the hash of a message row. It is a separate summand because most messages
   // change their lane, for example when they are read. The effect of such a change on the state hash can then
   // be computed without reading the row.
   [[nodiscard]] static std::uint64_t hash_of_lane(std::int64_t message, std::int64_t lane) {
-    return mixed(mixed(static_cast<std::uint64_t>(message) ^ kFirst, kThird) ^ kSecond,
-                 static_cast<std::uint64_t>(lane) ^ kThird);
+    return mix(mix(static_cast<std::uint64_t>(message) ^ kMix1, kMix3) ^ kMix2,
+               static_cast<std::uint64_t>(lane) ^ kMix3);
   }
 
  private:
   static constexpr int kLaneColumn = 2;  // In the `message` table, after id and conversation.
-  static constexpr std::size_t kStep = 16;
+  static constexpr std::size_t kBlockBytes = 16;
   // Mixing constants. Each is odd and has half of its bits set.
-  static constexpr std::uint64_t kFirst = 0xa0761d6478bd642f;
-  static constexpr std::uint64_t kSecond = 0xe7037ed1a0b428db;
-  static constexpr std::uint64_t kThird = 0x8ebc6af09c88c6e3;
+  static constexpr std::uint64_t kMix1 = 0xa0761d6478bd642f;
+  static constexpr std::uint64_t kMix2 = 0xe7037ed1a0b428db;
+  static constexpr std::uint64_t kMix3 = 0x8ebc6af09c88c6e3;
 
   // Returns the XOR of the two halves of the 128-bit product, so that each bit depends on both whole inputs.
-  static std::uint64_t mixed(std::uint64_t a, std::uint64_t b) {
+  static std::uint64_t mix(std::uint64_t a, std::uint64_t b) {
     __extension__ using Wide = unsigned __int128;
     const Wide product = static_cast<Wide>(a) * b;
     return static_cast<std::uint64_t>(product) ^ static_cast<std::uint64_t>(product >> 64U);
   }
-  void add_step(std::string_view bytes, std::size_t at) {
-    state_ = mixed(base::read_le<std::uint64_t>(bytes, at) ^ kSecond,
-                   base::read_le<std::uint64_t>(bytes, at + 8) ^ state_);
+  void add_block(std::string_view bytes, std::size_t at) {
+    state_ = mix(base::read_le<std::uint64_t>(bytes, at) ^ kMix2,
+                 base::read_le<std::uint64_t>(bytes, at + 8) ^ state_);
   }
 
-  CountedTable table_;
+  ReplicatedTable table_;
   int column_ = 0;
   std::int64_t key_ = 0;
-  std::uint64_t apart_ = 0;
+  std::uint64_t lane_hash_ = 0;
   std::uint64_t state_;
 };
 
 template <class... Values>
-[[nodiscard]] std::uint64_t hash_of_row(CountedTable table, const Values&... values) {
+[[nodiscard]] std::uint64_t hash_of_row(ReplicatedTable table, const Values&... values) {
   RowHash hash(table);
   (hash.add(values), ...);
   return hash.value();
@@ -134,17 +134,17 @@ template <class... Values>
 // The amounts by which the next statement's row changes will change the state hash, one for each row. A table
 // supplies these hints if it already has the values: reading each row back from SQLite would add 7% to the
 // cost of a send, and 30% to that of marking a message as read. A hinted change must not alter the row's key.
-struct RowHints {
-  CountedTable table = CountedTable::state;
-  std::span<const std::uint64_t> changes;
+struct RowHashHints {
+  ReplicatedTable table = ReplicatedTable::state;
+  std::span<const std::uint64_t> deltas;
 };
 
 // Executes `run` with `hints` published in `active_hints`, where the StateHasher reads them. The statement
 // must change its rows in the order of the hints. If it throws, the rollback that follows clears the hints.
-inline void finish_with_hints(Run& run, RowHints& next, const RowHints& hints) {
-  next = hints;
-  run.finish();
-  next = {};
+inline void execute_with_hints(StatementRun& run, RowHashHints& active_hints, const RowHashHints& hints) {
+  active_hints = hints;
+  run.execute();
+  active_hints = {};
 }
 
 }  // namespace parley::chat

@@ -13,7 +13,7 @@ constexpr int kApplicationId = 0x50524c59;  // "PRLY"
 
 // The tables of state format 1. Table `state` has a single row, which each commit updates
 // (chat/tables/state_row.h).
-constexpr const char* kTables = R"sql(
+constexpr const char* kFormat1Tables = R"sql(
 CREATE TABLE state (
   id INTEGER PRIMARY KEY CHECK (id = 0),
   applied INTEGER NOT NULL,
@@ -118,7 +118,7 @@ ALTER TABLE state ADD COLUMN hash_position INTEGER NOT NULL DEFAULT 0;
 )sql";
 
 // The tables of state format 2. docs/glossary.md explains the names `seat`, `guess`, `home` and `standing`.
-constexpr const char* kTeamTables = R"sql(
+constexpr const char* kFormat2Tables = R"sql(
 CREATE TABLE setting (id INTEGER PRIMARY KEY, value INTEGER NOT NULL) STRICT;
 
 CREATE TABLE standing (account INTEGER PRIMARY KEY, standing INTEGER NOT NULL) STRICT;
@@ -239,7 +239,7 @@ CREATE TABLE profile (
 ) STRICT;
 )sql";
 
-constexpr const char* kFileTables = R"sql(
+constexpr const char* kFormat3Tables = R"sql(
 CREATE TABLE file (
   id INTEGER PRIMARY KEY,
   name TEXT NOT NULL,
@@ -279,7 +279,7 @@ CREATE INDEX file_use_by_conversation ON file_use (conversation) WHERE place = 0
 CREATE TABLE space (account INTEGER PRIMARY KEY, used_bytes INTEGER NOT NULL) STRICT;
 )sql";
 
-constexpr const char* kFourthTables = R"sql(
+constexpr const char* kFormat4Tables = R"sql(
 CREATE TABLE task (
   kind INTEGER NOT NULL,
   subject INTEGER NOT NULL,
@@ -302,21 +302,21 @@ CREATE INDEX standing_by_value ON standing (standing);
 )sql";
 
 // The SQL that each state format adds to the previous format.
-constexpr std::array<const char*, kStateFormat> kFormatSteps = {kTables, kTeamTables, kFileTables,
-                                                                kFourthTables};
+constexpr std::array<const char*, kNewestFormatNumber> kFormatSteps = {kFormat1Tables, kFormat2Tables,
+                                                                       kFormat3Tables, kFormat4Tables};
 
-int pragma_of(SQLite::Database& db, const char* pragma) { return db.execAndGet(pragma).getInt(); }
+int query_int(SQLite::Database& db, const char* pragma) { return db.execAndGet(pragma).getInt(); }
 
 void check_format(int format) {
-  if (format > kStateFormat) {
-    throw StateFailure{{.what = "the state file has format " + std::to_string(format) +
-                                ", this version knows formats up to " + std::to_string(kStateFormat),
-                        .is_newer_format = true}};
+  if (format > kNewestFormatNumber) {
+    throw StateException{{.what = "the state file has format " + std::to_string(format) +
+                                  ", this version knows formats up to " + std::to_string(kNewestFormatNumber),
+                          .is_newer_format = true}};
   }
 }
 
-void check_owner(SQLite::Database& db) {
-  if (pragma_of(db, "PRAGMA application_id") != kApplicationId) {
+void check_application_id(SQLite::Database& db) {
+  if (query_int(db, "PRAGMA application_id") != kApplicationId) {
     throw_damaged("this is an SQLite file, but not a state of Parley");
   }
 }
@@ -329,10 +329,10 @@ bool has_hash_columns(SQLite::Database& db) {
 }
 
 void prepare_schema(SQLite::Database& db) {
-  const int format = pragma_of(db, "PRAGMA user_version");
+  const int format = query_int(db, "PRAGMA user_version");
   check_format(format);
   if (format != 0) {
-    check_owner(db);
+    check_application_id(db);
     if (!has_hash_columns(db)) {
       SQLite::Transaction transaction(db, SQLite::TransactionBehavior::IMMEDIATE);
       db.exec(kHashColumns);
@@ -340,11 +340,11 @@ void prepare_schema(SQLite::Database& db) {
     }
     return;
   }
-  if (pragma_of(db, "SELECT count(*) FROM sqlite_schema") != 0) {
+  if (query_int(db, "SELECT count(*) FROM sqlite_schema") != 0) {
     throw_damaged("tables without a format version");
   }
   SQLite::Transaction transaction(db, SQLite::TransactionBehavior::IMMEDIATE);
-  db.exec(kTables);
+  db.exec(kFormat1Tables);
   db.exec(kHashColumns);
   db.exec("PRAGMA application_id = " + std::to_string(kApplicationId));
   db.exec("PRAGMA user_version = 1");
@@ -359,12 +359,12 @@ void raise_format(SQLite::Database& db, StateFormat from, StateFormat to) {
 }
 
 void require_schema(SQLite::Database& db) {
-  const int format = pragma_of(db, "PRAGMA user_version");
+  const int format = query_int(db, "PRAGMA user_version");
   check_format(format);
   if (format == 0) {
-    throw StateFailure{{.what = "the state file is empty"}};
+    throw StateException{{.what = "the state file is empty"}};
   }
-  check_owner(db);
+  check_application_id(db);
 }
 
 }  // namespace parley::chat

@@ -6,18 +6,18 @@
 
 namespace parley::chat {
 
-inline constexpr int kStateFormat = static_cast<int>(kNewestStateFormat);
+inline constexpr int kNewestFormatNumber = static_cast<int>(kNewestStateFormat);
 
 // Prepares a file for writing. Creates the tables of format 1 if the file is empty, and adds the columns for
-// the state hash if they are missing. Throws StateFailure if the file has an unsupported format or belongs to
-// another program.
+// the state hash if they are missing. Throws StateException if the file has an unsupported format or belongs
+// to another program.
 void prepare_schema(SQLite::Database& db);
 
 // Adds the tables of the formats after `from`, up to and including `to`. Must run inside the transaction of
 // the command that needs the new format.
 void raise_format(SQLite::Database& db, StateFormat from, StateFormat to);
 
-// Checks a file for reading. Throws StateFailure unless the file holds a state in a supported format.
+// Checks a file for reading. Throws StateException unless the file holds a state in a supported format.
 void require_schema(SQLite::Database& db);
 
 // Returns false for a file that has only been written by releases without the state hash.

@@ -4,9 +4,9 @@ namespace parley::chat {
 
 SessionTable::SessionTable(SQLite::Database& db, std::size_t cache_limit)
     : find_(db, "SELECT position, hash, account, created_ms, expires_ms FROM session WHERE hash = ?"),
-      of_(db,
-          "SELECT position, hash, account, created_ms, expires_ms FROM session WHERE account = ? "
-          "ORDER BY position"),
+      of_account_(db,
+                  "SELECT position, hash, account, created_ms, expires_ms FROM session WHERE account = ? "
+                  "ORDER BY position"),
       oldest_(
           db,
           "SELECT position, hash, account, created_ms, expires_ms FROM session ORDER BY position LIMIT ?"),
@@ -17,7 +17,7 @@ SessionTable::SessionTable(SQLite::Database& db, std::size_t cache_limit)
 
 namespace {
 
-SessionRow read_session(const Run& run) {
+SessionRow read_session(const StatementRun& run) {
   SessionRow row;
   row.position = run.id<Position>(0);
   row.hash.bytes = run.array<decltype(row.hash.bytes)>(1);
@@ -27,7 +27,7 @@ SessionRow read_session(const Run& run) {
   return row;
 }
 
-std::vector<SessionRow> read_sessions(Run& run) {
+std::vector<SessionRow> read_sessions(StatementRun& run) {
   std::vector<SessionRow> rows;
   while (run.step()) {
     rows.push_back(read_session(run));
@@ -37,7 +37,7 @@ std::vector<SessionRow> read_sessions(Run& run) {
 
 }  // namespace
 
-void SessionTable::forget_cached() {
+void SessionTable::clear_cache() {
   by_hash_.clear();
   first_known_ = false;
 }
@@ -46,20 +46,20 @@ std::optional<SessionRow> SessionTable::find(const SessionHash& hash) {
   if (const SessionRow* cached = by_hash_.find(hash)) {
     return *cached;
   }
-  Run run(find_, blob_of(hash.bytes));
+  StatementRun run(find_, to_sql_blob(hash.bytes));
   if (!run.step()) {
     return std::nullopt;
   }
   return by_hash_.put(hash, read_session(run));
 }
 
-std::vector<SessionRow> SessionTable::of(AccountId account) {
-  Run run(of_, account);
+std::vector<SessionRow> SessionTable::of_account(AccountId account) {
+  StatementRun run(of_account_, account);
   return read_sessions(run);
 }
 
 std::vector<SessionRow> SessionTable::oldest(std::size_t limit) {
-  Run run(oldest_, static_cast<std::int64_t>(limit));
+  StatementRun run(oldest_, static_cast<std::int64_t>(limit));
   return read_sessions(run);
 }
 
@@ -76,7 +76,9 @@ void SessionTable::insert(const SessionRow& row) {
   if (first_known_ && !first_) {
     first_ = row;
   }
-  Run(insert_, row.position, blob_of(row.hash.bytes), row.account, row.created_ms, row.expires_ms).finish();
+  StatementRun(insert_, row.position, to_sql_blob(row.hash.bytes), row.account, row.created_ms,
+               row.expires_ms)
+      .execute();
 }
 
 void SessionTable::erase(const SessionRow& row) {
@@ -84,7 +86,7 @@ void SessionTable::erase(const SessionRow& row) {
   if (first_ && first_->position == row.position) {
     first_known_ = false;
   }
-  Run(erase_, row.position).finish();
+  StatementRun(erase_, row.position).execute();
 }
 
 }  // namespace parley::chat

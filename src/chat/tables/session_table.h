@@ -24,12 +24,12 @@ struct SessionRow {
   std::int64_t expires_ms = 0;
 
   [[nodiscard]] bool is_renewable(std::int64_t now_ms) const {
-    return now_ms - (expires_ms - base::kSessionLifetime_ms) >= kSessionRenewal_ms;
+    return now_ms - (expires_ms - base::kSessionLifetime_ms) >= kSessionRenewalInterval_ms;
   }
   [[nodiscard]] bool was_renewed() const { return expires_ms - base::kSessionLifetime_ms > created_ms; }
 };
 
-struct SessionHashHash {
+struct SessionHashHasher {
   std::size_t operator()(const SessionHash& hash) const noexcept {
     std::size_t value = 0;  // The input is a cryptographic hash, so any of its bytes will do.
     std::memcpy(&value, hash.bytes.data(), sizeof(value));
@@ -40,11 +40,11 @@ struct SessionHashHash {
 class SessionTable {
  public:
   SessionTable(SQLite::Database& db, std::size_t cache_limit);
-  void forget_cached();
+  void clear_cache();
 
   [[nodiscard]] std::optional<SessionRow> find(const SessionHash& hash);
   // Returns the account's sessions in order of expiry, earliest first.
-  [[nodiscard]] std::vector<SessionRow> of(AccountId account);
+  [[nodiscard]] std::vector<SessionRow> of_account(AccountId account);
   // Returns the `limit` sessions that expire first.
   [[nodiscard]] std::vector<SessionRow> oldest(std::size_t limit);
 
@@ -55,12 +55,12 @@ class SessionTable {
   void erase(const SessionRow& row);
 
  private:
-  Prepared find_;
-  Prepared of_;
-  Prepared oldest_;
-  Prepared insert_;
-  Prepared erase_;
-  BoundedCache<SessionHash, SessionRow, SessionHashHash> by_hash_;
+  PreparedStatement find_;
+  PreparedStatement of_account_;
+  PreparedStatement oldest_;
+  PreparedStatement insert_;
+  PreparedStatement erase_;
+  BoundedCache<SessionHash, SessionRow, SessionHashHasher> by_hash_;
   std::optional<SessionRow> first_;
   bool first_known_ = false;
 };

@@ -5,10 +5,10 @@
 
 namespace parley::chat {
 
-void require_not_given_up(SQLite::Database& db) {
+void require_not_diverged(SQLite::Database& db) {
   if (has_hash_columns(db) &&
-      db.execAndGet("SELECT hash_version FROM state WHERE id = 0").getInt64() == kGivenUp) {
-    throw StateFailure{{.what = "its rows are not those that most nodes have", .is_given_up = true}};
+      db.execAndGet("SELECT hash_version FROM state WHERE id = 0").getInt64() == kDivergedHashVersion) {
+    throw StateException{{.what = "its rows are not those that most nodes have", .is_diverged = true}};
   }
 }
 
@@ -24,51 +24,54 @@ StateRowTable::StateRowTable(SQLite::Database& db)
              "hash_version = ?, hash = ?, hash_position = ? WHERE id = 0") {}
 
 std::uint64_t hash_of(const StateRow& row) {
-  const Blob cluster_id = row.cluster_id.is_none() ? Blob{} : blob_of(row.cluster_id.bytes);
-  return hash_of_row(CountedTable::state, row.applied, row.stamp.cluster_time_ms, row.stamp.wall_unix_ms,
-                     cluster_id, Blob{row.seed}, blob_of(row.forgotten.bytes), row.results, row.events,
+  const SqlBlob cluster_id = row.cluster_id.is_none() ? SqlBlob{} : to_sql_blob(row.cluster_id.bytes);
+  return hash_of_row(ReplicatedTable::state, row.applied, row.timestamp.cluster_time_ms,
+                     row.timestamp.wall_unix_ms, cluster_id, SqlBlob{row.seed},
+                     to_sql_blob(row.highest_forgotten_id.bytes), row.result_count, row.event_count,
                      row.events_bytes, row.last_dropped_event);
 }
 
 StateRow StateRowTable::load() {
-  Run run(load_);
+  StatementRun run(load_);
   if (!run.step()) {
     throw_damaged("no row in table state");
   }
   StateRow row;
   row.applied = run.id<Position>(0);
-  row.stamp = {.cluster_time_ms = run.integer(1), .wall_unix_ms = run.integer(2)};
+  row.timestamp = {.cluster_time_ms = run.integer(1), .wall_unix_ms = run.integer(2)};
   if (!run.text(3).empty()) {
     row.cluster_id.bytes = run.array<decltype(row.cluster_id.bytes)>(3);
   }
   row.seed = run.text(4);
-  row.forgotten.bytes = run.array<decltype(row.forgotten.bytes)>(5);
-  row.results = run.integer(6);
-  row.events = run.integer(7);
+  row.highest_forgotten_id.bytes = run.array<decltype(row.highest_forgotten_id.bytes)>(5);
+  row.result_count = run.integer(6);
+  row.event_count = run.integer(7);
   row.events_bytes = run.integer(8);
   row.last_dropped_event = run.id<Position>(9);
   return row;
 }
 
 StateFormat StateRowTable::load_format() {
-  Run run(load_format_);
+  StatementRun run(load_format_);
   return run.step() ? static_cast<StateFormat>(run.integer(0)) : StateFormat::first;
 }
 
 StoredHash StateRowTable::load_hash() {
-  Run run(load_hash_);
+  StatementRun run(load_hash_);
   if (!run.step()) {
     throw_damaged("no row in table state");
   }
-  return {.hash = {.version = run.integer(0), .value = run.number(1)}, .position = run.id<Position>(2)};
+  return {.hash = {.version = run.integer(0), .value = run.unsigned_integer(1)},
+          .position = run.id<Position>(2)};
 }
 
 void StateRowTable::store(const StateRow& row, const StateHash& hash) {
-  const Blob cluster_id = row.cluster_id.is_none() ? Blob{} : blob_of(row.cluster_id.bytes);
-  Run(store_, row.applied, row.stamp.cluster_time_ms, row.stamp.wall_unix_ms, cluster_id, Blob{row.seed},
-      blob_of(row.forgotten.bytes), row.results, row.events, row.events_bytes, row.last_dropped_event,
-      hash.version, hash.value, row.applied)
-      .finish();
+  const SqlBlob cluster_id = row.cluster_id.is_none() ? SqlBlob{} : to_sql_blob(row.cluster_id.bytes);
+  StatementRun(store_, row.applied, row.timestamp.cluster_time_ms, row.timestamp.wall_unix_ms, cluster_id,
+               SqlBlob{row.seed}, to_sql_blob(row.highest_forgotten_id.bytes), row.result_count,
+               row.event_count, row.events_bytes, row.last_dropped_event, hash.version, hash.value,
+               row.applied)
+      .execute();
 }
 
 }  // namespace parley::chat

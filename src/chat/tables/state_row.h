@@ -16,13 +16,13 @@ namespace parley::chat {
 
 struct StateRow {
   Position applied;
-  Stamp stamp;
+  Timestamp timestamp;
   base::ClusterId cluster_id;
-  std::string seed;               // The random bytes from which the token key is derived.
-  base::RequestId forgotten;      // The highest request id whose stored result was deleted.
-  std::int64_t results = 0;       // The number of rows in table `result`.
-  std::int64_t events = 0;        // The number of rows in table `event`.
-  std::int64_t events_bytes = 0;  // The total size of those events' details.
+  std::string seed;                      // The random bytes from which the token key is derived.
+  base::RequestId highest_forgotten_id;  // The highest request id whose stored result was deleted.
+  std::int64_t result_count = 0;         // The number of rows in table `result`.
+  std::int64_t event_count = 0;          // The number of rows in table `event`.
+  std::int64_t events_bytes = 0;         // The total size of those events' details.
   Position last_dropped_event;
   bool operator==(const StateRow&) const = default;
 };
@@ -37,9 +37,9 @@ struct StoredHash {
 };
 
 // StateMachine::mark_diverged() stores this value in place of the hash version.
-inline constexpr std::int64_t kGivenUp = -1;
-// Throws StateFailure if the file is marked as diverged.
-void require_not_given_up(SQLite::Database& db);
+inline constexpr std::int64_t kDivergedHashVersion = -1;
+// Throws StateException if the file is marked as diverged.
+void require_not_diverged(SQLite::Database& db);
 
 class StateRowTable {
  public:
@@ -51,10 +51,10 @@ class StateRowTable {
   void store(const StateRow& row, const StateHash& hash);
 
  private:
-  Prepared load_;
-  Prepared load_hash_;
-  Prepared load_format_;
-  Prepared store_;
+  PreparedStatement load_;
+  PreparedStatement load_hash_;
+  PreparedStatement load_format_;
+  PreparedStatement store_;
 };
 
 }  // namespace parley::chat

@@ -10,27 +10,28 @@ std::string Store::name_of(AccountId id) {
   return account ? std::move(account->name) : std::string();
 }
 
-std::optional<AccountRow> Store::find(const Whom& whom) {
-  auto account = accounts.find_alive(whom.name);
-  return account && (whom.id.is_none() || whom.id == account->id) ? account : std::nullopt;
+std::optional<AccountRow> Store::find(const AccountRef& target) {
+  auto account = accounts.find_alive(target.name);
+  return account && (target.id.is_none() || target.id == account->id) ? account : std::nullopt;
 }
 
-std::optional<AccountRow> Store::find_including_deleted(const Whom& whom) {
-  auto account = whom.id.is_none() ? accounts.find_alive(whom.name) : accounts.find(whom.id);
-  return account && account->name == whom.name ? account : std::nullopt;
+std::optional<AccountRow> Store::find_including_deleted(const AccountRef& target) {
+  auto account = target.id.is_none() ? accounts.find_alive(target.name) : accounts.find(target.id);
+  return account && account->name == target.name ? account : std::nullopt;
 }
 
 std::int64_t server_time_unix_ms(const StateRow& row) {
   // Add a millisecond, because a new id from the same millisecond could sort before the highest forgotten id.
-  const std::int64_t after_forgotten = row.forgotten.is_none() ? 0 : row.forgotten.unix_ms() + 1;
-  return std::max(row.stamp.wall_unix_ms, after_forgotten);
+  const std::int64_t after_forgotten =
+      row.highest_forgotten_id.is_none() ? 0 : row.highest_forgotten_id.unix_ms() + 1;
+  return std::max(row.timestamp.wall_unix_ms, after_forgotten);
 }
 
 Position replay_horizon(const StateRow& row, const FormatLimits& limits) {
   const std::uint64_t applied = row.applied.value();
-  const std::uint64_t scanned =
+  const std::uint64_t oldest_scannable =
       applied > limits.max_replay_positions ? applied - limits.max_replay_positions : 0;
-  return std::max(row.last_dropped_event, Position(scanned));
+  return std::max(row.last_dropped_event, Position(oldest_scannable));
 }
 
 }  // namespace parley::chat

@@ -24,7 +24,7 @@ namespace parley::chat {
 
 struct Store {
   Store(SQLite::Database& db, std::size_t cache_limit)
-      : state_rows(db),
+      : state_row_table(db),
         accounts(db, cache_limit),
         sessions(db, cache_limit),
         conversations(db, cache_limit),
@@ -34,7 +34,7 @@ struct Store {
         nodes(db),
         access(db, format),
         audit(db, format),
-        guesses(db, format),
+        failed_logins(db, format),
         rooms(db, format, cache_limit),
         details(db, format),
         profiles(db, format),
@@ -44,28 +44,30 @@ struct Store {
   // Discards all cached and pending rows, and reloads the state row. Call this after a rollback, and when a
   // reader moves to a new read snapshot.
   void reload() {
-    accounts.forget_cached();
-    sessions.forget_cached();
-    conversations.forget_cached();
-    messages.forget_cached();
-    results.forget_cached();
-    access.forget_cached();
-    guesses.forget_cached();
-    rooms.forget_cached();
-    details.forget_cached();
-    files.forget_cached();
-    tasks.forget_cached();
-    row = state_rows.load();
-    format = state_rows.load_format();
+    accounts.clear_cache();
+    sessions.clear_cache();
+    conversations.clear_cache();
+    messages.clear_cache();
+    results.clear_cache();
+    access.clear_cache();
+    failed_logins.clear_cache();
+    rooms.clear_cache();
+    details.clear_cache();
+    files.clear_cache();
+    tasks.clear_cache();
+    state_row = state_row_table.load();
+    format = state_row_table.load_format();
   }
 
   // Writes the new rows that are still buffered in memory to SQLite (see chat/tables/insert_buffer.h).
-  void write_behind() {
-    messages.write_behind();
-    results.write_behind();
+  void flush_pending_rows() {
+    messages.flush_pending_rows();
+    results.flush_pending_rows();
   }
   // Returns the amount that the buffered rows will add to the state hash.
-  [[nodiscard]] std::uint64_t hash_behind() const { return messages.hash_behind() + results.hash_behind(); }
+  [[nodiscard]] std::uint64_t pending_rows_hash() const {
+    return messages.pending_rows_hash() + results.pending_rows_hash();
+  }
 
   // Whether the account exists and is not deleted.
   [[nodiscard]] bool is_alive(AccountId id) {
@@ -80,16 +82,17 @@ struct Store {
   // Also works for a deleted account. Returns an empty string if the account never existed.
   [[nodiscard]] std::string name_of(AccountId id);
   // Returns the account that `target` refers to, or nullopt if it does not exist or was deleted.
-  [[nodiscard]] std::optional<AccountRow> find(const Whom& whom);
+  [[nodiscard]] std::optional<AccountRow> find(const AccountRef& target);
   // Like find(), but also returns a deleted account if `target` has its id.
-  [[nodiscard]] std::optional<AccountRow> find_including_deleted(const Whom& whom);
-  [[nodiscard]] GuessBudget guess_budget(NameKey name, AccountId account, const Origin& from) {
-    return guesses.budget(name, account, from.network, row.stamp);
+  [[nodiscard]] std::optional<AccountRow> find_including_deleted(const AccountRef& target);
+  [[nodiscard]] LoginLimitStatus login_limit_status(LoginNameKey name, AccountId account,
+                                                    const Origin& from) {
+    return failed_logins.limit_status(name, account, from.network, state_row.timestamp);
   }
 
   StateFormat format = StateFormat::first;
-  RowHints hints;
-  StateRowTable state_rows;
+  RowHashHints hints;
+  StateRowTable state_row_table;
   AccountTable accounts;
   SessionTable sessions;
   ConversationTable conversations;
@@ -99,13 +102,13 @@ struct Store {
   NodeTable nodes;
   AccessTable access;
   AuditTable audit;
-  GuessTable guesses;
+  FailedLoginTable failed_logins;
   RoomTable rooms;
-  DetailTable details;
+  MessageDetailTable details;
   ProfileTable profiles;
   FileTable files;
   TaskTable tasks;
-  StateRow row;
+  StateRow state_row;
 };
 
 // Returns a time that is acceptable in a new request id: the wall time, or just after the highest forgotten

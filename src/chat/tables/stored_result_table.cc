@@ -22,15 +22,15 @@ std::int64_t hash_of_name(const std::string& name) {
   return static_cast<std::int64_t>(value | (std::uint64_t{1} << 63));
 }
 
-SessionMark first_half(const SessionHash& hash) {
-  SessionMark mark{};
-  std::copy_n(hash.bytes.begin(), mark.size(), mark.begin());
-  return mark;
+SessionPrefix first_half(const SessionHash& hash) {
+  SessionPrefix prefix{};
+  std::copy_n(hash.bytes.begin(), prefix.size(), prefix.begin());
+  return prefix;
 }
 
 std::uint64_t as_unsigned(std::int64_t value) { return static_cast<std::uint64_t>(value); }
 
-const std::vector<MessageId>* ids_of(const Command& command) {
+const std::vector<MessageId>* message_ids_of(const Command& command) {
   if (const auto* mark = std::get_if<MarkRead>(&command)) {
     return &mark->message_ids;
   }
@@ -40,11 +40,11 @@ const std::vector<MessageId>* ids_of(const Command& command) {
 
 // Returns a bitmap with one bit for each id in `requested`, which is set if the id is also in `applied`. Both
 // lists must be in the order of the request.
-std::string bits_of(const std::vector<MessageId>& asked, const std::vector<MessageId>& applied) {
-  std::string bits((asked.size() + 7) / 8, '\0');
+std::string to_bitmap(const std::vector<MessageId>& requested, const std::vector<MessageId>& applied) {
+  std::string bits((requested.size() + 7) / 8, '\0');
   std::size_t next = 0;
-  for (std::size_t i = 0; i < asked.size() && next < applied.size(); ++i) {
-    if (asked[i] == applied[next]) {
+  for (std::size_t i = 0; i < requested.size() && next < applied.size(); ++i) {
+    if (requested[i] == applied[next]) {
       bits[i / 8] = static_cast<char>(static_cast<unsigned char>(bits[i / 8]) | (1U << (i % 8)));
       ++next;
     }
@@ -52,11 +52,11 @@ std::string bits_of(const std::vector<MessageId>& asked, const std::vector<Messa
   return bits;
 }
 
-std::vector<MessageId> ids_with_bits(const std::vector<MessageId>& asked, std::string_view bits) {
+std::vector<MessageId> from_bitmap(const std::vector<MessageId>& requested, std::string_view bits) {
   std::vector<MessageId> ids;
-  for (std::size_t i = 0; i < asked.size() && i / 8 < bits.size(); ++i) {
+  for (std::size_t i = 0; i < requested.size() && i / 8 < bits.size(); ++i) {
     if ((static_cast<unsigned char>(bits[i / 8]) & (1U << (i % 8))) != 0) {
-      ids.push_back(asked[i]);
+      ids.push_back(requested[i]);
     }
   }
   return ids;
@@ -92,7 +92,7 @@ void rebuild_message(CommandResult& result, const SendMessage& send, const Store
 
 }  // namespace
 
-ResultOwner owner_of(const Command& command) {
+ResultOwner result_owner_of(const Command& command) {
   if (const auto* create = std::get_if<CreateAccount>(&command)) {
     return {hash_of_name(create->name)};
   }
@@ -102,22 +102,22 @@ ResultOwner owner_of(const Command& command) {
   if (const auto* reset = std::get_if<ResetPassword>(&command)) {
     return {hash_of_name({reset->link.bytes.begin(), reset->link.bytes.end()})};
   }
-  const Authority* who = authority(command);
-  return {who != nullptr ? static_cast<std::int64_t>(who->account.value()) : 0};
+  const Principal* principal = principal_of(command);
+  return {principal != nullptr ? static_cast<std::int64_t>(principal->account.value()) : 0};
 }
 
-SessionMark mark_of(const Command& command) {
+SessionPrefix session_prefix_of(const Command& command) {
   if (const auto* create = std::get_if<CreateAccount>(&command)) {
     return first_half(create->session);
   }
   if (const auto* log_in = std::get_if<LogIn>(&command)) {
     return first_half(log_in->session);
   }
-  const Authority* who = authority(command);
-  return who != nullptr ? first_half(who->session) : SessionMark{};
+  const Principal* principal = principal_of(command);
+  return principal != nullptr ? first_half(principal->session) : SessionPrefix{};
 }
 
-std::string details_of(const Command& command, const CommandResult& result) {
+std::string encode_result_details(const Command& command, const CommandResult& result) {
   std::string details;
   if (result.verdict != Verdict::done) {
     return details;
@@ -130,13 +130,13 @@ std::string details_of(const Command& command, const CommandResult& result) {
     base::append_le(details, result.message.conversation.value());
     base::append_le(details, result.message.recipient.value());
     base::append_le(details, as_unsigned(result.message.sent_at_unix_ms));
-  } else if (const auto* asked = ids_of(command)) {
-    details = bits_of(*asked, result.message_ids);
+  } else if (const auto* requested = message_ids_of(command)) {
+    details = to_bitmap(*requested, result.message_ids);
   }
   return details;
 }
 
-CommandResult rebuild(const Command& command, const StoredResult& stored, AccountTable& accounts) {
+CommandResult rebuild_result(const Command& command, const StoredResult& stored, AccountTable& accounts) {
   CommandResult result;
   result.verdict = stored.verdict;
   result.position = stored.position;
@@ -150,8 +150,8 @@ CommandResult rebuild(const Command& command, const StoredResult& stored, Accoun
     rebuild_account(result, stored, accounts);
     // If the session matches, the same attempt was proposed twice and its token is valid. A different attempt
     // has a new token, for which no session exists yet.
-    if (stored.session != mark_of(command)) {
-      result.verdict = Verdict::created_before;
+    if (stored.session != session_prefix_of(command)) {
+      result.verdict = Verdict::created_by_earlier_attempt;
     }
   } else if (std::holds_alternative<ResetPassword>(command)) {
     result.account = {};
@@ -159,21 +159,22 @@ CommandResult rebuild(const Command& command, const StoredResult& stored, Accoun
     rebuild_account(result, stored, accounts);
   } else if (const auto* send = std::get_if<SendMessage>(&command)) {
     rebuild_message(result, *send, stored, accounts);
-  } else if (const auto* asked = ids_of(command)) {
-    result.message_ids = ids_with_bits(*asked, stored.details);
+  } else if (const auto* requested = message_ids_of(command)) {
+    result.message_ids = from_bitmap(*requested, stored.details);
   }
   return result;
 }
 
-ResultTable::ResultTable(SQLite::Database& db, RowHints& hints)
-    : behind_(db, hints, CountedTable::result, "result"),
+ResultTable::ResultTable(SQLite::Database& db, RowHashHints& hints)
+    : pending_(db, hints, ReplicatedTable::result, "result"),
       find_(db,
             "SELECT owner, position, cluster_time_ms, digest, verdict, session, details FROM result "
             "WHERE request_id = ? AND owner = ?"),
-      find_matching_(db,
-                     "SELECT owner, position, cluster_time_ms, digest, verdict, session, details FROM result "
-                     "WHERE request_id = ?1 AND (owner = ?2 OR session = ?3) "
-                     "ORDER BY owner = ?2 DESC, owner LIMIT 1"),
+      find_by_owner_or_session_(
+          db,
+          "SELECT owner, position, cluster_time_ms, digest, verdict, session, details FROM result "
+          "WHERE request_id = ?1 AND (owner = ?2 OR session = ?3) "
+          "ORDER BY owner = ?2 DESC, owner LIMIT 1"),
       highest_(db, "SELECT request_id FROM result ORDER BY request_id DESC LIMIT 1"),
       erase_(db, "DELETE FROM result WHERE request_id = ? AND owner = ?"),
       lowest_(db,
@@ -181,45 +182,45 @@ ResultTable::ResultTable(SQLite::Database& db, RowHints& hints)
 
 namespace {
 
-std::size_t tail_of(const base::RequestId& id) { return std::size_t{id.bytes[14]} << 8U | id.bytes[15]; }
+std::size_t id_suffix(const base::RequestId& id) { return std::size_t{id.bytes[14]} << 8U | id.bytes[15]; }
 
-StoredResult read_result(const Run& run) {
+StoredResult read_result(const StatementRun& run) {
   StoredResult row;
   row.owner = {run.integer(0)};
   row.position = run.id<Position>(1);
   row.cluster_time_ms = run.integer(2);
-  row.digest = run.number(3);
+  row.digest = run.unsigned_integer(3);
   row.verdict = static_cast<Verdict>(run.integer(4));
-  row.session = run.array<SessionMark>(5);
+  row.session = run.array<SessionPrefix>(5);
   row.details = run.text(6);
   return row;
 }
 
 }  // namespace
 
-void ResultTable::write_behind() {
-  if (!lowest_behind_) {
+void ResultTable::flush_pending_rows() {
+  if (!lowest_pending_) {
     return;
   }
-  for (const Row& row : behind_.rows()) {
+  for (const Row& row : pending_.rows()) {
     highest_written_ = std::max(highest_written(), row.id);
   }
-  behind_.write();
-  tails_behind_.reset();
-  lowest_behind_.reset();
+  pending_.flush();
+  pending_id_suffixes_.reset();
+  lowest_pending_.reset();
 }
 
-void ResultTable::forget_cached() {
-  behind_.drop();
-  tails_behind_.reset();
-  lowest_behind_.reset();
+void ResultTable::clear_cache() {
+  pending_.discard();
+  pending_id_suffixes_.reset();
+  lowest_pending_.reset();
   highest_written_.reset();
   lowest_known_ = false;
 }
 
 const base::RequestId& ResultTable::highest_written() {
   if (!highest_written_) {
-    Run run(highest_);
+    StatementRun run(highest_);
     highest_written_ = run.step() ? base::RequestId{.bytes = run.array<decltype(base::RequestId::bytes)>(0)}
                                   : base::RequestId{};
   }
@@ -229,8 +230,8 @@ const base::RequestId& ResultTable::highest_written() {
 // Request ids begin with a timestamp, so a new id is usually higher than all ids in SQLite and needs no
 // query.
 std::optional<StoredResult> ResultTable::find(const base::RequestId& id, ResultOwner owner) {
-  if (tails_behind_.test(tail_of(id))) {
-    for (const Row& row : behind_.rows()) {
+  if (pending_id_suffixes_.test(id_suffix(id))) {
+    for (const Row& row : pending_.rows()) {
       if (row.id == id && row.stored.owner == owner) {
         return row.stored;
       }
@@ -239,14 +240,15 @@ std::optional<StoredResult> ResultTable::find(const base::RequestId& id, ResultO
   if (id > highest_written()) {
     return std::nullopt;
   }
-  Run run(find_, blob_of(id.bytes), owner.key);
+  StatementRun run(find_, to_sql_blob(id.bytes), owner.key);
   return run.step() ? std::optional(read_result(run)) : std::nullopt;
 }
 
-std::optional<StoredResult> ResultTable::find_matching(const base::RequestId& id, ResultOwner owner,
-                                                       const SessionMark& session) {
-  write_behind();
-  Run run(find_matching_, blob_of(id.bytes), owner.key, blob_of(session));
+std::optional<StoredResult> ResultTable::find_by_owner_or_session(const base::RequestId& id,
+                                                                  ResultOwner owner,
+                                                                  const SessionPrefix& session) {
+  flush_pending_rows();
+  StatementRun run(find_by_owner_or_session_, to_sql_blob(id.bytes), owner.key, to_sql_blob(session));
   return run.step() ? std::optional(read_result(run)) : std::nullopt;
 }
 
@@ -255,25 +257,25 @@ void ResultTable::insert(const base::RequestId& id, StoredResult row) {
                         (id == lowest_key_->id && row.owner.key < lowest_key_->owner.key))) {
     lowest_key_ = Key{.id = id, .owner = row.owner, .cluster_time_ms = row.cluster_time_ms};
   }
-  tails_behind_.set(tail_of(id));
-  lowest_behind_ = std::min(lowest_behind_.value_or(id), id);
-  behind_.add({.id = id, .stored = std::move(row)});
-  if (behind_.is_full()) {
-    write_behind();
+  pending_id_suffixes_.set(id_suffix(id));
+  lowest_pending_ = std::min(lowest_pending_.value_or(id), id);
+  pending_.add({.id = id, .stored = std::move(row)});
+  if (pending_.is_full()) {
+    flush_pending_rows();
   }
 }
 
 void ResultTable::erase(const Key& key) {
   lowest_known_ = false;
-  Run(erase_, blob_of(key.id.bytes), key.owner.key).finish();
+  StatementRun(erase_, to_sql_blob(key.id.bytes), key.owner.key).execute();
 }
 
 // Flushes the buffer only if a buffered row could be among the lowest. A full table deletes an old result for
 // each new one, and flushing each time would defeat the batching.
 std::vector<ResultTable::Key> ResultTable::lowest(std::size_t limit) {
   std::vector<Key> keys = lowest_written(limit);
-  if (lowest_behind_ && limit > 0 && (keys.size() < limit || keys.back().id >= *lowest_behind_)) {
-    write_behind();
+  if (lowest_pending_ && limit > 0 && (keys.size() < limit || keys.back().id >= *lowest_pending_)) {
+    flush_pending_rows();
     keys = lowest_written(limit);
   }
   return keys;
@@ -281,7 +283,7 @@ std::vector<ResultTable::Key> ResultTable::lowest(std::size_t limit) {
 
 std::vector<ResultTable::Key> ResultTable::lowest_written(std::size_t limit) {
   std::vector<Key> keys;
-  Run run(lowest_, static_cast<std::int64_t>(limit));
+  StatementRun run(lowest_, static_cast<std::int64_t>(limit));
   while (run.step()) {
     keys.push_back({.id = {.bytes = run.array<decltype(base::RequestId::bytes)>(0)},
                     .owner = {run.integer(1)},

@@ -25,11 +25,11 @@ struct ResultOwner {
   std::int64_t key = 0;  // An account id, or the hash of a name or link with the sign bit set.
   bool operator==(const ResultOwner&) const = default;
 };
-[[nodiscard]] ResultOwner owner_of(const Command& command);
+[[nodiscard]] ResultOwner result_owner_of(const Command& command);
 
 // The first half of the hash of the session that a command opens or runs in. All zero if there is no session.
-using SessionMark = std::array<std::uint8_t, 16>;
-[[nodiscard]] SessionMark mark_of(const Command& command);
+using SessionPrefix = std::array<std::uint8_t, 16>;
+[[nodiscard]] SessionPrefix session_prefix_of(const Command& command);
 
 struct StoredResult {
   ResultOwner owner;
@@ -37,15 +37,15 @@ struct StoredResult {
   std::int64_t cluster_time_ms = 0;
   std::uint64_t digest = 0;
   Verdict verdict = Verdict::done;
-  SessionMark session{};
+  SessionPrefix session{};
   std::string details;  // The output of encode_result_details().
 };
 
 // Encodes the parts of `result` that cannot be recovered from the request.
-[[nodiscard]] std::string details_of(const Command& command, const CommandResult& result);
+[[nodiscard]] std::string encode_result_details(const Command& command, const CommandResult& result);
 // Reconstructs the original result from the stored result and the repeated command.
-[[nodiscard]] CommandResult rebuild(const Command& command, const StoredResult& stored,
-                                    AccountTable& accounts);
+[[nodiscard]] CommandResult rebuild_result(const Command& command, const StoredResult& stored,
+                                           AccountTable& accounts);
 
 // New rows are buffered in memory and inserted in batches (chat/tables/insert_buffer.h).
 class ResultTable {
@@ -56,16 +56,17 @@ class ResultTable {
     std::int64_t cluster_time_ms = 0;
   };
 
-  ResultTable(SQLite::Database& db, RowHints& hints);
-  void write_behind();
-  [[nodiscard]] std::uint64_t hash_behind() const { return behind_.hash(); }
-  void forget_cached();
+  ResultTable(SQLite::Database& db, RowHashHints& hints);
+  void flush_pending_rows();
+  [[nodiscard]] std::uint64_t pending_rows_hash() const { return pending_.hash(); }
+  void clear_cache();
 
   [[nodiscard]] std::optional<StoredResult> find(const base::RequestId& id, ResultOwner owner);
   // Like find(), but also accepts a result with the same session prefix. This finds the result for a caller
   // whose session has ended, and whose account is therefore unknown.
-  [[nodiscard]] std::optional<StoredResult> find_matching(const base::RequestId& id, ResultOwner owner,
-                                                          const SessionMark& session);
+  [[nodiscard]] std::optional<StoredResult> find_by_owner_or_session(const base::RequestId& id,
+                                                                     ResultOwner owner,
+                                                                     const SessionPrefix& session);
   void insert(const base::RequestId& id, StoredResult row);
   // `key` must come from lowest(limit), which ensures that its row is no longer buffered.
   void erase(const Key& key);
@@ -80,26 +81,26 @@ class ResultTable {
     StoredResult stored;
 
     [[nodiscard]] auto columns() const {
-      return std::make_tuple(blob_of(id.bytes), stored.owner.key, stored.position, stored.cluster_time_ms,
-                             stored.digest, static_cast<int>(stored.verdict), blob_of(stored.session),
-                             Blob{stored.details});
+      return std::make_tuple(to_sql_blob(id.bytes), stored.owner.key, stored.position, stored.cluster_time_ms,
+                             stored.digest, static_cast<int>(stored.verdict), to_sql_blob(stored.session),
+                             SqlBlob{stored.details});
     }
   };
 
   [[nodiscard]] const base::RequestId& highest_written();
   [[nodiscard]] std::vector<Key> lowest_written(std::size_t limit);
 
-  RowsBehind<Row> behind_;
+  InsertBuffer<Row> pending_;
   // Has a bit set for the last two bytes of each buffered id, so that most lookups need not scan the buffer.
-  std::bitset<1U << 16U> tails_behind_;
-  std::optional<base::RequestId> lowest_behind_;  // The lowest buffered id. Absent if the buffer is empty.
+  std::bitset<1U << 16U> pending_id_suffixes_;
+  std::optional<base::RequestId> lowest_pending_;  // The lowest buffered id. Absent if the buffer is empty.
   // An upper bound on the ids in SQLite. Absent until it is first needed.
   std::optional<base::RequestId> highest_written_;
-  Prepared find_;
-  Prepared find_matching_;
-  Prepared highest_;
-  Prepared erase_;
-  Prepared lowest_;
+  PreparedStatement find_;
+  PreparedStatement find_by_owner_or_session_;
+  PreparedStatement highest_;
+  PreparedStatement erase_;
+  PreparedStatement lowest_;
   std::optional<Key> lowest_key_;
   bool lowest_known_ = false;
 };

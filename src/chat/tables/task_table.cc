@@ -13,14 +13,14 @@ std::optional<Task> TaskTable::first() {
 }
 
 void TaskTable::put(const Task& task) {
-  forget_cached();
-  sql_.change("INSERT OR REPLACE INTO task VALUES (?, ?, ?, ?)", task.kind, task.subject, task.cursor,
-              task.actor);
+  clear_cache();
+  sql_.execute("INSERT OR REPLACE INTO task VALUES (?, ?, ?, ?)", task.kind, task.subject, task.cursor,
+               task.actor);
 }
 
 void TaskTable::erase(const Task& task) {
-  forget_cached();
-  sql_.change("DELETE FROM task WHERE kind = ? AND subject = ?", task.kind, task.subject);
+  clear_cache();
+  sql_.execute("DELETE FROM task WHERE kind = ? AND subject = ?", task.kind, task.subject);
 }
 
 }  // namespace parley::chat

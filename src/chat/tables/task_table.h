@@ -29,7 +29,7 @@ struct Task {
 class TaskTable {
  public:
   TaskTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::fourth) {}
-  void forget_cached() { first_.reset(); }
+  void clear_cache() { first_.reset(); }
 
   // Returns the task that runs next. The result is cached.
   [[nodiscard]] std::optional<Task> first();

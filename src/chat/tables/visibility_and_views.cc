@@ -10,10 +10,10 @@
 namespace parley::chat {
 namespace {
 
-Pair parties_of(Store& store, const MessagePlace& place) {
-  const auto pair = store.conversations.members(place.conversation);
+AccountPair accounts_of(Store& store, const MessageLocation& location) {
+  const auto pair = store.conversations.members(location.conversation);
   if (!pair) {
-    throw_damaged("message " + std::to_string(place.id.value()) + " has no conversation");
+    throw_damaged("message " + std::to_string(location.id.value()) + " has no conversation");
   }
   return *pair;
 }
@@ -27,12 +27,12 @@ std::shared_ptr<const Room> existing_room(Store& store, RoomId id) {
 }
 
 // A visitor that builds the events for each kind of EventRecord payload.
-class Expansion {
+class EventExpander {
  public:
-  Expansion(const EventRecord& record, Store& store, AccountId only)
+  EventExpander(const EventRecord& record, Store& store, AccountId only)
       : record_(record), store_(store), only_(only), author_name_(store.name_of(record.author)) {}
 
-  void operator()(const EventRecord::Read& read) {
+  void operator()(const EventRecord::ReadPayload& read) {
     std::vector<MessageId> all;
     for (const auto& group : read.groups) {
       all.insert(all.end(), group.ids.begin(), group.ids.end());
@@ -45,28 +45,29 @@ class Expansion {
       }
     }
   }
-  void operator()(const EventRecord::Deleted& deleted) {
+  void operator()(const EventRecord::DeletedPayload& deleted) {
     add({record_.author}, MessagesDeleted{.message_ids = deleted.ids});
   }
-  void operator()(const EventRecord::Gone& gone) {
-    add(gone.told, AccountGone{.account = record_.author, .name = author_name_});
+  void operator()(const EventRecord::AccountDeletedPayload& deleted) {
+    add(deleted.notified, AccountDeleted{.account = record_.author, .name = author_name_});
   }
-  void operator()(const EventRecord::OfMessage& changed) {
-    const auto place = store_.messages.place(changed.message);
+  void operator()(const EventRecord::MessagePayload& changed) {
+    const auto location = store_.messages.location(changed.message);
     Event event;
-    if (place && (only_.is_none() || sees(store_, only_, *place)) && address(event, store_, *place)) {
+    if (location && (only_.is_none() || can_see(store_, only_, *location)) &&
+        set_event_audience(event, store_, *location)) {
       add(std::move(event.audience),
-          MessageChanged{to_message(store_, *store_.messages.find(place->id), {}), changed.change,
+          MessageChanged{to_message(store_, *store_.messages.find(location->id), {}), changed.change,
                          author_name_, changed.emoji},
-          std::move(event.room));
+          std::move(event.room_members));
     }
   }
-  void operator()(const EventRecord::OfRoom& changed) {
-    if (only_.is_none() || store_.rooms.seat(changed.room, only_)) {
+  void operator()(const EventRecord::RoomPayload& changed) {
+    if (only_.is_none() || store_.rooms.find_membership(changed.room, only_)) {
       add({},
           RoomChanged{*existing_room(store_, changed.room), changed.change, author_name_, changed.accounts,
                       store_.files.picture_of(holder(changed.room))},
-          store_.rooms.listeners(changed.room));
+          store_.rooms.member_list(changed.room));
     }
     // Removed accounts are no longer in the member list. They get their own event, which has only the room's
     // id.
@@ -75,18 +76,19 @@ class Expansion {
           RoomChanged{{.id = changed.room}, changed.change, author_name_, changed.accounts});
     }
   }
-  void operator()(const SeatChanged& changed) { add({record_.author}, changed); }
-  void operator()(const EventRecord::OfProfile&) {
+  void operator()(const MemberStateChanged& changed) { add({record_.author}, changed); }
+  void operator()(const EventRecord::ProfilePayload&) {
     add({}, ProfileChanged{profile_of(store_, record_.author)});
   }
   [[nodiscard]] std::vector<SharedEvent> take() { return std::move(events_); }
 
  private:
-  void add(std::vector<AccountId> audience, decltype(Event::what) what, Listeners room = {}) {
+  void add(std::vector<AccountId> audience, decltype(Event::payload) payload,
+           RoomMemberList room_members = {}) {
     events_.push_back(std::make_shared<const Event>(
         Event{record_.position, std::move(audience), record_.author,
-              record_.request_id.is_none() ? "" : base::to_string(record_.request_id), std::move(what),
-              std::move(room)}));
+              record_.request_id.is_none() ? "" : base::to_string(record_.request_id), std::move(payload),
+              std::move(room_members)}));
   }
 
   const EventRecord& record_;
@@ -98,19 +100,19 @@ class Expansion {
 
 }  // namespace
 
-bool sees(Store& store, AccountId account, const MessagePlace& place) {
-  if (place.lane == kLaneOfRoom) {
-    const auto seat = store.rooms.seat(place.conversation, account);
-    return seat && place.id > seat->reads_after;
+bool can_see(Store& store, AccountId account, const MessageLocation& location) {
+  if (location.lane == kRoomLane) {
+    const auto membership = store.rooms.find_membership(location.conversation, account);
+    return membership && location.id > membership->visible_after;
   }
-  const Pair pair = parties_of(store, place);
-  const AccountId recipient = recipient_in(pair, place.lane);
+  const AccountPair pair = accounts_of(store, location);
+  const AccountId recipient = recipient_in(pair, location.lane);
   // Messages that a deleted account received are hidden from the sender too.
   return pair.has(account) && store.is_alive(recipient) &&
-         (place.lane & (account == recipient ? kLaneHiddenFromRecipient : kLaneHiddenFromSender)) == 0;
+         (location.lane & (account == recipient ? kLaneHiddenFromRecipient : kLaneHiddenFromSender)) == 0;
 }
 
-std::vector<Lane> lanes_of(Store& store, AccountId account, const Pair& pair) {
+std::vector<Lane> visible_lanes(Store& store, AccountId account, const AccountPair& pair) {
   std::vector<Lane> lanes = received_lanes(pair, account, false);
   if (store.is_alive(pair.peer_of(account))) {
     const auto sent = sent_lanes(pair, account);
@@ -119,34 +121,34 @@ std::vector<Lane> lanes_of(Store& store, AccountId account, const Pair& pair) {
   return lanes;
 }
 
-std::expected<Seat, Verdict> seat_in(Store& store, RoomId room, AccountId account) {
-  if (const auto seat = store.rooms.seat(room, account)) {
-    return *seat;
+std::expected<RoomMembership, Verdict> require_membership(Store& store, RoomId room, AccountId account) {
+  if (const auto membership = store.rooms.find_membership(room, account)) {
+    return *membership;
   }
   const auto found = store.rooms.find(room);
   return std::unexpected(found && !found->by_invitation ? Verdict::not_in_room : Verdict::no_such_room);
 }
 
-bool is_unknown_to(Store& store, RoomId room, AccountId account) {
-  return seat_in(store, room, account) == std::unexpected(Verdict::no_such_room);
+bool is_room_hidden_from(Store& store, RoomId room, AccountId account) {
+  return require_membership(store, room, account) == std::unexpected(Verdict::no_such_room);
 }
 
-bool owns(Store& store, const Seat& seat) {
-  return seat.is_owner || store.access.standing(seat.account) == Standing::admin;
+bool has_owner_rights(Store& store, const RoomMembership& membership) {
+  return membership.is_owner || store.access.standing(membership.account) == Standing::admin;
 }
 
-Message to_plain_message(Store& store, MessageRow row, AccountId viewer) {
-  Message message{.id = row.place.id,
-                  .conversation = row.place.conversation,
+Message to_message_without_details(Store& store, MessageRow row, AccountId viewer) {
+  Message message{.id = row.location.id,
+                  .conversation = row.location.conversation,
                   .sender = row.sender,
                   .sender_name = store.name_of(row.sender),
                   .body = std::move(row.body),
                   .sent_at_unix_ms = row.sent_at_unix_ms,
-                  .read = (row.place.lane & kLaneRead) != 0};
-  if (row.place.lane == kLaneOfRoom) {
-    message.recipient_name = existing_room(store, row.place.conversation)->name;
+                  .read = (row.location.lane & kLaneRead) != 0};
+  if (row.location.lane == kRoomLane) {
+    message.recipient_name = existing_room(store, row.location.conversation)->name;
   } else {
-    message.recipient = recipient_in(parties_of(store, row.place), row.place.lane);
+    message.recipient = recipient_in(accounts_of(store, row.location), row.location.lane);
     message.recipient_name = store.name_of(message.recipient);
   }
   if (viewer.is_none() || viewer == row.sender) {
@@ -156,14 +158,14 @@ Message to_plain_message(Store& store, MessageRow row, AccountId viewer) {
 }
 
 Message to_message(Store& store, MessageRow row, AccountId viewer) {
-  Message message = to_plain_message(store, std::move(row), viewer);
+  Message message = to_message_without_details(store, std::move(row), viewer);
   if (const auto details = store.details.find(message.id)) {
     message.details = to_details(store, *details, viewer);
   }
   return message;
 }
 
-SharedDetails to_details(Store& store, const DetailRow& row, AccountId viewer) {
+SharedDetails to_details(Store& store, const MessageDetailRow& row, AccountId viewer) {
   ByteReader mentioned(row.mentioned);
   MessageDetails details{row.version,
                          quote_of(store, row.reply_to),
@@ -174,15 +176,16 @@ SharedDetails to_details(Store& store, const DetailRow& row, AccountId viewer) {
                          mentioned.take_ids<AccountId>(),
                          store.files.used_by(holder(row.message))};
   if (!viewer.is_none() && !details.reply_to.sender.is_none() &&
-      !sees(store, viewer, *store.messages.place(row.reply_to))) {
+      !can_see(store, viewer, *store.messages.location(row.reply_to))) {
     details.reply_to = {.id = row.reply_to};
   }
-  for (const ReactionRow& one : store.details.reactions(row.message)) {
-    const auto same = std::ranges::find(details.reactions, one.emoji, &Reaction::emoji);
-    Reaction& reaction = same != details.reactions.end() ? *same : details.reactions.emplace_back(one.emoji);
-    reaction.accounts.push_back(one.account);
+  for (const ReactionRow& reaction_row : store.details.reactions(row.message)) {
+    const auto same = std::ranges::find(details.reactions, reaction_row.emoji, &Reaction::emoji);
+    Reaction& reaction =
+        same != details.reactions.end() ? *same : details.reactions.emplace_back(reaction_row.emoji);
+    reaction.accounts.push_back(reaction_row.account);
     if (reaction.names.size() < base::kMaxNamesShown) {
-      reaction.names.push_back(store.name_of(one.account));
+      reaction.names.push_back(store.name_of(reaction_row.account));
     }
   }
   return SharedDetails(std::move(details));
@@ -190,8 +193,8 @@ SharedDetails to_details(Store& store, const DetailRow& row, AccountId viewer) {
 
 Quote quote_of(Store& store, MessageId id) {
   const auto row = id.is_none() ? std::nullopt : store.messages.find(id);
-  if (!row || (row->place.lane != kLaneOfRoom &&
-               !store.is_alive(recipient_in(parties_of(store, row->place), row->place.lane)))) {
+  if (!row || (row->location.lane != kRoomLane &&
+               !store.is_alive(recipient_in(accounts_of(store, row->location), row->location.lane)))) {
     return {.id = id};
   }
   return {id, row->sender, store.name_of(row->sender), quote_text(row->body), row->sent_at_unix_ms};
@@ -207,23 +210,24 @@ Profile profile_of(Store& store, AccountId account) {
           store.files.picture_of(holder(account))};
 }
 
-bool address(Event& event, Store& store, const MessagePlace& place) {
-  if (place.lane == kLaneOfRoom) {
-    event.room = store.rooms.listeners(place.conversation);
+bool set_event_audience(Event& event, Store& store, const MessageLocation& location) {
+  if (location.lane == kRoomLane) {
+    event.room_members = store.rooms.member_list(location.conversation);
     return true;
   }
-  const Pair pair = parties_of(store, place);
-  event.audience = {sender_in(pair, place.lane), recipient_in(pair, place.lane)};
+  const AccountPair pair = accounts_of(store, location);
+  event.audience = {sender_in(pair, location.lane), recipient_in(pair, location.lane)};
   event.audience.resize(pair.is_self() ? 1 : 2);
-  std::erase_if(event.audience,
-                [&](AccountId account) { return !store.is_alive(account) || !sees(store, account, place); });
+  std::erase_if(event.audience, [&](AccountId account) {
+    return !store.is_alive(account) || !can_see(store, account, location);
+  });
   return !event.audience.empty();
 }
 
-std::vector<SharedEvent> expand(const EventRecord& record, Store& store, AccountId only) {
-  Expansion expansion(record, store, only);
-  std::visit(expansion, record.what);
-  return expansion.take();
+std::vector<SharedEvent> expand_event(const EventRecord& record, Store& store, AccountId only) {
+  EventExpander expander(record, store, only);
+  std::visit(expander, record.payload);
+  return expander.take();
 }
 
 }  // namespace parley::chat

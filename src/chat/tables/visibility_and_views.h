@@ -10,31 +10,33 @@
 
 namespace parley::chat {
 
-[[nodiscard]] bool sees(Store& store, AccountId account, const MessagePlace& place);
+[[nodiscard]] bool can_see(Store& store, AccountId account, const MessageLocation& location);
 // Returns the lanes of a direct conversation that `account` can see.
-[[nodiscard]] std::vector<Lane> lanes_of(Store& store, AccountId account, const Pair& pair);
+[[nodiscard]] std::vector<Lane> visible_lanes(Store& store, AccountId account, const AccountPair& pair);
 // Returns the account's membership in the room, or the verdict for a non-member. A private room appears not
 // to exist (no_such_room), while an open room gives not_in_room.
-[[nodiscard]] std::expected<Seat, Verdict> seat_in(Store& store, RoomId room, AccountId account);
+[[nodiscard]] std::expected<RoomMembership, Verdict> require_membership(Store& store, RoomId room,
+                                                                        AccountId account);
 // Whether the room does not exist, or is a private room of which `account` is not a member.
-[[nodiscard]] bool is_unknown_to(Store& store, RoomId room, AccountId account);
+[[nodiscard]] bool is_room_hidden_from(Store& store, RoomId room, AccountId account);
 // An admin who is a member of the room has the rights of an owner.
-[[nodiscard]] bool owns(Store& store, const Seat& seat);
+[[nodiscard]] bool has_owner_rights(Store& store, const RoomMembership& membership);
 
 // Returns the message as `viewer` sees it. The request id is included only if `viewer` is the author. Pass
 // none as `viewer` to get the unfiltered message for an event.
 [[nodiscard]] Message to_message(Store& store, MessageRow row, AccountId viewer);
 // Like to_message(), but saves a query by omitting the message's details.
-[[nodiscard]] Message to_plain_message(Store& store, MessageRow row, AccountId viewer);
-[[nodiscard]] SharedDetails to_details(Store& store, const DetailRow& row, AccountId viewer = {});
+[[nodiscard]] Message to_message_without_details(Store& store, MessageRow row, AccountId viewer);
+[[nodiscard]] SharedDetails to_details(Store& store, const MessageDetailRow& row, AccountId viewer = {});
 // If the message is no longer available, the returned quote has only its id.
 [[nodiscard]] Quote quote_of(Store& store, MessageId id);
 [[nodiscard]] Profile profile_of(Store& store, AccountId account);
 
 // Addresses `event` to the accounts that can see the message. Returns false if no account can see it.
-[[nodiscard]] bool address(Event& event, Store& store, const MessagePlace& place);
+[[nodiscard]] bool set_event_audience(Event& event, Store& store, const MessageLocation& location);
 // Converts a stored record to events, whose audiences do not overlap. If `only` is set, events that are not
 // for that account may be omitted.
-[[nodiscard]] std::vector<SharedEvent> expand(const EventRecord& record, Store& store, AccountId only = {});
+[[nodiscard]] std::vector<SharedEvent> expand_event(const EventRecord& record, Store& store,
+                                                    AccountId only = {});
 
 }  // namespace parley::chat

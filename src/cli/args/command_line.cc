@@ -17,12 +17,12 @@ namespace {
 
 bool is_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
 
-std::string_view name_in(std::string_view word) { return word.substr(0, word.find('=')); }
+std::string_view option_name_of(std::string_view word) { return word.substr(0, word.find('=')); }
 
 // True for words of the form -x, --name and --name=value. Other words with a leading dash, such as "-1" and
 // "-->", are ordinary arguments.
 bool looks_like_option(std::string_view word) {
-  std::string_view name = name_in(word);
+  std::string_view name = option_name_of(word);
   if (!name.starts_with('-')) {
     return false;
   }
@@ -34,7 +34,7 @@ bool looks_like_option(std::string_view word) {
 
 bool is_help(std::string_view word) { return word == "--help" || word == "-h"; }
 
-std::optional<std::string> as_truth(std::string_view value) {
+std::optional<std::string> normalize_bool(std::string_view value) {
   if (value == "true" || value == "1" || value == "yes" || value == "on") {
     return "true";
   }
@@ -54,15 +54,15 @@ std::vector<std::string_view> names_of(const Named& all) {
 }
 
 // Returns "; did you mean X?" if `typed` is close to one of `names`, and otherwise an empty string.
-std::string meant(std::string_view typed, const std::vector<std::string_view>& names) {
+std::string did_you_mean(std::string_view typed, const std::vector<std::string_view>& names) {
   const auto closest = base::closest_name(typed, names);
   return closest ? fmt::format("; did you mean {}?", *closest) : "";
 }
 
 // Appends the paths of all commands below `parent`, at any depth.
-void collect_commands(const CommandPath& above, std::vector<CommandPath>& all) {
-  for (const Command& command : above.back()->commands) {
-    CommandPath path = above;
+void collect_commands(const CommandPath& parent, std::vector<CommandPath>& all) {
+  for (const Command& command : parent.back()->subcommands) {
+    CommandPath path = parent;
     path.push_back(&command);
     all.push_back(path);
     collect_commands(path, all);
@@ -80,7 +80,7 @@ std::vector<CommandPath> likely_commands(std::string_view typed, const CommandPa
     all_names.emplace_back(path.back()->name);
   }
   if (std::ranges::find(all_names, typed) == all_names.end()) {
-    const auto& here = at.back()->commands;
+    const auto& here = at.back()->subcommands;
     if (const auto closest = base::closest_name(typed, names_of(here))) {
       CommandPath path = at;
       path.push_back(&*std::ranges::find(here, *closest, &Command::name));
@@ -92,54 +92,57 @@ std::vector<CommandPath> likely_commands(std::string_view typed, const CommandPa
   return all;
 }
 
-class Parser {
+class CommandLineParser {
  public:
-  Parser(const Command& program, const std::vector<std::string>& words) : words_(words), path_{&program} {}
+  CommandLineParser(const Command& program, const std::vector<std::string>& words)
+      : words_(words), path_{&program} {}
 
-  Parsed parse() {
-    for (at_ = 0; at_ < words_.size(); ++at_) {
-      const std::string& word = words_[at_];
-      if (options_are_over_ || (text_has_begun() && !rest_is_options())) {
-        take_word(word);
-        options_are_over_ = options_are_over_ || word == "--";
+  ParsedCommandLine run() {
+    for (word_index_ = 0; word_index_ < words_.size(); ++word_index_) {
+      const std::string& word = words_[word_index_];
+      if (seen_double_dash_ || (text_has_begun() && !rest_is_options())) {
+        parse_word(word);
+        seen_double_dash_ = seen_double_dash_ || word == "--";
       } else if (word == "--") {
-        options_are_over_ = true;
+        seen_double_dash_ = true;
       } else if (is_help(word) || word == "--version") {
         if (!text_has_begun()) {
-          return {.wish = is_help(word) ? Wish::help : Wish::version, .path = help_path()};
+          return {.action = is_help(word) ? ParseAction::help : ParseAction::version, .path = help_path()};
         }
-        refuse(word);
+        reject_word(word);
       } else if (const Option* const option = find_option(word)) {
-        take_option(*option);
+        parse_option(*option);
       } else if (looks_like_option(word)) {
-        refuse(word);
+        reject_word(word);
       } else {
-        take_word(word);
+        parse_word(word);
       }
     }
-    if (has_help_command_ && (!has_unknown_command_ || likely_.size() == 1)) {
-      return {.wish = Wish::help, .path = help_path()};
+    if (has_help_command_ && (!has_unknown_command_ || suggestions_.size() == 1)) {
+      return {.action = ParseAction::help, .path = help_path()};
     }
-    look_at_the_end();
-    return {.wish = mistake_.empty() ? Wish::run : Wish::mistake,
+    check_complete();
+    return {.action = error_.empty() ? ParseAction::run : ParseAction::error,
             .path = path_,
-            .mistake = mistake_,
-            .values = given_};
+            .error = error_,
+            .option_values = option_values_};
   }
 
  private:
   // Records a usage error, unless an earlier one was recorded.
-  void mistake(std::string what) {
-    if (mistake_.empty()) {
-      mistake_ = std::move(what);
+  void record_error(std::string message) {
+    if (error_.empty()) {
+      error_ = std::move(message);
     }
   }
 
   // Returns the command whose help to print. An unknown command with exactly one suggestion resolves to that
   // suggestion, so `parley backup --help` explains `parley cluster backup`.
-  [[nodiscard]] CommandPath help_path() const { return likely_.size() == 1 ? likely_.front() : path_; }
+  [[nodiscard]] CommandPath help_path() const {
+    return suggestions_.size() == 1 ? suggestions_.front() : path_;
+  }
 
-  void take_unknown_command(const std::string& word) {
+  void handle_unknown_command(const std::string& word) {
     if (word == "help") {
       has_help_command_ = true;
       return;
@@ -151,23 +154,23 @@ class Parser {
     if (word == "version") {
       names.emplace_back("--version");
     } else {
-      likely_ = likely_commands(word, path_);
+      suggestions_ = likely_commands(word, path_);
     }
-    for (const CommandPath& path : likely_) {
+    for (const CommandPath& path : suggestions_) {
       const bool is_here = path[path.size() - 2] == path_.back();
-      names.push_back(is_here ? path.back()->name : name_of(path));
+      names.push_back(is_here ? path.back()->name : full_command_name(path));
     }
-    mistake("there is no command \"" + word + "\"" +
-            (names.empty() ? "" : fmt::format("; did you mean {}?", fmt::join(names, " or "))));
+    record_error("there is no command \"" + word + "\"" +
+                 (names.empty() ? "" : fmt::format("; did you mean {}?", fmt::join(names, " or "))));
   }
 
   [[nodiscard]] bool text_is_next() const {
     const auto& arguments = path_.back()->arguments;
-    return argument_ < arguments.size() && arguments[argument_].arity == Arity::text;
+    return argument_index_ < arguments.size() && arguments[argument_index_].arity == Arity::text;
   }
-  [[nodiscard]] bool text_has_begun() const { return text_is_next() && taken_ > 0; }
+  [[nodiscard]] bool text_has_begun() const { return text_is_next() && words_in_argument_ > 0; }
 
-  void refuse(const std::string& word) {
+  void reject_word(const std::string& word) {
     unexpected_.push_back(word);
     may_be_text_ = may_be_text_ || text_is_next();
   }
@@ -175,7 +178,7 @@ class Parser {
   [[nodiscard]] const Option* find_option(std::string_view word) const {
     for (const Command* const command : std::views::reverse(path_)) {
       const auto found = std::ranges::find_if(command->options, [word](const Option& option) {
-        return option.name == name_in(word) || option.short_name == word;
+        return option.name == option_name_of(word) || option.short_name == word;
       });
       if (found != command->options.end()) {
         return &*found;
@@ -196,7 +199,7 @@ class Parser {
   // True if all remaining words are options or their values, which means that the free-text argument has
   // ended.
   [[nodiscard]] bool rest_is_options() const {
-    for (std::size_t at = at_; at < words_.size(); ++at) {
+    for (std::size_t at = word_index_; at < words_.size(); ++at) {
       if (!looks_like_option(words_[at])) {
         return false;
       }
@@ -204,69 +207,70 @@ class Parser {
       if (option != nullptr && !option->may_follow_text) {
         return false;
       }
-      at += option != nullptr && !option->value.empty() && !words_[at].contains('=') ? 1 : 0;
+      at += option != nullptr && !option->value_name.empty() && !words_[at].contains('=') ? 1 : 0;
     }
     return true;
   }
 
-  void take_option(const Option& option) {
-    const std::string& word = words_[at_];
+  void parse_option(const Option& option) {
+    const std::string& word = words_[word_index_];
     const auto equals = word.find('=');
     std::string value = "true";
     if (equals != std::string::npos) {
       value = word.substr(equals + 1);
-    } else if (!option.value.empty()) {
-      if (++at_ == words_.size()) {
-        return mistake(option.name + " needs a value" + cure_of_text());
+    } else if (!option.value_name.empty()) {
+      if (++word_index_ == words_.size()) {
+        return record_error(option.name + " needs a value" + free_text_hint());
       }
-      value = words_[at_];
+      value = words_[word_index_];
     }
-    if (option.value.empty()) {
-      const auto truth = as_truth(value);
-      if (!truth) {
-        return mistake(fmt::format("{} takes no value", option.name));
+    if (option.value_name.empty()) {
+      const auto normalized = normalize_bool(value);
+      if (!normalized) {
+        return record_error(fmt::format("{} takes no value", option.name));
       }
-      value = *truth;
-    } else if (!given_.insert_or_assign(option.name, value).second && !option.is_list) {
-      return mistake(option.name + " is given more than once" + cure_of_text());
+      value = *normalized;
+    } else if (!option_values_.insert_or_assign(option.name, value).second && !option.is_repeatable) {
+      return record_error(option.name + " is given more than once" + free_text_hint());
     }
-    if (const Taken taken = option.take(value); !taken) {
-      mistake(option.name + ": " + taken.error());
+    if (const ParseStatus status = option.parse(value); !status) {
+      record_error(option.name + ": " + status.error());
     }
   }
 
-  [[nodiscard]] std::string cure_of_text() const {
-    return text_has_begun() ? "; if it is text, write -- before the text: " + name_of(path_) + " NAME -- TEXT"
-                            : "";
+  [[nodiscard]] std::string free_text_hint() const {
+    return text_has_begun()
+               ? "; if it is text, write -- before the text: " + full_command_name(path_) + " NAME -- TEXT"
+               : "";
   }
 
-  void take_word(const std::string& word) {
+  void parse_word(const std::string& word) {
     const Command& command = *path_.back();
-    if (!command.commands.empty()) {
-      const auto found = std::ranges::find(command.commands, word, &Command::name);
-      if (found == command.commands.end()) {
-        return take_unknown_command(word);
+    if (!command.subcommands.empty()) {
+      const auto found = std::ranges::find(command.subcommands, word, &Command::name);
+      if (found == command.subcommands.end()) {
+        return handle_unknown_command(word);
       }
       path_.push_back(&*found);
       return;
     }
-    if (argument_ == command.arguments.size()) {
-      return refuse(word);
+    if (argument_index_ == command.arguments.size()) {
+      return reject_word(word);
     }
-    const Argument& argument = command.arguments[argument_];
-    if (const Taken taken = argument.take(word); !taken) {
-      mistake(argument.name + ": " + taken.error());
+    const Argument& argument = command.arguments[argument_index_];
+    if (const ParseStatus status = argument.parse(word); !status) {
+      record_error(argument.name + ": " + status.error());
     }
-    ++taken_;
+    ++words_in_argument_;
     if (argument.arity == Arity::one || argument.arity == Arity::optional) {
-      ++argument_;
-      taken_ = 0;
+      ++argument_index_;
+      words_in_argument_ = 0;
     }
   }
 
   // Reports the errors that show only after the last word: unexpected words, or a missing command or
   // argument.
-  void look_at_the_end() {
+  void check_complete() {
     const Command& command = *path_.back();
     if (has_unknown_command_) {
       return;
@@ -276,40 +280,41 @@ class Parser {
       for (const std::string& word : unexpected_) {
         words += " " + word;
       }
-      mistake("not expected:" + words +
-              (may_be_text_ ? "; if it is text, write -- before the text: " + name_of(path_) + " NAME -- TEXT"
-                            : meant(name_in(unexpected_.front()), option_names())));
+      record_error("not expected:" + words +
+                   (may_be_text_ ? "; if it is text, write -- before the text: " + full_command_name(path_) +
+                                       " NAME -- TEXT"
+                                 : did_you_mean(option_name_of(unexpected_.front()), option_names())));
     }
-    if (!command.commands.empty()) {
-      mistake("no command was given");
+    if (!command.subcommands.empty()) {
+      record_error("no command was given");
     }
-    if (argument_ < command.arguments.size() && taken_ == 0 &&
-        command.arguments[argument_].arity != Arity::optional &&
-        !given_.contains(command.arguments[argument_].unless)) {
-      mistake(command.arguments[argument_].name + " is required" +
-              (text_is_next() ? "; - reads it from standard input" : ""));
+    if (argument_index_ < command.arguments.size() && words_in_argument_ == 0 &&
+        command.arguments[argument_index_].arity != Arity::optional &&
+        !option_values_.contains(command.arguments[argument_index_].optional_with)) {
+      record_error(command.arguments[argument_index_].name + " is required" +
+                   (text_is_next() ? "; - reads it from standard input" : ""));
     }
   }
 
   const std::vector<std::string>& words_;
-  std::size_t at_ = 0;
+  std::size_t word_index_ = 0;
   CommandPath path_;
-  std::size_t argument_ = 0;  // The index of the argument that receives the next word.
-  std::size_t taken_ = 0;     // How many words that argument has received.
-  bool options_are_over_ = false;
+  std::size_t argument_index_ = 0;     // The index of the argument that receives the next word.
+  std::size_t words_in_argument_ = 0;  // How many words that argument has received.
+  bool seen_double_dash_ = false;
   bool has_unknown_command_ = false;
   bool may_be_text_ = false;  // An unexpected word may have been meant as free text.
   bool has_help_command_ = false;
-  std::vector<CommandPath> likely_;  // The commands that an unknown command may stand for.
-  std::map<std::string, std::string> given_;
+  std::vector<CommandPath> suggestions_;  // The commands that an unknown command may stand for.
+  std::map<std::string, std::string> option_values_;
   std::vector<std::string> unexpected_;
-  std::string mistake_;  // The first usage error.
+  std::string error_;  // The first usage error.
 };
 
-std::string row(const std::string& name, const std::string& about) {
+std::string help_row(const std::string& name, const std::string& help) {
   constexpr std::size_t kColumn = 28;
-  return name.size() + 3 > kColumn ? fmt::format("  {}\n{:{}}{}\n", name, "", kColumn, about)
-                                   : fmt::format("  {:<{}}{}\n", name, kColumn - 2, about);
+  return name.size() + 3 > kColumn ? fmt::format("  {}\n{:{}}{}\n", name, "", kColumn, help)
+                                   : fmt::format("  {:<{}}{}\n", name, kColumn - 2, help);
 }
 
 std::string usage_of(const Argument& argument) {
@@ -325,11 +330,11 @@ std::string usage_of(const Argument& argument) {
 
 }  // namespace
 
-Parsed parse(const Command& program, const std::vector<std::string>& words) {
-  return Parser(program, words).parse();
+ParsedCommandLine parse_command_line(const Command& program, const std::vector<std::string>& words) {
+  return CommandLineParser(program, words).run();
 }
 
-std::string name_of(const CommandPath& path) {
+std::string full_command_name(const CommandPath& path) {
   std::string name;
   for (const Command* const command : path) {
     name += (name.empty() ? "" : " ") + command->name;
@@ -337,32 +342,34 @@ std::string name_of(const CommandPath& path) {
   return name;
 }
 
-std::string help_of(const CommandPath& path) {
+std::string format_help(const CommandPath& path) {
   const Command& command = *path.back();
-  std::string usage = "Usage: " + name_of(path) + " [OPTIONS]" + (command.commands.empty() ? "" : " COMMAND");
+  std::string usage =
+      "Usage: " + full_command_name(path) + " [OPTIONS]" + (command.subcommands.empty() ? "" : " COMMAND");
   std::string arguments;
   for (const Argument& argument : command.arguments) {
     usage += " " + usage_of(argument);
-    arguments += row(usage_of(argument), argument.about);
+    arguments += help_row(usage_of(argument), argument.help);
   }
-  std::string options = row("-h, --help", "Print this, and do nothing");
+  std::string options = help_row("-h, --help", "Print this, and do nothing");
   if (path.size() == 1) {
-    options += row("--version", "Print the version, and do nothing");
+    options += help_row("--version", "Print the version, and do nothing");
   }
   for (const Option& option : command.options) {
-    options += row(option.name + (option.value.empty() ? "" : " " + option.value), option.about);
+    options +=
+        help_row(option.name + (option.value_name.empty() ? "" : " " + option.value_name), option.help);
   }
   std::string commands;
   std::string group;
-  for (const Command& below : command.commands) {
+  for (const Command& subcommand : command.subcommands) {
     // Scripts and completions read the lines up to the next blank line, and take those that are indented by
     // exactly two spaces for commands. A heading must therefore be indented further.
-    if (std::exchange(group, below.group) != below.group) {
-      commands += fmt::format("    --- {} ---\n", below.group);
+    if (std::exchange(group, subcommand.group) != subcommand.group) {
+      commands += fmt::format("    --- {} ---\n", subcommand.group);
     }
-    commands += row(below.name, below.about);
+    commands += help_row(subcommand.name, subcommand.help);
   }
-  return command.about + "\n" + usage + "\n" + (arguments.empty() ? "" : "\nArguments:\n" + arguments) +
+  return command.help + "\n" + usage + "\n" + (arguments.empty() ? "" : "\nArguments:\n" + arguments) +
          "\nOptions:\n" + options + (commands.empty() ? "" : "\nSubcommands:\n" + commands) + "\n" +
          command.footer + "\n";
 }

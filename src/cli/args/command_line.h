@@ -20,20 +20,20 @@
 
 namespace parley::cli {
 
-class Session;
+class CliContext;
 
 // A ValueParser validates and stores one value. On failure it returns a message for the user.
-using Taken = std::expected<void, std::string>;
-using Take = std::function<Taken(const std::string& value)>;
+using ParseStatus = std::expected<void, std::string>;
+using ValueParser = std::function<ParseStatus(const std::string& value)>;
 
 struct Option {
   std::string name;  // For example "--limit".
   // The placeholder for the value in the help. If empty, the option is a flag, and `parse` receives "true" or
   // "false".
-  std::string value;
-  std::string about;
-  Take take;
-  bool is_list = false;         // The option may be given several times.
+  std::string value_name;
+  std::string help;
+  ValueParser parse;
+  bool is_repeatable = false;   // The option may be given several times.
   bool may_follow_text = true;  // If false, the option counts as text when it follows a free-text argument.
   std::optional<std::string> short_name;  // For example "-o".
 };
@@ -45,19 +45,19 @@ enum class Arity : std::uint8_t { one, optional, many, text };
 struct Argument {
   std::string name;
   Arity arity = Arity::one;
-  std::string about;
-  Take take;           // Called once for each word.
-  std::string unless;  // The argument may be omitted if the option with this name is given.
+  std::string help;
+  ValueParser parse;          // Called once for each word.
+  std::string optional_with;  // The argument may be omitted if the option with this name is given.
 };
 
 struct Command {
   std::string name;
-  std::string about;
+  std::string help;
   std::string footer;
   std::vector<Option> options;  // The subcommands accept these options too.
   std::vector<Argument> arguments;
-  std::list<Command> commands;  // If not empty, the user must name one of them.
-  std::function<ExitCode(Session&)> run;
+  std::list<Command> subcommands;  // If not empty, the user must name one of them.
+  std::function<ExitCode(CliContext&)> run;
   std::string group;  // The heading under which the parent's help lists this command. May be empty.
 };
 
@@ -65,21 +65,22 @@ struct Command {
 using CommandPath = std::vector<const Command*>;
 
 // What the program must do after parsing.
-enum class Wish : std::uint8_t { run, help, version, mistake };
+enum class ParseAction : std::uint8_t { run, help, version, error };
 
-struct Parsed {
-  Wish wish = Wish::run;
+struct ParsedCommandLine {
+  ParseAction action = ParseAction::run;
   CommandPath path;
-  std::string mistake;                        // The first usage error. Empty if there is none.
-  std::map<std::string, std::string> values;  // The given options that take a value, by name.
+  std::string error;                                 // The first usage error. Empty if there is none.
+  std::map<std::string, std::string> option_values;  // The given options that take a value, by name.
 };
 
 // Parses `words` (argv without the program's name), and calls the ValueParser of each option and argument
 // found.
-[[nodiscard]] Parsed parse(const Command& program, const std::vector<std::string>& words);
+[[nodiscard]] ParsedCommandLine parse_command_line(const Command& program,
+                                                   const std::vector<std::string>& words);
 
 // Returns, for example, "parley cluster status".
-[[nodiscard]] std::string name_of(const CommandPath& path);
-[[nodiscard]] std::string help_of(const CommandPath& path);
+[[nodiscard]] std::string full_command_name(const CommandPath& path);
+[[nodiscard]] std::string format_help(const CommandPath& path);
 
 }  // namespace parley::cli

@@ -17,29 +17,29 @@ namespace parley::cli {
 namespace {
 
 std::unexpected<base::Error> invalid_input(const char* reason, const char* field, std::string limit,
-                                           std::string what) {
-  auto error = base::refused(base::Code::invalid_argument, reason, std::move(what));
+                                           std::string message) {
+  auto error = base::refused(base::Code::invalid_argument, reason, std::move(message));
   error.field = field;
   error.limit = std::move(limit);
   return std::unexpected(std::move(error));
 }
 
-std::unexpected<base::Error> invalid_password(const char* trouble) {
+std::unexpected<base::Error> invalid_password(const char* problem) {
   const std::string limit = fmt::format("{} to {} bytes", base::kMinPasswordBytes, base::kMaxPasswordBytes);
   return invalid_input("INVALID_PASSWORD", "password", limit,
-                       fmt::format("the password {}; a password has {}", trouble, limit));
+                       fmt::format("the password {}; a password has {}", problem, limit));
 }
 
-std::unexpected<base::Error> password_in_no_utf8() {
+std::unexpected<base::Error> password_not_utf8_error() {
   return invalid_input("INVALID_UTF8", "password", "valid UTF-8",
                        "the password is not UTF-8; save it as UTF-8");
 }
 
 // True if text that is valid UTF-8 is probably in another encoding. Bytes 0 to 6 indicate UTF-16 without a
 // byte-order mark, and ESC $ indicates ISO-2022-JP. Neither occurs in typed text.
-bool is_encoded(std::string_view text) {
-  constexpr char kLastOfUtf16 = 6;
-  return std::ranges::any_of(text, [](char c) { return c >= 0 && c <= kLastOfUtf16; }) ||
+bool looks_like_other_encoding(std::string_view text) {
+  constexpr char kMaxUtf16HighByte = 6;
+  return std::ranges::any_of(text, [](char c) { return c >= 0 && c <= kMaxUtf16HighByte; }) ||
          text.contains("\x1b$");
 }
 
@@ -50,7 +50,7 @@ bool is_name_char(char c) {
 }
 
 // Returns the content of standard input without its final line break.
-base::Result<std::string> read_body() {
+base::Result<std::string> read_body_from_stdin() {
   // Read enough that any longer input also exceeds the limit after conversion. The worst case is a CR LF in
   // UTF-16, whose four bytes become one.
   std::string bytes(4 * (base::kMaxBodyBytes + 4), '\0');
@@ -60,7 +60,7 @@ base::Result<std::string> read_body() {
         usage_error("standard input cannot be read: " + std::generic_category().message(errno)));
   }
   bytes.resize(length_bytes);
-  std::string body = base::plain_text(bytes);
+  std::string body = base::normalize_text(bytes);
   if (body.ends_with('\n')) {
     body.pop_back();
   }
@@ -69,9 +69,9 @@ base::Result<std::string> read_body() {
 
 }  // namespace
 
-base::Result<std::string> body_of(const std::vector<std::string>& words) {
+base::Result<std::string> body_from_arguments(const std::vector<std::string>& words) {
   if (words.size() == 1 && words.front() == "-") {
-    return read_body();
+    return read_body_from_stdin();
   }
   std::string body;
   for (const std::string& word : words) {
@@ -83,7 +83,7 @@ base::Result<std::string> body_of(const std::vector<std::string>& words) {
   }
   // The shell drops the NUL bytes of UTF-16 text, so such text cannot be decoded reliably. It is returned
   // unchanged, and check_body() rejects it.
-  return is_utf8(body) ? base::plain_text(body) : body;
+  return is_utf8(body) ? base::normalize_text(body) : body;
 }
 
 base::Result<void> check_name(std::string_view name) {
@@ -114,7 +114,7 @@ base::Result<void> check_body(std::string_view body) {
     return invalid_input("INVALID_BODY", "body", limit,
                          fmt::format("the message is too long; a message has {}", limit));
   }
-  if (!is_utf8(body) || is_encoded(body)) {
+  if (!is_utf8(body) || looks_like_other_encoding(body)) {
     return invalid_input("INVALID_UTF8", "body", "valid UTF-8",
                          "the text is not UTF-8; save it as UTF-8 and send it again");
   }
@@ -131,17 +131,17 @@ base::Result<void> check_password(std::string_view password) {
   if (password.size() > base::kMaxPasswordBytes) {
     return invalid_password("is too long");
   }
-  return is_utf8(password) ? base::Result<void>() : password_in_no_utf8();
+  return is_utf8(password) ? base::Result<void>() : password_not_utf8_error();
 }
 
 base::Result<void> check_new_password(std::string_view password) {
-  if (const auto good = check_password(password); !good) {
-    return good;
+  if (const auto valid = check_password(password); !valid) {
+    return valid;
   }
   if (password.contains('\0')) {
-    return password_in_no_utf8();  // NUL bytes indicate UTF-16 without a byte-order mark.
+    return password_not_utf8_error();  // NUL bytes indicate UTF-16 without a byte-order mark.
   }
-  if (terminal_line(password) != password) {
+  if (escape_line(password) != password) {
     return invalid_input("INVALID_PASSWORD", "password", "what can be typed",
                          "the password has a key or an invisible character in it that is hard to type again");
   }

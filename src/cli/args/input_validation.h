@@ -14,7 +14,7 @@ namespace parley::cli {
 [[nodiscard]] base::Result<void> check_name(std::string_view name);
 [[nodiscard]] base::Result<void> check_pattern(std::string_view pattern);
 // Returns the words joined by spaces. If the only word is "-", reads the body from standard input instead.
-[[nodiscard]] base::Result<std::string> body_of(const std::vector<std::string>& words);
+[[nodiscard]] base::Result<std::string> body_from_arguments(const std::vector<std::string>& words);
 [[nodiscard]] base::Result<void> check_body(std::string_view body);
 // Checks that the password is valid UTF-8, not empty and not too long.
 [[nodiscard]] base::Result<void> check_password(std::string_view password);

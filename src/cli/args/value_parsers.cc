@@ -18,22 +18,22 @@
 namespace parley::cli {
 namespace {
 
-std::expected<std::uint64_t, std::string> whole_number(std::string_view value, std::int64_t least) {
+std::expected<std::uint64_t, std::string> parse_whole_number(std::string_view value, std::int64_t min) {
   const std::string_view text = base::trimmed(value);
   std::int64_t number = 0;
   const auto [end, errc] = std::from_chars(text.data(), text.data() + text.size(), number);
   if (errc == std::errc::result_out_of_range && end == text.data() + text.size() && text.front() != '-') {
     return std::unexpected(fmt::format("{} is too large", text));
   }
-  if (errc != std::errc() || number < least || text != std::to_string(number)) {
-    return std::unexpected(fmt::format("\"{}\" is not a whole number from {} on", value, least));
+  if (errc != std::errc() || number < min || text != std::to_string(number)) {
+    return std::unexpected(fmt::format("\"{}\" is not a whole number from {} on", value, min));
   }
   return static_cast<std::uint64_t>(number);
 }
 
 // Stores a parsed value in `into`, or returns the parse error.
 template <class Value, class Into>
-Taken keep(std::expected<Value, std::string> value, Into& into) {
+ParseStatus store_or_fail(std::expected<Value, std::string> value, Into& into) {
   if (!value) {
     return std::unexpected(std::move(value).error());
   }
@@ -43,8 +43,8 @@ Taken keep(std::expected<Value, std::string> value, Into& into) {
 
 // Accepts a comma-separated list. `parse` validates each item, and the item is stored as text.
 template <class Parse>
-Take list_into(std::vector<std::string>& into, const Parse& parse) {
-  return [&into, parse](const std::string& value) -> Taken {
+ValueParser list_into(std::vector<std::string>& into, const Parse& parse) {
+  return [&into, parse](const std::string& value) -> ParseStatus {
     const auto items = base::split_list(value);
     for (const std::string_view item : items.empty() ? std::vector<std::string_view>{""} : items) {
       if (const auto parsed = parse(item); !parsed) {
@@ -58,109 +58,109 @@ Take list_into(std::vector<std::string>& into, const Parse& parse) {
 
 }  // namespace
 
-Take flag_into(bool& into) {
+ValueParser flag_into(bool& into) {
   return [&into](const std::string& value) {
     into = value == "true";
-    return Taken();
+    return ParseStatus();
   };
 }
 
-Take path_into(std::string& into) {
+ValueParser path_into(std::string& into) {
   return [&into](const std::string& value) {
     into = value;
-    return value.empty() ? std::unexpected("the path is empty") : Taken();
+    return value.empty() ? std::unexpected("the path is empty") : ParseStatus();
   };
 }
 
-Take text_into(std::string& into) {
+ValueParser text_into(std::string& into) {
   return [&into](const std::string& value) {
     into = value;
-    return Taken();
+    return ParseStatus();
   };
 }
 
-Take name_into(std::string& into) {
+ValueParser name_into(std::string& into) {
   return [&into](const std::string& value) {
     into = base::trimmed(value);
-    return Taken();
+    return ParseStatus();
   };
 }
 
-Take checked_name_into(std::string& into) {
-  return [&into](const std::string& value) -> Taken {
+ValueParser checked_name_into(std::string& into) {
+  return [&into](const std::string& value) -> ParseStatus {
     into = base::trimmed(value);
     into.erase(0, into.starts_with('@') ? 1 : 0);
-    const auto good = check_name(into);
-    return good ? Taken() : std::unexpected(good.error().message);
+    const auto valid = check_name(into);
+    return valid ? ParseStatus() : std::unexpected(valid.error().message);
   };
 }
 
-Take code_into(std::string& into, LinkKind kind) {
-  return [&into, kind](const std::string& value) -> Taken {
+ValueParser link_code_into(std::string& into, LinkKind kind) {
+  return [&into, kind](const std::string& value) -> ParseStatus {
     if (value.contains(kind == LinkKind::reset ? "#/invite/" : "#/reset/")) {
       return std::unexpected(kind == LinkKind::reset ? "this link is for parley register NAME --invitation"
                                                      : "this link is for parley reset-password");
     }
     // A link copied from an email or a chat may end with a closing bracket or punctuation.
     const std::string link = value.substr(0, value.find_last_not_of(" \t\r\n/>).,") + 1);
-    into = valid_utf8(link.substr(link.rfind('/') + 1));
-    return into.empty() ? std::unexpected("the link is empty") : Taken();
+    into = escape_invalid_utf8(link.substr(link.rfind('/') + 1));
+    return into.empty() ? std::unexpected("the link is empty") : ParseStatus();
   };
 }
 
-Take line_into(std::optional<std::string>& into) {
-  return [&into](const std::string& value) -> Taken {
+ValueParser line_into(std::optional<std::string>& into) {
+  return [&into](const std::string& value) -> ParseStatus {
     into = into ? *into + " " + value : value;
-    return is_utf8(value) ? Taken() : std::unexpected("the text is not UTF-8");
+    return is_utf8(value) ? ParseStatus() : std::unexpected("the text is not UTF-8");
   };
 }
 
-Take id_into(std::uint64_t& into) {
-  return [&into](const std::string& value) -> Taken {
+ValueParser id_into(std::uint64_t& into) {
+  return [&into](const std::string& value) -> ParseStatus {
     std::vector<std::uint64_t> ids;
-    if (Taken taken = ids_into(ids)(value); !taken || ids.size() != 1) {
-      return taken ? std::unexpected("name one message") : taken;
+    if (ParseStatus parsed = ids_into(ids)(value); !parsed || ids.size() != 1) {
+      return parsed ? std::unexpected("name one message") : parsed;
     }
     into = ids.front();
     return {};
   };
 }
 
-Take words_into(std::vector<std::string>& into) {
+ValueParser words_into(std::vector<std::string>& into) {
   return [&into](const std::string& value) {
     into.push_back(value);
-    return Taken();
+    return ParseStatus();
   };
 }
 
-Take count_into(std::uint64_t& into) {
-  return [&into](const std::string& value) { return keep(whole_number(value, 1), into); };
+ValueParser count_into(std::uint64_t& into) {
+  return [&into](const std::string& value) { return store_or_fail(parse_whole_number(value, 1), into); };
 }
 
-Take count_up_to(std::uint64_t& into, std::uint64_t most) {
-  return [&into, most](const std::string& value) -> Taken {
-    const auto number = whole_number(value, 1);
-    if (!number || *number > most) {
-      return std::unexpected(fmt::format("\"{}\" is not a whole number from 1 to {}", value, most));
+ValueParser count_up_to(std::uint64_t& into, std::uint64_t max) {
+  return [&into, max](const std::string& value) -> ParseStatus {
+    const auto number = parse_whole_number(value, 1);
+    if (!number || *number > max) {
+      return std::unexpected(fmt::format("\"{}\" is not a whole number from 1 to {}", value, max));
     }
     into = *number;
     return {};
   };
 }
 
-Take position_into(std::optional<std::uint64_t>& into) {
-  return [&into](const std::string& value) { return keep(whole_number(value, 0), into); };
+ValueParser position_into(std::optional<std::uint64_t>& into) {
+  return [&into](const std::string& value) { return store_or_fail(parse_whole_number(value, 0), into); };
 }
 
-Take ids_into(std::vector<std::uint64_t>& into) {
-  return [&into](const std::string& value) -> Taken {
+ValueParser ids_into(std::vector<std::uint64_t>& into) {
+  return [&into](const std::string& value) -> ParseStatus {
     // Accept ids pasted from the text output ([7]) or from JSON ("7"). One argument may hold several ids if
     // it comes from another program's output.
     std::string text = value;
     std::ranges::replace_if(text, [](char c) { return std::string_view(" \t\r\n\"[]").contains(c); }, ',');
     const auto items = base::split_list(text);
     for (const std::string_view item : items.empty() ? std::vector<std::string_view>{value} : items) {
-      const auto id = whole_number(item, 1);
+      const auto id = parse_whole_number(item, 1);
       if (!id) {
         return std::unexpected(id.error());
       }
@@ -170,8 +170,8 @@ Take ids_into(std::vector<std::uint64_t>& into) {
   };
 }
 
-Take size_into(std::optional<std::uint64_t>& into_bytes) {
-  return [&into_bytes](const std::string& value) -> Taken {
+ValueParser size_into(std::optional<std::uint64_t>& into_bytes) {
+  return [&into_bytes](const std::string& value) -> ParseStatus {
     const std::string_view text = base::trimmed(value);
     double number = -1;
     const char* const end = std::from_chars(text.begin(), text.end(), number, std::chars_format::fixed).ptr;
@@ -190,30 +190,30 @@ Take size_into(std::optional<std::uint64_t>& into_bytes) {
   };
 }
 
-Take number_into(double& into, double least, double most) {
-  return [&into, least, most](const std::string& value) -> Taken {
+ValueParser number_into(double& into, double min, double max) {
+  return [&into, min, max](const std::string& value) -> ParseStatus {
     const std::string_view text = base::trimmed(value);
     double number = 0;
     const auto [end, errc] = std::from_chars(text.data(), text.data() + text.size(), number);
-    if (errc != std::errc() || end != text.data() + text.size() || !std::isfinite(number) || number < least ||
-        number > most) {
-      return std::unexpected(fmt::format("\"{}\" is not a number from {} to {}", value, least, most));
+    if (errc != std::errc() || end != text.data() + text.size() || !std::isfinite(number) || number < min ||
+        number > max) {
+      return std::unexpected(fmt::format("\"{}\" is not a number from {} to {}", value, min, max));
     }
     into = number;
     return {};
   };
 }
 
-Take addresses_into(std::vector<std::string>& into) {
+ValueParser addresses_into(std::vector<std::string>& into) {
   return list_into(into, [](std::string_view item) { return base::parse_address(item); });
 }
 
-Take web_addresses_into(std::vector<std::string>& into) {
+ValueParser web_addresses_into(std::vector<std::string>& into) {
   return list_into(into, [](std::string_view item) { return base::parse_web_address(item); });
 }
 
-Take request_id_into(std::string& into) {
-  return [&into](const std::string& value) -> Taken {
+ValueParser request_id_into(std::string& into) {
+  return [&into](const std::string& value) -> ParseStatus {
     if (const auto id = base::parse_request_id(value); !id) {
       return std::unexpected(id.error());
     }

@@ -12,10 +12,10 @@ namespace {
 // affect the results.
 constexpr std::size_t kBenchAccounts = 4;
 // The deletion gives up after all servers have refused connections for this long.
-constexpr std::chrono::milliseconds kNobodyAnswers{1'000};
+constexpr std::chrono::milliseconds kCleanupUnreachableTimeout{1'000};
 // Signals are ignored for this long after the deletion starts. By then the user has seen the progress line,
 // so a further Ctrl-C is deliberate.
-constexpr std::chrono::milliseconds kSeen{2'000};
+constexpr std::chrono::milliseconds kIgnoreSignalsFor{2'000};
 
 client::ClientOptions without_session(client::ClientOptions options) {
   options.token.clear();
@@ -24,13 +24,13 @@ client::ClientOptions without_session(client::ClientOptions options) {
 
 }  // namespace
 
-Ground::Ground(const Session& session)
-    : client_options_(without_session(session.client_options())),
+BenchFixture::BenchFixture(const CliContext& context)
+    : client_options_(without_session(context.client_options())),
       client_(client_options_),
       accounts_(client_, "bench") {}
 
-std::optional<base::Error> Ground::make(const client::CallOptions& call) {
-  if (auto error = accounts_.make(kBenchAccounts, call)) {
+std::optional<base::Error> BenchFixture::set_up(const client::CallOptions& call) {
+  if (auto error = accounts_.create(kBenchAccounts, call)) {
     return error;
   }
   client_options_.token = accounts_.all().front().token;
@@ -47,14 +47,15 @@ std::optional<base::Error> Ground::make(const client::CallOptions& call) {
   return std::nullopt;
 }
 
-std::vector<load::AccountLeft> Ground::clear(std::chrono::milliseconds patience) {
+std::vector<load::LeftoverAccount> BenchFixture::tear_down(std::chrono::milliseconds timeout) {
   if (accounts_.count() == 0) {
     return {};
   }
   const Progress progress(fmt::format("deleting {} accounts", accounts_.count()),
-                          {.again_ends = false, .deaf_for = kSeen});
-  return accounts_.remove(
-      {.timeout = patience, .stop = progress.interruption().stop_token(), .nobody_after = kNobodyAnswers});
+                          {.second_signal_terminates = false, .ignore_for = kIgnoreSignalsFor});
+  return accounts_.remove({.timeout = timeout,
+                           .stop = progress.interrupt_handler().stop_token(),
+                           .unreachable_timeout = kCleanupUnreachableTimeout});
 }
 
 }  // namespace parley::cli

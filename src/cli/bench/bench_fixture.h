@@ -18,14 +18,14 @@
 
 namespace parley::cli {
 
-class Ground {
+class BenchFixture {
  public:
-  explicit Ground(const Session& session);
+  explicit BenchFixture(const CliContext& context);
 
-  [[nodiscard]] std::optional<base::Error> make(const client::CallOptions& call);
+  [[nodiscard]] std::optional<base::Error> set_up(const client::CallOptions& call);
   // Deletes the accounts and their messages. Returns the accounts that may still exist because `timeout`
   // expired or the user interrupted the deletion.
-  [[nodiscard]] std::vector<load::AccountLeft> clear(std::chrono::milliseconds patience);
+  [[nodiscard]] std::vector<load::LeftoverAccount> tear_down(std::chrono::milliseconds timeout);
 
   // Options for the servers that the user named. After set_up(), they hold the first account's token.
   [[nodiscard]] const client::ClientOptions& client_options() const { return client_options_; }
@@ -36,7 +36,7 @@ class Ground {
  private:
   client::ClientOptions client_options_;
   client::Client client_;
-  load::Accounts accounts_;
+  load::TemporaryAccounts accounts_;
   std::vector<base::Address> nodes_;
 };
 

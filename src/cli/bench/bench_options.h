@@ -19,7 +19,7 @@ struct BenchOptions {
   std::uint64_t reads_percent = 0;
   bool stale = false;
   std::uint64_t watchers = 100;
-  double over_ms = 50;  // `bench failover` reports gaps of at least this length.
+  double min_outage_ms = 50;  // `bench failover` reports gaps of at least this length.
 };
 
 }  // namespace parley::cli

@@ -11,64 +11,69 @@
 namespace parley::cli {
 namespace {
 
-double per_s(std::uint64_t count, std::chrono::nanoseconds length) {
-  const double seconds = std::chrono::duration<double>(length).count();
+double per_s(std::uint64_t count, std::chrono::nanoseconds duration) {
+  const double seconds = std::chrono::duration<double>(duration).count();
   return seconds > 0 ? static_cast<double>(count) / seconds : 0;
 }
 
-std::string figures_row(const char* name, double rate_per_s, const load::Histogram& latencies) {
-  std::string row = fmt::format("{:<12}{:>10}", name, rate_text(rate_per_s));
+std::string latency_row(const char* name, double rate_per_s, const load::Histogram& latencies) {
+  std::string row = fmt::format("{:<12}{:>10}", name, format_rate(rate_per_s));
   for (const double quantile : {0.5, 0.9, 0.99, 0.999, 1.0}) {
-    row += fmt::format("{:>10}", latencies.count() == 0 ? "-" : duration_text(latencies.quantile(quantile)));
+    row +=
+        fmt::format("{:>10}", latencies.count() == 0 ? "-" : format_duration(latencies.quantile(quantile)));
   }
   return row;
 }
 
-std::string note(const char* name, const std::string& value, const std::string& about = {}) {
-  return fmt::format("{:<12}{:>10}{}{}", name, value, about.empty() ? "" : "  ", about);
+std::string note_row(const char* name, const std::string& value, const std::string& explanation = {}) {
+  return fmt::format("{:<12}{:>10}{}{}", name, value, explanation.empty() ? "" : "  ", explanation);
 }
 
 std::string headline(const BenchReport& report) {
-  std::string who = fmt::format("{} clients", count_text(report.clients));
+  std::string load_text = fmt::format("{} clients", format_count(report.clients));
   if (report.rate_per_s) {
-    who = fmt::format("{} a second", rate_text(*report.rate_per_s));
+    load_text = fmt::format("{} a second", format_rate(*report.rate_per_s));
   }
   if (report.watch) {
-    who += fmt::format(", {} watchers", count_text(report.watch->watchers));
+    load_text += fmt::format(", {} watchers", format_count(report.watch->watchers));
   }
-  return fmt::format("{}: {} at {} of {} nodes, {} bytes a message, {:.1f} s", report.command, who,
-                     report.servers, report.nodes, count_text(report.body_size_bytes),
-                     std::chrono::duration<double>(report.length).count());
+  return fmt::format("{}: {} at {} of {} nodes, {} bytes a message, {:.1f} s", report.command, load_text,
+                     report.servers, report.nodes, format_count(report.body_size_bytes),
+                     std::chrono::duration<double>(report.duration).count());
 }
 
 void add_notes(const BenchReport& report, std::vector<std::string>& lines) {
-  lines.push_back(note("errors", count_text(report.errors())));
+  lines.push_back(note_row("errors", format_count(report.errors())));
   if (report.watch && report.watch->errors() > 0) {
-    lines.push_back(note("  missing", count_text(report.watch->missing), "events that never came"));
-    lines.push_back(note("  doubled", count_text(report.watch->doubled), "events that came again"));
-    lines.push_back(note("  foreign", count_text(report.watch->foreign), "events of other people"));
+    lines.push_back(note_row("  missing", format_count(report.watch->missing), "events that never came"));
+    lines.push_back(note_row("  doubled", format_count(report.watch->duplicated), "events that came again"));
+    lines.push_back(note_row("  foreign", format_count(report.watch->foreign), "events of other people"));
     lines.push_back(
-        note("  resyncs", count_text(report.watch->resyncs), "watchers that were told to read anew"));
+        note_row("  resyncs", format_count(report.watch->resyncs), "watchers that were told to read anew"));
   }
-  if (report.watch && report.watch->lost > 0) {
-    lines.push_back(note("nodes lost", count_text(report.watch->lost), "by watchers, who then ask another"));
-    lines.push_back("last loss   " + terminal_line(report.watch->last_loss));
+  if (report.watch && report.watch->connection_losses > 0) {
+    lines.push_back(note_row("nodes lost", format_count(report.watch->connection_losses),
+                             "by watchers, who then ask another"));
+    lines.push_back("last loss   " + escape_line(report.watch->last_connection_error));
   }
-  if (report.watch && report.watch->without_node > 0) {
-    lines.push_back(note("no node", count_text(report.watch->without_node), "watchers, at the end"));
+  if (report.watch && report.watch->disconnected > 0) {
+    lines.push_back(note_row("no node", format_count(report.watch->disconnected), "watchers, at the end"));
   }
   if (report.retries > 0) {
-    lines.push_back(note("retries", count_text(report.retries), "attempts that were made again"));
+    lines.push_back(note_row("retries", format_count(report.retries), "attempts that were made again"));
   }
-  if (report.not_begun > 0) {
-    lines.push_back(note("not begun", count_text(report.not_begun), "were due, and all clients were busy"));
+  if (report.not_started > 0) {
+    lines.push_back(
+        note_row("not begun", format_count(report.not_started), "were due, and all clients were busy"));
   }
-  lines.push_back(note("longest gap", duration_text(report.longest_gap), "without an answer to anybody"));
+  lines.push_back(
+      note_row("longest gap", format_duration(report.longest_gap), "without an answer to anybody"));
   const auto cpu_us = report.cpu_us_per_ack();
-  lines.push_back(cpu_us ? note("CPU", fmt::format("{:.0f} us", *cpu_us), "of all nodes, for each operation")
-                         : note("CPU", "-", "a node does not tell at /metrics"));
+  lines.push_back(cpu_us
+                      ? note_row("CPU", fmt::format("{:.0f} us", *cpu_us), "of all nodes, for each operation")
+                      : note_row("CPU", "-", "a node does not tell at /metrics"));
   if (!report.last_error.empty()) {
-    lines.push_back("last error  " + terminal_line(report.last_error));
+    lines.push_back("last error  " + escape_line(report.last_error));
   }
 }
 
@@ -84,17 +89,18 @@ std::string quantiles_json(const load::Histogram& latencies) {
   return json;
 }
 
-std::string outcomes_json(const load::Outcomes& outcomes, std::chrono::nanoseconds length) {
+std::string outcomes_json(const load::OperationStats& outcomes, std::chrono::nanoseconds duration) {
   return fmt::format(R"({{"acknowledged":{},"acknowledged_per_s":{:.1f},{}"errors":{}}})",
-                     outcomes.acknowledged, per_s(outcomes.acknowledged, length),
+                     outcomes.acknowledged, per_s(outcomes.acknowledged, duration),
                      quantiles_json(outcomes.latencies), outcomes.errors);
 }
 
 std::string watch_json(const WatchReport& watch) {
   return fmt::format(
       R"(,"watchers":{},"events":{},"missing":{},"doubled":{},"foreign":{},"resyncs":{},"nodes_lost":{},"without_node":{},"to_last":{{{}"messages":{}}})",
-      watch.watchers, watch.events, watch.missing, watch.doubled, watch.foreign, watch.resyncs, watch.lost,
-      watch.without_node, quantiles_json(watch.to_last), watch.to_last.count());
+      watch.watchers, watch.events, watch.missing, watch.duplicated, watch.foreign, watch.resyncs,
+      watch.connection_losses, watch.disconnected, quantiles_json(watch.latency_to_last),
+      watch.latency_to_last.count());
 }
 
 std::string outages_json(const std::vector<Outage>& outages) {
@@ -114,24 +120,26 @@ std::optional<double> BenchReport::cpu_us_per_ack() const {
   return static_cast<double>(cpu->count()) / static_cast<double>(acknowledged());
 }
 
-std::vector<std::string> table_of(const BenchReport& report) {
+std::vector<std::string> format_report_table(const BenchReport& report) {
   std::vector<std::string> lines = {headline(report), ""};
   lines.push_back(fmt::format("{:<12}{:>10}{:>10}{:>10}{:>10}{:>10}{:>10}", "", "per second", "p50", "p90",
                               "p99", "p99.9", "max"));
   const bool has_reads = report.reads.latencies.count() + report.reads.errors > 0;
   if (!has_reads || report.sends.latencies.count() + report.sends.errors > 0) {
     lines.push_back(
-        figures_row("sends", per_s(report.sends.acknowledged, report.length), report.sends.latencies));
+        latency_row("sends", per_s(report.sends.acknowledged, report.duration), report.sends.latencies));
   }
   if (has_reads) {
     lines.push_back(
-        figures_row("reads", per_s(report.reads.acknowledged, report.length), report.reads.latencies));
+        latency_row("reads", per_s(report.reads.acknowledged, report.duration), report.reads.latencies));
   }
   if (report.watch) {
-    const load::Histogram& to_each = report.watch->to_each;
-    const load::Histogram& to_last = report.watch->to_last;
-    lines.push_back(figures_row("to watchers", per_s(to_each.count(), report.length), to_each));
-    lines.push_back(figures_row("to the last", per_s(to_last.count(), report.length), to_last));
+    const load::Histogram& latency_to_each = report.watch->latency_to_each;
+    const load::Histogram& latency_to_last = report.watch->latency_to_last;
+    lines.push_back(
+        latency_row("to watchers", per_s(latency_to_each.count(), report.duration), latency_to_each));
+    lines.push_back(
+        latency_row("to the last", per_s(latency_to_last.count(), report.duration), latency_to_last));
   }
   lines.emplace_back();
   add_notes(report, lines);
@@ -139,25 +147,25 @@ std::vector<std::string> table_of(const BenchReport& report) {
 }
 
 std::string to_json(const BenchReport& report) {
-  load::Outcomes all = report.sends;
+  load::OperationStats all = report.sends;
   all.add(report.reads);
   const auto cpu_us = report.cpu_us_per_ack();
   std::string json = fmt::format(
       R"({{"command":{},"seconds":{:.3f},"clients":{},"rate_per_s":{},"servers":{},"nodes":{},"body_bytes":{},)",
-      json_string(report.command), std::chrono::duration<double>(report.length).count(), report.clients,
+      json_string(report.command), std::chrono::duration<double>(report.duration).count(), report.clients,
       report.rate_per_s ? fmt::format("{}", *report.rate_per_s) : "null", report.servers, report.nodes,
       report.body_size_bytes);
   json += fmt::format(R"("acknowledged":{},"acknowledged_per_s":{:.1f},)", all.acknowledged,
-                      per_s(all.acknowledged, report.length));
-  json += quantiles_json(report.watch ? report.watch->to_each : all.latencies);
+                      per_s(all.acknowledged, report.duration));
+  json += quantiles_json(report.watch ? report.watch->latency_to_each : all.latencies);
   json +=
       fmt::format(R"("errors":{},"retries":{},"not_begun":{},"longest_gap_ms":{:.3f},"cpu_us_per_ack":{})",
-                  report.errors(), report.retries, report.not_begun, to_ms(report.longest_gap),
+                  report.errors(), report.retries, report.not_started, to_ms(report.longest_gap),
                   cpu_us ? fmt::format("{:.1f}", *cpu_us) : "null");
   json +=
       fmt::format(R"(,"last_error":{})", report.last_error.empty() ? "null" : json_string(report.last_error));
-  json += fmt::format(R"(,"sends":{},"reads":{})", outcomes_json(report.sends, report.length),
-                      outcomes_json(report.reads, report.length));
+  json += fmt::format(R"(,"sends":{},"reads":{})", outcomes_json(report.sends, report.duration),
+                      outcomes_json(report.reads, report.duration));
   json += report.watch ? watch_json(*report.watch) : "";
   json += report.outages ? outages_json(*report.outages) : "";
   return json + "}";

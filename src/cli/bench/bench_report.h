@@ -21,30 +21,31 @@ struct WatchReport {
   std::size_t watchers = 0;
   std::uint64_t events = 0;
   std::uint64_t missing = 0;
-  std::uint64_t doubled = 0;
-  std::uint64_t foreign = 0;  // Events of a conversation between two other accounts.
-  std::uint64_t resyncs = 0;  // How often a watcher was notified that it had missed events.
-  std::uint64_t lost = 0;     // How often a watcher lost its node and had to reconnect.
+  std::uint64_t duplicated = 0;
+  std::uint64_t foreign = 0;            // Events of a conversation between two other accounts.
+  std::uint64_t resyncs = 0;            // How often a watcher was notified that it had missed events.
+  std::uint64_t connection_losses = 0;  // How often a watcher lost its node and had to reconnect.
   // Watchers without a node at the end. They may account for the missing events.
-  std::size_t without_node = 0;
-  std::string last_loss;
-  load::Histogram to_each;  // The time from the start of a send to its event at each watcher.
-  load::Histogram to_last;  // The time from the start of a send until its last watcher has the event.
-  [[nodiscard]] std::uint64_t errors() const { return missing + doubled + foreign + resyncs; }
+  std::size_t disconnected = 0;
+  std::string last_connection_error;
+  load::Histogram latency_to_each;  // The time from the start of a send to its event at each watcher.
+  load::Histogram latency_to_last;  // The time from the start of a send until its last watcher has the event.
+  [[nodiscard]] std::uint64_t errors() const { return missing + duplicated + foreign + resyncs; }
 };
 
 struct BenchReport {
   std::string command;  // The subcommand, such as "send".
-  std::chrono::nanoseconds length{0};
+  std::chrono::nanoseconds duration{0};
   std::size_t clients = 0;
   std::size_t servers = 0;  // The number of servers over which the clients were spread.
   std::size_t nodes = 0;    // The number of nodes in the cluster.
   std::optional<double> rate_per_s;
   std::size_t body_size_bytes = 0;
-  load::Outcomes sends;
-  load::Outcomes reads;
+  load::OperationStats sends;
+  load::OperationStats reads;
   std::uint64_t retries = 0;
-  std::uint64_t not_begun = 0;  // Operations that were due but never started, because all clients were busy.
+  std::uint64_t not_started =
+      0;  // Operations that were due but never started, because all clients were busy.
   std::string last_error;
   std::chrono::nanoseconds longest_gap{0};
   std::optional<std::chrono::microseconds> cpu;  // The CPU time of all nodes together.
@@ -58,7 +59,7 @@ struct BenchReport {
   [[nodiscard]] std::optional<double> cpu_us_per_ack() const;
 };
 
-[[nodiscard]] std::vector<std::string> table_of(const BenchReport& report);
+[[nodiscard]] std::vector<std::string> format_report_table(const BenchReport& report);
 [[nodiscard]] std::string to_json(const BenchReport& report);
 
 }  // namespace parley::cli

@@ -27,7 +27,8 @@ namespace parley::cli {
 
 class Measurement {
  public:
-  Measurement(const Session& session, const BenchOptions& options, const Ground& ground, Progress& progress);
+  Measurement(const CliContext& context, const BenchOptions& options, const BenchFixture& fixture,
+              Progress& progress);
 
   // Ctrl-C ends the measured interval early, and the report covers the time until then. Returns an error if
   // nothing could be measured.
@@ -39,23 +40,24 @@ class Measurement {
   [[nodiscard]] load::LoadOptions load_options() const;
   [[nodiscard]] bool is_interrupted() const;
   // Fills the conversations before a benchmark with reads, so that each read returns a full page.
-  [[nodiscard]] std::optional<base::Error> write_first_messages() const;
+  [[nodiscard]] std::optional<base::Error> prefill_conversations() const;
   [[nodiscard]] std::optional<base::Error> open_watches();
   // Runs the load until `end` or an interrupt, in short time slices, and calls `after_slice` after each.
-  void load_until(load::Load& load, Time end, load::Figures& figures,
+  void load_until(load::LoadGenerator& load, Time end, load::LoadStats& figures,
                   const std::function<void()>& after_slice) const;
   // Runs the measured interval, which follows the warm-up.
-  void measure(load::Load& load, BenchReport& report);
-  void finish(load::Load& load, BenchReport& report) const;
+  void measure(load::LoadGenerator& load, BenchReport& report);
+  void drain(load::LoadGenerator& load, BenchReport& report) const;
   [[nodiscard]] WatchReport watch_report() const;
-  void tell(const std::vector<Outage>& outages, BenchReport& report) const;
+  void report_outages(const std::vector<Outage>& outages, BenchReport& report) const;
 
-  const Session& session_;
+  const CliContext& context_;
   const BenchOptions& options_;
-  const Ground& ground_;
+  const BenchFixture& fixture_;
   Progress& progress_;
-  std::unique_ptr<load::Watchers> watchers_;
-  std::size_t lost_before_ = 0;  // How often watches had lost their node before the measured interval began.
+  std::unique_ptr<load::WatcherPool> watchers_;
+  std::size_t connection_losses_before_ =
+      0;  // How often watches had lost their node before the measured interval began.
 };
 
 }  // namespace parley::cli

@@ -20,39 +20,39 @@ struct Outage {
   load::Gap gap;
   std::uint32_t leader_before = 0;  // Zero if unknown.
   std::uint32_t leader_after = 0;
-  bool is_over = true;
+  bool has_ended = true;
   bool operator==(const Outage&) const = default;
 };
 
-class Outages {
+class OutageDetector {
  public:
   using Time = std::chrono::steady_clock::time_point;
 
   // A gap shorter than `min_gap` is reported only together with a change of leader.
-  explicit Outages(std::chrono::nanoseconds over) : over_(over) {}
+  explicit OutageDetector(std::chrono::nanoseconds min_gap) : min_gap_(min_gap) {}
 
   void add(const std::vector<load::Gap>& gaps);
   // Takes the latest observation of the leader, and returns the outages that are now complete and were not
   // returned before. `open_gap` is the current gap since the last acknowledgement.
-  [[nodiscard]] std::vector<Outage> take(const std::optional<load::Leadership>& latest,
-                                         const load::Gap& open);
+  [[nodiscard]] std::vector<Outage> take_completed(const std::optional<load::LeaderInfo>& latest,
+                                                   const load::Gap& open_gap);
   // Returns all remaining outages at the end of the benchmark, including one that is still in progress.
-  [[nodiscard]] std::vector<Outage> finish(const load::Gap& open);
+  [[nodiscard]] std::vector<Outage> finish(const load::Gap& open_gap);
 
  private:
   // A change of leader, which took place between the last observation of the old leader (`from`) and the
   // first observation of the newest leader (`to`).
-  struct Change {
+  struct LeaderChange {
     std::uint32_t leader_before = 0;
     Time from;
     Time to;
   };
   [[nodiscard]] Outage take_change();
 
-  const std::chrono::nanoseconds over_;
+  const std::chrono::nanoseconds min_gap_;
   std::vector<load::Gap> gaps_;  // Gaps that have not been reported yet.
-  std::optional<load::Leadership> leader_;
-  std::optional<Change> change_;  // A change that has not been reported yet.
+  std::optional<load::LeaderInfo> leader_;
+  std::optional<LeaderChange> change_;  // A change that has not been reported yet.
 };
 
 // Returns a line such as "21:40:03  no answer for 31 ms, node 2 led, now node 1".

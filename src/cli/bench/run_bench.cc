@@ -16,12 +16,12 @@
 namespace parley::cli {
 namespace {
 
-void print_report(const Session& session, const BenchReport& report) {
-  if (session.json()) {
+void print_report(const CliContext& context, const BenchReport& report) {
+  if (context.json()) {
     print_line(to_json(report));
     return;
   }
-  for (const std::string& line : table_of(report)) {
+  for (const std::string& line : format_report_table(report)) {
     print_line(line);
   }
 }
@@ -32,10 +32,10 @@ std::optional<base::Error> find_failure(const BenchReport& report) {
         base::Code::unavailable, "NOTHING_ACKNOWLEDGED",
         "nothing was acknowledged" + (report.last_error.empty() ? "" : "; last: " + report.last_error));
   }
-  if (report.watch && report.watch->without_node > 0 && report.watch->errors() == report.watch->missing) {
+  if (report.watch && report.watch->disconnected > 0 && report.watch->errors() == report.watch->missing) {
     return base::refused(base::Code::unavailable, "WATCHERS_WITHOUT_NODE",
                          fmt::format("{} watchers have no node, and cannot say what was sent; last: {}",
-                                     report.watch->without_node, report.watch->last_loss));
+                                     report.watch->disconnected, report.watch->last_connection_error));
   }
   if (report.watch && report.watch->errors() > 0) {
     return base::refused(base::Code::data_loss, "EVENTS_WRONG", "the watchers were not given what was sent");
@@ -45,14 +45,15 @@ std::optional<base::Error> find_failure(const BenchReport& report) {
 
 // Reports the accounts that could not be deleted, and the commands that delete them. Those commands use a
 // separate profile, so that they do not replace the user's own session.
-void tell_left(const Session& session, const std::vector<load::AccountLeft>& left, bool is_done) {
+void report_leftover_accounts(const CliContext& context, const std::vector<load::LeftoverAccount>& leftover,
+                              bool succeeded) {
   std::string names;
-  for (const load::AccountLeft& account : left) {
+  for (const load::LeftoverAccount& account : leftover) {
     names += fmt::format("{}{} (password {})", names.empty() ? "" : ", ", account.name, account.password);
   }
-  const auto trust = session.client_options().tls;
+  const auto trust = context.client_options().tls;
   const std::string program =
-      fmt::format("parley --profile bench --servers {}{}", fmt::join(session.servers(), ","),
+      fmt::format("parley --profile bench --servers {}{}", fmt::join(context.servers(), ","),
                   !trust                           ? ""
                   : trust->authorities_pem.empty() ? " --tls"
                                                    : " --authority authority.crt");
@@ -61,48 +62,48 @@ void tell_left(const Session& session, const std::vector<load::AccountLeft>& lef
                     fmt::format("these accounts could not be deleted: {}; to do it, for each: {} login NAME, "
                                 "and then: {} delete-account",
                                 names, program, program));
-  if (is_done) {
-    print_done_but(error, session.json());
+  if (succeeded) {
+    print_error_after_write(error, context.json());
   } else {
-    print_error(error, session.json());
+    print_error(error, context.json());
   }
 }
 
 }  // namespace
 
-ExitCode run_bench(Session& session, const BenchOptions& options) {
-  if (options.kind == BenchKind::watch && !load::Watchers::may_open(options.watchers)) {
-    return session.fail_usage(
+ExitCode run_bench(CliContext& context, const BenchOptions& options) {
+  if (options.kind == BenchKind::watch && !load::WatcherPool::raise_file_limit_for(options.watchers)) {
+    return context.fail_usage(
         fmt::format("{} watchers need more open files than are allowed here (ulimit -Hn)", options.watchers));
   }
-  if (options.kind == BenchKind::failover && session.servers().size() == 1 && !session.json()) {
-    print_trouble(
+  if (options.kind == BenchKind::failover && context.servers().size() == 1 && !context.json()) {
+    print_diagnostic(
         "only one address is known, so nothing goes on while it is down; name all nodes with --servers");
   }
   // Block these signals until the accounts are deleted. This includes SIGPIPE from a closed output pipe.
-  const Signals held({SIGINT, SIGTERM, SIGHUP, SIGPIPE});
-  Ground ground(session);
+  const SignalFd blocked_signals({SIGINT, SIGTERM, SIGHUP, SIGPIPE});
+  BenchFixture fixture(context);
   std::optional<base::Error> failure;
   {
-    Progress progress("making accounts", {.again_ends = false});
-    failure = ground.make(session.call(progress));
+    Progress progress("making accounts", {.second_signal_terminates = false});
+    failure = fixture.set_up(context.call_options(progress));
     if (!failure) {
-      const auto report = Measurement(session, options, ground, progress).run();
+      const auto report = Measurement(context, options, fixture, progress).run();
       progress.end();
       if (report) {
-        print_report(session, *report);
+        print_report(context, *report);
       }
       failure = report ? find_failure(*report) : std::optional(report.error());
     }
   }
   // Allow extra time, because each deletion checks a password, which is slow on a busy cluster.
-  if (const auto left = ground.clear(3 * session.timeout()); !left.empty()) {
-    tell_left(session, left, !failure);
+  if (const auto leftover = fixture.tear_down(3 * context.timeout()); !leftover.empty()) {
+    report_leftover_accounts(context, leftover, !failure);
   }
   // Print the failure last, because scripts read the last line of standard error.
-  const ExitCode code = failure ? session.fail(*failure) : ExitCode::done;
+  const ExitCode code = failure ? context.fail(*failure) : ExitCode::done;
   // Discard pending signals, which would terminate the process when they are unblocked.
-  while (held.take()) {
+  while (blocked_signals.take()) {
   }
   return code;
 }

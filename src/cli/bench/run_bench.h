@@ -10,6 +10,6 @@
 
 namespace parley::cli {
 
-[[nodiscard]] ExitCode run_bench(Session& session, const BenchOptions& options);
+[[nodiscard]] ExitCode run_bench(CliContext& context, const BenchOptions& options);
 
 }  // namespace parley::cli

@@ -15,7 +15,7 @@ constexpr std::string_view kIndent = "      ";
 
 }  // namespace
 
-bool ChatLog::is_of_this_conversation(const v1::Message& message) const {
+bool ChatTranscript::is_in_this_conversation(const v1::Message& message) const {
   if (message.room_id() != 0 || parties_.room_id != 0) {
     return message.room_id() == parties_.room_id;
   }
@@ -23,43 +23,43 @@ bool ChatLog::is_of_this_conversation(const v1::Message& message) const {
          (message.sender_id() == parties_.peer_id && message.recipient_id() == parties_.own_id);
 }
 
-std::optional<std::string> ChatLog::message(const v1::Message& message) {
-  if (!is_of_this_conversation(message)) {
-    if (!calls_for(message, parties_.own_id) || !shown_.insert(message.id()).second) {
+std::optional<std::string> ChatTranscript::line_for_message(const v1::Message& message) {
+  if (!is_in_this_conversation(message)) {
+    if (!is_addressed_to(message, parties_.own_id) || !shown_ids_.insert(message.id()).second) {
       return std::nullopt;
     }
-    const std::string sender = terminal_line(message.sender());
+    const std::string sender = escape_line(message.sender());
     if (message.room_id() != 0) {
-      return fmt::format("-- {} mentioned you in #{}", sender, terminal_line(message.details().room()));
+      return fmt::format("-- {} mentioned you in #{}", sender, escape_line(message.details().room()));
     }
     return fmt::format("-- {0} wrote to you; see: parley history {0}", sender);
   }
-  if (!shown_.insert(message.id()).second) {
+  if (!shown_ids_.insert(message.id()).second) {
     return std::nullopt;
   }
   const bool is_own = message.sender_id() == parties_.own_id;
   if (message.room_id() != 0 ? !is_own : message.recipient_id() == parties_.own_id && !message.read()) {
-    unread_.push_back(message.id());
+    unread_ids_.push_back(message.id());
   }
-  return fmt::format("{} {}{}: {}", local_clock(message.sent_at()),
-                     is_own ? "you" : terminal_line(message.sender()), marks_of(message),
-                     terminal_block(message.body(), kIndent));
+  return fmt::format("{} {}{}: {}", local_hour_minute(message.sent_at()),
+                     is_own ? "you" : escape_line(message.sender()), format_annotations(message),
+                     escape_multiline(message.body(), kIndent));
 }
 
-std::optional<std::string> ChatLog::event(const v1::WatchResponse& event) {
+std::optional<std::string> ChatTranscript::line_for_event(const v1::WatchResponse& event) {
   if (event.has_message()) {
-    return message(event.message());
+    return line_for_message(event.message());
   }
-  if ((event.has_message_changed() && is_of_this_conversation(event.message_changed().message())) ||
+  if ((event.has_message_changed() && is_in_this_conversation(event.message_changed().message())) ||
       (event.has_room_changed() && event.room_changed().room().id() == parties_.room_id)) {
-    return "-- " + event_line(event);
+    return "-- " + format_event(event);
   }
   if (event.has_account_gone() && event.account_gone().account_id() == parties_.peer_id) {
-    return fmt::format("-- {} has deleted the account", terminal_line(parties_.peer));
+    return fmt::format("-- {} has deleted the account", escape_line(parties_.peer));
   }
   return std::nullopt;
 }
 
-std::vector<std::uint64_t> ChatLog::take_unread() { return std::exchange(unread_, {}); }
+std::vector<std::uint64_t> ChatTranscript::take_unread() { return std::exchange(unread_ids_, {}); }
 
 }  // namespace parley::cli

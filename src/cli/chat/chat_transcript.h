@@ -23,16 +23,16 @@ struct ChatParties {
   std::uint64_t room_id = 0;  // Zero for a direct conversation.
 };
 
-class ChatLog {
+class ChatTranscript {
  public:
-  explicit ChatLog(ChatParties parties) : parties_(std::move(parties)) {}
+  explicit ChatTranscript(ChatParties parties) : parties_(std::move(parties)) {}
 
   // Returns the line to display, or nullopt if the message was already displayed. A message of another
   // conversation yields a short notice if it is addressed to this account or mentions it, and otherwise
   // nullopt.
-  [[nodiscard]] std::optional<std::string> message(const v1::Message& message);
+  [[nodiscard]] std::optional<std::string> line_for_message(const v1::Message& message);
   // Returns the line to display, or nullopt if the event is irrelevant to this conversation.
-  [[nodiscard]] std::optional<std::string> event(const v1::WatchResponse& event);
+  [[nodiscard]] std::optional<std::string> line_for_event(const v1::WatchResponse& event);
 
   // Returns the ids of displayed incoming messages that must be marked as read. Each id is returned once.
   [[nodiscard]] std::vector<std::uint64_t> take_unread();
@@ -40,11 +40,11 @@ class ChatLog {
   [[nodiscard]] const ChatParties& parties() const { return parties_; }
 
  private:
-  [[nodiscard]] bool is_of_this_conversation(const v1::Message& message) const;
+  [[nodiscard]] bool is_in_this_conversation(const v1::Message& message) const;
 
   ChatParties parties_;
-  std::set<std::uint64_t> shown_;
-  std::vector<std::uint64_t> unread_;
+  std::set<std::uint64_t> shown_ids_;
+  std::vector<std::uint64_t> unread_ids_;
 };
 
 }  // namespace parley::cli

@@ -14,36 +14,36 @@ constexpr std::chrono::seconds kSendTimeout{60};
 
 }  // namespace
 
-ChatSender::ChatSender(client::Client& client, ChatParties parties, Mailbox& mailbox, ChatCallbacks callbacks)
+ChatWorker::ChatWorker(client::Client& client, ChatParties parties, Mailbox& mailbox, ChatCallbacks callbacks)
     : client_(client),
       parties_(std::move(parties)),
       mailbox_(mailbox),
       callbacks_(std::move(callbacks)),
       thread_([this](const std::stop_token& stop) { run(stop); }) {}
 
-ChatSender::~ChatSender() { stop(); }
+ChatWorker::~ChatWorker() { stop(); }
 
-void ChatSender::stop() {
+void ChatWorker::stop() {
   thread_.request_stop();
   if (thread_.joinable()) {
     thread_.join();
   }
 }
 
-void ChatSender::add(Job job) {
+void ChatWorker::enqueue(Job job) {
   {
     const std::scoped_lock lock(mutex_);
     jobs_.push_back(std::move(job));
   }
-  changed_.notify_one();
+  has_jobs_.notify_one();
 }
 
-void ChatSender::run(const std::stop_token& stop) {
+void ChatWorker::run(const std::stop_token& stop) {
   while (true) {
     Job job;
     {
       std::unique_lock lock(mutex_);
-      changed_.wait(lock, stop, [this] { return !jobs_.empty(); });
+      has_jobs_.wait(lock, stop, [this] { return !jobs_.empty(); });
       // The queued jobs also run after a stop request. Each job sees the request and ends at once, and a send
       // reports that its message was not sent.
       if (jobs_.empty()) {
@@ -56,11 +56,11 @@ void ChatSender::run(const std::stop_token& stop) {
   }
 }
 
-void ChatSender::send(std::string body) {
-  add([this, body = std::move(body)](const std::stop_token& stop) { send_now(body, stop); });
+void ChatWorker::send(std::string body) {
+  enqueue([this, body = std::move(body)](const std::stop_token& stop) { send_now(body, stop); });
 }
 
-void ChatSender::send_now(const std::string& body, const std::stop_token& stop) {
+void ChatWorker::send_now(const std::string& body, const std::stop_token& stop) {
   if (stop.stop_requested()) {
     const client::Refused refused{base::refused(base::Code::cancelled, "LEFT", "the chat was left first")};
     mailbox_.post([this, body, refused] { callbacks_.on_sent(body, refused); });
@@ -73,8 +73,9 @@ void ChatSender::send_now(const std::string& body, const std::stop_token& stop) 
   request.set_recipient_id(parties_.peer_id);
   request.set_body(body);
   client::CallOptions call{.timeout = kSendTimeout, .stop = stop};
-  call.on_retry = [this, body, told = std::optional<base::Outcome>()](const client::Retry& retry) mutable {
-    if (std::exchange(told, retry.error.outcome) != retry.error.outcome) {
+  call.on_retry = [this, body, reported_outcome = std::optional<base::Outcome>()](
+                      const client::RetryInfo& retry) mutable {
+    if (std::exchange(reported_outcome, retry.error.outcome) != retry.error.outcome) {
       mailbox_.post([this, body, retry] { callbacks_.on_retry(body, retry); });
     }
   };
@@ -82,8 +83,8 @@ void ChatSender::send_now(const std::string& body, const std::stop_token& stop) 
   mailbox_.post([this, body, outcome] { callbacks_.on_sent(body, *outcome); });
 }
 
-void ChatSender::mark_read(std::vector<std::uint64_t> ids) {
-  add([this, ids = std::move(ids)](const std::stop_token& stop) {
+void ChatWorker::mark_read(std::vector<std::uint64_t> ids) {
+  enqueue([this, ids = std::move(ids)](const std::stop_token& stop) {
     if (parties_.room_id != 0) {
       v1::MarkRoomReadRequest request;
       request.set_room_id(parties_.room_id);
@@ -98,19 +99,19 @@ void ChatSender::mark_read(std::vector<std::uint64_t> ids) {
   });
 }
 
-void ChatSender::fetch_history(std::int32_t count) {
-  add([this, count](const std::stop_token& stop) {
+void ChatWorker::fetch_history(std::int32_t count) {
+  enqueue([this, count](const std::stop_token& stop) {
     v1::ListMessagesRequest request;
     request.set_conversation_id(parties_.room_id);
     request.set_peer(parties_.room_id == 0 ? parties_.peer : "");
     request.set_newest_first(true);
     request.set_page_size(count);
-    const auto answer = client_.list_messages(request, {.timeout = kSendTimeout, .stop = stop});
+    const auto response = client_.list_messages(request, {.timeout = kSendTimeout, .stop = stop});
     base::Result<std::vector<v1::Message>> history;
-    if (answer) {
-      history->assign(answer->messages().rbegin(), answer->messages().rend());
+    if (response) {
+      history->assign(response->messages().rbegin(), response->messages().rend());
     } else {
-      history = std::unexpected(answer.error());
+      history = std::unexpected(response.error());
     }
     mailbox_.post([this, history] { callbacks_.on_history(history); });
   });

@@ -25,17 +25,17 @@ struct ChatCallbacks {
   std::function<void(const std::string& body, const SendOutcome&)> on_sent;
   // Called when an attempt to send fails and will be retried: for the first failure, and again whenever the
   // outcome changes between refused and unknown.
-  std::function<void(const std::string& body, const client::Retry&)> on_retry;
+  std::function<void(const std::string& body, const client::RetryInfo&)> on_retry;
   // Receives the messages oldest first.
   std::function<void(const base::Result<std::vector<v1::Message>>&)> on_history;
 };
 
-class ChatSender {
+class ChatWorker {
  public:
-  ChatSender(client::Client& client, ChatParties parties, Mailbox& mailbox, ChatCallbacks callbacks);
-  ~ChatSender();
-  ChatSender(const ChatSender&) = delete;
-  ChatSender& operator=(const ChatSender&) = delete;
+  ChatWorker(client::Client& client, ChatParties parties, Mailbox& mailbox, ChatCallbacks callbacks);
+  ~ChatWorker();
+  ChatWorker(const ChatWorker&) = delete;
+  ChatWorker& operator=(const ChatWorker&) = delete;
 
   // Cancels the running job and all queued jobs, and joins the thread. On return, their outcomes have been
   // posted to the mailbox. This object must stay alive until the mailbox has run those callbacks. Jobs that
@@ -48,7 +48,7 @@ class ChatSender {
 
  private:
   using Job = std::function<void(const std::stop_token&)>;
-  void add(Job job);
+  void enqueue(Job job);
   void run(const std::stop_token& stop);
   void send_now(const std::string& body, const std::stop_token& stop);
 
@@ -57,7 +57,7 @@ class ChatSender {
   Mailbox& mailbox_;
   const ChatCallbacks callbacks_;
   std::mutex mutex_;
-  std::condition_variable_any changed_;
+  std::condition_variable_any has_jobs_;
   std::deque<Job> jobs_;  // Guarded by mutex_.
   std::jthread thread_;
 };

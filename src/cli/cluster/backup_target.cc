@@ -22,26 +22,26 @@ bool is_same_as_standard_output(const struct stat& file) {
 std::expected<BackupTarget, std::string> BackupTarget::open(const std::string& path) {
   BackupTarget target;
   target.path_ = path == "-" ? "standard output" : path;
-  struct stat about{};
-  const bool exists = path != "-" && ::stat(path.c_str(), &about) == 0;
+  struct stat file_status{};
+  const bool exists = path != "-" && ::stat(path.c_str(), &file_status) == 0;
   const bool names_descriptor =
       path == "/dev/stdout" || path.starts_with("/dev/fd/") || path.starts_with("/proc/self/fd/");
-  if (path != "-" && !names_descriptor && !S_ISFIFO(about.st_mode) && !S_ISCHR(about.st_mode)) {
+  if (path != "-" && !names_descriptor && !S_ISFIFO(file_status.st_mode) && !S_ISCHR(file_status.st_mode)) {
     // An operator who forgets --verify must not lose the backup that was to be checked.
-    if (exists && S_ISREG(about.st_mode)) {
+    if (exists && S_ISREG(file_status.st_mode)) {
       return std::unexpected(
           path + " is there already, and stays as it is; name a new file, or check this one with --verify");
     }
     return target;
   }
-  target.is_standard_output_ = path == "-" || (exists && is_same_as_standard_output(about));
-  target.stream_ = base::Descriptor(target.is_standard_output_
-                                        ? ::fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0)
-                                        : ::open(path.c_str(), O_WRONLY | O_APPEND | O_NOCTTY | O_CLOEXEC));
+  target.is_standard_output_ = path == "-" || (exists && is_same_as_standard_output(file_status));
+  target.stream_ = base::FileDescriptor(
+      target.is_standard_output_ ? ::fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0)
+                                 : ::open(path.c_str(), O_WRONLY | O_APPEND | O_NOCTTY | O_CLOEXEC));
   if (!target.is_stream()) {
-    return base::file_trouble("write", target.path_);
+    return base::file_error("write", target.path_);
   }
-  if (::isatty(target.stream_.number()) == 1) {
+  if (::isatty(target.stream_.fd()) == 1) {
     return std::unexpected(target.path_ +
                            " is a terminal, and a backup is binary; redirect it or name a file");
   }
@@ -53,7 +53,7 @@ std::expected<void, std::string> BackupTarget::begin() {
   if (is_stream()) {
     return {};
   }
-  auto file = base::NewFile::begin(path_);
+  auto file = base::AtomicFileWriter::create(path_);
   if (!file) {
     return std::unexpected(file.error());
   }
@@ -66,13 +66,13 @@ std::expected<void, std::string> BackupTarget::write(std::string_view bytes) {
     return file_->write(bytes);
   }
   while (!bytes.empty()) {
-    if (const ssize_t written = ::write(stream_.number(), bytes.data(), bytes.size()); written >= 0) {
+    if (const ssize_t written = ::write(stream_.fd(), bytes.data(), bytes.size()); written >= 0) {
       bytes.remove_prefix(static_cast<std::size_t>(written));
     } else if (errno == EAGAIN) {  // The parent process passed a non-blocking pipe.
-      pollfd writable{.fd = stream_.number(), .events = POLLOUT, .revents = 0};
+      pollfd writable{.fd = stream_.fd(), .events = POLLOUT, .revents = 0};
       ::poll(&writable, 1, -1);
     } else if (errno != EINTR) {
-      return base::file_trouble("write", path_);
+      return base::file_error("write", path_);
     }
   }
   return {};
@@ -80,11 +80,11 @@ std::expected<void, std::string> BackupTarget::write(std::string_view bytes) {
 
 std::expected<void, std::string> BackupTarget::finish() {
   if (file_) {
-    return file_->keep();
+    return file_->commit();
   }
   // The stream may be redirected to a file. For pipes and sockets, fsync() fails with EINVAL.
-  if (::fsync(stream_.number()) != 0 && errno != EINVAL) {
-    return base::file_trouble("write", path_);
+  if (::fsync(stream_.fd()) != 0 && errno != EINVAL) {
+    return base::file_error("write", path_);
   }
   return {};
 }

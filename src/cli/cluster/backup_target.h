@@ -19,7 +19,7 @@ class BackupTarget {
   // reader. Any other path must not exist yet.
   [[nodiscard]] static std::expected<BackupTarget, std::string> open(const std::string& path);
 
-  [[nodiscard]] bool is_stream() const { return stream_.number() >= 0; }
+  [[nodiscard]] bool is_stream() const { return stream_.fd() >= 0; }
   // If true, nothing else may be printed to standard output.
   [[nodiscard]] bool is_standard_output() const { return is_standard_output_; }
 
@@ -32,8 +32,8 @@ class BackupTarget {
 
  private:
   std::string path_;
-  std::optional<base::NewFile> file_;
-  base::Descriptor stream_{-1};
+  std::optional<base::AtomicFileWriter> file_;
+  base::FileDescriptor stream_{-1};
   bool is_standard_output_ = false;
 };
 

@@ -28,54 +28,56 @@ std::string role_name(v1::Role role) {
   }
 }
 
-std::string leader_of(const v1::GetStatusResponse& status) {
+std::string format_leader(const v1::GetStatusResponse& status) {
   return status.leader_id() == 0 ? "none" : std::to_string(status.leader_id());
 }
 
-std::string seen_ago(const v1::Node& node) {
+std::string format_last_contact(const v1::Node& node) {
   if (!node.has_last_contact_ms()) {
     return "never seen";
   }
   return fmt::format("seen {:.1f} s ago", node.last_contact_ms() / 1000.0);
 }
 
-const v1::Node* named_in(const v1::GetStatusResponse& status, std::uint32_t id) {
+const v1::Node* find_node(const v1::GetStatusResponse& status, std::uint32_t id) {
   const auto found = std::ranges::find(status.nodes(), id, &v1::Node::id);
   return found == status.nodes().end() ? nullptr : &*found;
 }
 
-std::string addresses_of(const v1::Node* node) {
+std::string format_addresses(const v1::Node* node) {
   if (node == nullptr) {
     return "";
   }
-  return fmt::format("{:<22}  {}", terminal_line(node->client_addr()), terminal_line(node->peer_addr()));
+  return fmt::format("{:<22}  {}", escape_line(node->client_addr()), escape_line(node->peer_addr()));
 }
 
-std::string row(std::uint32_t id, const v1::GetStatusResponse& view, const v1::Node* named) {
-  const bool learns = named != nullptr && named->suffrage() == v1::SUFFRAGE_LEARNER;
+std::string responding_node_row(std::uint32_t id, const v1::GetStatusResponse& node_status,
+                                const v1::Node* member) {
+  const bool is_learner = member != nullptr && member->suffrage() == v1::SUFFRAGE_LEARNER;
   return fmt::format("{:>4}  {:<10}  {:>6}  {:>6}  {:>10}  {:>10}  {:<6}  {}", id,
-                     learns ? "learner" : role_name(view.role()), view.term(), leader_of(view),
-                     view.commit_index(), view.applied_index(), view.writable() ? "yes" : "NO",
-                     addresses_of(named));
+                     is_learner ? "learner" : role_name(node_status.role()), node_status.term(),
+                     format_leader(node_status), node_status.commit_index(), node_status.applied_index(),
+                     node_status.writable() ? "yes" : "NO", format_addresses(member));
 }
 
 // Formats the row of a node that was queried but did not respond. The row shows what the leader knows about
 // the node, because only the leader tracks replication progress. `leader` may be null.
-std::string silent_row(const v1::Node& node, const v1::GetStatusResponse* leader) {
-  const v1::Node* const known = leader == nullptr ? nullptr : named_in(*leader, node.id());
-  const std::string what = known == nullptr ? "no answer"
-                                            : fmt::format("no answer; leader: stored {}, {}",
-                                                          known->match_index(), seen_ago(*known));
-  return fmt::format("{:>4}  {:<58}  {}", node.id(), what, addresses_of(&node));
+std::string unresponsive_node_row(const v1::Node& node, const v1::GetStatusResponse* leader) {
+  const v1::Node* const known = leader == nullptr ? nullptr : find_node(*leader, node.id());
+  const std::string description = known == nullptr
+                                      ? "no answer"
+                                      : fmt::format("no answer; leader: stored {}, {}", known->match_index(),
+                                                    format_last_contact(*known));
+  return fmt::format("{:>4}  {:<58}  {}", node.id(), description, format_addresses(&node));
 }
 
 // Formats the row of a node that was not queried, from the status of the node that was (`observer`).
-std::string seen_row(const v1::Node& node, const v1::GetStatusResponse& by) {
-  const bool learns = node.suffrage() == v1::SUFFRAGE_LEARNER;
-  const std::string role = learns ? "learner" : node.id() == by.leader_id() ? "leader" : "follower";
-  const std::string what =
-      fmt::format("{}, as node {} sees it", node.healthy() ? "in touch" : seen_ago(node), by.node_id());
-  return fmt::format("{:>4}  {:<10}  {:<46}  {}", node.id(), role, what, addresses_of(&node));
+std::string unqueried_node_row(const v1::Node& node, const v1::GetStatusResponse& observer) {
+  const bool is_learner = node.suffrage() == v1::SUFFRAGE_LEARNER;
+  const std::string role = is_learner ? "learner" : node.id() == observer.leader_id() ? "leader" : "follower";
+  const std::string description = fmt::format(
+      "{}, as node {} sees it", node.healthy() ? "in touch" : format_last_contact(node), observer.node_id());
+  return fmt::format("{:>4}  {:<10}  {:<46}  {}", node.id(), role, description, format_addresses(&node));
 }
 
 // A cluster with learners tolerates fewer failures than its number of nodes suggests. Returns a note that
@@ -103,11 +105,11 @@ std::string reduced_tolerance_note(const v1::GetStatusResponse& status) {
 }
 
 // Returns the status of the node that claims to be leader in the highest term, or null if no node does.
-const v1::GetStatusResponse* leader_among(const NodeViews& views) {
+const v1::GetStatusResponse* find_leader(const StatusByNode& statuses) {
   const v1::GetStatusResponse* leader = nullptr;
-  for (const auto& [id, view] : views) {
-    if (view.role() == v1::ROLE_LEADER && (leader == nullptr || view.term() > leader->term())) {
-      leader = &view;
+  for (const auto& [id, node_status] : statuses) {
+    if (node_status.role() == v1::ROLE_LEADER && (leader == nullptr || node_status.term() > leader->term())) {
+      leader = &node_status;
     }
   }
   return leader;
@@ -115,12 +117,12 @@ const v1::GetStatusResponse* leader_among(const NodeViews& views) {
 
 }  // namespace
 
-NodeViews ask_all_nodes(const v1::GetStatusResponse& first, const client::ClientOptions& options,
-                        std::chrono::milliseconds longest, const std::stop_token& stop) {
-  std::set<std::string> asked;
+StatusByNode query_all_nodes(const v1::GetStatusResponse& first, const client::ClientOptions& options,
+                             std::chrono::milliseconds max_wait, const std::stop_token& stop) {
+  std::set<std::string> seen_addresses;
   std::vector<base::Address> addresses;
   const auto add = [&](const base::Address& address) {
-    if (asked.insert(base::to_string(address)).second) {
+    if (seen_addresses.insert(base::to_string(address)).second) {
       addresses.push_back(address);
     }
   };
@@ -131,41 +133,41 @@ NodeViews ask_all_nodes(const v1::GetStatusResponse& first, const client::Client
       add(*address);
     }
   }
-  NodeViews views;
-  views.emplace(first.node_id(), first);
+  StatusByNode statuses;
+  statuses.emplace(first.node_id(), first);
   std::mutex mutex;
   {
     std::vector<std::jthread> threads;
     for (const base::Address& address : addresses) {
       threads.emplace_back([&, address] {
-        client::ClientOptions one = options;
-        one.servers = {address};
-        one.timeout = std::min(options.timeout, longest);
-        one.connect_timeout = one.timeout;
-        const client::CallOptions call{.stop = stop, .nobody_after = std::chrono::milliseconds(0)};
-        auto status = client::Client(one).get_status({}, call);
+        client::ClientOptions single_node_options = options;
+        single_node_options.servers = {address};
+        single_node_options.timeout = std::min(options.timeout, max_wait);
+        single_node_options.connect_timeout = single_node_options.timeout;
+        const client::CallOptions call{.stop = stop, .unreachable_timeout = std::chrono::milliseconds(0)};
+        auto status = client::Client(single_node_options).get_status({}, call);
         // An organisation's certificate may hold only one host name that all nodes share, so retry with the
         // configured name.
-        if (!status && one.tls) {
-          one.tls->name = options.servers.front().host;
-          status = client::Client(one).get_status({}, call);
+        if (!status && single_node_options.tls) {
+          single_node_options.tls->name = options.servers.front().host;
+          status = client::Client(single_node_options).get_status({}, call);
         }
         if (status && status->cluster_id() == first.cluster_id()) {
           const std::scoped_lock lock(mutex);
-          views.emplace(status->node_id(), *status);
+          statuses.emplace(status->node_id(), *status);
         }
       });
     }
   }
-  return views;
+  return statuses;
 }
 
-std::vector<std::string> status_table(const v1::GetStatusResponse& first, const NodeViews& views,
-                                      bool were_all_asked) {
+std::vector<std::string> format_status_table(const v1::GetStatusResponse& first, const StatusByNode& statuses,
+                                             bool were_all_queried) {
   std::vector<std::string> lines;
   const std::string cluster =
-      first.cluster_id().empty() ? "no cluster yet" : "cluster " + terminal_line(first.cluster_id());
-  lines.push_back(fmt::format("{}, parley {}", cluster, terminal_line(first.version())));
+      first.cluster_id().empty() ? "no cluster yet" : "cluster " + escape_line(first.cluster_id());
+  lines.push_back(fmt::format("{}, parley {}", cluster, escape_line(first.version())));
   lines.push_back(fmt::format("{:>4}  {:<10}  {:>6}  {:>6}  {:>10}  {:>10}  {:<6}  {:<22}  {}", "node",
                               "role", "term", "leader", "committed", "applied", "writes", "clients",
                               "peers"));
@@ -173,26 +175,26 @@ std::vector<std::string> status_table(const v1::GetStatusResponse& first, const 
   for (const v1::Node& node : first.nodes()) {
     ids.insert(node.id());
   }
-  for (const auto& [id, view] : views) {
+  for (const auto& [id, node_status] : statuses) {
     ids.insert(id);
   }
-  const v1::GetStatusResponse* const leader = leader_among(views);
+  const v1::GetStatusResponse* const leader = find_leader(statuses);
   for (const std::uint32_t id : ids) {
-    const v1::Node* const named = named_in(first, id);
-    if (const auto view = views.find(id); view != views.end()) {
-      lines.push_back(row(id, view->second, named));
-    } else if (!were_all_asked) {
-      lines.push_back(seen_row(*named, first));
+    const v1::Node* const member = find_node(first, id);
+    if (const auto node_status = statuses.find(id); node_status != statuses.end()) {
+      lines.push_back(responding_node_row(id, node_status->second, member));
+    } else if (!were_all_queried) {
+      lines.push_back(unqueried_node_row(*member, first));
     } else {
-      lines.push_back(silent_row(*named, leader));
+      lines.push_back(unresponsive_node_row(*member, leader));
     }
   }
   if (std::string note = reduced_tolerance_note(leader != nullptr ? *leader : first); !note.empty()) {
     lines.push_back(std::move(note));
   }
-  for (const auto& [id, view] : views) {
-    if (!view.trouble().empty()) {
-      lines.push_back(fmt::format("node {}: {}", id, terminal_line(view.trouble())));
+  for (const auto& [id, node_status] : statuses) {
+    if (!node_status.trouble().empty()) {
+      lines.push_back(fmt::format("node {}: {}", id, escape_line(node_status.trouble())));
     }
   }
   return lines;

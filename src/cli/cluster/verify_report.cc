@@ -10,12 +10,12 @@
 namespace parley::cli {
 namespace {
 
-bool has_told(v1::Likeness likeness) {
+bool has_reported_hash(v1::Likeness likeness) {
   return likeness == v1::LIKENESS_SAME || likeness == v1::LIKENESS_DIFFERS ||
          likeness == v1::LIKENESS_DISPUTED;
 }
 
-std::string_view words_for(v1::Likeness likeness) {
+std::string_view describe_likeness(v1::Likeness likeness) {
   switch (likeness) {
     case v1::LIKENESS_SAME:
       return "the same";
@@ -32,59 +32,61 @@ std::string_view words_for(v1::Likeness likeness) {
   }
 }
 
-void add_lost_files(const v1::VerifyFilesResponse& answer, std::vector<std::string>& lines) {
-  if (answer.lost_files().empty()) {
+void add_lost_files(const v1::VerifyFilesResponse& response, std::vector<std::string>& lines) {
+  if (response.lost_files().empty()) {
     return;
   }
   lines.emplace_back();
   lines.emplace_back(
-      std::ranges::any_of(answer.nodes(), &v1::NodeFiles::silent)
+      std::ranges::any_of(response.nodes(), &v1::NodeFiles::silent)
           ? "These files cannot be opened now. A node that did not answer may have them, so start it again."
           : "No node has a good copy of these files. Uploading the same file again repairs it.");
-  for (const v1::LostFile& file : answer.lost_files()) {
-    lines.push_back(fmt::format("  file {} of {}: {}", file.file_id(), terminal_line(file.owner()),
-                                terminal_line(file.name())));
+  for (const v1::LostFile& file : response.lost_files()) {
+    lines.push_back(fmt::format("  file {} of {}: {}", file.file_id(), escape_line(file.owner()),
+                                escape_line(file.name())));
   }
-  if (answer.more_lost_files()) {
+  if (response.more_lost_files()) {
     lines.emplace_back("  This list is cut short: more files may be affected.");
   }
 }
 
 }  // namespace
 
-std::vector<std::string> verdict_table(const v1::VerifyNodesResponse& answer) {
+std::vector<std::string> format_verify_table(const v1::VerifyNodesResponse& response) {
   std::vector<std::string> lines{"node  position  data"};
-  for (const v1::ComparedNode& node : answer.nodes()) {
-    const std::string position = has_told(node.likeness()) ? std::to_string(answer.position()) : "-";
-    lines.push_back(fmt::format("{:>4}  {:>8}  {}", node.node_id(), position, words_for(node.likeness())));
+  for (const v1::ComparedNode& node : response.nodes()) {
+    const std::string position =
+        has_reported_hash(node.likeness()) ? std::to_string(response.position()) : "-";
+    lines.push_back(
+        fmt::format("{:>4}  {:>8}  {}", node.node_id(), position, describe_likeness(node.likeness())));
   }
   return lines;
 }
 
-std::vector<std::string> verdict_table(const v1::VerifyFilesResponse& answer) {
+std::vector<std::string> format_verify_table(const v1::VerifyFilesResponse& response) {
   std::vector<std::string> lines{"", "node    chunks  files"};
-  for (const v1::NodeFiles& node : answer.nodes()) {
-    std::string words =
+  for (const v1::NodeFiles& node : response.nodes()) {
+    std::string description =
         node.lacking() == 0
             ? "whole"
             : fmt::format("{} LACKING: no node gave them, or the disk is full", node.lacking());
-    words += node.mended() == 0 ? "" : fmt::format("; {} mended from other nodes", node.mended());
+    description += node.mended() == 0 ? "" : fmt::format("; {} mended from other nodes", node.mended());
     lines.push_back(fmt::format("{:>4}  {:>8}  {}", node.node_id(),
                                 node.silent() ? "-" : std::to_string(node.chunks()),
-                                node.silent() ? "no answer" : words));
+                                node.silent() ? "no answer" : description));
   }
-  add_lost_files(answer, lines);
-  return answer.nodes().empty() ? std::vector<std::string>() : lines;
+  add_lost_files(response, lines);
+  return response.nodes().empty() ? std::vector<std::string>() : lines;
 }
 
-ExitCode exit_code_of(const v1::VerifyNodesResponse& answer) {
-  if (std::ranges::any_of(answer.nodes(), [](const v1::ComparedNode& node) {
-        return has_told(node.likeness()) && node.likeness() != v1::LIKENESS_SAME;
+ExitCode exit_code_of(const v1::VerifyNodesResponse& response) {
+  if (std::ranges::any_of(response.nodes(), [](const v1::ComparedNode& node) {
+        return has_reported_hash(node.likeness()) && node.likeness() != v1::LIKENESS_SAME;
       })) {
     return ExitCode::refused;
   }
-  return std::ranges::any_of(answer.nodes(),
-                             [](const v1::ComparedNode& node) { return has_told(node.likeness()); })
+  return std::ranges::any_of(response.nodes(),
+                             [](const v1::ComparedNode& node) { return has_reported_hash(node.likeness()); })
              ? ExitCode::done
              : ExitCode::unavailable;
 }

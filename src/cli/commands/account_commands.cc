@@ -18,26 +18,26 @@ namespace {
 // output has no reader.
 
 // Saves the new session in the profile if the write succeeded. Otherwise does nothing.
-template <class Answer>
-base::Result<void> keep_session(Session& session, ProfileRoom& room,
-                                const client::WriteOutcome<Answer>& outcome) {
-  const auto* const done = std::get_if<client::Done<Answer>>(&outcome);
+template <class Response>
+base::Result<void> save_login_if_done(CliContext& context, ReservedProfileFile& profile_file,
+                                      const client::WriteOutcome<Response>& outcome) {
+  const auto* const done = std::get_if<client::Done<Response>>(&outcome);
   return done == nullptr ? base::Result<void>()
-                         : session.remember(room, done->answer.account(), done->answer.token());
+                         : context.save_login(profile_file, done->response.account(), done->response.token());
 }
 
 // Call after finish_write(). If the new session could not be saved, reports the error and returns a failure
 // code, because a script cannot continue without the session. Otherwise returns `code`.
-ExitCode tell_kept(const Session& session, const base::Result<void>& kept, ExitCode code) {
-  if (kept) {
+ExitCode report_if_not_saved(const CliContext& context, const base::Result<void>& saved, ExitCode code) {
+  if (saved) {
     return code;
   }
-  session.tell_not_kept(kept.error());
+  context.report_profile_error(saved.error());
   return ExitCode::usage;
 }
 
-template <class Answer>
-bool is_wrong_password(const client::WriteOutcome<Answer>& outcome) {
+template <class Response>
+bool is_wrong_password(const client::WriteOutcome<Response>& outcome) {
   const auto* const refused = std::get_if<client::Refused>(&outcome);
   return refused != nullptr && refused->error.code == base::Code::unauthenticated;
 }
@@ -46,10 +46,10 @@ bool is_wrong_password(const client::WriteOutcome<Answer>& outcome) {
 // input line (see Password::raw_line). There is no second attempt if the user gave a request id, because one
 // request id must not be used for two different requests.
 template <class Write>
-auto with_password(const Password& password, const std::string& request_id, const Write& write) {
+auto with_password_fallback(const Password& password, const std::string& request_id, const Write& write) {
   auto outcome = write(password.text);
-  if (password.line && request_id.empty() && is_wrong_password(outcome)) {
-    auto second = write(*password.line);
+  if (password.raw_line && request_id.empty() && is_wrong_password(outcome)) {
+    auto second = write(*password.raw_line);
     if (!is_wrong_password(second)) {
       return second;
     }
@@ -57,17 +57,17 @@ auto with_password(const Password& password, const std::string& request_id, cons
   return outcome;
 }
 
-ExitCode register_account(Session& session, const std::string& name, const std::string& invitation,
+ExitCode register_account(CliContext& context, const std::string& name, const std::string& invitation,
                           const std::string& request_id) {
-  if (const auto good = check_name(name); !good) {
-    return session.fail(good.error());
+  if (const auto valid = check_name(name); !valid) {
+    return context.fail(valid.error());
   }
-  if (const auto can = session.can_remember(); !can) {
-    return session.fail(can.error());
+  if (const auto writable = context.check_profile_writable(); !writable) {
+    return context.fail(writable.error());
   }
-  const auto password = read_new_password(session.password_from(), "New password: ");
+  const auto password = read_new_password(context.password_source(), "New password: ");
   if (!password) {
-    return session.fail(password.error());
+    return context.fail(password.error());
   }
   v1::CreateAccountRequest request;
   request.set_name(name);
@@ -75,179 +75,182 @@ ExitCode register_account(Session& session, const std::string& name, const std::
   request.set_password(*password);
   request.set_request_id(request_id);
   client::WriteOutcome<v1::CreateAccountResponse> outcome;
-  base::Result<void> kept;
+  base::Result<void> saved;
   {
     Progress progress("registering");
-    auto room = session.make_room();
-    if (!room) {
+    auto profile_file = context.reserve_profile_file();
+    if (!profile_file) {
       progress.end();
-      return session.fail(room.error());
+      return context.fail(profile_file.error());
     }
-    auto call = session.call(progress);
-    call.unknown_before = !request_id.empty();
-    outcome = session.client().create_account(request, call);
-    kept = keep_session(session, *room, outcome);
+    auto call = context.call_options(progress);
+    call.previously_unknown = !request_id.empty();
+    outcome = context.client().create_account(request, call);
+    saved = save_login_if_done(context, *profile_file, outcome);
   }
-  const ExitCode code = session.finish(outcome, [](const v1::CreateAccountResponse& answer) {
-    print_line(fmt::format("registered {}", terminal_line(answer.account().name())));
+  const ExitCode code = context.finish_write(outcome, [](const v1::CreateAccountResponse& response) {
+    print_line(fmt::format("registered {}", escape_line(response.account().name())));
   });
-  return tell_kept(session, kept, code);
+  return report_if_not_saved(context, saved, code);
 }
 
-ExitCode log_in(Session& session, const std::string& name) {
-  if (const auto good = check_name(name); !good) {
-    return session.fail(good.error());
+ExitCode log_in(CliContext& context, const std::string& name) {
+  if (const auto valid = check_name(name); !valid) {
+    return context.fail(valid.error());
   }
-  if (const auto can = session.can_remember(); !can) {
-    return session.fail(can.error());
+  if (const auto writable = context.check_profile_writable(); !writable) {
+    return context.fail(writable.error());
   }
-  const auto password = read_password(session.password_from(), "Password: ");
+  const auto password = read_password(context.password_source(), "Password: ");
   if (!password) {
-    return session.fail(password.error());
+    return context.fail(password.error());
   }
   v1::LogInRequest request;
   request.set_name(name);
   client::WriteOutcome<v1::LogInResponse> outcome;
-  base::Result<void> kept;
+  base::Result<void> saved;
   {
     Progress progress("logging in");
-    auto room = session.make_room();
-    if (!room) {
+    auto profile_file = context.reserve_profile_file();
+    if (!profile_file) {
       progress.end();
-      return session.fail(room.error());
+      return context.fail(profile_file.error());
     }
-    outcome = with_password(*password, {}, [&](const std::string& text) {
+    outcome = with_password_fallback(*password, {}, [&](const std::string& text) {
       request.set_password(text);
-      return session.client().log_in(request, session.call(progress));
+      return context.client().log_in(request, context.call_options(progress));
     });
-    kept = keep_session(session, *room, outcome);
+    saved = save_login_if_done(context, *profile_file, outcome);
   }
-  const ExitCode code = session.finish(outcome, [](const v1::LogInResponse& answer) {
-    print_line(fmt::format("logged in as {} until {}", terminal_line(answer.account().name()),
-                           local_time(answer.expires_at())));
+  const ExitCode code = context.finish_write(outcome, [](const v1::LogInResponse& response) {
+    print_line(fmt::format("logged in as {} until {}", escape_line(response.account().name()),
+                           local_time(response.expires_at())));
   });
-  return tell_kept(session, kept, code);
+  return report_if_not_saved(context, saved, code);
 }
 
 // True if the logout succeeded or the session had already ended. In both cases the saved token is useless.
-bool is_over(const client::WriteOutcome<v1::LogOutResponse>& outcome) {
+bool has_session_ended(const client::WriteOutcome<v1::LogOutResponse>& outcome) {
   const auto* const refused = std::get_if<client::Refused>(&outcome);
   return refused == nullptr ? std::holds_alternative<client::Done<v1::LogOutResponse>>(outcome)
                             : refused->error.code == base::Code::unauthenticated;
 }
 
-ExitCode log_out(Session& session, const std::string& request_id) {
-  if (!session.is_logged_in()) {
+ExitCode log_out(CliContext& context, const std::string& request_id) {
+  if (!context.require_login()) {
     return ExitCode::refused;
   }
   v1::LogOutRequest request;
   request.set_request_id(request_id);
   client::WriteOutcome<v1::LogOutResponse> outcome;
-  base::Result<void> kept;
+  base::Result<void> saved;
   {
     Progress progress("logging out");
-    auto room = session.make_room();
-    if (!room) {
+    auto profile_file = context.reserve_profile_file();
+    if (!profile_file) {
       progress.end();
-      return session.fail(room.error());
+      return context.fail(profile_file.error());
     }
-    auto call = session.call(progress);
-    call.unknown_before = !request_id.empty();
-    outcome = session.client().log_out(request, call);
-    if (is_over(outcome)) {
-      kept = session.forget(*room);
+    auto call = context.call_options(progress);
+    call.previously_unknown = !request_id.empty();
+    outcome = context.client().log_out(request, call);
+    if (has_session_ended(outcome)) {
+      saved = context.clear_login(*profile_file);
     }
   }
-  const ExitCode code = session.finish(outcome, [](const v1::LogOutResponse&) { print_line("logged out"); });
-  if (!kept) {
-    session.tell_not_kept(kept.error());  // The leftover token is harmless, so the exit code does not change.
+  const ExitCode code =
+      context.finish_write(outcome, [](const v1::LogOutResponse&) { print_line("logged out"); });
+  if (!saved) {
+    context.report_profile_error(
+        saved.error());  // The leftover token is harmless, so the exit code does not change.
   }
   return code;
 }
 
-ExitCode change_password(Session& session, const std::string& request_id) {
-  if (!session.is_logged_in()) {
+ExitCode change_password(CliContext& context, const std::string& request_id) {
+  if (!context.require_login()) {
     return ExitCode::refused;
   }
-  const auto old_password = read_password(session.password_from(), "Present password: ");
+  const auto old_password = read_password(context.password_source(), "Present password: ");
   if (!old_password) {
-    return session.fail(old_password.error());
+    return context.fail(old_password.error());
   }
-  const auto new_password = read_new_password(session.password_from(), "New password: ");
+  const auto new_password = read_new_password(context.password_source(), "New password: ");
   if (!new_password) {
-    return session.fail(new_password.error());
+    return context.fail(new_password.error());
   }
   v1::ChangePasswordRequest request;
   request.set_new_password(*new_password);
   request.set_request_id(request_id);
   Progress progress("changing the password");
-  auto call = session.call(progress);
-  call.unknown_before = !request_id.empty();
-  const auto outcome = with_password(*old_password, request_id, [&](const std::string& text) {
+  auto call = context.call_options(progress);
+  call.previously_unknown = !request_id.empty();
+  const auto outcome = with_password_fallback(*old_password, request_id, [&](const std::string& text) {
     request.set_password(text);
-    return session.client().change_password(request, call);
+    return context.client().change_password(request, call);
   });
   progress.end();
-  return session.finish(outcome, [](const v1::ChangePasswordResponse&) {
+  return context.finish_write(outcome, [](const v1::ChangePasswordResponse&) {
     print_line("password changed; other sessions of this account have ended");
   });
 }
 
-ExitCode reset_password(Session& session, const std::string& code, const std::string& request_id) {
-  const auto password = read_new_password(session.password_from(), "New password: ");
+ExitCode reset_password(CliContext& context, const std::string& code, const std::string& request_id) {
+  const auto password = read_new_password(context.password_source(), "New password: ");
   if (!password) {
-    return session.fail(password.error());
+    return context.fail(password.error());
   }
   v1::ResetPasswordRequest request;
   request.set_code(code);
   request.set_new_password(*password);
   request.set_request_id(request_id);
   Progress progress("setting the password");
-  auto call = session.call(progress);
-  call.unknown_before = !request_id.empty();
-  const auto outcome = session.client().write<v1::ResetPasswordResponse>(request, call);
+  auto call = context.call_options(progress);
+  call.previously_unknown = !request_id.empty();
+  const auto outcome = context.client().write<v1::ResetPasswordResponse>(request, call);
   progress.end();
-  return session.finish(outcome, [&session](const v1::ResetPasswordResponse&) {
-    print_line(
-        fmt::format("password set, and all sessions have ended; now: {} login NAME", session.program()));
+  return context.finish_write(outcome, [&context](const v1::ResetPasswordResponse&) {
+    print_line(fmt::format("password set, and all sessions have ended; now: {} login NAME",
+                           context.command_prefix()));
   });
 }
 
-ExitCode delete_account(Session& session, const std::string& request_id) {
-  if (!session.is_logged_in()) {
+ExitCode delete_account(CliContext& context, const std::string& request_id) {
+  if (!context.require_login()) {
     return ExitCode::refused;
   }
   const auto password =
-      read_password(session.password_from(), fmt::format("Password of {}, to delete the account for good: ",
-                                                         terminal_line(session.profile().account)));
+      read_password(context.password_source(), fmt::format("Password of {}, to delete the account for good: ",
+                                                           escape_line(context.profile().account)));
   if (!password) {
-    return session.fail(password.error());
+    return context.fail(password.error());
   }
   v1::DeleteAccountRequest request;
   request.set_request_id(request_id);
   client::WriteOutcome<v1::DeleteAccountResponse> outcome;
-  base::Result<void> kept;
+  base::Result<void> saved;
   {
     Progress progress("deleting the account");
-    auto room = session.make_room();
-    if (!room) {
+    auto profile_file = context.reserve_profile_file();
+    if (!profile_file) {
       progress.end();
-      return session.fail(room.error());
+      return context.fail(profile_file.error());
     }
-    auto call = session.call(progress);
-    call.unknown_before = !request_id.empty();
-    outcome = with_password(*password, request_id, [&](const std::string& text) {
+    auto call = context.call_options(progress);
+    call.previously_unknown = !request_id.empty();
+    outcome = with_password_fallback(*password, request_id, [&](const std::string& text) {
       request.set_password(text);
-      return session.client().delete_account(request, call);
+      return context.client().delete_account(request, call);
     });
     if (std::holds_alternative<client::Done<v1::DeleteAccountResponse>>(outcome)) {
-      kept = session.forget(*room);
+      saved = context.clear_login(*profile_file);
     }
   }
   const ExitCode code =
-      session.finish(outcome, [](const v1::DeleteAccountResponse&) { print_line("account deleted"); });
-  if (!kept) {
-    session.tell_not_kept(kept.error());  // The leftover token is harmless, so the exit code does not change.
+      context.finish_write(outcome, [](const v1::DeleteAccountResponse&) { print_line("account deleted"); });
+  if (!saved) {
+    context.report_profile_error(
+        saved.error());  // The leftover token is harmless, so the exit code does not change.
   }
   return code;
 }
@@ -258,12 +261,12 @@ struct UsersOptions {
   bool stale = false;
 };
 
-ExitCode list_users(Session& session, const UsersOptions& options) {
-  if (!session.is_logged_in()) {
+ExitCode list_users(CliContext& context, const UsersOptions& options) {
+  if (!context.require_login()) {
     return ExitCode::refused;
   }
-  if (const auto good = check_pattern(options.pattern); !good) {
-    return session.fail(good.error());
+  if (const auto valid = check_pattern(options.pattern); !valid) {
+    return context.fail(valid.error());
   }
   std::uint64_t shown = 0;
   v1::ListAccountsRequest request;
@@ -271,27 +274,27 @@ ExitCode list_users(Session& session, const UsersOptions& options) {
   request.set_stale(options.stale);
   Progress progress("listing accounts");
   do {
-    const std::uint64_t wanted =
+    const std::uint64_t page_size =
         options.limit == 0 ? 500 : std::min<std::uint64_t>(options.limit - shown, 500);
-    request.set_page_size(static_cast<std::int32_t>(wanted));
-    const auto page = session.client().list_accounts(request, session.call(progress));
+    request.set_page_size(static_cast<std::int32_t>(page_size));
+    const auto page = context.client().list_accounts(request, context.call_options(progress));
     if (!page) {
       progress.end();
-      return session.fail(page.error());
+      return context.fail(page.error());
     }
-    progress.above([&] {
+    progress.print_above([&] {
       for (const v1::Account& account : page->accounts()) {
-        print_line(session.json() ? to_json(account) : terminal_line(account.name()));
+        print_line(context.json() ? to_json(account) : escape_line(account.name()));
         ++shown;
       }
       if (options.stale && request.page_token().empty()) {
-        print_age(page->as_of(), session.json());
+        print_staleness(page->as_of(), context.json());
       }
     });
-    if (session.interrupted_by() != 0) {
+    if (context.interrupt_signal() != 0) {
       return ExitCode::unavailable;
     }
-    progress.set(fmt::format("listing accounts: {}", shown));
+    progress.set_text(fmt::format("listing accounts: {}", shown));
     request.set_page_token(page->next_page_token());
   } while (!request.page_token().empty() && (options.limit == 0 || shown < options.limit));
   return ExitCode::done;
@@ -306,55 +309,55 @@ void add_account_commands(Command& program) {
 
   Command& create =
       add_command(program, "register", "Make an account, and log in with it", "parley register ann");
-  create.arguments = {{.name = "NAME", .about = "1 to 32 of a-z 0-9 . _ -", .take = name_into(*name)}};
+  create.arguments = {{.name = "NAME", .help = "1 to 32 of a-z 0-9 . _ -", .parse = name_into(*name)}};
   create.options = {{.name = "--invitation",
-                     .value = "LINK",
-                     .about = "From an admin, where the chat asks for one",
-                     .take = code_into(*code, LinkKind::invitation)}};
-  add_request_id(create, *request_id);
-  create.run = [name, code, request_id](Session& session) {
-    return register_account(session, *name, *code, *request_id);
+                     .value_name = "LINK",
+                     .help = "From an admin, where the chat asks for one",
+                     .parse = link_code_into(*code, LinkKind::invitation)}};
+  add_request_id_option(create, *request_id);
+  create.run = [name, code, request_id](CliContext& context) {
+    return register_account(context, *name, *code, *request_id);
   };
 
   Command& login = add_command(program, "login", "Open a session, and keep it in the profile",
                                "parley --servers 127.0.0.1:7700,127.0.0.1:7710 login ann");
-  login.arguments = {{.name = "NAME", .about = "The account", .take = name_into(*name)}};
-  login.run = [name](Session& session) { return log_in(session, *name); };
+  login.arguments = {{.name = "NAME", .help = "The account", .parse = name_into(*name)}};
+  login.run = [name](CliContext& context) { return log_in(context, *name); };
 
   Command& logout = add_command(program, "logout", "End this profile's session", "parley logout");
-  add_request_id(logout, *request_id);
-  logout.run = [request_id](Session& session) { return log_out(session, *request_id); };
+  add_request_id_option(logout, *request_id);
+  logout.run = [request_id](CliContext& context) { return log_out(context, *request_id); };
 
   Command& passwd = add_command(program, "passwd", "Change the password; other sessions end",
                                 "printf '%s\\n' \"$old\" \"$new\" | parley passwd --password-stdin");
-  add_request_id(passwd, *request_id);
-  passwd.run = [request_id](Session& session) { return change_password(session, *request_id); };
+  add_request_id_option(passwd, *request_id);
+  passwd.run = [request_id](CliContext& context) { return change_password(context, *request_id); };
 
   Command& reset = add_command(program, "reset-password", "Choose a new password, with a link from an admin",
                                "parley reset-password 'https://chat.example.org/#/reset/CODE'");
   reset.arguments = {
-      {.name = "LINK", .about = "Of parley admin reset", .take = code_into(*code, LinkKind::reset)}};
-  add_request_id(reset, *request_id);
-  reset.run = [code, request_id](Session& session) { return reset_password(session, *code, *request_id); };
+      {.name = "LINK", .help = "Of parley admin reset", .parse = link_code_into(*code, LinkKind::reset)}};
+  add_request_id_option(reset, *request_id);
+  reset.run = [code, request_id](CliContext& context) { return reset_password(context, *code, *request_id); };
 
   Command& remove =
       add_command(program, "delete-account", "Delete the account, and everything it received, for good",
                   "parley delete-account");
-  add_request_id(remove, *request_id);
-  remove.run = [request_id](Session& session) { return delete_account(session, *request_id); };
+  add_request_id_option(remove, *request_id);
+  remove.run = [request_id](CliContext& context) { return delete_account(context, *request_id); };
 
   const auto users = std::make_shared<UsersOptions>();
   Command& list = add_command(program, "users", "List accounts by name", "parley users 'a*' --limit 20");
   list.arguments = {{.name = "PATTERN",
                      .arity = Arity::optional,
-                     .about = "A glob of at most 64 characters: * ? [...] (default: all)",
-                     .take = text_into(users->pattern)}};
+                     .help = "A glob of at most 64 characters: * ? [...] (default: all)",
+                     .parse = text_into(users->pattern)}};
   list.options = {{.name = "--limit",
-                   .value = "N",
-                   .about = "At most so many (default: all)",
-                   .take = count_into(users->limit)},
+                   .value_name = "N",
+                   .help = "At most so many (default: all)",
+                   .parse = count_into(users->limit)},
                   stale_option(users->stale)};
-  list.run = [users](Session& session) { return list_users(session, *users); };
+  list.run = [users](CliContext& context) { return list_users(context, *users); };
 }
 
 }  // namespace parley::cli

@@ -15,113 +15,116 @@
 namespace parley::cli {
 namespace {
 
-struct BackupWords {
+struct BackupArgs {
   std::string data;
   std::string file;
   bool verify = false;
   bool require_majority = false;
 };
 
-base::Error bad_backup(const std::string& why) {
-  return base::refused(base::Code::data_loss, "BAD_BACKUP", why);
+base::Error bad_backup(const std::string& message) {
+  return base::refused(base::Code::data_loss, "BAD_BACKUP", message);
 }
 
 // Returns a sink that discards the unpacked bytes, updates the progress line and aborts on an interrupt.
-backup::Unpacker::Sink shown_in(Progress& progress, std::string_view doing) {
-  return [&progress, doing](std::string_view, std::uint64_t offset_bytes, const backup::Contents& contents) {
+backup::Unpacker::Sink progress_sink(Progress& progress, std::string_view activity) {
+  return [&progress, activity](std::string_view, std::uint64_t offset_bytes,
+                               const backup::Contents& contents) {
     const std::uint64_t size_bytes = std::max<std::uint64_t>(1, contents.state_bytes + contents.blob_bytes);
-    progress.set(fmt::format("{}: {}% of {} MiB", doing, 100 * offset_bytes / size_bytes, size_bytes >> 20U));
-    return progress.interruption().stop_token().stop_requested() ? std::unexpected("interrupted")
-                                                                 : backup::Done();
+    progress.set_text(
+        fmt::format("{}: {}% of {} MiB", activity, 100 * offset_bytes / size_bytes, size_bytes >> 20U));
+    return progress.interrupt_handler().stop_token().stop_requested() ? std::unexpected("interrupted")
+                                                                      : backup::Status();
   };
 }
 
-void print_if_watched(std::string_view line) {
+void print_if_terminal(std::string_view line) {
   if (::isatty(STDERR_FILENO) == 1) {
-    print_aside(line);
+    print_stderr(line);
   }
 }
 
-void warn_of_stale_backup(const Session& session) {
+void warn_of_stale_backup(const CliContext& context) {
   const std::string warning =
       "this node does not reach a majority, so the backup may lack the newest messages and files; "
       "--require-majority makes this an error";
-  if (session.json()) {
-    print_aside(
+  if (context.json()) {
+    print_stderr(
         fmt::format(R"({{"warning":{{"reason":"STALE_BACKUP","message":{}}}}})", json_string(warning)));
   } else {
-    print_trouble("warning: " + warning);
+    print_diagnostic("warning: " + warning);
   }
 }
 
 // Prints the summary of a backup, or fails if the backup lacks blobs. `extra_json` holds additional fields
 // for the JSON output, each with a leading comma.
-ExitCode tell_backup(const Session& session, const std::string& file, const backup::Contents& contents,
-                     const std::string& more, void (*print)(std::string_view) = print_line) {
-  if (contents.lacking_blobs > 0) {
-    return session.fail(base::refused(
+ExitCode report_backup(const CliContext& context, const std::string& file, const backup::Contents& contents,
+                       const std::string& extra_json, void (*print)(std::string_view) = print_line) {
+  if (contents.missing_blobs > 0) {
+    return context.fail(base::refused(
         base::Code::data_loss, "FILES_LACKING",
         fmt::format("{} can be restored, with all messages; but no node in reach had all files: {}", file,
                     backup::describe(contents))));
   }
-  print(session.json()
+  print(context.json()
             ? fmt::format(R"({{"file":{},"clusterId":"{}","position":"{}","stateHash":"{:016x}"{}}})",
                           json_string(file), base::to_string(contents.cluster_id), contents.position.value(),
-                          contents.hash, more)
-            : fmt::format("{} is whole: {}", terminal_line(file), backup::describe(contents)));
+                          contents.hash, extra_json)
+            : fmt::format("{} is whole: {}", escape_line(file), backup::describe(contents)));
   return ExitCode::done;
 }
 
-ExitCode verify_backup(Session& session, const BackupWords& words) {
+ExitCode verify_backup(CliContext& context, const BackupArgs& args) {
   Progress progress("checking");
-  const std::stop_token stop = session.call(progress).stop;
-  const auto contents = backup::unpack_file(words.file, shown_in(progress, "checking"));
+  const std::stop_token stop = context.call_options(progress).stop;
+  const auto contents = backup::unpack_file(args.file, progress_sink(progress, "checking"));
   progress.end();
   if (stop.stop_requested()) {
     return ExitCode::unavailable;
   }
-  return contents ? tell_backup(session, words.file, *contents, {})
-                  : session.fail(bad_backup(contents.error()));
+  return contents ? report_backup(context, args.file, *contents, {})
+                  : context.fail(bad_backup(contents.error()));
 }
 
-backup::Done write_piece(BackupTarget& target, Progress& progress, std::string_view bytes) {
+backup::Status write_piece(BackupTarget& target, Progress& progress, std::string_view bytes) {
   if (!target.is_stream()) {
     return target.write(bytes);
   }
   // A stream can block indefinitely and leaves nothing to clean up, so a signal may end the process at once.
-  backup::Done written;
-  progress.above([&] { written = target.write(bytes); });
+  backup::Status written;
+  progress.print_above([&] { written = target.write(bytes); });
   return written;
 }
 
-ExitCode make_backup(Session& session, const BackupWords& words) {
-  auto target = BackupTarget::open(words.file);
+ExitCode make_backup(CliContext& context, const BackupArgs& args) {
+  auto target = BackupTarget::open(args.file);
   if (!target) {
-    return session.fail_usage(target.error());
+    return context.fail_usage(target.error());
   }
   Progress progress("the node copies its data, and checks them");
-  auto admin = connect_to_local_node(session, words.data);
+  auto admin = connect_to_local_node(context, args.data);
   if (!admin) {
     return admin.error();
   }
   if (const auto begun = target->begin(); !begun) {
-    return session.fail_usage(begun.error());
+    return context.fail_usage(begun.error());
   }
-  backup::Unpacker checking(shown_in(progress, "writing"));
+  backup::Unpacker verifier(progress_sink(progress, "writing"));
   bool is_stale = false;
-  const auto take = [&](const v1::BackupResponse& piece) -> base::Result<void> {
+  const auto on_piece = [&](const v1::BackupResponse& piece) -> base::Result<void> {
     is_stale = piece.stale();
-    if (is_stale && words.require_majority) {
+    if (is_stale && args.require_majority) {
       return std::unexpected(base::refused(base::Code::unavailable, "STALE_BACKUP",
                                            "this node does not reach a majority, so no backup was made"));
     }
     if (const auto written = write_piece(*target, progress, piece.data()); !written) {
       return std::unexpected(usage_error(written.error()));
     }
-    const auto checked = checking.take(piece.data());
+    const auto checked = verifier.feed(piece.data());
     return checked ? base::Result<void>() : std::unexpected(bad_backup(checked.error()));
   };
-  auto received = admin->back_up({.timeout = session.timeout(), .stop = session.call(progress).stop}, take);
+  auto received =
+      admin->back_up({.timeout = context.timeout(), .stop = context.call_options(progress).stop}, on_piece);
   progress.end();
   if (!received) {
     if (target->is_stream() && received.error().reason != "STALE_BACKUP" &&
@@ -129,47 +132,47 @@ ExitCode make_backup(Session& session, const BackupWords& words) {
       received.error().message +=
           "; the stream is incomplete (a node also ends a backup whose reader pauses for 30 seconds)";
     }
-    return session.interrupted_by() != 0 ? ExitCode::unavailable : session.fail(received.error());
+    return context.interrupt_signal() != 0 ? ExitCode::unavailable : context.fail(received.error());
   }
-  const auto contents = checking.finish();
+  const auto contents = verifier.finish();
   if (!contents) {
-    return session.fail(bad_backup(contents.error()));
+    return context.fail(bad_backup(contents.error()));
   }
-  if (const auto kept = target->finish(); !kept) {
-    return session.fail_usage(kept.error());
+  if (const auto finished = target->finish(); !finished) {
+    return context.fail_usage(finished.error());
   }
   if (is_stale) {
-    warn_of_stale_backup(session);
+    warn_of_stale_backup(context);
   }
   // Cron mails whatever appears on standard error, so a streamed backup reports success only on request or to
   // a terminal.
-  const auto print_beside_stream = session.json() ? print_aside : print_if_watched;
-  return tell_backup(session, target->is_standard_output() ? "-" : words.file, *contents,
-                     fmt::format(R"(,"stale":{})", is_stale),
-                     target->is_standard_output() ? print_beside_stream : print_line);
+  const auto print_summary = context.json() ? print_stderr : print_if_terminal;
+  return report_backup(context, target->is_standard_output() ? "-" : args.file, *contents,
+                       fmt::format(R"(,"stale":{})", is_stale),
+                       target->is_standard_output() ? print_summary : print_line);
 }
 
 }  // namespace
 
 void add_backup_command(Command& cluster) {
-  const auto words = std::make_shared<BackupWords>();
+  const auto args = std::make_shared<BackupArgs>();
   Command& command = add_command(
       cluster, "backup", "Writes all of the chat into a file, while people go on; for parleyd --restore",
       "parley cluster backup monday.backup\n  parley cluster backup - | ssh vault 'cat > monday.backup'\n  "
       "parley cluster backup --verify monday.backup");
   command.arguments = {
       {.name = "FILE",
-       .about = "A new file, a FIFO, or - for standard output (with --verify: input); it is not encrypted",
-       .take = path_into(words->file)}};
+       .help = "A new file, a FIFO, or - for standard output (with --verify: input); it is not encrypted",
+       .parse = path_into(args->file)}};
   command.options = {{.name = "--verify",
-                      .about = "Check that FILE is whole instead, which needs no node",
-                      .take = flag_into(words->verify)},
+                      .help = "Check that FILE is whole instead, which needs no node",
+                      .parse = flag_into(args->verify)},
                      {.name = "--require-majority",
-                      .about = "Fail with exit code 3 if the node cannot confirm that it has the newest data",
-                      .take = flag_into(words->require_majority)},
-                     data_option(words->data)};
-  command.run = [words](Session& session) {
-    return (words->verify ? verify_backup : make_backup)(session, *words);
+                      .help = "Fail with exit code 3 if the node cannot confirm that it has the newest data",
+                      .parse = flag_into(args->require_majority)},
+                     data_option(args->data)};
+  command.run = [args](CliContext& context) {
+    return (args->verify ? verify_backup : make_backup)(context, *args);
   };
 }
 

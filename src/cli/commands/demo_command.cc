@@ -14,16 +14,16 @@ namespace parley::cli {
 namespace {
 
 // Returns the path of parleyd, which is expected in the same folder as this program.
-std::filesystem::path parleyd() {
+std::filesystem::path parleyd_path() {
   std::error_code error;
   return std::filesystem::read_symlink("/proc/self/exe", error).parent_path() / "parleyd";
 }
 
-ExitCode run_demo(const Session& session, demo::DemoOptions options) {
-  options.program = parleyd();
-  options.json = session.json();
+ExitCode run_demo(const CliContext& context, demo::DemoOptions options) {
+  options.program = parleyd_path();
+  options.json = context.json();
   if (!std::filesystem::exists(options.program)) {
-    return session.fail_usage("there is no " + options.program.string() + " to start nodes with");
+    return context.fail_usage("there is no " + options.program.string() + " to start nodes with");
   }
   return demo::run_demo(options);
 }
@@ -32,7 +32,7 @@ ExitCode run_demo(const Session& session, demo::DemoOptions options) {
 
 void add_demo_command(Command& program) {
   const auto options = std::make_shared<demo::DemoOptions>();
-  options->script = demo::kWholeScript;
+  options->script = demo::kDefaultScript;
   const auto data = std::make_shared<std::string>();
   Command& command =
       add_command(program, "demo",
@@ -40,32 +40,33 @@ void add_demo_command(Command& program) {
                   "parley demo\n  parley demo --auto");
   command.options = {
       {.name = "--data",
-       .value = "DIR",
-       .about = "Keep the nodes' data here (default: a temporary folder)",
-       .take = text_into(*data)},
+       .value_name = "DIR",
+       .help = "Keep the nodes' data here (default: a temporary folder)",
+       .parse = text_into(*data)},
       {.name = "--auto",
-       .value = {},
-       .about = "Press the keys by itself, through everything, and quit",
-       .take = flag_into(options->is_auto)},
+       .value_name = {},
+       .help = "Press the keys by itself, through everything, and quit",
+       .parse = flag_into(options->is_auto)},
       {.name = "--script",
-       .value = "KEYS",
-       .about = fmt::format("The keys that --auto presses: l k f c b w a s (default {})", demo::kWholeScript),
-       .take = text_into(options->script)},
+       .value_name = "KEYS",
+       .help =
+           fmt::format("The keys that --auto presses: l k f c b w a s (default {})", demo::kDefaultScript),
+       .parse = text_into(options->script)},
       {.name = "--pause",
-       .value = "SECONDS",
-       .about = fmt::format("Seconds of calm between two of them (default {})", options->pause_s),
-       .take = number_into(options->pause_s, 0.1, 3'600)},
+       .value_name = "SECONDS",
+       .help = fmt::format("Seconds of calm between two of them (default {})", options->pause_s),
+       .parse = number_into(options->pause_s, 0.1, 3'600)},
       {.name = "--rate",
-       .value = "N",
-       .about = fmt::format("Messages a second, of both together (default {})", options->rate_per_s),
-       .take = number_into(options->rate_per_s, 1, 2'000)},
+       .value_name = "N",
+       .help = fmt::format("Messages a second, of both together (default {})", options->rate_per_s),
+       .parse = number_into(options->rate_per_s, 1, 2'000)},
       {.name = "--namespaces",
-       .value = {},
-       .about = "Each node in a network namespace with its own address, as on several machines (root)",
-       .take = flag_into(options->namespaces)}};
-  command.run = [options, data](Session& session) {
+       .value_name = {},
+       .help = "Each node in a network namespace with its own address, as on several machines (root)",
+       .parse = flag_into(options->namespaces)}};
+  command.run = [options, data](CliContext& context) {
     options->data = *data;
-    return run_demo(session, *options);
+    return run_demo(context, *options);
   };
 }
 

@@ -26,7 +26,7 @@ double wall_clock_s() {
   return std::chrono::duration<double>(std::chrono::system_clock::now().time_since_epoch()).count();
 }
 
-std::vector<std::string> reasons_in(const std::string& readiness) {
+std::vector<std::string> parse_readiness_reasons(const std::string& readiness) {
   std::vector<std::string> reasons;
   if (google::protobuf::Struct json; google::protobuf::util::JsonStringToMessage(readiness, &json).ok()) {
     for (const auto& reason : (*json.mutable_fields())["reasons"].list_value().values()) {
@@ -37,76 +37,83 @@ std::vector<std::string> reasons_in(const std::string& readiness) {
 }
 
 // Reads the node's /metrics and /readyz. Returns nullopt if the node does not respond with its metrics.
-std::optional<NodeReport> report_of(const base::Address& address, const std::string& cluster_id,
-                                    tls::Line::Time deadline) {
-  const double asked_s = wall_clock_s();
-  const std::string metrics = tls::look_at(address, "/metrics", deadline).value_or("");
-  const double answered_s = std::max(asked_s, wall_clock_s());
+std::optional<NodeReport> fetch_node_report(const base::Address& address, const std::string& cluster_id,
+                                            tls::BlockingConnection::Time deadline) {
+  const double requested_s = wall_clock_s();
+  const std::string metrics = tls::http_get(address, "/metrics", deadline).value_or("");
+  const double responded_s = std::max(requested_s, wall_clock_s());
   const auto metric = [&metrics](std::string_view name) { return base::find_metric(metrics, name); };
-  NodeReport report{.version = base::find_metric_label(metrics, "parley_build_info"),
-                    .troubles = reasons_in(tls::look_at(address, "/readyz", deadline).value_or("")),
-                    .is_writable = metric("parley_writable") == 1,
-                    .is_disk_full = metric("parley_disk_full") == 1,
-                    .free_bytes = metric("parley_disk_free_bytes"),
-                    .lacking_chunks = metric("parley_lacking_chunks").value_or(0),
-                    .is_file_disk_full = metric("parley_file_disk_full") == 1,
-                    .is_certificate_refused = metric("parley_certificate_refused") == 1,
-                    .certificate_problem = base::find_metric_label(metrics, "parley_certificate_problem"),
-                    .takes_clear = metric("parley_tls_only") != 1};
-  const std::string its_cluster = base::find_metric_label(metrics, "parley_cluster_info");
-  report.is_foreign = !its_cluster.empty() && !cluster_id.empty() && its_cluster != cluster_id;
+  NodeReport report{
+      .version = base::find_metric_label(metrics, "parley_build_info"),
+      .problems = parse_readiness_reasons(tls::http_get(address, "/readyz", deadline).value_or("")),
+      .is_writable = metric("parley_writable") == 1,
+      .is_disk_full = metric("parley_disk_full") == 1,
+      .free_bytes = metric("parley_disk_free_bytes"),
+      .missing_chunks = metric("parley_lacking_chunks").value_or(0),
+      .is_file_disk_full = metric("parley_file_disk_full") == 1,
+      .is_certificate_refused = metric("parley_certificate_refused") == 1,
+      .certificate_problem = base::find_metric_label(metrics, "parley_certificate_problem"),
+      .accepts_plaintext = metric("parley_tls_only") != 1};
+  const std::string node_cluster_id = base::find_metric_label(metrics, "parley_cluster_info");
+  report.is_in_other_cluster =
+      !node_cluster_id.empty() && !cluster_id.empty() && node_cluster_id != cluster_id;
   if (const auto writes = metric("parley_log_writes_total"); writes > 0) {
-    report.sync_s = metric("parley_log_write_seconds_total").value_or(0) / *writes;
+    report.mean_sync_s = metric("parley_log_write_seconds_total").value_or(0) / *writes;
   }
   if (const auto clock_s = metric("parley_clock_seconds")) {
-    report.clock_ahead_s = *clock_s - std::clamp(*clock_s, asked_s, answered_s);
+    report.clock_ahead_s = *clock_s - std::clamp(*clock_s, requested_s, responded_s);
   }
   if (const auto expiry_s = metric("parley_certificate_expiry_timestamp_seconds")) {
-    report.certificate_left_s = *expiry_s - answered_s;
+    report.certificate_left_s = *expiry_s - responded_s;
   }
   return report.version.empty() ? std::nullopt : std::optional(report);
 }
 
-NodeSeen examine(const v1::Node& node, const std::string& cluster_id, tls::Line::Time deadline) {
+NodeObservation examine_node(const v1::Node& node, const std::string& cluster_id,
+                             tls::BlockingConnection::Time deadline) {
   // A node that has never run has announced no addresses. Its ports are zero here.
   const auto clients = base::parse_address(node.client_addr()).value_or(base::Address());
   const auto peers = base::parse_address(node.peer_addr()).value_or(base::Address());
-  const auto page = base::parse_web_address(node.http_addr()).value_or(base::WebAddress()).at;
-  const auto answers = [deadline](const base::Address& at) {
-    return at.port != 0 && tls::Line::connect(at, deadline, std::chrono::seconds(1)).has_value();
+  const auto web_app = base::parse_web_address(node.http_addr()).value_or(base::WebAddress()).host_port;
+  const auto accepts_connection = [deadline](const base::Address& at) {
+    return at.port != 0 &&
+           tls::BlockingConnection::connect(at, deadline, std::chrono::seconds(1)).has_value();
   };
-  auto peers_answer = std::async(std::launch::async, answers, peers);
+  auto is_peer_port_open = std::async(std::launch::async, accepts_connection, peers);
   // If only the web app's address is a loopback address, it refers to a container's published port or to a
   // proxy on the node's machine. It cannot be probed from here.
-  const bool is_page_elsewhere = page.is_loopback() && !peers.is_loopback();
-  auto page_answers = std::async(std::launch::async, [&] { return is_page_elsewhere || answers(page); });
-  NodeSeen seen{.id = node.id(),
-                .is_voter = node.suffrage() == v1::SUFFRAGE_VOTER,
-                .is_heard = node.healthy(),
-                .report = clients.port != 0 ? report_of(clients, cluster_id, deadline) : std::nullopt};
-  if (seen.report && seen.report->certificate_left_s) {
-    auto line = tls::Line::connect(clients, deadline);
-    if (line && line->secure(tls::Context::looking(), page.host) && !line->stream().other_is_for(page.host)) {
-      seen.report->unproven_name = page.host;
+  const bool is_web_app_elsewhere = web_app.is_loopback() && !peers.is_loopback();
+  auto is_web_port_open =
+      std::async(std::launch::async, [&] { return is_web_app_elsewhere || accepts_connection(web_app); });
+  NodeObservation observation{
+      .id = node.id(),
+      .is_voter = node.suffrage() == v1::SUFFRAGE_VOTER,
+      .is_in_contact = node.healthy(),
+      .report = clients.port != 0 ? fetch_node_report(clients, cluster_id, deadline) : std::nullopt};
+  if (observation.report && observation.report->certificate_left_s) {
+    auto connection = tls::BlockingConnection::connect(clients, deadline);
+    if (connection && connection->start_tls(tls::Context::for_unverified_client(), web_app.host) &&
+        !connection->stream().peer_matches_host(web_app.host)) {
+      observation.report->uncovered_host_name = web_app.host;
     }
   }
-  if (seen.report && clients.is_loopback() && peers.is_loopback() && page.is_loopback()) {
-    seen.report->takes_clear = false;
+  if (observation.report && clients.is_loopback() && peers.is_loopback() && web_app.is_loopback()) {
+    observation.report->accepts_plaintext = false;
   }
-  for (const auto& [flag, at, is_open] : {std::tuple("--client", clients, seen.report.has_value()),
-                                          {"--peer", peers, peers_answer.get()},
-                                          {"--http", page, page_answers.get()}}) {
+  for (const auto& [flag, at, is_open] : {std::tuple("--client", clients, observation.report.has_value()),
+                                          {"--peer", peers, is_peer_port_open.get()},
+                                          {"--http", web_app, is_web_port_open.get()}}) {
     if (!is_open) {
-      seen.closed_ports.push_back(
+      observation.closed_ports.push_back(
           fmt::format("{} {}", flag, at.port != 0 ? base::to_string(at) : "(not known yet)"));
     }
   }
-  return seen;
+  return observation;
 }
 
 // Returns whether any account is an admin; the last admin may have deleted its account. Returns nullopt if
 // there are no accounts or the call fails.
-std::optional<bool> has_admin(client::Admin& node, std::chrono::milliseconds timeout) {
+std::optional<bool> has_admin(client::AdminClient& node, std::chrono::milliseconds timeout) {
   std::optional<bool> found;
   v1::ListPeopleRequest request;
   request.set_page_size(base::kMaxPageSize);
@@ -128,44 +135,45 @@ void print_finding(const Finding& finding, bool as_json) {
   const char* const health = kNames.at(static_cast<std::size_t>(finding.health));
   if (as_json) {
     print_line(fmt::format(R"({{"subject":"{}","health":"{}","what":{},"cure":{}}})", finding.subject, health,
-                           json_string(finding.what), json_string(finding.cure)));
+                           json_string(finding.description), json_string(finding.remedy)));
     return;
   }
-  print_line(fmt::format("{:<9}{:<14}{}", health, finding.subject, terminal_line(finding.what)));
-  if (!finding.cure.empty()) {
-    print_line(fmt::format("{:<23}-> {}", "", finding.cure));
+  print_line(fmt::format("{:<9}{:<14}{}", health, finding.subject, escape_line(finding.description)));
+  if (!finding.remedy.empty()) {
+    print_line(fmt::format("{:<23}-> {}", "", finding.remedy));
   }
 }
 
-ExitCode doctor(Session& session, const std::string& data) {
-  auto admin = connect_to_local_node(session, data);
+ExitCode run_doctor(CliContext& context, const std::string& data) {
+  auto admin = connect_to_local_node(context, data);
   if (!admin) {
     return admin.error();
   }
-  const auto status = admin->status({.timeout = session.timeout(), .stop = {}});
+  const auto status = admin->status({.timeout = context.timeout(), .stop = {}});
   if (!status) {
-    return session.fail(status.error());
+    return context.fail(status.error());
   }
   if (status->cluster_id().empty()) {
-    print_finding(diagnose_newcomer(status->trouble()), session.json());
+    print_finding(diagnose_non_member(status->trouble()), context.json());
     return ExitCode::refused;
   }
-  const auto deadline = std::chrono::steady_clock::now() + session.timeout() / 2;
-  std::vector<std::future<NodeSeen>> looks;
+  const auto deadline = std::chrono::steady_clock::now() + context.timeout() / 2;
+  std::vector<std::future<NodeObservation>> examinations;
   for (const v1::Node& node : status->nodes()) {
-    looks.push_back(std::async(std::launch::async, examine, node, status->cluster_id(), deadline));
+    examinations.push_back(
+        std::async(std::launch::async, examine_node, node, status->cluster_id(), deadline));
   }
-  std::vector<NodeSeen> nodes;
-  for (auto& look : looks) {
-    nodes.push_back(look.get());
+  std::vector<NodeObservation> nodes;
+  for (auto& examination : examinations) {
+    nodes.push_back(examination.get());
   }
   std::vector<Finding> findings = diagnose(nodes, status->writable());
-  if (const auto found = status->writable() ? has_admin(*admin, session.timeout() / 2) : std::nullopt) {
+  if (const auto found = status->writable() ? has_admin(*admin, context.timeout() / 2) : std::nullopt) {
     findings.push_back(diagnose_admins(*found));
   }
   ExitCode code = ExitCode::done;
   for (const Finding& finding : findings) {
-    print_finding(finding, session.json());
+    print_finding(finding, context.json());
     code = finding.health == Health::wrong ? ExitCode::refused : code;
   }
   return code;
@@ -180,7 +188,7 @@ void add_doctor_command(Command& cluster) {
                                  "admins, and says what to do",
                                  "parley cluster doctor --data /var/lib/parley");
   command.options = {data_option(*data)};
-  command.run = [data](Session& session) { return doctor(session, *data); };
+  command.run = [data](CliContext& context) { return run_doctor(context, *data); };
 }
 
 }  // namespace parley::cli

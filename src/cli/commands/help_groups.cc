@@ -21,19 +21,19 @@ void group_commands(Command& program) {
                 {"Running a chat", {"admin", "cluster"}},
                 {"Trying and measuring", {"demo", "bench"}}};
   std::list<Command> ungrouped;
-  ungrouped.swap(program.commands);
+  ungrouped.swap(program.subcommands);
   for (const auto& group : groups) {
     for (const std::string_view name : group.names) {
       if (const auto found = std::ranges::find(ungrouped, name, &Command::name); found != ungrouped.end()) {
         found->group = group.title;
-        program.commands.splice(program.commands.end(), ungrouped, found);
+        program.subcommands.splice(program.subcommands.end(), ungrouped, found);
       }
     }
   }
   for (Command& command : ungrouped) {
     command.group = "Other";
   }
-  program.commands.splice(program.commands.end(), ungrouped);
+  program.subcommands.splice(program.subcommands.end(), ungrouped);
 }
 
 }  // namespace parley::cli

@@ -33,32 +33,34 @@ struct SendOptions {
 
 // Returns the room's id if `name` starts with '#', or zero if it is a valid account name. Otherwise, or if
 // the lookup fails, prints the error and returns the exit code.
-std::expected<std::uint64_t, ExitCode> room_named(Session& session, const std::string& name, bool stale) {
+std::expected<std::uint64_t, ExitCode> resolve_room_id(CliContext& context, const std::string& name,
+                                                       bool stale) {
   if (name.starts_with('#')) {
-    const auto room = Errand(session).room(name, stale);
+    const auto room = RpcHelper(context).find_room(name, stale);
     return room ? std::expected<std::uint64_t, ExitCode>(room->id()) : std::unexpected(room.error());
   }
-  if (const auto good = check_name(name); !good) {
-    return std::unexpected(session.fail(good.error()));
+  if (const auto valid = check_name(name); !valid) {
+    return std::unexpected(context.fail(valid.error()));
   }
   return 0;
 }
 
 // If a room is called `name`, returns a hint that the user may have forgotten the '#'. Otherwise returns an
 // empty string.
-std::string hint_at_room(Session& session, const std::string& name) {
+std::string room_name_hint(CliContext& context, const std::string& name) {
   v1::GetRoomRequest request;
   request.set_name(name);
   const bool is_room =
-      session.client().read<v1::GetRoomResponse>(request, {.timeout = std::chrono::seconds(1)}).has_value();
+      context.client().read<v1::GetRoomResponse>(request, {.timeout = std::chrono::seconds(1)}).has_value();
   return is_room ? fmt::format(" For the room, write '#{}' with the quotes.", name) : "";
 }
 
-ExitCode send_request(Session& session, const SendOptions& options, const v1::SendMessageRequest& request) {
+ExitCode send_request(CliContext& context, const SendOptions& options,
+                      const v1::SendMessageRequest& request) {
   Progress progress("sending");
-  auto call = session.call(progress);
-  call.unknown_before = !options.request_id.empty();
-  auto outcome = session.client().send_message(request, call);
+  auto call = context.call_options(progress);
+  call.previously_unknown = !options.request_id.empty();
+  auto outcome = context.client().send_message(request, call);
   progress.end();
   if (auto* const refused = std::get_if<client::Refused>(&outcome);
       refused != nullptr && refused->error.reason == "REQUEST_ID_REUSED") {
@@ -67,20 +69,20 @@ ExitCode send_request(Session& session, const SendOptions& options, const v1::Se
   }
   if (auto* const refused = std::get_if<client::Refused>(&outcome);
       refused != nullptr && refused->error.reason == "RECIPIENT_NOT_FOUND") {
-    refused->error.message += hint_at_room(session, options.recipient);
+    refused->error.message += room_name_hint(context, options.recipient);
   }
-  return session.finish(outcome, [&](const v1::SendMessageResponse& answer) {
+  return context.finish_write(outcome, [&](const v1::SendMessageResponse& response) {
     print_line(fmt::format(
-        "sent [{}] to {}", answer.message().id(),
-        terminal_line(request.room_id() == 0 ? answer.message().recipient() : options.recipient)));
+        "sent [{}] to {}", response.message().id(),
+        escape_line(request.room_id() == 0 ? response.message().recipient() : options.recipient)));
     if (options.files.empty() && options.words.size() > 2 && options.words.rbegin()[1] == "--file") {
-      print_trouble("no file was sent: behind the text, --file is text; write it before");
+      print_diagnostic("no file was sent: behind the text, --file is text; write it before");
     }
   });
 }
 
 // Returns the usage error in the --file and --name options, or an empty string if there is none.
-std::string mistake_of_files(const SendOptions& options) {
+std::string check_file_options(const SendOptions& options) {
   if (options.files.size() > base::kMaxFilesPerMessage) {
     return fmt::format("a message takes {} files", base::kMaxFilesPerMessage);
   }
@@ -101,43 +103,43 @@ std::string mistake_of_files(const SendOptions& options) {
              : "";
 }
 
-ExitCode send_with_files(Session& session, const SendOptions& options, v1::SendMessageRequest& request) {
-  Errand errand(session);
+ExitCode send_with_files(CliContext& context, const SendOptions& options, v1::SendMessageRequest& request) {
+  RpcHelper rpc(context);
   // Check the recipient with a cheap read, so that a wrong name fails before the upload.
   if (options.request_id.empty()) {
-    v1::ListFilesRequest place;
-    place.set_peer(request.recipient());
-    place.set_conversation_id(request.room_id());
-    place.set_page_size(1);
-    if (const auto known = errand.read<v1::ListFilesResponse>(place, options.recipient + ": "); !known) {
+    v1::ListFilesRequest probe;
+    probe.set_peer(request.recipient());
+    probe.set_conversation_id(request.room_id());
+    probe.set_page_size(1);
+    if (const auto known = rpc.read<v1::ListFilesResponse>(probe, options.recipient + ": "); !known) {
       return known.error();
     }
   }
-  return with_uploads(errand, {options.files, options.file_name, options.request_id},
-                      [&](const Uploaded& uploaded) {
+  return with_uploads(rpc, {options.files, options.file_name, options.request_id},
+                      [&](const UploadedFiles& uploaded) {
                         request.mutable_file_ids()->Add(uploaded.ids.begin(), uploaded.ids.end());
                         request.set_request_id(uploaded.request_id);
-                        return send_request(session, options, request);
+                        return send_request(context, options, request);
                       });
 }
 
-ExitCode send(Session& session, const SendOptions& options) {
-  if (const std::string mistake = mistake_of_files(options); !mistake.empty()) {
-    return session.fail_usage(mistake);
+ExitCode send(CliContext& context, const SendOptions& options) {
+  if (const std::string error = check_file_options(options); !error.empty()) {
+    return context.fail_usage(error);
   }
-  if (!session.is_logged_in()) {
+  if (!context.require_login()) {
     return ExitCode::refused;
   }
-  const auto room = room_named(session, options.recipient, false);
+  const auto room = resolve_room_id(context, options.recipient, false);
   if (!room) {
     return room.error();
   }
-  auto body = body_of(options.words);
+  auto body = body_from_arguments(options.words);
   if (!body) {
-    return session.fail(body.error());
+    return context.fail(body.error());
   }
-  if (const auto good = check_body(*body); !good && (options.files.empty() || !body->empty())) {
-    return session.fail(good.error());
+  if (const auto valid = check_body(*body); !valid && (options.files.empty() || !body->empty())) {
+    return context.fail(valid.error());
   }
   v1::SendMessageRequest request;
   request.set_recipient(*room == 0 ? options.recipient : "");
@@ -146,145 +148,150 @@ ExitCode send(Session& session, const SendOptions& options) {
   request.set_recipient_id(options.recipient_id);
   request.set_body(*std::move(body));
   request.set_request_id(options.request_id);
-  return options.files.empty() ? send_request(session, options, request)
-                               : send_with_files(session, options, request);
+  return options.files.empty() ? send_request(context, options, request)
+                               : send_with_files(context, options, request);
 }
 
 struct ListOptions {
   std::optional<std::string> peer;  // Empty for the inbox.
   std::uint64_t limit = 0;
-  bool unread = false;
+  bool unread_only = false;
   bool newest_first = false;
   bool stale = false;
   bool pinned = false;
 };
 
-void print_message(const Session& session, const v1::Message& message) {
-  print_line(session.json() ? to_json(message) : message_line(message));
+void print_message(const CliContext& context, const v1::Message& message) {
+  print_line(context.json() ? to_json(message) : format_message(message));
 }
 
 // Implements `inbox` and `history`. A limit selects the newest messages. They are fetched newest first, and
 // reversed for printing unless --newest-first was given.
-ExitCode list_messages(Session& session, const ListOptions& options) {
-  if (!session.is_logged_in()) {
+ExitCode list_messages(CliContext& context, const ListOptions& options) {
+  if (!context.require_login()) {
     return ExitCode::refused;
   }
-  const auto room = options.peer ? room_named(session, *options.peer, options.stale) : 0U;
+  const auto room = options.peer ? resolve_room_id(context, *options.peer, options.stale) : 0U;
   if (!room) {
     return room.error();
   }
-  const bool turn_around = options.limit != 0 && !options.newest_first;
+  const bool is_reversed = options.limit != 0 && !options.newest_first;
   v1::ListMessagesRequest request;
   request.set_peer(*room == 0 ? options.peer.value_or("") : "");
   request.set_conversation_id(*room);
   request.set_pinned_only(options.pinned);
-  request.set_unread_only(options.unread);
+  request.set_unread_only(options.unread_only);
   request.set_newest_first(options.newest_first || options.limit != 0);
   request.set_stale(options.stale);
-  std::vector<v1::Message> kept;
+  std::vector<v1::Message> buffered;
   std::uint64_t count = 0;
   Progress progress("listing messages");
   do {
-    const std::uint64_t wanted =
+    const std::uint64_t page_size =
         options.limit == 0 ? 500 : std::min<std::uint64_t>(options.limit - count, 500);
-    request.set_page_size(static_cast<std::int32_t>(wanted));
-    const auto page = session.client().list_messages(request, session.call(progress));
+    request.set_page_size(static_cast<std::int32_t>(page_size));
+    const auto page = context.client().list_messages(request, context.call_options(progress));
     if (!page) {
       progress.end();
-      return session.fail(page.error());
+      return context.fail(page.error());
     }
-    progress.above([&] {
+    progress.print_above([&] {
       for (const v1::Message& message : page->messages()) {
-        if (turn_around) {
-          kept.push_back(message);
+        if (is_reversed) {
+          buffered.push_back(message);
         } else {
-          print_message(session, message);
+          print_message(context, message);
         }
         ++count;
       }
       if (options.stale && request.page_token().empty()) {
-        print_age(page->as_of(), session.json());
+        print_staleness(page->as_of(), context.json());
       }
     });
-    if (session.interrupted_by() != 0) {
+    if (context.interrupt_signal() != 0) {
       return ExitCode::unavailable;
     }
-    progress.set(fmt::format("listing messages: {}", count));
+    progress.set_text(fmt::format("listing messages: {}", count));
     request.set_page_token(page->next_page_token());
   } while (!request.page_token().empty() && (options.limit == 0 || count < options.limit));
   progress.end();
-  for (const v1::Message& message : std::views::reverse(kept)) {
-    print_message(session, message);
+  for (const v1::Message& message : std::views::reverse(buffered)) {
+    print_message(context, message);
   }
   return ExitCode::done;
 }
 
-struct SetOptions {
+struct MessageIdsOptions {
   std::vector<std::uint64_t> ids;
   std::string request_id;
 };
 
 // If none of the messages was found, replaces the node's error message with one that lists the ids.
-template <class Answer>
-void tell_which(client::WriteOutcome<Answer>& outcome, const SetOptions& options, const char* none) {
+template <class Response>
+void add_ids_to_error(client::WriteOutcome<Response>& outcome, const MessageIdsOptions& options,
+                      const char* not_found_text) {
   auto* const refused = std::get_if<client::Refused>(&outcome);
   if (refused != nullptr && refused->error.reason == "MESSAGES_NOT_FOUND") {
-    refused->error.message = fmt::format("{}: {}", none, id_list(options.ids));
+    refused->error.message = fmt::format("{}: {}", not_found_text, id_list(options.ids));
   }
 }
 
 // Prints the ids that the write affected. If it skipped some of the requested ids, lists those on standard
 // error.
-template <class Answer>
-void print_set(const Answer& answer, const SetOptions& options, const char* what, const char* none) {
-  print_line(fmt::format("{}: {}", what, id_list(answer.message_ids())));
-  std::vector<std::uint64_t> others = options.ids;
-  std::erase_if(others, [&answer](std::uint64_t id) {
-    return std::ranges::find(answer.message_ids(), id) != answer.message_ids().end();
+template <class Response>
+void print_affected_ids(const Response& response, const MessageIdsOptions& options, const char* label,
+                        const char* not_found_text) {
+  print_line(fmt::format("{}: {}", label, id_list(response.message_ids())));
+  std::vector<std::uint64_t> skipped = options.ids;
+  std::erase_if(skipped, [&response](std::uint64_t id) {
+    return std::ranges::find(response.message_ids(), id) != response.message_ids().end();
   });
-  if (!others.empty() && !answer.message_ids().empty()) {
-    print_trouble(fmt::format("{}: {}", none, id_list(others)));
+  if (!skipped.empty() && !response.message_ids().empty()) {
+    print_diagnostic(fmt::format("{}: {}", not_found_text, id_list(skipped)));
   }
 }
 
 template <class Request>
-Request set_request(const SetOptions& options) {
+Request make_ids_request(const MessageIdsOptions& options) {
   Request request;
   request.mutable_message_ids()->Add(options.ids.begin(), options.ids.end());
   request.set_request_id(options.request_id);
   return request;
 }
 
-ExitCode mark_read(Session& session, const SetOptions& options) {
-  if (!session.is_logged_in()) {
+ExitCode mark_read(CliContext& context, const MessageIdsOptions& options) {
+  if (!context.require_login()) {
     return ExitCode::refused;
   }
   Progress progress("marking as read");
-  auto call = session.call(progress);
-  call.unknown_before = !options.request_id.empty();
-  auto outcome = session.client().mark_read(set_request<v1::MarkReadRequest>(options), call);
+  auto call = context.call_options(progress);
+  call.previously_unknown = !options.request_id.empty();
+  auto outcome = context.client().mark_read(make_ids_request<v1::MarkReadRequest>(options), call);
   progress.end();
-  const char* const none = "You received none of these messages";
-  tell_which(outcome, options, none);
-  return session.finish(outcome, [&](const auto& answer) { print_set(answer, options, "read", none); });
+  const char* const not_found_text = "You received none of these messages";
+  add_ids_to_error(outcome, options, not_found_text);
+  return context.finish_write(
+      outcome, [&](const auto& response) { print_affected_ids(response, options, "read", not_found_text); });
 }
 
-ExitCode delete_messages(Session& session, const SetOptions& options) {
-  if (!session.is_logged_in()) {
+ExitCode delete_messages(CliContext& context, const MessageIdsOptions& options) {
+  if (!context.require_login()) {
     return ExitCode::refused;
   }
   Progress progress("deleting");
-  auto call = session.call(progress);
-  call.unknown_before = !options.request_id.empty();
-  auto outcome = session.client().delete_messages(set_request<v1::DeleteMessagesRequest>(options), call);
+  auto call = context.call_options(progress);
+  call.previously_unknown = !options.request_id.empty();
+  auto outcome = context.client().delete_messages(make_ids_request<v1::DeleteMessagesRequest>(options), call);
   progress.end();
-  const char* const none = "You have none of these messages";
-  tell_which(outcome, options, none);
-  return session.finish(outcome, [&](const auto& answer) { print_set(answer, options, "deleted", none); });
+  const char* const not_found_text = "You have none of these messages";
+  add_ids_to_error(outcome, options, not_found_text);
+  return context.finish_write(outcome, [&](const auto& response) {
+    print_affected_ids(response, options, "deleted", not_found_text);
+  });
 }
 
-ExitCode unread(Session& session, bool stale) {
-  if (!session.is_logged_in()) {
+ExitCode show_unread_counts(CliContext& context, bool stale) {
+  if (!context.require_login()) {
     return ExitCode::refused;
   }
   v1::GetUnreadCountsRequest request;
@@ -293,43 +300,43 @@ ExitCode unread(Session& session, bool stale) {
   v1::GetUnreadCountsResponse all;
   Progress progress("counting");
   do {
-    const auto page = session.client().get_unread_counts(request, session.call(progress));
+    const auto page = context.client().get_unread_counts(request, context.call_options(progress));
     if (!page) {
       progress.end();
-      return session.fail(page.error());
+      return context.fail(page.error());
     }
     all.MergeFrom(*page);  // Appends the page's counts. Other fields that the page sets are overwritten.
     request.set_page_token(page->next_page_token());
     all.clear_next_page_token();
   } while (!request.page_token().empty());
   progress.end();
-  if (session.json()) {
+  if (context.json()) {
     print_line(to_json(all));
     return ExitCode::done;
   }
   for (const v1::UnreadCount& count : all.counts()) {
-    print_line(fmt::format("{:>6}  {}", count.unread_count(), terminal_line(count.peer())));
+    print_line(fmt::format("{:>6}  {}", count.unread_count(), escape_line(count.peer())));
   }
   print_line(fmt::format("{:>6}  in all", all.total()));
   if (stale) {
-    print_age(all.as_of(), session.json());
+    print_staleness(all.as_of(), context.json());
   }
   return ExitCode::done;
 }
 
 void add_list_options(Command& command, ListOptions& options) {
   command.options = {{.name = "--limit",
-                      .value = "N",
-                      .about = "The newest so many (default: all)",
-                      .take = count_into(options.limit)},
+                      .value_name = "N",
+                      .help = "The newest so many (default: all)",
+                      .parse = count_into(options.limit)},
                      {.name = "--unread",
-                      .value = {},
-                      .about = "Only what was received and not read",
-                      .take = flag_into(options.unread)},
+                      .value_name = {},
+                      .help = "Only what was received and not read",
+                      .parse = flag_into(options.unread_only)},
                      {.name = "--newest-first",
-                      .value = {},
-                      .about = "Newest first instead of oldest first",
-                      .take = flag_into(options.newest_first)},
+                      .value_name = {},
+                      .help = "Newest first instead of oldest first",
+                      .parse = flag_into(options.newest_first)},
                      stale_option(options.stale)};
 }
 
@@ -341,46 +348,46 @@ void add_send_command(Command& program) {
                                  "  parley send bob --file report.pdf as promised\n"
                                  "  parley send bob -- --json is an option, and here it is text");
   command.arguments = {
-      {.name = "NAME", .about = "To whom: a name, or '#room'", .take = name_into(sending->recipient)},
+      {.name = "NAME", .help = "To whom: a name, or '#room'", .parse = name_into(sending->recipient)},
       {.name = "TEXT",
        .arity = Arity::text,
-       .about =
-           "The message, 1 to 16384 bytes; - reads it from standard input; after -- nothing is an option",
-       .take = words_into(sending->words),
-       .unless = "--file"}};
+       .help = "The message, 1 to 16384 bytes; - reads it from standard input; after -- nothing is an option",
+       .parse = words_into(sending->words),
+       .optional_with = "--file"}};
   command.options = {{.name = "--recipient-id",
-                      .value = "ID",
-                      .about = "Only if the name still belongs to the account with this id",
-                      .take = count_into(sending->recipient_id)},
+                      .value_name = "ID",
+                      .help = "Only if the name still belongs to the account with this id",
+                      .parse = count_into(sending->recipient_id)},
                      {.name = "--reply-to",
-                      .value = "ID",
-                      .about = "Quote this message, if it is of the same conversation; before the text",
-                      .take = id_into(sending->reply_to),
+                      .value_name = "ID",
+                      .help = "Quote this message, if it is of the same conversation; before the text",
+                      .parse = id_into(sending->reply_to),
                       .may_follow_text = false},
                      {.name = "--file",
-                      .value = "PATH",
-                      .about = "Send this along, or alone; - is standard input; up to 10, before the text",
-                      .take = words_into(sending->files),
-                      .is_list = true,
+                      .value_name = "PATH",
+                      .help = "Send this along, or alone; - is standard input; up to 10, before the text",
+                      .parse = words_into(sending->files),
+                      .is_repeatable = true,
                       .may_follow_text = false},
                      {.name = "--name",
-                      .value = "NAME",
-                      .about = "What that file is called",
-                      .take = line_into(sending->file_name),
+                      .value_name = "NAME",
+                      .help = "What that file is called",
+                      .parse = line_into(sending->file_name),
                       .may_follow_text = false}};
-  add_request_id(command, sending->request_id);
-  command.run = [sending](Session& session) { return send(session, *sending); };
+  add_request_id_option(command, sending->request_id);
+  command.run = [sending](CliContext& context) { return send(context, *sending); };
 }
 
 // Adds a command whose arguments are message ids.
 template <class Run>
-void add_set_command(Command& program, const std::string& name, const std::string& about,
-                     const std::string& ids, const Run& run) {
-  const auto set = std::make_shared<SetOptions>();
-  Command& command = add_command(program, name, about, "parley " + name + " 1204 1207");
-  command.arguments = {{.name = "ID", .arity = Arity::many, .about = ids, .take = ids_into(set->ids)}};
-  add_request_id(command, set->request_id);
-  command.run = [set, run](Session& session) { return run(session, *set); };
+void add_message_ids_command(Command& program, const std::string& name, const std::string& help,
+                             const std::string& ids_help, const Run& run) {
+  const auto options = std::make_shared<MessageIdsOptions>();
+  Command& command = add_command(program, name, help, "parley " + name + " 1204 1207");
+  command.arguments = {
+      {.name = "ID", .arity = Arity::many, .help = ids_help, .parse = ids_into(options->ids)}};
+  add_request_id_option(command, options->request_id);
+  command.run = [options, run](CliContext& context) { return run(context, *options); };
 }
 
 }  // namespace
@@ -391,29 +398,31 @@ void add_message_commands(Command& program) {
   Command& inbox =
       add_command(program, "inbox", "Everything received, oldest first", "parley inbox --unread");
   add_list_options(inbox, *listing);
-  inbox.run = [listing](Session& session) { return list_messages(session, *listing); };
+  inbox.run = [listing](CliContext& context) { return list_messages(context, *listing); };
   const auto peer = std::make_shared<std::string>();
   Command& history = add_command(program, "history", "One conversation, both directions, oldest first",
                                  "parley history bob --limit 20");
-  history.arguments = {{.name = "NAME", .about = "With whom: a name, or '#room'", .take = name_into(*peer)}};
+  history.arguments = {{.name = "NAME", .help = "With whom: a name, or '#room'", .parse = name_into(*peer)}};
   add_list_options(history, *listing);
-  history.options.push_back(
-      {.name = "--pinned", .value = {}, .about = "Only what is pinned", .take = flag_into(listing->pinned)});
-  history.run = [listing, peer](Session& session) {
+  history.options.push_back({.name = "--pinned",
+                             .value_name = {},
+                             .help = "Only what is pinned",
+                             .parse = flag_into(listing->pinned)});
+  history.run = [listing, peer](CliContext& context) {
     listing->peer = *peer;
-    return list_messages(session, *listing);
+    return list_messages(context, *listing);
   };
 
-  add_set_command(program, "read", "Mark messages as read",
-                  "Messages, by the ids that inbox shows, at most 1000", mark_read);
-  add_set_command(program, "delete", "Delete messages from your own view",
-                  "Messages, by the ids that inbox and history show, at most 1000", delete_messages);
+  add_message_ids_command(program, "read", "Mark messages as read",
+                          "Messages, by the ids that inbox shows, at most 1000", mark_read);
+  add_message_ids_command(program, "delete", "Delete messages from your own view",
+                          "Messages, by the ids that inbox and history show, at most 1000", delete_messages);
 
   const auto stale = std::make_shared<bool>(false);
   Command& count =
       add_command(program, "unread", "How many unread direct messages, by conversation", "parley unread");
   count.options = {stale_option(*stale)};
-  count.run = [stale](Session& session) { return unread(session, *stale); };
+  count.run = [stale](CliContext& context) { return show_unread_counts(context, *stale); };
 }
 
 }  // namespace parley::cli

@@ -20,21 +20,21 @@
 namespace parley::cli {
 namespace {
 
-constexpr std::chrono::milliseconds kStatusPatience{3'000};
-constexpr std::chrono::milliseconds kProbePatience{3'000};
+constexpr std::chrono::milliseconds kOpenStatusTimeout{3'000};
+constexpr std::chrono::milliseconds kWebAppProbeTimeout{3'000};
 // The ports on which parleyd and local clusters serve the web app by default.
 constexpr std::uint16_t kFirstPort = 8080;
 constexpr std::uint16_t kLastPort = 8088;
 
-constexpr int kLook_ms = 20;
-constexpr int kLooks = 75;
+constexpr int kBrowserPoll_ms = 20;
+constexpr int kBrowserPolls = 75;
 
 struct OpenOptions {
   std::vector<std::string> http;
   bool print_only = false;
 };
 
-void add(std::vector<base::WebAddress>& candidates, const base::WebAddress& address) {
+void add_unique(std::vector<base::WebAddress>& candidates, const base::WebAddress& address) {
   if (std::ranges::find(candidates, address) == candidates.end()) {
     candidates.push_back(address);
   }
@@ -42,43 +42,43 @@ void add(std::vector<base::WebAddress>& candidates, const base::WebAddress& addr
 
 // Returns the web app addresses from the cluster's status. Returns none if there is no session or the call
 // fails.
-std::vector<base::WebAddress> pages_of_cluster(Session& session) {
-  std::vector<base::WebAddress> pages;
-  if (session.profile().token.empty()) {
-    return pages;
+std::vector<base::WebAddress> advertised_web_addresses(CliContext& context) {
+  std::vector<base::WebAddress> addresses;
+  if (context.profile().token.empty()) {
+    return addresses;
   }
   Progress progress("asking");
-  client::CallOptions call = session.call(progress);
-  call.timeout = std::min(session.timeout(), kStatusPatience);
-  const auto status = session.client().get_status({}, call);
+  client::CallOptions call = context.call_options(progress);
+  call.timeout = std::min(context.timeout(), kOpenStatusTimeout);
+  const auto status = context.client().get_status({}, call);
   if (!status) {
-    return pages;
+    return addresses;
   }
   // List the responding node first, because it is known to run. Healthy nodes follow, and then the rest.
   for (const int wanted : {0, 1, 2}) {
     for (const v1::Node& node : status->nodes()) {
       const int rank = node.id() == status->node_id() ? 0 : node.healthy() ? 1 : 2;
       if (const auto address = base::parse_web_address(node.http_addr()); address && rank == wanted) {
-        add(pages, *address);
+        add_unique(addresses, *address);
       }
     }
   }
-  return pages;
+  return addresses;
 }
 
 // Guesses web app addresses: the default ports on the hosts of the known servers. This is the fallback when
 // the cluster's status cannot be read, for example without a session.
-std::vector<base::WebAddress> usual_pages(const Session& session) {
-  std::vector<base::WebAddress> pages;
-  const auto scheme = session.client_options().tls ? base::WebScheme::https : base::WebScheme::http;
+std::vector<base::WebAddress> default_web_addresses(const CliContext& context) {
+  std::vector<base::WebAddress> addresses;
+  const auto scheme = context.client_options().tls ? base::WebScheme::https : base::WebScheme::http;
   for (std::uint16_t port = kFirstPort; port <= kLastPort; ++port) {
-    for (const std::string& server : session.servers()) {
+    for (const std::string& server : context.servers()) {
       if (const auto address = base::parse_address(server)) {
-        add(pages, {.scheme = scheme, .at = {address->host, port}});
+        add_unique(addresses, {.scheme = scheme, .host_port = {address->host, port}});
       }
     }
   }
-  return pages;
+  return addresses;
 }
 
 bool has_display() {
@@ -95,69 +95,69 @@ bool open_in_browser(std::string url) {
   if (!has_display()) {
     return false;
   }
-  posix_spawn_file_actions_t files;
-  ::posix_spawn_file_actions_init(&files);
-  ::posix_spawn_file_actions_addopen(&files, STDOUT_FILENO, "/dev/null", O_WRONLY, 0);
-  ::posix_spawn_file_actions_addopen(&files, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
+  posix_spawn_file_actions_t file_actions;
+  ::posix_spawn_file_actions_init(&file_actions);
+  ::posix_spawn_file_actions_addopen(&file_actions, STDOUT_FILENO, "/dev/null", O_WRONLY, 0);
+  ::posix_spawn_file_actions_addopen(&file_actions, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
   std::string word = "xdg-open";
   std::vector<char*> argv = {word.data(), url.data(), nullptr};
   posix_spawnattr_t attributes;
   ::posix_spawnattr_init(&attributes);
   ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID);  // Ctrl-C must not reach the browser.
-  pid_t id = -1;
-  const int failed = ::posix_spawnp(&id, word.c_str(), &files, &attributes, argv.data(), environ);
+  pid_t pid = -1;
+  const int failed = ::posix_spawnp(&pid, word.c_str(), &file_actions, &attributes, argv.data(), environ);
   ::posix_spawnattr_destroy(&attributes);
-  ::posix_spawn_file_actions_destroy(&files);
+  ::posix_spawn_file_actions_destroy(&file_actions);
   // On some desktops xdg-open keeps running as the browser, so it counts as successful if it does not fail
   // soon.
   int status = 0;
-  for (int look = 0; failed == 0 && look < kLooks; ++look) {
-    if (::waitpid(id, &status, WNOHANG) == id) {
+  for (int attempt = 0; failed == 0 && attempt < kBrowserPolls; ++attempt) {
+    if (::waitpid(pid, &status, WNOHANG) == pid) {
       return WIFEXITED(status) && WEXITSTATUS(status) == 0;
     }
-    ::poll(nullptr, 0, kLook_ms);
+    ::poll(nullptr, 0, kBrowserPoll_ms);
   }
   return failed == 0;
 }
 
-ExitCode open_page(Session& session, const OpenOptions& options) {
+ExitCode open_web_app(CliContext& context, const OpenOptions& options) {
   std::vector<base::WebAddress> candidates;
   for (const std::string& text : options.http) {
     if (const auto address = base::parse_web_address(text)) {
-      add(candidates, *address);
+      add_unique(candidates, *address);
     }
   }
   if (candidates.empty()) {
-    candidates = pages_of_cluster(session);
-    if (session.interrupted_by() != 0) {
+    candidates = advertised_web_addresses(context);
+    if (context.interrupt_signal() != 0) {
       return ExitCode::unavailable;
     }
   }
-  const auto limit = std::min(session.timeout(), kProbePatience);
-  auto found = find_page(candidates, limit, limit);
+  const auto limit = std::min(context.timeout(), kWebAppProbeTimeout);
+  auto found = find_web_app(candidates, limit, limit);
   if (!found && options.http.empty()) {
-    candidates = usual_pages(session);
-    found = find_page(candidates, limit, limit);
+    candidates = default_web_addresses(context);
+    found = find_web_app(candidates, limit, limit);
   }
   if (!found) {
-    std::string looked;
+    std::string tried;
     for (const base::WebAddress& candidate : candidates) {
-      looked += (looked.empty() ? "" : ", ") + base::to_string(candidate);
+      tried += (tried.empty() ? "" : ", ") + base::to_string(candidate);
     }
-    const std::string what = "no node serves its page at " + looked;
+    const std::string message = "no node serves its page at " + tried;
     const std::string hint = "start one (parleyd, or parley demo), or say where it is with --http HOST:PORT";
-    if (session.json()) {
-      print_error(base::refused(base::Code::unavailable, "NO_PAGE", what + "; " + hint), true);
+    if (context.json()) {
+      print_error(base::refused(base::Code::unavailable, "NO_PAGE", message + "; " + hint), true);
     } else {
-      print_trouble(what);
-      print_trouble(hint);
+      print_diagnostic(message);
+      print_diagnostic(hint);
     }
     return ExitCode::unavailable;
   }
   const std::string url = base::url_of(candidates[*found]);
-  print_line(session.json() ? fmt::format(R"({{"url":{}}})", json_string(url)) : url);
-  if (!options.print_only && !session.json() && !open_in_browser(url)) {
-    print_trouble("there is no display or no xdg-open here: open it in a browser yourself");
+  print_line(context.json() ? fmt::format(R"({{"url":{}}})", json_string(url)) : url);
+  if (!options.print_only && !context.json() && !open_in_browser(url)) {
+    print_diagnostic("there is no display or no xdg-open here: open it in a browser yourself");
   }
   return ExitCode::done;
 }
@@ -170,16 +170,16 @@ void add_open_command(Command& program) {
       add_command(program, "open", "The page of a living node, in the browser; no login is needed",
                   "parley open\n  parley open --print");
   command.options = {{.name = "--http",
-                      .value = "HOST:PORT|URL,...",
-                      .about = "Where nodes serve their pages (default: what the cluster says, "
-                               "or ports 8080 to 8088 of the servers' machines)",
-                      .take = web_addresses_into(options->http),
-                      .is_list = true},
+                      .value_name = "HOST:PORT|URL,...",
+                      .help = "Where nodes serve their pages (default: what the cluster says, "
+                              "or ports 8080 to 8088 of the servers' machines)",
+                      .parse = web_addresses_into(options->http),
+                      .is_repeatable = true},
                      {.name = "--print",
-                      .value = {},
-                      .about = "Print its address, and open nothing",
-                      .take = flag_into(options->print_only)}};
-  command.run = [options](Session& session) { return open_page(session, *options); };
+                      .value_name = {},
+                      .help = "Print its address, and open nothing",
+                      .parse = flag_into(options->print_only)}};
+  command.run = [options](CliContext& context) { return open_web_app(context, *options); };
 }
 
 }  // namespace parley::cli

@@ -15,65 +15,65 @@
 namespace parley::cli {
 namespace {
 
-struct PeopleWords {
+struct PeopleArgs {
   std::optional<std::string> name;
   std::optional<std::string> about;
   std::optional<std::string> picture;
   std::string request_id;
 };
 
-ExitCode find_people(Errand& errand, const PeopleWords& typed) {
+ExitCode find_people(RpcHelper& rpc, const PeopleArgs& args) {
   v1::FindPeopleRequest request;
-  request.set_query(typed.name.value_or(""));
-  return errand.list(request, &v1::FindPeopleResponse::profiles, profile_line);
+  request.set_query(args.name.value_or(""));
+  return rpc.list(request, &v1::FindPeopleResponse::profiles, format_profile);
 }
 
-ExitCode me(Errand& errand, const PeopleWords& typed) {
-  if (typed.picture) {
-    return typed.name || typed.about ? errand.session().fail_usage("--picture takes a command of its own")
-                                     : set_picture(errand, 0, *typed.picture, typed.request_id);
+ExitCode show_or_set_own_profile(RpcHelper& rpc, const PeopleArgs& args) {
+  if (args.picture) {
+    return args.name || args.about ? rpc.context().fail_usage("--picture takes a command of its own")
+                                   : set_picture(rpc, 0, *args.picture, args.request_id);
   }
-  if (!typed.name && !typed.about) {
+  if (!args.name && !args.about) {
     v1::GetProfilesRequest request;
-    request.add_account_ids(errand.session().profile().account_id);
-    return errand.list(request, &v1::GetProfilesResponse::profiles, profile_line);
+    request.add_account_ids(rpc.context().profile().account_id);
+    return rpc.list(request, &v1::GetProfilesResponse::profiles, format_profile);
   }
   v1::SetProfileRequest request;
-  if (typed.name) {
-    request.set_display_name(*typed.name);
+  if (args.name) {
+    request.set_display_name(*args.name);
   }
-  if (typed.about) {
-    request.set_about(*typed.about);
+  if (args.about) {
+    request.set_about(*args.about);
   }
-  request.set_request_id(typed.request_id);
-  return errand.write<v1::SetProfileResponse>(request, "saved");
+  request.set_request_id(args.request_id);
+  return rpc.write<v1::SetProfileResponse>(request, "saved");
 }
 
 }  // namespace
 
 void add_people_commands(Command& program) {
-  const auto typed = std::make_shared<PeopleWords>();
+  const auto args = std::make_shared<PeopleArgs>();
   Command& finding = add_command(program, "people", "Find people by either name, and see who is online",
                                  "parley people 'anna sch'");
   finding.arguments = {{.name = "PART",
                         .arity = Arity::optional,
-                        .about = "Of a name (default: everybody)",
-                        .take = line_into(typed->name)}};
-  finding.run = as_errand(typed, find_people);
-  Command& own = add_command(program, "me", "Show or set how others see you",
-                             "parley me --name 'Anna Schmidt' --about Accounting");
-  own.options = {
+                        .help = "Of a name (default: everybody)",
+                        .parse = line_into(args->name)}};
+  finding.run = with_rpc_helper(args, find_people);
+  Command& me_command = add_command(program, "me", "Show or set how others see you",
+                                    "parley me --name 'Anna Schmidt' --about Accounting");
+  me_command.options = {
       {.name = "--name",
-       .value = "TEXT",
-       .about = "Shown beside your account's name",
-       .take = line_into(typed->name)},
-      {.name = "--about", .value = "TEXT", .about = "A line about you", .take = line_into(typed->about)},
+       .value_name = "TEXT",
+       .help = "Shown beside your account's name",
+       .parse = line_into(args->name)},
+      {.name = "--about", .value_name = "TEXT", .help = "A line about you", .parse = line_into(args->about)},
       {.name = "--picture",
-       .value = "PATH",
-       .about = "Of up to 262 KB; '' removes it",
-       .take = [typed](const std::string& path) { return text_into(typed->picture.emplace())(path); }}};
-  add_request_id(own, typed->request_id);
-  own.run = as_errand(typed, me);
+       .value_name = "PATH",
+       .help = "Of up to 262 KB; '' removes it",
+       .parse = [args](const std::string& path) { return text_into(args->picture.emplace())(path); }}};
+  add_request_id_option(me_command, args->request_id);
+  me_command.run = with_rpc_helper(args, show_or_set_own_profile);
 }
 
 }  // namespace parley::cli

@@ -18,7 +18,7 @@
 namespace parley::cli {
 namespace {
 
-Taken take_profile(std::string& into, const std::string& name) {
+ParseStatus parse_profile_name(std::string& into, const std::string& name) {
   if (!is_profile_name(name)) {
     return std::unexpected("a profile's name has 1 to 32 of a-z A-Z 0-9 . _ -");
   }
@@ -26,39 +26,39 @@ Taken take_profile(std::string& into, const std::string& name) {
   return {};
 }
 
-void add_settings(Command& program, Settings& settings) {
+void add_global_options(Command& program, Settings& settings) {
   program.options = {
       {.name = "--servers",
-       .value = "HOST:PORT,...",
-       .about = "The nodes to talk to: any of them will do; kept at login (default 127.0.0.1:7700)",
-       .take = addresses_into(settings.servers),
-       .is_list = true},
+       .value_name = "HOST:PORT,...",
+       .help = "The nodes to talk to: any of them will do; kept at login (default 127.0.0.1:7700)",
+       .parse = addresses_into(settings.servers),
+       .is_repeatable = true},
       {.name = "--tls",
-       .value = {},
-       .about = "The nodes speak TLS, and this system believes their certificate; kept at login",
-       .take = [&settings](const std::string& value) { return flag_into(settings.tls.emplace())(value); },
+       .value_name = {},
+       .help = "The nodes speak TLS, and this system believes their certificate; kept at login",
+       .parse = [&settings](const std::string& value) { return flag_into(settings.tls.emplace())(value); },
        .may_follow_text = false},
       {.name = "--authority",
-       .value = "FILE",
-       .about = "The nodes speak TLS, with a certificate of this authority; kept at login",
-       .take = path_into(settings.authority_file),
+       .value_name = "FILE",
+       .help = "The nodes speak TLS, with a certificate of this authority; kept at login",
+       .parse = path_into(settings.ca_file),
        .may_follow_text = false},
       {.name = "--profile",
-       .value = "NAME",
-       .about = "Whose session: for several accounts side by side",
-       .take = [&settings](const std::string& name) { return take_profile(settings.profile, name); }},
+       .value_name = "NAME",
+       .help = "Whose session: for several accounts side by side",
+       .parse = [&settings](const std::string& name) { return parse_profile_name(settings.profile, name); }},
       {.name = "--timeout",
-       .value = "SECONDS",
-       .about = "When to give up, and say so (default 10)",
-       .take = number_into(settings.timeout_s, 0.001, 86'400)},
+       .value_name = "SECONDS",
+       .help = "When to give up, and say so (default 10)",
+       .parse = number_into(settings.timeout_s, 0.001, 86'400)},
       {.name = "--json",
-       .value = {},
-       .about = "Print the API's messages as JSON, errors too; lists as one object a line",
-       .take = flag_into(settings.json)},
+       .value_name = {},
+       .help = "Print the API's messages as JSON, errors too; lists as one object a line",
+       .parse = flag_into(settings.json)},
       {.name = "--password-stdin",
-       .value = {},
-       .about = "Read passwords from standard input, one a line",
-       .take = flag_into(settings.password_stdin),
+       .value_name = {},
+       .help = "Read passwords from standard input, one a line",
+       .parse = flag_into(settings.password_stdin),
        .may_follow_text = false}};
 }
 
@@ -75,26 +75,27 @@ bool wants_json(const std::vector<std::string>& words) {
   return false;
 }
 
-ExitCode tell_mistake(const Parsed& parsed, bool as_json) {
+ExitCode report_usage_error(const ParsedCommandLine& parsed, bool as_json) {
   const std::string program = parsed.path.front()->name;
   const std::string hint =
-      program + (parsed.path.size() == 1 ? " --help tells more"
-                                         : " --help and " + name_of(parsed.path) + " --help tell more");
+      program + (parsed.path.size() == 1
+                     ? " --help tells more"
+                     : " --help and " + full_command_name(parsed.path) + " --help tell more");
   if (as_json) {
-    print_error(usage_error(parsed.mistake + "; " + hint), true);
+    print_error(usage_error(parsed.error + "; " + hint), true);
   } else {
-    print_trouble(parsed.mistake);
-    print_aside(hint);
+    print_diagnostic(parsed.error);
+    print_stderr(hint);
   }
   return ExitCode::usage;
 }
 
 // An operator's commands talk to the node's local socket and need no login. They must also work from cron or
 // as the service's user, where there is no readable HOME.
-ProfileUse profile_use(const Parsed& parsed) {
-  const auto data = parsed.values.find("--data");
-  const bool has_data = data != parsed.values.end() && !data->second.empty();
-  const std::string command = name_of(parsed.path);
+ProfileUse profile_use(const ParsedCommandLine& parsed) {
+  const auto data = parsed.option_values.find("--data");
+  const bool has_data = data != parsed.option_values.end() && !data->second.empty();
+  const std::string command = full_command_name(parsed.path);
   if (command == "parley cluster status") {
     // With a login, `cluster status --data` also queries the other nodes.
     return has_data ? ProfileUse::optional : ProfileUse::required;
@@ -105,58 +106,58 @@ ProfileUse profile_use(const Parsed& parsed) {
 // Determines how the process exits after the command has returned `code`. If a signal interrupted a command
 // that changed nothing, the process terminates by that signal, so that a surrounding shell loop stops too. A
 // failure to write standard output turns success into a usage error, unless a write to the cluster succeeded.
-ExitCode end(const Session& session, ExitCode code) {
-  if (code == ExitCode::unavailable && session.interrupted_by() != 0) {
-    die_of(session.interrupted_by());
+ExitCode final_exit_code(const CliContext& context, ExitCode code) {
+  if (code == ExitCode::unavailable && context.interrupt_signal() != 0) {
+    terminate_by_signal(context.interrupt_signal());
   }
   if (std::ferror(stdout) == 0) {
     return code;
   }
   const base::Error error = usage_error("standard output cannot be written");
-  if (session.has_written()) {
-    print_done_but(error, session.json());
+  if (context.has_written()) {
+    print_error_after_write(error, context.json());
     return code;
   }
-  print_error(error, session.json());
+  print_error(error, context.json());
   return code == ExitCode::done ? ExitCode::usage : code;
 }
 
 }  // namespace
 
-Command& add_command(Command& above, const std::string& name, const std::string& about,
+Command& add_command(Command& parent, const std::string& name, const std::string& help,
                      const std::string& example) {
-  return above.commands.emplace_back(
-      Command{.name = name, .about = about, .footer = "Example:\n  " + example});
+  return parent.subcommands.emplace_back(
+      Command{.name = name, .help = help, .footer = "Example:\n  " + example});
 }
 
 Option stale_option(bool& into) {
   return {.name = "--stale",
-          .value = {},
-          .about = "From what the node has, without asking the others; says how old it is",
-          .take = flag_into(into)};
+          .value_name = {},
+          .help = "From what the node has, without asking the others; says how old it is",
+          .parse = flag_into(into)};
 }
 
-void add_request_id(Command& command, std::string& request_id) {
+void add_request_id_option(Command& command, std::string& request_id) {
   command.options.push_back({.name = "--request-id",
-                             .value = "UUID",
-                             .about = "Ask again for a write whose outcome was unknown: never done twice",
-                             .take = request_id_into(request_id)});
+                             .value_name = "UUID",
+                             .help = "Ask again for a write whose outcome was unknown: never done twice",
+                             .parse = request_id_into(request_id)});
 }
 
 ExitCode run(int argc, char** argv) {
-  base::occupy_standard_files();
+  base::reserve_standard_descriptors();
   silence_libraries();
   Settings settings;
   Command program{.name = "parley",
-                  .about = "Chat that survives: talks to any living node of a Parley cluster.",
+                  .help = "Chat that survives: talks to any living node of a Parley cluster.",
                   .footer =
                       "Results go to standard output, trouble to standard error.\n"
                       "Exit codes: 0 done, 1 refused, 2 usage, 3 unavailable, 4 outcome unknown.\n"
                       "`parley COMMAND --help` or `parley help COMMAND` tells more about one command."};
-  add_settings(program, settings);
+  add_global_options(program, settings);
   add_account_commands(program);
   add_message_commands(program);
-  add_change_commands(program);
+  add_edit_and_search_commands(program);
   add_file_commands(program);
   add_room_commands(program);
   add_people_commands(program);
@@ -170,25 +171,25 @@ ExitCode run(int argc, char** argv) {
   add_demo_command(program);
   group_commands(program);
   const std::vector<std::string> words(argv + 1, argv + std::max(argc, 1));
-  const Parsed parsed = parse(program, words);
-  switch (parsed.wish) {
-    case Wish::help:
-      fmt::print("{}", help_of(parsed.path));
+  const ParsedCommandLine parsed = parse_command_line(program, words);
+  switch (parsed.action) {
+    case ParseAction::help:
+      fmt::print("{}", format_help(parsed.path));
       return ExitCode::done;
-    case Wish::version:
+    case ParseAction::version:
       print_line(fmt::format("parley {}", base::version()));
       return ExitCode::done;
-    case Wish::mistake:
-      return tell_mistake(parsed, wants_json(words));
-    case Wish::run:
+    case ParseAction::error:
+      return report_usage_error(parsed, wants_json(words));
+    case ParseAction::run:
       break;
   }
-  auto session = Session::open(settings, profile_use(parsed));
-  if (!session) {
-    print_error(session.error(), settings.json);
-    return exit_code_of(session.error());
+  auto context = CliContext::open(settings, profile_use(parsed));
+  if (!context) {
+    print_error(context.error(), settings.json);
+    return exit_code_of(context.error());
   }
-  return end(*session, parsed.path.back()->run(*session));
+  return final_exit_code(*context, parsed.path.back()->run(*context));
 }
 
 }  // namespace parley::cli

@@ -14,7 +14,7 @@ namespace parley::cli {
 // Each of these functions adds one or more top-level commands to the program.
 void add_account_commands(Command& program);
 void add_message_commands(Command& program);
-void add_change_commands(Command& program);
+void add_edit_and_search_commands(Command& program);
 void add_file_commands(Command& program);
 void add_room_commands(Command& program);
 void add_people_commands(Command& program);
@@ -32,12 +32,12 @@ void add_backup_command(Command& cluster);
 void add_tls_commands(Command& cluster);
 
 // Adds a subcommand to `parent` and returns it. `example` appears at the end of the subcommand's help.
-Command& add_command(Command& above, const std::string& name, const std::string& about,
+Command& add_command(Command& parent, const std::string& name, const std::string& help,
                      const std::string& example);
 // Returns the --stale option, with which a command makes stale reads.
 [[nodiscard]] Option stale_option(bool& into);
 // Adds the --request-id option, with which a user retries a write whose outcome was unknown.
-void add_request_id(Command& command, std::string& request_id);
+void add_request_id_option(Command& command, std::string& request_id);
 
 // Runs the program and returns its exit code.
 [[nodiscard]] ExitCode run(int argc, char** argv);

@@ -15,7 +15,7 @@
 namespace parley::cli {
 namespace {
 
-struct RoomWords {
+struct RoomArgs {
   std::optional<std::string> room;
   std::optional<std::string> text;  // A topic or a new name.
   std::vector<std::string> names;
@@ -27,227 +27,236 @@ struct RoomWords {
   bool is_forced = false;
   std::string request_id;
 };
-using RoomWordsPtr = std::shared_ptr<RoomWords>;
+using RoomArgsPtr = std::shared_ptr<RoomArgs>;
 
 std::string room_line(const v1::Room& room) {
-  const v1::Seat& seat = room.seat();
+  const v1::Seat& membership = room.seat();
   std::string notes = fmt::format("{} member{}", room.member_count(), room.member_count() == 1 ? "" : "s");
-  const auto note = [&notes](bool holds, const std::string& words) { notes += holds ? ", " + words : ""; };
+  const auto note = [&notes](bool condition, const std::string& text) {
+    notes += condition ? ", " + text : "";
+  };
   note(!room.has_seat(), "not joined");
   note(room.by_invitation(), "private");
   note(room.archived(), "archived");
-  note(seat.muted(), "muted");
-  note(seat.unread_count() != 0, fmt::format("{} unread", seat.unread_count()));
-  note(seat.mention_count() != 0, fmt::format("{} for you", seat.mention_count()));
-  return terminal_line(
+  note(membership.muted(), "muted");
+  note(membership.unread_count() != 0, fmt::format("{} unread", membership.unread_count()));
+  note(membership.mention_count() != 0, fmt::format("{} for you", membership.mention_count()));
+  return escape_line(
       fmt::format("#{:<20}  {}{}{}", room.name(), notes, room.topic().empty() ? "" : ": ", room.topic()));
 }
 
-ExitCode list_rooms(Errand& errand, const RoomWords& typed) {
+ExitCode list_rooms(RpcHelper& rpc, const RoomArgs& args) {
   v1::ListRoomsRequest request;
-  request.set_joined_only(typed.joined_only);
-  return errand.list(request, &v1::ListRoomsResponse::rooms, room_line);
+  request.set_joined_only(args.joined_only);
+  return rpc.list(request, &v1::ListRoomsResponse::rooms, room_line);
 }
 
-ExitCode create_room(Errand& errand, const RoomWords& typed) {
+ExitCode create_room(RpcHelper& rpc, const RoomArgs& args) {
   v1::CreateRoomRequest request;
-  request.set_name(*typed.room);
-  request.set_topic(typed.text.value_or(""));
-  request.set_by_invitation(typed.by_invitation);
-  request.set_hides_past(typed.hides_past);
-  request.set_request_id(typed.request_id);
-  return errand.write<v1::CreateRoomResponse>(request, "created; you are its owner");
+  request.set_name(*args.room);
+  request.set_topic(args.text.value_or(""));
+  request.set_by_invitation(args.by_invitation);
+  request.set_hides_past(args.hides_past);
+  request.set_request_id(args.request_id);
+  return rpc.write<v1::CreateRoomResponse>(request, "created; you are its owner");
 }
 
-ExitCode list_members(Errand& errand, const RoomWords& typed) {
-  const auto room = errand.room(*typed.room);
+ExitCode list_members(RpcHelper& rpc, const RoomArgs& args) {
+  const auto room = rpc.find_room(*args.room);
   if (!room) {
     return room.error();
   }
   v1::ListMembersRequest request;
   request.set_room_id(room->id());
-  return errand.list(request, &v1::ListMembersResponse::members, [](const v1::Member& member) {
-    return (member.owner() ? "owner   " : "member  ") + profile_line(member.profile());
+  return rpc.list(request, &v1::ListMembersResponse::members, [](const v1::Member& member) {
+    return (member.owner() ? "owner   " : "member  ") + format_profile(member.profile());
   });
 }
 
 // Looks up the room by its name, sends `request` for that room, and prints `done` and the room's name. The
 // last member of a private room may leave it only with --force.
 template <class Response>
-ExitCode in_room(Errand& errand, const RoomWords& typed, auto request, const std::string& done) {
-  const auto room = errand.room(*typed.room);
+ExitCode write_in_room(RpcHelper& rpc, const RoomArgs& args, auto request, const std::string& success_text) {
+  const auto room = rpc.find_room(*args.room);
   if (!room) {
     return room.error();
   }
   if (std::is_same_v<Response, v1::LeaveRoomResponse> && room->by_invitation() && room->member_count() == 1 &&
-      !typed.is_forced) {
-    return errand.session().fail(base::refused(
+      !args.is_forced) {
+    return rpc.context().fail(base::refused(
         base::Code::failed_precondition, "LAST_MEMBER",
         "you are the last in this private room, and nobody could read it again; archive it, or say --force"));
   }
   request.set_room_id(room->id());
-  request.set_request_id(typed.request_id);
-  return errand.write<Response>(request, done + " #" + terminal_line(room->name()));
+  request.set_request_id(args.request_id);
+  return rpc.write<Response>(request, success_text + " #" + escape_line(room->name()));
 }
 
-using RoomErrand = std::function<ExitCode(Errand&, const RoomWords&)>;
+using RoomCommand = std::function<ExitCode(RpcHelper&, const RoomArgs&)>;
 
 // Returns a command that sends an UpdateRoom request. `fill` sets the request's fields and returns the text
 // to print on success.
-RoomErrand updating(std::string (*fill)(v1::UpdateRoomRequest&, const RoomWords&)) {
-  return [fill](Errand& errand, const RoomWords& typed) {
+RoomCommand update_room_command(std::string (*fill)(v1::UpdateRoomRequest&, const RoomArgs&)) {
+  return [fill](RpcHelper& rpc, const RoomArgs& args) {
     v1::UpdateRoomRequest request;
-    const std::string done = fill(request, typed);
-    return in_room<v1::UpdateRoomResponse>(errand, typed, request, done);
+    const std::string success_text = fill(request, args);
+    return write_in_room<v1::UpdateRoomResponse>(rpc, args, request, success_text);
   };
 }
 
-RoomErrand changing(v1::MemberChange change, const char* done) {
-  return [change, done](Errand& errand, const RoomWords& typed) {
+RoomCommand change_members_command(v1::MemberChange change, const char* success_text) {
+  return [change, success_text](RpcHelper& rpc, const RoomArgs& args) {
     v1::ChangeMembersRequest request;
-    request.set_change(typed.undoes ? v1::MEMBER_CHANGE_MAKE_MEMBER : change);
-    for (const std::string& name : typed.names) {
-      v1::GetAccountRequest who;
-      who.set_name(name);
-      const auto found = errand.read<v1::GetAccountResponse>(who, name + ": ");
+    request.set_change(args.undoes ? v1::MEMBER_CHANGE_MAKE_MEMBER : change);
+    for (const std::string& name : args.names) {
+      v1::GetAccountRequest lookup;
+      lookup.set_name(name);
+      const auto found = rpc.read<v1::GetAccountResponse>(lookup, name + ": ");
       if (!found) {
         return found.error();
       }
       request.add_account_ids(found->account().id());
     }
-    return in_room<v1::ChangeMembersResponse>(errand, typed, request, done);
+    return write_in_room<v1::ChangeMembersResponse>(rpc, args, request, success_text);
   };
 }
 
-Command& add_room_command(Command& above, const RoomWordsPtr& typed, const std::string& name,
-                          const char* about, const char* more, const RoomErrand& run) {
-  Command& command =
-      add_command(above, name, about,
-                  fmt::format("parley {}{} general{}", above.name == "room" ? "room " : "", name, more));
+Command& add_room_command(Command& parent, const RoomArgsPtr& args, const std::string& name, const char* help,
+                          const char* example_suffix, const RoomCommand& run) {
+  Command& command = add_command(
+      parent, name, help,
+      fmt::format("parley {}{} general{}", parent.name == "room" ? "room " : "", name, example_suffix));
   command.arguments = {
-      {.name = "ROOM", .about = "Its name; with the # it needs quotes", .take = line_into(typed->room)}};
-  add_request_id(command, typed->request_id);
-  command.run = as_errand(typed, run);
+      {.name = "ROOM", .help = "Its name; with the # it needs quotes", .parse = line_into(args->room)}};
+  add_request_id_option(command, args->request_id);
+  command.run = with_rpc_helper(args, run);
   return command;
 }
 
-Option undo_option(const RoomWordsPtr& typed) {
-  return {.name = "--undo", .value = {}, .about = "The opposite", .take = flag_into(typed->undoes)};
+Option undo_option(const RoomArgsPtr& args) {
+  return {.name = "--undo", .value_name = {}, .help = "The opposite", .parse = flag_into(args->undoes)};
 }
 
-void add_member_commands(Command& room, const RoomWordsPtr& typed) {
-  add_room_command(room, typed, "members", "Who is in it", "", list_members).options.clear();
+void add_member_commands(Command& room, const RoomArgsPtr& args) {
+  add_room_command(room, args, "members", "Who is in it", "", list_members).options.clear();
   const Argument names{
       .name = "NAME",
       .arity = Arity::many,
-      .about = "Accounts, at most 200",
-      .take = [typed](const std::string& value) -> Taken {
+      .help = "Accounts, at most 200",
+      .parse = [args](const std::string& value) -> ParseStatus {
         for (const std::string_view name : base::split_list(value)) {
-          if (Taken taken = checked_name_into(typed->names.emplace_back())(std::string(name)); !taken) {
-            return taken;
+          if (ParseStatus parsed = checked_name_into(args->names.emplace_back())(std::string(name));
+              !parsed) {
+            return parsed;
           }
         }
         return {};
       }};
-  add_room_command(room, typed, "add", "Bring people in", " bob cy",
-                   changing(v1::MEMBER_CHANGE_ADD, "added to"))
+  add_room_command(room, args, "add", "Bring people in", " bob cy",
+                   change_members_command(v1::MEMBER_CHANGE_ADD, "added to"))
       .arguments.push_back(names);
-  add_room_command(room, typed, "remove", "Take people out", " bob",
-                   changing(v1::MEMBER_CHANGE_REMOVE, "removed from"))
+  add_room_command(room, args, "remove", "Take people out", " bob",
+                   change_members_command(v1::MEMBER_CHANGE_REMOVE, "removed from"))
       .arguments.push_back(names);
-  Command& owning = add_room_command(room, typed, "make-owner", "Let members run it", " bob",
-                                     changing(v1::MEMBER_CHANGE_MAKE_OWNER, "changed the owners of"));
-  owning.arguments.push_back(names);
-  owning.options.push_back(undo_option(typed));
+  Command& make_owner_command =
+      add_room_command(room, args, "make-owner", "Let members run it", " bob",
+                       change_members_command(v1::MEMBER_CHANGE_MAKE_OWNER, "changed the owners of"));
+  make_owner_command.arguments.push_back(names);
+  make_owner_command.options.push_back(undo_option(args));
 }
 
-void add_update_commands(Command& room, const RoomWordsPtr& typed) {
+void add_update_commands(Command& room, const RoomArgsPtr& args) {
   const Argument text{
-      .name = "TEXT", .arity = Arity::text, .about = "The new one", .take = line_into(typed->text)};
-  const auto rename = updating([](v1::UpdateRoomRequest& request, const RoomWords& words) -> std::string {
-    request.set_name(*words.text);
-    return "renamed";
-  });
-  const auto topic = updating([](v1::UpdateRoomRequest& request, const RoomWords& words) -> std::string {
-    request.set_topic(*words.text);
-    return "set the topic of";
-  });
-  const auto close = updating([](v1::UpdateRoomRequest& request, const RoomWords& words) -> std::string {
-    request.set_by_invitation(!words.undoes);
-    return words.undoes ? "everybody may join" : "only owners let people into";
-  });
-  const auto archive = updating([](v1::UpdateRoomRequest& request, const RoomWords& words) -> std::string {
-    request.set_archived(!words.undoes);
-    return words.undoes ? "brought back" : "archived";
-  });
-  add_room_command(room, typed, "rename", "Give it another name", " lobby", rename).arguments.push_back(text);
-  add_room_command(room, typed, "topic", "Say what it is about", " News for all", topic)
+      .name = "TEXT", .arity = Arity::text, .help = "The new one", .parse = line_into(args->text)};
+  const auto rename =
+      update_room_command([](v1::UpdateRoomRequest& request, const RoomArgs& command_args) -> std::string {
+        request.set_name(*command_args.text);
+        return "renamed";
+      });
+  const auto topic =
+      update_room_command([](v1::UpdateRoomRequest& request, const RoomArgs& command_args) -> std::string {
+        request.set_topic(*command_args.text);
+        return "set the topic of";
+      });
+  const auto make_private =
+      update_room_command([](v1::UpdateRoomRequest& request, const RoomArgs& command_args) -> std::string {
+        request.set_by_invitation(!command_args.undoes);
+        return command_args.undoes ? "everybody may join" : "only owners let people into";
+      });
+  const auto archive =
+      update_room_command([](v1::UpdateRoomRequest& request, const RoomArgs& command_args) -> std::string {
+        request.set_archived(!command_args.undoes);
+        return command_args.undoes ? "brought back" : "archived";
+      });
+  add_room_command(room, args, "rename", "Give it another name", " lobby", rename).arguments.push_back(text);
+  add_room_command(room, args, "topic", "Say what it is about", " News for all", topic)
       .arguments.push_back(text);
-  add_room_command(room, typed, "picture", "Give it a picture", " logo.png",
-                   [](Errand& errand, const RoomWords& words) {
-                     const auto found = errand.room(*words.room);
-                     return found ? set_picture(errand, found->id(), words.picture, words.request_id)
-                                  : found.error();
+  add_room_command(room, args, "picture", "Give it a picture", " logo.png",
+                   [](RpcHelper& rpc, const RoomArgs& command_args) {
+                     const auto found = rpc.find_room(*command_args.room);
+                     return found
+                                ? set_picture(rpc, found->id(), command_args.picture, command_args.request_id)
+                                : found.error();
                    })
       .arguments.push_back(
-          {.name = "PATH", .about = "Of up to 262 KB; '' removes it", .take = text_into(typed->picture)});
-  add_room_command(room, typed, "make-private", "Hide it from all but its members", "", close)
-      .options.push_back(undo_option(typed));
-  add_room_command(room, typed, "archive", "Keep it for reading only", "", archive)
-      .options.push_back(undo_option(typed));
+          {.name = "PATH", .help = "Of up to 262 KB; '' removes it", .parse = text_into(args->picture)});
+  add_room_command(room, args, "make-private", "Hide it from all but its members", "", make_private)
+      .options.push_back(undo_option(args));
+  add_room_command(room, args, "archive", "Keep it for reading only", "", archive)
+      .options.push_back(undo_option(args));
 }
 
-ExitCode join_room(Errand& errand, const RoomWords& typed) {
-  return in_room<v1::JoinRoomResponse>(errand, typed, v1::JoinRoomRequest(), "joined");
+ExitCode join_room(RpcHelper& rpc, const RoomArgs& args) {
+  return write_in_room<v1::JoinRoomResponse>(rpc, args, v1::JoinRoomRequest(), "joined");
 }
-ExitCode leave_room(Errand& errand, const RoomWords& typed) {
-  return in_room<v1::LeaveRoomResponse>(errand, typed, v1::LeaveRoomRequest(), "left");
+ExitCode leave_room(RpcHelper& rpc, const RoomArgs& args) {
+  return write_in_room<v1::LeaveRoomResponse>(rpc, args, v1::LeaveRoomRequest(), "left");
 }
-ExitCode read_room(Errand& errand, const RoomWords& typed) {
-  return in_room<v1::MarkRoomReadResponse>(errand, typed, v1::MarkRoomReadRequest(), "all is read in");
+ExitCode read_room(RpcHelper& rpc, const RoomArgs& args) {
+  return write_in_room<v1::MarkRoomReadResponse>(rpc, args, v1::MarkRoomReadRequest(), "all is read in");
 }
-ExitCode mute_room(Errand& errand, const RoomWords& typed) {
+ExitCode mute_room(RpcHelper& rpc, const RoomArgs& args) {
   v1::MuteRoomRequest request;
-  request.set_muted(!typed.undoes);
-  return in_room<v1::MuteRoomResponse>(errand, typed, request, typed.undoes ? "unmuted" : "muted");
+  request.set_muted(!args.undoes);
+  return write_in_room<v1::MuteRoomResponse>(rpc, args, request, args.undoes ? "unmuted" : "muted");
 }
 
 }  // namespace
 
 void add_room_commands(Command& program) {
-  const auto typed = std::make_shared<RoomWords>();
+  const auto args = std::make_shared<RoomArgs>();
   Command& listing =
       add_command(program, "rooms", "List rooms, with what is unread in yours", "parley rooms --joined");
   listing.options = {
-      {.name = "--joined", .value = {}, .about = "Only yours", .take = flag_into(typed->joined_only)}};
-  listing.run = as_errand(typed, list_rooms);
-  add_room_command(program, typed, "join", "Join an open room", "", join_room);
-  add_room_command(program, typed, "leave", "Leave a room", "", leave_room)
+      {.name = "--joined", .value_name = {}, .help = "Only yours", .parse = flag_into(args->joined_only)}};
+  listing.run = with_rpc_helper(args, list_rooms);
+  add_room_command(program, args, "join", "Join an open room", "", join_room);
+  add_room_command(program, args, "leave", "Leave a room", "", leave_room)
       .options.push_back({.name = "--force",
-                          .value = {},
-                          .about = "Also as the last in a private one, which is lost by that",
-                          .take = flag_into(typed->is_forced)});
+                          .value_name = {},
+                          .help = "Also as the last in a private one, which is lost by that",
+                          .parse = flag_into(args->is_forced)});
 
   Command& room = add_command(program, "room", "Make a room and run it; send, history and chat take '#room'",
                               "parley room create general");
   Command& creating =
-      add_room_command(room, typed, "create", "Make a room", " --topic 'News for all'", create_room);
+      add_room_command(room, args, "create", "Make a room", " --topic 'News for all'", create_room);
   creating.options.insert(
       creating.options.begin(),
-      {{.name = "--topic", .value = "TEXT", .about = "What it is about", .take = line_into(typed->text)},
+      {{.name = "--topic", .value_name = "TEXT", .help = "What it is about", .parse = line_into(args->text)},
        {.name = "--private",
-        .value = {},
-        .about = "Only for those whom its owners add",
-        .take = flag_into(typed->by_invitation)},
+        .value_name = {},
+        .help = "Only for those whom its owners add",
+        .parse = flag_into(args->by_invitation)},
        {.name = "--hide-past",
-        .value = {},
-        .about = "Members read from their joining on",
-        .take = flag_into(typed->hides_past)}});
-  add_member_commands(room, typed);
-  add_update_commands(room, typed);
-  add_room_command(room, typed, "read", "Mark all of it as read", "", read_room);
-  add_room_command(room, typed, "mute", "Be notified only where you are named", "", mute_room)
-      .options.push_back(undo_option(typed));
+        .value_name = {},
+        .help = "Members read from their joining on",
+        .parse = flag_into(args->hides_past)}});
+  add_member_commands(room, args);
+  add_update_commands(room, args);
+  add_room_command(room, args, "read", "Mark all of it as read", "", read_room);
+  add_room_command(room, args, "mute", "Be notified only where you are named", "", mute_room)
+      .options.push_back(undo_option(args));
 }
 
 }  // namespace parley::cli

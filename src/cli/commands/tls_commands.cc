@@ -17,136 +17,138 @@
 namespace parley::cli {
 namespace {
 
-struct TlsWords {
+struct TlsArgs {
   std::string folder;
   std::vector<std::string> domains;
   base::Address peer;
-  tls::Code code;
+  tls::JoinToken join_token;
 };
 
-ExitCode fail_tls(const Session& session, const std::string& why,
+ExitCode fail_tls(const CliContext& context, const std::string& message,
                   base::Code code = base::Code::failed_precondition) {
-  return session.fail(base::refused(code, "AUTHORITY", why));
+  return context.fail(base::refused(code, "AUTHORITY", message));
 }
 
-ExitCode tell_authority(const Session& session, const std::string& folder, const tls::Authority& authority,
-                        const std::string& also = {}) {
-  const std::string file = tls::certificate_file(folder);
-  const std::string fingerprint = base::to_hex(authority.fingerprint());
-  if (session.json()) {
+ExitCode report_ca(const CliContext& context, const std::string& folder, const tls::CertificateAuthority& ca,
+                   const std::string& extra_hint = {}) {
+  const std::string file = tls::ca_certificate_file(folder);
+  const std::string fingerprint = base::to_hex(ca.fingerprint());
+  if (context.json()) {
     print_line(fmt::format(R"({{"certificate":{},"sha256":"{}"}})", json_string(file), fingerprint));
   } else {
-    print_line(terminal_line(
-        fmt::format("the cluster's authority is in {0}; start the node with --tls {0}{1}", folder, also)));
-    print_line(terminal_line(fmt::format("for browsers and clients: {}, SHA-256 {}", file, fingerprint)));
+    print_line(escape_line(fmt::format("the cluster's authority is in {0}; start the node with --tls {0}{1}",
+                                       folder, extra_hint)));
+    print_line(escape_line(fmt::format("for browsers and clients: {}, SHA-256 {}", file, fingerprint)));
   }
   return ExitCode::done;
 }
 
-ExitCode init_tls(const Session& session, const TlsWords& words) {
+ExitCode init_tls(const CliContext& context, const TlsArgs& args) {
   // A machine without a battery-backed clock starts in the past until NTP has set the time.
   constexpr std::time_t kStartOf2025_s = 1'735'689'600;
   if (std::time(nullptr) < kStartOf2025_s) {
-    return fail_tls(session,
+    return fail_tls(context,
                     "this machine's clock shows a date before 2025, so the authority would get wrong dates; "
                     "set the clock first (timedatectl set-ntp true)");
   }
-  const auto made = tls::Authority::make(words.domains, std::time(nullptr));
-  if (!made) {
-    return session.fail_usage("--domain: " + made.error());
+  const auto created = tls::CertificateAuthority::create(args.domains, std::time(nullptr));
+  if (!created) {
+    return context.fail_usage("--domain: " + created.error());
   }
-  const auto stored = tls::store_authority(words.folder, [&made] { return made; });
-  return stored ? tell_authority(session, words.folder, *stored) : fail_tls(session, stored.error());
+  const auto stored = tls::store_ca(args.folder, [&created] { return created; });
+  return stored ? report_ca(context, args.folder, *stored) : fail_tls(context, stored.error());
 }
 
-ExitCode print_code(const Session& session, const TlsWords& words) {
-  const auto code = tls::make_code(words.folder, std::time(nullptr));
-  if (!code) {
-    return fail_tls(session, code.error());
+ExitCode print_join_token(const CliContext& context, const TlsArgs& args) {
+  const auto join_token = tls::create_join_token(args.folder, std::time(nullptr));
+  if (!join_token) {
+    return fail_tls(context, join_token.error());
   }
-  if (session.json()) {
-    print_line(fmt::format(R"({{"code":"{}"}})", tls::to_string(*code)));
+  if (context.json()) {
+    print_line(fmt::format(R"({{"code":"{}"}})", tls::to_string(*join_token)));
   } else {
-    print_line(tls::to_string(*code));
-    print_aside(
+    print_line(tls::to_string(*join_token));
+    print_stderr(
         "This code is good once, for an hour, while the node here runs. On the new machine:\n"
         "  parley cluster join-tls DIR HOST:PORT CODE\nHOST:PORT is the --peer of the node here.");
   }
   return ExitCode::done;
 }
 
-ExitCode join_tls(const Session& session, const TlsWords& words) {
+ExitCode join_tls(const CliContext& context, const TlsArgs& args) {
   base::Code failure = base::Code::failed_precondition;
-  const auto stored = tls::store_authority(words.folder, [&]() -> tls::Result<tls::Authority> {
+  const auto stored = tls::store_ca(args.folder, [&]() -> tls::Result<tls::CertificateAuthority> {
     auto fetched =
-        tls::fetch_authority(words.peer, words.code, std::chrono::steady_clock::now() + session.timeout());
+        tls::fetch_ca(args.peer, args.join_token, std::chrono::steady_clock::now() + context.timeout());
     if (fetched) {
       return *std::move(fetched);
     }
-    if (fetched.error().kind == tls::Failure::Kind::gone) {
+    if (fetched.error().kind == tls::Failure::Kind::disconnected) {
       failure = base::Code::unavailable;
     }
-    return std::unexpected(base::to_string(words.peer) + ": " + fetched.error().why);
+    return std::unexpected(base::to_string(args.peer) + ": " + fetched.error().message);
   });
   if (!stored) {
-    return fail_tls(session, stored.error(), failure);
+    return fail_tls(context, stored.error(), failure);
   }
   // The membership record makes a node without data join this cluster even if --join is forgotten.
-  const auto recorded = base::write_membership_record(base::membership_record_in(words.folder),
-                                                      {{.id = {}, .peer_address = words.peer}});
+  const auto recorded = base::write_membership_record(base::membership_record_path(args.folder),
+                                                      {{.id = {}, .peer_address = args.peer}});
   if (!recorded) {
-    print_aside(recorded.error() + "; without --join, a new node here would start a chat of its own");
+    print_stderr(recorded.error() + "; without --join, a new node here would start a chat of its own");
   }
-  const std::string also = ", and a new one also with --join " + base::to_string(words.peer);
-  return tell_authority(session, words.folder, *stored, also);
+  const std::string extra_hint = ", and a new one also with --join " + base::to_string(args.peer);
+  return report_ca(context, args.folder, *stored, extra_hint);
 }
 
 template <class T>
-Taken keep_parsed(T& into, const std::expected<T, std::string>& parsed) {
+ParseStatus store_parsed(T& into, const std::expected<T, std::string>& parsed) {
   into = parsed.value_or(T());
-  return parsed ? Taken() : std::unexpected(parsed.error());
+  return parsed ? ParseStatus() : std::unexpected(parsed.error());
 }
 
 }  // namespace
 
 void add_tls_commands(Command& cluster) {
-  const auto words = std::make_shared<TlsWords>();
+  const auto args = std::make_shared<TlsArgs>();
   const Argument folder{
-      .name = "DIR", .about = "The folder that parleyd --tls names", .take = path_into(words->folder)};
-  Command& making = add_command(cluster, "init-tls", "Makes a cluster's own authority, on its first machine",
-                                "parley cluster init-tls /etc/parley/tls --domain chat.example.org");
-  making.arguments = {folder};
-  making.options = {{.name = "--domain",
-                     .value = "NAME,...",
-                     .about = "Browsers believe it only for these names, those below them, and IP addresses",
-                     .take =
-                         [words](const std::string& value) {
-                           const auto names = base::split_list(value);
-                           words->domains.insert(words->domains.end(), names.begin(), names.end());
-                           return names.empty() ? std::unexpected("it names no domain") : Taken();
-                         },
-                     .is_list = true}};
-  making.run = [words](Session& session) { return init_tls(session, *words); };
-  Command& inviting =
+      .name = "DIR", .help = "The folder that parleyd --tls names", .parse = path_into(args->folder)};
+  Command& init_command =
+      add_command(cluster, "init-tls", "Makes a cluster's own authority, on its first machine",
+                  "parley cluster init-tls /etc/parley/tls --domain chat.example.org");
+  init_command.arguments = {folder};
+  init_command.options = {
+      {.name = "--domain",
+       .value_name = "NAME,...",
+       .help = "Browsers believe it only for these names, those below them, and IP addresses",
+       .parse =
+           [args](const std::string& value) {
+             const auto names = base::split_list(value);
+             args->domains.insert(args->domains.end(), names.begin(), names.end());
+             return names.empty() ? std::unexpected("it names no domain") : ParseStatus();
+           },
+       .is_repeatable = true}};
+  init_command.run = [args](CliContext& context) { return init_tls(context, *args); };
+  Command& token_command =
       add_command(cluster, "code", "Prints a one-time code by which a new machine gets the authority",
                   "parley cluster code /etc/parley/tls");
-  inviting.arguments = {folder};
-  inviting.run = [words](Session& session) { return print_code(session, *words); };
-  Command& joining = add_command(cluster, "join-tls", "Gets the authority for a code, on a new machine",
-                                 "parley cluster join-tls /etc/parley/tls 192.0.2.1:7701 CODE");
-  joining.arguments = {folder,
-                       {.name = "HOST:PORT",
-                        .about = "The --peer of the node where the code was made",
-                        .take =
-                            [words](const std::string& value) {
-                              return keep_parsed(words->peer, base::parse_address(base::trimmed(value)));
-                            }},
-                       {.name = "CODE",
-                        .about = "What parley cluster code has printed",
-                        .take = [words](const std::string& value) {
-                          return keep_parsed(words->code, tls::parse_code(value));
-                        }}};
-  joining.run = [words](Session& session) { return join_tls(session, *words); };
+  token_command.arguments = {folder};
+  token_command.run = [args](CliContext& context) { return print_join_token(context, *args); };
+  Command& join_command = add_command(cluster, "join-tls", "Gets the authority for a code, on a new machine",
+                                      "parley cluster join-tls /etc/parley/tls 192.0.2.1:7701 CODE");
+  join_command.arguments = {folder,
+                            {.name = "HOST:PORT",
+                             .help = "The --peer of the node where the code was made",
+                             .parse =
+                                 [args](const std::string& value) {
+                                   return store_parsed(args->peer, base::parse_address(base::trimmed(value)));
+                                 }},
+                            {.name = "CODE",
+                             .help = "What parley cluster code has printed",
+                             .parse = [args](const std::string& value) {
+                               return store_parsed(args->join_token, tls::parse_join_token(value));
+                             }}};
+  join_command.run = [args](CliContext& context) { return join_tls(context, *args); };
 }
 
 }  // namespace parley::cli

@@ -14,7 +14,7 @@ namespace parley::cli {
 [[nodiscard]] Option data_option(std::string& into);
 // `data` is the node's data folder; empty means parleyd's default. On failure, prints the error and returns
 // the exit code.
-[[nodiscard]] std::expected<client::Admin, ExitCode> connect_to_local_node(const Session& session,
-                                                                           const std::string& data);
+[[nodiscard]] std::expected<client::AdminClient, ExitCode> connect_to_local_node(const CliContext& context,
+                                                                                 const std::string& data);
 
 }  // namespace parley::cli

@@ -19,21 +19,21 @@ namespace {
 constexpr const char* kDefaultServer = "127.0.0.1:7700";
 // A call gives up after all servers have refused connections for this long. The user gets a quick error, but
 // a node that is just starting has time to open its port.
-constexpr std::chrono::milliseconds kNobodyAfter{1'000};
+constexpr std::chrono::milliseconds kAllUnreachableTimeout{1'000};
 
-base::Error wrong_profile(std::string what) {
-  return base::refused(base::Code::failed_precondition, "PROFILE", std::move(what));
+base::Error profile_error(std::string message) {
+  return base::refused(base::Code::failed_precondition, "PROFILE", std::move(message));
 }
 
 // Returns the CAs to trust, or nullopt for a connection without TLS. A profile that was saved with TLS keeps
 // using it unless the user passes --tls=false. Passing both --tls and --servers selects the system's CAs
 // instead of the profile's.
-base::Result<std::optional<tls::Trust>> trust_of(const Settings& settings, const Profile& profile) {
-  if (!settings.authority_file.empty()) {
+base::Result<std::optional<tls::Trust>> select_tls_trust(const Settings& settings, const Profile& profile) {
+  if (!settings.ca_file.empty()) {
     if (settings.tls == false) {
       return std::unexpected(usage_error("--authority does not go with --tls=false"));
     }
-    const auto trust = tls::load_trust(settings.authority_file);
+    const auto trust = tls::load_trust(settings.ca_file);
     if (!trust) {
       return std::unexpected(usage_error("--authority: " + trust.error()));
     }
@@ -42,8 +42,8 @@ base::Result<std::optional<tls::Trust>> trust_of(const Settings& settings, const
   if (!settings.tls.value_or(profile.tls)) {
     return std::nullopt;
   }
-  const bool is_said_anew = settings.tls.has_value() && !settings.servers.empty();
-  return tls::Trust{.authorities_pem = is_said_anew ? "" : profile.authority};
+  const bool overrides_profile = settings.tls.has_value() && !settings.servers.empty();
+  return tls::Trust{.authorities_pem = overrides_profile ? "" : profile.ca_pem};
 }
 
 struct LoadedProfile {
@@ -54,17 +54,17 @@ struct LoadedProfile {
 base::Result<LoadedProfile> load_profile(const std::string& name) {
   auto folder = profile_folder();
   if (!folder) {
-    return std::unexpected(wrong_profile(folder.error()));
+    return std::unexpected(profile_error(folder.error()));
   }
   ProfileStore store(*std::move(folder), name);
   auto profile = store.load();
   if (!profile) {
-    return std::unexpected(wrong_profile(profile.error()));
+    return std::unexpected(profile_error(profile.error()));
   }
   for (const std::string& server : profile->servers) {
     if (const auto address = base::parse_address(server); !address) {
       return std::unexpected(
-          wrong_profile(fmt::format("{}: servers: {}", store.file().string(), address.error())));
+          profile_error(fmt::format("{}: servers: {}", store.file().string(), address.error())));
     }
   }
   return LoadedProfile{std::move(store), *std::move(profile)};
@@ -72,7 +72,7 @@ base::Result<LoadedProfile> load_profile(const std::string& name) {
 
 }  // namespace
 
-base::Result<Session> Session::open(Settings settings, ProfileUse use) {
+base::Result<CliContext> CliContext::open(Settings settings, ProfileUse use) {
   LoadedProfile loaded;
   if (use != ProfileUse::none) {
     auto found = load_profile(settings.profile);
@@ -82,31 +82,31 @@ base::Result<Session> Session::open(Settings settings, ProfileUse use) {
       return std::unexpected(found.error());
     }
   }
-  auto trust = trust_of(settings, loaded.profile);
+  auto trust = select_tls_trust(settings, loaded.profile);
   if (!trust) {
     return std::unexpected(trust.error());
   }
-  Session session(std::move(settings), std::move(loaded.store), std::move(loaded.profile));
-  session.tls_ = *std::move(trust);
-  return session;
+  CliContext context(std::move(settings), std::move(loaded.store), std::move(loaded.profile));
+  context.tls_ = *std::move(trust);
+  return context;
 }
 
-std::chrono::milliseconds Session::timeout() const {
+std::chrono::milliseconds CliContext::timeout() const {
   return std::chrono::milliseconds(static_cast<std::int64_t>(settings_.timeout_s * 1000));
 }
 
-PasswordFrom Session::password_from() const {
-  return settings_.password_stdin ? PasswordFrom::standard_input : PasswordFrom::terminal;
+PasswordSource CliContext::password_source() const {
+  return settings_.password_stdin ? PasswordSource::standard_input : PasswordSource::terminal;
 }
 
-std::vector<std::string> Session::servers() const {
+std::vector<std::string> CliContext::servers() const {
   if (!settings_.servers.empty()) {
     return settings_.servers;
   }
   return profile_.servers.empty() ? std::vector<std::string>{kDefaultServer} : profile_.servers;
 }
 
-client::ClientOptions Session::client_options() const {
+client::ClientOptions CliContext::client_options() const {
   client::ClientOptions options;
   for (const std::string& server : servers()) {
     const auto address = base::parse_address(server);
@@ -121,138 +121,138 @@ client::ClientOptions Session::client_options() const {
   return options;
 }
 
-client::Client& Session::client() {
+client::Client& CliContext::client() {
   if (!client_) {
     client_ = std::make_unique<client::Client>(client_options());
   }
   return *client_;
 }
 
-std::string Session::program() const {
-  std::string program = "parley";
+std::string CliContext::command_prefix() const {
+  std::string prefix = "parley";
   if (settings_.profile != Settings().profile) {
-    program += " --profile " + settings_.profile;
+    prefix += " --profile " + settings_.profile;
   }
   if (!settings_.servers.empty()) {
-    program += fmt::format(" --servers {}", fmt::join(settings_.servers, ","));
+    prefix += fmt::format(" --servers {}", fmt::join(settings_.servers, ","));
   }
-  if (!settings_.authority_file.empty()) {
-    program += " --authority " + settings_.authority_file;
+  if (!settings_.ca_file.empty()) {
+    prefix += " --authority " + settings_.ca_file;
   } else if (settings_.tls == true) {
-    program += " --tls";
+    prefix += " --tls";
   }
-  return program;
+  return prefix;
 }
 
-bool Session::is_logged_in() const {
+bool CliContext::require_login() const {
   if (can_be_sent_as_token(profile_.token)) {
     return true;
   }
   const bool is_default = settings_.profile == Settings().profile;
-  const std::string who = is_default ? "" : fmt::format(" with profile \"{}\"", settings_.profile);
-  const std::string what =
-      profile_.token.empty()
-          ? fmt::format("nobody is logged in{}; try: {} login NAME, or register NAME", who, program())
-          : fmt::format("the session in {} is not valid; log in again: {} login NAME", store_.file().string(),
-                        program());
-  print_error(base::refused(base::Code::unauthenticated, "NOT_LOGGED_IN", what), json());
+  const std::string profile_note = is_default ? "" : fmt::format(" with profile \"{}\"", settings_.profile);
+  const std::string message = profile_.token.empty()
+                                  ? fmt::format("nobody is logged in{}; try: {} login NAME, or register NAME",
+                                                profile_note, command_prefix())
+                                  : fmt::format("the session in {} is not valid; log in again: {} login NAME",
+                                                store_.file().string(), command_prefix());
+  print_error(base::refused(base::Code::unauthenticated, "NOT_LOGGED_IN", message), json());
   return false;
 }
 
-base::Result<void> Session::can_remember() const {
+base::Result<void> CliContext::check_profile_writable() const {
   if (const auto prepared = store_.prepare(); !prepared) {
-    return std::unexpected(wrong_profile(prepared.error()));
+    return std::unexpected(profile_error(prepared.error()));
   }
   return {};
 }
 
-base::Result<ProfileRoom> Session::make_room() const {
+base::Result<ReservedProfileFile> CliContext::reserve_profile_file() const {
   Profile largest{.servers = servers(),
                   .account = std::string(base::kMaxNameBytes, 'x'),
                   .account_id = std::numeric_limits<std::int64_t>::max(),
                   .token = std::string(kMaxTokenBytes, 'x'),
                   .tls = tls_ || profile_.tls,
-                  .authority = profile_.authority + (tls_ ? tls_->authorities_pem : "")};
+                  .ca_pem = profile_.ca_pem + (tls_ ? tls_->authorities_pem : "")};
   // clear_login() keeps the profile's old servers, so reserve space for those too.
   largest.servers.insert(largest.servers.end(), profile_.servers.begin(), profile_.servers.end());
-  auto room = store_.make_room(largest);
-  if (!room) {
-    return std::unexpected(wrong_profile(room.error()));
+  auto profile_file = store_.reserve_file(largest);
+  if (!profile_file) {
+    return std::unexpected(profile_error(profile_file.error()));
   }
-  return *std::move(room);
+  return *std::move(profile_file);
 }
 
-base::Result<void> Session::remember(ProfileRoom& room, const v1::Account& account,
-                                     const std::string& token) {
+base::Result<void> CliContext::save_login(ReservedProfileFile& profile_file, const v1::Account& account,
+                                          const std::string& token) {
   profile_.servers = servers();
   profile_.account = account.name();
   profile_.account_id = account.id();
   profile_.token = token;
   profile_.tls = tls_.has_value();
-  profile_.authority = tls_ ? tls_->authorities_pem : "";
-  if (const auto kept = room.keep(profile_); !kept) {
-    return std::unexpected(wrong_profile(fmt::format(
-        "the session could not be kept: {}; parley login {} opens another", kept.error(), account.name())));
+  profile_.ca_pem = tls_ ? tls_->authorities_pem : "";
+  if (const auto saved = profile_file.commit(profile_); !saved) {
+    return std::unexpected(profile_error(fmt::format(
+        "the session could not be kept: {}; parley login {} opens another", saved.error(), account.name())));
   }
   return {};
 }
 
-base::Result<void> Session::forget(ProfileRoom& room) {
+base::Result<void> CliContext::clear_login(ReservedProfileFile& profile_file) {
   profile_.account.clear();
   profile_.account_id = 0;
   profile_.token.clear();
-  if (const auto kept = room.keep(profile_); !kept) {
+  if (const auto saved = profile_file.commit(profile_); !saved) {
     return std::unexpected(
-        wrong_profile("the session that is over is still in the profile: " + kept.error()));
+        profile_error("the session that is over is still in the profile: " + saved.error()));
   }
   return {};
 }
 
-void Session::tell_not_kept(const base::Error& error) const {
+void CliContext::report_profile_error(const base::Error& error) const {
   if (has_written_) {
-    print_done_but(error, json());
+    print_error_after_write(error, json());
   } else {
     print_error(error, json());
   }
 }
 
-client::CallOptions Session::call(Progress& progress) {
-  client::CallOptions call;
-  interrupted_by_ = progress.interruption().signal();
-  call.stop = progress.interruption().stop_token();
-  call.nobody_after = kNobodyAfter;
-  call.on_retry = [&progress, as_json = json(),
-                   told = std::make_shared<bool>(false)](const client::Retry& retry) {
-    const bool unknown = retry.error.outcome == base::Outcome::unknown;
-    const std::string line = fmt::format("{}: {}; {}asking again", terminal_line(retry.server),
-                                         describe(retry.error), unknown ? "outcome unknown, " : "");
-    if (unknown && !std::exchange(*told, true)) {
-      progress.say(as_json ? retry_json(retry.server, retry.error) : "parley: " + line);
+client::CallOptions CliContext::call_options(Progress& progress) {
+  client::CallOptions options;
+  interrupt_signal_ = progress.interrupt_handler().first_signal();
+  options.stop = progress.interrupt_handler().stop_token();
+  options.unreachable_timeout = kAllUnreachableTimeout;
+  options.on_retry = [&progress, as_json = json(),
+                      was_reported = std::make_shared<bool>(false)](const client::RetryInfo& retry) {
+    const bool is_unknown = retry.error.outcome == base::Outcome::unknown;
+    const std::string line = fmt::format("{}: {}; {}asking again", escape_line(retry.server),
+                                         describe(retry.error), is_unknown ? "outcome unknown, " : "");
+    if (is_unknown && !std::exchange(*was_reported, true)) {
+      progress.print_notice(as_json ? retry_json(retry.server, retry.error) : "parley: " + line);
     }
-    progress.set(line);
+    progress.set_text(line);
   };
-  return call;
+  return options;
 }
 
-base::Error Session::to_tell(base::Error error) const {
-  if (error.code == base::Code::cancelled && interrupted_by() != 0) {
+base::Error CliContext::with_interrupt_message(base::Error error) const {
+  if (error.code == base::Code::cancelled && interrupt_signal() != 0) {
     error.message = "interrupted";
   }
   return error;
 }
 
-ExitCode Session::fail(const base::Error& failure) const {
-  base::Error error = to_tell(failure);
-  const bool nobody_answers = error.reason == "NO_CONNECTION" && interrupted_by() == 0;
-  if (nobody_answers) {
-    error.message = explain_no_answer(error.message, client_options().servers, tls_);
+ExitCode CliContext::fail(const base::Error& failure) const {
+  base::Error error = with_interrupt_message(failure);
+  const bool is_unreachable = error.reason == "NO_CONNECTION" && interrupt_signal() == 0;
+  if (is_unreachable) {
+    error.message = explain_connection_failure(error.message, client_options().servers, tls_);
   }
   if (json()) {
     print_error(error, true);
   } else if (exit_code_of(error) == ExitCode::unavailable) {
-    print_trouble("unavailable: " + describe(error));
-    if (nobody_answers && settings_.servers.empty() && profile_.servers.empty()) {
-      print_trouble("if your nodes are elsewhere, say where: --servers HOST:PORT,HOST:PORT,...");
+    print_diagnostic("unavailable: " + describe(error));
+    if (is_unreachable && settings_.servers.empty() && profile_.servers.empty()) {
+      print_diagnostic("if your nodes are elsewhere, say where: --servers HOST:PORT,HOST:PORT,...");
     }
   } else {
     print_error(error, false);
@@ -260,20 +260,20 @@ ExitCode Session::fail(const base::Error& failure) const {
   return exit_code_of(error);
 }
 
-ExitCode Session::fail_usage(const std::string& what) const { return fail(usage_error(what)); }
+ExitCode CliContext::fail_usage(const std::string& message) const { return fail(usage_error(message)); }
 
-ExitCode Session::unknown(const client::Unknown& unknown) const {
-  const base::Error error = to_tell(unknown.error);
+ExitCode CliContext::report_unknown_outcome(const client::Unknown& unknown) const {
+  const base::Error error = with_interrupt_message(unknown.error);
   if (json()) {
-    print_aside(to_json(error, unknown.request_id));
+    print_stderr(to_json(error, unknown.request_id));
     return ExitCode::unknown;
   }
-  print_trouble("outcome unknown: it may have happened, or may still happen: " + describe(error));
+  print_diagnostic("outcome unknown: it may have happened, or may still happen: " + describe(error));
   if (!unknown.request_id.empty()) {
-    print_trouble("the same command with --request-id " + unknown.request_id +
-                  " asks again, and never does it twice");
+    print_diagnostic("the same command with --request-id " + unknown.request_id +
+                     " asks again, and never does it twice");
   } else {
-    print_trouble("the same command again does no harm");
+    print_diagnostic("the same command again does no harm");
   }
   return ExitCode::unknown;
 }

@@ -32,7 +32,7 @@ struct Settings {
   bool json = false;
   bool password_stdin = false;
   std::optional<bool> tls;  // If empty, the profile's setting applies.
-  std::string authority_file;
+  std::string ca_file;
 };
 
 // Whether a command needs the profile.
@@ -42,14 +42,14 @@ enum class ProfileUse : std::uint8_t {
   none,
 };
 
-class Session {
+class CliContext {
  public:
   // Loads the profile and the TLS settings. An error names the file or environment variable that is wrong.
-  [[nodiscard]] static base::Result<Session> open(Settings settings, ProfileUse use);
+  [[nodiscard]] static base::Result<CliContext> open(Settings settings, ProfileUse use);
 
   [[nodiscard]] bool json() const { return settings_.json; }
   [[nodiscard]] std::chrono::milliseconds timeout() const;
-  [[nodiscard]] PasswordFrom password_from() const;
+  [[nodiscard]] PasswordSource password_source() const;
   [[nodiscard]] const Profile& profile() const { return profile_; }
   // Returns the servers from the command line, or else from the profile, or else the default server.
   [[nodiscard]] std::vector<std::string> servers() const;
@@ -59,69 +59,69 @@ class Session {
 
   // Returns "parley" with the profile, server and TLS options of this run, for messages that suggest a
   // command.
-  [[nodiscard]] std::string program() const;
+  [[nodiscard]] std::string command_prefix() const;
 
   // Returns true if the profile has a usable token. Otherwise prints an error and returns false.
-  [[nodiscard]] bool is_logged_in() const;
+  [[nodiscard]] bool require_login() const;
   // Checks that the profile folder is writable. Call this before prompting the user for a password.
-  [[nodiscard]] base::Result<void> can_remember() const;
+  [[nodiscard]] base::Result<void> check_profile_writable() const;
   // Reserves disk space for the updated profile. Call this before the write, so that a full disk makes the
   // command fail without any effect.
-  [[nodiscard]] base::Result<ProfileRoom> make_room() const;
+  [[nodiscard]] base::Result<ReservedProfileFile> reserve_profile_file() const;
   // Saves a new session in the profile, together with the current servers and TLS settings.
-  [[nodiscard]] base::Result<void> remember(ProfileRoom& room, const v1::Account& account,
-                                            const std::string& token);
+  [[nodiscard]] base::Result<void> save_login(ReservedProfileFile& profile_file, const v1::Account& account,
+                                              const std::string& token);
   // Removes the session from the profile.
-  [[nodiscard]] base::Result<void> forget(ProfileRoom& room);
+  [[nodiscard]] base::Result<void> clear_login(ReservedProfileFile& profile_file);
   // Prints an error from save_login() or clear_login(). Call this after finish_write(), so that the message
   // can say whether the write itself succeeded.
-  void tell_not_kept(const base::Error& error) const;
+  void report_profile_error(const base::Error& error) const;
 
   // Returns options for a call that reports its retries to `progress` and is cancelled by an interrupt.
   // `progress` must outlive the call.
-  [[nodiscard]] client::CallOptions call(Progress& progress);
+  [[nodiscard]] client::CallOptions call_options(Progress& progress);
   // True once finish_write() has seen a successful write.
   [[nodiscard]] bool has_written() const { return has_written_; }
   // Returns the signal that interrupted the last call, or zero.
-  [[nodiscard]] int interrupted_by() const { return interrupted_by_ ? interrupted_by_->load() : 0; }
+  [[nodiscard]] int interrupt_signal() const { return interrupt_signal_ ? interrupt_signal_->load() : 0; }
 
   // These print an error or an unknown outcome, as text or as JSON, and return the matching exit code.
   ExitCode fail(const base::Error& failure) const;
-  ExitCode fail_usage(const std::string& what) const;
-  ExitCode unknown(const client::Unknown& unknown) const;
+  ExitCode fail_usage(const std::string& message) const;
+  ExitCode report_unknown_outcome(const client::Unknown& unknown) const;
 
   // Reports the outcome of a write and returns the exit code. On success, `on_done(response)` prints the
   // result. With --json, the response is printed instead.
-  template <class Answer, class OnDone>
-  ExitCode finish(const client::WriteOutcome<Answer>& outcome, const OnDone& on_done) {
+  template <class Response, class OnDone>
+  ExitCode finish_write(const client::WriteOutcome<Response>& outcome, const OnDone& on_done) {
     if (const auto* const refused = std::get_if<client::Refused>(&outcome)) {
       return fail(refused->error);
     }
-    if (const auto* const lost = std::get_if<client::Unknown>(&outcome)) {
-      return unknown(*lost);
+    if (const auto* const unknown = std::get_if<client::Unknown>(&outcome)) {
+      return report_unknown_outcome(*unknown);
     }
-    const Answer& answer = std::get<client::Done<Answer>>(outcome).answer;
+    const Response& response = std::get<client::Done<Response>>(outcome).response;
     has_written_ = true;
     if (json()) {
-      print_line(to_json(answer));
+      print_line(to_json(response));
     } else {
-      on_done(answer);
+      on_done(response);
     }
     return ExitCode::done;
   }
 
  private:
-  Session(Settings settings, ProfileStore store, Profile profile)
+  CliContext(Settings settings, ProfileStore store, Profile profile)
       : settings_(std::move(settings)), store_(std::move(store)), profile_(std::move(profile)) {}
   // Replaces the error's message with "interrupted" if a signal cancelled the call.
-  [[nodiscard]] base::Error to_tell(base::Error error) const;
+  [[nodiscard]] base::Error with_interrupt_message(base::Error error) const;
 
   Settings settings_;
   ProfileStore store_;
   Profile profile_;
   std::optional<tls::Trust> tls_;
   std::unique_ptr<client::Client> client_;
-  Interruption::Signal interrupted_by_;
+  InterruptHandler::SharedSignal interrupt_signal_;
   bool has_written_ = false;
 };
 

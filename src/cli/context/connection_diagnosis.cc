@@ -13,16 +13,18 @@
 namespace parley::cli {
 namespace {
 
-constexpr std::chrono::milliseconds kNamePatience{1'000};
-constexpr std::chrono::milliseconds kPagePatience{2'000};
-constexpr std::chrono::milliseconds kConnectPatience{500};
+constexpr std::chrono::milliseconds kResolveTimeout{1'000};
+constexpr std::chrono::milliseconds kDiagnosisTimeout{2'000};
+constexpr std::chrono::milliseconds kDiagnosisConnectTimeout{500};
 
 // Tries a TLS handshake with the server, because gRPC does not report why a handshake failed. Returns a
 // description of the problem, or an empty string if TLS is not the cause.
-std::string trouble_with_tls(const base::Address& server, const std::optional<tls::Trust>& trust) {
-  const auto context = trust ? tls::Context::believing(*trust) : tls::Context::looking();
-  auto line = tls::Line::connect(server, std::chrono::steady_clock::now() + kPagePatience, kConnectPatience);
-  const auto secured = line ? line->secure(context, server.host) : std::unexpected(line.error());
+std::string diagnose_tls(const base::Address& server, const std::optional<tls::Trust>& trust) {
+  const auto context = trust ? tls::Context::for_client(*trust) : tls::Context::for_unverified_client();
+  auto connection = tls::BlockingConnection::connect(
+      server, std::chrono::steady_clock::now() + kDiagnosisTimeout, kDiagnosisConnectTimeout);
+  const auto secured =
+      connection ? connection->start_tls(context, server.host) : std::unexpected(connection.error());
   const std::string name = base::to_string(server);
   if (!trust || secured) {
     return !trust && secured
@@ -30,63 +32,65 @@ std::string trouble_with_tls(const base::Address& server, const std::optional<tl
                : "";
   }
   switch (secured.error().kind) {
-    case tls::Failure::Kind::gone:
+    case tls::Failure::Kind::disconnected:
       return {};
     case tls::Failure::Kind::not_tls:
       return name + " does not speak TLS; --tls=false talks to it in clear";
-    case tls::Failure::Kind::unknown_authority:
-      return name + ": " + secured.error().why +
+    case tls::Failure::Kind::unknown_ca:
+      return name + ": " + secured.error().message +
              "; log in with --authority and that authority's file (the cluster's is authority.crt), or for a "
              "public one with --servers and --tls";
     default:
-      return name + ": " + secured.error().why;
+      return name + ": " + secured.error().message;
   }
 }
 
 }  // namespace
 
-std::string explain_no_answer(const std::string& message, const std::vector<base::Address>& servers,
-                              const std::optional<tls::Trust>& trust) {
-  base::HostFinder hosts;
+std::string explain_connection_failure(const std::string& message, const std::vector<base::Address>& servers,
+                                       const std::optional<tls::Trust>& trust) {
+  base::HostResolver hosts;
   for (const base::Address& server : servers) {
     // Start all lookups now, so that they run in parallel.
-    [[maybe_unused]] const auto begun = hosts.find(server.host);
+    [[maybe_unused]] const auto begun = hosts.resolve(server.host);
   }
-  std::set<std::string> lost;
-  std::vector<base::Address> known;
-  std::vector<base::WebAddress> pages;
-  const auto deadline = std::chrono::steady_clock::now() + kNamePatience;
+  std::set<std::string> unresolved;
+  std::vector<base::Address> resolved;
+  std::vector<base::WebAddress> web_addresses;
+  const auto deadline = std::chrono::steady_clock::now() + kResolveTimeout;
   for (const base::Address& server : servers) {
-    if (const auto found = hosts.find(server.host, deadline)) {
-      known.push_back(server);
-      pages.push_back({.scheme = base::WebScheme::http, .at = {.host = found->front(), .port = server.port}});
+    if (const auto found = hosts.resolve(server.host, deadline)) {
+      resolved.push_back(server);
+      web_addresses.push_back(
+          {.scheme = base::WebScheme::http, .host_port = {.host = found->front(), .port = server.port}});
     } else {
-      lost.insert(server.host);
+      unresolved.insert(server.host);
     }
   }
   std::vector<std::string> found;
-  for (const std::string& host : lost) {
+  for (const std::string& host : unresolved) {
     found.push_back(fmt::format("the host name {} cannot be resolved", host));
   }
   std::vector<std::future<std::string>> handshakes;
-  for (const base::Address& server : known) {
-    handshakes.push_back(std::async(std::launch::async, trouble_with_tls, server, trust));
+  for (const base::Address& server : resolved) {
+    handshakes.push_back(std::async(std::launch::async, diagnose_tls, server, trust));
   }
-  if (const auto page = trust ? std::nullopt : find_page(pages, kPagePatience, kConnectPatience)) {
+  if (const auto web_app_index =
+          trust ? std::nullopt : find_web_app(web_addresses, kDiagnosisTimeout, kDiagnosisConnectTimeout)) {
     found.push_back(fmt::format("{} serves the page; clients use another port (default 7700)",
-                                base::to_string(known[*page])));
+                                base::to_string(resolved[*web_app_index])));
   }
   for (auto& handshake : handshakes) {
-    if (std::string trouble = handshake.get(); !trouble.empty()) {
-      found.push_back(std::move(trouble));
+    if (std::string problem = handshake.get(); !problem.empty()) {
+      found.push_back(std::move(problem));
       break;
     }
   }
   if (found.empty()) {
     return message;
   }
-  const std::string why = fmt::format("{}", fmt::join(found, "; "));
-  return servers.size() == 1 ? why : message + "; " + why;
+  const std::string causes = fmt::format("{}", fmt::join(found, "; "));
+  return servers.size() == 1 ? causes : message + "; " + causes;
 }
 
 }  // namespace parley::cli

@@ -13,8 +13,8 @@ namespace parley::cli {
 
 // Returns `message` followed by the causes found, or unchanged if none was found. If there is only one
 // server, the causes replace `message`. Blocks for at most about three seconds.
-[[nodiscard]] std::string explain_no_answer(const std::string& message,
-                                            const std::vector<base::Address>& servers,
-                                            const std::optional<tls::Trust>& trust);
+[[nodiscard]] std::string explain_connection_failure(const std::string& message,
+                                                     const std::vector<base::Address>& servers,
+                                                     const std::optional<tls::Trust>& trust);
 
 }  // namespace parley::cli

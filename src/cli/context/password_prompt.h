@@ -10,20 +10,20 @@
 
 namespace parley::cli {
 
-enum class PasswordFrom : bool { terminal, standard_input };
+enum class PasswordSource : bool { terminal, standard_input };
 
 struct Password {
   std::string text;
   // The input line before a byte-order mark or a trailing CR was stripped. Empty if it had neither. Earlier
   // releases treated both as part of the password, so some accounts have such passwords.
-  std::optional<std::string> line;
+  std::optional<std::string> raw_line;
 };
 
 // Shows `prompt` on the terminal and reads a password, or reads the next line of standard input without a
 // prompt. Fails if there is no input or if check_password() rejects it.
-[[nodiscard]] base::Result<Password> read_password(PasswordFrom from, const std::string& prompt);
+[[nodiscard]] base::Result<Password> read_password(PasswordSource source, const std::string& prompt);
 
 // Reads a new password and checks it with check_new_password(). On a terminal, the user must type it twice.
-[[nodiscard]] base::Result<std::string> read_new_password(PasswordFrom from, const std::string& prompt);
+[[nodiscard]] base::Result<std::string> read_new_password(PasswordSource source, const std::string& prompt);
 
 }  // namespace parley::cli

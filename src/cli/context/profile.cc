@@ -18,18 +18,19 @@
 namespace parley::cli {
 namespace {
 
-std::unexpected<std::string> failed(const std::string& what, const std::filesystem::path& path) {
+std::unexpected<std::string> errno_error(const std::string& verb, const std::filesystem::path& path) {
   const int number = errno;
-  return std::unexpected("cannot " + what + " " + path.string() + ": " + std::strerror(number) +
+  return std::unexpected("cannot " + verb + " " + path.string() + ": " + std::strerror(number) +
                          (number == EACCES || number == EPERM ? "; is it another user's?" : ""));
 }
 
-std::unexpected<std::string> damaged(const std::filesystem::path& path, const std::string& why) {
-  return std::unexpected(path.string() + ": " + why + "; mend it, or remove it and log in again");
+std::unexpected<std::string> invalid_profile_error(const std::filesystem::path& path,
+                                                   const std::string& problem) {
+  return std::unexpected(path.string() + ": " + problem + "; mend it, or remove it and log in again");
 }
 
 // Writes `bytes` at offset zero. On failure, returns false with errno set.
-bool write_from_begin(int file, std::string_view bytes) {
+bool write_at_start(int file, std::string_view bytes) {
   for (off_t at = 0; !bytes.empty();) {
     const ssize_t written = ::pwrite(file, bytes.data(), bytes.size(), at);
     if (written < 0 && errno == EINTR) {
@@ -44,7 +45,7 @@ bool write_from_begin(int file, std::string_view bytes) {
   return true;
 }
 
-std::string text_of(const Profile& profile) {
+std::string to_toml(const Profile& profile) {
   toml::array servers;
   for (const std::string& server : profile.servers) {
     servers.push_back(server);
@@ -55,36 +56,37 @@ std::string text_of(const Profile& profile) {
                     {"token", profile.token}};
   if (profile.tls) {
     table.insert("tls", true);
-    table.insert("authority", profile.authority);
+    table.insert("authority", profile.ca_pem);
   }
   std::ostringstream text;
   text << "# Kept by parley. The token is as good as the password.\n" << table << '\n';
   return text.str();
 }
 
-bool is_list_of_texts(const toml::node& node) {
+bool is_string_array(const toml::node& node) {
   const toml::array* const list = node.as_array();
   return list != nullptr && std::ranges::all_of(*list, [](const toml::node& it) { return it.is_string(); });
 }
 
 // Describes the first key whose value has the wrong type, with its line number. Returns an empty string if
 // there is no such key.
-std::string trouble_in(const toml::table& table) {
-  const auto wrong = [&table](const char* name, bool (*is_well)(const toml::node&), const char* kind) {
+std::string find_type_error(const toml::table& table) {
+  const auto check_key = [&table](const char* name, bool (*has_right_type)(const toml::node&),
+                                  const char* kind) {
     const toml::node* const node = table.get(name);
-    return node == nullptr || is_well(*node)
+    return node == nullptr || has_right_type(*node)
                ? std::string()
                : "line " + std::to_string(node->source().begin.line) + ": " + name + " must be a " + kind;
   };
-  const auto is_text = [](const toml::node& node) { return node.is_string(); };
-  const auto is_yes_or_no = [](const toml::node& node) { return node.is_boolean(); };
+  const auto is_string = [](const toml::node& node) { return node.is_string(); };
+  const auto is_boolean = [](const toml::node& node) { return node.is_boolean(); };
   const auto is_number = [](const toml::node& node) { return node.is_integer(); };
-  for (const std::string& trouble :
-       {wrong("servers", is_list_of_texts, "list of texts"), wrong("account", is_text, "text"),
-        wrong("account_id", is_number, "whole number"), wrong("token", is_text, "text"),
-        wrong("tls", is_yes_or_no, "true or a false"), wrong("authority", is_text, "text")}) {
-    if (!trouble.empty()) {
-      return trouble;
+  for (const std::string& type_error :
+       {check_key("servers", is_string_array, "list of texts"), check_key("account", is_string, "text"),
+        check_key("account_id", is_number, "whole number"), check_key("token", is_string, "text"),
+        check_key("tls", is_boolean, "true or a false"), check_key("authority", is_string, "text")}) {
+    if (!type_error.empty()) {
+      return type_error;
     }
   }
   return {};
@@ -129,34 +131,34 @@ std::expected<Profile, std::string> ProfileStore::load() const {
   }
   std::ifstream file(file_, std::ios::binary);
   if (!file) {
-    return failed("read", file_);
+    return errno_error("read", file_);
   }
   std::ostringstream bytes;
   bytes << file.rdbuf();
-  const std::string text = base::plain_text(bytes.view());
+  const std::string text = base::normalize_text(bytes.view());
   if (!is_utf8(text)) {
-    return damaged(file_, "the file is not UTF-8");
+    return invalid_profile_error(file_, "the file is not UTF-8");
   }
   try {
     const toml::table table = toml::parse(text);
-    if (const std::string trouble = trouble_in(table); !trouble.empty()) {
-      return damaged(file_, trouble);
+    if (const std::string type_error = find_type_error(table); !type_error.empty()) {
+      return invalid_profile_error(file_, type_error);
     }
     Profile profile;
     profile.account = table["account"].value_or(std::string());
     profile.account_id = static_cast<std::uint64_t>(table["account_id"].value_or(std::int64_t{0}));
     profile.token = table["token"].value_or(std::string());
     profile.tls = table["tls"].value_or(false);
-    profile.authority = table["authority"].value_or(std::string());
+    profile.ca_pem = table["authority"].value_or(std::string());
     if (const toml::array* const servers = table["servers"].as_array()) {
       for (const toml::node& server : *servers) {
         profile.servers.push_back(server.value_or(std::string()));
       }
     }
     return profile;
-  } catch (const toml::parse_error& wrong) {
-    return damaged(
-        file_, "line " + std::to_string(wrong.source().begin.line) + ": " + std::string(wrong.description()));
+  } catch (const toml::parse_error& syntax_error) {
+    return invalid_profile_error(file_, "line " + std::to_string(syntax_error.source().begin.line) + ": " +
+                                            std::string(syntax_error.description()));
   }
 }
 
@@ -167,54 +169,54 @@ std::expected<void, std::string> ProfileStore::prepare() const {
     return std::unexpected("cannot make " + folder_.parent_path().string() + ": " + error.message());
   }
   if (::mkdir(folder_.c_str(), S_IRWXU) != 0 && errno != EEXIST) {
-    return failed("make", folder_);
+    return errno_error("make", folder_);
   }
   if (::chmod(folder_.c_str(), S_IRWXU) != 0 || ::access(folder_.c_str(), W_OK | X_OK) != 0) {
-    return failed("write in", folder_);
+    return errno_error("write in", folder_);
   }
   return {};
 }
 
-std::expected<ProfileRoom, std::string> ProfileStore::make_room(const Profile& largest) const {
+std::expected<ReservedProfileFile, std::string> ProfileStore::reserve_file(const Profile& largest) const {
   if (auto prepared = prepare(); !prepared) {
     return std::unexpected(std::move(prepared).error());
   }
-  const std::filesystem::path fresh = file_.string() + "." + std::to_string(::getpid());
+  const std::filesystem::path temp_path = file_.string() + "." + std::to_string(::getpid());
   const int file =
-      ::open(fresh.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, S_IRUSR | S_IWUSR);
+      ::open(temp_path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, S_IRUSR | S_IWUSR);
   if (file < 0) {
-    return failed("write", file_);
+    return errno_error("write", file_);
   }
-  ProfileRoom room(file_, fresh, file);
-  const std::string filling(text_of(largest).size(), '\n');
+  ReservedProfileFile reserved(file_, temp_path, file);
+  const std::string padding(to_toml(largest).size(), '\n');
   // Sync the file, because some file systems allocate the space only then.
-  if (::fchmod(file, S_IRUSR | S_IWUSR) != 0 || !write_from_begin(file, filling) || ::fsync(file) != 0) {
-    return failed("write", file_);
+  if (::fchmod(file, S_IRUSR | S_IWUSR) != 0 || !write_at_start(file, padding) || ::fsync(file) != 0) {
+    return errno_error("write", file_);
   }
-  return room;
+  return reserved;
 }
 
-ProfileRoom::ProfileRoom(ProfileRoom&& other) noexcept
-    : place_(std::move(other.place_)),
-      fresh_(std::move(other.fresh_)),
-      file_(std::exchange(other.file_, -1)) {}
+ReservedProfileFile::ReservedProfileFile(ReservedProfileFile&& other) noexcept
+    : final_path_(std::move(other.final_path_)),
+      temp_path_(std::move(other.temp_path_)),
+      fd_(std::exchange(other.fd_, -1)) {}
 
-ProfileRoom::~ProfileRoom() {
-  if (file_ >= 0) {
-    ::close(file_);
-    if (!is_kept_) {
-      ::unlink(fresh_.c_str());
+ReservedProfileFile::~ReservedProfileFile() {
+  if (fd_ >= 0) {
+    ::close(fd_);
+    if (!is_committed_) {
+      ::unlink(temp_path_.c_str());
     }
   }
 }
 
-std::expected<void, std::string> ProfileRoom::keep(const Profile& profile) {
-  const std::string text = text_of(profile);
-  if (!write_from_begin(file_, text) || ::ftruncate(file_, static_cast<off_t>(text.size())) != 0 ||
-      ::fsync(file_) != 0 || ::rename(fresh_.c_str(), place_.c_str()) != 0) {
-    return failed("write", place_);
+std::expected<void, std::string> ReservedProfileFile::commit(const Profile& profile) {
+  const std::string text = to_toml(profile);
+  if (!write_at_start(fd_, text) || ::ftruncate(fd_, static_cast<off_t>(text.size())) != 0 ||
+      ::fsync(fd_) != 0 || ::rename(temp_path_.c_str(), final_path_.c_str()) != 0) {
+    return errno_error("write", final_path_);
   }
-  is_kept_ = true;
+  is_committed_ = true;
   return {};
 }
 

@@ -21,7 +21,7 @@ struct Profile {
   std::uint64_t account_id = 0;
   std::string token;
   bool tls = false;
-  std::string authority;  // The trusted CA certificates in PEM. If empty, the system's CAs are trusted.
+  std::string ca_pem;  // The trusted CA certificates in PEM. If empty, the system's CAs are trusted.
   bool operator==(const Profile&) const = default;
 };
 
@@ -34,26 +34,26 @@ struct Profile {
 // A temporary file next to the profile that reserves disk space for its next version. A command creates the
 // file before a write such as a login, so that a full disk is detected before the write takes effect. The
 // destructor deletes the file unless commit() succeeded.
-class ProfileRoom {
+class ReservedProfileFile {
  public:
-  ProfileRoom(const ProfileRoom&) = delete;
-  ProfileRoom& operator=(const ProfileRoom&) = delete;
-  ProfileRoom(ProfileRoom&& other) noexcept;
-  ProfileRoom& operator=(ProfileRoom&&) = delete;
-  ~ProfileRoom();
+  ReservedProfileFile(const ReservedProfileFile&) = delete;
+  ReservedProfileFile& operator=(const ReservedProfileFile&) = delete;
+  ReservedProfileFile(ReservedProfileFile&& other) noexcept;
+  ReservedProfileFile& operator=(ReservedProfileFile&&) = delete;
+  ~ReservedProfileFile();
 
   // Writes `profile`, syncs it and atomically replaces the old profile. Call at most once.
-  [[nodiscard]] std::expected<void, std::string> keep(const Profile& profile);
+  [[nodiscard]] std::expected<void, std::string> commit(const Profile& profile);
 
  private:
   friend class ProfileStore;
-  ProfileRoom(std::filesystem::path place, std::filesystem::path fresh, int file)
-      : place_(std::move(place)), fresh_(std::move(fresh)), file_(file) {}
+  ReservedProfileFile(std::filesystem::path final_path, std::filesystem::path temp_path, int file)
+      : final_path_(std::move(final_path)), temp_path_(std::move(temp_path)), fd_(file) {}
 
-  std::filesystem::path place_;
-  std::filesystem::path fresh_;
-  int file_;  // Open for writing. It is -1 after a move.
-  bool is_kept_ = false;
+  std::filesystem::path final_path_;
+  std::filesystem::path temp_path_;
+  int fd_;  // Open for writing. It is -1 after a move.
+  bool is_committed_ = false;
 };
 
 class ProfileStore {
@@ -66,7 +66,7 @@ class ProfileStore {
   // Creates the profile folder if necessary, and checks that it is writable.
   [[nodiscard]] std::expected<void, std::string> prepare() const;
   // Creates and syncs a temporary file that is big enough to hold `largest`. Fails if the disk is full.
-  [[nodiscard]] std::expected<ProfileRoom, std::string> make_room(const Profile& largest) const;
+  [[nodiscard]] std::expected<ReservedProfileFile, std::string> reserve_file(const Profile& largest) const;
 
  private:
   std::filesystem::path folder_;

@@ -5,32 +5,32 @@
 
 namespace parley::cli {
 
-ExitCode Errand::run(Session& session, const std::string& data,
-                     const std::function<ExitCode(Errand&)>& command) {
-  Errand errand(session);
+ExitCode RpcHelper::run(CliContext& context, const std::string& data,
+                        const std::function<ExitCode(RpcHelper&)>& command) {
+  RpcHelper rpc(context);
   if (data.empty()) {
-    return session.is_logged_in() ? command(errand) : ExitCode::refused;
+    return context.require_login() ? command(rpc) : ExitCode::refused;
   }
-  auto local = connect_to_local_node(session, data);
-  if (!local) {
-    return local.error();
+  auto admin = connect_to_local_node(context, data);
+  if (!admin) {
+    return admin.error();
   }
-  errand.local_ = *std::move(local);
-  return command(errand);
+  rpc.admin_ = *std::move(admin);
+  return command(rpc);
 }
 
-std::expected<v1::Room, ExitCode> Errand::room(const std::string& name, bool stale) {
+std::expected<v1::Room, ExitCode> RpcHelper::find_room(const std::string& name, bool stale) {
   if (!is_utf8(name)) {
-    return std::unexpected(session_.fail_usage("the room's name is not UTF-8"));
+    return std::unexpected(context_.fail_usage("the room's name is not UTF-8"));
   }
   v1::GetRoomRequest request;
   request.set_name(name);
   request.set_stale(stale);
-  const auto answer = read<v1::GetRoomResponse>(request);
-  if (!answer) {
-    return std::unexpected(answer.error());
+  const auto response = read<v1::GetRoomResponse>(request);
+  if (!response) {
+    return std::unexpected(response.error());
   }
-  return answer->room();
+  return response->room();
 }
 
 }  // namespace parley::cli

@@ -18,60 +18,60 @@
 
 namespace parley::cli {
 
-class Errand {
+class RpcHelper {
  public:
   // Creates a helper that makes calls as the profile's account.
-  explicit Errand(Session& session) : session_(session) {}
+  explicit RpcHelper(CliContext& context) : context_(context) {}
   // Runs `command` as the operator of the node whose data folder is `data`, or as the profile's account if
   // `data` is empty. If the node is unreachable or there is no login, prints an error instead of running
   // `command`.
-  static ExitCode run(Session& session, const std::string& data,
-                      const std::function<ExitCode(Errand&)>& command);
+  static ExitCode run(CliContext& context, const std::string& data,
+                      const std::function<ExitCode(RpcHelper&)>& command);
 
-  [[nodiscard]] Session& session() const { return session_; }
+  [[nodiscard]] CliContext& context() const { return context_; }
 
   // Makes a read call. On failure, prints the error with `error_prefix` before it and returns the exit code.
   template <class Response>
   std::expected<Response, ExitCode> read(const google::protobuf::Message& request,
-                                         const std::string& about = {}) {
+                                         const std::string& error_prefix = {}) {
     Progress progress("asking");
-    const auto call = session_.call(progress);
-    auto answer = local_ ? local_->read<Response>(request, {session_.timeout(), call.stop})
-                         : session_.client().read<Response>(request, call);
+    const auto call = context_.call_options(progress);
+    auto response = admin_ ? admin_->read<Response>(request, {context_.timeout(), call.stop})
+                           : context_.client().read<Response>(request, call);
     progress.end();
-    if (!answer) {
-      answer.error().message.insert(0, about);
+    if (!response) {
+      response.error().message.insert(0, error_prefix);
     }
-    if (!answer || session_.interrupted_by() != 0) {
-      return std::unexpected(answer ? ExitCode::unavailable : session_.fail(answer.error()));
+    if (!response || context_.interrupt_signal() != 0) {
+      return std::unexpected(response ? ExitCode::unavailable : context_.fail(response.error()));
     }
-    return *std::move(answer);
+    return *std::move(response);
   }
 
   // Makes a write call and reports its outcome. On success, `on_done(response)` prints the result. With
   // --json, the response is printed instead.
   template <class Response>
-  ExitCode write(const auto& request, const std::function<void(const Response&)>& tell) {
+  ExitCode write(const auto& request, const std::function<void(const Response&)>& on_done) {
     Progress progress("asking");
-    auto call = session_.call(progress);
+    auto call = context_.call_options(progress);
     if constexpr (requires { request.request_id(); }) {
-      call.unknown_before = !request.request_id().empty();
+      call.previously_unknown = !request.request_id().empty();
     }
-    const auto outcome = local_ ? local_->write<Response>(request, {session_.timeout(), call.stop})
-                                : session_.client().write<Response>(request, call);
+    const auto outcome = admin_ ? admin_->write<Response>(request, {context_.timeout(), call.stop})
+                                : context_.client().write<Response>(request, call);
     progress.end();
-    return session_.finish(outcome, tell);
+    return context_.finish_write(outcome, on_done);
   }
   template <class Response>
-  ExitCode write(const auto& request, const std::string& done) {
-    return write<Response>(request, [&done](const Response&) { print_line(done); });
+  ExitCode write(const auto& request, const std::string& success_text) {
+    return write<Response>(request, [&success_text](const Response&) { print_line(success_text); });
   }
 
   // Fetches all pages of a list, up to `limit` items, and prints each item as `format_item(item)` or as JSON.
   // `items` is the response's accessor for the repeated field.
   template <class Response, class Item>
   ExitCode list(auto&& request, const google::protobuf::RepeatedPtrField<Item>& (Response::*items)() const,
-                const auto& line_of, std::uint64_t limit = UINT64_MAX) {
+                const auto& format_item, std::uint64_t limit = UINT64_MAX) {
     constexpr bool kHasPages = requires { request.page_token(); };
     for (bool has_more = true; has_more;) {
       if constexpr (kHasPages) {
@@ -82,13 +82,13 @@ class Errand {
         return page.error();
       }
       for (const Item& item : ((*page).*items)()) {
-        print_line(session_.json() ? to_json(item) : line_of(item));
+        print_line(context_.json() ? to_json(item) : format_item(item));
         --limit;
       }
       if constexpr (requires { page->incomplete(); }) {
         if (page->incomplete() && request.page_token().empty()) {
-          session_.json() ? print_aside(R"({"incomplete":{}})")
-                          : print_trouble("the index is being built: newer messages may be missing");
+          context_.json() ? print_stderr(R"({"incomplete":{}})")
+                          : print_diagnostic("the index is being built: newer messages may be missing");
         }
       }
       has_more = false;
@@ -102,22 +102,22 @@ class Errand {
 
   // Looks up a room by its name, with or without the leading #. On failure, prints the error and returns the
   // exit code.
-  [[nodiscard]] std::expected<v1::Room, ExitCode> room(const std::string& name, bool stale = false);
+  [[nodiscard]] std::expected<v1::Room, ExitCode> find_room(const std::string& name, bool stale = false);
 
  private:
-  Session& session_;
-  std::optional<client::Admin> local_;
+  CliContext& context_;
+  std::optional<client::AdminClient> admin_;
 };
 
 // Returns a function for Command::run that calls `command(rpc, *args)`. If `args` has a non-empty `data`
 // field, the calls go to the admin socket in that folder.
-auto as_errand(auto typed, auto command) {
-  return [typed, command](Session& session) {
+auto with_rpc_helper(auto args, auto command) {
+  return [args, command](CliContext& context) {
     std::string data;
-    if constexpr (requires { typed->data; }) {
-      data = typed->data;
+    if constexpr (requires { args->data; }) {
+      data = args->data;
     }
-    return Errand::run(session, data, [&](Errand& errand) { return command(errand, *typed); });
+    return RpcHelper::run(context, data, [&](RpcHelper& rpc) { return command(rpc, *args); });
   };
 }
 

@@ -15,8 +15,8 @@ namespace parley::cli {
 // Other HTTP servers are ignored. An HTTPS candidate gets no request, and counts as running if it accepts the
 // connection. Returns nullopt if no node accepts a connection within `connect_timeout` and responds within
 // `timeout`.
-[[nodiscard]] std::optional<std::size_t> find_page(const std::vector<base::WebAddress>& candidates,
-                                                   std::chrono::milliseconds limit,
-                                                   std::chrono::milliseconds connect_limit);
+[[nodiscard]] std::optional<std::size_t> find_web_app(const std::vector<base::WebAddress>& candidates,
+                                                      std::chrono::milliseconds timeout,
+                                                      std::chrono::milliseconds connect_timeout);
 
 }  // namespace parley::cli

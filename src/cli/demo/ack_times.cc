@@ -5,7 +5,7 @@
 namespace parley::demo {
 namespace {
 
-constexpr std::chrono::minutes kKept{2};
+constexpr std::chrono::minutes kRetention{2};
 
 }  // namespace
 
@@ -13,7 +13,7 @@ void AckTimes::add(Time time) {
   // Threads read the clock before they take the lock, so times can arrive out of order. Keep the deque
   // sorted.
   times_.push_back(times_.empty() ? time : std::max(time, times_.back()));
-  while (times_.front() + kKept < time) {
+  while (times_.front() + kRetention < time) {
     times_.pop_front();
   }
 }
@@ -30,7 +30,7 @@ std::vector<std::uint32_t> AckTimes::columns(Time now, std::size_t count) const 
   return columns;
 }
 
-std::chrono::milliseconds AckTimes::longest_silence(Time from, Time to) const {
+std::chrono::milliseconds AckTimes::longest_gap(Time from, Time to) const {
   Time::duration longest{0};
   auto next = std::ranges::upper_bound(times_, from);
   Time last = next == times_.begin() ? from : *std::prev(next);

@@ -15,10 +15,12 @@ namespace parley::demo {
 using Time = std::chrono::steady_clock::time_point;
 
 // The time that one column of the strip chart covers.
-inline constexpr std::chrono::milliseconds kColumn{100};
+inline constexpr std::chrono::milliseconds kColumnDuration{100};
 
 // Returns the number of the column that contains `time`. The number does not change as the chart scrolls.
-[[nodiscard]] constexpr std::int64_t column_of(Time time) { return time.time_since_epoch() / kColumn; }
+[[nodiscard]] constexpr std::int64_t column_of(Time time) {
+  return time.time_since_epoch() / kColumnDuration;
+}
 
 class AckTimes {
  public:
@@ -28,7 +30,7 @@ class AckTimes {
   [[nodiscard]] std::vector<std::uint32_t> columns(Time now, std::size_t count) const;
   // Returns the longest gap between acknowledgements that overlaps the interval from `from` to `to`. A gap
   // may start before `from`, but is measured only up to `to`.
-  [[nodiscard]] std::chrono::milliseconds longest_silence(Time from, Time to) const;
+  [[nodiscard]] std::chrono::milliseconds longest_gap(Time from, Time to) const;
   [[nodiscard]] std::size_t count_since(Time from) const;
 
  private:

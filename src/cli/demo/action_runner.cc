@@ -9,54 +9,54 @@
 namespace parley::demo {
 namespace {
 
-constexpr std::chrono::seconds kOldNodesStopPatience{15};
+constexpr std::chrono::seconds kRestartStopTimeout{15};
 
 }  // namespace
 
-std::optional<Act> act_of(char key) {
+std::optional<Action> action_for_key(char key) {
   switch (key) {
     case 'l':
-      return Act::kill_leader;
+      return Action::kill_leader;
     case 'k':
-      return Act::kill_another;
+      return Action::kill_another;
     case 'f':
-      return Act::freeze;
+      return Action::freeze;
     case 'c':
-      return Act::cut_off;
+      return Action::cut_off;
     case 'b':
-      return Act::bring_back;
+      return Action::bring_back;
     case 'w':
-      return Act::wipe;
+      return Action::wipe;
     case 'a':
-      return Act::add;
+      return Action::add;
     case 's':
-      return Act::restart_all;
+      return Action::restart_all;
     case 'q':
-      return Act::quit;
+      return Action::quit;
     default:
       return std::nullopt;
   }
 }
 
-std::string name_of(Act act) {
-  switch (act) {
-    case Act::kill_leader:
+std::string name_of(Action action) {
+  switch (action) {
+    case Action::kill_leader:
       return "kill the leader";
-    case Act::kill_another:
+    case Action::kill_another:
       return "kill another";
-    case Act::freeze:
+    case Action::freeze:
       return "freeze one";
-    case Act::cut_off:
+    case Action::cut_off:
       return "cut one off";
-    case Act::bring_back:
+    case Action::bring_back:
       return "bring one back";
-    case Act::wipe:
+    case Action::wipe:
       return "wipe one's disk";
-    case Act::add:
+    case Action::add:
       return "add a machine";
-    case Act::restart_all:
+    case Action::restart_all:
       return "restart all";
-    case Act::quit:
+    case Action::quit:
       return "count and quit";
   }
   base::stop_process("an act is one of its enumerators");
@@ -64,160 +64,166 @@ std::string name_of(Act act) {
 
 // Returns the node to act on. If the user has selected none, kill_another and wipe take a node that is not
 // the leader. freeze and cut_off take the leader, because its failure has the most visible effect.
-std::expected<int, std::string> Acts::target(Act act, const Statuses& statuses, int chosen) const {
+std::expected<int, std::string> ActionRunner::choose_target(Action action, const Statuses& statuses,
+                                                            int selected) const {
   const int leader = leader_of(statuses);
-  if (chosen != 0 && act != Act::kill_leader) {
-    if (!nodes_.is_up(chosen) && act != Act::wipe) {
+  if (selected != 0 && action != Action::kill_leader) {
+    if (!cluster_.is_up(selected) && action != Action::wipe) {
       return std::unexpected(
-          fmt::format("node {} is {} already", chosen, to_string(nodes_.condition(chosen))));
+          fmt::format("node {} is {} already", selected, to_string(cluster_.state_of(selected))));
     }
-    return chosen;
+    return selected;
   }
-  if (act == Act::kill_another || act == Act::wipe) {
-    for (int node = nodes_.size(); node >= 1; --node) {
-      if (node != leader && nodes_.is_up(node)) {
+  if (action == Action::kill_another || action == Action::wipe) {
+    for (int node = cluster_.size(); node >= 1; --node) {
+      if (node != leader && cluster_.is_up(node)) {
         return node;
       }
     }
     return std::unexpected("no other node runs");
   }
-  if (leader == 0 || !nodes_.is_up(leader)) {
+  if (leader == 0 || !cluster_.is_up(leader)) {
     return std::unexpected("nobody leads right now");
   }
   return leader;
 }
 
-std::expected<Event, std::string> Acts::perform(Act act, const Statuses& statuses, int chosen, Time now) {
+std::expected<TimelineEvent, std::string> ActionRunner::perform(Action action, const Statuses& statuses,
+                                                                int selected, Time now) {
   if (is_restarting()) {
     return std::unexpected("all nodes are being started again");
   }
-  if (act == Act::restart_all) {
+  if (action == Action::restart_all) {
     return restart_all(now);
   }
-  if (act == Act::bring_back) {
-    return bring_back(chosen, now);
+  if (action == Action::bring_back) {
+    return bring_back(selected, now);
   }
-  if (act == Act::wipe) {
-    return wipe(statuses, chosen, now);
+  if (action == Action::wipe) {
+    return wipe(statuses, selected, now);
   }
-  if (act == Act::add) {
+  if (action == Action::add) {
     return add(now);
   }
-  const auto node = target(act, statuses, chosen);
+  const auto node = choose_target(action, statuses, selected);
   if (!node) {
     return std::unexpected(node.error());
   }
-  const std::string who = fmt::format("node {}{}", *node, *node == leader_of(statuses) ? ", the leader" : "");
-  away_.push_back(*node);
-  if (act == Act::freeze) {
-    nodes_.freeze(*node);
-    return Event{
-        .time = now, .text = "froze " + who, .mark = fmt::format("freeze {}", *node), .is_fault = true};
+  const std::string node_text =
+      fmt::format("node {}{}", *node, *node == leader_of(statuses) ? ", the leader" : "");
+  failed_nodes_.push_back(*node);
+  if (action == Action::freeze) {
+    cluster_.freeze(*node);
+    return TimelineEvent{
+        .time = now, .text = "froze " + node_text, .mark = fmt::format("freeze {}", *node), .is_fault = true};
   }
-  if (act == Act::cut_off) {
-    nodes_.cut_off(*node);
-    return Event{
-        .time = now, .text = "cut off " + who, .mark = fmt::format("cut {}", *node), .is_fault = true};
+  if (action == Action::cut_off) {
+    cluster_.cut_off(*node);
+    return TimelineEvent{
+        .time = now, .text = "cut off " + node_text, .mark = fmt::format("cut {}", *node), .is_fault = true};
   }
-  nodes_.kill(*node);
-  return Event{.time = now, .text = "killed " + who, .mark = fmt::format("kill {}", *node), .is_fault = true};
+  cluster_.kill(*node);
+  return TimelineEvent{
+      .time = now, .text = "killed " + node_text, .mark = fmt::format("kill {}", *node), .is_fault = true};
 }
 
-std::expected<Event, std::string> Acts::bring_back(int chosen, Time now) {
-  if (away_.empty() || (chosen != 0 && std::ranges::count(away_, chosen) == 0)) {
-    return std::unexpected(chosen != 0 ? fmt::format("node {} is here", chosen) : "all nodes are here");
+std::expected<TimelineEvent, std::string> ActionRunner::bring_back(int selected, Time now) {
+  if (failed_nodes_.empty() || (selected != 0 && std::ranges::count(failed_nodes_, selected) == 0)) {
+    return std::unexpected(selected != 0 ? fmt::format("node {} is here", selected) : "all nodes are here");
   }
-  const int node = chosen != 0 ? chosen : away_.front();
-  const Condition before = nodes_.condition(node);
-  if (auto done = nodes_.bring_back(node); !done) {
+  const int node = selected != 0 ? selected : failed_nodes_.front();
+  const ProcessState before = cluster_.state_of(node);
+  if (auto done = cluster_.bring_back(node); !done) {
     return std::unexpected(done.error());
   }
-  std::erase(away_, node);
-  const char* const what = before == Condition::frozen    ? "thawed"
-                           : before == Condition::cut_off ? "plugged in"
-                                                          : "started";
-  return Event{
-      .time = now, .text = fmt::format("{} node {} again", what, node), .mark = fmt::format("back {}", node)};
+  std::erase(failed_nodes_, node);
+  const char* const text = before == ProcessState::frozen    ? "thawed"
+                           : before == ProcessState::cut_off ? "plugged in"
+                                                             : "started";
+  return TimelineEvent{
+      .time = now, .text = fmt::format("{} node {} again", text, node), .mark = fmt::format("back {}", node)};
 }
 
 // Only one node may be without its data at a time. A write that only a majority has stored would be lost if
 // the disks of that majority were wiped together.
-std::expected<Event, std::string> Acts::wipe(const Statuses& statuses, int chosen, Time now) {
-  if (const auto newcomer = votes_.newcomer()) {
+std::expected<TimelineEvent, std::string> ActionRunner::wipe(const Statuses& statuses, int selected,
+                                                             Time now) {
+  if (const auto newcomer = voter_tracker_.joining_node()) {
     return std::unexpected(fmt::format("node {} has no vote yet; one disk after the other", *newcomer));
   }
-  const auto node = target(Act::wipe, statuses, chosen);
+  const auto node = choose_target(Action::wipe, statuses, selected);
   if (!node) {
     return std::unexpected(node.error());
   }
-  if (auto done = nodes_.wipe(*node); !done) {
+  if (auto done = cluster_.wipe(*node); !done) {
     return std::unexpected(done.error());
   }
-  std::erase(away_, *node);
-  votes_.came_empty(*node);
-  return Event{.time = now,
-               .text = fmt::format("wiped the disk of node {}{}", *node,
-                                   *node == leader_of(statuses) ? ", the leader" : ""),
-               .mark = fmt::format("wipe {}", *node),
-               .is_fault = true};
+  std::erase(failed_nodes_, *node);
+  voter_tracker_.on_started_empty(*node);
+  return TimelineEvent{.time = now,
+                       .text = fmt::format("wiped the disk of node {}{}", *node,
+                                           *node == leader_of(statuses) ? ", the leader" : ""),
+                       .mark = fmt::format("wipe {}", *node),
+                       .is_fault = true};
 }
 
-std::expected<Event, std::string> Acts::add(Time now) {
-  const auto node = nodes_.add();
+std::expected<TimelineEvent, std::string> ActionRunner::add(Time now) {
+  const auto node = cluster_.add();
   if (!node) {
     return std::unexpected(node.error());
   }
-  votes_.came_empty(*node);
-  return Event{
+  voter_tracker_.on_started_empty(*node);
+  return TimelineEvent{
       .time = now, .text = fmt::format("added node {}", *node), .mark = fmt::format("add {}", *node)};
 }
 
-Event Acts::restart_all(Time now) {
-  nodes_.ask_all_to_stop();
-  away_.clear();
+TimelineEvent ActionRunner::restart_all(Time now) {
+  cluster_.request_stop_all();
+  failed_nodes_.clear();
   stopping_since_ = now;
   return {.time = now,
-          .text = fmt::format("stopped all {} nodes", nodes_.in_words()),
+          .text = fmt::format("stopped all {} nodes", cluster_.size_in_words()),
           .mark = "stop",
           .is_fault = true};
 }
 
-std::vector<Event> Acts::tick(const Statuses& statuses, Time now) {
-  std::vector<Event> events;
-  for (std::string& what : nodes_.look()) {
-    events.push_back({.time = now, .text = "!! " + std::move(what), .mark = "died", .is_fault = true});
+std::vector<TimelineEvent> ActionRunner::tick(const Statuses& statuses, Time now) {
+  std::vector<TimelineEvent> events;
+  for (std::string& text : cluster_.reap_exited()) {
+    events.push_back({.time = now, .text = "!! " + std::move(text), .mark = "died", .is_fault = true});
   }
-  for (Votes::Change& change : votes_.look(members_of(statuses))) {
+  for (VoterTracker::Change& change : voter_tracker_.update(members_of(statuses))) {
     events.push_back({.time = now, .text = std::move(change.text), .mark = std::move(change.mark)});
   }
-  for (int node = 1; node <= nodes_.size(); ++node) {
-    if (nodes_.condition(node) == Condition::died && !is_restarting() &&
-        std::ranges::count(away_, node) == 0) {
-      away_.push_back(node);
+  for (int node = 1; node <= cluster_.size(); ++node) {
+    if (cluster_.state_of(node) == ProcessState::crashed && !is_restarting() &&
+        std::ranges::count(failed_nodes_, node) == 0) {
+      failed_nodes_.push_back(node);
     }
   }
-  if (auto event = end_restart(now)) {
+  if (auto event = continue_restart(now)) {
     events.push_back(*std::move(event));
   }
   return events;
 }
 
-std::optional<Event> Acts::end_restart(Time now) {
+std::optional<TimelineEvent> ActionRunner::continue_restart(Time now) {
   if (!stopping_since_) {
     return std::nullopt;
   }
-  if (nodes_.any_runs()) {
-    if (now - *stopping_since_ > kOldNodesStopPatience) {
-      nodes_.kill_all();
+  if (cluster_.has_running_process()) {
+    if (now - *stopping_since_ > kRestartStopTimeout) {
+      cluster_.kill_all();
     }
     return std::nullopt;
   }
   stopping_since_.reset();
-  if (auto done = nodes_.start_all(); !done) {
-    return Event{.time = now, .text = "!! " + done.error(), .mark = {}, .is_fault = true};
+  if (auto done = cluster_.start_all(); !done) {
+    return TimelineEvent{.time = now, .text = "!! " + done.error(), .mark = {}, .is_fault = true};
   }
-  return Event{
-      .time = now, .text = fmt::format("started all {} nodes again", nodes_.in_words()), .mark = "start"};
+  return TimelineEvent{.time = now,
+                       .text = fmt::format("started all {} nodes again", cluster_.size_in_words()),
+                       .mark = "start"};
 }
 
 }  // namespace parley::demo

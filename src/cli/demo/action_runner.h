@@ -17,7 +17,7 @@
 
 namespace parley::demo {
 
-enum class Act : std::uint8_t {
+enum class Action : std::uint8_t {
   kill_leader,
   kill_another,
   freeze,
@@ -30,42 +30,45 @@ enum class Act : std::uint8_t {
 };
 
 // Returns the action that `key` triggers, or nullopt if it triggers none.
-[[nodiscard]] std::optional<Act> act_of(char key);
-[[nodiscard]] std::string name_of(Act act);
+[[nodiscard]] std::optional<Action> action_for_key(char key);
+[[nodiscard]] std::string name_of(Action action);
 
 // One entry of the timeline.
-struct Event {
+struct TimelineEvent {
   Time time{};
   std::string text;  // For example "killed node 3, the leader".
   std::string mark;  // The label above the chart, such as "kill 3". May be empty.
   bool is_fault = false;
 };
 
-class Acts {
+class ActionRunner {
  public:
-  explicit Acts(Nodes& nodes) : nodes_(nodes) {}
+  explicit ActionRunner(LocalCluster& cluster) : cluster_(cluster) {}
 
   // `selected` is the node that the user has selected, or zero. An error explains why the action is not
   // possible now.
-  [[nodiscard]] std::expected<Event, std::string> perform(Act act, const Statuses& statuses, int chosen,
-                                                          Time now);
+  [[nodiscard]] std::expected<TimelineEvent, std::string> perform(Action action, const Statuses& statuses,
+                                                                  int selected, Time now);
   // Call periodically. Continues a restart of all nodes, and returns events for nodes that exited
   // unexpectedly and for changes to the set of voters.
-  [[nodiscard]] std::vector<Event> tick(const Statuses& statuses, Time now);
+  [[nodiscard]] std::vector<TimelineEvent> tick(const Statuses& statuses, Time now);
   [[nodiscard]] bool is_restarting() const { return stopping_since_.has_value(); }
-  [[nodiscard]] const Votes& votes() const { return votes_; }
+  [[nodiscard]] const VoterTracker& voter_tracker() const { return voter_tracker_; }
 
  private:
-  [[nodiscard]] std::expected<int, std::string> target(Act act, const Statuses& statuses, int chosen) const;
-  [[nodiscard]] std::expected<Event, std::string> bring_back(int chosen, Time now);
-  [[nodiscard]] std::expected<Event, std::string> wipe(const Statuses& statuses, int chosen, Time now);
-  [[nodiscard]] std::expected<Event, std::string> add(Time now);
-  [[nodiscard]] Event restart_all(Time now);
-  [[nodiscard]] std::optional<Event> end_restart(Time now);
+  [[nodiscard]] std::expected<int, std::string> choose_target(Action action, const Statuses& statuses,
+                                                              int selected) const;
+  [[nodiscard]] std::expected<TimelineEvent, std::string> bring_back(int selected, Time now);
+  [[nodiscard]] std::expected<TimelineEvent, std::string> wipe(const Statuses& statuses, int selected,
+                                                               Time now);
+  [[nodiscard]] std::expected<TimelineEvent, std::string> add(Time now);
+  [[nodiscard]] TimelineEvent restart_all(Time now);
+  [[nodiscard]] std::optional<TimelineEvent> continue_restart(Time now);
 
-  Nodes& nodes_;
-  Votes votes_;
-  std::vector<int> away_;  // Nodes that are down, frozen or cut off, in the order in which they failed.
+  LocalCluster& cluster_;
+  VoterTracker voter_tracker_;
+  std::vector<int>
+      failed_nodes_;  // Nodes that are down, frozen or cut off, in the order in which they failed.
   std::optional<Time> stopping_since_;
 };
 

@@ -7,50 +7,52 @@ namespace {
 
 // The script continues after this long even if the cluster has not become stable. The final verification then
 // reports the problem.
-constexpr std::chrono::seconds kLongestWait{60};
-constexpr std::chrono::seconds kLongestDue{10};
+constexpr std::chrono::seconds kMaxWaitForStability{60};
+constexpr std::chrono::seconds kSkipAfter{10};
 
 }  // namespace
 
 std::expected<Script, std::string> Script::parse(const std::string& keys, std::chrono::milliseconds pause) {
-  std::vector<Act> acts;
+  std::vector<Action> actions;
   for (const char key : keys) {
-    const auto act = act_of(key);
-    if (!act || *act == Act::quit) {
+    const auto action = action_for_key(key);
+    if (!action || *action == Action::quit) {
       return std::unexpected(fmt::format("'{}' is no key of a script; there are l k f c b w a s", key));
     }
-    acts.push_back(*act);
+    actions.push_back(*action);
   }
-  acts.push_back(Act::quit);
-  return Script(std::move(acts), pause);
+  actions.push_back(Action::quit);
+  return Script(std::move(actions), pause);
 }
 
-std::optional<Act> Script::due(Time now, bool is_calm) {
-  last_ = last_.value_or(now);
-  if (!is_calm) {
-    calm_since_.reset();
-  } else if (!calm_since_) {
-    calm_since_ = now;
+std::optional<Action> Script::due_action(Time now, bool is_stable) {
+  last_action_at_ = last_action_at_.value_or(now);
+  if (!is_stable) {
+    stable_since_.reset();
+  } else if (!stable_since_) {
+    stable_since_ = now;
   }
-  const bool calm_enough = calm_since_ && now - *calm_since_ >= pause_ && now - *last_ >= pause_;
-  if (at_ == acts_.size() || (!calm_enough && now - *last_ < kLongestWait)) {
+  const bool is_stable_long_enough =
+      stable_since_ && now - *stable_since_ >= pause_ && now - *last_action_at_ >= pause_;
+  if (next_index_ == actions_.size() ||
+      (!is_stable_long_enough && now - *last_action_at_ < kMaxWaitForStability)) {
     return std::nullopt;
   }
   due_since_ = due_since_.value_or(now);
-  return acts_[at_];
+  return actions_[next_index_];
 }
 
-void Script::done(Time now) {
-  ++at_;
-  last_ = now;
-  calm_since_.reset();
+void Script::advance(Time now) {
+  ++next_index_;
+  last_action_at_ = now;
+  stable_since_.reset();
   due_since_.reset();
 }
 
-bool Script::is_hopeless(Time now) const { return due_since_ && now - *due_since_ >= kLongestDue; }
+bool Script::should_skip(Time now) const { return due_since_ && now - *due_since_ >= kSkipAfter; }
 
-std::optional<Act> Script::next() const {
-  return at_ < acts_.size() ? std::optional(acts_[at_]) : std::nullopt;
+std::optional<Action> Script::next() const {
+  return next_index_ < actions_.size() ? std::optional(actions_[next_index_]) : std::nullopt;
 }
 
 }  // namespace parley::demo

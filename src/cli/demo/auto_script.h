@@ -16,7 +16,7 @@ namespace parley::demo {
 
 // Kills two of the five nodes, freezes one and cuts one off, with a recovery after each step, and then
 // restarts all nodes.
-inline constexpr const char* kWholeScript = "lkbbfbcbs";
+inline constexpr const char* kDefaultScript = "lkbbfbcbs";
 
 class Script {
  public:
@@ -27,22 +27,23 @@ class Script {
 
   // Returns the action that is due, if any. `is_stable` means that writes are being acknowledged and that no
   // node is restarting or joining.
-  [[nodiscard]] std::optional<Act> due(Time now, bool is_calm);
+  [[nodiscard]] std::optional<Action> due_action(Time now, bool is_stable);
   // Advances to the next action. Until this is called, the current action stays due.
-  void done(Time now);
+  void advance(Time now);
   // True if the current action has been due for so long that it should be skipped. An example is bring_back
   // while no node is down.
-  [[nodiscard]] bool is_hopeless(Time now) const;
+  [[nodiscard]] bool should_skip(Time now) const;
   // Returns the upcoming action for display, or nullopt if the script has ended.
-  [[nodiscard]] std::optional<Act> next() const;
+  [[nodiscard]] std::optional<Action> next() const;
 
  private:
-  Script(std::vector<Act> acts, std::chrono::milliseconds pause) : acts_(std::move(acts)), pause_(pause) {}
-  std::vector<Act> acts_;
+  Script(std::vector<Action> actions, std::chrono::milliseconds pause)
+      : actions_(std::move(actions)), pause_(pause) {}
+  std::vector<Action> actions_;
   std::chrono::milliseconds pause_;
-  std::size_t at_ = 0;
-  std::optional<Time> last_;  // When the last action was performed, or else when the script began.
-  std::optional<Time> calm_since_;
+  std::size_t next_index_ = 0;
+  std::optional<Time> last_action_at_;  // When the last action was performed, or else when the script began.
+  std::optional<Time> stable_since_;
   std::optional<Time> due_since_;
 };
 

@@ -17,7 +17,7 @@ namespace {
 
 // Runs in the child between fork and exec, so it may make only calls that are safe there. Arranges for the
 // child to be killed when `parent` dies.
-[[noreturn]] void become(char* const* argv, int output, pid_t parent) {
+[[noreturn]] void exec_child(char* const* argv, int output, pid_t parent) {
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (::getppid() != parent) {  // The parent died before prctl() took effect.
     ::_exit(127);
@@ -45,7 +45,7 @@ std::expected<pid_t, std::string> spawn(const std::vector<std::string>& command,
   const pid_t parent = ::getpid();
   const pid_t id = ::fork();
   if (id == 0) {
-    become(argv.data(), output, parent);
+    exec_child(argv.data(), output, parent);
   }
   if (id < 0) {
     return std::unexpected(fmt::format("cannot start {}: {}", command.front(), std::strerror(errno)));
@@ -55,71 +55,72 @@ std::expected<pid_t, std::string> spawn(const std::vector<std::string>& command,
 
 }  // namespace
 
-std::expected<Child, std::string> Child::start(const std::vector<std::string>& command,
-                                               const std::filesystem::path& log) {
+std::expected<ChildProcess, std::string> ChildProcess::start(const std::vector<std::string>& command,
+                                                             const std::filesystem::path& log) {
   const int output = ::open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
   if (output < 0) {
     return std::unexpected(fmt::format("cannot write {}: {}", log.string(), std::strerror(errno)));
   }
-  const auto id = spawn(command, output);
+  const auto pid = spawn(command, output);
   ::close(output);
-  if (!id) {
-    return std::unexpected(id.error());
+  if (!pid) {
+    return std::unexpected(pid.error());
   }
-  return Child(*id);
+  return ChildProcess(*pid);
 }
 
-Child::Child(Child&& from) noexcept : id_(std::exchange(from.id_, -1)), status_(from.status_) {}
+ChildProcess::ChildProcess(ChildProcess&& from) noexcept
+    : pid_(std::exchange(from.pid_, -1)), status_(from.status_) {}
 
-Child& Child::operator=(Child&& from) noexcept {
+ChildProcess& ChildProcess::operator=(ChildProcess&& from) noexcept {
   if (this != &from) {
-    end();
-    id_ = std::exchange(from.id_, -1);
+    kill_and_wait();
+    pid_ = std::exchange(from.pid_, -1);
     status_ = from.status_;
   }
   return *this;
 }
 
-Child::~Child() { end(); }
+ChildProcess::~ChildProcess() { kill_and_wait(); }
 
-void Child::end() {
-  if (id_ > 0 && !ended()) {
-    send(SIGKILL);
+void ChildProcess::kill_and_wait() {
+  if (pid_ > 0 && !poll_exit()) {
+    send_signal(SIGKILL);
     wait();
   }
 }
 
 // Does nothing once the child has been reaped, because its process id may have been reused.
-void Child::send(int signal) const {
-  if (id_ > 0 && !status_) {
-    ::kill(id_, signal);
+void ChildProcess::send_signal(int signal) const {
+  if (pid_ > 0 && !status_) {
+    ::kill(pid_, signal);
   }
 }
 
-void Child::freeze() const {
-  if (id_ <= 0 || status_) {
+void ChildProcess::freeze() const {
+  if (pid_ <= 0 || status_) {
     return;
   }
-  send(SIGSTOP);
+  send_signal(SIGSTOP);
   siginfo_t stopped{};
-  while (::waitid(P_PID, static_cast<id_t>(id_), &stopped, WSTOPPED | WEXITED | WNOWAIT) != 0 &&
+  while (::waitid(P_PID, static_cast<id_t>(pid_), &stopped, WSTOPPED | WEXITED | WNOWAIT) != 0 &&
          errno == EINTR) {
   }
 }
 
-std::optional<int> Child::ended() {
+std::optional<int> ChildProcess::poll_exit() {
   int status = 0;
-  if (!status_ && id_ > 0 && ::waitpid(id_, &status, WNOHANG) == id_) {
+  if (!status_ && pid_ > 0 && ::waitpid(pid_, &status, WNOHANG) == pid_) {
     status_ = status;
   }
   return status_;
 }
 
-int Child::wait() {
+int ChildProcess::wait() {
   int status = 0;
   while (!status_) {
-    const pid_t got = ::waitpid(id_, &status, 0);
-    if (got == id_ || (got < 0 && errno != EINTR)) {
+    const pid_t got = ::waitpid(pid_, &status, 0);
+    if (got == pid_ || (got < 0 && errno != EINTR)) {
       status_ = status;
     }
   }
@@ -127,22 +128,22 @@ int Child::wait() {
 }
 
 std::expected<void, std::string> run_command(const std::vector<std::string>& command) {
-  std::array<int, 2> ends{};
-  if (::pipe2(ends.data(), O_CLOEXEC) != 0) {
+  std::array<int, 2> pipe_fds{};
+  if (::pipe2(pipe_fds.data(), O_CLOEXEC) != 0) {
     return std::unexpected(std::string("no pipe: ") + std::strerror(errno));
   }
-  const auto id = spawn(command, ends[1]);
-  ::close(ends[1]);
-  std::string said;
+  const auto id = spawn(command, pipe_fds[1]);
+  ::close(pipe_fds[1]);
+  std::string output;
   std::array<char, 4096> buffer{};
   while (id) {
-    const ssize_t got = ::read(ends[0], buffer.data(), buffer.size());
+    const ssize_t got = ::read(pipe_fds[0], buffer.data(), buffer.size());
     if (got <= 0) {
       break;
     }
-    said.append(buffer.data(), static_cast<std::size_t>(got));
+    output.append(buffer.data(), static_cast<std::size_t>(got));
   }
-  ::close(ends[0]);
+  ::close(pipe_fds[0]);
   if (!id) {
     return std::unexpected(id.error());
   }
@@ -152,7 +153,7 @@ std::expected<void, std::string> run_command(const std::vector<std::string>& com
   if (WIFEXITED(status) && WEXITSTATUS(status) == 0) {
     return {};
   }
-  return std::unexpected(fmt::format("\"{}\" failed: {}", fmt::join(command, " "), said));
+  return std::unexpected(fmt::format("\"{}\" failed: {}", fmt::join(command, " "), output));
 }
 
 }  // namespace parley::demo

@@ -15,32 +15,32 @@
 
 namespace parley::demo {
 
-class Child {
+class ChildProcess {
  public:
   // Starts the command in its own process group, so that Ctrl-C does not reach it. Its output is appended to
   // `log`.
-  [[nodiscard]] static std::expected<Child, std::string> start(const std::vector<std::string>& command,
-                                                               const std::filesystem::path& log);
-  Child(Child&& from) noexcept;
-  Child& operator=(Child&& from) noexcept;
-  Child(const Child&) = delete;
-  Child& operator=(const Child&) = delete;
-  ~Child();  // Kills the process if it is still running, and waits for it.
+  [[nodiscard]] static std::expected<ChildProcess, std::string> start(const std::vector<std::string>& command,
+                                                                      const std::filesystem::path& log);
+  ChildProcess(ChildProcess&& from) noexcept;
+  ChildProcess& operator=(ChildProcess&& from) noexcept;
+  ChildProcess(const ChildProcess&) = delete;
+  ChildProcess& operator=(const ChildProcess&) = delete;
+  ~ChildProcess();  // Kills the process if it is still running, and waits for it.
 
-  void send(int signal) const;
+  void send_signal(int signal) const;
   // Sends SIGSTOP and waits until all threads of the process have stopped, or the process has exited. kill()
   // alone only queues the signal.
   void freeze() const;
   // Returns the wait status if the process has exited, and otherwise nullopt. Does not block.
-  [[nodiscard]] std::optional<int> ended();
+  [[nodiscard]] std::optional<int> poll_exit();
   // Blocks until the process has exited, and returns its wait status.
   int wait();
-  [[nodiscard]] pid_t id() const { return id_; }
+  [[nodiscard]] pid_t pid() const { return pid_; }
 
  private:
-  explicit Child(pid_t id) : id_(id) {}
-  void end();
-  pid_t id_;  // -1 after a move.
+  explicit ChildProcess(pid_t pid) : pid_(pid) {}
+  void kill_and_wait();
+  pid_t pid_;  // -1 after a move.
   std::optional<int> status_;
 };
 

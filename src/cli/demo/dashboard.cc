@@ -14,18 +14,18 @@ namespace parley::demo {
 namespace {
 
 constexpr std::size_t kMargin = 2;
-constexpr std::size_t kMostColumns = 100;
-constexpr std::size_t kMostChartRows = 6;
-constexpr std::size_t kLeastRest = 4;  // Two rows of bars and two rows of the timeline.
+constexpr std::size_t kMaxChartColumns = 100;
+constexpr std::size_t kMaxChartRows = 6;
+constexpr std::size_t kMinFlexibleRows = 4;  // Two rows of bars and two rows of the timeline.
 
-Style style_of(Condition condition) {
-  switch (condition) {
-    case Condition::runs:
+Style style_of(ProcessState state) {
+  switch (state) {
+    case ProcessState::running:
       return Style::good;
-    case Condition::stopping:
-    case Condition::stopped:
-    case Condition::frozen:
-    case Condition::cut_off:
+    case ProcessState::stopping:
+    case ProcessState::stopped:
+    case ProcessState::frozen:
+    case ProcessState::cut_off:
       return Style::warn;
     default:
       return Style::bad;
@@ -34,54 +34,55 @@ Style style_of(Condition condition) {
 
 // A frozen or killed node has no status and shows "-". A node that was cut off may still claim to be the
 // leader of an old term, and shows "(leader)".
-std::string role_of(const NodeRow& row) {
+std::string role_label(const NodeRow& row) {
   if (row.status && row.status->role == Role::leader) {
     return row.is_leader ? "LEADER" : "(leader)";
   }
-  if (row.condition == Condition::runs && row.standing != Standing::voter) {
-    return row.standing == Standing::learner ? "learner" : "joining";
+  if (row.state == ProcessState::running && row.membership != Membership::voter) {
+    return row.membership == Membership::learner ? "learner" : "joining";
   }
   return !row.status ? "-" : row.status->role == Role::candidate ? "candidate" : "follower";
 }
 
 StyledLine node_line(const NodeRow& row) {
-  StyledLine line = {{row.is_chosen ? "> " : "  ", Style::accent},
+  StyledLine line = {{row.is_selected ? "> " : "  ", Style::accent},
                      {fmt::format("{:<5}", row.node), Style::bold},
-                     {fmt::format("{:<9}", to_string(row.condition)), style_of(row.condition)}};
-  const std::string role = role_of(row);
-  const Style role_style = row.is_leader                     ? Style::bold
-                           : role == "-"                     ? Style::dim
-                           : row.standing == Standing::voter ? Style::plain
-                                                             : Style::warn;
+                     {fmt::format("{:<9}", to_string(row.state)), style_of(row.state)}};
+  const std::string role = role_label(row);
+  const Style role_style = row.is_leader                         ? Style::bold
+                           : role == "-"                         ? Style::dim
+                           : row.membership == Membership::voter ? Style::plain
+                                                                 : Style::warn;
   line.push_back({fmt::format("{:<10}", role), role_style});
   if (!row.status) {
     line.push_back({fmt::format("{:>5}{:>11}{:>11}   ", "-", "-", "-"), Style::dim});
   } else {
-    line.push_back({fmt::format("{:>5}{:>11}{:>11}   ", row.status->term, grouped(row.status->commit_index),
-                                grouped(row.status->applied_index)),
-                    Style::plain});
+    line.push_back(
+        {fmt::format("{:>5}{:>11}{:>11}   ", row.status->term, format_thousands(row.status->commit_index),
+                     format_thousands(row.status->applied_index)),
+         Style::plain});
   }
-  line.push_back({row.page, row.condition == Condition::runs ? Style::accent : Style::dim});
+  line.push_back({row.web_app_url, row.state == ProcessState::running ? Style::accent : Style::dim});
   return line;
 }
 
 // Returns a line of `width` columns with `left` at its left end and `right` at its right end.
-std::string sides(std::size_t width, const std::string& left, const std::string& right) {
-  const std::size_t used = width_of(left) + width_of(right);
+std::string justify(std::size_t width, const std::string& left, const std::string& right) {
+  const std::size_t used = display_width(left) + display_width(right);
   return left + std::string(width > used ? width - used : 1, ' ') + right;
 }
 
-void add_table(const Picture& picture, std::vector<StyledLine>& lines) {
+void add_table(const Dashboard& dashboard, std::vector<StyledLine>& lines) {
   lines.push_back({{fmt::format("  {:<5}{:<9}{:<10}{:>5}{:>11}{:>11}   {}", "node", "state", "role", "term",
                                 "commit", "applied", "page"),
                     Style::dim}});
-  for (const NodeRow& row : picture.rows) {
+  for (const NodeRow& row : dashboard.rows) {
     lines.push_back(node_line(row));
   }
 }
 
 // Returns the line below the bars. It is dotted and red in the columns without any acknowledgement.
-StyledLine floor_line(const std::vector<std::uint32_t>& columns) {
+StyledLine chart_baseline(const std::vector<std::uint32_t>& columns) {
   StyledLine line = {{std::string(kMargin, ' ')}};
   for (const std::uint32_t count : columns) {
     const Style style = count == 0 ? Style::bad : Style::dim;
@@ -95,69 +96,70 @@ StyledLine floor_line(const std::vector<std::uint32_t>& columns) {
   return line;
 }
 
-void add_chart(const Picture& picture, std::size_t width, std::size_t rows, std::size_t mark_rows,
+void add_chart(const Dashboard& dashboard, std::size_t width, std::size_t rows, std::size_t mark_rows,
                std::vector<StyledLine>& lines) {
   const std::string margin(kMargin, ' ');
   std::vector<Mark> marks;
-  const std::int64_t first = picture.newest_column - static_cast<std::int64_t>(picture.columns.size()) + 1;
-  for (const ChartMark& mark : picture.marks) {
+  const std::int64_t first =
+      dashboard.newest_column - static_cast<std::int64_t>(dashboard.columns.size()) + 1;
+  for (const ChartMark& mark : dashboard.marks) {
     if (mark.column >= first) {
       marks.push_back({.column = static_cast<std::size_t>(mark.column - first), .text = mark.text});
     }
   }
-  const std::uint32_t highest = picture.columns.empty() ? 0 : *std::ranges::max_element(picture.columns);
-  const std::uint32_t top = std::max(picture.usual_column * 3 / 2, std::max(highest, 1U));
-  lines.push_back(
-      {{margin + sides(width, "acknowledged writes per 100 ms", fmt::format("{}/s", picture.last_second)),
-        Style::dim}});
-  for (const std::string& row : mark_lines(marks, width, mark_rows)) {
+  const std::uint32_t highest = dashboard.columns.empty() ? 0 : *std::ranges::max_element(dashboard.columns);
+  const std::uint32_t top = std::max(dashboard.expected_per_column * 3 / 2, std::max(highest, 1U));
+  lines.push_back({{margin + justify(width, "acknowledged writes per 100 ms",
+                                     fmt::format("{}/s", dashboard.acks_last_second)),
+                    Style::dim}});
+  for (const std::string& row : draw_marks(marks, width, mark_rows)) {
     lines.push_back({{margin + row, Style::warn}});
   }
-  for (const std::string& row : bars(picture.columns, top, rows)) {
+  for (const std::string& row : draw_bars(dashboard.columns, top, rows)) {
     lines.push_back({{margin}, {row, Style::good}});
   }
-  lines.push_back(floor_line(picture.columns));
-  lines.push_back({{margin + time_line(width), Style::dim}});
+  lines.push_back(chart_baseline(dashboard.columns));
+  lines.push_back({{margin + draw_time_axis(width), Style::dim}});
 }
 
-void add_counts(const Picture& picture, std::vector<StyledLine>& lines) {
-  const Counts& counts = picture.counts;
+void add_counts(const Dashboard& dashboard, std::vector<StyledLine>& lines) {
+  const WriteCounts& counts = dashboard.counts;
   lines.push_back(
-      {{fmt::format("  sent {}   acknowledged {}   shown to the other {}", grouped(counts.sent),
-                    grouped(counts.acknowledged), grouped(counts.delivered)),
+      {{fmt::format("  sent {}   acknowledged {}   shown to the other {}", format_thousands(counts.sent),
+                    format_thousands(counts.acknowledged), format_thousands(counts.delivered)),
         Style::bold},
-       {fmt::format("   waiting {}", counts.open), counts.open > 4 ? Style::warn : Style::plain}});
+       {fmt::format("   waiting {}", counts.pending), counts.pending > 4 ? Style::warn : Style::plain}});
   lines.push_back({{fmt::format("  refused {}   unknown at first {}", counts.refused, counts.resolved)},
-                   {"   " + cli::terminal_line(picture.last_words), Style::dim}});
+                   {"   " + cli::escape_line(dashboard.last_message), Style::dim}});
 }
 
 // Appends the hint, or else the list of keys in as many columns as fit into `width`.
-void add_keys(const Picture& picture, std::size_t width, std::vector<StyledLine>& lines) {
-  if (!picture.hint.empty()) {
-    lines.push_back({{"  " + picture.hint, Style::accent}});
+void add_keys(const Dashboard& dashboard, std::size_t width, std::vector<StyledLine>& lines) {
+  if (!dashboard.hint.empty()) {
+    lines.push_back({{"  " + dashboard.hint, Style::accent}});
     return;
   }
   constexpr std::size_t kCell = 20;
   std::vector<std::pair<std::string, std::string>> keys;
   for (const char key : std::string_view("lkfcbwas")) {
-    keys.emplace_back(std::string(1, key), name_of(*act_of(key)));
+    keys.emplace_back(std::string(1, key), name_of(*action_for_key(key)));
   }
-  keys.emplace_back(fmt::format("1-{}", picture.rows.size()), "choose a node");
-  keys.emplace_back("q", name_of(Act::quit));
-  const std::size_t in_a_line = std::max<std::size_t>(width / kCell, 1);
+  keys.emplace_back(fmt::format("1-{}", dashboard.rows.size()), "choose a node");
+  keys.emplace_back("q", name_of(Action::quit));
+  const std::size_t keys_per_line = std::max<std::size_t>(width / kCell, 1);
   for (std::size_t i = 0; i < keys.size(); ++i) {
-    if (i % in_a_line == 0) {
+    if (i % keys_per_line == 0) {
       lines.push_back({{" "}});
     }
-    const auto& [key, what] = keys[i];
+    const auto& [key, label] = keys[i];
     lines.back().push_back({fmt::format(" {} ", key), Style::key});
-    lines.back().push_back({fmt::format(" {:<{}}", what, kCell - 3 - key.size())});
+    lines.back().push_back({fmt::format(" {:<{}}", label, kCell - 3 - key.size())});
   }
 }
 
 }  // namespace
 
-std::string grouped(std::uint64_t number) {
+std::string format_thousands(std::uint64_t number) {
   std::string text = std::to_string(number);
   for (std::size_t at = text.size(); at > 3;) {
     at -= 3;
@@ -166,55 +168,56 @@ std::string grouped(std::uint64_t number) {
   return text;
 }
 
-std::string clock_text(std::chrono::milliseconds age) {
-  const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(age).count();
+std::string format_minutes_seconds(std::chrono::milliseconds elapsed) {
+  const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(elapsed).count();
   return fmt::format("{:02}:{:02}", seconds / 60, seconds % 60);
 }
 
-std::string story_text(const StoryLine& line) {
-  std::string text = fmt::format("{}  {}", clock_text(line.age), line.text);
-  if (line.silence) {
-    text += fmt::format(": no write acknowledged for {} ms", line.silence->count());
+std::string format_timeline_line(const TimelineLine& line) {
+  std::string text = fmt::format("{}  {}", format_minutes_seconds(line.elapsed), line.text);
+  if (line.longest_gap) {
+    text += fmt::format(": no write acknowledged for {} ms", line.longest_gap->count());
   }
   return text;
 }
 
 std::size_t chart_width(const ScreenSize& size) {
   return std::clamp<std::size_t>(size.columns > 2 * kMargin ? size.columns - 2 * kMargin : 1, 1,
-                                 kMostColumns);
+                                 kMaxChartColumns);
 }
 
-std::vector<StyledLine> lay_out(const Picture& picture, const ScreenSize& size) {
+std::vector<StyledLine> lay_out(const Dashboard& dashboard, const ScreenSize& size) {
   const std::size_t width = chart_width(size);
   std::vector<StyledLine> keys;
-  add_keys(picture, size.columns, keys);
+  add_keys(dashboard, size.columns, keys);
   std::vector<StyledLine> lines;
-  lines.push_back({{sides(std::min(size.columns, width + 2 * kMargin), "  " + picture.title,
-                          clock_text(picture.age) + "  "),
+  lines.push_back({{justify(std::min(size.columns, width + 2 * kMargin), "  " + dashboard.title,
+                            format_minutes_seconds(dashboard.elapsed) + "  "),
                     Style::bold}});
   // The title, the table with its header, the banner, four lines around the chart, the counts and the keys
   // have a fixed height. The bars and the timeline share the remaining rows.
-  const std::size_t fixed = 3 + picture.rows.size() + 4 + 2 + keys.size();
-  std::size_t rest = size.rows > fixed ? size.rows - fixed : 0;
+  const std::size_t fixed = 3 + dashboard.rows.size() + 4 + 2 + keys.size();
+  std::size_t flexible_rows = size.rows > fixed ? size.rows - fixed : 0;
   // If rows are scarce, drop the blank lines between the blocks first, starting from the bottom. The upper
   // blocks then stay in place when a node is added.
-  const std::size_t blanks = std::min<std::size_t>(rest > kLeastRest ? rest - kLeastRest : 0, 3);
-  rest -= blanks;
+  const std::size_t blanks =
+      std::min<std::size_t>(flexible_rows > kMinFlexibleRows ? flexible_rows - kMinFlexibleRows : 0, 3);
+  flexible_rows -= blanks;
   lines.resize(lines.size() + (blanks >= 1 ? 1 : 0));
-  add_table(picture, lines);
-  lines.push_back({{"  " + picture.banner, picture.banner_is_bad ? Style::bad : Style::accent}});
-  const std::size_t mark_rows = rest >= 8 ? 2 : 1;
-  const std::size_t bar_rows = std::clamp<std::size_t>(rest / 2, 1, kMostChartRows);
-  add_chart(picture, width, bar_rows, mark_rows, lines);
-  add_counts(picture, lines);
+  add_table(dashboard, lines);
+  lines.push_back({{"  " + dashboard.banner, dashboard.is_banner_warning ? Style::bad : Style::accent}});
+  const std::size_t mark_rows = flexible_rows >= 8 ? 2 : 1;
+  const std::size_t bar_rows = std::clamp<std::size_t>(flexible_rows / 2, 1, kMaxChartRows);
+  add_chart(dashboard, width, bar_rows, mark_rows, lines);
+  add_counts(dashboard, lines);
   lines.resize(lines.size() + (blanks >= 2 ? 1 : 0));
   const std::size_t used = bar_rows + mark_rows - 1;
-  const std::size_t story_rows = rest > used ? rest - used : 0;
-  const std::size_t told = std::min(story_rows, picture.story.size());
-  for (std::size_t i = picture.story.size() - told; i < picture.story.size(); ++i) {
-    lines.push_back({{"  " + cli::terminal_line(story_text(picture.story[i]))}});
+  const std::size_t timeline_rows = flexible_rows > used ? flexible_rows - used : 0;
+  const std::size_t shown_events = std::min(timeline_rows, dashboard.timeline.size());
+  for (std::size_t i = dashboard.timeline.size() - shown_events; i < dashboard.timeline.size(); ++i) {
+    lines.push_back({{"  " + cli::escape_line(format_timeline_line(dashboard.timeline[i]))}});
   }
-  lines.resize(lines.size() + (story_rows - told) + (blanks >= 3 ? 1 : 0));
+  lines.resize(lines.size() + (timeline_rows - shown_events) + (blanks >= 3 ? 1 : 0));
   std::ranges::copy(keys, std::back_inserter(lines));
   if (lines.size() > size.rows) {
     lines.resize(size.rows);
@@ -222,14 +225,15 @@ std::vector<StyledLine> lay_out(const Picture& picture, const ScreenSize& size) 
   return lines;
 }
 
-std::string one_line(const Picture& picture) {
-  std::string line = fmt::format("{}  {:>4}/s acknowledged, {} in all, waiting {};", clock_text(picture.age),
-                                 picture.last_second, picture.counts.acknowledged, picture.counts.open);
-  for (const NodeRow& row : picture.rows) {
-    const std::string role = row.is_leader ? "leader" : role_of(row);
-    const bool is_told =
-        row.is_leader || (row.condition == Condition::runs && row.standing != Standing::voter);
-    line += fmt::format(" {}:{}{}", row.node, to_string(row.condition), is_told ? "(" + role + ")" : "");
+std::string format_summary_line(const Dashboard& dashboard) {
+  std::string line = fmt::format("{}  {:>4}/s acknowledged, {} in all, waiting {};",
+                                 format_minutes_seconds(dashboard.elapsed), dashboard.acks_last_second,
+                                 dashboard.counts.acknowledged, dashboard.counts.pending);
+  for (const NodeRow& row : dashboard.rows) {
+    const std::string role = row.is_leader ? "leader" : role_label(row);
+    const bool shows_role =
+        row.is_leader || (row.state == ProcessState::running && row.membership != Membership::voter);
+    line += fmt::format(" {}:{}{}", row.node, to_string(row.state), shows_role ? "(" + role + ")" : "");
   }
   return line;
 }

@@ -19,12 +19,12 @@ namespace parley::demo {
 
 struct NodeRow {
   int node = 0;
-  Condition condition = Condition::runs;
-  Standing standing = Standing::voter;
+  ProcessState state = ProcessState::running;
+  Membership membership = Membership::voter;
   std::optional<NodeStatus> status;
-  std::string page;
+  std::string web_app_url;
   bool is_leader = false;
-  bool is_chosen = false;
+  bool is_selected = false;
 };
 
 struct ChartMark {
@@ -33,27 +33,27 @@ struct ChartMark {
   bool is_fault = false;
 };
 
-struct StoryLine {
-  std::chrono::milliseconds age{};  // The time from the start of the demo to the event.
+struct TimelineLine {
+  std::chrono::milliseconds elapsed{};  // The time from the start of the demo to the event.
   std::string text;
   // For a fault, the longest gap between acknowledgements around it.
-  std::optional<std::chrono::milliseconds> silence;
+  std::optional<std::chrono::milliseconds> longest_gap;
 };
 
-struct Picture {
+struct Dashboard {
   std::string title;
-  std::chrono::seconds age{};
+  std::chrono::seconds elapsed{};
   std::vector<NodeRow> rows;
-  std::vector<std::uint32_t> columns;  // Acknowledged writes per chart column, oldest first.
-  std::int64_t newest_column = 0;      // The column_of() number of the last element of `columns`.
-  std::uint32_t usual_column = 10;     // The expected count per column while there is no fault.
+  std::vector<std::uint32_t> columns;      // Acknowledged writes per chart column, oldest first.
+  std::int64_t newest_column = 0;          // The column_of() number of the last element of `columns`.
+  std::uint32_t expected_per_column = 10;  // The expected count per column while there is no fault.
   std::vector<ChartMark> marks;
-  Counts counts;
-  std::size_t last_second = 0;
-  std::string last_words;
-  std::vector<StoryLine> story;  // Oldest first.
-  std::string banner;            // The status line below the table of nodes. May be empty.
-  bool banner_is_bad = false;
+  WriteCounts counts;
+  std::size_t acks_last_second = 0;
+  std::string last_message;
+  std::vector<TimelineLine> timeline;  // Oldest first.
+  std::string banner;                  // The status line below the table of nodes. May be empty.
+  bool is_banner_warning = false;
   std::string hint;  // Shown instead of the list of keys, unless it is empty.
 };
 
@@ -66,14 +66,14 @@ struct ScreenSize {
 [[nodiscard]] std::size_t chart_width(const ScreenSize& size);
 
 // Returns the lines of the screen, at most `size.rows` of them. The lines contain no line breaks.
-[[nodiscard]] std::vector<StyledLine> lay_out(const Picture& picture, const ScreenSize& size);
+[[nodiscard]] std::vector<StyledLine> lay_out(const Dashboard& dashboard, const ScreenSize& size);
 
 // Returns a one-line summary, for output that is not a terminal.
-[[nodiscard]] std::string one_line(const Picture& picture);
+[[nodiscard]] std::string format_summary_line(const Dashboard& dashboard);
 
 // Formats a number as "1,234,567".
-[[nodiscard]] std::string grouped(std::uint64_t number);
-[[nodiscard]] std::string clock_text(std::chrono::milliseconds age);  // For example "01:05".
-[[nodiscard]] std::string story_text(const StoryLine& line);
+[[nodiscard]] std::string format_thousands(std::uint64_t number);
+[[nodiscard]] std::string format_minutes_seconds(std::chrono::milliseconds elapsed);  // For example "01:05".
+[[nodiscard]] std::string format_timeline_line(const TimelineLine& line);
 
 }  // namespace parley::demo

@@ -14,13 +14,13 @@ namespace {
 
 namespace fs = std::filesystem;
 
-int held_nodes(const fs::path& folder) {
-  int held = 0;
+int count_node_folders(const fs::path& folder) {
+  int count = 0;
   std::error_code error;
   for (fs::directory_iterator entry(folder, error), end; !error && entry != end; entry.increment(error)) {
-    held += entry->is_directory() && entry->path().filename().string().starts_with("node-") ? 1 : 0;
+    count += entry->is_directory() && entry->path().filename().string().starts_with("node-") ? 1 : 0;
   }
-  return held;
+  return count;
 }
 
 }  // namespace
@@ -40,12 +40,13 @@ std::expected<DataFolder, std::string> DataFolder::open(const fs::path& named) {
   if (error) {
     return std::unexpected(fmt::format("cannot make the folder {}: {}", named.string(), error.message()));
   }
-  const int held = held_nodes(path);
-  if (held != 0 && (held < kFounders || held > kMostNodes)) {
+  const int count = count_node_folders(path);
+  if (count != 0 && (count < kInitialNodes || count > kMaxNodes)) {
     return std::unexpected(fmt::format("{} holds {} node{}, and the demo has {} to {}; take another --data",
-                                       path.string(), held, held == 1 ? "" : "s", kFounders, kMostNodes));
+                                       path.string(), count, count == 1 ? "" : "s", kInitialNodes,
+                                       kMaxNodes));
   }
-  return DataFolder(path, held, false);
+  return DataFolder(path, count, false);
 }
 
 DataFolder::~DataFolder() {

@@ -15,7 +15,7 @@ class DataFolder {
   [[nodiscard]] static std::expected<DataFolder, std::string> open(const std::filesystem::path& named);
   DataFolder(DataFolder&& from) noexcept
       : path_(std::exchange(from.path_, {})),
-        nodes_(from.nodes_),
+        node_count_(from.node_count_),
         is_temporary_(std::exchange(from.is_temporary_, false)) {}
   DataFolder& operator=(DataFolder&&) = delete;
   DataFolder(const DataFolder&) = delete;
@@ -24,16 +24,16 @@ class DataFolder {
 
   [[nodiscard]] const std::filesystem::path& path() const { return path_; }
   // Returns how many nodes have data here from an earlier run. Zero for a new folder.
-  [[nodiscard]] int nodes() const { return nodes_; }
+  [[nodiscard]] int node_count() const { return node_count_; }
   // Keeps a temporary folder from being deleted, so that the user can inspect it.
   void keep() { is_temporary_ = false; }
   [[nodiscard]] bool is_kept() const { return !is_temporary_; }
 
  private:
-  DataFolder(std::filesystem::path path, int nodes, bool is_temporary)
-      : path_(std::move(path)), nodes_(nodes), is_temporary_(is_temporary) {}
+  DataFolder(std::filesystem::path path, int node_count, bool is_temporary)
+      : path_(std::move(path)), node_count_(node_count), is_temporary_(is_temporary) {}
   std::filesystem::path path_;
-  int nodes_;
+  int node_count_;
   bool is_temporary_;
 };
 

@@ -21,7 +21,7 @@
 namespace parley::demo {
 namespace {
 
-bool is_free(int port) {
+bool is_port_free(int port) {
   sockaddr_in address{};
   address.sin_family = AF_INET;
   address.sin_port = htons(static_cast<std::uint16_t>(port));
@@ -34,7 +34,7 @@ bool is_free(int port) {
   return free;
 }
 
-constexpr int kStep = 10;  // The distance between the ports of consecutive nodes.
+constexpr int kPortStep = 10;  // The distance between the ports of consecutive nodes.
 constexpr int kFirstClientPort = 7700;
 constexpr int kFirstPeerPort = 7701;
 constexpr int kFirstHttpPort = 8080;
@@ -42,16 +42,16 @@ constexpr int kFirstHttpPort = 8080;
 // Returns the offset from the default ports, a multiple of 100, at which the ports of a full-sized cluster
 // are all free. `./dev run` does the same. Each cluster takes a whole block of 100 ports: the port of another
 // cluster's dead node is also free, but that cluster's running nodes still connect to it.
-int free_hundred() {
-  constexpr int kHundred = 9;  // The largest possible cluster.
-  for (int moved = 0; moved < 50'000; moved += 100) {
+int find_port_offset() {
+  constexpr int kNodesPerBlock = 9;  // The largest possible cluster.
+  for (int offset = 0; offset < 50'000; offset += 100) {
     int node = 0;
-    while (node < kHundred && is_free(kFirstClientPort + moved + kStep * node) &&
-           is_free(kFirstPeerPort + moved + kStep * node)) {
+    while (node < kNodesPerBlock && is_port_free(kFirstClientPort + offset + kPortStep * node) &&
+           is_port_free(kFirstPeerPort + offset + kPortStep * node)) {
       ++node;
     }
-    if (node == kHundred) {
-      return moved;
+    if (node == kNodesPerBlock) {
+      return offset;
     }
   }
   base::stop_process("there are free ports");
@@ -62,13 +62,13 @@ base::Address on_loopback(int port) { return {"127.0.0.1", static_cast<std::uint
 // Chooses the client and peer ports of all possible nodes, preferring the default ports. The web app's port
 // stays zero until allocate_node() chooses it.
 std::vector<NodeAddresses> loopback_nodes() {
-  const int moved = free_hundred();
+  const int offset = find_port_offset();
   std::vector<NodeAddresses> nodes;
-  for (int node = 0; node < kMostNodes; ++node) {
-    const int by = moved + kStep * node;
-    nodes.push_back({.client = on_loopback(kFirstClientPort + by),
+  for (int node = 0; node < kMaxNodes; ++node) {
+    const int node_offset = offset + kPortStep * node;
+    nodes.push_back({.client = on_loopback(kFirstClientPort + node_offset),
                      .http = on_loopback(0),
-                     .peer = on_loopback(kFirstPeerPort + by)});
+                     .peer = on_loopback(kFirstPeerPort + node_offset)});
   }
   return nodes;
 }
@@ -84,46 +84,46 @@ std::expected<std::unique_ptr<PeerNetwork>, std::string> as_network(
 
 }  // namespace
 
-std::string to_string(Condition condition) {
-  switch (condition) {
-    case Condition::runs:
+std::string to_string(ProcessState state) {
+  switch (state) {
+    case ProcessState::running:
       return "runs";
-    case Condition::stopping:
+    case ProcessState::stopping:
       return "stopping";
-    case Condition::stopped:
+    case ProcessState::stopped:
       return "stopped";
-    case Condition::killed:
+    case ProcessState::killed:
       return "killed";
-    case Condition::frozen:
+    case ProcessState::frozen:
       return "frozen";
-    case Condition::cut_off:
+    case ProcessState::cut_off:
       return "cut off";
-    case Condition::died:
+    case ProcessState::crashed:
       return "DIED";
   }
   base::stop_process("a condition is one of its enumerators");
 }
 
-std::expected<std::unique_ptr<Nodes>, std::string> Nodes::open(NodesOptions options) {
-  std::unique_ptr<Nodes> nodes(new Nodes(std::move(options)));
-  auto network = nodes->options_.namespaces ? as_network(Namespaces::open(kMostNodes))
-                                            : as_network(PeerProxies::open(loopback_nodes()));
+std::expected<std::unique_ptr<LocalCluster>, std::string> LocalCluster::open(LocalClusterOptions options) {
+  std::unique_ptr<LocalCluster> cluster(new LocalCluster(std::move(options)));
+  auto network = cluster->options_.namespaces ? as_network(NamespaceNetwork::open(kMaxNodes))
+                                              : as_network(PeerProxies::open(loopback_nodes()));
   if (!network) {
     return std::unexpected(network.error());
   }
-  nodes->network_ = *std::move(network);
-  while (nodes->size() < nodes->options_.nodes) {
-    nodes->make_room();
+  cluster->network_ = *std::move(network);
+  while (cluster->size() < cluster->options_.nodes) {
+    cluster->allocate_node();
   }
-  return nodes;
+  return cluster;
 }
 
 // The web app gets the next free port from 8080 on, so that its URL usually stays the same between runs.
-void Nodes::make_room() {
+void LocalCluster::allocate_node() {
   NodeAddresses addresses = network_->addresses(size() + 1);
   if (addresses.http.port == 0) {
     int port = nodes_.empty() ? kFirstHttpPort : nodes_.back().addresses.http.port + 1;
-    while (!is_free(port)) {
+    while (!is_port_free(port)) {
       ++port;
     }
     addresses.http = on_loopback(port);
@@ -131,41 +131,42 @@ void Nodes::make_room() {
   nodes_.push_back({.addresses = std::move(addresses), .child = {}});
 }
 
-std::string Nodes::in_words() const {
+std::string LocalCluster::size_in_words() const {
   constexpr std::array kWords = {"five", "six", "seven"};
-  return kWords.at(static_cast<std::size_t>(size() - kFounders));
+  return kWords.at(static_cast<std::size_t>(size() - kInitialNodes));
 }
 
-Nodes::~Nodes() { nodes_.clear(); }
+LocalCluster::~LocalCluster() { nodes_.clear(); }
 
-std::string Nodes::page(int node) const {
+std::string LocalCluster::web_app_url(int node) const {
   return fmt::format("http://{}/", base::to_string(addresses(node).http));
 }
 
-Condition Nodes::condition(int node) const { return at(node).condition; }
+ProcessState LocalCluster::state_of(int node) const { return at(node).state; }
 
-int Nodes::count(Condition condition) const {
-  return static_cast<int>(std::ranges::count(nodes_, condition, &Node::condition));
+int LocalCluster::count(ProcessState state) const {
+  return static_cast<int>(std::ranges::count(nodes_, state, &Node::state));
 }
 
-std::filesystem::path Nodes::data_folder(int node) const {
+std::filesystem::path LocalCluster::data_folder(int node) const {
   return options_.folder / fmt::format("node-{}", node);
 }
 
-std::filesystem::path Nodes::log_file(int node) const {
+std::filesystem::path LocalCluster::log_file(int node) const {
   return options_.folder / fmt::format("node-{}.log", node);
 }
 
 // Returns the command line of a node. The initial nodes list each other in --cluster, with the addresses of
 // this run. A node that is added later lists the initial nodes in --join, so any running one can admit it.
-std::vector<std::string> Nodes::command(int node) const {
+std::vector<std::string> LocalCluster::command(int node) const {
   const bool is_added = node > options_.nodes;
   std::vector<std::string> others;
   for (int id = 1; id <= options_.nodes; ++id) {
-    others.push_back((is_added ? "" : fmt::format("{}=", id)) + base::to_string(addresses(id).listed));
+    others.push_back((is_added ? "" : fmt::format("{}=", id)) +
+                     base::to_string(addresses(id).advertised_peer));
   }
   const NodeAddresses& own = addresses(node);
-  std::vector<std::string> words = network_->wrapper(node);
+  std::vector<std::string> words = network_->command_prefix(node);
   for (const std::string& word :
        {options_.program.string(), std::string("--id"), std::to_string(node), std::string("--data"),
         data_folder(node).string(), std::string("--client"), base::to_string(own.client),
@@ -173,22 +174,22 @@ std::vector<std::string> Nodes::command(int node) const {
         std::string(is_added ? "--join" : "--cluster"), fmt::format("{}", fmt::join(others, ","))}) {
     words.push_back(word);
   }
-  std::ranges::copy(network_->flags(node), std::back_inserter(words));
+  std::ranges::copy(network_->extra_flags(node), std::back_inserter(words));
   return words;
 }
 
-std::expected<void, std::string> Nodes::start(int node) {
-  auto child = Child::start(command(node), log_file(node));
+std::expected<void, std::string> LocalCluster::start(int node) {
+  auto child = ChildProcess::start(command(node), log_file(node));
   if (!child) {
     return std::unexpected(child.error());
   }
-  network_->started(node, child->id());
+  network_->on_node_started(node, child->pid());
   at(node).child = *std::move(child);
-  at(node).condition = Condition::runs;
+  at(node).state = ProcessState::running;
   return {};
 }
 
-std::expected<void, std::string> Nodes::start_all() {
+std::expected<void, std::string> LocalCluster::start_all() {
   for (int node = 1; node <= size(); ++node) {
     if (auto done = bring_back(node); !done) {
       return done;
@@ -197,54 +198,54 @@ std::expected<void, std::string> Nodes::start_all() {
   return {};
 }
 
-void Nodes::kill(int node) {
-  Node& it = at(node);
-  if (!it.child) {
+void LocalCluster::kill(int node) {
+  Node& entry = at(node);
+  if (!entry.child) {
     return;
   }
-  if (it.condition == Condition::cut_off) {
+  if (entry.state == ProcessState::cut_off) {
     network_->heal(node);
   }
-  it.child->send(SIGKILL);
-  it.child->wait();
-  it.child.reset();
-  it.condition = Condition::killed;
+  entry.child->send_signal(SIGKILL);
+  entry.child->wait();
+  entry.child.reset();
+  entry.state = ProcessState::killed;
 }
 
-void Nodes::freeze(int node) {
+void LocalCluster::freeze(int node) {
   if (is_up(node)) {
     at(node).child->freeze();
-    at(node).condition = Condition::frozen;
+    at(node).state = ProcessState::frozen;
   }
 }
 
-void Nodes::cut_off(int node) {
+void LocalCluster::cut_off(int node) {
   if (is_up(node)) {
     network_->cut(node);
-    at(node).condition = Condition::cut_off;
+    at(node).state = ProcessState::cut_off;
   }
 }
 
-std::expected<void, std::string> Nodes::bring_back(int node) {
-  Node& it = at(node);
-  switch (it.condition) {
-    case Condition::runs:
-    case Condition::stopping:
+std::expected<void, std::string> LocalCluster::bring_back(int node) {
+  Node& entry = at(node);
+  switch (entry.state) {
+    case ProcessState::running:
+    case ProcessState::stopping:
       return {};
-    case Condition::frozen:
-      it.child->send(SIGCONT);
+    case ProcessState::frozen:
+      entry.child->send_signal(SIGCONT);
       break;
-    case Condition::cut_off:
+    case ProcessState::cut_off:
       network_->heal(node);
       break;
     default:
       return start(node);
   }
-  it.condition = Condition::runs;
+  entry.state = ProcessState::running;
   return {};
 }
 
-std::expected<void, std::string> Nodes::wipe(int node) {
+std::expected<void, std::string> LocalCluster::wipe(int node) {
   kill(node);
   std::error_code error;
   std::filesystem::remove_all(data_folder(node), error);
@@ -254,11 +255,11 @@ std::expected<void, std::string> Nodes::wipe(int node) {
   return start(node);
 }
 
-std::expected<int, std::string> Nodes::add() {
-  if (size() == kMostNodes) {
+std::expected<int, std::string> LocalCluster::add() {
+  if (size() == kMaxNodes) {
     return std::unexpected("seven nodes are the most that this demo has");
   }
-  make_room();
+  allocate_node();
   if (auto started = start(size()); !started) {
     nodes_.pop_back();
     return std::unexpected(started.error());
@@ -266,28 +267,28 @@ std::expected<int, std::string> Nodes::add() {
   return size();
 }
 
-void Nodes::ask_all_to_stop() {
+void LocalCluster::request_stop_all() {
   for (int node = 1; node <= size(); ++node) {
-    Node& it = at(node);
-    if (it.child) {
+    Node& entry = at(node);
+    if (entry.child) {
       [[maybe_unused]] const auto healed = bring_back(node);
-      it.child->send(SIGTERM);
-      it.condition = Condition::stopping;
+      entry.child->send_signal(SIGTERM);
+      entry.state = ProcessState::stopping;
     }
   }
 }
 
-void Nodes::kill_all() {
+void LocalCluster::kill_all() {
   for (int node = 1; node <= size(); ++node) {
     kill(node);
   }
 }
 
-bool Nodes::any_runs() const {
+bool LocalCluster::has_running_process() const {
   return std::ranges::any_of(nodes_, [](const Node& node) { return node.child.has_value(); });
 }
 
-std::string Nodes::last_log_line(int node) const {
+std::string LocalCluster::last_log_line(int node) const {
   std::ifstream file(log_file(node));
   std::string line;
   std::string last;
@@ -297,25 +298,25 @@ std::string Nodes::last_log_line(int node) const {
   return last;
 }
 
-std::vector<std::string> Nodes::look() {
-  std::vector<std::string> died;
+std::vector<std::string> LocalCluster::reap_exited() {
+  std::vector<std::string> crashes;
   for (int node = 1; node <= size(); ++node) {
-    Node& it = at(node);
-    const auto status = it.child ? it.child->ended() : std::nullopt;
+    Node& entry = at(node);
+    const auto status = entry.child ? entry.child->poll_exit() : std::nullopt;
     if (!status) {
       continue;
     }
-    it.child.reset();
-    if (it.condition == Condition::stopping && WIFEXITED(*status) && WEXITSTATUS(*status) == 0) {
-      it.condition = Condition::stopped;
+    entry.child.reset();
+    if (entry.state == ProcessState::stopping && WIFEXITED(*status) && WEXITSTATUS(*status) == 0) {
+      entry.state = ProcessState::stopped;
       continue;
     }
-    it.condition = Condition::died;
-    died.push_back(fmt::format(
+    entry.state = ProcessState::crashed;
+    crashes.push_back(fmt::format(
         "node {} ended by itself ({} {}): {}", node, WIFSIGNALED(*status) ? "signal" : "exit code",
         WIFSIGNALED(*status) ? WTERMSIG(*status) : WEXITSTATUS(*status), last_log_line(node)));
   }
-  return died;
+  return crashes;
 }
 
 }  // namespace parley::demo

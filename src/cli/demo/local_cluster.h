@@ -18,42 +18,43 @@
 
 namespace parley::demo {
 
-inline constexpr int kFounders = 5;
-inline constexpr int kMostNodes = 7;
+inline constexpr int kInitialNodes = 5;
+inline constexpr int kMaxNodes = 7;
 
-enum class Condition : std::uint8_t {
-  runs,
+enum class ProcessState : std::uint8_t {
+  running,
   stopping,  // The node has received SIGTERM, together with all other nodes.
   stopped,   // The node has exited cleanly, or has not been started yet.
   killed,
   frozen,
   cut_off,
-  died,  // The node exited unexpectedly, which indicates a bug.
+  crashed,  // The node exited unexpectedly, which indicates a bug.
 };
-[[nodiscard]] std::string to_string(Condition condition);
+[[nodiscard]] std::string to_string(ProcessState state);
 
-struct NodesOptions {
+struct LocalClusterOptions {
   std::filesystem::path program;  // The path of parleyd.
   std::filesystem::path folder;   // Holds each node's data folder (node-1, …) and log file.
-  int nodes = kFounders;          // Higher than the default if an earlier run in this folder added nodes.
+  int nodes = kInitialNodes;      // Higher than the default if an earlier run in this folder added nodes.
   bool namespaces = false;
 };
 
-class Nodes {
+class LocalCluster {
  public:
   // Sets up the network, but starts no node.
-  [[nodiscard]] static std::expected<std::unique_ptr<Nodes>, std::string> open(NodesOptions options);
-  ~Nodes();  // Kills the nodes that are still running.
-  Nodes(const Nodes&) = delete;
-  Nodes& operator=(const Nodes&) = delete;
+  [[nodiscard]] static std::expected<std::unique_ptr<LocalCluster>, std::string> open(
+      LocalClusterOptions options);
+  ~LocalCluster();  // Kills the nodes that are still running.
+  LocalCluster(const LocalCluster&) = delete;
+  LocalCluster& operator=(const LocalCluster&) = delete;
 
   [[nodiscard]] int size() const { return static_cast<int>(nodes_.size()); }
-  [[nodiscard]] std::string in_words() const;  // The number of nodes as a word, such as "five".
+  [[nodiscard]] std::string size_in_words() const;  // The number of nodes as a word, such as "five".
   [[nodiscard]] const NodeAddresses& addresses(int node) const { return at(node).addresses; }
-  [[nodiscard]] std::string page(int node) const;
-  [[nodiscard]] Condition condition(int node) const;
-  [[nodiscard]] bool is_up(int node) const { return condition(node) == Condition::runs; }
-  [[nodiscard]] int count(Condition condition) const;
+  [[nodiscard]] std::string web_app_url(int node) const;
+  [[nodiscard]] ProcessState state_of(int node) const;
+  [[nodiscard]] bool is_up(int node) const { return state_of(node) == ProcessState::running; }
+  [[nodiscard]] int count(ProcessState state) const;
 
   // Calls bring_back() for every node.
   [[nodiscard]] std::expected<void, std::string> start_all();
@@ -67,22 +68,22 @@ class Nodes {
   [[nodiscard]] std::expected<void, std::string> wipe(int node);
   // Starts one more node, which joins the cluster. Returns its number.
   [[nodiscard]] std::expected<int, std::string> add();
-  void ask_all_to_stop();  // Thaws and reconnects all processes, and sends them SIGTERM.
+  void request_stop_all();  // Thaws and reconnects all processes, and sends them SIGTERM.
   void kill_all();
-  [[nodiscard]] bool any_runs() const;
+  [[nodiscard]] bool has_running_process() const;
 
   // Reaps the processes that have exited. Returns a description of each unexpected exit, with the node's last
   // log line.
-  [[nodiscard]] std::vector<std::string> look();
+  [[nodiscard]] std::vector<std::string> reap_exited();
 
  private:
   struct Node {
     NodeAddresses addresses;
-    std::optional<Child> child;
-    Condition condition = Condition::stopped;
+    std::optional<ChildProcess> child;
+    ProcessState state = ProcessState::stopped;
   };
-  explicit Nodes(NodesOptions options) : options_(std::move(options)) {}
-  void make_room();  // Appends a Node with its addresses, without starting it.
+  explicit LocalCluster(LocalClusterOptions options) : options_(std::move(options)) {}
+  void allocate_node();  // Appends a Node with its addresses, without starting it.
   [[nodiscard]] std::expected<void, std::string> start(int node);
   [[nodiscard]] std::vector<std::string> command(int node) const;
   [[nodiscard]] std::filesystem::path data_folder(int node) const;
@@ -91,7 +92,7 @@ class Nodes {
   [[nodiscard]] Node& at(int node) { return nodes_.at(static_cast<std::size_t>(node - 1)); }
   [[nodiscard]] const Node& at(int node) const { return nodes_.at(static_cast<std::size_t>(node - 1)); }
 
-  const NodesOptions options_;
+  const LocalClusterOptions options_;
   std::unique_ptr<PeerNetwork> network_;
   std::vector<Node> nodes_;  // Indexed by node number - 1. Destroyed before network_.
 };

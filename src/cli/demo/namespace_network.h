@@ -15,31 +15,31 @@
 
 namespace parley::demo {
 
-class Namespaces final : public PeerNetwork {
+class NamespaceNetwork final : public PeerNetwork {
  public:
-  [[nodiscard]] static std::expected<std::unique_ptr<Namespaces>, std::string> open(int nodes);
-  ~Namespaces() override;  // Deletes the namespaces.
-  Namespaces(const Namespaces&) = delete;
-  Namespaces& operator=(const Namespaces&) = delete;
+  [[nodiscard]] static std::expected<std::unique_ptr<NamespaceNetwork>, std::string> open(int nodes);
+  ~NamespaceNetwork() override;  // Deletes the namespaces.
+  NamespaceNetwork(const NamespaceNetwork&) = delete;
+  NamespaceNetwork& operator=(const NamespaceNetwork&) = delete;
 
   [[nodiscard]] const NodeAddresses& addresses(int node) const override;
-  [[nodiscard]] std::vector<std::string> wrapper(int node) const override;
-  [[nodiscard]] std::vector<std::string> flags(int) const override { return {"--insecure"}; }
-  void started(int, pid_t) override {}
+  [[nodiscard]] std::vector<std::string> command_prefix(int node) const override;
+  [[nodiscard]] std::vector<std::string> extra_flags(int) const override { return {"--insecure"}; }
+  void on_node_started(int, pid_t) override {}
   void cut(int node) override { set_link(node, "down"); }
   void heal(int node) override { set_link(node, "up"); }
 
  private:
-  Namespaces(std::string prefix, std::string network)
-      : prefix_(std::move(prefix)), network_(std::move(network)) {}
+  NamespaceNetwork(std::string prefix, std::string subnet)
+      : prefix_(std::move(prefix)), subnet_(std::move(subnet)) {}
   [[nodiscard]] std::expected<void, std::string> build(int nodes);
-  [[nodiscard]] std::expected<void, std::string> add(const std::string& name);
-  [[nodiscard]] std::string name(const std::string& what) const { return prefix_ + what; }
+  [[nodiscard]] std::expected<void, std::string> add_namespace(const std::string& name);
+  [[nodiscard]] std::string name(const std::string& suffix) const { return prefix_ + suffix; }
   void set_link(int node, const std::string& state) const;
 
-  const std::string prefix_;   // The prefix of the namespaces' names and of the host's interface.
-  const std::string network_;  // The first three bytes of all addresses, as "10.x.y.".
-  std::vector<std::string> made_;
+  const std::string prefix_;  // The prefix of the namespaces' names and of the host's interface.
+  const std::string subnet_;  // The first three bytes of all addresses, as "10.x.y.".
+  std::vector<std::string> created_namespaces_;
   std::vector<NodeAddresses> nodes_;
 };
 

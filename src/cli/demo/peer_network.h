@@ -16,8 +16,8 @@ namespace parley::demo {
 struct NodeAddresses {
   base::Address client;
   base::Address http;
-  base::Address peer;    // The address on which the node listens for peers.
-  base::Address listed;  // The address to which its peers connect.
+  base::Address peer;             // The address on which the node listens for peers.
+  base::Address advertised_peer;  // The address to which its peers connect.
 };
 
 // Nodes are numbered from 1.
@@ -26,10 +26,10 @@ class PeerNetwork {
   virtual ~PeerNetwork() = default;
   [[nodiscard]] virtual const NodeAddresses& addresses(int node) const = 0;
   // Returns the words to put before the node's command line.
-  [[nodiscard]] virtual std::vector<std::string> wrapper(int node) const = 0;
+  [[nodiscard]] virtual std::vector<std::string> command_prefix(int node) const = 0;
   // Returns the flags to append to the node's command line.
-  [[nodiscard]] virtual std::vector<std::string> flags(int node) const = 0;
-  virtual void started(int node, pid_t process) = 0;
+  [[nodiscard]] virtual std::vector<std::string> extra_flags(int node) const = 0;
+  virtual void on_node_started(int node, pid_t process) = 0;
   // Silently blocks all traffic between this node and its peers until heal(). No connection is closed.
   virtual void cut(int node) = 0;
   virtual void heal(int node) = 0;

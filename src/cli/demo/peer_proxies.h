@@ -37,31 +37,31 @@ class PeerProxies final : public PeerNetwork {
   PeerProxies& operator=(const PeerProxies&) = delete;
 
   [[nodiscard]] const NodeAddresses& addresses(int node) const override;
-  [[nodiscard]] std::vector<std::string> wrapper(int) const override { return {}; }
-  [[nodiscard]] std::vector<std::string> flags(int node) const override;
-  void started(int node, pid_t process) override;
+  [[nodiscard]] std::vector<std::string> command_prefix(int) const override { return {}; }
+  [[nodiscard]] std::vector<std::string> extra_flags(int node) const override;
+  void on_node_started(int node, pid_t process) override;
   void cut(int node) override;
   void heal(int node) override;
 
  private:
   // The buffer for one direction of a link. The source socket is read only while the buffer is empty.
-  struct Way {
-    std::string waiting;
+  struct Buffer {
+    std::string bytes;
     std::size_t sent_bytes = 0;
-    [[nodiscard]] bool is_empty() const { return sent_bytes == waiting.size(); }
+    [[nodiscard]] bool is_empty() const { return sent_bytes == bytes.size(); }
   };
   // One proxied connection between two nodes.
   struct Link {
-    int dialler = 0;  // The node that opened the connection.
-    int target = 0;   // The node whose proxy accepted the connection.
+    int dialer = 0;  // The node that opened the connection.
+    int target = 0;  // The node whose proxy accepted the connection.
     // The sockets to the dialer and to the target. The second is -1 until the proxy connects to the target.
-    std::array<int, 2> ends = {-1, -1};
-    std::array<Way, 2> ways;  // buffers[i] holds the data that was read from sockets[i].
+    std::array<int, 2> sockets = {-1, -1};
+    std::array<Buffer, 2> buffers;  // buffers[i] holds the data that was read from sockets[i].
   };
 
   explicit PeerProxies(std::vector<NodeAddresses> nodes) : nodes_(std::move(nodes)) {}
   void run(const std::stop_token& stop);
-  void accept(int door_node);
+  void accept(int target_node);
   [[nodiscard]] bool is_cut(const Link& link) const;
   // Forwards data in both directions. `ready` holds the sockets' poll events. Returns false if the link has
   // ended.
@@ -71,8 +71,8 @@ class PeerProxies final : public PeerNetwork {
   static void close(const Link& link);
 
   std::vector<NodeAddresses> nodes_;
-  std::vector<int> doors_;  // Listening sockets, indexed by node number - 1.
-  int wake_ = -1;
+  std::vector<int> listeners_;  // Listening sockets, indexed by node number - 1.
+  int wake_fd_ = -1;
   std::list<Link> links_;  // Used only on the proxy thread.
   mutable std::mutex mutex_;
   std::map<pid_t, int> processes_;  // Node numbers by process id. Guarded by mutex_.

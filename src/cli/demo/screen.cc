@@ -11,14 +11,14 @@
 namespace parley::demo {
 namespace {
 
-constexpr std::string_view kEnter = "\x1b[?1049h\x1b[?25l\x1b[?7l\x1b[2J";
-constexpr std::string_view kLeave = "\x1b[?7h\x1b[?25h\x1b[?1049l";
-constexpr std::array kFatal = {SIGABRT, SIGSEGV, SIGBUS, SIGFPE, SIGILL};
+constexpr std::string_view kEnterFullScreen = "\x1b[?1049h\x1b[?25l\x1b[?7l\x1b[2J";
+constexpr std::string_view kLeaveFullScreen = "\x1b[?7h\x1b[?25h\x1b[?1049l";
+constexpr std::array kFatalSignals = {SIGABRT, SIGSEGV, SIGBUS, SIGFPE, SIGILL};
 
 // The terminal mode to restore after a crash. It is global because a signal handler has no context argument.
-termios& terminal_before() {
-  static termios before;
-  return before;
+termios& saved_terminal_mode() {
+  static termios mode;
+  return mode;
 }
 
 void write_all(std::string_view text) {
@@ -31,44 +31,44 @@ void write_all(std::string_view text) {
   }
 }
 
-void give_back(const termios& before) {
-  write_all(kLeave);
-  ::tcsetattr(STDIN_FILENO, TCSANOW, &before);
+void restore_terminal(const termios& mode) {
+  write_all(kLeaveFullScreen);
+  ::tcsetattr(STDIN_FILENO, TCSANOW, &mode);
 }
 
-void on_fatal(int signal) {
-  give_back(terminal_before());
+void on_fatal_signal(int signal) {
+  restore_terminal(saved_terminal_mode());
   std::signal(signal, SIG_DFL);
   ::raise(signal);
 }
 
 }  // namespace
 
-bool Screen::is_possible() {
+bool Screen::is_supported() {
   const char* const kind = std::getenv("TERM");
   return ::isatty(STDIN_FILENO) == 1 && ::isatty(STDOUT_FILENO) == 1 && kind != nullptr &&
          std::string_view(kind) != "dumb";
 }
 
 Screen::Screen() : color_(std::getenv("NO_COLOR") == nullptr) {
-  ::tcgetattr(STDIN_FILENO, &before_);
-  terminal_before() = before_;
-  for (const int signal : kFatal) {
-    std::signal(signal, on_fatal);
+  ::tcgetattr(STDIN_FILENO, &saved_mode_);
+  saved_terminal_mode() = saved_mode_;
+  for (const int signal : kFatalSignals) {
+    std::signal(signal, on_fatal_signal);
   }
-  termios raw = before_;
+  termios raw = saved_mode_;
   raw.c_lflag &= ~static_cast<tcflag_t>(ICANON | ECHO);
   raw.c_cc[VMIN] = 0;
   raw.c_cc[VTIME] = 0;
   // Disable Ctrl-Z. A suspended demo would leave its screen on the terminal and its nodes running.
   raw.c_cc[VSUSP] = _POSIX_VDISABLE;
   ::tcsetattr(STDIN_FILENO, TCSANOW, &raw);
-  write_all(kEnter);
+  write_all(kEnterFullScreen);
 }
 
 Screen::~Screen() {
-  give_back(before_);
-  for (const int signal : kFatal) {
+  restore_terminal(saved_mode_);
+  for (const int signal : kFatalSignals) {
     std::signal(signal, SIG_DFL);
   }
 }
@@ -96,7 +96,7 @@ void Screen::draw(const std::vector<StyledLine>& lines, const ScreenSize& size) 
   }
 }
 
-std::optional<char> Screen::key() {
+std::optional<char> Screen::read_key() {
   char key = 0;
   return ::read(STDIN_FILENO, &key, 1) == 1 ? std::optional(key) : std::nullopt;
 }

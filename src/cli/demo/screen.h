@@ -23,15 +23,15 @@ class Screen {
   Screen(const Screen&) = delete;
   Screen& operator=(const Screen&) = delete;
 
-  [[nodiscard]] static bool is_possible();
+  [[nodiscard]] static bool is_supported();
   [[nodiscard]] static ScreenSize size();
   // Replaces the content of the screen, in a single write.
   void draw(const std::vector<StyledLine>& lines, const ScreenSize& size);
   // Returns the next key that was pressed, or nullopt if there is none. Does not block.
-  [[nodiscard]] std::optional<char> key();
+  [[nodiscard]] std::optional<char> read_key();
 
  private:
-  termios before_{};
+  termios saved_mode_{};
   bool color_;
   std::string shown_;
   ScreenSize shown_size_{.columns = 0, .rows = 0};

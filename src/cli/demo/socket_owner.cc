@@ -21,41 +21,41 @@
 namespace parley::demo {
 namespace {
 
-struct Ends {
+struct Endpoints {
   sockaddr_in own{};
   sockaddr_in other{};
 };
 
-std::optional<Ends> ends_of(int accepted) {
-  Ends ends;
-  socklen_t own_size = sizeof(ends.own);
-  socklen_t other_size = sizeof(ends.other);
-  if (::getsockname(accepted, reinterpret_cast<sockaddr*>(&ends.own), &own_size) != 0 ||
-      ::getpeername(accepted, reinterpret_cast<sockaddr*>(&ends.other), &other_size) != 0) {
+std::optional<Endpoints> endpoints_of(int accepted) {
+  Endpoints endpoints;
+  socklen_t own_size = sizeof(endpoints.own);
+  socklen_t other_size = sizeof(endpoints.other);
+  if (::getsockname(accepted, reinterpret_cast<sockaddr*>(&endpoints.own), &own_size) != 0 ||
+      ::getpeername(accepted, reinterpret_cast<sockaddr*>(&endpoints.other), &other_size) != 0) {
     return std::nullopt;
   }
-  return ends;
+  return endpoints;
 }
 
 // Looks up the inode of the socket at the other end through netlink (sock_diag). Returns zero if that socket
 // no longer exists, and nullopt if the kernel does not support the query.
-std::optional<std::uint32_t> asked_inode(const Ends& ends) {
+std::optional<std::uint32_t> inode_from_netlink(const Endpoints& endpoints) {
   struct {
     nlmsghdr header{};
     inet_diag_req_v2 wanted{};
-  } question;
-  question.header.nlmsg_len = sizeof(question);
-  question.header.nlmsg_type = SOCK_DIAG_BY_FAMILY;
-  question.header.nlmsg_flags = NLM_F_REQUEST;
-  question.wanted.sdiag_family = AF_INET;
-  question.wanted.sdiag_protocol = IPPROTO_TCP;
-  question.wanted.idiag_states = ~0U;
-  question.wanted.id.idiag_sport = ends.other.sin_port;
-  question.wanted.id.idiag_dport = ends.own.sin_port;
-  question.wanted.id.idiag_src[0] = ends.other.sin_addr.s_addr;
-  question.wanted.id.idiag_dst[0] = ends.own.sin_addr.s_addr;
-  question.wanted.id.idiag_cookie[0] = INET_DIAG_NOCOOKIE;
-  question.wanted.id.idiag_cookie[1] = INET_DIAG_NOCOOKIE;
+  } request;
+  request.header.nlmsg_len = sizeof(request);
+  request.header.nlmsg_type = SOCK_DIAG_BY_FAMILY;
+  request.header.nlmsg_flags = NLM_F_REQUEST;
+  request.wanted.sdiag_family = AF_INET;
+  request.wanted.sdiag_protocol = IPPROTO_TCP;
+  request.wanted.idiag_states = ~0U;
+  request.wanted.id.idiag_sport = endpoints.other.sin_port;
+  request.wanted.id.idiag_dport = endpoints.own.sin_port;
+  request.wanted.id.idiag_src[0] = endpoints.other.sin_addr.s_addr;
+  request.wanted.id.idiag_dst[0] = endpoints.own.sin_addr.s_addr;
+  request.wanted.id.idiag_cookie[0] = INET_DIAG_NOCOOKIE;
+  request.wanted.id.idiag_cookie[1] = INET_DIAG_NOCOOKIE;
   struct {
     nlmsghdr header{};
     union {
@@ -63,28 +63,28 @@ std::optional<std::uint32_t> asked_inode(const Ends& ends) {
       nlmsgerr error;
     };
     std::array<char, 1024> more{};
-  } answer;
+  } response;
   const int kernel = ::socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG);
-  const bool is_asked = kernel >= 0 && ::send(kernel, &question, sizeof(question), 0) == sizeof(question);
-  const ssize_t got = is_asked ? ::recv(kernel, &answer, sizeof(answer), MSG_DONTWAIT) : -1;
+  const bool is_sent = kernel >= 0 && ::send(kernel, &request, sizeof(request), 0) == sizeof(request);
+  const ssize_t received = is_sent ? ::recv(kernel, &response, sizeof(response), MSG_DONTWAIT) : -1;
   if (kernel >= 0) {
     ::close(kernel);
   }
-  if (got >= static_cast<ssize_t>(sizeof(nlmsghdr) + sizeof(inet_diag_msg)) &&
-      answer.header.nlmsg_type == SOCK_DIAG_BY_FAMILY) {
-    return answer.found.idiag_inode;
+  if (received >= static_cast<ssize_t>(sizeof(nlmsghdr) + sizeof(inet_diag_msg)) &&
+      response.header.nlmsg_type == SOCK_DIAG_BY_FAMILY) {
+    return response.found.idiag_inode;
   }
-  const bool is_gone = got >= static_cast<ssize_t>(sizeof(nlmsghdr) + sizeof(nlmsgerr)) &&
-                       answer.header.nlmsg_type == NLMSG_ERROR && answer.error.error == -ENOENT;
+  const bool is_gone = received >= static_cast<ssize_t>(sizeof(nlmsghdr) + sizeof(nlmsgerr)) &&
+                       response.header.nlmsg_type == NLMSG_ERROR && response.error.error == -ENOENT;
   return is_gone ? std::optional(0U) : std::nullopt;
 }
 
 // The fallback for inode_from_netlink(). It scans the kernel's list of all sockets, which is slow if there
 // are many. A dual-stack socket is listed in tcp6. Each line has the form "sl local_address rem_address st
 // tx:rx tr:tm retrnsmt uid timeout inode ...".
-std::optional<std::string> listed_inode(const Ends& ends) {
-  const std::string local_end = fmt::format(":{:04X}", ntohs(ends.other.sin_port));
-  const std::string remote_end = fmt::format(":{:04X}", ntohs(ends.own.sin_port));
+std::optional<std::string> inode_from_proc(const Endpoints& endpoints) {
+  const std::string local_end = fmt::format(":{:04X}", ntohs(endpoints.other.sin_port));
+  const std::string remote_end = fmt::format(":{:04X}", ntohs(endpoints.own.sin_port));
   for (const char* const table : {"/proc/net/tcp", "/proc/net/tcp6"}) {
     std::ifstream file(table);
     std::string line;
@@ -109,7 +109,7 @@ std::optional<std::string> listed_inode(const Ends& ends) {
   return std::nullopt;
 }
 
-bool holds(pid_t process, const std::string& socket) {
+bool owns_socket(pid_t process, const std::string& socket) {
   std::error_code error;
   const std::string folder = fmt::format("/proc/{}/fd", process);
   for (std::filesystem::directory_iterator file(folder, error), end; !error && file != end;
@@ -125,18 +125,19 @@ bool holds(pid_t process, const std::string& socket) {
 }  // namespace
 
 std::optional<pid_t> owner_of_other_end(int accepted, std::span<const pid_t> candidates) {
-  const auto ends = ends_of(accepted);
-  if (!ends) {
+  const auto endpoints = endpoints_of(accepted);
+  if (!endpoints) {
     return std::nullopt;
   }
-  const auto asked = asked_inode(*ends);
-  const auto inode = asked ? std::optional(std::to_string(*asked)) : listed_inode(*ends);
+  const auto netlink_inode = inode_from_netlink(*endpoints);
+  const auto inode =
+      netlink_inode ? std::optional(std::to_string(*netlink_inode)) : inode_from_proc(*endpoints);
   if (!inode || inode == "0") {
     return std::nullopt;
   }
   const std::string socket = fmt::format("socket:[{}]", *inode);
   for (const pid_t process : candidates) {
-    if (holds(process, socket)) {
+    if (owns_socket(process, socket)) {
       return process;
     }
   }

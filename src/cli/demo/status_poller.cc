@@ -8,21 +8,21 @@
 namespace parley::demo {
 namespace {
 
-constexpr std::chrono::milliseconds kEvery{200};
-constexpr std::chrono::milliseconds kPatience{400};
+constexpr std::chrono::milliseconds kStatusInterval{200};
+constexpr std::chrono::milliseconds kStatusTimeout{400};
 
-NodeStatus convert(const v1::GetStatusResponse& answer) {
-  Members members{.term = answer.term(), .votes = {}};
-  for (const v1::Node& node : answer.nodes()) {
-    members.votes[static_cast<int>(node.id())] = node.suffrage() == v1::SUFFRAGE_VOTER;
+NodeStatus to_node_status(const v1::GetStatusResponse& response) {
+  Members members{.term = response.term(), .is_voter = {}};
+  for (const v1::Node& node : response.nodes()) {
+    members.is_voter[static_cast<int>(node.id())] = node.suffrage() == v1::SUFFRAGE_VOTER;
   }
-  return {.role = answer.role() == v1::ROLE_LEADER      ? Role::leader
-                  : answer.role() == v1::ROLE_CANDIDATE ? Role::candidate
-                                                        : Role::follower,
-          .term = answer.term(),
-          .commit_index = answer.commit_index(),
-          .applied_index = answer.applied_index(),
-          .writable = answer.writable(),
+  return {.role = response.role() == v1::ROLE_LEADER      ? Role::leader
+                  : response.role() == v1::ROLE_CANDIDATE ? Role::candidate
+                                                          : Role::follower,
+          .term = response.term(),
+          .commit_index = response.commit_index(),
+          .applied_index = response.applied_index(),
+          .writable = response.writable(),
           .members = std::move(members)};
 }
 
@@ -59,7 +59,7 @@ void StatusPoller::add(const base::Address& node) {
     const std::scoped_lock lock(mutex_);
     latest_.emplace_back();
   }
-  threads_.emplace_back([this, at, node](const std::stop_token& stop) { ask(at, node, stop); });
+  threads_.emplace_back([this, at, node](const std::stop_token& stop) { poll_node(at, node, stop); });
 }
 
 StatusPoller::~StatusPoller() {
@@ -74,25 +74,26 @@ Statuses StatusPoller::latest() const {
   return latest_;
 }
 
-void StatusPoller::ask(std::size_t node, const base::Address& address, const std::stop_token& stop) {
+void StatusPoller::poll_node(std::size_t node, const base::Address& address, const std::stop_token& stop) {
   client::ClientOptions options;
   options.servers = {address};
   options.token = token_;
-  options.connect_timeout = kPatience;
+  options.connect_timeout = kStatusTimeout;
   client::Client client(std::move(options));
-  std::mutex own;
-  std::condition_variable_any nobody;
+  std::mutex sleep_mutex;
+  std::condition_variable_any sleep_timer;
   while (!stop.stop_requested()) {
-    const auto answer = client.get_status({}, {.timeout = kPatience, .stop = stop});
+    const auto response = client.get_status({}, {.timeout = kStatusTimeout, .stop = stop});
     {
       const std::scoped_lock lock(mutex_);
-      latest_[node] = answer ? std::optional(convert(*answer)) : std::nullopt;
+      latest_[node] = response ? std::optional(to_node_status(*response)) : std::nullopt;
     }
     // All threads poll at the same multiples of the interval, so that the nodes' log positions are
     // comparable.
     const Time now = std::chrono::steady_clock::now();
-    std::unique_lock lock(own);
-    nobody.wait_until(lock, stop, now + kEvery - now.time_since_epoch() % kEvery, [] { return false; });
+    std::unique_lock lock(sleep_mutex);
+    sleep_timer.wait_until(lock, stop, now + kStatusInterval - now.time_since_epoch() % kStatusInterval,
+                           [] { return false; });
   }
 }
 

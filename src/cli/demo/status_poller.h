@@ -22,7 +22,7 @@ enum class Role : std::uint8_t { follower, candidate, leader };
 // The cluster's members, as one node reported them.
 struct Members {
   std::uint64_t term = 0;
-  std::map<int, bool> votes;  // By node number. False for a learner.
+  std::map<int, bool> is_voter;  // By node number. False for a learner.
 };
 
 // The status that a node reported about itself.
@@ -55,7 +55,7 @@ class StatusPoller {
   [[nodiscard]] Statuses latest() const;
 
  private:
-  void ask(std::size_t node, const base::Address& address, const std::stop_token& stop);
+  void poll_node(std::size_t node, const base::Address& address, const std::stop_token& stop);
 
   const std::string token_;
   mutable std::mutex mutex_;

@@ -15,7 +15,8 @@ bool is_continuation(char byte) { return (static_cast<unsigned char>(byte) & 0xc
 
 }  // namespace
 
-std::vector<std::string> bars(const std::vector<std::uint32_t>& counts, std::uint32_t top, std::size_t rows) {
+std::vector<std::string> draw_bars(const std::vector<std::uint32_t>& counts, std::uint32_t top,
+                                   std::size_t rows) {
   std::vector<std::string> lines(rows);
   const std::size_t full = rows * 8;
   for (const std::uint32_t count : counts) {
@@ -30,27 +31,27 @@ std::vector<std::string> bars(const std::vector<std::uint32_t>& counts, std::uin
   return lines;
 }
 
-std::vector<std::string> mark_lines(const std::vector<Mark>& marks, std::size_t width, std::size_t rows) {
+std::vector<std::string> draw_marks(const std::vector<Mark>& marks, std::size_t width, std::size_t rows) {
   std::vector<std::string> lines(rows);
   for (const Mark& mark : marks) {
     if (mark.column >= width || rows == 0) {
       continue;
     }
     auto line = std::ranges::find_if(
-        lines, [&mark](const std::string& it) { return it.empty() || width_of(it) < mark.column; });
+        lines, [&mark](const std::string& it) { return it.empty() || display_width(it) < mark.column; });
     if (line == lines.end()) {
       line = std::prev(lines.end());
     }
-    *line = fitted(*line, mark.column);
-    *line += clipped(fmt::format("▼ {}", mark.text), width - mark.column);
+    *line = fit_to(*line, mark.column);
+    *line += truncate_to(fmt::format("▼ {}", mark.text), width - mark.column);
   }
   for (std::string& line : lines) {
-    line = fitted(line, width);
+    line = fit_to(line, width);
   }
   return lines;
 }
 
-std::string time_line(std::size_t width) {
+std::string draw_time_axis(std::size_t width) {
   std::string line;
   for (std::size_t column = width % kTickColumns; column < width; column += kTickColumns) {
     const std::string label = fmt::format("|-{} s", (width - column) / 10);
@@ -66,12 +67,12 @@ std::string time_line(std::size_t width) {
   return line;
 }
 
-std::size_t width_of(const std::string& text) {
+std::size_t display_width(const std::string& text) {
   return static_cast<std::size_t>(
       std::ranges::count_if(text, [](char byte) { return !is_continuation(byte); }));
 }
 
-std::string clipped(const std::string& text, std::size_t width) {
+std::string truncate_to(const std::string& text, std::size_t width) {
   std::size_t characters = 0;
   for (std::size_t at = 0; at < text.size(); ++at) {
     if (!is_continuation(text[at]) && ++characters > width) {
@@ -81,9 +82,9 @@ std::string clipped(const std::string& text, std::size_t width) {
   return text;
 }
 
-std::string fitted(const std::string& text, std::size_t width) {
-  std::string line = clipped(text, width);
-  line.append(width - width_of(line), ' ');
+std::string fit_to(const std::string& text, std::size_t width) {
+  std::string line = truncate_to(text, width);
+  line.append(width - display_width(line), ' ');
   return line;
 }
 

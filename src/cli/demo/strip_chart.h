@@ -10,8 +10,8 @@ namespace parley::demo {
 
 // Returns `rows` lines, top first, with one character per count. A row has a resolution of eighths, and a
 // nonzero count fills at least one eighth. A count of `top` (at least 1) or more fills all rows.
-[[nodiscard]] std::vector<std::string> bars(const std::vector<std::uint32_t>& counts, std::uint32_t top,
-                                            std::size_t rows);
+[[nodiscard]] std::vector<std::string> draw_bars(const std::vector<std::uint32_t>& counts, std::uint32_t top,
+                                                 std::size_t rows);
 
 struct Mark {
   std::size_t column = 0;
@@ -21,17 +21,17 @@ struct Mark {
 // Returns `rows` lines of `width` characters that show "▼ text" at each mark's column. A mark goes into the
 // first line in which it does not touch the previous mark. If there is no such line, it overwrites the end of
 // the last line. The marks must be sorted by column and have ASCII texts.
-[[nodiscard]] std::vector<std::string> mark_lines(const std::vector<Mark>& marks, std::size_t width,
+[[nodiscard]] std::vector<std::string> draw_marks(const std::vector<Mark>& marks, std::size_t width,
                                                   std::size_t rows);
 
 // Returns the time axis for `width` columns of 100 ms each, such as "|-8 s      |-6 s      ... now".
-[[nodiscard]] std::string time_line(std::size_t width);
+[[nodiscard]] std::string draw_time_axis(std::size_t width);
 
 // Returns the width of UTF-8 text in terminal columns, assuming that each character is one column wide.
-[[nodiscard]] std::size_t width_of(const std::string& text);
+[[nodiscard]] std::size_t display_width(const std::string& text);
 // Returns the first `width` characters.
-[[nodiscard]] std::string clipped(const std::string& text, std::size_t width);
+[[nodiscard]] std::string truncate_to(const std::string& text, std::size_t width);
 // Pads the text with spaces or truncates it, so that it has exactly `width` characters.
-[[nodiscard]] std::string fitted(const std::string& text, std::size_t width);
+[[nodiscard]] std::string fit_to(const std::string& text, std::size_t width);
 
 }  // namespace parley::demo

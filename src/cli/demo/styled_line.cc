@@ -6,7 +6,7 @@
 namespace parley::demo {
 namespace {
 
-const char* sequence(Style style) {
+const char* escape_sequence(Style style) {
   switch (style) {
     case Style::plain:
       return "";
@@ -32,8 +32,8 @@ const char* sequence(Style style) {
 
 std::string plain_text(const StyledLine& line) {
   std::string text;
-  for (const Piece& piece : line) {
-    text += piece.text;
+  for (const StyledSpan& span : line) {
+    text += span.text;
   }
   return text;
 }
@@ -41,11 +41,11 @@ std::string plain_text(const StyledLine& line) {
 std::string render(const StyledLine& line, std::size_t width, bool color) {
   std::string out;
   std::size_t used = 0;
-  for (const Piece& piece : line) {
-    const std::string text = clipped(piece.text, width - used);
-    used += width_of(text);
-    const bool styled = color && piece.style != Style::plain && !text.empty();
-    out += styled ? sequence(piece.style) + text + "\x1b[0m" : text;
+  for (const StyledSpan& span : line) {
+    const std::string text = truncate_to(span.text, width - used);
+    used += display_width(text);
+    const bool styled = color && span.style != Style::plain && !text.empty();
+    out += styled ? escape_sequence(span.style) + text + "\x1b[0m" : text;
   }
   return out;
 }

@@ -10,11 +10,11 @@ namespace parley::demo {
 
 enum class Style : std::uint8_t { plain, dim, bold, good, bad, warn, accent, key };
 
-struct Piece {
+struct StyledSpan {
   std::string text;  // UTF-8. Each character must be one column wide.
   Style style = Style::plain;
 };
-using StyledLine = std::vector<Piece>;
+using StyledLine = std::vector<StyledSpan>;
 
 [[nodiscard]] std::string plain_text(const StyledLine& line);
 // Returns the line truncated to `width` columns. Adds the escape sequences for the styles if `color` is true.

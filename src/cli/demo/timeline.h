@@ -13,29 +13,29 @@
 
 namespace parley::demo {
 
-class Story {
+class Timeline {
  public:
-  using Silence = std::function<std::chrono::milliseconds(Time from, Time to)>;
+  using GapFunction = std::function<std::chrono::milliseconds(Time from, Time to)>;
 
-  explicit Story(Time begin) : begin_(begin) {}
+  explicit Timeline(Time begin) : begin_(begin) {}
 
-  void add(Event event) { told_.push_back({.event = std::move(event)}); }
+  void add(TimelineEvent event) { entries_.push_back({.event = std::move(event)}); }
   // Updates the longest gap after each recent fault. A fault's interval ends at the next fault, or after 20
   // seconds if no fault has followed.
-  void measure(Time now, const Silence& silence);
+  void update_gaps(Time now, const GapFunction& longest_gap);
 
-  [[nodiscard]] std::vector<StoryLine> lines() const;
+  [[nodiscard]] std::vector<TimelineLine> lines() const;
   [[nodiscard]] std::vector<ChartMark> marks() const;
-  [[nodiscard]] std::size_t size() const { return told_.size(); }
+  [[nodiscard]] std::size_t size() const { return entries_.size(); }
 
  private:
-  struct Told {
-    Event event;
-    std::optional<std::chrono::milliseconds> silence;
-    bool is_measured = false;  // The fault's interval has ended, so `gap` no longer changes.
+  struct Entry {
+    TimelineEvent event;
+    std::optional<std::chrono::milliseconds> gap;
+    bool is_final = false;  // The fault's interval has ended, so `gap` no longer changes.
   };
   Time begin_;
-  std::vector<Told> told_;
+  std::vector<Entry> entries_;
 };
 
 }  // namespace parley::demo

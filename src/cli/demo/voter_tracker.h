@@ -12,38 +12,38 @@
 
 namespace parley::demo {
 
-enum class Standing : std::uint8_t {
+enum class Membership : std::uint8_t {
   voter,
   learner,  // The node receives the log, but does not count towards a majority.
   joining,  // The node has no data, and waits to be admitted to the cluster.
 };
 
-class Votes {
+class VoterTracker {
  public:
   // Records that a new or wiped node starts without data. Until a wiped node is admitted again, the leader
   // still lists its previous incarnation.
-  void came_empty(int node);
+  void on_started_empty(int node);
 
   struct Change {
     std::string text;  // For example "node 4 has caught up: it votes".
     std::string mark;  // The label above the chart. May be empty.
   };
   // Takes the leader's latest list of members, and returns the promotions and demotions since the last call.
-  [[nodiscard]] std::vector<Change> look(const Members& members);
+  [[nodiscard]] std::vector<Change> update(const Members& members);
 
   // A node that this tracker has no information about counts as a voter.
-  [[nodiscard]] Standing standing(int node) const;
+  [[nodiscard]] Membership membership(int node) const;
   // Returns a node that started without data and is not a voter yet, if there is one.
-  [[nodiscard]] std::optional<int> newcomer() const;
+  [[nodiscard]] std::optional<int> joining_node() const;
   // Returns the voters in the leader's latest list. This can include a wiped node's previous incarnation.
   [[nodiscard]] std::vector<int> voters() const;
 
  private:
   struct Node {
-    Standing standing = Standing::voter;
-    bool is_newcomer = false;
+    Membership membership = Membership::voter;
+    bool started_empty = false;
     // The node was wiped while it was a member, so a voter with its id may still be the previous incarnation.
-    bool lists_the_old = false;
+    bool was_listed_before = false;
   };
 
   std::map<int, Node> nodes_;

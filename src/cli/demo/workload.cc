@@ -14,16 +14,16 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
-constexpr milliseconds kStartPatience{60'000};
-constexpr milliseconds kCallPatience{5'000};
-constexpr milliseconds kCountPatience{30'000};
-constexpr milliseconds kDeliveryPatience{10'000};
+constexpr milliseconds kStartTimeout{60'000};
+constexpr milliseconds kCallTimeout{5'000};
+constexpr milliseconds kListTimeout{30'000};
+constexpr milliseconds kDeliveryTimeout{10'000};
 // A frozen node never responds. After this time the client tries the next node with the same request id.
-constexpr milliseconds kAttemptPatience{400};
-constexpr int kLanes = 4;  // Each thread has one write in progress at a time.
+constexpr milliseconds kAttemptTimeout{400};
+constexpr int kSendersPerUser = 4;  // Each thread has one write in progress at a time.
 constexpr std::int32_t kPageSize = 500;
 
-constexpr std::array<const char*, 12> kLines = {
+constexpr std::array<const char*, 12> kDialogue = {
     "Are you there?",
     "I am. Did you feel that?",
     "Feel what?",
@@ -38,250 +38,252 @@ constexpr std::array<const char*, 12> kLines = {
     "Then we wait. We do not lie.",
 };
 
-std::string why(const base::Error& error) {
+std::string error_text(const base::Error& error) {
   return error.message.empty() ? base::to_string(error.code) : error.message;
 }
 
 }  // namespace
 
 // Runs one user's watch and records the messages that it delivers. The callbacks run on the watch's thread.
-class Talk::Ear final : public client::WatchHandler {
+class Workload::Receiver final : public client::WatchHandler {
  public:
-  Ear(Talk& talk, Speaker listener)
-      : talk_(talk),
-        listener_(listener),
-        watch_(*talk.people_[static_cast<std::size_t>(listener)].client,
-               {.after_position = talk.first_position_}, *this) {
-    is_made_ = true;
+  Receiver(Workload& workload, Speaker recipient)
+      : workload_(workload),
+        recipient_(recipient),
+        watch_(*workload.users_[static_cast<std::size_t>(recipient)].client,
+               {.after_position = workload.first_position_}, *this) {
+    is_constructed_ = true;
   }
 
   void on_connected(const std::string&, std::uint64_t) override {}
   void on_event(const v1::WatchResponse& event) override {
     // A node that has lost contact with the majority still sends heartbeats, but no new events. Move the
     // watch to another node.
-    if (is_made_ && event.has_heartbeat() && !event.heartbeat().writable()) {
-      watch_.move();
+    if (is_constructed_ && event.has_heartbeat() && !event.heartbeat().writable()) {
+      watch_.switch_server();
     }
-    if (!event.has_message() || event.message().sender_id() != talk_.person(other(listener_)).id) {
+    if (!event.has_message() || event.message().sender_id() != workload_.user(other(recipient_)).id) {
       return;
     }
-    if (const auto number = number_of(event.message().body())) {
-      const std::scoped_lock lock(talk_.mutex_);
-      talk_.record_.delivered(listener_, *number, event.message().id());
+    if (const auto number = parse_number_tag(event.message().body())) {
+      const std::scoped_lock lock(workload_.mutex_);
+      workload_.history_.on_delivered(recipient_, *number, event.message().id());
       const std::string& body = event.message().body();
-      talk_.last_words_ = fmt::format("{}: {}", event.message().sender(), body.substr(0, body.rfind(" #")));
+      workload_.last_message_ =
+          fmt::format("{}: {}", event.message().sender(), body.substr(0, body.rfind(" #")));
     }
   }
   void on_resync() override {
-    const std::scoped_lock lock(talk_.mutex_);
-    talk_.record_.delivery_was_interrupted();
+    const std::scoped_lock lock(workload_.mutex_);
+    workload_.history_.disable_delivery_check();
   }
-  void on_trouble(const std::string&, const base::Error&) override {}
+  void on_stream_error(const std::string&, const base::Error&) override {}
   void on_end(const base::Error&) override { on_resync(); }
 
  private:
-  Talk& talk_;
-  const Speaker listener_;
+  Workload& workload_;
+  const Speaker recipient_;
   // The watch's thread may call on_event() before watch_ is fully constructed.
-  std::atomic<bool> is_made_ = false;
+  std::atomic<bool> is_constructed_ = false;
   client::Watch watch_;  // Declared last, because its thread uses the other fields.
 };
 
-Talk::Talk(TalkOptions options) : options_(std::move(options)) {}
+Workload::Workload(WorkloadOptions options) : options_(std::move(options)) {}
 
-client::ClientOptions Talk::client_options() const {
+client::ClientOptions Workload::client_options() const {
   client::ClientOptions options;
   options.servers = options_.servers;
-  options.timeout = kCallPatience;
-  options.attempt_timeout = kAttemptPatience;
-  options.connect_timeout = kAttemptPatience;
+  options.timeout = kCallTimeout;
+  options.attempt_timeout = kAttemptTimeout;
+  options.connect_timeout = kAttemptTimeout;
   return options;
 }
 
-std::expected<std::unique_ptr<Talk>, std::string> Talk::open(TalkOptions options,
-                                                             const std::stop_token& stop) {
-  std::unique_ptr<Talk> talk(new Talk(std::move(options)));
-  talk->people_[0].name = "ann";
-  talk->people_[1].name = "bob";
-  for (Person& person : talk->people_) {
-    if (auto done = talk->introduce(person, stop); !done) {
+std::expected<std::unique_ptr<Workload>, std::string> Workload::open(WorkloadOptions options,
+                                                                     const std::stop_token& stop) {
+  std::unique_ptr<Workload> workload(new Workload(std::move(options)));
+  workload->users_[0].name = "ann";
+  workload->users_[1].name = "bob";
+  for (User& user : workload->users_) {
+    if (auto done = workload->register_or_log_in(user, stop); !done) {
       return std::unexpected(done.error());
     }
   }
-  return talk;
+  return workload;
 }
 
-std::expected<void, std::string> Talk::introduce(Person& person, const std::stop_token& stop) {
-  person.client = std::make_unique<client::Client>(client_options());
-  const client::CallOptions call{.timeout = kStartPatience, .stop = stop};
+std::expected<void, std::string> Workload::register_or_log_in(User& user, const std::stop_token& stop) {
+  user.client = std::make_unique<client::Client>(client_options());
+  const client::CallOptions call{.timeout = kStartTimeout, .stop = stop};
   v1::CreateAccountRequest create;
-  create.set_name(person.name);
+  create.set_name(user.name);
   create.set_password(kPassword);
-  const auto created = person.client->create_account(create, call);
+  const auto created = user.client->create_account(create, call);
   if (const auto* const done = std::get_if<client::Done<v1::CreateAccountResponse>>(&created)) {
-    person.id = done->answer.account().id();
-    person.token = done->answer.token();
-    first_position_ = std::max(first_position_, done->answer.position());
+    user.id = done->response.account().id();
+    user.token = done->response.token();
+    first_position_ = std::max(first_position_, done->response.position());
   } else {
     // The account may exist from an earlier run in the same data folder.
     v1::LogInRequest log_in;
-    log_in.set_name(person.name);
+    log_in.set_name(user.name);
     log_in.set_password(kPassword);
     const auto* const refused = std::get_if<client::Refused>(&created);
     if (refused == nullptr || refused->error.code != base::Code::already_exists) {
       return std::unexpected(
           "the cluster did not come up: " +
-          why(refused != nullptr ? refused->error : std::get<client::Unknown>(created).error));
+          error_text(refused != nullptr ? refused->error : std::get<client::Unknown>(created).error));
     }
-    const auto outcome = person.client->log_in(log_in, call);
+    const auto outcome = user.client->log_in(log_in, call);
     const auto* const logged_in = std::get_if<client::Done<v1::LogInResponse>>(&outcome);
     if (logged_in == nullptr) {
-      return std::unexpected(fmt::format(
-          "this folder has an account {} with another password; take another --data", person.name));
+      return std::unexpected(
+          fmt::format("this folder has an account {} with another password; take another --data", user.name));
     }
-    person.id = logged_in->answer.account().id();
-    person.token = logged_in->answer.token();
-    first_position_ = std::max(first_position_, logged_in->answer.position());
+    user.id = logged_in->response.account().id();
+    user.token = logged_in->response.token();
+    first_position_ = std::max(first_position_, logged_in->response.position());
   }
-  person.client->set_token(person.token);
+  user.client->set_token(user.token);
   return {};
 }
 
-Talk::~Talk() {
-  hard_stop_.request_stop();
-  for (std::jthread& lane : lanes_) {
-    lane.request_stop();
+Workload::~Workload() {
+  cancel_calls_.request_stop();
+  for (std::jthread& sender : sender_threads_) {
+    sender.request_stop();
   }
-  lanes_.clear();
-  ears_.clear();
+  sender_threads_.clear();
+  receivers_.clear();
 }
 
-void Talk::start() {
+void Workload::start() {
   for (const Speaker speaker : {Speaker::ann, Speaker::bob}) {
-    ears_.push_back(std::make_unique<Ear>(*this, speaker));
+    receivers_.push_back(std::make_unique<Receiver>(*this, speaker));
   }
-  next_turn_ = steady_clock::now();
-  for (int lane = 0; lane < kLanes; ++lane) {
+  next_slot_ = steady_clock::now();
+  for (int sender = 0; sender < kSendersPerUser; ++sender) {
     for (const Speaker speaker : {Speaker::ann, Speaker::bob}) {
-      lanes_.emplace_back([this, speaker](const std::stop_token& stop) { speak(speaker, stop); });
+      sender_threads_.emplace_back(
+          [this, speaker](const std::stop_token& stop) { run_sender(speaker, stop); });
     }
   }
 }
 
-void Talk::speak(Speaker speaker, const std::stop_token& stop) {
-  while (wait_for_turn(stop)) {
-    write(speaker, hard_stop_.get_token());
+void Workload::run_sender(Speaker speaker, const std::stop_token& stop) {
+  while (wait_for_send_slot(stop)) {
+    send_message(speaker, cancel_calls_.get_token());
   }
 }
 
 // Claims the next send slot and sleeps until it is due. Returns false after a stop request. The slots are
 // evenly spaced. Slots that were missed while all threads were waiting for responses are skipped, not sent in
 // a burst.
-bool Talk::wait_for_turn(const std::stop_token& stop) {
+bool Workload::wait_for_send_slot(const std::stop_token& stop) {
   const auto interval = std::chrono::duration_cast<Time::duration>(
       std::chrono::duration<double>(1.0 / std::max(options_.rate_per_s, 0.1)));
   std::unique_lock lock(mutex_);
-  next_turn_ = std::max(next_turn_, steady_clock::now() - interval);
-  const Time own_turn = next_turn_;
-  next_turn_ += interval;
-  return !turn_.wait_until(lock, stop, own_turn, [&stop] { return stop.stop_requested(); });
+  next_slot_ = std::max(next_slot_, steady_clock::now() - interval);
+  const Time own_slot = next_slot_;
+  next_slot_ += interval;
+  return !timer_.wait_until(lock, stop, own_slot, [&stop] { return stop.stop_requested(); });
 }
 
 // Sends one message, and retries until its outcome is known.
-void Talk::write(Speaker speaker, const std::stop_token& stop) {
+void Workload::send_message(Speaker speaker, const std::stop_token& stop) {
   std::size_t number = 0;
   {
     const std::scoped_lock lock(mutex_);
-    number = record_.begin(speaker);
+    number = history_.begin(speaker);
   }
   v1::SendMessageRequest request;
-  request.set_recipient(person(other(speaker)).name);
-  request.set_recipient_id(person(other(speaker)).id);
-  request.set_body(tagged(kLines.at(number % kLines.size()), number));
+  request.set_recipient(user(other(speaker)).name);
+  request.set_recipient_id(user(other(speaker)).id);
+  request.set_body(tag_with_number(kDialogue.at(number % kDialogue.size()), number));
   bool unknown_before = false;
   while (!stop.stop_requested()) {
     const auto outcome =
-        person(speaker).client->send_message(request, {.stop = stop, .unknown_before = unknown_before});
+        user(speaker).client->send_message(request, {.stop = stop, .previously_unknown = unknown_before});
     const Time now = steady_clock::now();
     const std::scoped_lock lock(mutex_);
     if (const auto* const done = std::get_if<client::Done<v1::SendMessageResponse>>(&outcome)) {
-      record_.acknowledged(number, done->answer.message().id());
-      times_.add(now);
+      history_.on_acknowledged(number, done->response.message().id());
+      ack_times_.add(now);
       return;
     }
     if (std::holds_alternative<client::Refused>(outcome)) {
-      record_.refused(number);
+      history_.on_refused(number);
       return;
     }
     // Retry with the same request id, which reveals the outcome and cannot send the message twice.
-    record_.became_unknown(number);
+    history_.on_unknown(number);
     request.set_request_id(std::get<client::Unknown>(outcome).request_id);
     unknown_before = true;
   }
 }
 
-Talk::Picture Talk::picture(Time now, std::size_t columns) const {
+Workload::Stats Workload::stats(Time now, std::size_t columns) const {
   const std::scoped_lock lock(mutex_);
-  return {.counts = record_.counts(),
-          .columns = times_.columns(now, columns),
-          .last_second = times_.count_since(now - std::chrono::seconds(1)),
-          .last_words = last_words_};
+  return {.counts = history_.counts(),
+          .columns = ack_times_.columns(now, columns),
+          .acks_last_second = ack_times_.count_since(now - std::chrono::seconds(1)),
+          .last_message = last_message_};
 }
 
-milliseconds Talk::longest_silence(Time from, Time to) const {
+milliseconds Workload::longest_gap(Time from, Time to) const {
   const std::scoped_lock lock(mutex_);
-  return times_.longest_silence(from, to);
+  return ack_times_.longest_gap(from, to);
 }
 
-std::expected<Verdict, std::string> Talk::count(const std::vector<base::Address>& nodes,
-                                                const std::stop_token& stop) {
-  const std::stop_callback give_up(stop, [this] { hard_stop_.request_stop(); });
-  for (std::jthread& lane : lanes_) {
-    lane.request_stop();
+std::expected<Verdict, std::string> Workload::verify(const std::vector<base::Address>& nodes,
+                                                     const std::stop_token& stop) {
+  const std::stop_callback cancel_on_stop(stop, [this] { cancel_calls_.request_stop(); });
+  for (std::jthread& sender : sender_threads_) {
+    sender.request_stop();
   }
-  lanes_.clear();
-  std::vector<std::vector<Found>> held;
+  sender_threads_.clear();
+  std::vector<std::vector<StoredMessage>> stored;
   for (const base::Address& node : nodes) {
-    auto found = list_at(node, stop);
+    auto found = list_messages_at(node, stop);
     if (!found) {
       return std::unexpected(found.error());
     }
-    held.push_back(*std::move(found));
+    stored.push_back(*std::move(found));
   }
   // The watches may lag slightly behind the listed messages, so give them time to deliver the rest.
-  const Time deadline = steady_clock::now() + kDeliveryPatience;
+  const Time deadline = steady_clock::now() + kDeliveryTimeout;
   std::unique_lock lock(mutex_);
-  while (!record_.all_acknowledged_are_delivered() && steady_clock::now() < deadline &&
+  while (!history_.all_acknowledged_are_delivered() && steady_clock::now() < deadline &&
          !stop.stop_requested()) {
-    turn_.wait_for(lock, stop, milliseconds(50), [] { return false; });
+    timer_.wait_for(lock, stop, milliseconds(50), [] { return false; });
   }
-  return record_.check(held);
+  return history_.check(stored);
 }
 
-std::expected<std::vector<Found>, std::string> Talk::list_at(const base::Address& node,
-                                                             const std::stop_token& stop) const {
+std::expected<std::vector<StoredMessage>, std::string> Workload::list_messages_at(
+    const base::Address& node, const std::stop_token& stop) const {
   client::ClientOptions options = client_options();
   options.servers = {node};
   options.token = token();
-  options.attempt_timeout = kCallPatience;
+  options.attempt_timeout = kCallTimeout;
   client::Client client(std::move(options));
   v1::ListMessagesRequest request;
-  request.set_peer(people_[1].name);
+  request.set_peer(users_[1].name);
   request.set_newest_first(true);
   request.set_page_size(kPageSize);
-  std::vector<Found> found;
+  std::vector<StoredMessage> found;
   while (true) {
-    const auto page = client.list_messages(request, {.timeout = kCountPatience, .stop = stop});
+    const auto page = client.list_messages(request, {.timeout = kListTimeout, .stop = stop});
     if (!page) {
-      return std::unexpected(
-          fmt::format("the messages cannot be listed at {}: {}", base::to_string(node), why(page.error())));
+      return std::unexpected(fmt::format("the messages cannot be listed at {}: {}", base::to_string(node),
+                                         error_text(page.error())));
     }
     for (const v1::Message& message : page->messages()) {
       if (message.id() <= first_position_) {
         return found;
       }
-      if (const auto number = number_of(message.body())) {
-        found.push_back({.sender = message.sender_id() == people_[0].id ? Speaker::ann : Speaker::bob,
+      if (const auto number = parse_number_tag(message.body())) {
+        found.push_back({.sender = message.sender_id() == users_[0].id ? Speaker::ann : Speaker::bob,
                          .number = *number,
                          .id = message.id()});
       }

@@ -18,17 +18,17 @@ enum class Speaker : std::uint8_t { ann = 0, bob = 1 };
 }
 
 // Running totals of the writes.
-struct Counts {
+struct WriteCounts {
   std::size_t sent = 0;
   std::size_t acknowledged = 0;
   std::size_t refused = 0;
   std::size_t resolved = 0;   // Writes whose outcome was unknown at first, and which a retry settled.
-  std::size_t open = 0;       // Writes that are in progress or whose outcome is still unknown.
+  std::size_t pending = 0;    // Writes that are in progress or whose outcome is still unknown.
   std::size_t delivered = 0;  // Messages that the recipient's watch delivered, acknowledged or not.
 };
 
 // A message of this run that a node returned when its messages were listed.
-struct Found {
+struct StoredMessage {
   Speaker sender = Speaker::ann;
   std::size_t number = 0;
   std::uint64_t id = 0;
@@ -36,60 +36,60 @@ struct Found {
 
 // The result of the final check. Each counter is a number of writes.
 struct Verdict {
-  Counts counts;
+  WriteCounts counts;
   std::size_t lost = 0;         // Acknowledged, but missing at a node or never delivered to the recipient.
-  std::size_t doubled = 0;      // Stored or delivered more than once.
+  std::size_t duplicated = 0;   // Stored or delivered more than once.
   std::size_t resurrected = 0;  // Refused, but stored nevertheless.
   std::size_t misordered = 0;  // Started after another write was acknowledged, but ordered before that write.
-  std::vector<std::string> complaints;  // Descriptions of the first few violations.
+  std::vector<std::string> violations;  // Descriptions of the first few violations.
 
   [[nodiscard]] bool is_clean() const {
-    return lost == 0 && doubled == 0 && resurrected == 0 && misordered == 0;
+    return lost == 0 && duplicated == 0 && resurrected == 0 && misordered == 0;
   }
 };
 
-class Record {
+class WriteHistory {
  public:
   // Records a new write and returns its number, which the caller puts into the body with tag_with_number().
   [[nodiscard]] std::size_t begin(Speaker sender);
-  void acknowledged(std::size_t number, std::uint64_t message_id);
-  void refused(std::size_t number);
-  void became_unknown(std::size_t number);
+  void on_acknowledged(std::size_t number, std::uint64_t message_id);
+  void on_refused(std::size_t number);
+  void on_unknown(std::size_t number);
   // Records that the watch of `receiver` delivered the message.
-  void delivered(Speaker receiver, std::size_t number, std::uint64_t message_id);
+  void on_delivered(Speaker receiver, std::size_t number, std::uint64_t message_id);
   // Call when a watch may have skipped events. An undelivered message then no longer counts as lost.
-  void delivery_was_interrupted() { delivery_is_checked_ = false; }
+  void disable_delivery_check() { delivery_is_checked_ = false; }
 
-  [[nodiscard]] const Counts& counts() const { return counts_; }
+  [[nodiscard]] const WriteCounts& counts() const { return counts_; }
   [[nodiscard]] bool all_acknowledged_are_delivered() const;
 
   // `stored` holds, for each node in order, all messages of this run that the node returned.
-  [[nodiscard]] Verdict check(const std::vector<std::vector<Found>>& held) const;
+  [[nodiscard]] Verdict check(const std::vector<std::vector<StoredMessage>>& stored) const;
 
  private:
-  enum class State : std::uint8_t { open, acknowledged, refused };
+  enum class State : std::uint8_t { pending, acknowledged, refused };
   struct Write {
     Speaker sender = Speaker::ann;
-    State state = State::open;
+    State state = State::pending;
     bool was_unknown = false;
     std::uint64_t id = 0;  // The message id. Zero until the write is acknowledged.
     // The highest message id that had been acknowledged when this write began.
-    std::uint64_t begun_after = 0;
+    std::uint64_t highest_id_at_start = 0;
     std::size_t deliveries = 0;
   };
-  void check_node(std::size_t node, const std::vector<Found>& held, std::vector<std::uint8_t>& wrong,
-                  Verdict& verdict) const;
-  void check_delivery(std::vector<std::uint8_t>& wrong, Verdict& verdict) const;
+  void check_node(std::size_t node, const std::vector<StoredMessage>& stored,
+                  std::vector<std::uint8_t>& violation_flags, Verdict& verdict) const;
+  void check_delivery(std::vector<std::uint8_t>& violation_flags, Verdict& verdict) const;
 
   std::vector<Write> writes_;  // Indexed by the write's number.
-  Counts counts_;
+  WriteCounts counts_;
   std::uint64_t highest_id_ = 0;
   bool delivery_is_checked_ = true;
 };
 
 // Appends a write's number to a text, as in "text #17".
-[[nodiscard]] std::string tagged(const std::string& text, std::size_t number);
+[[nodiscard]] std::string tag_with_number(const std::string& text, std::size_t number);
 // Returns the number that tag_with_number() appended, or nullopt if the body has none.
-[[nodiscard]] std::optional<std::size_t> number_of(const std::string& body);
+[[nodiscard]] std::optional<std::size_t> parse_number_tag(const std::string& body);
 
 }  // namespace parley::demo

@@ -13,18 +13,18 @@ namespace parley::cli {
 struct LocalFile {
   // Opens `path`, or standard input if `path` is "-". Fails if the content is larger than `max_bytes`.
   [[nodiscard]] static base::Result<LocalFile> open(const std::string& path, std::uint64_t max_bytes);
-  [[nodiscard]] base::Result<std::string> read(std::uint64_t offset_bytes, std::size_t wanted_bytes) const;
+  [[nodiscard]] base::Result<std::string> read(std::uint64_t offset_bytes, std::size_t length_bytes) const;
   // Detects the media type from the first bytes. Returns an empty string if the file is not in an image
   // format that browsers display.
-  [[nodiscard]] std::string picture_type() const;
+  [[nodiscard]] std::string image_media_type() const;
 
   std::string path;
-  base::Descriptor descriptor;
+  base::FileDescriptor descriptor;
   std::uint64_t size_bytes = 0;
 };
 
 // Makes the name of a downloaded file safe to use locally. The sender chose the name, so it must not act as a
 // path, name a hidden file or look like an option.
-[[nodiscard]] std::string harmless_name(std::string name);
+[[nodiscard]] std::string sanitize_file_name(std::string name);
 
 }  // namespace parley::cli

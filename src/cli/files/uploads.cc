@@ -14,26 +14,27 @@ namespace {
 // Converts the write's request id into the request id of its file number `file_index`. The function is its
 // own inverse. It changes the last seven bytes, so the result does not collide with ids that a script makes
 // by counting up.
-std::string sibling_id(const std::string& request_id, std::size_t place) {
+std::string derive_request_id(const std::string& request_id, std::size_t file_index) {
   base::RequestId id = *base::parse_request_id(request_id);
   for (std::size_t at = 9; at < id.bytes.size(); ++at) {
-    id.bytes.at(at) ^= static_cast<std::uint8_t>(0xa0 + place);
+    id.bytes.at(at) ^= static_cast<std::uint8_t>(0xa0 + file_index);
   }
   return base::to_string(id);
 }
 
-base::Result<void> upload_one(Session& session, const LocalFile& local, const UploadWords& typed,
-                              Uploaded& so_far) {
+base::Result<void> upload_one(CliContext& context, const LocalFile& local, const UploadArgs& args,
+                              UploadedFiles& uploaded) {
   Progress progress("uploading");
-  const client::CallOptions call = session.call(progress);
+  const client::CallOptions call = context.call_options(progress);
   v1::CreateFileRequest request;
-  request.set_name(typed.name.value_or(valid_utf8(local.path)));
-  const std::string type = local.picture_type();
-  request.set_media_type(type.empty() && typed.is_portrait ? "application/octet-stream" : type);
+  request.set_name(args.name.value_or(escape_invalid_utf8(local.path)));
+  const std::string type = local.image_media_type();
+  request.set_media_type(type.empty() && args.is_picture ? "application/octet-stream" : type);
   request.set_size_bytes(local.size_bytes);
-  request.set_request_id(so_far.request_id.empty() ? "" : sibling_id(so_far.request_id, so_far.ids.size()));
+  request.set_request_id(
+      uploaded.request_id.empty() ? "" : derive_request_id(uploaded.request_id, uploaded.ids.size()));
   v1::CreateFileResponse created;
-  auto outcome = session.client().write_into(created, request, call);
+  auto outcome = context.client().write_into(created, request, call);
   if (auto* const unknown = std::get_if<client::Unknown>(&outcome)) {
     // The write itself was never sent, so its outcome is known. If the empty file was created, the cluster
     // deletes it later.
@@ -43,15 +44,15 @@ base::Result<void> upload_one(Session& session, const LocalFile& local, const Up
   if (const auto* const refused = std::get_if<client::Refused>(&outcome)) {
     return std::unexpected(refused->error);
   }
-  so_far.request_id = sibling_id(request.request_id(), so_far.ids.size());
+  uploaded.request_id = derive_request_id(request.request_id(), uploaded.ids.size());
   v1::File file;
-  file.set_id(so_far.ids.emplace_back(created.file_id()));
+  file.set_id(uploaded.ids.emplace_back(created.file_id()));
   file.set_name(request.name());
   file.set_size_bytes(local.size_bytes);
-  client::Client carrier(client::patient(session.client_options()));
-  const auto done = client::upload(carrier, file, {.stop = call.stop},
+  client::Client transfer_client(client::with_transfer_timeouts(context.client_options()));
+  const auto done = client::upload(transfer_client, file, {.stop = call.stop},
                                    [&](std::uint64_t offset_bytes, std::size_t size_bytes) {
-                                     progress.set(transfer_line(file, offset_bytes));
+                                     progress.set_text(format_transfer_progress(file, offset_bytes));
                                      return local.read(offset_bytes, size_bytes);
                                    });
   // NOT_FOUND means that the file was deleted. An earlier attempt may have sent it before that, so continue
@@ -60,19 +61,19 @@ base::Result<void> upload_one(Session& session, const LocalFile& local, const Up
 }
 
 // Opens the files and checks their sizes. On failure, prints the error and returns the exit code.
-std::expected<std::vector<LocalFile>, ExitCode> open_all(Errand& errand, const UploadWords& typed) {
+std::expected<std::vector<LocalFile>, ExitCode> open_upload_files(RpcHelper& rpc, const UploadArgs& args) {
   v1::GetFileLimitsRequest request;
-  const auto limits = errand.read<v1::GetFileLimitsResponse>(request);
+  const auto limits = rpc.read<v1::GetFileLimitsResponse>(request);
   if (!limits) {
     return std::unexpected(limits.error());
   }
   // A retry is not checked against the current limit, because the first attempt may have passed a higher one.
-  const std::uint64_t limit_bytes = typed.request_id.empty() ? limits->file_bytes() : base::kMaxFileBytes;
+  const std::uint64_t limit_bytes = args.request_id.empty() ? limits->file_bytes() : base::kMaxFileBytes;
   std::vector<LocalFile> files;
-  for (const std::string& path : typed.paths) {
-    auto file = LocalFile::open(path, typed.is_portrait ? base::kChunkBytes : limit_bytes);
+  for (const std::string& path : args.paths) {
+    auto file = LocalFile::open(path, args.is_picture ? base::kChunkBytes : limit_bytes);
     if (!file) {
-      return std::unexpected(errand.session().fail(file.error()));
+      return std::unexpected(rpc.context().fail(file.error()));
     }
     files.push_back(*std::move(file));
   }
@@ -81,34 +82,36 @@ std::expected<std::vector<LocalFile>, ExitCode> open_all(Errand& errand, const U
 
 }  // namespace
 
-std::string transfer_line(const v1::File& file, std::uint64_t done_bytes) {
-  return fmt::format("{}: {}% of {}", terminal_line(file.name()),
+std::string format_transfer_progress(const v1::File& file, std::uint64_t done_bytes) {
+  return fmt::format("{}: {}% of {}", escape_line(file.name()),
                      100 * done_bytes / std::max<std::uint64_t>(1, file.size_bytes()),
-                     base::size_words(file.size_bytes()));
+                     base::format_size(file.size_bytes()));
 }
 
-ExitCode with_uploads(Errand& errand, const UploadWords& typed,
-                      const std::function<ExitCode(const Uploaded&)>& write) {
-  Session& session = errand.session();
-  const auto files = open_all(errand, typed);
-  Uploaded uploaded{.request_id = typed.request_id};
+ExitCode with_uploads(RpcHelper& rpc, const UploadArgs& args,
+                      const std::function<ExitCode(const UploadedFiles&)>& write) {
+  CliContext& context = rpc.context();
+  const auto files = open_upload_files(rpc, args);
+  UploadedFiles uploaded{.request_id = args.request_id};
   ExitCode code = files ? ExitCode::done : files.error();
   for (std::size_t at = 0; code == ExitCode::done && at < files->size(); ++at) {
-    const auto done = upload_one(session, files->at(at), typed, uploaded);
-    code = !done ? session.fail(done.error()) : session.interrupted_by() != 0 ? ExitCode::unavailable : code;
+    const auto done = upload_one(context, files->at(at), args, uploaded);
+    code = !done                             ? context.fail(done.error())
+           : context.interrupt_signal() != 0 ? ExitCode::unavailable
+                                             : code;
   }
   // This retry failed before its write, so the outcome of the first attempt is still unknown.
-  if (code == ExitCode::unavailable && !typed.request_id.empty()) {
-    return session.unknown(
+  if (code == ExitCode::unavailable && !args.request_id.empty()) {
+    return context.report_unknown_outcome(
         {base::outcome_unknown(base::Code::unavailable, "UPLOAD_UNFINISHED", "the upload has not ended"),
-         typed.request_id});
+         args.request_id});
   }
   code = code == ExitCode::done ? write(uploaded) : code;
-  if (code != ExitCode::done && code != ExitCode::unknown && typed.request_id.empty()) {
+  if (code != ExitCode::done && code != ExitCode::unknown && args.request_id.empty()) {
     for (const std::uint64_t id : uploaded.ids) {
       v1::DeleteFileRequest request;
       request.set_file_id(id);
-      if (session.client()
+      if (context.client()
               .write<v1::DeleteFileResponse>(request, {.timeout = std::chrono::milliseconds(900)})
               .index() != 0) {
         break;  // The cluster deletes unsent files after a day anyway.
@@ -118,17 +121,17 @@ ExitCode with_uploads(Errand& errand, const UploadWords& typed,
   return code;
 }
 
-ExitCode set_picture(Errand& errand, std::uint64_t room_id, const std::string& path,
+ExitCode set_picture(RpcHelper& rpc, std::uint64_t room_id, const std::string& path,
                      const std::string& request_id) {
-  const auto write = [&](const Uploaded& uploaded) {
+  const auto write = [&](const UploadedFiles& uploaded) {
     v1::SetPictureRequest request;
     request.set_room_id(room_id);
     request.set_file_id(uploaded.ids.empty() ? 0 : uploaded.ids.front());
     request.set_request_id(uploaded.request_id);
-    return errand.write<v1::SetPictureResponse>(
-        request, path.empty() ? "the picture is removed" : "the picture is set");
+    return rpc.write<v1::SetPictureResponse>(request,
+                                             path.empty() ? "the picture is removed" : "the picture is set");
   };
-  return path.empty() ? write({{}, request_id}) : with_uploads(errand, {{path}, {}, request_id, true}, write);
+  return path.empty() ? write({{}, request_id}) : with_uploads(rpc, {{path}, {}, request_id, true}, write);
 }
 
 }  // namespace parley::cli

@@ -12,30 +12,30 @@
 
 namespace parley::cli {
 
-struct UploadWords {
+struct UploadArgs {
   std::vector<std::string> paths;
   std::optional<std::string> name;  // Overrides the file's name. Set only if there is one file.
   std::string request_id;           // The value of --request-id. Empty if the user gave none.
-  bool is_portrait = false;         // The file is the picture of an account or a room.
+  bool is_picture = false;          // The file is the picture of an account or a room.
 };
 // The uploaded files, and the request id that the write must use. The uploads' request ids are derived from
 // the write's, so a retry with the same --request-id gets the same file ids.
-struct Uploaded {
+struct UploadedFiles {
   std::vector<std::uint64_t> ids;
   std::string request_id;
 };
 
 // Uploads the files and then calls `write`. If the command fails, the files are deleted, unless the write's
 // outcome is unknown or the user gave a request id. In those cases a retry may still need the files.
-ExitCode with_uploads(Errand& errand, const UploadWords& typed,
-                      const std::function<ExitCode(const Uploaded&)>& write);
+ExitCode with_uploads(RpcHelper& rpc, const UploadArgs& args,
+                      const std::function<ExitCode(const UploadedFiles&)>& write);
 
 // Sets the picture of a room, or of the caller's account if `room_id` is zero. An empty `path` removes the
 // picture.
-ExitCode set_picture(Errand& errand, std::uint64_t room_id, const std::string& path,
+ExitCode set_picture(RpcHelper& rpc, std::uint64_t room_id, const std::string& path,
                      const std::string& request_id);
 
 // Returns a progress text such as "report.pdf: 40% of 12 MB".
-[[nodiscard]] std::string transfer_line(const v1::File& file, std::uint64_t done_bytes);
+[[nodiscard]] std::string format_transfer_progress(const v1::File& file, std::uint64_t done_bytes);
 
 }  // namespace parley::cli

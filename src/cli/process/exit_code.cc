@@ -9,8 +9,8 @@ constexpr const char* kUsageReason = "USAGE";
 
 }  // namespace
 
-base::Error usage_error(std::string what) {
-  return base::refused(base::Code::invalid_argument, kUsageReason, std::move(what));
+base::Error usage_error(std::string message) {
+  return base::refused(base::Code::invalid_argument, kUsageReason, std::move(message));
 }
 
 ExitCode exit_code_of(const base::Error& error) {

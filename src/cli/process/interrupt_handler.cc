@@ -7,7 +7,7 @@
 
 namespace parley::cli {
 
-void die_of(int signal) {
+void terminate_by_signal(int signal) {
   sigset_t set;
   ::sigemptyset(&set);
   ::sigaddset(&set, signal);
@@ -16,41 +16,41 @@ void die_of(int signal) {
   std::raise(signal);
 }
 
-Interruption::Interruption(SignalRules rules)
-    : rules_(rules), signal_(std::make_shared<std::atomic<int>>(0)) {
+InterruptHandler::InterruptHandler(InterruptOptions options)
+    : options_(options), first_signal_(std::make_shared<std::atomic<int>>(0)) {
   thread_ = std::thread([this] {
-    std::array<pollfd, 2> files = {pollfd{.fd = signals_.file(), .events = POLLIN, .revents = 0},
-                                   pollfd{.fd = end_.file(), .events = POLLIN, .revents = 0}};
-    while (files[1].revents == 0) {
-      ::poll(files.data(), files.size(), -1);
-      take_all();
+    std::array<pollfd, 2> fds = {pollfd{.fd = signals_.fd(), .events = POLLIN, .revents = 0},
+                                 pollfd{.fd = shutdown_.fd(), .events = POLLIN, .revents = 0}};
+    while (fds[1].revents == 0) {
+      ::poll(fds.data(), fds.size(), -1);
+      handle_pending_signals();
     }
   });
 }
 
-Interruption::~Interruption() {
-  end_.post([] {});
+InterruptHandler::~InterruptHandler() {
+  shutdown_.post([] {});
   thread_.join();
   // A pending signal would terminate the process as soon as it is unblocked, before the outcome is printed.
-  take_all();
+  handle_pending_signals();
 }
 
-void Interruption::ends_at_once(bool ends) {
-  ends_at_once_ = ends;
-  if (const int signal = signal_->load(); ends && signal != 0) {
-    die_of(signal);
+void InterruptHandler::set_terminate_on_signal(bool enabled) {
+  terminates_on_signal_ = enabled;
+  if (const int signal = first_signal_->load(); enabled && signal != 0) {
+    terminate_by_signal(signal);
   }
 }
 
-void Interruption::take_all() {
+void InterruptHandler::handle_pending_signals() {
   while (const auto signal = signals_.take()) {
-    if (*signal == SIGWINCH || std::chrono::steady_clock::now() - began_ < rules_.deaf_for) {
+    if (*signal == SIGWINCH || std::chrono::steady_clock::now() - began_ < options_.ignore_for) {
       continue;
     }
     int none = 0;
-    const bool is_first = signal_->compare_exchange_strong(none, *signal);
-    if (ends_at_once_ || (!is_first && rules_.again_ends)) {
-      die_of(*signal);
+    const bool is_first = first_signal_->compare_exchange_strong(none, *signal);
+    if (terminates_on_signal_ || (!is_first && options_.second_signal_terminates)) {
+      terminate_by_signal(*signal);
     }
     stop_.request_stop();
   }

@@ -17,43 +17,43 @@
 namespace parley::cli {
 
 // Terminates the process by the default action of `signal`, even if the signal is blocked or handled.
-void die_of(int signal);
+void terminate_by_signal(int signal);
 
-struct SignalRules {
+struct InterruptOptions {
   // If true, a second signal terminates the process at once. If false, every signal only requests a stop.
-  bool again_ends = true;
+  bool second_signal_terminates = true;
   // Signals are ignored for this long after construction. Such a signal was meant for the previous step, like
   // the second of two quick Ctrl-C presses.
-  std::chrono::milliseconds deaf_for{0};
+  std::chrono::milliseconds ignore_for{0};
 };
 
-class Interruption {
+class InterruptHandler {
  public:
   // Holds the number of the first signal received, or zero. Stays valid after the handler is destroyed.
-  using Signal = std::shared_ptr<const std::atomic<int>>;
+  using SharedSignal = std::shared_ptr<const std::atomic<int>>;
 
-  explicit Interruption(SignalRules rules = {});
-  ~Interruption();
-  Interruption(const Interruption&) = delete;
-  Interruption& operator=(const Interruption&) = delete;
+  explicit InterruptHandler(InterruptOptions options = {});
+  ~InterruptHandler();
+  InterruptHandler(const InterruptHandler&) = delete;
+  InterruptHandler& operator=(const InterruptHandler&) = delete;
 
   // The first signal requests a stop on this token.
   [[nodiscard]] std::stop_token stop_token() const { return stop_.get_token(); }
-  [[nodiscard]] Signal signal() const { return signal_; }
+  [[nodiscard]] SharedSignal first_signal() const { return first_signal_; }
   // While enabled, any signal terminates the process at once. Use this when there is no outcome to report.
   // Enabling it also terminates the process if a signal was received earlier.
-  void ends_at_once(bool ends);
+  void set_terminate_on_signal(bool enabled);
 
  private:
-  void take_all();
+  void handle_pending_signals();
 
-  const SignalRules rules_;
+  const InterruptOptions options_;
   const std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now();
-  Signals signals_;
-  Mailbox end_;
+  SignalFd signals_;
+  Mailbox shutdown_;
   std::stop_source stop_;
-  std::shared_ptr<std::atomic<int>> signal_;
-  std::atomic<bool> ends_at_once_ = false;
+  std::shared_ptr<std::atomic<int>> first_signal_;
+  std::atomic<bool> terminates_on_signal_ = false;
   std::thread thread_;
 };
 

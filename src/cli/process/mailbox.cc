@@ -10,11 +10,11 @@
 
 namespace parley::cli {
 
-Mailbox::Mailbox() : file_(::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)) {
-  base::ensure(file_ >= 0, "an event can be made");
+Mailbox::Mailbox() : fd_(::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)) {
+  base::ensure(fd_ >= 0, "an event can be made");
 }
 
-Mailbox::~Mailbox() { ::close(file_); }
+Mailbox::~Mailbox() { ::close(fd_); }
 
 void Mailbox::post(Work work) {
   const std::scoped_lock lock(mutex_);
@@ -23,7 +23,7 @@ void Mailbox::post(Work work) {
   }
   work_.push_back(std::move(work));
   const std::uint64_t one = 1;
-  const bool woken = ::write(file_, &one, sizeof(one)) == static_cast<ssize_t>(sizeof(one));
+  const bool woken = ::write(fd_, &one, sizeof(one)) == static_cast<ssize_t>(sizeof(one));
   base::ensure(woken, "an event can be counted");
 }
 
@@ -33,11 +33,11 @@ void Mailbox::run_all() {
     const std::scoped_lock lock(mutex_);
     std::uint64_t count = 0;
     // Reset the eventfd. The read fails harmlessly if no task was posted since the last call.
-    [[maybe_unused]] const ssize_t got = ::read(file_, &count, sizeof(count));
+    [[maybe_unused]] const ssize_t got = ::read(fd_, &count, sizeof(count));
     work.swap(work_);
   }
-  for (const Work& one : work) {
-    one();
+  for (const Work& task : work) {
+    task();
   }
 }
 

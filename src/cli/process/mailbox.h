@@ -19,7 +19,7 @@ class Mailbox {
   Mailbox(const Mailbox&) = delete;
   Mailbox& operator=(const Mailbox&) = delete;
 
-  [[nodiscard]] int file() const { return file_; }
+  [[nodiscard]] int fd() const { return fd_; }
   // Queues `work`. After close(), drops it instead.
   void post(Work work);
   // Runs all queued tasks in the order in which they were posted.
@@ -27,7 +27,7 @@ class Mailbox {
   void close();
 
  private:
-  int file_;
+  int fd_;
   std::mutex mutex_;
   std::vector<Work> work_;
   bool closed_ = false;

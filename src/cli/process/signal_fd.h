@@ -10,20 +10,20 @@
 
 namespace parley::cli {
 
-class Signals {
+class SignalFd {
  public:
-  Signals(std::initializer_list<int> wanted = {SIGINT, SIGTERM, SIGHUP, SIGWINCH});
-  ~Signals();
-  Signals(const Signals&) = delete;
-  Signals& operator=(const Signals&) = delete;
+  SignalFd(std::initializer_list<int> wanted = {SIGINT, SIGTERM, SIGHUP, SIGWINCH});
+  ~SignalFd();
+  SignalFd(const SignalFd&) = delete;
+  SignalFd& operator=(const SignalFd&) = delete;
 
-  [[nodiscard]] int file() const { return file_; }
+  [[nodiscard]] int fd() const { return fd_; }
   // Returns the next pending signal, or nullopt if there is none. Does not block.
   [[nodiscard]] std::optional<int> take() const;
 
  private:
-  sigset_t before_{};  // The signal mask that the destructor restores.
-  int file_ = -1;
+  sigset_t previous_mask_{};  // The signal mask that the destructor restores.
+  int fd_ = -1;
 };
 
 }  // namespace parley::cli

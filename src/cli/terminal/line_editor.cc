@@ -23,14 +23,14 @@ namespace parley::cli {
 namespace {
 
 // readline's callbacks are plain functions without a context argument, so they find the editor here.
-LineEditor*& the_editor() {
+LineEditor*& current_editor() {
   static LineEditor* editor = nullptr;
   return editor;
 }
 
 // Handles Enter. The input line is erased from the screen, because the caller prints its result instead.
 int on_enter(int count, int key) {
-  the_editor()->take_line(rl_line_buffer);
+  current_editor()->capture_line(rl_line_buffer);
   // This deletion can be undone, so readline can restore the line if it was a history entry.
   rl_delete_text(0, rl_end);
   rl_point = 0;
@@ -52,7 +52,7 @@ ScreenSize screen_size() {
 
 // True if the terminal rewraps existing rows when its window gets narrower. xterm, GNU screen, the Linux
 // console and rxvt truncate the rows instead.
-bool breaks_rows_anew() {
+bool rewraps_on_resize() {
   const char* const name = std::getenv("TERM");
   const std::string_view terminal = name == nullptr ? "" : name;
   return std::getenv("XTERM_VERSION") == nullptr && std::getenv("STY") == nullptr && terminal != "linux" &&
@@ -77,8 +77,8 @@ void bind_enter() {
 
 LineEditor::LineEditor(std::string prompt, OnLine on_line)
     : prompt_(std::move(prompt)), on_line_(std::move(on_line)) {
-  base::ensure(the_editor() == nullptr, "there is one terminal and one line editor");
-  the_editor() = this;
+  base::ensure(current_editor() == nullptr, "there is one terminal and one line editor");
+  current_editor() = this;
   rl_catch_signals = 0;
   rl_catch_sigwinch = 0;
   // A background process stops here until it is in the foreground. Otherwise readline would save the shell's
@@ -94,7 +94,7 @@ LineEditor::LineEditor(std::string prompt, OnLine on_line)
   rl_bind_key('\t', rl_insert);  // Tab inserts a tab. Completing file names is of no use in a chat.
   bind_enter();
   rl_erase_empty_line = 1;  // Keeps readline from printing a newline after Enter.
-  rl_redisplay_function = [] { the_editor()->is_stale_ = true; };
+  rl_redisplay_function = [] { current_editor()->needs_redraw_ = true; };
   rl_callback_handler_install(prompt_.c_str(), line_handler);
   draw();
 }
@@ -104,51 +104,51 @@ LineEditor::~LineEditor() {
   std::fflush(stdout);
   rl_callback_handler_remove();
   rl_redisplay_function = rl_redisplay;
-  the_editor() = nullptr;
+  current_editor() = nullptr;
 }
 
-void LineEditor::take_line(std::string line) {
+void LineEditor::capture_line(std::string line) {
   erase();
-  line_ = std::move(line);
+  captured_line_ = std::move(line);
 }
 
 // static
 void LineEditor::line_handler(char* line) {
-  LineEditor& editor = *the_editor();
+  LineEditor& editor = *current_editor();
   std::optional<std::string> text;
   if (line != nullptr) {
     // The line was submitted by a key other than Enter, so readline has moved the cursor down one row.
-    if (!editor.line_) {
+    if (!editor.captured_line_) {
       ++editor.rows_above_;
-      editor.take_line(line);
+      editor.capture_line(line);
     }
-    text = std::exchange(editor.line_, std::nullopt);
+    text = std::exchange(editor.captured_line_, std::nullopt);
     std::free(line);  // NOLINT(cppcoreguidelines-no-malloc): readline allocated the line with malloc.
   }
-  editor.entered(std::move(text));
+  editor.dispatch_line(std::move(text));
 }
 
-void LineEditor::entered(std::optional<std::string> line) {
+void LineEditor::dispatch_line(std::optional<std::string> line) {
   if (line && !line->empty()) {
     add_history(line->c_str());
   }
-  is_entered_ = true;
+  is_dispatching_ = true;
   on_line_(std::move(line));
-  is_entered_ = false;
+  is_dispatching_ = false;
 }
 
 void LineEditor::on_readable() {
   rl_callback_read_char();
-  if (is_stale_ && !has_input()) {  // Draw pasted text once, after all of it has been read.
+  if (needs_redraw_ && !has_input()) {  // Draw pasted text once, after all of it has been read.
     draw();
   }
 }
 
 void LineEditor::on_resize() {
   rl_reset_screen_size();
-  if (breaks_rows_anew()) {
-    const TypedLine before = up_to_cursor();
-    rows_above_ = before.rows - before.row_at(drawn_from_);
+  if (rewraps_on_resize()) {
+    const LineLayout before = layout_to_cursor();
+    rows_above_ = before.last_row - before.row_at(drawn_offset_);
   }
   draw();
 }
@@ -164,23 +164,23 @@ void LineEditor::print_above(std::string_view text) {
   erase();
   std::fwrite(text.data(), 1, text.size(), stdout);
   std::fputc('\n', stdout);
-  if (!is_entered_) {
+  if (!is_dispatching_) {
     draw();
   }
   std::fflush(stdout);
 }
 
-TypedLine LineEditor::up_to_cursor() const {
-  TypedLine line = lay_out_line(rl_display_prompt, {rl_line_buffer, static_cast<std::size_t>(rl_point)},
-                                screen_size().columns);
-  line.rows += line.is_full ? 1 : 0;
+LineLayout LineEditor::layout_to_cursor() const {
+  LineLayout line = lay_out_line(rl_display_prompt, {rl_line_buffer, static_cast<std::size_t>(rl_point)},
+                                 screen_size().columns);
+  line.last_row += line.is_last_row_full ? 1 : 0;
   return line;
 }
 
 // static
-std::size_t LineEditor::first_row(const TypedLine& up_to_cursor) {
-  const std::size_t shown = screen_size().rows;
-  return up_to_cursor.rows < shown ? 0 : up_to_cursor.rows - shown + 1;
+std::size_t LineEditor::first_visible_row(const LineLayout& layout) {
+  const std::size_t screen_rows = screen_size().rows;
+  return layout.last_row < screen_rows ? 0 : layout.last_row - screen_rows + 1;
 }
 
 // Erases the input line row by row. If it were cleared with one sequence from the top of the screen, some
@@ -206,24 +206,24 @@ void LineEditor::erase() {
 void LineEditor::draw() {
   erase();
   const ScreenSize screen = screen_size();
-  const TypedLine whole =
+  const LineLayout whole =
       lay_out_line(rl_display_prompt, {rl_line_buffer, static_cast<std::size_t>(rl_end)}, screen.columns);
-  const TypedLine before = up_to_cursor();
-  const std::size_t first = first_row(before);
-  const std::size_t end = whole.rows + (whole.is_full ? 1 : 0);
+  const LineLayout before = layout_to_cursor();
+  const std::size_t first = first_visible_row(before);
+  const std::size_t end = whole.last_row + (whole.is_last_row_full ? 1 : 0);
   const std::size_t last = std::min(end, first + screen.rows - 1);
-  std::string out(whole.rows_from(first, last));
-  out += whole.is_full && last == end ? " \r" : "";
+  std::string out(whole.text_of_rows(first, last));
+  out += whole.is_last_row_full && last == end ? " \r" : "";
   if (rl_point < rl_end) {
     out += last > first ? "\x1b[" + std::to_string(last - first) + "A\r" : "\r";
-    out += before.rows_from(first, before.rows);
-    out += before.is_full ? "\r\n" : "";
+    out += before.text_of_rows(first, before.last_row);
+    out += before.is_last_row_full ? "\r\n" : "";
   }
   std::fputs(out.c_str(), stdout);
-  rows_above_ = before.rows - first;
-  rows_below_ = last - before.rows;
-  drawn_from_ = whole.begins[first];
-  is_stale_ = false;
+  rows_above_ = before.last_row - first;
+  rows_below_ = last - before.last_row;
+  drawn_offset_ = whole.row_offsets[first];
+  needs_redraw_ = false;
   std::fflush(stdout);
 }
 

@@ -34,26 +34,26 @@ class LineEditor {
   void print_above(std::string_view text);
   // Erases the input line from the screen and stores `line` for the OnLine callback. Public only for the
   // readline function that is bound to Enter.
-  void take_line(std::string line);
+  void capture_line(std::string line);
 
  private:
   static void line_handler(char* line);
-  void entered(std::optional<std::string> line);
+  void dispatch_line(std::optional<std::string> line);
   // Lays out the prompt and the input up to the cursor. In the result, `last_row` is the cursor's row.
-  [[nodiscard]] TypedLine up_to_cursor() const;
+  [[nodiscard]] LineLayout layout_to_cursor() const;
   // Returns the first row to draw. It is nonzero only if the cursor would otherwise be below the screen.
-  [[nodiscard]] static std::size_t first_row(const TypedLine& up_to_cursor);
+  [[nodiscard]] static std::size_t first_visible_row(const LineLayout& layout);
   void draw();
   void erase();
 
   std::string prompt_;
   OnLine on_line_;
-  std::optional<std::string> line_;  // The line that capture_line() stored.
-  bool is_entered_ = false;          // True while on_line_ runs. The input line is not drawn then.
-  bool is_stale_ = false;            // The input has changed since it was last drawn.
-  std::size_t rows_above_ = 0;       // Drawn rows of the input line above the cursor's row.
+  std::optional<std::string> captured_line_;  // The line that capture_line() stored.
+  bool is_dispatching_ = false;               // True while on_line_ runs. The input line is not drawn then.
+  bool needs_redraw_ = false;                 // The input has changed since it was last drawn.
+  std::size_t rows_above_ = 0;                // Drawn rows of the input line above the cursor's row.
   std::size_t rows_below_ = 0;
-  std::size_t drawn_from_ = 0;  // The offset in LineLayout::text at which the first drawn row begins.
+  std::size_t drawn_offset_ = 0;  // The offset in LineLayout::text at which the first drawn row begins.
 };
 
 }  // namespace parley::cli

@@ -9,21 +9,21 @@
 
 namespace parley::cli {
 
-struct TypedLine {
-  std::string shown;     // The bytes to print.
-  std::size_t rows = 0;  // The index of the last row, which is zero if the line does not wrap.
-  bool is_full = false;  // The last row is full, so the next character would start a new row.
-  std::vector<std::size_t> begins = {0};  // The offset in `text` at which each row starts.
+struct LineLayout {
+  std::string text;               // The bytes to print.
+  std::size_t last_row = 0;       // The index of the last row, which is zero if the line does not wrap.
+  bool is_last_row_full = false;  // The last row is full, so the next character would start a new row.
+  std::vector<std::size_t> row_offsets = {0};  // The offset in `text` at which each row starts.
 
   // Returns the index of the row that contains the byte at `offset` in `text`.
-  [[nodiscard]] std::size_t row_at(std::size_t place) const;
+  [[nodiscard]] std::size_t row_at(std::size_t offset) const;
   // Returns the text of the rows `first` to `last` inclusive, without the line break that ends row `last`.
-  [[nodiscard]] std::string_view rows_from(std::size_t first, std::size_t last) const;
+  [[nodiscard]] std::string_view text_of_rows(std::size_t first, std::size_t last) const;
 };
 
 // Lays out `prompt` followed by `input`, starting in the first column. Control characters are shown in caret
 // notation (^G), and tabs as spaces. As in readline, the parts of the prompt between \1 and \2 are terminal
 // sequences of zero width. Requires a UTF-8 locale.
-[[nodiscard]] TypedLine lay_out_line(std::string_view prompt, std::string_view text, std::size_t columns);
+[[nodiscard]] LineLayout lay_out_line(std::string_view prompt, std::string_view input, std::size_t columns);
 
 }  // namespace parley::cli

@@ -16,106 +16,107 @@ constexpr std::string_view kBodyIndent = "        ";
 
 // Returns the verb for a protobuf enum value. A value that this release does not know gets the first verb.
 template <std::size_t Count>
-const char* verb_of(int change, const std::array<const char*, Count>& verbs) {
+const char* verb_for_change(int change, const std::array<const char*, Count>& verbs) {
   return verbs.at(static_cast<std::size_t>(change) < Count ? static_cast<std::size_t>(change) : 0);
 }
 
-std::string change_line(const v1::MessageChanged& changed) {
+std::string format_change(const v1::MessageChanged& changed) {
   constexpr std::array kVerbs = {
       "changed", "edited",   "deleted",          "reacted to", "took back a reaction to",
       "pinned",  "unpinned", "deleted a file of"};
-  const std::string& what =
+  const std::string& detail =
       changed.change() == v1::MESSAGE_CHANGE_EDITED ? changed.message().body() : changed.emoji();
   return fmt::format("{} {} [{}]{}{}",
-                     changed.actor().empty() ? "the operator" : terminal_line(changed.actor()),
-                     verb_of(changed.change(), kVerbs), changed.message().id(), what.empty() ? "" : ": ",
-                     terminal_block(what, kBodyIndent));
+                     changed.actor().empty() ? "the operator" : escape_line(changed.actor()),
+                     verb_for_change(changed.change(), kVerbs), changed.message().id(),
+                     detail.empty() ? "" : ": ", escape_multiline(detail, kBodyIndent));
 }
 
-std::string change_line(const v1::RoomChanged& changed) {
+std::string format_change(const v1::RoomChanged& changed) {
   const v1::Room& room = changed.room();
   if (room.name().empty()) {
     return fmt::format("you are no longer in room {}", room.id());
   }
   if (changed.change() == v1::MEMBER_CHANGE_UNSPECIFIED) {
-    return terminal_line(fmt::format("{} changed a room; it is #{}{}{}{}{}", changed.actor(), room.name(),
-                                     room.by_invitation() ? ", private" : "",
-                                     room.archived() ? ", archived" : "", room.topic().empty() ? "" : ": ",
-                                     room.topic()));
+    return escape_line(fmt::format("{} changed a room; it is #{}{}{}{}{}", changed.actor(), room.name(),
+                                   room.by_invitation() ? ", private" : "",
+                                   room.archived() ? ", archived" : "", room.topic().empty() ? "" : ": ",
+                                   room.topic()));
   }
   constexpr std::array kVerbs = {"changed", "came in", "left", "became owner", "ceased to be owner"};
-  return terminal_line(fmt::format("#{}: {} {} (by {}); members: {}", room.name(), changed.account_ids_size(),
-                                   verb_of(changed.change(), kVerbs), changed.actor(), room.member_count()));
+  return escape_line(fmt::format("#{}: {} {} (by {}); members: {}", room.name(), changed.account_ids_size(),
+                                 verb_for_change(changed.change(), kVerbs), changed.actor(),
+                                 room.member_count()));
 }
 
 }  // namespace
 
-std::string marks_of(const v1::Message& message) {
+std::string format_annotations(const v1::Message& message) {
   const v1::MessageDetails& details = message.details();
-  std::string marks =
+  std::string annotations =
       details.has_reply_to() ? fmt::format(" (reply to [{}])", details.reply_to().message_id()) : "";
-  marks += details.has_edited_at() ? " (edited)" : "";
-  marks += details.pinned() ? " (pinned)" : "";
+  annotations += details.has_edited_at() ? " (edited)" : "";
+  annotations += details.pinned() ? " (pinned)" : "";
   for (const v1::Reaction& reaction : details.reactions()) {
-    marks += fmt::format(" ({} {})", terminal_line(reaction.emoji()), reaction.count());
+    annotations += fmt::format(" ({} {})", escape_line(reaction.emoji()), reaction.count());
   }
-  return marks + file_marks_of(message);
+  return annotations + format_file_annotations(message);
 }
 
-std::string file_marks_of(const v1::Message& message) {
-  std::string marks;
+std::string format_file_annotations(const v1::Message& message) {
+  std::string annotations;
   for (const v1::File& file : message.details().files()) {
-    const std::string name = message.body() == file.name() ? "" : terminal_line(file.name()) + ", ";
-    marks += file.gone()
-                 ? " (file deleted)"
-                 : fmt::format(" (file {}, {}{})", file.id(), name, base::size_words(file.size_bytes()));
+    const std::string name = message.body() == file.name() ? "" : escape_line(file.name()) + ", ";
+    annotations +=
+        file.gone() ? " (file deleted)"
+                    : fmt::format(" (file {}, {}{})", file.id(), name, base::format_size(file.size_bytes()));
   }
-  return marks;
+  return annotations;
 }
 
-std::string message_line(const v1::Message& message) {
+std::string format_message(const v1::Message& message) {
   const std::string to = message.room_id() != 0 ? "#" + message.details().room()
                                                 : message.recipient() + (message.read() ? "" : " (unread)");
   return fmt::format("[{}] {} {} -> {}{}: {}", message.id(), local_time(message.sent_at()),
-                     terminal_line(message.sender()), terminal_line(to), marks_of(message),
-                     terminal_block(message.body(), kBodyIndent));
+                     escape_line(message.sender()), escape_line(to), format_annotations(message),
+                     escape_multiline(message.body(), kBodyIndent));
 }
 
-std::string event_line(const v1::WatchResponse& event) {
+std::string format_event(const v1::WatchResponse& event) {
   switch (event.event_case()) {
     case v1::WatchResponse::kMessage:
-      return message_line(event.message());
+      return format_message(event.message());
     case v1::WatchResponse::kRead:
-      return fmt::format("{} read {}", terminal_line(event.read().reader()),
+      return fmt::format("{} read {}", escape_line(event.read().reader()),
                          id_list(event.read().message_ids()));
     case v1::WatchResponse::kDeleted:
       return fmt::format("deleted {}", id_list(event.deleted().message_ids()));
     case v1::WatchResponse::kAccountGone:
-      return fmt::format("{} has deleted the account", terminal_line(event.account_gone().name()));
+      return fmt::format("{} has deleted the account", escape_line(event.account_gone().name()));
     case v1::WatchResponse::kMessageChanged:
-      return change_line(event.message_changed());
+      return format_change(event.message_changed());
     case v1::WatchResponse::kRoomChanged:
-      return change_line(event.room_changed());
+      return format_change(event.room_changed());
     case v1::WatchResponse::kSeatChanged:
       return fmt::format("room {} is read up to {}{}", event.seat_changed().room_id(),
                          event.seat_changed().read_up_to(),
                          event.seat_changed().muted() ? ", and muted" : "");
     case v1::WatchResponse::kProfileChanged:
-      return fmt::format("{} has a new profile", terminal_line(event.profile_changed().name()));
+      return fmt::format("{} has a new profile", escape_line(event.profile_changed().name()));
     default:
       return fmt::format("event at {} of a kind that this version does not know", event.position());
   }
 }
 
-std::string profile_line(const v1::Profile& profile) {
+std::string format_profile(const v1::Profile& profile) {
   const bool has_both = !profile.display_name().empty() && !profile.about().empty();
   const std::string line =
       fmt::format("{:<16}  {:<6}  {}{}{}", profile.name(), profile.online() ? "online" : "",
                   profile.display_name(), has_both ? ": " : "", profile.about());
-  return terminal_line(line.substr(0, line.find_last_not_of(' ') + 1));
+  return escape_line(line.substr(0, line.find_last_not_of(' ') + 1));
 }
 
-bool calls_for(const v1::Message& message, std::uint64_t account_id) {
+bool is_addressed_to(const v1::Message& message, std::uint64_t account_id) {
   return message.sender_id() != account_id &&
          (message.recipient_id() == account_id || message.details().mentions_all() ||
           std::ranges::count(message.details().mentioned_ids(), account_id) != 0);

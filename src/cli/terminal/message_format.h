@@ -10,16 +10,16 @@
 namespace parley::cli {
 
 // Formats a message for a list: id, time, sender, recipient, annotations and body.
-[[nodiscard]] std::string message_line(const v1::Message& message);
+[[nodiscard]] std::string format_message(const v1::Message& message);
 // Returns a message's annotations, such as " (edited) (👍 2)". Print them before the body, so that a sender
 // cannot forge them with the body's text.
-[[nodiscard]] std::string marks_of(const v1::Message& message);
+[[nodiscard]] std::string format_annotations(const v1::Message& message);
 // Returns only the annotations for attached files, such as " (file 17, report.pdf, 2 MB)".
-[[nodiscard]] std::string file_marks_of(const v1::Message& message);
-[[nodiscard]] std::string event_line(const v1::WatchResponse& event);
-[[nodiscard]] std::string profile_line(const v1::Profile& profile);
+[[nodiscard]] std::string format_file_annotations(const v1::Message& message);
+[[nodiscard]] std::string format_event(const v1::WatchResponse& event);
+[[nodiscard]] std::string format_profile(const v1::Profile& profile);
 
 // True if the message is from another account, and is either a direct message to `account_id` or mentions it.
-[[nodiscard]] bool calls_for(const v1::Message& message, std::uint64_t account_id);
+[[nodiscard]] bool is_addressed_to(const v1::Message& message, std::uint64_t account_id);
 
 }  // namespace parley::cli

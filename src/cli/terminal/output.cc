@@ -15,7 +15,7 @@
 namespace parley::cli {
 namespace {
 
-std::string local(const google::protobuf::Timestamp& time, std::string_view format) {
+std::string format_local_time(const google::protobuf::Timestamp& time, std::string_view format) {
   const std::time_t seconds = time.seconds();
   std::tm parts{};
   ::localtime_r(&seconds, &parts);
@@ -30,31 +30,31 @@ void print_line(std::string_view line) {
   std::fflush(stdout);
 }
 
-void print_aside(std::string_view line) {
+void print_stderr(std::string_view line) {
   std::fwrite(line.data(), 1, line.size(), stderr);
   std::fputc('\n', stderr);
   std::fflush(stderr);
 }
 
-void print_trouble(std::string_view what) { print_aside("parley: " + terminal_line(what)); }
+void print_diagnostic(std::string_view text) { print_stderr("parley: " + escape_line(text)); }
 
 void print_error(const base::Error& error, bool as_json) {
   if (as_json) {
-    print_aside(to_json(error));
+    print_stderr(to_json(error));
   } else {
-    print_trouble(describe(error));
+    print_diagnostic(describe(error));
   }
 }
 
-void print_done_but(const base::Error& error, bool as_json) {
+void print_error_after_write(const base::Error& error, bool as_json) {
   const std::string message = "it is done, but " + error.message;
   if (!as_json) {
-    print_trouble(message);
+    print_diagnostic(message);
     return;
   }
-  print_aside(fmt::format(R"({{"code":{},"message":{},"details":[{{"reason":{}}}]}})",
-                          json_string(base::to_string(error.code)), json_string(message),
-                          json_string(error.reason)));
+  print_stderr(fmt::format(R"({{"code":{},"message":{},"details":[{{"reason":{}}}]}})",
+                           json_string(base::to_string(error.code)), json_string(message),
+                           json_string(error.reason)));
 }
 
 std::string to_json(const google::protobuf::Message& message) {
@@ -64,7 +64,7 @@ std::string to_json(const google::protobuf::Message& message) {
   std::string json;
   const auto status = google::protobuf::util::MessageToJsonString(message, &json, options);
   base::ensure(status.ok(), "every message of the API can be printed");
-  return terminal_json(json);
+  return escape_json(json);
 }
 
 std::string to_json(const base::Error& error, std::string_view request_id) {
@@ -80,16 +80,16 @@ std::string to_json(const base::Error& error, std::string_view request_id) {
         google::protobuf::util::TimeUtil::MillisecondsToTimestamp(error.server_time_unix_ms);
   }
   info.set_position(error.position.value());
-  const std::string again =
+  const std::string request_id_field =
       request_id.empty() ? "" : fmt::format(R"(,"requestId":{})", json_string(request_id));
   return fmt::format(R"({{"code":{},"message":{},"details":[{}]{}}})",
                      json_string(base::to_string(error.code)), json_string(error.message), to_json(info),
-                     again);
+                     request_id_field);
 }
 
 std::string json_string(std::string_view text) {
   google::protobuf::StringValue value;
-  value.set_value(valid_utf8(text));
+  value.set_value(escape_invalid_utf8(text));
   return to_json(value);
 }
 
@@ -97,25 +97,27 @@ std::string retry_json(std::string_view server, const base::Error& error) {
   return fmt::format(R"({{"retry":{{"server":{},"error":{}}}}})", json_string(server), to_json(error));
 }
 
-void print_age(const v1::AsOf& as_of, bool as_json) {
+void print_staleness(const v1::AsOf& as_of, bool as_json) {
   if (as_json) {
-    print_aside(fmt::format(R"({{"asOf":{}}})", to_json(as_of)));
+    print_stderr(fmt::format(R"({{"asOf":{}}})", to_json(as_of)));
   } else if (as_of.has_age_ms()) {
-    print_trouble(fmt::format("stale answer: position {}, {} ms old", as_of.position(), as_of.age_ms()));
+    print_diagnostic(fmt::format("stale answer: position {}, {} ms old", as_of.position(), as_of.age_ms()));
   } else {
-    print_trouble(
+    print_diagnostic(
         fmt::format("stale answer: position {}, of unknown age: this node has not heard from a majority",
                     as_of.position()));
   }
 }
 
 std::string local_time(const google::protobuf::Timestamp& time) {
-  return local(time, "{:%Y-%m-%d %H:%M:%S}");
+  return format_local_time(time, "{:%Y-%m-%d %H:%M:%S}");
 }
-std::string local_clock(const google::protobuf::Timestamp& time) { return local(time, "{:%H:%M}"); }
+std::string local_hour_minute(const google::protobuf::Timestamp& time) {
+  return format_local_time(time, "{:%H:%M}");
+}
 
 std::string describe(const base::Error& error) {
-  std::string text = terminal_line(error.message.empty() ? base::to_string(error.code) : error.message);
+  std::string text = escape_line(error.message.empty() ? base::to_string(error.code) : error.message);
   if (error.code == base::Code::deadline_exceeded) {
     text = "time ran out: " + text;
   }

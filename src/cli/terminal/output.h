@@ -18,15 +18,15 @@ namespace parley::cli {
 // Prints one line to standard output and flushes it.
 void print_line(std::string_view line);
 // Prints "parley: " and `text` as one line to standard error, with control characters escaped.
-void print_trouble(std::string_view what);
+void print_diagnostic(std::string_view text);
 // Prints one line to standard error without escaping. Write errors are ignored, because the exit code still
 // reports the result.
-void print_aside(std::string_view line);
+void print_stderr(std::string_view line);
 // Prints an error to standard error, as text or as JSON.
 void print_error(const base::Error& error, bool as_json);
 // Prints an error that occurred after a successful write, as "it is done, but …". The JSON form has no
 // outcome field, because a reader would take that for the outcome of the write.
-void print_done_but(const base::Error& error, bool as_json);
+void print_error_after_write(const base::Error& error, bool as_json);
 
 // Returns the message as one line of JSON, including fields that have their default value.
 [[nodiscard]] std::string to_json(const google::protobuf::Message& message);
@@ -41,11 +41,11 @@ void print_done_but(const base::Error& error, bool as_json);
 [[nodiscard]] std::string retry_json(std::string_view server, const base::Error& error);
 
 // Prints the age of a stale read's data to standard error, as text or as {"asOf":…}.
-void print_age(const v1::AsOf& as_of, bool as_json);
+void print_staleness(const v1::AsOf& as_of, bool as_json);
 
 // These format a time in this machine's time zone, as "2026-11-20 21:40:03" and "21:40" respectively.
 [[nodiscard]] std::string local_time(const google::protobuf::Timestamp& time);
-[[nodiscard]] std::string local_clock(const google::protobuf::Timestamp& time);
+[[nodiscard]] std::string local_hour_minute(const google::protobuf::Timestamp& time);
 
 // Formats ids as "12, 15, 19".
 template <class Ids>

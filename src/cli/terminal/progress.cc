@@ -19,22 +19,22 @@ std::size_t columns() {
 
 }  // namespace
 
-std::string progress_row(std::string_view what, long seconds, std::size_t columns) {
+std::string format_progress_line(std::string_view text, long seconds, std::size_t columns) {
   const std::string time = " ... " + std::to_string(seconds) + " s";
-  return std::string(beginning(what, columns > time.size() ? columns - time.size() - 1 : 0)) + time;
+  return std::string(utf8_prefix(text, columns > time.size() ? columns - time.size() - 1 : 0)) + time;
 }
 
-Progress::Progress(std::string what, SignalRules rules)
-    : interruption_(std::in_place, rules),
+Progress::Progress(std::string text, InterruptOptions options)
+    : interrupt_handler_(std::in_place, options),
       on_terminal_(::isatty(STDERR_FILENO) == 1),
-      what_(std::move(what)) {
+      text_(std::move(text)) {
   if (!on_terminal_) {
     return;
   }
   thread_ = std::jthread([this](const std::stop_token& stop) {
     std::unique_lock lock(mutex_);
     for (long seconds = 1; !stop.stop_requested(); ++seconds) {
-      changed_.wait_for(lock, stop, std::chrono::seconds(1), [] { return false; });
+      timer_.wait_for(lock, stop, std::chrono::seconds(1), [] { return false; });
       if (!stop.stop_requested()) {
         draw(seconds);
       }
@@ -50,31 +50,31 @@ void Progress::end() {
     thread_.join();
   }
   clear();
-  interruption_.reset();
+  interrupt_handler_.reset();
 }
 
-void Progress::set(std::string what) {
+void Progress::set_text(std::string text) {
   const std::scoped_lock lock(mutex_);
-  what_ = std::move(what);
+  text_ = std::move(text);
 }
 
-void Progress::say(const std::string& line) {
+void Progress::print_notice(const std::string& line) {
   const std::scoped_lock lock(mutex_);
   clear();
   std::fprintf(stderr, "%s\n", line.c_str());
   std::fflush(stderr);
 }
 
-void Progress::above(const std::function<void()>& print) {
+void Progress::print_above(const std::function<void()>& print) {
   const std::scoped_lock lock(mutex_);
   clear();
-  interruption_->ends_at_once(true);
+  interrupt_handler_->set_terminate_on_signal(true);
   print();
-  interruption_->ends_at_once(false);
+  interrupt_handler_->set_terminate_on_signal(false);
 }
 
 void Progress::draw(long seconds) {
-  const std::string line = progress_row(what_, seconds, columns());
+  const std::string line = format_progress_line(text_, seconds, columns());
   std::fprintf(stderr, "\r\x1b[K%s", line.c_str());
   std::fflush(stderr);
   drawn_ = true;

@@ -21,18 +21,18 @@ namespace parley::cli {
 class Progress {
  public:
   // The line first appears after one second, in the form "`text` ... 3 s".
-  explicit Progress(std::string what, SignalRules rules = {});
+  explicit Progress(std::string text, InterruptOptions options = {});
   ~Progress();  // Calls end().
   Progress(const Progress&) = delete;
   Progress& operator=(const Progress&) = delete;
 
-  void set(std::string what);
+  void set_text(std::string text);
   // Prints a line to standard error, above the status line.
-  void say(const std::string& line);
+  void print_notice(const std::string& line);
   // Clears the status line and calls `print`. Because printing can block, a signal that arrives before or
   // during the call terminates the process at once.
-  void above(const std::function<void()>& print);
-  [[nodiscard]] const Interruption& interruption() const { return *interruption_; }
+  void print_above(const std::function<void()>& print);
+  [[nodiscard]] const InterruptHandler& interrupt_handler() const { return *interrupt_handler_; }
   // Removes the status line permanently and restores the previous signal handling. Call before printing the
   // result.
   void end();
@@ -42,17 +42,17 @@ class Progress {
   void clear();
 
   // Declared first, so that signals are blocked before any thread starts. Reset by end().
-  std::optional<Interruption> interruption_;
+  std::optional<InterruptHandler> interrupt_handler_;
   const bool on_terminal_;
   std::mutex mutex_;
-  std::string what_;
+  std::string text_;
   bool drawn_ = false;
-  std::condition_variable_any changed_;
+  std::condition_variable_any timer_;
   std::jthread thread_;
 };
 
 // Formats a status line such as "sending ... 3 s", shortened to fit into one row. A line that wrapped could
 // not be erased completely.
-[[nodiscard]] std::string progress_row(std::string_view what, long seconds, std::size_t columns);
+[[nodiscard]] std::string format_progress_line(std::string_view text, long seconds, std::size_t columns);
 
 }  // namespace parley::cli

@@ -18,7 +18,7 @@ struct Decoded {
   std::size_t length_bytes = 0;  // Zero if the text does not start with a valid UTF-8 sequence.
 };
 
-Decoded decode(std::string_view text) {
+Decoded decode_utf8(std::string_view text) {
   const auto byte = [text](std::size_t at) { return static_cast<std::uint8_t>(text[at]); };
   const std::uint8_t first = byte(0);
   if (first < 0x80) {
@@ -54,7 +54,7 @@ constexpr Range kUnsafe[] = {
 // The part of kUnsafe that is common and harmless in message bodies: the soft hyphen, zero-width spaces and
 // joiners, the direction marks that Hebrew and Arabic keyboards insert, and the tag letters in some flag
 // emoji.
-constexpr Range kOrdinary[] = {{0xad, 0xad}, {0x200b, 0x200f}, {0x2060, 0x2060}, {0xe0020, 0xe007f}};
+constexpr Range kAllowedInBody[] = {{0xad, 0xad}, {0x200b, 0x200f}, {0x2060, 0x2060}, {0xe0020, 0xe007f}};
 
 // The same set of white space as in the web app.
 constexpr Range kWhiteSpace[] = {
@@ -81,11 +81,11 @@ bool is_unsafe(std::uint32_t code_point) {
   return code_point != 0x200c && code_point != 0x200d && is_in(kUnsafe, code_point);
 }
 
-bool shows_nothing(std::uint32_t code_point) {
+bool is_blank_code_point(std::uint32_t code_point) {
   return is_in(kWhiteSpace, code_point) || is_in(kUnsafe, code_point) || is_in(kInvisible, code_point);
 }
 
-std::string escaped(std::uint32_t code_point) {
+std::string escape_code_point(std::uint32_t code_point) {
   switch (code_point) {
     case '\n':
       return "\\n";
@@ -101,14 +101,15 @@ std::string escaped(std::uint32_t code_point) {
 
 // Copies `text`, replacing each unsafe code point with the result of `on_unsafe` and each invalid byte with
 // the result of `on_invalid_byte`.
-template <class OnUnsafe, class OnByte>
-std::string replace(std::string_view text, const OnUnsafe& on_unsafe, const OnByte& on_byte) {
+template <class OnUnsafe, class OnInvalidByte>
+std::string replace_unsafe(std::string_view text, const OnUnsafe& on_unsafe,
+                           const OnInvalidByte& on_invalid_byte) {
   std::string out;
   out.reserve(text.size());
   while (!text.empty()) {
-    const Decoded next = decode(text);
+    const Decoded next = decode_utf8(text);
     if (next.length_bytes == 0) {
-      out += on_byte(static_cast<std::uint8_t>(text.front()));
+      out += on_invalid_byte(static_cast<std::uint8_t>(text.front()));
       text.remove_prefix(1);
       continue;
     }
@@ -123,7 +124,7 @@ std::string replace(std::string_view text, const OnUnsafe& on_unsafe, const OnBy
 }
 
 // Encodes a code point as UTF-8. The code point must not be ASCII.
-std::string encoded(std::uint32_t code_point) {
+std::string encode_utf8(std::uint32_t code_point) {
   const auto tail = [code_point](unsigned shift) {
     return static_cast<char>(0x80U | ((code_point >> shift) & 0x3fU));
   };
@@ -136,28 +137,30 @@ std::string encoded(std::uint32_t code_point) {
   return {static_cast<char>(0xf0U | (code_point >> 18U)), tail(12), tail(6), tail(0)};
 }
 
-std::string byte_escaped(std::uint8_t byte) { return fmt::format("\\x{:02x}", byte); }
+std::string escape_byte(std::uint8_t byte) { return fmt::format("\\x{:02x}", byte); }
 
 }  // namespace
 
-std::string terminal_line(std::string_view text) { return replace(text, escaped, byte_escaped); }
+std::string escape_line(std::string_view text) {
+  return replace_unsafe(text, escape_code_point, escape_byte);
+}
 
-std::string terminal_block(std::string_view text, std::string_view indent) {
-  return replace(
-      base::plain_text(text),
+std::string escape_multiline(std::string_view text, std::string_view indent) {
+  return replace_unsafe(
+      base::normalize_text(text),
       [indent](std::uint32_t code_point) {
         if (is_in(kLineBreaks, code_point)) {
           return fmt::format("\n{}", indent);
         }
-        return code_point == '\t'             ? std::string("    ")
-               : is_in(kOrdinary, code_point) ? encoded(code_point)
-                                              : escaped(code_point);
+        return code_point == '\t'                  ? std::string("    ")
+               : is_in(kAllowedInBody, code_point) ? encode_utf8(code_point)
+                                                   : escape_code_point(code_point);
       },
-      byte_escaped);
+      escape_byte);
 }
 
-std::string terminal_json(std::string_view json) {
-  return replace(
+std::string escape_json(std::string_view json) {
+  return replace_unsafe(
       json,
       [](std::uint32_t code_point) {
         if (code_point < 0x10000) {
@@ -171,7 +174,7 @@ std::string terminal_json(std::string_view json) {
 
 bool is_utf8(std::string_view text) {
   while (!text.empty()) {
-    const std::size_t length_bytes = decode(text).length_bytes;
+    const std::size_t length_bytes = decode_utf8(text).length_bytes;
     if (length_bytes == 0) {
       return false;
     }
@@ -182,8 +185,8 @@ bool is_utf8(std::string_view text) {
 
 bool is_blank(std::string_view text) {
   while (!text.empty()) {
-    const Decoded next = decode(text);
-    if (next.length_bytes == 0 || !shows_nothing(next.code_point)) {
+    const Decoded next = decode_utf8(text);
+    if (next.length_bytes == 0 || !is_blank_code_point(next.code_point)) {
       return false;
     }
     text.remove_prefix(next.length_bytes);
@@ -191,19 +194,19 @@ bool is_blank(std::string_view text) {
   return true;
 }
 
-std::string_view beginning(std::string_view text, std::size_t characters) {
+std::string_view utf8_prefix(std::string_view text, std::size_t characters) {
   std::size_t length_bytes = 0;
   for (; characters > 0 && length_bytes < text.size(); --characters) {
-    length_bytes += std::max<std::size_t>(decode(text.substr(length_bytes)).length_bytes, 1);
+    length_bytes += std::max<std::size_t>(decode_utf8(text.substr(length_bytes)).length_bytes, 1);
   }
   return text.substr(0, length_bytes);
 }
 
-std::string valid_utf8(std::string_view text) {
+std::string escape_invalid_utf8(std::string_view text) {
   std::string out;
   while (!text.empty()) {
-    const std::size_t length_bytes = decode(text).length_bytes;
-    out += length_bytes == 0 ? byte_escaped(static_cast<std::uint8_t>(text.front()))
+    const std::size_t length_bytes = decode_utf8(text).length_bytes;
+    out += length_bytes == 0 ? escape_byte(static_cast<std::uint8_t>(text.front()))
                              : std::string(text.substr(0, length_bytes));
     text.remove_prefix(length_bytes == 0 ? 1 : length_bytes);
   }

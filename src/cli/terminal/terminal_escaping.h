@@ -11,24 +11,24 @@ namespace parley::cli {
 // Escapes text so that it stays on one line. C0 and C1 controls, DEL, bidirectional overrides, line
 // separators, and invisible and tag characters become escapes such as \n, \x1b and \u{202e}. Bytes that are
 // not valid UTF-8 become \xNN.
-[[nodiscard]] std::string terminal_line(std::string_view text);
+[[nodiscard]] std::string escape_line(std::string_view text);
 
 // Like escape_line(), but for message bodies. Every kind of line break starts a new line with `indent`, so
 // that a message cannot imitate the program's own output. Tabs become spaces, and invisible characters that
 // are common in ordinary text are kept.
-[[nodiscard]] std::string terminal_block(std::string_view text, std::string_view indent);
+[[nodiscard]] std::string escape_multiline(std::string_view text, std::string_view indent);
 
 // Replaces the characters that escape_line() would escape with \uNNNN. The JSON keeps its meaning and becomes
 // safe to print.
-[[nodiscard]] std::string terminal_json(std::string_view json);
+[[nodiscard]] std::string escape_json(std::string_view json);
 
 [[nodiscard]] bool is_utf8(std::string_view text);
 // True if the text contains only white space and invisible characters.
 [[nodiscard]] bool is_blank(std::string_view text);
 // Returns the first `characters` code points of the text, or all of it if it is shorter.
-[[nodiscard]] std::string_view beginning(std::string_view text, std::size_t characters);
+[[nodiscard]] std::string_view utf8_prefix(std::string_view text, std::size_t characters);
 // Replaces bytes that are not valid UTF-8 with \xNN and keeps everything else. JSON strings must be valid
 // UTF-8.
-[[nodiscard]] std::string valid_utf8(std::string_view text);
+[[nodiscard]] std::string escape_invalid_utf8(std::string_view text);
 
 }  // namespace parley::cli

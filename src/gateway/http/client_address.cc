@@ -8,7 +8,7 @@
 
 namespace parley::gateway {
 
-std::string client_address(std::string_view other_host, const Request& request,
+std::string client_address(std::string_view remote_host, const Request& request,
                            std::span<const base::IpNetwork> proxies) {
   std::vector<std::string_view> hops;
   for (const auto& [name, value] : request.headers) {
@@ -16,9 +16,9 @@ std::string client_address(std::string_view other_host, const Request& request,
       std::ranges::copy(base::split_list(value), std::back_inserter(hops));
     }
   }
-  auto client = base::IpNetwork::parse(other_host);
-  const auto has_client = [&client](const base::IpNetwork& proxy) { return proxy.contains(*client); };
-  for (; client && !hops.empty() && std::ranges::any_of(proxies, has_client); hops.pop_back()) {
+  auto client = base::IpNetwork::parse(remote_host);
+  const auto contains_client = [&client](const base::IpNetwork& proxy) { return proxy.contains(*client); };
+  for (; client && !hops.empty() && std::ranges::any_of(proxies, contains_client); hops.pop_back()) {
     const std::string_view hop = hops.back();
     client = base::IpNetwork::parse(hop).or_else([hop] {
       return base::IpNetwork::parse(hop.substr(0, hop.rfind(':')));  // Some proxies append the port.

@@ -3,12 +3,12 @@
 namespace parley::gateway {
 
 std::shared_ptr<service::Outbox> open_outbox(const std::shared_ptr<Exchange>& exchange,
-                                             const std::shared_ptr<Loop>& loop, std::size_t max_messages,
+                                             const std::shared_ptr<EventLoop>& loop, std::size_t max_messages,
                                              std::size_t max_size_bytes) {
   const auto wake = [loop, client = exchange->client(), weak = std::weak_ptr(exchange)] {
-    loop->post_for(client, Lane::streams, [weak] {
-      if (const auto living = weak.lock()) {
-        living->wake();
+    loop->post_for(client, TaskKind::streams, [weak] {
+      if (const auto locked = weak.lock()) {
+        locked->wake();
       }
     });
   };

@@ -31,7 +31,7 @@ struct StreamEnd {
   Fields trailers;
   // True if the body is shorter than its Content-Length. The only way to signal this to the client is to
   // abort the stream or close the connection.
-  bool is_broken = false;
+  bool is_truncated = false;
 };
 
 // Everything that a connection needs to send a streaming response.
@@ -53,7 +53,7 @@ class Exchange {
   // Returns true if the request came through the admin socket.
   [[nodiscard]] virtual bool is_operator() const = 0;
   // Returns the IP address of the connection's other end. This costs a system call.
-  [[nodiscard]] virtual std::string other_host() const = 0;
+  [[nodiscard]] virtual std::string remote_host() const = 0;
 
   // The handler must call exactly one of these two methods, once for each request.
   virtual void respond(Response response) = 0;
@@ -61,29 +61,29 @@ class Exchange {
 
   // Takes ownership of the handle of the stream's producer. The handle is destroyed when the stream ends or
   // the client disconnects. Must be called after begin_stream().
-  virtual void keep(std::unique_ptr<service::StreamHandle> handle) = 0;
+  virtual void set_stream_handle(std::unique_ptr<service::StreamHandle> handle) = 0;
   // Notifies the connection that the stream's outbox has new messages or has finished.
   virtual void wake() = 0;
 };
 
 // Creates the outbox for a streaming response. Adding to the outbox schedules `exchange->wake()` on `loop`.
 [[nodiscard]] std::shared_ptr<service::Outbox> open_outbox(const std::shared_ptr<Exchange>& exchange,
-                                                           const std::shared_ptr<Loop>& loop,
+                                                           const std::shared_ptr<EventLoop>& loop,
                                                            std::size_t max_messages,
                                                            std::size_t max_size_bytes);
 
 // Receives the messages of a streaming request one at a time, while the response is already being sent.
-class Listener {
+class MessageReceiver {
  public:
-  virtual ~Listener() = default;
+  virtual ~MessageReceiver() = default;
   virtual void on_message(std::string_view message) = 0;
-  virtual void on_compressed_message(std::string_view /*message*/) { on_refused(unsupported_compression()); }
+  virtual void on_compressed_message(std::string_view /*message*/) { on_rejected(unsupported_compression()); }
   // Called when the client has sent its last message or has disconnected.
   virtual void on_end() = 0;
   // Called when the client's input is rejected, for example because a message is too large.
-  virtual void on_refused(const base::Error& why) = 0;
+  virtual void on_rejected(const base::Error& error) = 0;
   // Returns true if the receiver accepts no more messages. Further input is then discarded.
-  [[nodiscard]] virtual bool is_over() const = 0;
+  [[nodiscard]] virtual bool is_finished() const = 0;
   [[nodiscard]] virtual std::size_t max_message_bytes() const { return base::kMaxRequestBytes; }
 };
 
@@ -95,10 +95,11 @@ class RequestHandler {
   // Called for an HTTP/2 request as soon as its headers have arrived. Returns a receiver if the body is a
   // stream of gRPC messages that are to be processed one at a time. Returns null if the request is to go to
   // handle() once it is complete, or if this call has already responded.
-  [[nodiscard]] virtual std::shared_ptr<Listener> listen(const std::shared_ptr<Exchange>& exchange,
-                                                         const Request& head) = 0;
+  [[nodiscard]] virtual std::shared_ptr<MessageReceiver> open_message_stream(
+      const std::shared_ptr<Exchange>& exchange, const Request& head) = 0;
   // Builds the error response, in the request's protocol, for a request that the connection rejects.
-  [[nodiscard]] virtual Response refusal(const Request& head, unsigned status, const base::Error& error) = 0;
+  [[nodiscard]] virtual Response make_rejection(const Request& head, unsigned status,
+                                                const base::Error& error) = 0;
 };
 
 }  // namespace parley::gateway

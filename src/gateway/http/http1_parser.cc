@@ -12,7 +12,7 @@ namespace parley::gateway {
 namespace {
 
 namespace http = boost::beast::http;
-using Refusal = RequestReader::Refusal;
+using Rejection = Http1Parser::Rejection;
 
 // Replaces Beast's string_body, which allocates the whole Content-Length up front. This body grows only as
 // bytes arrive.
@@ -55,21 +55,21 @@ Verb verb_of(http::verb verb) {
 }
 
 // Parses a Content-Length that Beast has already validated. Returns nullopt if it is absent or overflows.
-std::optional<std::size_t> told_length(std::string_view text) {
+std::optional<std::size_t> parse_content_length(std::string_view text) {
   std::size_t bytes = 0;
-  const auto [end, failed] = std::from_chars(text.data(), text.data() + text.size(), bytes);
-  return failed == std::errc() && !text.empty() ? std::optional(bytes) : std::nullopt;
+  const auto [end, parse_error] = std::from_chars(text.data(), text.data() + text.size(), bytes);
+  return parse_error == std::errc() && !text.empty() ? std::optional(bytes) : std::nullopt;
 }
 
-Refusal refusal_of(const boost::system::error_code& error, const RequestLimits& limits,
-                   std::string_view content_length) {
+Rejection rejection_for(const boost::system::error_code& error, const RequestLimits& limits,
+                        std::string_view content_length) {
   if (error == http::error::header_limit) {
     return {431,
             "The header of the request is larger than " + std::to_string(limits.max_header_bytes) + " bytes.",
             {}};
   }
   if (error == http::error::body_limit) {
-    return {413, "The body of the request is too large.", told_length(content_length)};
+    return {413, "The body of the request is too large.", parse_content_length(content_length)};
   }
   if (error == http::error::bad_version) {
     return {505, "Only HTTP/1.1 and HTTP/1.0 are spoken here.", {}};
@@ -96,20 +96,20 @@ void split_target(std::string_view target, Request& request, std::string& host) 
 
 }  // namespace
 
-struct RequestReader::Parser {
+struct Http1Parser::BeastParser {
   http::request_parser<GrowingBody> http;
 };
 
-RequestReader::RequestReader(const RequestLimits& limits)
-    : parser_(std::make_unique<Parser>()), limits_(limits) {
+Http1Parser::Http1Parser(const RequestLimits& limits)
+    : parser_(std::make_unique<BeastParser>()), limits_(limits) {
   parser_->http.eager(true);
   parser_->http.header_limit(static_cast<std::uint32_t>(limits.max_header_bytes));
   parser_->http.body_limit(limits.max_body_bytes);
 }
 
-RequestReader::~RequestReader() = default;
+Http1Parser::~Http1Parser() = default;
 
-RequestReader::Progress RequestReader::feed(std::string_view bytes) {
+Http1Parser::Progress Http1Parser::feed(std::string_view bytes) {
   Progress progress;
   // Beast 1.81 fails an assertion if it is fed the final chunk of an empty chunked body in pieces. So wait
   // until the whole final chunk has arrived.
@@ -120,38 +120,38 @@ RequestReader::Progress RequestReader::feed(std::string_view bytes) {
   boost::system::error_code error;
   progress.consumed_bytes = parser_->http.put(boost::asio::const_buffer(bytes.data(), bytes.size()), error);
   if (error && error != http::error::need_more) {
-    progress.refusal = refusal_of(error, limits_, parser_->http.get()[http::field::content_length]);
+    progress.rejection = rejection_for(error, limits_, parser_->http.get()[http::field::content_length]);
     return progress;
   }
   progress.is_done = parser_->http.is_done();
   // Beast does not limit the size of chunk headers and trailers, so check that here.
   if (!progress.is_done && has_header() &&
       bytes.size() - progress.consumed_bytes > limits_.max_header_bytes) {
-    progress.refusal = {431,
-                        "A chunk's header, or what follows the last chunk, is larger than " +
-                            std::to_string(limits_.max_header_bytes) + " bytes.",
-                        {}};
+    progress.rejection = {431,
+                          "A chunk's header, or what follows the last chunk, is larger than " +
+                              std::to_string(limits_.max_header_bytes) + " bytes.",
+                          {}};
   }
   return progress;
 }
 
-bool RequestReader::has_header() const { return parser_->http.is_header_done(); }
+bool Http1Parser::has_header() const { return parser_->http.is_header_done(); }
 
-bool RequestReader::take_expectation() {
-  if (expectation_taken_ || !has_header() || parser_->http.get().version() < 11) {
+bool Http1Parser::take_expect_continue() {
+  if (is_expect_checked_ || !has_header() || parser_->http.get().version() < 11) {
     return false;
   }
-  expectation_taken_ = true;
-  return lower(parser_->http.get()[http::field::expect]) == "100-continue";
+  is_expect_checked_ = true;
+  return to_lower_ascii(parser_->http.get()[http::field::expect]) == "100-continue";
 }
 
-bool RequestReader::announces_body() const {
+bool Http1Parser::announces_body() const {
   return parser_->http.chunked() || parser_->http.content_length().value_or(0) > 0;
 }
 
-std::size_t RequestReader::body_bytes() const { return parser_->http.get().body().size(); }
+std::size_t Http1Parser::body_bytes() const { return parser_->http.get().body().size(); }
 
-std::expected<Request, RequestReader::Refusal> RequestReader::take() {
+std::expected<Request, Http1Parser::Rejection> Http1Parser::take_request() {
   auto message = parser_->http.release();
   Request request;
   request.verb = verb_of(message.method());
@@ -159,20 +159,20 @@ std::expected<Request, RequestReader::Refusal> RequestReader::take() {
   request.keep_alive = message.keep_alive();
   request.body = std::move(message.body());
   if (message.version() != 10 && message.version() != 11) {
-    return std::unexpected(Refusal{505, "Only HTTP/1.1 and HTTP/1.0 are spoken here.", {}});
+    return std::unexpected(Rejection{505, "Only HTTP/1.1 and HTTP/1.0 are spoken here.", {}});
   }
   std::string host;
   split_target(message.target(), request, host);
   if (!request.path.starts_with('/') && request.path != "*") {
-    return std::unexpected(Refusal{400, "The target of the request is no path.", {}});
+    return std::unexpected(Rejection{400, "The target of the request is no path.", {}});
   }
   for (const auto& field : message) {
-    auto name = lower(field.name_string());
+    auto name = to_lower_ascii(field.name_string());
     if (name == "host" && !host.empty()) {
       continue;  // The host in an absolute target overrides the Host header.
     }
     if ((name == "host" || name == "authorization" || name == "content-type") && request.has_header(name)) {
-      return std::unexpected(Refusal{400, "The header " + name + " is there twice.", {}});
+      return std::unexpected(Rejection{400, "The header " + name + " is there twice.", {}});
     }
     request.headers.emplace_back(std::move(name), field.value());
   }
@@ -180,7 +180,7 @@ std::expected<Request, RequestReader::Refusal> RequestReader::take() {
     request.headers.emplace_back("host", std::move(host));
   }
   if (request.version != HttpVersion::http_1_0 && !request.has_header("host")) {
-    return std::unexpected(Refusal{400, "An HTTP/1.1 request needs a Host.", {}});
+    return std::unexpected(Rejection{400, "An HTTP/1.1 request needs a Host.", {}});
   }
   return request;
 }

@@ -18,30 +18,30 @@ struct RequestLimits {
   std::size_t max_body_bytes = 0;
 };
 
-class RequestReader {
+class Http1Parser {
  public:
-  explicit RequestReader(const RequestLimits& limits);
-  ~RequestReader();
-  RequestReader(const RequestReader&) = delete;
-  RequestReader& operator=(const RequestReader&) = delete;
+  explicit Http1Parser(const RequestLimits& limits);
+  ~Http1Parser();
+  Http1Parser(const Http1Parser&) = delete;
+  Http1Parser& operator=(const Http1Parser&) = delete;
 
   // The response to send for an invalid request. The connection cannot be used for further requests.
-  struct Refusal {
+  struct Rejection {
     unsigned status = 400;
-    std::string words;
+    std::string message;
     std::optional<std::size_t> body_bytes;  // The Content-Length, if the request is rejected as too large.
   };
   struct Progress {
     std::size_t consumed_bytes = 0;  // The caller must pass the remaining bytes again, with more appended.
     bool is_done = false;
-    std::optional<Refusal> refusal;
+    std::optional<Rejection> rejection;
   };
   [[nodiscard]] Progress feed(std::string_view bytes);
 
   // Returns true once all headers have been parsed.
   [[nodiscard]] bool has_header() const;
   // Returns true, at most once, if the client is waiting for "100 Continue" before it sends the body.
-  [[nodiscard]] bool take_expectation();
+  [[nodiscard]] bool take_expect_continue();
   // Returns true if the headers announce a body. Requires has_header().
   [[nodiscard]] bool announces_body() const;
   // Returns the number of body bytes received so far.
@@ -49,13 +49,13 @@ class RequestReader {
 
   // Returns the request, or an error if its version, target or headers are invalid. Must be called only once,
   // after feed() has reported `is_done`.
-  [[nodiscard]] std::expected<Request, Refusal> take();
+  [[nodiscard]] std::expected<Request, Rejection> take_request();
 
  private:
-  struct Parser;
-  std::unique_ptr<Parser> parser_;
+  struct BeastParser;
+  std::unique_ptr<BeastParser> parser_;
   RequestLimits limits_;
-  bool expectation_taken_ = false;
+  bool is_expect_checked_ = false;
 };
 
 }  // namespace parley::gateway

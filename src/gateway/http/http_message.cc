@@ -79,7 +79,7 @@ std::string http_date() {
   return {text.data(), size};
 }
 
-std::vector<HeaderView> headers_of(const Response& response, std::string_view date) {
+std::vector<HeaderView> all_response_headers(const Response& response, std::string_view date) {
   std::vector<HeaderView> headers;
   headers.reserve(response.headers.size() + 5);
   bool has_policy = false;
@@ -87,7 +87,7 @@ std::vector<HeaderView> headers_of(const Response& response, std::string_view da
     headers.push_back({name, value});
     has_policy = has_policy || name == kContentSecurityPolicy;
   }
-  if (response.is_for_browsers) {
+  if (response.has_browser_headers) {
     headers.push_back({"Date", date});
     headers.push_back({"X-Content-Type-Options", "nosniff"});
     headers.push_back({"Referrer-Policy", "no-referrer"});
@@ -99,17 +99,17 @@ std::vector<HeaderView> headers_of(const Response& response, std::string_view da
   return headers;
 }
 
-std::string head_of(const Response& response, Framing framing) {
+std::string format_http1_head(const Response& response, Framing framing) {
   std::string head;
   head.reserve(512);
   head += fmt::format("HTTP/1.1 {} {}\r\n", response.status, reason_phrase(response.status));
   const std::string date = http_date();
-  for (const auto& [name, value] : headers_of(response, date)) {
+  for (const auto& [name, value] : all_response_headers(response, date)) {
     head.append(name).append(": ").append(value).append("\r\n");
   }
-  if (framing == Framing::by_chunks) {
+  if (framing == Framing::chunked) {
     head += "Transfer-Encoding: chunked\r\n";
-  } else if (framing == Framing::by_length && response.status != 204 && response.status != 304) {
+  } else if (framing == Framing::content_length && response.status != 204 && response.status != 304) {
     head += fmt::format("Content-Length: {}\r\n", response.length_bytes());
   }
   if (response.close) {
@@ -119,26 +119,26 @@ std::string head_of(const Response& response, Framing framing) {
   return head;
 }
 
-std::string as_chunk(std::string_view bytes) {
+std::string to_http_chunk(std::string_view bytes) {
   std::string chunk = fmt::format("{:x}\r\n", bytes.size());
   chunk.reserve(chunk.size() + bytes.size() + 2);
   chunk.append(bytes).append("\r\n");
   return chunk;
 }
 
-std::string_view content_of_chunk(std::string_view chunk) {
+std::string_view http_chunk_content(std::string_view chunk) {
   const auto begin = chunk.find("\r\n") + 2;
   return chunk.substr(begin, chunk.size() - begin - 2);
 }
 
-std::string lower(std::string_view text) {
+std::string to_lower_ascii(std::string_view text) {
   std::string out(text);
   std::ranges::transform(out, out.begin(),
                          [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; });
   return out;
 }
 
-std::string json_text(std::string_view text) {
+std::string json_string(std::string_view text) {
   const bool is_utf8 =
       google::protobuf::internal::IsStructurallyValidUTF8(text.data(), static_cast<int>(text.size()));
   std::string out = "\"";

@@ -48,11 +48,11 @@ struct Response {
   std::string_view embedded_body;  // If not empty, replaces `body`. Points to constant data in the program.
   // If set, replaces both `body` and `embedded_body`. Several responses can share these bytes.
   std::shared_ptr<const std::string> shared_body;
-  Fields trailers;              // Sent after the body, over HTTP/2 only.
-  bool is_for_browsers = true;  // Adds the Date and browser security headers. False for native gRPC.
-  bool close = false;           // Closes an HTTP/1.1 connection after this response.
+  Fields trailers;                  // Sent after the body, over HTTP/2 only.
+  bool has_browser_headers = true;  // Adds the Date and browser security headers. False for native gRPC.
+  bool close = false;               // Closes an HTTP/1.1 connection after this response.
   // Counts `body` against the budget for unread responses. Empty if the body has not been charged yet.
-  service::AnswerCharge charge;
+  service::ResponseCharge charge;
   std::optional<std::uint64_t> streamed_bytes;  // The length of a streamed body, if known in advance.
 
   void add(std::string_view name, std::string value) { headers.emplace_back(name, std::move(value)); }
@@ -71,28 +71,28 @@ struct HeaderView {
 };
 // Returns the response's own headers plus, for browsers, the Date and security headers. `date` comes from
 // http_date(). The result points into both arguments.
-[[nodiscard]] std::vector<HeaderView> headers_of(const Response& response, std::string_view date);
+[[nodiscard]] std::vector<HeaderView> all_response_headers(const Response& response, std::string_view date);
 [[nodiscard]] std::string http_date();
 
 // How an HTTP/1.1 client finds the end of the body.
 enum class Framing : std::uint8_t {
-  by_length,  // Content-Length.
-  by_chunks,  // Chunked transfer encoding, for a stream.
-  by_end,     // The connection closes. For a stream over HTTP/1.0, which has no chunked encoding.
+  content_length,  // Content-Length.
+  chunked,         // Chunked transfer encoding, for a stream.
+  until_close,     // The connection closes. For a stream over HTTP/1.0, which has no chunked encoding.
 };
 
 // Formats the HTTP/1.1 status line and headers, including the empty line that ends them.
-[[nodiscard]] std::string head_of(const Response& response, Framing framing);
+[[nodiscard]] std::string format_http1_head(const Response& response, Framing framing);
 
 // Wraps `bytes` as one chunk of HTTP/1.1's chunked transfer encoding: a size line, the bytes and CRLF.
-[[nodiscard]] std::string as_chunk(std::string_view bytes);
+[[nodiscard]] std::string to_http_chunk(std::string_view bytes);
 inline constexpr std::string_view kLastChunk = "0\r\n\r\n";
 // Returns the bytes that to_http_chunk() wrapped.
-[[nodiscard]] std::string_view content_of_chunk(std::string_view chunk);
+[[nodiscard]] std::string_view http_chunk_content(std::string_view chunk);
 
-[[nodiscard]] std::string lower(std::string_view text);  // Changes only ASCII letters.
+[[nodiscard]] std::string to_lower_ascii(std::string_view text);  // Changes only ASCII letters.
 
 // Returns `text` as a quoted JSON string. If `text` is not valid UTF-8, each non-ASCII byte becomes '?'.
-[[nodiscard]] std::string json_text(std::string_view text);
+[[nodiscard]] std::string json_string(std::string_view text);
 
 }  // namespace parley::gateway

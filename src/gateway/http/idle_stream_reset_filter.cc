@@ -8,10 +8,10 @@
 namespace parley::gateway {
 namespace {
 
-constexpr std::size_t kHeadOfFrameBytes = 9;
-constexpr std::size_t kResetBytes = 4;
+constexpr std::size_t kHttp2FrameHeaderBytes = 9;
+constexpr std::size_t kRstStreamPayloadBytes = 4;
 
-std::uint32_t big_endian(std::string_view bytes) {
+std::uint32_t read_big_endian(std::string_view bytes) {
   std::uint32_t number = 0;
   for (const char c : bytes) {
     number = (number << 8U) | static_cast<unsigned char>(c);
@@ -21,35 +21,36 @@ std::uint32_t big_endian(std::string_view bytes) {
 
 }  // namespace
 
-void EarlyResets::leave_out(std::string_view bytes, const std::function<void(std::string_view)>& take) {
+void IdleStreamResetFilter::filter(std::string_view bytes,
+                                   const std::function<void(std::string_view)>& emit) {
   std::string joined;
-  if (!held_.empty()) {
-    joined = std::exchange(held_, {});
+  if (!partial_frame_.empty()) {
+    joined = std::exchange(partial_frame_, {});
     bytes = joined.append(bytes);
   }
   std::size_t begin = 0;  // Offset of the first byte that has not been emitted yet.
-  std::size_t at = std::min(coming_bytes_, bytes.size());
-  coming_bytes_ -= at;
-  while (bytes.size() - at >= kHeadOfFrameBytes) {
-    const std::string_view head = bytes.substr(at, kHeadOfFrameBytes);
-    const std::size_t end = at + kHeadOfFrameBytes + big_endian(head.substr(0, 3));
+  std::size_t offset = std::min(frame_remaining_bytes_, bytes.size());
+  frame_remaining_bytes_ -= offset;
+  while (bytes.size() - offset >= kHttp2FrameHeaderBytes) {
+    const std::string_view head = bytes.substr(offset, kHttp2FrameHeaderBytes);
+    const std::size_t end = offset + kHttp2FrameHeaderBytes + read_big_endian(head.substr(0, 3));
     const auto type = static_cast<std::uint8_t>(head[3]);
-    const std::uint32_t stream = big_endian(head.substr(5)) & 0x7fffffffU;
-    if (type == NGHTTP2_RST_STREAM && stream > newest_stream_ && stream % 2 == 1 &&
-        end == at + kHeadOfFrameBytes + kResetBytes) {
+    const std::uint32_t stream = read_big_endian(head.substr(5)) & 0x7fffffffU;
+    if (type == NGHTTP2_RST_STREAM && stream > highest_stream_id_ && stream % 2 == 1 &&
+        end == offset + kHttp2FrameHeaderBytes + kRstStreamPayloadBytes) {
       if (end > bytes.size()) {
         break;
       }
-      take(bytes.substr(begin, at - begin));
-      begin = is_enabled_ ? end : at;
+      emit(bytes.substr(begin, offset - begin));
+      begin = is_enabled_ ? end : offset;
     } else if (type == NGHTTP2_HEADERS) {
-      newest_stream_ = std::max(newest_stream_, stream);
+      highest_stream_id_ = std::max(highest_stream_id_, stream);
     }
-    at = std::min(end, bytes.size());
-    coming_bytes_ = end - at;
+    offset = std::min(end, bytes.size());
+    frame_remaining_bytes_ = end - offset;
   }
-  held_ = bytes.substr(at);
-  take(bytes.substr(begin, at - begin));
+  partial_frame_ = bytes.substr(offset);
+  emit(bytes.substr(begin, offset - begin));
 }
 
 }  // namespace parley::gateway

@@ -12,18 +12,19 @@
 
 namespace parley::gateway {
 
-class EarlyResets {
+class IdleStreamResetFilter {
  public:
   // Passes `bytes` to `emit` in order, without the filtered frames. The start of an incomplete frame may be
   // held back until the next call.
-  void leave_out(std::string_view bytes, const std::function<void(std::string_view)>& take);
+  void filter(std::string_view bytes, const std::function<void(std::string_view)>& emit);
   // Passes all further frames through. `emit` may call this.
   void disable() { is_enabled_ = false; }
 
  private:
-  std::string held_;                 // The start of a frame that is still too short to classify.
-  std::size_t coming_bytes_ = 24;    // The rest of the current frame, or initially the 24-byte preface.
-  std::uint32_t newest_stream_ = 0;  // The highest stream id that the client has opened.
+  std::string partial_frame_;  // The start of a frame that is still too short to classify.
+  std::size_t frame_remaining_bytes_ =
+      24;                                // The rest of the current frame, or initially the 24-byte preface.
+  std::uint32_t highest_stream_id_ = 0;  // The highest stream id that the client has opened.
   bool is_enabled_ = true;
 };
 

@@ -14,34 +14,34 @@
 
 namespace parley::gateway {
 
-class Origins {
+class OriginPolicy {
  public:
   // `own_addresses` are the addresses on which this node listens and the address that it advertises.
-  explicit Origins(std::vector<base::WebAddress> own);
+  explicit OriginPolicy(std::vector<base::WebAddress> own_addresses);
 
   // Replaces the HTTP addresses of the cluster's members. Addresses that do not parse are ignored.
   void set_members(const std::vector<std::string>& http_addresses);
 
-  enum class Verdict : std::uint8_t { welcome, foreign_host, foreign_origin };
-  [[nodiscard]] Verdict judge(const Request& request) const;
+  enum class Verdict : std::uint8_t { allowed, foreign_host, foreign_origin };
+  [[nodiscard]] Verdict check(const Request& request) const;
 
   // Returns true if a Host header is safe from DNS rebinding. This holds for an IP address, for a name
   // without a dot (which cannot be registered on the Internet), and for the name of a cluster member. The
   // port is ignored, because a tunnel or proxy may change it.
-  [[nodiscard]] bool is_own_host(std::string_view host) const;
+  [[nodiscard]] bool is_allowed_host(std::string_view host) const;
 
   // Returns true if an Origin header matches the request's `host` or the address of a cluster member. Only
   // these origins get CORS headers.
-  [[nodiscard]] bool is_own_origin(std::string_view origin, std::string_view host) const;
+  [[nodiscard]] bool is_allowed_origin(std::string_view origin, std::string_view host) const;
 
   // Returns the connect-src list for the web app's Content-Security-Policy: 'self' and the cluster's members.
   [[nodiscard]] const std::string& connect_sources() const { return connect_sources_; }
 
  private:
-  void add(const base::WebAddress& address, bool is_source);
-  [[nodiscard]] bool is_member(std::string_view origin) const;
+  void add(const base::WebAddress& address, bool add_loopback_aliases);
+  [[nodiscard]] bool is_member_origin(std::string_view origin) const;
 
-  const std::vector<base::WebAddress> own_;
+  const std::vector<base::WebAddress> own_addresses_;
   std::vector<std::string> members_;
   std::set<std::string, std::less<>> hosts_;    // In lower case, without the port.
   std::set<std::string, std::less<>> origins_;  // In the form "http://host:port".
@@ -49,6 +49,6 @@ class Origins {
 };
 
 // Adds the CORS headers that let the web app of another node read the response. `origin` may be empty.
-void allow_origin(Response& response, const std::string& origin);
+void add_cors_headers(Response& response, const std::string& origin);
 
 }  // namespace parley::gateway

@@ -18,21 +18,21 @@
 
 namespace parley::gateway {
 
-class Outgoing {
+class OutputQueue {
  public:
   [[nodiscard]] bool empty() const { return pieces_.empty(); }
 
-  void add(std::string bytes, service::AnswerCharge charge = {}) {
+  void add(std::string bytes, service::ResponseCharge charge = {}) {
     add(std::make_shared<const std::string>(std::move(bytes)), std::move(charge));
   }
-  void add(SharedBytes bytes, service::AnswerCharge charge = {}) {
+  void add(SharedBytes bytes, service::ResponseCharge charge = {}) {
     const std::string_view view = *bytes;
     add(std::move(bytes), view, std::move(charge));
   }
   // `view` must point into `owner`, or into static data if `owner` is null.
-  void add(SharedBytes kept, std::string_view view, service::AnswerCharge charge = {}) {
+  void add(SharedBytes owner, std::string_view view, service::ResponseCharge charge = {}) {
     if (!view.empty()) {
-      pieces_.push_back({std::move(kept), view, std::move(charge)});
+      pieces_.push_back({std::move(owner), view, std::move(charge)});
     }
   }
 
@@ -48,20 +48,20 @@ class Outgoing {
   }
 
   // Fills `into` with views of the first unwritten buffers, and returns how many views it has set.
-  [[nodiscard]] std::size_t look(std::span<std::string_view> into) const {
+  [[nodiscard]] std::size_t peek(std::span<std::string_view> into) const {
     const std::size_t count = std::min(into.size(), pieces_.size());
     for (std::size_t i = 0; i < count; ++i) {
-      into[i] = i == 0 ? pieces_[i].bytes.substr(gone_bytes_) : pieces_[i].bytes;
+      into[i] = i == 0 ? pieces_[i].bytes.substr(front_offset_bytes_) : pieces_[i].bytes;
     }
     return count;
   }
 
   // Removes `size_bytes` from the front, after the caller has written them.
-  void drop(std::size_t size_bytes) {
-    gone_bytes_ += size_bytes;
+  void consume(std::size_t size_bytes) {
+    front_offset_bytes_ += size_bytes;
     std::size_t done = 0;
-    while (done < pieces_.size() && gone_bytes_ >= pieces_[done].bytes.size()) {
-      gone_bytes_ -= pieces_[done].bytes.size();
+    while (done < pieces_.size() && front_offset_bytes_ >= pieces_[done].bytes.size()) {
+      front_offset_bytes_ -= pieces_[done].bytes.size();
       ++done;
     }
     if (done == pieces_.size()) {
@@ -72,37 +72,37 @@ class Outgoing {
   }
 
   // Copies as many bytes as fit into `into`, removes them from the queue, and returns their number.
-  [[nodiscard]] std::size_t take(std::span<char> into) {
-    std::size_t taken_bytes = 0;
-    std::size_t gone_bytes = gone_bytes_;
+  [[nodiscard]] std::size_t move_to(std::span<char> into) {
+    std::size_t copied_bytes = 0;
+    std::size_t skip_bytes = front_offset_bytes_;
     for (const Piece& piece : pieces_) {
-      const std::string_view rest = piece.bytes.substr(std::exchange(gone_bytes, 0));
-      const std::size_t size_bytes = std::min(rest.size(), into.size() - taken_bytes);
-      std::memcpy(into.data() + taken_bytes, rest.data(), size_bytes);
-      taken_bytes += size_bytes;
-      if (taken_bytes == into.size()) {
+      const std::string_view rest = piece.bytes.substr(std::exchange(skip_bytes, 0));
+      const std::size_t size_bytes = std::min(rest.size(), into.size() - copied_bytes);
+      std::memcpy(into.data() + copied_bytes, rest.data(), size_bytes);
+      copied_bytes += size_bytes;
+      if (copied_bytes == into.size()) {
         break;
       }
     }
-    if (taken_bytes > 0) {
-      drop(taken_bytes);
+    if (copied_bytes > 0) {
+      consume(copied_bytes);
     }
-    return taken_bytes;
+    return copied_bytes;
   }
 
   void clear() {
     pieces_ = std::vector<Piece>();
-    gone_bytes_ = 0;
+    front_offset_bytes_ = 0;
   }
 
  private:
   struct Piece {
-    SharedBytes kept;
+    SharedBytes owner;
     std::string_view bytes;
-    service::AnswerCharge charge;
+    service::ResponseCharge charge;
   };
   std::vector<Piece> pieces_;
-  std::size_t gone_bytes_ = 0;  // Bytes of the first piece that have already been written.
+  std::size_t front_offset_bytes_ = 0;  // Bytes of the first piece that have already been written.
 };
 
 }  // namespace parley::gateway

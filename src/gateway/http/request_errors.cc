@@ -8,7 +8,7 @@
 namespace parley::gateway {
 namespace {
 
-base::Error busy(std::string reason, std::string message) {
+base::Error retry_later_error(std::string reason, std::string message) {
   auto error = base::refused(base::Code::resource_exhausted, std::move(reason), std::move(message));
   error.retry_after_ms = 1'000;
   return error;
@@ -16,12 +16,12 @@ base::Error busy(std::string reason, std::string message) {
 
 }  // namespace
 
-base::Error malformed_http(std::string words) {
-  return base::refused(base::Code::invalid_argument, "MALFORMED_HTTP", std::move(words));
+base::Error malformed_http(std::string message) {
+  return base::refused(base::Code::invalid_argument, "MALFORMED_HTTP", std::move(message));
 }
 
-base::Error malformed_request(std::string words) {
-  return base::refused(base::Code::invalid_argument, "MALFORMED_REQUEST", std::move(words));
+base::Error malformed_request(std::string message) {
+  return base::refused(base::Code::invalid_argument, "MALFORMED_REQUEST", std::move(message));
 }
 
 base::Error unsupported_compression() {
@@ -51,7 +51,7 @@ base::Error too_many_uploads() {
 }
 
 base::Error too_many_connections() {
-  return busy("TOO_MANY_CONNECTIONS", "This node has too many connections; try another node.");
+  return retry_later_error("TOO_MANY_CONNECTIONS", "This node has too many connections; try another node.");
 }
 
 base::Error tls_only() {
@@ -59,8 +59,8 @@ base::Error tls_only() {
                        "This node speaks only TLS: its address begins with https://");
 }
 
-base::Error too_many_streams(const std::string& which) {
-  return busy("TOO_MANY_STREAMS", "This node serves too many " + which + ".");
+base::Error too_many_streams(const std::string& stream_kind) {
+  return retry_later_error("TOO_MANY_STREAMS", "This node serves too many " + stream_kind + ".");
 }
 
 }  // namespace parley::gateway

@@ -7,8 +7,8 @@
 
 namespace parley::gateway {
 
-[[nodiscard]] base::Error malformed_http(std::string words);
-[[nodiscard]] base::Error malformed_request(std::string words);
+[[nodiscard]] base::Error malformed_http(std::string message);
+[[nodiscard]] base::Error malformed_request(std::string message);
 [[nodiscard]] base::Error unsupported_compression();
 [[nodiscard]] base::Error corrupt_gzip();
 [[nodiscard]] base::Error inflated_too_large();
@@ -17,6 +17,6 @@ namespace parley::gateway {
 [[nodiscard]] base::Error too_many_connections();
 [[nodiscard]] base::Error tls_only();
 // For the limits on streams that need no token. `stream_kind` names the kind of stream in the message.
-[[nodiscard]] base::Error too_many_streams(const std::string& which);
+[[nodiscard]] base::Error too_many_streams(const std::string& stream_kind);
 
 }  // namespace parley::gateway

@@ -16,18 +16,18 @@ StreamFeed::~StreamFeed() {
   start_.outbox->close();
 }
 
-void StreamFeed::keep(std::unique_ptr<service::StreamHandle> handle) {
+void StreamFeed::set_stream_handle(std::unique_ptr<service::StreamHandle> handle) {
   if (!has_ended_) {
     handle_ = std::move(handle);
   }
 }
 
-void StreamFeed::fill(Outgoing& out) {
+void StreamFeed::fill(OutputQueue& out) {
   std::size_t size_bytes = 0;
   // While the budget for unread responses is exhausted, move only one message at a time. That keeps the
   // stream within the small allowance that every stream has regardless of the budget.
-  while (size_bytes < kFillBytes && (size_bytes == 0 || !answers_.is_used_up(false))) {
-    const auto added_bytes = next(out);
+  while (size_bytes < kFillBytes && (size_bytes == 0 || !response_budget_.is_exhausted(false))) {
+    const auto added_bytes = move_next_message(out);
     if (!added_bytes) {
       return;
     }
@@ -35,28 +35,28 @@ void StreamFeed::fill(Outgoing& out) {
   }
 }
 
-std::optional<std::size_t> StreamFeed::next(Outgoing& out) {
+std::optional<std::size_t> StreamFeed::move_next_message(OutputQueue& out) {
   while (!has_ended_) {
-    auto next = start_.outbox->next();
-    if (next.encoded) {
-      const std::size_t size_bytes = next.encoded->size();
-      add(out, std::move(next.encoded), std::move(next.message->charge));
+    auto item = start_.outbox->next();
+    if (item.encoded) {
+      const std::size_t size_bytes = item.encoded->size();
+      add(out, std::move(item.encoded), std::move(item.message->charge));
       return size_bytes;
     }
-    if (next.message) {
-      auto charge = std::move(next.message->charge);
-      auto chunk = start_.encode(std::move(next.message->bytes));
+    if (item.message) {
+      auto charge = std::move(item.message->charge);
+      auto chunk = start_.encode(std::move(item.message->bytes));
       const std::size_t size_bytes = chunk->size();
       if (charge.raise_queued_to(size_bytes)) {
         add(out, std::move(chunk), std::move(charge));
         return size_bytes;
       }
       start_.outbox->cut_off(service::stream_too_slow());
-    } else if (next.end) {
-      auto end = start_.encode_end(*next.end);
+    } else if (item.end) {
+      auto end = start_.encode_end(*item.end);
       trailers_ = std::move(end.trailers);
       has_ended_ = true;
-      is_broken_ = end.is_broken;
+      is_truncated_ = end.is_truncated;
       handle_.reset();
       if (end.chunk) {
         add(out, std::move(end.chunk), {});
@@ -71,26 +71,26 @@ std::optional<std::size_t> StreamFeed::next(Outgoing& out) {
   return std::nullopt;
 }
 
-void StreamFeed::add(Outgoing& out, SharedBytes chunk, service::AnswerCharge charge) const {
-  const std::string_view view = is_chunked_ ? std::string_view(*chunk) : content_of_chunk(*chunk);
+void StreamFeed::add(OutputQueue& out, SharedBytes chunk, service::ResponseCharge charge) const {
+  const std::string_view view = is_chunked_ ? std::string_view(*chunk) : http_chunk_content(*chunk);
   out.add(std::move(chunk), view, std::move(charge));
 }
 
 void StreamFeed::on_wake(bool is_blocked, Time now) {
-  start_.outbox->awake();
-  if (is_blocked && !cut_off_at_ && start_.outbox->is_cut_off()) {
-    cut_off_at_ = now + limits_.cut_off_grace;  // Even the final error cannot be written now.
+  start_.outbox->acknowledge_wake();
+  if (is_blocked && !cut_off_deadline_ && start_.outbox->is_cut_off()) {
+    cut_off_deadline_ = now + limits_.cut_off_grace;  // Even the final error cannot be written now.
   }
 }
 
 void StreamFeed::on_blocked(Time now) {
-  if (!closed_at_ && start_.outbox->has_ended()) {
-    closed_at_ = now + limits_.answer_timeout;
+  if (!drain_deadline_ && start_.outbox->has_ended()) {
+    drain_deadline_ = now + limits_.response_timeout;
   }
 }
 
-bool StreamFeed::is_late(Time now) const {
-  return (cut_off_at_ && *cut_off_at_ <= now) || (closed_at_ && *closed_at_ <= now);
+bool StreamFeed::is_client_too_slow(Time now) const {
+  return (cut_off_deadline_ && *cut_off_deadline_ <= now) || (drain_deadline_ && *drain_deadline_ <= now);
 }
 
 void StreamFeed::on_deadline() {

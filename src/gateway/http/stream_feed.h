@@ -21,53 +21,59 @@ class StreamFeed {
 
   // Messages are always encoded as HTTP/1.1 chunks. Unless `is_chunked` is true, the feed strips that
   // framing.
-  StreamFeed(StreamStart start, bool is_chunked, const GatewayLimits& limits, service::AnswerBudget& answers)
-      : start_(std::move(start)), is_chunked_(is_chunked), limits_(limits), answers_(answers) {}
+  StreamFeed(StreamStart start, bool is_chunked, const GatewayLimits& limits,
+             service::ResponseBudget& response_budget)
+      : start_(std::move(start)),
+        is_chunked_(is_chunked),
+        limits_(limits),
+        response_budget_(response_budget) {}
   ~StreamFeed();
   StreamFeed(const StreamFeed&) = delete;
   StreamFeed& operator=(const StreamFeed&) = delete;
 
-  void keep(std::unique_ptr<service::StreamHandle> handle);
+  void set_stream_handle(std::unique_ptr<service::StreamHandle> handle);
 
   // Moves waiting messages to `out`, up to a size limit. If it adds nothing, the stream has either ended or
   // will have more after the next wake-up.
-  void fill(Outgoing& out);
+  void fill(OutputQueue& out);
   // Returns true once fill() has produced the stream's last bytes.
   [[nodiscard]] bool has_ended() const { return has_ended_; }
-  [[nodiscard]] bool is_broken() const { return is_broken_; }
+  [[nodiscard]] bool is_truncated() const { return is_truncated_; }
   [[nodiscard]] const Fields& trailers() const { return trailers_; }
 
   // Called when the outbox has new content. `is_blocked` is true if the client is not accepting data now.
   void on_wake(bool is_blocked, Time now);
   // The connection calls these when it cannot write more for now, and when it has written all output.
   void on_blocked(Time now);
-  void on_taken() { cut_off_at_.reset(); }
+  void on_drained() { cut_off_deadline_.reset(); }
 
   // Returns true if the client has run out of time to read the rest of a stream that has finished or was cut
   // off. The connection then aborts the stream.
-  [[nodiscard]] bool is_late(Time now) const;
+  [[nodiscard]] bool is_client_too_slow(Time now) const;
   // Returns true if the call's own deadline has passed. on_deadline() then ends the stream with
   // DEADLINE_EXCEEDED and clears the deadline.
-  [[nodiscard]] bool is_deadline(Time now) const { return start_.deadline && *start_.deadline <= now; }
+  [[nodiscard]] bool has_deadline_passed(Time now) const {
+    return start_.deadline && *start_.deadline <= now;
+  }
   void on_deadline();
 
  private:
   // Moves the next message to `out` and returns its size. Returns nullopt if no message is waiting.
-  [[nodiscard]] std::optional<std::size_t> next(Outgoing& out);
-  void add(Outgoing& out, SharedBytes chunk, service::AnswerCharge charge) const;
+  [[nodiscard]] std::optional<std::size_t> move_next_message(OutputQueue& out);
+  void add(OutputQueue& out, SharedBytes chunk, service::ResponseCharge charge) const;
 
   StreamStart start_;
   const bool is_chunked_;
   const GatewayLimits& limits_;
-  service::AnswerBudget& answers_;
+  service::ResponseBudget& response_budget_;
   std::unique_ptr<service::StreamHandle> handle_;
   Fields trailers_;
   // By this time, a client that was cut off for reading too slowly must have read the pending output.
-  std::optional<Time> cut_off_at_;
+  std::optional<Time> cut_off_deadline_;
   // By this time, the client must have read the rest of a stream whose outbox has finished.
-  std::optional<Time> closed_at_;
+  std::optional<Time> drain_deadline_;
   bool has_ended_ = false;
-  bool is_broken_ = false;
+  bool is_truncated_ = false;
 };
 
 }  // namespace parley::gateway

@@ -22,37 +22,37 @@ inline constexpr std::string_view kPeerStreamPath = "/parley.internal.v1.PeerSer
 
 // A gRPC stream that an old node has opened to this node's HTTP/2 server. The HTTP/2 stream and the wire's
 // owner share ownership of this object.
-class AcceptedGrpcWire final : public PeerWire, public Listener {
+class InboundGrpcWire final : public PeerWire, public MessageReceiver {
  public:
-  explicit AcceptedGrpcWire(std::shared_ptr<service::Outbox> out) : out_(std::move(out)) {}
+  explicit InboundGrpcWire(std::shared_ptr<service::Outbox> out) : out_(std::move(out)) {}
 
   void start(Owner& owner) { owner_ = &owner; }
 
   // PeerWire
   void send(std::string frame) override { (void)out_->send(std::move(frame)); }
   [[nodiscard]] bool is_full() const override { return false; }  // Only Hellos are sent on this wire.
-  void trust() override { is_trusted_ = true; }
-  void refuse(const std::string& why) override;
+  void allow_large_frames() override { allows_large_frames_ = true; }
+  void refuse(const std::string& reason) override;
   void close() override;
 
   // MessageReceiver
   void on_message(std::string_view message) override;
   void on_end() override;
-  void on_refused(const base::Error& why) override;
-  [[nodiscard]] bool is_over() const override { return owner_ == nullptr || is_refused_; }
+  void on_rejected(const base::Error& reason) override;
+  [[nodiscard]] bool is_finished() const override { return owner_ == nullptr || is_refused_; }
   [[nodiscard]] std::size_t max_message_bytes() const override;
 
  private:
   const std::shared_ptr<service::Outbox> out_;
   Owner* owner_ = nullptr;
-  bool is_trusted_ = false;
+  bool allows_large_frames_ = false;
   bool is_refused_ = false;
 };
 
 // Opens the peer stream on a connected socket. `host` is the peer's address as configured, and becomes the
 // :authority header. The caller ends the connection by closing the returned wire.
-[[nodiscard]] std::shared_ptr<PeerWire> dial_by_grpc(Loop& loop, std::unique_ptr<Socket> socket,
-                                                     std::span<char> scratch, WirePace pace,
-                                                     const std::string& host, PeerWire::Owner& owner);
+[[nodiscard]] std::shared_ptr<PeerWire> open_grpc_wire(EventLoop& loop, std::unique_ptr<Socket> socket,
+                                                       std::span<char> scratch, KeepaliveOptions keepalive,
+                                                       const std::string& host, PeerWire::Owner& owner);
 
 }  // namespace parley::gateway

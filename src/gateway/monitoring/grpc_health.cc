@@ -15,10 +15,10 @@ using grpc::health::v1::HealthCheckRequest;
 using grpc::health::v1::HealthCheckResponse;
 
 base::Error shutting_down() {
-  return base::refused(base::NodeTrouble::shutting_down, "This node is shutting down.");
+  return base::refused(base::NodeProblem::shutting_down, "This node is shutting down.");
 }
 
-std::string encoded(HealthCheckResponse::ServingStatus status) {
+std::string encode_serving_status(HealthCheckResponse::ServingStatus status) {
   HealthCheckResponse response;
   response.set_status(status);
   return response.SerializeAsString();
@@ -27,51 +27,53 @@ std::string encoded(HealthCheckResponse::ServingStatus status) {
 }  // namespace
 
 // The handle of one Watch call. It is destroyed when the call ends, and then unregisters the watcher.
-class Health::Watch : public service::StreamHandle {
+class GrpcHealth::Watch : public service::StreamHandle {
  public:
-  explicit Watch(Health& health) : health_(health) {}
+  explicit Watch(GrpcHealth& health) : health_(health) {}
   ~Watch() override { health_.watchers_.erase(this); }
   Watch(const Watch&) = delete;
   Watch& operator=(const Watch&) = delete;
 
  private:
-  Health& health_;
+  GrpcHealth& health_;
 };
 
-std::string Health::answer() const {
-  return encoded(is_ready_ && is_ready_() ? HealthCheckResponse::SERVING : HealthCheckResponse::NOT_SERVING);
+std::string GrpcHealth::current_response() const {
+  return encode_serving_status(is_ready_ && is_ready_() ? HealthCheckResponse::SERVING
+                                                        : HealthCheckResponse::NOT_SERVING);
 }
 
-void Health::begin_serving(std::function<bool()> is_ready) {
-  if (!has_ended_) {
+void GrpcHealth::begin_serving(std::function<bool()> is_ready) {
+  if (!is_shut_down_) {
     is_ready_ = std::move(is_ready);
   }
-  look();
+  notify_watchers();
 }
 
-void Health::look() {
-  if (has_ended_ || watchers_.empty()) {
+void GrpcHealth::notify_watchers() {
+  if (is_shut_down_ || watchers_.empty()) {
     return;
   }
-  const std::string now = answer();
+  const std::string current = current_response();
   for (auto& [watch, watcher] : watchers_) {
-    if (watcher.is_known && std::exchange(watcher.told, now) != now && !watcher.stream->send(now)) {
+    if (watcher.is_known && std::exchange(watcher.last_sent, current) != current &&
+        !watcher.stream->send(current)) {
       watcher.stream->finish(base::refused(base::Code::resource_exhausted, "WATCHER_TOO_SLOW",
                                            "This watcher reads more slowly than changes come."));
     }
   }
 }
 
-void Health::end() {
+void GrpcHealth::shut_down() {
   is_ready_ = nullptr;
-  look();
-  has_ended_ = true;
+  notify_watchers();
+  is_shut_down_ = true;
   for (const auto& [watch, watcher] : watchers_) {
     watcher.stream->finish(shutting_down());
   }
 }
 
-base::Result<bool> Health::names_known_service(std::string_view request) {
+base::Result<bool> GrpcHealth::names_known_service(std::string_view request) {
   HealthCheckRequest parsed;
   if (!parsed.ParseFromArray(request.data(), static_cast<int>(request.size()))) {
     return std::unexpected(malformed_request("The request does not parse."));
@@ -83,7 +85,7 @@ base::Result<bool> Health::names_known_service(std::string_view request) {
              service::methods().end();
 }
 
-base::Result<std::string> Health::check(const base::Result<bool>& is_known) const {
+base::Result<std::string> GrpcHealth::check(const base::Result<bool>& is_known) const {
   if (!is_known) {
     return std::unexpected(is_known.error());
   }
@@ -91,11 +93,11 @@ base::Result<std::string> Health::check(const base::Result<bool>& is_known) cons
     return std::unexpected(
         base::refused(base::Code::not_found, "UNKNOWN_SERVICE", "This server has no service of this name."));
   }
-  return answer();
+  return current_response();
 }
 
-std::unique_ptr<service::StreamHandle> Health::watch(const base::Result<bool>& is_known,
-                                                     std::shared_ptr<service::ReplyStream> stream) {
+std::unique_ptr<service::StreamHandle> GrpcHealth::watch(const base::Result<bool>& is_known,
+                                                         std::shared_ptr<service::ReplyStream> stream) {
   auto watch = std::make_unique<Watch>(*this);
   if (!is_known) {
     stream->finish(is_known.error());
@@ -107,8 +109,9 @@ std::unique_ptr<service::StreamHandle> Health::watch(const base::Result<bool>& i
   }
   const bool known = *is_known;
   // The first message always fits into the empty queue, so send() fails only if the stream has ended.
-  std::string first = known ? answer() : encoded(HealthCheckResponse::SERVICE_UNKNOWN);
-  if (!stream->send(first) || has_ended_) {
+  std::string first =
+      known ? current_response() : encode_serving_status(HealthCheckResponse::SERVICE_UNKNOWN);
+  if (!stream->send(first) || is_shut_down_) {
     stream->finish(shutting_down());
   } else {
     watchers_.emplace(watch.get(), Watcher{std::move(stream), known, std::move(first)});

@@ -14,17 +14,17 @@
 
 namespace parley::gateway {
 
-class Health {
+class GrpcHealth {
  public:
-  explicit Health(std::size_t max_watches) : max_watches_(max_watches) {}
+  explicit GrpcHealth(std::size_t max_watches) : max_watches_(max_watches) {}
 
   // From now on, reports SERVING whenever `is_ready` returns true. `is_ready` may be called until shut_down()
   // returns.
   void begin_serving(std::function<bool()> is_ready);
   // Sends the current status to each watcher for which it has changed. Must be called periodically.
-  void look();
+  void notify_watchers();
   // Reports NOT_SERVING from now on, sends that status to the watchers, and ends their streams.
-  void end();
+  void shut_down();
 
   // Parses a request, and returns whether the service that it names exists. Any thread may call this.
   [[nodiscard]] static base::Result<bool> names_known_service(std::string_view request);
@@ -37,15 +37,15 @@ class Health {
   struct Watcher {
     std::shared_ptr<service::ReplyStream> stream;
     bool is_known = false;  // True if the service that the watcher asked about exists.
-    std::string told;       // The encoded response that was sent last.
+    std::string last_sent;  // The encoded response that was sent last.
   };
   class Watch;
 
-  [[nodiscard]] std::string answer() const;
+  [[nodiscard]] std::string current_response() const;
 
   const std::size_t max_watches_;
   std::function<bool()> is_ready_;  // Empty before begin_serving() and after shut_down().
-  bool has_ended_ = false;
+  bool is_shut_down_ = false;
   std::map<const Watch*, Watcher> watchers_;
 };
 

@@ -27,14 +27,14 @@ using prometheus::MetricFamily;
 using prometheus::MetricType;
 
 // The buckets range from the latency of a single node to well beyond the duration of a leader change.
-const prometheus::Histogram::BucketBoundaries kBuckets_s = {0.0005, 0.001, 0.002, 0.005, 0.01, 0.025, 0.05,
-                                                            0.1,    0.25,  0.5,   1,     2.5,  5,     10};
+const prometheus::Histogram::BucketBoundaries kDurationBuckets_s = {
+    0.0005, 0.001, 0.002, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10};
 
 double seconds(std::chrono::nanoseconds time) { return std::chrono::duration<double>(time).count(); }
 
 // Collects the values that are sampled for one scrape into Prometheus metric families. Samples with the same
 // name must be added consecutively.
-class Snapshot {
+class MetricSamples {
  public:
   void gauge(const char* name, const char* help, double value, const char* label = nullptr,
              std::string label_value = {}) {
@@ -62,7 +62,7 @@ class Snapshot {
   std::vector<MetricFamily> families_;
 };
 
-void add_node(Snapshot& out, const node::NodeStatus& status) {
+void add_node_metrics(MetricSamples& out, const node::NodeStatus& status) {
   const bool is_follower = !status.is_leader && !status.is_candidate;
   const char* role_help = "1 for the role that this node has in consensus.";
   out.gauge("parley_role", role_help, status.is_leader ? 1 : 0, "role", "leader");
@@ -89,7 +89,7 @@ void add_node(Snapshot& out, const node::NodeStatus& status) {
             status.is_blob_disk_full ? 1 : 0);
   out.gauge("parley_lacking_chunks",
             "Chunks of files that this node should have, and has not; about so many.",
-            static_cast<double>(status.lacking_blobs));
+            static_cast<double>(status.missing_blobs));
   if (status.disk_free_bytes) {
     out.gauge("parley_disk_free_bytes",
               "Free where this node writes; the less of the two, if log and state lie on two disks.",
@@ -132,13 +132,13 @@ void add_node(Snapshot& out, const node::NodeStatus& status) {
   }
 }
 
-void add_load(Snapshot& out, const service::ServiceLoad& load, const HttpCounts& http) {
+void add_load_metrics(MetricSamples& out, const service::ServiceLoad& load, const GatewayStats& http) {
   out.gauge("parley_calls_in_flight", "Unary calls, over gRPC and HTTP.",
             static_cast<double>(load.calls_in_flight));
   out.gauge("parley_request_bytes_in_flight", "Their requests' bytes.",
             static_cast<double>(load.request_bytes_in_flight));
   out.gauge("parley_answer_bytes_in_flight", "Bytes of answers that their clients have not taken yet.",
-            static_cast<double>(load.answer_bytes_in_flight));
+            static_cast<double>(load.response_bytes_in_flight));
   out.gauge("parley_open_streams", "Streams, over gRPC and HTTP.", static_cast<double>(load.open_streams));
   out.gauge("parley_http_connections", "Open connections over HTTP.", static_cast<double>(http.connections));
   out.gauge("parley_http_streams", "Streams over HTTP.", static_cast<double>(http.streams));
@@ -163,13 +163,13 @@ void add_load(Snapshot& out, const service::ServiceLoad& load, const HttpCounts&
               "Always 1. The label says why clients may reject the certificate in use.", 1, "kind",
               http.certificate_problem);
   }
-  for (const auto& [status, count] : http.answers) {
+  for (const auto& [status, count] : http.responses_by_status) {
     out.counter("parley_http_answers_total", "Answers over HTTP, by status.", static_cast<double>(count),
                 "status", std::to_string(status));
   }
 }
 
-std::size_t open_files() {
+std::size_t count_open_descriptors() {
   std::size_t count = 0;
   if (DIR* folder = opendir("/proc/self/fd"); folder != nullptr) {
     while (readdir(folder) != nullptr) {
@@ -192,15 +192,16 @@ std::size_t resident_bytes() {
   return resident_pages * static_cast<std::size_t>(sysconf(_SC_PAGESIZE));
 }
 
-void add_process(Snapshot& out) {
+void add_process_metrics(MetricSamples& out) {
   rusage used{};
   getrusage(RUSAGE_SELF, &used);
-  const auto of = [](const timeval& time) {
+  const auto to_seconds = [](const timeval& time) {
     return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_usec) / 1e6;
   };
-  out.counter("process_cpu_seconds_total", "Time on a processor.", of(used.ru_utime) + of(used.ru_stime));
+  out.counter("process_cpu_seconds_total", "Time on a processor.",
+              to_seconds(used.ru_utime) + to_seconds(used.ru_stime));
   out.gauge("process_resident_memory_bytes", "Memory in use.", static_cast<double>(resident_bytes()));
-  out.gauge("process_open_fds", "Open files and sockets.", static_cast<double>(open_files()));
+  out.gauge("process_open_fds", "Open files and sockets.", static_cast<double>(count_open_descriptors()));
   rlimit files{};
   if (getrlimit(RLIMIT_NOFILE, &files) == 0) {
     out.gauge("process_max_fds", "How many there may be.", static_cast<double>(files.rlim_cur));
@@ -233,33 +234,34 @@ Metrics::Metrics(const std::string& version) : version_(version), families_(std:
 
 Metrics::~Metrics() = default;
 
-void Metrics::on_answer(const service::MethodInfo& method, base::Code code, std::chrono::nanoseconds took) {
+void Metrics::record_call(const service::MethodInfo& method, base::Code code,
+                          std::chrono::nanoseconds duration) {
   const auto id = service::find_method(method.service, method.name);
-  auto& cells = families_->methods.at(id->value() - 1);
-  auto& request = cells.requests.at(static_cast<std::size_t>(code));
+  auto& cached = families_->methods.at(id->value() - 1);
+  auto& request = cached.requests.at(static_cast<std::size_t>(code));
   if (request == nullptr) {  // The race is harmless, because Add() returns the same counter to both threads.
     request = &families_->requests.Add(
-        {{"method", std::string(method.name)}, {"code", std::string(code_name(code))}});
+        {{"method", std::string(method.name)}, {"code", std::string(connect_code_name(code))}});
   }
-  if (cells.duration == nullptr) {
-    cells.duration = &families_->durations.Add({{"method", std::string(method.name)}}, kBuckets_s);
+  if (cached.duration == nullptr) {
+    cached.duration = &families_->durations.Add({{"method", std::string(method.name)}}, kDurationBuckets_s);
   }
   request.load()->Increment();
-  cells.duration.load()->Observe(seconds(took));
+  cached.duration.load()->Observe(seconds(duration));
 }
 
 std::string Metrics::render(const node::NodeStatus& status, const service::ServiceLoad& load,
-                            const HttpCounts& http) {
-  Snapshot snapshot;
-  snapshot.gauge("parley_build_info", "Always 1.", 1, "version", version_);
-  snapshot.gauge("parley_clock_seconds", "This machine's clock.",
-                 seconds(std::chrono::system_clock::now().time_since_epoch()));
-  add_node(snapshot, status);
-  add_load(snapshot, load, http);
-  add_process(snapshot);
+                            const GatewayStats& http) {
+  MetricSamples samples;
+  samples.gauge("parley_build_info", "Always 1.", 1, "version", version_);
+  samples.gauge("parley_clock_seconds", "This machine's clock.",
+                seconds(std::chrono::system_clock::now().time_since_epoch()));
+  add_node_metrics(samples, status);
+  add_load_metrics(samples, load, http);
+  add_process_metrics(samples);
   auto families = families_->registry.Collect();
-  families.insert(families.begin(), std::make_move_iterator(snapshot.families().begin()),
-                  std::make_move_iterator(snapshot.families().end()));
+  families.insert(families.begin(), std::make_move_iterator(samples.families().begin()),
+                  std::make_move_iterator(samples.families().end()));
   return prometheus::TextSerializer().Serialize(families);
 }
 

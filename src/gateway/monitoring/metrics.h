@@ -19,13 +19,13 @@
 namespace parley::gateway {
 
 // The gateway's own figures, sampled on the network thread.
-struct HttpCounts {
+struct GatewayStats {
   std::size_t connections = 0;
   std::size_t streams = 0;
   std::uint64_t accepted = 0;
   std::uint64_t bytes_read = 0;
   std::uint64_t bytes_written = 0;
-  std::map<unsigned, std::uint64_t> answers;  // Counts by HTTP status.
+  std::map<unsigned, std::uint64_t> responses_by_status;  // Counts by HTTP status.
   bool is_tls_only = false;
   std::optional<std::int64_t> certificate_expires_unix_s;
   bool is_certificate_refused = false;
@@ -41,10 +41,10 @@ class Metrics {
   Metrics& operator=(const Metrics&) = delete;
 
   // Records a finished unary call. `code` is ok if the call succeeded.
-  void on_answer(const service::MethodInfo& method, base::Code code, std::chrono::nanoseconds took);
+  void record_call(const service::MethodInfo& method, base::Code code, std::chrono::nanoseconds duration);
 
   [[nodiscard]] std::string render(const node::NodeStatus& status, const service::ServiceLoad& load,
-                                   const HttpCounts& http);
+                                   const GatewayStats& http);
 
  private:
   struct Families;

@@ -12,24 +12,24 @@
 
 namespace parley::gateway {
 
-class SharedPage {
+class SharedResponseCache {
  public:
   using Time = std::chrono::steady_clock::time_point;
 
   // Returns the cached body if it is less than a second old. Otherwise caches and returns `fresh`.
-  [[nodiscard]] SharedBytes take(std::string fresh, Time now) {
-    if (!last_ || now >= good_until_) {
-      last_ = std::make_shared<const std::string>(std::move(fresh));
-      good_until_ = now + kGoodFor;
+  [[nodiscard]] SharedBytes get_or_store(std::string fresh, Time now) {
+    if (!cached_ || now >= expires_at_) {
+      cached_ = std::make_shared<const std::string>(std::move(fresh));
+      expires_at_ = now + kMaxAge;
     }
-    return last_;
+    return cached_;
   }
 
  private:
-  static constexpr auto kGoodFor = std::chrono::seconds(1);
+  static constexpr auto kMaxAge = std::chrono::seconds(1);
 
-  SharedBytes last_;
-  Time good_until_;
+  SharedBytes cached_;
+  Time expires_at_;
 };
 
 }  // namespace parley::gateway

@@ -9,9 +9,9 @@ namespace parley::gateway {
 
 struct Encryption {
   std::shared_ptr<const tls::Keyring> keyring;  // Null if TLS is not configured.
-  bool takes_clear_too = false;                 // True while a cluster migrates to TLS.
+  bool allows_plaintext = false;                // True while a cluster migrates to TLS.
 
-  [[nodiscard]] bool is_demanded() const { return keyring && !takes_clear_too; }
+  [[nodiscard]] bool requires_tls() const { return keyring && !allows_plaintext; }
 };
 
 }  // namespace parley::gateway

@@ -26,26 +26,26 @@ constexpr std::chrono::microseconds kTaskSlice{500};
 
 // The eventfd with which other threads wake the loop. Asio's own post() signals while it holds a lock. If the
 // loop then woke on the same CPU core, it would immediately block on that lock.
-struct Loop::Bell {
+struct EventLoop::Wakeup {
   boost::asio::posix::stream_descriptor event;
-  eventfd_t rings = 0;
+  eventfd_t counter = 0;
 };
 
 // The concurrency hint of 1 tells Asio that only one thread runs the context, so Asio takes fewer locks.
-Loop::Loop() : context_(std::make_unique<boost::asio::io_context>(1)) {
+EventLoop::EventLoop() : context_(std::make_unique<boost::asio::io_context>(1)) {
   const int event = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
   base::ensure(event >= 0, "a process that begins can open a file");
-  bell_ = std::make_unique<Bell>(Bell{.event = {*context_, event}});
-  wait_for_bell();
+  wakeup_ = std::make_unique<Wakeup>(Wakeup{.event = {*context_, event}});
+  wait_for_wakeup();
 }
 
-Loop::~Loop() { stop(); }
+EventLoop::~EventLoop() { stop(); }
 
-void Loop::start() {
-  thread_ = std::thread([this] { serve(); });
+void EventLoop::start() {
+  thread_ = std::thread([this] { run_thread(); });
 }
 
-void Loop::post(Task task) {
+void EventLoop::post(Task task) {
   {
     const std::scoped_lock lock(mutex_);
     if (stopped_) {
@@ -56,38 +56,38 @@ void Loop::post(Task task) {
       return;
     }
   }
-  if (on_own_thread()) {
-    boost::asio::post(*context_, [this] { run_tasks(); });
+  if (is_loop_thread()) {
+    boost::asio::post(*context_, [this] { run_posted_tasks(); });
   } else {
-    ::eventfd_write(bell_->event.native_handle(), 1);
+    ::eventfd_write(wakeup_->event.native_handle(), 1);
   }
 }
 
-void Loop::post_for(ClientId client, Lane lane, Task task) {
+void EventLoop::post_for(ClientId client, TaskKind kind, Task task) {
   bool must_wake = false;
   {
     const std::scoped_lock lock(mutex_);
     if (stopped_) {
       return;  // `task` is destroyed after the lock is released.
     }
-    lanes_.at(std::to_underlying(lane)).push(client, std::move(task));
+    client_queues_.at(std::to_underlying(kind)).push(client, std::move(task));
     must_wake = std::exchange(may_be_asleep_, false);
   }
-  if (must_wake && !on_own_thread()) {
-    ::eventfd_write(bell_->event.native_handle(), 1);
+  if (must_wake && !is_loop_thread()) {
+    ::eventfd_write(wakeup_->event.native_handle(), 1);
   }
 }
 
-void Loop::wait_for_bell() {
-  bell_->event.async_read_some(boost::asio::buffer(&bell_->rings, sizeof bell_->rings),
-                               [this](const boost::system::error_code& error, std::size_t) {
-                                 base::ensure(!error, "an eventfd can be read");
-                                 wait_for_bell();
-                                 run_tasks();
-                               });
+void EventLoop::wait_for_wakeup() {
+  wakeup_->event.async_read_some(boost::asio::buffer(&wakeup_->counter, sizeof wakeup_->counter),
+                                 [this](const boost::system::error_code& error, std::size_t) {
+                                   base::ensure(!error, "an eventfd can be read");
+                                   wait_for_wakeup();
+                                   run_posted_tasks();
+                                 });
 }
 
-void Loop::post_after(std::chrono::milliseconds delay, Task task) {
+void EventLoop::post_after(std::chrono::milliseconds delay, Task task) {
   const auto timer = std::make_shared<boost::asio::steady_timer>(*context_, delay);
   timer->async_wait([timer, task = std::move(task)](const boost::system::error_code& error) mutable {
     if (!error) {
@@ -96,17 +96,17 @@ void Loop::post_after(std::chrono::milliseconds delay, Task task) {
   });
 }
 
-void Loop::run(Task task) {
+void EventLoop::run_and_wait(Task task) {
   std::promise<void> done;
-  const auto over = done.get_future();
+  const auto finished = done.get_future();
   post([task = std::move(task), done = std::move(done)]() mutable {
     task();
     done.set_value();
   });
-  over.wait();  // Also returns if the task was dropped, because that destroys the promise.
+  finished.wait();  // Also returns if the task was dropped, because that destroys the promise.
 }
 
-void Loop::run_tasks() {
+void EventLoop::run_posted_tasks() {
   std::vector<Task> tasks;
   {
     const std::scoped_lock lock(mutex_);
@@ -117,44 +117,44 @@ void Loop::run_tasks() {
   }
 }
 
-void Loop::stop() {
+void EventLoop::stop() {
   if (thread_.joinable()) {
     post([this] { context_->stop(); });
     thread_.join();
   }
   std::vector<Task> tasks;
-  decltype(lanes_) lanes;
+  decltype(client_queues_) client_queues;
   {
     const std::scoped_lock lock(mutex_);
     stopped_ = true;
-    lanes.swap(lanes_);
+    client_queues.swap(client_queues_);
     tasks.swap(tasks_);
   }
 }
 
-void Loop::serve() {
-  own_thread_ = std::this_thread::get_id();
-  node::name_this_thread("gateway");
+void EventLoop::run_thread() {
+  loop_thread_id_ = std::this_thread::get_id();
+  node::set_thread_name("gateway");
   while (prepare_to_sleep() ? context_->run_one() > 0 : !context_->stopped()) {
     const auto began = std::chrono::steady_clock::now();
     while (context_->poll_one() > 0 && std::chrono::steady_clock::now() < began + kPollSlice) {
     }
-    run_slice(Lane::requests, kRequestSlice);
-    end_turn();
-    run_slice(Lane::streams, kStreamSlice);
-    end_turn();
+    run_slice(TaskKind::requests, kRequestSlice);
+    run_deferred_tasks();
+    run_slice(TaskKind::streams, kStreamSlice);
+    run_deferred_tasks();
     record_stall(began);
   }
 }
 
-bool Loop::prepare_to_sleep() {
+bool EventLoop::prepare_to_sleep() {
   const std::scoped_lock lock(mutex_);
-  may_be_asleep_ = std::ranges::all_of(lanes_, &FairQueue<Task>::empty);
+  may_be_asleep_ = std::ranges::all_of(client_queues_, &FairQueue<Task>::empty);
   return may_be_asleep_;
 }
 
-void Loop::run_slice(Lane lane, std::chrono::microseconds length) {
-  FairQueue<Task>& queue = lanes_.at(std::to_underlying(lane));
+void EventLoop::run_slice(TaskKind kind, std::chrono::microseconds length) {
+  FairQueue<Task>& queue = client_queues_.at(std::to_underlying(kind));
   auto now = std::chrono::steady_clock::now();
   const auto until = now + length;
   std::unique_lock lock(mutex_);
@@ -172,18 +172,18 @@ void Loop::run_slice(Lane lane, std::chrono::microseconds length) {
   }
 }
 
-void Loop::record_stall(std::chrono::steady_clock::time_point since) {
+void EventLoop::record_stall(std::chrono::steady_clock::time_point since) {
   const auto now = std::chrono::steady_clock::now();
   stalls_.record(now - since, now);
 }
 
-std::chrono::nanoseconds Loop::longest_recent_stall() {
+std::chrono::nanoseconds EventLoop::longest_recent_stall() {
   return stalls_.get(std::chrono::steady_clock::now());
 }
 
-void Loop::end_turn() {
-  while (!turn_end_.empty()) {
-    for (auto& task : std::exchange(turn_end_, {})) {
+void EventLoop::run_deferred_tasks() {
+  while (!deferred_tasks_.empty()) {
+    for (auto& task : std::exchange(deferred_tasks_, {})) {
       task();
     }
   }

@@ -30,20 +30,20 @@ namespace parley::gateway {
 
 // Work for clients has two queues with a slice each, so that an event for thousands of watchers does not
 // delay calls, and a flood of calls does not delay events.
-enum class Lane : std::uint8_t { requests, streams };
+enum class TaskKind : std::uint8_t { requests, streams };
 
-class Loop : public service::Executor {
+class EventLoop : public service::Executor {
  public:
   using Task = std::move_only_function<void()>;
 
-  Loop();
-  ~Loop() override;
-  Loop(const Loop&) = delete;
-  Loop& operator=(const Loop&) = delete;
+  EventLoop();
+  ~EventLoop() override;
+  EventLoop(const EventLoop&) = delete;
+  EventLoop& operator=(const EventLoop&) = delete;
 
   [[nodiscard]] boost::asio::io_context& context() const { return *context_; }
   void start();
-  [[nodiscard]] bool on_own_thread() const { return own_thread_ == std::this_thread::get_id(); }
+  [[nodiscard]] bool is_loop_thread() const { return loop_thread_id_ == std::this_thread::get_id(); }
 
   // Runs `task` on the network thread. Tasks run in the order in which they were posted. If the loop has
   // stopped, the task is destroyed immediately without running.
@@ -51,7 +51,7 @@ class Loop : public service::Executor {
 
   // Queues work for a client. The tasks of one client and kind run in order, and clients share the time slice
   // of each kind evenly. Tasks that are still queued when the loop stops are destroyed without running.
-  void post_for(ClientId client, Lane lane, Task task);
+  void post_for(ClientId client, TaskKind kind, Task task);
   // Returns true when the running task of a client should post the rest of its work and return. This and the
   // next three methods are for the network thread only.
   [[nodiscard]] bool should_yield() const { return std::chrono::steady_clock::now() >= yield_at_; }
@@ -66,42 +66,42 @@ class Loop : public service::Executor {
 
   // Runs `task` on the network thread and waits for it to finish. If the loop has stopped, returns without
   // running the task. Must not be called on the network thread, or before start().
-  void run(Task task);
+  void run_and_wait(Task task);
 
   // Runs `task` later in this loop iteration, after the ready sockets have been handled and before the loop
   // sleeps. Connections use this to combine the output of many handlers into one write. For the network
   // thread only.
-  void at_end_of_turn(Task task) { turn_end_.push_back(std::move(task)); }
+  void defer(Task task) { deferred_tasks_.push_back(std::move(task)); }
 
   // Runs the tasks that post() has already queued, and then joins the thread. Must not be called on the
   // network thread.
   void stop();
 
  private:
-  struct Bell;
+  struct Wakeup;
 
-  void serve();
-  void wait_for_bell();
-  void run_tasks();
+  void run_thread();
+  void wait_for_wakeup();
+  void run_posted_tasks();
   // Returns false if work for clients is queued. Otherwise the next post_for() will wake the loop.
   [[nodiscard]] bool prepare_to_sleep();
-  void run_slice(Lane lane, std::chrono::microseconds length);
-  void end_turn();
+  void run_slice(TaskKind kind, std::chrono::microseconds length);
+  void run_deferred_tasks();
 
   std::unique_ptr<boost::asio::io_context> context_;
-  std::unique_ptr<Bell> bell_;
+  std::unique_ptr<Wakeup> wakeup_;
   std::mutex mutex_;  // Guards the next four members.
   std::vector<Task> tasks_;
-  std::array<FairQueue<Task>, 2> lanes_;
+  std::array<FairQueue<Task>, 2> client_queues_;
   bool may_be_asleep_ = false;
   bool stopped_ = false;
   std::chrono::steady_clock::time_point yield_at_;
   ClientId last_client_id_;
   RecentMaximum stalls_;
-  std::vector<Task> turn_end_;
+  std::vector<Task> deferred_tasks_;
   // Set by the network thread itself. Other threads cannot read `thread_` instead, because that would race
   // with starting and joining the thread.
-  std::atomic<std::thread::id> own_thread_;
+  std::atomic<std::thread::id> loop_thread_id_;
   std::thread thread_;
 };
 

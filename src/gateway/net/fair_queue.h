@@ -55,12 +55,12 @@ class FairQueue {
   }
 
   // Charges the time that the last job took to its client.
-  void finish(std::chrono::nanoseconds took) {
+  void finish(std::chrono::nanoseconds elapsed) {
     const ClientId id = std::exchange(running_, ClientId());
     Client& client = clients_.at(id);
-    client.virtual_time += took;
+    client.virtual_time += elapsed;
     // Advancing here keeps an endless series of new clients from starving a client that has used some time.
-    virtual_time_ += took / static_cast<std::int64_t>(ready_.size() + 1);
+    virtual_time_ += elapsed / static_cast<std::int64_t>(ready_.size() + 1);
     if (!client.jobs.empty()) {
       ready_.emplace(client.virtual_time, next_ticket_++, id);
     }

@@ -14,7 +14,7 @@ struct GatewayLimits {
   std::size_t max_body_bytes = base::kMaxRequestBytes + 5;  // Five more bytes for an envelope header.
   // The limit for the received bytes of all incomplete requests together. Requests of up to
   // `small_body_bytes` are rejected only at twice this limit.
-  std::size_t max_coming_body_bytes = 256UL * 1024 * 1024;
+  std::size_t max_incoming_body_bytes = 256UL * 1024 * 1024;
   std::size_t small_body_bytes = 64UL * 1024;
   // Limits for the requests that wait for a worker, in each size class (see WorkerPool). Further requests
   // fail with RESOURCE_EXHAUSTED.
@@ -25,7 +25,7 @@ struct GatewayLimits {
   std::chrono::milliseconds idle_timeout{75'000};    // Between two requests.
   std::chrono::milliseconds write_timeout{30'000};   // For a blocked write to make any progress.
   // The time that a client has to read a whole response, or the rest of a stream that has ended.
-  std::chrono::milliseconds answer_timeout{60'000};
+  std::chrono::milliseconds response_timeout{60'000};
   // When a stream is ended because its client reads too slowly, the client has this long to read the error.
   std::chrono::milliseconds cut_off_grace{5'000};
   std::chrono::milliseconds linger{2'000};  // For the client to read the last response before the close.
@@ -42,7 +42,7 @@ struct GatewayLimits {
   std::size_t max_downloads = 200;  // Concurrent GET downloads. Each holds up to two chunks.
   // Limits for the streams that need no token. Further streams fail with RESOURCE_EXHAUSTED.
   std::size_t max_health_watches = 1'000;
-  std::size_t max_reflections = 100;
+  std::size_t max_reflection_streams = 100;
 };
 
 }  // namespace parley::gateway

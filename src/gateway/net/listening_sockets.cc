@@ -14,16 +14,16 @@ namespace {
 namespace asio = boost::asio;
 using asio::ip::tcp;
 
-constexpr int kQueuedConnections = 4'096;
-constexpr int kTries = 20;  // Attempts to find a port that is free on all addresses.
+constexpr int kListenBacklog = 4'096;
+constexpr int kMaxBindAttempts = 20;  // Attempts to find a port that is free on all addresses.
 
-struct Opened {
+struct OpenedAcceptors {
   std::vector<tcp::acceptor> acceptors;
   boost::system::error_code error;
 };
 
-std::vector<tcp::endpoint> endpoints_of(asio::io_context& context, const base::Address& address,
-                                        boost::system::error_code& error) {
+std::vector<tcp::endpoint> resolve_endpoints(asio::io_context& context, const base::Address& address,
+                                             boost::system::error_code& error) {
   if (address.host == "localhost") {
     // Browsers try both loopback addresses, regardless of /etc/hosts.
     return {tcp::endpoint(asio::ip::address_v4::loopback(), address.port),
@@ -53,7 +53,7 @@ boost::system::error_code try_to_listen(tcp::acceptor& acceptor, const tcp::endp
     acceptor.bind(endpoint, error);
   }
   if (!error) {
-    acceptor.listen(kQueuedConnections, error);
+    acceptor.listen(kListenBacklog, error);
   }
   if (!error) {
     acceptor.non_blocking(true, error);
@@ -61,13 +61,13 @@ boost::system::error_code try_to_listen(tcp::acceptor& acceptor, const tcp::endp
   return error;
 }
 
-bool is_missing_here(const boost::system::error_code& error) {
+bool is_address_unavailable(const boost::system::error_code& error) {
   return error == asio::error::address_family_not_supported ||
          error == boost::system::errc::address_not_available;
 }
 
-Opened open_all(asio::io_context& context, std::vector<tcp::endpoint> endpoints) {
-  Opened opened;
+OpenedAcceptors open_acceptors(asio::io_context& context, std::vector<tcp::endpoint> endpoints) {
+  OpenedAcceptors opened;
   for (auto& endpoint : endpoints) {
     if (!opened.acceptors.empty()) {
       endpoint.port(opened.acceptors.front().local_endpoint().port());
@@ -78,7 +78,7 @@ Opened open_all(asio::io_context& context, std::vector<tcp::endpoint> endpoints)
       opened.acceptors.push_back(std::move(acceptor));
     } else {
       opened.error = error;
-      if (!is_missing_here(error)) {
+      if (!is_address_unavailable(error)) {
         opened.acceptors.clear();
         return opened;
       }
@@ -89,24 +89,27 @@ Opened open_all(asio::io_context& context, std::vector<tcp::endpoint> endpoints)
 
 }  // namespace
 
-std::expected<Listening, std::string> listen_on(asio::io_context& context, const base::Address& address) {
+std::expected<ListeningSockets, std::string> open_listening_sockets(asio::io_context& context,
+                                                                    const base::Address& address) {
   boost::system::error_code error;
-  const auto endpoints = endpoints_of(context, address, error);
+  const auto endpoints = resolve_endpoints(context, address, error);
   if (error || endpoints.empty()) {
     return std::unexpected("the host name " + address.host + " cannot be resolved");
   }
-  Opened opened = open_all(context, endpoints);
-  for (int tries = 1; address.port == 0 && opened.error == asio::error::address_in_use && tries < kTries;
+  OpenedAcceptors opened = open_acceptors(context, endpoints);
+  for (int tries = 1;
+       address.port == 0 && opened.error == asio::error::address_in_use && tries < kMaxBindAttempts;
        ++tries) {
-    opened = open_all(context, endpoints);
+    opened = open_acceptors(context, endpoints);
   }
-  if (opened.acceptors.empty() && base::is_every_address(address) && is_missing_here(opened.error)) {
-    opened = open_all(context, {tcp::endpoint(tcp::v4(), address.port)});
+  if (opened.acceptors.empty() && base::is_wildcard_address(address) &&
+      is_address_unavailable(opened.error)) {
+    opened = open_acceptors(context, {tcp::endpoint(tcp::v4(), address.port)});
   }
   if (opened.acceptors.empty()) {
-    return std::unexpected(base::listen_trouble(opened.error.value()));
+    return std::unexpected(base::describe_bind_error(opened.error.value()));
   }
-  Listening listening{.port = opened.acceptors.front().local_endpoint().port()};
+  ListeningSockets listening{.port = opened.acceptors.front().local_endpoint().port()};
   for (auto& acceptor : opened.acceptors) {
     listening.descriptors.emplace_back(context, acceptor.release());
   }

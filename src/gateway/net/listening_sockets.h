@@ -11,14 +11,14 @@
 
 namespace parley::gateway {
 
-struct Listening {
+struct ListeningSockets {
   std::vector<boost::asio::posix::stream_descriptor> descriptors;  // Never empty.
   std::uint16_t port = 0;                                          // The same for all descriptors.
 };
 
 // If the port is 0, the system chooses one. An IP address that this machine does not have (often IPv6) is
 // skipped, provided that another address works. The error says why listening failed.
-[[nodiscard]] std::expected<Listening, std::string> listen_on(boost::asio::io_context& context,
-                                                              const base::Address& address);
+[[nodiscard]] std::expected<ListeningSockets, std::string> open_listening_sockets(
+    boost::asio::io_context& context, const base::Address& address);
 
 }  // namespace parley::gateway

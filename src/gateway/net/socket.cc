@@ -30,7 +30,7 @@ struct Socket::Descriptor {
   stream_descriptor file;
 };
 
-Socket::Socket(Loop& loop, int descriptor)
+Socket::Socket(EventLoop& loop, int descriptor)
     : descriptor_(std::make_shared<Descriptor>(Descriptor{stream_descriptor(loop.context(), descriptor)})) {}
 
 Socket::~Socket() = default;
@@ -39,28 +39,28 @@ void Socket::accept_tls(const tls::Context& context) {
   tls_ = std::make_unique<tls::Stream>(context, descriptor_->file.native_handle());
 }
 
-void Socket::dial_tls(const tls::Context& context) {
+void Socket::connect_tls(const tls::Context& context) {
   tls_ = std::make_unique<tls::Stream>(context, descriptor_->file.native_handle(), std::string());
 }
 
-base::Moved Socket::peek(std::span<char> into) {
-  return base::moved(::recv(descriptor_->file.native_handle(), into.data(), into.size(), MSG_PEEK));
+base::IoResult Socket::peek(std::span<char> into) {
+  return base::to_io_result(::recv(descriptor_->file.native_handle(), into.data(), into.size(), MSG_PEEK));
 }
 
-base::Moved Socket::read(std::span<char> into) {
+base::IoResult Socket::read(std::span<char> into) {
   if (tls_) {
     return tls_->read(into);
   }
-  return base::moved(::recv(descriptor_->file.native_handle(), into.data(), into.size(), 0));
+  return base::to_io_result(::recv(descriptor_->file.native_handle(), into.data(), into.size(), 0));
 }
 
-base::Moved Socket::write(std::span<const std::string_view> pieces) {
-  const base::Moved written = tls_ ? tls_->write(pieces) : write_plaintext(pieces);
+base::IoResult Socket::write(std::span<const std::string_view> pieces) {
+  const base::IoResult written = tls_ ? tls_->write(pieces) : write_plaintext(pieces);
   written_bytes_ += static_cast<std::int64_t>(written.bytes);
   return written;
 }
 
-base::Moved Socket::write_plaintext(std::span<const std::string_view> pieces) {
+base::IoResult Socket::write_plaintext(std::span<const std::string_view> pieces) {
   std::array<iovec, kMaxBuffers> buffers{};
   const std::size_t count = std::min(pieces.size(), kMaxBuffers);
   for (std::size_t i = 0; i < count; ++i) {
@@ -70,7 +70,7 @@ base::Moved Socket::write_plaintext(std::span<const std::string_view> pieces) {
   msghdr message{};
   message.msg_iov = buffers.data();
   message.msg_iovlen = count;
-  return base::moved(::sendmsg(descriptor_->file.native_handle(), &message, MSG_NOSIGNAL));
+  return base::to_io_result(::sendmsg(descriptor_->file.native_handle(), &message, MSG_NOSIGNAL));
 }
 
 Socket::Delivery Socket::delivery() const {
@@ -87,36 +87,36 @@ void Socket::limit_unsent_bytes(int size_bytes) {
                      sizeof size_bytes);
 }
 
-void Socket::when_readable(std::function<void()> then) {
+void Socket::when_readable(std::function<void()> callback) {
   if (tls_ && tls_->has_unread()) {
     boost::asio::post(descriptor_->file.get_executor(),
-                      [weak = std::weak_ptr(descriptor_), then = std::move(then)] {
-                        if (const auto living = weak.lock(); living && living->file.is_open()) {
-                          then();
+                      [weak = std::weak_ptr(descriptor_), callback = std::move(callback)] {
+                        if (const auto locked = weak.lock(); locked && locked->file.is_open()) {
+                          callback();
                         }
                       });
     return;
   }
   descriptor_->file.async_wait(stream_descriptor::wait_read,
-                               [then = std::move(then)](const boost::system::error_code& error) {
+                               [callback = std::move(callback)](const boost::system::error_code& error) {
                                  if (!error) {
-                                   then();
+                                   callback();
                                  }
                                });
 }
 
-void Socket::when_writable(std::function<void()> then) {
+void Socket::when_writable(std::function<void()> callback) {
   descriptor_->file.async_wait(stream_descriptor::wait_write,
-                               [then = std::move(then)](const boost::system::error_code& error) {
+                               [callback = std::move(callback)](const boost::system::error_code& error) {
                                  if (!error) {
-                                   then();
+                                   callback();
                                  }
                                });
 }
 
 bool Socket::is_connected() const { return base::is_connected(descriptor_->file.native_handle()); }
 
-std::string Socket::other_host() const {
+std::string Socket::remote_host() const {
   sockaddr_storage storage{};
   auto* const address = reinterpret_cast<sockaddr*>(&storage);
   socklen_t size = sizeof storage;
@@ -127,9 +127,9 @@ std::string Socket::other_host() const {
   return is_known ? host.data() : "an unknown address";
 }
 
-bool Socket::end_sending() {
+bool Socket::shutdown_send() {
   if (tls_) {
-    tls_->end_sending();
+    tls_->shutdown_send();
   }
   return ::shutdown(descriptor_->file.native_handle(), SHUT_WR) == 0;
 }

@@ -19,7 +19,7 @@ namespace parley::gateway {
 class Socket {
  public:
   // Takes ownership of `descriptor`, a non-blocking socket that is connected or connecting.
-  Socket(Loop& loop, int descriptor);
+  Socket(EventLoop& loop, int descriptor);
   ~Socket();
   Socket(const Socket&) = delete;
   Socket& operator=(const Socket&) = delete;
@@ -27,16 +27,16 @@ class Socket {
   // These switch the socket to TLS, as the server or as the client. The caller must complete
   // tls()->handshake() before it reads or writes.
   void accept_tls(const tls::Context& context);
-  void dial_tls(const tls::Context& context);
+  void connect_tls(const tls::Context& context);
   // Returns null for a plaintext connection.
   [[nodiscard]] tls::Stream* tls() const { return tls_.get(); }
   // Copies received bytes without consuming or decrypting them.
-  [[nodiscard]] base::Moved peek(std::span<char> into);
+  [[nodiscard]] base::IoResult peek(std::span<char> into);
 
-  [[nodiscard]] base::Moved read(std::span<char> into);
+  [[nodiscard]] base::IoResult read(std::span<char> into);
   // Writes a prefix of the concatenated `pieces`. The next call must begin with the bytes that were not
   // written.
-  [[nodiscard]] base::Moved write(std::span<const std::string_view> pieces);
+  [[nodiscard]] base::IoResult write(std::span<const std::string_view> pieces);
 
   // The state of the bytes that write() has accepted. TLS overhead is counted as queued, so the figures are
   // approximate. A rise in `acknowledged_bytes` still means that the other end received data.
@@ -49,20 +49,20 @@ class Socket {
   void limit_unsent_bytes(int size_bytes);
 
   // These call `callback` once, when the socket is readable or writable. close() cancels the wait.
-  void when_readable(std::function<void()> then);
-  void when_writable(std::function<void()> then);
+  void when_readable(std::function<void()> callback);
+  void when_writable(std::function<void()> callback);
 
   // Returns true if a non-blocking connect has succeeded.
   [[nodiscard]] bool is_connected() const;
   // Returns the numeric IP address of the other end, or "an unknown address".
-  [[nodiscard]] std::string other_host() const;
+  [[nodiscard]] std::string remote_host() const;
   // Shuts down the sending side. Reading remains possible. Returns false if the connection is already broken.
-  [[nodiscard]] bool end_sending();
+  [[nodiscard]] bool shutdown_send();
   void close();
 
  private:
   struct Descriptor;
-  [[nodiscard]] base::Moved write_plaintext(std::span<const std::string_view> pieces);
+  [[nodiscard]] base::IoResult write_plaintext(std::span<const std::string_view> pieces);
 
   std::shared_ptr<Descriptor> descriptor_;
   std::unique_ptr<tls::Stream> tls_;

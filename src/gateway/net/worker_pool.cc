@@ -79,7 +79,7 @@ void WorkerPool::release(Worker& worker, const Job& job) {
 }
 
 void WorkerPool::run(Worker& worker, const SizeClass& size_class) {
-  node::name_this_thread(size_class.thread_name);
+  node::set_thread_name(size_class.thread_name);
   // On Linux this changes the calling thread only. If it fails, the thread keeps the normal priority.
   std::ignore = ::nice(size_class.niceness);
   std::unique_lock lock(worker.mutex);
@@ -94,9 +94,9 @@ void WorkerPool::run(Worker& worker, const SizeClass& size_class) {
     const auto began = std::chrono::steady_clock::now();
     job.task();
     job.task = nullptr;  // The task's destructor may submit another job, so the lock must not be held.
-    const auto took = std::chrono::steady_clock::now() - began;
+    const auto elapsed = std::chrono::steady_clock::now() - began;
     lock.lock();
-    worker.jobs.finish(took);
+    worker.jobs.finish(elapsed);
   }
 }
 

@@ -8,99 +8,99 @@
 
 namespace parley::gateway {
 
-void StrangerLog::tell(PeerContext& context, const PeerLogLine& line) {
-  constexpr int kMostInAMinute = 100;
+void InboundProblemLog::report(PeerContext& context, const PeerLogLine& line) {
+  constexpr int kMaxLinesPerMinute = 100;
   const auto now = std::chrono::steady_clock::now();
-  if (now - minute_began_ >= std::chrono::minutes(1)) {
-    minute_began_ = now;
-    told_in_minute_ = 0;
+  if (now - minute_start_ >= std::chrono::minutes(1)) {
+    minute_start_ = now;
+    lines_this_minute_ = 0;
   }
-  if (told_in_minute_ < kMostInAMinute && !context.told.contains(line.text)) {
-    ++told_in_minute_;
+  if (lines_this_minute_ < kMaxLinesPerMinute && !context.logged_lines.contains(line.text)) {
+    ++lines_this_minute_;
     context.log_once(line);
   }
 }
 
-AcceptedPeer::~AcceptedPeer() {
+InboundPeerConnection::~InboundPeerConnection() {
   if (wire_) {
     wire_->close();
   }
 }
 
-void AcceptedPeer::send_hello() {
-  if (from_ && wire_) {
+void InboundPeerConnection::send_hello() {
+  if (sender_ && wire_) {
     wire_->send(context_.encoded_hello());
   }
 }
 
-void AcceptedPeer::on_handshake_over() {
-  if (!from_ && wire_) {
+void InboundPeerConnection::on_handshake_timeout() {
+  if (!sender_ && wire_) {
     std::exchange(wire_, nullptr)->close();
-    gone_();
+    on_closed_();
   }
 }
 
-void AcceptedPeer::on_frame(std::string_view frame) {
+void InboundPeerConnection::on_frame(std::string_view frame) {
   if (!wire_ || context_.stopping) {
     return;
   }
-  if (const auto why = take_frame(frame)) {
-    wire_->refuse(*why);
+  if (const auto rejection = process_frame(frame)) {
+    wire_->refuse(*rejection);
   }
 }
 
-void AcceptedPeer::on_part() {
-  if (from_ && !context_.stopping) {
+void InboundPeerConnection::on_partial_frame() {
+  if (sender_ && !context_.stopping) {
     // An empty batch shows the node that the peer is alive while a large frame is still arriving.
-    context_.handler->on_messages(*from_, {});
+    context_.handler->on_messages(*sender_, {});
   }
 }
 
-void AcceptedPeer::on_end(const WireEnd& /*end*/) {
+void InboundPeerConnection::on_end(const WireEndReason& /*end*/) {
   if (std::exchange(wire_, nullptr)) {
-    gone_();
+    on_closed_();
   }
 }
 
-std::optional<std::string> AcceptedPeer::take_frame(std::string_view frame) {
+std::optional<std::string> InboundPeerConnection::process_frame(std::string_view frame) {
   auto messages = node::decode_frame(frame);
   if (!messages) {
-    log_.tell(context_, {.text = "a frame on the peer port cannot be read: " + messages.error()});
+    log_.report(context_, {.text = "a frame on the peer port cannot be read: " + messages.error()});
     return "the frame cannot be read: " + messages.error();
   }
-  std::vector<node::PeerMessage> said;
-  said.reserve(messages->size());
+  std::vector<node::PeerMessage> received;
+  received.reserve(messages->size());
   for (auto& message : *messages) {
     if (const auto* hello = std::get_if<node::Hello>(&message)) {
-      if (auto why = take_hello(*hello)) {
-        return why;
+      if (auto rejection = process_hello(*hello)) {
+        return rejection;
       }
-    } else if (from_) {
-      said.push_back(std::move(message));
+    } else if (sender_) {
+      received.push_back(std::move(message));
     } else {
       return "a connection begins with a Hello";
     }
   }
-  if (!said.empty()) {
-    context_.handler->on_messages(*from_, std::move(said));
+  if (!received.empty()) {
+    context_.handler->on_messages(*sender_, std::move(received));
   }
   return std::nullopt;
 }
 
-std::optional<std::string> AcceptedPeer::take_hello(const node::Hello& hello) {
-  if (from_ && from_->member != hello.self) {
+std::optional<std::string> InboundPeerConnection::process_hello(const node::Hello& hello) {
+  if (sender_ && sender_->member != hello.self) {
     return "a connection belongs to one life of one node";
   }
-  if (!wire_->may_be(hello.self.id)) {
+  if (!wire_->certificate_allows(hello.self.id)) {
     return "the certificate is not that of node " + std::to_string(hello.self.id.value());
   }
-  if (const auto taken = context_.handler->on_hello(hello); !taken) {
-    log_.tell(context_, context_.describe_rejection(hello, hello.peer_address, taken.error()));
-    return taken.error();
+  if (const auto admitted = context_.handler->on_hello(hello); !admitted) {
+    log_.report(context_, context_.describe_rejection(hello, hello.peer_address, admitted.error()));
+    return admitted.error();
   }
-  if (!from_) {
-    from_ = {.member = hello.self, .process = hello.process};
-    wire_->trust();
+  if (!sender_) {
+    sender_ = {.member = hello.self, .process_run_id = hello.process_run_id};
+    wire_->allow_large_frames();
     send_hello();
   }
   return std::nullopt;

@@ -18,47 +18,47 @@ namespace parley::gateway {
 
 // Logs problems with inbound connections, each distinct line once. Any host can connect and cause new lines
 // without end, so the number of lines per minute is limited too.
-class StrangerLog {
+class InboundProblemLog {
  public:
-  void tell(PeerContext& context, const PeerLogLine& line);
+  void report(PeerContext& context, const PeerLogLine& line);
 
  private:
-  std::chrono::steady_clock::time_point minute_began_;
-  int told_in_minute_ = 0;
+  std::chrono::steady_clock::time_point minute_start_;
+  int lines_this_minute_ = 0;
 };
 
-class AcceptedPeer final : public PeerWire::Owner {
+class InboundPeerConnection final : public PeerWire::Owner {
  public:
   // `on_closed` is called when the connection has ended. The callback may schedule the destruction of this
   // object, but must not destroy the object directly.
-  AcceptedPeer(PeerContext& context, StrangerLog& log, std::function<void()> gone)
-      : context_(context), log_(log), gone_(std::move(gone)) {}
-  ~AcceptedPeer() override;
-  AcceptedPeer(const AcceptedPeer&) = delete;
-  AcceptedPeer& operator=(const AcceptedPeer&) = delete;
+  InboundPeerConnection(PeerContext& context, InboundProblemLog& log, std::function<void()> on_closed)
+      : context_(context), log_(log), on_closed_(std::move(on_closed)) {}
+  ~InboundPeerConnection() override;
+  InboundPeerConnection(const InboundPeerConnection&) = delete;
+  InboundPeerConnection& operator=(const InboundPeerConnection&) = delete;
 
   // Must be called before the wire delivers its first frame.
-  void use(std::shared_ptr<PeerWire> wire) { wire_ = std::move(wire); }
+  void set_wire(std::shared_ptr<PeerWire> wire) { wire_ = std::move(wire); }
   void send_hello();
   // Closes the connection if the peer has not sent an acceptable Hello by now.
-  void on_handshake_over();
+  void on_handshake_timeout();
 
   // PeerWire::Owner
   void on_frame(std::string_view frame) override;
-  void on_part() override;
-  void on_room() override {}
-  void on_end(const WireEnd& end) override;
+  void on_partial_frame() override;
+  void on_writable() override {}
+  void on_end(const WireEndReason& end) override;
 
  private:
   // Both methods return the reason for rejecting the connection, or nullopt if the input was accepted.
-  [[nodiscard]] std::optional<std::string> take_frame(std::string_view frame);
-  [[nodiscard]] std::optional<std::string> take_hello(const node::Hello& hello);
+  [[nodiscard]] std::optional<std::string> process_frame(std::string_view frame);
+  [[nodiscard]] std::optional<std::string> process_hello(const node::Hello& hello);
 
   PeerContext& context_;
-  StrangerLog& log_;
-  const std::function<void()> gone_;
+  InboundProblemLog& log_;
+  const std::function<void()> on_closed_;
   std::shared_ptr<PeerWire> wire_;
-  std::optional<node::Speaker> from_;  // The peer, as named by its first Hello. Nullopt until then.
+  std::optional<node::PeerIdentity> sender_;  // The peer, as named by its first Hello. Nullopt until then.
 };
 
 }  // namespace parley::gateway

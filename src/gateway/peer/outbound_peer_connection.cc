@@ -10,32 +10,32 @@
 
 namespace parley::gateway {
 
-Dial::Dial(PeerContext& context, std::shared_ptr<PeerLink> link, std::string address, std::string host,
-           std::uint16_t port)
+OutboundPeerConnection::OutboundPeerConnection(PeerContext& context, std::shared_ptr<PeerLink> link,
+                                               std::string address, std::string host, std::uint16_t port)
     : context_(context),
       link_(std::move(link)),
       address_(std::move(address)),
       host_(std::move(host)),
       port_(port),
-      speaks_tls_(context.options.encryption.is_demanded()) {}
+      uses_tls_(context.options.encryption.requires_tls()) {}
 
-Dial::~Dial() {
+OutboundPeerConnection::~OutboundPeerConnection() {
   if (wire_) {
     wire_->close();
   }
 }
 
-void Dial::begin() {
+void OutboundPeerConnection::start() {
   context_.loop->post_after(context_.options.handshake_timeout, [weak = weak_from_this()] {
     if (const auto self = weak.lock()) {
-      self->on_handshake_over();
+      self->on_handshake_timeout();
     }
   });
   connect();
 }
 
-void Dial::connect() {
-  const int socket = base::begin_to_connect(host_, port_);
+void OutboundPeerConnection::connect() {
+  const int socket = base::start_connect(host_, port_);
   if (socket < 0) {
     // Report the failure in a later task, because the caller is still setting up this attempt.
     context_.loop->post([self = shared_from_this()] { self->end({}); });
@@ -49,7 +49,7 @@ void Dial::connect() {
   });
 }
 
-void Dial::on_connected() {
+void OutboundPeerConnection::on_connected() {
   if (!link_ || !connecting_) {
     return;
   }
@@ -58,50 +58,50 @@ void Dial::on_connected() {
     end({});
     return;
   }
-  if (speaks_tls_) {
-    connecting_->dial_tls(context_.options.encryption.keyring->for_peers());
-    shake_hands();
+  if (uses_tls_) {
+    connecting_->connect_tls(context_.options.encryption.keyring->for_peers());
+    continue_tls_handshake();
   } else {
-    greet();
+    open_wire();
   }
 }
 
-void Dial::shake_hands() {
-  const auto again = [weak = weak_from_this()] {
+void OutboundPeerConnection::continue_tls_handshake() {
+  const auto resume = [weak = weak_from_this()] {
     if (const auto self = weak.lock(); self && self->connecting_) {
-      self->shake_hands();
+      self->continue_tls_handshake();
     }
   };
-  switch (connecting_->tls()->shake_hands()) {
+  switch (connecting_->tls()->handshake()) {
     case tls::Handshake::done:
-      return greet();
+      return open_wire();
     case tls::Handshake::wants_to_read:
-      return connecting_->when_readable(again);
+      return connecting_->when_readable(resume);
     case tls::Handshake::wants_to_write:
-      return connecting_->when_writable(again);
+      return connecting_->when_writable(resume);
     case tls::Handshake::failed:
       if (const tls::Failure& failure = *connecting_->tls()->failure();
-          failure.kind != tls::Failure::Kind::gone) {
-        context_.tell_once(link_->as_named(address_) + failure.why);
+          failure.kind != tls::Failure::Kind::disconnected) {
+        context_.warn_once(link_->describe_address(address_) + failure.message);
       }
       return end({});
   }
 }
 
-void Dial::greet() {
-  if (speaks_grpc_) {
-    wire_ = dial_by_grpc(*context_.loop, std::move(connecting_), context_.scratch, context_.pace(), address_,
-                         *this);
+void OutboundPeerConnection::open_wire() {
+  if (uses_grpc_) {
+    wire_ = open_grpc_wire(*context_.loop, std::move(connecting_), context_.scratch,
+                           context_.keepalive_options(), address_, *this);
   } else {
     const auto wire = std::make_shared<FrameWire>(*context_.loop, std::move(connecting_), context_.scratch,
-                                                  context_.pace(), *this);
+                                                  context_.keepalive_options(), *this);
     wire_ = wire;
     wire->start();
   }
   wire_->send(context_.encoded_hello());
 }
 
-void Dial::cancel() {
+void OutboundPeerConnection::cancel() {
   link_.reset();
   connecting_.reset();
   if (const auto wire = std::exchange(wire_, nullptr)) {
@@ -109,8 +109,8 @@ void Dial::cancel() {
   }
 }
 
-void Dial::pump() {
-  while (is_answered_ && wire_ && !wire_->is_full()) {
+void OutboundPeerConnection::send_queued() {
+  while (is_established_ && wire_ && !wire_->is_full()) {
     const auto messages = link_->queue()->take_frame();
     if (messages.empty()) {
       return;
@@ -119,67 +119,68 @@ void Dial::pump() {
   }
 }
 
-void Dial::send_hello() {
-  if (is_answered_ && wire_) {
+void OutboundPeerConnection::send_hello() {
+  if (is_established_ && wire_) {
     wire_->send(context_.encoded_hello());
   }
 }
 
-void Dial::on_frame(std::string_view frame) {
+void OutboundPeerConnection::on_frame(std::string_view frame) {
   const auto self = shared_from_this();
   const auto messages = node::decode_frame(frame);
   if (!messages) {
-    context_.tell_once(link_->as_named(address_) + "what it says cannot be read: " + messages.error());
+    context_.warn_once(link_->describe_address(address_) +
+                       "what it says cannot be read: " + messages.error());
     end({});
     return;
   }
   for (const auto& message : *messages) {
     const auto* hello = std::get_if<node::Hello>(&message);  // The accepting side sends only Hellos.
-    if (hello == nullptr || !wire_->may_be(hello->self.id) || !link_->on_answer(*hello)) {
+    if (hello == nullptr || !wire_->certificate_allows(hello->self.id) || !link_->on_peer_hello(*hello)) {
       end({});
       return;
     }
-    is_answered_ = true;
+    is_established_ = true;
   }
-  pump();
+  send_queued();
 }
 
-void Dial::on_end(const WireEnd& end) {
+void OutboundPeerConnection::on_end(const WireEndReason& end) {
   const auto self = shared_from_this();
   wire_.reset();
-  const bool is_first_way = !speaks_grpc_ && !speaks_tls_ && !is_answered_;
-  if (is_first_way && end.wants_tls && context_.options.encryption.keyring) {
-    speaks_tls_ = true;
+  const bool is_first_try = !uses_grpc_ && !uses_tls_ && !is_established_;
+  if (is_first_try && end.needs_tls && context_.options.encryption.keyring) {
+    uses_tls_ = true;
     connect();
-  } else if (is_first_way && end.is_older) {
-    speaks_grpc_ = true;
+  } else if (is_first_try && end.needs_grpc) {
+    uses_grpc_ = true;
     connect();
   } else {
     this->end(end);
   }
 }
 
-void Dial::on_handshake_over() {
-  if (!is_answered_) {
+void OutboundPeerConnection::on_handshake_timeout() {
+  if (!is_established_) {
     end({});
   }
 }
 
-void Dial::tell_slip(const PeerLink& link) {
-  context_.tell_once(link.as_named(address_) + "clients are served there; " + std::string(link.flag()) +
-                     " needs the address of its --peer, usually port 7701");
+void OutboundPeerConnection::log_client_port_mistake(const PeerLink& link) {
+  context_.warn_once(link.describe_address(address_) + "clients are served there; " +
+                     std::string(link.flag()) + " needs the address of its --peer, usually port 7701");
 }
 
-void Dial::end(const WireEnd& end) {
+void OutboundPeerConnection::end(const WireEndReason& end) {
   const auto link = std::exchange(link_, nullptr);
   if (!link) {
     return;
   }
-  if (!is_answered_ && end.is_slip) {
-    tell_slip(*link);
+  if (!is_established_ && end.is_client_port) {
+    log_client_port_mistake(*link);
   }
   cancel();
-  link->on_dial_ended(is_answered_ && end.refusal.empty(), end.is_silent, end.refusal);
+  link->on_connection_ended(is_established_ && end.refusal.empty(), end.timed_out, end.refusal);
 }
 
 }  // namespace parley::gateway

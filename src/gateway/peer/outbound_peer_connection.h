@@ -16,38 +16,39 @@
 
 namespace parley::gateway {
 
-class Dial final : public PeerWire::Owner, public std::enable_shared_from_this<Dial> {
+class OutboundPeerConnection final : public PeerWire::Owner,
+                                     public std::enable_shared_from_this<OutboundPeerConnection> {
  public:
   // `address` is the HOST:PORT text as configured. `host` is the numeric IP address that it resolved to.
-  Dial(PeerContext& context, std::shared_ptr<PeerLink> link, std::string address, std::string host,
-       std::uint16_t port);
-  ~Dial() override;
-  Dial(const Dial&) = delete;
-  Dial& operator=(const Dial&) = delete;
+  OutboundPeerConnection(PeerContext& context, std::shared_ptr<PeerLink> link, std::string address,
+                         std::string host, std::uint16_t port);
+  ~OutboundPeerConnection() override;
+  OutboundPeerConnection(const OutboundPeerConnection&) = delete;
+  OutboundPeerConnection& operator=(const OutboundPeerConnection&) = delete;
 
   [[nodiscard]] const std::string& address() const { return address_; }
-  void begin();
+  void start();
   // Sends the messages in the link's queue until the wire is full. Does nothing before the peer's Hello has
   // arrived.
-  void pump();
+  void send_queued();
   void send_hello();
   // Closes the connection without notifying the link.
   void cancel();
 
   // PeerWire::Owner
   void on_frame(std::string_view frame) override;
-  void on_room() override { pump(); }
-  void on_end(const WireEnd& end) override;
+  void on_writable() override { send_queued(); }
+  void on_end(const WireEndReason& end) override;
 
  private:
   void connect();
   void on_connected();
-  void shake_hands();
-  void greet();
-  void on_handshake_over();
+  void continue_tls_handshake();
+  void open_wire();
+  void on_handshake_timeout();
   // Logs that a --cluster or --join address leads to a client port instead of a peer port.
-  void tell_slip(const PeerLink& link);
-  void end(const WireEnd& end);
+  void log_client_port_mistake(const PeerLink& link);
+  void end(const WireEndReason& end);
 
   PeerContext& context_;
   std::shared_ptr<PeerLink> link_;  // Null once the attempt has ended or was cancelled.
@@ -56,9 +57,9 @@ class Dial final : public PeerWire::Owner, public std::enable_shared_from_this<D
   const std::uint16_t port_;
   std::unique_ptr<Socket> connecting_;  // Held here until the wire takes it over.
   std::shared_ptr<PeerWire> wire_;
-  bool speaks_grpc_ = false;  // True if the peer turned out to run release 0.1.1 or 0.1.2.
-  bool speaks_tls_;           // A node that also allows plaintext uses TLS only if the peer requires TLS.
-  bool is_answered_ = false;
+  bool uses_grpc_ = false;  // True if the peer turned out to run release 0.1.1 or 0.1.2.
+  bool uses_tls_;           // A node that also allows plaintext uses TLS only if the peer requires TLS.
+  bool is_established_ = false;
 };
 
 }  // namespace parley::gateway

@@ -26,20 +26,20 @@ struct PeerLogLine {
 
 struct PeerContext {
   PeerTransportOptions options;
-  std::shared_ptr<Loop> loop;
+  std::shared_ptr<EventLoop> loop;
   node::Hello hello;
   node::PeerHandler* handler = nullptr;  // Null until the transport starts.
   bool stopping = false;                 // Once true, no peer is dialled and incoming messages are ignored.
   std::vector<char> scratch;             // Shared read buffer. The next read on any connection overwrites it.
-  std::set<std::string> told;            // The lines that log_once() has already logged.
-  base::HostFinder hosts;
+  std::set<std::string> logged_lines;    // The lines that log_once() has already logged.
+  base::HostResolver host_resolver;
 
-  [[nodiscard]] WirePace pace() const {
-    return {.ask_after = options.keepalive_interval, .answer_within = options.keepalive_timeout};
+  [[nodiscard]] KeepaliveOptions keepalive_options() const {
+    return {.ping_after = options.keepalive_interval, .ping_timeout = options.keepalive_timeout};
   }
   [[nodiscard]] std::string encoded_hello() const;
   // These log a line unless the same line has been logged before.
-  void tell_once(const std::string& trouble) { log_once({.text = trouble}); }
+  void warn_once(const std::string& message) { log_once({.text = message}); }
   void log_once(const PeerLogLine& line);
   // Returns the log line for a Hello that this node has rejected.
   [[nodiscard]] PeerLogLine describe_rejection(const node::Hello& peer, const std::string& address,

@@ -17,13 +17,13 @@ namespace {
 
 // The limit for queued bulk messages, which are large blobs, forwarded calls and their responses. It keeps
 // Raft messages from waiting behind much bulk data. One bulk message is always allowed, whatever its size.
-constexpr std::size_t kMaxBulk_bytes = 2UL * 1024 * 1024;
+constexpr std::size_t kMaxQueuedBulkBytes = 2UL * 1024 * 1024;
 
 std::size_t bulk_bytes(const node::PeerMessage& message, std::size_t size_bytes) {
-  const bool can_wait = std::holds_alternative<blobs::Message>(message) ||
-                        std::holds_alternative<node::ForwardCall>(message) ||
-                        std::holds_alternative<node::CallReply>(message);
-  return can_wait && size_bytes > node::kBulkAnswerBytes ? size_bytes : 0;
+  const bool is_bulk_kind = std::holds_alternative<blobs::Message>(message) ||
+                            std::holds_alternative<node::ForwardCall>(message) ||
+                            std::holds_alternative<node::CallReply>(message);
+  return is_bulk_kind && size_bytes > node::kBulkMessageBytes ? size_bytes : 0;
 }
 
 }  // namespace
@@ -33,7 +33,7 @@ bool PeerQueue::push(node::PeerMessage message) {
   const std::size_t bulk = bulk_bytes(message, size_bytes);
   const std::scoped_lock lock(mutex_);
   if (!is_up_ || messages_.size() >= max_messages_ || size_bytes_ + size_bytes > max_size_bytes_ ||
-      (bulk > 0 && bulk_bytes_ > 0 && bulk_bytes_ + bulk > kMaxBulk_bytes)) {
+      (bulk > 0 && bulk_bytes_ > 0 && bulk_bytes_ + bulk > kMaxQueuedBulkBytes)) {
     return false;
   }
   size_bytes_ += size_bytes;
@@ -42,9 +42,9 @@ bool PeerQueue::push(node::PeerMessage message) {
   return true;
 }
 
-bool PeerQueue::wants_wake() {
+bool PeerQueue::needs_wake() {
   const std::scoped_lock lock(mutex_);
-  return !messages_.empty() && !std::exchange(is_awake_, true);
+  return !messages_.empty() && !std::exchange(is_wake_pending_, true);
 }
 
 std::vector<node::PeerMessage> PeerQueue::take_frame() {
@@ -62,7 +62,7 @@ std::vector<node::PeerMessage> PeerQueue::take_frame() {
     taken.push_back(std::move(messages_.front().first));
     messages_.pop_front();
   }
-  is_awake_ = !taken.empty();
+  is_wake_pending_ = !taken.empty();
   return taken;
 }
 
@@ -73,13 +73,13 @@ void PeerQueue::set_up(bool is_up) {
     messages_.clear();
     size_bytes_ = 0;
     bulk_bytes_ = 0;
-    is_awake_ = false;
+    is_wake_pending_ = false;
   }
 }
 
-PeerLink::PeerLink(PeerContext& context, PeerLinks& all, node::PeerAddresses peer)
+PeerLink::PeerLink(PeerContext& context, PeerLinks& links, node::PeerAddresses peer)
     : context_(context),
-      all_(all),
+      links_(links),
       id_(peer.id),
       addresses_(std::move(peer.addresses)),
       queue_(std::make_shared<PeerQueue>(context.options)),
@@ -87,100 +87,102 @@ PeerLink::PeerLink(PeerContext& context, PeerLinks& all, node::PeerAddresses pee
 
 PeerLink::~PeerLink() = default;
 
-void PeerLink::begin() { dial(); }
+void PeerLink::start() { dial(); }
 
 void PeerLink::set_peer(node::PeerAddresses peer) {
   id_ = peer.id;
   if (peer.addresses == addresses_) {
     return;
   }
-  const std::string last = addresses_.empty() ? std::string() : addresses_[address_ % addresses_.size()];
+  const std::string last =
+      addresses_.empty() ? std::string() : addresses_[address_index_ % addresses_.size()];
   addresses_ = std::move(peer.addresses);
   const auto found = std::ranges::find(addresses_, last);
-  address_ = found == addresses_.end() ? 0 : static_cast<std::size_t>(found - addresses_.begin());
-  if (!dial_ && !waits_for_backoff_) {
+  address_index_ = found == addresses_.end() ? 0 : static_cast<std::size_t>(found - addresses_.begin());
+  if (!connection_ && !is_backing_off_) {
     dial();
   }
 }
 
 void PeerLink::send_hello() {
-  if (dial_) {
-    dial_->send_hello();
+  if (connection_) {
+    connection_->send_hello();
   }
 }
 
-void PeerLink::pump() {
-  if (dial_) {
-    dial_->pump();
+void PeerLink::send_queued() {
+  if (connection_) {
+    connection_->send_queued();
   }
 }
 
-void PeerLink::give_way() {
-  if (const auto dial = std::exchange(dial_, nullptr)) {
-    dial->cancel();
-    answered_at_.reset();
-    is_reconnect_at_once_ = false;
+void PeerLink::yield_to_other_link() {
+  if (const auto connection = std::exchange(connection_, nullptr)) {
+    connection->cancel();
+    established_at_.reset();
+    has_used_immediate_reconnect_ = false;
     back_off();
   }
-  go_down(node::LinkLoss::replaced);
+  mark_down(node::LinkLoss::closed_locally);
 }
 
 void PeerLink::close() {
   is_closed_ = true;
-  if (dial_) {
-    dial_->cancel();
+  if (connection_) {
+    connection_->cancel();
   }
-  go_down(node::LinkLoss::replaced);
+  mark_down(node::LinkLoss::closed_locally);
 }
 
 void PeerLink::dial() {
   if (is_closed_ || context_.stopping || addresses_.empty()) {
     return;
   }
-  if (id_.is_none() && !up_ && all_.is_up(found_)) {
-    is_reconnect_at_once_ = false;
+  if (id_.is_none() && !connected_peer_ && links_.is_up(last_responder_)) {
+    has_used_immediate_reconnect_ = false;
     back_off();  // The node at this address is already connected through another link.
     return;
   }
-  const std::string& address = addresses_[address_ % addresses_.size()];
-  if (const auto place = place_of(address)) {
-    dial_ = std::make_shared<Dial>(context_, shared_from_this(), address, place->host, place->port);
-    dial_->begin();
+  const std::string& address = addresses_[address_index_ % addresses_.size()];
+  if (const auto endpoint = resolve(address)) {
+    connection_ = std::make_shared<OutboundPeerConnection>(context_, shared_from_this(), address,
+                                                           endpoint->host, endpoint->port);
+    connection_->start();
   } else {
-    is_reconnect_at_once_ = false;
-    try_next(node::LinkLoss::closed);
+    has_used_immediate_reconnect_ = false;
+    try_next_address(node::LinkLoss::closed);
   }
 }
 
-std::string PeerLink::as_named(const std::string& address) const {
+std::string PeerLink::describe_address(const std::string& address) const {
   return id_.is_none() ? fmt::format("{} is to be joined, but ", address)
                        : fmt::format("{} is listed as node {}, but ", address, id_.value());
 }
 
-std::optional<PeerLink::Place> PeerLink::place_of(const std::string& address) {
-  const auto place = base::parse_address(address);
-  if (!place) {
-    context_.tell_once(as_named(address) + place.error());
+std::optional<PeerLink::Endpoint> PeerLink::resolve(const std::string& address) {
+  const auto endpoint = base::parse_address(address);
+  if (!endpoint) {
+    context_.warn_once(describe_address(address) + endpoint.error());
     return std::nullopt;
   }
-  const auto hosts = context_.hosts.find(place->host);
+  const auto hosts = context_.host_resolver.resolve(endpoint->host);
   if (hosts) {
     // If the name has several IP addresses, each pass through the address list uses the next one.
-    return Place{hosts->at(address_ / addresses_.size() % hosts->size()), place->port};
+    return Endpoint{hosts->at(address_index_ / addresses_.size() % hosts->size()), endpoint->port};
   }
-  if (hosts.error() == base::HostFinder::Missing::no_such_host) {
-    context_.tell_once(as_named(address) + "the host name cannot be resolved");
+  if (hosts.error() == base::HostResolver::ResolveError::no_such_host) {
+    context_.warn_once(describe_address(address) + "the host name cannot be resolved");
   }
   return std::nullopt;
 }
 
-bool PeerLink::on_answer(const node::Hello& hello) {
+bool PeerLink::on_peer_hello(const node::Hello& hello) {
   if (is_closed_) {
     return false;
   }
   const base::NodeId peer = hello.self.id;
   if (id_.is_none() ? hello.self == context_.hello.self : peer != id_) {
-    context_.tell_once(as_named(dial_->address()) +
+    context_.warn_once(describe_address(connection_->address()) +
                        (id_.is_none() ? "this node itself answers there"
                                       : fmt::format("node {} answers there", peer.value())));
     return false;
@@ -188,48 +190,48 @@ bool PeerLink::on_answer(const node::Hello& hello) {
   // Rule 10: if a reconnect reaches a different process, report the link as lost. The new process has not
   // received the messages sent to the old one, and is no longer the leader if the old one was. A peer whose
   // Hello has no process id is compared by its incarnation only.
-  const node::Speaker answered{.member = hello.self, .process = hello.process};
-  if (up_ != answered) {
-    go_down(node::LinkLoss::closed);
+  const node::PeerIdentity responder{.member = hello.self, .process_run_id = hello.process_run_id};
+  if (connected_peer_ != responder) {
+    mark_down(node::LinkLoss::closed);
   }
-  if (const auto taken = context_.handler->on_hello(hello); !taken) {
-    context_.log_once(context_.describe_rejection(hello, dial_->address(), taken.error()));
+  if (const auto admitted = context_.handler->on_hello(hello); !admitted) {
+    context_.log_once(context_.describe_rejection(hello, connection_->address(), admitted.error()));
     return false;
   }
-  found_ = peer;
-  if (!answered_at_) {
-    answered_at_ = std::chrono::steady_clock::now();
+  last_responder_ = peer;
+  if (!established_at_) {
+    established_at_ = std::chrono::steady_clock::now();
   }
-  if (up_) {
+  if (connected_peer_) {
     return true;  // An immediate reconnect has reached the same process, so the link stays up.
   }
-  if (!all_.claim(*this, peer)) {
+  if (!links_.claim(*this, peer)) {
     return false;
   }
-  up_ = answered;
+  connected_peer_ = responder;
   queue_->set_up(true);
-  spdlog::info("connected to node {} at {}", peer.value(), dial_->address());
-  context_.handler->on_link_up(answered);
+  spdlog::info("connected to node {} at {}", peer.value(), connection_->address());
+  context_.handler->on_link_up(responder);
   return true;
 }
 
-void PeerLink::on_dial_ended(bool was_answered, bool was_silent, const std::string& refusal) {
-  dial_.reset();
+void PeerLink::on_connection_ended(bool was_established, bool timed_out, const std::string& refusal) {
+  connection_.reset();
   if (context_.stopping || is_closed_) {
     return;
   }
-  const auto answered_at = std::exchange(answered_at_, std::nullopt);
-  if (answered_at && std::chrono::steady_clock::now() - *answered_at >= context_.options.settled_after) {
+  const auto established_at = std::exchange(established_at_, std::nullopt);
+  if (established_at && std::chrono::steady_clock::now() - *established_at >= context_.options.stable_after) {
     backoff_ = context_.options.min_backoff;
-    is_reconnect_at_once_ = false;
+    has_used_immediate_reconnect_ = false;
   }
   if (!refusal.empty()) {
     if (id_.is_none()) {
       // The node's status shows a rejection by a peer with a known id. For a --join address, only the log can
       // show the rejection.
-      const std::string& address = addresses_[address_ % addresses_.size()];
-      if (context_.hello.has_state()) {
-        context_.tell_once(fmt::format("{} does not take this node in: {}", address, refusal));
+      const std::string& address = addresses_[address_index_ % addresses_.size()];
+      if (context_.hello.has_cluster_id()) {
+        context_.warn_once(fmt::format("{} does not take this node in: {}", address, refusal));
       } else {
         // The first attempt of every join is rejected. The node's status warns if the wait goes on.
         context_.log_once({.text = fmt::format("waiting to join the cluster at {}: {}", address, refusal),
@@ -240,47 +242,47 @@ void PeerLink::on_dial_ended(bool was_answered, bool was_silent, const std::stri
   }
   // Rule 10: when an established connection closes, report the peer as lost only if one immediate reconnect
   // fails too.
-  if (was_answered && !was_silent && !std::exchange(is_reconnect_at_once_, true)) {
+  if (was_established && !timed_out && !std::exchange(has_used_immediate_reconnect_, true)) {
     dial();
     return;
   }
-  is_reconnect_at_once_ = false;
-  const auto why = was_silent ? node::LinkLoss::silent : node::LinkLoss::closed;
-  if (was_answered) {
-    go_down(why);
+  has_used_immediate_reconnect_ = false;
+  const auto cause = timed_out ? node::LinkLoss::timed_out : node::LinkLoss::closed;
+  if (was_established) {
+    mark_down(cause);
     back_off();
   } else {
-    try_next(why);
+    try_next_address(cause);
   }
 }
 
-void PeerLink::try_next(node::LinkLoss why) {
-  go_down(why);
-  ++address_;
+void PeerLink::try_next_address(node::LinkLoss cause) {
+  mark_down(cause);
+  ++address_index_;
   back_off();
 }
 
-void PeerLink::go_down(node::LinkLoss why) {
-  if (const auto lost = std::exchange(up_, std::nullopt)) {
+void PeerLink::mark_down(node::LinkLoss cause) {
+  if (const auto lost = std::exchange(connected_peer_, std::nullopt)) {
     queue_->set_up(false);
     spdlog::info("connection to node {} lost", lost->member.id.value());
-    context_.handler->on_link_down(lost->member, why);
+    context_.handler->on_link_down(lost->member, cause);
   }
 }
 
 void PeerLink::back_off() {
-  waits_for_backoff_ = true;
+  is_backing_off_ = true;
   context_.loop->post_after(backoff_, [weak = weak_from_this()] {
     if (const auto self = weak.lock()) {
-      self->on_backoff_over();
+      self->on_backoff_expired();
     }
   });
   backoff_ = std::min(2 * backoff_, context_.options.max_backoff);
 }
 
-void PeerLink::on_backoff_over() {
-  waits_for_backoff_ = false;
-  if (!dial_) {
+void PeerLink::on_backoff_expired() {
+  is_backing_off_ = false;
+  if (!connection_) {
     dial();
   }
 }

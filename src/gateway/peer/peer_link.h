@@ -30,7 +30,7 @@ class PeerQueue {
   [[nodiscard]] bool push(node::PeerMessage message);
   // Returns true if messages are waiting and the caller must wake the network thread. After that, returns
   // false until take_frame() has found the queue empty.
-  [[nodiscard]] bool wants_wake();
+  [[nodiscard]] bool needs_wake();
   // Removes and returns the oldest messages that fit into one frame. The result is empty if the queue is
   // empty, and needs_wake() then reports the next message.
   [[nodiscard]] std::vector<node::PeerMessage> take_frame();
@@ -45,16 +45,16 @@ class PeerQueue {
   std::size_t size_bytes_ = 0;
   std::size_t bulk_bytes_ = 0;
   bool is_up_ = false;
-  bool is_awake_ = false;
+  bool is_wake_pending_ = false;
 };
 
-class Dial;
+class OutboundPeerConnection;
 class PeerLinks;
 
 class PeerLink : public std::enable_shared_from_this<PeerLink> {
  public:
   // If `peer` has no id, the link accepts whichever node responds at the peer's addresses.
-  PeerLink(PeerContext& context, PeerLinks& all, node::PeerAddresses peer);
+  PeerLink(PeerContext& context, PeerLinks& links, node::PeerAddresses peer);
   ~PeerLink();
   PeerLink(const PeerLink&) = delete;
   PeerLink& operator=(const PeerLink&) = delete;
@@ -63,65 +63,65 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   // The id that the link was configured with, which may be unset. connected_id() is the node that it reached.
   [[nodiscard]] base::NodeId id() const { return id_; }
   [[nodiscard]] const std::vector<std::string>& addresses() const { return addresses_; }
-  [[nodiscard]] std::optional<base::NodeId> up_to() const {
-    return up_ ? std::optional(up_->member.id) : std::nullopt;
+  [[nodiscard]] std::optional<base::NodeId> connected_id() const {
+    return connected_peer_ ? std::optional(connected_peer_->member.id) : std::nullopt;
   }
-  [[nodiscard]] bool is_up_to(base::NodeId peer) const { return up_to() == peer; }
+  [[nodiscard]] bool is_connected_to(base::NodeId peer) const { return connected_id() == peer; }
 
-  void begin();
+  void start();
   // Updates the peer's addresses. If the link had no id, this call also assigns one.
   void set_peer(node::PeerAddresses peer);
   void send_hello();
   // Sends the messages in the queue, if the link is connected.
-  void pump();
+  void send_queued();
   // Disconnects because another link to the same peer replaces this one. This link dials again once the other
   // link is down.
-  void give_way();
+  void yield_to_other_link();
   // Closes the link permanently.
   void close();
 
  private:
-  friend class Dial;
+  friend class OutboundPeerConnection;
 
   void dial();
   // Returns the start of a log line about a wrong address, such as "10.0.0.1:7701 is listed as node 2, but ".
-  [[nodiscard]] std::string as_named(const std::string& address) const;
+  [[nodiscard]] std::string describe_address(const std::string& address) const;
   // Returns the command-line flag with which the operator configures this kind of link.
   [[nodiscard]] std::string_view flag() const { return id_.is_none() ? "--join" : "--cluster"; }
-  struct Place {
+  struct Endpoint {
     std::string host;  // A numeric IP address.
     std::uint16_t port = 0;
   };
   // Returns nullopt if `address` is malformed, cannot be resolved, or is still being looked up.
-  [[nodiscard]] std::optional<Place> place_of(const std::string& address);
+  [[nodiscard]] std::optional<Endpoint> resolve(const std::string& address);
   // Handles a Hello from the dialled node. Returns false if the connection must be closed, because the node
   // is not the expected peer, fails admission, or already has another link.
-  bool on_answer(const node::Hello& hello);
+  bool on_peer_hello(const node::Hello& hello);
   // Called when the connection or connection attempt has ended. `was_established` is true if the peer's Hello
   // had been accepted and the peer did not reject this node.
-  void on_dial_ended(bool was_answered, bool was_silent, const std::string& refusal);
+  void on_connection_ended(bool was_established, bool timed_out, const std::string& refusal);
   // After a failed attempt, marks the link as down and schedules an attempt at the next address.
-  void try_next(node::LinkLoss why);
-  void go_down(node::LinkLoss why);
+  void try_next_address(node::LinkLoss cause);
+  void mark_down(node::LinkLoss cause);
   void back_off();
-  void on_backoff_over();
+  void on_backoff_expired();
 
   PeerContext& context_;
-  PeerLinks& all_;
+  PeerLinks& links_;
   base::NodeId id_;
   std::vector<std::string> addresses_;
-  std::size_t address_ = 0;  // Modulo the number of addresses, the index of the next one to dial.
+  std::size_t address_index_ = 0;  // Modulo the number of addresses, the index of the next one to dial.
   std::shared_ptr<PeerQueue> queue_;
-  std::shared_ptr<Dial> dial_;
+  std::shared_ptr<OutboundPeerConnection> connection_;
   // The peer that was reported to on_link_up(). Nullopt while the link is down.
-  std::optional<node::Speaker> up_;
-  base::NodeId found_;  // The node that responded last. Needed only if the link has no id.
+  std::optional<node::PeerIdentity> connected_peer_;
+  base::NodeId last_responder_;  // The node that responded last. Needed only if the link has no id.
   // When the peer's Hello arrived on the current connection.
-  std::optional<std::chrono::steady_clock::time_point> answered_at_;
+  std::optional<std::chrono::steady_clock::time_point> established_at_;
   // True if the one immediate reconnect of rule 10 has been used, and no connection has become stable since.
-  bool is_reconnect_at_once_ = false;
+  bool has_used_immediate_reconnect_ = false;
   bool is_closed_ = false;
-  bool waits_for_backoff_ = false;
+  bool is_backing_off_ = false;
   std::chrono::milliseconds backoff_;
 };
 

@@ -18,35 +18,35 @@ void PeerLinks::set_peers(std::vector<node::PeerAddresses> peers) {
   for (auto& peer : peers) {
     (peer.id.is_none() ? without_id : with_id).push_back(std::move(peer));
   }
-  set_named(std::move(with_id));
-  set_nameless(std::move(without_id));
-  keep_queues();
+  set_links_by_id(std::move(with_id));
+  set_links_by_address(std::move(without_id));
+  rebuild_queue_map();
 }
 
-void PeerLinks::set_named(std::vector<node::PeerAddresses> peers) {
-  std::erase_if(named_, [&](const auto& item) {
-    const bool is_named = std::ranges::find(peers, item.first, &node::PeerAddresses::id) != peers.end();
-    if (!is_named) {
+void PeerLinks::set_links_by_id(std::vector<node::PeerAddresses> peers) {
+  std::erase_if(links_by_id_, [&](const auto& item) {
+    const bool is_listed = std::ranges::find(peers, item.first, &node::PeerAddresses::id) != peers.end();
+    if (!is_listed) {
       item.second->close();
     }
-    return !is_named;
+    return !is_listed;
   });
   for (auto& peer : peers) {
-    LinkPtr& link = named_[peer.id];
+    LinkPtr& link = links_by_id_[peer.id];
     if (!link) {
-      link = take_nameless(peer.id);
+      link = take_link_by_address(peer.id);
     }
     if (link) {
       link->set_peer(std::move(peer));
     } else {
       link = std::make_shared<PeerLink>(context_, *this, std::move(peer));
-      link->begin();
+      link->start();
     }
   }
 }
 
-void PeerLinks::set_nameless(std::vector<node::PeerAddresses> peers) {
-  std::erase_if(nameless_, [&](const LinkPtr& link) {
+void PeerLinks::set_links_by_address(std::vector<node::PeerAddresses> peers) {
+  std::erase_if(links_by_address_, [&](const LinkPtr& link) {
     const auto named = std::ranges::find(peers, link->addresses(), &node::PeerAddresses::addresses);
     if (named == peers.end()) {
       link->close();
@@ -56,34 +56,35 @@ void PeerLinks::set_nameless(std::vector<node::PeerAddresses> peers) {
     return false;
   });
   for (auto& peer : peers) {
-    nameless_.push_back(std::make_shared<PeerLink>(context_, *this, std::move(peer)));
-    nameless_.back()->begin();
+    links_by_address_.push_back(std::make_shared<PeerLink>(context_, *this, std::move(peer)));
+    links_by_address_.back()->start();
   }
 }
 
-PeerLinks::LinkPtr PeerLinks::take_nameless(base::NodeId id) {
-  const auto found =
-      std::ranges::find_if(nameless_, [id](const LinkPtr& link) { return link->is_up_to(id); });
-  if (found == nameless_.end()) {
+PeerLinks::LinkPtr PeerLinks::take_link_by_address(base::NodeId id) {
+  const auto found = std::ranges::find_if(links_by_address_,
+                                          [id](const LinkPtr& link) { return link->is_connected_to(id); });
+  if (found == links_by_address_.end()) {
     return nullptr;
   }
   LinkPtr link = std::move(*found);
-  nameless_.erase(found);
+  links_by_address_.erase(found);
   return link;
 }
 
 bool PeerLinks::is_up(base::NodeId peer) const {
-  const auto named = named_.find(peer);
-  return (named != named_.end() && named->second->is_up_to(peer)) ||
-         std::ranges::any_of(nameless_, [peer](const LinkPtr& link) { return link->is_up_to(peer); });
+  const auto named = links_by_id_.find(peer);
+  return (named != links_by_id_.end() && named->second->is_connected_to(peer)) ||
+         std::ranges::any_of(links_by_address_,
+                             [peer](const LinkPtr& link) { return link->is_connected_to(peer); });
 }
 
 bool PeerLinks::claim(const PeerLink& link, base::NodeId peer) {
   if (!link.id().is_none()) {
     // A link that was configured with the peer's id replaces any link that reached the peer by address only.
-    for (const LinkPtr& other : nameless_) {
-      if (other->is_up_to(peer)) {
-        other->give_way();
+    for (const LinkPtr& other : links_by_address_) {
+      if (other->is_connected_to(peer)) {
+        other->yield_to_other_link();
       }
     }
   } else if (is_up(peer)) {
@@ -94,52 +95,52 @@ bool PeerLinks::claim(const PeerLink& link, base::NodeId peer) {
   return true;
 }
 
-void PeerLinks::keep_queues() {
-  std::map<base::NodeId, std::shared_ptr<PeerQueue>> now;
-  for (const auto& [id, link] : named_) {
-    now.emplace(id, link->queue());
+void PeerLinks::rebuild_queue_map() {
+  std::map<base::NodeId, std::shared_ptr<PeerQueue>> queues;
+  for (const auto& [id, link] : links_by_id_) {
+    queues.emplace(id, link->queue());
   }
-  for (const LinkPtr& link : nameless_) {
-    if (const auto id = link->up_to()) {
-      now.insert_or_assign(*id, link->queue());
+  for (const LinkPtr& link : links_by_address_) {
+    if (const auto id = link->connected_id()) {
+      queues.insert_or_assign(*id, link->queue());
     }
   }
   const std::unique_lock lock(mutex_);
-  queues_.swap(now);
+  queues_.swap(queues);
 }
 
 void PeerLinks::send_hello() {
-  for (const auto& [id, link] : named_) {
+  for (const auto& [id, link] : links_by_id_) {
     link->send_hello();
   }
-  for (const LinkPtr& link : nameless_) {
+  for (const LinkPtr& link : links_by_address_) {
     link->send_hello();
   }
 }
 
-void PeerLinks::pump(const std::vector<base::NodeId>& to) {
+void PeerLinks::send_queued(const std::vector<base::NodeId>& to) {
   for (const base::NodeId id : to) {
-    if (const auto found = named_.find(id); found != named_.end()) {
-      found->second->pump();
+    if (const auto found = links_by_id_.find(id); found != links_by_id_.end()) {
+      found->second->send_queued();
     }
-    for (const LinkPtr& link : nameless_) {
-      if (link->is_up_to(id)) {
-        link->pump();
+    for (const LinkPtr& link : links_by_address_) {
+      if (link->is_connected_to(id)) {
+        link->send_queued();
       }
     }
   }
 }
 
 void PeerLinks::close() {
-  for (const auto& [id, link] : named_) {
+  for (const auto& [id, link] : links_by_id_) {
     link->close();
   }
-  for (const LinkPtr& link : nameless_) {
+  for (const LinkPtr& link : links_by_address_) {
     link->close();
   }
-  named_.clear();
-  nameless_.clear();
-  keep_queues();
+  links_by_id_.clear();
+  links_by_address_.clear();
+  rebuild_queue_map();
 }
 
 bool PeerLinks::send(base::NodeId to, node::PeerMessage message) {
@@ -148,11 +149,11 @@ bool PeerLinks::send(base::NodeId to, node::PeerMessage message) {
   return found != queues_.end() && found->second->push(std::move(message));
 }
 
-std::vector<base::NodeId> PeerLinks::to_wake() {
+std::vector<base::NodeId> PeerLinks::peers_to_wake() {
   std::vector<base::NodeId> woken;
   const std::shared_lock lock(mutex_);
   for (const auto& [id, queue] : queues_) {
-    if (queue->wants_wake()) {
+    if (queue->needs_wake()) {
       woken.push_back(id);
     }
   }

@@ -28,7 +28,7 @@ class PeerLinks {
   // Opens and closes links to match `peers`, which must not include this node.
   void set_peers(std::vector<node::PeerAddresses> peers);
   void send_hello();
-  void pump(const std::vector<base::NodeId>& to);
+  void send_queued(const std::vector<base::NodeId>& to);
   void close();
 
   // Makes `link` the link that carries messages to `peer`. Returns false if `link` has no configured id and
@@ -39,20 +39,20 @@ class PeerLinks {
   // Queues a message. Returns false if there is no link to the peer or its queue is full. Thread-safe.
   [[nodiscard]] bool send(base::NodeId to, node::PeerMessage message);
   // Returns the peers that have queued messages for which the network thread has not been woken. Thread-safe.
-  [[nodiscard]] std::vector<base::NodeId> to_wake();
+  [[nodiscard]] std::vector<base::NodeId> peers_to_wake();
 
  private:
   using LinkPtr = std::shared_ptr<PeerLink>;
 
-  void set_named(std::vector<node::PeerAddresses> peers);
-  void set_nameless(std::vector<node::PeerAddresses> peers);
+  void set_links_by_id(std::vector<node::PeerAddresses> peers);
+  void set_links_by_address(std::vector<node::PeerAddresses> peers);
   // Removes and returns the link without a configured id that is connected to node `id`, or returns null.
-  [[nodiscard]] LinkPtr take_nameless(base::NodeId id);
-  void keep_queues();
+  [[nodiscard]] LinkPtr take_link_by_address(base::NodeId id);
+  void rebuild_queue_map();
 
   PeerContext& context_;
-  std::map<base::NodeId, LinkPtr> named_;
-  std::vector<LinkPtr> nameless_;
+  std::map<base::NodeId, LinkPtr> links_by_id_;
+  std::vector<LinkPtr> links_by_address_;
   std::shared_mutex mutex_;
   std::map<base::NodeId, std::shared_ptr<PeerQueue>> queues_;  // Guarded by mutex_.
 };

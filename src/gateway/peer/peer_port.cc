@@ -12,12 +12,12 @@
 namespace parley::gateway {
 namespace {
 
-constexpr std::size_t kAnswerBytes = 16UL * 1024 * 1024;
+constexpr std::size_t kPeerPortResponseBudgetBytes = 16UL * 1024 * 1024;
 // Far more than a cluster has nodes, because connections that have not passed admission count too.
-constexpr std::size_t kMaxPeers = 1'000;
-constexpr std::size_t kMaxHellos = 1'024;  // Hellos that may wait unread on one gRPC peer stream.
+constexpr std::size_t kMaxInboundConnections = 1'000;
+constexpr std::size_t kMaxQueuedHellos = 1'024;  // Hellos that may wait unread on one gRPC peer stream.
 
-base::Error not_for_clients() {
+base::Error peer_port_error() {
   return base::refused(base::Code::unimplemented, "PEER_PORT",
                        "Only nodes speak at this address, which is that of --peer; clients take that of "
                        "--client or --http.");
@@ -27,83 +27,87 @@ base::Error not_for_clients() {
 
 PeerPort::PeerPort(PeerContext& context)
     : context_(context),
-      doorway_(*context.loop, *this,
-               {.limits = {},
-                .answers = std::make_shared<service::AnswerBudget>(kAnswerBytes),
-                .on_node =
-                    [this](std::unique_ptr<Socket> socket, std::string_view first) {
-                      if (const auto peer = add_peer()) {
-                        const auto wire = std::make_shared<FrameWire>(
-                            *context_.loop, std::move(socket), context_.scratch, context_.pace(), *peer);
-                        peer->use(wire);
-                        wire->start(first);
-                      }
-                    },
-                .encryption = context.options.encryption}) {}
+      listener_(*context.loop, *this,
+                {.limits = {},
+                 .response_budget = std::make_shared<service::ResponseBudget>(kPeerPortResponseBudgetBytes),
+                 .on_peer =
+                     [this](std::unique_ptr<Socket> socket, std::string_view first_bytes) {
+                       if (const auto peer = add_connection()) {
+                         const auto wire =
+                             std::make_shared<FrameWire>(*context_.loop, std::move(socket), context_.scratch,
+                                                         context_.keepalive_options(), *peer);
+                         peer->set_wire(wire);
+                         wire->start(first_bytes);
+                       }
+                     },
+                 .encryption = context.options.encryption}) {}
 
 PeerPort::~PeerPort() = default;
 
-std::shared_ptr<AcceptedPeer> PeerPort::add_peer() {
-  if (peers_.size() >= kMaxPeers) {
+std::shared_ptr<InboundPeerConnection> PeerPort::add_connection() {
+  if (connections_.size() >= kMaxInboundConnections) {
     return nullptr;
   }
-  const auto id = next_peer_++;
-  auto peer = std::make_shared<AcceptedPeer>(
-      context_, log_, [this, id] { context_.loop->post([this, id] { peers_.erase(id); }); });
-  peers_.emplace(id, peer);
+  const auto id = next_connection_id_++;
+  auto peer = std::make_shared<InboundPeerConnection>(
+      context_, log_, [this, id] { context_.loop->post([this, id] { connections_.erase(id); }); });
+  connections_.emplace(id, peer);
   context_.loop->post_after(context_.options.handshake_timeout, [weak = std::weak_ptr(peer)] {
     if (const auto waiting = weak.lock()) {
-      waiting->on_handshake_over();
+      waiting->on_handshake_timeout();
     }
   });
   return peer;
 }
 
 void PeerPort::send_hello() {
-  for (const auto& [id, peer] : peers_) {
+  for (const auto& [id, peer] : connections_) {
     peer->send_hello();
   }
 }
 
 void PeerPort::close() {
-  doorway_.drain([] {});
-  doorway_.close_all();
-  peers_.clear();
+  listener_.drain([] {});
+  listener_.close_all();
+  connections_.clear();
 }
 
 void PeerPort::handle(const std::shared_ptr<Exchange>& exchange, Request request) {
-  exchange->respond(refusal(request, 404, not_for_clients()));
+  exchange->respond(make_rejection(request, 404, peer_port_error()));
 }
 
-std::shared_ptr<Listener> PeerPort::listen(const std::shared_ptr<Exchange>& exchange, const Request& head) {
-  const auto peer = head.path == kPeerStreamPath ? add_peer() : nullptr;
+std::shared_ptr<MessageReceiver> PeerPort::open_message_stream(const std::shared_ptr<Exchange>& exchange,
+                                                               const Request& head) {
+  const auto peer = head.path == kPeerStreamPath ? add_connection() : nullptr;
   if (!peer) {
-    exchange->respond(refusal(head, 404, not_for_clients()));
+    exchange->respond(make_rejection(head, 404, peer_port_error()));
     return nullptr;
   }
-  const auto out = open_outbox(exchange, context_.loop, kMaxHellos, kAnswerBytes);
-  StreamStart start{.head = {},
-                    .outbox = out,
-                    .encode =
-                        [](const std::string& message) {
-                          return std::make_shared<const std::string>(as_chunk(envelope(0, message)));
-                        },
-                    .encode_end = [](const base::Error& why) { return StreamEnd{nullptr, grpc_status(why)}; },
-                    .deadline = {}};
-  start.head.add("Content-Type", "application/grpc");
-  start.head.is_for_browsers = false;
-  exchange->begin_stream(std::move(start));
-  const auto wire = std::make_shared<AcceptedGrpcWire>(out);
+  const auto out = open_outbox(exchange, context_.loop, kMaxQueuedHellos, kPeerPortResponseBudgetBytes);
+  StreamStart stream_start{
+      .head = {},
+      .outbox = out,
+      .encode =
+          [](const std::string& message) {
+            return std::make_shared<const std::string>(to_http_chunk(envelope(0, message)));
+          },
+      .encode_end =
+          [](const base::Error& status) { return StreamEnd{nullptr, grpc_status_trailers(status)}; },
+      .deadline = {}};
+  stream_start.head.add("Content-Type", "application/grpc");
+  stream_start.head.has_browser_headers = false;
+  exchange->begin_stream(std::move(stream_start));
+  const auto wire = std::make_shared<InboundGrpcWire>(out);
   wire->start(*peer);
-  peer->use(wire);
+  peer->set_wire(wire);
   return wire;
 }
 
 // A gRPC client gets UNIMPLEMENTED without details, as any gRPC server responds to an unknown method. That
 // lets a client distinguish an address that does not serve the API from a call that was rejected.
-Response PeerPort::refusal(const Request& head, unsigned status, const base::Error& error) {
-  return refusal_of(head, status,
-                    is_for_programs(head) ? base::Error{.code = base::Code::unimplemented} : error);
+Response PeerPort::make_rejection(const Request& head, unsigned status, const base::Error& error) {
+  return rejection_response(head, status,
+                            is_native_grpc(head) ? base::Error{.code = base::Code::unimplemented} : error);
 }
 
 }  // namespace parley::gateway

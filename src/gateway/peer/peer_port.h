@@ -25,28 +25,29 @@ class PeerPort final : public RequestHandler {
   PeerPort& operator=(const PeerPort&) = delete;
 
   [[nodiscard]] std::expected<std::uint16_t, std::string> listen(const base::Address& address) {
-    return doorway_.listen(address);
+    return listener_.listen(address);
   }
-  void begin() { doorway_.begin(); }
+  void start() { listener_.start(); }
   void send_hello();
   void close();
 
   // RequestHandler. These accept the gRPC peer stream of releases 0.1.1 and 0.1.2, and reject all other HTTP
   // requests.
   void handle(const std::shared_ptr<Exchange>& exchange, Request request) override;
-  [[nodiscard]] std::shared_ptr<Listener> listen(const std::shared_ptr<Exchange>& exchange,
-                                                 const Request& head) override;
-  [[nodiscard]] Response refusal(const Request& head, unsigned status, const base::Error& error) override;
+  [[nodiscard]] std::shared_ptr<MessageReceiver> open_message_stream(
+      const std::shared_ptr<Exchange>& exchange, const Request& head) override;
+  [[nodiscard]] Response make_rejection(const Request& head, unsigned status,
+                                        const base::Error& error) override;
 
  private:
   // Returns null if the limit for inbound connections has been reached.
-  [[nodiscard]] std::shared_ptr<AcceptedPeer> add_peer();
+  [[nodiscard]] std::shared_ptr<InboundPeerConnection> add_connection();
 
   PeerContext& context_;
-  StrangerLog log_;
-  std::uint64_t next_peer_ = 1;
-  std::map<std::uint64_t, std::shared_ptr<AcceptedPeer>> peers_;
-  Doorway doorway_;
+  InboundProblemLog log_;
+  std::uint64_t next_connection_id_ = 1;
+  std::map<std::uint64_t, std::shared_ptr<InboundPeerConnection>> connections_;
+  Listener listener_;
 };
 
 }  // namespace parley::gateway

@@ -15,10 +15,10 @@
 namespace parley::gateway {
 namespace {
 
-constexpr std::size_t kReadBytes = 256UL * 1024;  // The most bytes that one read returns.
+constexpr std::size_t kPeerReadBufferBytes = 256UL * 1024;  // The most bytes that one read returns.
 
 // Replaces all bytes except printable ASCII, because a log line may contain text from an untrusted peer.
-std::string as_one_line(std::string text) {
+std::string sanitize_for_log(std::string text) {
   std::ranges::replace_if(text, [](char byte) { return byte < ' ' || byte > '~'; }, '?');
   return text;
 }
@@ -29,25 +29,25 @@ std::string as_one_line(std::string text) {
 // the joining node logs the warning.
 PeerLogLine PeerContext::describe_rejection(const node::Hello& peer, const std::string& address,
                                             const std::string& reason) const {
-  const bool is_join = hello.has_state() && !peer.has_state() && peer.self.id != hello.self.id;
+  const bool is_join = hello.has_cluster_id() && !peer.has_cluster_id() && peer.self.id != hello.self.id;
   return {.text = fmt::format("node {} at {} {}: {}", peer.self.id.value(), address,
                               is_join ? "asked to join" : "is refused", reason),
           .level = is_join ? PeerLogLine::Level::info : PeerLogLine::Level::warning};
 }
 
 void PeerContext::log_once(const PeerLogLine& line) {
-  constexpr std::size_t kMaxTold = 1'000;
-  constexpr std::size_t kMaxBytes = 2'000;
-  std::string what = line.text.substr(0, kMaxBytes);
-  if (told.contains(what)) {
+  constexpr std::size_t kMaxRememberedLines = 1'000;
+  constexpr std::size_t kMaxLineBytes = 2'000;
+  std::string text = line.text.substr(0, kMaxLineBytes);
+  if (logged_lines.contains(text)) {
     return;
   }
-  if (told.size() >= kMaxTold) {
-    told.clear();  // Bounds memory. Repeating a line is better than dropping a new one.
+  if (logged_lines.size() >= kMaxRememberedLines) {
+    logged_lines.clear();  // Bounds memory. Repeating a line is better than dropping a new one.
   }
-  told.insert(what);
+  logged_lines.insert(text);
   spdlog::log(line.level == PeerLogLine::Level::info ? spdlog::level::info : spdlog::level::warn, "{}",
-              as_one_line(std::move(what)));
+              sanitize_for_log(std::move(text)));
 }
 
 std::string PeerContext::encoded_hello() const {
@@ -56,32 +56,32 @@ std::string PeerContext::encoded_hello() const {
 }
 
 struct PeerTransport::State {
-  explicit State(PeerTransportOptions options, std::shared_ptr<Loop> loop) {
+  explicit State(PeerTransportOptions options, std::shared_ptr<EventLoop> loop) {
     context.options = std::move(options);
     context.loop = std::move(loop);
-    context.scratch.resize(kReadBytes);
+    context.scratch.resize(kPeerReadBufferBytes);
   }
 
   PeerContext context;
   PeerLinks links{context};
-  std::unique_ptr<PeerPort> incoming;
+  std::unique_ptr<PeerPort> peer_port;
   std::uint16_t port = 0;
   bool owns_loop = false;
   bool started = false;
   bool stopped = false;
 };
 
-std::expected<std::unique_ptr<PeerTransport>, std::string> PeerTransport::listen(PeerTransportOptions options,
-                                                                                 std::shared_ptr<Loop> loop) {
-  const base::Address at = options.listen;
+std::expected<std::unique_ptr<PeerTransport>, std::string> PeerTransport::listen(
+    PeerTransportOptions options, std::shared_ptr<EventLoop> loop) {
+  const base::Address address = options.listen;
   const bool owns_loop = loop == nullptr;
-  auto state =
-      std::make_unique<State>(std::move(options), owns_loop ? std::make_shared<Loop>() : std::move(loop));
+  auto state = std::make_unique<State>(std::move(options),
+                                       owns_loop ? std::make_shared<EventLoop>() : std::move(loop));
   state->owns_loop = owns_loop;
-  state->incoming = std::make_unique<PeerPort>(state->context);
-  const auto port = state->incoming->listen(at);
+  state->peer_port = std::make_unique<PeerPort>(state->context);
+  const auto port = state->peer_port->listen(address);
   if (!port) {
-    return std::unexpected("cannot listen for peers on " + base::to_string(at) + ": " + port.error());
+    return std::unexpected("cannot listen for peers on " + base::to_string(address) + ": " + port.error());
   }
   state->port = *port;
   return std::unique_ptr<PeerTransport>(new PeerTransport(std::move(state)));
@@ -93,7 +93,7 @@ PeerTransport::~PeerTransport() {
   stop();
   if (state_->started) {
     // Wait for tasks that other threads posted while the transport was stopping.
-    state_->context.loop->run([] {});
+    state_->context.loop->run_and_wait([] {});
   }
 }
 
@@ -107,7 +107,7 @@ void PeerTransport::start(node::Hello hello, node::PeerHandler& handler) {
   if (state_->owns_loop) {
     state_->context.loop->start();
   }
-  state_->context.loop->post([state = state_.get()] { state->incoming->begin(); });
+  state_->context.loop->post([state = state_.get()] { state->peer_port->start(); });
 }
 
 // When this returns, all tasks that were posted earlier have run, and none of the transport's tasks is
@@ -116,13 +116,13 @@ void PeerTransport::stop() {
   if (std::exchange(state_->stopped, true) || !state_->started) {
     return;
   }
-  Loop& loop = *state_->context.loop;
-  loop.run([state = state_.get()] {
+  EventLoop& loop = *state_->context.loop;
+  loop.run_and_wait([state = state_.get()] {
     state->context.stopping = true;
     state->links.close();
-    state->incoming->close();
+    state->peer_port->close();
   });
-  loop.run([] {});  // Wait for the tasks that closing the connections has posted.
+  loop.run_and_wait([] {});  // Wait for the tasks that closing the connections has posted.
   if (state_->owns_loop) {
     loop.stop();
   }
@@ -133,7 +133,7 @@ void PeerTransport::set_hello(node::Hello hello) {
     if (!state->context.stopping) {
       state->context.hello = std::move(hello);
       state->links.send_hello();
-      state->incoming->send_hello();
+      state->peer_port->send_hello();
     }
   });
 }
@@ -152,12 +152,12 @@ bool PeerTransport::send(base::NodeId to, node::PeerMessage message) {
 }
 
 void PeerTransport::flush() {
-  auto woken = state_->links.to_wake();
-  if (state_->context.loop->on_own_thread()) {
-    state_->links.pump(woken);
+  auto woken = state_->links.peers_to_wake();
+  if (state_->context.loop->is_loop_thread()) {
+    state_->links.send_queued(woken);
   } else if (!woken.empty()) {
     state_->context.loop->post(
-        [state = state_.get(), woken = std::move(woken)] { state->links.pump(woken); });
+        [state = state_.get(), woken = std::move(woken)] { state->links.send_queued(woken); });
   }
 }
 

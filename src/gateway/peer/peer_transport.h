@@ -17,7 +17,7 @@
 
 namespace parley::gateway {
 
-class Loop;
+class EventLoop;
 
 struct PeerTransportOptions {
   base::Address listen;  // With port 0, the system chooses the port.
@@ -33,7 +33,7 @@ struct PeerTransportOptions {
   // A connection that has lasted this long counts as stable, and is redialled immediately when it closes. If
   // the new connection closes before it is stable, the peer counts as lost and the backoff grows. A peer that
   // keeps accepting and closing connections is thus treated as unreachable.
-  std::chrono::milliseconds settled_after{1'000};
+  std::chrono::milliseconds stable_after{1'000};
   // A peer that sends nothing for `keepalive_interval` gets a ping. If it still sends nothing within
   // `keepalive_timeout`, the connection is closed.
   std::chrono::milliseconds keepalive_interval{2'000};
@@ -45,7 +45,7 @@ class PeerTransport : public node::Transport {
   // Binds the peer port, or returns why that failed. No connection is dialled or accepted before start().
   // `loop` must outlive the transport and run until stop(). If `loop` is null, the transport creates its own.
   [[nodiscard]] static std::expected<std::unique_ptr<PeerTransport>, std::string> listen(
-      PeerTransportOptions options, std::shared_ptr<Loop> loop = nullptr);
+      PeerTransportOptions options, std::shared_ptr<EventLoop> loop = nullptr);
   ~PeerTransport() override;
   PeerTransport(const PeerTransport&) = delete;
   PeerTransport& operator=(const PeerTransport&) = delete;

@@ -11,22 +11,23 @@
 namespace parley::gateway {
 namespace {
 
-constexpr std::size_t kFrameHeadBytes = 5;         // Four bytes of content length and one byte for the kind.
-constexpr std::size_t kMuchBytes = 1024UL * 1024;  // Unsent bytes at which the wire reports that it is full.
+constexpr std::size_t kFrameHeaderBytes = 5;  // Four bytes of content length and one byte for the kind.
+constexpr std::size_t kFullWireBytes =
+    1024UL * 1024;  // Unsent bytes at which the wire reports that it is full.
 constexpr std::size_t kMaxRefusalBytes = 2'000;
 constexpr std::size_t kMaxHelloBytes = 64UL * 1024;
-constexpr std::size_t kFewBytes = 10;                  // The size of one ping and one pong.
-constexpr std::chrono::milliseconds kLastWord{2'000};  // Time for the other end to read a refusal.
+constexpr std::size_t kPingAndPongBytes = 10;               // The size of one ping and one pong.
+constexpr std::chrono::milliseconds kRefusalLinger{2'000};  // Time for the other end to read a refusal.
 
 // The kinds of frames.
-constexpr std::uint8_t kMessages = 0;
-constexpr std::uint8_t kRefusal = 1;   // Carries the reason for a rejection, and ends the connection.
-constexpr std::uint8_t kQuestion = 2;  // Asks the other end for a pong.
-constexpr std::uint8_t kAnswer = 3;
-constexpr std::uint8_t kNotForNodes = 4;  // The dialled address is a client port, not a peer port.
-constexpr std::uint8_t kOnlyTls = 5;      // The dialled port requires TLS.
+constexpr std::uint8_t kMessagesFrame = 0;
+constexpr std::uint8_t kRefusalFrame = 1;  // Carries the reason for a rejection, and ends the connection.
+constexpr std::uint8_t kPingFrame = 2;     // Asks the other end for a pong.
+constexpr std::uint8_t kPongFrame = 3;
+constexpr std::uint8_t kClientPortFrame = 4;   // The dialled address is a client port, not a peer port.
+constexpr std::uint8_t kTlsRequiredFrame = 5;  // The dialled port requires TLS.
 
-constexpr std::string_view kOnlyTlsReason = "it speaks only TLS, for which this node needs --tls";
+constexpr std::string_view kTlsRequiredReason = "it speaks only TLS, for which this node needs --tls";
 
 void append_frame(std::string& out, std::uint8_t kind, std::string_view content) {
   base::append_le(out, static_cast<std::uint32_t>(content.size()));
@@ -39,49 +40,49 @@ bool is_http2_settings(std::string_view bytes) { return bytes.size() >= 4 && byt
 
 }  // namespace
 
-FrameWire::FrameWire(Loop& loop, std::unique_ptr<Socket> socket, std::span<char> scratch, WirePace pace,
-                     Owner& owner)
+FrameWire::FrameWire(EventLoop& loop, std::unique_ptr<Socket> socket, std::span<char> scratch,
+                     KeepaliveOptions keepalive, Owner& owner)
     : loop_(loop),
       socket_(std::move(socket)),
       scratch_(scratch),
-      silence_(pace),
+      keepalive_(keepalive),
       owner_(&owner),
-      out_(kNodeGreeting) {}
+      out_(kPeerPreface) {}
 
 FrameWire::~FrameWire() = default;
 
-void FrameWire::start(std::string_view first) {
-  touch();
-  look_at_time();
-  if (!first.empty()) {
-    take_bytes(first);
+void FrameWire::start(std::string_view first_bytes) {
+  schedule_flush();
+  on_keepalive_tick();
+  if (!first_bytes.empty()) {
+    process_input(first_bytes);
   }
   wait_readable();
 }
 
 // ---- Sending ----
 
-void FrameWire::put(std::uint8_t kind, std::string_view content) {
+void FrameWire::queue_frame(std::uint8_t kind, std::string_view content) {
   append_frame(out_, kind, content);
-  touch();
+  schedule_flush();
 }
 
-void FrameWire::send(std::string frame) { put(kMessages, frame); }
+void FrameWire::send(std::string frame) { queue_frame(kMessagesFrame, frame); }
 
-bool FrameWire::is_full() const { return out_.size() - written_bytes_ >= kMuchBytes; }
+bool FrameWire::is_full() const { return out_.size() - written_bytes_ >= kFullWireBytes; }
 
-bool FrameWire::may_be(base::NodeId node) const {
+bool FrameWire::certificate_allows(base::NodeId node) const {
   if (!socket_ || socket_->tls() == nullptr) {
     return socket_ != nullptr;
   }
-  const auto certificate = socket_->tls()->other();
+  const auto certificate = socket_->tls()->peer_certificate();
   return certificate && !node.is_none() && certificate->node == node;
 }
 
-void FrameWire::refuse(const std::string& why) {
-  put(kRefusal, std::string_view(why).substr(0, kMaxRefusalBytes));
-  ends_when_written_ = true;
-  loop_.post_after(kLastWord, [weak = weak_from_this()] {
+void FrameWire::refuse(const std::string& reason) {
+  queue_frame(kRefusalFrame, std::string_view(reason).substr(0, kMaxRefusalBytes));
+  close_after_flush_ = true;
+  loop_.post_after(kRefusalLinger, [weak = weak_from_this()] {
     if (const auto self = weak.lock()) {
       self->end({});
     }
@@ -96,10 +97,10 @@ void FrameWire::close() {
   }
 }
 
-void FrameWire::touch() {
-  if (!std::exchange(is_touched_, true)) {
-    loop_.at_end_of_turn([self = shared_from_this()] {
-      self->is_touched_ = false;
+void FrameWire::schedule_flush() {
+  if (!std::exchange(is_flush_scheduled_, true)) {
+    loop_.defer([self = shared_from_this()] {
+      self->is_flush_scheduled_ = false;
       self->flush();
     });
   }
@@ -124,17 +125,17 @@ void FrameWire::flush() {
     }
   }
   if (written_bytes_ < out_.size()) {
-    if (written_bytes_ >= kMuchBytes) {
+    if (written_bytes_ >= kFullWireBytes) {
       out_.erase(0, std::exchange(written_bytes_, 0));
     }
     return;
   }
   out_.clear();
   written_bytes_ = 0;
-  if (ends_when_written_ && socket_ && !socket_->end_sending()) {
+  if (close_after_flush_ && socket_ && !socket_->shutdown_send()) {
     end({});
   } else if (std::exchange(was_full_, false) && owner_ != nullptr) {
-    owner_->on_room();
+    owner_->on_writable();
   }
 }
 
@@ -156,125 +157,125 @@ void FrameWire::on_readable() {
     return;
   }
   if (got.bytes > 0) {
-    silence_.heard();
-    has_come_much_ = has_come_much_ || got.bytes > kFewBytes;
-    if (!ends_when_written_) {
-      take_bytes({scratch_.data(), got.bytes});
+    keepalive_.on_input();
+    has_received_data_ = has_received_data_ || got.bytes > kPingAndPongBytes;
+    if (!close_after_flush_) {
+      process_input({scratch_.data(), got.bytes});
     }
   }
   wait_readable();
 }
 
-void FrameWire::take_bytes(std::string_view bytes) {
+void FrameWire::process_input(std::string_view bytes) {
   const auto self = shared_from_this();  // The owner may release this wire during a callback.
-  const bool is_rest = !in_.empty();
-  if (is_rest) {
+  const bool has_buffered_input = !in_.empty();
+  if (has_buffered_input) {
     in_.append(bytes);
     bytes = in_;
   }
-  std::size_t taken_bytes = 0;
-  if (!is_greeted_) {
-    const auto greeting_bytes = take_greeting(bytes);
-    if (!greeting_bytes) {
+  std::size_t consumed_bytes = 0;
+  if (!has_preface_) {
+    const auto preface_bytes = parse_preface(bytes);
+    if (!preface_bytes) {
       return;
     }
-    taken_bytes = *greeting_bytes;
+    consumed_bytes = *preface_bytes;
   }
-  while (is_greeted_ && socket_ && !ends_when_written_) {
-    const std::size_t frame_bytes = take_frame(bytes.substr(taken_bytes));
+  while (has_preface_ && socket_ && !close_after_flush_) {
+    const std::size_t frame_bytes = parse_frame(bytes.substr(consumed_bytes));
     if (frame_bytes == 0) {
       break;
     }
-    taken_bytes += frame_bytes;
+    consumed_bytes += frame_bytes;
   }
-  if (taken_bytes == 0 && owner_ != nullptr) {
-    owner_->on_part();
+  if (consumed_bytes == 0 && owner_ != nullptr) {
+    owner_->on_partial_frame();
   }
-  if (!is_rest) {
-    in_.assign(bytes.substr(taken_bytes));
-  } else if (taken_bytes == in_.size()) {
+  if (!has_buffered_input) {
+    in_.assign(bytes.substr(consumed_bytes));
+  } else if (consumed_bytes == in_.size()) {
     in_ = std::string();  // The buffer may have grown large.
   } else {
-    in_.erase(0, taken_bytes);
+    in_.erase(0, consumed_bytes);
   }
 }
 
-std::optional<std::size_t> FrameWire::take_greeting(std::string_view bytes) {
-  const std::size_t size_bytes = std::min(bytes.size(), kNodeGreeting.size());
-  if (bytes.substr(0, size_bytes) == kNodeGreeting.substr(0, size_bytes)) {
-    is_greeted_ = size_bytes == kNodeGreeting.size();
-    return is_greeted_ ? size_bytes : 0;
+std::optional<std::size_t> FrameWire::parse_preface(std::string_view bytes) {
+  const std::size_t size_bytes = std::min(bytes.size(), kPeerPreface.size());
+  if (bytes.substr(0, size_bytes) == kPeerPreface.substr(0, size_bytes)) {
+    has_preface_ = size_bytes == kPeerPreface.size();
+    return has_preface_ ? size_bytes : 0;
   }
   if (bytes.size() < 4) {
     return 0;  // Too few bytes to identify the other protocol.
   }
-  end({.is_slip = bytes.starts_with("HTTP/"), .is_older = is_http2_settings(bytes)});
+  end({.is_client_port = bytes.starts_with("HTTP/"), .needs_grpc = is_http2_settings(bytes)});
   return std::nullopt;
 }
 
-std::size_t FrameWire::take_frame(std::string_view bytes) {
-  if (bytes.size() < kFrameHeadBytes) {
+std::size_t FrameWire::parse_frame(std::string_view bytes) {
+  if (bytes.size() < kFrameHeaderBytes) {
     return 0;
   }
   const std::size_t size_bytes = base::read_le<std::uint32_t>(bytes, 0);
-  if (size_bytes > (is_trusted_ ? node::kMaxFrame_bytes : kMaxHelloBytes)) {
+  if (size_bytes > (allows_large_frames_ ? node::kMaxFrame_bytes : kMaxHelloBytes)) {
     end({});  // A well-behaved peer never sends a frame this large.
     return 0;
   }
-  if (bytes.size() < kFrameHeadBytes + size_bytes) {
+  if (bytes.size() < kFrameHeaderBytes + size_bytes) {
     return 0;
   }
-  const std::string_view content = bytes.substr(kFrameHeadBytes, size_bytes);
-  switch (static_cast<std::uint8_t>(bytes[kFrameHeadBytes - 1])) {
-    case kMessages:
+  const std::string_view content = bytes.substr(kFrameHeaderBytes, size_bytes);
+  switch (static_cast<std::uint8_t>(bytes[kFrameHeaderBytes - 1])) {
+    case kMessagesFrame:
       if (owner_ != nullptr) {
         owner_->on_frame(content);
       }
       break;
-    case kRefusal:
+    case kRefusalFrame:
       end({.refusal = std::string(content.substr(0, kMaxRefusalBytes))});
       break;
-    case kNotForNodes:
-      end({.is_slip = true});
+    case kClientPortFrame:
+      end({.is_client_port = true});
       break;
-    case kOnlyTls:
-      end({.refusal = std::string(kOnlyTlsReason), .wants_tls = true});
+    case kTlsRequiredFrame:
+      end({.refusal = std::string(kTlsRequiredReason), .needs_tls = true});
       break;
-    case kQuestion:
-      put(kAnswer, {});
+    case kPingFrame:
+      queue_frame(kPongFrame, {});
       break;
     default:
       break;  // A pong needs no action. Kinds that a later release adds are ignored.
   }
-  return kFrameHeadBytes + size_bytes;
+  return kFrameHeaderBytes + size_bytes;
 }
 
 // ---- Keepalive and closing ----
 
-void FrameWire::look_at_time() {
+void FrameWire::on_keepalive_tick() {
   if (!socket_) {
     return;
   }
-  const auto verdict = silence_.look();
-  if (verdict == Silence::Verdict::silent) {
-    end({.is_silent = true});
+  const auto verdict = keepalive_.tick();
+  if (verdict == KeepaliveMonitor::Verdict::timed_out) {
+    end({.timed_out = true});
     return;
   }
-  if (is_greeted_ && verdict == Silence::Verdict::ask) {
-    put(kQuestion, {});
-  } else if (std::exchange(has_come_much_, false)) {
+  if (has_preface_ && verdict == KeepaliveMonitor::Verdict::send_ping) {
+    queue_frame(kPingFrame, {});
+  } else if (std::exchange(has_received_data_, false)) {
     // Send an unsolicited pong while data is arriving. The peer's ping may be queued behind a large backlog,
     // and the peer would time out before this end reads the ping.
-    put(kAnswer, {});
+    queue_frame(kPongFrame, {});
   }
-  loop_.post_after(silence_.interval(), [weak = weak_from_this()] {
+  loop_.post_after(keepalive_.interval(), [weak = weak_from_this()] {
     if (const auto self = weak.lock()) {
-      self->look_at_time();
+      self->on_keepalive_tick();
     }
   });
 }
 
-void FrameWire::end(const WireEnd& end) {
+void FrameWire::end(const WireEndReason& end) {
   auto* const owner = std::exchange(owner_, nullptr);
   close();
   if (owner != nullptr) {
@@ -282,16 +283,16 @@ void FrameWire::end(const WireEnd& end) {
   }
 }
 
-std::string only_over_tls() {
-  std::string bytes(kNodeGreeting);
-  append_frame(bytes, kOnlyTls, {});
-  append_frame(bytes, kRefusal, kOnlyTlsReason);  // For releases that do not know kTlsRequiredFrame.
+std::string tls_required_reply() {
+  std::string bytes(kPeerPreface);
+  append_frame(bytes, kTlsRequiredFrame, {});
+  append_frame(bytes, kRefusalFrame, kTlsRequiredReason);  // For releases that do not know kTlsRequiredFrame.
   return bytes;
 }
 
-std::string not_for_nodes() {
-  std::string bytes(kNodeGreeting);
-  append_frame(bytes, kNotForNodes, {});
+std::string client_port_reply() {
+  std::string bytes(kPeerPreface);
+  append_frame(bytes, kClientPortFrame, {});
   return bytes;
 }
 

@@ -12,12 +12,12 @@
 namespace parley::gateway {
 
 // Describes why a connection ended without a call of close(). All fields are unset if the cause is unknown.
-struct WireEnd {
-  std::string refusal;     // The other end's reason for rejecting this node. Empty if it gave none.
-  bool is_silent = false;  // The other end sent nothing within the keepalive timeout.
-  bool is_slip = false;    // The dialled address is a client port, not a peer port.
-  bool is_older = false;   // The other end runs release 0.1.1 or 0.1.2, and supports only gRPC.
-  bool wants_tls = false;  // The other end rejects plaintext connections.
+struct WireEndReason {
+  std::string refusal;          // The other end's reason for rejecting this node. Empty if it gave none.
+  bool timed_out = false;       // The other end sent nothing within the keepalive timeout.
+  bool is_client_port = false;  // The dialled address is a client port, not a peer port.
+  bool needs_grpc = false;      // The other end runs release 0.1.1 or 0.1.2, and supports only gRPC.
+  bool needs_tls = false;       // The other end rejects plaintext connections.
 };
 
 class PeerWire {
@@ -27,11 +27,11 @@ class PeerWire {
     virtual ~Owner() = default;
     virtual void on_frame(std::string_view frame) = 0;
     // Called when more bytes of a frame have arrived, but the frame is not complete yet.
-    virtual void on_part() {}
+    virtual void on_partial_frame() {}
     // Called when a wire that was full can take frames again.
-    virtual void on_room() = 0;
+    virtual void on_writable() = 0;
     // Called at most once, and no other callback follows.
-    virtual void on_end(const WireEnd& end) = 0;
+    virtual void on_end(const WireEndReason& end) = 0;
   };
 
   virtual ~PeerWire() = default;
@@ -41,12 +41,12 @@ class PeerWire {
   [[nodiscard]] virtual bool is_full() const = 0;
   // Raises the size limit for incoming frames to the normal maximum. Called once the peer's Hello is
   // accepted.
-  virtual void trust() = 0;
+  virtual void allow_large_frames() = 0;
   // Returns false if the connection uses TLS and the other end's certificate does not name this node id.
-  [[nodiscard]] virtual bool may_be(base::NodeId /*node*/) const { return true; }
+  [[nodiscard]] virtual bool certificate_allows(base::NodeId /*node*/) const { return true; }
   // Sends `reason` to the other end and ends the connection soon. The owner receives no further frames, only
   // on_end().
-  virtual void refuse(const std::string& why) = 0;
+  virtual void refuse(const std::string& reason) = 0;
   // Closes the connection. The owner receives no further callbacks, not even on_end().
   virtual void close() = 0;
 };

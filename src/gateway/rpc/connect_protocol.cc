@@ -13,15 +13,15 @@
 namespace parley::gateway {
 namespace {
 
-constexpr std::uint8_t kEndOfStream = 0x02;
+constexpr std::uint8_t kEndOfStreamFlag = 0x02;
 
-base::Error invalid(std::string reason, std::string message) {
+base::Error invalid_header_error(std::string reason, std::string message) {
   return base::refused(base::Code::invalid_argument, std::move(reason), std::move(message));
 }
 
 }  // namespace
 
-std::string_view code_name(base::Code code) {
+std::string_view connect_code_name(base::Code code) {
   constexpr std::array<std::string_view, 17> kNames = {
       "ok",        "canceled",       "unknown",           "invalid_argument",   "deadline_exceeded",
       "not_found", "already_exists", "permission_denied", "resource_exhausted", "failed_precondition",
@@ -68,7 +68,7 @@ unsigned http_status(base::Code code) {
 std::string error_json(const base::Error& error) {
   return fmt::format(
       R"({{"code":"{}","message":{},"details":[{{"type":"parley.v1.ErrorInfo","value":"{}"}}]}})",
-      code_name(error.code), json_text(error.message), base64(service::encode_error_info(error)));
+      connect_code_name(error.code), json_string(error.message), base64(service::encode_error_info(error)));
 }
 
 Response error_response(const base::Error& error) {
@@ -82,24 +82,26 @@ Response error_response(const base::Error& error) {
 
 base::Result<std::optional<node::Deadline>> check_connect_headers(const Request& request) {
   if (const auto version = request.header("connect-protocol-version"); !version.empty() && version != "1") {
-    return std::unexpected(invalid("PROTOCOL_VERSION", "Connect-Protocol-Version: only 1 is spoken here."));
+    return std::unexpected(
+        invalid_header_error("PROTOCOL_VERSION", "Connect-Protocol-Version: only 1 is spoken here."));
   }
   if (!request.has_header("connect-timeout-ms")) {
     return std::nullopt;
   }
   const auto text = request.header("connect-timeout-ms");
   std::uint64_t timeout_ms = 0;
-  const auto [end, failed] = std::from_chars(text.data(), text.data() + text.size(), timeout_ms);
-  if (text.empty() || text.size() > 10 || failed != std::errc() || end != text.data() + text.size()) {
+  const auto [end, parse_error] = std::from_chars(text.data(), text.data() + text.size(), timeout_ms);
+  if (text.empty() || text.size() > 10 || parse_error != std::errc() || end != text.data() + text.size()) {
     return std::unexpected(
-        invalid("INVALID_TIMEOUT", "Connect-Timeout-Ms must be a number of 1 to 10 digits."));
+        invalid_header_error("INVALID_TIMEOUT", "Connect-Timeout-Ms must be a number of 1 to 10 digits."));
   }
   return std::chrono::steady_clock::now() + std::chrono::milliseconds(timeout_ms);
 }
 
-std::string end_of_stream(const base::Error& why) {
-  return envelope(kEndOfStream,
-                  why.code == base::Code::ok ? "{}" : fmt::format(R"({{"error":{}}})", error_json(why)));
+std::string connect_end_of_stream(const base::Error& status) {
+  return envelope(kEndOfStreamFlag, status.code == base::Code::ok
+                                        ? "{}"
+                                        : fmt::format(R"({{"error":{}}})", error_json(status)));
 }
 
 }  // namespace parley::gateway

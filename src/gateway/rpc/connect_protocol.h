@@ -14,7 +14,7 @@
 namespace parley::gateway {
 
 // Returns Connect's name for an error code, such as "not_found".
-[[nodiscard]] std::string_view code_name(base::Code code);
+[[nodiscard]] std::string_view connect_code_name(base::Code code);
 // Returns the HTTP status with which a unary call reports `code`.
 [[nodiscard]] unsigned http_status(base::Code code);
 
@@ -28,6 +28,6 @@ namespace parley::gateway {
 [[nodiscard]] base::Result<std::optional<node::Deadline>> check_connect_headers(const Request& request);
 
 // Returns the last envelope of a Connect stream, which carries the stream's final status.
-[[nodiscard]] std::string end_of_stream(const base::Error& why);
+[[nodiscard]] std::string connect_end_of_stream(const base::Error& status);
 
 }  // namespace parley::gateway

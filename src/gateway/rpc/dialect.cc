@@ -40,7 +40,7 @@ bool is_same_type(std::string_view type, std::string_view wanted) {
 
 }  // namespace
 
-const std::array<Dialect::Type, 10> Dialect::kTypes = {{
+const std::array<Dialect::ContentType, 10> Dialect::kContentTypes = {{
     {"application/json", Protocol::connect_unary, Codec::json},
     {"application/proto", Protocol::connect_unary, Codec::proto},
     {"application/connect+json", Protocol::connect_stream, Codec::json},
@@ -53,12 +53,12 @@ const std::array<Dialect::Type, 10> Dialect::kTypes = {{
     {"application/grpc-web+json", Protocol::grpc_web, Codec::json},
 }};
 
-std::optional<Dialect> Dialect::of(const Request& request, service::MethodKind kind) {
+std::optional<Dialect> Dialect::detect(const Request& request, service::MethodKind kind) {
   const auto type = media_type(request.header("content-type"));
-  const auto* const found =
-      std::ranges::find_if(kTypes, [type](const Type& known) { return is_same_type(type, known.name); });
+  const auto* const found = std::ranges::find_if(
+      kContentTypes, [type](const ContentType& known) { return is_same_type(type, known.name); });
   const bool is_unary = kind == service::MethodKind::unary;
-  if (found == kTypes.end() ||
+  if (found == kContentTypes.end() ||
       found->protocol == (is_unary ? Protocol::connect_stream : Protocol::connect_unary) ||
       (found->protocol == Protocol::grpc && request.version != HttpVersion::http_2)) {
     return std::nullopt;
@@ -74,11 +74,11 @@ std::string Dialect::accepted_types(service::MethodKind kind) {
 std::string Dialect::compression(const Request& request) const {
   switch (protocol_) {
     case Protocol::connect_unary:
-      return lower(request.header("content-encoding"));
+      return to_lower_ascii(request.header("content-encoding"));
     case Protocol::connect_stream:
-      return lower(request.header("connect-content-encoding"));
+      return to_lower_ascii(request.header("connect-content-encoding"));
     default:
-      return lower(request.header("grpc-encoding"));
+      return to_lower_ascii(request.header("grpc-encoding"));
   }
 }
 
@@ -101,27 +101,27 @@ base::Result<RequestMessage> Dialect::take_message(Request& request) const {
   return RequestMessage{.bytes = std::move(request.body), .codec = codec_, .is_gzip = is_gzip};
 }
 
-Response Dialect::answer(const Callee& callee, service::Answer answer) const {
-  Response response = head();
-  response.charge = std::move(answer.charge);
-  response.body = from_proto(callee, codec_, std::move(answer.bytes));
+Response Dialect::unary_response(const RpcMethod& method, service::EncodedResponse service_response) const {
+  Response response = base_response();
+  response.charge = std::move(service_response.charge);
+  response.body = from_proto(method, codec_, std::move(service_response.bytes));
   if (protocol_ != Protocol::connect_unary) {
     response.body = envelope(0, response.body);
   }
   if (protocol_ == Protocol::grpc) {
-    response.trailers = grpc_done();
+    response.trailers = grpc_ok_trailers();
   } else if (protocol_ == Protocol::grpc_web) {
-    response.body += grpc_web_trailers(grpc_done());
+    response.body += grpc_web_trailers(grpc_ok_trailers());
   }
   // JSON can be six times as large as protobuf, so the charge against the response budget is raised. The
   // response to a write is sent even if that exceeds the budget, because the write has already happened.
-  if (!response.charge.raise_to(response.body.size()) && !callee.is_write) {
-    return refusal(service::overloaded());
+  if (!response.charge.raise_to(response.body.size()) && !method.is_write) {
+    return unary_error(service::overloaded());
   }
   return response;
 }
 
-Response Dialect::refusal(const base::Error& error) const {
+Response Dialect::unary_error(const base::Error& error) const {
   if (protocol_ == Protocol::connect_unary) {
     return error_response(error);
   }
@@ -133,9 +133,9 @@ Response Dialect::refusal(const base::Error& error) const {
     response.trailers = std::move(end.trailers);
     return response;
   }
-  Response response = head();
+  Response response = base_response();
   if (end.chunk) {
-    response.body = content_of_chunk(*end.chunk);
+    response.body = http_chunk_content(*end.chunk);
   }
   for (auto& [name, value] : end.trailers) {  // gRPC's "Trailers-Only" form sends the trailers as headers.
     response.headers.emplace_back(name, std::move(value));
@@ -144,17 +144,17 @@ Response Dialect::refusal(const base::Error& error) const {
 }
 
 Response Dialect::stream_head() const {
-  Response response = head();
+  Response response = base_response();
   if (protocol_ == Protocol::grpc) {
     response.add("grpc-accept-encoding", "identity,gzip");
   }
   return response;
 }
 
-Response Dialect::head() const {
+Response Dialect::base_response() const {
   Response response;
-  response.add("Content-Type", std::string(type_));
-  response.is_for_browsers = protocol_ != Protocol::grpc;
+  response.add("Content-Type", std::string(content_type_));
+  response.has_browser_headers = protocol_ != Protocol::grpc;
   if (protocol_ == Protocol::connect_unary) {
     response.add("Cache-Control", "no-store");
   } else if (protocol_ != Protocol::grpc) {
@@ -165,41 +165,42 @@ Response Dialect::head() const {
   return response;
 }
 
-StreamEnd Dialect::stream_end(const base::Error& why) const {
+StreamEnd Dialect::stream_end(const base::Error& status) const {
   const auto chunk = [](const std::string& bytes) {
-    return std::make_shared<const std::string>(as_chunk(bytes));
+    return std::make_shared<const std::string>(to_http_chunk(bytes));
   };
   switch (protocol_) {
     case Protocol::grpc:
-      return {nullptr, grpc_status(why)};
+      return {nullptr, grpc_status_trailers(status)};
     case Protocol::grpc_web:
-      return {chunk(grpc_web_trailers(grpc_status(why))), {}};
+      return {chunk(grpc_web_trailers(grpc_status_trailers(status))), {}};
     default:
-      return {chunk(end_of_stream(why)), {}};
+      return {chunk(connect_end_of_stream(status)), {}};
   }
 }
 
-bool is_for_programs(const Request& request) {
+bool is_native_grpc(const Request& request) {
   const auto type = request.header("content-type");
   return request.version == HttpVersion::http_2 && type.starts_with("application/grpc") &&
          !type.starts_with("application/grpc-web") && !request.has_header("origin");
 }
 
-Response refusal_of(const Request& head, unsigned status, const base::Error& error) {
-  const auto dialect = Dialect::of(head, service::MethodKind::unary);
-  if (dialect && is_for_programs(head)) {
-    return dialect->refusal(error);
+Response rejection_response(const Request& head, unsigned status, const base::Error& error) {
+  const auto dialect = Dialect::detect(head, service::MethodKind::unary);
+  if (dialect && is_native_grpc(head)) {
+    return dialect->unary_error(error);
   }
   Response response = error_response(error);
   response.status = status;
   return response;
 }
 
-std::optional<std::size_t> announced_bytes(const Request& request) {
+std::optional<std::size_t> announced_message_bytes(const Request& request) {
   const auto type = request.header("content-type");
   const bool has_envelope = type.starts_with("application/grpc") || type.starts_with("application/connect+");
-  return has_envelope && request.body.size() >= kEnvelopeBytes ? std::optional(told_bytes(request.body))
-                                                               : std::nullopt;
+  return has_envelope && request.body.size() >= kEnvelopeHeaderBytes
+             ? std::optional(envelope_message_bytes(request.body))
+             : std::nullopt;
 }
 
 }  // namespace parley::gateway

@@ -24,7 +24,7 @@ class Dialect {
  public:
   // Selects the dialect by the request's Content-Type. Returns nullopt if the type is unknown, or cannot be
   // used with this kind of method or this HTTP version.
-  [[nodiscard]] static std::optional<Dialect> of(const Request& request, service::MethodKind kind);
+  [[nodiscard]] static std::optional<Dialect> detect(const Request& request, service::MethodKind kind);
   // Returns the content types that Connect clients may use for this kind of method, separated by commas.
   [[nodiscard]] static std::string accepted_types(service::MethodKind kind);
 
@@ -35,43 +35,45 @@ class Dialect {
   [[nodiscard]] base::Result<RequestMessage> take_message(Request& request) const;
 
   // These build the response to a unary call that succeeded or failed.
-  [[nodiscard]] Response answer(const Callee& callee, service::Answer answer) const;
-  [[nodiscard]] Response refusal(const base::Error& error) const;
+  [[nodiscard]] Response unary_response(const RpcMethod& method,
+                                        service::EncodedResponse service_response) const;
+  [[nodiscard]] Response unary_error(const base::Error& error) const;
 
   // These build the start and the end of a streaming response. The HTTP status is always 200, and errors are
   // reported at the end of the stream.
   [[nodiscard]] Response stream_head() const;
-  [[nodiscard]] StreamEnd stream_end(const base::Error& why) const;
+  [[nodiscard]] StreamEnd stream_end(const base::Error& status) const;
 
  private:
   enum class Protocol : std::uint8_t { connect_unary, connect_stream, grpc, grpc_web };
-  struct Type {
+  struct ContentType {
     std::string_view name;
     Protocol protocol;
     Codec codec;
   };
-  static const std::array<Type, 10> kTypes;
+  static const std::array<ContentType, 10> kContentTypes;
 
-  explicit Dialect(const Type& type) : protocol_(type.protocol), codec_(type.codec), type_(type.name) {}
+  explicit Dialect(const ContentType& type)
+      : protocol_(type.protocol), codec_(type.codec), content_type_(type.name) {}
 
-  [[nodiscard]] Response head() const;
+  [[nodiscard]] Response base_response() const;
   // Returns the compression that the request's headers name, in lower case.
   [[nodiscard]] std::string compression(const Request& request) const;
 
   Protocol protocol_;
   Codec codec_;
-  std::string_view type_;
+  std::string_view content_type_;
 };
 
 // Builds the error response for a request that is rejected before it reaches a method. A native gRPC client
 // gets a gRPC status. Any other client gets the HTTP `status` with a JSON error body.
-[[nodiscard]] Response refusal_of(const Request& head, unsigned status, const base::Error& error);
+[[nodiscard]] Response rejection_response(const Request& head, unsigned status, const base::Error& error);
 
 // Returns true if the request is native gRPC, which browsers cannot send. gRPC-Web does not count.
-[[nodiscard]] bool is_for_programs(const Request& request);
+[[nodiscard]] bool is_native_grpc(const Request& request);
 
 // Returns the message size from the envelope header at the start of the body. Returns nullopt if the content
 // type uses no envelopes, or the envelope header has not arrived yet.
-[[nodiscard]] std::optional<std::size_t> announced_bytes(const Request& request);
+[[nodiscard]] std::optional<std::size_t> announced_message_bytes(const Request& request);
 
 }  // namespace parley::gateway

@@ -11,17 +11,17 @@ constexpr std::size_t kLargestCachedMessageBytes = 64UL * 1024;  // Only pieces 
 
 struct ChargedChunk {
   SharedBytes chunk;
-  service::AnswerCharge charge;
+  service::ResponseCharge charge;
 };
 
 }  // namespace
 
-SharedBytes EventEncoder::encode(const Callee& callee, Codec codec, std::string message,
-                                 service::AnswerBudget* budget) {
+SharedBytes EventEncoder::encode(const RpcMethod& method, Codec codec, std::string message,
+                                 service::ResponseBudget* budget) {
   {
     const std::scoped_lock lock(mutex_);
     const auto found = std::ranges::find_if(cache_, [&](const Entry& cached) {
-      return cached.callee == &callee && cached.codec == codec && cached.message == message;
+      return cached.method == &method && cached.codec == codec && cached.message == message;
     });
     if (found != cache_.end()) {
       cache_.splice(cache_.begin(), cache_, found);
@@ -29,8 +29,9 @@ SharedBytes EventEncoder::encode(const Callee& callee, Codec codec, std::string 
     }
   }
   // The lock is not held while encoding, because the network thread takes it too.
-  auto chunk = std::make_shared<const std::string>(as_chunk(envelope(0, from_proto(callee, codec, message))));
-  Entry entry{.callee = &callee, .codec = codec, .message = std::move(message), .chunk = std::move(chunk)};
+  auto chunk =
+      std::make_shared<const std::string>(to_http_chunk(envelope(0, from_proto(method, codec, message))));
+  Entry entry{.method = &method, .codec = codec, .message = std::move(message), .chunk = std::move(chunk)};
   SharedBytes shared = share(entry, budget);
   if (entry.message.size() <= kLargestCachedMessageBytes) {
     const std::scoped_lock lock(mutex_);
@@ -42,7 +43,7 @@ SharedBytes EventEncoder::encode(const Callee& callee, Codec codec, std::string 
   return shared;
 }
 
-SharedBytes EventEncoder::share(Entry& entry, service::AnswerBudget* budget) {
+SharedBytes EventEncoder::share(Entry& entry, service::ResponseBudget* budget) {
   if (budget == nullptr) {
     return entry.chunk;
   }

@@ -19,19 +19,19 @@ namespace parley::gateway {
 class EventEncoder {
  public:
   // If `budget` is not null, the encoded bytes are charged to it once, for as long as any stream holds them.
-  [[nodiscard]] SharedBytes encode(const Callee& callee, Codec codec, std::string message,
-                                   service::AnswerBudget* budget);
+  [[nodiscard]] SharedBytes encode(const RpcMethod& method, Codec codec, std::string message,
+                                   service::ResponseBudget* budget);
 
  private:
   struct Entry {
-    const Callee* callee = nullptr;
+    const RpcMethod* method = nullptr;
     Codec codec = Codec::json;
     std::string message;
     SharedBytes chunk;
     std::weak_ptr<const std::string> charged;  // `chunk` with its budget charge, while any stream holds it.
   };
 
-  [[nodiscard]] static SharedBytes share(Entry& entry, service::AnswerBudget* budget);
+  [[nodiscard]] static SharedBytes share(Entry& entry, service::ResponseBudget* budget);
 
   std::mutex mutex_;
   std::list<Entry> cache_;  // Most recently used first.

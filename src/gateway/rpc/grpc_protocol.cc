@@ -11,7 +11,7 @@
 namespace parley::gateway {
 namespace {
 
-constexpr std::uint8_t kTrailers = 0x80;
+constexpr std::uint8_t kGrpcWebTrailersFlag = 0x80;
 
 // Encodes text for the grpc-message trailer, in which gRPC allows only printable ASCII.
 std::string percent_encoded(std::string_view text) {
@@ -43,11 +43,11 @@ std::string percent_decoded(std::string_view text) {
   return decoded;
 }
 
-Fields grpc_done() { return {{"grpc-status", "0"}}; }
+Fields grpc_ok_trailers() { return {{"grpc-status", "0"}}; }
 
-Fields grpc_status(const base::Error& error) {
+Fields grpc_status_trailers(const base::Error& error) {
   if (error.code == base::Code::ok) {
-    return grpc_done();
+    return grpc_ok_trailers();
   }
   Fields fields = {{"grpc-status", std::to_string(static_cast<int>(error.code))},
                    {"grpc-message", percent_encoded(error.message)}};
@@ -62,18 +62,18 @@ std::string grpc_web_trailers(const Fields& trailers) {
   for (const auto& [name, value] : trailers) {
     text += fmt::format("{}: {}\r\n", name, value);
   }
-  return envelope(kTrailers, text);
+  return envelope(kGrpcWebTrailersFlag, text);
 }
 
-std::optional<std::chrono::nanoseconds> grpc_timeout(std::string_view text) {
-  constexpr std::size_t kMostDigits = 8;
-  if (text.size() < 2 || text.size() > kMostDigits + 1) {
+std::optional<std::chrono::nanoseconds> parse_grpc_timeout(std::string_view text) {
+  constexpr std::size_t kMaxDigits = 8;
+  if (text.size() < 2 || text.size() > kMaxDigits + 1) {
     return std::nullopt;
   }
   std::int64_t count = 0;
   const std::string_view digits = text.substr(0, text.size() - 1);
-  const auto [end, failed] = std::from_chars(digits.data(), digits.data() + digits.size(), count);
-  if (failed != std::errc() || end != digits.data() + digits.size() || count < 0) {
+  const auto [end, parse_error] = std::from_chars(digits.data(), digits.data() + digits.size(), count);
+  if (parse_error != std::errc() || end != digits.data() + digits.size() || count < 0) {
     return std::nullopt;
   }
   switch (text.back()) {
@@ -99,7 +99,7 @@ base::Result<std::optional<node::Deadline>> check_grpc_headers(const Request& re
   if (text.empty()) {
     return std::nullopt;
   }
-  const auto timeout = grpc_timeout(text);
+  const auto timeout = parse_grpc_timeout(text);
   if (!timeout) {
     return std::unexpected(base::refused(base::Code::invalid_argument, "INVALID_TIMEOUT",
                                          "grpc-timeout must be 1 to 8 digits and one of H, M, S, m, u, n."));

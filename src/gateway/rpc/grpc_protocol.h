@@ -14,8 +14,8 @@
 namespace parley::gateway {
 
 // Returns the trailers that end a call: grpc-status and, unless the code is ok, the message and details.
-[[nodiscard]] Fields grpc_status(const base::Error& error);
-[[nodiscard]] Fields grpc_done();
+[[nodiscard]] Fields grpc_status_trailers(const base::Error& error);
+[[nodiscard]] Fields grpc_ok_trailers();
 
 // Encodes `trailers` as the last envelope of the body, which is where gRPC-Web carries them.
 [[nodiscard]] std::string grpc_web_trailers(const Fields& trailers);
@@ -28,6 +28,6 @@ namespace parley::gateway {
 
 // Parses a grpc-timeout value such as "250m": at most eight digits and a unit. Returns nullopt if the text is
 // malformed.
-[[nodiscard]] std::optional<std::chrono::nanoseconds> grpc_timeout(std::string_view text);
+[[nodiscard]] std::optional<std::chrono::nanoseconds> parse_grpc_timeout(std::string_view text);
 
 }  // namespace parley::gateway

@@ -55,9 +55,9 @@ void add_files(const FileDescriptor& file, std::set<const FileDescriptor*>& adde
   }
   std::string& serialized = cache[file.name()];
   if (serialized.empty()) {
-    google::protobuf::FileDescriptorProto described;
-    file.CopyTo(&described);
-    serialized = described.SerializeAsString();
+    google::protobuf::FileDescriptorProto descriptor_proto;
+    file.CopyTo(&descriptor_proto);
+    serialized = descriptor_proto.SerializeAsString();
   }
   files.add_file_descriptor_proto(serialized);
   for (int i = 0; i < file.dependency_count(); ++i) {
@@ -66,9 +66,9 @@ void add_files(const FileDescriptor& file, std::set<const FileDescriptor*>& adde
 }
 
 void set_file(v1alpha::ServerReflectionResponse& response, const FileDescriptor* file,
-              const std::string& asked, DescriptorCache& cache) {
+              const std::string& name, DescriptorCache& cache) {
   if (file == nullptr) {
-    set_error(response, base::Code::not_found, "There is no " + asked + " here.");
+    set_error(response, base::Code::not_found, "There is no " + name + " here.");
     return;
   }
   std::set<const FileDescriptor*> added;
@@ -77,28 +77,28 @@ void set_file(v1alpha::ServerReflectionResponse& response, const FileDescriptor*
 
 }  // namespace
 
-std::optional<std::string> Reflection::answer(std::string_view request) {
+std::optional<std::string> GrpcReflection::respond(std::string_view request) {
   using Request = v1alpha::ServerReflectionRequest;
   v1alpha::ServerReflectionResponse response;
-  auto& asked = *response.mutable_original_request();
-  if (!asked.ParseFromArray(request.data(), static_cast<int>(request.size()))) {
+  auto& parsed = *response.mutable_original_request();
+  if (!parsed.ParseFromArray(request.data(), static_cast<int>(request.size()))) {
     return std::nullopt;
   }
-  response.set_valid_host(asked.host());
+  response.set_valid_host(parsed.host());
   const DescriptorPool& pool = *DescriptorPool::generated_pool();
-  switch (asked.message_request_case()) {
+  switch (parsed.message_request_case()) {
     case Request::kListServices:
       for (const auto& name : listed_services()) {
         response.mutable_list_services_response()->add_service()->set_name(name);
       }
       break;
     case Request::kFileByFilename:
-      set_file(response, pool.FindFileByName(asked.file_by_filename()), asked.file_by_filename(),
+      set_file(response, pool.FindFileByName(parsed.file_by_filename()), parsed.file_by_filename(),
                descriptors_);
       break;
     case Request::kFileContainingSymbol:
-      set_file(response, pool.FindFileContainingSymbol(asked.file_containing_symbol()),
-               asked.file_containing_symbol(), descriptors_);
+      set_file(response, pool.FindFileContainingSymbol(parsed.file_containing_symbol()),
+               parsed.file_containing_symbol(), descriptors_);
       break;
     case Request::kFileContainingExtension:
     case Request::kAllExtensionNumbersOfType:
@@ -113,52 +113,52 @@ std::optional<std::string> Reflection::answer(std::string_view request) {
 
 // One reflection stream. A client may send requests faster than it reads the responses. The outbox is
 // bounded, and the stream ends when the outbox is full.
-class Reflection::Talk : public Listener {
+class GrpcReflection::Session : public MessageReceiver {
  public:
-  Talk(Reflection& reflection, std::shared_ptr<service::Outbox> out)
+  Session(GrpcReflection& reflection, std::shared_ptr<service::Outbox> out)
       : reflection_(reflection), out_(std::move(out)) {
     reflection_.streams_ += 1;
   }
-  ~Talk() override { reflection_.streams_ -= 1; }
-  Talk(const Talk&) = delete;
-  Talk& operator=(const Talk&) = delete;
+  ~Session() override { reflection_.streams_ -= 1; }
+  Session(const Session&) = delete;
+  Session& operator=(const Session&) = delete;
 
   void on_message(std::string_view message) override {
     if (message.size() > kMaxReflectionRequestBytes) {
-      on_refused(reflection_request_too_large());
+      on_rejected(reflection_request_too_large());
       return;
     }
-    auto answer = reflection_.answer(message);
-    if (!answer) {
-      on_refused(malformed_request("The request does not parse."));
-    } else if (!out_->send(*std::move(answer))) {
-      on_refused(service::stream_too_slow());
+    auto response = reflection_.respond(message);
+    if (!response) {
+      on_rejected(malformed_request("The request does not parse."));
+    } else if (!out_->send(*std::move(response))) {
+      on_rejected(service::stream_too_slow());
     }
   }
   void on_compressed_message(std::string_view message) override {
     if (message.size() > kMaxReflectionRequestBytes) {
-      on_refused(reflection_request_too_large());
+      on_rejected(reflection_request_too_large());
     } else if (const auto inflated = gunzip(message, kMaxReflectionRequestBytes)) {
       on_message(*inflated);
     } else {
-      on_refused(inflated.error() == GunzipError::corrupt ? corrupt_gzip() : reflection_request_too_large());
+      on_rejected(inflated.error() == GunzipError::corrupt ? corrupt_gzip() : reflection_request_too_large());
     }
   }
-  void on_end() override { on_refused({.code = base::Code::ok}); }
-  void on_refused(const base::Error& why) override { out_->finish(why); }
-  [[nodiscard]] bool is_over() const override { return out_->has_ended(); }
+  void on_end() override { on_rejected({.code = base::Code::ok}); }
+  void on_rejected(const base::Error& error) override { out_->finish(error); }
+  [[nodiscard]] bool is_finished() const override { return out_->has_ended(); }
 
  private:
-  Reflection& reflection_;
+  GrpcReflection& reflection_;
   const std::shared_ptr<service::Outbox> out_;
 };
 
-std::shared_ptr<Listener> Reflection::listen(std::shared_ptr<service::Outbox> out) {
-  auto talk = std::make_shared<Talk>(*this, std::move(out));
+std::shared_ptr<MessageReceiver> GrpcReflection::open_stream(std::shared_ptr<service::Outbox> out) {
+  auto session = std::make_shared<Session>(*this, std::move(out));
   if (streams_ > max_streams_) {
-    talk->on_refused(too_many_streams("streams of reflection"));
+    session->on_rejected(too_many_streams("streams of reflection"));
   }
-  return talk;
+  return session;
 }
 
 }  // namespace parley::gateway

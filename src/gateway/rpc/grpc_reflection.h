@@ -14,19 +14,19 @@
 
 namespace parley::gateway {
 
-class Reflection {
+class GrpcReflection {
  public:
-  explicit Reflection(std::size_t max_streams) : max_streams_(max_streams) {}
+  explicit GrpcReflection(std::size_t max_streams) : max_streams_(max_streams) {}
 
   // Returns the receiver for one stream of reflection requests. The responses are sent to `out`.
-  [[nodiscard]] std::shared_ptr<Listener> listen(std::shared_ptr<service::Outbox> out);
+  [[nodiscard]] std::shared_ptr<MessageReceiver> open_stream(std::shared_ptr<service::Outbox> out);
 
   // Returns the encoded response to an encoded ServerReflectionRequest, or nullopt if the request is
   // malformed.
-  [[nodiscard]] std::optional<std::string> answer(std::string_view request);
+  [[nodiscard]] std::optional<std::string> respond(std::string_view request);
 
  private:
-  class Talk;
+  class Session;
   const std::size_t max_streams_;
   std::size_t streams_ = 0;
   // Caches the serialized descriptors by file name, because serializing one costs the node far more than

@@ -31,13 +31,13 @@ std::string shortened(std::string_view text) {
 
 }  // namespace
 
-base::Result<std::string> to_proto(const Callee& callee, Codec codec, std::string message) {
+base::Result<std::string> to_proto(const RpcMethod& method, Codec codec, std::string message) {
   if (codec == Codec::proto) {
     return message;
   }
-  const auto malformed = [&callee](std::string_view why) {
+  const auto malformed = [&method](std::string_view reason) {
     return std::unexpected(malformed_request(
-        fmt::format("The JSON does not parse as {}: {}.", callee.request->GetTypeName(), why)));
+        fmt::format("The JSON does not parse as {}: {}.", method.request->GetTypeName(), reason)));
   };
   if (message.empty()) {
     return malformed("it is empty; a message without fields is {}");
@@ -48,7 +48,7 @@ base::Result<std::string> to_proto(const Callee& callee, Codec codec, std::strin
         base::refused(base::Code::invalid_argument, "INVALID_UTF8", "The JSON is not valid UTF-8."));
   }
   google::protobuf::Arena arena;
-  Message& request = *callee.request->New(&arena);
+  Message& request = *method.request->New(&arena);
   google::protobuf::util::JsonParseOptions options;
   options.ignore_unknown_fields = true;
   const auto parsed = google::protobuf::util::JsonStringToMessage(message, &request, options);
@@ -58,24 +58,24 @@ base::Result<std::string> to_proto(const Callee& callee, Codec codec, std::strin
   return request.SerializePartialAsString();
 }
 
-std::string from_proto(const Callee& callee, Codec codec, std::string response) {
+std::string from_proto(const RpcMethod& method, Codec codec, std::string response) {
   if (codec == Codec::proto) {
     return response;
   }
   google::protobuf::Arena arena;
-  Message& message = *callee.response->New(&arena);
+  Message& message = *method.response->New(&arena);
   google::protobuf::util::JsonPrintOptions options;
   options.always_print_primitive_fields = true;
   std::string json;
-  const bool is_written = message.ParseFromString(response) &&
-                          google::protobuf::util::MessageToJsonString(message, &json, options).ok();
-  base::ensure(is_written, "what the service answers can be written as JSON");
+  const bool is_converted = message.ParseFromString(response) &&
+                            google::protobuf::util::MessageToJsonString(message, &json, options).ok();
+  base::ensure(is_converted, "what the service answers can be written as JSON");
   return json;
 }
 
 std::string envelope(std::uint8_t flags, std::string_view message) {
   std::string bytes;
-  bytes.reserve(kEnvelopeBytes + message.size());
+  bytes.reserve(kEnvelopeHeaderBytes + message.size());
   bytes.push_back(static_cast<char>(flags));
   for (const unsigned shift : {24U, 16U, 8U, 0U}) {
     bytes.push_back(static_cast<char>((message.size() >> shift) & 0xffU));
@@ -84,16 +84,16 @@ std::string envelope(std::uint8_t flags, std::string_view message) {
   return bytes;
 }
 
-std::size_t told_bytes(std::string_view envelope) {
+std::size_t envelope_message_bytes(std::string_view envelope) {
   std::size_t size_bytes = 0;
-  for (const char c : envelope.substr(1, kEnvelopeBytes - 1)) {
+  for (const char c : envelope.substr(1, kEnvelopeHeaderBytes - 1)) {
     size_bytes = (size_bytes << 8U) | static_cast<unsigned char>(c);
   }
   return size_bytes;
 }
 
 base::Result<RequestMessage> open_envelope(std::string body, Codec codec, bool has_gzip_header) {
-  if (body.size() < kEnvelopeBytes) {
+  if (body.size() < kEnvelopeHeaderBytes) {
     return std::unexpected(
         malformed_request("The request is one envelope: a flag byte, a length of four bytes, the message."));
   }
@@ -104,14 +104,14 @@ base::Result<RequestMessage> open_envelope(std::string body, Codec codec, bool h
   if (body[0] != 0 && !is_compressed) {
     return std::unexpected(malformed_request("The request's envelope has flags that mean nothing there."));
   }
-  const std::size_t size_bytes = told_bytes(body);
-  if (size_bytes != body.size() - kEnvelopeBytes) {
+  const std::size_t size_bytes = envelope_message_bytes(body);
+  if (size_bytes != body.size() - kEnvelopeHeaderBytes) {
     return std::unexpected(
         malformed_request(fmt::format("The request's envelope tells {} bytes, and {} are there; one message "
                                       "is what this is asked with.",
-                                      size_bytes, body.size() - kEnvelopeBytes)));
+                                      size_bytes, body.size() - kEnvelopeHeaderBytes)));
   }
-  body.erase(0, kEnvelopeBytes);
+  body.erase(0, kEnvelopeHeaderBytes);
   return RequestMessage{.bytes = std::move(body), .codec = codec, .is_gzip = is_compressed && size_bytes > 0};
 }
 

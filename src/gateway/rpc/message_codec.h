@@ -23,14 +23,14 @@ struct RequestMessage {
 };
 
 // Converts a request from the client's codec to protobuf bytes. Fails if the JSON is malformed.
-[[nodiscard]] base::Result<std::string> to_proto(const Callee& callee, Codec codec, std::string message);
+[[nodiscard]] base::Result<std::string> to_proto(const RpcMethod& method, Codec codec, std::string message);
 // Converts a response from protobuf bytes to the client's codec.
-[[nodiscard]] std::string from_proto(const Callee& callee, Codec codec, std::string response);
+[[nodiscard]] std::string from_proto(const RpcMethod& method, Codec codec, std::string response);
 
-inline constexpr std::size_t kEnvelopeBytes = 5;
+inline constexpr std::size_t kEnvelopeHeaderBytes = 5;
 [[nodiscard]] std::string envelope(std::uint8_t flags, std::string_view message);
 // Returns the message length from an envelope's header. `envelope` must hold at least the five header bytes.
-[[nodiscard]] std::size_t told_bytes(std::string_view envelope);
+[[nodiscard]] std::size_t envelope_message_bytes(std::string_view envelope);
 inline constexpr char kCompressedFlag = 0x01;
 // Returns the one message of a request. `has_gzip_header` says whether the request's headers announce gzip;
 // the envelope's flag then says whether this message uses it.

@@ -31,7 +31,7 @@ void submit_decode_job(WorkerPool& workers, std::size_t min_work_bytes,
     if (job->deadline <= std::chrono::steady_clock::now()) {
       job->done(std::unexpected(base::refused(base::Code::deadline_exceeded, "DEADLINE_EXCEEDED",
                                               "The request's deadline passed before it could be parsed.")));
-    } else if (auto decoded = try_decode(job->callee, job->message, limit)) {
+    } else if (auto decoded = try_decode(job->method, job->message, limit)) {
       job->done(*std::move(decoded));
     } else {
       submit_decode_job(workers, limit + 1, job);
@@ -44,7 +44,7 @@ void submit_decode_job(WorkerPool& workers, std::size_t min_work_bytes,
 
 }  // namespace
 
-std::optional<base::Result<std::string>> try_decode(const Callee& callee, RequestMessage& message,
+std::optional<base::Result<std::string>> try_decode(const RpcMethod& method, RequestMessage& message,
                                                     std::size_t max_work_bytes) {
   if (message.bytes.size() > max_work_bytes) {
     return std::nullopt;
@@ -66,7 +66,7 @@ std::optional<base::Result<std::string>> try_decode(const Callee& callee, Reques
   if (message.codec == Codec::json && json_work_bytes(message.bytes) > max_work_bytes) {
     return std::nullopt;
   }
-  return to_proto(callee, message.codec, std::move(message.bytes));
+  return to_proto(method, message.codec, std::move(message.bytes));
 }
 
 void decode_on_worker(WorkerPool& workers, DecodeJob job) {

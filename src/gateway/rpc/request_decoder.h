@@ -17,12 +17,12 @@ namespace parley::gateway {
 
 // Returns nullopt if decoding `message` and then parsing the result would take more than `max_work_bytes`
 // (see WorkerPool). `message` can then be passed again with a higher limit. Thread-safe.
-[[nodiscard]] std::optional<base::Result<std::string>> try_decode(const Callee& callee,
+[[nodiscard]] std::optional<base::Result<std::string>> try_decode(const RpcMethod& method,
                                                                   RequestMessage& message,
                                                                   std::size_t max_work_bytes);
 
 struct DecodeJob {
-  const Callee& callee;
+  const RpcMethod& method;
   RequestMessage message;
   ClientId client;
   node::Deadline deadline;       // A job that is still waiting at this time fails without being decoded.

@@ -16,20 +16,20 @@ namespace parley::gateway {
 inline constexpr std::string_view kHealthService = "grpc.health.v1.Health";
 inline constexpr std::string_view kReflectionService = "grpc.reflection.v1alpha.ServerReflection";
 
-struct Callee {
+struct RpcMethod {
   std::string_view service;
   std::string_view name;
   service::MethodKind kind = service::MethodKind::unary;
   bool is_write = false;
-  bool knows_operator = false;  // True if a caller on the admin socket needs no token for this method.
-  bool is_audited = false;      // True if the service needs the caller's address and user agent.
-  service::MethodId id;         // Unset for the methods of the health protocol.
+  bool accepts_operator = false;  // True if a caller on the admin socket needs no token for this method.
+  bool is_audited = false;        // True if the service needs the caller's address and user agent.
+  service::MethodId id;           // Unset for the methods of the health protocol.
   // Protobuf prototypes of the request and response messages.
   const google::protobuf::Message* request = nullptr;
   const google::protobuf::Message* response = nullptr;
 };
 
 // Looks up a path such as "/parley.v1.MessageService/SendMessage". Returns null if there is no such method.
-[[nodiscard]] const Callee* find_callee(std::string_view path);
+[[nodiscard]] const RpcMethod* find_rpc_method(std::string_view path);
 
 }  // namespace parley::gateway

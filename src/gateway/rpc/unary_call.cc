@@ -9,7 +9,7 @@ namespace parley::gateway {
 namespace {
 
 // A protobuf response is only copied, which is cheap at any size.
-std::size_t encoding_work_bytes(const base::Result<service::Answer>& result, Codec codec) {
+std::size_t encoding_work_bytes(const base::Result<service::EncodedResponse>& result, Codec codec) {
   if (!result) {
     return result.error().message.size();
   }
@@ -18,20 +18,20 @@ std::size_t encoding_work_bytes(const base::Result<service::Answer>& result, Cod
 
 }  // namespace
 
-UnaryCall::UnaryCall(const std::shared_ptr<Exchange>& exchange, Called called, std::shared_ptr<Loop> loop,
-                     std::shared_ptr<WorkerPool> workers)
+UnaryCall::UnaryCall(const std::shared_ptr<Exchange>& exchange, CallInfo call_info,
+                     std::shared_ptr<EventLoop> loop, std::shared_ptr<WorkerPool> workers)
     : exchange_(exchange),
       client_(exchange->client()),
-      called_(std::move(called)),
+      call_info_(std::move(call_info)),
       loop_(std::move(loop)),
       workers_(std::move(workers)) {}
 
 void UnaryCall::post(std::move_only_function<void()> task) {
-  loop_->post_for(client_, Lane::requests, std::move(task));
+  loop_->post_for(client_, TaskKind::requests, std::move(task));
 }
 
-void UnaryCall::answer(base::Result<service::Answer> result) {
-  const std::size_t work_bytes = encoding_work_bytes(result, called_.dialect.codec());
+void UnaryCall::complete(base::Result<service::EncodedResponse> result) {
+  const std::size_t work_bytes = encoding_work_bytes(result, call_info_.dialect.codec());
   if (work_bytes <= kMaxInlineWorkBytes) {
     post([self = shared_from_this(), result = std::move(result)]() mutable {
       self->respond(self->encode(std::move(result)));
@@ -48,10 +48,10 @@ void UnaryCall::answer(base::Result<service::Answer> result) {
   });
 }
 
-Response UnaryCall::encode(base::Result<service::Answer> result) const {
-  Response response = result ? called_.dialect.answer(called_.callee, *std::move(result))
-                             : called_.dialect.refusal(result.error());
-  allow_origin(response, called_.cors);
+Response UnaryCall::encode(base::Result<service::EncodedResponse> result) const {
+  Response response = result ? call_info_.dialect.unary_response(call_info_.method, *std::move(result))
+                             : call_info_.dialect.unary_error(result.error());
+  add_cors_headers(response, call_info_.allowed_origin);
   return response;
 }
 

@@ -19,32 +19,32 @@
 namespace parley::gateway {
 
 // The method and dialect of a call, and the origin for its CORS header (empty if it needs none).
-struct Called {
-  const Callee& callee;
+struct CallInfo {
+  const RpcMethod& method;
   Dialect dialect;
-  std::string cors;
+  std::string allowed_origin;
 };
 
 class UnaryCall final : public service::Executor, public std::enable_shared_from_this<UnaryCall> {
  public:
   // Must be constructed on the network thread.
-  UnaryCall(const std::shared_ptr<Exchange>& exchange, Called called, std::shared_ptr<Loop> loop,
+  UnaryCall(const std::shared_ptr<Exchange>& exchange, CallInfo call_info, std::shared_ptr<EventLoop> loop,
             std::shared_ptr<WorkerPool> workers);
 
   // Runs `task` on the network thread, in the time share of the call's connection.
   void post(std::move_only_function<void()> task) override;
 
   // Must be called at most once.
-  void answer(base::Result<service::Answer> result);
+  void complete(base::Result<service::EncodedResponse> result);
 
  private:
-  [[nodiscard]] Response encode(base::Result<service::Answer> result) const;
+  [[nodiscard]] Response encode(base::Result<service::EncodedResponse> result) const;
   void respond(Response response) const;  // For the network thread only.
 
   const std::weak_ptr<Exchange> exchange_;
   const ClientId client_;
-  const Called called_;
-  const std::shared_ptr<Loop> loop_;
+  const CallInfo call_info_;
+  const std::shared_ptr<EventLoop> loop_;
   const std::shared_ptr<WorkerPool> workers_;
 };
 

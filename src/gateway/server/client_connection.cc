@@ -9,17 +9,17 @@ namespace parley::gateway {
 
 // The service has already charged the API's responses. Other responses can be large too, because they may
 // echo the client's request or describe the node.
-void charge_answer(Response& response, service::AnswerBudget& answers) {
-  constexpr std::size_t kUnchargedBytes = 8'192;
-  if (response.charge.bytes() > 0 || response.body.size() <= kUnchargedBytes) {
+void charge_response_body(Response& response, service::ResponseBudget& response_budget) {
+  constexpr std::size_t kMaxUnchargedBytes = 8'192;
+  if (response.charge.bytes() > 0 || response.body.size() <= kMaxUnchargedBytes) {
     return;
   }
-  if (auto charge = answers.charge_answer(response.body.size())) {
+  if (auto charge = response_budget.try_charge_read(response.body.size())) {
     response.charge = *std::move(charge);
   } else {
-    const bool closes = response.close;
+    const bool should_close = response.close;
     response = error_response(service::overloaded());
-    response.close = closes;
+    response.close = should_close;
   }
 }
 

@@ -32,56 +32,57 @@ class ClientConnection {
   virtual void drain() = 0;
   // The Listener polls this method, and calls on_timer() if it returns true. on_timer() acts on the expired
   // timeout, usually by closing the connection.
-  [[nodiscard]] virtual bool is_due(Time now) const = 0;
-  virtual void on_due(Time now) = 0;
+  [[nodiscard]] virtual bool is_timer_due(Time now) const = 0;
+  virtual void on_timer(Time now) = 0;
 };
 
 // The protocol of a connection, detected from its first bytes. Unrecognized bytes are treated as HTTP/1.1.
-enum class Speech : std::uint8_t { http1, http2, node };
+enum class ConnectionProtocol : std::uint8_t { http1, http2, peer };
 
 // A newly accepted socket. The id stays the same when another connection object takes over the socket.
-struct Accepted {
+struct AcceptedSocket {
   std::uint64_t id = 0;
   std::unique_ptr<Socket> socket;
   bool is_operator = false;  // True if the connection came through the admin socket.
 };
 
 // The settings, callbacks and counters that the connections of one Listener share. Outlives the connections.
-struct ConnectionHome {
+struct ConnectionContext {
   GatewayLimits limits;
-  Loop& loop;
+  EventLoop& loop;
   RequestHandler& handler;
   std::span<char> scratch;  // Shared read buffer. The next read on any connection overwrites it.
-  std::function<void(std::uint64_t)> gone;  // Removes the connection with this id from the Listener.
+  std::function<void(std::uint64_t)>
+      remove_connection;  // Removes the connection with this id from the Listener.
   // Replaces an HTTP/1.1 connection whose first bytes turned out to belong to another protocol.
-  std::function<void(Accepted, Speech, std::string_view first)> hand_over;
+  std::function<void(AcceptedSocket, ConnectionProtocol, std::string_view first_bytes)> switch_protocol;
   // Limits the memory held by responses that clients have not read yet.
-  std::shared_ptr<service::AnswerBudget> answers;
-  bool is_draining = false;           // True once the connections must accept no further requests.
-  std::size_t coming_body_bytes = 0;  // Total of all requests that are still being received.
-  std::size_t streams = 0;
-  std::size_t unread_answers = 0;  // Counted for HTTP/2 only.
+  std::shared_ptr<service::ResponseBudget> response_budget;
+  bool is_draining = false;             // True once the connections must accept no further requests.
+  std::size_t incoming_body_bytes = 0;  // Total of all requests that are still being received.
+  std::size_t open_streams = 0;
+  std::size_t unread_responses = 0;  // Counted for HTTP/2 only.
   std::uint64_t bytes_read = 0;
   std::uint64_t bytes_written = 0;
-  std::map<unsigned, std::uint64_t> answers_by_status;
+  std::map<unsigned, std::uint64_t> responses_by_status;
 
   // Records that a request body has grown from `counted_bytes` to `size_bytes`, and updates `counted_bytes`.
   // Returns false if all incoming bodies together exceed the limit. Only received bytes count, because a
   // client can announce a large Content-Length at no cost to itself.
   [[nodiscard]] bool count_body(std::size_t& counted_bytes, std::size_t size_bytes) {
-    coming_body_bytes += size_bytes - counted_bytes;
+    incoming_body_bytes += size_bytes - counted_bytes;
     counted_bytes = size_bytes;
-    return coming_body_bytes <=
-           limits.max_coming_body_bytes * (size_bytes <= limits.small_body_bytes ? 2 : 1);
+    return incoming_body_bytes <=
+           limits.max_incoming_body_bytes * (size_bytes <= limits.small_body_bytes ? 2 : 1);
   }
   void release_body(std::size_t& counted_bytes) {
-    coming_body_bytes -= counted_bytes;
+    incoming_body_bytes -= counted_bytes;
     counted_bytes = 0;
   }
 };
 
 // Charges a large response body to the budget for unread responses, unless the body is already charged. If
 // the budget is exhausted, replaces `response` with a short OVERLOADED error.
-void charge_answer(Response& response, service::AnswerBudget& answers);
+void charge_response_body(Response& response, service::ResponseBudget& response_budget);
 
 }  // namespace parley::gateway

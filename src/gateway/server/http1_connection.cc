@@ -14,50 +14,51 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr std::size_t kMaxPieces = 16;            // The most buffers that one write passes to the socket.
-constexpr std::size_t kMaxUnaskedBytes = 16'384;  // Input that a client may send during a streaming response.
+constexpr std::size_t kMaxWriteBuffers = 16;  // The most buffers that one write passes to the socket.
+constexpr std::size_t kMaxInputWhileStreamingBytes =
+    16'384;  // Input that a client may send during a streaming response.
 constexpr std::string_view kHttp2Preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 
 // Returns nullopt if more bytes are needed to identify the protocol.
-std::optional<Speech> speech_of(std::string_view bytes) {
-  for (const auto& [greeting, speech] :
-       {std::pair(kHttp2Preface, Speech::http2), std::pair(kNodeGreeting, Speech::node)}) {
-    const std::size_t size_bytes = std::min(bytes.size(), greeting.size());
-    if (bytes.substr(0, size_bytes) == greeting.substr(0, size_bytes)) {
-      return size_bytes == greeting.size() ? std::optional(speech) : std::nullopt;
+std::optional<ConnectionProtocol> detect_protocol(std::string_view bytes) {
+  for (const auto& [preface, protocol] : {std::pair(kHttp2Preface, ConnectionProtocol::http2),
+                                          std::pair(kPeerPreface, ConnectionProtocol::peer)}) {
+    const std::size_t size_bytes = std::min(bytes.size(), preface.size());
+    if (bytes.substr(0, size_bytes) == preface.substr(0, size_bytes)) {
+      return size_bytes == preface.size() ? std::optional(protocol) : std::nullopt;
     }
   }
-  return Speech::http1;
+  return ConnectionProtocol::http1;
 }
 
-base::Error error_of(const RequestReader::Refusal& refusal) {
-  switch (refusal.status) {
+base::Error parse_failure_error(const Http1Parser::Rejection& rejection) {
+  switch (rejection.status) {
     case 408:
       return request_too_slow();
     case 413:
-      return base::request_too_large(refusal.body_bytes);
+      return base::request_too_large(rejection.body_bytes);
     case 503:
       return too_many_uploads();
     default:
-      return malformed_http(refusal.words);
+      return malformed_http(rejection.message);
   }
 }
 
 }  // namespace
 
-Http1Connection::Http1Connection(ConnectionHome& home, RequestHandler& handler, Accepted accepted)
-    : home_(home), handler_(handler), accepted_(std::move(accepted)), progress_(home.limits) {}
+Http1Connection::Http1Connection(ConnectionContext& context, RequestHandler& handler, AcceptedSocket accepted)
+    : context_(context), handler_(handler), accepted_(std::move(accepted)), progress_(context.limits) {}
 
 Http1Connection::~Http1Connection() = default;
 
 void Http1Connection::start() {
   // A new connection gets the short header timeout to start a request, not the long idle timeout.
-  state_ = Idle{Clock::now() + home_.limits.header_timeout};
+  state_ = Idle{Clock::now() + context_.limits.header_timeout};
   wait_readable();
 }
 
-void Http1Connection::start_refused(Response response) {
-  state_ = Answering{};
+void Http1Connection::start_with_error(Response response) {
+  state_ = Handling{};
   response.close = true;
   respond(std::move(response));
 }
@@ -70,53 +71,53 @@ void Http1Connection::close() {
     end_stream();
   }
   state_ = Closed{};
-  home_.release_body(counted_body_bytes_);
+  context_.release_body(counted_body_bytes_);
   out_.clear();
   accepted_.socket->close();
-  home_.gone(accepted_.id);
+  context_.remove_connection(accepted_.id);
 }
 
 void Http1Connection::drain() {
   if (is<Idle>() || is<Reading>()) {
     close();
   } else {
-    close_after_ = true;
+    close_after_response_ = true;
   }
 }
 
-bool Http1Connection::is_stuck(Time now) const {
-  const bool is_without_progress = stuck_at_ && *stuck_at_ <= now;
+bool Http1Connection::is_client_stalled(Time now) const {
+  const bool is_without_progress = write_deadline_ && *write_deadline_ <= now;
   if (const auto* writing = std::get_if<Writing>(&state_)) {
-    return is_without_progress || writing->closed_at <= now;
+    return is_without_progress || writing->deadline <= now;
   }
   const auto* streaming = std::get_if<Streaming>(&state_);
   return streaming != nullptr &&
-         (is_without_progress || (!streaming->is_download && streaming->feed->is_late(now)));
+         (is_without_progress || (!streaming->is_download && streaming->feed->is_client_too_slow(now)));
 }
 
-bool Http1Connection::is_due(Time now) const {
+bool Http1Connection::is_timer_due(Time now) const {
   if (const auto* idle = std::get_if<Idle>(&state_)) {
-    return idle->closed_at <= now;
+    return idle->deadline <= now;
   }
   if (const auto* reading = std::get_if<Reading>(&state_)) {
-    return reading->refused_at <= now;
+    return reading->deadline <= now;
   }
   if (const auto* lingering = std::get_if<Lingering>(&state_)) {
-    return lingering->closed_at <= now;
+    return lingering->deadline <= now;
   }
-  return is_stuck(now) || (stuck_at_ && progress_.is_due(now)) ||
-         (feed() != nullptr && feed()->is_deadline(now));
+  return is_client_stalled(now) || (write_deadline_ && progress_.is_due(now)) ||
+         (feed() != nullptr && feed()->has_deadline_passed(now));
 }
 
-void Http1Connection::on_due(Time now) {
-  if (stuck_at_ && progress_.sample(*accepted_.socket, now)) {
-    stuck_at_ = now + home_.limits.write_timeout;
+void Http1Connection::on_timer(Time now) {
+  if (write_deadline_ && progress_.sample(*accepted_.socket, now)) {
+    write_deadline_ = now + context_.limits.write_timeout;
   }
   if (is<Reading>()) {
-    refuse({408, {}, {}});
-  } else if (is<Idle>() || is<Lingering>() || is_stuck(now)) {
+    reject({408, {}, {}});
+  } else if (is<Idle>() || is<Lingering>() || is_client_stalled(now)) {
     close();
-  } else if (feed() != nullptr && feed()->is_deadline(now)) {
+  } else if (feed() != nullptr && feed()->has_deadline_passed(now)) {
     feed()->on_deadline();
   }
 }
@@ -127,8 +128,8 @@ void Http1Connection::wait_readable() {
   if (std::exchange(is_waiting_readable_, true)) {
     return;
   }
-  accepted_.socket->when_readable([self = shared_from_this(), &loop = home_.loop] {
-    loop.post_for(self->client_, Lane::requests, [self] {
+  accepted_.socket->when_readable([self = shared_from_this(), &loop = context_.loop] {
+    loop.post_for(self->client_, TaskKind::requests, [self] {
       self->is_waiting_readable_ = false;
       self->on_readable();
     });
@@ -136,56 +137,57 @@ void Http1Connection::wait_readable() {
 }
 
 void Http1Connection::on_readable() {
-  if (is<Closed>() || is<Answering>() || is<Writing>()) {
+  if (is<Closed>() || is<Handling>() || is<Writing>()) {
     return;
   }
-  const auto got = accepted_.socket->read(home_.scratch);
+  const auto got = accepted_.socket->read(context_.scratch);
   if (got.has_ended) {
     close();  // The client has disconnected or has shut down its sending side.
     return;
   }
-  home_.bytes_read += got.bytes;
-  const std::string_view bytes(home_.scratch.data(), got.bytes);
+  context_.bytes_read += got.bytes;
+  const std::string_view bytes(context_.scratch.data(), got.bytes);
   if (is<Streaming>()) {
-    pending_.append(bytes);
-    if (pending_.size() > kMaxUnaskedBytes) {
+    unparsed_input_.append(bytes);
+    if (unparsed_input_.size() > kMaxInputWhileStreamingBytes) {
       close();
       return;
     }
   } else if (!is<Lingering>()) {
-    take_bytes(bytes);
+    process_input(bytes);
   }
   if (is<Idle>() || is<Reading>() || is<Streaming>() || is<Lingering>()) {
     wait_readable();
   }
 }
 
-bool Http1Connection::is_for_others(std::string_view bytes) {
+bool Http1Connection::maybe_switch_protocol(std::string_view bytes) {
   // A client that negotiated HTTP/2 must speak it: other bytes are an invalid preface (RFC 9113, 3.4).
-  const tls::Stream* const secured = accepted_.socket->tls();
-  const auto speech =
-      secured != nullptr && secured->protocol() == "h2" ? std::optional(Speech::http2) : speech_of(bytes);
-  if (!speech) {
-    pending_ = bytes;
+  const tls::Stream* const tls_stream = accepted_.socket->tls();
+  const auto protocol = tls_stream != nullptr && tls_stream->protocol() == "h2"
+                            ? std::optional(ConnectionProtocol::http2)
+                            : detect_protocol(bytes);
+  if (!protocol) {
+    unparsed_input_ = bytes;
     return true;
   }
-  is_new_ = false;
-  if (*speech == Speech::http1) {
+  is_protocol_unknown_ = false;
+  if (*protocol == ConnectionProtocol::http1) {
     return false;
   }
   state_ = Closed{};
-  home_.hand_over(std::move(accepted_), *speech, bytes);
+  context_.switch_protocol(std::move(accepted_), *protocol, bytes);
   return true;
 }
 
-void Http1Connection::take_bytes(std::string_view bytes) {
-  std::string kept;
-  if (!pending_.empty()) {
-    kept = std::exchange(pending_, {});
-    kept.append(bytes);
-    bytes = kept;
+void Http1Connection::process_input(std::string_view bytes) {
+  std::string combined;
+  if (!unparsed_input_.empty()) {
+    combined = std::exchange(unparsed_input_, {});
+    combined.append(bytes);
+    bytes = combined;
   }
-  if (is_new_ && !bytes.empty() && is_for_others(bytes)) {
+  if (is_protocol_unknown_ && !bytes.empty() && maybe_switch_protocol(bytes)) {
     return;
   }
   while (is<Idle>() && bytes.starts_with("\r\n")) {
@@ -193,23 +195,24 @@ void Http1Connection::take_bytes(std::string_view bytes) {
   }
   while (!bytes.empty()) {
     if (is<Idle>()) {
-      state_ = Reading{std::make_unique<RequestReader>(
-                           RequestLimits{home_.limits.max_header_bytes, home_.limits.max_body_bytes}),
-                       Clock::now() + home_.limits.header_timeout};
+      state_ = Reading{std::make_unique<Http1Parser>(
+                           RequestLimits{context_.limits.max_header_bytes, context_.limits.max_body_bytes}),
+                       Clock::now() + context_.limits.header_timeout};
     }
     auto& reading = std::get<Reading>(state_);
-    const bool had_header = reading.reader->has_header();
-    const auto progress = reading.reader->feed(bytes);
+    const bool had_header = reading.parser->has_header();
+    const auto progress = reading.parser->feed(bytes);
     bytes.remove_prefix(progress.consumed_bytes);
-    if (progress.refusal) {
-      refuse(*progress.refusal);
+    if (progress.rejection) {
+      reject(*progress.rejection);
       return;
     }
-    if ((!had_header && reading.reader->has_header() && !look_at_header(reading)) || !count_body(reading)) {
+    if ((!had_header && reading.parser->has_header() && !on_headers_complete(reading)) ||
+        !count_body(reading)) {
       return;
     }
     if (progress.is_done) {
-      pending_ = bytes;
+      unparsed_input_ = bytes;
       dispatch();
       return;
     }
@@ -217,14 +220,14 @@ void Http1Connection::take_bytes(std::string_view bytes) {
       break;
     }
   }
-  pending_ = bytes;
+  unparsed_input_ = bytes;
 }
 
-bool Http1Connection::look_at_header(Reading& reading) {
-  reading.refused_at = Clock::now() + home_.limits.body_timeout;
-  if (reading.reader->take_expectation() && reading.reader->announces_body()) {
+bool Http1Connection::on_headers_complete(Reading& reading) {
+  reading.deadline = Clock::now() + context_.limits.body_timeout;
+  if (reading.parser->take_expect_continue() && reading.parser->announces_body()) {
     out_.add(std::string("HTTP/1.1 100 Continue\r\n\r\n"));
-    if (!write_out()) {
+    if (!write_output()) {
       close();  // If even these 25 bytes do not fit into the socket, the client is not reading.
       return false;
     }
@@ -233,51 +236,52 @@ bool Http1Connection::look_at_header(Reading& reading) {
 }
 
 bool Http1Connection::count_body(const Reading& reading) {
-  if (home_.count_body(counted_body_bytes_, reading.reader->body_bytes())) {
+  if (context_.count_body(counted_body_bytes_, reading.parser->body_bytes())) {
     return true;
   }
-  refuse({503, {}, {}});
+  reject({503, {}, {}});
   return false;
 }
 
-void Http1Connection::refuse(const RequestReader::Refusal& refusal) {
-  home_.release_body(counted_body_bytes_);
-  pending_ = {};
-  Response response = error_response(error_of(refusal));
-  response.status = refusal.status;
+void Http1Connection::reject(const Http1Parser::Rejection& rejection) {
+  context_.release_body(counted_body_bytes_);
+  unparsed_input_ = {};
+  Response response = error_response(parse_failure_error(rejection));
+  response.status = rejection.status;
   response.close = true;
-  is_head_ = false;
-  state_ = Answering{};
+  is_head_request_ = false;
+  state_ = Handling{};
   respond(std::move(response));
 }
 
 void Http1Connection::dispatch() {
-  home_.release_body(counted_body_bytes_);
-  auto request = std::get<Reading>(state_).reader->take();
+  context_.release_body(counted_body_bytes_);
+  auto request = std::get<Reading>(state_).parser->take_request();
   if (!request) {
-    refuse(request.error());
+    reject(request.error());
     return;
   }
-  state_ = Answering{};
+  state_ = Handling{};
   is_http_1_0_ = request->version == HttpVersion::http_1_0;
-  is_head_ = request->verb == Verb::head;
-  close_after_ = close_after_ || is_http_1_0_ || !request->keep_alive || home_.is_draining;
+  is_head_request_ = request->verb == Verb::head;
+  close_after_response_ =
+      close_after_response_ || is_http_1_0_ || !request->keep_alive || context_.is_draining;
   handler_.handle(shared_from_this(), *std::move(request));
 }
 
 void Http1Connection::begin_next_request() {
-  state_ = Idle{Clock::now() + home_.limits.idle_timeout};
-  if (pending_.empty()) {
+  state_ = Idle{Clock::now() + context_.limits.idle_timeout};
+  if (unparsed_input_.empty()) {
     wait_readable();
     return;
   }
   // Parse the next pipelined request in a new task. A client may have sent thousands, and handling them
   // directly would recurse once for each.
-  home_.loop.post_for(client_, Lane::requests, [self = shared_from_this()] {
+  context_.loop.post_for(client_, TaskKind::requests, [self = shared_from_this()] {
     if (!self->is<Idle>()) {
       return;
     }
-    self->take_bytes({});
+    self->process_input({});
     if (self->is<Idle>() || self->is<Reading>()) {
       self->wait_readable();
     }
@@ -287,84 +291,85 @@ void Http1Connection::begin_next_request() {
 // ---- Sending ----
 
 void Http1Connection::respond(Response response) {
-  if (!is<Answering>()) {
+  if (!is<Handling>()) {
     return;  // The client has disconnected.
   }
-  state_ = Writing{Clock::now() + home_.limits.answer_timeout};
-  charge_answer(response, *home_.answers);
-  home_.answers_by_status[response.status] += 1;
-  close_after_ = close_after_ || response.close;
-  response.close = close_after_;
-  out_.add(head_of(response, Framing::by_length));
-  if (!is_head_) {
+  state_ = Writing{Clock::now() + context_.limits.response_timeout};
+  charge_response_body(response, *context_.response_budget);
+  context_.responses_by_status[response.status] += 1;
+  close_after_response_ = close_after_response_ || response.close;
+  response.close = close_after_response_;
+  out_.add(format_http1_head(response, Framing::content_length));
+  if (!is_head_request_) {
     out_.add_body(response);
   }
-  if (write_out()) {
+  if (write_output()) {
     on_all_written();
   }
 }
 
 void Http1Connection::begin_stream(StreamStart start) {
-  if (!is<Answering>()) {
+  if (!is<Handling>()) {
     return;
   }
-  home_.streams += 1;
-  home_.answers_by_status[start.head.status] += 1;
-  start.head.close = close_after_;
+  context_.open_streams += 1;
+  context_.responses_by_status[start.head.status] += 1;
+  start.head.close = close_after_response_;
   const bool is_download = start.head.streamed_bytes.has_value();
-  const Framing framing = is_download    ? Framing::by_length
-                          : is_http_1_0_ ? Framing::by_end
-                                         : Framing::by_chunks;
-  out_.add(head_of(start.head, framing));
-  state_ = Streaming{std::make_unique<StreamFeed>(std::move(start), framing == Framing::by_chunks,
-                                                  home_.limits, *home_.answers),
+  const Framing framing = is_download    ? Framing::content_length
+                          : is_http_1_0_ ? Framing::until_close
+                                         : Framing::chunked;
+  out_.add(format_http1_head(start.head, framing));
+  state_ = Streaming{std::make_unique<StreamFeed>(std::move(start), framing == Framing::chunked,
+                                                  context_.limits, *context_.response_budget),
                      is_download};
   wait_readable();
-  (void)write_out();
+  (void)write_output();
 }
 
-void Http1Connection::keep(std::unique_ptr<service::StreamHandle> handle) {
+void Http1Connection::set_stream_handle(std::unique_ptr<service::StreamHandle> handle) {
   if (auto* const stream = feed()) {
-    stream->keep(std::move(handle));
+    stream->set_stream_handle(std::move(handle));
   }
 }
 
 void Http1Connection::wake() {
   if (auto* const stream = feed()) {
     stream->on_wake(is_waiting_writable_, Clock::now());
-    pump();
+    write_stream();
   }
 }
 
-void Http1Connection::pump() {
+void Http1Connection::write_stream() {
   for (auto* stream = feed(); stream != nullptr && !is_waiting_writable_; stream = feed()) {
     stream->fill(out_);
     const bool is_last = stream->has_ended();
     if (out_.empty() && !is_last) {
       return;
     }
-    close_after_ = close_after_ || stream->is_broken();
-    if (!write_out()) {
+    close_after_response_ = close_after_response_ || stream->is_truncated();
+    if (!write_output()) {
       return;
     }
     if (is_last) {
       on_all_written();
-    } else if (home_.loop.should_yield()) {
-      home_.loop.post_for(client_, Lane::streams, [self = shared_from_this()] { self->pump(); });
+    } else if (context_.loop.should_yield()) {
+      context_.loop.post_for(client_, TaskKind::streams,
+                             [self = shared_from_this()] { self->write_stream(); });
       return;
     }
   }
 }
 
 void Http1Connection::end_stream() {
-  state_ = Answering{};  // Destroys the stream's feed. The caller sets the next state.
-  home_.streams -= 1;
+  state_ = Handling{};  // Destroys the stream's feed. The caller sets the next state.
+  context_.open_streams -= 1;
 }
 
-bool Http1Connection::write_out() {
+bool Http1Connection::write_output() {
   while (!out_.empty()) {
-    std::array<std::string_view, kMaxPieces> pieces;
-    const std::size_t count = out_.look(pieces);
+    std::array<std::string_view, kMaxWriteBuffers> pieces;
+    const std::size_t count = out_.peek(pieces);
     const auto written = accepted_.socket->write(std::span(pieces.data(), count));
     if (written.has_ended) {
       close();
@@ -374,19 +379,19 @@ bool Http1Connection::write_out() {
       wait_writable();
       return false;
     }
-    home_.bytes_written += written.bytes;
-    out_.drop(written.bytes);
+    context_.bytes_written += written.bytes;
+    out_.consume(written.bytes);
   }
-  stuck_at_.reset();
+  write_deadline_.reset();
   if (auto* const stream = feed()) {
-    stream->on_taken();
+    stream->on_drained();
   }
   return true;
 }
 
 void Http1Connection::wait_writable() {
   const auto now = Clock::now();
-  stuck_at_ = now + home_.limits.write_timeout;
+  write_deadline_ = now + context_.limits.write_timeout;
   progress_.start(*accepted_.socket, now);
   if (auto* const stream = feed()) {
     stream->on_blocked(now);
@@ -394,9 +399,9 @@ void Http1Connection::wait_writable() {
   if (std::exchange(is_waiting_writable_, true)) {
     return;
   }
-  const Lane lane = is<Streaming>() ? Lane::streams : Lane::requests;
-  accepted_.socket->when_writable([self = shared_from_this(), &loop = home_.loop, lane] {
-    loop.post_for(self->client_, lane, [self] {
+  const TaskKind task_kind = is<Streaming>() ? TaskKind::streams : TaskKind::requests;
+  accepted_.socket->when_writable([self = shared_from_this(), &loop = context_.loop, task_kind] {
+    loop.post_for(self->client_, task_kind, [self] {
       self->is_waiting_writable_ = false;
       self->on_writable();
     });
@@ -404,11 +409,11 @@ void Http1Connection::wait_writable() {
 }
 
 void Http1Connection::on_writable() {
-  if ((!is<Writing>() && !is<Streaming>()) || !write_out()) {
+  if ((!is<Writing>() && !is<Streaming>()) || !write_output()) {
     return;
   }
   if (feed() != nullptr && !feed()->has_ended()) {
-    pump();
+    write_stream();
   } else {
     on_all_written();
   }
@@ -418,7 +423,7 @@ void Http1Connection::on_all_written() {
   if (is<Streaming>()) {
     end_stream();
   }
-  if (close_after_ || home_.is_draining) {
+  if (close_after_response_ || context_.is_draining) {
     linger();
   } else {
     begin_next_request();
@@ -428,9 +433,9 @@ void Http1Connection::on_all_written() {
 // Closing a socket that has unread input resets the connection, and the client may then lose the last
 // response. So this method shuts down only the sending side, and further input is discarded for a while.
 void Http1Connection::linger() {
-  state_ = Lingering{Clock::now() + home_.limits.linger};
-  pending_ = {};
-  if (accepted_.socket->end_sending()) {
+  state_ = Lingering{Clock::now() + context_.limits.linger};
+  unparsed_input_ = {};
+  if (accepted_.socket->shutdown_send()) {
     wait_readable();
   } else {
     close();

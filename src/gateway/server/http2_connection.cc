@@ -11,17 +11,18 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr std::size_t kMostFramedBytes = 64UL * 1024;  // Output that is collected for one write.
-constexpr std::size_t kKeptBytes = 16UL * 1024;  // The largest output buffer that is kept between writes.
+constexpr std::size_t kMaxOutputBatchBytes = 64UL * 1024;  // Output that is collected for one write.
+constexpr std::size_t kMaxRetainedBufferBytes =
+    16UL * 1024;  // The largest output buffer that is kept between writes.
 // A request can be as short as ten bytes, so even one read may hold more work than fits into a task.
 constexpr std::size_t kInputPieceBytes = 256;
 constexpr std::int32_t kConnectionWindowBytes = 8 * 1024 * 1024;
 // The rate limit for RST_STREAM. A client may legitimately cancel thousands of calls at once, but a client
 // that resets streams without end is disconnected.
-constexpr std::uint64_t kResetsAtOnce = 10'000;
+constexpr std::uint64_t kResetBurst = 10'000;
 constexpr std::uint64_t kResetsPerSecond = 1'000;
 // The time between the two GOAWAY frames, in which the client learns that it must open no more streams.
-constexpr std::chrono::milliseconds kWordOfTheEnd{100};
+constexpr std::chrono::milliseconds kFinalGoawayDelay{100};
 // Priorities cannot reorder bytes that the kernel already holds, so the socket's queue of unsent bytes is
 // limited to this size once the connection carries bulk data.
 constexpr int kMaxUnsentBytes = 32 * 1024;
@@ -46,7 +47,7 @@ struct Http2Connection::Callbacks {
     if (frame->hd.type == NGHTTP2_HEADERS && frame->headers.cat == NGHTTP2_HCAT_REQUEST) {
       auto& self = *static_cast<Http2Connection*>(user);
       const std::int32_t id = frame->hd.stream_id;
-      const auto stream = std::make_shared<Http2Stream>(self.home_, self, id);
+      const auto stream = std::make_shared<Http2Stream>(self.context_, self, id);
       self.streams_.emplace(id, stream);
       nghttp2_session_set_stream_user_data(session, id, stream.get());
     }
@@ -71,21 +72,21 @@ struct Http2Connection::Callbacks {
     return 0;
   }
 
-  static int on_frame(nghttp2_session* session, const nghttp2_frame* frame, void* user) {
+  static int on_frame_received(nghttp2_session* session, const nghttp2_frame* frame, void* user) {
     auto& self = *static_cast<Http2Connection*>(user);
     if (frame->hd.type == NGHTTP2_SETTINGS && !std::exchange(self.has_client_settings_, true) &&
         !is_from_grpc_core(frame->settings)) {
-      self.early_resets_.disable();
+      self.reset_filter_.disable();
     }
     if (frame->hd.type != NGHTTP2_DATA && frame->hd.type != NGHTTP2_HEADERS) {
       return 0;
     }
     if (auto* const stream = stream_of(session, frame->hd.stream_id)) {
       if (frame->hd.type == NGHTTP2_HEADERS) {
-        stream->on_head();
+        stream->on_headers_complete();
       }
       if ((frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0) {
-        stream->on_request_over();
+        stream->on_request_complete();
       }
     }
     return 0;
@@ -94,11 +95,11 @@ struct Http2Connection::Callbacks {
   // If a response is complete while the client is still sending the request, resets the stream to stop the
   // client. The reset must wait until the response's last frame is sent, because RST_STREAM overtakes queued
   // frames.
-  static int on_sent(nghttp2_session* session, const nghttp2_frame* frame, void* /*user*/) {
+  static int on_frame_sent(nghttp2_session* session, const nghttp2_frame* frame, void* /*user*/) {
     const bool is_end = (frame->hd.type == NGHTTP2_DATA || frame->hd.type == NGHTTP2_HEADERS) &&
                         (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0;
     const auto* const stream = is_end ? stream_of(session, frame->hd.stream_id) : nullptr;
-    if (stream != nullptr && !stream->is_request_over()) {
+    if (stream != nullptr && !stream->is_request_complete()) {
       nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, frame->hd.stream_id, NGHTTP2_NO_ERROR);
     }
     return 0;
@@ -108,14 +109,17 @@ struct Http2Connection::Callbacks {
                              void* user) {
     auto& self = *static_cast<Http2Connection*>(user);
     if (const auto found = self.streams_.extract(id)) {
-      found.mapped()->on_gone();
+      found.mapped()->on_closed();
     }
     return 0;
   }
 };
 
-Http2Connection::Http2Connection(ConnectionHome& home, Accepted accepted)
-    : home_(home), accepted_(std::move(accepted)), progress_(home.limits), heard_at_(Clock::now()) {}
+Http2Connection::Http2Connection(ConnectionContext& context, AcceptedSocket accepted)
+    : context_(context),
+      accepted_(std::move(accepted)),
+      progress_(context.limits),
+      last_input_at_(Clock::now()) {}
 
 Http2Connection::~Http2Connection() = default;
 
@@ -125,13 +129,13 @@ void Http2Connection::begin_session() {
   nghttp2_session_callbacks_set_on_begin_headers_callback(callbacks, Callbacks::on_begin_headers);
   nghttp2_session_callbacks_set_on_header_callback(callbacks, Callbacks::on_header);
   nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks, Callbacks::on_data);
-  nghttp2_session_callbacks_set_on_frame_recv_callback(callbacks, Callbacks::on_frame);
-  nghttp2_session_callbacks_set_on_frame_send_callback(callbacks, Callbacks::on_sent);
+  nghttp2_session_callbacks_set_on_frame_recv_callback(callbacks, Callbacks::on_frame_received);
+  nghttp2_session_callbacks_set_on_frame_send_callback(callbacks, Callbacks::on_frame_sent);
   nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, Callbacks::on_stream_close);
   nghttp2_option* options = nullptr;
   nghttp2_option_new(&options);
   nghttp2_option_set_no_closed_streams(options, 1);
-  nghttp2_option_set_stream_reset_rate_limit(options, kResetsAtOnce, kResetsPerSecond);
+  nghttp2_option_set_stream_reset_rate_limit(options, kResetBurst, kResetsPerSecond);
   nghttp2_session* session = nullptr;
   nghttp2_session_server_new2(&session, callbacks, this, options);
   session_.reset(session);
@@ -141,15 +145,15 @@ void Http2Connection::begin_session() {
       {{NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, 10'000},
        // Requests are limited to about this size, so flow control practically never delays one.
        {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, 1024 * 1024},
-       {NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, static_cast<std::uint32_t>(home_.limits.max_header_bytes)},
+       {NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, static_cast<std::uint32_t>(context_.limits.max_header_bytes)},
        {NGHTTP2_SETTINGS_NO_RFC7540_PRIORITIES, 1}}};
   nghttp2_submit_settings(session, NGHTTP2_FLAG_NONE, settings.data(), settings.size());
   nghttp2_session_set_local_window_size(session, NGHTTP2_FLAG_NONE, 0, kConnectionWindowBytes);
 }
 
-void Http2Connection::start(std::string_view first) {
+void Http2Connection::start(std::string_view first_bytes) {
   begin_session();
-  take_bytes(first);
+  process_input(first_bytes);
 }
 
 void Http2Connection::close() {
@@ -157,22 +161,22 @@ void Http2Connection::close() {
     return;
   }
   for (const auto& [id, stream] : std::exchange(streams_, {})) {
-    stream->on_gone();
+    stream->on_closed();
   }
   session_.reset();
   out_ = {};
   out_charge_ = {};
   accepted_.socket->close();
-  home_.gone(accepted_.id);
+  context_.remove_connection(accepted_.id);
 }
 
 // Graceful shutdown uses two GOAWAY frames. The first names no last stream, so requests that are already in
 // flight are still served. on_timer() sends the second, which names the last stream that will be served.
 void Http2Connection::drain() {
-  if (session_ && !last_stream_at_) {
+  if (session_ && !final_goaway_at_) {
     nghttp2_submit_shutdown_notice(session_.get());
-    last_stream_at_ = Clock::now() + kWordOfTheEnd;
-    touch();
+    final_goaway_at_ = Clock::now() + kFinalGoawayDelay;
+    schedule_flush();
   }
 }
 
@@ -182,55 +186,56 @@ void Http2Connection::sample_progress(Time now) {
   if (!progress_.sample(*accepted_.socket, now)) {
     return;
   }
-  data_moved_at_ = now;
-  backlog_read_by_ = now + home_.limits.idle_timeout;
+  last_data_progress_at_ = now;
+  backlog_deadline_ = now + context_.limits.idle_timeout;
   if (is_waiting_writable_) {
-    stuck_at_ = now + home_.limits.write_timeout;
+    close_at_ = now + context_.limits.write_timeout;
   }
 }
 
 bool Http2Connection::is_unresponsive(Time now) const {
-  return pinged_at_ && *pinged_at_ + home_.limits.ping_timeout <= now && backlog_read_by_ <= now;
+  return pinged_at_ && *pinged_at_ + context_.limits.ping_timeout <= now && backlog_deadline_ <= now;
 }
 
-bool Http2Connection::is_due(Time now) const {
-  const bool is_silent = pinged_at_ ? is_unresponsive(now) : heard_at_ + home_.limits.ping_after <= now;
-  return is_silent || progress_.is_due(now) || (stuck_at_ && *stuck_at_ <= now) ||
-         (last_stream_at_ && *last_stream_at_ <= now) ||
-         std::ranges::any_of(streams_, [now](const auto& item) { return item.second->is_due(now); });
+bool Http2Connection::is_timer_due(Time now) const {
+  const bool is_silent =
+      pinged_at_ ? is_unresponsive(now) : last_input_at_ + context_.limits.ping_after <= now;
+  return is_silent || progress_.is_due(now) || (close_at_ && *close_at_ <= now) ||
+         (final_goaway_at_ && *final_goaway_at_ <= now) ||
+         std::ranges::any_of(streams_, [now](const auto& item) { return item.second->is_timer_due(now); });
 }
 
-void Http2Connection::on_due(Time now) {
+void Http2Connection::on_timer(Time now) {
   sample_progress(now);
-  if ((stuck_at_ && *stuck_at_ <= now) || is_unresponsive(now)) {
+  if ((close_at_ && *close_at_ <= now) || is_unresponsive(now)) {
     close();
     return;
   }
-  if (!pinged_at_ && heard_at_ + home_.limits.ping_after <= now) {
+  if (!pinged_at_ && last_input_at_ + context_.limits.ping_after <= now) {
     pinged_at_ = now;
     progress_.start(*accepted_.socket, now);
     nghttp2_submit_ping(session_.get(), NGHTTP2_FLAG_NONE, nullptr);
   }
-  if (last_stream_at_ && *last_stream_at_ <= now) {
-    last_stream_at_ = Time::max();
+  if (final_goaway_at_ && *final_goaway_at_ <= now) {
+    final_goaway_at_ = Time::max();
     nghttp2_submit_goaway(session_.get(), NGHTTP2_FLAG_NONE,
                           nghttp2_session_get_last_proc_stream_id(session_.get()), NGHTTP2_NO_ERROR, nullptr,
                           0);
   }
   for (const auto& [id, stream] : streams_) {
-    if (stream->is_due(now)) {
-      stream->on_due(now);
+    if (stream->is_timer_due(now)) {
+      stream->on_timer(now);
     }
   }
-  touch();
+  schedule_flush();
 }
 
 // ---- Receiving ----
 
 void Http2Connection::wait_readable() {
   if (session_) {
-    accepted_.socket->when_readable([self = shared_from_this(), &loop = home_.loop] {
-      loop.post_for(self->client_, Lane::requests, [self] { self->on_readable(); });
+    accepted_.socket->when_readable([self = shared_from_this(), &loop = context_.loop] {
+      loop.post_for(self->client_, TaskKind::requests, [self] { self->on_readable(); });
     });
   }
 }
@@ -239,22 +244,22 @@ void Http2Connection::on_readable() {
   if (!session_) {
     return;
   }
-  const auto got = accepted_.socket->read(home_.scratch);
+  const auto got = accepted_.socket->read(context_.scratch);
   if (got.has_ended) {
     close();
     return;
   }
   if (got.bytes > 0 && !is_lingering_) {
-    home_.bytes_read += got.bytes;
-    heard_at_ = Clock::now();
+    context_.bytes_read += got.bytes;
+    last_input_at_ = Clock::now();
     pinged_at_.reset();
-    take_bytes({home_.scratch.data(), got.bytes});
+    process_input({context_.scratch.data(), got.bytes});
   } else {
     wait_readable();
   }
 }
 
-void Http2Connection::take_bytes(std::string_view bytes) {
+void Http2Connection::process_input(std::string_view bytes) {
   const std::function<void(std::string_view)> receive = [this](std::string_view rest) {
     if (session_ &&
         nghttp2_session_mem_recv(session_.get(), reinterpret_cast<const std::uint8_t*>(rest.data()),
@@ -265,31 +270,33 @@ void Http2Connection::take_bytes(std::string_view bytes) {
   do {
     const std::string_view piece = bytes.substr(0, kInputPieceBytes);
     bytes.remove_prefix(piece.size());
-    early_resets_.leave_out(piece, receive);
-  } while (session_ && !bytes.empty() && !home_.loop.should_yield());
+    reset_filter_.filter(piece, receive);
+  } while (session_ && !bytes.empty() && !context_.loop.should_yield());
   if (session_ && !bytes.empty()) {
-    home_.loop.post_for(client_, Lane::requests, [self = shared_from_this(), rest = std::string(bytes)] {
-      if (self->session_) {
-        self->take_bytes(rest);
-      }
-    });
+    context_.loop.post_for(client_, TaskKind::requests,
+                           [self = shared_from_this(), rest = std::string(bytes)] {
+                             if (self->session_) {
+                               self->process_input(rest);
+                             }
+                           });
   } else {
     wait_readable();
   }
-  touch();
+  schedule_flush();
 }
 
 // ---- Sending ----
 
-void Http2Connection::touch(Lane lane) {
-  if (!std::exchange(is_touched_.at(std::to_underlying(lane)), true)) {
-    home_.loop.post_for(client_, lane, [self = shared_from_this(), lane] { self->flush(lane); });
+void Http2Connection::schedule_flush(TaskKind task_kind) {
+  if (!std::exchange(is_flush_scheduled_.at(std::to_underlying(task_kind)), true)) {
+    context_.loop.post_for(client_, task_kind,
+                           [self = shared_from_this(), task_kind] { self->flush(task_kind); });
   }
 }
 
 // Downloads share the connection evenly. Large responses go one at a time, because each has a deadline.
-void Http2Connection::deprioritize(std::int32_t stream_id, Bulk kind) {
-  const nghttp2_extpri priority = kind == Bulk::download
+void Http2Connection::deprioritize(std::int32_t stream_id, BulkKind kind) {
+  const nghttp2_extpri priority = kind == BulkKind::download
                                       ? nghttp2_extpri{.urgency = NGHTTP2_EXTPRI_URGENCY_LOW, .inc = 1}
                                       : nghttp2_extpri{.urgency = NGHTTP2_EXTPRI_URGENCY_LOW - 1, .inc = 0};
   nghttp2_session_change_extpri_stream_priority(session_.get(), stream_id, &priority,
@@ -297,25 +304,25 @@ void Http2Connection::deprioritize(std::int32_t stream_id, Bulk kind) {
   accepted_.socket->limit_unsent_bytes(kMaxUnsentBytes);
 }
 
-void Http2Connection::flush(Lane lane) {
-  is_touched_.at(std::to_underlying(lane)) = false;
+void Http2Connection::flush(TaskKind task_kind) {
+  is_flush_scheduled_.at(std::to_underlying(task_kind)) = false;
   while (session_ && !is_waiting_writable_ && !is_lingering_) {
-    if (!frame()) {
+    if (!serialize_frames()) {
       close();
     } else if (out_.empty()) {
-      end_if_over();
+      linger_if_finished();
       return;
-    } else if (!write_out()) {
+    } else if (!write_output()) {
       return;
-    } else if (home_.loop.should_yield()) {
-      touch(lane);
+    } else if (context_.loop.should_yield()) {
+      schedule_flush(task_kind);
       return;
     }
   }
 }
 
-bool Http2Connection::frame() {
-  while (out_.size() < kMostFramedBytes) {
+bool Http2Connection::serialize_frames() {
+  while (out_.size() < kMaxOutputBatchBytes) {
     const std::uint8_t* bytes = nullptr;
     const ssize_t size = nghttp2_session_mem_send(session_.get(), &bytes);
     if (size <= 0) {
@@ -326,7 +333,7 @@ bool Http2Connection::frame() {
   return true;
 }
 
-bool Http2Connection::write_out() {
+bool Http2Connection::write_output() {
   while (written_bytes_ < out_.size()) {
     const std::array<std::string_view, 1> rest = {std::string_view(out_).substr(written_bytes_)};
     const auto written = accepted_.socket->write(rest);
@@ -336,42 +343,42 @@ bool Http2Connection::write_out() {
     }
     if (written.bytes == 0) {
       const auto now = Clock::now();
-      stuck_at_ = now + home_.limits.write_timeout;
+      close_at_ = now + context_.limits.write_timeout;
       progress_.start(*accepted_.socket, now);
-      out_charge_ = home_.answers->charge(out_.size());
+      out_charge_ = context_.response_budget->charge(out_.size());
       is_waiting_writable_ = true;
-      accepted_.socket->when_writable([self = shared_from_this(), &loop = home_.loop] {
-        loop.post_for(self->client_, Lane::requests, [self] {
+      accepted_.socket->when_writable([self = shared_from_this(), &loop = context_.loop] {
+        loop.post_for(self->client_, TaskKind::requests, [self] {
           self->is_waiting_writable_ = false;
-          if (self->session_ && self->write_out()) {
-            self->touch();
+          if (self->session_ && self->write_output()) {
+            self->schedule_flush();
           }
         });
       });
       return false;
     }
-    home_.bytes_written += written.bytes;
+    context_.bytes_written += written.bytes;
     written_bytes_ += written.bytes;
   }
-  if (out_.capacity() > kKeptBytes) {
+  if (out_.capacity() > kMaxRetainedBufferBytes) {
     out_ = {};
   }
   out_.clear();
   written_bytes_ = 0;
   out_charge_ = {};
-  stuck_at_.reset();
+  close_at_.reset();
   return true;
 }
 
 // Once the session is over, shuts down only the sending side, as Http1Connection::linger() does. Closing the
 // socket at once could reset the connection before the client has read the last frames.
-void Http2Connection::end_if_over() {
+void Http2Connection::linger_if_finished() {
   if (nghttp2_session_want_read(session_.get()) != 0 || nghttp2_session_want_write(session_.get()) != 0) {
     return;
   }
   is_lingering_ = true;
-  stuck_at_ = Clock::now() + home_.limits.linger;
-  if (!accepted_.socket->end_sending()) {
+  close_at_ = Clock::now() + context_.limits.linger;
+  if (!accepted_.socket->shutdown_send()) {
     close();
   }
 }

@@ -27,37 +27,37 @@ namespace parley::gateway {
 
 class Http2Connection final : public ClientConnection, public std::enable_shared_from_this<Http2Connection> {
  public:
-  Http2Connection(ConnectionHome& home, Accepted accepted);
+  Http2Connection(ConnectionContext& context, AcceptedSocket accepted);
   ~Http2Connection() override;
   Http2Connection(const Http2Connection&) = delete;
   Http2Connection& operator=(const Http2Connection&) = delete;
 
   // `first_bytes` holds all input that has been read from the socket so far, including the preface.
-  void start(std::string_view first);
+  void start(std::string_view first_bytes);
 
   // ClientConnection
   void close() override;
   void drain() override;
-  [[nodiscard]] bool is_due(Time now) const override;
-  void on_due(Time now) override;
+  [[nodiscard]] bool is_timer_due(Time now) const override;
+  void on_timer(Time now) override;
 
   // The remaining public methods are for the connection's streams.
   [[nodiscard]] bool is_operator() const { return accepted_.is_operator; }
-  [[nodiscard]] std::string other_host() const { return accepted_.socket->other_host(); }
+  [[nodiscard]] std::string remote_host() const { return accepted_.socket->remote_host(); }
   [[nodiscard]] nghttp2_session* session() const { return session_.get(); }
   [[nodiscard]] ClientId client() const { return client_; }
   // Schedules a write behind the connection's other tasks of this kind, so that their output leaves together.
-  void touch(Lane lane = Lane::requests);
+  void schedule_flush(TaskKind task_kind = TaskKind::requests);
   // Schedules the data of a stream behind that of ordinary calls, whatever priority the client requested.
-  enum class Bulk : std::uint8_t { large_response, download };
-  void deprioritize(std::int32_t stream_id, Bulk kind);
+  enum class BulkKind : std::uint8_t { large_response, download };
+  void deprioritize(std::int32_t stream_id, BulkKind kind);
   // When the data of any stream last advanced. A stream that waits behind other streams is not stalled.
-  [[nodiscard]] Time data_moved_at() const { return data_moved_at_; }
-  void on_data_moved(Time now) { data_moved_at_ = now; }
+  [[nodiscard]] Time last_data_progress_at() const { return last_data_progress_at_; }
+  void on_data_progress(Time now) { last_data_progress_at_ = now; }
 
  private:
   struct Callbacks;  // The callbacks that nghttp2 calls.
-  struct EndSession {
+  struct SessionDeleter {
     void operator()(nghttp2_session* session) const { nghttp2_session_del(session); }
   };
 
@@ -65,37 +65,37 @@ class Http2Connection final : public ClientConnection, public std::enable_shared
   void sample_progress(Time now);
   [[nodiscard]] bool is_unresponsive(Time now) const;
   // Processes the bytes, in several tasks if they take long, and then waits for more.
-  void take_bytes(std::string_view bytes);
+  void process_input(std::string_view bytes);
   void wait_readable();
   void on_readable();
-  void flush(Lane lane);
+  void flush(TaskKind task_kind);
   // Appends nghttp2's pending frames to `out_`, up to a size limit. Returns false if the session has failed.
-  [[nodiscard]] bool frame();
+  [[nodiscard]] bool serialize_frames();
   // Writes `out_` to the socket. Returns false if the socket is full or the connection has closed.
-  [[nodiscard]] bool write_out();
-  void end_if_over();
+  [[nodiscard]] bool write_output();
+  void linger_if_finished();
 
-  ConnectionHome& home_;
-  const ClientId client_ = home_.loop.new_client_id();
-  Accepted accepted_;
-  std::unique_ptr<nghttp2_session, EndSession> session_;  // Null once closed.
-  EarlyResets early_resets_;
+  ConnectionContext& context_;
+  const ClientId client_ = context_.loop.new_client_id();
+  AcceptedSocket accepted_;
+  std::unique_ptr<nghttp2_session, SessionDeleter> session_;  // Null once closed.
+  IdleStreamResetFilter reset_filter_;
   std::unordered_map<std::int32_t, std::shared_ptr<Http2Stream>> streams_;
   std::string out_;  // Serialized frames. The first `written_bytes_` have been written.
   std::size_t written_bytes_ = 0;
-  service::AnswerCharge out_charge_;  // Charges `out_` to the response budget while the socket is full.
-  std::array<bool, 2> is_touched_{};  // Indexed by TaskKind.
+  service::ResponseCharge out_charge_;  // Charges `out_` to the response budget while the socket is full.
+  std::array<bool, 2> is_flush_scheduled_{};  // Indexed by TaskKind.
   bool is_waiting_writable_ = false;
   // True once the session is over and the socket stays open only so that the client can read the rest.
   bool is_lingering_ = false;
   bool has_client_settings_ = false;
   SendProgress progress_;
-  Time data_moved_at_;
-  Time backlog_read_by_;  // A late PING reply is tolerated until this time. See sample_progress().
-  Time heard_at_;
-  std::optional<Time> pinged_at_;       // The time of the last PING, if no input has arrived since.
-  std::optional<Time> stuck_at_;        // When to close. Set while the socket is full, and while lingering.
-  std::optional<Time> last_stream_at_;  // When to send the second GOAWAY. See drain().
+  Time last_data_progress_at_;
+  Time backlog_deadline_;  // A late PING reply is tolerated until this time. See sample_progress().
+  Time last_input_at_;
+  std::optional<Time> pinged_at_;        // The time of the last PING, if no input has arrived since.
+  std::optional<Time> close_at_;         // When to close. Set while the socket is full, and while lingering.
+  std::optional<Time> final_goaway_at_;  // When to send the second GOAWAY. See drain().
 };
 
 }  // namespace parley::gateway

@@ -29,16 +29,16 @@ bool is_navigation(const Request& request) {
 void HttpsRedirect::handle(const std::shared_ptr<Exchange>& exchange, Request request) {
   auto location = is_navigation(request) ? https_url(request) : std::nullopt;
   // The redirect is temporary: a browser would remember a permanent one after TLS is turned off.
-  Response response = refusal(request, location ? 307 : 400, tls_only());
+  Response response = make_rejection(request, location ? 307 : 400, tls_only());
   if (location) {
     response.add("Location", *std::move(location));
   } else {
-    on_refused_(exchange->other_host());
+    on_refused_(exchange->remote_host());
   }
   exchange->respond(std::move(response));
 }
 
-Response HttpsRedirect::refusal(const Request& /*head*/, unsigned status, const base::Error& error) {
+Response HttpsRedirect::make_rejection(const Request& /*head*/, unsigned status, const base::Error& error) {
   Response response = error_response(error);
   response.status = status;
   response.close = true;
@@ -55,13 +55,13 @@ std::optional<std::string> HttpsRedirect::https_url(const Request& request) cons
       !std::ranges::all_of(target, [](char c) { return c > ' ' && c <= '~'; })) {
     return std::nullopt;
   }
-  const std::string& name = address->at.host;
+  const std::string& name = address->host_port.host;
   // OpenSSL takes a leading dot as a wildcard.
-  const bool is_certified = !name.starts_with('.') && keyring_->for_clients().proves(name);
-  if (!is_certified && !Origins({}).is_own_host(host)) {
+  const bool is_certified = !name.starts_with('.') && keyring_->for_clients().is_valid_for_host(name);
+  if (!is_certified && !OriginPolicy({}).is_allowed_host(host)) {
     return std::nullopt;
   }
-  return base::origin_of(base::WebScheme::https, address->at) + target;
+  return base::origin_of(base::WebScheme::https, address->host_port) + target;
 }
 
 }  // namespace parley::gateway

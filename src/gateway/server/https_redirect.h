@@ -24,18 +24,19 @@ class HttpsRedirect final : public RequestHandler {
 
   // Returns true if a connection that begins with these bytes can be redirected. Other connections are
   // refused before their request is read.
-  [[nodiscard]] static bool may_redirect(std::string_view first) {
-    return first.starts_with("GET ") || first.starts_with("HEAD ");
+  [[nodiscard]] static bool may_redirect(std::string_view first_bytes) {
+    return first_bytes.starts_with("GET ") || first_bytes.starts_with("HEAD ");
   }
 
   void handle(const std::shared_ptr<Exchange>& exchange, Request request) override;
 
-  [[nodiscard]] std::shared_ptr<Listener> listen(const std::shared_ptr<Exchange>& /*exchange*/,
-                                                 const Request& /*head*/) override {
+  [[nodiscard]] std::shared_ptr<MessageReceiver> open_message_stream(
+      const std::shared_ptr<Exchange>& /*exchange*/, const Request& /*head*/) override {
     return nullptr;
   }
 
-  [[nodiscard]] Response refusal(const Request& head, unsigned status, const base::Error& error) override;
+  [[nodiscard]] Response make_rejection(const Request& head, unsigned status,
+                                        const base::Error& error) override;
 
  private:
   [[nodiscard]] std::optional<std::string> https_url(const Request& request) const;

@@ -11,70 +11,74 @@
 namespace parley::gateway {
 namespace {
 
-class CodeBringer final : public ClientConnection, public std::enable_shared_from_this<CodeBringer> {
+class JoinTokenHandler final : public ClientConnection,
+                               public std::enable_shared_from_this<JoinTokenHandler> {
  public:
-  CodeBringer(ConnectionHome& home, TlsGate& gate, const tls::Keyring& keyring, Accepted accepted)
-      : home_(home), gate_(gate), keyring_(keyring), accepted_(std::move(accepted)) {}
+  JoinTokenHandler(ConnectionContext& context, TlsAcceptor& tls_acceptor, const tls::Keyring& keyring,
+                   AcceptedSocket accepted)
+      : context_(context), tls_acceptor_(tls_acceptor), keyring_(keyring), accepted_(std::move(accepted)) {}
 
   void close() override {
     if (std::exchange(accepted_.socket, nullptr)) {
-      home_.gone(accepted_.id);
+      context_.remove_connection(accepted_.id);
     }
   }
   void drain() override { close(); }
-  [[nodiscard]] bool is_due(Time now) const override { return closed_at_ <= now; }
-  void on_due(Time /*now*/) override { close(); }
+  [[nodiscard]] bool is_timer_due(Time now) const override { return deadline_ <= now; }
+  void on_timer(Time /*now*/) override { close(); }
 
-  void listen() {
+  void wait_for_secret() {
     accepted_.socket->when_readable([weak = weak_from_this()] {
       if (const auto self = weak.lock()) {
-        self->read();
+        self->read_secret();
       }
     });
   }
 
  private:
-  void read() {
-    const auto got = accepted_.socket->read(std::span(secret_).subspan(heard_bytes_));
-    heard_bytes_ += got.bytes;
-    if (heard_bytes_ == secret_.size()) {
-      answer();
+  void read_secret() {
+    const auto got = accepted_.socket->read(std::span(secret_).subspan(received_bytes_));
+    received_bytes_ += got.bytes;
+    if (received_bytes_ == secret_.size()) {
+      redeem_token();
     } else if (!got.has_ended) {
-      listen();
+      wait_for_secret();
       return;
     }
     close();
   }
 
-  void answer() {
-    const std::string host = accepted_.socket->other_host();
-    const auto authority = keyring_.redeem({secret_.data(), secret_.size()}, std::time(nullptr));
-    if (!authority) {
-      gate_.tell_refused(host, authority.error());
+  void redeem_token() {
+    const std::string host = accepted_.socket->remote_host();
+    const auto ca_pem = keyring_.redeem_join_token({secret_.data(), secret_.size()}, std::time(nullptr));
+    if (!ca_pem) {
+      tls_acceptor_.log_rejection(host, ca_pem.error());
       return;
     }
     spdlog::info("{} has brought a code, and gets the cluster's authority", host);
-    const std::array<std::string_view, 1> all = {*authority};
+    const std::array<std::string_view, 1> pieces = {*ca_pem};
     // One small TLS record always fits into the send buffer of a new socket.
-    (void)accepted_.socket->write(all);
+    (void)accepted_.socket->write(pieces);
   }
 
-  ConnectionHome& home_;
-  TlsGate& gate_;
+  ConnectionContext& context_;
+  TlsAcceptor& tls_acceptor_;
   const tls::Keyring& keyring_;
-  Accepted accepted_;
-  const Time closed_at_ = std::chrono::steady_clock::now() + home_.limits.header_timeout;
-  std::array<char, tls::kCodeHalfBytes> secret_{};
-  std::size_t heard_bytes_ = 0;
+  AcceptedSocket accepted_;
+  const Time deadline_ = std::chrono::steady_clock::now() + context_.limits.header_timeout;
+  std::array<char, tls::kJoinTokenHalfBytes> secret_{};
+  std::size_t received_bytes_ = 0;
 };
 
 }  // namespace
 
-std::shared_ptr<ClientConnection> hear_code(ConnectionHome& home, TlsGate& gate, const tls::Keyring& keyring,
-                                            Accepted accepted) {
-  auto bringer = std::make_shared<CodeBringer>(home, gate, keyring, std::move(accepted));
-  bringer->listen();
-  return bringer;
+std::shared_ptr<ClientConnection> start_join_token_handler(ConnectionContext& context,
+                                                           TlsAcceptor& tls_acceptor,
+                                                           const tls::Keyring& keyring,
+                                                           AcceptedSocket accepted) {
+  auto handler = std::make_shared<JoinTokenHandler>(context, tls_acceptor, keyring, std::move(accepted));
+  handler->wait_for_secret();
+  return handler;
 }
 
 }  // namespace parley::gateway

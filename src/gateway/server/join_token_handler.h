@@ -13,7 +13,9 @@
 namespace parley::gateway {
 
 // Starts reading the secret from `accepted`, whose TLS handshake must be complete.
-[[nodiscard]] std::shared_ptr<ClientConnection> hear_code(ConnectionHome& home, TlsGate& gate,
-                                                          const tls::Keyring& keyring, Accepted accepted);
+[[nodiscard]] std::shared_ptr<ClientConnection> start_join_token_handler(ConnectionContext& context,
+                                                                         TlsAcceptor& tls_acceptor,
+                                                                         const tls::Keyring& keyring,
+                                                                         AcceptedSocket accepted);
 
 }  // namespace parley::gateway

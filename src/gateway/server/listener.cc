@@ -36,19 +36,20 @@ using asio::posix::stream_descriptor;
 using Clock = std::chrono::steady_clock;
 
 // How often the timeouts of all connections are checked, and how long one tick may spend handling them.
-constexpr auto kTick = std::chrono::milliseconds(100);
-constexpr auto kTickSlice = std::chrono::milliseconds(2);
+constexpr auto kTimerTick = std::chrono::milliseconds(100);
+constexpr auto kTimerTickSlice = std::chrono::milliseconds(2);
 constexpr auto kAcceptPause = std::chrono::milliseconds(200);  // After accept() ran out of resources.
-constexpr auto kQuietFor = std::chrono::seconds(60);  // Minimum time between two warnings about accept().
-constexpr int kAcceptsAtOnce = 64;
+constexpr auto kAcceptWarningInterval =
+    std::chrono::seconds(60);  // Minimum time between two warnings about accept().
+constexpr int kMaxAcceptsPerWakeup = 64;
 constexpr std::size_t kScratchBytes = 64UL * 1024;
-constexpr std::size_t kOtherFiles = 512;  // File descriptors for the log, the state and peers.
+constexpr std::size_t kReservedDescriptors = 512;  // File descriptors for the log, the state and peers.
 // An RLIMIT_NOFILE below this value causes a warning.
-constexpr std::size_t kFewFiles = 4'096;
+constexpr std::size_t kLowDescriptorLimit = 4'096;
 
 // Makes the kernel drop a connection within a minute after the other end stops responding, whether or not
 // data is waiting to be sent. Also disables Nagle's algorithm.
-void find_dead_clients(int socket) {
+void configure_tcp_keepalive(int socket) {
   const auto set = [socket](int level, int name, int value) {
     (void)setsockopt(socket, level, name, &value, sizeof value);
   };
@@ -61,117 +62,123 @@ void find_dead_clients(int socket) {
 }
 
 // Lowers `wanted` to the number of connections that RLIMIT_NOFILE allows, and warns if that limit is low.
-std::size_t max_connections(std::size_t wanted) {
+std::size_t effective_connection_limit(std::size_t wanted) {
   rlimit files{};
   if (getrlimit(RLIMIT_NOFILE, &files) != 0 || files.rlim_cur == RLIM_INFINITY) {
     return wanted;
   }
   const std::size_t allowed = files.rlim_cur;
-  const std::size_t left = allowed > 2 * kOtherFiles ? allowed - kOtherFiles : allowed / 2;
-  if (allowed < kFewFiles) {
+  const std::size_t available =
+      allowed > 2 * kReservedDescriptors ? allowed - kReservedDescriptors : allowed / 2;
+  if (allowed < kLowDescriptorLimit) {
     spdlog::warn(
         "only {} files may be open (RLIMIT_NOFILE): at most {} connections of clients; raise it with "
         "ulimit -n or LimitNOFILE=",
-        allowed, std::min(left, wanted));
+        allowed, std::min(available, wanted));
   }
-  return std::min(left, wanted);
+  return std::min(available, wanted);
 }
 
 }  // namespace
 
-struct Doorway::State {
+struct Listener::State {
   struct Port {
     stream_descriptor listening;
     bool is_operator = false;
     bool is_waiting = false;
   };
 
-  State(Loop& the_loop, RequestHandler& handler, Options options);
+  State(EventLoop& the_loop, RequestHandler& handler, Options options);
 
-  void wait_for_clients(Port& port);
-  void accept_all(Port& port);
-  void admit(int socket, bool is_operator);
-  void serve_http(Accepted accepted, RequestHandler& handler);
-  void refuse_http(Accepted accepted, unsigned status, const base::Error& why);
-  void on_secured(Accepted accepted);
-  void on_clear(Accepted accepted, std::string_view first);
+  void wait_for_connections(Port& port);
+  void accept_pending(Port& port);
+  void add_connection(int socket, bool is_operator);
+  void serve_http(AcceptedSocket accepted, RequestHandler& handler);
+  void reject_http(AcceptedSocket accepted, unsigned status, const base::Error& error);
+  void on_tls_established(AcceptedSocket accepted);
+  void on_plaintext(AcceptedSocket accepted, std::string_view first_bytes);
   void log_plaintext_client(const std::string& host) const;
   void on_accept_error(int error);
-  void on_gone(std::uint64_t id);
-  void hand_over(Accepted accepted, Speech speech, std::string_view first);
-  void refuse_node(std::unique_ptr<Socket> socket, const std::string& word);
+  void remove_connection(std::uint64_t id);
+  void switch_protocol(AcceptedSocket accepted, ConnectionProtocol protocol, std::string_view first_bytes);
+  void reject_peer(std::unique_ptr<Socket> socket, const std::string& reply);
   void tick();
 
-  Loop& loop;
-  std::function<void(std::unique_ptr<Socket>, std::string_view first)> on_node;
+  EventLoop& loop;
+  std::function<void(std::unique_ptr<Socket>, std::string_view first_bytes)> on_peer;
   std::list<Port> ports;
   asio::steady_timer timer;
   std::vector<char> scratch = std::vector<char>(kScratchBytes);
-  ConnectionHome home;
+  ConnectionContext context;
   const Encryption encryption;
-  std::shared_ptr<TlsGate> gate;          // Null if TLS is not configured.
-  std::optional<HttpsRedirect> redirect;  // Set only for client ports with TLS.
+  std::shared_ptr<TlsAcceptor> tls_acceptor;  // Null if TLS is not configured.
+  std::optional<HttpsRedirect> redirect;      // Set only for client ports with TLS.
   // Replaced budgets are kept alive here, because open streams may still refer to them.
-  std::vector<std::shared_ptr<service::AnswerBudget>> budgets;
+  std::vector<std::shared_ptr<service::ResponseBudget>> old_budgets;
   std::map<std::uint64_t, std::shared_ptr<ClientConnection>> connections;
   std::uint64_t next_id = 1;
   std::size_t connection_limit = 0;
   // The number of rejected peers whose sockets are still open so that they can read the reason. The counter
   // is shared with timers that may outlive the Listener.
-  std::shared_ptr<std::size_t> refused_nodes = std::make_shared<std::size_t>(0);
+  std::shared_ptr<std::size_t> lingering_peers = std::make_shared<std::size_t>(0);
   bool is_closed = false;
   Clock::time_point accept_again_at = Clock::time_point::max();
-  Clock::time_point complain_at;
-  std::function<void()> all_gone;  // Called when the last connection has closed.
+  Clock::time_point next_warning_at;
+  std::function<void()> on_drained;  // Called when the last connection has closed.
 };
 
-Doorway::State::State(Loop& the_loop, RequestHandler& handler, Options options)
+Listener::State::State(EventLoop& the_loop, RequestHandler& handler, Options options)
     : loop(the_loop),
-      on_node(std::move(options.on_node)),
+      on_peer(std::move(options.on_peer)),
       timer(the_loop.context()),
-      home{.limits = options.limits,
-           .loop = the_loop,
-           .handler = handler,
-           .scratch = scratch,
-           .gone = [this](std::uint64_t id) { on_gone(id); },
-           .hand_over = [this](Accepted accepted, Speech speech,
-                               std::string_view first) { hand_over(std::move(accepted), speech, first); },
-           .answers = std::move(options.answers)},
+      context{.limits = options.limits,
+              .loop = the_loop,
+              .handler = handler,
+              .scratch = scratch,
+              .remove_connection = [this](std::uint64_t id) { remove_connection(id); },
+              .switch_protocol =
+                  [this](AcceptedSocket accepted, ConnectionProtocol protocol, std::string_view first_bytes) {
+                    switch_protocol(std::move(accepted), protocol, first_bytes);
+                  },
+              .response_budget = std::move(options.response_budget)},
       encryption(std::move(options.encryption)),
-      connection_limit(max_connections(options.limits.max_connections)) {
+      connection_limit(effective_connection_limit(options.limits.max_connections)) {
   if (encryption.keyring) {
-    gate = std::make_shared<TlsGate>(
-        home, TlsGate::Ways{
-                  .context =
-                      [this] {
-                        return on_node ? encryption.keyring->for_peers() : encryption.keyring->for_clients();
-                      },
-                  .secured = [this](Accepted accepted) { on_secured(std::move(accepted)); },
-                  .in_clear = [this](Accepted accepted,
-                                     std::string_view first) { on_clear(std::move(accepted), first); }});
+    tls_acceptor = std::make_shared<TlsAcceptor>(
+        context,
+        TlsAcceptor::Callbacks{
+            .get_tls_context =
+                [this] {
+                  return on_peer ? encryption.keyring->for_peers() : encryption.keyring->for_clients();
+                },
+            .on_established = [this](AcceptedSocket accepted) { on_tls_established(std::move(accepted)); },
+            .on_plaintext =
+                [this](AcceptedSocket accepted, std::string_view first_bytes) {
+                  on_plaintext(std::move(accepted), first_bytes);
+                }});
   }
-  if (encryption.keyring && !on_node) {
+  if (encryption.keyring && !on_peer) {
     redirect.emplace(encryption.keyring, [this](const std::string& host) { log_plaintext_client(host); });
   }
 }
 
-void Doorway::State::wait_for_clients(Port& port) {
+void Listener::State::wait_for_connections(Port& port) {
   port.is_waiting = true;
   port.listening.async_wait(stream_descriptor::wait_read,
                             [this, &port](const boost::system::error_code& error) {
                               if (!error) {
-                                accept_all(port);
+                                accept_pending(port);
                               }
                             });
 }
 
-void Doorway::State::accept_all(Port& port) {
+void Listener::State::accept_pending(Port& port) {
   port.is_waiting = false;
-  for (int i = 0; i < kAcceptsAtOnce; ++i) {
+  for (int i = 0; i < kMaxAcceptsPerWakeup; ++i) {
     const int socket =
         ::accept4(port.listening.native_handle(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (socket >= 0) {
-      admit(socket, port.is_operator);
+      add_connection(socket, port.is_operator);
       continue;
     }
     if (errno == EAGAIN || errno == EWOULDBLOCK) {
@@ -182,161 +189,164 @@ void Doorway::State::accept_all(Port& port) {
       return;
     }
   }
-  wait_for_clients(port);
+  wait_for_connections(port);
 }
 
-void Doorway::State::admit(int socket, bool is_operator) {
-  Accepted accepted{
+void Listener::State::add_connection(int socket, bool is_operator) {
+  AcceptedSocket accepted{
       .id = next_id, .socket = std::make_unique<Socket>(loop, socket), .is_operator = is_operator};
   // An operator is exempt from the connection limit.
-  const std::size_t others = is_operator ? 0 : connections.size();
-  if (others >= connection_limit + home.limits.max_refused_connections) {
+  const std::size_t open_connections = is_operator ? 0 : connections.size();
+  if (open_connections >= connection_limit + context.limits.max_refused_connections) {
     return;  // Close without a response, because rejected connections that linger use descriptors too.
   }
-  find_dead_clients(socket);
+  configure_tcp_keepalive(socket);
   const auto id = next_id++;
-  if (gate && !is_operator) {
-    if (others < connection_limit) {  // Over the limit, just close. Sending an error would cost a handshake.
-      connections.emplace(id, gate->admit(std::move(accepted)));
+  if (tls_acceptor && !is_operator) {
+    if (open_connections <
+        connection_limit) {  // Over the limit, just close. Sending an error would cost a handshake.
+      connections.emplace(id, tls_acceptor->add_connection(std::move(accepted)));
     }
-  } else if (others < connection_limit) {
-    serve_http(std::move(accepted), home.handler);
+  } else if (open_connections < connection_limit) {
+    serve_http(std::move(accepted), context.handler);
   } else {
-    refuse_http(std::move(accepted), 503, too_many_connections());
+    reject_http(std::move(accepted), 503, too_many_connections());
   }
 }
 
-void Doorway::State::serve_http(Accepted accepted, RequestHandler& handler) {
+void Listener::State::serve_http(AcceptedSocket accepted, RequestHandler& handler) {
   const auto id = accepted.id;
-  const auto connection = std::make_shared<Http1Connection>(home, handler, std::move(accepted));
+  const auto connection = std::make_shared<Http1Connection>(context, handler, std::move(accepted));
   connections.insert_or_assign(id, connection);
   connection->start();
 }
 
-void Doorway::State::refuse_http(Accepted accepted, unsigned status, const base::Error& why) {
+void Listener::State::reject_http(AcceptedSocket accepted, unsigned status, const base::Error& error) {
   const auto id = accepted.id;
-  const auto connection = std::make_shared<Http1Connection>(home, home.handler, std::move(accepted));
+  const auto connection = std::make_shared<Http1Connection>(context, context.handler, std::move(accepted));
   connections.insert_or_assign(id, connection);
-  Response response = error_response(why);
+  Response response = error_response(error);
   response.status = status;
-  connection->start_refused(std::move(response));
+  connection->start_with_error(std::move(response));
 }
 
 // On the peer port, a connection with a client certificate is a peer. A connection without one may only
 // redeem a join token.
-void Doorway::State::on_secured(Accepted accepted) {
+void Listener::State::on_tls_established(AcceptedSocket accepted) {
   const auto id = accepted.id;
-  if (!on_node) {
-    serve_http(std::move(accepted), home.handler);
-  } else if (accepted.socket->tls()->other()) {
-    hand_over(std::move(accepted), Speech::node, {});
+  if (!on_peer) {
+    serve_http(std::move(accepted), context.handler);
+  } else if (accepted.socket->tls()->peer_certificate()) {
+    switch_protocol(std::move(accepted), ConnectionProtocol::peer, {});
   } else {
-    connections.insert_or_assign(id, hear_code(home, *gate, *encryption.keyring, std::move(accepted)));
+    connections.insert_or_assign(
+        id, start_join_token_handler(context, *tls_acceptor, *encryption.keyring, std::move(accepted)));
   }
 }
 
-void Doorway::State::on_clear(Accepted accepted, std::string_view first) {
-  if (encryption.takes_clear_too) {
-    serve_http(std::move(accepted), home.handler);
+void Listener::State::on_plaintext(AcceptedSocket accepted, std::string_view first_bytes) {
+  if (encryption.allows_plaintext) {
+    serve_http(std::move(accepted), context.handler);
     return;
   }
-  if (redirect && HttpsRedirect::may_redirect(first)) {
+  if (redirect && HttpsRedirect::may_redirect(first_bytes)) {
     serve_http(std::move(accepted), *redirect);
     return;
   }
-  log_plaintext_client(accepted.socket->other_host());
-  if (first.starts_with(kNodeGreeting)) {
-    on_gone(accepted.id);
-    refuse_node(std::move(accepted.socket), only_over_tls());
+  log_plaintext_client(accepted.socket->remote_host());
+  if (first_bytes.starts_with(kPeerPreface)) {
+    remove_connection(accepted.id);
+    reject_peer(std::move(accepted.socket), tls_required_reply());
   } else {
-    refuse_http(std::move(accepted), 400, tls_only());
+    reject_http(std::move(accepted), 400, tls_only());
   }
 }
 
-void Doorway::State::log_plaintext_client(const std::string& host) const {
-  gate->tell_refused(host, "it does not speak TLS");
+void Listener::State::log_plaintext_client(const std::string& host) const {
+  tls_acceptor->log_rejection(host, "it does not speak TLS");
 }
 
 // Errors that affect only one connection, such as a client that has already left, are ignored. If
 // descriptors, memory or buffers have run out, accepting pauses briefly. Otherwise the pending connections
 // would keep the listening socket readable, and the loop would spin.
-void Doorway::State::on_accept_error(int error) {
+void Listener::State::on_accept_error(int error) {
   if (error == ECONNABORTED || error == EINTR || error == EPROTO) {
     return;
   }
   accept_again_at = Clock::now() + kAcceptPause;
-  if (Clock::now() >= complain_at) {
-    complain_at = Clock::now() + kQuietFor;
+  if (Clock::now() >= next_warning_at) {
+    next_warning_at = Clock::now() + kAcceptWarningInterval;
     spdlog::warn("cannot accept connections of clients now: {}", std::generic_category().message(error));
   }
 }
 
-void Doorway::State::on_gone(std::uint64_t id) {
+void Listener::State::remove_connection(std::uint64_t id) {
   connections.erase(id);
-  if (connections.empty() && all_gone) {
-    std::exchange(all_gone, nullptr)();
+  if (connections.empty() && on_drained) {
+    std::exchange(on_drained, nullptr)();
   }
 }
 
-void Doorway::State::hand_over(Accepted accepted, Speech speech, std::string_view first) {
+void Listener::State::switch_protocol(AcceptedSocket accepted, ConnectionProtocol protocol,
+                                      std::string_view first_bytes) {
   const auto id = accepted.id;
-  if (speech == Speech::http2) {
-    const auto connection = std::make_shared<Http2Connection>(home, std::move(accepted));
+  if (protocol == ConnectionProtocol::http2) {
+    const auto connection = std::make_shared<Http2Connection>(context, std::move(accepted));
     connections.insert_or_assign(id, connection);
-    connection->start(first);
+    connection->start(first_bytes);
   } else {
-    on_gone(id);
-    if (on_node) {
-      on_node(std::move(accepted.socket), first);
+    remove_connection(id);
+    if (on_peer) {
+      on_peer(std::move(accepted.socket), first_bytes);
     } else {
-      refuse_node(std::move(accepted.socket), not_for_nodes());
+      reject_peer(std::move(accepted.socket), client_port_reply());
     }
   }
 }
 
 // Sends `reply` to a rejected peer, and keeps the socket open for a while so that the peer can read the
 // reply.
-void Doorway::State::refuse_node(std::unique_ptr<Socket> socket, const std::string& word) {
-  if (*refused_nodes >= home.limits.max_refused_connections) {
+void Listener::State::reject_peer(std::unique_ptr<Socket> socket, const std::string& reply) {
+  if (*lingering_peers >= context.limits.max_refused_connections) {
     return;
   }
-  const std::array<std::string_view, 1> all = {word};
-  if (socket->write(all).has_ended || !socket->end_sending()) {
+  const std::array<std::string_view, 1> pieces = {reply};
+  if (socket->write(pieces).has_ended || !socket->shutdown_send()) {
     return;
   }
-  *refused_nodes += 1;
-  loop.post_after(home.limits.linger, [count = refused_nodes, socket = std::move(socket)]() mutable {
+  *lingering_peers += 1;
+  loop.post_after(context.limits.linger, [count = lingering_peers, socket = std::move(socket)]() mutable {
     socket.reset();
     *count -= 1;
   });
 }
 
-void Doorway::State::tick() {
+void Listener::State::tick() {
   if (is_closed) {
     return;
   }
   const auto now = Clock::now();
   std::vector<std::shared_ptr<ClientConnection>> due;
   for (const auto& [id, connection] : connections) {
-    if (connection->is_due(now)) {
+    if (connection->is_timer_due(now)) {
       due.push_back(connection);
     }
   }
   // Thousands of connections can time out together. Those that do not fit into this slice are handled at the
   // next tick, which is then scheduled early.
   auto next = due.begin();
-  for (const auto until = Clock::now() + kTickSlice; next != due.end() && Clock::now() < until; ++next) {
-    (*next)->on_due(now);
+  for (const auto until = Clock::now() + kTimerTickSlice; next != due.end() && Clock::now() < until; ++next) {
+    (*next)->on_timer(now);
   }
   if (now >= accept_again_at) {
     accept_again_at = Clock::time_point::max();
     for (auto& port : ports) {
       if (!port.is_waiting && port.listening.is_open()) {
-        wait_for_clients(port);
+        wait_for_connections(port);
       }
     }
   }
-  timer.expires_after(next == due.end() ? kTick : kTickSlice);
+  timer.expires_after(next == due.end() ? kTimerTick : kTimerTickSlice);
   timer.async_wait([this](const boost::system::error_code& error) {
     if (!error) {
       tick();
@@ -344,13 +354,13 @@ void Doorway::State::tick() {
   });
 }
 
-Doorway::Doorway(Loop& loop, RequestHandler& handler, Options options)
+Listener::Listener(EventLoop& loop, RequestHandler& handler, Options options)
     : state_(std::make_unique<State>(loop, handler, std::move(options))) {}
 
-Doorway::~Doorway() = default;
+Listener::~Listener() = default;
 
-std::expected<std::uint16_t, std::string> Doorway::listen(const base::Address& address) {
-  auto listening = listen_on(state_->loop.context(), address);
+std::expected<std::uint16_t, std::string> Listener::listen(const base::Address& address) {
+  auto listening = open_listening_sockets(state_->loop.context(), address);
   if (!listening) {
     return std::unexpected(std::move(listening).error());
   }
@@ -360,19 +370,19 @@ std::expected<std::uint16_t, std::string> Doorway::listen(const base::Address& a
   return listening->port;
 }
 
-void Doorway::begin() {
+void Listener::start() {
   for (auto& port : state_->ports) {
-    state_->wait_for_clients(port);
+    state_->wait_for_connections(port);
   }
   state_->tick();
 }
 
-void Doorway::open_admin(int listening) {
-  state_->wait_for_clients(state_->ports.emplace_back(
+void Listener::open_admin(int listening) {
+  state_->wait_for_connections(state_->ports.emplace_back(
       State::Port{.listening = stream_descriptor(state_->loop.context(), listening), .is_operator = true}));
 }
 
-void Doorway::close_admin() {
+void Listener::close_admin() {
   boost::system::error_code ignored;
   for (auto& port : state_->ports) {
     if (port.is_operator) {
@@ -381,49 +391,50 @@ void Doorway::close_admin() {
   }
 }
 
-void Doorway::use_budget(std::shared_ptr<service::AnswerBudget> answers) {
-  state_->budgets.push_back(std::exchange(state_->home.answers, std::move(answers)));
+void Listener::set_response_budget(std::shared_ptr<service::ResponseBudget> response_budget) {
+  state_->old_budgets.push_back(std::exchange(state_->context.response_budget, std::move(response_budget)));
 }
 
-HttpCounts Doorway::counts() const {
-  const ConnectionHome& home = state_->home;
+GatewayStats Listener::counts() const {
+  const ConnectionContext& context = state_->context;
   const auto& keyring = state_->encryption.keyring;
-  return {.connections = state_->connections.size(),
-          .streams = home.streams,
-          .accepted = state_->next_id - 1,
-          .bytes_read = home.bytes_read,
-          .bytes_written = home.bytes_written,
-          .answers = home.answers_by_status,
-          .is_tls_only = state_->encryption.is_demanded(),
-          .certificate_expires_unix_s =
-              keyring ? std::optional(keyring->for_clients().own().expires_unix_s) : std::nullopt,
-          .is_certificate_refused = keyring && keyring->are_files_refused(),
-          .certificate_problem = std::string(keyring ? tls::name_of(keyring->problem().kind) : "")};
+  return {
+      .connections = state_->connections.size(),
+      .streams = context.open_streams,
+      .accepted = state_->next_id - 1,
+      .bytes_read = context.bytes_read,
+      .bytes_written = context.bytes_written,
+      .responses_by_status = context.responses_by_status,
+      .is_tls_only = state_->encryption.requires_tls(),
+      .certificate_expires_unix_s =
+          keyring ? std::optional(keyring->for_clients().certificate_info().expires_unix_s) : std::nullopt,
+      .is_certificate_refused = keyring && keyring->are_files_refused(),
+      .certificate_problem = std::string(keyring ? tls::name_of(keyring->problem().kind) : "")};
 }
 
-void Doorway::drain(std::function<void()> all_gone) {
+void Listener::drain(std::function<void()> on_drained) {
   boost::system::error_code ignored;
   for (auto& port : state_->ports) {
     port.listening.close(ignored);
   }
-  state_->home.is_draining = true;
+  state_->context.is_draining = true;
   // A copy, because a closing connection removes itself from the map.
   const auto draining = state_->connections;
   for (const auto& [id, connection] : draining) {
     connection->drain();
   }
   if (state_->connections.empty()) {
-    all_gone();
+    on_drained();
   } else {
-    state_->all_gone = std::move(all_gone);
+    state_->on_drained = std::move(on_drained);
   }
 }
 
-void Doorway::close_all() {
-  state_->all_gone = nullptr;
+void Listener::close_all() {
+  state_->on_drained = nullptr;
   state_->is_closed = true;
-  const auto ending = state_->connections;
-  for (const auto& [id, connection] : ending) {
+  const auto closing = state_->connections;
+  for (const auto& [id, connection] : closing) {
     connection->close();
   }
   state_->timer.cancel();

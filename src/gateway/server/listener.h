@@ -23,37 +23,37 @@
 
 namespace parley::gateway {
 
-class Doorway {
+class Listener {
  public:
   struct Options {
     GatewayLimits limits;
-    std::shared_ptr<service::AnswerBudget> answers;
+    std::shared_ptr<service::ResponseBudget> response_budget;
     // Receives each connection that uses the peer protocol, with the bytes already read from it. If this is
     // set, the Listener is a peer port and uses the TLS settings for peers. If not, peers are rejected.
-    std::function<void(std::unique_ptr<Socket>, std::string_view first)> on_node;
+    std::function<void(std::unique_ptr<Socket>, std::string_view first_bytes)> on_peer;
     Encryption encryption;  // Does not apply to the admin socket.
   };
-  Doorway(Loop& loop, RequestHandler& handler, Options options);
-  ~Doorway();
-  Doorway(const Doorway&) = delete;
-  Doorway& operator=(const Doorway&) = delete;
+  Listener(EventLoop& loop, RequestHandler& handler, Options options);
+  ~Listener();
+  Listener(const Listener&) = delete;
+  Listener& operator=(const Listener&) = delete;
 
   // Binds `address` and returns the port, which the system chooses if the requested port is 0.
   [[nodiscard]] std::expected<std::uint16_t, std::string> listen(const base::Address& address);
   // Starts accepting connections.
-  void begin();
+  void start();
 
   // Takes ownership of the listening socket `listening`, and treats its connections as an operator's.
   void open_admin(int listening);
   void close_admin();
 
   // Replaces the budget that limits the memory of unread responses.
-  void use_budget(std::shared_ptr<service::AnswerBudget> answers);
-  [[nodiscard]] HttpCounts counts() const;
+  void set_response_budget(std::shared_ptr<service::ResponseBudget> response_budget);
+  [[nodiscard]] GatewayStats counts() const;
 
   // Stops accepting connections and requests, and lets the requests in progress finish. Calls `on_drained`
   // when the last connection has closed, or immediately if there are no connections.
-  void drain(std::function<void()> all_gone);
+  void drain(std::function<void()> on_drained);
   void close_all();
 
  private:

@@ -9,124 +9,125 @@ namespace parley::gateway {
 
 // A connection whose handshake has not finished. OpenSSL state is allocated only after the first byte
 // arrives, so a silent connection is cheap.
-class TlsGate::Arrival final : public ClientConnection, public std::enable_shared_from_this<Arrival> {
+class TlsAcceptor::PendingHandshake final : public ClientConnection,
+                                            public std::enable_shared_from_this<PendingHandshake> {
  public:
-  Arrival(TlsGate& gate, Accepted accepted)
-      : gate_(gate),
+  PendingHandshake(TlsAcceptor& acceptor, AcceptedSocket accepted)
+      : acceptor_(acceptor),
         accepted_(std::move(accepted)),
-        host_(accepted_.socket->other_host()),
-        closed_at_(std::chrono::steady_clock::now() + gate.home_.limits.header_timeout) {}
+        host_(accepted_.socket->remote_host()),
+        deadline_(std::chrono::steady_clock::now() + acceptor.context_.limits.header_timeout) {}
 
   void close() override {
     if (std::exchange(accepted_.socket, nullptr)) {
-      gate_.home_.gone(accepted_.id);
+      acceptor_.context_.remove_connection(accepted_.id);
     }
   }
   void drain() override { close(); }
-  [[nodiscard]] bool is_due(Time now) const override { return closed_at_ <= now; }
-  void on_due(Time /*now*/) override { close(); }
+  [[nodiscard]] bool is_timer_due(Time now) const override { return deadline_ <= now; }
+  void on_timer(Time /*now*/) override { close(); }
 
   void wait_for(tls::Handshake wanted) {
-    const auto then = [weak = weak_from_this()] {
+    const auto on_ready = [weak = weak_from_this()] {
       if (const auto self = weak.lock()) {
-        self->gate_.line_up(weak, self->accepted_.socket->tls() != nullptr);
+        self->acceptor_.enqueue(weak, self->accepted_.socket->tls() != nullptr);
       }
     };
     if (wanted == tls::Handshake::wants_to_read) {
-      accepted_.socket->when_readable(then);
+      accepted_.socket->when_readable(on_ready);
     } else {
-      accepted_.socket->when_writable(then);
+      accepted_.socket->when_writable(on_ready);
     }
   }
 
-  void take_turn() {
+  void advance() {
     if (accepted_.socket->tls() != nullptr) {
-      shake_hands();
+      continue_handshake();
       return;
     }
-    std::array<char, 16> first{};
-    const auto got = accepted_.socket->peek(first);
+    std::array<char, 16> first_bytes{};
+    const auto got = accepted_.socket->peek(first_bytes);
     if (got.has_ended) {
       close();
     } else if (got.bytes == 0) {
       wait_for(tls::Handshake::wants_to_read);
-    } else if (first.front() == tls::kFirstByte) {
-      accepted_.socket->accept_tls(gate_.ways_.context());
-      shake_hands();
+    } else if (first_bytes.front() == tls::kHandshakeRecordType) {
+      accepted_.socket->accept_tls(acceptor_.callbacks_.get_tls_context());
+      continue_handshake();
     } else {
-      gate_.ways_.in_clear(std::move(accepted_), {first.data(), got.bytes});
+      acceptor_.callbacks_.on_plaintext(std::move(accepted_), {first_bytes.data(), got.bytes});
     }
   }
 
  private:
-  void shake_hands() {
+  void continue_handshake() {
     tls::Stream& stream = *accepted_.socket->tls();
-    const tls::Handshake state = stream.shake_hands();
+    const tls::Handshake state = stream.handshake();
     if (state == tls::Handshake::done) {
-      gate_.ways_.secured(std::move(accepted_));
+      acceptor_.callbacks_.on_established(std::move(accepted_));
     } else if (state != tls::Handshake::failed) {
       wait_for(state);
     } else {
-      if (stream.failure()->kind != tls::Failure::Kind::gone) {
-        gate_.tell_refused(host_, stream.failure()->why);
+      if (stream.failure()->kind != tls::Failure::Kind::disconnected) {
+        acceptor_.log_rejection(host_, stream.failure()->message);
       }
       close();
     }
   }
 
-  TlsGate& gate_;
-  Accepted accepted_;
+  TlsAcceptor& acceptor_;
+  AcceptedSocket accepted_;
   const std::string host_;  // Saved early, because the address is unavailable after a disconnect.
-  const Time closed_at_;
+  const Time deadline_;
 };
 
-std::shared_ptr<ClientConnection> TlsGate::admit(Accepted accepted) {
-  auto arrival = std::make_shared<Arrival>(*this, std::move(accepted));
-  arrival->wait_for(tls::Handshake::wants_to_read);
-  return arrival;
+std::shared_ptr<ClientConnection> TlsAcceptor::add_connection(AcceptedSocket accepted) {
+  auto handshake = std::make_shared<PendingHandshake>(*this, std::move(accepted));
+  handshake->wait_for(tls::Handshake::wants_to_read);
+  return handshake;
 }
 
-void TlsGate::line_up(std::weak_ptr<Arrival> arrival, bool is_begun) {
-  line_.insert(is_begun ? line_.begin() : line_.end(), std::move(arrival));
-  if (!std::exchange(is_serving_, true)) {
-    serve_after({});
+void TlsAcceptor::enqueue(std::weak_ptr<PendingHandshake> handshake, bool has_started) {
+  queue_.insert(has_started ? queue_.begin() : queue_.end(), std::move(handshake));
+  if (!std::exchange(is_slice_scheduled_, true)) {
+    schedule_slice({});
   }
 }
 
-void TlsGate::serve_after(std::chrono::milliseconds pause) {
-  home_.loop.post_after(pause, [weak = weak_from_this()] {
+void TlsAcceptor::schedule_slice(std::chrono::milliseconds pause) {
+  context_.loop.post_after(pause, [weak = weak_from_this()] {
     if (const auto self = weak.lock()) {
-      self->serve();
+      self->run_slice();
     }
   });
 }
 
-void TlsGate::serve() {
-  constexpr std::chrono::milliseconds kAtOnce{2};
-  const auto until = std::chrono::steady_clock::now() + kAtOnce;
-  while (!line_.empty() && std::chrono::steady_clock::now() < until) {
-    const auto arrival = line_.front().lock();
-    line_.pop_front();
-    if (arrival) {
-      arrival->take_turn();
+void TlsAcceptor::run_slice() {
+  constexpr std::chrono::milliseconds kSlice{2};
+  const auto until = std::chrono::steady_clock::now() + kSlice;
+  while (!queue_.empty() && std::chrono::steady_clock::now() < until) {
+    const auto handshake = queue_.front().lock();
+    queue_.pop_front();
+    if (handshake) {
+      handshake->advance();
     }
   }
-  is_serving_ = !line_.empty();
-  if (is_serving_) {
-    serve_after(kAtOnce);
+  is_slice_scheduled_ = !queue_.empty();
+  if (is_slice_scheduled_) {
+    schedule_slice(kSlice);
   }
 }
 
-void TlsGate::tell_refused(const std::string& host, std::string_view why) {
+void TlsAcceptor::log_rejection(const std::string& host, std::string_view reason) {
   const auto now = std::chrono::steady_clock::now();
-  if (now < quiet_until_) {
-    ++untold_;
+  if (now < next_log_at_) {
+    ++suppressed_lines_;
     return;
   }
-  quiet_until_ = now + std::chrono::minutes(1);
-  const std::size_t others = std::exchange(untold_, 0);
-  spdlog::warn("a connection from {} is refused: {}{}", host, why,
-               others > 0 ? fmt::format(" ({} more since the last such line)", others) : "");
+  next_log_at_ = now + std::chrono::minutes(1);
+  const std::size_t suppressed = std::exchange(suppressed_lines_, 0);
+  spdlog::warn("a connection from {} is refused: {}{}", host, reason,
+               suppressed > 0 ? fmt::format(" ({} more since the last such line)", suppressed) : "");
 }
 
 }  // namespace parley::gateway

@@ -15,36 +15,37 @@
 
 namespace parley::gateway {
 
-class TlsGate : public std::enable_shared_from_this<TlsGate> {
+class TlsAcceptor : public std::enable_shared_from_this<TlsAcceptor> {
  public:
-  struct Ways {
-    std::function<tls::Context()> context;
+  struct Callbacks {
+    std::function<tls::Context()> get_tls_context;
     // One of these two takes over the socket, and must replace or remove the Listener's entry for its id.
-    std::function<void(Accepted)> secured;
+    std::function<void(AcceptedSocket)> on_established;
     // `first_bytes` was only peeked, so it can still be read from the socket.
-    std::function<void(Accepted, std::string_view first)> in_clear;
+    std::function<void(AcceptedSocket, std::string_view first_bytes)> on_plaintext;
   };
-  TlsGate(ConnectionHome& home, Ways ways) : home_(home), ways_(std::move(ways)) {}
+  TlsAcceptor(ConnectionContext& context, Callbacks callbacks)
+      : context_(context), callbacks_(std::move(callbacks)) {}
 
-  [[nodiscard]] std::shared_ptr<ClientConnection> admit(Accepted accepted);
+  [[nodiscard]] std::shared_ptr<ClientConnection> add_connection(AcceptedSocket accepted);
   // Logs a rejected connection. Logs at most one line a minute, and counts the suppressed lines.
-  void tell_refused(const std::string& host, std::string_view why);
+  void log_rejection(const std::string& host, std::string_view reason);
 
  private:
-  class Arrival;
+  class PendingHandshake;
 
   // A handshake that has already started goes to the front of the queue. Otherwise, under load, all
   // handshakes would get halfway and none would finish.
-  void line_up(std::weak_ptr<Arrival> arrival, bool is_begun);
-  void serve_after(std::chrono::milliseconds pause);
-  void serve();
+  void enqueue(std::weak_ptr<PendingHandshake> handshake, bool has_started);
+  void schedule_slice(std::chrono::milliseconds pause);
+  void run_slice();
 
-  ConnectionHome& home_;
-  const Ways ways_;
-  std::deque<std::weak_ptr<Arrival>> line_;
-  bool is_serving_ = false;
-  std::chrono::steady_clock::time_point quiet_until_;
-  std::size_t untold_ = 0;
+  ConnectionContext& context_;
+  const Callbacks callbacks_;
+  std::deque<std::weak_ptr<PendingHandshake>> queue_;
+  bool is_slice_scheduled_ = false;
+  std::chrono::steady_clock::time_point next_log_at_;
+  std::size_t suppressed_lines_ = 0;
 };
 
 }  // namespace parley::gateway

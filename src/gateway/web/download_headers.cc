@@ -16,7 +16,7 @@ namespace parley::gateway {
 namespace {
 
 // The formats that at least one browser plays. A browser saves a format that it cannot play.
-constexpr auto kPlayedTypes = std::to_array<std::string_view>(
+constexpr auto kPlayableTypes = std::to_array<std::string_view>(
     {"audio/3gpp",     "audio/3gpp2",     "audio/aac",   "audio/aiff",     "audio/amr", "audio/flac",
      "audio/matroska", "audio/mp4",       "audio/mpeg",  "audio/ogg",      "audio/wav", "audio/webm",
      "audio/x-caf",    "video/3gpp",      "video/3gpp2", "video/matroska", "video/mp4", "video/mpeg",
@@ -49,12 +49,14 @@ std::string standard_type(std::string_view type) {
   return std::string(alias == kTypeAliases.end() ? type : alias->second);
 }
 
-bool is_played(std::string_view type) { return std::ranges::find(kPlayedTypes, type) != kPlayedTypes.end(); }
+bool is_playable(std::string_view type) {
+  return std::ranges::find(kPlayableTypes, type) != kPlayableTypes.end();
+}
 
 // Returns the Content-Type with which a browser may safely display the file inline. Returns an empty string
 // if the file may only be saved.
-std::string shown_type(const std::string& type) {
-  if (chat::is_picture(type) || type == "image/bmp" || is_played(type) || type == "application/pdf") {
+std::string inline_content_type(const std::string& type) {
+  if (chat::is_picture_type(type) || type == "image/bmp" || is_playable(type) || type == "application/pdf") {
     return type;
   }
   const bool is_text = type == "application/json" ||
@@ -69,7 +71,7 @@ std::string ascii_name(std::string name) {
   return name;
 }
 
-std::optional<std::uint64_t> whole_number(std::string_view text) {
+std::optional<std::uint64_t> parse_uint64(std::string_view text) {
   std::uint64_t number = 0;
   const auto [end, error] = std::from_chars(text.begin(), text.end(), number);
   return error == std::errc() && end == text.end() ? std::optional(number) : std::nullopt;
@@ -77,15 +79,15 @@ std::optional<std::uint64_t> whole_number(std::string_view text) {
 
 // Parses a Range header into the half-open interval [begin, end). Returns nullopt unless the header is one
 // valid byte range of a non-empty file. The caller then sends the whole file.
-std::optional<std::pair<std::uint64_t, std::uint64_t>> range_in(std::string_view header,
-                                                                std::uint64_t size_bytes) {
+std::optional<std::pair<std::uint64_t, std::uint64_t>> parse_range(std::string_view header,
+                                                                   std::uint64_t size_bytes) {
   constexpr std::string_view kUnit = "bytes=";
   const std::size_t dash = header.find('-');
   if (!header.starts_with(kUnit) || dash == std::string_view::npos || size_bytes == 0) {
     return std::nullopt;
   }
-  const auto first = whole_number(header.substr(kUnit.size(), dash - kUnit.size()));
-  const auto last = dash + 1 == header.size() ? UINT64_MAX : whole_number(header.substr(dash + 1));
+  const auto first = parse_uint64(header.substr(kUnit.size(), dash - kUnit.size()));
+  const auto last = dash + 1 == header.size() ? UINT64_MAX : parse_uint64(header.substr(dash + 1));
   if (last && dash == kUnit.size()) {
     return std::pair(size_bytes - std::min(size_bytes, *last), size_bytes);
   }
@@ -106,19 +108,19 @@ std::optional<std::string> header_list(const Request& request, std::string_view 
   return list;
 }
 
-bool lists_tag(std::string_view list, std::string_view tag) {
+bool contains_etag(std::string_view list, std::string_view tag) {
   const auto tags = base::split_list(list);
   return std::ranges::find(tags, tag) != tags.end();
 }
 
 // Returns the status to send instead of the file if a precondition fails. The order of the checks is that of
 // RFC 9110, section 13.2.2.
-std::optional<unsigned> failed_precondition(const FileAsked& asked, const std::string& tag) {
-  if (const auto& list = asked.if_match; list && *list != "*" && !lists_tag(*list, tag)) {
+std::optional<unsigned> failed_precondition(const DownloadRequest& download, const std::string& tag) {
+  if (const auto& list = download.if_match; list && *list != "*" && !contains_etag(*list, tag)) {
     return 412;
   }
-  if (const auto& list = asked.if_none_match;
-      list && (*list == "*" || lists_tag(*list, tag) || lists_tag(*list, "W/" + tag))) {
+  if (const auto& list = download.if_none_match;
+      list && (*list == "*" || contains_etag(*list, tag) || contains_etag(*list, "W/" + tag))) {
     return 304;
   }
   return std::nullopt;
@@ -126,47 +128,47 @@ std::optional<unsigned> failed_precondition(const FileAsked& asked, const std::s
 
 }  // namespace
 
-FileAsked file_asked(const Request& request) {
+DownloadRequest parse_download_request(const Request& request) {
   constexpr std::string_view kTicket = "&ticket=";
   const std::string_view path = std::string_view(request.path).substr(kFilesPrefix.size());
   const std::string query = "&" + request.query + "&";
-  FileAsked asked{.id = chat::FileId(whole_number(path.substr(0, path.find('/'))).value_or(0)),
-                  .is_to_be_saved = query.contains("&download&") || query.contains("&download="),
-                  // RFC 9110 defines ranges for GET only.
-                  .range = request.verb == Verb::head ? "" : lower(request.header("range")),
-                  .if_match = header_list(request, "if-match"),
-                  .if_none_match = header_list(request, "if-none-match"),
-                  .if_range = header_list(request, "if-range")};
+  DownloadRequest download{.id = chat::FileId(parse_uint64(path.substr(0, path.find('/'))).value_or(0)),
+                           .force_download = query.contains("&download&") || query.contains("&download="),
+                           // RFC 9110 defines ranges for GET only.
+                           .range = request.verb == Verb::head ? "" : to_lower_ascii(request.header("range")),
+                           .if_match = header_list(request, "if-match"),
+                           .if_none_match = header_list(request, "if-none-match"),
+                           .if_range = header_list(request, "if-range")};
   if (const std::size_t at = query.find(kTicket); at != std::string::npos) {
-    asked.ticket = query.substr(0, query.find('&', at + 1)).substr(at + kTicket.size());
+    download.ticket = query.substr(0, query.find('&', at + 1)).substr(at + kTicket.size());
   }
-  return asked;
+  return download;
 }
 
-FileHead file_head(const FileAsked& asked, const chat::FileLabel& file) {
-  const std::string type = shown_type(standard_type(file.media_type));
-  const bool is_shown = !type.empty() && !asked.is_to_be_saved;
+DownloadHead make_download_head(const DownloadRequest& download, const chat::FileMetadata& file) {
+  const std::string type = inline_content_type(standard_type(file.media_type));
+  const bool is_inline = !type.empty() && !download.force_download;
   Response head;
-  head.add("Content-Type", is_shown ? type : "application/octet-stream");
+  head.add("Content-Type", is_inline ? type : "application/octet-stream");
   head.add("Content-Disposition",
-           fmt::format("{}; filename=\"{}\"; filename*=UTF-8''{}", is_shown ? "inline" : "attachment",
-                       ascii_name(file.name), base::percent_encoded(file.name)));
+           fmt::format("{}; filename=\"{}\"; filename*=UTF-8''{}", is_inline ? "inline" : "attachment",
+                       ascii_name(file.name), base::percent_encode(file.name)));
   // Audio and video need allow-same-origin. The browser's player fetches the file a second time, which the
   // opaque origin of a plain sandbox would not permit.
   head.add(kContentSecurityPolicy, fmt::format("sandbox{}; default-src 'none'; img-src 'self'; media-src "
                                                "'self'; style-src 'unsafe-inline'; frame-ancestors 'none'",
-                                               is_played(type) ? " allow-same-origin" : ""));
+                                               is_playable(type) ? " allow-same-origin" : ""));
   head.add("Cache-Control", "private, no-store");
   head.add("Accept-Ranges", "bytes");
-  const std::string tag = fmt::format("\"{}\"", asked.id.value());  // A file never changes.
+  const std::string tag = fmt::format("\"{}\"", download.id.value());  // A file never changes.
   head.add("ETag", tag);
-  if (const auto status = failed_precondition(asked, tag)) {
+  if (const auto status = failed_precondition(download, tag)) {
     head.status = *status;
     return {std::move(head), 0};
   }
   // If-Range needs a strong match. A weak tag or a date never matches, so the whole file is sent.
   const auto range =
-      asked.if_range.value_or(tag) == tag ? range_in(asked.range, file.size_bytes) : std::nullopt;
+      download.if_range.value_or(tag) == tag ? parse_range(download.range, file.size_bytes) : std::nullopt;
   const auto [begin, end] = range.value_or(std::pair<std::uint64_t, std::uint64_t>(0, file.size_bytes));
   head.streamed_bytes = end - begin;
   if (range) {

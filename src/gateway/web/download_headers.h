@@ -15,10 +15,10 @@ namespace parley::gateway {
 
 inline constexpr std::string_view kFilesPrefix = "/files/";
 
-struct FileAsked {
+struct DownloadRequest {
   chat::FileId id;              // Unset if the path contains no valid file id.
   std::string ticket;           // From the query. It replaces the Authorization header in a file link.
-  bool is_to_be_saved = false;  // True if the query contains "download".
+  bool force_download = false;  // True if the query contains "download".
   std::string range;
   // The conditional headers of RFC 9110, section 13.1. A file has no modification date to compare with.
   std::optional<std::string> if_match;
@@ -26,12 +26,13 @@ struct FileAsked {
   std::optional<std::string> if_range;
 };
 // Parses a request whose path is /files/ID or /files/ID/NAME.
-[[nodiscard]] FileAsked file_asked(const Request& request);
+[[nodiscard]] DownloadRequest parse_download_request(const Request& request);
 
-struct FileHead {
+struct DownloadHead {
   Response response;               // Has no body. `streamed_bytes` is the number of file bytes to send.
   std::uint64_t offset_bytes = 0;  // The offset of the first file byte to send.
 };
-[[nodiscard]] FileHead file_head(const FileAsked& asked, const chat::FileLabel& file);
+[[nodiscard]] DownloadHead make_download_head(const DownloadRequest& download,
+                                              const chat::FileMetadata& file);
 
 }  // namespace parley::gateway

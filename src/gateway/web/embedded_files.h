@@ -17,6 +17,6 @@ struct EmbeddedFile {
 };
 
 // cmake/embed_page.mjs generates the definition from Vite's output folder.
-[[nodiscard]] std::span<const EmbeddedFile> embedded_page();
+[[nodiscard]] std::span<const EmbeddedFile> embedded_web_app_files();
 
 }  // namespace parley::gateway

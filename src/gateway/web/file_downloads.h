@@ -12,20 +12,20 @@ namespace parley::gateway {
 
 class Downloads {
  public:
-  Downloads(service::Service& service, const node::ChatNode& node, std::shared_ptr<Loop> loop,
-            std::size_t max_at_once)
+  Downloads(service::Service& service, const node::ChatNode& node, std::shared_ptr<EventLoop> loop,
+            std::size_t max_concurrent)
       : service_(service),
         node_(node),
         loop_(std::move(loop)),
-        places_(std::make_shared<node::Places>(max_at_once)) {}
+        permits_(std::make_shared<node::Permits>(max_concurrent)) {}
 
-  void begin(const std::shared_ptr<Exchange>& exchange, const Request& request);
+  void start(const std::shared_ptr<Exchange>& exchange, const Request& request);
 
  private:
   service::Service& service_;
   const node::ChatNode& node_;
-  const std::shared_ptr<Loop> loop_;
-  const std::shared_ptr<node::Places> places_;
+  const std::shared_ptr<EventLoop> loop_;
+  const std::shared_ptr<node::Permits> permits_;
 };
 
 }  // namespace parley::gateway

@@ -17,7 +17,7 @@ std::string_view trimmed(std::string_view text) {
 
 // Calls `visit` with each trimmed item of a comma-separated list. Returns true as soon as `visit` does.
 template <class Visit>
-bool any_item(std::string_view list, const Visit& visit) {
+bool any_list_item(std::string_view list, const Visit& visit) {
   while (!list.empty()) {
     const auto comma = std::min(list.find(','), list.size());
     if (visit(trimmed(list.substr(0, comma)))) {
@@ -29,8 +29,8 @@ bool any_item(std::string_view list, const Visit& visit) {
 }
 
 // Returns true if an Accept-Encoding value such as "gzip, br;q=0.5" lists `coding` with a non-zero weight.
-bool accepts(std::string_view accept_encoding, std::string_view coding) {
-  return any_item(accept_encoding, [coding](std::string_view item) {
+bool accepts_encoding(std::string_view accept_encoding, std::string_view coding) {
+  return any_list_item(accept_encoding, [coding](std::string_view item) {
     const auto semicolon = std::min(item.find(';'), item.size());
     const auto weight = trimmed(item.substr(std::min(semicolon + 1, item.size())));
     const bool is_refused =
@@ -39,8 +39,8 @@ bool accepts(std::string_view accept_encoding, std::string_view coding) {
   });
 }
 
-bool matches(std::string_view if_none_match, std::string_view etag) {
-  return any_item(if_none_match, [etag](std::string_view item) {
+bool matches_etag(std::string_view if_none_match, std::string_view etag) {
+  return any_list_item(if_none_match, [etag](std::string_view item) {
     if (item.starts_with("W/")) {
       item.remove_prefix(2);
     }
@@ -48,16 +48,16 @@ bool matches(std::string_view if_none_match, std::string_view etag) {
   });
 }
 
-struct Form {
+struct EncodedContent {
   std::string_view bytes;
   std::string_view coding;
 };
 
-Form form_of(const EmbeddedFile& file, std::string_view accept_encoding) {
-  if (!file.brotli.empty() && accepts(accept_encoding, "br")) {
+EncodedContent choose_encoding(const EmbeddedFile& file, std::string_view accept_encoding) {
+  if (!file.brotli.empty() && accepts_encoding(accept_encoding, "br")) {
     return {file.brotli, "br"};
   }
-  if (!file.gzip.empty() && accepts(accept_encoding, "gzip")) {
+  if (!file.gzip.empty() && accepts_encoding(accept_encoding, "gzip")) {
     return {file.gzip, "gzip"};
   }
   return {file.identity, {}};
@@ -65,8 +65,8 @@ Form form_of(const EmbeddedFile& file, std::string_view accept_encoding) {
 
 }  // namespace
 
-std::optional<Response> Page::get(const Request& request, const std::string& connect_sources,
-                                  bool has_tls) const {
+std::optional<Response> WebAppServer::get(const Request& request, const std::string& connect_sources,
+                                          bool has_tls) const {
   const auto file = std::ranges::find(
       files_, request.path == "/index.html" ? "/" : std::string_view(request.path), &EmbeddedFile::path);
   if (file == files_.end()) {
@@ -74,8 +74,10 @@ std::optional<Response> Page::get(const Request& request, const std::string& con
   }
   // Over TLS, index.html is sent uncompressed. It is small and holds no secret, but security scanners report
   // a compressed document as vulnerable to BREACH.
-  const Form form = form_of(*file, has_tls && file->path == "/" ? "" : request.header("accept-encoding"));
-  const std::string etag = fmt::format("\"{}{}{}\"", file->etag, form.coding.empty() ? "" : "-", form.coding);
+  const EncodedContent content =
+      choose_encoding(*file, has_tls && file->path == "/" ? "" : request.header("accept-encoding"));
+  const std::string etag =
+      fmt::format("\"{}{}{}\"", file->etag, content.coding.empty() ? "" : "-", content.coding);
   Response response;
   response.add("ETag", etag);
   response.add("Vary", "Accept-Encoding");
@@ -88,15 +90,15 @@ std::optional<Response> Page::get(const Request& request, const std::string& con
                   "manifest-src 'self'; worker-src 'self'; connect-src {}; base-uri 'none'; "
                   "form-action 'none'; frame-ancestors 'none'",
                   connect_sources));
-  if (matches(request.header("if-none-match"), etag)) {
+  if (matches_etag(request.header("if-none-match"), etag)) {
     response.status = 304;
     return response;
   }
   response.add("Content-Type", std::string(file->content_type));
-  if (!form.coding.empty()) {
-    response.add("Content-Encoding", std::string(form.coding));
+  if (!content.coding.empty()) {
+    response.add("Content-Encoding", std::string(content.coding));
   }
-  response.embedded_body = form.bytes;
+  response.embedded_body = content.bytes;
   return response;
 }
 

@@ -11,9 +11,9 @@
 
 namespace parley::gateway {
 
-class Page {
+class WebAppServer {
  public:
-  explicit Page(std::span<const EmbeddedFile> files) : files_(files) {}
+  explicit WebAppServer(std::span<const EmbeddedFile> files) : files_(files) {}
 
   // Builds the response to a GET or HEAD request, or returns nullopt if there is no such file.
   // `connect_sources` lists the origins that the web app may call.

@@ -45,7 +45,7 @@ struct VerifyStates {
   bool operator==(const VerifyStates&) const = default;
 };
 
-using ClusterOrder = std::variant<AddNode, RemoveNode, ReplaceNode, TransferLeadership, VerifyStates>;
+using AdminOperation = std::variant<AddNode, RemoveNode, ReplaceNode, TransferLeadership, VerifyStates>;
 
 // The membership change is committed, and applies from `position` on.
 struct MembersChanged {
@@ -60,16 +60,16 @@ struct LeaderChanged {
 };
 
 // The result of a state comparison for one node.
-enum class Likeness : std::uint8_t {
+enum class StateMatch : std::uint8_t {
   same = 1,
-  differs,      // The state differs from the majority's, so the node replaces it with a snapshot.
-  disputed,     // The states differ, and no majority decides which is correct.
-  not_counted,  // The node is reachable, but has not reported a comparable state hash.
-  silent,
+  differs,       // The state differs from the majority's, so the node replaces it with a snapshot.
+  disputed,      // The states differ, and no majority decides which is correct.
+  not_reported,  // The node is reachable, but has not reported a comparable state hash.
+  unreachable,
 };
 struct ComparedNode {
   base::NodeId id;
-  Likeness likeness = Likeness::silent;
+  StateMatch match = StateMatch::unreachable;
   bool operator==(const ComparedNode&) const = default;
 };
 struct StatesCompared {
@@ -79,39 +79,40 @@ struct StatesCompared {
 };
 
 // The reasons for refusing an admin operation. The operations to which a reason applies are in parentheses.
-enum class OrderRefusal : std::uint8_t {
-  not_leader = 1,      // This node is not the leader or is about to hand over. Ask the leader.
-  already_member,      // A member already has this id (add).
-  address_taken,       // A member already has this address (add).
-  too_many_members,    // The cluster has its maximum size (add).
-  not_reached,         // The node does not respond (add, transfer).
-  wrong_node,          // The node at the address has another id, or has data of its own (add).
-  not_member,          // No member has this id (remove, replace, transfer).
-  still_alive,         // The node is reachable and still has its log (replace).
-  only_voter,          // No voter would be left (remove, replace).
-  loses_majority,      // Too few of the remaining voters are reachable (remove, replace).
-  loses_spare,         // One more failure would stop the cluster. `force` overrides this (remove).
-  not_a_voter,         // The target is a learner (transfer).
-  behind,              // The target has not caught up (transfer).
-  not_fit,             // The target reports that it is not eligible to lead (transfer).
-  nobody_fit,          // No suitable voter is eligible to lead (transfer).
-  change_in_progress,  // Another change has not finished yet.
-  cannot_commit,       // The leader cannot reach a majority, or its disk is stalled or full.
-  older_release,       // A member does not support state comparison, or its release is unknown (verify).
+enum class AdminRefusal : std::uint8_t {
+  not_leader = 1,         // This node is not the leader or is about to hand over. Ask the leader.
+  already_member,         // A member already has this id (add).
+  address_taken,          // A member already has this address (add).
+  too_many_members,       // The cluster has its maximum size (add).
+  not_reached,            // The node does not respond (add, transfer).
+  wrong_node,             // The node at the address has another id, or has data of its own (add).
+  not_member,             // No member has this id (remove, replace, transfer).
+  still_alive,            // The node is reachable and still has its log (replace).
+  only_voter,             // No voter would be left (remove, replace).
+  loses_majority,         // Too few of the remaining voters are reachable (remove, replace).
+  loses_fault_tolerance,  // One more failure would stop the cluster. `force` overrides this (remove).
+  not_a_voter,            // The target is a learner (transfer).
+  behind,                 // The target has not caught up (transfer).
+  not_eligible,           // The target reports that it is not eligible to lead (transfer).
+  none_eligible,          // No suitable voter is eligible to lead (transfer).
+  change_in_progress,     // Another change has not finished yet.
+  cannot_commit,          // The leader cannot reach a majority, or its disk is stalled or full.
+  older_release,          // A member does not support state comparison, or its release is unknown (verify).
 };
-struct OrderRefused {
-  OrderRefusal why = OrderRefusal::not_leader;
+struct AdminRefused {
+  AdminRefusal reason = AdminRefusal::not_leader;
   std::vector<base::NodeId> nodes{};  // Other nodes that caused the refusal, such as unreachable voters.
-  bool operator==(const OrderRefused&) const = default;
+  bool operator==(const AdminRefused&) const = default;
 };
 
 // The operation started, but the deadline passed or the leader changed before it finished. It may have taken
 // effect, or may still do so.
-struct OrderUnknown {
-  bool operator==(const OrderUnknown&) const = default;
+struct AdminOutcomeUnknown {
+  bool operator==(const AdminOutcomeUnknown&) const = default;
 };
 
-using OrderOutcome = std::variant<MembersChanged, LeaderChanged, StatesCompared, OrderRefused, OrderUnknown>;
-using OrderCallback = std::move_only_function<void(OrderOutcome)>;
+using AdminOutcome =
+    std::variant<MembersChanged, LeaderChanged, StatesCompared, AdminRefused, AdminOutcomeUnknown>;
+using AdminCallback = std::move_only_function<void(AdminOutcome)>;
 
 }  // namespace parley::node

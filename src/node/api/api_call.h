@@ -25,11 +25,11 @@ inline constexpr std::size_t kMaxMethodBytes = 256;
 inline constexpr std::size_t kMaxAuthorizationBytes = 16UL * 1024;
 inline constexpr std::size_t kMaxUserAgentBytes = 256;
 // The largest response is a page of 1 MiB plus one row. Clients accept no more than this limit.
-inline constexpr std::size_t kMaxAnswerBytes = 4UL * 1024 * 1024;
+inline constexpr std::size_t kMaxResponseBytes = 4UL * 1024 * 1024;
 
 // Messages above this size count as bulk traffic, which a busy link may reject. Only read responses get this
 // large, so an overload error can safely replace a bulk response that could not be sent.
-inline constexpr std::size_t kBulkAnswerBytes = 64UL * 1024;
+inline constexpr std::size_t kBulkMessageBytes = 64UL * 1024;
 
 // Returns false if the call is too large to be forwarded to another node.
 [[nodiscard]] inline bool is_within_limits(const ApiCall& call) {

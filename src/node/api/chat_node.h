@@ -61,7 +61,7 @@ class WatchSink {
   // Reports that the missed events cannot be replayed, so the client must reload its data.
   [[nodiscard]] virtual bool on_resync(base::Position oldest_position) = 0;
   // The last call. The watch ends because the session ended, the watcher is too slow or the node shuts down.
-  virtual void on_end(const base::Error& why) = 0;
+  virtual void on_end(const base::Error& error) = 0;
 };
 
 // Keeps a watch open. After the Subscription is destroyed, its sink receives no more calls. It must not be
@@ -83,28 +83,28 @@ class BackupSink {
  public:
   virtual ~BackupSink() = default;
   // Returns true while earlier pieces are still unsent. The node then delays the next piece.
-  [[nodiscard]] virtual bool is_behind() = 0;
+  [[nodiscard]] virtual bool is_backlogged() = 0;
   // Returns false if the receiver has gone away. `is_stale` is true if the read barrier before the backup
   // failed, so the backup may lack the newest writes.
   [[nodiscard]] virtual bool on_piece(std::string bytes, base::Position position, bool is_stale) = 0;
   virtual void on_end(const base::Result<void>& end) = 0;
 };
 
-struct Found {
-  chat::Page<chat::Hit> hits;
+struct SearchResults {
+  chat::Page<chat::SearchHit> hits;
   bool is_complete = false;  // True if the search index is up to date with `position`.
   base::Position position;
 };
-struct Search {
+struct PendingSearch {
   chat::SessionHash session;
   chat::SearchQuery query;
   chat::PageRequest page;
   Deadline deadline;
-  std::move_only_function<void(base::Result<Found>)> done;
+  std::move_only_function<void(base::Result<SearchResults>)> done;
 };
 
 // One member of the cluster, as the reporting node sees it.
-struct PeerView {
+struct MemberStatus {
   base::NodeId id;
   bool is_leader = false;
   bool is_candidate = false;
@@ -140,13 +140,13 @@ struct NodeStatus {
   std::uint64_t commit_index = 0;
   std::uint64_t applied_index = 0;
   std::uint64_t log_entries = 0;
-  std::vector<PeerView> nodes;
+  std::vector<MemberStatus> nodes;
   bool writable = false;
   // The newest chat command that every member has reported to support. A newer command in the log would stop
   // the members that do not support it.
   std::uint32_t newest_common_command = 0;
   // Like `newest_common_command`, but ignores members that have sent no Hello since this node started.
-  std::uint32_t newest_common_of_heard = 0;
+  std::uint32_t newest_common_command_of_seen = 0;
   std::uint64_t acknowledged_writes = 0;
   std::uint64_t log_writes = 0;                  // Synced log writes since this node started.
   std::uint64_t log_write_us = 0;                // The total duration of those writes.
@@ -158,11 +158,11 @@ struct NodeStatus {
   bool is_removed = false;  // This node was removed from its cluster, and the process should exit.
   // This node's log was rolled back (rule 14), and the process should exit. When restarted with the same
   // options, the node empties its data folder and rejoins as a new incarnation.
-  bool begins_anew = false;
+  bool must_wipe_and_rejoin = false;
   std::string trouble;  // Tells the operator what this node cannot do now, and why. Empty if all is well.
   std::string alarm;    // Describes a problem that needs attention although the node works. May be empty.
   std::uint32_t differing_nodes = 0;  // Nodes whose state differed in the last state comparison.
-  std::uint64_t lacking_blobs = 0;    // Blobs that this node could not fetch when it last tried.
+  std::uint64_t missing_blobs = 0;    // Blobs that this node could not fetch when it last tried.
   BlobState blob_state = BlobState::current;
   bool is_blob_disk_full = false;
   // This node is a voter in its newest configuration, but does not know that its promotion is committed.
@@ -176,7 +176,7 @@ struct CallToLeader {
   bool is_write = false;
   // True for reads and for writes with a request id. Other calls are never resent once the leader may have
   // executed them.
-  bool is_repeatable = true;
+  bool is_idempotent = true;
   bool may_have_happened = false;  // True if an earlier attempt of this write may have reached a log.
 };
 
@@ -194,20 +194,20 @@ class ApiHandler {
 
 // Returns true if the error means that the node's state is unusable, so another node must answer (rule 16).
 [[nodiscard]] inline bool is_state_broken(const base::Error& error) {
-  return error.trouble == base::NodeTrouble::state_failed ||
-         error.trouble == base::NodeTrouble::state_unreadable;
+  return error.node_problem == base::NodeProblem::state_failed ||
+         error.node_problem == base::NodeProblem::state_unreadable;
 }
 
 // Stores and fetches the bytes of files through blobs::BlobService. The caller must check permissions.
-class BlobDesk {
+class BlobAccess {
  public:
-  virtual ~BlobDesk() = default;
+  virtual ~BlobAccess() = default;
   virtual void put(blobs::Blob blob, Deadline deadline, blobs::PutDone done) = 0;
   virtual void get(const base::BlobHash& hash, Deadline deadline, blobs::GetDone done) = 0;
   // Makes every member compare its blobs with the state. If `verify_position` is set, each member reads all
   // its blobs, once for that position. Otherwise each member only lists its blobs again, and the result is
   // empty if this node knows of no files.
-  virtual void survey(base::Position read_for, Deadline deadline, blobs::SurveyDone done) = 0;
+  virtual void survey(base::Position verify_position, Deadline deadline, blobs::SurveyDone done) = 0;
 };
 
 class ChatNode {
@@ -221,13 +221,13 @@ class ChatNode {
   [[nodiscard]] virtual std::unique_ptr<Subscription> watch(const WatchStart& start,
                                                             std::shared_ptr<WatchSink> sink) = 0;
   // Searches a state that is at least as new as the state that any earlier read saw.
-  virtual void search(Search search) {
+  virtual void search(PendingSearch search) {
     search.done(
         std::unexpected(base::refused(base::Code::unimplemented, "NO_SEARCH", "This node keeps no index.")));
   }
   // Returns true if the account has an open watch at any node.
-  [[nodiscard]] virtual bool is_present(chat::AccountId /*account*/) const { return false; }
-  [[nodiscard]] virtual BlobDesk& blobs() = 0;
+  [[nodiscard]] virtual bool is_online(chat::AccountId /*account*/) const { return false; }
+  [[nodiscard]] virtual BlobAccess& blobs() = 0;
 
   // Forwards a call to the leader's service, following changes of leader until the deadline. Fails with
   // RESOURCE_EXHAUSTED if too many calls are in flight.
@@ -237,7 +237,7 @@ class ChatNode {
 
   // Runs the operation if this node is the leader. A follower refuses it with `not_leader` and does not
   // forward it. The caller must check permissions.
-  virtual void change_cluster(ClusterOrder order, Deadline deadline, OrderCallback done) = 0;
+  virtual void run_admin_operation(AdminOperation operation, Deadline deadline, AdminCallback done) = 0;
   // Streams a backup of this node's state while the node keeps serving. Only one backup runs at a time. The
   // caller must check permissions.
   virtual void back_up(std::shared_ptr<BackupSink> sink) = 0;

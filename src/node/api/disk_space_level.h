@@ -11,18 +11,18 @@
 namespace parley::node {
 
 // The levels are ordered from most to least free space. Peers exchange their numeric values.
-enum class Space : std::uint8_t {
-  plenty,
-  scarce,  // The node compacts its log more aggressively.
-  little,  // Client writes are refused, except deletions. A node with more space should lead.
-  none,    // The remaining space is reserved for votes and for entries in flight.
+enum class SpaceLevel : std::uint8_t {
+  ample,
+  low,        // The node compacts its log more aggressively.
+  critical,   // Client writes are refused, except deletions. A node with more space should lead.
+  exhausted,  // The remaining space is reserved for votes and for entries in flight.
 };
 
 // Returns the amount of free space below which client writes are refused. Up to 64 MiB of entries may still
 // be in flight at that point. Half of that fits into the log's preallocated segments. The reserve holds the
 // other half, SQLite's WAL and the resulting growth of the state. A small disk reserves an eighth of its
 // size.
-[[nodiscard]] constexpr std::uint64_t reserve_bytes(const wal::DiskRoom& disk) {
+[[nodiscard]] constexpr std::uint64_t reserve_bytes(const wal::DiskSpace& disk) {
   return std::min<std::uint64_t>(64ULL * 1024 * 1024, disk.size_bytes / 8);
 }
 
@@ -31,28 +31,29 @@ enum class Space : std::uint8_t {
 // level. Not thread-safe.
 class SpaceGauge {
  public:
-  Space look(const wal::DiskRoom& disk) {
-    const Space without_margin = step(disk.free_bytes, reserve_bytes(disk));
-    room_ = std::max(without_margin, std::min(room_, step(disk.free_bytes / 3 * 2, reserve_bytes(disk))));
-    return room_;
+  SpaceLevel update(const wal::DiskSpace& disk) {
+    const SpaceLevel without_margin = level_for(disk.free_bytes, reserve_bytes(disk));
+    level_ =
+        std::max(without_margin, std::min(level_, level_for(disk.free_bytes / 3 * 2, reserve_bytes(disk))));
+    return level_;
   }
-  [[nodiscard]] Space last() const { return room_; }
+  [[nodiscard]] SpaceLevel level() const { return level_; }
 
  private:
-  static Space step(std::uint64_t free_bytes, std::uint64_t reserve_bytes) {
-    return free_bytes < reserve_bytes / 4   ? Space::none
-           : free_bytes < reserve_bytes     ? Space::little
-           : free_bytes < 4 * reserve_bytes ? Space::scarce
-                                            : Space::plenty;
+  static SpaceLevel level_for(std::uint64_t free_bytes, std::uint64_t reserve_bytes) {
+    return free_bytes < reserve_bytes / 4   ? SpaceLevel::exhausted
+           : free_bytes < reserve_bytes     ? SpaceLevel::critical
+           : free_bytes < 4 * reserve_bytes ? SpaceLevel::low
+                                            : SpaceLevel::ample;
   }
 
-  Space room_ = Space::plenty;
+  SpaceLevel level_ = SpaceLevel::ample;
 };
 
 // The event that reports a node's free space to the core loop.
-struct SpaceSeen {
-  Space room = Space::plenty;
-  std::string what;  // Describes the fuller disk for the operator.
+struct SpaceReport {
+  SpaceLevel level = SpaceLevel::ample;
+  std::string description;  // Describes the fuller disk for the operator.
 };
 
 }  // namespace parley::node

@@ -7,15 +7,16 @@ namespace {
 
 // The second node of a cluster stays a learner until a third joins, so it must not wait for its promotion.
 bool is_second_of_two(const NodeStatus& status) {
-  return status.nodes.size() == 2 && std::ranges::count_if(status.nodes, &PeerView::is_voter) == 1;
+  return status.nodes.size() == 2 && std::ranges::count_if(status.nodes, &MemberStatus::is_voter) == 1;
 }
 
 }  // namespace
 
 bool is_confirmed_voter(const NodeStatus& status) {
-  return !status.is_promotion_pending && std::ranges::any_of(status.nodes, [&status](const PeerView& node) {
-    return node.id == status.self && node.is_voter;
-  });
+  return !status.is_promotion_pending &&
+         std::ranges::any_of(status.nodes, [&status](const MemberStatus& node) {
+           return node.id == status.self && node.is_voter;
+         });
 }
 
 std::vector<std::string> why_not_ready(const NodeStatus& status) {

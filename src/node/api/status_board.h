@@ -21,11 +21,11 @@ class StatusBoard {
  public:
   explicit StatusBoard(base::NodeId self);
 
-  void founded(const raft::Founding& founding);
+  void on_bootstrapped(const raft::BootstrapRecord& record);
   // Replaces the status. `wall_unix_ms` is the cluster's wall time at the moment `at`.
   void publish(NodeStatus status, std::int64_t wall_unix_ms, SteadyTime at);
 
-  [[nodiscard]] bool is_founded() const { return is_founded_.load(std::memory_order_acquire); }
+  [[nodiscard]] bool is_bootstrapped() const { return is_bootstrapped_.load(std::memory_order_acquire); }
   [[nodiscard]] bool is_writable() const { return is_writable_.load(std::memory_order_relaxed); }
   [[nodiscard]] NodeStatus status() const;
   [[nodiscard]] base::ClusterId cluster_id() const;
@@ -34,17 +34,17 @@ class StatusBoard {
   [[nodiscard]] std::int64_t wall_unix_ms(SteadyTime now) const;
 
  private:
-  void tell_changes(const NodeStatus& next);
+  void log_alarm_and_leader(const NodeStatus& next);
   void log_trouble(const NodeStatus& next, SteadyTime now);
 
-  const std::string name_;
-  std::atomic<bool> is_founded_{false};
+  const std::string log_prefix_;
+  std::atomic<bool> is_bootstrapped_{false};
   std::atomic<bool> is_writable_{false};
   mutable std::mutex mutex_;  // Guards the members below.
   NodeStatus status_;
   std::int64_t wall_unix_ms_ = 0;
-  SteadyTime at_;
-  const SteadyTime started_at_ = at_;
+  SteadyTime published_at_;
+  const SteadyTime started_at_ = published_at_;
   bool has_warned_ = false;  // True if the current trouble was already logged as a warning.
   std::optional<chat::TokenKey> token_key_;
 };

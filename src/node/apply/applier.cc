@@ -17,18 +17,18 @@ namespace {
 
 // Results and events are flushed after this many entries. A smaller batch shortens the wait of its first
 // write, and a larger batch wakes the watch thread less often.
-constexpr std::size_t kEntriesPerAnswer = 128;
-constexpr std::chrono::milliseconds kLongestReopenDelay{30'000};
-constexpr std::chrono::milliseconds kStepEvery{4};
-constexpr std::chrono::seconds kLookEvery{1};
-constexpr int kPagesPerStep = 512;  // 2 MiB, which takes about a millisecond to copy.
+constexpr std::size_t kEntriesPerFlush = 128;
+constexpr std::chrono::milliseconds kMaxReopenDelay{30'000};
+constexpr std::chrono::milliseconds kCopyStepInterval{4};
+constexpr std::chrono::seconds kStateFileCheckInterval{1};
+constexpr int kPagesPerCopyStep = 512;  // 2 MiB, which takes about a millisecond to copy.
 // Hashing this many rows takes 0.25 ms, or a few ms if they are read from disk.
-constexpr int kRowsPerStep = 500;
-constexpr std::chrono::milliseconds kCountEvery{2};
-constexpr std::chrono::milliseconds kCountEveryUnderLoad{20};
+constexpr int kRowsPerHashStep = 500;
+constexpr std::chrono::milliseconds kHashStepInterval{2};
+constexpr std::chrono::milliseconds kHashStepIntervalUnderLoad{20};
 
-chat::StateError given_up() {
-  return {.what = "its data are not those that most nodes have; it takes theirs", .is_given_up = true};
+chat::StateError diverged_state_error() {
+  return {.what = "its data are not those that most nodes have; it takes theirs", .is_diverged = true};
 }
 
 // A probe is an answered read barrier without any reads, either because it never had any or because they have
@@ -37,12 +37,12 @@ bool is_probe(const ReadyReads& group) { return group.reads.empty(); }
 
 }  // namespace
 
-Applier::Applier(std::unique_ptr<chat::StateMachine> state, const std::string& why, StateFile& file,
-                 ApplyLimits limits, base::Position received, ApplyOutlet& outlet, ApplyProgress& progress,
+Applier::Applier(std::unique_ptr<chat::StateMachine> state, const std::string& reason, LiveStateFile& file,
+                 ApplyLimits limits, base::Position received, ApplierPorts& ports, ApplyProgress& progress,
                  Freshness& freshness, SteadyTime now)
     : file_(file),
       limits_(limits),
-      outlet_(outlet),
+      ports_(ports),
       progress_(progress),
       freshness_(freshness),
       now_(now),
@@ -50,12 +50,12 @@ Applier::Applier(std::unique_ptr<chat::StateMachine> state, const std::string& w
       received_(received),
       executed_(received),
       published_(received),
-      reopen_delay_(limits.reopen_after) {
+      reopen_delay_(limits.first_reopen_delay) {
   if (!state_) {
-    outlet_.cannot_apply({.why = why});
+    ports_.report_apply_health({.reason = reason});
     reopen_at_ = now_ + reopen_delay_;
   }
-  note_progress();
+  publish_progress();
 }
 
 bool Applier::apply_one(ApplyItem& item) {
@@ -67,47 +67,47 @@ bool Applier::apply_one(ApplyItem& item) {
     // The entry's result is not available here, so a waiting writer has to retry to get the stored result.
     return std::holds_alternative<std::monostate>(item.writer);
   }
-  auto applied = run_entry(*state_, item.entry);
+  auto applied = apply_entry(*state_, item.entry);
   if (!applied) {
-    broke(applied.error());
+    fail_state(applied.error());
     return false;
   }
   executed_ = item.entry.index;
-  if (!open_since_) {
-    open_since_ = now_;
+  if (!transaction_started_at_) {
+    transaction_started_at_ = now_;
   }
   std::ranges::move(applied->events, std::back_inserter(events_));
   if (!std::holds_alternative<std::monostate>(item.writer)) {
     results_.emplace_back(std::move(item.writer), std::move(applied->result));
   }
-  if (++executed_since_answer_ >= kEntriesPerAnswer) {
-    answer();
+  if (++executed_since_flush_ >= kEntriesPerFlush) {
+    flush_results();
   }
   return true;
 }
 
 // Events are published before results are sent. Otherwise a watch that a client starts "from now", after its
 // write was acknowledged, could still show that write.
-void Applier::answer() {
-  executed_since_answer_ = 0;
+void Applier::flush_results() {
+  executed_since_flush_ = 0;
   publish_events();
   bool has_replied = false;
-  WriteResults own;
-  own.reserve(results_.size());
+  WriteResults local_results;
+  local_results.reserve(results_.size());
   for (auto& [writer, result] : results_) {
     if (auto* write = std::get_if<PendingWritePtr>(&writer)) {
-      own.emplace_back(std::move(*write), std::move(result));
+      local_results.emplace_back(std::move(*write), std::move(result));
     } else if (const auto* remote = std::get_if<RemoteWriter>(&writer)) {
-      outlet_.reply(*remote, std::move(result));
+      ports_.send_forward_reply(*remote, std::move(result));
       has_replied = true;
     }
   }
   results_.clear();
   if (has_replied) {
-    outlet_.replied();
+    ports_.flush_forward_replies();
   }
-  if (!own.empty()) {
-    outlet_.answer(std::move(own));
+  if (!local_results.empty()) {
+    ports_.deliver_results(std::move(local_results));
   }
 }
 
@@ -116,12 +116,12 @@ void Applier::apply(std::vector<ApplyItem> items, SteadyTime now) {
   std::vector<PendingWritePtr> writes;
   std::vector<RemoteWriter> remote;
   for (ApplyItem& item : items) {
-    if (state_ && !is_behind_ && apply_one(item)) {
+    if (state_ && !is_replaying_ && apply_one(item)) {
       // The entry's result stays valid even if the following SQLite commit fails.
-      if (state_->uncommitted_entries() >= limits_.commit_entries) {
+      if (state_->uncommitted_entries() >= limits_.max_transaction_entries) {
         // Events must be published before readers can see their rows. Otherwise a watch could replay events
         // from after the end of its session, before it is notified of that end.
-        answer();
+        flush_results();
         static_cast<void>(commit());
       }
       continue;
@@ -135,10 +135,10 @@ void Applier::apply(std::vector<ApplyItem> items, SteadyTime now) {
       remote.push_back(*origin);
     }
   }
-  answer();
-  note_progress();
+  flush_results();
+  publish_progress();
   if (!writes.empty() || !remote.empty()) {
-    outlet_.give_back(std::move(writes), std::move(remote));
+    ports_.return_writes(std::move(writes), std::move(remote));
   }
 }
 
@@ -151,71 +151,72 @@ void Applier::publish_events() {
   }
   std::erase_if(events, [this](const chat::SharedEvent& event) { return event->position <= published_; });
   published_ = executed_;
-  outlet_.publish(published_, std::move(events));
+  ports_.publish(published_, std::move(events));
 }
 
-void Applier::broke(const chat::StateError& error, bool needs_state) {
+void Applier::fail_state(const chat::StateError& error, bool needs_snapshot) {
   // The entries applied so far are committed in Raft and stored in the log, so their results are valid even
   // if SQLite has rolled them back.
-  answer();
+  flush_results();
   state_.reset();
   progress_.synced.store(0, std::memory_order_release);  // The file may be replaced before it is reopened.
-  is_behind_ = false;
-  open_since_.reset();
+  is_replaying_ = false;
+  transaction_started_at_.reset();
   reopen_at_ = now_ + reopen_delay_;
-  reopen_delay_ = std::min(2 * reopen_delay_, kLongestReopenDelay);
+  reopen_delay_ = std::min(2 * reopen_delay_, kMaxReopenDelay);
   fail_copy(error.what);
   is_damaged_ = is_damaged_ || error.is_damaged;
-  tell(
-      {.why = error.what, .needs_state = needs_state || error.is_given_up, .is_given_up = error.is_given_up});
+  report_health({.reason = error.what,
+                 .needs_snapshot = needs_snapshot || error.is_diverged,
+                 .is_diverged = error.is_diverged});
   // This node cannot answer linearizable reads without its state (rule 16).
-  fail_waiting_reads(base::NodeTrouble::state_failed,
+  fail_waiting_reads(base::NodeProblem::state_failed,
                      "This node cannot apply what is committed: " + error.what);
 }
 
-void Applier::tell(ApplyTrouble trouble) {
-  trouble.needs_state = trouble.needs_state || is_damaged_;
-  outlet_.cannot_apply(trouble);
+void Applier::report_health(ApplyHealth health) {
+  health.needs_snapshot = health.needs_snapshot || is_damaged_;
+  ports_.report_apply_health(health);
 }
 
 // A state with a corrupt page stays in use until a snapshot arrives, because its other pages are still valid.
-void Applier::look_at_file() {
-  next_look_ = now_ + kLookEvery;
+void Applier::check_file() {
+  next_file_check_ = now_ + kStateFileCheckInterval;
   progress_.reusable_bytes.store(state_->reusable_bytes(), std::memory_order_relaxed);
-  if (!is_damaged_ && !is_behind_ && state_->is_damaged()) {
+  if (!is_damaged_ && !is_replaying_ && state_->is_damaged()) {
     is_damaged_ = true;
-    tell({});
+    report_health({});
   }
 }
 
 bool Applier::commit() {
-  open_since_.reset();
+  transaction_started_at_.reset();
   if (auto done = state_->commit(); !done) {
-    broke(done.error());
+    fail_state(done.error());
     return false;
   }
   if (auto done = state_->checkpoint_if_due(); !done) {
-    broke(done.error());
+    fail_state(done.error());
     return false;
   }
-  reopen_delay_ = limits_.reopen_after;
-  note_progress();
+  reopen_delay_ = limits_.first_reopen_delay;
+  publish_progress();
   return true;
 }
 
-void Applier::serve(ReadyReads reads, SteadyTime now) {
+void Applier::enqueue_reads(ReadyReads reads, SteadyTime now) {
   now_ = now;
-  if (!state_ || is_behind_) {
+  if (!state_ || is_replaying_) {
     for (PendingRead& read : reads.reads) {
-      fail(read, base::NodeTrouble::state_failed, "This node cannot apply what is committed.");
+      fail(read, base::NodeProblem::state_failed, "This node cannot apply what is committed.");
     }
     return;
   }
   waiting_reads_.push_back(std::move(reads));
-  thin_probes();
+  prune_probes();
 }
 
-void Applier::serve_stale(PendingRead read, SteadyTime now) {
+void Applier::serve_stale_read(PendingRead read, SteadyTime now) {
   now_ = now;
   if (read.deadline <= now) {
     fail(read, base::Code::deadline_exceeded, "DEADLINE_EXCEEDED", "The read was not answered in time.");
@@ -223,13 +224,13 @@ void Applier::serve_stale(PendingRead read, SteadyTime now) {
   }
   // If the commit fails, the read still runs. It then sees older data, and its response reports that age.
   if (state_ && state_->uncommitted_entries() > 0 && commit()) {
-    serve_ready();
+    serve_ready_reads();
   }
-  read.needs = base::Position(progress_.committed.load(std::memory_order_relaxed));
-  outlet_.read(std::move(read));
+  read.min_position = base::Position(progress_.committed.load(std::memory_order_relaxed));
+  ports_.submit_read(std::move(read));
 }
 
-void Applier::serve_ready() {
+void Applier::serve_ready_reads() {
   if (!state_ || waiting_reads_.empty()) {
     return;
   }
@@ -243,73 +244,73 @@ void Applier::serve_ready() {
   const base::Position readable = state_->uncommitted_entries() == 0
                                       ? applied
                                       : base::Position(progress_.committed.load(std::memory_order_relaxed));
-  std::vector<ReadyReads> left;
+  std::vector<ReadyReads> still_waiting;
   for (ReadyReads& group : waiting_reads_) {
     if (group.position > readable) {
-      left.push_back(std::move(group));
+      still_waiting.push_back(std::move(group));
       continue;
     }
-    freshness_.as_of(group.asked_at);
+    freshness_.advance_to(group.requested_at);
     for (PendingRead& read : group.reads) {
-      read.needs = group.position;
-      outlet_.read(std::move(read));
+      read.min_position = group.position;
+      ports_.submit_read(std::move(read));
     }
   }
-  waiting_reads_ = std::move(left);
+  waiting_reads_ = std::move(still_waiting);
 }
 
 SteadyTime Applier::next_wakeup(SteadyTime now) const {
-  if (is_behind_) {
+  if (is_replaying_) {
     return now;
   }
   SteadyTime next = now + std::chrono::seconds(1);
-  if (open_since_) {
-    next = std::min(next, *open_since_ + commit_after());
+  if (transaction_started_at_) {
+    next = std::min(next, *transaction_started_at_ + transaction_age_limit());
   }
   if (reopen_at_) {
     next = std::min(next, *reopen_at_);
   }
-  if (copying_ && !open_since_) {
-    next = std::min(next, copying_->next_step);
+  if (copy_ && !transaction_started_at_) {
+    next = std::min(next, copy_->next_step);
   }
-  if (state_ && state_->wants_recount()) {
-    next = std::min(next, next_count_);
+  if (state_ && state_->needs_rehash()) {
+    next = std::min(next, next_hash_step_);
   }
   return next;
 }
 
-void Applier::idle(SteadyTime now) {
+void Applier::run_pending_work(SteadyTime now) {
   now_ = now;
-  serve_ready();
-  const bool is_due = open_since_ && now - *open_since_ >= commit_after();
-  if (state_ && (is_due || state_->wants_commit()) && commit()) {
-    serve_ready();
+  serve_ready_reads();
+  const bool is_due = transaction_started_at_ && now - *transaction_started_at_ >= transaction_age_limit();
+  if (state_ && (is_due || state_->is_background_checkpoint_done()) && commit()) {
+    serve_ready_reads();
   }
   if (!state_ && reopen_at_ && now >= *reopen_at_) {
     try_reopen(now);
-  } else if (is_behind_) {
-    catch_up();
+  } else if (is_replaying_) {
+    continue_replay();
   }
-  copy_on();
-  if (state_ && now >= next_look_) {
-    look_at_file();
+  continue_copy();
+  if (state_ && now >= next_file_check_) {
+    check_file();
   }
-  count_on();
-  const auto is_late = [now](const PendingRead& read) { return read.deadline <= now; };
+  continue_hashing();
+  const auto is_expired = [now](const PendingRead& read) { return read.deadline <= now; };
   for (ReadyReads& group : waiting_reads_) {
     for (PendingRead& read : group.reads) {
-      if (is_late(read)) {
+      if (is_expired(read)) {
         fail(read, base::Code::deadline_exceeded, "DEADLINE_EXCEEDED", "The read was not answered in time.");
       }
     }
-    std::erase_if(group.reads, is_late);
+    std::erase_if(group.reads, is_expired);
   }
-  thin_probes();
+  prune_probes();
 }
 
 // A probe arrives every half second, so probes pile up while the state lags. This keeps only two: the oldest,
 // which the state will satisfy first, and the newest, which gives the lowest age.
-void Applier::thin_probes() {
+void Applier::prune_probes() {
   const auto oldest = std::ranges::find_if(waiting_reads_, is_probe);
   const auto newest = std::ranges::find_if(waiting_reads_.rbegin(), waiting_reads_.rend(), is_probe);
   if (oldest != waiting_reads_.end() && oldest != std::prev(newest.base())) {
@@ -320,9 +321,9 @@ void Applier::thin_probes() {
 
 // An operator who repaired the disk may have put a different file in the state's place. Such a file is
 // rejected here. It is not moved aside, because readers may have it open.
-chat::StateResult<std::unique_ptr<chat::StateMachine>> Applier::open_again() const {
-  if (is_given_up_) {
-    return std::unexpected(given_up());
+chat::StateResult<std::unique_ptr<chat::StateMachine>> Applier::open_checked_state() const {
+  if (is_diverged_) {
+    return std::unexpected(diverged_state_error());
   }
   auto opened = chat::StateMachine::open(file_.options());
   if (!opened) {
@@ -330,7 +331,7 @@ chat::StateResult<std::unique_ptr<chat::StateMachine>> Applier::open_again() con
   }
   const base::Position applied = (*opened)->applied();
   if (is_of_another_cluster(applied, (*opened)->cluster_id().value_or(base::ClusterId{}),
-                            outlet_.cluster_id())) {
+                            ports_.cluster_id())) {
     return std::unexpected(chat::StateError{
         .what =
             file_.options().path +
@@ -339,7 +340,7 @@ chat::StateResult<std::unique_ptr<chat::StateMachine>> Applier::open_again() con
   // A state must never be ahead of its log (rule 3). Entries up to `received_` are known to be stored, so the
   // log needs checking only beyond that position.
   if (applied > received_) {
-    const auto entries = outlet_.read_log(applied);
+    const auto entries = ports_.read_log(applied);
     if (!entries || entries->empty()) {
       return std::unexpected(chat::StateError{
           .what = entries
@@ -353,65 +354,65 @@ chat::StateResult<std::unique_ptr<chat::StateMachine>> Applier::open_again() con
 }
 
 void Applier::try_reopen(SteadyTime now) {
-  auto opened = open_again();
+  auto opened = open_checked_state();
   if (!opened) {
     reopen_at_ = now + reopen_delay_;
-    reopen_delay_ = std::min(2 * reopen_delay_, kLongestReopenDelay);
+    reopen_delay_ = std::min(2 * reopen_delay_, kMaxReopenDelay);
     is_damaged_ = is_damaged_ || opened.error().is_damaged;
-    tell({.why = opened.error().what,
-          .needs_state = opened.error().is_given_up,
-          .is_given_up = opened.error().is_given_up});
+    report_health({.reason = opened.error().what,
+                   .needs_snapshot = opened.error().is_diverged,
+                   .is_diverged = opened.error().is_diverged});
     return;
   }
   state_ = std::move(*opened);
-  is_behind_ = true;
+  is_replaying_ = true;
   reopen_at_.reset();
-  file_.opened();
+  file_.advance_generation();
   // A state that could not be opened at startup may be ahead of the entries received since. The events of the
   // entries in between can then only be replayed from its tables.
   if (state_->applied() > executed_) {
     executed_ = state_->applied();
     published_ = executed_;
-    outlet_.skip_to(executed_);
+    ports_.skip_to(executed_);
   }
-  catch_up();
-  if (is_behind_) {
-    tell({.why = "the state was opened again, and is being brought up to date from the log"});
+  continue_replay();
+  if (is_replaying_) {
+    report_health({.reason = "the state was opened again, and is being brought up to date from the log"});
   }
 }
 
 // Replays only one batch of entries per call. Rebuilding a state can take minutes, and neither stale reads
 // nor a shutdown should wait that long.
-void Applier::catch_up() {
-  if (state_->applied() < received_ && !run_from_log()) {
+void Applier::continue_replay() {
+  if (state_->applied() < received_ && !replay_batch()) {
     return;
   }
   if (state_->applied() < received_) {
     return;
   }
-  is_behind_ = false;
-  note_progress();
-  tell({});
+  is_replaying_ = false;
+  publish_progress();
+  report_health({});
 }
 
-bool Applier::run_from_log() {
-  auto entries = outlet_.read_log(state_->applied().next());
+bool Applier::replay_batch() {
+  auto entries = ports_.read_log(state_->applied().next());
   if (!entries) {
-    broke({.what = entries.error()});
+    fail_state({.what = entries.error()});
     return false;
   }
   if (entries->empty()) {
-    broke({.what = "the log no longer has the entries after the state: another node's state is needed"},
-          true);
+    fail_state({.what = "the log no longer has the entries after the state: another node's state is needed"},
+               true);
     return false;
   }
   for (const raft::Entry& entry : *entries) {
     if (entry.index > received_) {
       break;
     }
-    auto applied = run_entry(*state_, entry);
+    auto applied = apply_entry(*state_, entry);
     if (!applied) {
-      broke(applied.error());
+      fail_state(applied.error());
       return false;
     }
     // Entries that were applied before the failure still count as applied, so `executed_` never decreases.
@@ -424,19 +425,19 @@ bool Applier::run_from_log() {
 
 // Every entry that was applied to the old state is either in the new state or replayed from the log. No
 // result or event is delivered twice.
-void Applier::change_state(const StateChange& change, SteadyTime now) {
+void Applier::switch_state(const StateSwitch& change, SteadyTime now) {
   now_ = now;
-  answer();
+  flush_results();
   fail_copy("another state takes the place of this one");
   state_.reset();
   progress_.synced.store(0, std::memory_order_release);
-  is_behind_ = false;
-  open_since_.reset();
-  counted_ = {};
-  is_given_up_ = false;
+  is_replaying_ = false;
+  transaction_started_at_.reset();
+  last_hashed_ = {};
+  is_diverged_ = false;
   is_damaged_ = false;
   received_ = std::max(received_, change.position);
-  file_.change_to(change.file);
+  file_.switch_to(change.file);
   try_reopen(now);
 }
 
@@ -444,89 +445,91 @@ void Applier::change_state(const StateChange& change, SteadyTime now) {
 
 // Hashes the rows in small steps, so that no write waits long. Under load the steps are less frequent, but
 // they continue so that the hash is eventually finished.
-void Applier::count_on() {
-  if (!state_ || is_behind_ || now_ < next_count_ || !state_->wants_recount()) {
+void Applier::continue_hashing() {
+  if (!state_ || is_replaying_ || now_ < next_hash_step_ || !state_->needs_rehash()) {
     return;
   }
-  next_count_ = now_ + (open_since_ ? kCountEveryUnderLoad : kCountEvery);
-  if (const auto step = state_->recount_some(kRowsPerStep); !step) {
-    broke(step.error());
+  next_hash_step_ = now_ + (transaction_started_at_ ? kHashStepIntervalUnderLoad : kHashStepInterval);
+  if (const auto step = state_->rehash_some(kRowsPerHashStep); !step) {
+    fail_state(step.error());
     return;
   }
-  for (const chat::CountedState& state : state_->take_counted()) {
-    counted_ = state.position;
-    outlet_.counted(state);
+  for (const chat::RecomputedHash& state : state_->take_recomputed_hashes()) {
+    last_hashed_ = state.position;
+    ports_.on_state_hashed(state);
   }
 }
 
-void Applier::give_up_state(base::Position counted_at, SteadyTime now) {
+void Applier::discard_state(base::Position compared_at, SteadyTime now) {
   now_ = now;
   // The hash may belong to a file that a snapshot has replaced since.
-  if (counted_at > counted_) {
+  if (compared_at > last_hashed_) {
     return;
   }
-  is_given_up_ = true;
+  is_diverged_ = true;
   if (state_) {
     // If the mark cannot be written, for example to a full disk, only this process run knows that the state
     // has diverged.
-    [[maybe_unused]] const auto marked = state_->give_up();
-    broke(given_up());
+    [[maybe_unused]] const auto marked = state_->mark_diverged();
+    fail_state(diverged_state_error());
   }
-  file_.opened();  // Makes readers reopen the file and see the mark.
+  file_.advance_generation();  // Makes readers reopen the file and see the mark.
 }
 
 // ---- Copying the state, for a snapshot or a backup ----
 
 void Applier::copy_state(std::uint64_t id, const std::string& file, SteadyTime now) {
   now_ = now;
-  constexpr const char* kForAnother = "the state is being copied for another node";
-  if (copying_ && id == kBackupCopy) {
-    outlet_.copied({.id = id, .position = {}, .size_bytes = 0, .why = kForAnother});
+  constexpr const char* kBusyWithSnapshot = "the state is being copied for another node";
+  if (copy_ && id == kBackupCopyId) {
+    ports_.on_state_copied({.id = id, .position = {}, .size_bytes = 0, .error = kBusyWithSnapshot});
     return;
   }
-  fail_copy(kForAnother);
-  copying_ = Copying{.id = id, .path = file_.path_of(file), .next_step = now};
-  if (!state_ || is_behind_) {
+  fail_copy(kBusyWithSnapshot);
+  copy_ = CopyInProgress{.id = id, .path = file_.path_of(file), .next_step = now};
+  if (!state_ || is_replaying_) {
     fail_copy("this node cannot apply what is committed");
-  } else if (auto lacking = outlet_.lacks_room(state_->size_bytes())) {
-    fail_copy(*std::move(lacking), state_->size_bytes());
-  } else if (const auto begun = state_->begin_copy(copying_->path); !begun) {
+  } else if (auto space_error = ports_.check_free_space(state_->size_bytes())) {
+    fail_copy(*std::move(space_error), state_->size_bytes());
+  } else if (const auto begun = state_->begin_copy(copy_->path); !begun) {
     fail_copy(begun.error().what);
   }
 }
 
 // The copy advances only while no transaction is open, so it waits for the next commit.
-void Applier::copy_on() {
-  if (!copying_ || !state_ || open_since_ || now_ < copying_->next_step) {
+void Applier::continue_copy() {
+  if (!copy_ || !state_ || transaction_started_at_ || now_ < copy_->next_step) {
     return;
   }
-  copying_->next_step = now_ + kStepEvery;
-  if (auto lacking = outlet_.lacks_room(0)) {
-    fail_copy(*std::move(lacking), state_->size_bytes());
-  } else if (const auto copied = state_->copy_some(kPagesPerStep); !copied) {
+  copy_->next_step = now_ + kCopyStepInterval;
+  if (auto space_error = ports_.check_free_space(0)) {
+    fail_copy(*std::move(space_error), state_->size_bytes());
+  } else if (const auto copied = state_->copy_some(kPagesPerCopyStep); !copied) {
     fail_copy(copied.error().what);
   } else if (*copied) {
-    end_copy(**copied);
+    finish_copy(**copied);
   }
 }
 
-void Applier::end_copy(base::Position position) {
-  const Copying done = *std::exchange(copying_, std::nullopt);
-  outlet_.copied({.id = done.id, .position = position, .size_bytes = state_->size_bytes(), .why = {}});
+void Applier::finish_copy(base::Position position) {
+  const CopyInProgress done = *std::exchange(copy_, std::nullopt);
+  ports_.on_state_copied(
+      {.id = done.id, .position = position, .size_bytes = state_->size_bytes(), .error = {}});
 }
 
-void Applier::fail_copy(std::string why, std::uint64_t lacks_bytes) {
-  if (!copying_) {
+void Applier::fail_copy(std::string reason, std::uint64_t needed_bytes) {
+  if (!copy_) {
     return;
   }
-  const Copying failed = *std::exchange(copying_, std::nullopt);
+  const CopyInProgress failed = *std::exchange(copy_, std::nullopt);
   if (state_) {
-    state_->drop_copy();
+    state_->cancel_copy();
   }
-  outlet_.copied({.id = failed.id, .position = {}, .size_bytes = lacks_bytes, .why = std::move(why)});
+  ports_.on_state_copied(
+      {.id = failed.id, .position = {}, .size_bytes = needed_bytes, .error = std::move(reason)});
 }
 
-void Applier::note_progress() {
+void Applier::publish_progress() {
   if (!state_) {
     return;
   }
@@ -542,11 +545,11 @@ void Applier::note_progress() {
         std::max(progress_.committed.load(std::memory_order_relaxed), state_->applied().value()),
         std::memory_order_release);
   }
-  const chat::Stamp stamp = state_->last_stamp();
+  const chat::Timestamp stamp = state_->last_timestamp();
   progress_.cluster_time_ms.store(stamp.cluster_time_ms, std::memory_order_relaxed);
   progress_.wall_unix_ms.store(stamp.wall_unix_ms, std::memory_order_relaxed);
-  if (state_->take_news_of_blobs()) {
-    outlet_.blobs_changed(state_->applied());
+  if (state_->take_blobs_changed()) {
+    ports_.on_blobs_changed(state_->applied());
   }
   progress_.format.store(state_->format(), std::memory_order_relaxed);
   progress_.has_sweep_work.store(state_->has_sweep_work(), std::memory_order_relaxed);
@@ -556,18 +559,18 @@ void Applier::note_progress() {
 
 void Applier::stop() {
   if (state_ && commit()) {
-    serve_ready();
+    serve_ready_reads();
   }
   abandon();
 }
 
 void Applier::abandon() {
-  fail_waiting_reads(base::NodeTrouble::shutting_down, "This node is shutting down.");
+  fail_waiting_reads(base::NodeProblem::shutting_down, "This node is shutting down.");
   state_.reset();
-  is_behind_ = false;
+  is_replaying_ = false;
 }
 
-void Applier::fail_waiting_reads(base::NodeTrouble trouble, const std::string& message) {
+void Applier::fail_waiting_reads(base::NodeProblem trouble, const std::string& message) {
   for (ReadyReads& group : std::exchange(waiting_reads_, {})) {
     for (PendingRead& read : group.reads) {
       fail(read, trouble, message);

@@ -35,9 +35,9 @@ namespace parley::node {
 struct ApplyLimits {
   // The longest time that an SQLite transaction stays open if no read needs it. A transaction writes each
   // changed page only once. With short transactions, page writes take half of the time of a send.
-  std::chrono::milliseconds commit_after{1000};
-  std::uint64_t commit_entries = 16'384;         // The most entries in one transaction.
-  std::chrono::milliseconds reopen_after{1000};  // The first delay before reopening a failed state.
+  std::chrono::milliseconds max_transaction_age{1000};
+  std::uint64_t max_transaction_entries = 16'384;      // The most entries in one transaction.
+  std::chrono::milliseconds first_reopen_delay{1000};  // The first delay before reopening a failed state.
 };
 
 // Values that the Applier publishes for other threads. Thread-safe.
@@ -61,33 +61,33 @@ struct ApplyProgress {
 
 // Replaces this node's state with a received snapshot. The snapshot is in `file`, and has applied at least
 // `position`.
-struct StateChange {
+struct StateSwitch {
   std::string file;
   base::Position position;
 };
 
 // Describes whether this node can apply entries, and if not, why.
-struct ApplyTrouble {
-  std::string why;           // Empty if the node can apply entries.
-  bool needs_state = false;  // The log cannot repair the state, so the node needs a snapshot from a peer.
+struct ApplyHealth {
+  std::string reason;           // Empty if the node can apply entries.
+  bool needs_snapshot = false;  // The log cannot repair the state, so the node needs a snapshot from a peer.
   // The state differs from the majority's. Its file is kept for the operator to inspect.
-  bool is_given_up = false;
-  bool operator==(const ApplyTrouble&) const = default;
+  bool is_diverged = false;
+  bool operator==(const ApplyHealth&) const = default;
 };
 
 // The Applier's interface to the rest of the node. Called on the apply thread.
-class ApplyOutlet {
+class ApplierPorts {
  public:
-  virtual ~ApplyOutlet() = default;
+  virtual ~ApplierPorts() = default;
   // Delivers a batch of results to this node's own clients.
-  virtual void answer(WriteResults results) = 0;
+  virtual void deliver_results(WriteResults results) = 0;
   // Sends the result of a forwarded write to the node that forwarded it.
-  virtual void reply(const RemoteWriter& writer, chat::CommandResult result) = 0;
+  virtual void send_forward_reply(const RemoteWriter& writer, chat::CommandResult result) = 0;
   // Called after a series of send_forward_reply() calls, so that the replies can be sent together.
-  virtual void replied() = 0;
+  virtual void flush_forward_replies() = 0;
   // Hands back writes whose entries are committed but produce no result on this node, so that they can be
   // retried.
-  virtual void give_back(std::vector<PendingWritePtr> writes, std::vector<RemoteWriter> remote) = 0;
+  virtual void return_writes(std::vector<PendingWritePtr> writes, std::vector<RemoteWriter> remote) = 0;
   // Passes events to the watches, in order of position. Each position is published at most once per process
   // run.
   virtual void publish(base::Position applied, std::vector<chat::SharedEvent> events) = 0;
@@ -95,19 +95,19 @@ class ApplyOutlet {
   // published.
   virtual void skip_to(base::Position applied) = 0;
   // Passes a read that may run now to the reader threads.
-  virtual void read(PendingRead read) = 0;
+  virtual void submit_read(PendingRead pending) = 0;
   // Reports that applying has failed, that it works again, or that the state needs a snapshot.
-  virtual void cannot_apply(const ApplyTrouble& trouble) = 0;
+  virtual void report_apply_health(const ApplyHealth& health) = 0;
   // Reports the result of Applier::copy_state().
-  virtual void copied(const StateCopied& copy) = 0;
+  virtual void on_state_copied(const StateCopied& copy) = 0;
   // Returns an error message if writing `more_bytes` to the data folder would leave too little free space.
-  [[nodiscard]] virtual std::optional<std::string> lacks_room(std::uint64_t /*more_bytes*/) const {
+  [[nodiscard]] virtual std::optional<std::string> check_free_space(std::uint64_t /*more_bytes*/) const {
     return std::nullopt;
   }
   // Reports that the set of blobs that the state refers to may have changed, as of `position`.
-  virtual void blobs_changed(base::Position /*position*/) {}
+  virtual void on_blobs_changed(base::Position /*position*/) {}
   // Reports this node's state hashes as of a CompareStates entry.
-  virtual void counted(const chat::CountedState& state) = 0;
+  virtual void on_state_hashed(const chat::RecomputedHash& state) = 0;
   // Reads a small batch of stored entries, starting at `first`, for replay into a reopened state. Returns an
   // empty list if the log does not contain `first`.
   [[nodiscard]] virtual std::expected<std::vector<raft::Entry>, std::string> read_log(
@@ -120,29 +120,29 @@ class Applier {
  public:
   // `state` is null if the state could not be opened, and `reason` then says why. The first entry passed to
   // apply() must be the one after `received`.
-  Applier(std::unique_ptr<chat::StateMachine> state, const std::string& why, StateFile& file,
-          ApplyLimits limits, base::Position received, ApplyOutlet& outlet, ApplyProgress& progress,
+  Applier(std::unique_ptr<chat::StateMachine> state, const std::string& reason, LiveStateFile& file,
+          ApplyLimits limits, base::Position received, ApplierPorts& ports, ApplyProgress& progress,
           Freshness& freshness, SteadyTime now);
 
   void apply(std::vector<ApplyItem> items, SteadyTime now);
   // Switches to a received snapshot. The log must already have recorded the switch. Further entries follow
   // `change.position`.
-  void change_state(const StateChange& change, SteadyTime now);
+  void switch_state(const StateSwitch& change, SteadyTime now);
   // Starts copying the state to a new file. The copy is made in small steps between SQLite commits, while
   // applying continues.
   void copy_state(std::uint64_t id, const std::string& file, SteadyTime now);
   // Stops using the state because its hash at position `compared_at` differs from the majority's. The state
   // serves no more reads, and the node needs a snapshot.
-  void give_up_state(base::Position counted_at, SteadyTime now);
+  void discard_state(base::Position compared_at, SteadyTime now);
   // Queues reads that have passed their read barrier. They run once the state has reached the barrier's
   // position.
-  void serve(ReadyReads reads, SteadyTime now);
-  void serve_stale(PendingRead read, SteadyTime now);
+  void enqueue_reads(ReadyReads reads, SteadyTime now);
+  void serve_stale_read(PendingRead read, SteadyTime now);
   // Returns the latest time at which run_pending_work() must be called.
   [[nodiscard]] SteadyTime next_wakeup(SteadyTime now) const;
   // Serves the reads that have become possible, and commits and checkpoints if that is due. It also reopens a
   // failed state, and replays one batch of log entries into it per call.
-  void idle(SteadyTime now);
+  void run_pending_work(SteadyTime now);
   // Commits, checkpoints if that is due, and closes the state. Reads that are still waiting fail.
   void stop();
   // Closes the state without committing, as if the process had crashed. The next start applies the lost
@@ -150,68 +150,69 @@ class Applier {
   void abandon();
 
  private:
-  static constexpr std::chrono::milliseconds kCommitWhileCopying{50};
+  static constexpr std::chrono::milliseconds kMaxTransactionAgeWhileCopying{50};
 
   // Returns false if applying failed, or if the item's writer is left without a result.
   [[nodiscard]] bool apply_one(ApplyItem& item);
   // Transactions are shorter during a copy, because the copy advances only between commits.
-  [[nodiscard]] std::chrono::milliseconds commit_after() const {
-    return copying_ ? std::min(limits_.commit_after, kCommitWhileCopying) : limits_.commit_after;
+  [[nodiscard]] std::chrono::milliseconds transaction_age_limit() const {
+    return copy_ ? std::min(limits_.max_transaction_age, kMaxTransactionAgeWhileCopying)
+                 : limits_.max_transaction_age;
   }
   void publish_events();
-  void answer();
+  void flush_results();
   // Closes the state after an error and schedules its reopening. `needs_snapshot` means that the log cannot
   // repair the state.
-  void broke(const chat::StateError& error, bool needs_state = false);
+  void fail_state(const chat::StateError& error, bool needs_snapshot = false);
   // Sends `health` to the core loop. A damaged file always adds the need for a snapshot, even while the file
   // is still in use.
-  void tell(ApplyTrouble trouble);
-  void look_at_file();
+  void report_health(ApplyHealth health);
+  void check_file();
   [[nodiscard]] bool commit();
-  void serve_ready();
-  void thin_probes();
+  void serve_ready_reads();
+  void prune_probes();
   void try_reopen(SteadyTime now);
   // Opens the state file, and fails if the file does not match this node's log.
-  [[nodiscard]] chat::StateResult<std::unique_ptr<chat::StateMachine>> open_again() const;
-  void fail_waiting_reads(base::NodeTrouble trouble, const std::string& message);
-  void catch_up();
-  [[nodiscard]] bool run_from_log();  // Returns false if the state has failed.
-  void note_progress();
+  [[nodiscard]] chat::StateResult<std::unique_ptr<chat::StateMachine>> open_checked_state() const;
+  void fail_waiting_reads(base::NodeProblem trouble, const std::string& message);
+  void continue_replay();
+  [[nodiscard]] bool replay_batch();  // Returns false if the state has failed.
+  void publish_progress();
 
-  struct Copying {
+  struct CopyInProgress {
     std::uint64_t id = 0;
     std::string path;
     SteadyTime next_step;
   };
-  void count_on();
-  void copy_on();
-  void end_copy(base::Position position);
+  void continue_hashing();
+  void continue_copy();
+  void finish_copy(base::Position position);
   // If the copy failed for lack of free space, `needed_bytes` is the size of the whole copy.
-  void fail_copy(std::string why, std::uint64_t lacks_bytes = 0);
+  void fail_copy(std::string reason, std::uint64_t needed_bytes = 0);
 
-  StateFile& file_;
+  LiveStateFile& file_;
   const ApplyLimits limits_;
-  ApplyOutlet& outlet_;
+  ApplierPorts& ports_;
   ApplyProgress& progress_;
   Freshness& freshness_;
   SteadyTime now_;                             // The time passed to the current public call.
   std::unique_ptr<chat::StateMachine> state_;  // Null after a failure.
   // The state was reopened, and cannot be used until the log has been replayed into it.
-  bool is_behind_ = false;
+  bool is_replaying_ = false;
   base::Position received_;   // The last entry passed to apply().
   base::Position executed_;   // The last entry applied in this process run, even if it was rolled back.
   base::Position published_;  // Events up to this position have been published.
   std::vector<chat::SharedEvent> events_;                        // Not published yet.
   std::vector<std::pair<Writer, chat::CommandResult>> results_;  // Not delivered yet.
-  std::size_t executed_since_answer_ = 0;
-  std::optional<SteadyTime> open_since_;  // Empty if no transaction is open.
-  SteadyTime next_look_;
+  std::size_t executed_since_flush_ = 0;
+  std::optional<SteadyTime> transaction_started_at_;  // Empty if no transaction is open.
+  SteadyTime next_file_check_;
   std::vector<ReadyReads> waiting_reads_;
-  std::optional<Copying> copying_;
-  SteadyTime next_count_;
-  base::Position counted_;    // The position of the last hash reported for the current file.
-  bool is_given_up_ = false;  // The current file differs from the majority's state.
-  bool is_damaged_ = false;   // The current file has a corrupt page.
+  std::optional<CopyInProgress> copy_;
+  SteadyTime next_hash_step_;
+  base::Position last_hashed_;  // The position of the last hash reported for the current file.
+  bool is_diverged_ = false;    // The current file differs from the majority's state.
+  bool is_damaged_ = false;     // The current file has a corrupt page.
   std::optional<SteadyTime> reopen_at_;
   std::chrono::milliseconds reopen_delay_;  // Doubles with each consecutive failure.
 };

@@ -8,9 +8,9 @@
 
 namespace parley::node {
 
-chat::StateResult<chat::Applied> run_entry(chat::StateMachine& state, const raft::Entry& entry) {
+chat::StateResult<chat::AppliedCommand> apply_entry(chat::StateMachine& state, const raft::Entry& entry) {
   if (entry.kind == raft::EntryKind::command) {
-    const auto stamped = read_stamped_entry(entry.data.view());
+    const auto stamped = parse_timestamped_entry(entry.data.view());
     if (!stamped) {
       return std::unexpected(
           chat::StateError{.what = "an entry that is no command of ours", .is_newer_format = true});
@@ -19,16 +19,16 @@ chat::StateResult<chat::Applied> run_entry(chat::StateMachine& state, const raft
   }
   chat::StateResult<void> done;
   if (entry.kind == raft::EntryKind::founding) {
-    const auto founding = raft::decode_founding(entry.data.view());
-    base::ensure(founding.has_value(), "entry 1 decodes: it was checked before it was stored");
-    done = state.apply_founding(entry.index, founding->cluster_id, founding->state_seed);
+    const auto bootstrap = raft::decode_founding(entry.data.view());
+    base::ensure(bootstrap.has_value(), "entry 1 decodes: it was checked before it was stored");
+    done = state.apply_bootstrap(entry.index, bootstrap->cluster_id, bootstrap->state_seed);
   } else {
-    done = state.apply_nothing(entry.index);
+    done = state.apply_no_op(entry.index);
   }
   if (!done) {
     return std::unexpected(std::move(done.error()));
   }
-  return chat::Applied{};
+  return chat::AppliedCommand{};
 }
 
 }  // namespace parley::node

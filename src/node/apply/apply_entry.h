@@ -7,6 +7,7 @@
 
 namespace parley::node {
 
-[[nodiscard]] chat::StateResult<chat::Applied> run_entry(chat::StateMachine& state, const raft::Entry& entry);
+[[nodiscard]] chat::StateResult<chat::AppliedCommand> apply_entry(chat::StateMachine& state,
+                                                                  const raft::Entry& entry);
 
 }  // namespace parley::node

@@ -15,9 +15,9 @@
 
 namespace parley::node {
 
-class StateFile {
+class LiveStateFile {
  public:
-  explicit StateFile(chat::StateOptions options) : options_(std::move(options)) {}
+  explicit LiveStateFile(chat::StateOptions options) : options_(std::move(options)) {}
 
   [[nodiscard]] chat::StateOptions options() const {
     const std::scoped_lock lock(mutex_);
@@ -28,22 +28,22 @@ class StateFile {
     return std::filesystem::path(options().path).replace_filename(file).string();
   }
   // When this number changes, a file that a reader opened earlier may no longer be the current state.
-  [[nodiscard]] std::uint64_t opening() const { return opening_.load(std::memory_order_acquire); }
+  [[nodiscard]] std::uint64_t generation() const { return generation_.load(std::memory_order_acquire); }
 
-  void opened() { opening_.fetch_add(1, std::memory_order_release); }
-  void change_to(const std::string& file) {
+  void advance_generation() { generation_.fetch_add(1, std::memory_order_release); }
+  void switch_to(const std::string& file) {
     std::string path = path_of(file);
     {
       const std::scoped_lock lock(mutex_);
       options_.path = std::move(path);
     }
-    opened();
+    advance_generation();
   }
 
  private:
   mutable std::mutex mutex_;
   chat::StateOptions options_;  // guarded by mutex_
-  std::atomic<std::uint64_t> opening_{0};
+  std::atomic<std::uint64_t> generation_{0};
 };
 
 }  // namespace parley::node

@@ -14,11 +14,11 @@ namespace {
 constexpr std::size_t kReadsPerSnapshot = 32;
 // No further read starts in a read snapshot of this age. A single query is short, so this keeps every read
 // snapshot under 1 s.
-constexpr std::chrono::milliseconds kSnapshotTime{200};
+constexpr std::chrono::milliseconds kMaxReadSnapshotAge{200};
 
 }  // namespace
 
-ReaderPool::ReaderPool(const StateFile& file, std::size_t threads, std::size_t capacity_reads,
+ReaderPool::ReaderPool(const LiveStateFile& file, std::size_t threads, std::size_t capacity_reads,
                        const Freshness& freshness, const ApplyProgress& progress, IsInLog is_in_log)
     : file_(file),
       freshness_(freshness),
@@ -45,14 +45,14 @@ void ReaderPool::stop() {
   threads_.clear();
 }
 
-void ReaderPool::expect_cluster(const base::ClusterId& cluster_id) {
+void ReaderPool::set_cluster_id(const base::ClusterId& cluster_id) {
   const std::scoped_lock lock(mutex_);
   cluster_id_ = cluster_id;
 }
 
 // The file must be checked because, while the state is unusable, an operator may have replaced it with any
 // other file.
-chat::StateResult<std::unique_ptr<chat::Reader>> ReaderPool::open() const {
+chat::StateResult<std::unique_ptr<chat::Reader>> ReaderPool::open_reader() const {
   auto opened = chat::Reader::open(file_.options());
   if (!opened) {
     return opened;
@@ -75,24 +75,26 @@ bool ReaderPool::is_foreign(const chat::Reader& reader) const {
   return is_of_another_cluster(reader.applied(), reader.cluster_id(), cluster_id_);
 }
 
-std::size_t ReaderPool::serve(chat::Reader& reader, std::vector<PendingRead>& reads, std::size_t first) {
-  const auto asked_at = freshness_.asked_at();
+std::size_t ReaderPool::serve_batch(chat::Reader& reader, std::vector<PendingRead>& reads,
+                                    std::size_t first) {
+  const auto asked_at = freshness_.current_as_of();
   // This must be loaded after `asked_at`. The position then covers at least the data to which the age
   // computed from `asked_at` refers.
-  const base::Position was_readable(progress_.committed.load(std::memory_order_acquire));
+  const base::Position min_position(progress_.committed.load(std::memory_order_acquire));
   if (auto begun = reader.begin(); !begun) {
-    fail(reads[first], base::NodeTrouble::state_unreadable,
+    fail(reads[first], base::NodeProblem::state_unreadable,
          "This node's state cannot be read: " + begun.error().what);
     return first + 1;
   }
-  if (is_foreign(reader) || reader.applied() < was_readable) {
+  if (is_foreign(reader) || reader.applied() < min_position) {
     reader.end();
     return first;
   }
   const auto start = std::chrono::steady_clock::now();
   std::size_t next = first;
   auto now = start;
-  while (next < reads.size() && now - start < kSnapshotTime && reads[next].needs <= reader.applied()) {
+  while (next < reads.size() && now - start < kMaxReadSnapshotAge &&
+         reads[next].min_position <= reader.applied()) {
     PendingRead& read = reads[next++];
     if (read.deadline <= now) {
       fail(read, base::Code::deadline_exceeded, "DEADLINE_EXCEEDED", "The read was not answered in time.");
@@ -109,37 +111,37 @@ std::size_t ReaderPool::serve(chat::Reader& reader, std::vector<PendingRead>& re
 }
 
 void ReaderPool::run() {
-  name_this_thread("read");
+  set_thread_name("read");
   std::unique_ptr<chat::Reader> reader;
-  std::uint64_t opening = 0;
+  std::uint64_t generation = 0;
   while (true) {
-    auto taken = queue_.pop_some(kReadsPerSnapshot);
-    if (taken.empty()) {
+    auto batch = queue_.pop_some(kReadsPerSnapshot);
+    if (batch.empty()) {
       return;
     }
-    if (const std::uint64_t newest = file_.opening(); newest != opening) {
-      opening = newest;
+    if (const std::uint64_t newest = file_.generation(); newest != generation) {
+      generation = newest;
       reader.reset();
     }
-    std::vector<PendingRead> reads(std::make_move_iterator(taken.begin()),
-                                   std::make_move_iterator(taken.end()));
-    bool is_new = false;
+    std::vector<PendingRead> reads(std::make_move_iterator(batch.begin()),
+                                   std::make_move_iterator(batch.end()));
+    bool is_freshly_opened = false;
     for (std::size_t next = 0; next < reads.size();) {
       if (!reader) {
-        auto opened = open();
+        auto opened = open_reader();
         if (!opened) {
-          fail(reads[next++], base::NodeTrouble::state_unreadable,
+          fail(reads[next++], base::NodeProblem::state_unreadable,
                "This node's state cannot be read: " + opened.error().what);
           continue;
         }
         reader = std::move(*opened);
-        is_new = true;
+        is_freshly_opened = true;
       }
-      const std::size_t served = serve(*reader, reads, next);
+      const std::size_t served = serve_batch(*reader, reads, next);
       if (served != next) {
         next = served;
-      } else if (is_new) {
-        fail(reads[next++], base::NodeTrouble::state_unreadable,
+      } else if (is_freshly_opened) {
+        fail(reads[next++], base::NodeProblem::state_unreadable,
              is_foreign(*reader)
                  ? "This node's state file is that of another cluster."
                  : "This node's state is being made again, and is not as far as this read needs.");

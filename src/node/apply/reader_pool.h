@@ -29,7 +29,7 @@ class ReaderPool {
   // Returns true if this node's log has reached the given position. Called on the pool's threads.
   using IsInLog = std::function<bool(base::Position)>;
 
-  ReaderPool(const StateFile& file, std::size_t threads, std::size_t capacity_reads,
+  ReaderPool(const LiveStateFile& file, std::size_t threads, std::size_t capacity_reads,
              const Freshness& freshness, const ApplyProgress& progress, IsInLog is_in_log);
   ~ReaderPool();
   ReaderPool(const ReaderPool&) = delete;
@@ -40,7 +40,7 @@ class ReaderPool {
   void submit(PendingRead read);
   // Sets the log's cluster id once it is known. From then on, the pool refuses to read a state of another
   // cluster.
-  void expect_cluster(const base::ClusterId& cluster_id);
+  void set_cluster_id(const base::ClusterId& cluster_id);
   // Answers the queued reads, then joins the threads.
   void stop();
 
@@ -48,19 +48,20 @@ class ReaderPool {
   void run();
   // Opens a connection. Fails if the state is ahead of this node's log, because such a state would wrongly
   // appear recent enough for every read.
-  [[nodiscard]] chat::StateResult<std::unique_ptr<chat::Reader>> open() const;
+  [[nodiscard]] chat::StateResult<std::unique_ptr<chat::Reader>> open_reader() const;
   // Serves reads from one read snapshot, starting at index `first`. Stops at the snapshot's time limit, or at
   // the first read that needs newer data. Returns the index of the first read that was not served.
-  [[nodiscard]] std::size_t serve(chat::Reader& reader, std::vector<PendingRead>& reads, std::size_t first);
+  [[nodiscard]] std::size_t serve_batch(chat::Reader& reader, std::vector<PendingRead>& reads,
+                                        std::size_t first);
   [[nodiscard]] bool is_foreign(const chat::Reader& reader) const;
 
-  const StateFile& file_;
+  const LiveStateFile& file_;
   const Freshness& freshness_;
   const ApplyProgress& progress_;
   const IsInLog is_in_log_;
   mutable std::mutex mutex_;  // Guards `cluster_id_`.
   base::ClusterId cluster_id_;
-  base::BoundedQueue<PendingRead, base::Consumers::several> queue_;
+  base::BoundedQueue<PendingRead, base::Consumers::multiple> queue_;
   std::vector<std::jthread> threads_;
 };
 

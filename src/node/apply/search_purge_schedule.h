@@ -22,13 +22,13 @@ class PurgeSchedule {
   void on_step(Clock::time_point began, Clock::time_point ended, bool has_more) {
     pass_time_ += ended - began;
     if (!has_more) {
-      next_pass_ = ended + std::min(kPauseFactor * std::exchange(pass_time_, {}), kLongestPause);
+      next_pass_ = ended + std::min(kPauseFactor * std::exchange(pass_time_, {}), kMaxPause);
     }
   }
 
  private:
   static constexpr int kPauseFactor = 50;
-  static constexpr Clock::duration kLongestPause = std::chrono::seconds(30);
+  static constexpr Clock::duration kMaxPause = std::chrono::seconds(30);
 
   Clock::time_point next_pass_;
   Clock::duration pass_time_{};

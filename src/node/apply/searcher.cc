@@ -9,26 +9,26 @@
 namespace parley::node {
 namespace {
 
-constexpr std::size_t kWaitingSearches = 64;
-constexpr std::chrono::seconds kIndexLook{1};
-constexpr std::chrono::seconds kRestAfterFailure{10};
+constexpr std::size_t kMaxQueuedSearches = 64;
+constexpr std::chrono::seconds kIndexPollInterval{1};
+constexpr std::chrono::seconds kIndexRetryDelay{10};
 // The longest time that a search waits for the index to catch up.
-constexpr std::chrono::milliseconds kCatchUpTime{700};
+constexpr std::chrono::milliseconds kMaxIndexCatchUpTime{700};
 // The node is busy if it applied more entries than this since the last poll.
 constexpr std::uint64_t kBusyEntries = 100;
 constexpr std::chrono::seconds kPurgeTimeAtStop{1};
 
 }  // namespace
 
-Searcher::Searcher(const StateFile& file, const ApplyProgress& progress, Ports ports)
+Searcher::Searcher(const LiveStateFile& file, const ApplyProgress& progress, Ports ports)
     : file_(file),
       progress_(progress),
       ports_(std::move(ports)),
-      queue_("searches", kWaitingSearches),
+      queue_("searches", kMaxQueuedSearches),
       index_(file.path_of(kSearchFile)),
       thread_([this](const std::stop_token& stop) { run(stop); }) {}
 
-void Searcher::submit(Search search) {
+void Searcher::submit(PendingSearch search) {
   if (!queue_.try_push(std::move(search))) {
     // NOLINTNEXTLINE(bugprone-use-after-move): a full queue leaves it untouched
     search.done(std::unexpected(base::refused(base::Code::resource_exhausted, "OVERLOADED",
@@ -39,43 +39,45 @@ void Searcher::submit(Search search) {
 void Searcher::stop() {
   queue_.close();
   thread_ = {};
-  for (Search& search : queue_.pop_all()) {
+  for (PendingSearch& search : queue_.pop_all()) {
     search.done(
-        std::unexpected(base::refused(base::NodeTrouble::shutting_down, "This node is shutting down.")));
+        std::unexpected(base::refused(base::NodeProblem::shutting_down, "This node is shutting down.")));
   }
 }
 
 void Searcher::run(const std::stop_token& stop) {
-  name_this_thread("search");
+  set_thread_name("search");
   using Clock = std::chrono::steady_clock;
-  auto next_look = Clock::now() + kIndexLook;
-  std::uint64_t applied_at_look = 0;
+  auto next_poll = Clock::now() + kIndexPollInterval;
+  std::uint64_t applied_at_last_poll = 0;
   bool has_work = false;
   bool is_busy = false;
-  bool is_missed = false;  // A search got incomplete results, so index everything even if the node is busy.
+  bool must_catch_up =
+      false;  // A search got incomplete results, so index everything even if the node is busy.
   while (!stop.stop_requested()) {
-    for (Search& search : queue_.pop_all_until(has_work || is_purge_due() ? Clock::now() : next_look)) {
+    for (PendingSearch& search :
+         queue_.pop_all_until(has_work || is_purge_due() ? Clock::now() : next_poll)) {
       search.deadline = stop.stop_requested() ? Deadline() : search.deadline;
-      auto found = answer(search);
-      is_missed = is_missed || (found && !found->is_complete);
+      auto found = run_search(search);
+      must_catch_up = must_catch_up || (found && !found->is_complete);
       search.done(std::move(found));
     }
-    if (Clock::now() >= next_look) {
-      next_look = Clock::now() + kIndexLook;
+    if (Clock::now() >= next_poll) {
+      next_poll = Clock::now() + kIndexPollInterval;
       const std::uint64_t applied = progress_.applied;
-      is_busy = applied > std::exchange(applied_at_look, applied) + kBusyEntries;
+      is_busy = applied > std::exchange(applied_at_last_poll, applied) + kBusyEntries;
       has_work = progress_.committed != complete_at_ || !index_.has_file();
       if (!has_work) {
         reader_.reset();  // An open connection would keep a replaced state file on the disk.
       }
     }
     if (has_work) {
-      const auto progress = step(is_busy && !is_missed ? Scope::changes_only : Scope::everything);
+      const auto progress = index_step(is_busy && !must_catch_up ? Scope::changes_only : Scope::everything);
       has_work = progress && *progress != Progress::complete && ports_.has_space();
-      is_missed = is_missed && has_work;
+      must_catch_up = must_catch_up && has_work;
       if (!progress && !is_state_broken(progress.error())) {
         spdlog::warn("{}", progress.error().message);
-        next_look = Clock::now() + kRestAfterFailure;
+        next_poll = Clock::now() + kIndexRetryDelay;
       }
     }
     if (is_purge_due()) {
@@ -103,22 +105,23 @@ void Searcher::purge_step() {
 // Purges deleted words without waiting for the schedule, because the node may stay stopped for a long time.
 void Searcher::purge_before_stop() {
   const auto until = std::chrono::steady_clock::now() + kPurgeTimeAtStop;
-  const auto may_go_on = [&] { return std::chrono::steady_clock::now() < until && ports_.has_space(); };
+  const auto may_continue = [&] { return std::chrono::steady_clock::now() < until && ports_.has_space(); };
   bool has_changes = index_.has_file() && progress_.committed != complete_at_;
-  while (has_changes && may_go_on()) {
-    has_changes = step(Scope::changes_only).value_or(Progress::complete) != Progress::complete;
+  while (has_changes && may_continue()) {
+    has_changes = index_step(Scope::changes_only).value_or(Progress::complete) != Progress::complete;
   }
-  while (index_.needs_purge() && may_go_on()) {
+  while (index_.needs_purge() && may_continue()) {
     purge_step();
   }
 }
 
-base::Result<void> Searcher::begin_snapshot() {
+base::Result<void> Searcher::begin_read_snapshot() {
   const std::uint64_t committed = progress_.committed;
   if (committed == 0) {
     return std::unexpected(chat::state_unreadable("it is empty"));
   }
-  if (const std::uint64_t newest = file_.opening(); std::exchange(opening_, newest) != newest || !reader_) {
+  if (const std::uint64_t newest = file_.generation();
+      std::exchange(file_generation_, newest) != newest || !reader_) {
     reader_.reset();
     auto opened = chat::Reader::open(file_.options());
     if (!opened) {
@@ -134,35 +137,35 @@ base::Result<void> Searcher::begin_snapshot() {
   return {};
 }
 
-base::Result<Searcher::Progress> Searcher::step(Scope scope) {
+base::Result<Searcher::Progress> Searcher::index_step(Scope scope) {
   if (!ports_.has_space()) {
     reader_.reset();  // An open connection would keep a replaced state file on the disk.
     return Progress::behind;
   }
-  if (const auto begun = begin_snapshot(); !begun) {
+  if (const auto begun = begin_read_snapshot(); !begun) {
     return std::unexpected(begun.error());
   }
-  auto progress = index_.follow(*reader_, scope);
+  auto progress = index_.advance(*reader_, scope);
   complete_at_ =
       scope == Scope::everything && progress == Progress::complete ? reader_->applied().value() : 0;
   reader_->end();
   return progress;
 }
 
-base::Result<Found> Searcher::answer(const Search& search) {
+base::Result<SearchResults> Searcher::run_search(const PendingSearch& search) {
   const auto began = std::chrono::steady_clock::now();
   if (began >= search.deadline) {
     return std::unexpected(base::refused(base::Code::deadline_exceeded, "DEADLINE_EXCEEDED",
                                          "The search was not answered in time."));
   }
-  auto progress = step();
+  auto progress = index_step();
   // Retries once, because a failed step deletes a damaged index file.
-  progress = progress ? progress : step();
+  progress = progress ? progress : index_step();
   while (progress == Progress::behind && ports_.has_space() &&
-         std::chrono::steady_clock::now() < began + kCatchUpTime) {
-    progress = step();
+         std::chrono::steady_clock::now() < began + kMaxIndexCatchUpTime) {
+    progress = index_step();
   }
-  if (const auto begun = progress ? begin_snapshot() : std::unexpected(progress.error()); !begun) {
+  if (const auto begun = progress ? begin_read_snapshot() : std::unexpected(progress.error()); !begun) {
     return std::unexpected(begun.error());
   }
   // The session is checked in the same read snapshot as the data (rule 4).
@@ -173,7 +176,7 @@ base::Result<Found> Searcher::answer(const Search& search) {
   if (!hits) {
     return std::unexpected(hits.error());
   }
-  return Found{*std::move(hits), *progress != Progress::behind, reader_->applied()};
+  return SearchResults{*std::move(hits), *progress != Progress::behind, reader_->applied()};
 }
 
 }  // namespace parley::node

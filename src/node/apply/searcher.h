@@ -28,12 +28,12 @@ class Searcher {
     // Returns false if the index would use disk space that the log may need.
     std::function<bool()> has_space;
   };
-  Searcher(const StateFile& file, const ApplyProgress& progress, Ports ports);
+  Searcher(const LiveStateFile& file, const ApplyProgress& progress, Ports ports);
   ~Searcher() { stop(); }
   Searcher(const Searcher&) = delete;
   Searcher& operator=(const Searcher&) = delete;
 
-  void submit(Search search);
+  void submit(PendingSearch search);
   // Joins the thread, and fails the searches that are still queued.
   void stop();
 
@@ -42,21 +42,21 @@ class Searcher {
   using Scope = chat::SearchIndex::Scope;
 
   void run(const std::stop_token& stop);
-  [[nodiscard]] base::Result<void> begin_snapshot();
-  [[nodiscard]] base::Result<Progress> step(Scope scope = Scope::everything);
+  [[nodiscard]] base::Result<void> begin_read_snapshot();
+  [[nodiscard]] base::Result<Progress> index_step(Scope scope = Scope::everything);
   [[nodiscard]] bool is_purge_due() const;
   void purge_step();
   void purge_before_stop();
-  [[nodiscard]] base::Result<Found> answer(const Search& search);
+  [[nodiscard]] base::Result<SearchResults> run_search(const PendingSearch& search);
 
-  const StateFile& file_;
+  const LiveStateFile& file_;
   const ApplyProgress& progress_;
   const Ports ports_;
-  base::BoundedQueue<Search> queue_;
+  base::BoundedQueue<PendingSearch> queue_;
   // The following fields are used only on the search thread.
   chat::SearchIndex index_;
   std::unique_ptr<chat::Reader> reader_;
-  std::uint64_t opening_ = 0;
+  std::uint64_t file_generation_ = 0;
   std::uint64_t complete_at_ = 0;  // The index is up to date as of this position. Zero if unknown.
   PurgeSchedule purge_schedule_;
   std::jthread thread_;

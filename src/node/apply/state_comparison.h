@@ -27,31 +27,31 @@ namespace parley::node {
 class StateComparison {
  public:
   using Send = std::function<bool(base::NodeId, PeerMessage)>;
-  using IsInTouch = std::function<bool(const raft::Member&)>;
+  using IsReachable = std::function<bool(const raft::Member&)>;
 
-  StateComparison(const RaftLog& log, const CommonCommand& commands, Send send, IsInTouch is_in_touch,
+  StateComparison(const RaftLog& log, const FormatNegotiation& formats, Send send, IsReachable is_reachable,
                   SteadyTime now);
 
   // Records this node's own hashes, once the Applier has computed them.
-  void counted(const chat::CountedState& state, SteadyTime now);
+  void on_own_hash(const chat::RecomputedHash& state, SteadyTime now);
   // Records that this node's state came from a snapshot or an earlier process run, as of `position`. This
   // node will have no hashes for comparisons up to that position.
-  void begins_after(base::Position position) { begin_ = std::max(begin_, position); }
+  void set_start_position(base::Position position) { start_position_ = std::max(start_position_, position); }
   void on_report(const raft::Member& from, const StateReport& report, SteadyTime now);
   // Starts an operator's request to verify the states. Its callback runs when the outcome is known.
-  void order(PendingOrder order, SteadyTime now);
+  void submit(PendingAdminOperation operation, SteadyTime now);
   // `cluster_time_ms` is this node's best estimate of the cluster time.
   void tick(std::int64_t cluster_time_ms, SteadyTime now);
   void stop();
 
   // Returns true if the leader should propose chat::CompareStates now.
   [[nodiscard]] bool is_due(SteadyTime now) const;
-  void proposed(const LogPlace& place);
+  void on_proposed(const EntryId& entry);
 
   // Returns the position of a comparison which showed that this node's state is wrong, if there is one that
   // has not been handled yet. Such a state must not be read any more.
-  [[nodiscard]] std::optional<base::Position> is_wrong() const;
-  void gave_up(base::Position position) { settled_ = position; }
+  [[nodiscard]] std::optional<base::Position> diverged_at() const;
+  void on_state_discarded(base::Position position) { handled_through_ = position; }
 
   // The number of nodes whose state differed in the newest comparison.
   [[nodiscard]] std::uint32_t differing_nodes() const { return differing_nodes_; }
@@ -60,40 +60,40 @@ class StateComparison {
 
  private:
   struct Comparison {
-    ToldStates told;
-    SteadyTime begun_at;
-    SteadyTime ask_at;
-    std::chrono::milliseconds ask_every{1000};
-    std::vector<base::NodeId> named;  // The differing nodes that were last written to the log output.
+    ReportedHashes reports;
+    SteadyTime started_at;
+    SteadyTime next_send_at;
+    std::chrono::milliseconds send_interval{1000};
+    std::vector<base::NodeId> logged_nodes;  // The differing nodes that were last written to the log output.
   };
-  struct Ordered {
-    PendingOrder what;
-    std::optional<LogPlace> place;  // The CompareStates entry, once it is proposed.
+  struct VerifyOperation {
+    PendingAdminOperation pending;
+    std::optional<EntryId> entry;  // The CompareStates entry, once it is proposed.
   };
 
-  Comparison& at(base::Position position, SteadyTime now);
-  void ask(Comparison& comparison, SteadyTime now);
-  void look_at(base::Position position, Comparison& comparison, SteadyTime now);
+  Comparison& find_or_add(base::Position position, SteadyTime now);
+  void exchange_hashes(Comparison& comparison, SteadyTime now);
+  void evaluate(base::Position position, Comparison& comparison, SteadyTime now);
   // Returns the members that are not known to support the CompareStates command.
-  [[nodiscard]] std::vector<base::NodeId> older_members(SteadyTime now) const;
+  [[nodiscard]] std::vector<base::NodeId> outdated_members(SteadyTime now) const;
   // Returns the operation's outcome, or nullopt if the operation is still in progress.
-  [[nodiscard]] std::optional<OrderOutcome> go_on(Ordered& ordered, SteadyTime now) const;
+  [[nodiscard]] std::optional<AdminOutcome> advance(VerifyOperation& verification, SteadyTime now) const;
   // Returns nullopt if a reachable member has not reported its hash yet and the deadline has not passed.
-  [[nodiscard]] std::optional<StatesCompared> compared(base::Position position, bool is_late) const;
+  [[nodiscard]] std::optional<StatesCompared> build_result(base::Position position, bool is_expired) const;
 
   const RaftLog& log_;
-  const CommonCommand& commands_;
+  const FormatNegotiation& formats_;
   const Send send_;
-  const IsInTouch is_in_touch_;
+  const IsReachable is_reachable_;
   const SteadyTime started_at_;
   const raft::Member self_;
   std::map<base::Position, Comparison> comparisons_;  // Only the newest few.
-  std::vector<Ordered> orders_;
-  base::Position begin_;                // See set_start_position().
-  base::Position settled_;              // Divergence up to this position has already been handled.
-  std::optional<std::int64_t> day_;     // The last day of cluster time that tick() has seen.
-  bool is_new_day_ = false;             // A new day has begun, and its comparison has not been proposed yet.
-  std::optional<SteadyTime> again_at_;  // When to compare again after a difference was found.
+  std::vector<VerifyOperation> operations_;
+  base::Position start_position_;    // See set_start_position().
+  base::Position handled_through_;   // Divergence up to this position has already been handled.
+  std::optional<std::int64_t> day_;  // The last day of cluster time that tick() has seen.
+  bool is_daily_check_due_ = false;  // A new day has begun, and its comparison has not been proposed yet.
+  std::optional<SteadyTime> recheck_at_;  // When to compare again after a difference was found.
   std::uint32_t differing_nodes_ = 0;
   std::string alarm_;
 };

@@ -7,57 +7,62 @@
 namespace parley::node {
 namespace {
 
-bool is_known(const chat::CountedState& state) { return state.counted.version != 0; }
+bool has_state_hash(const chat::RecomputedHash& state) { return state.recomputed.version != 0; }
 
-template <class Says>
-std::size_t count(const ToldStates& told, const std::vector<raft::Member>& voters, Says says) {
+template <class Predicate>
+std::size_t count_voters_if(const ReportedHashes& reports, const std::vector<raft::Member>& voters,
+                            Predicate predicate) {
   return static_cast<std::size_t>(std::ranges::count_if(voters, [&](const raft::Member& voter) {
-    const auto found = told.find(voter);
-    return found != told.end() && says(found->second);
+    const auto found = reports.find(voter);
+    return found != reports.end() && predicate(found->second);
   }));
 }
 
 // A row that changes outside the log alters a node's recomputed hash but not its incremental hash. So even
 // with two nodes, it is clear which one is correct. However, if most voters have wrong rows, no hash counts
 // as correct and those voters keep running, because no leader could be elected without them.
-bool is_right(const chat::StateHash& hash, const ToldStates& told, const std::vector<raft::Member>& voters) {
-  const auto was_led_there = [&](const chat::CountedState& state) { return state.kept == hash; };
-  const auto has_it = [&](const chat::CountedState& state) { return state.counted == hash; };
-  return 2 * count(told, voters, was_led_there) > voters.size() &&
-         2 * count(told, voters, has_it) >= voters.size();
+bool is_correct_hash(const chat::StateHash& hash, const ReportedHashes& reports,
+                     const std::vector<raft::Member>& voters) {
+  const auto incremental_hash_matches = [&](const chat::RecomputedHash& state) {
+    return state.incremental == hash;
+  };
+  const auto rows_match = [&](const chat::RecomputedHash& state) { return state.recomputed == hash; };
+  return 2 * count_voters_if(reports, voters, incremental_hash_matches) > voters.size() &&
+         2 * count_voters_if(reports, voters, rows_match) >= voters.size();
 }
 
 }  // namespace
 
-Likeness StateVerdict::of(const chat::CountedState& told) const {
-  if (!is_known(told) || (right && told.counted.version != right->version)) {
-    return Likeness::not_counted;  // The hash is missing, or has a version that cannot be compared.
+StateMatch StateVerdict::classify(const chat::RecomputedHash& report) const {
+  if (!has_state_hash(report) || (correct_hash && report.recomputed.version != correct_hash->version)) {
+    return StateMatch::not_reported;  // The hash is missing, or has a version that cannot be compared.
   }
-  if (right) {
-    return told.counted == *right ? Likeness::same : Likeness::differs;
+  if (correct_hash) {
+    return report.recomputed == *correct_hash ? StateMatch::same : StateMatch::differs;
   }
-  return is_disputed ? Likeness::disputed : Likeness::same;
+  return is_disputed ? StateMatch::disputed : StateMatch::same;
 }
 
-StateVerdict judge(const ToldStates& told, const raft::Configuration& members) {
+StateVerdict judge_state_hashes(const ReportedHashes& reports, const raft::Configuration& members) {
   StateVerdict verdict;
   std::optional<chat::StateHash> first;
-  for (const auto& [member, state] : told) {
-    if (!is_known(state)) {
+  for (const auto& [member, state] : reports) {
+    if (!has_state_hash(state)) {
       continue;
     }
-    if (is_right(state.kept, told, members.voters) &&
-        (members.outgoing_voters.empty() || is_right(state.kept, told, members.outgoing_voters))) {
-      verdict.right = state.kept;
+    if (is_correct_hash(state.incremental, reports, members.voters) &&
+        (members.outgoing_voters.empty() ||
+         is_correct_hash(state.incremental, reports, members.outgoing_voters))) {
+      verdict.correct_hash = state.incremental;
     }
     if (!first) {
-      first = state.kept;
+      first = state.incremental;
     }
-    const bool is_comparable = state.counted.version == first->version;
+    const bool is_comparable = state.recomputed.version == first->version;
     verdict.is_disputed =
-        verdict.is_disputed || (is_comparable && (state.kept != *first || state.counted != *first));
+        verdict.is_disputed || (is_comparable && (state.incremental != *first || state.recomputed != *first));
   }
-  verdict.is_disputed = verdict.is_disputed && !verdict.right;
+  verdict.is_disputed = verdict.is_disputed && !verdict.correct_hash;
   return verdict;
 }
 

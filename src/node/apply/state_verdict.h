@@ -15,19 +15,20 @@
 
 namespace parley::node {
 
-using ToldStates = std::map<raft::Member, chat::CountedState>;
+using ReportedHashes = std::map<raft::Member, chat::RecomputedHash>;
 
 struct StateVerdict {
   // The correct hash, if one is known. A majority of the voters reported it as their incremental hash, and at
   // least half of the voters recomputed it from their rows.
-  std::optional<chat::StateHash> right;
+  std::optional<chat::StateHash> correct_hash;
   // True if the hashes differ and none of them qualifies as correct.
   bool is_disputed = false;
 
   // Returns how the state of the node that sent `report` compares with the correct state.
-  [[nodiscard]] Likeness of(const chat::CountedState& told) const;
+  [[nodiscard]] StateMatch classify(const chat::RecomputedHash& report) const;
 };
 
-[[nodiscard]] StateVerdict judge(const ToldStates& told, const raft::Configuration& members);
+[[nodiscard]] StateVerdict judge_state_hashes(const ReportedHashes& reports,
+                                              const raft::Configuration& members);
 
 }  // namespace parley::node

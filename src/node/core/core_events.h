@@ -17,12 +17,12 @@
 
 namespace parley::node {
 
-struct PeerSaid {
+struct PeerMessagesReceived {
   raft::Member from;
   std::vector<PeerMessage> messages;  // Messages that arrived together, in order.
-  Place place;                        // One permit per message, which limits the number of queued messages.
+  Permit permit;                      // One permit per message, which limits the number of queued messages.
 };
-struct HelloHeard {
+struct HelloReceived {
   Hello hello;
   bool is_admitted = false;  // True if the peer passed admission and may send messages.
 };
@@ -31,43 +31,44 @@ struct LinkUp {
 };
 struct LinkDown {
   raft::Member peer;
-  LinkLoss why = LinkLoss::replaced;
+  LinkLoss cause = LinkLoss::closed_locally;
 };
 // The peer `by` rejected this node's Hello.
-struct Refused {
+struct HelloRefused {
   base::NodeId by;
   std::string reason;
 };
 // The disk thread has synced all batches up to this number.
-struct Persisted {
+struct BatchPersisted {
   std::uint64_t batch_number = 0;
 };
-struct Fetched {
+struct EntriesFetched {
   raft::FetchRequest request;
   std::vector<raft::Entry> entries;
 };
 // Writes that are committed, but that this node cannot apply and so has no results for. They must be retried.
-struct GivenBack {
+struct ReturnedWrites {
   std::vector<PendingWritePtr> writes;
   std::vector<RemoteWriter> remote;
 };
 // The applier has failed or recovered.
-struct CannotApply {
-  ApplyTrouble trouble;
+struct ApplyHealthChanged {
+  ApplyHealth health;
 };
-struct StateCounted {
-  chat::CountedState state;
+struct StateHashComputed {
+  chat::RecomputedHash state;
 };
 // The node addresses that are recorded in the state, in response to CorePorts::read_announced_addresses().
-struct NodesKnown {
+struct AnnouncedAddressesRead {
   std::vector<chat::NodeAddresses> nodes;
 };
 // This node is about to stop, so it should hand over leadership.
 struct PrepareStop {};
 
-using CoreEvent =
-    std::variant<PendingWritePtr, PendingRead, PendingCallPtr, PeerSaid, HelloHeard, LinkUp, LinkDown,
-                 Refused, Persisted, Fetched, GivenBack, WriteResults, CannotApply, NodesKnown, PrepareStop,
-                 StateCopied, PieceKept, StatePlaced, TakingFailed, PendingOrder, SpaceSeen, StateCounted>;
+using CoreEvent = std::variant<PendingWritePtr, PendingRead, PendingCallPtr, PeerMessagesReceived,
+                               HelloReceived, LinkUp, LinkDown, HelloRefused, BatchPersisted, EntriesFetched,
+                               ReturnedWrites, WriteResults, ApplyHealthChanged, AnnouncedAddressesRead,
+                               PrepareStop, StateCopied, SnapshotPieceWritten, SnapshotFinalized,
+                               SnapshotReceiveFailed, PendingAdminOperation, SpaceReport, StateHashComputed>;
 
 }  // namespace parley::node

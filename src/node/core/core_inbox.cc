@@ -27,14 +27,14 @@ bool CoreInbox::try_push(CoreEvent&& event) {
   return events_.size() < capacity_events_ && add(std::move(event), std::move(lock));
 }
 
-bool CoreInbox::push_waiting(CoreEvent&& event) {
+bool CoreInbox::push_blocking(CoreEvent&& event) {
   std::unique_lock lock(mutex_);
-  not_full_.wait(lock,
-                 [this] { return closed_ || events_.size() < capacity_events_ || core_.is_this_thread(); });
+  not_full_.wait(
+      lock, [this] { return closed_ || events_.size() < capacity_events_ || core_.is_current_thread(); });
   return add(std::move(event), std::move(lock));
 }
 
-std::deque<CoreEvent> CoreInbox::take() {
+std::deque<CoreEvent> CoreInbox::take_all() {
   std::deque<CoreEvent> taken;
   {
     const std::scoped_lock lock(mutex_);
@@ -51,14 +51,14 @@ void CoreInbox::close() {
     const std::scoped_lock lock(mutex_);
     closed_ = true;
   }
-  for (CoreEvent& event : take()) {
-    turn_away(event);
+  for (CoreEvent& event : take_all()) {
+    cancel_event(event);
   }
 }
 
-void turn_away(CoreEvent& event) {
+void cancel_event(CoreEvent& event) {
   const auto refuse = [](auto& pending) {
-    fail(pending, base::NodeTrouble::shutting_down, "This node is shutting down.");
+    fail(pending, base::NodeProblem::shutting_down, "This node is shutting down.");
   };
   if (auto* write = std::get_if<PendingWritePtr>(&event)) {
     refuse(**write);
@@ -66,13 +66,13 @@ void turn_away(CoreEvent& event) {
     refuse(*read);
   } else if (auto* call = std::get_if<PendingCallPtr>(&event)) {
     refuse(**call);
-  } else if (auto* order = std::get_if<PendingOrder>(&event)) {
-    order->done(OrderRefused{.why = OrderRefusal::not_leader});
+  } else if (auto* operation = std::get_if<PendingAdminOperation>(&event)) {
+    operation->done(AdminRefused{.reason = AdminRefusal::not_leader});
   } else if (auto* results = std::get_if<WriteResults>(&event)) {
     finish(*results);
-  } else if (auto* given_back = std::get_if<GivenBack>(&event)) {
-    for (PendingWritePtr& lost : given_back->writes) {
-      refuse(*lost);
+  } else if (auto* returned = std::get_if<ReturnedWrites>(&event)) {
+    for (PendingWritePtr& returned_write : returned->writes) {
+      refuse(*returned_write);
     }
   }
 }

@@ -23,9 +23,9 @@ class CoreInbox {
   [[nodiscard]] bool try_push(CoreEvent&& event);
   // Blocks while the inbox is full. The core thread would deadlock if it waited, so it may exceed the
   // capacity instead. Returns false, and leaves `event` unchanged, if the inbox is closed.
-  [[nodiscard]] bool push_waiting(CoreEvent&& event);
+  [[nodiscard]] bool push_blocking(CoreEvent&& event);
 
-  [[nodiscard]] std::deque<CoreEvent> take();
+  [[nodiscard]] std::deque<CoreEvent> take_all();
 
   // Rejects all further events, and calls cancel_event() for those that are still queued.
   void close();
@@ -43,6 +43,6 @@ class CoreInbox {
 
 // Completes the requests in an event that the core loop will never handle. Writes that already have results
 // receive them, and all other requests fail.
-void turn_away(CoreEvent& event);
+void cancel_event(CoreEvent& event);
 
 }  // namespace parley::node

@@ -10,20 +10,20 @@
 namespace parley::node {
 namespace {
 
-class OwnCoreThread final : public CoreThread {
+class DedicatedCoreThread final : public CoreThread {
  public:
-  void begin(Turn turn) override {
-    thread_ = std::jthread([this, turn = std::move(turn)](const std::stop_token& stop) mutable {
+  void start(Iteration iteration) override {
+    thread_ = std::jthread([this, iteration = std::move(iteration)](const std::stop_token& token) mutable {
       id_ = std::this_thread::get_id();
-      name_this_thread("core");
-      while (!stop.stop_requested()) {
-        parker_.wait_until(turn());
+      set_thread_name("core");
+      while (!token.stop_requested()) {
+        parker_.wait_until(iteration());
       }
     });
   }
   void wake() override { parker_.wake(); }
-  [[nodiscard]] bool is_this_thread() const override { return id_ == std::this_thread::get_id(); }
-  void end() override {
+  [[nodiscard]] bool is_current_thread() const override { return id_ == std::this_thread::get_id(); }
+  void stop() override {
     thread_.request_stop();
     parker_.wake();
     thread_.join();
@@ -37,6 +37,6 @@ class OwnCoreThread final : public CoreThread {
 
 }  // namespace
 
-std::shared_ptr<CoreThread> make_own_core_thread() { return std::make_shared<OwnCoreThread>(); }
+std::shared_ptr<CoreThread> make_dedicated_core_thread() { return std::make_shared<DedicatedCoreThread>(); }
 
 }  // namespace parley::node

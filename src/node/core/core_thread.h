@@ -16,19 +16,19 @@ namespace parley::node {
 class CoreThread {
  public:
   // Runs one loop iteration, and returns the latest time at which the next one must start.
-  using Turn = std::move_only_function<SteadyTime()>;
+  using Iteration = std::move_only_function<SteadyTime()>;
 
   virtual ~CoreThread() = default;
   // Starts calling `iteration` repeatedly. The first call happens at once.
-  virtual void begin(Turn turn) = 0;
+  virtual void start(Iteration iteration) = 0;
   // Ensures that an iteration starts after this call. Several calls may result in a single iteration.
   virtual void wake() = 0;
-  [[nodiscard]] virtual bool is_this_thread() const = 0;
+  [[nodiscard]] virtual bool is_current_thread() const = 0;
   // Waits for a running iteration to finish, and starts no further ones.
-  virtual void end() = 0;
+  virtual void stop() = 0;
 };
 
 // Returns a CoreThread that runs only the core loop, for a node that has no network thread.
-[[nodiscard]] std::shared_ptr<CoreThread> make_own_core_thread();
+[[nodiscard]] std::shared_ptr<CoreThread> make_dedicated_core_thread();
 
 }  // namespace parley::node

@@ -3,11 +3,11 @@
 namespace parley::node {
 namespace {
 
-constexpr std::size_t kKept = 20;
+constexpr std::size_t kMaxLeaderChanges = 20;
 
 }  // namespace
 
-void LeadershipLog::on_status(const LogStatus& status, std::int64_t wall_unix_ms, SteadyTime now) {
+void LeaderHistory::on_status(const LogStatus& status, std::int64_t wall_unix_ms, SteadyTime now) {
   if (!status.leader) {
     return;
   }
@@ -15,13 +15,14 @@ void LeadershipLog::on_status(const LogStatus& status, std::int64_t wall_unix_ms
     return;
   }
   LeaderChange change{.term = status.term.value(), .leader = status.leader->id, .at_unix_ms = wall_unix_ms};
-  if (heard_at_) {
-    const auto gap = std::chrono::duration_cast<std::chrono::milliseconds>(now - *heard_at_).count();
+  if (last_leader_contact_) {
+    const auto gap =
+        std::chrono::duration_cast<std::chrono::milliseconds>(now - *last_leader_contact_).count();
     change.gap_ms = static_cast<std::uint32_t>(gap);
   }
-  heard_at_ = now;
+  last_leader_contact_ = now;
   changes_.push_back(change);
-  if (changes_.size() > kKept) {
+  if (changes_.size() > kMaxLeaderChanges) {
     changes_.erase(changes_.begin());
   }
 }

@@ -12,18 +12,18 @@
 
 namespace parley::node {
 
-class LeadershipLog {
+class LeaderHistory {
  public:
   void on_status(const LogStatus& status, std::int64_t wall_unix_ms, SteadyTime now);
   // Call this when a message from the current leader arrives. The leader itself calls it while its lease
   // holds.
-  void heard_leader(SteadyTime now) { heard_at_ = now; }
+  void on_leader_contact(SteadyTime now) { last_leader_contact_ = now; }
   // Returns the last 20 changes, oldest first.
   [[nodiscard]] const std::vector<LeaderChange>& changes() const { return changes_; }
 
  private:
   std::vector<LeaderChange> changes_;
-  std::optional<SteadyTime> heard_at_;
+  std::optional<SteadyTime> last_leader_contact_;
 };
 
 }  // namespace parley::node

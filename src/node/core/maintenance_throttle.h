@@ -12,15 +12,17 @@
 
 namespace parley::node {
 
-class HousePace {
+class MaintenanceThrottle {
  public:
-  static constexpr std::chrono::seconds kLongestWait{1};
+  static constexpr std::chrono::seconds kIntervalUnderLoad{1};
 
-  [[nodiscard]] bool is_time(bool is_idle, SteadyTime now) const { return is_idle || now >= next_; }
-  void proposed(SteadyTime now) { next_ = now + kLongestWait; }
+  [[nodiscard]] bool may_propose(bool is_idle, SteadyTime now) const {
+    return is_idle || now >= next_allowed_at_;
+  }
+  void on_proposed(SteadyTime now) { next_allowed_at_ = now + kIntervalUnderLoad; }
 
  private:
-  SteadyTime next_;
+  SteadyTime next_allowed_at_;
 };
 
 }  // namespace parley::node

@@ -12,15 +12,16 @@ namespace {
 
 // Returns a message that says why the node cannot be counted as having all blobs, or nullopt if it has them
 // all.
-std::optional<std::string> describe_shortfall(base::NodeId node, const std::optional<blobs::Report>& report) {
+std::optional<std::string> describe_shortfall(base::NodeId node,
+                                              const std::optional<blobs::ScrubReport>& report) {
   if (!report) {
     return fmt::format("node {} did not answer", node.value());
   }
   if (!report->is_finished) {
     return fmt::format("node {} is still checking or copying files", node.value());
   }
-  if (report->lacking > 0) {
-    return fmt::format("node {} lacks {} of {} chunks", node.value(), report->lacking, report->blobs);
+  if (report->missing > 0) {
+    return fmt::format("node {} lacks {} of {} chunks", node.value(), report->missing, report->blobs);
   }
   return std::nullopt;
 }
@@ -29,7 +30,7 @@ std::optional<std::string> describe_shortfall(base::NodeId node, const std::opti
 
 blobs::Members blob_members_of(const NodeStatus& status) {
   blobs::Members members{.cluster_id = status.cluster_id, .self = status.self};
-  for (const PeerView& member : status.nodes) {
+  for (const MemberStatus& member : status.nodes) {
     members.others.insert(member.id);
     if (member.is_voter) {
       members.voters.insert(member.id);
@@ -41,7 +42,7 @@ blobs::Members blob_members_of(const NodeStatus& status) {
 
 Voters voters_of(const NodeStatus& status) {
   Voters voters;
-  for (const PeerView& member : status.nodes) {
+  for (const MemberStatus& member : status.nodes) {
     if (member.is_voter) {
       voters[member.id] = member.incarnation;
     }
@@ -49,14 +50,14 @@ Voters voters_of(const NodeStatus& status) {
   return voters;
 }
 
-base::Result<void> check_files_survive(const blobs::Reports& reports, const NodeStatus& status,
-                                       base::NodeId leaving, Departure departure) {
+base::Result<void> check_files_survive(const blobs::ScrubReports& reports, const NodeStatus& status,
+                                       base::NodeId leaving, NodeDeparture departure) {
   std::size_t complete = 0;
   std::vector<std::string> shortfalls;
-  for (const PeerView& node : status.nodes) {
+  for (const MemberStatus& node : status.nodes) {
     const auto report = reports.find(node.id);
     if (report == reports.end() || node.id == leaving ||
-        (departure == Departure::removal && !node.is_voter)) {
+        (departure == NodeDeparture::removal && !node.is_voter)) {
       continue;
     }
     if (auto shortfall = describe_shortfall(node.id, report->second)) {
@@ -65,7 +66,7 @@ base::Result<void> check_files_survive(const blobs::Reports& reports, const Node
       ++complete;
     }
   }
-  if (shortfalls.empty() || complete > (departure == Departure::removal ? shortfalls.size() : 0)) {
+  if (shortfalls.empty() || complete > (departure == NodeDeparture::removal ? shortfalls.size() : 0)) {
     return {};
   }
   return std::unexpected(base::refused(

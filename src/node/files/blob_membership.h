@@ -18,14 +18,15 @@ namespace parley::node {
 using Voters = std::map<base::NodeId, base::Incarnation>;
 [[nodiscard]] Voters voters_of(const NodeStatus& status);
 
-enum class Departure : std::uint8_t {
+enum class NodeDeparture : std::uint8_t {
   removal,      // The cluster shrinks, so a majority of the remaining voters must have all blobs.
   replacement,  // A new node will fetch the blobs, so one other member with all of them is enough.
 };
 
 // Fails with FILES_NOT_COPIED if losing the disk of node `leaving` could lose files. `reports` holds each
 // member's comparison of its blobs with the state, which must have begun after the operator's request.
-[[nodiscard]] base::Result<void> check_files_survive(const blobs::Reports& reports, const NodeStatus& status,
-                                                     base::NodeId leaving, Departure departure);
+[[nodiscard]] base::Result<void> check_files_survive(const blobs::ScrubReports& reports,
+                                                     const NodeStatus& status, base::NodeId leaving,
+                                                     NodeDeparture departure);
 
 }  // namespace parley::node

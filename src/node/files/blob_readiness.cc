@@ -8,7 +8,7 @@ namespace parley::node {
 namespace {
 
 bool is_absent_at(std::optional<std::uint32_t> age_ms) {
-  return !age_ms || std::chrono::milliseconds(*age_ms) > kLongestAbsence;
+  return !age_ms || std::chrono::milliseconds(*age_ms) > kMaxAbsence;
 }
 
 }  // namespace

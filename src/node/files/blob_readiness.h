@@ -14,7 +14,7 @@ namespace parley::node {
 
 // A node whose state is older than this may have missed uploads. The limit is longer than an election, so a
 // failover takes no node out of service, and shorter than the time after which a silent voter is demoted.
-inline constexpr std::chrono::milliseconds kLongestAbsence{5'000};
+inline constexpr std::chrono::milliseconds kMaxAbsence{5'000};
 
 // A node catches up even if its state refers to no file, because the chat's first upload may not have been
 // applied on this node yet.

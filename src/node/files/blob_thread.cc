@@ -18,7 +18,7 @@ constexpr std::size_t kMaxBlobGets = 512;
 // A message takes one permit, plus one for each 4 KiB of data.
 constexpr std::size_t kMaxBlobMessages = 4'096;
 constexpr std::size_t kMaxBlobTasks = 2 * (kMaxBlobPuts + kMaxBlobGets + kMaxBlobMessages);
-constexpr std::chrono::seconds kInspectBlobDiskEvery{1};
+constexpr std::chrono::seconds kBlobDiskCheckInterval{1};
 
 }  // namespace
 
@@ -27,14 +27,14 @@ BlobThread::BlobThread(ChatNode& node, Transport& transport, const PeerFormats& 
     : node_(node),
       transport_(transport),
       formats_(formats),
-      put_places_(std::make_shared<Places>(kMaxBlobPuts)),
-      get_places_(std::make_shared<Places>(kMaxBlobGets)),
-      message_places_(std::make_shared<Places>(kMaxBlobMessages)),
+      put_permits_(std::make_shared<Permits>(kMaxBlobPuts)),
+      get_permits_(std::make_shared<Permits>(kMaxBlobGets)),
+      message_permits_(std::make_shared<Permits>(kMaxBlobMessages)),
       tasks_("blobs", kMaxBlobTasks),
-      last_ask_(seed >> 1U),
-      keeper_(std::in_place, files, data_folder, static_cast<blobs::Ports&>(*this)) {}
+      last_request_id_(seed >> 1U),
+      service_(std::in_place, files, data_folder, static_cast<blobs::Environment&>(*this)) {}
 
-void BlobThread::begin() {
+void BlobThread::start() {
   thread_ = std::jthread([this](const std::stop_token& stop) { run(stop); });
 }
 
@@ -43,11 +43,11 @@ void BlobThread::stop() {
   tasks_.close();
   thread_ = {};
   std::ignore = tasks_.pop_all();
-  keeper_.reset();
+  service_.reset();
 }
 
 void BlobThread::run(const std::stop_token& stop) {
-  name_this_thread("blobs");
+  set_thread_name("blobs");
   std::deque<Task> tasks;
   for (blobs::Time next = blobs::Time::max(); !stop.stop_requested(); next = step()) {
     if (tasks.empty()) {
@@ -65,91 +65,95 @@ void BlobThread::run(const std::stop_token& stop) {
 
 blobs::Time BlobThread::step() {
   if (readiness_.take_request()) {
-    keeper_->begin_catch_up();
+    service_->begin_catch_up();
   }
   const bool has_files = changed_at_ != 0;
-  if (has_files && inspects_disk_at_ <= now()) {
-    inspects_disk_at_ = now() + kInspectBlobDiskEvery;
-    is_disk_full_ = !keeper_->inspect_disk();
+  if (has_files && next_disk_check_ <= now()) {
+    next_disk_check_ = now() + kBlobDiskCheckInterval;
+    is_disk_full_ = !service_->inspect_disk();
   }
-  const blobs::Time next = keeper_->step();
-  lacking_ = keeper_->patrol().lacking();
-  readiness_.set_behind(keeper_->is_behind());
-  return has_files ? std::min(next, inspects_disk_at_) : next;
+  const blobs::Time next = service_->step();
+  missing_blobs_ = service_->scrubber().missing_count();
+  readiness_.set_behind(service_->is_behind());
+  return has_files ? std::min(next, next_disk_check_) : next;
 }
 
-void BlobThread::describe(NodeStatus& status) const {
+void BlobThread::fill_status(NodeStatus& status) const {
   status.blob_state = readiness_.state(status.as_of.age_ms);
-  status.lacking_blobs = lacking_;
+  status.missing_blobs = missing_blobs_;
   status.is_blob_disk_full = is_disk_full_;
 }
 
 void BlobThread::post(Task task) { std::ignore = tasks_.try_push(std::move(task)); }
 
-void BlobThread::post_call(const std::shared_ptr<Places>& places, auto done, auto begin) {
-  auto place = Place::take(places);
-  if (!place) {
+void BlobThread::post_call(const std::shared_ptr<Permits>& permits, auto done, auto operation) {
+  auto permit = Permit::try_acquire(permits);
+  if (!permit) {
     auto error = base::refused(base::Code::resource_exhausted, "OVERLOADED",
                                "This node has too many files on their way. Try again.");
     error.retry_after_ms = 100;
     done(std::unexpected(std::move(error)));
     return;
   }
-  auto answer = [place = *std::move(place), done = std::move(done)](auto result) mutable {
+  auto respond = [permit = *std::move(permit), done = std::move(done)](auto result) mutable {
     done(std::move(result));
   };
-  post([begin = std::move(begin), answer = std::move(answer)]() mutable { begin(std::move(answer)); });
+  post([operation = std::move(operation), respond = std::move(respond)]() mutable {
+    operation(std::move(respond));
+  });
 }
 
 void BlobThread::put(blobs::Blob blob, Deadline deadline, blobs::PutDone done) {
-  post_call(put_places_, std::move(done), [this, blob = std::move(blob), deadline](blobs::PutDone answer) {
-    keeper_->put(blob, deadline, std::move(answer));
+  post_call(put_permits_, std::move(done), [this, blob = std::move(blob), deadline](blobs::PutDone respond) {
+    service_->put(blob, deadline, std::move(respond));
   });
 }
 
 void BlobThread::get(const base::BlobHash& hash, Deadline deadline, blobs::GetDone done) {
-  post_call(get_places_, std::move(done), [this, hash, deadline](blobs::GetDone answer) {
-    keeper_->get(hash, deadline, std::move(answer));
+  post_call(get_permits_, std::move(done), [this, hash, deadline](blobs::GetDone respond) {
+    service_->get(hash, deadline, std::move(respond));
   });
 }
 
-void BlobThread::survey(base::Position read_for, Deadline deadline, blobs::SurveyDone done) {
+void BlobThread::survey(base::Position verify_position, Deadline deadline, blobs::SurveyDone done) {
   // A fresh check carries a position for nodes of older releases, which ignore `is_fresh`.
-  const blobs::Check check = read_for.is_none()
-                                 ? blobs::Check{.position = base::Position(changed_at_), .is_fresh = true}
-                                 : blobs::Check{.position = read_for, .reads_all = true};
+  const blobs::ScrubRequest check =
+      verify_position.is_none()
+          ? blobs::ScrubRequest{.position = base::Position(changed_at_), .is_fresh = true}
+          : blobs::ScrubRequest{.position = verify_position, .verifies_contents = true};
   if (check.position.is_none()) {
     done({});
     return;
   }
-  post_call(get_places_, std::move(done), [this, check, deadline](blobs::SurveyDone answer) {
-    keeper_->survey(check, deadline, std::move(answer));
+  post_call(get_permits_, std::move(done), [this, check, deadline](blobs::SurveyDone respond) {
+    service_->survey(check, deadline, std::move(respond));
   });
 }
 
 void BlobThread::on_message(base::NodeId from, blobs::Message message) {
-  if (auto place = Place::take(message_places_, 1 + message.data_bytes() / base::kMinChargedBytes)) {
-    post([this, from, message = std::move(message), place = *std::move(place)] {
-      keeper_->on_message(from, message);
+  if (auto permit =
+          Permit::try_acquire(message_permits_, 1 + message.data_bytes() / base::kMinChargedBytes)) {
+    post([this, from, message = std::move(message), permit = *std::move(permit)] {
+      service_->on_message(from, message);
     });
   }
 }
 
-void BlobThread::on_changed(base::Position position) {
+void BlobThread::on_blobs_changed(base::Position position) {
   changed_at_ = position.value();
-  if (!has_news_.exchange(true)) {
+  if (!is_change_queued_.exchange(true)) {
     post([this] {
-      has_news_ = false;
-      keeper_->patrol().notice();
+      is_change_queued_ = false;
+      service_->scrubber().schedule_round();
     });
   }
 }
 
 void BlobThread::on_link_changed() {
-  if (changed_at_ != 0 && !has_link_news_.exchange(true)) {
+  if (changed_at_ != 0 && !is_link_change_queued_.exchange(true)) {
     post([this] {
-      has_link_news_ = false;
-      keeper_->patrol().hurry();
+      is_link_change_queued_ = false;
+      service_->scrubber().on_links_changed();
     });
   }
 }
@@ -160,8 +164,8 @@ void BlobThread::on_status(const NodeStatus& status, std::optional<std::uint32_t
   }
 }
 
-void BlobThread::hold(bool is_held) {
-  post([this, is_held] { keeper_->patrol().hold(is_held); });
+void BlobThread::pause_deletion(bool is_paused) {
+  post([this, is_paused] { service_->scrubber().suspend_deletion(is_paused); });
 }
 
 const blobs::Members& BlobThread::members() {
@@ -172,27 +176,29 @@ const blobs::Members& BlobThread::members() {
 }
 
 bool BlobThread::send(base::NodeId to, blobs::Message message) {
-  if (!formats_.who_know(chat::StateFormat::files).contains(to) || !transport_.send(to, std::move(message))) {
+  if (!formats_.peers_supporting(chat::StateFormat::files).contains(to) ||
+      !transport_.send(to, std::move(message))) {
     return false;
   }
   transport_.flush();
   return true;
 }
 
-void BlobThread::read_named(unsigned first_shelf) {
+void BlobThread::read_referenced_blobs(unsigned first_bucket) {
   node_.read(ReadMode::linearizable, now() + std::chrono::milliseconds(base::kDefaultDeadline_ms),
-             [this, first_shelf](const base::Result<chat::Reader*>& reader, const AsOf&) {
-               auto named = reader ? (*reader)->blobs(first_shelf) : std::unexpected(reader.error());
-               post([this, named = named ? std::optional(*std::move(named)) : std::nullopt] {
-                 keeper_->patrol().on_named(named);
+             [this, first_bucket](const base::Result<chat::Reader*>& reader, const AsOf&) {
+               auto referenced =
+                   reader ? (*reader)->referenced_blobs(first_bucket) : std::unexpected(reader.error());
+               post([this, referenced = referenced ? std::optional(*std::move(referenced)) : std::nullopt] {
+                 service_->scrubber().on_referenced_blobs(referenced);
                });
              });
 }
 
-void BlobThread::warn(const std::string& what) {
-  if (warns_from_ <= now()) {
-    warns_from_ = now() + std::chrono::minutes(1);
-    spdlog::warn("{}", what);
+void BlobThread::warn(const std::string& message) {
+  if (next_warning_at_ <= now()) {
+    next_warning_at_ = now() + std::chrono::minutes(1);
+    spdlog::warn("{}", message);
   }
 }
 

@@ -11,7 +11,7 @@ namespace {
 // A clock counts as slow only if it is this far behind the log, because late heartbeat responses also make
 // clocks look slow. The tolerance is half of the lag at which request ids from clients with correct clocks
 // would be rejected as too far in the future.
-constexpr std::int64_t kOffsetsDiffer_ms = base::kMaxRequestIdAhead_ms / 2;
+constexpr std::int64_t kOffsetTolerance_ms = base::kMaxRequestIdAhead_ms / 2;
 
 std::int64_t steady_ms(SteadyTime now) {
   return std::chrono::duration_cast<std::chrono::milliseconds>(now.time_since_epoch()).count();
@@ -19,26 +19,26 @@ std::int64_t steady_ms(SteadyTime now) {
 
 }  // namespace
 
-void ClusterClock::saw(const chat::Stamp& stamp) {
-  if (stamp.cluster_time_ms > last_in_log_.cluster_time_ms) {
-    last_in_log_ = stamp;
+void ClusterClock::observe(const chat::Timestamp& make_timestamp) {
+  if (make_timestamp.cluster_time_ms > last_in_log_.cluster_time_ms) {
+    last_in_log_ = make_timestamp;
   }
 }
 
-void ClusterClock::became_leader(SteadyTime now) {
+void ClusterClock::on_became_leader(SteadyTime now) {
   leading_since_ = now;
   cluster_time_at_start_ms_ = last_in_log_.cluster_time_ms;
 }
 
-void ClusterClock::own_wall(std::int64_t unix_ms, SteadyTime now) {
+void ClusterClock::record_own_wall_time(std::int64_t unix_ms, SteadyTime now) {
   own_offset_ms_ = unix_ms - steady_ms(now);
 }
 
-void ClusterClock::voter_wall(base::NodeId voter, std::int64_t unix_ms, SteadyTime now) {
+void ClusterClock::record_voter_wall_time(base::NodeId voter, std::int64_t unix_ms, SteadyTime now) {
   voter_offsets_ms_[voter] = unix_ms - steady_ms(now);
 }
 
-void ClusterClock::leader_wall(std::int64_t unix_ms, SteadyTime now) {
+void ClusterClock::record_leader_wall_time(std::int64_t unix_ms, SteadyTime now) {
   leader_offset_ms_ = unix_ms - steady_ms(now);
 }
 
@@ -59,11 +59,11 @@ std::optional<std::int64_t> ClusterClock::median_offset_ms(SteadyTime now) const
   // the wrong one. Use the lower value, unless it is clearly behind the wall time in the log. The tolerance
   // is needed because a late response makes the lower value lag slightly. Without it, the upper value would
   // be chosen once, enter the log, and then win forever.
-  const bool is_behind = steady_ms(now) + lower + kOffsetsDiffer_ms < last_in_log_.wall_unix_ms;
+  const bool is_behind = steady_ms(now) + lower + kOffsetTolerance_ms < last_in_log_.wall_unix_ms;
   return is_behind ? offsets[offsets.size() / 2] : lower;
 }
 
-chat::Stamp ClusterClock::stamp(SteadyTime now) const {
+chat::Timestamp ClusterClock::make_timestamp(SteadyTime now) const {
   return {.cluster_time_ms = cluster_time_ms(now), .wall_unix_ms = wall_unix_ms(now, true)};
 }
 

@@ -24,27 +24,27 @@ namespace parley::node {
 
 class ClusterClock {
  public:
-  explicit ClusterClock(chat::Stamp last_in_log) : last_in_log_(last_in_log) {}
+  explicit ClusterClock(chat::Timestamp last_in_log) : last_in_log_(last_in_log) {}
 
   // Records the timestamp of an entry in this node's log, whichever leader created it.
-  void saw(const chat::Stamp& stamp);
-  void became_leader(SteadyTime now);
+  void observe(const chat::Timestamp& make_timestamp);
+  void on_became_leader(SteadyTime now);
   // Records this node's own wall clock, as read at `now`.
-  void own_wall(std::int64_t unix_ms, SteadyTime now);
+  void record_own_wall_time(std::int64_t unix_ms, SteadyTime now);
   // Records a voter's wall clock, taken from its heartbeat response.
-  void voter_wall(base::NodeId voter, std::int64_t unix_ms, SteadyTime now);
+  void record_voter_wall_time(base::NodeId voter, std::int64_t unix_ms, SteadyTime now);
   // Records the median that the leader sent in its heartbeat.
-  void leader_wall(std::int64_t unix_ms, SteadyTime now);
+  void record_leader_wall_time(std::int64_t unix_ms, SteadyTime now);
 
   // Returns the timestamp for a command that the leader proposes now. Its cluster time never goes back. The
   // clock does not record the timestamp until observe() is called, because the log may refuse the proposal.
-  [[nodiscard]] chat::Stamp stamp(SteadyTime now) const;
+  [[nodiscard]] chat::Timestamp make_timestamp(SteadyTime now) const;
   [[nodiscard]] std::int64_t cluster_time_ms(SteadyTime now) const;
   // Returns the cluster time of the last timestamp in the log.
-  [[nodiscard]] std::int64_t stamped_ms() const { return last_in_log_.cluster_time_ms; }
+  [[nodiscard]] std::int64_t logged_cluster_time_ms() const { return last_in_log_.cluster_time_ms; }
   // Returns how much cluster time has passed since the last timestamp in the log. A change of leader would
   // lose this time.
-  [[nodiscard]] std::int64_t unstamped_ms(SteadyTime now) const {
+  [[nodiscard]] std::int64_t unlogged_cluster_time_ms(SteadyTime now) const {
     return cluster_time_ms(now) - last_in_log_.cluster_time_ms;
   }
   // On the leader, returns the median of the voters' clocks. On a follower, returns the time that the leader
@@ -54,7 +54,7 @@ class ClusterClock {
  private:
   [[nodiscard]] std::optional<std::int64_t> median_offset_ms(SteadyTime now) const;
 
-  chat::Stamp last_in_log_;
+  chat::Timestamp last_in_log_;
   SteadyTime leading_since_;
   std::int64_t cluster_time_at_start_ms_ = 0;
   std::optional<std::int64_t> own_offset_ms_;

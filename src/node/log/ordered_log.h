@@ -16,16 +16,16 @@ namespace parley::node {
 
 // Identifies a log entry. The position alone is not enough, because another term can put a different entry
 // there.
-struct LogPlace {
+struct EntryId {
   base::Position position;
   raft::Term term;
-  auto operator<=>(const LogPlace&) const = default;
+  auto operator<=>(const EntryId&) const = default;
 };
 
 // Explains why a proposal was refused. In every case, nothing was appended.
 enum class ProposeRefusal : std::uint8_t { not_leader, overloaded, handing_over };
 
-struct BarrierAnswer {
+struct BarrierResult {
   std::uint64_t barrier_id = 0;
   // Reads that arrived before the barrier was requested may run once the state has applied this position. If
   // it is nullopt, the barrier failed and must be requested again.
@@ -35,7 +35,7 @@ struct BarrierAnswer {
 struct LogOutput {
   // Entries that are committed *and* stored in this node's own log (rule 3), in order and without gaps.
   std::vector<raft::Entry> committed;
-  std::vector<BarrierAnswer> barriers;
+  std::vector<BarrierResult> barriers;
   bool status_changed = false;  // The leader, term or role has changed since the last output.
 };
 
@@ -56,14 +56,14 @@ class OrderedLog {
   virtual ~OrderedLog() = default;
   // Appends `entry` if this node is the leader. The entry may be lost when the leader changes; an entry of
   // another term is then committed at its position.
-  [[nodiscard]] virtual std::expected<LogPlace, ProposeRefusal> propose(base::Payload entry) = 0;
+  [[nodiscard]] virtual std::expected<EntryId, ProposeRefusal> propose(base::Payload entry) = 0;
   // The result arrives in LogOutput::barriers. It may never arrive, so the caller must retry after a timeout.
-  virtual void barrier(std::uint64_t barrier_id) = 0;
+  virtual void request_read_barrier(std::uint64_t barrier_id) = 0;
   // Reports that the state machine has applied `position`, which lets the log deliver more committed entries.
-  virtual void applied(base::Position position) = 0;
+  virtual void on_applied(base::Position position) = 0;
   // While `allowed` is false, this node gives up leadership and does not campaign. A node that cannot apply
   // entries must not lead (rule 16).
-  virtual void may_lead(bool allowed) = 0;
+  virtual void set_may_lead(bool allowed) = 0;
   [[nodiscard]] virtual LogStatus status() const = 0;
 };
 

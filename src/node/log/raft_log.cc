@@ -15,17 +15,17 @@ std::int64_t to_us(SteadyTime time) {
 
 }  // namespace
 
-RaftLog::RaftLog(raft::Core core, std::chrono::milliseconds tick, RaftWorld& world)
+RaftLog::RaftLog(raft::Core core, std::chrono::milliseconds tick, RaftPorts& ports)
     : core_(std::move(core)),
-      world_(world),
+      ports_(ports),
       ranked_campaign_(
           core_.config().seed,
           std::chrono::microseconds(tick * core_.config().timing.election_timeout_ticks).count()) {}
 
-std::expected<LogPlace, ProposeRefusal> RaftLog::propose(base::Payload entry) {
+std::expected<EntryId, ProposeRefusal> RaftLog::propose(base::Payload entry) {
   const auto index = core_.propose(std::move(entry));
   if (index) {
-    return LogPlace{*index, core_.term()};
+    return EntryId{*index, core_.term()};
   }
   switch (index.error()) {
     case raft::ProposeError::not_leader:
@@ -38,11 +38,11 @@ std::expected<LogPlace, ProposeRefusal> RaftLog::propose(base::Payload entry) {
   base::stop_process("a refusal of a kind that is not known");
 }
 
-void RaftLog::barrier(std::uint64_t barrier_id) { core_.read(barrier_id); }
+void RaftLog::request_read_barrier(std::uint64_t barrier_id) { core_.read(barrier_id); }
 
-void RaftLog::applied(base::Position position) { core_.applied(position); }
+void RaftLog::on_applied(base::Position position) { core_.applied(position); }
 
-void RaftLog::may_lead(bool allowed) { fitness_.can_apply(allowed); }
+void RaftLog::set_may_lead(bool allowed) { eligibility_.can_apply(allowed); }
 
 LogStatus RaftLog::status() const {
   const raft::Role role = core_.role();
@@ -56,44 +56,45 @@ LogStatus RaftLog::status() const {
           .can_commit = core_.lease_holds() && core_.term_has_commit()};
 }
 
-void RaftLog::found(const raft::Founding& founding) { core_.found(founding); }
+void RaftLog::bootstrap(const raft::BootstrapRecord& record) { core_.found(record); }
 
 void RaftLog::step(const raft::Message& message) {
-  is_asked_for_pre_vote_ =
-      is_asked_for_pre_vote_ || std::holds_alternative<raft::PreVoteRequest>(message.body);
+  has_new_pre_vote_request_ =
+      has_new_pre_vote_request_ || std::holds_alternative<raft::PreVoteRequest>(message.body);
   core_.step(message);
 }
 
-void RaftLog::heard(const raft::Member& from) {
+void RaftLog::on_peer_activity(const raft::Member& from) {
   if (core_.leader() == from) {
-    silent_ticks_ = 0;
+    ticks_since_leader_contact_ = 0;
   }
 }
 
-std::optional<raft::Member> RaftLog::silent_leader() const {
+std::optional<raft::Member> RaftLog::timed_out_leader() const {
   const std::uint64_t timeout_ticks = core_.config().timing.election_timeout_ticks;
-  const bool is_silent = core_.role() == raft::Role::follower && 3 * silent_ticks_ >= 2 * timeout_ticks;
-  return is_silent ? core_.leader() : std::nullopt;
+  const bool has_timed_out =
+      core_.role() == raft::Role::follower && 3 * ticks_since_leader_contact_ >= 2 * timeout_ticks;
+  return has_timed_out ? core_.leader() : std::nullopt;
 }
 
 void RaftLog::tick() {
-  ++silent_ticks_;
+  ++ticks_since_leader_contact_;
   core_.tick();
-  fitness_.tick(core_);
+  eligibility_.tick(core_);
 }
 
-void RaftLog::persisted(std::uint64_t batch_number) {
-  fitness_.batch_stored(batch_number);
+void RaftLog::on_persisted(std::uint64_t batch_number) {
+  eligibility_.batch_stored(batch_number);
   core_.persisted(batch_number);
   stored_batch_ = batch_number;
 }
 
-void RaftLog::fetched(const raft::FetchRequest& request, std::vector<raft::Entry> entries) {
+void RaftLog::on_fetched(const raft::FetchRequest& request, std::vector<raft::Entry> entries) {
   core_.fetched(request, std::move(entries));
 }
 
-void RaftLog::connection_lost(const raft::Member& peer, const raft::Candidacies& candidacies,
-                              SteadyTime now) {
+void RaftLog::on_connection_lost(const raft::Member& peer, const raft::Candidacies& candidacies,
+                                 SteadyTime now) {
   if (core_.leader() != peer) {
     return;
   }
@@ -101,12 +102,12 @@ void RaftLog::connection_lost(const raft::Member& peer, const raft::Candidacies&
   ranked_campaign_.begin(core_, peer, candidacies, to_us(now));
 }
 
-std::optional<LogPlace> RaftLog::change_members(const raft::Configuration& next) {
+std::optional<EntryId> RaftLog::change_members(const raft::Configuration& next) {
   const auto index = core_.propose_configuration(next);
-  return index ? std::optional(LogPlace{*index, core_.term()}) : std::nullopt;
+  return index ? std::optional(EntryId{*index, core_.term()}) : std::nullopt;
 }
 
-bool RaftLog::install(const raft::CompactionPoint& point) {
+bool RaftLog::install_snapshot(const raft::CompactionPoint& point) {
   if (!core_.install(point)) {
     return false;
   }
@@ -127,26 +128,26 @@ void RaftLog::campaign_if_alone() {
   }
 }
 
-bool RaftLog::has_batch_under_way() const {
-  return fitness_.has_batches_under_way() ||
+bool RaftLog::has_batch_in_flight() const {
+  return eligibility_.has_batches_under_way() ||
          (core_.role() == raft::Role::leader && core_.commit_index() < core_.last_index());
 }
 
-void RaftLog::offer_batches() {
-  while (!unoffered_batches_.empty() && world_.store(unoffered_batches_.front())) {
-    unoffered_batches_.pop_front();
+void RaftLog::submit_batches() {
+  while (!unsubmitted_batches_.empty() && ports_.store(unsubmitted_batches_.front())) {
+    unsubmitted_batches_.pop_front();
   }
 }
 
-void RaftLog::offer_fetches() {
-  while (!unoffered_fetches_.empty() && world_.fetch(unoffered_fetches_.front())) {
-    unoffered_fetches_.pop_front();
+void RaftLog::submit_fetches() {
+  while (!unsubmitted_fetches_.empty() && ports_.fetch(unsubmitted_fetches_.front())) {
+    unsubmitted_fetches_.pop_front();
   }
 }
 
 LogOutput RaftLog::take_output(SteadyTime now) {
   // If another node has just asked for a pre-vote, send the response before starting a campaign of our own.
-  if (!std::exchange(is_asked_for_pre_vote_, false) && ranked_campaign_.take_turn(core_, to_us(now))) {
+  if (!std::exchange(has_new_pre_vote_request_, false) && ranked_campaign_.take_turn(core_, to_us(now))) {
     core_.campaign();
   }
   raft::Output output = core_.take_output();
@@ -154,26 +155,26 @@ LogOutput RaftLog::take_output(SteadyTime now) {
   // does until on_persisted(). For example, a leader sends entry 5 while its own disk is still writing that
   // entry, but a follower's acknowledgement of entry 5 comes out of a later call.
   for (raft::Message& message : output.messages) {
-    if (const auto* answer = std::get_if<raft::PreVoteResponse>(&message.body);
-        answer != nullptr && answer->granted) {
+    if (const auto* response = std::get_if<raft::PreVoteResponse>(&message.body);
+        response != nullptr && response->granted) {
       ranked_campaign_.give_way(to_us(now));
     }
-    world_.send(std::move(message));
+    ports_.send(std::move(message));
   }
   // 2. Submit the batch. The disk thread writes batches in order, with one sync for all that are waiting, and
   // on_persisted() then reports the batch number.
   if (output.store) {
-    fitness_.batch_leaves(output.store->number);
+    eligibility_.batch_leaves(output.store->number);
     if (output.store->installed) {
       install_batch_ = output.store->number;
     }
-    unoffered_batches_.push_back(std::move(*output.store));
+    unsubmitted_batches_.push_back(std::move(*output.store));
   }
-  offer_batches();
+  submit_batches();
   for (raft::FetchRequest& request : output.fetches) {
-    unoffered_fetches_.push_back(std::move(request));
+    unsubmitted_fetches_.push_back(std::move(request));
   }
-  offer_fetches();
+  submit_fetches();
   snapshot_wanted_ = std::move(output.snapshot);
   // 3. Return the entries that may be applied: those that are committed *and* stored on this node.
   LogOutput result{

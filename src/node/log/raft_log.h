@@ -20,9 +20,9 @@
 namespace parley::node {
 
 // The network and disk operations that RaftLog needs. None of them blocks.
-class RaftWorld {
+class RaftPorts {
  public:
-  virtual ~RaftWorld() = default;
+  virtual ~RaftPorts() = default;
   virtual void send(raft::Message message) = 0;
   // store() queues a batch for the disk thread, and fetch() queues a read of old entries. Both return false
   // if the queue is full, and the caller then retries later in the same order.
@@ -33,46 +33,48 @@ class RaftWorld {
 class RaftLog final : public OrderedLog {
  public:
   // `tick` is the duration of one Raft tick.
-  RaftLog(raft::Core core, std::chrono::milliseconds tick, RaftWorld& world);
+  RaftLog(raft::Core core, std::chrono::milliseconds tick, RaftPorts& ports);
 
   // Implementation of OrderedLog.
-  [[nodiscard]] std::expected<LogPlace, ProposeRefusal> propose(base::Payload entry) override;
-  void barrier(std::uint64_t barrier_id) override;
-  void applied(base::Position position) override;
-  void may_lead(bool allowed) override;
+  [[nodiscard]] std::expected<EntryId, ProposeRefusal> propose(base::Payload entry) override;
+  void request_read_barrier(std::uint64_t barrier_id) override;
+  void on_applied(base::Position position) override;
+  void set_may_lead(bool allowed) override;
   [[nodiscard]] LogStatus status() const override;
 
   // Writes entry 1 into the empty log.
-  void found(const raft::Founding& founding);
+  void bootstrap(const raft::BootstrapRecord& record);
   void step(const raft::Message& message);
   // Reports that `from` is alive. Traffic from the leader resets the timer of timed_out_leader().
-  void heard(const raft::Member& from);
+  void on_peer_activity(const raft::Member& from);
   void tick();
   // Re-evaluates leader eligibility now, without waiting for the next tick, and returns the result.
-  [[nodiscard]] bool is_fit_to_lead() {
-    fitness_.look(core_);
-    return fitness_.is_fit();
+  [[nodiscard]] bool is_eligible_to_lead() {
+    eligibility_.look(core_);
+    return eligibility_.is_fit();
   }
-  void persisted(std::uint64_t batch_number);
-  void fetched(const raft::FetchRequest& request, std::vector<raft::Entry> entries);
+  void on_persisted(std::uint64_t batch_number);
+  void on_fetched(const raft::FetchRequest& request, std::vector<raft::Entry> entries);
   // Lets the core drop the entries up to `point`. This node's state on disk must already include them.
-  void compacted(const raft::CompactionPoint& point) { core_.compacted(point); }
+  void on_compacted(const raft::CompactionPoint& point) { core_.compacted(point); }
   // Switches the log to a received snapshot. Returns false if the snapshot is no longer needed.
-  [[nodiscard]] bool install(const raft::CompactionPoint& point);
+  [[nodiscard]] bool install_snapshot(const raft::CompactionPoint& point);
   // Proposes a new configuration and returns its entry. Returns nullopt if the core refuses the change.
-  [[nodiscard]] std::optional<LogPlace> change_members(const raft::Configuration& next);
+  [[nodiscard]] std::optional<EntryId> change_members(const raft::Configuration& next);
   void step_down() { core_.step_down(); }
-  void transfer_leadership(const raft::Member& to, bool by_order) { core_.transfer_leadership(to, by_order); }
+  void transfer_leadership(const raft::Member& to, bool by_operator) {
+    core_.transfer_leadership(to, by_operator);
+  }
   // Returns the leader if this follower has received nothing from it for two thirds of an election timeout.
   // The caller treats that like a lost connection (rule 10).
-  [[nodiscard]] std::optional<raft::Member> silent_leader() const;
+  [[nodiscard]] std::optional<raft::Member> timed_out_leader() const;
   // Reports that the connection to `peer` is dead. If `peer` is the leader, schedules an early election (rule
   // 10).
-  void connection_lost(const raft::Member& peer, const raft::Candidacies& candidacies, SteadyTime now);
+  void on_connection_lost(const raft::Member& peer, const raft::Candidacies& candidacies, SteadyTime now);
 
   // While more proposals are expected, the leader sends no separate message for a new commit index, because
   // the next append carries that index to the followers.
-  void more_is_coming(bool is_coming) { core_.commit_news_may_wait(is_coming); }
+  void set_more_proposals_expected(bool is_expected) { core_.commit_news_may_wait(is_expected); }
 
   // Starts an election at once if this node is the only member. Even a learner prevents this shortcut,
   // because the learner may know that this node's log is an old copy.
@@ -80,7 +82,7 @@ class RaftLog final : public OrderedLog {
 
   // Returns true if this node has entries that are not on its disk yet, or is a leader with uncommitted
   // entries.
-  [[nodiscard]] bool has_batch_under_way() const;
+  [[nodiscard]] bool has_batch_in_flight() const;
 
   // Sends the core's messages, submits its disk requests, and returns the committed entries and barrier
   // results.
@@ -100,24 +102,24 @@ class RaftLog final : public OrderedLog {
   [[nodiscard]] const raft::Core& core() const { return core_; }
   // Returns a human-readable reason why this node is not eligible to lead, or an empty string if it is
   // eligible.
-  [[nodiscard]] std::string_view why_not_leading() const { return fitness_.why_not(); }
+  [[nodiscard]] std::string_view ineligibility_reason() const { return eligibility_.why_not(); }
   // Like ineligibility_reason(), but also reports a stalled disk on a node that remains the leader.
-  [[nodiscard]] std::string_view trouble() const { return fitness_.trouble(); }
+  [[nodiscard]] std::string_view trouble() const { return eligibility_.trouble(); }
 
  private:
-  void offer_batches();
-  void offer_fetches();
+  void submit_batches();
+  void submit_fetches();
 
   raft::Core core_;
-  RaftWorld& world_;
-  std::deque<raft::StorageBatch> unoffered_batches_;
-  std::deque<raft::FetchRequest> unoffered_fetches_;
+  RaftPorts& ports_;
+  std::deque<raft::StorageBatch> unsubmitted_batches_;
+  std::deque<raft::FetchRequest> unsubmitted_fetches_;
   std::uint64_t stored_batch_ = 0;
   std::uint64_t install_batch_ = 0;
-  std::uint64_t silent_ticks_ = 0;
+  std::uint64_t ticks_since_leader_contact_ = 0;
   std::optional<raft::SnapshotWanted> snapshot_wanted_;
-  bool is_asked_for_pre_vote_ = false;  // A pre-vote request arrived since the last take_output().
-  raft::Fitness fitness_;
+  bool has_new_pre_vote_request_ = false;  // A pre-vote request arrived since the last take_output().
+  raft::LeaderEligibility eligibility_;
   raft::RankedCampaign ranked_campaign_;  // Schedules the early election after the leader is lost.
 };
 

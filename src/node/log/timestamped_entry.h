@@ -11,16 +11,16 @@
 
 namespace parley::node {
 
-inline constexpr std::size_t kStamp_bytes = 16;
+inline constexpr std::size_t kTimestamp_bytes = 16;
 
-struct StampedCommand {
-  chat::Stamp stamp;
+struct TimestampedCommand {
+  chat::Timestamp stamp;
   std::string_view command;  // Points into the entry's payload.
 };
 
-[[nodiscard]] base::Payload make_stamped_entry(const chat::Stamp& stamp, std::string_view command);
+[[nodiscard]] base::Payload make_timestamped_entry(const chat::Timestamp& stamp, std::string_view command);
 
 // Returns nullopt if `entry` is too short to hold a timestamp.
-[[nodiscard]] std::optional<StampedCommand> read_stamped_entry(std::string_view entry);
+[[nodiscard]] std::optional<TimestampedCommand> parse_timestamped_entry(std::string_view entry);
 
 }  // namespace parley::node

@@ -9,27 +9,27 @@
 namespace parley::node {
 namespace {
 
-constexpr std::size_t kMaxHeard = 64;
+constexpr std::size_t kMaxHelloAddresses = 64;
 
 }  // namespace
 
 bool AddressBook::is_listed(base::NodeId id) const {
-  return std::ranges::find(listed_, id, &ListedNode::id) != listed_.end();
+  return std::ranges::find(cluster_list_, id, &ListedNode::id) != cluster_list_.end();
 }
 
-void AddressBook::heard(const Hello& hello) {
-  std::erase_if(heard_, [&](const Heard& known) { return known.id == hello.self.id; });
-  heard_.push_back({hello.self.id, hello.peer_address, hello.has_state()});
-  if (heard_.size() > kMaxHeard) {
+void AddressBook::on_hello(const Hello& hello) {
+  std::erase_if(from_hellos_, [&](const HelloAddress& known) { return known.id == hello.self.id; });
+  from_hellos_.push_back({hello.self.id, hello.peer_address, hello.has_cluster_id()});
+  if (from_hellos_.size() > kMaxHelloAddresses) {
     // Evict the oldest unlisted peer, so that made-up ids cannot push out a listed one. An evicted peer that
     // really exists will send another Hello.
-    const auto oldest =
-        std::ranges::find_if(heard_, [this](const Heard& known) { return !is_listed(known.id); });
-    heard_.erase(oldest == heard_.end() ? heard_.begin() : oldest);
+    const auto oldest = std::ranges::find_if(
+        from_hellos_, [this](const HelloAddress& known) { return !is_listed(known.id); });
+    from_hellos_.erase(oldest == from_hellos_.end() ? from_hellos_.begin() : oldest);
   }
 }
 
-void AddressBook::relayed(const std::vector<ListedNode>& nodes, const raft::Configuration& members) {
+void AddressBook::on_relayed(const std::vector<ListedNode>& nodes, const raft::Configuration& members) {
   for (const ListedNode& node : nodes) {
     relayed_[node.id] = node.peer_address;
   }
@@ -39,10 +39,10 @@ void AddressBook::relayed(const std::vector<ListedNode>& nodes, const raft::Conf
   });
 }
 
-std::vector<ListedNode> AddressBook::to_relay(const std::map<base::NodeId, raft::Member>& connected,
-                                              const raft::Configuration& members) const {
+std::vector<ListedNode> AddressBook::addresses_to_relay(const std::map<base::NodeId, raft::Member>& connected,
+                                                        const raft::Configuration& members) const {
   std::vector<ListedNode> nodes;
-  for (const Heard& node : heard_) {
+  for (const HelloAddress& node : from_hellos_) {
     const auto link = connected.find(node.id);
     if (link != connected.end() && raft::is_member(members, link->second)) {
       nodes.push_back({node.id, node.address});
@@ -51,15 +51,15 @@ std::vector<ListedNode> AddressBook::to_relay(const std::map<base::NodeId, raft:
   return nodes;
 }
 
-void AddressBook::logged(std::vector<chat::NodeAddresses> nodes) {
+void AddressBook::on_announced(std::vector<chat::NodeAddresses> nodes) {
   for (chat::NodeAddresses& node : nodes) {
     const base::NodeId id = node.node;
     // A new announcement is more recent than an address that was relayed before it.
-    if (const auto* before = find_logged(id);
+    if (const auto* before = find_announced(id);
         before != nullptr && before->peer_address != node.peer_address) {
       relayed_.erase(id);
     }
-    logged_[id] = std::move(node);
+    announced_[id] = std::move(node);
   }
 }
 
@@ -70,17 +70,19 @@ std::vector<std::string> AddressBook::addresses(base::NodeId id) const {
       result.push_back(address);
     }
   };
-  if (const auto heard = std::ranges::find(heard_, id, &Heard::id); heard != heard_.end()) {
-    add(heard->address);
+  if (const auto from_hello = std::ranges::find(from_hellos_, id, &HelloAddress::id);
+      from_hello != from_hellos_.end()) {
+    add(from_hello->address);
   }
   if (const auto reported = relayed_.find(id); reported != relayed_.end()) {
     add(reported->second);
   }
-  if (const auto listed = std::ranges::find(listed_, id, &ListedNode::id); listed != listed_.end()) {
-    add(listed->peer_address);
+  if (const auto list_entry = std::ranges::find(cluster_list_, id, &ListedNode::id);
+      list_entry != cluster_list_.end()) {
+    add(list_entry->peer_address);
   }
-  if (const auto* logged = find_logged(id)) {
-    add(logged->peer_address);
+  if (const auto* announced = find_announced(id)) {
+    add(announced->peer_address);
   }
   return result;
 }
@@ -90,14 +92,14 @@ std::string AddressBook::peer_address(base::NodeId id) const {
   return all.empty() ? "" : all.front();
 }
 
-const chat::NodeAddresses* AddressBook::find_logged(base::NodeId id) const {
-  const auto found = logged_.find(id);
-  return found == logged_.end() ? nullptr : &found->second;
+const chat::NodeAddresses* AddressBook::find_announced(base::NodeId id) const {
+  const auto found = announced_.find(id);
+  return found == announced_.end() ? nullptr : &found->second;
 }
 
-std::vector<PeerAddresses> AddressBook::peers(const raft::Configuration& members,
-                                              const std::optional<raft::Member>& leader,
-                                              bool has_state) const {
+std::vector<PeerAddresses> AddressBook::peers_to_dial(const raft::Configuration& members,
+                                                      const std::optional<raft::Member>& leader,
+                                                      bool has_state) const {
   std::set<base::NodeId> ids;
   if (has_state) {
     for (const auto* list : {&members.voters, &members.outgoing_voters, &members.learners}) {
@@ -106,13 +108,13 @@ std::vector<PeerAddresses> AddressBook::peers(const raft::Configuration& members
       }
     }
   } else {
-    for (const ListedNode& node : listed_) {
+    for (const ListedNode& node : cluster_list_) {
       ids.insert(node.id);
     }
   }
   // The leader may be in neither the configuration nor the `--cluster` list. This node must still dial it, to
   // answer the entries or the snapshot that it sends.
-  for (const Heard& node : heard_) {
+  for (const HelloAddress& node : from_hellos_) {
     if (node.has_state && (!has_state || !leader || leader->id == node.id)) {
       ids.insert(node.id);
     }
@@ -127,8 +129,8 @@ std::vector<PeerAddresses> AddressBook::peers(const raft::Configuration& members
   }
   // Also dial the `--join` addresses while this node has an empty log, knows no announced peer addresses, or
   // has no leader. In the last case, every other address that it knows may be out of date.
-  if (!has_state || logged_.empty() || !leader) {
-    for (const std::string& address : join_) {
+  if (!has_state || announced_.empty() || !leader) {
+    for (const std::string& address : join_addresses_) {
       result.push_back({.id = {}, .addresses = {address}});
     }
   }

@@ -20,32 +20,33 @@ namespace parley::node {
 
 class AddressBook {
  public:
-  AddressBook(base::NodeId self, std::vector<ListedNode> listed, std::vector<std::string> join = {})
-      : self_(self), listed_(std::move(listed)), join_(std::move(join)) {}
+  AddressBook(base::NodeId self, std::vector<ListedNode> cluster_list,
+              std::vector<std::string> join_addresses = {})
+      : self_(self), cluster_list_(std::move(cluster_list)), join_addresses_(std::move(join_addresses)) {}
 
-  void heard(const Hello& hello);
+  void on_hello(const Hello& hello);
   // Records addresses that another member has reported. Addresses of nodes outside `members` are ignored.
-  void relayed(const std::vector<ListedNode>& nodes, const raft::Configuration& members);
+  void on_relayed(const std::vector<ListedNode>& nodes, const raft::Configuration& members);
   // Records the addresses that nodes have announced through the log.
-  void logged(std::vector<chat::NodeAddresses> nodes);
+  void on_announced(std::vector<chat::NodeAddresses> nodes);
   // Returns the peers to dial. `has_state` is false while this node's log is empty. Such a node dials the
   // `--cluster` list, the `--join` addresses, and every known peer that has a log. Any other node dials the
   // members and the leader, which may be missing from an outdated configuration. While it has no leader, it
   // also dials every known peer that has a log.
-  [[nodiscard]] std::vector<PeerAddresses> peers(const raft::Configuration& members,
-                                                 const std::optional<raft::Member>& leader,
-                                                 bool has_state) const;
+  [[nodiscard]] std::vector<PeerAddresses> peers_to_dial(const raft::Configuration& members,
+                                                         const std::optional<raft::Member>& leader,
+                                                         bool has_state) const;
   // Returns the addresses that the `connected` members sent in their own Hellos, to be relayed to other
   // members.
-  [[nodiscard]] std::vector<ListedNode> to_relay(const std::map<base::NodeId, raft::Member>& connected,
-                                                 const raft::Configuration& members) const;
+  [[nodiscard]] std::vector<ListedNode> addresses_to_relay(
+      const std::map<base::NodeId, raft::Member>& connected, const raft::Configuration& members) const;
   // Returns null if the node has not announced its addresses through the log.
-  [[nodiscard]] const chat::NodeAddresses* find_logged(base::NodeId id) const;
+  [[nodiscard]] const chat::NodeAddresses* find_announced(base::NodeId id) const;
   // Returns the address that is most likely to be current, or an empty string if none is known.
   [[nodiscard]] std::string peer_address(base::NodeId id) const;
 
  private:
-  struct Heard {
+  struct HelloAddress {
     base::NodeId id;
     std::string address;
     bool has_state = false;
@@ -55,12 +56,12 @@ class AddressBook {
   [[nodiscard]] std::vector<std::string> addresses(base::NodeId id) const;
 
   const base::NodeId self_;
-  const std::vector<ListedNode> listed_;
-  const std::vector<std::string> join_;
+  const std::vector<ListedNode> cluster_list_;
+  const std::vector<std::string> join_addresses_;
   // The newest is last. The size is bounded, because a node with an empty log can send a Hello under any id.
-  std::vector<Heard> heard_;
+  std::vector<HelloAddress> from_hellos_;
   std::map<base::NodeId, std::string> relayed_;
-  std::map<base::NodeId, chat::NodeAddresses> logged_;
+  std::map<base::NodeId, chat::NodeAddresses> announced_;
 };
 
 }  // namespace parley::node

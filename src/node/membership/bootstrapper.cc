@@ -9,158 +9,163 @@
 namespace parley::node {
 namespace {
 
-constexpr std::size_t kMaxHeard = 64;  // Beyond this number, only the Hellos of listed nodes are kept.
+constexpr std::size_t kMaxEmptyPeers = 64;  // Beyond this number, only the Hellos of listed nodes are kept.
 
-bool contains(const std::vector<raft::Member>& members, const raft::Member& member) {
+bool contains_member(const std::vector<raft::Member>& members, const raft::Member& member) {
   return std::ranges::find(members, member) != members.end();
 }
 
-bool names(const raft::Configuration& configuration, const raft::Member& member) {
-  return contains(configuration.voters, member) || contains(configuration.learners, member);
+bool is_in_configuration(const raft::Configuration& configuration, const raft::Member& member) {
+  return contains_member(configuration.voters, member) || contains_member(configuration.learners, member);
 }
 
 }  // namespace
 
-Founder::Founder(raft::Member self, std::vector<ListedNode> listed, std::optional<raft::Founding> stored,
-                 std::vector<base::NodeId> former_members)
+Bootstrapper::Bootstrapper(raft::Member self, std::vector<ListedNode> cluster_list,
+                           std::optional<raft::BootstrapRecord> stored_record,
+                           std::vector<base::NodeId> former_members)
     : self_(self),
-      listed_(std::move(listed)),
-      stored_(std::move(stored)),
+      cluster_list_(std::move(cluster_list)),
+      stored_(std::move(stored_record)),
       former_members_(std::move(former_members)) {}
 
-bool Founder::is_listed(base::NodeId id) const {
-  return std::ranges::find(listed_, id, &ListedNode::id) != listed_.end();
+bool Bootstrapper::is_listed(base::NodeId id) const {
+  return std::ranges::find(cluster_list_, id, &ListedNode::id) != cluster_list_.end();
 }
 
-void Founder::heard(const Hello& hello) {
+void Bootstrapper::on_hello(const Hello& hello) {
   const base::NodeId peer = hello.self.id;
-  if (hello.has_state()) {
-    heard_.erase(peer);
+  if (hello.has_cluster_id()) {
+    empty_peers_.erase(peer);
     // If the list names only this node and a peer with a log dials it, this node must have been a member of
     // that peer's cluster and lost its own log.
-    if (is_listed(peer) || listed_.size() == 1) {
-      have_state_.insert(peer);
+    if (is_listed(peer) || cluster_list_.size() == 1) {
+      bootstrapped_peers_.insert(peer);
     }
     return;
   }
   // The map is bounded, because any process can send a Hello under any id.
-  if (is_listed(peer) || heard_.contains(peer) || heard_.size() < kMaxHeard) {
-    heard_[peer] = hello;
+  if (is_listed(peer) || empty_peers_.contains(peer) || empty_peers_.size() < kMaxEmptyPeers) {
+    empty_peers_[peer] = hello;
   }
-  if (stored_ && names(stored_->configuration, hello.self) && !contains(offers_, hello.self)) {
+  if (stored_ && is_in_configuration(stored_->configuration, hello.self) &&
+      !contains_member(offers_, hello.self)) {
     offers_.push_back(hello.self);
   }
 }
 
-void Founder::lost(const raft::Member& peer) {
-  const auto found = heard_.find(peer.id);
-  if (found != heard_.end() && found->second.self == peer) {
-    heard_.erase(found);
+void Bootstrapper::on_link_down(const raft::Member& peer) {
+  const auto found = empty_peers_.find(peer.id);
+  if (found != empty_peers_.end() && found->second.self == peer) {
+    empty_peers_.erase(found);
   }
 }
 
-void Founder::accepted_by(const raft::Member& peer) {
-  refusals_.erase(peer.id);
-  refusals_.erase(base::NodeId());  // This acceptance also supersedes a rejection by a peer of unknown id.
+void Bootstrapper::on_accepted_by(const raft::Member& peer) {
+  rejections_.erase(peer.id);
+  rejections_.erase(base::NodeId());  // This acceptance also supersedes a rejection by a peer of unknown id.
 }
 
-void Founder::refused_by(base::NodeId peer, std::string reason) { refusals_[peer] = std::move(reason); }
+void Bootstrapper::on_rejected_by(base::NodeId peer, std::string reason) {
+  rejections_[peer] = std::move(reason);
+}
 
-std::vector<base::NodeId> Founder::not_ready() const {
+std::vector<base::NodeId> Bootstrapper::missing_nodes() const {
   std::vector<base::NodeId> missing;
-  for (const ListedNode& node : listed_) {
+  for (const ListedNode& node : cluster_list_) {
     if (node.id == self_.id) {
       continue;
     }
-    const auto found = heard_.find(node.id);
-    if (found == heard_.end() || found->second.founders != listed_) {
+    const auto found = empty_peers_.find(node.id);
+    if (found == empty_peers_.end() || found->second.cluster_list != cluster_list_) {
       missing.push_back(node.id);
     }
   }
   for (const base::NodeId id : former_members_) {
-    if (!is_listed(id) && !heard_.contains(id)) {
+    if (!is_listed(id) && !empty_peers_.contains(id)) {
       missing.push_back(id);
     }
   }
   return missing;
 }
 
-std::optional<raft::Founding> Founder::decide(const FoundingSecrets& secrets) {
-  const bool is_founder = !listed_.empty() && listed_.front().id == self_.id;
-  if (stored_ || decided_ || !is_founder || !have_state_.empty() || !not_ready().empty()) {
+std::optional<raft::BootstrapRecord> Bootstrapper::try_bootstrap(const BootstrapSecrets& secrets) {
+  const bool has_lowest_id = !cluster_list_.empty() && cluster_list_.front().id == self_.id;
+  if (stored_ || has_created_record_ || !has_lowest_id || !bootstrapped_peers_.empty() ||
+      !missing_nodes().empty()) {
     return std::nullopt;
   }
-  decided_ = true;
-  raft::Founding founding{.cluster_id = secrets.cluster_id, .state_seed = secrets.state_seed};
-  founding.configuration.voters.push_back(self_);
-  for (const ListedNode& node : listed_) {
+  has_created_record_ = true;
+  raft::BootstrapRecord record{.cluster_id = secrets.cluster_id, .state_seed = secrets.state_seed};
+  record.configuration.voters.push_back(self_);
+  for (const ListedNode& node : cluster_list_) {
     if (node.id != self_.id) {
-      founding.configuration.voters.push_back(heard_.at(node.id).self);
+      record.configuration.voters.push_back(empty_peers_.at(node.id).self);
     }
   }
-  return founding;
+  return record;
 }
 
-bool Founder::takes(const raft::Founding& offer) const {
-  return !stored_ && !decided_ && names(offer.configuration, self_);
+bool Bootstrapper::accepts_offer(const raft::BootstrapRecord& offer) const {
+  return !stored_ && !has_created_record_ && is_in_configuration(offer.configuration, self_);
 }
 
-void Founder::stored(const raft::Founding& founding) {
-  stored_ = founding;
-  for (const auto& [peer, hello] : heard_) {
-    if (names(founding.configuration, hello.self)) {
+void Bootstrapper::on_stored(const raft::BootstrapRecord& record) {
+  stored_ = record;
+  for (const auto& [peer, hello] : empty_peers_) {
+    if (is_in_configuration(record.configuration, hello.self)) {
       offers_.push_back(hello.self);
     }
   }
 }
 
-std::vector<raft::Member> Founder::take_offers() { return std::exchange(offers_, {}); }
+std::vector<raft::Member> Bootstrapper::take_offers() { return std::exchange(offers_, {}); }
 
-void Founder::not_offered(const raft::Member& peer) {
-  if (!contains(offers_, peer)) {
+void Bootstrapper::requeue_offer(const raft::Member& peer) {
+  if (!contains_member(offers_, peer)) {
     offers_.push_back(peer);
   }
 }
 
-std::string Founder::refusal() const {
-  if (refusals_.empty()) {
+std::string Bootstrapper::rejection_message() const {
+  if (rejections_.empty()) {
     return "";
   }
-  const auto& [peer, reason] = *refusals_.begin();
+  const auto& [peer, reason] = *rejections_.begin();
   return peer.is_none() ? "not taken in yet: " + reason
                         : fmt::format("not taken in by node {}: {}", peer.value(), reason);
 }
 
-std::string Founder::trouble() const {
-  const bool founds_alone =
-      listed_.size() == 1 && is_listed(self_.id) && have_state_.empty() && not_ready().empty();
-  if (stored_ || founds_alone) {
+std::string Bootstrapper::problem() const {
+  const bool bootstraps_alone = cluster_list_.size() == 1 && is_listed(self_.id) &&
+                                bootstrapped_peers_.empty() && missing_nodes().empty();
+  if (stored_ || bootstraps_alone) {
     return "";
   }
-  if (std::string why = refusal(); !why.empty()) {
-    return why;
+  if (std::string message = rejection_message(); !message.empty()) {
+    return message;
   }
-  if (!have_state_.empty()) {
+  if (!bootstrapped_peers_.empty()) {
     return fmt::format("this node has no data yet, but node {} has: waiting to be taken in",
-                       have_state_.begin()->value());
+                       bootstrapped_peers_.begin()->value());
   }
   std::vector<std::uint32_t> missing;
-  for (const base::NodeId id : not_ready()) {
+  for (const base::NodeId id : missing_nodes()) {
     missing.push_back(id.value());
   }
   if (!missing.empty()) {
     return fmt::format("the cluster is not founded yet: waiting for {} {}",
                        missing.size() == 1 ? "node" : "nodes", fmt::join(missing, ", "));
   }
-  if (listed_.empty()) {
+  if (cluster_list_.empty()) {
     return "not a member of a cluster yet";
   }
   return "the cluster is not founded yet";
 }
 
-std::string describe(const std::vector<ListedNode>& listed) {
+std::string format_cluster_list(const std::vector<ListedNode>& cluster_list) {
   std::string text;
-  for (const ListedNode& node : listed) {
+  for (const ListedNode& node : cluster_list) {
     text += fmt::format("{}{}={}", text.empty() ? "" : ",", node.id.value(), node.peer_address);
   }
   return text;

@@ -3,42 +3,43 @@
 namespace parley::node {
 namespace {
 
-constexpr std::size_t kMostBefore = 64;
-constexpr std::size_t kMostMembers = 64;  // Each incarnation counts as a separate member.
+constexpr std::size_t kMaxReplacedProcesses = 64;
+constexpr std::size_t kMaxGuardedMembers = 64;  // Each incarnation counts as a separate member.
 
 }  // namespace
 
-void Processes::link_up(const Speaker& to) {
-  if (to.process == 0) {
+void DuplicateProcessGuard::on_link_up(const PeerIdentity& to) {
+  if (to.process_run_id == 0) {
     return;  // The peer runs an older release, which sends no process id.
   }
-  if (known_.size() >= kMostMembers && !known_.contains(to.member)) {
+  if (known_.size() >= kMaxGuardedMembers && !known_.contains(to.member)) {
     std::erase_if(known_, [](const auto& known) { return !known.second.is_linked; });
   }
-  Known& known = known_[to.member];
+  MemberProcesses& known = known_[to.member];
   known.is_linked = true;
-  if (known.newest == to.process || known.before.contains(to.process)) {
+  if (known.current == to.process_run_id || known.replaced.contains(to.process_run_id)) {
     return;
   }
-  if (known.newest != 0) {
-    if (known.before.size() >= kMostBefore) {
-      known.before.erase(known.before.begin());
+  if (known.current != 0) {
+    if (known.replaced.size() >= kMaxReplacedProcesses) {
+      known.replaced.erase(known.replaced.begin());
     }
-    known.before.insert(known.newest);
+    known.replaced.insert(known.current);
   }
-  known.newest = to.process;
+  known.current = to.process_run_id;
 }
 
-void Processes::link_down(const raft::Member& to) {
+void DuplicateProcessGuard::on_link_down(const raft::Member& to) {
   if (const auto known = known_.find(to); known != known_.end()) {
     known->second.is_linked = false;
   }
 }
 
-bool Processes::may_speak(const Speaker& who) const {
-  const auto known = known_.find(who.member);
-  return who.process == 0 || known == known_.end() || known->second.newest == who.process ||
-         (!known->second.is_linked && !known->second.before.contains(who.process));
+bool DuplicateProcessGuard::is_accepted_process(const PeerIdentity& sender) const {
+  const auto known = known_.find(sender.member);
+  return sender.process_run_id == 0 || known == known_.end() ||
+         known->second.current == sender.process_run_id ||
+         (!known->second.is_linked && !known->second.replaced.contains(sender.process_run_id));
 }
 
 }  // namespace parley::node

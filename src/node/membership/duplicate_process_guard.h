@@ -17,23 +17,23 @@
 
 namespace parley::node {
 
-class Processes {
+class DuplicateProcessGuard {
  public:
-  void link_up(const Speaker& to);
-  void link_down(const raft::Member& to);
+  void on_link_up(const PeerIdentity& to);
+  void on_link_down(const raft::Member& to);
 
   // Returns false if a different process acts as this member.
-  [[nodiscard]] bool may_speak(const Speaker& who) const;
+  [[nodiscard]] bool is_accepted_process(const PeerIdentity& sender) const;
 
  private:
-  struct Known {
-    std::uint64_t newest = 0;
+  struct MemberProcesses {
+    std::uint64_t current = 0;
     bool is_linked = false;
     // Ids of replaced processes. The ids are random and do not show their age, so an arbitrary one is dropped
     // when the set is full.
-    std::set<std::uint64_t> before;
+    std::set<std::uint64_t> replaced;
   };
-  std::map<raft::Member, Known> known_;
+  std::map<raft::Member, MemberProcesses> known_;
 };
 
 }  // namespace parley::node

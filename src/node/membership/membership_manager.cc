@@ -14,66 +14,67 @@
 namespace parley::node {
 namespace {
 
-constexpr std::size_t kMostNewcomers = 16;
+constexpr std::size_t kMaxTrackedNodes = 16;
 // A bound is needed because a node with an empty log can send a Hello under any id.
-constexpr std::size_t kMostKnown = 64;
-constexpr std::size_t kMostOrders = 16;
-constexpr std::chrono::seconds kForgotten{15};  // A node that still wants to join keeps repeating its Hello.
+constexpr std::size_t kMaxRememberedHellos = 64;
+constexpr std::size_t kMaxActiveOperations = 16;
+constexpr std::chrono::seconds kJoinRequestExpiry{
+    15};  // A node that still wants to join keeps repeating its Hello.
 // Hellos with a removed id are ignored for this long, because peers that do not know of the removal yet may
 // still forward them.
-constexpr std::chrono::seconds kStillHeardOf{3};
+constexpr std::chrono::seconds kRemovedIdQuietPeriod{3};
 // This is long because a connected node sends its Hello only once.
-constexpr std::chrono::minutes kStrangerForgotten{10};
-constexpr std::chrono::milliseconds kToldEvery{500};
+constexpr std::chrono::minutes kNonMemberExpiry{10};
+constexpr std::chrono::milliseconds kMembershipResendInterval{500};
 
-OrderRefusal refusal_of(raft::StewardError error) {
+AdminRefusal to_admin_refusal(raft::PolicyError error) {
   switch (error) {
-    case raft::StewardError::not_leader:
-      return OrderRefusal::not_leader;
-    case raft::StewardError::cannot_commit:
-      return OrderRefusal::cannot_commit;
-    case raft::StewardError::change_under_way:
-      return OrderRefusal::change_in_progress;
-    case raft::StewardError::already_member:
-    case raft::StewardError::id_lives:
-      return OrderRefusal::already_member;
-    case raft::StewardError::too_many_members:
-      return OrderRefusal::too_many_members;
-    case raft::StewardError::not_member:
-      return OrderRefusal::not_member;
-    case raft::StewardError::still_alive:
-      return OrderRefusal::still_alive;
-    case raft::StewardError::only_voter:
-      return OrderRefusal::only_voter;
-    case raft::StewardError::loses_majority:
-      return OrderRefusal::loses_majority;
-    case raft::StewardError::loses_spare:
-      return OrderRefusal::loses_spare;
-    case raft::StewardError::not_a_voter:
-      return OrderRefusal::not_a_voter;
-    case raft::StewardError::silent:
-      return OrderRefusal::not_reached;
-    case raft::StewardError::behind:
-      return OrderRefusal::behind;
-    case raft::StewardError::not_fit:
-    case raft::StewardError::nobody_fit:
-      return OrderRefusal::nobody_fit;
+    case raft::PolicyError::not_leader:
+      return AdminRefusal::not_leader;
+    case raft::PolicyError::cannot_commit:
+      return AdminRefusal::cannot_commit;
+    case raft::PolicyError::change_under_way:
+      return AdminRefusal::change_in_progress;
+    case raft::PolicyError::already_member:
+    case raft::PolicyError::id_lives:
+      return AdminRefusal::already_member;
+    case raft::PolicyError::too_many_members:
+      return AdminRefusal::too_many_members;
+    case raft::PolicyError::not_member:
+      return AdminRefusal::not_member;
+    case raft::PolicyError::still_alive:
+      return AdminRefusal::still_alive;
+    case raft::PolicyError::only_voter:
+      return AdminRefusal::only_voter;
+    case raft::PolicyError::loses_majority:
+      return AdminRefusal::loses_majority;
+    case raft::PolicyError::loses_spare:
+      return AdminRefusal::loses_fault_tolerance;
+    case raft::PolicyError::not_a_voter:
+      return AdminRefusal::not_a_voter;
+    case raft::PolicyError::silent:
+      return AdminRefusal::not_reached;
+    case raft::PolicyError::behind:
+      return AdminRefusal::behind;
+    case raft::PolicyError::not_fit:
+    case raft::PolicyError::nobody_fit:
+      return AdminRefusal::none_eligible;
   }
-  return OrderRefusal::not_leader;
+  return AdminRefusal::not_leader;
 }
 
 // Returns true for errors that clear up within moments, so that the operation should wait instead of failing.
-bool may_pass(raft::StewardError error) {
-  return error == raft::StewardError::change_under_way || error == raft::StewardError::cannot_commit;
+bool is_transient_policy_error(raft::PolicyError error) {
+  return error == raft::PolicyError::change_under_way || error == raft::PolicyError::cannot_commit;
 }
 
-bool has_id(const raft::Configuration& configuration, base::NodeId id) {
+bool has_member_with_id(const raft::Configuration& configuration, base::NodeId id) {
   return std::ranges::any_of(raft::all_members(configuration),
                              [id](const raft::Member& member) { return member.id == id; });
 }
 
 // Returns text such as "nodes 1, 2, 3 vote" or "node 4 learns".
-std::string what_they_do(const std::vector<raft::Member>& members, std::string_view verb) {
+std::string describe_role(const std::vector<raft::Member>& members, std::string_view verb) {
   std::vector<std::uint32_t> ids;
   for (const raft::Member& member : members) {
     ids.push_back(member.id.value());
@@ -84,8 +85,9 @@ std::string what_they_do(const std::vector<raft::Member>& members, std::string_v
 
 }  // namespace
 
-MemberKeeper::MemberKeeper(RaftLog& log, Send send, std::uint32_t priority, raft::StewardshipLimits limits)
-    : log_(log), send_(std::move(send)), steward_(limits) {
+MembershipManager::MembershipManager(RaftLog& log, Send send, std::uint32_t priority,
+                                     raft::MembershipPolicyLimits limits)
+    : log_(log), send_(std::move(send)), policy_(limits) {
   candidacies_[log_.core().config().self.id] = {.priority = priority};
 }
 
@@ -93,64 +95,66 @@ MemberKeeper::MemberKeeper(RaftLog& log, Send send, std::uint32_t priority, raft
 // an incarnation that no longer runs, and such a stale Hello may even have replaced the running incarnation.
 // So a former member may rejoin in one case: it sends the Hello itself, its id is still in the configuration,
 // and its log is empty, so that it has no data that could be wrong.
-bool MemberKeeper::is_barred(const Hello& hello, HeardFrom whom) const {
-  return left_.contains(hello.self) && (whom == HeardFrom::another || hello.has_state() ||
-                                        !has_id(log_.core().configuration(), hello.self.id));
+bool MembershipManager::is_barred(const Hello& hello, HelloSource source) const {
+  return former_members_.contains(hello.self) &&
+         (source == HelloSource::forwarded || hello.has_cluster_id() ||
+          !has_member_with_id(log_.core().configuration(), hello.self.id));
 }
 
-void MemberKeeper::heard(const Hello& hello, bool is_announced, HeardFrom whom, SteadyTime now) {
+void MembershipManager::on_hello(const Hello& hello, bool is_announced, HelloSource source, SteadyTime now) {
   const auto removed = removed_at_.find(hello.self.id);
-  if (is_barred(hello, whom) || (removed != removed_at_.end() && now - removed->second < kStillHeardOf)) {
+  if (is_barred(hello, source) ||
+      (removed != removed_at_.end() && now - removed->second < kRemovedIdQuietPeriod)) {
     return;
   }
   const base::NodeId id = hello.self.id;
   // The Hello is kept even if this node does not know the members yet, because most peers send it only once.
-  if (members_said_.contains(id) || members_said_.size() < kMostKnown) {
+  if (last_hellos_.contains(id) || last_hellos_.size() < kMaxRememberedHellos) {
     candidacies_[id].priority = hello.priority;
-    members_said_[id] = hello;
+    last_hellos_[id] = hello;
   }
-  if (hello.has_state() && (is_announced || !raft::is_member(log_.core().configuration(), hello.self))) {
-    newcomers_.erase(id);
-  } else if (newcomers_.contains(id) || newcomers_.size() < kMostNewcomers) {
-    Newcomer& newcomer = newcomers_[id];
-    newcomer.hello = hello;
-    newcomer.heard_at = now;
-    newcomer.whom = whom;
-  }
-}
-
-bool MemberKeeper::speaks_newest_protocol(base::NodeId id) const {
-  const auto said = members_said_.find(id);
-  return said != members_said_.end() && said->second.peer_protocol >= kPeerProtocol;
-}
-
-void MemberKeeper::announced(base::NodeId id) {
-  const auto newcomer = newcomers_.find(id);
-  if (newcomer != newcomers_.end() && newcomer->second.hello.has_state()) {
-    newcomers_.erase(newcomer);
+  if (hello.has_cluster_id() && (is_announced || !raft::is_member(log_.core().configuration(), hello.self))) {
+    joiners_.erase(id);
+  } else if (joiners_.contains(id) || joiners_.size() < kMaxTrackedNodes) {
+    TrackedNode& joiner = joiners_[id];
+    joiner.hello = hello;
+    joiner.last_hello_at = now;
+    joiner.source = source;
   }
 }
 
-void MemberKeeper::heard_stranger(const Hello& hello, SteadyTime now) {
-  const bool has_room = strangers_.size() < kMostNewcomers || strangers_.contains(hello.self.id);
-  if (hello.peer_protocol == 0 || !has_room) {
+bool MembershipManager::supports_current_protocol(base::NodeId id) const {
+  const auto found = last_hellos_.find(id);
+  return found != last_hellos_.end() && found->second.peer_protocol >= kPeerProtocol;
+}
+
+void MembershipManager::on_address_announced(base::NodeId id) {
+  const auto joiner = joiners_.find(id);
+  if (joiner != joiners_.end() && joiner->second.hello.has_cluster_id()) {
+    joiners_.erase(joiner);
+  }
+}
+
+void MembershipManager::on_non_member(const Hello& hello, SteadyTime now) {
+  const bool has_capacity = non_members_.size() < kMaxTrackedNodes || non_members_.contains(hello.self.id);
+  if (hello.peer_protocol == 0 || !has_capacity) {
     return;
   }
-  Newcomer& stranger = strangers_[hello.self.id];
-  stranger.hello = hello;
-  stranger.heard_at = now;
+  TrackedNode& non_member = non_members_[hello.self.id];
+  non_member.hello = hello;
+  non_member.last_hello_at = now;
 }
 
-void MemberKeeper::heard_stranger(const raft::Member& member, SteadyTime now) {
-  const auto said = members_said_.find(member.id);
-  if (said != members_said_.end() && said->second.self == member) {
-    heard_stranger(said->second, now);
+void MembershipManager::on_non_member(const raft::Member& member, SteadyTime now) {
+  const auto found = last_hellos_.find(member.id);
+  if (found != last_hellos_.end() && found->second.self == member) {
+    on_non_member(found->second, now);
   }
 }
 
 // Only an established leader with no change in progress knows for certain who the members are. Any other
 // node's log may be out of date.
-bool MemberKeeper::knows_members() const {
+bool MembershipManager::is_membership_certain() const {
   const raft::Status status = log_.core().status();
   return status.role == raft::Role::leader && status.lease_holds && status.term_has_commit &&
          !status.change_under_way;
@@ -159,7 +163,7 @@ bool MemberKeeper::knows_members() const {
 // A non-member may be another incarnation of a member with the same id. It is contacted only while that
 // member is unreachable. The member's disk may then be gone for good, and the non-member may be its
 // replacement, whose configuration entry was lost in a change of leader.
-bool MemberKeeper::has_live_member(base::NodeId id) const {
+bool MembershipManager::has_live_member(base::NodeId id) const {
   const raft::Status status = log_.core().status();
   return std::ranges::any_of(status.peers, [id](const raft::PeerStatus& peer) {
     return peer.member.id == id && peer.recently_active;
@@ -168,219 +172,227 @@ bool MemberKeeper::has_live_member(base::NodeId id) const {
 
 // Asks each non-member for its last committed entry. on_removal_message() decides from the answer whether the
 // node was removed.
-void MemberKeeper::ask_strangers(SteadyTime now) {
+void MembershipManager::query_non_members(SteadyTime now) {
   const raft::Configuration& members = log_.core().configuration();
-  std::erase_if(strangers_, [&](const auto& item) {
-    return now - item.second.heard_at >= kStrangerForgotten ||
+  std::erase_if(non_members_, [&](const auto& item) {
+    return now - item.second.last_hello_at >= kNonMemberExpiry ||
            raft::is_member(members, item.second.hello.self);
   });
-  if (!knows_members()) {
+  if (!is_membership_certain()) {
     return;
   }
-  for (auto& [id, stranger] : strangers_) {
-    if (now - stranger.told_at >= kToldEvery && !has_live_member(id)) {
-      stranger.told_at = now;
+  for (auto& [id, non_member] : non_members_) {
+    if (now - non_member.last_sent_at >= kMembershipResendInterval && !has_live_member(id)) {
+      non_member.last_sent_at = now;
       // If there is no link yet, a later tick sends the question again.
-      [[maybe_unused]] const bool sent = send_(id, Removal{.word = Removal::Word::what_have_you});
+      [[maybe_unused]] const bool sent =
+          send_(id, RemovalMessage{.kind = RemovalMessage::Kind::commit_query});
     }
   }
 }
 
 // Handles a member's report that its log was rolled back. The rest of its log can no longer be trusted. The
 // member is first demoted to a learner, and then allowed to wipe its data and rejoin as a new incarnation.
-void MemberKeeper::heard_of_loss(const raft::Member& from, SteadyTime now) {
-  if (!knows_members()) {
+void MembershipManager::on_rollback_report(const raft::Member& from, SteadyTime now) {
+  if (!is_membership_certain()) {
     return;
   }
   if (!raft::is_member(log_.core().configuration(), from)) {
-    heard_stranger(from, now);
+    on_non_member(from, now);
     return;
   }
-  const auto answer = steward_.replace(log_.core(), from.id);
+  const auto answer = policy_.replace(log_.core(), from.id);
   if (!answer) {
     return;  // Too few voters would remain, or the member still counts as active. It will repeat its report.
   }
   if (*answer) {
-    carry_out(**answer);
+    execute(**answer);
   } else {
     // If this message is lost, the member repeats its report.
-    [[maybe_unused]] const bool sent = send_(from.id, Removal{.word = Removal::Word::begin_anew});
+    [[maybe_unused]] const bool sent =
+        send_(from.id, RemovalMessage{.kind = RemovalMessage::Kind::wipe_and_rejoin});
   }
 }
 
-Standing MemberKeeper::on_removal(const raft::Member& from, const Removal& said, SteadyTime now) {
+MembershipNews MembershipManager::on_removal_message(const raft::Member& from, const RemovalMessage& message,
+                                                     SteadyTime now) {
   const raft::Core& core = log_.core();
   const bool was_member = raft::is_member(core.configuration_at(core.commit_index()), core.config().self);
-  const Removal own{.word = was_member ? Removal::Word::i_have : Removal::Word::i_was_never_in,
-                    .last = core.commit_index(),
-                    .term = core.term_at(core.commit_index()).value_or(raft::Term())};
-  Removal answer = own;
-  switch (said.word) {
-    case Removal::Word::what_have_you:
+  const RemovalMessage own{
+      .kind = was_member ? RemovalMessage::Kind::commit_report : RemovalMessage::Kind::never_a_member,
+      .commit_index = core.commit_index(),
+      .term = core.term_at(core.commit_index()).value_or(raft::Term())};
+  RemovalMessage answer = own;
+  switch (message.kind) {
+    case RemovalMessage::Kind::commit_query:
       break;
-    case Removal::Word::i_have:
-    case Removal::Word::i_was_never_in:
+    case RemovalMessage::Kind::commit_report:
+    case RemovalMessage::Kind::never_a_member:
       // The leader can confirm a removal only if its own log has the sender's last committed entry. An entry
       // before the compaction point is known to be committed, and its term is not compared.
-      if (!knows_members() || raft::is_member(core.configuration(), from) ||
-          (said.last >= core.compaction().index && core.term_at(said.last) != said.term)) {
-        return Standing::unchanged;
+      if (!is_membership_certain() || raft::is_member(core.configuration(), from) ||
+          (message.commit_index >= core.compaction().index &&
+           core.term_at(message.commit_index) != message.term)) {
+        return MembershipNews::unchanged;
       }
-      if (said.word == Removal::Word::i_was_never_in && !left_.contains(from)) {
-        if (const auto taken = steward_.take_in(core, from); taken && *taken) {
-          carry_out(**taken);
+      if (message.kind == RemovalMessage::Kind::never_a_member && !former_members_.contains(from)) {
+        if (const auto added = policy_.take_in(core, from); added && *added) {
+          execute(**added);
         }
-        return Standing::unchanged;
+        return MembershipNews::unchanged;
       }
-      answer = said;
-      answer.word = Removal::Word::you_were_removed;
+      answer = message;
+      answer.kind = RemovalMessage::Kind::removed;
       break;
-    case Removal::Word::i_have_lost_some:
-      heard_of_loss(from, now);
-      return Standing::unchanged;
-    case Removal::Word::begin_anew:
-      return Standing::may_begin_anew;
-    case Removal::Word::you_were_removed:
-      return said.last == own.last && said.term == own.term ? Standing::removed : Standing::unchanged;
+    case RemovalMessage::Kind::log_rolled_back:
+      on_rollback_report(from, now);
+      return MembershipNews::unchanged;
+    case RemovalMessage::Kind::wipe_and_rejoin:
+      return MembershipNews::may_wipe;
+    case RemovalMessage::Kind::removed:
+      return message.commit_index == own.commit_index && message.term == own.term ? MembershipNews::removed
+                                                                                  : MembershipNews::unchanged;
   }
   // If this message is lost, the leader asks again.
   [[maybe_unused]] const bool sent = send_(from.id, answer);
-  return Standing::unchanged;
+  return MembershipNews::unchanged;
 }
 
-void MemberKeeper::note_who_left(SteadyTime now) {
+void MembershipManager::track_former_members(SteadyTime now) {
   const raft::Core& core = log_.core();
   const raft::Configuration& committed = core.configuration_at(core.commit_index());
   if (committed == committed_) {
     return;
   }
-  left_.insert(committed.removed.begin(), committed.removed.end());
+  former_members_.insert(committed.removed.begin(), committed.removed.end());
   for (const raft::Member& member : raft::all_members(committed_)) {
     if (!raft::is_member(committed, member)) {
-      left_.insert(member);
-      if (!has_id(committed, member.id)) {
+      former_members_.insert(member);
+      if (!has_member_with_id(committed, member.id)) {
         removed_at_[member.id] = now;
-        newcomers_.erase(member.id);  // Drops any pending join request of an earlier incarnation.
+        joiners_.erase(member.id);  // Drops any pending join request of an earlier incarnation.
       }
     }
   }
-  std::erase_if(left_, [&](const raft::Member& member) { return raft::is_member(committed, member); });
-  while (left_.size() > raft::kMaxRemoved + kMostKnown) {
-    left_.erase(left_.begin());
+  std::erase_if(former_members_,
+                [&](const raft::Member& member) { return raft::is_member(committed, member); });
+  while (former_members_.size() > raft::kMaxRemoved + kMaxRememberedHellos) {
+    former_members_.erase(former_members_.begin());
   }
   committed_ = committed;
 }
 
 // Logs each new configuration. A joint configuration is skipped, because it is only a transition.
-void MemberKeeper::tell_members() {
+void MembershipManager::log_configuration_change() {
   const raft::Configuration& members = log_.core().configuration();
-  if (members == told_ || !members.outgoing_voters.empty() || members.voters.empty()) {
+  if (members == logged_configuration_ || !members.outgoing_voters.empty() || members.voters.empty()) {
     return;
   }
-  told_ = members;
-  spdlog::info("members: {}{}", what_they_do(members.voters, "vote"),
-               members.learners.empty() ? "" : "; " + what_they_do(members.learners, "learn"));
+  logged_configuration_ = members;
+  spdlog::info("members: {}{}", describe_role(members.voters, "vote"),
+               members.learners.empty() ? "" : "; " + describe_role(members.learners, "learn"));
 }
 
 // On the leader, adds each node that asks to join as a learner, which then receives the log or a snapshot.
 // Any other node forwards the requests to the leader.
-void MemberKeeper::take_in(SteadyTime now) {
-  std::erase_if(newcomers_, [&](const auto& item) {
-    const Newcomer& newcomer = item.second;
+void MembershipManager::process_join_requests(SteadyTime now) {
+  std::erase_if(joiners_, [&](const auto& item) {
+    const TrackedNode& joiner = item.second;
     // A node that has become a member is kept, because it does not repeat its Hello and the next leader will
     // need its address. A non-member is dropped if its request has expired, or if it has data, which means
     // that it was removed and is not asking to join.
-    return is_barred(newcomer.hello, newcomer.whom) ||
-           ((newcomer.hello.has_state() || now - newcomer.heard_at >= kForgotten) &&
-            !raft::is_member(log_.core().configuration(), newcomer.hello.self));
+    return is_barred(joiner.hello, joiner.source) ||
+           ((joiner.hello.has_cluster_id() || now - joiner.last_hello_at >= kJoinRequestExpiry) &&
+            !raft::is_member(log_.core().configuration(), joiner.hello.self));
   });
-  for (auto& [id, newcomer] : newcomers_) {
+  for (auto& [id, joiner] : joiners_) {
     if (log_.core().role() != raft::Role::leader) {
-      tell(newcomer, now);
+      forward_join_request(joiner, now);
       continue;
     }
-    const auto answer = steward_.take_in(log_.core(), newcomer.hello.self);
-    if (answer && *answer && carry_out(**answer)) {
+    const auto answer = policy_.take_in(log_.core(), joiner.hello.self);
+    if (answer && *answer && execute(**answer)) {
       spdlog::info("node {} has no data: it is taken in, and votes once it has caught up", id.value());
-    } else if (!answer && answer.error().why == raft::StewardError::too_many_members &&
-               !std::exchange(newcomer.is_too_many, true)) {
+    } else if (!answer && answer.error().why == raft::PolicyError::too_many_members &&
+               !std::exchange(joiner.has_logged_cluster_full, true)) {
       spdlog::warn("node {} is not taken in: the cluster has as many nodes as it can have", id.value());
     }
   }
 }
 
-void MemberKeeper::tell(Newcomer& newcomer, SteadyTime now) {
+void MembershipManager::forward_join_request(TrackedNode& joiner, SteadyTime now) {
   const auto leader = log_.core().leader();
   // A leader of an older release would close the connection on receiving this unknown message.
-  if (!leader || now - newcomer.told_at < kToldEvery || members_said_[leader->id].peer_protocol == 0) {
+  if (!leader || now - joiner.last_sent_at < kMembershipResendInterval ||
+      last_hellos_[leader->id].peer_protocol == 0) {
     return;
   }
-  newcomer.told_at = now;
+  joiner.last_sent_at = now;
   // If this message is lost, a later tick sends it again.
-  [[maybe_unused]] const bool sent = send_(leader->id, JoinRequest{newcomer.hello});
+  [[maybe_unused]] const bool sent = send_(leader->id, JoinRequest{joiner.hello});
 }
 
-void MemberKeeper::look_at_fitness() {
-  const bool is_fit = log_.is_fit_to_lead();
-  candidacies_[log_.core().config().self.id].is_fit = is_fit;
-  if (is_fit) {
+void MembershipManager::check_own_eligibility() {
+  const bool is_eligible = log_.is_eligible_to_lead();
+  candidacies_[log_.core().config().self.id].is_fit = is_eligible;
+  if (is_eligible) {
     return;
   }
-  if (const auto decision = steward_.abdicate(log_.core(), candidacies_)) {
-    carry_out(*decision);
+  if (const auto decision = policy_.abdicate(log_.core(), candidacies_)) {
+    execute(*decision);
   }
 }
 
 // Returns true if every member's release can read the list of removed members in a configuration. A compacted
 // log proves this, because compaction starts only after all members have been upgraded.
-bool MemberKeeper::can_all_read_who_left(const raft::Configuration& members) const {
+bool MembershipManager::all_support_removed_list(const raft::Configuration& members) const {
   return log_.core().compaction().index > raft::Index(1) ||
          std::ranges::all_of(raft::all_members(members), [this](const raft::Member& member) {
-           return member == log_.core().config().self || speaks_newest_protocol(member.id);
+           return member == log_.core().config().self || supports_current_protocol(member.id);
          });
 }
 
-std::optional<LogPlace> MemberKeeper::carry_out(const raft::Decision& decision) {
+std::optional<EntryId> MembershipManager::execute(const raft::Decision& decision) {
   if (const auto* change = std::get_if<raft::ChangeMembers>(&decision)) {
     raft::Configuration next = change->next;
-    if (can_all_read_who_left(next)) {
+    if (all_support_removed_list(next)) {
       raft::remember_removed(log_.core().configuration(), next);
     }
     return log_.change_members(next);
   }
-  if (const auto* hand_over = std::get_if<raft::HandOver>(&decision)) {
-    log_.transfer_leadership(hand_over->to, hand_over->by_order);
+  if (const auto* handover = std::get_if<raft::HandOver>(&decision)) {
+    log_.transfer_leadership(handover->to, handover->by_order);
   } else {
     log_.step_down();
   }
   return std::nullopt;
 }
 
-void MemberKeeper::tick(SteadyTime now) {
-  candidacies_[log_.core().config().self.id].is_fit = log_.is_fit_to_lead();
-  if (const auto decision = steward_.tick(log_.core(), candidacies_)) {
-    carry_out(*decision);
+void MembershipManager::tick(SteadyTime now) {
+  candidacies_[log_.core().config().self.id].is_fit = log_.is_eligible_to_lead();
+  if (const auto decision = policy_.tick(log_.core(), candidacies_)) {
+    execute(*decision);
   }
-  std::vector<Ordered> left;
-  for (Ordered& ordered : std::exchange(orders_, {})) {
-    if (auto outcome = go_on(ordered, now)) {
-      ordered.what.done(std::move(*outcome));
+  std::vector<ActiveOperation> still_pending;
+  for (ActiveOperation& active : std::exchange(operations_, {})) {
+    if (auto outcome = advance(active, now)) {
+      active.pending.done(std::move(*outcome));
     } else {
-      left.push_back(std::move(ordered));
+      still_pending.push_back(std::move(active));
     }
   }
-  orders_ = std::move(left);
-  note_who_left(now);
-  take_in(now);
-  if (!strangers_.empty()) {
-    ask_strangers(now);
+  operations_ = std::move(still_pending);
+  track_former_members(now);
+  process_join_requests(now);
+  if (!non_members_.empty()) {
+    query_non_members(now);
   }
-  tell_members();
+  log_configuration_change();
 }
 
 // ---- Admin operations ----
 
-void MemberKeeper::begins_to_lead() {
+void MembershipManager::on_became_leader() {
   for (auto& [id, candidacy] : candidacies_) {
     if (id != log_.core().config().self.id) {
       candidacy.is_sound.reset();
@@ -388,144 +400,144 @@ void MemberKeeper::begins_to_lead() {
   }
 }
 
-void MemberKeeper::refused_by(base::NodeId peer) {
-  for (Ordered& ordered : orders_) {
-    const auto* add = std::get_if<AddNode>(&ordered.what.order);
-    ordered.is_wrong_node = ordered.is_wrong_node || (add != nullptr && add->id == peer);
+void MembershipManager::on_rejected_by(base::NodeId peer) {
+  for (ActiveOperation& active : operations_) {
+    const auto* add = std::get_if<AddNode>(&active.pending.operation);
+    active.is_wrong_node = active.is_wrong_node || (add != nullptr && add->id == peer);
   }
 }
 
-void MemberKeeper::order(PendingOrder order, SteadyTime now) {
-  if (orders_.size() >= kMostOrders) {
-    order.done(OrderRefused{.why = OrderRefusal::change_in_progress});
+void MembershipManager::submit(PendingAdminOperation operation, SteadyTime now) {
+  if (operations_.size() >= kMaxActiveOperations) {
+    operation.done(AdminRefused{.reason = AdminRefusal::change_in_progress});
     return;
   }
-  orders_.push_back({.what = std::move(order), .change = {}, .next_leader = {}});
-  if (auto outcome = go_on(orders_.back(), now)) {
-    Ordered done = std::move(orders_.back());
-    orders_.pop_back();
-    done.what.done(std::move(*outcome));
+  operations_.push_back({.pending = std::move(operation), .change = {}, .next_leader = {}});
+  if (auto outcome = advance(operations_.back(), now)) {
+    ActiveOperation done = std::move(operations_.back());
+    operations_.pop_back();
+    done.pending.done(std::move(*outcome));
   }
 }
 
-std::optional<OrderOutcome> MemberKeeper::go_on(Ordered& ordered, SteadyTime now) {
+std::optional<AdminOutcome> MembershipManager::advance(ActiveOperation& active, SteadyTime now) {
   const raft::Core& core = log_.core();
-  const bool is_late = ordered.what.deadline <= now;
-  if (ordered.change) {
-    if (core.commit_index() >= ordered.change->position &&
-        core.term_at(ordered.change->position) == ordered.change->term) {
-      return MembersChanged{ordered.change->position};
+  const bool is_expired = active.pending.deadline <= now;
+  if (active.change) {
+    if (core.commit_index() >= active.change->position &&
+        core.term_at(active.change->position) == active.change->term) {
+      return MembersChanged{active.change->position};
     }
-    return is_late || core.term() != ordered.change->term ? std::optional<OrderOutcome>(OrderUnknown{})
-                                                          : std::nullopt;
+    return is_expired || core.term() != active.change->term
+               ? std::optional<AdminOutcome>(AdminOutcomeUnknown{})
+               : std::nullopt;
   }
-  if (ordered.next_leader) {
-    if (core.leader() == ordered.next_leader) {
-      return LeaderChanged{.leader = ordered.next_leader->id, .term = core.term().value()};
+  if (active.next_leader) {
+    if (core.leader() == active.next_leader) {
+      return LeaderChanged{.leader = active.next_leader->id, .term = core.term().value()};
     }
-    return is_late ? std::optional<OrderOutcome>(OrderUnknown{}) : std::nullopt;
+    return is_expired ? std::optional<AdminOutcome>(AdminOutcomeUnknown{}) : std::nullopt;
   }
-  if (ordered.is_wrong_node && !newcomers_.contains(std::get<AddNode>(ordered.what.order).id)) {
-    return OrderRefused{.why = OrderRefusal::wrong_node};
+  if (active.is_wrong_node && !joiners_.contains(std::get<AddNode>(active.pending.operation).id)) {
+    return AdminRefused{.reason = AdminRefusal::wrong_node};
   }
-  if (is_late) {
-    const bool is_awaited = std::holds_alternative<AddNode>(ordered.what.order);
-    return OrderRefused{.why = is_awaited ? OrderRefusal::not_reached : OrderRefusal::cannot_commit};
+  if (is_expired) {
+    const bool is_add = std::holds_alternative<AddNode>(active.pending.operation);
+    return AdminRefused{.reason = is_add ? AdminRefusal::not_reached : AdminRefusal::cannot_commit};
   }
-  return begin(ordered);
+  return try_start(active);
 }
 
-raft::StewardAnswer MemberKeeper::ask_steward(const ClusterOrder& order) const {
+raft::PolicyResult MembershipManager::consult_policy(const AdminOperation& operation) const {
   const raft::Core& core = log_.core();
-  if (const auto* remove = std::get_if<RemoveNode>(&order)) {
-    return steward_.remove(core, remove->id, remove->force);
+  if (const auto* remove = std::get_if<RemoveNode>(&operation)) {
+    return policy_.remove(core, remove->id, remove->force);
   }
-  if (const auto* replace = std::get_if<ReplaceNode>(&order)) {
-    return steward_.replace(core, replace->id);
+  if (const auto* replace = std::get_if<ReplaceNode>(&operation)) {
+    return policy_.replace(core, replace->id);
   }
-  if (const auto* transfer = std::get_if<TransferLeadership>(&order)) {
-    return steward_.transfer(core, candidacies_, transfer->to);
+  if (const auto* transfer = std::get_if<TransferLeadership>(&operation)) {
+    return policy_.transfer(core, candidacies_, transfer->to);
   }
   // The node to be added must first send a Hello. Until then, the transient error keeps the operation
   // waiting.
-  const auto newcomer = newcomers_.find(std::get<AddNode>(order).id);
-  return newcomer == newcomers_.end()
-             ? std::unexpected(raft::StewardRefusal{raft::StewardError::change_under_way})
-             : steward_.add(core, newcomer->second.hello.self);
+  const auto joiner = joiners_.find(std::get<AddNode>(operation).id);
+  return joiner == joiners_.end() ? std::unexpected(raft::PolicyRefusal{raft::PolicyError::change_under_way})
+                                  : policy_.add(core, joiner->second.hello.self);
 }
 
 // Returns true if the node to be added has already joined through its own request, before the operation could
 // add it.
-bool MemberKeeper::is_taken_in(const ClusterOrder& order) const {
-  const auto* add = std::get_if<AddNode>(&order);
-  const auto newcomer = add == nullptr ? newcomers_.end() : newcomers_.find(add->id);
-  return newcomer != newcomers_.end() && !log_.core().status().change_under_way &&
-         raft::is_member(log_.core().configuration(), newcomer->second.hello.self);
+bool MembershipManager::has_already_joined(const AdminOperation& operation) const {
+  const auto* add = std::get_if<AddNode>(&operation);
+  const auto joiner = add == nullptr ? joiners_.end() : joiners_.find(add->id);
+  return joiner != joiners_.end() && !log_.core().status().change_under_way &&
+         raft::is_member(log_.core().configuration(), joiner->second.hello.self);
 }
 
-std::optional<OrderOutcome> MemberKeeper::begin(Ordered& ordered) {
+std::optional<AdminOutcome> MembershipManager::try_start(ActiveOperation& active) {
   const raft::Core& core = log_.core();
   if (core.role() != raft::Role::leader) {
-    return OrderRefused{.why = OrderRefusal::not_leader};
+    return AdminRefused{.reason = AdminRefusal::not_leader};
   }
-  if (const auto* add = std::get_if<AddNode>(&ordered.what.order);
-      add != nullptr && has_id(core.configuration(), add->id) && !newcomers_.contains(add->id)) {
-    return OrderRefused{.why = OrderRefusal::already_member};
+  if (const auto* add = std::get_if<AddNode>(&active.pending.operation);
+      add != nullptr && has_member_with_id(core.configuration(), add->id) && !joiners_.contains(add->id)) {
+    return AdminRefused{.reason = AdminRefusal::already_member};
   }
-  if (is_taken_in(ordered.what.order)) {
+  if (has_already_joined(active.pending.operation)) {
     return MembersChanged{core.commit_index()};
   }
-  const auto answer = ask_steward(ordered.what.order);
+  const auto answer = consult_policy(active.pending.operation);
   if (!answer) {
-    return may_pass(answer.error().why)
+    return is_transient_policy_error(answer.error().why)
                ? std::nullopt
-               : std::optional<OrderOutcome>(
-                     OrderRefused{.why = refusal_of(answer.error().why), .nodes = answer.error().nodes});
+               : std::optional<AdminOutcome>(AdminRefused{.reason = to_admin_refusal(answer.error().why),
+                                                          .nodes = answer.error().nodes});
   }
   if (!*answer) {  // The cluster is already as requested.
-    return std::holds_alternative<TransferLeadership>(ordered.what.order)
-               ? OrderOutcome(LeaderChanged{.leader = core.config().self.id, .term = core.term().value()})
-               : OrderOutcome(MembersChanged{core.commit_index()});
+    return std::holds_alternative<TransferLeadership>(active.pending.operation)
+               ? AdminOutcome(LeaderChanged{.leader = core.config().self.id, .term = core.term().value()})
+               : AdminOutcome(MembersChanged{core.commit_index()});
   }
-  if (const auto* hand_over = std::get_if<raft::HandOver>(&**answer)) {
-    ordered.next_leader = hand_over->to;
+  if (const auto* handover = std::get_if<raft::HandOver>(&**answer)) {
+    active.next_leader = handover->to;
   }
-  ordered.change = carry_out(**answer);
+  active.change = execute(**answer);
   return std::nullopt;
 }
 
-std::map<base::NodeId, std::string> MemberKeeper::guests() const {
-  std::map<base::NodeId, std::string> guests;
-  for (const Ordered& ordered : orders_) {
-    if (const auto* add = std::get_if<AddNode>(&ordered.what.order); add != nullptr && !ordered.change) {
-      guests[add->id] = add->peer_address;
+std::map<base::NodeId, std::string> MembershipManager::non_members_to_dial() const {
+  std::map<base::NodeId, std::string> addresses;
+  for (const ActiveOperation& active : operations_) {
+    if (const auto* add = std::get_if<AddNode>(&active.pending.operation); add != nullptr && !active.change) {
+      addresses[add->id] = add->peer_address;
     }
   }
   if (log_.core().role() == raft::Role::leader) {
-    for (const auto& [id, stranger] : strangers_) {
+    for (const auto& [id, non_member] : non_members_) {
       if (!has_live_member(id)) {
-        guests[id] = stranger.hello.peer_address;
+        addresses[id] = non_member.hello.peer_address;
       }
     }
   }
-  return guests;
+  return addresses;
 }
 
-std::vector<Hello> MemberKeeper::taken_in() const {
+std::vector<Hello> MembershipManager::newly_added_members() const {
   std::vector<Hello> hellos;
-  for (const auto& [id, newcomer] : newcomers_) {
-    if (raft::is_member(log_.core().configuration(), newcomer.hello.self)) {
-      hellos.push_back(newcomer.hello);
+  for (const auto& [id, joiner] : joiners_) {
+    if (raft::is_member(log_.core().configuration(), joiner.hello.self)) {
+      hellos.push_back(joiner.hello);
     }
   }
   return hellos;
 }
 
-void MemberKeeper::stop() {
-  for (Ordered& ordered : std::exchange(orders_, {})) {
-    const bool is_begun = ordered.change || ordered.next_leader;
-    ordered.what.done(is_begun ? OrderOutcome(OrderUnknown{})
-                               : OrderOutcome(OrderRefused{.why = OrderRefusal::not_leader}));
+void MembershipManager::stop() {
+  for (ActiveOperation& active : std::exchange(operations_, {})) {
+    const bool has_started = active.change || active.next_leader;
+    active.pending.done(has_started ? AdminOutcome(AdminOutcomeUnknown{})
+                                    : AdminOutcome(AdminRefused{.reason = AdminRefusal::not_leader}));
   }
 }
 

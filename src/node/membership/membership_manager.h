@@ -26,110 +26,112 @@ namespace parley::node {
 
 // What a peer's message revealed about this node's own membership. `may_wipe` means that the cluster no
 // longer depends on this node's rolled-back log, so the node may delete its data and rejoin.
-enum class Standing : std::uint8_t { unchanged, removed, may_begin_anew };
+enum class MembershipNews : std::uint8_t { unchanged, removed, may_wipe };
 
 // Whether a Hello came from the node that it describes, or was forwarded by another node.
-enum class HeardFrom : std::uint8_t { itself, another };
+enum class HelloSource : std::uint8_t { direct, forwarded };
 
-class MemberKeeper {
+class MembershipManager {
  public:
   using Send = std::move_only_function<bool(base::NodeId, PeerMessage)>;
 
   // `priority` is this node's priority for leadership.
-  MemberKeeper(RaftLog& log, Send send, std::uint32_t priority, raft::StewardshipLimits limits);
+  MembershipManager(RaftLog& log, Send send, std::uint32_t priority, raft::MembershipPolicyLimits limits);
 
   // Records a Hello. A Hello of a node with an empty log is a request to join. `is_announced` is true if the
   // log contains the node's address. Until it does, a member's Hello is forwarded to the leader, so that the
   // leader can reach the member.
-  void heard(const Hello& hello, bool is_announced, HeardFrom whom, SteadyTime now);
+  void on_hello(const Hello& hello, bool is_announced, HelloSource source, SteadyTime now);
   // Records that the log now contains the address of node `id`.
-  void announced(base::NodeId id);
+  void on_address_announced(base::NodeId id);
   // Records a node that has this cluster's data but is not a member. Either its Hello was rejected, or it was
   // removed after its last Hello.
-  void heard_stranger(const Hello& hello, SteadyTime now);
-  void heard_stranger(const raft::Member& member, SteadyTime now);
+  void on_non_member(const Hello& hello, SteadyTime now);
+  void on_non_member(const raft::Member& member, SteadyTime now);
   // Handles a message of the exchange by which a node learns that it was removed, or that it may wipe its
   // data.
-  [[nodiscard]] Standing on_removal(const raft::Member& from, const Removal& said, SteadyTime now);
+  [[nodiscard]] MembershipNews on_removal_message(const raft::Member& from, const RemovalMessage& message,
+                                                  SteadyTime now);
   // Records whether a node, which may be this one, has enough free space and a usable state.
-  void is_sound(base::NodeId id, bool is_sound) { candidacies_[id].is_sound = is_sound; }
+  void set_healthy(base::NodeId id, bool is_healthy) { candidacies_[id].is_sound = is_healthy; }
   // Forgets the peers' health, because reports from an earlier term may be out of date.
-  void begins_to_lead();
+  void on_became_leader();
   // Records that `peer` rejected this node's Hello. If an operator is adding `peer`, this shows that it
   // already has data of its own.
-  void refused_by(base::NodeId peer);
+  void on_rejected_by(base::NodeId peer);
   // Starts an admin operation. Its callback runs when the outcome is known.
-  void order(PendingOrder order, SteadyTime now);
+  void submit(PendingAdminOperation operation, SteadyTime now);
   // Must be called on each tick, after RaftLog::tick().
   void tick(SteadyTime now);
   // Gives up leadership without waiting for the next tick if this node is no longer eligible to lead.
-  void look_at_fitness();
+  void check_own_eligibility();
   [[nodiscard]] const raft::Candidacies& candidacies() const { return candidacies_; }
-  [[nodiscard]] bool speaks_newest_protocol(base::NodeId id) const;
+  [[nodiscard]] bool supports_current_protocol(base::NodeId id) const;
   // Records whether a follower reports that it is eligible to lead.
-  void heard_fitness(base::NodeId id, bool is_fit) { candidacies_[id].is_fit = is_fit; }
+  void set_eligible(base::NodeId id, bool is_eligible) { candidacies_[id].is_fit = is_eligible; }
   void stop();
 
   // Returns the ids and addresses of the non-members that the leader must dial: nodes that an operator is
   // adding, and nodes that may not know that they were removed.
-  [[nodiscard]] std::map<base::NodeId, std::string> guests() const;
+  [[nodiscard]] std::map<base::NodeId, std::string> non_members_to_dial() const;
   // Returns the Hellos of the joining nodes that are already in the configuration.
-  [[nodiscard]] std::vector<Hello> taken_in() const;
+  [[nodiscard]] std::vector<Hello> newly_added_members() const;
 
  private:
   // A node that asks to join, a member whose address is not in the log yet, or a non-member with this
   // cluster's data.
-  struct Newcomer {
+  struct TrackedNode {
     Hello hello;
-    SteadyTime heard_at;
-    SteadyTime told_at;  // When the last message about this node was sent.
-    HeardFrom whom = HeardFrom::itself;
-    bool is_too_many = false;  // The warning that the cluster is full has been logged for this node.
+    SteadyTime last_hello_at;
+    SteadyTime last_sent_at;  // When the last message about this node was sent.
+    HelloSource source = HelloSource::direct;
+    bool has_logged_cluster_full =
+        false;  // The warning that the cluster is full has been logged for this node.
   };
   // An admin operation in progress. While `change` and `next_leader` are both empty, it is waiting for an
   // earlier change to finish, or for the node to be added to connect.
-  struct Ordered {
-    PendingOrder what;
-    std::optional<LogPlace> change;  // The entry that changes the configuration.
+  struct ActiveOperation {
+    PendingAdminOperation pending;
+    std::optional<EntryId> change;  // The entry that changes the configuration.
     std::optional<raft::Member> next_leader;
     bool is_wrong_node = false;  // The node to be added has rejected this node's Hello.
   };
 
-  void tell_members();
-  void take_in(SteadyTime now);
-  [[nodiscard]] bool is_barred(const Hello& hello, HeardFrom whom) const;
-  void note_who_left(SteadyTime now);
-  void ask_strangers(SteadyTime now);
+  void log_configuration_change();
+  void process_join_requests(SteadyTime now);
+  [[nodiscard]] bool is_barred(const Hello& hello, HelloSource source) const;
+  void track_former_members(SteadyTime now);
+  void query_non_members(SteadyTime now);
   [[nodiscard]] bool has_live_member(base::NodeId id) const;
-  void heard_of_loss(const raft::Member& from, SteadyTime now);
-  [[nodiscard]] bool knows_members() const;
-  [[nodiscard]] bool can_all_read_who_left(const raft::Configuration& members) const;
-  void tell(Newcomer& newcomer, SteadyTime now);
+  void on_rollback_report(const raft::Member& from, SteadyTime now);
+  [[nodiscard]] bool is_membership_certain() const;
+  [[nodiscard]] bool all_support_removed_list(const raft::Configuration& members) const;
+  void forward_join_request(TrackedNode& joiner, SteadyTime now);
   // These return the operation's outcome, or nullopt if the operation is still in progress.
-  [[nodiscard]] std::optional<OrderOutcome> go_on(Ordered& ordered, SteadyTime now);
-  [[nodiscard]] std::optional<OrderOutcome> begin(Ordered& ordered);
-  [[nodiscard]] bool is_taken_in(const ClusterOrder& order) const;
-  [[nodiscard]] raft::StewardAnswer ask_steward(const ClusterOrder& order) const;
+  [[nodiscard]] std::optional<AdminOutcome> advance(ActiveOperation& active, SteadyTime now);
+  [[nodiscard]] std::optional<AdminOutcome> try_start(ActiveOperation& active);
+  [[nodiscard]] bool has_already_joined(const AdminOperation& operation) const;
+  [[nodiscard]] raft::PolicyResult consult_policy(const AdminOperation& operation) const;
   // Executes a decision of the membership policy. Returns the position of the new configuration entry, or
   // nullopt if the decision was about leadership or Raft rejected the change.
-  std::optional<LogPlace> carry_out(const raft::Decision& decision);
+  std::optional<EntryId> execute(const raft::Decision& decision);
 
   RaftLog& log_;
   Send send_;
-  raft::Stewardship steward_;
+  raft::MembershipPolicy policy_;
   raft::Candidacies candidacies_;
-  std::map<base::NodeId, Hello> members_said_;  // The last Hello of each node, including non-members.
-  std::map<base::NodeId, Newcomer> newcomers_;
-  std::map<base::NodeId, Newcomer> strangers_;
-  std::vector<Ordered> orders_;
+  std::map<base::NodeId, Hello> last_hellos_;  // The last Hello of each node, including non-members.
+  std::map<base::NodeId, TrackedNode> joiners_;
+  std::map<base::NodeId, TrackedNode> non_members_;
+  std::vector<ActiveOperation> operations_;
   raft::Configuration committed_;  // The newest committed configuration as of the last tick.
   // When each id last left the configuration without being replaced by a new incarnation.
   std::map<base::NodeId, SteadyTime> removed_at_;
   // Members that have left the cluster for good. They are tracked because nodes that were offline may still
   // forward their old Hellos. The configuration in the log lists them too, once every member's release can
   // read that list.
-  std::set<raft::Member> left_;
-  raft::Configuration told_;  // The configuration that was last written to the log output.
+  std::set<raft::Member> former_members_;
+  raft::Configuration logged_configuration_;  // The configuration that was last written to the log output.
 };
 
 }  // namespace parley::node

@@ -11,11 +11,14 @@
 
 namespace parley::node {
 
-Admission::Admission(raft::Member self, std::vector<ListedNode> listed, base::ClusterId cluster_id,
+Admission::Admission(raft::Member self, std::vector<ListedNode> cluster_list, base::ClusterId cluster_id,
                      raft::Configuration members)
-    : self_(self), listed_(std::move(listed)), cluster_id_(cluster_id), members_(std::move(members)) {}
+    : self_(self),
+      cluster_list_(std::move(cluster_list)),
+      cluster_id_(cluster_id),
+      members_(std::move(members)) {}
 
-void Admission::joined(const base::ClusterId& cluster_id) {
+void Admission::set_cluster_id(const base::ClusterId& cluster_id) {
   const std::scoped_lock lock(mutex_);
   cluster_id_ = cluster_id;
 }
@@ -25,39 +28,40 @@ void Admission::set_members(const raft::Configuration& members) {
   members_ = members;
 }
 
-void Admission::set_guests(std::set<base::NodeId> guests) {
+void Admission::set_allowed_non_members(std::set<base::NodeId> ids) {
   const std::scoped_lock lock(mutex_);
-  guests_ = std::move(guests);
+  allowed_non_members_ = std::move(ids);
 }
 
-void Admission::may_be_behind(bool is_behind) {
+void Admission::set_configuration_outdated(bool is_outdated) {
   const std::scoped_lock lock(mutex_);
-  is_behind_ = is_behind;
+  is_configuration_outdated_ = is_outdated;
 }
 
-void Admission::link_up(const Speaker& to) {
+void Admission::on_link_up(const PeerIdentity& to) {
   const std::scoped_lock lock(mutex_);
-  processes_.link_up(to);
+  process_guard_.on_link_up(to);
 }
 
-void Admission::link_down(const raft::Member& to) {
+void Admission::on_link_down(const raft::Member& to) {
   const std::scoped_lock lock(mutex_);
-  processes_.link_down(to);
+  process_guard_.on_link_down(to);
 }
 
-bool Admission::may_speak(const Speaker& who) const {
+bool Admission::is_accepted_process(const PeerIdentity& sender) const {
   const std::scoped_lock lock(mutex_);
-  return processes_.may_speak(who);
+  return process_guard_.is_accepted_process(sender);
 }
 
 std::expected<void, std::string> Admission::check_member(const Hello& hello) const {
   const raft::Member& peer = hello.self;
-  if (raft::is_member(members_, peer) || (hello.has_state() && (is_behind_ || guests_.contains(peer.id)))) {
+  if (raft::is_member(members_, peer) ||
+      (hello.has_cluster_id() && (is_configuration_outdated_ || allowed_non_members_.contains(peer.id)))) {
     return {};
   }
-  if (!hello.has_state()) {
-    const auto everybody = raft::all_members(members_);
-    const bool is_known = std::ranges::find(everybody, peer.id, &raft::Member::id) != everybody.end();
+  if (!hello.has_cluster_id()) {
+    const auto all = raft::all_members(members_);
+    const bool is_known = std::ranges::find(all, peer.id, &raft::Member::id) != all.end();
     return std::unexpected(
         is_known
             ? fmt::format(
@@ -76,35 +80,35 @@ std::expected<void, std::string> Admission::check(const Hello& hello) const {
         fmt::format("two nodes have --id {}, or addresses in --cluster are swapped", self_.id.value()));
   }
   const std::scoped_lock lock(mutex_);
-  const bool has_state = !cluster_id_.is_none();
-  if (has_state && hello.has_state() && hello.cluster_id != cluster_id_) {
+  const bool is_bootstrapped = !cluster_id_.is_none();
+  if (is_bootstrapped && hello.has_cluster_id() && hello.cluster_id != cluster_id_) {
     return std::unexpected(
         fmt::format("node {} is of another cluster ({}) than node {} ({}): is one --data another node's?",
                     hello.self.id.value(), base::to_string(hello.cluster_id), self_.id.value(),
                     base::to_string(cluster_id_)));
   }
-  if (!processes_.may_speak({hello.self, hello.process})) {
+  if (!process_guard_.is_accepted_process({hello.self, hello.process_run_id})) {
     return std::unexpected(
         fmt::format("another process is node {}, with the same data, or was until a moment ago. If one is a "
                     "copy, start it with another --id, an empty --data and --join",
                     hello.self.id.value()));
   }
-  if (has_state) {
+  if (is_bootstrapped) {
     return check_member(hello);
   }
   // This node's log is empty, so it admits any peer that has a log. That peer's cluster may be about to add
   // this node.
-  if (hello.has_state()) {
+  if (hello.has_cluster_id()) {
     return {};
   }
-  if (hello.founders.empty() && !listed_.empty()) {
+  if (hello.cluster_list.empty() && !cluster_list_.empty()) {
     return std::unexpected(fmt::format("node {} has no cluster yet that node {} could join", self_.id.value(),
                                        hello.self.id.value()));
   }
-  if (hello.founders != listed_) {
+  if (hello.cluster_list != cluster_list_) {
     return std::unexpected(fmt::format("the --cluster lists differ: node {} has \"{}\", node {} has \"{}\"",
-                                       self_.id.value(), describe(listed_), hello.self.id.value(),
-                                       describe(hello.founders)));
+                                       self_.id.value(), format_cluster_list(cluster_list_),
+                                       hello.self.id.value(), format_cluster_list(hello.cluster_list)));
   }
   return {};
 }

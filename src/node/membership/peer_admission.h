@@ -21,24 +21,24 @@ namespace parley::node {
 class Admission {
  public:
   // `cluster_id` is none if this node's log is empty.
-  Admission(raft::Member self, std::vector<ListedNode> listed, base::ClusterId cluster_id,
+  Admission(raft::Member self, std::vector<ListedNode> cluster_list, base::ClusterId cluster_id,
             raft::Configuration members);
 
-  void joined(const base::ClusterId& cluster_id);
+  void set_cluster_id(const base::ClusterId& cluster_id);
   void set_members(const raft::Configuration& members);
   // Sets the non-members that are admitted anyway, for example so that the leader can notify them of their
   // removal.
-  void set_guests(std::set<base::NodeId> guests);
+  void set_allowed_non_members(std::set<base::NodeId> ids);
   // Sets whether this node's configuration may be out of date, as when it has no leader or does not know its
   // leader as a member. While that is so, every node of this cluster is admitted, because it may be a new
   // member that has to lead.
-  void may_be_behind(bool is_behind);
+  void set_configuration_outdated(bool is_outdated);
 
   // These pass this node's outgoing links to the DuplicateProcessGuard, which detects two processes that run
   // as the same member from copies of one data folder.
-  void link_up(const Speaker& to);
-  void link_down(const raft::Member& to);
-  [[nodiscard]] bool may_speak(const Speaker& who) const;
+  void on_link_up(const PeerIdentity& to);
+  void on_link_down(const raft::Member& to);
+  [[nodiscard]] bool is_accepted_process(const PeerIdentity& sender) const;
 
   // Returns an error if the peer is rejected. The message is meant for the operators of both nodes.
   [[nodiscard]] std::expected<void, std::string> check(const Hello& hello) const;
@@ -47,13 +47,13 @@ class Admission {
   [[nodiscard]] std::expected<void, std::string> check_member(const Hello& hello) const;
 
   const raft::Member self_;
-  const std::vector<ListedNode> listed_;
+  const std::vector<ListedNode> cluster_list_;
   mutable std::mutex mutex_;
-  base::ClusterId cluster_id_;     // Guarded by `mutex_`.
-  raft::Configuration members_;    // Guarded by `mutex_`.
-  std::set<base::NodeId> guests_;  // Guarded by `mutex_`.
-  bool is_behind_ = false;         // Guarded by `mutex_`.
-  Processes processes_;            // Guarded by `mutex_`.
+  base::ClusterId cluster_id_;                  // Guarded by `mutex_`.
+  raft::Configuration members_;                 // Guarded by `mutex_`.
+  std::set<base::NodeId> allowed_non_members_;  // Guarded by `mutex_`.
+  bool is_configuration_outdated_ = false;      // Guarded by `mutex_`.
+  DuplicateProcessGuard process_guard_;         // Guarded by `mutex_`.
 };
 
 }  // namespace parley::node

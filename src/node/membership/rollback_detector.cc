@@ -8,66 +8,67 @@ namespace parley::node {
 namespace {
 
 // Limited, because persisting the positions costs an idle node an extra write.
-constexpr std::chrono::seconds kRememberEvery{1};
+constexpr std::chrono::seconds kPersistPositionsInterval{1};
 
 // The last log index that a vote or pre-vote request claims, and the response that would reject the request.
-struct Claim {
+struct VoteClaim {
   raft::Index last;
-  raft::MessageBody refusal;
+  raft::MessageBody rejection;
 };
-std::optional<Claim> claim_of(const raft::MessageBody& body) {
+std::optional<VoteClaim> vote_claim_of(const raft::MessageBody& body) {
   if (const auto* request = std::get_if<raft::PreVoteRequest>(&body)) {
-    return Claim{request->last_index,
-                 raft::PreVoteResponse{.next_term = request->next_term, .granted = false}};
+    return VoteClaim{request->last_index,
+                     raft::PreVoteResponse{.next_term = request->next_term, .granted = false}};
   }
   if (const auto* request = std::get_if<raft::VoteRequest>(&body)) {
-    return Claim{request->last_index, raft::VoteResponse{.granted = false}};
+    return VoteClaim{request->last_index, raft::VoteResponse{.granted = false}};
   }
   return std::nullopt;
 }
 
 // Vote responses carry the durable positions too, so that a candidate passes them on to the nodes that it
 // asks next.
-bool is_answer_to_claim(const raft::MessageBody& body) {
+bool is_vote_response(const raft::MessageBody& body) {
   return std::holds_alternative<raft::PreVoteResponse>(body) ||
          std::holds_alternative<raft::VoteResponse>(body);
 }
 
 }  // namespace
 
-void MemoryKeeper::tick(SteadyTime now) {
-  told_.clear();
-  places_.look(log_.core());
-  if (now < next_remembering_ || log_.core().last_index().is_none()) {
+void RollbackDetector::tick(SteadyTime now) {
+  sent_this_tick_.clear();
+  positions_.look(log_.core());
+  if (now < next_persist_at_ || log_.core().last_index().is_none()) {
     return;
   }
-  next_remembering_ = now + kRememberEvery;
-  if (auto places = places_.all(); places != remembered_ && remember_(places)) {
-    remembered_ = std::move(places);
+  next_persist_at_ = now + kPersistPositionsInterval;
+  if (auto positions = positions_.all(); positions != persisted_ && persist_(positions)) {
+    persisted_ = std::move(positions);
   }
 }
 
-bool MemoryKeeper::attach(RaftMessage& message) {
-  if (has_lost_) {
+bool RollbackDetector::prepare_outgoing(RaftMessage& message) {
+  if (is_rolled_back_) {
     return false;
   }
   const raft::MessageBody& body = message.message.body;
   // Read barriers cause extra heartbeats, so only the first heartbeat to each peer in a tick carries the
   // positions.
-  if (claim_of(body) || is_answer_to_claim(body) ||
-      (std::holds_alternative<raft::HeartbeatRequest>(body) && told_.insert(message.message.to.id).second)) {
-    message.stored = places_.all();
+  if (vote_claim_of(body) || is_vote_response(body) ||
+      (std::holds_alternative<raft::HeartbeatRequest>(body) &&
+       sent_this_tick_.insert(message.message.to.id).second)) {
+    message.durable_positions = positions_.all();
   }
   return true;
 }
 
-void MemoryKeeper::look_at_own_log(const std::vector<raft::StoredPlace>& known) {
+void RollbackDetector::check_own_log(const std::vector<raft::DurablePosition>& known) {
   const raft::Core& core = log_.core();
-  places_.hear(known);
-  if (has_lost_ || !places_.has_lost(core.config().self, core.term(), core.last_index())) {
+  positions_.hear(known);
+  if (is_rolled_back_ || !positions_.has_lost(core.config().self, core.term(), core.last_index())) {
     return;
   }
-  has_lost_ = true;
+  is_rolled_back_ = true;
   spdlog::error(
       "node {}: its log ends at entry {}, and others know that it had more: its data is an older copy, or "
       "its "
@@ -75,24 +76,24 @@ void MemoryKeeper::look_at_own_log(const std::vector<raft::StoredPlace>& known) 
       core.config().self.id.value(), core.last_index().value());
 }
 
-void MemoryKeeper::hear(const PeersStored& news) { look_at_own_log(news.places); }
+void RollbackDetector::on_message(const PeerGossip& gossip) { check_own_log(gossip.durable_positions); }
 
-MemoryKeeper::Verdict MemoryKeeper::hear(const RaftMessage& message) {
-  if (!message.stored.empty()) {
-    look_at_own_log(message.stored);
+RollbackDetector::Verdict RollbackDetector::on_message(const RaftMessage& message) {
+  if (!message.durable_positions.empty()) {
+    check_own_log(message.durable_positions);
   }
-  if (has_lost_) {
+  if (is_rolled_back_) {
     return {.may_pass = false};
   }
-  auto claim = claim_of(message.message.body);
-  if (!claim || !places_.has_lost(message.message.from, message.message.term, claim->last)) {
+  auto claim = vote_claim_of(message.message.body);
+  if (!claim || !positions_.has_lost(message.message.from, message.message.term, claim->last)) {
     return {};
   }
   return {.may_pass = false,
-          .refusal = raft::Message{.from = message.message.to,
-                                   .to = message.message.from,
-                                   .term = log_.core().term(),
-                                   .body = std::move(claim->refusal)}};
+          .rejection = raft::Message{.from = message.message.to,
+                                     .to = message.message.from,
+                                     .term = log_.core().term(),
+                                     .body = std::move(claim->rejection)}};
 }
 
 }  // namespace parley::node

@@ -22,49 +22,52 @@
 
 namespace parley::node {
 
-class MemoryKeeper {
+class RollbackDetector {
  public:
   // Queues the positions to be written with the log's next batch. Returns false if the queue is full.
-  using Remember = std::function<bool(const std::vector<raft::StoredPlace>& places)>;
+  using Persist = std::function<bool(const std::vector<raft::DurablePosition>& positions)>;
 
-  MemoryKeeper(const RaftLog& log, const std::vector<raft::StoredPlace>& remembered, Remember remember)
+  RollbackDetector(const RaftLog& log, const std::vector<raft::DurablePosition>& persisted, Persist persist)
       : log_(log),
-        places_(log.core().config().self, remembered),
-        remembered_(remembered),
-        remember_(std::move(remember)) {}
+        positions_(log.core().config().self, persisted),
+        persisted_(persisted),
+        persist_(std::move(persist)) {}
 
   // Must be called on each of Raft's ticks.
   void tick(SteadyTime now);
 
   // Adds the known durable positions to an outgoing message, if its type carries them. Returns false if this
   // node's log was rolled back, in which case the message must not be sent.
-  [[nodiscard]] bool attach(RaftMessage& message);
+  [[nodiscard]] bool prepare_outgoing(RaftMessage& message);
   // Returns the message that must be sent first on each new link.
-  [[nodiscard]] PeersStored news() const { return {places_.all()}; }
-  void hear(const PeersStored& news);
+  [[nodiscard]] PeerGossip positions_message() const { return {positions_.all()}; }
+  void on_message(const PeerGossip& gossip);
   // The result of checking an incoming message before Raft sees it. `may_pass` is false if this node's log
   // was rolled back, or if the message asks for a vote for a node whose log was. In the second case,
   // `rejection` is the response to send.
   struct Verdict {
     bool may_pass = true;
-    std::optional<raft::Message> refusal{};
+    std::optional<raft::Message> rejection{};
   };
-  [[nodiscard]] Verdict hear(const RaftMessage& message);
+  [[nodiscard]] Verdict on_message(const RaftMessage& message);
 
-  [[nodiscard]] bool has_lost() const { return has_lost_; }
+  [[nodiscard]] bool is_rolled_back() const { return is_rolled_back_; }
   // Returns the index up to which this node knows that the log of `member` was durable.
-  [[nodiscard]] raft::Index knows_of(const raft::Member& member) const { return places_.index_of(member); }
+  [[nodiscard]] raft::Index durable_index_of(const raft::Member& member) const {
+    return positions_.index_of(member);
+  }
 
  private:
-  void look_at_own_log(const std::vector<raft::StoredPlace>& known);
+  void check_own_log(const std::vector<raft::DurablePosition>& known);
 
   const RaftLog& log_;
-  raft::StoredPlaces places_;
-  std::vector<raft::StoredPlace> remembered_;  // The positions that were last passed to `persist_`.
-  Remember remember_;
-  SteadyTime next_remembering_{};
-  std::set<base::NodeId> told_;  // Peers that have received the positions in a heartbeat since the last tick.
-  bool has_lost_ = false;
+  raft::DurablePositions positions_;
+  std::vector<raft::DurablePosition> persisted_;  // The positions that were last passed to `persist_`.
+  Persist persist_;
+  SteadyTime next_persist_at_{};
+  std::set<base::NodeId>
+      sent_this_tick_;  // Peers that have received the positions in a heartbeat since the last tick.
+  bool is_rolled_back_ = false;
 };
 
 }  // namespace parley::node

@@ -17,25 +17,27 @@
 
 namespace parley::node {
 
-class CommonCommand {
+class FormatNegotiation {
  public:
-  void heard(const Hello& hello) {
+  void on_hello(const Hello& hello) {
     // Limit the size of the map, because before bootstrap a Hello with any id is accepted.
-    if (said_.size() < kMost || said_.contains(hello.self.id)) {
-      said_.insert_or_assign(hello.self.id, Said{hello.newest_command, hello.peer_protocol});
+    if (versions_.size() < kMaxTrackedPeers || versions_.contains(hello.self.id)) {
+      versions_.insert_or_assign(hello.self.id, PeerVersions{hello.newest_command, hello.peer_protocol});
     }
   }
 
   // Returns the newest command that all members support. `default_if_unseen` is assumed for members that have
   // not sent a Hello.
-  [[nodiscard]] std::uint32_t of(const raft::Configuration& members, const raft::Member& self,
-                                 std::uint32_t unheard) const {
+  [[nodiscard]] std::uint32_t newest_common_command(const raft::Configuration& members,
+                                                    const raft::Member& self,
+                                                    std::uint32_t default_if_unseen) const {
     std::uint32_t newest = chat::kNewestCommand;
-    for (const auto* some : {&members.voters, &members.outgoing_voters, &members.learners}) {
-      for (const raft::Member& member : *some) {
-        const auto said = said_.find(member.id);
+    for (const auto* group : {&members.voters, &members.outgoing_voters, &members.learners}) {
+      for (const raft::Member& member : *group) {
+        const auto found = versions_.find(member.id);
         if (member.id != self.id) {
-          newest = std::min(newest, said == said_.end() ? unheard : said->second.newest_command);
+          newest =
+              std::min(newest, found == versions_.end() ? default_if_unseen : found->second.newest_command);
         }
       }
     }
@@ -43,27 +45,29 @@ class CommonCommand {
   }
 
   // `default_if_unseen` is assumed to be the member's newest command if the member has not sent a Hello.
-  [[nodiscard]] bool knows(const raft::Member& member, std::uint32_t command, std::uint32_t unheard) const {
-    const auto said = said_.find(member.id);
-    return (said == said_.end() ? unheard : said->second.newest_command) >= command;
+  [[nodiscard]] bool supports_command(const raft::Member& member, std::uint32_t command,
+                                      std::uint32_t default_if_unseen) const {
+    const auto found = versions_.find(member.id);
+    return (found == versions_.end() ? default_if_unseen : found->second.newest_command) >= command;
   }
 
   // `default_if_unseen` says whether a member that has not sent a Hello counts as supporting `protocol`.
-  [[nodiscard]] bool all_speak(std::uint32_t protocol, const raft::Configuration& members,
-                               const raft::Member& self, bool unheard) const {
+  [[nodiscard]] bool all_support_protocol(std::uint32_t protocol, const raft::Configuration& members,
+                                          const raft::Member& self, bool default_if_unseen) const {
     return std::ranges::all_of(raft::all_members(members), [&](const raft::Member& member) {
-      const auto said = said_.find(member.id);
-      return member.id == self.id || (said == said_.end() ? unheard : said->second.protocol >= protocol);
+      const auto found = versions_.find(member.id);
+      return member.id == self.id ||
+             (found == versions_.end() ? default_if_unseen : found->second.protocol >= protocol);
     });
   }
 
  private:
-  static constexpr std::size_t kMost = 64;
-  struct Said {
+  static constexpr std::size_t kMaxTrackedPeers = 64;
+  struct PeerVersions {
     std::uint32_t newest_command = 0;
     std::uint32_t protocol = 0;
   };
-  std::map<base::NodeId, Said> said_;
+  std::map<base::NodeId, PeerVersions> versions_;
 };
 
 }  // namespace parley::node

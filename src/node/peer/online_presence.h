@@ -17,27 +17,27 @@ namespace parley::node {
 class PresenceBoard {
  public:
   // Replaces the list for `node`. The accounts must be sorted by id.
-  void note(base::NodeId node, Presence presence, SteadyTime now) {
+  void update(base::NodeId node, Presence presence, SteadyTime now) {
     const std::scoped_lock lock(mutex_);
-    std::erase_if(told_, [now](const auto& one) { return one.second.until < now; });
-    told_[node] = {std::move(presence.accounts), now + kGoodFor};
+    std::erase_if(reports_, [now](const auto& entry) { return entry.second.expires_at < now; });
+    reports_[node] = {std::move(presence.accounts), now + kReportLifetime};
   }
-  [[nodiscard]] bool has(chat::AccountId account, SteadyTime now) const {
+  [[nodiscard]] bool is_online(chat::AccountId account, SteadyTime now) const {
     const std::scoped_lock lock(mutex_);
-    return std::ranges::any_of(told_, [&](const auto& one) {
-      return now <= one.second.until && std::ranges::binary_search(one.second.accounts, account);
+    return std::ranges::any_of(reports_, [&](const auto& entry) {
+      return now <= entry.second.expires_at && std::ranges::binary_search(entry.second.accounts, account);
     });
   }
 
  private:
-  static constexpr std::chrono::seconds kGoodFor{5};  // Long enough to tolerate one lost report.
-  struct Told {
+  static constexpr std::chrono::seconds kReportLifetime{5};  // Long enough to tolerate one lost report.
+  struct NodeReport {
     std::vector<chat::AccountId> accounts;
-    SteadyTime until;
+    SteadyTime expires_at;
   };
 
   mutable std::mutex mutex_;  // Guards the member below.
-  std::map<base::NodeId, Told> told_;
+  std::map<base::NodeId, NodeReport> reports_;
 };
 
 }  // namespace parley::node

@@ -21,12 +21,12 @@ namespace wire = parley::internal::v1;
 // Thrown by the get() functions when a frame is invalid. decode_frame() catches it and rejects the whole
 // frame.
 struct BadFrame {
-  std::string what;
+  std::string reason;
 };
 
-void require(bool holds, const char* what) {
-  if (!holds) {
-    throw BadFrame{what};
+void require(bool condition, const char* reason) {
+  if (!condition) {
+    throw BadFrame{reason};
   }
 }
 
@@ -70,15 +70,15 @@ std::string take_address(std::string& in) {
   return std::move(in);
 }
 
-using ListedNodesOnWire = google::protobuf::RepeatedPtrField<wire::ListedNode>;
-void put(const std::vector<ListedNode>& nodes, ListedNodesOnWire& out) {
+using WireListedNodes = google::protobuf::RepeatedPtrField<wire::ListedNode>;
+void put(const std::vector<ListedNode>& nodes, WireListedNodes& out) {
   for (const ListedNode& listed : nodes) {
     wire::ListedNode& item = *out.Add();
     item.set_id(listed.id.value());
     item.set_peer_address(listed.peer_address);
   }
 }
-std::vector<ListedNode> get(ListedNodesOnWire& in) {
+std::vector<ListedNode> get(WireListedNodes& in) {
   require(in.size() <= kMaxListedNodes, "a list of more nodes than a cluster can have");
   std::vector<ListedNode> nodes;
   for (wire::ListedNode& item : in) {
@@ -88,13 +88,13 @@ std::vector<ListedNode> get(ListedNodesOnWire& in) {
 }
 
 void put(const Hello& hello, wire::PeerHello& out) {
-  if (hello.has_state()) {
+  if (hello.has_cluster_id()) {
     out.set_cluster_id(hello.cluster_id.bytes.data(), hello.cluster_id.bytes.size());
   }
   put(hello.self, *out.mutable_self());
   out.set_peer_address(hello.peer_address);
-  put(hello.founders, *out.mutable_founders());
-  out.set_process(hello.process);
+  put(hello.cluster_list, *out.mutable_founders());
+  out.set_process(hello.process_run_id);
   out.set_newest_command(hello.newest_command);
   out.set_peer_protocol(hello.peer_protocol);
   out.set_priority(hello.priority);
@@ -108,8 +108,8 @@ Hello get(wire::PeerHello& in) {
   hello.self = get(in.self());
   require(!hello.self.id.is_none() && !hello.self.incarnation.is_none(), "a hello without id or incarnation");
   hello.peer_address = take_address(*in.mutable_peer_address());
-  hello.founders = get(*in.mutable_founders());
-  hello.process = in.process();
+  hello.cluster_list = get(*in.mutable_founders());
+  hello.process_run_id = in.process();
   hello.newest_command = in.newest_command();
   hello.peer_protocol = in.peer_protocol();
   hello.priority = in.priority();
@@ -195,24 +195,24 @@ raft::AppendRequest get(wire::AppendRequest& in) {
                               .prev_term = term_of(in.prev_term()),
                               .commit = index_of(in.commit())};
   request.entries.reserve(static_cast<std::size_t>(in.entries_size()));
-  raft::Index before = request.prev_index;
+  raft::Index previous = request.prev_index;
   for (wire::RaftEntry& entry : *in.mutable_entries()) {
     request.entries.push_back(get(entry));
-    require(request.entries.back().index == before.next(), "an append with a gap");
-    before = before.next();
+    require(request.entries.back().index == previous.next(), "an append with a gap");
+    previous = previous.next();
   }
   return request;
 }
 raft::CompactionPoint get(const wire::SnapshotOffer& in) {
   auto configuration = raft::decode_configuration(in.configuration());
   require(configuration.has_value(), "a snapshot whose configuration does not decode");
-  auto founding = raft::decode_founding(in.founding());
-  require(founding.has_value(), "a snapshot whose founding does not decode");
+  auto record = raft::decode_founding(in.founding());
+  require(record.has_value(), "a snapshot whose founding does not decode");
   require(in.index() != 0 && in.term() != 0, "a snapshot of nothing");
   return {.index = index_of(in.index()),
           .term = term_of(in.term()),
           .configuration = std::move(*configuration),
-          .founding = std::move(*founding)};
+          .founding = std::move(*record)};
 }
 
 raft::MessageBody get_body(wire::RaftMessage& in) {
@@ -259,23 +259,24 @@ raft::MessageBody get_body(wire::RaftMessage& in) {
   throw BadFrame{"a raft message of a kind that this version does not know"};
 }
 
-using StoredPlacesOnWire = google::protobuf::RepeatedPtrField<wire::StoredPlace>;
-void put(const std::vector<raft::StoredPlace>& places, StoredPlacesOnWire& out) {
-  for (const raft::StoredPlace& place : places) {
+using WireDurablePositions = google::protobuf::RepeatedPtrField<wire::StoredPlace>;
+void put(const std::vector<raft::DurablePosition>& positions, WireDurablePositions& out) {
+  for (const raft::DurablePosition& position : positions) {
     wire::StoredPlace& stored = *out.Add();
-    put(place.member, *stored.mutable_member());
-    stored.set_term(place.term.value());
-    stored.set_index(place.index.value());
+    put(position.member, *stored.mutable_member());
+    stored.set_term(position.term.value());
+    stored.set_index(position.index.value());
   }
 }
-std::vector<raft::StoredPlace> get(const StoredPlacesOnWire& in) {
-  std::vector<raft::StoredPlace> places;
-  places.reserve(static_cast<std::size_t>(in.size()));
-  for (const wire::StoredPlace& place : in) {
-    places.push_back(
-        {.member = get(place.member()), .term = term_of(place.term()), .index = index_of(place.index())});
+std::vector<raft::DurablePosition> get(const WireDurablePositions& in) {
+  std::vector<raft::DurablePosition> positions;
+  positions.reserve(static_cast<std::size_t>(in.size()));
+  for (const wire::StoredPlace& position : in) {
+    positions.push_back({.member = get(position.member()),
+                         .term = term_of(position.term()),
+                         .index = index_of(position.index())});
   }
-  return places;
+  return positions;
 }
 
 void put(const RaftMessage& message, wire::RaftMessage& out) {
@@ -283,9 +284,9 @@ void put(const RaftMessage& message, wire::RaftMessage& out) {
   put(message.message.to, *out.mutable_to());
   out.set_term(message.message.term.value());
   out.set_wall_unix_ms(message.wall_unix_ms);
-  out.set_is_unfit(message.is_unfit);
-  out.set_room(static_cast<std::uint32_t>(message.room));
-  put(message.stored, *out.mutable_stored());
+  out.set_is_unfit(message.is_ineligible);
+  out.set_room(static_cast<std::uint32_t>(message.space_level));
+  put(message.durable_positions, *out.mutable_stored());
   put(message.message.body, out);
 }
 RaftMessage get(wire::RaftMessage& in) {
@@ -294,9 +295,10 @@ RaftMessage get(wire::RaftMessage& in) {
                       .term = term_of(in.term()),
                       .body = get_body(in)},
           .wall_unix_ms = in.wall_unix_ms(),
-          .stored = get(in.stored()),
-          .is_unfit = in.is_unfit(),
-          .room = static_cast<Space>(std::min(in.room(), static_cast<std::uint32_t>(Space::none)))};
+          .durable_positions = get(in.stored()),
+          .is_ineligible = in.is_unfit(),
+          .space_level = static_cast<SpaceLevel>(
+              std::min(in.room(), static_cast<std::uint32_t>(SpaceLevel::exhausted)))};
 }
 
 // ---- Forwarded writes ----
@@ -466,7 +468,7 @@ CallReply get(wire::CallReply& in) {
                          : CallFailure::lost;
       return reply;
     case wire::CallReply::kResponse:
-      require(in.response().size() <= kMaxAnswerBytes, "an answer that is larger than any");
+      require(in.response().size() <= kMaxResponseBytes, "an answer that is larger than any");
       reply.answer = base::Payload(std::move(*in.mutable_response()));
       return reply;
     case wire::CallReply::kError:
@@ -480,7 +482,7 @@ CallReply get(wire::CallReply& in) {
 
 void put(const SnapshotRequest& request, wire::SnapshotRequest& out) {
   out.set_snapshot_id(request.snapshot_id);
-  out.set_least(request.least.value());
+  out.set_least(request.min_index.value());
   out.set_offset_bytes(request.offset_bytes);
 }
 
@@ -505,26 +507,26 @@ SnapshotPiece get(wire::SnapshotPiece& in) {
 
 void put(const StateReport& report, wire::StateReport& out) {
   out.set_position(report.state.position.value());
-  out.set_hash_version(report.state.counted.version);
-  out.set_kept(report.state.kept.value);
-  out.set_counted(report.state.counted.value);
-  out.set_asks(report.asks);
+  out.set_hash_version(report.state.recomputed.version);
+  out.set_kept(report.state.incremental.value);
+  out.set_counted(report.state.recomputed.value);
+  out.set_asks(report.wants_reply);
 }
 StateReport get(const wire::StateReport& in) {
   require(in.position() != 0, "a state as of no entry");
   return {.state = {.position = base::Position(in.position()),
-                    .kept = {.version = in.hash_version(), .value = in.kept()},
-                    .counted = {.version = in.hash_version(), .value = in.counted()}},
-          .asks = in.asks()};
+                    .incremental = {.version = in.hash_version(), .value = in.kept()},
+                    .recomputed = {.version = in.hash_version(), .value = in.counted()}},
+          .wants_reply = in.asks()};
 }
 
 // ---- Blob messages and the PeerMessage envelope ----
 
-void put(const blobs::Report& report, wire::BlobReport& out) {
+void put(const blobs::ScrubReport& report, wire::BlobReport& out) {
   out.set_is_finished(report.is_finished);
   out.set_blobs(report.blobs);
-  out.set_mended(report.mended);
-  out.set_lacking(report.lacking);
+  out.set_mended(report.repaired);
+  out.set_lacking(report.missing);
   out.set_is_catching_up(report.is_catching_up);
   for (const base::BlobHash& hash : report.not_found) {
     out.add_not_found(hash.bytes.data(), hash.bytes.size());
@@ -532,21 +534,23 @@ void put(const blobs::Report& report, wire::BlobReport& out) {
 }
 
 void put(const blobs::Message& message, wire::BlobMessage& out) {
-  out.set_ask(message.ask.value());
-  std::visit(Overloaded{[&](const blobs::Keep& m) {
+  out.set_ask(message.correlation_id.value());
+  std::visit(Overloaded{[&](const blobs::PutRequest& m) {
                           out.mutable_keep()->set_hash(m.blob.hash.bytes.data(), m.blob.hash.bytes.size());
                           out.mutable_keep()->set_data(std::string(m.blob.data.view()));
                         },
-                        [&](blobs::Kept m) { out.set_kept(std::to_underlying(m)); },
-                        [&](const blobs::Want& m) { out.set_want(m.hash.bytes.data(), m.hash.bytes.size()); },
-                        [&](const blobs::Given& m) { out.set_given(std::string(m.data.view())); },
-                        [&](const blobs::Check& m) {
+                        [&](blobs::PutResult m) { out.set_kept(std::to_underlying(m)); },
+                        [&](const blobs::FetchRequest& m) {
+                          out.set_want(m.hash.bytes.data(), m.hash.bytes.size());
+                        },
+                        [&](const blobs::FetchResponse& m) { out.set_given(std::string(m.data.view())); },
+                        [&](const blobs::ScrubRequest& m) {
                           out.mutable_check()->set_position(m.position.value());
-                          out.mutable_check()->set_reads_all(m.reads_all);
+                          out.mutable_check()->set_reads_all(m.verifies_contents);
                           out.mutable_check()->set_is_fresh(m.is_fresh);
                         },
-                        [&](const blobs::Report& m) { put(m, *out.mutable_report()); }},
-             message.what);
+                        [&](const blobs::ScrubReport& m) { put(m, *out.mutable_report()); }},
+             message.body);
 }
 
 base::BlobHash blob_hash_of(const std::string& in) {
@@ -556,9 +560,9 @@ base::BlobHash blob_hash_of(const std::string& in) {
   return hash;
 }
 
-blobs::Report get(const wire::BlobReport& in) {
+blobs::ScrubReport get(const wire::BlobReport& in) {
   require(std::cmp_less_equal(in.not_found_size(), blobs::kMaxNotFound), "a report with too many hashes");
-  blobs::Report report{in.is_finished(), in.blobs(), in.mended(), in.lacking(), in.is_catching_up()};
+  blobs::ScrubReport report{in.is_finished(), in.blobs(), in.mended(), in.lacking(), in.is_catching_up()};
   for (const std::string& hash : in.not_found()) {
     report.not_found.push_back(blob_hash_of(hash));
   }
@@ -566,23 +570,23 @@ blobs::Report get(const wire::BlobReport& in) {
 }
 
 blobs::Message get(wire::BlobMessage& in) {
-  const blobs::AskId ask(in.ask());
+  const blobs::CorrelationId ask(in.ask());
   require(in.keep().data().size() + in.given().size() <= base::kChunkBytes, "a blob that is larger than any");
   switch (in.what_case()) {
     case wire::BlobMessage::kKeep:
-      return {ask, blobs::Keep{{blob_hash_of(in.keep().hash()),
-                                base::Payload(std::move(*in.mutable_keep()->mutable_data()))}}};
+      return {ask, blobs::PutRequest{{blob_hash_of(in.keep().hash()),
+                                      base::Payload(std::move(*in.mutable_keep()->mutable_data()))}}};
     case wire::BlobMessage::kKept:
-      require(in.kept() >= 1 && in.kept() <= std::to_underlying(blobs::Kept::failed),
+      require(in.kept() >= 1 && in.kept() <= std::to_underlying(blobs::PutResult::failed),
               "an unknown fate of a blob");
-      return {ask, static_cast<blobs::Kept>(in.kept())};
+      return {ask, static_cast<blobs::PutResult>(in.kept())};
     case wire::BlobMessage::kWant:
-      return {ask, blobs::Want{blob_hash_of(in.want())}};
+      return {ask, blobs::FetchRequest{blob_hash_of(in.want())}};
     case wire::BlobMessage::kGiven:
-      return {ask, blobs::Given{base::Payload(std::move(*in.mutable_given()))}};
+      return {ask, blobs::FetchResponse{base::Payload(std::move(*in.mutable_given()))}};
     case wire::BlobMessage::kCheck:
-      return {ask,
-              blobs::Check{index_of(in.check().position()), in.check().reads_all(), in.check().is_fresh()}};
+      return {ask, blobs::ScrubRequest{index_of(in.check().position()), in.check().reads_all(),
+                                       in.check().is_fresh()}};
     case wire::BlobMessage::kReport:
       return {ask, get(in.report())};
     case wire::BlobMessage::WHAT_NOT_SET:
@@ -594,8 +598,8 @@ blobs::Message get(wire::BlobMessage& in) {
 void put(const PeerMessage& message, wire::PeerMessage& out) {
   std::visit(Overloaded{[&](const Hello& m) { put(m, *out.mutable_hello()); },
                         [&](const RaftMessage& m) { put(m, *out.mutable_raft()); },
-                        [&](const FoundingOffer& m) {
-                          out.mutable_founding_offer()->set_founding(raft::encode(m.founding));
+                        [&](const BootstrapOffer& m) {
+                          out.mutable_founding_offer()->set_founding(raft::encode(m.record));
                         },
                         [&](const ForwardWrite& m) {
                           wire::ForwardWrite& w = *out.mutable_forward_write();
@@ -608,15 +612,15 @@ void put(const PeerMessage& message, wire::PeerMessage& out) {
                         [&](const CallReply& m) { put(m, *out.mutable_call_reply()); },
                         [&](const SnapshotRequest& m) { put(m, *out.mutable_snapshot_request()); },
                         [&](const SnapshotPiece& m) { put(m, *out.mutable_snapshot_piece()); },
-                        [&](const JoinRequest& m) { put(m.of, *out.mutable_join_request()); },
-                        [&](const Removal& m) {
+                        [&](const JoinRequest& m) { put(m.hello, *out.mutable_join_request()); },
+                        [&](const RemovalMessage& m) {
                           wire::Removal& w = *out.mutable_removal();
-                          w.set_word(static_cast<std::uint32_t>(m.word));
-                          w.set_last(m.last.value());
+                          w.set_word(static_cast<std::uint32_t>(m.kind));
+                          w.set_last(m.commit_index.value());
                           w.set_term(m.term.value());
                         },
-                        [&](const PeersStored& m) {
-                          put(m.places, *out.mutable_peers_stored()->mutable_places());
+                        [&](const PeerGossip& m) {
+                          put(m.durable_positions, *out.mutable_peers_stored()->mutable_places());
                           put(m.addresses, *out.mutable_peers_stored()->mutable_addresses());
                         },
                         [&](const StateReport& m) { put(m, *out.mutable_state_report()); },
@@ -636,9 +640,9 @@ PeerMessage get(wire::PeerMessage& in) {
     case wire::PeerMessage::kRaft:
       return get(*in.mutable_raft());
     case wire::PeerMessage::kFoundingOffer: {
-      auto founding = raft::decode_founding(in.founding_offer().founding());
-      require(founding.has_value(), "a founding offer that does not decode");
-      return FoundingOffer{std::move(*founding)};
+      auto record = raft::decode_founding(in.founding_offer().founding());
+      require(record.has_value(), "a founding offer that does not decode");
+      return BootstrapOffer{std::move(*record)};
     }
     case wire::PeerMessage::kForwardWrite: {
       wire::ForwardWrite& w = *in.mutable_forward_write();
@@ -654,7 +658,7 @@ PeerMessage get(wire::PeerMessage& in) {
       return get(*in.mutable_call_reply());
     case wire::PeerMessage::kSnapshotRequest:
       return SnapshotRequest{.snapshot_id = in.snapshot_request().snapshot_id(),
-                             .least = index_of(in.snapshot_request().least()),
+                             .min_index = index_of(in.snapshot_request().least()),
                              .offset_bytes = in.snapshot_request().offset_bytes()};
     case wire::PeerMessage::kSnapshotPiece:
       return get(*in.mutable_snapshot_piece());
@@ -662,13 +666,14 @@ PeerMessage get(wire::PeerMessage& in) {
       return JoinRequest{get(*in.mutable_join_request())};
     case wire::PeerMessage::kRemoval: {
       const wire::Removal& w = in.removal();
-      require(w.word() >= 1 && w.word() <= static_cast<std::uint32_t>(Removal::Word::begin_anew),
+      require(w.word() >= 1 && w.word() <= static_cast<std::uint32_t>(RemovalMessage::Kind::wipe_and_rejoin),
               "a removal with a word that this version does not know");
-      return Removal{static_cast<Removal::Word>(w.word()), index_of(w.last()), term_of(w.term())};
+      return RemovalMessage{static_cast<RemovalMessage::Kind>(w.word()), index_of(w.last()),
+                            term_of(w.term())};
     }
     case wire::PeerMessage::kPeersStored:
-      return PeersStored{get(in.peers_stored().places()),
-                         get(*in.mutable_peers_stored()->mutable_addresses())};
+      return PeerGossip{get(in.peers_stored().places()),
+                        get(*in.mutable_peers_stored()->mutable_addresses())};
     case wire::PeerMessage::kStateReport:
       return get(in.state_report());
     case wire::PeerMessage::kPresence:
@@ -690,7 +695,7 @@ std::size_t payload_bytes(const chat::CommandResult& result) {
 
 std::size_t payload_bytes(const Hello& hello) {
   std::size_t bytes = hello.peer_address.size();
-  for (const ListedNode& listed : hello.founders) {
+  for (const ListedNode& listed : hello.cluster_list) {
     bytes += 40 + listed.peer_address.size();
   }
   return bytes;
@@ -703,7 +708,7 @@ std::size_t payload_bytes(const base::Error& error) {
 
 // The largest messages must fit into a frame, including their encoding overhead.
 static_assert(base::kMaxRequestBytes + kMaxAuthorizationBytes + kMaxMethodBytes + 1024 < kMaxFrame_bytes);
-static_assert(kMaxAnswerBytes + 1024 < kMaxFrame_bytes);
+static_assert(kMaxResponseBytes + 1024 < kMaxFrame_bytes);
 static_assert(kSnapshotPieceBytes + 4096 < kMaxFrame_bytes);
 
 }  // namespace
@@ -746,11 +751,10 @@ std::size_t estimated_size_bytes(const PeerMessage& message) {
   } else if (const auto* hello = std::get_if<Hello>(&message)) {
     bytes += payload_bytes(*hello);
   } else if (const auto* request = std::get_if<JoinRequest>(&message)) {
-    bytes += payload_bytes(request->of);
-  } else if (const auto* offer = std::get_if<FoundingOffer>(&message)) {
-    bytes +=
-        offer->founding.state_seed.size() + kPerItem_bytes * (offer->founding.configuration.voters.size() +
-                                                              offer->founding.configuration.learners.size());
+    bytes += payload_bytes(request->hello);
+  } else if (const auto* offer = std::get_if<BootstrapOffer>(&message)) {
+    bytes += offer->record.state_seed.size() + kPerItem_bytes * (offer->record.configuration.voters.size() +
+                                                                 offer->record.configuration.learners.size());
   }
   return bytes;
 }
@@ -781,7 +785,7 @@ std::expected<std::vector<PeerMessage>, std::string> decode_frame(std::string_vi
       messages.push_back(get(message));
     }
   } catch (const BadFrame& bad) {
-    return std::unexpected(bad.what);
+    return std::unexpected(bad.reason);
   }
   return messages;
 }

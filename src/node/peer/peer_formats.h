@@ -15,14 +15,14 @@ namespace parley::node {
 class PeerFormats {
  public:
   // Call this only for peers that passed admission.
-  void heard(const Hello& hello) {
+  void on_hello(const Hello& hello) {
     const std::scoped_lock lock(mutex_);
     newest_commands_.erase(hello.self.id);
-    if (hello.has_state()) {
+    if (hello.has_cluster_id()) {
       newest_commands_[hello.self.id] = hello.newest_command;
     }
   }
-  [[nodiscard]] std::set<base::NodeId> who_know(chat::StateFormat format) const {
+  [[nodiscard]] std::set<base::NodeId> peers_supporting(chat::StateFormat format) const {
     const std::scoped_lock lock(mutex_);
     std::set<base::NodeId> peers;
     for (const auto& [id, newest] : newest_commands_) {

@@ -40,21 +40,21 @@ struct Hello {
   base::ClusterId cluster_id;
   raft::Member self;
   std::string peer_address;  // The sender's address. Peers try it in addition to the addresses they know.
-  std::vector<ListedNode> founders;  // The sender's `--cluster` list, sorted by id. May be empty.
-  std::uint64_t process = 0;         // Random for each process run. Zero if not reported.
-  std::uint32_t newest_command = 0;  // The sender's chat::kNewestCommand. Zero from old releases.
-  std::uint32_t peer_protocol = 0;   // The sender's kPeerProtocol.
-  std::uint32_t priority = 0;        // The sender's ReplicaOptions::priority.
+  std::vector<ListedNode> cluster_list;  // The sender's `--cluster` list, sorted by id. May be empty.
+  std::uint64_t process_run_id = 0;      // Random for each process run. Zero if not reported.
+  std::uint32_t newest_command = 0;      // The sender's chat::kNewestCommand. Zero from old releases.
+  std::uint32_t peer_protocol = 0;       // The sender's kPeerProtocol.
+  std::uint32_t priority = 0;            // The sender's ReplicaOptions::priority.
   bool operator==(const Hello&) const = default;
 
-  [[nodiscard]] bool has_state() const { return !cluster_id.is_none(); }
+  [[nodiscard]] bool has_cluster_id() const { return !cluster_id.is_none(); }
 };
 
 // Identifies the member at the other end of a connection, and its process run (zero if not reported).
-struct Speaker {
+struct PeerIdentity {
   raft::Member member;
-  std::uint64_t process = 0;
-  bool operator==(const Speaker&) const = default;
+  std::uint64_t process_run_id = 0;
+  bool operator==(const PeerIdentity&) const = default;
 };
 
 // A Raft message with extra information attached. A heartbeat response carries the follower's wall clock and
@@ -64,17 +64,17 @@ struct RaftMessage {
   raft::Message message;
   std::int64_t wall_unix_ms = 0;  // Zero except in heartbeats and their responses.
   // How far the members' logs were on disk, as known to the sender (rule 14).
-  std::vector<raft::StoredPlace> stored{};
-  bool is_unfit = false;  // In a heartbeat response: the sender is not eligible to lead.
-  Space room = Space::plenty;
+  std::vector<raft::DurablePosition> durable_positions{};
+  bool is_ineligible = false;  // In a heartbeat response: the sender is not eligible to lead.
+  SpaceLevel space_level = SpaceLevel::ample;
   bool operator==(const RaftMessage&) const = default;
 };
 
 // Carries log entry 1. A node that has the entry sends it to the nodes that are named in it and do not have
 // it yet (rule 1).
-struct FoundingOffer {
-  raft::Founding founding;
-  bool operator==(const FoundingOffer&) const = default;
+struct BootstrapOffer {
+  raft::BootstrapRecord record;
+  bool operator==(const BootstrapOffer&) const = default;
 };
 
 // A write that a follower forwards to the leader. After a change of leader, the follower sends the same
@@ -123,7 +123,7 @@ struct CallReply {
 // the requester repeats the request.
 struct SnapshotRequest {
   std::uint64_t snapshot_id = 0;  // The snapshot that is being received, or zero if there is none yet.
-  raft::Index least;              // The snapshot must include all entries up to this index.
+  raft::Index min_index;          // The snapshot must include all entries up to this index.
   // The start of the requested piece. An offset at the end of the snapshot means that the complete snapshot
   // turned out to be unusable, and requests a new one.
   std::uint64_t offset_bytes = 0;
@@ -144,7 +144,7 @@ struct SnapshotPiece {
 // A follower sends this to the leader to pass on the Hello of a node that has no data and wants to join. It
 // is sent only to peers whose Hello::peer_protocol supports it.
 struct JoinRequest {
-  Hello of;
+  Hello hello;
   bool operator==(const JoinRequest&) const = default;
 };
 
@@ -160,34 +160,34 @@ struct JoinRequest {
 // 3. A member's log has lost entries that the member had acknowledged. The member sends `log_rolled_back`
 // repeatedly. Once it is no longer a voter and a majority has all entries without it, the leader replies
 // `wipe_and_rejoin` (rule 14).
-struct Removal {
-  enum class Word : std::uint8_t {
-    what_have_you = 1,
-    i_have,
-    you_were_removed,
-    i_was_never_in,
-    i_have_lost_some,
-    begin_anew
+struct RemovalMessage {
+  enum class Kind : std::uint8_t {
+    commit_query = 1,
+    commit_report,
+    removed,
+    never_a_member,
+    log_rolled_back,
+    wipe_and_rejoin
   };
-  Word word = Word::what_have_you;
-  raft::Index last;  // The last committed entry of the node in question.
-  raft::Term term;   // The term of that entry.
-  bool operator==(const Removal&) const = default;
+  Kind kind = Kind::commit_query;
+  raft::Index commit_index;  // The last committed entry of the node in question.
+  raft::Term term;           // The term of that entry.
+  bool operator==(const RemovalMessage&) const = default;
 };
 
 // Shares what the sender knows about other members. A node sends `durable_positions` (rule 14) on each new
 // link. Followers also send each other `addresses` periodically, which shows that they are alive.
-struct PeersStored {
-  std::vector<raft::StoredPlace> places;
+struct PeerGossip {
+  std::vector<raft::DurablePosition> durable_positions;
   std::vector<ListedNode> addresses{};  // The members that the sender is connected to.
-  bool operator==(const PeersStored&) const = default;
+  bool operator==(const PeerGossip&) const = default;
 };
 
 // Reports the sender's state hash at a chat::CompareStates entry (rule 13). It is sent only to peers that
 // support that command.
 struct StateReport {
-  chat::CountedState state;
-  bool asks = false;  // Asks the receiver for its own report for the same entry, if it has one.
+  chat::RecomputedHash state;
+  bool wants_reply = false;  // Asks the receiver for its own report for the same entry, if it has one.
   bool operator==(const StateReport&) const = default;
 };
 
@@ -198,8 +198,8 @@ struct Presence {
   bool operator==(const Presence&) const = default;
 };
 
-using PeerMessage = std::variant<Hello, RaftMessage, FoundingOffer, ForwardWrite, ForwardReply, ForwardCall,
-                                 CallReply, SnapshotRequest, SnapshotPiece, JoinRequest, Removal, PeersStored,
-                                 StateReport, Presence, blobs::Message>;
+using PeerMessage = std::variant<Hello, RaftMessage, BootstrapOffer, ForwardWrite, ForwardReply, ForwardCall,
+                                 CallReply, SnapshotRequest, SnapshotPiece, JoinRequest, RemovalMessage,
+                                 PeerGossip, StateReport, Presence, blobs::Message>;
 
 }  // namespace parley::node

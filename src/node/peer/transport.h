@@ -37,8 +37,8 @@ enum class LinkLoss : std::uint8_t {
   // The connection ended, and one immediate reconnect failed, reached a different process, or was closed
   // again soon afterwards (rule 10).
   closed,
-  silent,    // The keepalive timed out.
-  replaced,  // This node closed the link, because its peers changed or it is shutting down.
+  timed_out,       // The keepalive timed out.
+  closed_locally,  // This node closed the link, because its peers changed or it is shutting down.
 };
 
 // The node implements PeerHandler to receive events from the transport. The methods run on the transport's
@@ -55,13 +55,13 @@ class PeerHandler {
   // Delivers messages that arrived together, in order. They never include a Hello. `from` is the identity in
   // the connection's Hello. An empty vector shows that the peer is alive while a large frame is still
   // arriving.
-  virtual void on_messages(const Speaker& from, std::vector<PeerMessage> messages) = 0;
+  virtual void on_messages(const PeerIdentity& from, std::vector<PeerMessage> messages) = 0;
   // Called when this node's link to `peer` becomes usable. Later calls to Transport::send() use that link.
-  virtual void on_link_up(const Speaker& peer) = 0;
+  virtual void on_link_up(const PeerIdentity& peer) = 0;
   // Called when the link to `peer` is lost. Messages sent since on_link_up() may or may not have arrived, and
   // no more of them will arrive. It is not called if an immediate reconnect reaches the same process run of
   // the same node and stays open.
-  virtual void on_link_down(const raft::Member& peer, LinkLoss why) = 0;
+  virtual void on_link_down(const raft::Member& peer, LinkLoss cause) = 0;
 };
 
 // Thread-safe. No method blocks, except that stop() waits for running handler calls.

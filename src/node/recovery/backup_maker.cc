@@ -11,13 +11,13 @@
 namespace parley::node {
 namespace {
 
-std::unexpected<base::Error> no_backup(const std::string& why) {
+std::unexpected<base::Error> backup_error(const std::string& reason) {
   return std::unexpected(
-      base::refused(base::Code::unavailable, "NO_BACKUP", "No backup was made: " + why + "."));
+      base::refused(base::Code::unavailable, "NO_BACKUP", "No backup was made: " + reason + "."));
 }
 
-constexpr const char* kNodeStops = "the node is stopping";
-constexpr std::chrono::milliseconds kLookAtSinkEvery{1};
+constexpr const char* kNodeStoppingReason = "the node is stopping";
+constexpr std::chrono::milliseconds kSinkPollInterval{1};
 
 }  // namespace
 
@@ -31,97 +31,99 @@ BackupMaker::BackupMaker(ChatNode& node, BlobThread& blobs, wal::FileSystem& fil
       copy_state_(std::move(copy_state)) {}
 
 template <class T>
-void BackupMaker::tell(std::optional<T>& place, T news) {
+void BackupMaker::set_result(std::optional<T>& slot, T value) {
   const std::scoped_lock lock(mutex_);
-  place = std::move(news);
-  told_.notify_one();
+  slot = std::move(value);
+  result_ready_.notify_one();
 }
 
 template <class T>
-std::optional<T> BackupMaker::wait_for(std::optional<T>& place, const std::stop_token& stop) {
+std::optional<T> BackupMaker::wait_for(std::optional<T>& slot, const std::stop_token& stop) {
   std::unique_lock lock(mutex_);
-  told_.wait(lock, stop, [&place] { return place.has_value(); });
-  return std::exchange(place, std::nullopt);
+  result_ready_.wait(lock, stop, [&slot] { return slot.has_value(); });
+  return std::exchange(slot, std::nullopt);
 }
 
-void BackupMaker::begin(std::shared_ptr<BackupSink> sink) {
+void BackupMaker::start(std::shared_ptr<BackupSink> sink) {
   std::unique_lock lock(mutex_);
   if (is_stopped_ || std::exchange(is_busy_, true)) {
-    const auto refusal = no_backup(is_stopped_ ? kNodeStops : "another one is under way");
+    const auto refusal = backup_error(is_stopped_ ? kNodeStoppingReason : "another one is under way");
     lock.unlock();
     sink->on_end(refusal);
     return;
   }
   thread_ = std::jthread([this, sink = std::move(sink)](const std::stop_token& stop) {
-    name_this_thread("backup");
-    blobs_.hold(true);  // Otherwise a blob that the copy refers to could be deleted before it is packed.
-    const base::Result<void> end = make(*sink, stop);
-    blobs_.hold(false);
+    set_thread_name("backup");
+    blobs_.pause_deletion(
+        true);  // Otherwise a blob that the copy refers to could be deleted before it is packed.
+    const base::Result<void> outcome = make_backup(*sink, stop);
+    blobs_.pause_deletion(false);
     // If this fails, the next start deletes the file.
     [[maybe_unused]] const auto removed = files_.remove(path_);
     {
       const std::scoped_lock done(mutex_);
       is_busy_ = false;
     }
-    sink->on_end(end);
+    sink->on_end(outcome);
   });
 }
 
-void BackupMaker::on_copied(const StateCopied& copied) { tell(copied_, copied); }
+void BackupMaker::on_copied(const StateCopied& copied) { set_result(copied_, copied); }
 
 void BackupMaker::stop() {
-  std::jthread ending;  // Declared before the lock, so that the thread is joined after the lock is released.
+  std::jthread
+      thread_to_join;  // Declared before the lock, so that the thread is joined after the lock is released.
   const std::scoped_lock lock(mutex_);
   is_stopped_ = true;
-  ending = std::move(thread_);
+  thread_to_join = std::move(thread_);
 }
 
-base::Result<void> BackupMaker::make(BackupSink& sink, const std::stop_token& stop) {
-  constexpr std::chrono::seconds kBarrierPatience{10};
-  node_.read(ReadMode::linearizable, std::chrono::steady_clock::now() + kBarrierPatience,
+base::Result<void> BackupMaker::make_backup(BackupSink& sink, const std::stop_token& stop) {
+  constexpr std::chrono::seconds kBarrierTimeout{10};
+  node_.read(ReadMode::linearizable, std::chrono::steady_clock::now() + kBarrierTimeout,
              [this](const base::Result<chat::Reader*>& reader, const AsOf&) {
-               tell(has_passed_barrier_, reader.has_value());
+               set_result(has_passed_barrier_, reader.has_value());
              });
   // If the read barrier fails, the backup is still made but marked as stale. A cluster that has lost its
   // majority needs a backup most of all.
   const bool is_stale = !wait_for(has_passed_barrier_, stop).value_or(false);
   if (!copy_state_(file_)) {
-    return no_backup("the node is overloaded");
+    return backup_error("the node is overloaded");
   }
   const auto copied = wait_for(copied_, stop);
-  if (!copied || !copied->why.empty()) {
-    return no_backup(copied ? copied->why : kNodeStops);
+  if (!copied || !copied->error.empty()) {
+    return backup_error(copied ? copied->error : kNodeStoppingReason);
   }
   const auto made_unix_ms = static_cast<std::uint64_t>(node_.server_time_unix_ms());
-  const auto found = chat::inspect_state({.path = path_, .vfs = sqlite_vfs_}, stop);
-  if (!found || found->cluster_id.is_none()) {
-    return no_backup(found ? "this node has no data yet" : found.error().what);
+  const auto inspected = chat::inspect_state({.path = path_, .vfs = sqlite_vfs_}, stop);
+  if (!inspected || inspected->cluster_id.is_none()) {
+    return backup_error(inspected ? "this node has no data yet" : inspected.error().what);
   }
-  backup::Contents contents{.cluster_id = found->cluster_id,
-                            .position = found->applied,
-                            .made_unix_ms = made_unix_ms,
+  backup::Contents contents{.cluster_id = inspected->cluster_id,
+                            .position = inspected->applied,
+                            .created_unix_ms = made_unix_ms,
                             .state_bytes = copied->size_bytes,
-                            .hash_version = static_cast<std::uint64_t>(found->hash.version),
-                            .hash = found->hash.value};
+                            .hash_version = static_cast<std::uint64_t>(inspected->hash.version),
+                            .hash = inspected->hash.value};
   const auto counted =
-      chat::visit_blobs({.path = path_, .vfs = sqlite_vfs_}, [&contents](const base::NamedBlob& blob) {
+      chat::visit_blobs({.path = path_, .vfs = sqlite_vfs_}, [&contents](const base::ReferencedBlob& blob) {
         ++contents.blobs;
         contents.blob_bytes += blob.size_bytes;
         return true;
       });
-  const Give give = [&](std::string bytes) -> base::Result<void> {
-    while (sink.is_behind() && !stop.stop_requested()) {
-      std::this_thread::sleep_for(kLookAtSinkEvery);
+  const Emit emit = [&](std::string bytes) -> base::Result<void> {
+    while (sink.is_backlogged() && !stop.stop_requested()) {
+      std::this_thread::sleep_for(kSinkPollInterval);
     }
     if (stop.stop_requested()) {
-      return no_backup(kNodeStops);
+      return backup_error(kNodeStoppingReason);
     }
     return sink.on_piece(std::move(bytes), contents.position, is_stale) ? base::Result<void>()
-                                                                        : no_backup("nobody takes it");
+                                                                        : backup_error("nobody takes it");
   };
   backup::Packer packer(contents);
-  auto done = counted ? pack_state(packer, contents.state_bytes, give) : no_backup(counted.error().what);
-  done = done ? pack_blobs(packer, give, stop) : done;
+  auto done = counted ? pack_state(packer, contents.state_bytes, emit) : backup_error(counted.error().what);
+  done = done ? pack_blobs(packer, emit, stop) : done;
   if (done) {
     spdlog::info("a backup is given out: {}", backup::describe(contents));
   }
@@ -129,42 +131,42 @@ base::Result<void> BackupMaker::make(BackupSink& sink, const std::stop_token& st
 }
 
 base::Result<void> BackupMaker::pack_state(backup::Packer& packer, std::uint64_t size_bytes,
-                                           const Give& give) {
+                                           const Emit& emit) {
   constexpr std::uint64_t kPieceBytes = 256UL * 1024;
   const auto file = files_.open(path_);
   if (!file) {
-    return no_backup(file.error().describe());
+    return backup_error(file.error().describe());
   }
   base::Result<void> done;
   for (std::uint64_t offset_bytes = 0; done && offset_bytes < size_bytes;) {
     const auto state = (*file)->read_at(offset_bytes, std::min(kPieceBytes, size_bytes - offset_bytes));
     if (!state || state->empty()) {
-      return no_backup(state ? "the copy of the state is cut short" : state.error().describe());
+      return backup_error(state ? "the copy of the state is cut short" : state.error().describe());
     }
     offset_bytes += state->size();
-    done = give(packer.pack(*state));
+    done = emit(packer.pack(*state));
   }
   return done;
 }
 
 // A blob that no node can supply is recorded as missing, because the rest of the backup is still useful.
-base::Result<void> BackupMaker::pack_blobs(backup::Packer& packer, const Give& give,
+base::Result<void> BackupMaker::pack_blobs(backup::Packer& packer, const Emit& emit,
                                            const std::stop_token& stop) {
-  constexpr std::chrono::seconds kBlobPatience{5};
+  constexpr std::chrono::seconds kBlobTimeout{5};
   base::Result<void> done;
   const auto visited =
-      chat::visit_blobs({.path = path_, .vfs = sqlite_vfs_}, [&](const base::NamedBlob& named) {
-        blobs_.get(named.hash, std::chrono::steady_clock::now() + kBlobPatience,
-                   [this](base::Result<base::Payload> data) { tell(blob_, std::move(data)); });
+      chat::visit_blobs({.path = path_, .vfs = sqlite_vfs_}, [&](const base::ReferencedBlob& blob) {
+        blobs_.get(blob.hash, std::chrono::steady_clock::now() + kBlobTimeout,
+                   [this](base::Result<base::Payload> data) { set_result(blob_, std::move(data)); });
         const auto data = wait_for(blob_, stop);
         if (!data || (!*data && data->error().code == base::Code::resource_exhausted)) {
-          done = no_backup(data ? "the node is overloaded" : kNodeStops);
+          done = backup_error(data ? "the node is overloaded" : kNodeStoppingReason);
         } else {
-          done = give(packer.pack_blob(*data ? (*data)->view() : ""));
+          done = emit(packer.pack_blob(*data ? (*data)->view() : ""));
         }
         return done.has_value();
       });
-  return visited ? done : no_backup(visited.error().what);
+  return visited ? done : backup_error(visited.error().what);
 }
 
 }  // namespace parley::node

@@ -27,35 +27,35 @@ class BackupMaker {
   BackupMaker(ChatNode& node, BlobThread& blobs, wal::FileSystem& files, const std::string& folder,
               std::string sqlite_vfs, std::function<bool(const std::string& file)> copy_state);
 
-  void begin(std::shared_ptr<BackupSink> sink);
+  void start(std::shared_ptr<BackupSink> sink);
   void on_copied(const StateCopied& copied);
   // Cancels a running backup and rejects all later ones.
   void stop();
 
  private:
-  [[nodiscard]] base::Result<void> make(BackupSink& sink, const std::stop_token& stop);
+  [[nodiscard]] base::Result<void> make_backup(BackupSink& sink, const std::stop_token& stop);
   // Passes bytes to the sink, after waiting until the sink is ready for more.
-  using Give = std::function<base::Result<void>(std::string)>;
+  using Emit = std::function<base::Result<void>(std::string)>;
   [[nodiscard]] base::Result<void> pack_state(backup::Packer& packer, std::uint64_t size_bytes,
-                                              const Give& give);
-  [[nodiscard]] base::Result<void> pack_blobs(backup::Packer& packer, const Give& give,
+                                              const Emit& emit);
+  [[nodiscard]] base::Result<void> pack_blobs(backup::Packer& packer, const Emit& emit,
                                               const std::stop_token& stop);
   // Stores `value` in `slot` and wakes the backup thread.
   template <class T>
-  void tell(std::optional<T>& place, T news);
+  void set_result(std::optional<T>& slot, T value);
   // Waits until `slot` has a value and takes it. Returns nullopt if a stop is requested first.
   template <class T>
-  [[nodiscard]] std::optional<T> wait_for(std::optional<T>& place, const std::stop_token& stop);
+  [[nodiscard]] std::optional<T> wait_for(std::optional<T>& slot, const std::stop_token& stop);
 
   ChatNode& node_;
   BlobThread& blobs_;
   wal::FileSystem& files_;
-  const std::string file_ = "copy-" + std::to_string(kBackupCopy) + ".db";
+  const std::string file_ = "copy-" + std::to_string(kBackupCopyId) + ".db";
   const std::string path_;
   const std::string sqlite_vfs_;
   const std::function<bool(const std::string&)> copy_state_;
   std::mutex mutex_;  // Guards all fields below.
-  std::condition_variable_any told_;
+  std::condition_variable_any result_ready_;
   std::optional<bool> has_passed_barrier_;
   std::optional<StateCopied> copied_;
   std::optional<base::Result<base::Payload>> blob_;

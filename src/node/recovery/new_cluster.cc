@@ -10,18 +10,18 @@
 namespace parley::node {
 namespace {
 
-constexpr std::uint64_t kFurtherOn = 1ULL << 32U;
+constexpr std::uint64_t kNewClusterPositionGap = 1ULL << 32U;
 
 // Gives the state the new cluster id in `point`, and advances its position by 2^32. Fills in the index and
 // the state seed of `point`.
-chat::StateResult<void> move_state_on(const chat::StateOptions& options, raft::CompactionPoint& point) {
+chat::StateResult<void> rebase_state(const chat::StateOptions& options, raft::CompactionPoint& point) {
   auto state = chat::StateMachine::open(options);
   if (!state) {
     return std::unexpected(state.error());
   }
-  point.index = raft::Index((*state)->applied().value() + kFurtherOn);
+  point.index = raft::Index((*state)->applied().value() + kNewClusterPositionGap);
   point.founding.state_seed = (*state)->seed();
-  auto changed = (*state)->go_on_as(point.founding.cluster_id, point.index);
+  auto changed = (*state)->reassign_to_cluster(point.founding.cluster_id, point.index);
   if (changed) {
     changed = (*state)->commit();
   }
@@ -30,38 +30,38 @@ chat::StateResult<void> move_state_on(const chat::StateOptions& options, raft::C
   }
   // Reopening the state checkpoints SQLite's WAL into the state file and syncs it.
   state->reset();
-  const auto again = chat::StateMachine::open(options);
-  if (!again || (*again)->checkpointed() != point.index) {
-    return std::unexpected(again ? chat::StateError{.what = "the new state is not on the disk"}
-                                 : again.error());
+  const auto reopened = chat::StateMachine::open(options);
+  if (!reopened || (*reopened)->checkpointed() != point.index) {
+    return std::unexpected(reopened ? chat::StateError{.what = "the new state is not on the disk"}
+                                    : reopened.error());
   }
   return {};
 }
 
 }  // namespace
 
-chat::StateOptions next_state(const OpenedFolder& folder, const std::string& path) {
+chat::StateOptions next_state_options(const DataFolder& folder, const std::string& path) {
   chat::StateOptions options = folder.state_options;
   options.path = path + "/" + next_state_file(folder.state_file);
   return options;
 }
 
-std::expected<void, std::string> become_own_cluster(wal::FileSystem& files, OpenedFolder& folder,
+std::expected<void, std::string> become_new_cluster(wal::FileSystem& files, DataFolder& folder,
                                                     const std::string& path, base::NodeId id) {
   // The new term must be higher than every term in the old cluster's durable positions. Otherwise rollback
   // detection could conclude that this node has lost entries.
   raft::Term term = folder.recovered.log.hard_state.term;
-  for (const raft::StoredPlace& place : folder.recovered.peers_stored) {
-    term = std::max(term, place.term);
+  for (const raft::DurablePosition& durable : folder.recovered.peer_positions) {
+    term = std::max(term, durable.term);
   }
   const raft::Configuration alone{.voters = {{id, folder.recovered.incarnation}}};
   raft::CompactionPoint point{
       .term = term.next(),
       .configuration = alone,
-      .founding = {.configuration = folder.founding ? folder.founding->configuration : alone},
+      .founding = {.configuration = folder.bootstrap ? folder.bootstrap->configuration : alone},
       .state_file = next_state_file(folder.state_file)};
   randombytes_buf(point.founding.cluster_id.bytes.data(), point.founding.cluster_id.bytes.size());
-  if (auto moved = move_state_on(next_state(folder, path), point); !moved) {
+  if (auto moved = rebase_state(next_state_options(folder, path), point); !moved) {
     return std::unexpected(moved.error().what);
   }
   const auto unclaimed = blobs::Store(files, path).unclaim(folder.cluster_id());

@@ -11,12 +11,11 @@ namespace parley::node {
 
 // Returns the options for the next state file in the folder. A node ignores that file until its log refers to
 // it.
-[[nodiscard]] chat::StateOptions next_state(const OpenedFolder& folder, const std::string& path);
+[[nodiscard]] chat::StateOptions next_state_options(const DataFolder& folder, const std::string& path);
 
 // Makes the folder a new cluster whose only member is this node. The cluster's state is the file given by
 // next_state_options(), which must be complete and closed.
-[[nodiscard]] std::expected<void, std::string> become_own_cluster(wal::FileSystem& files,
-                                                                  OpenedFolder& folder,
+[[nodiscard]] std::expected<void, std::string> become_new_cluster(wal::FileSystem& files, DataFolder& folder,
                                                                   const std::string& path, base::NodeId id);
 
 }  // namespace parley::node

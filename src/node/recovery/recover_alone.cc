@@ -15,28 +15,29 @@
 namespace parley::node {
 namespace {
 
-constexpr int kPagesAtOnce = 8'192;
-constexpr std::size_t kReadBytes = 4UL * 1024 * 1024;
+constexpr int kRecoveryCopyPages = 8'192;
+constexpr std::size_t kRecoveryRead_bytes = 4UL * 1024 * 1024;
 
-using Done = std::expected<void, std::string>;
+using RecoveryResult = std::expected<void, std::string>;
 
-Survival survival_of(const OpenedFolder& folder) {
+RecoverySummary summarize_recovery(const DataFolder& folder) {
   const raft::RecoveredLog& log = folder.recovered.log;
-  Survival survival{.end = log.last,
-                    .written_at_unix_ms = folder.last_stamp.wall_unix_ms,
-                    .members = log.configurations.empty() ? log.compaction.configuration
-                                                          : log.configurations.back().configuration,
-                    .had_more = folder.recovered.peers_stored};
-  std::erase_if(survival.had_more, [&](const raft::StoredPlace& place) { return place.index <= log.last; });
-  return survival;
+  RecoverySummary summary{.last_index = log.last,
+                          .last_write_unix_ms = folder.last_timestamp.wall_unix_ms,
+                          .members = log.configurations.empty() ? log.compaction.configuration
+                                                                : log.configurations.back().configuration,
+                          .members_ahead = folder.recovered.peer_positions};
+  std::erase_if(summary.members_ahead,
+                [&](const raft::DurablePosition& durable) { return durable.index <= log.last; });
+  return summary;
 }
 
 // Copies the state and applies the rest of the log to the copy. It is no longer known which of these entries
 // were committed, but any of them may have been acknowledged to a client, so all are applied.
-Done copy_state(OpenedFolder& folder, const chat::StateOptions& to) {
+RecoveryResult copy_state_and_apply_log(DataFolder& folder, const chat::StateOptions& to) {
   chat::StateResult<void> begun = folder.state->begin_copy(to.path);
   while (begun && folder.state->is_copying()) {
-    if (const auto copied = folder.state->copy_some(kPagesAtOnce); !copied) {
+    if (const auto copied = folder.state->copy_some(kRecoveryCopyPages); !copied) {
       begun = std::unexpected(copied.error());
     }
   }
@@ -48,13 +49,13 @@ Done copy_state(OpenedFolder& folder, const chat::StateOptions& to) {
     return std::unexpected("the copy of the state does not open: " + copy.error().what);
   }
   while ((*copy)->applied() < folder.recovered.log.last) {
-    const auto entries = folder.log.read((*copy)->applied().next(), kReadBytes);
+    const auto entries = folder.log.read((*copy)->applied().next(), kRecoveryRead_bytes);
     if (!entries || entries->empty()) {
       return std::unexpected("the log cannot be read" + (entries ? "" : ": " + entries.error().describe()));
     }
     for (const raft::Entry& entry : *entries) {
-      if (const auto ran = run_entry(**copy, entry); !ran) {
-        return std::unexpected(ran.error().what);
+      if (const auto result = apply_entry(**copy, entry); !result) {
+        return std::unexpected(result.error().what);
       }
     }
   }
@@ -66,8 +67,8 @@ Done copy_state(OpenedFolder& folder, const chat::StateOptions& to) {
 
 }  // namespace
 
-std::expected<void, std::string> go_on_alone(wal::FileSystem& files, const SurvivorOptions& options,
-                                             const std::function<void(const Survival&)>& tell) {
+std::expected<void, std::string> recover_alone(wal::FileSystem& files, const RecoverAloneOptions& options,
+                                               const std::function<void(const RecoverySummary&)>& report) {
   if (sodium_init() < 0) {
     return std::unexpected("libsodium cannot be used: no random numbers");
   }
@@ -78,32 +79,33 @@ std::expected<void, std::string> go_on_alone(wal::FileSystem& files, const Survi
   }
   // The folder was marked to be wiped because other nodes had newer data. Now it is the best copy that is
   // left, so cancel the wipe.
-  if (std::ranges::find(*names, kBeginAnewFile) != names->end()) {
-    if (auto removed = files.remove(options.data_folder + "/" + kBeginAnewFile); !removed) {
+  if (std::ranges::find(*names, kWipeMarkerFile) != names->end()) {
+    if (auto removed = files.remove(options.data_folder + "/" + kWipeMarkerFile); !removed) {
       return std::unexpected(removed.error().describe());
     }
   }
-  auto folder = open_folder(files, options.data_folder, {.seed = randombytes_random()},
-                            {.path = {}, .vfs = options.sqlite_vfs}, {options.id, {}});
+  auto folder = open_data_folder(files, options.data_folder, {.seed = randombytes_random()},
+                                 {.path = {}, .vfs = options.sqlite_vfs}, {options.id, {}});
   if (!folder) {
     return std::unexpected(folder.error());
   }
-  if (!folder->founding) {
+  if (!folder->bootstrap) {
     return std::unexpected(options.data_folder + " holds no data of a cluster");
   }
   const raft::Member self{options.id, folder->recovered.incarnation};
-  const Survival survival = survival_of(*folder);
-  if (raft::all_members(survival.members) == std::vector{self}) {
+  const RecoverySummary summary = summarize_recovery(*folder);
+  if (raft::all_members(summary.members) == std::vector{self}) {
     return std::unexpected("this node is a cluster of its own already; start it without --recover-alone");
   }
   if (!folder->state) {
-    return std::unexpected(folder->why_no_state + "; another node's folder may be whole");
+    return std::unexpected(folder->state_error + "; another node's folder may be whole");
   }
-  tell(survival);
-  if (auto copied = copy_state(*folder, next_state(*folder, options.data_folder)); !copied) {
+  report(summary);
+  if (auto copied = copy_state_and_apply_log(*folder, next_state_options(*folder, options.data_folder));
+      !copied) {
     return copied;
   }
-  return become_own_cluster(files, *folder, options.data_folder, options.id);
+  return become_new_cluster(files, *folder, options.data_folder, options.id);
 }
 
 }  // namespace parley::node

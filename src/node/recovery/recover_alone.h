@@ -17,15 +17,15 @@
 namespace parley::node {
 
 // Describes what the recovery keeps, and what it is known to lose.
-struct Survival {
-  raft::Index end;                      // The last entry of this node's log. The whole log is kept.
-  std::int64_t written_at_unix_ms = 0;  // The wall time of the newest command.
+struct RecoverySummary {
+  raft::Index last_index;               // The last entry of this node's log. The whole log is kept.
+  std::int64_t last_write_unix_ms = 0;  // The wall time of the newest command.
   raft::Configuration members;          // The old cluster's configuration.
   // Members known to have stored entries beyond `last_index`. Those entries are lost.
-  std::vector<raft::StoredPlace> had_more;
+  std::vector<raft::DurablePosition> members_ahead;
 };
 
-struct SurvivorOptions {
+struct RecoverAloneOptions {
   std::string data_folder;
   base::NodeId id;
   std::string sqlite_vfs{};  // Empty selects SQLite's default VFS.
@@ -33,8 +33,8 @@ struct SurvivorOptions {
 
 // Calls `report` before it converts the data. The error is a message for the operator. The new cluster's
 // positions start 2^32 further on, so that no position of the old cluster is reused for something else.
-[[nodiscard]] std::expected<void, std::string> go_on_alone(wal::FileSystem& files,
-                                                           const SurvivorOptions& options,
-                                                           const std::function<void(const Survival&)>& tell);
+[[nodiscard]] std::expected<void, std::string> recover_alone(
+    wal::FileSystem& files, const RecoverAloneOptions& options,
+    const std::function<void(const RecoverySummary&)>& report);
 
 }  // namespace parley::node

@@ -14,19 +14,19 @@
 namespace parley::node {
 namespace {
 
-using Restored = std::expected<backup::Contents, std::string>;
+using RestoreResult = std::expected<backup::Contents, std::string>;
 
-Restored unpack_state(wal::FileSystem& files, const std::string& backup_file, const std::string& path,
-                      blobs::Store& store) {
+RestoreResult unpack_state(wal::FileSystem& files, const std::string& backup_file, const std::string& path,
+                           blobs::Store& store) {
   const auto file = files.create(path);
   if (!file) {
     return std::unexpected(file.error().describe());
   }
   auto contents = backup::unpack_file(backup_file, [&](std::string_view bytes, std::uint64_t offset_bytes,
-                                                       const backup::Contents& said) {
-    const auto written = offset_bytes < said.state_bytes ? (*file)->write_at(offset_bytes, bytes)
-                                                         : store.put(blobs::make_blob(std::string(bytes)));
-    return written ? backup::Done() : std::unexpected(written.error().describe());
+                                                       const backup::Contents& header) {
+    const auto written = offset_bytes < header.state_bytes ? (*file)->write_at(offset_bytes, bytes)
+                                                           : store.put(blobs::make_blob(std::string(bytes)));
+    return written ? backup::Status() : std::unexpected(written.error().describe());
   });
   if (!contents) {
     return contents;
@@ -34,32 +34,34 @@ Restored unpack_state(wal::FileSystem& files, const std::string& backup_file, co
   if (const auto synced = (*file)->sync_data(); !synced) {
     return std::unexpected(synced.error().describe());
   }
-  const auto found = chat::inspect_state({.path = path, .vfs = {}});
-  if (!found) {
-    return std::unexpected(backup_file + ": " + found.error().what);
+  const auto inspected = chat::inspect_state({.path = path, .vfs = {}});
+  if (!inspected) {
+    return std::unexpected(backup_file + ": " + inspected.error().what);
   }
-  const bool is_counted_alike = std::cmp_equal(found->hash.version, contents->hash_version);
-  if (found->cluster_id.is_none() || found->cluster_id != contents->cluster_id ||
-      found->applied != contents->position || (is_counted_alike && found->hash.value != contents->hash)) {
+  const bool has_same_hash_version = std::cmp_equal(inspected->hash.version, contents->hash_version);
+  if (inspected->cluster_id.is_none() || inspected->cluster_id != contents->cluster_id ||
+      inspected->applied != contents->position ||
+      (has_same_hash_version && inspected->hash.value != contents->hash)) {
     return std::unexpected(backup_file + " does not hold the state that it says");
   }
   return contents;
 }
 
-Restored make_data(wal::FileSystem& files, const std::string& backup_file, const std::string& path,
-                   base::NodeId id, blobs::Store& store) {
-  auto folder = open_folder(files, path, {.seed = randombytes_random()}, {}, {id, {}});
+RestoreResult build_restored_folder(wal::FileSystem& files, const std::string& backup_file,
+                                    const std::string& path, base::NodeId id, blobs::Store& store) {
+  auto folder = open_data_folder(files, path, {.seed = randombytes_random()}, {}, {id, {}});
   if (!folder) {
     return std::unexpected(folder.error());
   }
-  auto contents = unpack_state(files, backup_file, next_state(*folder, path).path, store);
-  const auto done = contents ? become_own_cluster(files, *folder, path, id) : backup::Done();
+  auto contents = unpack_state(files, backup_file, next_state_options(*folder, path).path, store);
+  const auto done = contents ? become_new_cluster(files, *folder, path, id) : backup::Status();
   return done ? contents : std::unexpected(done.error());
 }
 
 // Moves the restored state and log into the data folder. The log moves last, because its presence marks the
 // restore as complete.
-wal::DiskResult<void> move_data(wal::FileSystem& files, const std::string& from, const std::string& to) {
+wal::DiskResult<void> move_restored_files(wal::FileSystem& files, const std::string& from,
+                                          const std::string& to) {
   auto names = files.list(from);
   if (!names) {
     return std::unexpected(names.error());
@@ -76,49 +78,50 @@ wal::DiskResult<void> move_data(wal::FileSystem& files, const std::string& from,
 
 }  // namespace
 
-Restored restore(wal::FileSystem& files, const std::string& backup_file, const std::string& data_folder,
-                 base::NodeId id) {
+RestoreResult restore_backup(wal::FileSystem& files, const std::string& backup_file,
+                             const std::string& data_folder, base::NodeId id) {
   if (sodium_init() < 0) {
     return std::unexpected("libsodium cannot be used: no random numbers");
   }
   const auto listed = files.list(data_folder);
   if (!listed) {
-    return std::unexpected(describe_folder_trouble(data_folder, listed.error()));
+    return std::unexpected(describe_folder_error(data_folder, listed.error()));
   }
   const std::vector<std::string>& names = *listed;
   const auto has = [&names](const char* name) { return std::ranges::find(names, name) != names.end(); };
-  if (has("log") || (!has(kRestoringFolder) && std::ranges::any_of(names, is_of_state))) {
+  if (has("log") || (!has(kRestoringFolder) && std::ranges::any_of(names, is_state_or_companion_file))) {
     return std::unexpected(data_folder +
                            " holds a node's data, which was not changed; name an empty --data, or run "
                            "parleyd with --set-aside first");
   }
-  const std::string aside = data_folder + "/" + kRestoringFolder;
+  const std::string staging_folder = data_folder + "/" + kRestoringFolder;
   auto made = wal::make_durable_folder(files, data_folder);
-  made = made ? wal::make_durable_folder(files, aside) : made;
-  const auto lock = made ? files.lock_folder(aside) : std::unexpected(made.error());
+  made = made ? wal::make_durable_folder(files, staging_folder) : made;
+  const auto lock = made ? files.lock_folder(staging_folder) : std::unexpected(made.error());
   if (!lock) {
-    return std::unexpected(describe_folder_trouble(data_folder, lock.error()));
+    return std::unexpected(describe_folder_error(data_folder, lock.error()));
   }
   // Delete the files that an interrupted restore has left behind.
   std::error_code ignored;
-  std::filesystem::remove_all(aside + "/data", ignored);
+  std::filesystem::remove_all(staging_folder + "/data", ignored);
   for (const std::string& name : names) {
-    if (is_of_state(name)) {
+    if (is_state_or_companion_file(name)) {
       std::filesystem::remove(data_folder + "/" + name, ignored);
     }
   }
   // Blobs are written directly to their final folder, which may be on a separate disk. If the restore fails,
   // no state refers to them.
   blobs::Store store(files, data_folder);
-  auto contents = make_data(files, backup_file, aside + "/data", id, store);
+  auto contents = build_restored_folder(files, backup_file, staging_folder + "/data", id, store);
   if (!contents && !has(blobs::kFolder)) {
     std::filesystem::remove_all(data_folder + "/" + blobs::kFolder, ignored);
   }
-  if (const auto moved = contents ? move_data(files, aside + "/data", data_folder) : wal::DiskResult<void>();
+  if (const auto moved = contents ? move_restored_files(files, staging_folder + "/data", data_folder)
+                                  : wal::DiskResult<void>();
       !moved) {
     return std::unexpected(moved.error().describe());
   }
-  std::filesystem::remove_all(aside, ignored);
+  std::filesystem::remove_all(staging_folder, ignored);
   return contents;
 }
 

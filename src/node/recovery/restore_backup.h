@@ -12,9 +12,9 @@ namespace parley::node {
 
 // Fails without changing anything if the folder already holds a node's data. The error is a message for the
 // operator. `backup_file` is read only once, so it may be a pipe.
-[[nodiscard]] std::expected<backup::Contents, std::string> restore(wal::FileSystem& files,
-                                                                   const std::string& backup_file,
-                                                                   const std::string& data_folder,
-                                                                   base::NodeId id);
+[[nodiscard]] std::expected<backup::Contents, std::string> restore_backup(wal::FileSystem& files,
+                                                                          const std::string& backup_file,
+                                                                          const std::string& data_folder,
+                                                                          base::NodeId id);
 
 }  // namespace parley::node

@@ -7,23 +7,24 @@
 namespace parley::node {
 namespace {
 
-constexpr std::chrono::milliseconds kExpiryCheck{100};
-constexpr std::uint32_t kOverloadedRetry_ms = 100;
+constexpr std::chrono::milliseconds kCallExpiryCheckInterval{100};
+constexpr std::uint32_t kCallOverloadRetry_ms = 100;
 
 // A read has no effect, so only a write can have an unknown outcome.
-bool is_unknown(const CallToLeader& call) { return call.is_write && call.may_have_happened; }
+bool is_outcome_unknown(const CallToLeader& call) { return call.is_write && call.may_have_happened; }
 
 }  // namespace
 
 void fail(PendingCall& call, base::Code code, std::string reason, std::string message) {
-  call.done(std::unexpected(is_unknown(call.what)
+  call.done(std::unexpected(is_outcome_unknown(call.details)
                                 ? base::outcome_unknown(code, std::move(reason), std::move(message))
                                 : base::refused(code, std::move(reason), std::move(message))));
 }
 
-void fail(PendingCall& call, base::NodeTrouble trouble, std::string message) {
-  call.done(std::unexpected(is_unknown(call.what) ? base::outcome_unknown(trouble, std::move(message))
-                                                  : base::refused(trouble, std::move(message))));
+void fail(PendingCall& call, base::NodeProblem trouble, std::string message) {
+  call.done(std::unexpected(is_outcome_unknown(call.details)
+                                ? base::outcome_unknown(trouble, std::move(message))
+                                : base::refused(trouble, std::move(message))));
 }
 
 CallRouter::CallRouter(Send send, Serve serve, CallLimits limits, std::uint64_t first_forward_id,
@@ -38,23 +39,23 @@ CallRouter::CallRouter(Send send, Serve serve, CallLimits limits, std::uint64_t 
 // ---- Calls from local clients ----
 
 void CallRouter::submit(PendingCallPtr call, SteadyTime now) {
-  if (!start(call, now)) {
+  if (!try_dispatch(call, now)) {
     waiting_.push_back(std::move(call));
   }
 }
 
-bool CallRouter::start(PendingCallPtr& call, SteadyTime now) {
-  const CallToLeader& what = call->what;
-  if (what.deadline <= now) {
+bool CallRouter::try_dispatch(PendingCallPtr& call, SteadyTime now) {
+  const CallToLeader& details = call->details;
+  if (details.deadline <= now) {
     fail(*call, base::Code::deadline_exceeded, "DEADLINE_EXCEEDED",
          "This node's state cannot be used, and no leader answered in time.");
     return true;
   }
   if (!leader_) {
-    if (now - leaderless_since_ < limits_.no_leader_answer) {
+    if (now - leaderless_since_ < limits_.no_leader_timeout) {
       return false;
     }
-    fail(*call, base::NodeTrouble::no_leader,
+    fail(*call, base::NodeProblem::no_leader,
          "This node's state cannot be used, and there is no leader to ask.");
     return true;
   }
@@ -63,13 +64,13 @@ bool CallRouter::start(PendingCallPtr& call, SteadyTime now) {
     // recovered or can be written but not read, and the client should retry. Otherwise the node is handing
     // over, and the call waits for the next leader.
     if (may_serve_) {
-      fail(*call, base::NodeTrouble::state_failed,
+      fail(*call, base::NodeProblem::state_failed,
            "This node leads, and its state could not be read. Try again.");
     }
     return may_serve_;
   }
-  if (!what.is_repeatable && what.may_have_happened) {
-    fail(*call, base::NodeTrouble::state_failed,
+  if (!details.is_idempotent && details.may_have_happened) {
+    fail(*call, base::NodeProblem::state_failed,
          "This node's state cannot be used, and the call cannot be made twice.");
     return true;
   }
@@ -84,16 +85,16 @@ bool CallRouter::start(PendingCallPtr& call, SteadyTime now) {
 
 bool CallRouter::send(std::uint64_t forward_id, const raft::Member& leader, const PendingCall& call,
                       SteadyTime now) {
-  const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(call.what.deadline - now).count();
-  return send_(
-      leader.id,
-      ForwardCall{.forward_id = forward_id,
-                  .deadline_ms = static_cast<std::uint32_t>(std::clamp<std::int64_t>(left, 0, UINT32_MAX)),
-                  .call = call.what.call});
+  const auto remaining_ms =
+      std::chrono::duration_cast<std::chrono::milliseconds>(call.details.deadline - now).count();
+  return send_(leader.id, ForwardCall{.forward_id = forward_id,
+                                      .deadline_ms = static_cast<std::uint32_t>(
+                                          std::clamp<std::int64_t>(remaining_ms, 0, UINT32_MAX)),
+                                      .call = call.details.call});
 }
 
-void CallRouter::flush(SteadyTime now) {
-  std::erase_if(waiting_, [&](PendingCallPtr& call) { return start(call, now); });
+void CallRouter::dispatch_waiting(SteadyTime now) {
+  std::erase_if(waiting_, [&](PendingCallPtr& call) { return try_dispatch(call, now); });
 }
 
 void CallRouter::on_reply(const raft::Member& from, CallReply reply, SteadyTime now) {
@@ -107,59 +108,59 @@ void CallRouter::on_reply(const raft::Member& from, CallReply reply, SteadyTime 
     call->done(std::string(response->view()));
   } else if (auto* error = std::get_if<base::Error>(&reply.answer)) {
     // A refusal of this attempt says nothing about an earlier attempt, unless the log decided it (rule 6).
-    if (is_unknown(call->what) && error->reason == "REQUEST_ID_FORGOTTEN") {
+    if (is_outcome_unknown(call->details) && error->reason == "REQUEST_ID_FORGOTTEN") {
       error->position = {};  // This verdict is not final. See finish() for a PendingWrite.
     }
-    if (is_unknown(call->what) && !error->is_final()) {
+    if (is_outcome_unknown(call->details) && !error->is_final()) {
       error->outcome = base::Outcome::unknown;
     }
     call->done(std::unexpected(std::move(*error)));
   } else if (std::get<CallFailure>(reply.answer) == CallFailure::lost) {
-    call->retry_at = now + limits_.retry;
-    lose(std::move(call));
+    call->retry_at = now + limits_.retry_delay;
+    retry_or_fail(std::move(call));
   } else {
     // Delay the retry. This node still regards the sender as the leader, and would forward the call straight
     // back to it.
-    call->retry_at = now + limits_.retry;
+    call->retry_at = now + limits_.retry_delay;
     waiting_.push_back(std::move(call));
   }
 }
 
-void CallRouter::lose(PendingCallPtr call) {
-  call->what.may_have_happened = true;
-  if (call->what.is_repeatable) {
+void CallRouter::retry_or_fail(PendingCallPtr call) {
+  call->details.may_have_happened = true;
+  if (call->details.is_idempotent) {
     waiting_.push_back(std::move(call));
   } else {
     fail(*call, base::Code::unavailable, "LEADER_LOST", "The leader was asked, and its answer did not come.");
   }
 }
 
-void CallRouter::take_back(const std::function<bool(const Forwarded&)>& which, SteadyTime now) {
+void CallRouter::requeue_forwarded(const std::function<bool(const Forwarded&)>& predicate, SteadyTime now) {
   for (auto item = forwarded_.begin(); item != forwarded_.end();) {
-    if (which(item->second)) {
-      lose(std::move(item->second.call));
+    if (predicate(item->second)) {
+      retry_or_fail(std::move(item->second.call));
       item = forwarded_.erase(item);
     } else {
       ++item;
     }
   }
-  flush(now);
+  dispatch_waiting(now);
 }
 
-void CallRouter::on_link_up(SteadyTime now) { flush(now); }
+void CallRouter::on_link_up(SteadyTime now) { dispatch_waiting(now); }
 
 void CallRouter::on_link_down(const raft::Member& peer, SteadyTime now) {
-  take_back([&peer](const Forwarded& forwarded) { return forwarded.leader == peer; }, now);
+  requeue_forwarded([&peer](const Forwarded& forwarded) { return forwarded.leader == peer; }, now);
 }
 
 void CallRouter::on_status(const LogStatus& status, SteadyTime now) {
   if (leader_ && !status.leader) {
     leaderless_since_ = now;
   }
-  const bool is_other = status.leader && leader_ != status.leader;
+  const bool has_new_leader = status.leader && leader_ != status.leader;
   leader_ = status.leader;
   is_leader_ = status.is_leader;
-  if (!is_other) {
+  if (!has_new_leader) {
     return;
   }
   for (const PendingCallPtr& call : waiting_) {
@@ -167,9 +168,9 @@ void CallRouter::on_status(const LogStatus& status, SteadyTime now) {
   }
   // The previous leader may be stuck or dead, so send idempotent calls to the new leader. The other calls
   // keep waiting for the previous leader's reply.
-  take_back(
+  requeue_forwarded(
       [this](const Forwarded& forwarded) {
-        return forwarded.call->what.is_repeatable && forwarded.leader != *leader_;
+        return forwarded.call->details.is_idempotent && forwarded.leader != *leader_;
       },
       now);
 }
@@ -177,22 +178,22 @@ void CallRouter::on_status(const LogStatus& status, SteadyTime now) {
 void CallRouter::expire(SteadyTime now) {
   std::erase_if(forwarded_, [&](auto& item) {
     PendingCall& call = *item.second.call;
-    const bool is_late = call.what.deadline <= now;
-    if (is_late) {
-      call.what.may_have_happened = true;
+    const bool is_expired = call.details.deadline <= now;
+    if (is_expired) {
+      call.details.may_have_happened = true;
       fail(call, base::Code::deadline_exceeded, "DEADLINE_EXCEEDED", "The leader did not answer in time.");
     }
-    return is_late;
+    return is_expired;
   });
 }
 
 // Resends idempotent calls whose reply is overdue. A call keeps its forward id, so a late reply to an earlier
 // copy still counts.
-void CallRouter::resend(SteadyTime now) {
+void CallRouter::resend_overdue(SteadyTime now) {
   for (auto& [id, forwarded] : forwarded_) {
-    if (forwarded.call->what.is_repeatable && now - forwarded.sent_at >= limits_.resend) {
+    if (forwarded.call->details.is_idempotent && now - forwarded.sent_at >= limits_.resend_interval) {
       forwarded.sent_at = now;
-      forwarded.call->what.may_have_happened = true;
+      forwarded.call->details.may_have_happened = true;
       [[maybe_unused]] const bool sent = send(id, forwarded.leader, *forwarded.call, now);
     }
   }
@@ -200,20 +201,20 @@ void CallRouter::resend(SteadyTime now) {
 
 void CallRouter::tick(SteadyTime now) {
   if (now >= next_expiry_check_) {
-    next_expiry_check_ = now + kExpiryCheck;
+    next_expiry_check_ = now + kCallExpiryCheckInterval;
     expire(now);
-    resend(now);
+    resend_overdue(now);
   }
-  flush(now);
+  dispatch_waiting(now);
 }
 
 void CallRouter::stop() {
   for (auto& [id, forwarded] : std::exchange(forwarded_, {})) {
-    forwarded.call->what.may_have_happened = true;
+    forwarded.call->details.may_have_happened = true;
     waiting_.push_back(std::move(forwarded.call));
   }
   for (const PendingCallPtr& call : std::exchange(waiting_, {})) {
-    fail(*call, base::NodeTrouble::shutting_down, "This node is shutting down.");
+    fail(*call, base::NodeProblem::shutting_down, "This node is shutting down.");
   }
 }
 
@@ -227,7 +228,7 @@ void CallRouter::on_forward(const raft::Member& origin, ForwardCall forward) {
     }
     base::Error error = base::refused(base::Code::resource_exhausted, "OVERLOADED",
                                       "The leader has too many calls of other nodes under way. Try again.");
-    error.retry_after_ms = kOverloadedRetry_ms;
+    error.retry_after_ms = kCallOverloadRetry_ms;
     reply.answer = std::move(error);
   }
   // If the reply is lost, the origin resends the call or times out.

@@ -25,12 +25,12 @@ namespace parley::node {
 
 struct CallLimits {
   // After this long without a leader, calls fail at once with UNAVAILABLE.
-  std::chrono::milliseconds no_leader_answer{2000};
+  std::chrono::milliseconds no_leader_timeout{2000};
   // The delay before retrying a call that the leader could not serve.
-  std::chrono::milliseconds retry{100};
+  std::chrono::milliseconds retry_delay{100};
   // A call is sent again after this long without a reply, because the reply may have been lost. The interval
   // is longer than a password check takes, including its time in the queue.
-  std::chrono::milliseconds resend{6000};
+  std::chrono::milliseconds resend_interval{6000};
 };
 
 class CallRouter {
@@ -56,7 +56,7 @@ class CallRouter {
   void on_status(const LogStatus& status, SteadyTime now);
   // Sets whether this node serves calls while it is the leader. Pass false if the node cannot apply entries
   // or is about to stop.
-  void may_serve(bool allowed) { may_serve_ = allowed; }
+  void set_may_serve(bool allowed) { may_serve_ = allowed; }
   void tick(SteadyTime now);
   // Fails all calls that are still in the router.
   void stop();
@@ -69,17 +69,17 @@ class CallRouter {
   };
 
   // Forwards or fails the call and returns true. Returns false if the call has to keep waiting.
-  [[nodiscard]] bool start(PendingCallPtr& call, SteadyTime now);
+  [[nodiscard]] bool try_dispatch(PendingCallPtr& call, SteadyTime now);
   // Returns false if the call was not sent. The forward id may then be used again.
   [[nodiscard]] bool send(std::uint64_t forward_id, const raft::Member& leader, const PendingCall& call,
                           SteadyTime now);
-  void flush(SteadyTime now);
+  void dispatch_waiting(SteadyTime now);
   // Handles a call whose reply will not arrive or is no longer awaited. Queues the call again if it is
   // idempotent, and otherwise fails it.
-  void lose(PendingCallPtr call);
-  void take_back(const std::function<bool(const Forwarded&)>& which, SteadyTime now);
+  void retry_or_fail(PendingCallPtr call);
+  void requeue_forwarded(const std::function<bool(const Forwarded&)>& predicate, SteadyTime now);
   void expire(SteadyTime now);
-  void resend(SteadyTime now);
+  void resend_overdue(SteadyTime now);
 
   Send send_;
   Serve serve_;
@@ -96,6 +96,6 @@ class CallRouter {
 
 // Completes a call with an error. The outcome is unknown if the call is a write that may have taken effect.
 void fail(PendingCall& call, base::Code code, std::string reason, std::string message);
-void fail(PendingCall& call, base::NodeTrouble trouble, std::string message);
+void fail(PendingCall& call, base::NodeProblem trouble, std::string message);
 
 }  // namespace parley::node

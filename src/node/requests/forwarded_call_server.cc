@@ -11,7 +11,7 @@ namespace parley::node {
 CallReply make_reply(std::uint64_t forward_id, base::Result<std::string> result) {
   CallReply reply{.forward_id = forward_id};
   if (result) {
-    if (result->size() > kMaxAnswerBytes) {
+    if (result->size() > kMaxResponseBytes) {
       reply.answer = base::outcome_unknown(base::Code::internal, "ANSWER_TOO_LARGE",
                                            "The leader's answer is larger than any may be.");
     } else {
@@ -20,7 +20,7 @@ CallReply make_reply(std::uint64_t forward_id, base::Result<std::string> result)
     return reply;
   }
   base::Error error = std::move(result).error();
-  if (error.trouble != base::NodeTrouble::none) {
+  if (error.node_problem != base::NodeProblem::none) {
     reply.answer = error.outcome == base::Outcome::refused ? CallFailure::not_served : CallFailure::lost;
   } else {
     reply.answer = std::move(error);
@@ -28,26 +28,26 @@ CallReply make_reply(std::uint64_t forward_id, base::Result<std::string> result)
   return reply;
 }
 
-CallServer::CallServer(std::size_t max_calls, std::size_t max_size_bytes, Reply reply)
+ForwardedCallServer::ForwardedCallServer(std::size_t max_calls, std::size_t max_size_bytes, Reply reply)
     : reply_(std::move(reply)),
-      places_(std::make_shared<Places>(max_calls)),
-      bytes_(std::make_shared<Places>(max_size_bytes)),
+      call_permits_(std::make_shared<Permits>(max_calls)),
+      byte_permits_(std::make_shared<Permits>(max_size_bytes)),
       queue_("calls", max_calls),
       thread_([this] { run(); }) {}
 
-void CallServer::set_handler(std::weak_ptr<ApiHandler> handler) {
+void ForwardedCallServer::set_handler(std::weak_ptr<ApiHandler> handler) {
   const std::scoped_lock lock(mutex_);
   handler_ = std::move(handler);
 }
 
-bool CallServer::serve(const raft::Member& origin, ForwardCall& forward) {
-  auto place = Place::take(places_);
-  auto bytes = Place::take(bytes_, forward.call.request.size_bytes());
-  if (!place || !bytes) {
+bool ForwardedCallServer::serve(const raft::Member& origin, ForwardCall& forward) {
+  auto permit = Permit::try_acquire(call_permits_);
+  auto byte_permit = Permit::try_acquire(byte_permits_, forward.call.request.size_bytes());
+  if (!permit || !byte_permit) {
     return false;
   }
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::milliseconds(forward.deadline_ms);
-  Job job{origin, std::move(forward), deadline, std::move(*place), std::move(*bytes)};
+  Job job{origin, std::move(forward), deadline, std::move(*permit), std::move(*byte_permit)};
   if (queue_.try_push(std::move(job))) {
     return true;
   }
@@ -55,27 +55,27 @@ bool CallServer::serve(const raft::Member& origin, ForwardCall& forward) {
   return false;
 }
 
-void CallServer::stop() {
+void ForwardedCallServer::stop() {
   queue_.close();
   if (thread_.joinable()) {
     thread_.join();
   }
 }
 
-void CallServer::run() {
-  name_this_thread("calls");
+void ForwardedCallServer::run() {
+  set_thread_name("calls");
   while (true) {
     auto jobs = queue_.pop_all();
     if (jobs.empty()) {
       return;
     }
     for (Job& job : jobs) {
-      begin(std::move(job));
+      dispatch(std::move(job));
     }
   }
 }
 
-void CallServer::begin(Job job) {
+void ForwardedCallServer::dispatch(Job job) {
   std::shared_ptr<ApiHandler> handler;
   {
     const std::scoped_lock lock(mutex_);
@@ -86,8 +86,8 @@ void CallServer::begin(Job job) {
     return;
   }
   handler->on_call(std::move(job.forward.call), job.deadline,
-                   [this, origin = job.origin, id = job.forward.forward_id, place = std::move(job.place),
-                    bytes = std::move(job.bytes)](base::Result<std::string> result) {
+                   [this, origin = job.origin, id = job.forward.forward_id, permit = std::move(job.permit),
+                    byte_permit = std::move(job.byte_permit)](base::Result<std::string> result) {
                      reply_(origin, make_reply(id, std::move(result)));
                    });
 }

@@ -19,15 +19,15 @@
 
 namespace parley::node {
 
-class CallServer {
+class ForwardedCallServer {
  public:
   using Reply = std::function<void(const raft::Member& origin, CallReply reply)>;
 
   // `reply` may be called on any thread.
-  CallServer(std::size_t max_calls, std::size_t max_size_bytes, Reply reply);
-  ~CallServer() { stop(); }
-  CallServer(const CallServer&) = delete;
-  CallServer& operator=(const CallServer&) = delete;
+  ForwardedCallServer(std::size_t max_calls, std::size_t max_size_bytes, Reply reply);
+  ~ForwardedCallServer() { stop(); }
+  ForwardedCallServer(const ForwardedCallServer&) = delete;
+  ForwardedCallServer& operator=(const ForwardedCallServer&) = delete;
 
   void set_handler(std::weak_ptr<ApiHandler> handler);
   // Queues the call. Returns false, and leaves `forward` unchanged, if too many calls are in progress.
@@ -41,15 +41,15 @@ class CallServer {
     raft::Member origin;
     ForwardCall forward;
     Deadline deadline;
-    Place place;
-    Place bytes;
+    Permit permit;
+    Permit byte_permit;
   };
   void run();
-  void begin(Job job);
+  void dispatch(Job job);
 
   const Reply reply_;
-  const std::shared_ptr<Places> places_;
-  const std::shared_ptr<Places> bytes_;
+  const std::shared_ptr<Permits> call_permits_;
+  const std::shared_ptr<Permits> byte_permits_;
   base::BoundedQueue<Job> queue_;
   std::mutex mutex_;
   std::weak_ptr<ApiHandler> handler_;  // Guarded by mutex_.

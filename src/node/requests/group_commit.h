@@ -22,27 +22,27 @@ namespace parley::node {
 
 // The longest time that a write waits for its batch. If the previous batch takes longer, because of a slow
 // disk or distant peers, the next batch starts anyway and the two overlap.
-inline constexpr std::chrono::milliseconds kLongestGathering{6};
+inline constexpr std::chrono::milliseconds kMaxBatchDelay{6};
 
-class BatchPace {
+class GroupCommit {
  public:
   struct Waiting {
     std::size_t writes = 0;
-    bool is_batch_under_way = false;
+    bool is_batch_in_flight = false;
     bool is_leader = false;
   };
 
   // Returns true if the caller must submit the waiting writes now.
-  [[nodiscard]] bool lets_go(const Waiting& waiting, SteadyTime now);
+  [[nodiscard]] bool try_release_batch(const Waiting& waiting, SteadyTime now);
   // Returns the time at which the waiting writes are released in any case, or nullopt if no write is waiting.
-  [[nodiscard]] std::optional<SteadyTime> latest() const;
+  [[nodiscard]] std::optional<SteadyTime> deadline() const;
 
  private:
-  [[nodiscard]] std::size_t awaited(const Waiting& waiting, SteadyTime now) const;
+  [[nodiscard]] std::size_t target_batch_size(const Waiting& waiting, SteadyTime now) const;
 
-  std::optional<SteadyTime> since_;  // Nullopt while no write is waiting.
-  std::size_t writers_ = 0;
-  SteadyTime count_holds_until_;
+  std::optional<SteadyTime> waiting_since_;  // Nullopt while no write is waiting.
+  std::size_t estimated_writers_ = 0;
+  SteadyTime estimate_expires_at_;
 };
 
 }  // namespace parley::node

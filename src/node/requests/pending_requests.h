@@ -23,57 +23,57 @@
 namespace parley::node {
 
 // A non-blocking counting semaphore that limits the work in progress. Thread-safe.
-class Places {
+class Permits {
  public:
-  explicit Places(std::size_t capacity) : capacity_(capacity) {}
-  Places(const Places&) = delete;
-  Places& operator=(const Places&) = delete;
+  explicit Permits(std::size_t capacity) : capacity_(capacity) {}
+  Permits(const Permits&) = delete;
+  Permits& operator=(const Permits&) = delete;
 
   // Acquires all `count` permits if at least one is free, so the total can exceed the capacity. This lets a
   // frame of peer messages be accepted as a whole.
-  [[nodiscard]] bool try_take(std::size_t count = 1) {
-    if (taken_.fetch_add(count, std::memory_order_relaxed) < capacity_) {
+  [[nodiscard]] bool try_acquire(std::size_t count = 1) {
+    if (in_use_.fetch_add(count, std::memory_order_relaxed) < capacity_) {
       return true;
     }
-    taken_.fetch_sub(count, std::memory_order_relaxed);
+    in_use_.fetch_sub(count, std::memory_order_relaxed);
     return false;
   }
-  void give_back(std::size_t count = 1) { taken_.fetch_sub(count, std::memory_order_relaxed); }
-  [[nodiscard]] std::size_t taken() const { return taken_.load(std::memory_order_relaxed); }
+  void release(std::size_t count = 1) { in_use_.fetch_sub(count, std::memory_order_relaxed); }
+  [[nodiscard]] std::size_t in_use() const { return in_use_.load(std::memory_order_relaxed); }
   [[nodiscard]] std::size_t capacity() const { return capacity_; }
 
  private:
   const std::size_t capacity_;
-  std::atomic<std::size_t> taken_{0};
+  std::atomic<std::size_t> in_use_{0};
 };
 
 // Holds one or more permits, and releases them when it is destroyed.
-class Place {
+class Permit {
  public:
-  Place() = default;
+  Permit() = default;
   // Returns nullopt if no permit is free.
-  [[nodiscard]] static std::optional<Place> take(const std::shared_ptr<Places>& places,
-                                                 std::size_t count = 1) {
-    if (!places->try_take(count)) {
+  [[nodiscard]] static std::optional<Permit> try_acquire(const std::shared_ptr<Permits>& permits,
+                                                         std::size_t count = 1) {
+    if (!permits->try_acquire(count)) {
       return std::nullopt;
     }
-    return Place(places, count);
+    return Permit(permits, count);
   }
-  Place(Place&& other) noexcept : places_(std::move(other.places_)), count_(other.count_) {}
-  Place& operator=(Place&& other) noexcept {
-    std::swap(places_, other.places_);
+  Permit(Permit&& other) noexcept : permits_(std::move(other.permits_)), count_(other.count_) {}
+  Permit& operator=(Permit&& other) noexcept {
+    std::swap(permits_, other.permits_);
     std::swap(count_, other.count_);
     return *this;
   }
-  ~Place() {
-    if (places_) {
-      places_->give_back(count_);
+  ~Permit() {
+    if (permits_) {
+      permits_->release(count_);
     }
   }
 
  private:
-  Place(std::shared_ptr<Places> places, std::size_t count) : places_(std::move(places)), count_(count) {}
-  std::shared_ptr<Places> places_;
+  Permit(std::shared_ptr<Permits> permits, std::size_t count) : permits_(std::move(permits)), count_(count) {}
+  std::shared_ptr<Permits> permits_;
   std::size_t count_ = 0;
 };
 
@@ -83,16 +83,16 @@ class WriteAttempts {
  public:
   // Starts a new attempt. It must be called whenever the write is proposed or forwarded.
   void begin() {
-    is_earlier_open_ = may_have_happened();
-    is_latest_open_ = true;
+    is_earlier_unresolved_ = may_have_happened();
+    is_latest_unresolved_ = true;
   }
   // Records that the latest attempt has a result, or is known not to have reached a log.
-  void settle_latest() { is_latest_open_ = false; }
-  [[nodiscard]] bool may_have_happened() const { return is_earlier_open_ || is_latest_open_; }
+  void resolve_latest() { is_latest_unresolved_ = false; }
+  [[nodiscard]] bool may_have_happened() const { return is_earlier_unresolved_ || is_latest_unresolved_; }
 
  private:
-  bool is_earlier_open_ = false;
-  bool is_latest_open_ = false;
+  bool is_earlier_unresolved_ = false;
+  bool is_latest_unresolved_ = false;
 };
 
 // A write from a client of this node.
@@ -100,7 +100,7 @@ struct PendingWrite {
   base::Payload command;
   Deadline deadline;
   WriteCallback done;
-  Place place;
+  Permit permit;
   WriteAttempts attempts;
 };
 using PendingWritePtr = std::unique_ptr<PendingWrite>;
@@ -134,31 +134,31 @@ struct PendingRead {
   ReadMode mode = ReadMode::linearizable;
   Deadline deadline;
   ReadCallback done;
-  Place place;
-  base::Position needs;  // The read's snapshot must include this position.
+  Permit permit;
+  base::Position min_position;  // The read's snapshot must include this position.
 };
 
 // A call from a client of this node that is being forwarded to the leader.
 struct PendingCall {
-  CallToLeader what;
+  CallToLeader details;
   ApiCallback done;
-  Place place;
-  Place bytes;
+  Permit permit;
+  Permit byte_permit;
   SteadyTime retry_at;  // The call is not sent again before this time.
 };
 using PendingCallPtr = std::unique_ptr<PendingCall>;
 
-struct PendingOrder {
-  ClusterOrder order;
+struct PendingAdminOperation {
+  AdminOperation operation;
   Deadline deadline;
-  OrderCallback done;
+  AdminCallback done;
 };
 
 // Reads whose read barrier has succeeded. They may run once the state has applied `position`. If `reads` is
 // empty, the barrier was a probe that only measures how fresh the state is.
 struct ReadyReads {
   base::Position position;
-  BootTime asked_at;  // When this node requested the barrier.
+  BootTime requested_at;  // When this node requested the barrier.
   std::vector<PendingRead> reads;
 };
 

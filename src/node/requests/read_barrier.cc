@@ -7,7 +7,7 @@
 namespace parley::node {
 namespace {
 
-void append(std::vector<PendingRead>& to, std::vector<PendingRead>& from) {
+void move_reads(std::vector<PendingRead>& to, std::vector<PendingRead>& from) {
   to.insert(to.end(), std::make_move_iterator(from.begin()), std::make_move_iterator(from.end()));
   from.clear();
 }
@@ -18,49 +18,50 @@ void fail(PendingRead& read, base::Code code, std::string reason, std::string me
   read.done(std::unexpected(base::refused(code, std::move(reason), std::move(message))), AsOf{});
 }
 
-void fail(PendingRead& read, base::NodeTrouble trouble, std::string message) {
+void fail(PendingRead& read, base::NodeProblem trouble, std::string message) {
   read.done(std::unexpected(base::refused(trouble, std::move(message))), AsOf{});
 }
 
 ReadRouter::ReadRouter(OrderedLog& log, ReadLimits limits, SteadyTime now)
-    : log_(log), limits_(limits), leaderless_since_(now), last_asked_(now) {}
+    : log_(log), limits_(limits), leaderless_since_(now), last_requested_at_(now) {}
 
-void ReadRouter::submit(PendingRead read) { fresh_.push_back(std::move(read)); }
+void ReadRouter::submit(PendingRead read) { queued_.push_back(std::move(read)); }
 
-void ReadRouter::ask(SteadyTime now, BootTime boot_now) {
-  if (fresh_.empty()) {
+void ReadRouter::flush(SteadyTime now, BootTime boot_now) {
+  if (queued_.empty()) {
     return;
   }
   if (!has_leader_) {
-    append(failed_, fresh_);
-    if (now - leaderless_since_ >= limits_.no_leader_answer) {
+    move_reads(awaiting_retry_, queued_);
+    if (now - leaderless_since_ >= limits_.no_leader_timeout) {
       drop_expired(now);
     }
     return;
   }
-  ask_for(std::exchange(fresh_, {}), now, boot_now);
+  request_barrier(std::exchange(queued_, {}), now, boot_now);
 }
 
-void ReadRouter::ask_for(std::vector<PendingRead> reads, SteadyTime now, BootTime boot_now) {
+void ReadRouter::request_barrier(std::vector<PendingRead> reads, SteadyTime now, BootTime boot_now) {
   const std::uint64_t id = next_barrier_id_++;
-  asked_.emplace(id, Asked{.at = now, .boot_at = boot_now, .reads = std::move(reads)});
-  last_asked_ = now;
-  log_.barrier(id);
+  in_flight_.emplace(
+      id, BarrierRequest{.sent_at = now, .sent_at_boot_time = boot_now, .reads = std::move(reads)});
+  last_requested_at_ = now;
+  log_.request_read_barrier(id);
 }
 
-std::vector<ReadyReads> ReadRouter::on_answers(const std::vector<BarrierAnswer>& answers) {
+std::vector<ReadyReads> ReadRouter::on_barrier_results(const std::vector<BarrierResult>& results) {
   std::vector<ReadyReads> ready;
-  for (const BarrierAnswer& answer : answers) {
-    const auto found = asked_.find(answer.barrier_id);
-    if (found == asked_.end()) {
+  for (const BarrierResult& result : results) {
+    const auto found = in_flight_.find(result.barrier_id);
+    if (found == in_flight_.end()) {
       continue;
     }
-    if (answer.position) {
-      ready.push_back({*answer.position, found->second.boot_at, std::move(found->second.reads)});
+    if (result.position) {
+      ready.push_back({*result.position, found->second.sent_at_boot_time, std::move(found->second.reads)});
     } else {
-      append(failed_, found->second.reads);
+      move_reads(awaiting_retry_, found->second.reads);
     }
-    asked_.erase(found);
+    in_flight_.erase(found);
   }
   return ready;
 }
@@ -71,31 +72,31 @@ void ReadRouter::on_status(const LogStatus& status, SteadyTime now) {
   }
   // Make the next tick send a probe to the new leader.
   if (!has_leader_ && status.leader) {
-    last_asked_ = now - limits_.probe;
+    last_requested_at_ = now - limits_.probe_interval;
   }
   has_leader_ = status.leader.has_value();
   // Barriers that were requested from the previous leader may never get a result.
-  for (auto& [id, asked] : asked_) {
-    append(failed_, asked.reads);
+  for (auto& [id, request] : in_flight_) {
+    move_reads(awaiting_retry_, request.reads);
   }
-  asked_.clear();
+  in_flight_.clear();
   if (has_leader_) {
-    append(fresh_, failed_);
+    move_reads(queued_, awaiting_retry_);
   }
 }
 
-void ReadRouter::retry_late(SteadyTime now) {
-  while (!asked_.empty() && now - asked_.begin()->second.at >= limits_.resend) {
-    append(failed_, asked_.begin()->second.reads);
-    asked_.erase(asked_.begin());
+void ReadRouter::requeue_overdue(SteadyTime now) {
+  while (!in_flight_.empty() && now - in_flight_.begin()->second.sent_at >= limits_.resend_interval) {
+    move_reads(awaiting_retry_, in_flight_.begin()->second.reads);
+    in_flight_.erase(in_flight_.begin());
   }
 }
 
 void ReadRouter::drop_expired(SteadyTime now) {
-  const bool is_leaderless = !has_leader_ && now - leaderless_since_ >= limits_.no_leader_answer;
-  std::erase_if(failed_, [&](PendingRead& read) {
+  const bool is_leaderless = !has_leader_ && now - leaderless_since_ >= limits_.no_leader_timeout;
+  std::erase_if(awaiting_retry_, [&](PendingRead& read) {
     if (is_leaderless) {
-      fail(read, base::NodeTrouble::no_leader, "No leader: a majority of the nodes cannot be reached.");
+      fail(read, base::NodeProblem::no_leader, "No leader: a majority of the nodes cannot be reached.");
     } else if (read.deadline <= now) {
       fail(read, base::Code::deadline_exceeded, "DEADLINE_EXCEEDED", "The read was not answered in time.");
     } else {
@@ -106,27 +107,27 @@ void ReadRouter::drop_expired(SteadyTime now) {
 }
 
 void ReadRouter::tick(SteadyTime now, BootTime boot_now) {
-  retry_late(now);
+  requeue_overdue(now);
   drop_expired(now);
   if (!has_leader_) {
     return;
   }
-  append(fresh_, failed_);
-  if (fresh_.empty() && now - last_asked_ >= limits_.probe) {
-    ask_for({}, now, boot_now);
+  move_reads(queued_, awaiting_retry_);
+  if (queued_.empty() && now - last_requested_at_ >= limits_.probe_interval) {
+    request_barrier({}, now, boot_now);
   }
 }
 
 void ReadRouter::stop() {
-  for (auto& [id, asked] : asked_) {
-    append(failed_, asked.reads);
+  for (auto& [id, request] : in_flight_) {
+    move_reads(awaiting_retry_, request.reads);
   }
-  asked_.clear();
-  append(failed_, fresh_);
-  for (PendingRead& read : failed_) {
-    fail(read, base::NodeTrouble::shutting_down, "This node is shutting down.");
+  in_flight_.clear();
+  move_reads(awaiting_retry_, queued_);
+  for (PendingRead& read : awaiting_retry_) {
+    fail(read, base::NodeProblem::shutting_down, "This node is shutting down.");
   }
-  failed_.clear();
+  awaiting_retry_.clear();
 }
 
 }  // namespace parley::node

@@ -16,9 +16,9 @@
 namespace parley::node {
 
 struct ReadLimits {
-  std::chrono::milliseconds no_leader_answer{2000};  // After this long without a leader, reads fail at once.
-  std::chrono::milliseconds resend{400};             // A barrier with no result by then counts as lost.
-  std::chrono::milliseconds probe{500};              // The longest time between two barriers.
+  std::chrono::milliseconds no_leader_timeout{2000};  // After this long without a leader, reads fail at once.
+  std::chrono::milliseconds resend_interval{400};     // A barrier with no result by then counts as lost.
+  std::chrono::milliseconds probe_interval{500};      // The longest time between two barriers.
 };
 
 class ReadRouter {
@@ -28,37 +28,37 @@ class ReadRouter {
   void submit(PendingRead read);
   // Requests one barrier for all queued reads. Call this in every loop iteration, before taking the log's
   // output.
-  void ask(SteadyTime now, BootTime boot_now);
+  void flush(SteadyTime now, BootTime boot_now);
   // Returns the reads whose barriers succeeded, and keeps the reads of failed barriers for a retry.
-  [[nodiscard]] std::vector<ReadyReads> on_answers(const std::vector<BarrierAnswer>& answers);
+  [[nodiscard]] std::vector<ReadyReads> on_barrier_results(const std::vector<BarrierResult>& results);
   void on_status(const LogStatus& status, SteadyTime now);
   void tick(SteadyTime now, BootTime boot_now);
   // Fails all reads that are still in the router.
   void stop();
 
  private:
-  struct Asked {
-    SteadyTime at;
-    BootTime boot_at;
+  struct BarrierRequest {
+    SteadyTime sent_at;
+    BootTime sent_at_boot_time;
     std::vector<PendingRead> reads;
   };
-  void ask_for(std::vector<PendingRead> reads, SteadyTime now, BootTime boot_now);
-  void retry_late(SteadyTime now);
+  void request_barrier(std::vector<PendingRead> reads, SteadyTime now, BootTime boot_now);
+  void requeue_overdue(SteadyTime now);
   void drop_expired(SteadyTime now);
 
   OrderedLog& log_;
   const ReadLimits limits_;
   std::uint64_t next_barrier_id_ = 1;
-  std::map<std::uint64_t, Asked> asked_;  // By barrier id, so oldest first.
-  std::vector<PendingRead> fresh_;        // Reads for the next flush().
-  std::vector<PendingRead> failed_;       // Queued again at the next tick or change of leader.
+  std::map<std::uint64_t, BarrierRequest> in_flight_;  // By barrier id, so oldest first.
+  std::vector<PendingRead> queued_;                    // Reads for the next flush().
+  std::vector<PendingRead> awaiting_retry_;            // Queued again at the next tick or change of leader.
   bool has_leader_ = false;
   SteadyTime leaderless_since_;
-  SteadyTime last_asked_;
+  SteadyTime last_requested_at_;
 };
 
 // Completes a read with an error.
 void fail(PendingRead& read, base::Code code, std::string reason, std::string message);
-void fail(PendingRead& read, base::NodeTrouble trouble, std::string message);
+void fail(PendingRead& read, base::NodeProblem trouble, std::string message);
 
 }  // namespace parley::node

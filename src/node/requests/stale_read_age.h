@@ -23,28 +23,28 @@ class Freshness {
 
   [[nodiscard]] BootTime now() const { return clock_(); }
   // Records that the state has reached the position of a barrier that was requested at `requested_at`.
-  void as_of(BootTime asked_at) {
+  void advance_to(BootTime requested_at) {
     const std::scoped_lock lock(mutex_);
-    asked_at_ = asked_at_ ? std::max(*asked_at_, asked_at) : asked_at;
+    current_as_of_ = current_as_of_ ? std::max(*current_as_of_, requested_at) : requested_at;
   }
   // Returns the last time at which the state is known to have been current. Call this before opening a read
   // snapshot, so that the result also holds for that snapshot.
-  [[nodiscard]] std::optional<BootTime> asked_at() const {
+  [[nodiscard]] std::optional<BootTime> current_as_of() const {
     const std::scoped_lock lock(mutex_);
-    return asked_at_;
+    return current_as_of_;
   }
-  [[nodiscard]] std::optional<std::uint32_t> age_ms(std::optional<BootTime> asked_at) const {
-    if (!asked_at) {
+  [[nodiscard]] std::optional<std::uint32_t> age_ms(std::optional<BootTime> since) const {
+    if (!since) {
       return std::nullopt;
     }
-    const auto age = std::chrono::duration_cast<std::chrono::milliseconds>(now() - *asked_at).count();
+    const auto age = std::chrono::duration_cast<std::chrono::milliseconds>(now() - *since).count();
     return static_cast<std::uint32_t>(std::clamp<std::int64_t>(age, 0, UINT32_MAX));
   }
 
  private:
   const std::function<BootTime()> clock_;
   mutable std::mutex mutex_;
-  std::optional<BootTime> asked_at_;
+  std::optional<BootTime> current_as_of_;
 };
 
 }  // namespace parley::node

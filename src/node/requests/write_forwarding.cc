@@ -10,20 +10,20 @@
 namespace parley::node {
 namespace {
 
-constexpr std::chrono::milliseconds kExpiryCheck{100};
-constexpr std::uint32_t kOverloadedRetry_ms = 50;
+constexpr std::chrono::milliseconds kWriteExpiryCheckInterval{100};
+constexpr std::uint32_t kWriteOverloadRetry_ms = 50;
 constexpr std::uint32_t kDiskFullRetry_ms = 2'000;
 
-base::Error overload() {
+base::Error write_overload_error() {
   base::Error error = base::refused(base::Code::resource_exhausted, "OVERLOADED",
                                     "The cluster is busy: too many writes wait for their turn. Try again.");
-  error.retry_after_ms = kOverloadedRetry_ms;
+  error.retry_after_ms = kWriteOverloadRetry_ms;
   return error;
 }
 
 // Fails the write because this attempt was refused. The outcome is unknown if an earlier attempt is
 // unresolved.
-void refuse(PendingWrite& write, base::Error error) {
+void refuse_attempt(PendingWrite& write, base::Error error) {
   if (write.attempts.may_have_happened()) {
     error.outcome = base::Outcome::unknown;
   }
@@ -32,10 +32,10 @@ void refuse(PendingWrite& write, base::Error error) {
 
 // Returns true for commands that delete data. Once that data is swept, later writes can reuse its space in
 // the state.
-bool makes_room(std::string_view bytes) {
+bool frees_space(std::string_view bytes) {
   const auto command = chat::decode_command(bytes);
-  if (const auto* const guess = command ? std::get_if<chat::WrongPassword>(&*command) : nullptr) {
-    return guess->is_for_deletion;  // Rule 18: a wrong password must be treated like the right one.
+  if (const auto* const failed_login = command ? std::get_if<chat::WrongPassword>(&*command) : nullptr) {
+    return failed_login->is_for_deletion;  // Rule 18: a wrong password must be treated like the right one.
   }
   return command && (std::holds_alternative<chat::DeleteMessages>(*command) ||
                      std::holds_alternative<chat::DeleteFile>(*command) ||
@@ -51,17 +51,17 @@ void fail(PendingWrite& write, base::Code code, std::string reason, std::string 
                                  : base::refused(code, std::move(reason), std::move(message))));
 }
 
-void fail(PendingWrite& write, base::NodeTrouble trouble, std::string message) {
+void fail(PendingWrite& write, base::NodeProblem trouble, std::string message) {
   write.done(std::unexpected(write.attempts.may_have_happened()
                                  ? base::outcome_unknown(trouble, std::move(message))
                                  : base::refused(trouble, std::move(message))));
 }
 
 void finish(PendingWrite& write, chat::CommandResult result) {
-  const bool was_not_looked_at = result.verdict == chat::Verdict::request_id_ahead ||
-                                 result.verdict == chat::Verdict::request_id_forgotten;
-  write.attempts.settle_latest();
-  if (write.attempts.may_have_happened() && was_not_looked_at) {
+  const bool is_request_id_rejected = result.verdict == chat::Verdict::request_id_ahead ||
+                                      result.verdict == chat::Verdict::request_id_forgotten;
+  write.attempts.resolve_latest();
+  if (write.attempts.may_have_happened() && is_request_id_rejected) {
     base::Error error = chat::to_error(result);
     error.outcome = base::Outcome::unknown;
     error.position = {};  // The verdict is not final, because an earlier attempt may have been executed.
@@ -90,45 +90,45 @@ WriteRouter::WriteRouter(OrderedLog& log, ClusterClock& clock, Send send, WriteL
 
 void WriteRouter::submit(PendingWritePtr write, SteadyTime now) {
   waiting_.push_back(std::move(write));
-  flush(now);
+  dispatch_waiting(now);
 }
 
-void WriteRouter::room_is(Space room, std::string why) {
-  room_ = room;
-  why_no_room_ = std::move(why);
+void WriteRouter::set_space_level(SpaceLevel level, std::string reason) {
+  space_level_ = level;
+  disk_full_message_ = std::move(reason);
 }
 
-std::optional<base::Error> WriteRouter::lacks_room(std::string_view command) const {
-  if (room_ < Space::little || (room_ == Space::little && makes_room(command))) {
+std::optional<base::Error> WriteRouter::check_free_space(std::string_view command) const {
+  if (space_level_ < SpaceLevel::critical || (space_level_ == SpaceLevel::critical && frees_space(command))) {
     return std::nullopt;
   }
-  base::Error error = base::refused(base::Code::resource_exhausted, "DISK_FULL", why_no_room_);
+  base::Error error = base::refused(base::Code::resource_exhausted, "DISK_FULL", disk_full_message_);
   error.retry_after_ms = kDiskFullRetry_ms;
   return error;
 }
 
-std::optional<LogPlace> WriteRouter::propose_housekeeping(std::string_view command, SteadyTime now) {
-  const auto place = log_.propose(make_stamped_entry(clock_.stamp(now), command));
-  return place ? std::optional(*place) : std::nullopt;
+std::optional<EntryId> WriteRouter::propose_maintenance(std::string_view command, SteadyTime now) {
+  const auto entry_id = log_.propose(make_timestamped_entry(clock_.make_timestamp(now), command));
+  return entry_id ? std::optional(*entry_id) : std::nullopt;
 }
 
 bool WriteRouter::is_leaderless(SteadyTime now) const {
-  return leaderless_since_ && now - *leaderless_since_ >= limits_.no_leader_answer;
+  return leaderless_since_ && now - *leaderless_since_ >= limits_.no_leader_timeout;
 }
 
-void WriteRouter::flush(SteadyTime now) {
-  while (!waiting_.empty() && start_front(now)) {
+void WriteRouter::dispatch_waiting(SteadyTime now) {
+  while (!waiting_.empty() && try_dispatch_front(now)) {
     waiting_.pop_front();
   }
 }
 
-bool WriteRouter::start_front(SteadyTime now) {
+bool WriteRouter::try_dispatch_front(SteadyTime now) {
   PendingWrite& write = *waiting_.front();
   if (!status_.leader) {
     if (!is_leaderless(now)) {
       return false;
     }
-    fail(write, base::NodeTrouble::no_leader, "No leader: a majority of the nodes cannot be reached.");
+    fail(write, base::NodeProblem::no_leader, "No leader: a majority of the nodes cannot be reached.");
     return true;
   }
   if (write.deadline <= now) {
@@ -136,24 +136,24 @@ bool WriteRouter::start_front(SteadyTime now) {
     return true;
   }
   if (status_.is_leader) {
-    if (auto error = lacks_room(write.command.view())) {
-      refuse(write, *std::move(error));
+    if (auto error = check_free_space(write.command.view())) {
+      refuse_attempt(write, *std::move(error));
       return true;
     }
     if (proposed_.size() >= limits_.max_proposed) {
-      refuse(write, overload());
+      refuse_attempt(write, write_overload_error());
       return true;
     }
-    auto place = log_.propose(make_stamped_entry(clock_.stamp(now), write.command.view()));
-    if (place) {
+    auto entry_id = log_.propose(make_timestamped_entry(clock_.make_timestamp(now), write.command.view()));
+    if (entry_id) {
       write.attempts.begin();
-      proposed_.push_back({*place, std::move(waiting_.front())});
+      proposed_.push_back({*entry_id, std::move(waiting_.front())});
       return true;
     }
-    if (place.error() != ProposeRefusal::overloaded) {
+    if (entry_id.error() != ProposeRefusal::overloaded) {
       return false;
     }
-    refuse(write, overload());
+    refuse_attempt(write, write_overload_error());
     return true;
   }
   const std::uint64_t forward_id = next_forward_id_;
@@ -168,12 +168,12 @@ bool WriteRouter::start_front(SteadyTime now) {
 
 bool WriteRouter::send(std::uint64_t forward_id, const raft::Member& leader, const PendingWrite& write,
                        SteadyTime now) {
-  const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(write.deadline - now).count();
-  return send_(
-      leader.id,
-      ForwardWrite{.forward_id = forward_id,
-                   .deadline_ms = static_cast<std::uint32_t>(std::clamp<std::int64_t>(left, 0, UINT32_MAX)),
-                   .command = write.command});
+  const auto remaining_ms =
+      std::chrono::duration_cast<std::chrono::milliseconds>(write.deadline - now).count();
+  return send_(leader.id, ForwardWrite{.forward_id = forward_id,
+                                       .deadline_ms = static_cast<std::uint32_t>(
+                                           std::clamp<std::int64_t>(remaining_ms, 0, UINT32_MAX)),
+                                       .command = write.command});
 }
 
 void WriteRouter::reply(const RemoteWriter& to, ForwardReply answer) {
@@ -196,19 +196,19 @@ void WriteRouter::on_forward(const raft::Member& origin, const ForwardWrite& for
     reply(writer, {.answer = base::refused(base::Code::invalid_argument, "BAD_COMMAND", command.error())});
     return;
   }
-  if (auto error = lacks_room(forward.command.view())) {
+  if (auto error = check_free_space(forward.command.view())) {
     reply(writer, {.answer = *std::move(error)});
     return;
   }
-  std::expected<LogPlace, ProposeRefusal> place = std::unexpected(ProposeRefusal::overloaded);
+  std::expected<EntryId, ProposeRefusal> entry_id = std::unexpected(ProposeRefusal::overloaded);
   if (proposed_.size() < limits_.max_proposed) {
-    place = log_.propose(make_stamped_entry(clock_.stamp(now), forward.command.view()));
+    entry_id = log_.propose(make_timestamped_entry(clock_.make_timestamp(now), forward.command.view()));
   }
-  if (place) {
-    proposed_.push_back({*place, writer});
+  if (entry_id) {
+    proposed_.push_back({*entry_id, writer});
     proposed_for_others_.insert(writer);
-  } else if (place.error() == ProposeRefusal::overloaded) {
-    reply(writer, {.answer = overload()});
+  } else if (entry_id.error() == ProposeRefusal::overloaded) {
+    reply(writer, {.answer = write_overload_error()});
   } else {
     reply(writer, {.answer = ForwardFailure::not_proposed});
   }
@@ -225,14 +225,14 @@ void WriteRouter::on_reply(const raft::Member& from, ForwardReply reply) {
     finish(*write, std::move(*result));
   } else if (auto* error = std::get_if<base::Error>(&reply.answer)) {
     // The leader's refusal applies only to this attempt.
-    write->attempts.settle_latest();
+    write->attempts.resolve_latest();
     if (write->attempts.may_have_happened()) {
       error->outcome = base::Outcome::unknown;
     }
     write->done(std::unexpected(std::move(*error)));
   } else {
     if (std::get<ForwardFailure>(reply.answer) == ForwardFailure::not_proposed) {
-      write->attempts.settle_latest();
+      write->attempts.resolve_latest();
     }
     // Do not dispatch the write now. This node still regards the sender as the leader, and would forward the
     // write straight back to it. The next tick or change of leader dispatches the write.
@@ -240,17 +240,17 @@ void WriteRouter::on_reply(const raft::Member& from, ForwardReply reply) {
   }
 }
 
-void WriteRouter::on_link_up(SteadyTime now) { flush(now); }
+void WriteRouter::on_link_up(SteadyTime now) { dispatch_waiting(now); }
 
 void WriteRouter::on_link_down(const raft::Member& peer, SteadyTime now) {
-  take_back_forwarded([&peer](const Forwarded& forwarded) { return forwarded.leader == peer; }, now);
+  requeue_forwarded([&peer](const Forwarded& forwarded) { return forwarded.leader == peer; }, now);
 }
 
-void WriteRouter::take_back_forwarded(const std::function<bool(const Forwarded&)>& which, SteadyTime now) {
+void WriteRouter::requeue_forwarded(const std::function<bool(const Forwarded&)>& predicate, SteadyTime now) {
   // Sort the ids, so that the writes are queued in the order in which they were sent.
   std::vector<std::uint64_t> ids;
   for (const auto& [id, forwarded] : forwarded_) {
-    if (which(forwarded)) {
+    if (predicate(forwarded)) {
       ids.push_back(id);
     }
   }
@@ -262,10 +262,10 @@ void WriteRouter::take_back_forwarded(const std::function<bool(const Forwarded&)
     auto node = forwarded_.extract(id);
     waiting_.push_back(std::move(node.mapped().write));
   }
-  flush(now);
+  dispatch_waiting(now);
 }
 
-void WriteRouter::lose(Writer writer) {
+void WriteRouter::retry_writer(Writer writer) {
   if (auto* write = std::get_if<PendingWritePtr>(&writer)) {
     waiting_.push_back(std::move(*write));
   } else if (const auto* remote = std::get_if<RemoteWriter>(&writer)) {
@@ -284,33 +284,33 @@ void WriteRouter::on_status(const LogStatus& status, SteadyTime now) {
     std::deque<Proposed> lost = std::exchange(proposed_, {});
     proposed_for_others_.clear();
     for (Proposed& proposed : lost) {
-      lose(std::move(proposed.writer));
+      retry_writer(std::move(proposed.writer));
     }
   }
   // The previous leader may have crashed or handed over without committing the writes that were forwarded to
   // it, so send them to the new leader.
-  take_back_forwarded(
+  requeue_forwarded(
       [&status](const Forwarded& forwarded) { return status.leader && forwarded.leader != *status.leader; },
       now);
-  flush(now);
+  dispatch_waiting(now);
 }
 
-std::vector<ApplyItem> WriteRouter::claim(std::vector<raft::Entry> committed) {
+std::vector<ApplyItem> WriteRouter::attach_writers(std::vector<raft::Entry> committed) {
   std::vector<ApplyItem> items;
   items.reserve(committed.size());
   for (raft::Entry& entry : committed) {
     ApplyItem item{std::move(entry), {}};
-    while (!proposed_.empty() && proposed_.front().place.position <= item.entry.index) {
+    while (!proposed_.empty() && proposed_.front().entry_id.position <= item.entry.index) {
       Proposed proposed = std::move(proposed_.front());
       proposed_.pop_front();
       if (const auto* remote = std::get_if<RemoteWriter>(&proposed.writer)) {
         proposed_for_others_.erase(*remote);
       }
-      if (proposed.place == LogPlace{item.entry.index, item.entry.term}) {
+      if (proposed.entry_id == EntryId{item.entry.index, item.entry.term}) {
         item.writer = std::move(proposed.writer);
       } else {
         // An entry of another leader has replaced the proposed entry.
-        lose(std::move(proposed.writer));
+        retry_writer(std::move(proposed.writer));
       }
     }
     items.push_back(std::move(item));
@@ -320,20 +320,20 @@ std::vector<ApplyItem> WriteRouter::claim(std::vector<raft::Entry> committed) {
 
 void WriteRouter::expire(SteadyTime now) {
   std::erase_if(waiting_, [&](const PendingWritePtr& write) {
-    const bool is_late = write->deadline <= now;
-    if (is_late) {
+    const bool is_expired = write->deadline <= now;
+    if (is_expired) {
       fail(*write, base::Code::deadline_exceeded, "DEADLINE_EXCEEDED",
            "The write was not confirmed in time.");
     }
-    return is_late;
+    return is_expired;
   });
   std::erase_if(forwarded_, [&](auto& item) {
     PendingWrite& write = *item.second.write;
-    const bool is_late = write.deadline <= now;
-    if (is_late) {
+    const bool is_expired = write.deadline <= now;
+    if (is_expired) {
       fail(write, base::Code::deadline_exceeded, "DEADLINE_EXCEEDED", "The write was not confirmed in time.");
     }
-    return is_late;
+    return is_expired;
   });
   for (Proposed& proposed : proposed_) {
     auto* write = std::get_if<PendingWritePtr>(&proposed.writer);
@@ -348,20 +348,20 @@ void WriteRouter::expire(SteadyTime now) {
 // Resends forwarded writes whose reply is overdue. If the leader is unchanged, the write keeps its forward
 // id, so a reply to any copy counts. With a new id each time, every reply from a slow leader would come too
 // late to match. If that node is no longer the leader, the write returns to the queue.
-void WriteRouter::resend(SteadyTime now) {
-  take_back_forwarded(
+void WriteRouter::resend_overdue(SteadyTime now) {
+  requeue_forwarded(
       [&](const Forwarded& forwarded) {
-        return now - forwarded.sent_at >= limits_.resend && status_.leader != forwarded.leader;
+        return now - forwarded.sent_at >= limits_.resend_interval && status_.leader != forwarded.leader;
       },
       now);
-  std::vector<std::uint64_t> late;
+  std::vector<std::uint64_t> overdue;
   for (const auto& [id, forwarded] : forwarded_) {
-    if (now - forwarded.sent_at >= limits_.resend) {
-      late.push_back(id);
+    if (now - forwarded.sent_at >= limits_.resend_interval) {
+      overdue.push_back(id);
     }
   }
-  std::ranges::sort(late);  // Resend the writes in their original order.
-  for (const std::uint64_t id : late) {
+  std::ranges::sort(overdue);  // Resend the writes in their original order.
+  for (const std::uint64_t id : overdue) {
     Forwarded& forwarded = forwarded_.at(id);
     forwarded.sent_at = now;
     forwarded.write->attempts.begin();
@@ -371,16 +371,16 @@ void WriteRouter::resend(SteadyTime now) {
 
 void WriteRouter::tick(SteadyTime now) {
   if (now >= next_expiry_check_) {
-    next_expiry_check_ = now + kExpiryCheck;
+    next_expiry_check_ = now + kWriteExpiryCheckInterval;
     expire(now);
-    resend(now);
+    resend_overdue(now);
   }
-  flush(now);
+  dispatch_waiting(now);
 }
 
 void WriteRouter::stop() {
   for (Proposed& proposed : proposed_) {
-    lose(std::move(proposed.writer));
+    retry_writer(std::move(proposed.writer));
   }
   proposed_.clear();
   proposed_for_others_.clear();
@@ -389,7 +389,7 @@ void WriteRouter::stop() {
   }
   forwarded_.clear();
   for (const PendingWritePtr& write : waiting_) {
-    fail(*write, base::NodeTrouble::shutting_down, "This node is shutting down.");
+    fail(*write, base::NodeProblem::shutting_down, "This node is shutting down.");
   }
   waiting_.clear();
 }

@@ -32,9 +32,9 @@ namespace parley::node {
 
 struct WriteLimits {
   // After this long without a leader, writes fail at once with UNAVAILABLE.
-  std::chrono::milliseconds no_leader_answer{2000};
+  std::chrono::milliseconds no_leader_timeout{2000};
   // A forwarded write is sent again after this long without a reply, because the reply may have been lost.
-  std::chrono::milliseconds resend{1500};
+  std::chrono::milliseconds resend_interval{1500};
   // The leader refuses writes as overloaded while this many of its proposed writes await their commit.
   std::size_t max_proposed = 65'536;
 };
@@ -53,7 +53,7 @@ class WriteRouter {
   void submit(PendingWritePtr write, SteadyTime now);
   // Proposes a maintenance command, which has no waiting writer. Returns nullopt if this node is not the
   // leader or the log cannot accept the command now.
-  std::optional<LogPlace> propose_housekeeping(std::string_view command, SteadyTime now);
+  std::optional<EntryId> propose_maintenance(std::string_view command, SteadyTime now);
   // Proposes a write that `origin` has forwarded, or replies with the reason why it cannot be proposed.
   void on_forward(const raft::Member& origin, const ForwardWrite& forward, SteadyTime now);
   void on_reply(const raft::Member& from, ForwardReply reply);
@@ -61,11 +61,11 @@ class WriteRouter {
   void on_link_down(const raft::Member& peer, SteadyTime now);
   // At SpaceLevel::critical, the leader refuses all client writes except those that free space. At
   // SpaceLevel::exhausted, it refuses those too. `reason` is the error message for the clients.
-  void room_is(Space room, std::string why);
+  void set_space_level(SpaceLevel level, std::string reason);
   // Call this whenever LogOutput::status_changed is set.
   void on_status(const LogStatus& status, SteadyTime now);
   // Pairs each committed entry with the writer that is waiting for its result, if there is one.
-  [[nodiscard]] std::vector<ApplyItem> claim(std::vector<raft::Entry> committed);
+  [[nodiscard]] std::vector<ApplyItem> attach_writers(std::vector<raft::Entry> committed);
   void tick(SteadyTime now);
   // Fails all writes that are still in the router.
   void stop();
@@ -77,7 +77,7 @@ class WriteRouter {
 
  private:
   struct Proposed {
-    LogPlace place;
+    EntryId entry_id;
     Writer writer;
   };
   struct Forwarded {
@@ -86,20 +86,20 @@ class WriteRouter {
     PendingWritePtr write;
   };
 
-  void flush(SteadyTime now);
+  void dispatch_waiting(SteadyTime now);
   // Proposes, forwards or fails the first write in waiting_. Returns true if the caller must now pop it, and
   // false if the write has to keep waiting.
-  [[nodiscard]] bool start_front(SteadyTime now);
+  [[nodiscard]] bool try_dispatch_front(SteadyTime now);
   [[nodiscard]] bool send(std::uint64_t forward_id, const raft::Member& leader, const PendingWrite& write,
                           SteadyTime now);
-  void resend(SteadyTime now);
+  void resend_overdue(SteadyTime now);
   // Handles a proposal whose result this node will not see. A local write is queued again, and the origin of
   // a forwarded write is told to retry.
-  void lose(Writer writer);
-  void take_back_forwarded(const std::function<bool(const Forwarded&)>& which, SteadyTime now);
+  void retry_writer(Writer writer);
+  void requeue_forwarded(const std::function<bool(const Forwarded&)>& predicate, SteadyTime now);
   void reply(const RemoteWriter& to, ForwardReply answer);
   // Returns a DISK_FULL error if the current space level does not allow `command`, and otherwise nullopt.
-  [[nodiscard]] std::optional<base::Error> lacks_room(std::string_view command) const;
+  [[nodiscard]] std::optional<base::Error> check_free_space(std::string_view command) const;
   void expire(SteadyTime now);
 
   OrderedLog& log_;
@@ -108,8 +108,8 @@ class WriteRouter {
   const WriteLimits limits_;
   LogStatus status_;
   std::optional<SteadyTime> leaderless_since_;
-  Space room_ = Space::plenty;
-  std::string why_no_room_;
+  SpaceLevel space_level_ = SpaceLevel::ample;
+  std::string disk_full_message_;
   std::deque<PendingWritePtr> waiting_;
   std::deque<Proposed> proposed_;  // Ordered by position. All entries have the same term.
   // The remote writers in proposed_. A write that is resent with the same forward id is not proposed twice.
@@ -126,6 +126,6 @@ void finish(WriteResults& results);
 // Completes a write with an error. The outcome is unknown if any attempt is unresolved, and otherwise
 // refused.
 void fail(PendingWrite& write, base::Code code, std::string reason, std::string message);
-void fail(PendingWrite& write, base::NodeTrouble trouble, std::string message);
+void fail(PendingWrite& write, base::NodeProblem trouble, std::string message);
 
 }  // namespace parley::node

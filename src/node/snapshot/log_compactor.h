@@ -20,28 +20,28 @@ struct LogRetention {
   std::uint64_t keep_bytes = 160ULL * 1024 * 1024;
   std::uint64_t keep_entries = 1'000'000;
   // The log may grow to this size while a reachable member lags or is receiving a snapshot.
-  std::uint64_t most_bytes = 384ULL * 1024 * 1024;
+  std::uint64_t max_bytes = 384ULL * 1024 * 1024;
 };
 
-class LogKeeper {
+class LogCompactor {
  public:
   // Returns the highest index up to which the log can be compacted while keeping its newest `size_bytes`.
-  using LastBeforeNewest = std::function<raft::Index(std::uint64_t size_bytes)>;
+  using CompactionLimit = std::function<raft::Index(std::uint64_t size_bytes)>;
 
-  explicit LogKeeper(LogRetention retention) : usual_(retention), retention_(retention) {}
+  explicit LogCompactor(LogRetention retention) : configured_(retention), retention_(retention) {}
 
   // Sets the free space level of this node's disks. The log keeps less when space is low.
-  void room_is(Space room);
+  void set_space_level(SpaceLevel level);
 
   // Returns the index up to which the log should be compacted now, or nullopt if too little would be gained.
   // `synced` is the last position that is synced to the state file. `snapshot` describes an outgoing
   // snapshot, whose following entries should be kept.
-  [[nodiscard]] std::optional<raft::Index> decide(const raft::Core& core, raft::Index synced,
-                                                  const std::optional<SnapshotGiver::Hold>& given,
-                                                  const LastBeforeNewest& last_before_newest) const;
+  [[nodiscard]] std::optional<raft::Index> choose_compaction_index(
+      const raft::Core& core, raft::Index synced, const std::optional<SnapshotSender::LogHold>& snapshot,
+      const CompactionLimit& limit_keeping) const;
 
  private:
-  const LogRetention usual_;
+  const LogRetention configured_;
   LogRetention retention_;
 };
 

@@ -25,75 +25,77 @@
 
 namespace parley::node {
 
-class StateKeeper {
+class SnapshotManager {
  public:
   // `state_file` is the name of the current state file as the log records it. `first_id` is a random id for
   // the first snapshot that this node sends.
-  StateKeeper(RaftLog& log, StatePorts& ports, const ApplyProgress& progress, LogRetention retention,
-              std::string state_file, std::uint64_t first_id);
+  SnapshotManager(RaftLog& log, SnapshotPorts& ports, const ApplyProgress& progress, LogRetention retention,
+                  std::string state_file, std::uint64_t first_id);
 
   // `bootstrap` is entry 1, or nullopt while the log is empty. `may_compact` is true if all members run a
   // release that supports compaction. `can_leader_send` is true if the leader's release can send snapshots.
-  void tick(const std::optional<raft::Founding>& founding, bool may_compact, bool can_leader_give,
+  void tick(const std::optional<raft::BootstrapRecord>& bootstrap, bool may_compact, bool can_leader_send,
             SteadyTime now);
   // Requests a snapshot because the leader has compacted entries that this node needs.
-  void want(const raft::SnapshotWanted& wanted, SteadyTime now) {
-    is_wanted_by_log_ = true;
-    taker_.want(wanted.from, wanted.point.index, now);
+  void request_snapshot(const raft::SnapshotWanted& wanted, SteadyTime now) {
+    is_requested_by_raft_ = true;
+    receiver_.request_snapshot(wanted.from, wanted.point.index, now);
   }
-  void on_trouble(const ApplyTrouble& trouble) { trouble_ = trouble; }
-  void room_is(Space room) { keeper_.room_is(room); }
+  void on_apply_health(const ApplyHealth& health) { apply_health_ = health; }
+  void set_space_level(SpaceLevel level) { compactor_.set_space_level(level); }
 
   void on_request(const raft::Member& from, const SnapshotRequest& request, SteadyTime now) {
-    giver_.on_request(from, request, log_.core(), now);
+    sender_.on_request(from, request, log_.core(), now);
   }
   void on_piece(const raft::Member& from, SnapshotPiece piece, SteadyTime now) {
-    taker_.on_piece(from, std::move(piece), now);
+    receiver_.on_piece(from, std::move(piece), now);
   }
-  void on_copied(const StateCopied& copied, const raft::Founding& founding, SteadyTime now);
-  void on_kept(const PieceKept& kept, SteadyTime now) { taker_.on_kept(kept, now); }
-  void on_failed(SteadyTime now) { taker_.failed(now); }
+  void on_copied(const StateCopied& copied, const raft::BootstrapRecord& bootstrap, SteadyTime now);
+  void on_piece_written(const SnapshotPieceWritten& written, SteadyTime now) {
+    receiver_.on_piece_written(written, now);
+  }
+  void on_receive_failed(SteadyTime now) { receiver_.on_failed(now); }
   // Installs a received and verified snapshot, or deletes it if it is not needed. Returns true if the log now
   // restarts after the snapshot. The snapshot then includes all committed entries that are still waiting to
   // be applied.
-  [[nodiscard]] bool on_placed(const StatePlaced& placed);
+  [[nodiscard]] bool install_snapshot(const SnapshotFinalized& finalized);
 
   // Returns the position of the last snapshot that this node received.
-  [[nodiscard]] raft::Index taken() const { return taken_; }
+  [[nodiscard]] raft::Index last_received_index() const { return last_received_index_; }
   // Returns true while the switch to a new state is not yet durable in the log. No work may be passed to the
   // apply thread during that time.
-  [[nodiscard]] bool is_switching() const { return change_ && !log_.is_install_stored(); }
+  [[nodiscard]] bool is_switching() const { return pending_switch_ && !log_.is_install_stored(); }
   // Returns a pending switch to a new state exactly once. The caller must pass it to the apply thread before
   // any later entry.
-  [[nodiscard]] std::optional<StateChange> take_change();
+  [[nodiscard]] std::optional<StateSwitch> take_pending_switch();
 
  private:
   [[nodiscard]] std::optional<raft::CompactionPoint> point_at(raft::Index index,
-                                                              const raft::Founding& founding) const;
-  void compact(const raft::Founding& founding);
-  void use_spare();
-  void drop(const std::string& file);
-  void replace_file();
-  void use(const std::string& file, raft::Index position);
+                                                              const raft::BootstrapRecord& bootstrap) const;
+  void compact(const raft::BootstrapRecord& bootstrap);
+  void try_install_replacement();
+  void delete_file(const std::string& file);
+  void retire_replaced_file();
+  void begin_switch(const std::string& file, raft::Index position);
 
   RaftLog& log_;
-  StatePorts& ports_;
+  SnapshotPorts& ports_;
   const ApplyProgress& progress_;
-  LogKeeper keeper_;
-  SnapshotGiver giver_;
-  SnapshotTaker taker_;
+  LogCompactor compactor_;
+  SnapshotSender sender_;
+  SnapshotReceiver receiver_;
   std::string state_file_;   // The current state file, as the log records it.
   std::string newest_file_;  // The last name that was assigned to a state file.
-  ApplyTrouble trouble_;
+  ApplyHealth apply_health_;
   // A received snapshot that will replace an unusable state without restarting the log.
-  std::optional<raft::CompactionPoint> spare_;
-  std::optional<StateChange> change_;
-  raft::Index taken_;
-  std::string replaced_file_;    // The state file that `pending_switch_` replaces.
-  bool keeps_replaced_ = false;  // Whether to keep that file for inspection instead of deleting it.
+  std::optional<raft::CompactionPoint> replacement_;
+  std::optional<StateSwitch> pending_switch_;
+  raft::Index last_received_index_;
+  std::string replaced_file_;          // The state file that `pending_switch_` replaces.
+  bool quarantines_replaced_ = false;  // Whether to keep that file for inspection instead of deleting it.
   bool may_compact_ = false;
   // Raft has asked for a snapshot, because the leader has compacted entries that this node needs.
-  bool is_wanted_by_log_ = false;
+  bool is_requested_by_raft_ = false;
   SteadyTime next_compaction_;
 };
 

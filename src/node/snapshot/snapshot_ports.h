@@ -12,22 +12,22 @@
 
 namespace parley::node {
 
-class StatePorts {
+class SnapshotPorts {
  public:
-  virtual ~StatePorts() = default;
+  virtual ~SnapshotPorts() = default;
   // Sends a message to a peer. Returns false if there is no link to the peer or the link's queue is full.
   [[nodiscard]] virtual bool send(base::NodeId to, PeerMessage message) = 0;
   // Asks the disk thread to compact the log up to `point`. Returns false if its queue is full.
   [[nodiscard]] virtual bool compact(const raft::CompactionPoint& point) = 0;
   // Returns the highest index up to which the log can be compacted while keeping its newest `size_bytes`.
-  [[nodiscard]] virtual raft::Index last_before_newest(std::uint64_t size_bytes) = 0;
+  [[nodiscard]] virtual raft::Index compaction_limit_keeping(std::uint64_t size_bytes) = 0;
   // Queues a job for the snapshot thread. If the queue is full, returns false and leaves `job` unchanged.
-  [[nodiscard]] virtual bool work_on_snapshot(SnapshotJob& job) = 0;
+  [[nodiscard]] virtual bool submit_snapshot_job(SnapshotJob& job) = 0;
   // Asks the apply thread to copy the state to `file` in the data folder. The result arrives as a StateCopied
   // event. Returns false if the apply thread's queue is full.
   [[nodiscard]] virtual bool copy_state(std::uint64_t id, const std::string& file) = 0;
   // Returns an error message if writing `more_bytes` to the data folder would leave too little free space.
-  [[nodiscard]] virtual std::optional<std::string> lacks_room(std::uint64_t /*more_bytes*/) const {
+  [[nodiscard]] virtual std::optional<std::string> check_free_space(std::uint64_t /*more_bytes*/) const {
     return std::nullopt;
   }
 };

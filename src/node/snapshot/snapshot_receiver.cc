@@ -10,137 +10,141 @@
 namespace parley::node {
 namespace {
 
-constexpr std::uint64_t kAskedAhead_bytes = 4 * kSnapshotPieceBytes;
-constexpr std::chrono::milliseconds kAskAgain{1000};
-constexpr std::chrono::seconds kPauseAfterTaking{5};
+constexpr std::uint64_t kSnapshotWindow_bytes = 4 * kSnapshotPieceBytes;
+constexpr std::chrono::milliseconds kSnapshotRequestTimeout{1000};
+constexpr std::chrono::seconds kSnapshotReceiveRetryDelay{5};
 // A download switches to another peer after this long without progress. The same peer is never timed out,
 // because creating a snapshot can take long.
-constexpr std::chrono::seconds kGivenUp{5};
+constexpr std::chrono::seconds kSnapshotStallTimeout{5};
 
 }  // namespace
 
-void SnapshotTaker::want(const raft::Member& from, raft::Index least, SteadyTime now) {
-  if (std::holds_alternative<Placing>(taking_) || now < not_before_ ||
-      (lacked_bytes_ > 0 && ports_.lacks_room(lacked_bytes_))) {
+void SnapshotReceiver::request_snapshot(const raft::Member& from, raft::Index min_index, SteadyTime now) {
+  if (std::holds_alternative<Finalizing>(transfer_) || now < retry_at_ ||
+      (needed_bytes_ > 0 && ports_.check_free_space(needed_bytes_))) {
     return;
   }
-  if (const auto* taking = std::get_if<Taking>(&taking_);
-      taking != nullptr && (taking->from == from || now - taking->moved_at < kGivenUp)) {
+  if (const auto* download = std::get_if<Download>(&transfer_);
+      download != nullptr &&
+      (download->from == from || now - download->last_progress_at < kSnapshotStallTimeout)) {
     return;
   }
-  Taking& taking = taking_.emplace<Taking>(
-      Taking{.from = from, .least = least, .point = {}, .asked_at = now, .moved_at = now});
-  ask_again(taking, now);
+  Download& download = transfer_.emplace<Download>(Download{
+      .from = from, .min_index = min_index, .point = {}, .last_request_at = now, .last_progress_at = now});
+  resend_requests(download, now);
 }
 
 // Sends requests until the window is full. The sender answers each request with one piece, in order. Only the
 // first piece is requested until the snapshot's id and size are known.
-void SnapshotTaker::ask(Taking& taking, SteadyTime now) {
-  const bool is_known = taking.id != 0;
-  while (taking.asked_bytes < (is_known ? taking.size_bytes : 1) &&
-         taking.asked_bytes < taking.kept_bytes + kAskedAhead_bytes) {
-    taking.asked_at = now;
-    if (!ports_.send(taking.from.id, SnapshotRequest{.snapshot_id = taking.id,
-                                                     .least = taking.least,
-                                                     .offset_bytes = taking.asked_bytes})) {
+void SnapshotReceiver::send_requests(Download& download, SteadyTime now) {
+  const bool is_size_known = download.id != 0;
+  while (download.requested_bytes < (is_size_known ? download.size_bytes : 1) &&
+         download.requested_bytes < download.written_bytes + kSnapshotWindow_bytes) {
+    download.last_request_at = now;
+    if (!ports_.send(download.from.id, SnapshotRequest{.snapshot_id = download.id,
+                                                       .min_index = download.min_index,
+                                                       .offset_bytes = download.requested_bytes})) {
       return;
     }
-    taking.asked_bytes += kSnapshotPieceBytes;
+    download.requested_bytes += kSnapshotPieceBytes;
   }
 }
 
-void SnapshotTaker::ask_again(Taking& taking, SteadyTime now) {
-  taking.asked_at = now;
-  taking.asked_bytes = taking.came_bytes;
-  ask(taking, now);
+void SnapshotReceiver::resend_requests(Download& download, SteadyTime now) {
+  download.last_request_at = now;
+  download.requested_bytes = download.received_bytes;
+  send_requests(download, now);
 }
 
-void SnapshotTaker::on_piece(const raft::Member& from, SnapshotPiece piece, SteadyTime now) {
-  auto* taking = std::get_if<Taking>(&taking_);
-  if (taking == nullptr || taking->from != from) {
+void SnapshotReceiver::on_piece(const raft::Member& from, SnapshotPiece piece, SteadyTime now) {
+  auto* download = std::get_if<Download>(&transfer_);
+  if (download == nullptr || download->from != from) {
     return;
   }
-  if (piece.snapshot_id != taking->id) {
+  if (piece.snapshot_id != download->id) {
     // This is the first piece received, or the sender has replaced its snapshot. Start from offset 0.
-    if (piece.offset_bytes != 0 || piece.size_bytes == 0 || piece.point.index < taking->least) {
+    if (piece.offset_bytes != 0 || piece.size_bytes == 0 || piece.point.index < download->min_index) {
       return;
     }
-    if (const auto lacking = ports_.lacks_room(piece.size_bytes)) {
-      lack_room(piece.size_bytes, *lacking, now);
+    if (const auto space_error = ports_.check_free_space(piece.size_bytes)) {
+      abort_for_lack_of_space(piece.size_bytes, *space_error, now);
       return;
     }
-    *taking = {.from = from,
-               .least = taking->least,
-               .id = piece.snapshot_id,
-               .point = piece.point,
-               .size_bytes = piece.size_bytes,
-               .asked_bytes = kSnapshotPieceBytes,
-               .asked_at = now,
-               .moved_at = now};
+    *download = {.from = from,
+                 .min_index = download->min_index,
+                 .id = piece.snapshot_id,
+                 .point = piece.point,
+                 .size_bytes = piece.size_bytes,
+                 .requested_bytes = kSnapshotPieceBytes,
+                 .last_request_at = now,
+                 .last_progress_at = now};
   }
   const std::size_t size_bytes = piece.data.size_bytes();
-  const bool is_next = piece.offset_bytes == taking->came_bytes && size_bytes > 0;
-  if (!is_next || piece.size_bytes != taking->size_bytes ||
+  const bool is_next = piece.offset_bytes == download->received_bytes && size_bytes > 0;
+  if (!is_next || piece.size_bytes != download->size_bytes ||
       base::crc32c(piece.data.view()) != piece.checksum) {
     return;  // tick() requests the missing piece again.
   }
-  SnapshotJob job =
-      KeepPiece{.snapshot_id = taking->id, .offset_bytes = piece.offset_bytes, .data = std::move(piece.data)};
-  if (ports_.work_on_snapshot(job)) {
-    taking->came_bytes += size_bytes;
-    taking->moved_at = now;
+  SnapshotJob job = WriteSnapshotPiece{
+      .snapshot_id = download->id, .offset_bytes = piece.offset_bytes, .data = std::move(piece.data)};
+  if (ports_.submit_snapshot_job(job)) {
+    download->received_bytes += size_bytes;
+    download->last_progress_at = now;
   }
 }
 
 // No snapshot is requested again until there is enough free space, because each attempt can make the sender
 // copy its whole state.
-void SnapshotTaker::lack_room(std::uint64_t size_bytes, const std::string& why, SteadyTime now) {
-  spdlog::warn("the state of another node is not taken: {}", why);
-  lacked_bytes_ = size_bytes;
-  taking_ = std::monostate();
-  not_before_ = now + kPauseAfterTaking;
+void SnapshotReceiver::abort_for_lack_of_space(std::uint64_t size_bytes, const std::string& reason,
+                                               SteadyTime now) {
+  spdlog::warn("the state of another node is not taken: {}", reason);
+  needed_bytes_ = size_bytes;
+  transfer_ = std::monostate();
+  retry_at_ = now + kSnapshotReceiveRetryDelay;
 }
 
-void SnapshotTaker::on_kept(const PieceKept& kept, SteadyTime now) {
-  auto* taking = std::get_if<Taking>(&taking_);
-  if (taking == nullptr || kept.snapshot_id != taking->id) {
+void SnapshotReceiver::on_piece_written(const SnapshotPieceWritten& written, SteadyTime now) {
+  auto* download = std::get_if<Download>(&transfer_);
+  if (download == nullptr || written.snapshot_id != download->id) {
     return;
   }
-  taking->kept_bytes = kept.end_bytes;
-  if (taking->kept_bytes == taking->size_bytes) {
-    place(*taking);
+  download->written_bytes = written.end_bytes;
+  if (download->written_bytes == download->size_bytes) {
+    finalize(*download);
   } else {
-    ask(*taking, now);
+    send_requests(*download, now);
   }
 }
 
-void SnapshotTaker::place(const Taking& taking) {
-  SnapshotJob job = PlaceState{.file = next_file_(), .point = taking.point};
-  if (ports_.work_on_snapshot(job)) {
-    taking_ = Placing{
-        .from = taking.from,
-        .refusal = {.snapshot_id = taking.id, .least = taking.least, .offset_bytes = taking.size_bytes}};
+void SnapshotReceiver::finalize(const Download& download) {
+  SnapshotJob job = FinalizeSnapshot{.file = next_file_(), .point = download.point};
+  if (ports_.submit_snapshot_job(job)) {
+    transfer_ = Finalizing{.from = download.from,
+                           .rejection = {.snapshot_id = download.id,
+                                         .min_index = download.min_index,
+                                         .offset_bytes = download.size_bytes}};
   }
 }
 
-void SnapshotTaker::failed(SteadyTime now) {
-  if (const auto* placing = std::get_if<Placing>(&taking_)) {
+void SnapshotReceiver::on_failed(SteadyTime now) {
+  if (const auto* finalizing = std::get_if<Finalizing>(&transfer_)) {
     // If this message is lost, the sender offers the same snapshot once more.
-    [[maybe_unused]] const bool sent = ports_.send(placing->from.id, placing->refusal);
+    [[maybe_unused]] const bool sent = ports_.send(finalizing->from.id, finalizing->rejection);
   }
-  taking_ = std::monostate();
-  not_before_ = now + kPauseAfterTaking;
+  transfer_ = std::monostate();
+  retry_at_ = now + kSnapshotReceiveRetryDelay;
 }
 
-void SnapshotTaker::tick(SteadyTime now) {
-  auto* taking = std::get_if<Taking>(&taking_);
-  if (taking == nullptr || now - taking->asked_at < kAskAgain || now - taking->moved_at < kAskAgain) {
+void SnapshotReceiver::tick(SteadyTime now) {
+  auto* download = std::get_if<Download>(&transfer_);
+  if (download == nullptr || now - download->last_request_at < kSnapshotRequestTimeout ||
+      now - download->last_progress_at < kSnapshotRequestTimeout) {
     return;
   }
-  if (taking->id != 0 && taking->kept_bytes == taking->size_bytes) {
-    place(*taking);
+  if (download->id != 0 && download->written_bytes == download->size_bytes) {
+    finalize(*download);
   } else {
-    ask_again(*taking, now);
+    resend_requests(*download, now);
   }
 }
 

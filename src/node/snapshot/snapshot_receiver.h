@@ -21,54 +21,54 @@
 
 namespace parley::node {
 
-class SnapshotTaker {
+class SnapshotReceiver {
  public:
   // `next_file` returns the file name for the next received snapshot.
-  SnapshotTaker(StatePorts& ports, std::function<std::string()> next_file)
+  SnapshotReceiver(SnapshotPorts& ports, std::function<std::string()> next_file)
       : ports_(ports), next_file_(std::move(next_file)) {}
 
   // Starts downloading a snapshot from `from` that has applied at least `min_index`. The caller repeats this
   // call for as long as it needs a snapshot. A running download switches to a different peer only after it
   // has stalled.
-  void want(const raft::Member& from, raft::Index least, SteadyTime now);
+  void request_snapshot(const raft::Member& from, raft::Index min_index, SteadyTime now);
   void on_piece(const raft::Member& from, SnapshotPiece piece, SteadyTime now);
-  void on_kept(const PieceKept& kept, SteadyTime now);
+  void on_piece_written(const SnapshotPieceWritten& written, SteadyTime now);
   // Ends the transfer after the snapshot was finalized, so that another transfer can start.
-  void done() { taking_ = std::monostate(); }
+  void on_finalized() { transfer_ = std::monostate(); }
   // Abandons the transfer. The next one starts from the beginning and only after a pause, because the disk
   // may be full.
-  void failed(SteadyTime now);
+  void on_failed(SteadyTime now);
   void tick(SteadyTime now);
 
  private:
-  struct Taking {
+  struct Download {
     raft::Member from;
-    raft::Index least;
+    raft::Index min_index;
     std::uint64_t id = 0;  // The snapshot's id. Zero until the first piece arrives.
     raft::CompactionPoint point;
     std::uint64_t size_bytes = 0;
-    std::uint64_t asked_bytes = 0;
-    std::uint64_t came_bytes = 0;
-    std::uint64_t kept_bytes = 0;
-    SteadyTime asked_at;
-    SteadyTime moved_at;
+    std::uint64_t requested_bytes = 0;
+    std::uint64_t received_bytes = 0;
+    std::uint64_t written_bytes = 0;
+    SteadyTime last_request_at;
+    SteadyTime last_progress_at;
   };
-  struct Placing {
+  struct Finalizing {
     raft::Member from;
-    SnapshotRequest refusal;  // Sent to `from` if the snapshot turns out to be unusable.
+    SnapshotRequest rejection;  // Sent to `from` if the snapshot turns out to be unusable.
   };
 
-  void ask(Taking& taking, SteadyTime now);
-  void ask_again(Taking& taking, SteadyTime now);
-  void place(const Taking& taking);
-  void lack_room(std::uint64_t size_bytes, const std::string& why, SteadyTime now);
+  void send_requests(Download& download, SteadyTime now);
+  void resend_requests(Download& download, SteadyTime now);
+  void finalize(const Download& download);
+  void abort_for_lack_of_space(std::uint64_t size_bytes, const std::string& reason, SteadyTime now);
 
-  StatePorts& ports_;
+  SnapshotPorts& ports_;
   const std::function<std::string()> next_file_;
-  SteadyTime not_before_;  // After a failure, no transfer starts before this time.
+  SteadyTime retry_at_;  // After a failure, no transfer starts before this time.
   // The size of the last snapshot for which there was not enough free space.
-  std::uint64_t lacked_bytes_ = 0;
-  std::variant<std::monostate, Taking, Placing> taking_;
+  std::uint64_t needed_bytes_ = 0;
+  std::variant<std::monostate, Download, Finalizing> transfer_;
 };
 
 }  // namespace parley::node

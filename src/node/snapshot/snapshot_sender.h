@@ -18,11 +18,11 @@
 
 namespace parley::node {
 
-class SnapshotGiver {
+class SnapshotSender {
  public:
   // `first_id` is the id of the first snapshot. It must be random, so that a receiver never combines pieces
   // of snapshots from different process runs.
-  SnapshotGiver(StatePorts& ports, std::uint64_t first_id) : ports_(ports), next_id_(first_id) {}
+  SnapshotSender(SnapshotPorts& ports, std::uint64_t first_id) : ports_(ports), next_id_(first_id) {}
 
   void on_request(const raft::Member& from, const SnapshotRequest& request, const raft::Core& core,
                   SteadyTime now);
@@ -32,14 +32,14 @@ class SnapshotGiver {
   void tick(SteadyTime now);
 
   // Asks the LogCompactor to keep the entries after `after`, for a snapshot that exists or is being created.
-  struct Hold {
+  struct LogHold {
     raft::Index after;
     std::uint64_t size_bytes = 0;
   };
-  [[nodiscard]] std::optional<Hold> hold() const;
+  [[nodiscard]] std::optional<LogHold> log_hold() const;
 
  private:
-  struct Making {
+  struct Creating {
     std::uint64_t id = 0;
     raft::Index after;
   };
@@ -47,20 +47,22 @@ class SnapshotGiver {
     std::uint64_t id = 0;
     raft::CompactionPoint point;
     std::uint64_t size_bytes = 0;
-    SteadyTime asked_at;
+    SteadyTime last_requested_at;
   };
 
-  void make(const raft::Core& core, SteadyTime now);
-  void drop();
-  void remove(std::uint64_t id);
-  [[nodiscard]] static std::string file_of(std::uint64_t id) { return "copy-" + std::to_string(id) + ".db"; }
+  void create_snapshot(const raft::Core& core, SteadyTime now);
+  void drop_snapshot();
+  void delete_file(std::uint64_t id);
+  [[nodiscard]] static std::string file_name(std::uint64_t id) {
+    return "copy-" + std::to_string(id) + ".db";
+  }
 
-  StatePorts& ports_;
+  SnapshotPorts& ports_;
   std::uint64_t next_id_;
-  std::variant<std::monostate, Making, Ready> copy_;
-  SteadyTime not_before_;  // After a failure, no snapshot is created before this time.
+  std::variant<std::monostate, Creating, Ready> snapshot_;
+  SteadyTime retry_at_;  // After a failure, no snapshot is created before this time.
   // The size of the last snapshot, if it failed for lack of free space. Otherwise zero.
-  std::uint64_t lacked_bytes_ = 0;
+  std::uint64_t needed_bytes_ = 0;
 };
 
 }  // namespace parley::node

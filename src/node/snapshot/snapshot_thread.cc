@@ -7,14 +7,14 @@
 namespace parley::node {
 namespace {
 
-constexpr std::size_t kMostJobs = 256;
+constexpr std::size_t kMaxQueuedSnapshotJobs = 256;
 
 }  // namespace
 
-SnapshotThread::SnapshotThread(SnapshotFiles files, Done done)
+SnapshotThread::SnapshotThread(SnapshotFiles files, OnDone on_done)
     : files_(std::move(files)),
-      done_(std::move(done)),
-      queue_("snapshot", kMostJobs),
+      on_done_(std::move(on_done)),
+      queue_("snapshot", kMaxQueuedSnapshotJobs),
       thread_([this](const std::stop_token& stop) { run(stop); }) {}
 
 void SnapshotThread::stop() {
@@ -26,14 +26,14 @@ void SnapshotThread::stop() {
 }
 
 void SnapshotThread::run(const std::stop_token& stop) {
-  name_this_thread("snapshot");
+  set_thread_name("snapshot");
   while (true) {
     auto jobs = queue_.pop_all();
     if (jobs.empty()) {
       return;
     }
     for (SnapshotJob& job : jobs) {
-      done_(files_.run(std::move(job), stop));
+      on_done_(files_.run(std::move(job), stop));
     }
   }
 }

@@ -15,15 +15,15 @@ namespace parley::node {
 class SnapshotThread {
  public:
   // Called on the snapshot thread with the outcome of each job.
-  using Done = std::move_only_function<void(SnapshotFiles::Outcome)>;
+  using OnDone = std::move_only_function<void(SnapshotFiles::Outcome)>;
 
-  SnapshotThread(SnapshotFiles files, Done done);
+  SnapshotThread(SnapshotFiles files, OnDone on_done);
   ~SnapshotThread() { stop(); }
   SnapshotThread(const SnapshotThread&) = delete;
   SnapshotThread& operator=(const SnapshotThread&) = delete;
 
   // Queues a job. If the queue is full, returns false and leaves `job` unchanged.
-  [[nodiscard]] bool work(SnapshotJob& job) { return queue_.try_push(std::move(job)); }
+  [[nodiscard]] bool submit(SnapshotJob& job) { return queue_.try_push(std::move(job)); }
   // Finishes the queued jobs and joins the thread. The verification of a snapshot is cancelled, because it
   // can take long.
   void stop();
@@ -32,7 +32,7 @@ class SnapshotThread {
   void run(const std::stop_token& stop);
 
   SnapshotFiles files_;
-  Done done_;
+  OnDone on_done_;
   base::BoundedQueue<SnapshotJob> queue_;
   std::jthread thread_;
 };

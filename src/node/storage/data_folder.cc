@@ -17,39 +17,41 @@ namespace parley::node {
 namespace {
 
 // SQLite's WAL is checkpointed at the latest when it fills 1/64 of the disk.
-constexpr std::uint64_t kSmallestPartForWal = 64;
+constexpr std::uint64_t kSqliteWalDiskDivisor = 64;
 
 // Describes a state file to be renamed, so that it is kept but never used again.
-struct Aside {
+struct SetAsideRequest {
   std::string state_file;
   const char* suffix;  // Appended to the file's name, followed by a number.
-  const char* why;
+  const char* reason;
 };
 
 std::expected<void, std::string> set_state_aside(wal::FileSystem& files, const std::string& path,
-                                                 const Aside& aside) {
+                                                 const SetAsideRequest& request) {
   const auto names = files.list(path);
   if (!names) {
     return std::unexpected(names.error().describe());
   }
   std::size_t attempt = 0;
-  const auto is_taken = [&](const std::string& name) {
+  const auto exists = [&](const std::string& name) {
     return std::ranges::find(*names, name) != names->end();
   };
-  const auto kept_as = [&] { return fmt::format("{}.{}-{}", aside.state_file, aside.suffix, attempt); };
-  while (is_taken(kept_as())) {
+  const auto target_name = [&] {
+    return fmt::format("{}.{}-{}", request.state_file, request.suffix, attempt);
+  };
+  while (exists(target_name())) {
     ++attempt;
   }
   for (const char* suffix : {"", "-wal", "-shm", "-sums"}) {
-    const std::string name = aside.state_file + suffix;
-    if (!is_taken(name)) {
+    const std::string name = request.state_file + suffix;
+    if (!exists(name)) {
       continue;
     }
-    const std::string new_name = kept_as() + suffix;
+    const std::string new_name = target_name() + suffix;
     if (auto done = files.rename(path + "/" + name, path + "/" + new_name); !done) {
       return std::unexpected(done.error().describe());
     }
-    spdlog::warn("{}/{} {}; kept as {}", path, name, aside.why, new_name);
+    spdlog::warn("{}/{} {}; kept as {}", path, name, request.reason, new_name);
   }
   if (auto done = files.sync_folder(path); !done) {
     return std::unexpected(done.error().describe());
@@ -58,14 +60,14 @@ std::expected<void, std::string> set_state_aside(wal::FileSystem& files, const s
 }
 
 // Deletes the files that an earlier process run left behind when it ended during a snapshot transfer.
-wal::DiskResult<void> remove_left_over(wal::FileSystem& files, const std::string& path,
-                                       const std::string& live_state) {
+wal::DiskResult<void> remove_leftover_files(wal::FileSystem& files, const std::string& path,
+                                            const std::string& live_state) {
   const auto names = files.list(path);
   if (!names) {
     return std::unexpected(names.error());
   }
   for (const std::string& name : *names) {
-    if (is_left_over(name, live_state)) {
+    if (is_leftover_file(name, live_state)) {
       if (auto removed = files.remove(path + "/" + name); !removed) {
         return removed;
       }
@@ -74,8 +76,8 @@ wal::DiskResult<void> remove_left_over(wal::FileSystem& files, const std::string
   return {};
 }
 
-std::expected<std::optional<raft::Founding>, std::string> read_founding(const wal::Log& log,
-                                                                        const raft::RecoveredLog& recovered) {
+std::expected<std::optional<raft::BootstrapRecord>, std::string> read_bootstrap_record(
+    const wal::Log& log, const raft::RecoveredLog& recovered) {
   if (recovered.last.is_none()) {
     return std::nullopt;
   }
@@ -92,34 +94,34 @@ std::expected<std::optional<raft::Founding>, std::string> read_founding(const wa
   if (entries->empty() || entries->front().index != raft::Index(1)) {
     return std::unexpected("the log does not begin with entry 1");
   }
-  auto founding = raft::decode_founding(entries->front().data.view());
-  if (!founding) {
-    return std::unexpected("entry 1 of the log does not decode: " + founding.error());
+  auto bootstrap = raft::decode_founding(entries->front().data.view());
+  if (!bootstrap) {
+    return std::unexpected("entry 1 of the log does not decode: " + bootstrap.error());
   }
-  return std::move(*founding);
+  return std::move(*bootstrap);
 }
 
-chat::Stamp newest_stamp(const raft::RecoveredLog& log, chat::Stamp of_state) {
+chat::Timestamp newest_timestamp(const raft::RecoveredLog& log, chat::Timestamp state_timestamp) {
   for (auto entry = log.entries.rbegin(); entry != log.entries.rend(); ++entry) {
     if (entry->kind != raft::EntryKind::command) {
       continue;
     }
-    const auto stamped = read_stamped_entry(entry->data.view());
-    return stamped && stamped->stamp > of_state ? stamped->stamp : of_state;
+    const auto stamped = parse_timestamped_entry(entry->data.view());
+    return stamped && stamped->stamp > state_timestamp ? stamped->stamp : state_timestamp;
   }
-  return of_state;
+  return state_timestamp;
 }
 
-FolderOwner owner_of(const wal::Recovered& recovered, const std::optional<raft::Founding>& founding) {
+FolderOwner owner_of(const wal::Recovered& recovered, const std::optional<raft::BootstrapRecord>& bootstrap) {
   const raft::RecoveredLog& log = recovered.log;
   return {.incarnation = recovered.incarnation,
           .members = log.configurations.empty() ? log.compaction.configuration
                                                 : log.configurations.back().configuration,
-          .was_founded_alone = founding && founding->configuration.voters.size() == 1};
+          .was_bootstrapped_alone = bootstrap && bootstrap->configuration.voters.size() == 1};
 }
 
 // Returns true if the state has applied no entry. A start before the bootstrap creates such a file.
-bool is_unused(const chat::StateOptions& options) {
+bool is_empty_state(const chat::StateOptions& options) {
   const auto opened = chat::StateMachine::open(options);
   return opened && (*opened)->applied().is_none();
 }
@@ -130,16 +132,16 @@ std::expected<void, std::string> set_states_of_lost_log_aside(wal::FileSystem& f
                                                               chat::StateOptions state) {
   const auto names = files.list(path);
   if (!names) {
-    return std::unexpected(describe_folder_trouble(path, names.error()));
+    return std::unexpected(describe_folder_error(path, names.error()));
   }
   for (const std::string& name : *names) {
     state.path = path + "/" + name;
-    if (!is_state(name) || is_unused(state)) {
+    if (!is_state_file(name) || is_empty_state(state)) {
       continue;
     }
     if (auto done = set_state_aside(
             files, path,
-            {.state_file = name, .suffix = "of-lost-log", .why = "belongs to a log that is gone"});
+            {.state_file = name, .suffix = "of-lost-log", .reason = "belongs to a log that is gone"});
         !done) {
       return done;
     }
@@ -147,7 +149,7 @@ std::expected<void, std::string> set_states_of_lost_log_aside(wal::FileSystem& f
   return {};
 }
 
-bool has_others(const OpenedFolder& folder) {
+bool has_other_members(const DataFolder& folder) {
   const raft::RecoveredLog& log = folder.recovered.log;
   const raft::Configuration& members =
       log.configurations.empty() ? log.compaction.configuration : log.configurations.back().configuration;
@@ -157,14 +159,14 @@ bool has_others(const OpenedFolder& folder) {
 chat::StateResult<std::unique_ptr<chat::StateMachine>> open_state_of_this_log(wal::FileSystem& files,
                                                                               const std::string& path,
                                                                               const std::string& state_file,
-                                                                              const OpenedFolder& folder) {
+                                                                              const DataFolder& folder) {
   auto opened = chat::StateMachine::open(folder.state_options);
   // A damaged state is moved aside only if it can be rebuilt from the complete log or from a peer's snapshot.
   // Otherwise it is the only copy of the data, and stays in place.
-  const bool can_be_made_again = folder.recovered.log.compaction.index.is_none() || has_others(folder);
-  if (!opened && (opened.error().is_given_up || (opened.error().is_damaged && can_be_made_again))) {
-    spdlog::warn("{}/{}: {}; kept as {}", path, state_file, opened.error().what, kGivenUpFile);
-    if (auto done = set_given_up_aside(files, path, state_file); !done) {
+  const bool can_be_rebuilt = folder.recovered.log.compaction.index.is_none() || has_other_members(folder);
+  if (!opened && (opened.error().is_diverged || (opened.error().is_damaged && can_be_rebuilt))) {
+    spdlog::warn("{}/{}: {}; kept as {}", path, state_file, opened.error().what, kQuarantinedFile);
+    if (auto done = quarantine_state_file(files, path, state_file); !done) {
       return std::unexpected(chat::StateError{.what = done.error().describe()});
     }
     return chat::StateMachine::open(folder.state_options);
@@ -178,7 +180,7 @@ chat::StateResult<std::unique_ptr<chat::StateMachine>> open_state_of_this_log(wa
   if (auto done = set_state_aside(files, path,
                                   {.state_file = state_file,
                                    .suffix = "of-another-cluster",
-                                   .why = "is the state of another cluster than the log"});
+                                   .reason = "is the state of another cluster than the log"});
       !done) {
     return std::unexpected(chat::StateError{
         .what = "it is that of another cluster, and cannot be moved out of the way: " + done.error()});
@@ -188,16 +190,16 @@ chat::StateResult<std::unique_ptr<chat::StateMachine>> open_state_of_this_log(wa
 
 // An unusable state does not prevent the start, because the node can still store entries, vote and forward
 // calls (rule 16). A state of another cluster is moved aside, and a new state is rebuilt from the log.
-void open_state(OpenedFolder& folder, wal::FileSystem& files, const std::string& path,
+void open_state(DataFolder& folder, wal::FileSystem& files, const std::string& path,
                 const std::string& state_file) {
   auto opened = open_state_of_this_log(files, path, state_file, folder);
   if (!opened) {
-    folder.why_no_state = "the state cannot be opened: " + opened.error().what;
+    folder.state_error = "the state cannot be opened: " + opened.error().what;
     return;
   }
   const base::Position applied = (*opened)->applied();
   if (applied < folder.recovered.log.compaction.index) {
-    folder.why_no_state =
+    folder.state_error =
         fmt::format("the state is older than the log: it ends at entry {}, the log begins after {}",
                     applied.value(), folder.recovered.log.compaction.index.value());
     return;
@@ -205,7 +207,7 @@ void open_state(OpenedFolder& folder, wal::FileSystem& files, const std::string&
   folder.state = std::move(*opened);
 }
 
-wal::DiskResult<void> note(wal::FileSystem& files, const std::string& path, const char* name) {
+wal::DiskResult<void> create_marker_file(wal::FileSystem& files, const std::string& path, const char* name) {
   if (auto made = files.create(path + "/" + name); !made) {
     return std::unexpected(made.error());
   }
@@ -214,7 +216,7 @@ wal::DiskResult<void> note(wal::FileSystem& files, const std::string& path, cons
 
 // Deletes the log first and the state second, and replaces the wipe marker last. After a power failure at any
 // point, the next start therefore repeats the wipe and uses none of the old data.
-wal::DiskResult<void> empty_folder(wal::FileSystem& files, const std::string& path) {
+wal::DiskResult<void> wipe_data_folder(wal::FileSystem& files, const std::string& path) {
   const std::string log = path + "/log";
   const auto lock = files.lock_folder(log);  // The process that wrote the marker may still be running.
   if (!lock) {
@@ -226,7 +228,7 @@ wal::DiskResult<void> empty_folder(wal::FileSystem& files, const std::string& pa
       return std::unexpected(names.error());
     }
     for (const std::string& name : *names) {
-      if (folder == log ? name != "lock" : is_of_state(name)) {
+      if (folder == log ? name != "lock" : is_state_or_companion_file(name)) {
         if (auto removed = files.remove(folder + "/" + name); !removed) {
           return removed;
         }
@@ -236,7 +238,7 @@ wal::DiskResult<void> empty_folder(wal::FileSystem& files, const std::string& pa
       return synced;
     }
   }
-  if (auto renamed = files.rename(path + "/" + kBeginAnewFile, path + "/" + kJoinsFile); !renamed) {
+  if (auto renamed = files.rename(path + "/" + kWipeMarkerFile, path + "/" + kJoinMarkerFile); !renamed) {
     return renamed;
   }
   return files.sync_folder(path);
@@ -244,26 +246,27 @@ wal::DiskResult<void> empty_folder(wal::FileSystem& files, const std::string& pa
 
 }  // namespace
 
-wal::DiskResult<void> note_removal(wal::FileSystem& files, const std::string& path) {
-  return note(files, path, kRemovedFile);
+wal::DiskResult<void> write_removed_marker(wal::FileSystem& files, const std::string& path) {
+  return create_marker_file(files, path, kRemovedMarkerFile);
 }
 
-wal::DiskResult<void> note_joined(wal::FileSystem& files, const std::string& path) {
-  if (auto removed = files.remove(path + "/" + kJoinsFile); !removed) {
+wal::DiskResult<void> clear_join_marker(wal::FileSystem& files, const std::string& path) {
+  if (auto removed = files.remove(path + "/" + kJoinMarkerFile); !removed) {
     return removed;
   }
   return files.sync_folder(path);
 }
 
-wal::DiskResult<void> note_new_beginning(wal::FileSystem& files, const std::string& path) {
-  return note(files, path, kBeginAnewFile);
+wal::DiskResult<void> write_wipe_marker(wal::FileSystem& files, const std::string& path) {
+  return create_marker_file(files, path, kWipeMarkerFile);
 }
 
 namespace {
 
-std::optional<std::string> refuse_by_notes(const std::string& path, const std::vector<std::string>& names) {
+std::optional<std::string> check_marker_files(const std::string& path,
+                                              const std::vector<std::string>& names) {
   const auto has = [&names](const char* name) { return std::ranges::find(names, name) != names.end(); };
-  if (has(kRemovedFile)) {
+  if (has(kRemovedMarkerFile)) {
     return fmt::format(
         "this node was removed from its cluster, and {} is what it had there. To join anew, start it with "
         "--join and another --data, or add --reset once, which empties that folder",
@@ -276,56 +279,56 @@ std::optional<std::string> refuse_by_notes(const std::string& path, const std::v
   return std::nullopt;
 }
 
-void limit_wal(wal::FileSystem& files, const std::string& path, chat::StateOptions& state) {
-  if (const auto room = files.room(path)) {
+void limit_sqlite_wal(wal::FileSystem& files, const std::string& path, chat::StateOptions& state) {
+  if (const auto usage = files.disk_space(path)) {
     state.checkpoint_wal_size_bytes =
-        std::min(state.checkpoint_wal_size_bytes, room->size_bytes / kSmallestPartForWal);
+        std::min(state.checkpoint_wal_size_bytes, usage->size_bytes / kSqliteWalDiskDivisor);
   }
 }
 
 }  // namespace
 
-std::expected<OpenedFolder, std::string> open_folder(wal::FileSystem& files, const std::string& path,
-                                                     wal::Options log_options, chat::StateOptions state,
-                                                     const StartedAs& started) {
+std::expected<DataFolder, std::string> open_data_folder(wal::FileSystem& files, const std::string& path,
+                                                        wal::Options log_options, chat::StateOptions state,
+                                                        const StartupIdentity& identity) {
   if (auto made = wal::make_durable_folder(files, path); !made) {
-    return std::unexpected(describe_folder_trouble(path, made.error()));
+    return std::unexpected(describe_folder_error(path, made.error()));
   }
-  limit_wal(files, path, state);
+  limit_sqlite_wal(files, path, state);
   const auto names = files.list(path);
-  if (auto refused = names ? refuse_by_notes(path, *names) : std::nullopt) {
+  if (auto refused = names ? check_marker_files(path, *names) : std::nullopt) {
     return std::unexpected(*std::move(refused));
   }
-  bool joins = names && std::ranges::find(*names, kJoinsFile) != names->end();
-  if (names && std::ranges::find(*names, kBeginAnewFile) != names->end()) {
-    joins = true;
+  bool has_join_marker = names && std::ranges::find(*names, kJoinMarkerFile) != names->end();
+  if (names && std::ranges::find(*names, kWipeMarkerFile) != names->end()) {
+    has_join_marker = true;
     spdlog::warn("{} has lost entries of its log that the other nodes have: it is emptied, and made anew",
                  path);
-    if (auto emptied = empty_folder(files, path); !emptied) {
-      return std::unexpected(describe_folder_trouble(path, emptied.error()));
+    if (auto emptied = wipe_data_folder(files, path); !emptied) {
+      return std::unexpected(describe_folder_error(path, emptied.error()));
     }
   }
   auto opened = wal::Log::open(files, path + "/log", log_options);
   if (!opened) {
-    return std::unexpected(opened.error().disk ? describe_folder_trouble(path, *opened.error().disk)
+    return std::unexpected(opened.error().disk ? describe_folder_error(path, *opened.error().disk)
                                                : opened.error().describe());
   }
-  OpenedFolder folder{
-      .log = std::move(opened->log), .recovered = std::move(opened->recovered), .only_joins = joins};
-  auto founding = read_founding(folder.log, folder.recovered.log);
-  if (!founding) {
-    return std::unexpected(founding.error());
+  DataFolder folder{
+      .log = std::move(opened->log), .recovered = std::move(opened->recovered), .must_join = has_join_marker};
+  auto bootstrap = read_bootstrap_record(folder.log, folder.recovered.log);
+  if (!bootstrap) {
+    return std::unexpected(bootstrap.error());
   }
-  folder.founding = std::move(*founding);
-  const FolderOwner owner = owner_of(folder.recovered, folder.founding);
-  if (auto refused = refuse_owner(path, owner, started)) {
+  folder.bootstrap = std::move(*bootstrap);
+  const FolderOwner owner = owner_of(folder.recovered, folder.bootstrap);
+  if (auto refused = check_folder_owner(path, owner, identity)) {
     return std::unexpected(*std::move(refused));
   }
-  if (const auto strangers = listed_strangers(owner, started)) {
-    spdlog::warn("{}", *strangers);
+  if (const auto non_member_warning = check_listed_non_members(owner, identity)) {
+    spdlog::warn("{}", *non_member_warning);
   }
-  if (const auto lacking = lacks_list(owner, started)) {
-    spdlog::warn("{}", *lacking);
+  if (const auto loopback_warning = check_loopback_peer_address(owner, identity)) {
+    spdlog::warn("{}", *loopback_warning);
   }
   if (folder.recovered.log.last.is_none()) {
     if (auto done = set_states_of_lost_log_aside(files, path, state); !done) {
@@ -333,12 +336,12 @@ std::expected<OpenedFolder, std::string> open_folder(wal::FileSystem& files, con
     }
   }
   const std::string& live = folder.state_file = folder.recovered.log.compaction.state_file;
-  const std::string state_file = live.empty() ? kFirstStateFile : live;
-  if (auto done = remove_left_over(files, path, state_file); !done) {
-    return std::unexpected(describe_folder_trouble(path, done.error()));
+  const std::string state_file = live.empty() ? kInitialStateFile : live;
+  if (auto done = remove_leftover_files(files, path, state_file); !done) {
+    return std::unexpected(describe_folder_error(path, done.error()));
   }
   folder.state_options = std::move(state);
-  folder.state_options.disk = std::make_shared<chat::CheckedDisk>(folder.state_options.vfs);
+  folder.state_options.disk = std::make_shared<chat::ChecksumVfs>(folder.state_options.vfs);
   folder.state_options.path = path + "/" + state_file;
   open_state(folder, files, path, state_file);
   if (folder.state && folder.state->applied() > folder.recovered.log.last) {
@@ -348,8 +351,8 @@ std::expected<OpenedFolder, std::string> open_folder(wal::FileSystem& files, con
         folder.state_options.path, folder.state->applied().value(), folder.recovered.log.last.value()));
   }
   folder.applied_at_start = folder.state ? folder.state->applied() : folder.recovered.log.compaction.index;
-  folder.last_stamp =
-      newest_stamp(folder.recovered.log, folder.state ? folder.state->last_stamp() : chat::Stamp{});
+  folder.last_timestamp = newest_timestamp(folder.recovered.log,
+                                           folder.state ? folder.state->last_timestamp() : chat::Timestamp{});
   return folder;
 }
 

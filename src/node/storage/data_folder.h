@@ -15,21 +15,21 @@
 
 namespace parley::node {
 
-struct OpenedFolder {
+struct DataFolder {
   wal::Log log;
   wal::Recovered recovered;
   // The folder was wiped after a rollback. The node must rejoin its cluster, and never bootstrap a new one.
-  bool only_joins = false;
-  std::optional<raft::Founding> founding;  // Entry 1. Empty if the log is empty.
+  bool must_join = false;
+  std::optional<raft::BootstrapRecord> bootstrap;  // Entry 1. Empty if the log is empty.
   std::string state_file;  // The file name recorded in the log. Empty means kInitialStateFile.
   chat::StateOptions state_options;
   std::unique_ptr<chat::StateMachine> state;  // Null if the state is unusable (rule 16).
-  std::string why_no_state;
-  chat::Stamp last_stamp;  // The newest timestamp in the log or the state.
+  std::string state_error;
+  chat::Timestamp last_timestamp;  // The newest timestamp in the log or the state.
   base::Position applied_at_start;
 
   [[nodiscard]] base::ClusterId cluster_id() const {
-    return founding ? founding->cluster_id : base::ClusterId{};
+    return bootstrap ? bootstrap->cluster_id : base::ClusterId{};
   }
   // The state's applied position at startup. If the state is unusable, this is the log's compaction point.
   [[nodiscard]] base::Position applied() const { return applied_at_start; }
@@ -41,20 +41,20 @@ struct OpenedFolder {
 //
 // A state that belongs to a lost log or to another cluster is moved aside and never used (rule 2). This
 // function fills in `state.path` itself.
-[[nodiscard]] std::expected<OpenedFolder, std::string> open_folder(wal::FileSystem& files,
-                                                                   const std::string& path,
-                                                                   wal::Options log_options,
-                                                                   chat::StateOptions state,
-                                                                   const StartedAs& started);
+[[nodiscard]] std::expected<DataFolder, std::string> open_data_folder(wal::FileSystem& files,
+                                                                      const std::string& path,
+                                                                      wal::Options log_options,
+                                                                      chat::StateOptions state,
+                                                                      const StartupIdentity& identity);
 
 // Records that this node was removed from its cluster. From then on, open_data_folder() fails with a message
 // that says so.
-[[nodiscard]] wal::DiskResult<void> note_removal(wal::FileSystem& files, const std::string& path);
+[[nodiscard]] wal::DiskResult<void> write_removed_marker(wal::FileSystem& files, const std::string& path);
 // Records that a wiped node has rejoined its cluster and stored entry 1, so that `must_join` no longer
 // applies.
-[[nodiscard]] wal::DiskResult<void> note_joined(wal::FileSystem& files, const std::string& path);
+[[nodiscard]] wal::DiskResult<void> clear_join_marker(wal::FileSystem& files, const std::string& path);
 // Makes the next open_data_folder() delete the log and the state first. Used when this node's log was rolled
 // back, and the other nodes have all of its data.
-[[nodiscard]] wal::DiskResult<void> note_new_beginning(wal::FileSystem& files, const std::string& path);
+[[nodiscard]] wal::DiskResult<void> write_wipe_marker(wal::FileSystem& files, const std::string& path);
 
 }  // namespace parley::node

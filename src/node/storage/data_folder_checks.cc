@@ -13,21 +13,22 @@
 namespace parley::node {
 namespace {
 
-std::vector<raft::Member> all(const raft::Configuration& members) {
-  std::vector<raft::Member> everybody;
-  for (const auto* some : {&members.voters, &members.outgoing_voters, &members.learners}) {
-    for (const raft::Member& member : *some) {
-      if (std::ranges::find(everybody, member) == everybody.end()) {
-        everybody.push_back(member);
+std::vector<raft::Member> distinct_members(const raft::Configuration& members) {
+  std::vector<raft::Member> result;
+  for (const auto* group : {&members.voters, &members.outgoing_voters, &members.learners}) {
+    for (const raft::Member& member : *group) {
+      if (std::ranges::find(result, member) == result.end()) {
+        result.push_back(member);
       }
     }
   }
-  return everybody;
+  return result;
 }
 
-std::vector<std::uint32_t> strangers(const std::vector<raft::Member>& members, const StartedAs& started) {
+std::vector<std::uint32_t> listed_non_member_ids(const std::vector<raft::Member>& members,
+                                                 const StartupIdentity& identity) {
   std::vector<std::uint32_t> ids;
-  for (const ListedNode& node : started.listed) {
+  for (const ListedNode& node : identity.cluster_list) {
     if (std::ranges::find(members, node.id, &raft::Member::id) == members.end()) {
       ids.push_back(node.id.value());
     }
@@ -37,12 +38,12 @@ std::vector<std::uint32_t> strangers(const std::vector<raft::Member>& members, c
 
 }  // namespace
 
-std::optional<std::string> refuse_owner(const std::string& path, const FolderOwner& owner,
-                                        const StartedAs& started) {
-  const std::vector<raft::Member> members = all(owner.members);
-  const bool names_others =
-      std::ranges::any_of(started.listed, [&](const ListedNode& node) { return node.id != started.id; });
-  if (members.size() == 1 && owner.was_founded_alone && names_others) {
+std::optional<std::string> check_folder_owner(const std::string& path, const FolderOwner& owner,
+                                              const StartupIdentity& identity) {
+  const std::vector<raft::Member> members = distinct_members(owner.members);
+  const bool lists_other_nodes = std::ranges::any_of(
+      identity.cluster_list, [&](const ListedNode& node) { return node.id != identity.id; });
+  if (members.size() == 1 && owner.was_bootstrapped_alone && lists_other_nodes) {
     return fmt::format(
         "{} belongs to a cluster of one, node {}, which --cluster does not make a larger one. To go on with "
         "its accounts and messages, leave --cluster out, and start the other nodes with --join and an empty "
@@ -51,20 +52,21 @@ std::optional<std::string> refuse_owner(const std::string& path, const FolderOwn
         path, members.front().id.value());
   }
   // An incarnation is chosen at random when a log is created, so it identifies the member that owns this log.
-  const auto same = std::ranges::find(members, owner.incarnation, &raft::Member::incarnation);
+  const auto log_owner = std::ranges::find(members, owner.incarnation, &raft::Member::incarnation);
   const bool is_own =
-      std::ranges::find(members, raft::Member{started.id, owner.incarnation}) != members.end();
-  if (same == members.end() || is_own) {
+      std::ranges::find(members, raft::Member{identity.id, owner.incarnation}) != members.end();
+  if (log_owner == members.end() || is_own) {
     return std::nullopt;
   }
   return fmt::format(
       "{} is the folder of node {}, and this is started as node {}: is --id or --data another node's?", path,
-      same->id.value(), started.id.value());
+      log_owner->id.value(), identity.id.value());
 }
 
-std::optional<std::string> listed_strangers(const FolderOwner& owner, const StartedAs& started) {
-  const std::vector<raft::Member> members = all(owner.members);
-  const std::vector<std::uint32_t> ids = strangers(members, started);
+std::optional<std::string> check_listed_non_members(const FolderOwner& owner,
+                                                    const StartupIdentity& identity) {
+  const std::vector<raft::Member> members = distinct_members(owner.members);
+  const std::vector<std::uint32_t> ids = listed_non_member_ids(members, identity);
   if (members.empty() || ids.empty()) {
     return std::nullopt;
   }
@@ -73,10 +75,12 @@ std::optional<std::string> listed_strangers(const FolderOwner& owner, const Star
                      ids.size() == 1 ? "is" : "are");
 }
 
-std::optional<std::string> lacks_list(const FolderOwner& owner, const StartedAs& started) {
-  const auto members = all(owner.members).size();
-  const bool is_listed_alone = started.listed.size() == 1 && started.listed.front().id == started.id;
-  const auto address = is_listed_alone ? base::parse_address(started.listed.front().peer_address)
+std::optional<std::string> check_loopback_peer_address(const FolderOwner& owner,
+                                                       const StartupIdentity& identity) {
+  const auto members = distinct_members(owner.members).size();
+  const bool is_listed_alone =
+      identity.cluster_list.size() == 1 && identity.cluster_list.front().id == identity.id;
+  const auto address = is_listed_alone ? base::parse_address(identity.cluster_list.front().peer_address)
                                        : std::unexpected(std::string());
   if (members < 2 || !address || !address->is_loopback()) {
     return std::nullopt;
@@ -85,10 +89,10 @@ std::optional<std::string> lacks_list(const FolderOwner& owner, const StartedAs&
       "this node is one of {}, and listens for the others at {}, where only this machine connects; start it "
       "with "
       "their --cluster list, or with --peer",
-      members, started.listed.front().peer_address);
+      members, identity.cluster_list.front().peer_address);
 }
 
-std::string describe_folder_trouble(const std::string& path, const wal::DiskError& error) {
+std::string describe_folder_error(const std::string& path, const wal::DiskError& error) {
   switch (error.errno_value) {
     case EWOULDBLOCK:
       return (error.path.ends_with("/lock") ? "a process on another machine works on this folder: "
@@ -116,14 +120,14 @@ std::string describe_folder_trouble(const std::string& path, const wal::DiskErro
       return fmt::format("cannot use the data folder {}: it is no folder, or below a file", path);
     case EACCES:
     case EPERM: {
-      const std::string why = std::generic_category().message(error.errno_value);
+      const std::string reason = std::generic_category().message(error.errno_value);
       // The message shows the absolute path, because a system service starts in the root folder, where it may
       // not write.
-      const std::string whole = std::filesystem::absolute(path).lexically_normal().string();
-      return error.path == path
-                 ? fmt::format("cannot make the data folder {}: {}; --data names another", whole, why)
-                 : fmt::format("cannot use the data folder {}: {} ({}); is it another user's?", path, why,
-                               error.path);
+      const std::string absolute_path = std::filesystem::absolute(path).lexically_normal().string();
+      return error.path == path ? fmt::format("cannot make the data folder {}: {}; --data names another",
+                                              absolute_path, reason)
+                                : fmt::format("cannot use the data folder {}: {} ({}); is it another user's?",
+                                              path, reason, error.path);
     }
     case EROFS:
       return fmt::format("cannot write to the data folder {}: its file system is read-only", path);

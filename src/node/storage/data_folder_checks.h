@@ -13,33 +13,36 @@
 namespace parley::node {
 
 // The options that say which node is being started.
-struct StartedAs {
+struct StartupIdentity {
   base::NodeId id;
-  std::vector<ListedNode> listed;  // The `--cluster` list.
+  std::vector<ListedNode> cluster_list;  // The `--cluster` list.
 };
 
 // The identity that the folder's log records.
 struct FolderOwner {
   raft::Incarnation incarnation;
-  raft::Configuration members;     // The newest configuration. Empty if the node has never been in a cluster.
-  bool was_founded_alone = false;  // The cluster began with one node, as opposed to having shrunk to one.
+  raft::Configuration members;  // The newest configuration. Empty if the node has never been in a cluster.
+  bool was_bootstrapped_alone =
+      false;  // The cluster began with one node, as opposed to having shrunk to one.
 };
 
 // Returns an error message if the node must not use the folder. There are two such cases:
 // - The folder belongs to another node, which this process would impersonate.
 // - The folder holds a cluster that was bootstrapped with one node, but `--cluster` lists other nodes. Those
 //   may be single-node clusters too, so users would register at nodes that do not share their data.
-[[nodiscard]] std::optional<std::string> refuse_owner(const std::string& path, const FolderOwner& owner,
-                                                      const StartedAs& started);
+[[nodiscard]] std::optional<std::string> check_folder_owner(const std::string& path, const FolderOwner& owner,
+                                                            const StartupIdentity& identity);
 
 // Returns a warning if `--cluster` lists nodes that are not members of the cluster.
-[[nodiscard]] std::optional<std::string> listed_strangers(const FolderOwner& owner, const StartedAs& started);
+[[nodiscard]] std::optional<std::string> check_listed_non_members(const FolderOwner& owner,
+                                                                  const StartupIdentity& identity);
 
 // Returns a warning if a member of a multi-node cluster was started without the `--cluster` list and listens
 // for peers on a loopback address, which other machines cannot reach.
-[[nodiscard]] std::optional<std::string> lacks_list(const FolderOwner& owner, const StartedAs& started);
+[[nodiscard]] std::optional<std::string> check_loopback_peer_address(const FolderOwner& owner,
+                                                                     const StartupIdentity& identity);
 
 // Turns a disk error from opening the data folder at `path` into a message for the operator.
-[[nodiscard]] std::string describe_folder_trouble(const std::string& path, const wal::DiskError& error);
+[[nodiscard]] std::string describe_folder_error(const std::string& path, const wal::DiskError& error);
 
 }  // namespace parley::node

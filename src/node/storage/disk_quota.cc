@@ -12,66 +12,70 @@ namespace parley::node {
 namespace {
 
 // Returns the best level that more than half of `levels` reach.
-Space of_most(std::vector<Space> rooms) {
-  if (rooms.empty()) {
-    return Space::plenty;
+SpaceLevel level_of_most(std::vector<SpaceLevel> levels) {
+  if (levels.empty()) {
+    return SpaceLevel::ample;
   }
-  const auto middle = rooms.begin() + static_cast<std::ptrdiff_t>(rooms.size() / 2);
-  std::ranges::nth_element(rooms, middle);
+  const auto middle = levels.begin() + static_cast<std::ptrdiff_t>(levels.size() / 2);
+  std::ranges::nth_element(levels, middle);
   return *middle;
 }
 
 }  // namespace
 
 // An unreachable peer counts as having no free space, because it cannot store entries either.
-Space SpaceKeeper::of(const raft::Status& status, const raft::Member& member) const {
+SpaceLevel DiskQuota::level_of(const raft::Status& status, const raft::Member& member) const {
   const auto peer = std::ranges::find(status.peers, member, &raft::PeerStatus::member);
   if (peer == status.peers.end()) {
-    return own_.room;
+    return own_.level;
   }
-  const auto heard = others_.find(member);
-  return !peer->recently_active ? Space::none : heard == others_.end() ? told_ : heard->second;
+  const auto report = peer_levels_.find(member);
+  return !peer->recently_active         ? SpaceLevel::exhausted
+         : report == peer_levels_.end() ? last_majority_level_
+                                        : report->second;
 }
 
-Space SpaceKeeper::of_majority(const raft::Core& core) const {
+SpaceLevel DiskQuota::majority_level(const raft::Core& core) const {
   if (core.role() != raft::Role::leader) {
-    return told_;
+    return last_majority_level_;
   }
-  const bool has_all =
-      own_.room < Space::little && told_ < Space::little &&
-      std::ranges::all_of(others_, [](const auto& other) { return other.second < Space::little; });
-  if (has_all) {
-    return Space::plenty;
+  const bool all_have_space =
+      own_.level < SpaceLevel::critical && last_majority_level_ < SpaceLevel::critical &&
+      std::ranges::all_of(
+          peer_levels_, [](const auto& other) { return other.second < SpaceLevel::critical; });
+  if (all_have_space) {
+    return SpaceLevel::ample;
   }
   const raft::Status status = core.status();
-  const auto rooms_of = [&](const std::vector<raft::Member>& voters) {
-    std::vector<Space> rooms;
+  const auto levels_of = [&](const std::vector<raft::Member>& voters) {
+    std::vector<SpaceLevel> levels;
     for (const raft::Member& voter : voters) {
-      rooms.push_back(of(status, voter));
+      levels.push_back(level_of(status, voter));
     }
-    return rooms;
+    return levels;
   };
-  return std::max(of_most(rooms_of(status.configuration.voters)),
-                  of_most(rooms_of(status.configuration.outgoing_voters)));
+  return std::max(level_of_most(levels_of(status.configuration.voters)),
+                  level_of_most(levels_of(status.configuration.outgoing_voters)));
 }
 
-bool SpaceKeeper::is_full(const raft::Core& core, const raft::Member& member) const {
+bool DiskQuota::is_full(const raft::Core& core, const raft::Member& member) const {
   if (member == core.config().self) {
-    return own_.room >= Space::little;
+    return own_.level >= SpaceLevel::critical;
   }
-  const auto heard = others_.find(member);
-  return core.role() == raft::Role::leader && heard != others_.end() && heard->second >= Space::little;
+  const auto report = peer_levels_.find(member);
+  return core.role() == raft::Role::leader && report != peer_levels_.end() &&
+         report->second >= SpaceLevel::critical;
 }
 
-bool SpaceKeeper::is_hearsay(const raft::Core& core) const {
-  return told_ >= Space::little &&
+bool DiskQuota::is_full_unconfirmed(const raft::Core& core) const {
+  return last_majority_level_ >= SpaceLevel::critical &&
          std::ranges::any_of(core.status().peers, [&](const raft::PeerStatus& peer) {
-           return peer.recently_active && !others_.contains(peer.member);
+           return peer.recently_active && !peer_levels_.contains(peer.member);
          });
 }
 
-std::string SpaceKeeper::why_refused(const raft::Core& core) const {
-  if (core.role() != raft::Role::leader || of_majority(core) < Space::little) {
+std::string DiskQuota::rejection_message(const raft::Core& core) const {
+  if (core.role() != raft::Role::leader || majority_level(core) < SpaceLevel::critical) {
     return "";
   }
   std::vector<std::uint32_t> full;
@@ -80,16 +84,15 @@ std::string SpaceKeeper::why_refused(const raft::Core& core) const {
       full.push_back(voter.id.value());
     }
   }
-  constexpr std::string_view kWhatNow = "What is there can be read; writes go on once there is room.";
-  if (is_hearsay(core)) {
-    return fmt::format("The disks of most nodes are full. {}", kWhatNow);
+  constexpr std::string_view kAdvice = "What is there can be read; writes go on once there is room.";
+  if (is_full_unconfirmed(core)) {
+    return fmt::format("The disks of most nodes are full. {}", kAdvice);
   }
   if (full.empty()) {
     return "";
   }
-  return full.size() == 1
-             ? fmt::format("The disk of node {} is full. {}", full.front(), kWhatNow)
-             : fmt::format("The disks of nodes {} are full. {}", fmt::join(full, ", "), kWhatNow);
+  return full.size() == 1 ? fmt::format("The disk of node {} is full. {}", full.front(), kAdvice)
+                          : fmt::format("The disks of nodes {} are full. {}", fmt::join(full, ", "), kAdvice);
 }
 
 }  // namespace parley::node

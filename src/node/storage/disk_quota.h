@@ -15,38 +15,40 @@
 
 namespace parley::node {
 
-class SpaceKeeper {
+class DiskQuota {
  public:
-  void saw(SpaceSeen seen) { own_ = std::move(seen); }
+  void set_own_space(SpaceReport report) { own_ = std::move(report); }
   // Records the level that a peer reported for its own disks.
-  void heard(const raft::Member& from, Space room) { others_[from] = room; }
+  void on_peer_report(const raft::Member& from, SpaceLevel level) { peer_levels_[from] = level; }
   // Records the majority's level, as determined by the leader.
-  void told(Space of_majority) { told_ = of_majority; }
+  void set_majority_level(SpaceLevel level) { last_majority_level_ = level; }
   // Forgets the peers' old reports. Until a peer reports again, the new leader assumes that the peer is at
   // the last known level of the majority.
-  void begins_to_lead() { others_.clear(); }
+  void on_became_leader() { peer_levels_.clear(); }
 
-  [[nodiscard]] Space own() const { return own_.room; }
+  [[nodiscard]] SpaceLevel own_level() const { return own_.level; }
   // Returns the best level that a majority of the voters has. A leader computes it, and a follower returns
   // the value that it last received from a leader.
-  [[nodiscard]] Space of_majority(const raft::Core& core) const;
+  [[nodiscard]] SpaceLevel majority_level(const raft::Core& core) const;
   // On a leader that must reject clients' writes, returns the message for them. Otherwise returns an empty
   // string.
-  [[nodiscard]] std::string why_refused(const raft::Core& core) const;
+  [[nodiscard]] std::string rejection_message(const raft::Core& core) const;
   // Only a leader knows about other members' disks. On a follower, this is false for every other member.
   [[nodiscard]] bool is_full(const raft::Core& core, const raft::Member& member) const;
   // Returns a message for the operator if one of this node's disks is full, or else an empty string.
-  [[nodiscard]] std::string trouble() const { return own_.room >= Space::little ? own_.what : ""; }
+  [[nodiscard]] std::string problem() const {
+    return own_.level >= SpaceLevel::critical ? own_.description : "";
+  }
 
  private:
-  [[nodiscard]] Space of(const raft::Status& status, const raft::Member& member) const;
+  [[nodiscard]] SpaceLevel level_of(const raft::Status& status, const raft::Member& member) const;
   // Returns true if the majority's disks were last known to be full, but this leader is still missing the
   // report of a reachable peer.
-  [[nodiscard]] bool is_hearsay(const raft::Core& core) const;
+  [[nodiscard]] bool is_full_unconfirmed(const raft::Core& core) const;
 
-  SpaceSeen own_;
-  std::map<raft::Member, Space> others_;
-  Space told_ = Space::plenty;
+  SpaceReport own_;
+  std::map<raft::Member, SpaceLevel> peer_levels_;
+  SpaceLevel last_majority_level_ = SpaceLevel::ample;
 };
 
 }  // namespace parley::node

@@ -14,15 +14,15 @@ namespace {
 constexpr std::size_t kMaxQueuedBatches = 4096;
 constexpr std::chrono::milliseconds kSealAfter{10};
 // Deleting a segment needs a sync, which takes a few milliseconds.
-constexpr std::chrono::milliseconds kDeletionEvery{20};
-constexpr std::chrono::milliseconds kAttemptEvery{100};  // For writes that wait for free space.
+constexpr std::chrono::milliseconds kSegmentDeletionInterval{20};
+constexpr std::chrono::milliseconds kBlockedWriteRetryInterval{100};  // For writes that wait for free space.
 
 }  // namespace
 
-DiskWriter::DiskWriter(wal::Log& log, Stored stored, Failed failed)
+DiskWriter::DiskWriter(wal::Log& log, OnStored on_stored, OnFailed on_failed)
     : log_(log),
-      stored_(std::move(stored)),
-      failed_(std::move(failed)),
+      on_stored_(std::move(on_stored)),
+      on_failed_(std::move(on_failed)),
       queue_("disk", kMaxQueuedBatches),
       jobs_(log),
       thread_([this] { run(); }) {}
@@ -51,16 +51,16 @@ bool DiskWriter::store(raft::StorageBatch& batch) {
   return false;
 }
 
-bool DiskWriter::work_on(std::vector<LogJob> jobs) {
+bool DiskWriter::run_jobs(std::vector<LogJob> jobs) {
   const auto began_at = std::chrono::steady_clock::now();
   const auto stored = jobs_.run(std::move(jobs));
   if (!stored) {
-    failed_("the log cannot be written: " + stored.error().describe());
+    on_failed_("the log cannot be written: " + stored.error().describe());
     return false;
   }
   const auto ended_at = std::chrono::steady_clock::now();
-  next_attempt_ = ended_at + kAttemptEvery;
-  tell_of_waiting();
+  next_retry_ = ended_at + kBlockedWriteRetryInterval;
+  log_blocked_change();
   if (!*stored) {
     return true;
   }
@@ -68,29 +68,29 @@ bool DiskWriter::work_on(std::vector<LogJob> jobs) {
   write_us_.fetch_add(static_cast<std::uint64_t>(
                           std::chrono::duration_cast<std::chrono::microseconds>(ended_at - began_at).count()),
                       std::memory_order_relaxed);
-  stored_(**stored);
+  on_stored_(**stored);
   return true;
 }
 
-void DiskWriter::tell_of_waiting() {
-  const auto& waits_for = jobs_.waits_for();
-  if (waits_for.has_value() == std::exchange(has_told_, waits_for.has_value())) {
+void DiskWriter::log_blocked_change() {
+  const auto& blocking_error = jobs_.blocked_by();
+  if (blocking_error.has_value() == std::exchange(has_logged_blocked_, blocking_error.has_value())) {
     return;
   }
-  if (waits_for) {
-    spdlog::warn("the log waits until it can be written: {}", waits_for->describe());
+  if (blocking_error) {
+    spdlog::warn("the log waits until it can be written: {}", blocking_error->describe());
   } else {
     spdlog::info("the log is written again");
   }
 }
 
-bool DiskWriter::tidy_up(std::chrono::steady_clock::time_point now) {
-  if (!jobs_.has_covered() || now < next_deletion_) {
+bool DiskWriter::delete_segment_if_due(std::chrono::steady_clock::time_point now) {
+  if (!jobs_.has_obsolete_segments() || now < next_deletion_) {
     return true;
   }
-  next_deletion_ = now + kDeletionEvery;
-  if (auto done = jobs_.delete_covered(); !done) {
-    failed_("the log cannot be compacted: " + done.error().describe());
+  next_deletion_ = now + kSegmentDeletionInterval;
+  if (auto done = jobs_.delete_obsolete_segment(); !done) {
+    on_failed_("the log cannot be compacted: " + done.error().describe());
     return false;
   }
   return true;
@@ -98,37 +98,37 @@ bool DiskWriter::tidy_up(std::chrono::steady_clock::time_point now) {
 
 bool DiskWriter::seal(std::chrono::steady_clock::time_point now) {
   const auto sealed = log_.seal();
-  if (!sealed && !sealed.error().may_pass()) {
-    failed_("the log cannot be sealed: " + sealed.error().describe());
+  if (!sealed && !sealed.error().is_transient()) {
+    on_failed_("the log cannot be sealed: " + sealed.error().describe());
     return false;
   }
-  seal_at_ = sealed ? std::nullopt : std::optional(now + kAttemptEvery);
+  seal_at_ = sealed ? std::nullopt : std::optional(now + kBlockedWriteRetryInterval);
   return true;
 }
 
 void DiskWriter::run() {
   using Clock = std::chrono::steady_clock;
-  name_this_thread("disk");
+  set_thread_name("disk");
   seal_at_ = Clock::now() + kSealAfter;
   while (true) {
     // The log is not sealed while jobs are blocked, because the seal would use the free space that they are
     // waiting for.
-    const bool waits = jobs_.waits_for().has_value();
-    const auto next_job_at = waits ? next_attempt_ : seal_at_.value_or(Clock::time_point::max());
-    const auto deletion_at = jobs_.has_covered() ? next_deletion_ : Clock::time_point::max();
-    auto waiting = queue_.pop_all_until(std::min(next_job_at, deletion_at));
+    const bool is_blocked = jobs_.blocked_by().has_value();
+    const auto next_job_at = is_blocked ? next_retry_ : seal_at_.value_or(Clock::time_point::max());
+    const auto deletion_at = jobs_.has_obsolete_segments() ? next_deletion_ : Clock::time_point::max();
+    auto queued = queue_.pop_all_until(std::min(next_job_at, deletion_at));
     if (is_abandoned_) {
       return;
     }
     const auto now = Clock::now();
-    if (!waiting.empty() || (waits && now >= next_attempt_)) {
-      if (!work_on({std::make_move_iterator(waiting.begin()), std::make_move_iterator(waiting.end())})) {
+    if (!queued.empty() || (is_blocked && now >= next_retry_)) {
+      if (!run_jobs({std::make_move_iterator(queued.begin()), std::make_move_iterator(queued.end())})) {
         return;
       }
       seal_at_ = Clock::now() + kSealAfter;
-    } else if (is_stopping_ && (waits || !seal_at_)) {
+    } else if (is_stopping_ && (is_blocked || !seal_at_)) {
       return;  // The queue is empty, and the log is either sealed or cannot be written.
-    } else if (!waits && seal_at_ && (is_stopping_ || now >= *seal_at_)) {
+    } else if (!is_blocked && seal_at_ && (is_stopping_ || now >= *seal_at_)) {
       if (!seal(now)) {
         return;
       }
@@ -136,7 +136,7 @@ void DiskWriter::run() {
         return;
       }
     }
-    if (!tidy_up(Clock::now())) {
+    if (!delete_segment_if_due(Clock::now())) {
       return;
     }
   }

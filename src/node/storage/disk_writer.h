@@ -28,11 +28,11 @@ namespace parley::node {
 class DiskWriter {
  public:
   // Called on the disk thread when all batches up to `batch_number` are on stable storage.
-  using Stored = std::move_only_function<void(std::uint64_t batch_number)>;
+  using OnStored = std::move_only_function<void(std::uint64_t batch_number)>;
   // Called on the disk thread when the log can no longer be written.
-  using Failed = std::move_only_function<void(const std::string& what)>;
+  using OnFailed = std::move_only_function<void(const std::string& message)>;
 
-  DiskWriter(wal::Log& log, Stored stored, Failed failed);
+  DiskWriter(wal::Log& log, OnStored on_stored, OnFailed on_failed);
   ~DiskWriter();
   DiskWriter(const DiskWriter&) = delete;
   DiskWriter& operator=(const DiskWriter&) = delete;
@@ -44,8 +44,8 @@ class DiskWriter {
   [[nodiscard]] bool compact(const raft::CompactionPoint& point) { return queue_.try_push(point); }
   // Queues the members' durable log positions, which the log records for rollback detection (rule 14).
   // Returns false if the queue is full.
-  [[nodiscard]] bool remember(const std::vector<raft::StoredPlace>& places) {
-    return queue_.try_push(places);
+  [[nodiscard]] bool record_durable_positions(const std::vector<raft::DurablePosition>& positions) {
+    return queue_.try_push(positions);
   }
   // Writes the queued batches, seals the log, and joins the thread. Batches that are waiting for free space
   // are dropped, which is safe because they were never acknowledged.
@@ -59,25 +59,25 @@ class DiskWriter {
 
  private:
   void run();
-  [[nodiscard]] bool work_on(std::vector<LogJob> jobs);
-  void tell_of_waiting();
+  [[nodiscard]] bool run_jobs(std::vector<LogJob> jobs);
+  void log_blocked_change();
   [[nodiscard]] bool seal(std::chrono::steady_clock::time_point now);
-  [[nodiscard]] bool tidy_up(std::chrono::steady_clock::time_point now);
+  [[nodiscard]] bool delete_segment_if_due(std::chrono::steady_clock::time_point now);
 
   wal::Log& log_;
-  Stored stored_;
-  Failed failed_;
+  OnStored on_stored_;
+  OnFailed on_failed_;
   base::BoundedQueue<LogJob> queue_;
   std::atomic<bool> is_stopping_{false};
   std::atomic<bool> is_abandoned_{false};
   std::atomic<std::uint64_t> writes_{0};
   std::atomic<std::uint64_t> write_us_{0};
   // The following fields are used only on the disk thread.
-  LogJobs jobs_;
+  LogWriteQueue jobs_;
   std::chrono::steady_clock::time_point next_deletion_;
-  std::chrono::steady_clock::time_point next_attempt_;            // When to retry the blocked jobs.
+  std::chrono::steady_clock::time_point next_retry_;              // When to retry the blocked jobs.
   std::optional<std::chrono::steady_clock::time_point> seal_at_;  // Empty if the log is already sealed.
-  bool has_told_ = false;  // The warning that writes are blocked has been logged.
+  bool has_logged_blocked_ = false;  // The warning that writes are blocked has been logged.
   std::jthread thread_;
 };
 

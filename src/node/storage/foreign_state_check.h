@@ -8,9 +8,10 @@ namespace parley::node {
 
 // `applied` and `state_cluster_id` are read from the state file. A state that has applied no entry has no
 // cluster id yet, and matches every log.
-[[nodiscard]] inline bool is_of_another_cluster(base::Position applied, const base::ClusterId& of_state,
-                                                const base::ClusterId& of_log) {
-  return !applied.is_none() && !of_log.is_none() && of_state != of_log;
+[[nodiscard]] inline bool is_of_another_cluster(base::Position applied,
+                                                const base::ClusterId& state_cluster_id,
+                                                const base::ClusterId& log_cluster_id) {
+  return !applied.is_none() && !log_cluster_id.is_none() && state_cluster_id != log_cluster_id;
 }
 
 }  // namespace parley::node

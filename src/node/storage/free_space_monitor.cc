@@ -12,95 +12,97 @@ namespace parley::node {
 namespace {
 
 // A fast disk writes a few hundred MiB per second, so it cannot use up the reserve between two polls.
-constexpr std::chrono::milliseconds kLookEvery{200};
+constexpr std::chrono::milliseconds kFreeSpacePollInterval{200};
 constexpr std::uint64_t kMebibyte = 1024ULL * 1024;
 
 }  // namespace
 
-SpaceWatch::SpaceWatch(wal::FileSystem& files, std::string data_folder, Reusable reusable_bytes, Seen seen)
+FreeSpaceMonitor::FreeSpaceMonitor(wal::FileSystem& files, std::string data_folder,
+                                   ReusableBytes reusable_bytes, OnChange on_change)
     : files_(files),
       reusable_bytes_(std::move(reusable_bytes)),
-      seen_(std::move(seen)),
+      on_change_(std::move(on_change)),
       thread_([this, folder = std::move(data_folder)](const std::stop_token& stop) {
-        state_.folder = folder;
-        log_.folder = folder + "/log";
+        state_disk_.folder = folder;
+        log_disk_.folder = folder + "/log";
         run(stop);
       }) {}
 
-void SpaceWatch::stop() {
+void FreeSpaceMonitor::stop() {
   thread_.request_stop();
   if (thread_.joinable()) {
     thread_.join();
   }
 }
 
-void SpaceWatch::run(const std::stop_token& stop) {
-  name_this_thread("room");
+void FreeSpaceMonitor::run(const std::stop_token& stop) {
+  set_thread_name("room");
   std::unique_lock lock(mutex_);
   while (!stop.stop_requested()) {
-    look();
-    stopped_.wait_for(lock, stop, kLookEvery, [] { return false; });
+    poll();
+    stopped_.wait_for(lock, stop, kFreeSpacePollInterval, [] { return false; });
   }
 }
 
-void SpaceWatch::look() {
-  const Space of_state = look_at_state();
-  const Space of_log = look_at_log();
-  const Space room = std::max(of_state, of_log);
-  if (room == told_) {
+void FreeSpaceMonitor::poll() {
+  const SpaceLevel state_level = poll_state_disk();
+  const SpaceLevel log_level = poll_log_disk();
+  const SpaceLevel level = std::max(state_level, log_level);
+  if (level == reported_level_) {
     return;
   }
-  told_ = room;
-  const Disk& fuller = of_log > of_state ? log_ : state_;
-  seen_({.room = room,
-         .what = fmt::format("the disk is full: {} MiB are free for {}, and {} MiB are kept for what must be "
-                             "written",
-                             fuller.free_bytes / kMebibyte, fuller.folder,
-                             std::max<std::uint64_t>(1, fuller.reserve_bytes / kMebibyte))});
+  reported_level_ = level;
+  const Disk& fuller = log_level > state_level ? log_disk_ : state_disk_;
+  on_change_({.level = level,
+              .description = fmt::format(
+                  "the disk is full: {} MiB are free for {}, and {} MiB are kept for what must be "
+                  "written",
+                  fuller.free_bytes / kMebibyte, fuller.folder,
+                  std::max<std::uint64_t>(1, fuller.reserve_bytes / kMebibyte))});
 }
 
 // Returns false if the measurement failed. The disk then keeps its previous values.
-bool SpaceWatch::note(Disk& disk, const wal::DiskResult<wal::DiskRoom>& room) {
-  if (room) {
-    disk.free_bytes = room->free_bytes;
-    disk.reserve_bytes = reserve_bytes(*room);
+bool FreeSpaceMonitor::record_measurement(Disk& disk, const wal::DiskResult<wal::DiskSpace>& usage) {
+  if (usage) {
+    disk.free_bytes = usage->free_bytes;
+    disk.reserve_bytes = reserve_bytes(*usage);
   }
-  return room.has_value();
+  return usage.has_value();
 }
 
 // Free pages inside the state file count as free space, provided that the disk itself still has enough space
 // for SQLite's WAL.
-Space SpaceWatch::look_at_state() {
-  auto room = files_.room(state_.folder);
-  if (!note(state_, room)) {
-    return state_.gauge.last();
+SpaceLevel FreeSpaceMonitor::poll_state_disk() {
+  auto usage = files_.disk_space(state_disk_.folder);
+  if (!record_measurement(state_disk_, usage)) {
+    return state_disk_.gauge.level();
   }
   const std::uint64_t reusable_bytes = reusable_bytes_();
-  if (room->free_bytes >= state_.reserve_bytes / 2 && room->free_bytes < UINT64_MAX - reusable_bytes) {
-    room->free_bytes += reusable_bytes;
+  if (usage->free_bytes >= state_disk_.reserve_bytes / 2 && usage->free_bytes < UINT64_MAX - reusable_bytes) {
+    usage->free_bytes += reusable_bytes;
   }
-  return state_.gauge.look(*room);
+  return state_disk_.gauge.update(*usage);
 }
 
 // The log's disk needs only half of the usual reserve, because compaction soon frees any excess. Doubling the
 // free bytes has that effect.
-Space SpaceWatch::look_at_log() {
-  auto room = files_.room(log_.folder);
-  if (!note(log_, room)) {
-    return log_.gauge.last();
+SpaceLevel FreeSpaceMonitor::poll_log_disk() {
+  auto usage = files_.disk_space(log_disk_.folder);
+  if (!record_measurement(log_disk_, usage)) {
+    return log_disk_.gauge.level();
   }
-  room->free_bytes = 2 * std::min(room->free_bytes, UINT64_MAX / 2);
-  return log_.gauge.look(*room);
+  usage->free_bytes = 2 * std::min(usage->free_bytes, UINT64_MAX / 2);
+  return log_disk_.gauge.update(*usage);
 }
 
-std::optional<std::uint64_t> SpaceWatch::free_bytes() const {
-  const std::uint64_t free_bytes = std::min(state_.free_bytes.load(), log_.free_bytes.load());
+std::optional<std::uint64_t> FreeSpaceMonitor::free_bytes() const {
+  const std::uint64_t free_bytes = std::min(state_disk_.free_bytes.load(), log_disk_.free_bytes.load());
   return free_bytes == UINT64_MAX ? std::nullopt : std::optional(free_bytes);
 }
 
-std::optional<std::string> SpaceWatch::why_not(std::uint64_t more_bytes) const {
-  const std::uint64_t free_bytes = state_.free_bytes;
-  const std::uint64_t needed_bytes = state_.reserve_bytes + more_bytes;
+std::optional<std::string> FreeSpaceMonitor::check_free_space(std::uint64_t more_bytes) const {
+  const std::uint64_t free_bytes = state_disk_.free_bytes;
+  const std::uint64_t needed_bytes = state_disk_.reserve_bytes + more_bytes;
   if (free_bytes >= needed_bytes) {
     return std::nullopt;
   }

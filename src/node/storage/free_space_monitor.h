@@ -17,18 +17,19 @@
 
 namespace parley::node {
 
-class SpaceWatch {
+class FreeSpaceMonitor {
  public:
   // Called on the monitor's thread whenever the free space level changes.
-  using Seen = std::move_only_function<void(SpaceSeen)>;
+  using OnChange = std::move_only_function<void(SpaceReport)>;
   // Returns the size of the free pages inside the state file. Deleting rows does not shrink the file, but
   // SQLite reuses their pages.
-  using Reusable = std::function<std::uint64_t()>;
+  using ReusableBytes = std::function<std::uint64_t()>;
 
-  SpaceWatch(wal::FileSystem& files, std::string data_folder, Reusable reusable_bytes, Seen seen);
-  ~SpaceWatch() { stop(); }
-  SpaceWatch(const SpaceWatch&) = delete;
-  SpaceWatch& operator=(const SpaceWatch&) = delete;
+  FreeSpaceMonitor(wal::FileSystem& files, std::string data_folder, ReusableBytes reusable_bytes,
+                   OnChange on_change);
+  ~FreeSpaceMonitor() { stop(); }
+  FreeSpaceMonitor(const FreeSpaceMonitor&) = delete;
+  FreeSpaceMonitor& operator=(const FreeSpaceMonitor&) = delete;
 
   void stop();
 
@@ -36,7 +37,7 @@ class SpaceWatch {
   [[nodiscard]] std::optional<std::uint64_t> free_bytes() const;
   // Returns an error message if writing `more_bytes` to the state's disk would cut into its reserve of free
   // space.
-  [[nodiscard]] std::optional<std::string> why_not(std::uint64_t more_bytes) const;
+  [[nodiscard]] std::optional<std::string> check_free_space(std::uint64_t more_bytes) const;
 
  private:
   struct Disk {
@@ -47,17 +48,17 @@ class SpaceWatch {
   };
 
   void run(const std::stop_token& stop);
-  void look();
-  [[nodiscard]] Space look_at_state();
-  [[nodiscard]] Space look_at_log();
-  [[nodiscard]] static bool note(Disk& disk, const wal::DiskResult<wal::DiskRoom>& room);
+  void poll();
+  [[nodiscard]] SpaceLevel poll_state_disk();
+  [[nodiscard]] SpaceLevel poll_log_disk();
+  [[nodiscard]] static bool record_measurement(Disk& disk, const wal::DiskResult<wal::DiskSpace>& usage);
 
   wal::FileSystem& files_;
-  const Reusable reusable_bytes_;
-  Seen seen_;
-  Disk state_;
-  Disk log_;
-  Space told_ = Space::plenty;
+  const ReusableBytes reusable_bytes_;
+  OnChange on_change_;
+  Disk state_disk_;
+  Disk log_disk_;
+  SpaceLevel reported_level_ = SpaceLevel::ample;
   std::mutex mutex_;  // Needed only for waiting on `stopped_`.
   std::condition_variable_any stopped_;
   std::jthread thread_;

@@ -11,10 +11,10 @@ constexpr std::size_t kMaxQueuedFetches = 64;
 
 }  // namespace
 
-LogFetcher::LogFetcher(const wal::Log& log, Fetched fetched, Failed failed)
+LogFetcher::LogFetcher(const wal::Log& log, OnFetched on_fetched, OnFailed on_failed)
     : log_(log),
-      fetched_(std::move(fetched)),
-      failed_(std::move(failed)),
+      on_fetched_(std::move(on_fetched)),
+      on_failed_(std::move(on_failed)),
       queue_("fetch", kMaxQueuedFetches),
       thread_([this] { run(); }) {}
 
@@ -28,7 +28,7 @@ void LogFetcher::stop() {
 }
 
 void LogFetcher::run() {
-  name_this_thread("fetch");
+  set_thread_name("fetch");
   while (true) {
     auto requests = queue_.pop_all();
     if (requests.empty()) {
@@ -37,10 +37,10 @@ void LogFetcher::run() {
     for (raft::FetchRequest& request : requests) {
       auto entries = log_.read(request.first, request.max_size_bytes);
       if (!entries) {
-        failed_("the log cannot be read: " + entries.error().describe());
+        on_failed_("the log cannot be read: " + entries.error().describe());
         return;
       }
-      fetched_(std::move(request), std::move(*entries));
+      on_fetched_(std::move(request), std::move(*entries));
     }
   }
 }

@@ -17,10 +17,10 @@ class LogFetcher {
  public:
   // Both callbacks run on the fetch thread. OnFailed is called if the log cannot be read, and the thread then
   // exits.
-  using Fetched = std::move_only_function<void(raft::FetchRequest, std::vector<raft::Entry>)>;
-  using Failed = std::move_only_function<void(const std::string& what)>;
+  using OnFetched = std::move_only_function<void(raft::FetchRequest, std::vector<raft::Entry>)>;
+  using OnFailed = std::move_only_function<void(const std::string& message)>;
 
-  LogFetcher(const wal::Log& log, Fetched fetched, Failed failed);
+  LogFetcher(const wal::Log& log, OnFetched on_fetched, OnFailed on_failed);
   ~LogFetcher();
   LogFetcher(const LogFetcher&) = delete;
   LogFetcher& operator=(const LogFetcher&) = delete;
@@ -33,8 +33,8 @@ class LogFetcher {
   void run();
 
   const wal::Log& log_;
-  Fetched fetched_;
-  Failed failed_;
+  OnFetched on_fetched_;
+  OnFailed on_failed_;
   base::BoundedQueue<raft::FetchRequest> queue_;
   std::jthread thread_;
 };

@@ -8,34 +8,34 @@ namespace parley::node {
 namespace {
 
 // A batch that installs a snapshot must start a new write (rule 8).
-bool begins_write(const raft::StorageBatch& batch) { return batch.installed.has_value(); }
+bool must_start_new_write(const raft::StorageBatch& batch) { return batch.installed.has_value(); }
 
 }  // namespace
 
-wal::DiskResult<std::optional<std::uint64_t>> LogJobs::run(std::vector<LogJob> jobs) {
+wal::DiskResult<std::optional<std::uint64_t>> LogWriteQueue::run(std::vector<LogJob> jobs) {
   for (LogJob& job : jobs) {
-    if (auto* places = std::get_if<std::vector<raft::StoredPlace>>(&job)) {
-      log_.remember(std::move(*places));  // The log writes them with the next batch or seal.
+    if (auto* positions = std::get_if<std::vector<raft::DurablePosition>>(&job)) {
+      log_.set_peer_positions(std::move(*positions));  // The log writes them with the next batch or seal.
     } else {
       jobs_.push_back(std::move(job));
     }
   }
-  waits_for_.reset();
+  blocked_by_.reset();
   std::optional<std::uint64_t> stored;
-  while (!jobs_.empty() && !waits_for_) {
-    if (auto done = store_next(stored); !done) {
+  while (!jobs_.empty() && !blocked_by_) {
+    if (auto done = run_next(stored); !done) {
       return std::unexpected(done.error());
     }
   }
-  if (waits_for_) {
-    if (auto done = compact_first(); !done) {
+  if (blocked_by_) {
+    if (auto done = compact_ahead_of_queue(); !done) {
       return std::unexpected(done.error());
     }
   }
   return stored;
 }
 
-wal::DiskResult<bool> LogJobs::store_next(std::optional<std::uint64_t>& stored) {
+wal::DiskResult<bool> LogWriteQueue::run_next(std::optional<std::uint64_t>& stored) {
   if (const auto* point = std::get_if<raft::CompactionPoint>(&jobs_.front())) {
     auto done = compact(*point);
     if (done && *done) {
@@ -46,13 +46,13 @@ wal::DiskResult<bool> LogJobs::store_next(std::optional<std::uint64_t>& stored) 
   std::vector<raft::StorageBatch> batches;
   while (!jobs_.empty()) {
     auto* batch = std::get_if<raft::StorageBatch>(&jobs_.front());
-    if (batch == nullptr || (!batches.empty() && begins_write(*batch))) {
+    if (batch == nullptr || (!batches.empty() && must_start_new_write(*batch))) {
       break;
     }
     batches.push_back(std::move(*batch));
     jobs_.pop_front();
   }
-  auto done = done_or_waits(log_.append_all(batches));
+  auto done = block_if_transient(log_.append_all(batches));
   if (done && *done) {
     stored = batches.back().number;
   } else if (done) {
@@ -62,16 +62,16 @@ wal::DiskResult<bool> LogJobs::store_next(std::optional<std::uint64_t>& stored) 
   return done;
 }
 
-wal::DiskResult<bool> LogJobs::compact(const raft::CompactionPoint& point) {
-  auto done = done_or_waits(log_.compact(point));
-  has_covered_ = has_covered_ || (done && *done);
+wal::DiskResult<bool> LogWriteQueue::compact(const raft::CompactionPoint& point) {
+  auto done = block_if_transient(log_.compact(point));
+  has_obsolete_segments_ = has_obsolete_segments_ || (done && *done);
   return done;
 }
 
 // Runs compaction ahead of the blocked batches. This is safe because all entries up to a compaction point
 // were stored before the point was chosen, so no blocked batch changes them. Only the newest point is used,
 // since it covers the older ones.
-wal::DiskResult<void> LogJobs::compact_first() {
+wal::DiskResult<void> LogWriteQueue::compact_ahead_of_queue() {
   std::optional<raft::CompactionPoint> newest;
   std::erase_if(jobs_, [&newest](LogJob& job) {
     auto* point = std::get_if<raft::CompactionPoint>(&job);
@@ -93,22 +93,22 @@ wal::DiskResult<void> LogJobs::compact_first() {
   return {};
 }
 
-wal::DiskResult<bool> LogJobs::done_or_waits(wal::DiskResult<void> done) {
-  if (!done && !done.error().may_pass()) {
+wal::DiskResult<bool> LogWriteQueue::block_if_transient(wal::DiskResult<void> done) {
+  if (!done && !done.error().is_transient()) {
     return std::unexpected(done.error());
   }
   if (!done) {
-    waits_for_ = done.error();
+    blocked_by_ = done.error();
   }
   return done.has_value();
 }
 
-wal::DiskResult<void> LogJobs::delete_covered() {
-  const auto deleted = log_.delete_covered();
+wal::DiskResult<void> LogWriteQueue::delete_obsolete_segment() {
+  const auto deleted = log_.delete_compacted_segment();
   if (!deleted) {
     return std::unexpected(deleted.error());
   }
-  has_covered_ = *deleted;
+  has_obsolete_segments_ = *deleted;
   return {};
 }
 

@@ -20,11 +20,11 @@
 
 namespace parley::node {
 
-using LogJob = std::variant<raft::StorageBatch, raft::CompactionPoint, std::vector<raft::StoredPlace>>;
+using LogJob = std::variant<raft::StorageBatch, raft::CompactionPoint, std::vector<raft::DurablePosition>>;
 
-class LogJobs {
+class LogWriteQueue {
  public:
-  explicit LogJobs(wal::Log& log) : log_(log) {}
+  explicit LogWriteQueue(wal::Log& log) : log_(log) {}
 
   // Appends `jobs` to the queue and executes as many jobs as possible. Returns the number of the last batch
   // that this call stored, or nullopt if it stored none. After an error, the log must not be used again.
@@ -32,25 +32,25 @@ class LogJobs {
 
   // Returns the error that blocks the queue, if any. Calling run() with an empty list retries the blocked
   // jobs.
-  [[nodiscard]] const std::optional<wal::DiskError>& waits_for() const { return waits_for_; }
+  [[nodiscard]] const std::optional<wal::DiskError>& blocked_by() const { return blocked_by_; }
 
   // Returns true if compacted segments may be waiting to be deleted.
-  [[nodiscard]] bool has_covered() const { return has_covered_; }
+  [[nodiscard]] bool has_obsolete_segments() const { return has_obsolete_segments_; }
   // Deletes at most one segment, because each deletion needs a sync during which batches wait. The first
   // compaction of a long log can free thousands of segments.
-  [[nodiscard]] wal::DiskResult<void> delete_covered();
+  [[nodiscard]] wal::DiskResult<void> delete_obsolete_segment();
 
  private:
   // The functions that return a bool return false if the job is blocked and must be retried.
-  [[nodiscard]] wal::DiskResult<bool> store_next(std::optional<std::uint64_t>& stored);
+  [[nodiscard]] wal::DiskResult<bool> run_next(std::optional<std::uint64_t>& stored);
   [[nodiscard]] wal::DiskResult<bool> compact(const raft::CompactionPoint& point);
-  [[nodiscard]] wal::DiskResult<void> compact_first();
-  [[nodiscard]] wal::DiskResult<bool> done_or_waits(wal::DiskResult<void> done);
+  [[nodiscard]] wal::DiskResult<void> compact_ahead_of_queue();
+  [[nodiscard]] wal::DiskResult<bool> block_if_transient(wal::DiskResult<void> done);
 
   wal::Log& log_;
   std::deque<LogJob> jobs_;
-  std::optional<wal::DiskError> waits_for_;
-  bool has_covered_ = false;
+  std::optional<wal::DiskError> blocked_by_;
+  bool has_obsolete_segments_ = false;
 };
 
 }  // namespace parley::node

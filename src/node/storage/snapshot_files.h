@@ -17,32 +17,32 @@
 namespace parley::node {
 
 // Marks a node that was removed from its cluster.
-inline constexpr const char* kRemovedFile = "removed";
+inline constexpr const char* kRemovedMarkerFile = "removed";
 // The database of chat::SearchIndex.
 inline constexpr const char* kSearchFile = "search.db";
 // Marks a node whose log was rolled back. The next start deletes the log and the state.
-inline constexpr const char* kBeginAnewFile = "begin-anew";
+inline constexpr const char* kWipeMarkerFile = "begin-anew";
 // Replaces kWipeMarkerFile once the folder is wiped, until the node has rejoined its cluster. While it
 // exists, the node must not bootstrap a new cluster.
-inline constexpr const char* kJoinsFile = "joins";
+inline constexpr const char* kJoinMarkerFile = "joins";
 // The folder in which a backup is unpacked. Once the files are complete they move to the data folder, the log
 // last.
 inline constexpr const char* kRestoringFolder = "restoring";
 // The name of the state file until the first snapshot replaces it.
-inline constexpr const char* kFirstStateFile = "state.db";
+inline constexpr const char* kInitialStateFile = "state.db";
 // The name under which a diverged or damaged state is kept for inspection.
-inline constexpr const char* kGivenUpFile = "state.db.given-up";
+inline constexpr const char* kQuarantinedFile = "state.db.given-up";
 // Renames `file` and its companion files to kQuarantinedFile. No writer may have the state open. Readers that
 // have it open are not disturbed.
-[[nodiscard]] wal::DiskResult<void> set_given_up_aside(wal::FileSystem& files, const std::string& folder,
-                                                       const std::string& file);
+[[nodiscard]] wal::DiskResult<void> quarantine_state_file(wal::FileSystem& files, const std::string& folder,
+                                                          const std::string& file);
 // Returns true if `file` has the name of a state file, whether it is the current one or not.
-[[nodiscard]] bool is_state(const std::string& file);
+[[nodiscard]] bool is_state_file(const std::string& file);
 // Like is_state_file(), but also true for a state's companion files, such as SQLite's WAL.
-[[nodiscard]] bool is_of_state(const std::string& file);
+[[nodiscard]] bool is_state_or_companion_file(const std::string& file);
 // Returns true if `file` is an outgoing snapshot, a partly received snapshot, or a state other than
 // `live_state`. A process that ends during a snapshot transfer leaves such files behind.
-[[nodiscard]] bool is_left_over(const std::string& file, const std::string& live_state);
+[[nodiscard]] bool is_leftover_file(const std::string& file, const std::string& live_state);
 // Returns the name that follows `live_state` in the sequence "state.db", "state-2.db", "state-3.db" and so
 // on.
 [[nodiscard]] std::string next_state_file(const std::string& live_state);
@@ -53,32 +53,33 @@ class SnapshotFiles {
   SnapshotFiles(wal::FileSystem& files, std::string folder, std::string sqlite_vfs)
       : files_(files), folder_(std::move(folder)), sqlite_vfs_(std::move(sqlite_vfs)) {}
 
-  struct ToSend {
+  struct OutgoingPiece {
     raft::Member to;
     SnapshotPiece piece;
   };
   // A job yields a piece to send, an event for the core loop, or std::monostate. The last means that the job
   // has no result, or that the snapshot to be sent could not be read.
-  using Outcome = std::variant<std::monostate, ToSend, PieceKept, StatePlaced, TakingFailed>;
+  using Outcome = std::variant<std::monostate, OutgoingPiece, SnapshotPieceWritten, SnapshotFinalized,
+                               SnapshotReceiveFailed>;
   // Executes one job. `stop` cancels the verification of a snapshot, which can take long.
   [[nodiscard]] Outcome run(SnapshotJob job, const std::stop_token& stop = {});
 
  private:
-  [[nodiscard]] Outcome run_one(GivePiece& give, const std::stop_token& stop);
-  [[nodiscard]] Outcome run_one(KeepPiece& keep, const std::stop_token& stop);
-  [[nodiscard]] Outcome run_one(PlaceState& place, const std::stop_token& stop);
-  [[nodiscard]] Outcome run_one(DropState& drop, const std::stop_token& stop);
-  [[nodiscard]] Outcome run_one(SetStateAside& aside, const std::stop_token& stop);
+  [[nodiscard]] Outcome run_one(ReadSnapshotPiece& job, const std::stop_token& stop);
+  [[nodiscard]] Outcome run_one(WriteSnapshotPiece& job, const std::stop_token& stop);
+  [[nodiscard]] Outcome run_one(FinalizeSnapshot& job, const std::stop_token& stop);
+  [[nodiscard]] Outcome run_one(DeleteStateFile& job, const std::stop_token& stop);
+  [[nodiscard]] Outcome run_one(QuarantineStateFile& job, const std::stop_token& stop);
   [[nodiscard]] std::string path_of(const std::string& file) const { return folder_ + "/" + file; }
   void remove_with_companions(const std::string& file);
-  [[nodiscard]] wal::DiskResult<void> find_room() const;
+  [[nodiscard]] wal::DiskResult<void> check_reserve() const;
 
   wal::FileSystem& files_;
   const std::string folder_;
   const std::string sqlite_vfs_;
   std::unique_ptr<wal::File> incoming_;
-  std::string giving_;  // The name of the file that `outgoing_` has open.
-  std::unique_ptr<wal::File> given_;
+  std::string outgoing_name_;  // The name of the file that `outgoing_` has open.
+  std::unique_ptr<wal::File> outgoing_;
 };
 
 }  // namespace parley::node

@@ -14,57 +14,58 @@
 namespace parley::node {
 
 // Reads one piece of a snapshot file, to be sent to a peer.
-struct GivePiece {
+struct ReadSnapshotPiece {
   raft::Member to;
   std::string file;
   SnapshotPiece piece;  // The job fills in the data and the checksum.
 };
 // Writes one received piece to the incoming snapshot file. A piece at offset 0 starts a new file.
-struct KeepPiece {
+struct WriteSnapshotPiece {
   std::uint64_t snapshot_id = 0;
   std::uint64_t offset_bytes = 0;
   base::Payload data;
 };
 // Verifies and syncs a completely received snapshot, and renames it to `file`, the name that the log will
 // record.
-struct PlaceState {
+struct FinalizeSnapshot {
   std::string file;
   raft::CompactionPoint point;
 };
 // Deletes a state file, and the companion files that SQLite keeps next to it.
-struct DropState {
+struct DeleteStateFile {
   std::string file;
 };
 // Renames a state that differed from the majority's to kQuarantinedFile, for the operator to inspect. This
 // replaces any earlier file of that name.
-struct SetStateAside {
+struct QuarantineStateFile {
   std::string file;
 };
-using SnapshotJob = std::variant<GivePiece, KeepPiece, PlaceState, DropState, SetStateAside>;
+using SnapshotJob = std::variant<ReadSnapshotPiece, WriteSnapshotPiece, FinalizeSnapshot, DeleteStateFile,
+                                 QuarantineStateFile>;
 
 // The result of WriteSnapshotPiece. The incoming file is now written up to `end_bytes`.
-struct PieceKept {
+struct SnapshotPieceWritten {
   std::uint64_t snapshot_id = 0;
   std::uint64_t end_bytes = 0;
 };
 // The result of a successful FinalizeSnapshot.
-struct StatePlaced {
-  PlaceState what;
+struct SnapshotFinalized {
+  FinalizeSnapshot job;
 };
 // Writing or finalizing a received snapshot failed, and the incoming file has been deleted.
-struct TakingFailed {
-  std::string why;
+struct SnapshotReceiveFailed {
+  std::string error;
 };
 // The copy id that marks a copy of the state as being for a backup. A copy for a snapshot takes precedence,
 // and cancels a copy for a backup.
-inline constexpr std::uint64_t kBackupCopy = UINT64_MAX;
+inline constexpr std::uint64_t kBackupCopyId = UINT64_MAX;
 // The apply thread's response to SnapshotPorts::copy_state().
 struct StateCopied {
   std::uint64_t id = 0;
   base::Position position;  // The copy's applied position. None if the copy failed.
   // The copy's size. After a failure it is zero, unless there was no free space for a copy of this size.
   std::uint64_t size_bytes = 0;
-  std::string why;  // Why the copy failed. Empty on success.
+  std::string error;  // Why the copy failed. Empty on success.
 };
 
 }  // namespace parley::node

@@ -6,6 +6,6 @@
 namespace parley::node {
 
 // Names the calling thread. `name` may have at most 15 characters.
-inline void name_this_thread(const char* name) { pthread_setname_np(pthread_self(), name); }
+inline void set_thread_name(const char* name) { pthread_setname_np(pthread_self(), name); }
 
 }  // namespace parley::node

@@ -11,41 +11,42 @@ namespace {
 // Returns the room change if `event` notifies accounts that they are no longer in a room, or null for any
 // other event.
 const chat::RoomChanged* as_departure(const chat::Event& event) {
-  const auto* const changed = std::get_if<chat::RoomChanged>(&event.what);
-  return changed != nullptr && changed->change == chat::MemberChange::remove && !event.room ? changed
-                                                                                            : nullptr;
+  const auto* const changed = std::get_if<chat::RoomChanged>(&event.payload);
+  return changed != nullptr && changed->change == chat::MemberChange::remove && !event.room_members ? changed
+                                                                                                    : nullptr;
 }
 
 std::size_t size_bytes(const chat::Event& event) {
   constexpr std::size_t kFixed_bytes = 256;
   std::size_t bytes = kFixed_bytes + event.audience.size() * sizeof(chat::AccountId);
-  if (const auto* sent = std::get_if<chat::MessageSent>(&event.what)) {
+  if (const auto* sent = std::get_if<chat::MessageSent>(&event.payload)) {
     bytes += sent->message.size_bytes() - kFixed_bytes;
   }
-  if (const auto* changed = std::get_if<chat::MessageChanged>(&event.what)) {
+  if (const auto* changed = std::get_if<chat::MessageChanged>(&event.payload)) {
     bytes += changed->message.size_bytes();
   }
   // Events share a room's list of members, so its size is charged only to the room changes that create a new
   // list.
-  if (const auto* changed = std::get_if<chat::RoomChanged>(&event.what); changed != nullptr && event.room) {
-    bytes += changed->room.topic.size() + event.room->size() * sizeof(chat::Listener);
+  if (const auto* changed = std::get_if<chat::RoomChanged>(&event.payload);
+      changed != nullptr && event.room_members) {
+    bytes += changed->room.topic.size() + event.room_members->size() * sizeof(chat::RoomMember);
   }
   if (const auto* departure = as_departure(event)) {
     constexpr std::size_t kMapNode_bytes = 64;
     bytes += departure->accounts.size() * kMapNode_bytes;
   }
-  if (const auto* read = std::get_if<chat::MessagesRead>(&event.what)) {
+  if (const auto* read = std::get_if<chat::MessagesRead>(&event.payload)) {
     bytes += 8 * read->message_ids.size();
   }
-  if (const auto* deleted = std::get_if<chat::MessagesDeleted>(&event.what)) {
+  if (const auto* deleted = std::get_if<chat::MessagesDeleted>(&event.payload)) {
     bytes += 8 * deleted->message_ids.size();
   }
   return bytes;
 }
 
 auto* message_in(auto& event) {
-  auto* const sent = std::get_if<chat::MessageSent>(&event.what);
-  auto* const changed = std::get_if<chat::MessageChanged>(&event.what);
+  auto* const sent = std::get_if<chat::MessageSent>(&event.payload);
+  auto* const changed = std::get_if<chat::MessageChanged>(&event.payload);
   return sent != nullptr ? &sent->message : changed != nullptr ? &changed->message : nullptr;
 }
 
@@ -55,7 +56,7 @@ void for_each_reference(const chat::Event& event, const auto& visit) {
   if (message == nullptr) {
     return;
   }
-  if (std::holds_alternative<chat::MessageChanged>(event.what)) {
+  if (std::holds_alternative<chat::MessageChanged>(event.payload)) {
     visit(message->id);
   }
   if (message->details && !message->details->reply_to.id.is_none()) {
@@ -68,7 +69,7 @@ bool deletes_content(const chat::MessageChanged& changed) {
   const chat::SharedDetails& details = changed.message.details;
   return changed.change == chat::MessageChange::retract ||
          (chat::changes_content(changed.change) && details &&
-          std::ranges::any_of(details->files, &chat::File::is_gone));
+          std::ranges::any_of(details->files, &chat::File::is_deleted));
 }
 
 base::Position position_of_event(const chat::SharedEvent& event) { return event->position; }
@@ -99,12 +100,12 @@ void Departures::copy_from(const Departures& other, chat::AccountId account) {
 }
 
 bool Departures::hides(const chat::Event& event, chat::AccountId account) const {
-  if (!event.room) {
+  if (!event.room_members) {
     return false;
   }
   const chat::Message* const message = message_in(event);
   const chat::RoomId room =
-      message != nullptr ? message->conversation : std::get<chat::RoomChanged>(event.what).room.id;
+      message != nullptr ? message->conversation : std::get<chat::RoomChanged>(event.payload).room.id;
   const auto found = last_.find({account, room});
   return found != last_.end() && event.position < found->second;
 }
@@ -113,7 +114,7 @@ void EventRing::push(base::Position applied, std::vector<chat::SharedEvent> even
   for (chat::SharedEvent& event : events) {
     base::ensure(event->position > end_ || (!events_.empty() && event->position == events_.back()->position),
                  "events come in order of position, each position once");
-    if (const auto* changed = std::get_if<chat::MessageChanged>(&event->what);
+    if (const auto* changed = std::get_if<chat::MessageChanged>(&event->payload);
         changed != nullptr && deletes_content(*changed)) {
       replace_copies(changed->message);
     }
@@ -186,9 +187,9 @@ void EventRing::skip_to(base::Position position) {
   end_ = position;
 }
 
-std::vector<chat::SharedEvent> EventRing::after(base::Position after) const {
-  base::ensure(after >= floor_, "the ring has everything that it is asked for");
-  return {std::ranges::upper_bound(events_, after, {}, position_of_event), events_.end()};
+std::vector<chat::SharedEvent> EventRing::events_after(base::Position position) const {
+  base::ensure(position >= floor_, "the ring has everything that it is asked for");
+  return {std::ranges::upper_bound(events_, position, {}, position_of_event), events_.end()};
 }
 
 }  // namespace parley::node

@@ -50,7 +50,7 @@ class EventRing {
   [[nodiscard]] base::Position floor() const { return floor_; }
   [[nodiscard]] base::Position end() const { return end_; }
   // Returns the events after the given position, which must not be below floor().
-  [[nodiscard]] std::vector<chat::SharedEvent> after(base::Position after) const;
+  [[nodiscard]] std::vector<chat::SharedEvent> events_after(base::Position position) const;
   // The departures among the events in the ring.
   [[nodiscard]] const Departures& departures() const { return departures_; }
   // How many events were examined to remove deleted content. Tests use it to measure that cost.

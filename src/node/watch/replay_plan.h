@@ -19,7 +19,7 @@ namespace parley::node {
 //
 // For example, 5,000 watches that missed 3,000 messages take 11.4 million steps of SQLite's virtual machine
 // individually, and 0.25 million in a shared scan.
-[[nodiscard]] std::size_t first_of_scan(std::span<const base::Position> cursors, base::Position floor,
-                                        std::size_t rows_apart);
+[[nodiscard]] std::size_t first_in_shared_scan(std::span<const base::Position> cursors, base::Position floor,
+                                               std::size_t individual_cost_rows);
 
 }  // namespace parley::node

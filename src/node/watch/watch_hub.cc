@@ -12,11 +12,11 @@
 namespace parley::node {
 namespace {
 
-base::Error shutting_down() {
-  return base::refused(base::NodeTrouble::shutting_down, "This node is shutting down.");
+base::Error watch_shutdown_error() {
+  return base::refused(base::NodeProblem::shutting_down, "This node is shutting down.");
 }
 
-bool ends(const chat::SessionsEnded& ended, const chat::SessionHash& session) {
+bool ends_session(const chat::SessionsEnded& ended, const chat::SessionHash& session) {
   if (ended.sessions.empty()) {
     return session != ended.kept;
   }
@@ -25,26 +25,26 @@ bool ends(const chat::SessionsEnded& ended, const chat::SessionHash& session) {
 
 // Calls `visit` for each watch in `by_account` that `event` is addressed to. For an event in a room, it
 // iterates over the room's members or over the watches, whichever list is shorter.
-void for_each_watch(const chat::Event& event, const auto& by_account, const auto& give) {
-  const auto give_to = [&](chat::AccountId account) {
+void for_each_watch(const chat::Event& event, const auto& by_account, const auto& visit) {
+  const auto visit_account = [&](chat::AccountId account) {
     for (auto [it, end] = by_account.equal_range(account); it != end; ++it) {
-      give(*it->second);
+      visit(*it->second);
     }
   };
-  if (event.is_for_everybody() || (event.room && event.room->size() >= by_account.size())) {
+  if (event.is_for_everybody() || (event.room_members && event.room_members->size() >= by_account.size())) {
     for (const auto& [account, watch] : by_account) {
       if (event.is_for(account)) {
-        give(*watch);
+        visit(*watch);
       }
     }
-  } else if (event.room) {
-    for (const chat::Listener& member : *event.room) {
+  } else if (event.room_members) {
+    for (const chat::RoomMember& member : *event.room_members) {
       if (event.is_for(member)) {
-        give_to(member.account);
+        visit_account(member.account);
       }
     }
   } else {
-    std::ranges::for_each(event.audience, give_to);
+    std::ranges::for_each(event.audience, visit_account);
   }
 }
 
@@ -56,8 +56,8 @@ class WatchHub::Handle final : public Subscription {
   Handle(const Handle&) = delete;
   Handle& operator=(const Handle&) = delete;
   ~Handle() override {
-    watch_->gone.store(true);
-    const std::scoped_lock lock(watch_->calls);
+    watch_->is_cancelled.store(true);
+    const std::scoped_lock lock(watch_->sink_mutex);
     watch_->is_closed = true;
     watch_->sink.reset();
   }
@@ -66,12 +66,12 @@ class WatchHub::Handle final : public Subscription {
   WatchPtr watch_;
 };
 
-WatchHub::WatchHub(World& world, WatchLimits limits, base::Position applied)
-    : world_(world),
+WatchHub::WatchHub(Ports& ports, WatchLimits limits, base::Position applied)
+    : ports_(ports),
       limits_(limits),
       ring_(limits.ring_events, limits.ring_bytes, applied),
       delivered_(applied),
-      next_heartbeat_(std::chrono::steady_clock::now() + limits.heartbeat),
+      next_heartbeat_(std::chrono::steady_clock::now() + limits.heartbeat_interval),
       thread_([this] { run(); }) {}
 
 WatchHub::~WatchHub() { stop(); }
@@ -100,20 +100,20 @@ std::unique_ptr<Subscription> WatchHub::watch(const WatchStart& start, std::shar
   auto watch = std::make_shared<Watch>();
   watch->start = start;
   watch->sink = std::move(sink);
-  bool is_taken = false;
+  bool is_accepted = false;
   {
     const std::scoped_lock lock(mutex_);
-    is_taken = !stopping_;
-    if (is_taken) {
+    is_accepted = !stopping_;
+    if (is_accepted) {
       ++watch_count_;
-      arrived_.push_back(watch);
+      new_watches_.push_back(watch);
     }
   }
-  if (is_taken) {
+  if (is_accepted) {
     wake_.notify_one();
   } else {
     watch->is_closed = true;
-    watch->sink->on_end(shutting_down());
+    watch->sink->on_end(watch_shutdown_error());
   }
   return std::make_unique<Handle>(std::move(watch));
 }
@@ -130,97 +130,97 @@ void WatchHub::stop() {
 }
 
 void WatchHub::run() {
-  name_this_thread("watch");
-  while (turn()) {
+  set_thread_name("watch");
+  while (run_iteration()) {
   }
   for (const auto& [account, watch] : watches_) {
-    end(*watch, shutting_down());
+    end_watch(*watch, watch_shutdown_error());
   }
 }
 
-bool WatchHub::turn() {
-  std::vector<WatchPtr> arrived;
-  std::vector<std::vector<Checked>> checked;
-  std::vector<Page> pages;
-  std::vector<chat::SharedEvent> fresh;
-  base::Position end;
+bool WatchHub::run_iteration() {
+  std::vector<WatchPtr> new_watches;
+  std::vector<std::vector<SessionCheck>> checked;
+  std::vector<ReplayPage> pages;
+  std::vector<chat::SharedEvent> new_events;
+  base::Position ring_end;
   bool is_stopping = false;
   bool has_lost_events = false;
   {
     std::unique_lock lock(mutex_);
     wake_.wait_until(lock, next_heartbeat_, [this] {
-      return stopping_ || !arrived_.empty() || !checked_.empty() || !pages_.empty() ||
+      return stopping_ || !new_watches_.empty() || !finished_checks_.empty() || !finished_pages_.empty() ||
              (watch_count_ > 0 && ring_.end() > delivered_);
     });
-    as_of_ = world_.as_of();
+    as_of_ = ports_.as_of();
     is_stopping = stopping_;
-    arrived = std::exchange(arrived_, {});
-    checked = std::exchange(checked_, {});
-    pages = std::exchange(pages_, {});
-    end = ring_.end();
+    new_watches = std::exchange(new_watches_, {});
+    checked = std::exchange(finished_checks_, {});
+    pages = std::exchange(finished_pages_, {});
+    ring_end = ring_.end();
     has_lost_events = delivered_ < ring_.floor();
     if (!has_lost_events) {
-      fresh = ring_.after(delivered_);
+      new_events = ring_.events_after(delivered_);
     }
   }
-  for (const WatchPtr& watch : arrived) {
+  for (const WatchPtr& watch : new_watches) {
     watches_.emplace(watch->start.account, watch);
   }
   if (is_stopping) {
     return false;
   }
   if (has_lost_events) {
-    fall_back();
+    resume_live_watches_from_state();
   }
-  deliver(fresh);
-  delivered_ = end;
-  for (const WatchPtr& watch : arrived) {
-    begin(watch);
+  deliver_live(new_events);
+  delivered_ = ring_end;
+  for (const WatchPtr& watch : new_watches) {
+    start_watch(watch);
   }
-  move_waiting();
-  check_batches_ -= checked.size();
-  for (const Checked& answer : std::views::join(checked)) {
-    take_checked(answer);
+  advance_waiting();
+  check_batches_in_flight_ -= checked.size();
+  for (const SessionCheck& answer : std::views::join(checked)) {
+    on_session_checked(answer);
   }
-  for (const Page& page : pages) {
-    take_page(page);
+  for (const ReplayPage& page : pages) {
+    on_page_read(page);
   }
   catch_up();
   if (std::chrono::steady_clock::now() >= next_heartbeat_) {
-    beat();
+    send_heartbeats();
   }
-  replay();
-  send_checks();
-  if (has_ended_) {
-    sweep();
+  start_replays();
+  start_session_checks();
+  if (has_ended_watches_) {
+    remove_ended();
   }
   return true;
 }
 
-void WatchHub::begin(const WatchPtr& watch) {
-  const std::string own = base::to_string(world_.as_of().cluster_id);
-  watch->is_foreign = !watch->start.cluster_id.empty() && watch->start.cluster_id != own;
+void WatchHub::start_watch(const WatchPtr& watch) {
+  const std::string own_cluster_id = base::to_string(ports_.as_of().cluster_id);
+  watch->is_foreign = !watch->start.cluster_id.empty() && watch->start.cluster_id != own_cluster_id;
   watch->cursor = watch->is_foreign ? delivered_ : watch->start.after.value_or(delivered_);
   if (watch->cursor > delivered_) {
     waiting_.push_back(watch);
   } else {
-    check(watch);
+    queue_session_check(watch);
   }
 }
 
-void WatchHub::move_waiting() {
-  std::vector<WatchPtr> still;
+void WatchHub::advance_waiting() {
+  std::vector<WatchPtr> still_waiting;
   for (const WatchPtr& watch : std::exchange(waiting_, {})) {
-    if (watch->stage != WatchStage::waiting || watch->gone) {
+    if (watch->stage != WatchStage::waiting || watch->is_cancelled) {
       continue;
     }
     if (watch->cursor > delivered_) {
-      still.push_back(watch);
+      still_waiting.push_back(watch);
     } else {
-      check(watch);
+      queue_session_check(watch);
     }
   }
-  waiting_ = std::move(still);
+  waiting_ = std::move(still_waiting);
 }
 
 // Delivers missed events from the ring, in one pass for all watches that are catching up, and makes those
@@ -237,7 +237,8 @@ void WatchHub::catch_up() {
     base::Position first = delivered_;
     for (const WatchPtr& watch : catching_up) {
       if (watch->cursor < ring_.floor()) {
-        check(watch);  // The ring has dropped events that this watch needs, so it must replay them.
+        queue_session_check(
+            watch);  // The ring has dropped events that this watch needs, so it must replay them.
       } else {
         first = std::min(first, watch->cursor);
         departures.copy_from(ring_.departures(), watch->start.account);
@@ -246,11 +247,11 @@ void WatchHub::catch_up() {
     // `first` is below the floor only if the ring has moved past `delivered_` and no watch is left to catch
     // up.
     if (first >= ring_.floor()) {
-      events = ring_.after(first);
+      events = ring_.events_after(first);
     }
   }
   std::erase_if(events, [this](const chat::SharedEvent& event) { return event->position > delivered_; });
-  give_all(events, catching_up, WatchStage::catching_up, departures);
+  deliver_missed(events, catching_up, WatchStage::catching_up, departures);
   for (const WatchPtr& watch : catching_up) {
     if (watch->stage == WatchStage::catching_up) {
       watch->stage = WatchStage::live;
@@ -258,8 +259,8 @@ void WatchHub::catch_up() {
   }
 }
 
-void WatchHub::give_all(std::span<const chat::SharedEvent> events, std::span<const WatchPtr> watches,
-                        WatchStage stage, const Departures& departures) {
+void WatchHub::deliver_missed(std::span<const chat::SharedEvent> events, std::span<const WatchPtr> watches,
+                              WatchStage stage, const Departures& departures) {
   if (events.empty()) {
     return;
   }
@@ -272,23 +273,23 @@ void WatchHub::give_all(std::span<const chat::SharedEvent> events, std::span<con
   for (const chat::SharedEvent& event : events) {
     for_each_watch(*event, by_account, [&](Watch& watch) {
       if (!departures.hides(*event, watch.start.account)) {
-        give(watch, event);
+        send_event(watch, event);
       }
     });
   }
 }
 
-void WatchHub::deliver(const std::vector<chat::SharedEvent>& events) {
+void WatchHub::deliver_live(const std::vector<chat::SharedEvent>& events) {
   if (watches_.empty()) {
     return;
   }
   for (const chat::SharedEvent& event : events) {
     // The end of a session also reaches watches that are still replaying, so that they receive no further
     // events.
-    const bool ends_sessions = std::holds_alternative<chat::SessionsEnded>(event->what);
+    const bool ends_sessions = std::holds_alternative<chat::SessionsEnded>(event->payload);
     for_each_watch(*event, watches_, [&](Watch& watch) {
       if (watch.stage == WatchStage::live || (ends_sessions && !watch.checked_at.is_none())) {
-        give(watch, event);
+        send_event(watch, event);
       }
     });
   }
@@ -296,23 +297,23 @@ void WatchHub::deliver(const std::vector<chat::SharedEvent>& events) {
 
 // Handles the case that the ring has dropped events before they were delivered. The live watches then replay
 // those events from the state.
-void WatchHub::fall_back() {
+void WatchHub::resume_live_watches_from_state() {
   for (const auto& [account, watch] : watches_) {
     if (watch->stage != WatchStage::live) {
       continue;
     }
     watch->cursor = std::max(watch->cursor, delivered_);
-    check(watch);
+    queue_session_check(watch);
   }
 }
 
-bool WatchHub::give(Watch& watch, const chat::SharedEvent& event) {
-  if (const auto* ended = std::get_if<chat::SessionsEnded>(&event->what)) {
+bool WatchHub::send_event(Watch& watch, const chat::SharedEvent& event) {
+  if (const auto* ended = std::get_if<chat::SessionsEnded>(&event->payload)) {
     // The session check has already accounted for every end up to `checked_at`.
-    if (event->position <= watch.checked_at || !ends(*ended, watch.start.session)) {
+    if (event->position <= watch.checked_at || !ends_session(*ended, watch.start.session)) {
       return true;
     }
-    end(watch, chat::session_ended());
+    end_watch(watch, chat::session_ended());
     return false;
   }
   if (watch.stage == WatchStage::ended) {
@@ -322,47 +323,47 @@ bool WatchHub::give(Watch& watch, const chat::SharedEvent& event) {
     return true;
   }
   watch.cursor = event->position;
-  bool has_room = true;
+  bool was_accepted = true;
   {
-    const std::scoped_lock lock(watch.calls);
+    const std::scoped_lock lock(watch.sink_mutex);
     if (!watch.is_closed) {
-      has_room = watch.sink->on_event(event);
+      was_accepted = watch.sink->on_event(event);
     }
   }
-  if (!has_room) {
-    end(watch,
-        base::refused(base::Code::resource_exhausted, "WATCHER_TOO_SLOW",
-                      "This watcher reads more slowly than events come. Resume after the last position."));
+  if (!was_accepted) {
+    end_watch(watch, base::refused(
+                         base::Code::resource_exhausted, "WATCHER_TOO_SLOW",
+                         "This watcher reads more slowly than events come. Resume after the last position."));
   }
-  return has_room;
+  return was_accepted;
 }
 
-bool WatchHub::heartbeat(Watch& watch) {
+bool WatchHub::send_heartbeat(Watch& watch) {
   if (watch.stage == WatchStage::ended) {
     return false;
   }
   const base::Position position =
       watch.stage == WatchStage::live ? std::max(watch.cursor, delivered_) : watch.cursor;
   as_of_.position = delivered_;
-  watch.has_begun = true;
-  bool has_room = true;
+  watch.has_sent_heartbeat = true;
+  bool was_accepted = true;
   {
-    const std::scoped_lock lock(watch.calls);
+    const std::scoped_lock lock(watch.sink_mutex);
     if (!watch.is_closed) {
-      has_room = watch.sink->on_heartbeat(position, as_of_, world_.is_writable());
+      was_accepted = watch.sink->on_heartbeat(position, as_of_, ports_.is_writable());
     }
   }
-  if (!has_room) {
-    end(watch,
-        base::refused(base::Code::resource_exhausted, "WATCHER_TOO_SLOW",
-                      "This watcher reads more slowly than events come. Resume after the last position."));
+  if (!was_accepted) {
+    end_watch(watch, base::refused(
+                         base::Code::resource_exhausted, "WATCHER_TOO_SLOW",
+                         "This watcher reads more slowly than events come. Resume after the last position."));
   }
-  return has_room;
+  return was_accepted;
 }
 
-void WatchHub::beat() {
-  next_heartbeat_ = std::chrono::steady_clock::now() + limits_.heartbeat;
-  leave_gone();
+void WatchHub::send_heartbeats() {
+  next_heartbeat_ = std::chrono::steady_clock::now() + limits_.heartbeat_interval;
+  end_cancelled();
   std::vector<chat::AccountId> present;
   for (const auto& [account, watch] : watches_) {
     if (watch->stage != WatchStage::ended && (present.empty() || present.back() != account)) {
@@ -372,45 +373,45 @@ void WatchHub::beat() {
     // were disconnected in between, the client would resume with this cluster's id and the other cluster's
     // position.
     if (!watch->is_foreign) {
-      heartbeat(*watch);
+      send_heartbeat(*watch);
     }
   }
-  world_.are_present(std::move(present));
-  for (const WatchPtr& watch : std::exchange(stuck_, {})) {
+  ports_.publish_presence(std::move(present));
+  for (const WatchPtr& watch : std::exchange(stalled_, {})) {
     if (watch->stage == WatchStage::replaying) {
-      check(watch);
+      queue_session_check(watch);
     }
   }
 }
 
-void WatchHub::end(Watch& watch, const base::Error& why) {
+void WatchHub::end_watch(Watch& watch, const base::Error& error) {
   if (watch.stage == WatchStage::ended) {
     return;
   }
-  leave(watch);
-  const std::scoped_lock lock(watch.calls);
+  mark_ended(watch);
+  const std::scoped_lock lock(watch.sink_mutex);
   if (watch.is_closed) {
     return;
   }
   watch.is_closed = true;
-  watch.sink->on_end(why);
+  watch.sink->on_end(error);
 }
 
-void WatchHub::leave_gone() {
+void WatchHub::end_cancelled() {
   for (const auto& [account, watch] : watches_) {
-    if (watch->gone) {
-      leave(*watch);
+    if (watch->is_cancelled) {
+      mark_ended(*watch);
     }
   }
 }
 
-void WatchHub::sweep() {
-  has_ended_ = false;
+void WatchHub::remove_ended() {
+  has_ended_watches_ = false;
   const auto has_ended = [](const WatchPtr& watch) { return watch->stage == WatchStage::ended; };
   const std::size_t removed =
       std::erase_if(watches_, [&](const auto& item) { return has_ended(item.second); });
   std::erase_if(to_check_, has_ended);
-  std::erase_if(stuck_, has_ended);
+  std::erase_if(stalled_, has_ended);
   const std::scoped_lock lock(mutex_);
   watch_count_ -= removed;
 }

@@ -46,10 +46,10 @@ namespace parley::node {
 struct WatchLimits {
   std::size_t ring_events = 65'536;
   std::size_t ring_bytes = 32UL * 1024 * 1024;
-  std::size_t replay_page = 500;  // The most events or rows that one query of a replay reads.
+  std::size_t replay_page_size = 500;  // The most events or rows that one query of a replay reads.
   // The assumed cost of replaying one account's events individually, in rows of a shared scan.
-  std::size_t rows_apart = 2'000;
-  std::chrono::milliseconds heartbeat{2000};
+  std::size_t individual_replay_cost_rows = 2'000;
+  std::chrono::milliseconds heartbeat_interval{2000};
 };
 
 enum class WatchStage : std::uint8_t;
@@ -57,19 +57,19 @@ enum class WatchStage : std::uint8_t;
 class WatchHub {
  public:
   // The hub's interface to the rest of the node. Implementations must be thread-safe.
-  class World {
+  class Ports {
    public:
-    virtual ~World() = default;
+    virtual ~Ports() = default;
     // Runs `done` with a read snapshot that includes every position passed to publish() so far.
     virtual void read_applied(ReadCallback done) = 0;
     [[nodiscard]] virtual AsOf as_of() const = 0;  // The hub ignores the position in the result.
     [[nodiscard]] virtual bool is_writable() const = 0;
     // Called at each heartbeat with the accounts that have a watch on this node, sorted by id.
-    virtual void are_present(std::vector<chat::AccountId>&& /*accounts*/) {}
+    virtual void publish_presence(std::vector<chat::AccountId>&& /*accounts*/) {}
   };
 
   // `applied` is the state's position at startup. Only events after it will be published.
-  WatchHub(World& world, WatchLimits limits, base::Position applied);
+  WatchHub(Ports& ports, WatchLimits limits, base::Position applied);
   ~WatchHub();
   WatchHub(const WatchHub&) = delete;
   WatchHub& operator=(const WatchHub&) = delete;
@@ -88,73 +88,73 @@ class WatchHub {
 
  private:
   struct Watch;
-  struct Checked;
-  struct Page;
+  struct SessionCheck;
+  struct ReplayPage;
   class Handle;
   using WatchPtr = std::shared_ptr<Watch>;
 
   void run();
-  [[nodiscard]] bool turn();  // Returns false if the hub is stopping.
-  void begin(const WatchPtr& watch);
-  void deliver(const std::vector<chat::SharedEvent>& events);
-  void move_waiting();
+  [[nodiscard]] bool run_iteration();  // Returns false if the hub is stopping.
+  void start_watch(const WatchPtr& watch);
+  void deliver_live(const std::vector<chat::SharedEvent>& events);
+  void advance_waiting();
   void catch_up();
-  void beat();
-  void fall_back();
-  void leave_gone();
-  void sweep();
+  void send_heartbeats();
+  void resume_live_watches_from_state();
+  void end_cancelled();
+  void remove_ended();
   // Delivers `events` to those of `watches` that are at `stage`, except for the events that `departures`
   // hides.
-  void give_all(std::span<const chat::SharedEvent> events, std::span<const WatchPtr> watches,
-                WatchStage stage, const Departures& departures = {});
+  void deliver_missed(std::span<const chat::SharedEvent> events, std::span<const WatchPtr> watches,
+                      WatchStage stage, const Departures& departures = {});
   // Each of these two returns false if the watch has ended.
-  bool give(Watch& watch, const chat::SharedEvent& event);
-  bool heartbeat(Watch& watch);
-  void end(Watch& watch, const base::Error& why);
-  void leave(Watch& watch);  // Ends the watch without calling its sink.
+  bool send_event(Watch& watch, const chat::SharedEvent& event);
+  bool send_heartbeat(Watch& watch);
+  void end_watch(Watch& watch, const base::Error& error);
+  void mark_ended(Watch& watch);  // Ends the watch without calling its sink.
 
   // The following functions are defined in node/watch/watch_replay.cc.
-  void check(const WatchPtr& watch);
-  void send_checks();
-  [[nodiscard]] static Checked check_session(const WatchPtr& watch, chat::Reader& reader,
-                                             base::Position snapshot);
-  void take_checked(const Checked& checked);
-  void replay();
-  void scan(std::vector<WatchPtr>::iterator first, base::Position floor);
-  void read_page(Page page, base::Position floor);
-  static void fill(Page& page, base::Position floor, std::size_t limit, chat::Reader& reader,
-                   base::Position snapshot);
-  void take_page(const Page& page);
+  void queue_session_check(const WatchPtr& watch);
+  void start_session_checks();
+  [[nodiscard]] static SessionCheck check_session(const WatchPtr& watch, chat::Reader& reader,
+                                                  base::Position snapshot);
+  void on_session_checked(const SessionCheck& checked);
+  void start_replays();
+  void start_scan_page(std::vector<WatchPtr>::iterator first, base::Position floor);
+  void read_page(ReplayPage page, base::Position floor);
+  static void fill_page(ReplayPage& page, base::Position floor, std::size_t limit, chat::Reader& reader,
+                        base::Position snapshot);
+  void on_page_read(const ReplayPage& page);
 
-  World& world_;
+  Ports& ports_;
   const WatchLimits limits_;
 
   std::mutex mutex_;
   std::condition_variable wake_;
-  EventRing ring_;                             // Guarded by `mutex_`.
-  std::vector<WatchPtr> arrived_;              // Guarded by `mutex_`.
-  std::vector<std::vector<Checked>> checked_;  // Guarded by `mutex_`.
-  std::vector<Page> pages_;                    // Guarded by `mutex_`.
-  std::atomic<std::size_t> watch_count_{0};    // Changed only while `mutex_` is held.
-  bool stopping_ = false;                      // Guarded by `mutex_`.
+  EventRing ring_;                                          // Guarded by `mutex_`.
+  std::vector<WatchPtr> new_watches_;                       // Guarded by `mutex_`.
+  std::vector<std::vector<SessionCheck>> finished_checks_;  // Guarded by `mutex_`.
+  std::vector<ReplayPage> finished_pages_;                  // Guarded by `mutex_`.
+  std::atomic<std::size_t> watch_count_{0};                 // Changed only while `mutex_` is held.
+  bool stopping_ = false;                                   // Guarded by `mutex_`.
 
   // The following fields are used only on the watch thread.
   std::multimap<chat::AccountId, WatchPtr> watches_;
   std::vector<WatchPtr> waiting_;  // Watches whose start position this node has not applied yet.
   std::deque<WatchPtr> to_check_;
-  std::size_t check_batches_ = 0;
-  std::vector<WatchPtr> to_replay_;        // Checked watches whose cursor is older than the ring.
-  bool is_scanning_ = false;               // A page of the shared scan is being read.
-  std::optional<base::Position> scan_at_;  // The position that the shared scan has reached.
-  std::size_t replays_apart_ = 0;          // The number of individual replay pages being read.
-  std::vector<WatchPtr> catching_up_;      // Checked watches whose missed events are all in the ring.
+  std::size_t check_batches_in_flight_ = 0;
+  std::vector<WatchPtr> to_replay_;              // Checked watches whose cursor is older than the ring.
+  bool is_scanning_ = false;                     // A page of the shared scan is being read.
+  std::optional<base::Position> scan_position_;  // The position that the shared scan has reached.
+  std::size_t individual_replays_ = 0;           // The number of individual replay pages being read.
+  std::vector<WatchPtr> catching_up_;            // Checked watches whose missed events are all in the ring.
   // Watches for which the readable state is too far behind. They are retried at the next heartbeat.
-  std::vector<WatchPtr> stuck_;
+  std::vector<WatchPtr> stalled_;
   base::Position delivered_;  // Live watches have received all events up to this position.
   // Sampled before `delivered_` advances, so its age never makes the delivered events look fresher than they
   // are.
   AsOf as_of_;
-  bool has_ended_ = false;  // A watch has ended since the last remove_ended().
+  bool has_ended_watches_ = false;  // A watch has ended since the last remove_ended().
   std::chrono::steady_clock::time_point next_heartbeat_;
 
   std::jthread thread_;

@@ -14,44 +14,44 @@ namespace parley::node {
 namespace {
 
 // While this many batches of session checks are in flight, further watches accumulate for the next batch.
-constexpr std::size_t kCheckBatches = 2;
-constexpr std::size_t kChecksTogether = 256;
-constexpr std::size_t kReplaysApart = 2;
+constexpr std::size_t kMaxSessionCheckBatches = 2;
+constexpr std::size_t kSessionChecksPerBatch = 256;
+constexpr std::size_t kMaxIndividualReplays = 2;
 
 }  // namespace
 
-void WatchHub::check(const WatchPtr& watch) {
+void WatchHub::queue_session_check(const WatchPtr& watch) {
   watch->stage = WatchStage::checking;
   to_check_.push_back(watch);
 }
 
-void WatchHub::send_checks() {
-  while (!to_check_.empty() && check_batches_ < kCheckBatches) {
-    const std::size_t count = std::min(to_check_.size(), kChecksTogether);
+void WatchHub::start_session_checks() {
+  while (!to_check_.empty() && check_batches_in_flight_ < kMaxSessionCheckBatches) {
+    const std::size_t count = std::min(to_check_.size(), kSessionChecksPerBatch);
     const auto end = to_check_.begin() + static_cast<std::ptrdiff_t>(count);
     std::vector<WatchPtr> batch(to_check_.begin(), end);
     to_check_.erase(to_check_.begin(), end);
-    ++check_batches_;
-    world_.read_applied(
+    ++check_batches_in_flight_;
+    ports_.read_applied(
         [this, batch = std::move(batch)](base::Result<chat::Reader*> reader, const AsOf& as_of) {
-          std::vector<Checked> checked;
+          std::vector<SessionCheck> checked;
           checked.reserve(batch.size());
           for (const WatchPtr& watch : batch) {
             checked.push_back(reader ? check_session(watch, **reader, as_of.position)
-                                     : Checked{.watch = watch, .error = reader.error()});
+                                     : SessionCheck{.watch = watch, .error = reader.error()});
           }
           {
             const std::scoped_lock lock(mutex_);
-            checked_.push_back(std::move(checked));
+            finished_checks_.push_back(std::move(checked));
           }
           wake_.notify_one();
         });
   }
 }
 
-WatchHub::Checked WatchHub::check_session(const WatchPtr& watch, chat::Reader& reader,
-                                          base::Position snapshot) {
-  Checked checked{.watch = watch, .snapshot = snapshot};
+WatchHub::SessionCheck WatchHub::check_session(const WatchPtr& watch, chat::Reader& reader,
+                                               base::Position snapshot) {
+  SessionCheck checked{.watch = watch, .snapshot = snapshot};
   const auto session = reader.session(watch->start.session);
   const auto oldest = reader.oldest_replayable();
   if (!session) {
@@ -61,32 +61,32 @@ WatchHub::Checked WatchHub::check_session(const WatchPtr& watch, chat::Reader& r
   } else if (!*session || (*session)->account != watch->start.account) {
     checked.error = chat::session_ended();
   } else {
-    checked.oldest = *oldest;
+    checked.oldest_replayable = *oldest;
   }
   return checked;
 }
 
-void WatchHub::take_checked(const Checked& checked) {
+void WatchHub::on_session_checked(const SessionCheck& checked) {
   Watch& watch = *checked.watch;
   if (watch.stage != WatchStage::checking) {
     return;
   }
-  if (watch.gone) {
-    leave(watch);
+  if (watch.is_cancelled) {
+    mark_ended(watch);
     return;
   }
   // A failed SQLite commit has rolled the state back to before the watch's cursor. The check may then have
   // missed the end of the session, whose event will not be published again. So the check is repeated later.
   if (!checked.snapshot.is_none() && checked.snapshot < watch.cursor && !watch.is_foreign) {
     watch.stage = WatchStage::replaying;
-    stuck_.push_back(checked.watch);
-    if (!watch.has_begun) {
-      heartbeat(watch);
+    stalled_.push_back(checked.watch);
+    if (!watch.has_sent_heartbeat) {
+      send_heartbeat(watch);
     }
     return;
   }
   if (checked.error) {
-    end(watch, *checked.error);
+    end_watch(watch, *checked.error);
     return;
   }
   watch.checked_at = std::max(watch.checked_at, checked.snapshot);
@@ -95,20 +95,20 @@ void WatchHub::take_checked(const Checked& checked) {
     const std::scoped_lock lock(mutex_);
     is_in_ring = watch.cursor >= ring_.floor();
   }
-  if (watch.is_foreign || (!is_in_ring && watch.cursor < checked.oldest)) {
+  if (watch.is_foreign || (!is_in_ring && watch.cursor < checked.oldest_replayable)) {
     {
-      const std::scoped_lock lock(watch.calls);
-      if (!watch.is_closed && !watch.sink->on_resync(checked.oldest)) {
-        watch.gone = true;
+      const std::scoped_lock lock(watch.sink_mutex);
+      if (!watch.is_closed && !watch.sink->on_resync(checked.oldest_replayable)) {
+        watch.is_cancelled = true;
       }
     }
     watch.is_foreign = false;
     watch.cursor = std::max(watch.cursor, checked.snapshot);
-    watch.has_begun = false;
+    watch.has_sent_heartbeat = false;
     const std::scoped_lock lock(mutex_);
     is_in_ring = watch.cursor >= ring_.floor();
   }
-  if (!watch.has_begun && !heartbeat(watch)) {
+  if (!watch.has_sent_heartbeat && !send_heartbeat(watch)) {
     return;
   }
   if (is_in_ring) {
@@ -124,10 +124,10 @@ void WatchHub::take_checked(const Checked& checked) {
 // and picks up every watch whose cursor it has not passed yet. A watch that arrives with an older cursor
 // waits for the next scan, so that new arrivals cannot keep a scan from finishing. A watch that is too far
 // behind for a scan to pay off is replayed individually.
-void WatchHub::replay() {
+void WatchHub::start_replays() {
   std::erase_if(to_replay_, [this](const WatchPtr& watch) {
-    if (watch->stage == WatchStage::to_replay && watch->gone) {
-      leave(*watch);
+    if (watch->stage == WatchStage::to_replay && watch->is_cancelled) {
+      mark_ended(*watch);
     }
     return watch->stage != WatchStage::to_replay;
   });
@@ -140,60 +140,61 @@ void WatchHub::replay() {
     floor = ring_.floor();
   }
   std::ranges::sort(to_replay_, {}, [](const WatchPtr& watch) { return watch->cursor; });
-  if (!is_scanning_ && scan_at_) {
-    const auto ahead = std::ranges::lower_bound(to_replay_, *scan_at_, {},
+  if (!is_scanning_ && scan_position_) {
+    const auto ahead = std::ranges::lower_bound(to_replay_, *scan_position_, {},
                                                 [](const WatchPtr& watch) { return watch->cursor; });
     if (ahead == to_replay_.end()) {
-      scan_at_.reset();
+      scan_position_.reset();
     } else {
-      scan(ahead, floor);
+      start_scan_page(ahead, floor);
     }
   }
   std::vector<base::Position> cursors;
   std::ranges::transform(to_replay_, std::back_inserter(cursors),
                          [](const WatchPtr& watch) { return watch->cursor; });
-  const auto first = static_cast<std::ptrdiff_t>(first_of_scan(cursors, floor, limits_.rows_apart));
-  const auto far = to_replay_.begin() + first;
-  if (!is_scanning_ && far != to_replay_.end()) {
-    scan(far, floor);
+  const auto first =
+      static_cast<std::ptrdiff_t>(first_in_shared_scan(cursors, floor, limits_.individual_replay_cost_rows));
+  const auto scan_begin = to_replay_.begin() + first;
+  if (!is_scanning_ && scan_begin != to_replay_.end()) {
+    start_scan_page(scan_begin, floor);
   }
   auto next = to_replay_.begin();
-  for (; next != to_replay_.begin() + first && replays_apart_ < kReplaysApart; ++next) {
-    ++replays_apart_;
+  for (; next != to_replay_.begin() + first && individual_replays_ < kMaxIndividualReplays; ++next) {
+    ++individual_replays_;
     read_page({.watches = {*next}, .from = (*next)->cursor}, floor);
   }
   to_replay_.erase(to_replay_.begin(), next);
 }
 
-void WatchHub::scan(std::vector<WatchPtr>::iterator first, base::Position floor) {
+void WatchHub::start_scan_page(std::vector<WatchPtr>::iterator first, base::Position floor) {
   is_scanning_ = true;
-  Page page{.watches = {first, to_replay_.end()}, .is_scan = true, .from = (*first)->cursor};
+  ReplayPage page{.watches = {first, to_replay_.end()}, .is_shared_scan = true, .from = (*first)->cursor};
   to_replay_.erase(first, to_replay_.end());
   read_page(std::move(page), floor);
 }
 
-void WatchHub::read_page(Page page, base::Position floor) {
+void WatchHub::read_page(ReplayPage page, base::Position floor) {
   for (const WatchPtr& watch : page.watches) {
     watch->stage = WatchStage::replaying;
   }
-  world_.read_applied(
+  ports_.read_applied(
       [this, page = std::move(page), floor](base::Result<chat::Reader*> reader, const AsOf& as_of) mutable {
         if (reader) {
-          fill(page, floor, limits_.replay_page, **reader, as_of.position);
+          fill_page(page, floor, limits_.replay_page_size, **reader, as_of.position);
         } else {
           page.error = reader.error();
         }
         {
           const std::scoped_lock lock(mutex_);
-          pages_.push_back(std::move(page));
+          finished_pages_.push_back(std::move(page));
         }
         wake_.notify_one();
       });
 }
 
-void WatchHub::fill(Page& page, base::Position floor, std::size_t limit, chat::Reader& reader,
-                    base::Position snapshot) {
-  if (page.is_scan) {
+void WatchHub::fill_page(ReplayPage& page, base::Position floor, std::size_t limit, chat::Reader& reader,
+                         base::Position snapshot) {
+  if (page.is_shared_scan) {
     auto replay = reader.events_between(page.from, floor, limit);
     if (!replay) {
       page.error = replay.error();
@@ -205,7 +206,7 @@ void WatchHub::fill(Page& page, base::Position floor, std::size_t limit, chat::R
     }
     return;
   }
-  auto events = reader.events_after(page.watches.front()->start.account, page.from, limit);
+  auto events = reader.account_events_after(page.watches.front()->start.account, page.from, limit);
   if (!events) {
     page.error = events.error();
   } else if (!*events) {
@@ -216,14 +217,14 @@ void WatchHub::fill(Page& page, base::Position floor, std::size_t limit, chat::R
   }
 }
 
-void WatchHub::take_page(const Page& page) {
-  if (page.is_scan) {
+void WatchHub::on_page_read(const ReplayPage& page) {
+  if (page.is_shared_scan) {
     is_scanning_ = false;
-    scan_at_ = page.through;
+    scan_position_ = page.through;
   } else {
-    --replays_apart_;
+    --individual_replays_;
   }
-  give_all(page.events, page.watches, WatchStage::replaying);
+  deliver_missed(page.events, page.watches, WatchStage::replaying);
   base::Position floor;
   {
     const std::scoped_lock lock(mutex_);
@@ -234,7 +235,7 @@ void WatchHub::take_page(const Page& page) {
       continue;
     }
     if (page.error) {
-      end(*watch, *page.error);
+      end_watch(*watch, *page.error);
       continue;
     }
     if (!page.is_too_old) {
@@ -242,19 +243,19 @@ void WatchHub::take_page(const Page& page) {
     }
     if (page.is_too_old || watch->cursor >= floor) {
       // Check the session again, because it may have ended within the replayed range.
-      check(watch);
+      queue_session_check(watch);
     } else if (page.through > page.from) {
       watch->stage = WatchStage::to_replay;
       to_replay_.push_back(watch);
     } else {
-      stuck_.push_back(watch);
+      stalled_.push_back(watch);
     }
   }
 }
 
-void WatchHub::leave(Watch& watch) {
+void WatchHub::mark_ended(Watch& watch) {
   watch.stage = WatchStage::ended;
-  has_ended_ = true;
+  has_ended_watches_ = true;
 }
 
 }  // namespace parley::node

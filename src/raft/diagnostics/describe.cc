@@ -21,7 +21,9 @@ std::string list(const std::vector<Member>& members) {
   return "(" + join(names) + ")";
 }
 
-std::string place(Index index, Term term) { return fmt::format("{}/{}", index.value(), term.value()); }
+std::string index_and_term(Index index, Term term) {
+  return fmt::format("{}/{}", index.value(), term.value());
+}
 
 // Quotes the first bytes of a command, and replaces unprintable bytes with dots.
 std::string excerpt(const Payload& data) {
@@ -34,52 +36,54 @@ std::string excerpt(const Payload& data) {
   return "\"" + text + "\"";
 }
 
-std::string entries_of(const std::vector<Entry>& entries) {
+std::string describe_entries(const std::vector<Entry>& entries) {
   std::vector<std::string> parts;
   for (const Entry& entry : entries) parts.push_back(describe(entry));
   return "[" + fmt::format("{}", fmt::join(parts, ", ")) + "]";
 }
 
-std::string words(const PreVoteRequest& body) {
+std::string describe_body(const PreVoteRequest& body) {
   return fmt::format("pre_vote_request next_term={} log={}", body.next_term.value(),
-                     place(body.last_index, body.last_term));
+                     index_and_term(body.last_index, body.last_term));
 }
-std::string words(const PreVoteResponse& body) {
+std::string describe_body(const PreVoteResponse& body) {
   return fmt::format("pre_vote_response next_term={} {}", body.next_term.value(),
                      body.granted ? "granted" : "refused");
 }
-std::string words(const VoteRequest& body) {
-  return fmt::format("vote_request log={}{}", place(body.last_index, body.last_term),
+std::string describe_body(const VoteRequest& body) {
+  return fmt::format("vote_request log={}{}", index_and_term(body.last_index, body.last_term),
                      body.leadership_transfer ? " transfer" : "");
 }
-std::string words(const VoteResponse& body) {
+std::string describe_body(const VoteResponse& body) {
   return fmt::format("vote_response {}", body.granted ? "granted" : "refused");
 }
-std::string words(const AppendRequest& body) {
-  return fmt::format("append prev={} commit={} {}", place(body.prev_index, body.prev_term),
-                     body.commit.value(), entries_of(body.entries));
+std::string describe_body(const AppendRequest& body) {
+  return fmt::format("append prev={} commit={} {}", index_and_term(body.prev_index, body.prev_term),
+                     body.commit.value(), describe_entries(body.entries));
 }
-std::string words(const AppendResponse& body) {
+std::string describe_body(const AppendResponse& body) {
   if (!body.rejected) return fmt::format("append_response match={}", body.match_index.value());
   return fmt::format("append_response rejected prev={} hint={}", body.rejected_prev.value(),
-                     place(body.hint_index, body.hint_term));
+                     index_and_term(body.hint_index, body.hint_term));
 }
-std::string words(const HeartbeatRequest& body) {
+std::string describe_body(const HeartbeatRequest& body) {
   return body.round == 0 ? fmt::format("commit_notice commit={}", body.commit.value())
                          : fmt::format("heartbeat commit={} round={}", body.commit.value(), body.round);
 }
-std::string words(const HeartbeatResponse& body) {
+std::string describe_body(const HeartbeatResponse& body) {
   return fmt::format("heartbeat_response round={}", body.round);
 }
 // The read id is left out, because it is random and of no use to a reader.
-std::string words(const ReadIndexRequest& /*body*/) { return "read_index_request"; }
-std::string words(const ReadIndexResponse& body) {
+std::string describe_body(const ReadIndexRequest& /*body*/) { return "read_index_request"; }
+std::string describe_body(const ReadIndexResponse& body) {
   return body.index ? fmt::format("read_index_response index={}", body.index->value())
                     : "read_index_response failed";
 }
-std::string words(const TimeoutNow& body) { return body.by_order ? "timeout_now by_order" : "timeout_now"; }
-std::string words(const SnapshotOffer& body) {
-  return fmt::format("snapshot_offer {} {}", place(body.point.index, body.point.term),
+std::string describe_body(const TimeoutNow& body) {
+  return body.by_order ? "timeout_now by_order" : "timeout_now";
+}
+std::string describe_body(const SnapshotOffer& body) {
+  return fmt::format("snapshot_offer {} {}", index_and_term(body.point.index, body.point.term),
                      describe(body.point.configuration));
 }
 
@@ -156,7 +160,7 @@ std::string describe(const Configuration& configuration) {
 }
 
 std::string describe(const Entry& entry) {
-  std::string text = place(entry.index, entry.term);
+  std::string text = index_and_term(entry.index, entry.term);
   switch (entry.kind) {
     case EntryKind::no_op:
       return text + " no_op";
@@ -164,9 +168,9 @@ std::string describe(const Entry& entry) {
       return text + " " + excerpt(entry.data);
     case EntryKind::founding:
     case EntryKind::configuration: {
-      const auto brought = configuration_of(entry);
+      const auto configuration = configuration_of(entry);
       text += entry.kind == EntryKind::founding ? " founding " : " configuration ";
-      return text + (brought && *brought ? describe(**brought) : "(does not decode)");
+      return text + (configuration && *configuration ? describe(**configuration) : "(does not decode)");
     }
   }
   return text + " ?";
@@ -180,14 +184,15 @@ std::string describe(const HardState& hard_state) {
 std::string describe(const StorageBatch& batch) {
   std::vector<std::string> parts{fmt::format("#{}", batch.number)};
   if (batch.hard_state) parts.push_back(describe(*batch.hard_state));
-  if (batch.installed) parts.push_back("installed " + place(batch.installed->index, batch.installed->term));
-  if (!batch.entries.empty()) parts.push_back(entries_of(batch.entries));
+  if (batch.installed)
+    parts.push_back("installed " + index_and_term(batch.installed->index, batch.installed->term));
+  if (!batch.entries.empty()) parts.push_back(describe_entries(batch.entries));
   return join(parts);
 }
 
 std::string describe(const Message& message) {
   return fmt::format("{}->{} t{} {}", describe(message.from), describe(message.to), message.term.value(),
-                     std::visit([](const auto& body) { return words(body); }, message.body));
+                     std::visit([](const auto& body) { return describe_body(body); }, message.body));
 }
 
 std::string describe(const Status& status) {
@@ -198,7 +203,7 @@ std::string describe(const Status& status) {
 }
 
 std::string describe_progress(const Core& core) {
-  const Leader* leader = core.machine().leading();
+  const Leader* leader = core.machine().as_leader();
   std::string text;
   if (leader == nullptr) return text;
   for (const Progress& peer : leader->peers) {

@@ -32,8 +32,8 @@ struct Disk {
     for (const raft::Entry& entry : entries) {
       const bool is_new = log.terms.empty() || log.terms.back().term != entry.term;
       if (is_new) log.terms.push_back({entry.index, entry.term});
-      if (auto brought = raft::configuration_of(entry); brought && *brought) {
-        log.configurations.push_back({entry.index, **brought});
+      if (auto configuration = raft::configuration_of(entry); configuration && *configuration) {
+        log.configurations.push_back({entry.index, **configuration});
       }
     }
     return log;
@@ -62,27 +62,28 @@ struct Node {
   Disk disk;
   Counter counter;
   std::optional<raft::Core> core;  // Empty while the node is down.
-  std::optional<raft::Index> may_read_at;
+  std::optional<raft::Index> read_index;
 };
 
 struct Cluster {
-  raft::Founding founding;
+  raft::BootstrapRecord bootstrap_record;
   raft::Random random{2026};
   std::array<Node, 3> nodes;
   std::vector<raft::Message> network;
 
   Cluster() {
     for (std::uint32_t id = 1; id <= nodes.size(); ++id) {
-      founding.configuration.voters.push_back({raft::NodeId(id), raft::Incarnation(1)});
+      bootstrap_record.configuration.voters.push_back({raft::NodeId(id), raft::Incarnation(1)});
     }
     for (std::size_t i = 0; i < nodes.size(); ++i) start(i);
   }
 
   void start(std::size_t i) {
     nodes[i].counter = {};  // The counter is rebuilt from the log.
-    nodes[i].core.emplace(raft::Config{.self = founding.configuration.voters[i], .seed = random.next()},
-                          nodes[i].disk.recover(), raft::Index());
-    if (nodes[i].disk.entries.empty()) nodes[i].core->found(founding);
+    nodes[i].core.emplace(
+        raft::Config{.self = bootstrap_record.configuration.voters[i], .seed = random.next()},
+        nodes[i].disk.recover(), raft::Index());
+    if (nodes[i].disk.entries.empty()) nodes[i].core->found(bootstrap_record);
   }
 
   // Delivers the pending messages, ticks every running node, and carries out each node's Output.
@@ -102,7 +103,7 @@ struct Cluster {
       }
       for (const raft::Entry& entry : output.committed) node.counter.apply(entry);
       node.core->applied(node.counter.applied);
-      for (const raft::ReadReady& read : output.reads) node.may_read_at = read.index;
+      for (const raft::ReadReady& read : output.reads) node.read_index = read.index;
     }
   }
 
@@ -128,8 +129,8 @@ struct Cluster {
 
   // A linearizable read: the result includes every addition that completed before the call.
   std::uint64_t read(Node& node) {
-    for (node.may_read_at.reset(); !node.may_read_at; tick()) node.core->read(1);
-    while (node.counter.applied < *node.may_read_at) tick();
+    for (node.read_index.reset(); !node.read_index; tick()) node.core->read(1);
+    while (node.counter.applied < *node.read_index) tick();
     return node.counter.sum;
   }
 };

@@ -45,7 +45,7 @@ struct PreCandidate {
 
 struct Candidate {
   std::vector<Vote> votes;
-  bool by_order = false;  // Copied from the TimeoutNow message that started this election.
+  bool by_operator = false;  // Copied from the TimeoutNow message that started this election.
   bool operator==(const Candidate&) const = default;
 };
 
@@ -53,7 +53,7 @@ struct Candidate {
 struct Transfer {
   Member target;
   std::uint64_t started_at = 0;  // A tick.
-  bool by_order = false;         // True if an operator requested the transfer.
+  bool by_operator = false;      // True if an operator requested the transfer.
   bool operator==(const Transfer&) const = default;
 };
 
@@ -65,7 +65,7 @@ struct Leader {
   std::size_t uncommitted_bytes = 0;  // Counts only entries of this term.
   LeaderReads reads;
   std::optional<Transfer> transfer;
-  bool by_order = false;  // True if an operator chose this node as the leader.
+  bool by_operator = false;  // True if an operator chose this node as the leader.
   bool operator==(const Leader&) const = default;
 };
 
@@ -73,24 +73,24 @@ struct Leader {
 using RoleState = std::variant<Follower, PreCandidate, Candidate, Leader>;
 
 // Tracks the entries that were delivered in Output::committed and that the caller has not applied yet.
-struct Unapplied {
+struct UnappliedEntries {
   Index applied;
   std::deque<std::size_t> sizes;  // The size of each entry, starting at index applied + 1.
   std::size_t size_bytes = 0;
-  [[nodiscard]] Index given() const { return Index(applied.value() + sizes.size()); }
-  bool operator==(const Unapplied&) const = default;
+  [[nodiscard]] Index last_delivered() const { return Index(applied.value() + sizes.size()); }
+  bool operator==(const UnappliedEntries&) const = default;
 };
 
 // The values whose change sets Output::leadership_changed.
-struct Standing {
+struct LeadershipStatus {
   Role role = Role::follower;
   Term term;
   std::optional<Member> leader;
-  bool operator==(const Standing&) const = default;
+  bool operator==(const LeadershipStatus&) const = default;
 };
 
-struct Machine {
-  Machine(Config core_config, RecoveredLog recovered, Index applied);
+struct CoreState {
+  CoreState(Config core_config, RecoveredLog recovered, Index applied);
 
   Config config;
   HardState hard_state;
@@ -99,35 +99,35 @@ struct Machine {
   Log log;
   Durability durability;
   Index commit;
-  Unapplied unapplied;
+  UnappliedEntries unapplied;
   bool fetching_for_self = false;           // A FetchRequest for the local state machine is outstanding.
   std::uint64_t self_fetch_not_before = 0;  // A tick. Delays the retry of a fetch that returned nothing.
   // The last fetched entries exceeded max_unapplied_bytes, so the next fetch waits for Core::applied().
-  bool self_fetch_waits_for_room = false;
+  bool self_fetch_waits_for_apply = false;
   RoleState role;
   std::uint64_t now = 0;  // The current tick.
   std::uint64_t election_elapsed = 0;
   std::uint64_t election_timeout = 0;  // In ticks. Drawn at random whenever the election timer restarts.
   bool campaign_allowed = true;
-  bool commit_news_may_wait = false;
+  bool may_defer_commit_notice = false;
   Random random;
-  std::uint64_t next_wire_read_id = 0;       // The id of the next ReadIndexRequest.
+  std::uint64_t next_read_request_id = 0;    // The id of the next ReadIndexRequest.
   std::optional<CompactionPoint> installed;  // An installed snapshot that the next StorageBatch must record.
-  Standing published;                        // As of the last Output.
-  Output out;                                // Accumulates until Core::take_output().
+  LeadershipStatus reported_leadership;      // As of the last Output.
+  Output output;                             // Accumulates until Core::take_output().
 
-  bool operator==(const Machine&) const = default;
+  bool operator==(const CoreState&) const = default;
 
   [[nodiscard]] const Member& self() const { return config.self; }
   [[nodiscard]] Term term() const { return hard_state.term; }
   [[nodiscard]] const Configuration& configuration() const { return membership.current(); }
   // True if the node has entry 1, either in its log or covered by a snapshot (docs/protocol.md, rule 1).
-  [[nodiscard]] bool has_state() const { return !log.last().is_none(); }
+  [[nodiscard]] bool is_bootstrapped() const { return !log.last().is_none(); }
   // Returns nullptr if this node is not the leader.
-  [[nodiscard]] Leader* leading() { return std::get_if<Leader>(&role); }
-  [[nodiscard]] const Leader* leading() const { return std::get_if<Leader>(&role); }
+  [[nodiscard]] Leader* as_leader() { return std::get_if<Leader>(&role); }
+  [[nodiscard]] const Leader* as_leader() const { return std::get_if<Leader>(&role); }
   [[nodiscard]] std::optional<Member> known_leader() const;
-  [[nodiscard]] Standing standing() const;
+  [[nodiscard]] LeadershipStatus leadership_status() const;
   // True if the log, the hard state or an installed snapshot has changes that are not in a StorageBatch yet.
   [[nodiscard]] bool needs_batch() const;
 
@@ -138,11 +138,11 @@ struct Machine {
 
 // Appends `entry` to the log. If the entry holds a configuration, pass its decoded form as `configuration`,
 // which takes effect immediately.
-void append_to_log(Machine& machine, Entry entry, std::optional<Configuration> brought);
+void append_to_log(CoreState& state, Entry entry, std::optional<Configuration> configuration);
 // Discards the entries at index `from` and later, which must not be committed.
-void truncate_log(Machine& machine, Index from);
+void truncate_log(CoreState& state, Index from);
 
 // Raises the commit index to `index`, but not beyond the end of the log. Never lowers it.
-void commit_up_to(Machine& machine, Index index);
+void commit_up_to(CoreState& state, Index index);
 
 }  // namespace parley::raft

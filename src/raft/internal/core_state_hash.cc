@@ -52,21 +52,21 @@ class Hasher {
 
 }  // namespace
 
-std::uint64_t hash_of(const Machine& machine) {
+std::uint64_t hash_of(const CoreState& state) {
   Hasher hasher;
-  hasher.add(machine.self());
-  hasher.add(machine.term().value());
-  if (machine.hard_state.voted_for) hasher.add(*machine.hard_state.voted_for);
-  hasher.add(machine.configuration());
-  hasher.add(machine.log);
-  hasher.add(machine.durability.last_batch());
-  hasher.add(machine.durability.finished_batch());
-  hasher.add(machine.commit.value());
-  hasher.add(machine.unapplied.applied.value());
-  hasher.add(machine.role.index());
-  hasher.add(machine.election_elapsed);
-  hasher.add(machine.election_timeout);
-  if (const Leader* leader = machine.leading(); leader != nullptr) hasher.add(*leader);
+  hasher.add(state.self());
+  hasher.add(state.term().value());
+  if (state.hard_state.voted_for) hasher.add(*state.hard_state.voted_for);
+  hasher.add(state.configuration());
+  hasher.add(state.log);
+  hasher.add(state.durability.last_batch());
+  hasher.add(state.durability.finished_batch());
+  hasher.add(state.commit.value());
+  hasher.add(state.unapplied.applied.value());
+  hasher.add(state.role.index());
+  hasher.add(state.election_elapsed);
+  hasher.add(state.election_timeout);
+  if (const Leader* leader = state.as_leader(); leader != nullptr) hasher.add(*leader);
   return hasher.value();
 }
 

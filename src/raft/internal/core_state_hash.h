@@ -9,6 +9,6 @@
 
 namespace parley::raft {
 
-[[nodiscard]] std::uint64_t hash_of(const Machine& machine);
+[[nodiscard]] std::uint64_t hash_of(const CoreState& state);
 
 }  // namespace parley::raft

@@ -11,10 +11,10 @@
 namespace parley::raft {
 namespace {
 
-void restart_election_timer(Machine& machine) {
-  const std::uint64_t base = machine.config.timing.election_timeout_ticks;
-  machine.election_elapsed = 0;
-  machine.election_timeout = base + machine.random.below(base);
+void restart_election_timer(CoreState& state) {
+  const std::uint64_t base = state.config.timing.election_timeout_ticks;
+  state.election_elapsed = 0;
+  state.election_timeout = base + state.random.below(base);
 }
 
 void count_vote(std::vector<Vote>& votes, const Member& voter, bool granted) {
@@ -34,10 +34,10 @@ VoteResult tally(const Configuration& configuration, const std::vector<Vote>& vo
   return both(half(configuration.voters), half(configuration.outgoing_voters));
 }
 
-std::vector<Member> other_voters(const Machine& machine) {
-  std::vector<Member> voters = all_members(machine.configuration());
+std::vector<Member> other_voters(const CoreState& state) {
+  std::vector<Member> voters = all_members(state.configuration());
   std::erase_if(voters, [&](const Member& member) {
-    return member == machine.self() || !is_voter(machine.configuration(), member);
+    return member == state.self() || !is_voter(state.configuration(), member);
   });
   return voters;
 }
@@ -49,138 +49,136 @@ std::vector<Member> other_voters(const Machine& machine) {
 // stored. Otherwise a candidate could request votes for term 5 with 9 entries, crash before storing the last
 // two, restart in term 4 with 7 entries, campaign for term 5 again, and count votes that were granted to the
 // longer log.
-void start_election(Machine& machine, const TimeoutNow* asked) {
-  become_follower(machine, machine.term().next(), std::nullopt);
-  machine.hard_state.voted_for = machine.self();
-  machine.role = Candidate{.by_order = asked != nullptr && asked->by_order};
-  const VoteRequest request{.last_index = machine.log.last(),
-                            .last_term = machine.log.last_term(),
-                            .leadership_transfer = asked != nullptr};
-  for (const Member& voter : other_voters(machine)) machine.send_once_stored(voter, request);
-  machine.send_once_stored(machine.self(), VoteResponse{.granted = true});
+void start_election(CoreState& state, const TimeoutNow* transfer_request) {
+  become_follower(state, state.term().next(), std::nullopt);
+  state.hard_state.voted_for = state.self();
+  state.role = Candidate{.by_operator = transfer_request != nullptr && transfer_request->by_order};
+  const VoteRequest request{.last_index = state.log.last(),
+                            .last_term = state.log.last_term(),
+                            .leadership_transfer = transfer_request != nullptr};
+  for (const Member& voter : other_voters(state)) state.send_once_stored(voter, request);
+  state.send_once_stored(state.self(), VoteResponse{.granted = true});
 }
 
-void start_pre_vote(Machine& machine) {
-  become_follower(machine, machine.term(), std::nullopt);
-  machine.role = PreCandidate{.votes = {{.voter = machine.self(), .granted = true}}};
-  if (tally(machine.configuration(), std::get<PreCandidate>(machine.role).votes) == VoteResult::won) {
-    start_election(machine, nullptr);
+void start_pre_vote(CoreState& state) {
+  become_follower(state, state.term(), std::nullopt);
+  state.role = PreCandidate{.votes = {{.voter = state.self(), .granted = true}}};
+  if (tally(state.configuration(), std::get<PreCandidate>(state.role).votes) == VoteResult::won) {
+    start_election(state, nullptr);
     return;
   }
-  const PreVoteRequest request{.next_term = machine.term().next(),
-                               .last_index = machine.log.last(),
-                               .last_term = machine.log.last_term()};
-  for (const Member& voter : other_voters(machine)) machine.send(voter, request);
+  const PreVoteRequest request{
+      .next_term = state.term().next(), .last_index = state.log.last(), .last_term = state.log.last_term()};
+  for (const Member& voter : other_voters(state)) state.send(voter, request);
 }
 
 }  // namespace
 
-void become_follower(Machine& machine, Term term, std::optional<Member> leader) {
-  base::ensure(term >= machine.term(), "a term never falls");
-  fail_reads(machine);
-  if (term > machine.term()) {
-    machine.hard_state = {.term = term, .voted_for = std::nullopt};
-    machine.durability.drop_held();
+void become_follower(CoreState& state, Term term, std::optional<Member> leader) {
+  base::ensure(term >= state.term(), "a term never falls");
+  fail_reads(state);
+  if (term > state.term()) {
+    state.hard_state = {.term = term, .voted_for = std::nullopt};
+    state.durability.drop_held();
   }
-  machine.role = Follower{.leader = leader, .last_leader_contact = machine.now};
-  restart_election_timer(machine);
+  state.role = Follower{.leader = leader, .last_leader_contact = state.now};
+  restart_election_timer(state);
 }
 
 // A voter that an uncommitted configuration removes may still have to lead in order to commit that
 // configuration (Raft thesis 4.2.2). The remaining voters may have shorter logs. They then need the removed
 // voter's vote and cannot get it. The removed voter does not count its own vote.
-bool may_lead(const Machine& machine) {
-  return machine.campaign_allowed && machine.has_state() &&
-         machine.membership.may_vote(machine.self(), machine.commit);
+bool may_lead(const CoreState& state) {
+  return state.campaign_allowed && state.is_bootstrapped() &&
+         state.membership.may_vote(state.self(), state.commit);
 }
 
-bool disk_is_behind(const Machine& machine) {
-  return machine.needs_batch() || machine.durability.finished_batch() != machine.durability.last_batch();
+bool disk_is_behind(const CoreState& state) {
+  return state.needs_batch() || state.durability.finished_batch() != state.durability.last_batch();
 }
 
-bool lease_holds(const Machine& machine) {
-  if (const Leader* leader = machine.leading(); leader != nullptr)
-    return quorum_is_in_touch(machine, *leader);
-  const auto* follower = std::get_if<Follower>(&machine.role);
+bool lease_holds(const CoreState& state) {
+  if (const Leader* leader = state.as_leader(); leader != nullptr) return is_quorum_active(state, *leader);
+  const auto* follower = std::get_if<Follower>(&state.role);
   return follower != nullptr && follower->leader &&
-         machine.now - follower->last_leader_contact < machine.config.timing.election_timeout_ticks;
+         state.now - follower->last_leader_contact < state.config.timing.election_timeout_ticks;
 }
 
-void campaign(Machine& machine) {
-  if (machine.leading() != nullptr || !may_lead(machine)) return;
-  if (disk_is_behind(machine)) {
-    machine.election_elapsed = machine.election_timeout;
+void campaign(CoreState& state) {
+  if (state.as_leader() != nullptr || !may_lead(state)) return;
+  if (disk_is_behind(state)) {
+    state.election_elapsed = state.election_timeout;
     return;
   }
-  start_pre_vote(machine);
+  start_pre_vote(state);
 }
 
-void tick_election(Machine& machine) {
-  ++machine.election_elapsed;
-  if (machine.election_elapsed < machine.election_timeout) return;
-  if (may_lead(machine)) {
-    campaign(machine);
+void tick_election(CoreState& state) {
+  ++state.election_elapsed;
+  if (state.election_elapsed < state.election_timeout) return;
+  if (may_lead(state)) {
+    campaign(state);
   } else {
-    become_follower(machine, machine.term(), std::nullopt);
+    become_follower(state, state.term(), std::nullopt);
   }
 }
 
-void handle(Machine& machine, const Message& message, const PreVoteRequest& request) {
-  if (!machine.has_state() || lease_holds(machine)) return;
+void handle(CoreState& state, const Message& message, const PreVoteRequest& request) {
+  if (!state.is_bootstrapped() || lease_holds(state)) return;
   const bool granted =
-      request.next_term > machine.term() && machine.log.is_up_to_date(request.last_index, request.last_term);
-  machine.send(message.from, PreVoteResponse{.next_term = request.next_term, .granted = granted});
+      request.next_term > state.term() && state.log.is_up_to_date(request.last_index, request.last_term);
+  state.send(message.from, PreVoteResponse{.next_term = request.next_term, .granted = granted});
 }
 
-void handle(Machine& machine, const Message& message, const PreVoteResponse& response) {
-  auto* candidate = std::get_if<PreCandidate>(&machine.role);
-  if (candidate == nullptr || response.next_term != machine.term().next()) return;
+void handle(CoreState& state, const Message& message, const PreVoteResponse& response) {
+  auto* candidate = std::get_if<PreCandidate>(&state.role);
+  if (candidate == nullptr || response.next_term != state.term().next()) return;
   count_vote(candidate->votes, message.from, response.granted);
-  switch (tally(machine.configuration(), candidate->votes)) {
+  switch (tally(state.configuration(), candidate->votes)) {
     case VoteResult::won:
-      start_election(machine, nullptr);
+      start_election(state, nullptr);
       break;
     case VoteResult::lost:
-      become_follower(machine, machine.term(), std::nullopt);
+      become_follower(state, state.term(), std::nullopt);
       break;
     case VoteResult::pending:
       break;
   }
 }
 
-void handle(Machine& machine, const Message& message, const VoteRequest& request) {
-  if (!machine.has_state()) return;
-  const auto& voted_for = machine.hard_state.voted_for;
-  const bool free = voted_for == message.from || (!voted_for && !machine.known_leader());
-  if (!free || !machine.log.is_up_to_date(request.last_index, request.last_term)) {
-    machine.send(message.from, VoteResponse{.granted = false});
+void handle(CoreState& state, const Message& message, const VoteRequest& request) {
+  if (!state.is_bootstrapped()) return;
+  const auto& voted_for = state.hard_state.voted_for;
+  const bool may_grant = voted_for == message.from || (!voted_for && !state.known_leader());
+  if (!may_grant || !state.log.is_up_to_date(request.last_index, request.last_term)) {
+    state.send(message.from, VoteResponse{.granted = false});
     return;
   }
-  machine.hard_state.voted_for = message.from;
-  restart_election_timer(machine);
-  machine.send_once_stored(message.from, VoteResponse{.granted = true});
+  state.hard_state.voted_for = message.from;
+  restart_election_timer(state);
+  state.send_once_stored(message.from, VoteResponse{.granted = true});
 }
 
-void handle(Machine& machine, const Message& message, const VoteResponse& response) {
-  auto* candidate = std::get_if<Candidate>(&machine.role);
+void handle(CoreState& state, const Message& message, const VoteResponse& response) {
+  auto* candidate = std::get_if<Candidate>(&state.role);
   if (candidate == nullptr) return;
   count_vote(candidate->votes, message.from, response.granted);
-  switch (tally(machine.configuration(), candidate->votes)) {
+  switch (tally(state.configuration(), candidate->votes)) {
     case VoteResult::won:
-      start_leading(machine);
+      become_leader(state);
       break;
     case VoteResult::lost:
-      become_follower(machine, machine.term(), std::nullopt);
+      become_follower(state, state.term(), std::nullopt);
       break;
     case VoteResult::pending:
       break;
   }
 }
 
-void handle(Machine& machine, const Message& message, const TimeoutNow& request) {
-  const auto* follower = std::get_if<Follower>(&machine.role);
-  if (follower == nullptr || follower->leader != message.from || !may_lead(machine)) return;
-  start_election(machine, &request);
+void handle(CoreState& state, const Message& message, const TimeoutNow& request) {
+  const auto* follower = std::get_if<Follower>(&state.role);
+  if (follower == nullptr || follower->leader != message.from || !may_lead(state)) return;
+  start_election(state, &request);
 }
 
 }  // namespace parley::raft

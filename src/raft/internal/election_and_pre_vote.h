@@ -15,32 +15,32 @@ namespace parley::raft {
 
 // Leaves the current role and fails its pending reads. If `term` is newer, also clears the vote and drops the
 // messages that are waiting for the disk.
-void become_follower(Machine& machine, Term term, std::optional<Member> leader);
+void become_follower(CoreState& state, Term term, std::optional<Member> leader);
 
 // Starts a pre-vote, unless this node is the leader or may not lead. While disk_is_behind(), the attempt is
 // postponed from tick to tick.
-void campaign(Machine& machine);
+void campaign(CoreState& state);
 
 // Returns true if this node has entry 1, is allowed to campaign, and is a voter in its last committed
 // configuration or in a later one.
-[[nodiscard]] bool may_lead(const Machine& machine);
+[[nodiscard]] bool may_lead(const CoreState& state);
 
 // Returns true if this follower has heard from its leader, or this leader from a quorum, within the election
 // timeout. While the lease holds, the node ignores pre-vote requests, and ignores vote requests for a newer
 // term unless they are part of a leadership transfer.
-[[nodiscard]] bool lease_holds(const Machine& machine);
+[[nodiscard]] bool lease_holds(const CoreState& state);
 // Returns true if any change to the log, term or vote is not stored yet. Such a node does not campaign: with
 // a hanging disk it could win the pre-vote and depose the leader, but never request votes (docs/consensus.md,
 // C11).
-[[nodiscard]] bool disk_is_behind(const Machine& machine);
+[[nodiscard]] bool disk_is_behind(const CoreState& state);
 
 // Advances the election timer. Called on every tick in all roles except leader.
-void tick_election(Machine& machine);
+void tick_election(CoreState& state);
 
-void handle(Machine& machine, const Message& message, const PreVoteRequest& request);
-void handle(Machine& machine, const Message& message, const PreVoteResponse& response);
-void handle(Machine& machine, const Message& message, const VoteRequest& request);
-void handle(Machine& machine, const Message& message, const VoteResponse& response);
-void handle(Machine& machine, const Message& message, const TimeoutNow& request);
+void handle(CoreState& state, const Message& message, const PreVoteRequest& request);
+void handle(CoreState& state, const Message& message, const PreVoteResponse& response);
+void handle(CoreState& state, const Message& message, const VoteRequest& request);
+void handle(CoreState& state, const Message& message, const VoteResponse& response);
+void handle(CoreState& state, const Message& message, const TimeoutNow& request);
 
 }  // namespace parley::raft

@@ -13,16 +13,16 @@ namespace {
 
 // Records a message from the leader of the current term: becomes its follower if necessary, and resets the
 // election timer.
-void follow(Machine& machine, const Member& leader) {
-  base::ensure(machine.leading() == nullptr, "a term has one leader");
-  auto* follower = std::get_if<Follower>(&machine.role);
+void follow_leader(CoreState& state, const Member& leader) {
+  base::ensure(state.as_leader() == nullptr, "a term has one leader");
+  auto* follower = std::get_if<Follower>(&state.role);
   if (follower == nullptr || !follower->leader) {
-    become_follower(machine, machine.term(), leader);
+    become_follower(state, state.term(), leader);
     return;
   }
   base::ensure(*follower->leader == leader, "a term has one leader");
-  follower->last_leader_contact = machine.now;
-  machine.election_elapsed = 0;
+  follower->last_leader_contact = state.now;
+  state.election_elapsed = 0;
 }
 
 // Returns true if the entries have consecutive indexes, and their terms neither decrease nor exceed the
@@ -38,67 +38,67 @@ bool is_well_formed(const Message& message, const AppendRequest& request) {
   return term <= message.term;
 }
 
-void reject(Machine& machine, const Message& message, const AppendRequest& request) {
+void reject_append(CoreState& state, const Message& message, const AppendRequest& request) {
   const Index hint =
-      machine.log.last_with_term_at_most(std::min(request.prev_index, machine.log.last()), request.prev_term);
-  machine.send(message.from, AppendResponse{.rejected = true,
-                                            .rejected_prev = request.prev_index,
-                                            .hint_index = hint,
-                                            .hint_term = machine.log.term_at(hint).value_or(Term())});
+      state.log.last_with_term_at_most(std::min(request.prev_index, state.log.last()), request.prev_term);
+  state.send(message.from, AppendResponse{.rejected = true,
+                                          .rejected_prev = request.prev_index,
+                                          .hint_index = hint,
+                                          .hint_term = state.log.term_at(hint).value_or(Term())});
 }
 
 // Appends the entries that the log does not have yet, and overwrites conflicting ones. Returns false if an
 // entry holds an invalid configuration. That entry and all later ones are then not appended.
-bool take_entries(Machine& machine, const AppendRequest& request) {
+bool append_entries(CoreState& state, const AppendRequest& request) {
   for (const Entry& entry : request.entries) {
-    if (entry.index <= machine.commit) {
-      base::ensure(machine.log.term_at(entry.index).value_or(entry.term) == entry.term,
+    if (entry.index <= state.commit) {
+      base::ensure(state.log.term_at(entry.index).value_or(entry.term) == entry.term,
                    "a committed entry is the same in every leader's log");
       continue;
     }
-    if (machine.log.matches(entry.index, entry.term)) continue;
-    auto brought = configuration_of(entry);
-    if (!brought) return false;
-    if (entry.index <= machine.log.last()) truncate_log(machine, entry.index);
-    append_to_log(machine, entry, std::move(*brought));
+    if (state.log.matches(entry.index, entry.term)) continue;
+    auto configuration = configuration_of(entry);
+    if (!configuration) return false;
+    if (entry.index <= state.log.last()) truncate_log(state, entry.index);
+    append_to_log(state, entry, std::move(*configuration));
   }
   return true;
 }
 
 }  // namespace
 
-void handle(Machine& machine, const Message& message, const AppendRequest& request) {
+void handle(CoreState& state, const Message& message, const AppendRequest& request) {
   if (!is_well_formed(message, request)) return;
-  follow(machine, message.from);
-  const Index end = ahead(request.prev_index, request.entries.size());
+  follow_leader(state, message.from);
+  const Index end = index_plus(request.prev_index, request.entries.size());
   // Committed entries match every leader's log, so they need no check and may already be compacted.
-  if (request.prev_index > machine.commit && !machine.log.matches(request.prev_index, request.prev_term)) {
-    reject(machine, message, request);
+  if (request.prev_index > state.commit && !state.log.matches(request.prev_index, request.prev_term)) {
+    reject_append(state, message, request);
     return;
   }
-  if (!take_entries(machine, request)) return;
-  const Index match = std::max(end, std::min(machine.commit, machine.log.last()));
-  commit_up_to(machine, std::min(request.commit, match));
-  machine.send_once_stored(message.from, AppendResponse{.match_index = match});
+  if (!append_entries(state, request)) return;
+  const Index match = std::max(end, std::min(state.commit, state.log.last()));
+  commit_up_to(state, std::min(request.commit, match));
+  state.send_once_stored(message.from, AppendResponse{.match_index = match});
 }
 
-void handle(Machine& machine, const Message& message, const HeartbeatRequest& request) {
-  follow(machine, message.from);
+void handle(CoreState& state, const Message& message, const HeartbeatRequest& request) {
+  follow_leader(state, message.from);
   // This is safe without a log check, because the leader never sends a commit index above the index that this
   // node has acknowledged in this term.
-  if (request.commit <= machine.log.last()) commit_up_to(machine, request.commit);
-  if (request.round != 0) machine.send(message.from, HeartbeatResponse{.round = request.round});
+  if (request.commit <= state.log.last()) commit_up_to(state, request.commit);
+  if (request.round != 0) state.send(message.from, HeartbeatResponse{.round = request.round});
 }
 
-void handle(Machine& machine, const Message& message, const SnapshotOffer& offer) {
-  follow(machine, message.from);
+void handle(CoreState& state, const Message& message, const SnapshotOffer& offer) {
+  follow_leader(state, message.from);
   // If the log has the snapshot's last entry, it also has all earlier entries, and no snapshot is needed.
-  if (machine.log.matches(offer.point.index, offer.point.term)) commit_up_to(machine, offer.point.index);
-  if (offer.point.index <= machine.commit) {
-    machine.send_once_stored(message.from, AppendResponse{.match_index = machine.commit});
+  if (state.log.matches(offer.point.index, offer.point.term)) commit_up_to(state, offer.point.index);
+  if (offer.point.index <= state.commit) {
+    state.send_once_stored(message.from, AppendResponse{.match_index = state.commit});
     return;
   }
-  machine.out.snapshot = SnapshotWanted{.from = message.from, .point = offer.point};
+  state.output.snapshot = SnapshotWanted{.from = message.from, .point = offer.point};
 }
 
 }  // namespace parley::raft

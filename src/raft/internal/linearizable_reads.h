@@ -7,18 +7,18 @@
 namespace parley::raft {
 
 // Queues a read. Fails it at once if no leader is known or too many reads are pending.
-void start_read(Machine& machine, std::uint64_t read_id);
+void start_read(CoreState& state, std::uint64_t read_id);
 // Fails all pending reads. Called before the node leaves its current role.
-void fail_reads(Machine& machine);
+void fail_reads(CoreState& state);
 // On a leader, answers the reads whose heartbeat round a quorum has acknowledged.
-void release_confirmed_reads(Machine& machine);
+void release_confirmed_reads(CoreState& state);
 // On a follower, sends the leader one request for all waiting reads. Called for each Output.
-void request_reads(Machine& machine);
+void request_reads(CoreState& state);
 // On a follower, resends an unanswered request at the heartbeat interval, and fails its reads after an
 // election timeout.
-void tick_reads(Machine& machine);
+void tick_reads(CoreState& state);
 
-void handle(Machine& machine, const Message& message, const ReadIndexRequest& request);
-void handle(Machine& machine, const Message& message, const ReadIndexResponse& response);
+void handle(CoreState& state, const Message& message, const ReadIndexRequest& request);
+void handle(CoreState& state, const Message& message, const ReadIndexResponse& response);
 
 }  // namespace parley::raft

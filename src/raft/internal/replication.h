@@ -15,45 +15,45 @@
 namespace parley::raft {
 
 // Turns a candidate that has won its election into the leader, and appends the no-op entry of the new term.
-void start_leading(Machine& machine);
+void become_leader(CoreState& state);
 
 // Returns true if the peer has responded within the election timeout.
-[[nodiscard]] bool is_in_touch(const Machine& machine, const Progress& peer);
+[[nodiscard]] bool is_recently_active(const CoreState& state, const Progress& peer);
 // Returns true if one append could bring the peer up to the commit index.
-[[nodiscard]] bool is_caught_up(const Machine& machine, const Progress& peer);
-[[nodiscard]] bool quorum_is_in_touch(const Machine& machine, const Leader& leader);
+[[nodiscard]] bool is_caught_up(const CoreState& state, const Progress& peer);
+[[nodiscard]] bool is_quorum_active(const CoreState& state, const Leader& leader);
 // Returns true if the newest configuration is joint or not yet committed.
-[[nodiscard]] bool change_is_under_way(const Machine& machine);
+[[nodiscard]] bool is_change_in_progress(const CoreState& state);
 // Returns true if an entry of the leader's own term is committed.
-[[nodiscard]] bool term_has_commit(const Machine& machine, const Leader& leader);
+[[nodiscard]] bool term_has_commit(const CoreState& state, const Leader& leader);
 
-[[nodiscard]] std::expected<Index, ProposeError> propose_command(Machine& machine, Payload data);
-[[nodiscard]] std::expected<Index, ProposeError> propose_no_op(Machine& machine);
-[[nodiscard]] std::expected<Index, ChangeRefusal> propose_change(Machine& machine,
+[[nodiscard]] std::expected<Index, ProposeError> propose_command(CoreState& state, Payload data);
+[[nodiscard]] std::expected<Index, ProposeError> propose_no_op(CoreState& state);
+[[nodiscard]] std::expected<Index, ChangeRefusal> propose_change(CoreState& state,
                                                                  const Configuration& target);
-void transfer(Machine& machine, const Member& target, bool by_order);
+void start_transfer(CoreState& state, const Member& target, bool by_operator);
 
 // On a leader, raises the commit index to the highest index that a quorum has stored. If that commits a
 // configuration, takes the next step of the membership change.
-void advance_commit(Machine& machine);
+void advance_commit(CoreState& state);
 // On a leader, sends all appends, snapshot offers and commit notices that are due, and starts a heartbeat
 // round if reads are waiting for one. Called for each Output.
-void replicate(Machine& machine);
+void replicate(CoreState& state);
 // Steps down if the leader has lost its quorum, expires a leadership transfer, and sends periodic heartbeats.
-void tick_leader(Machine& machine);
+void tick_leader(CoreState& state);
 // Sends a heartbeat with a new round number to every peer, and assigns the waiting reads to that round.
-void start_heartbeat_round(Machine& machine, Leader& leader);
+void start_heartbeat_round(CoreState& state, Leader& leader);
 
 // Implements Core::needed_after_snapshot().
-[[nodiscard]] std::optional<Index> needed_after_snapshot(const Machine& machine);
+[[nodiscard]] std::optional<Index> needed_after_snapshot(const CoreState& state);
 
 // Sends a lagging peer the entries that the caller has read from disk for it.
-void send_fetched(Machine& machine, const FetchRequest& request, std::vector<Entry> entries);
+void send_fetched(CoreState& state, const FetchRequest& request, std::vector<Entry> entries);
 
-void handle(Machine& machine, const Message& message, const AppendRequest& request);
-void handle(Machine& machine, const Message& message, const AppendResponse& response);
-void handle(Machine& machine, const Message& message, const HeartbeatRequest& request);
-void handle(Machine& machine, const Message& message, const HeartbeatResponse& response);
-void handle(Machine& machine, const Message& message, const SnapshotOffer& offer);
+void handle(CoreState& state, const Message& message, const AppendRequest& request);
+void handle(CoreState& state, const Message& message, const AppendResponse& response);
+void handle(CoreState& state, const Message& message, const HeartbeatRequest& request);
+void handle(CoreState& state, const Message& message, const HeartbeatResponse& response);
+void handle(CoreState& state, const Message& message, const SnapshotOffer& offer);
 
 }  // namespace parley::raft

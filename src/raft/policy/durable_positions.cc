@@ -6,45 +6,46 @@
 
 namespace parley::raft {
 
-StoredPlaces::StoredPlaces(const Member& self, const std::vector<StoredPlace>& remembered) : self_(self) {
-  hear(remembered);
+DurablePositions::DurablePositions(const Member& self, const std::vector<DurablePosition>& saved)
+    : self_(self) {
+  hear(saved);
 }
 
-void StoredPlaces::raise(const Member& member, const Place& place) {
-  if (place.index.is_none()) return;
-  Place& known = places_[member];
-  known = std::max(known, place);
+void DurablePositions::raise(const Member& member, const TermAndIndex& position) {
+  if (position.index.is_none()) return;
+  TermAndIndex& known = positions_[member];
+  known = std::max(known, position);
 }
 
-void StoredPlaces::look(const Core& core) {
+void DurablePositions::look(const Core& core) {
   const std::vector<Member> members = all_members(core.configuration());
-  std::erase_if(places_, [&](const auto& place) {
-    return place.first != self_ && std::ranges::find(members, place.first) == members.end();
+  std::erase_if(positions_, [&](const auto& position) {
+    return position.first != self_ && std::ranges::find(members, position.first) == members.end();
   });
   if (core.role() != Role::leader) return;
   raise(self_, {core.term(), core.stored_index()});
   for (const PeerStatus& peer : core.status().peers) raise(peer.member, {core.term(), peer.match});
 }
 
-void StoredPlaces::hear(const std::vector<StoredPlace>& known) {
-  for (const StoredPlace& place : known) raise(place.member, {place.term, place.index});
+void DurablePositions::hear(const std::vector<DurablePosition>& known) {
+  for (const DurablePosition& position : known) raise(position.member, {position.term, position.index});
 }
 
-bool StoredPlaces::has_lost(const Member& member, Term term, Index last) const {
-  const auto known = places_.find(member);
-  return known != places_.end() && Place{term, last} < known->second;
+bool DurablePositions::has_lost(const Member& member, Term term, Index last) const {
+  const auto known = positions_.find(member);
+  return known != positions_.end() && TermAndIndex{term, last} < known->second;
 }
 
-Index StoredPlaces::index_of(const Member& member) const {
-  const auto known = places_.find(member);
-  return known == places_.end() ? Index() : known->second.index;
+Index DurablePositions::index_of(const Member& member) const {
+  const auto known = positions_.find(member);
+  return known == positions_.end() ? Index() : known->second.index;
 }
 
-std::vector<StoredPlace> StoredPlaces::all() const {
-  std::vector<StoredPlace> all;
-  all.reserve(places_.size());
-  for (const auto& [member, place] : places_) {
-    all.push_back({.member = member, .term = place.term, .index = place.index});
+std::vector<DurablePosition> DurablePositions::all() const {
+  std::vector<DurablePosition> all;
+  all.reserve(positions_.size());
+  for (const auto& [member, position] : positions_) {
+    all.push_back({.member = member, .term = position.term, .index = position.index});
   }
   return all;
 }

@@ -17,41 +17,41 @@ namespace parley::raft {
 // States that `member` had stored `term`, and its log up to `index`, either as the leader of that term or in
 // an acknowledgement to that leader. Within `term`, the member's log never ends before `index`. In a later
 // term it may, because a new leader can overwrite uncommitted entries, even with entries of earlier terms.
-struct StoredPlace {
+struct DurablePosition {
   Member member;
   Term term;
   Index index;
-  bool operator==(const StoredPlace&) const = default;
+  bool operator==(const DurablePosition&) const = default;
 };
 
-class StoredPlaces {
+class DurablePositions {
  public:
   // `remembered` is the result of all() that was last saved to disk.
-  StoredPlaces(const Member& self, const std::vector<StoredPlace>& remembered);
+  DurablePositions(const Member& self, const std::vector<DurablePosition>& saved);
 
   // Call this periodically. On a leader, records how far each member has stored the log. In every role,
   // forgets nodes that are no longer members.
   void look(const Core& core);
   // Merges in the records that a peer has sent.
-  void hear(const std::vector<StoredPlace>& known);
+  void hear(const std::vector<DurablePosition>& known);
 
   // Returns true if `member`, whose current term is `term` and whose log ends at `last`, is known to have
   // stored more than that.
   [[nodiscard]] bool has_lost(const Member& member, Term term, Index last) const;
-  [[nodiscard]] std::vector<StoredPlace> all() const;
+  [[nodiscard]] std::vector<DurablePosition> all() const;
   // Returns the recorded index of `member`, or 0 if there is no record.
   [[nodiscard]] Index index_of(const Member& member) const;
 
  private:
-  struct Place {
+  struct TermAndIndex {
     Term term;
     Index index;
-    auto operator<=>(const Place&) const = default;
+    auto operator<=>(const TermAndIndex&) const = default;
   };
-  void raise(const Member& member, const Place& place);
+  void raise(const Member& member, const TermAndIndex& position);
 
   Member self_;
-  std::map<Member, Place> places_;
+  std::map<Member, TermAndIndex> positions_;
 };
 
 }  // namespace parley::raft

@@ -12,29 +12,29 @@ constexpr std::uint64_t kMaxBlockedTimeouts = 16;
 
 }  // namespace
 
-void Fitness::tick(Core& core) {
+void LeaderEligibility::tick(Core& core) {
   ++ticks_;
   comparison_.tick(core, blocked_ticks());
   look(core);
 }
 
-void Fitness::batch_leaves(std::uint64_t number) { on_the_way_.push_back({number, ticks_}); }
+void LeaderEligibility::batch_leaves(std::uint64_t number) { in_flight_.push_back({number, ticks_}); }
 
-void Fitness::batch_stored(std::uint64_t number) {
-  while (!on_the_way_.empty() && on_the_way_.front().number <= number) {
-    on_the_way_.pop_front();
+void LeaderEligibility::batch_stored(std::uint64_t number) {
+  while (!in_flight_.empty() && in_flight_.front().number <= number) {
+    in_flight_.pop_front();
     last_stored_tick_ = ticks_;
     comparison_.own_write_completed();
   }
 }
 
-std::uint64_t Fitness::blocked_ticks() const {
-  return on_the_way_.empty() ? 0 : ticks_ - std::max(on_the_way_.front().since_tick, last_stored_tick_);
+std::uint64_t LeaderEligibility::blocked_ticks() const {
+  return in_flight_.empty() ? 0 : ticks_ - std::max(in_flight_.front().submitted_tick, last_stored_tick_);
 }
 
-std::string_view Fitness::why_not() const { return is_fit() ? "" : trouble(); }
+std::string_view LeaderEligibility::why_not() const { return is_fit() ? "" : trouble(); }
 
-std::string_view Fitness::trouble() const {
+std::string_view LeaderEligibility::trouble() const {
   if (!can_apply_) {
     return "the state cannot be written";
   }
@@ -44,13 +44,13 @@ std::string_view Fitness::trouble() const {
   return "";
 }
 
-void Fitness::look(Core& core) {
+void LeaderEligibility::look(Core& core) {
   const auto timeout_ticks = static_cast<std::uint64_t>(core.config().timing.election_timeout_ticks);
   // Only the age of the oldest batch matters, because under load some batch is always in flight.
-  is_disk_stalled_ = !on_the_way_.empty() && ticks_ - on_the_way_.front().since_tick > timeout_ticks / 2;
+  is_disk_stalled_ = !in_flight_.empty() && ticks_ - in_flight_.front().submitted_tick > timeout_ticks / 2;
   const bool should_yield = core.role() != Role::leader || comparison_.are_others_better() ||
                             blocked_ticks() > kMaxBlockedTimeouts * timeout_ticks;
-  is_unfit_by_disk_ = is_disk_stalled_ && (is_unfit_by_disk_ || should_yield);
+  is_ineligible_by_disk_ = is_disk_stalled_ && (is_ineligible_by_disk_ || should_yield);
   if (is_fit() != may_campaign_) {
     may_campaign_ = is_fit();
     core.may_campaign(may_campaign_);

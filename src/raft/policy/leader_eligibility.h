@@ -18,7 +18,7 @@
 
 namespace parley::raft {
 
-class Fitness {
+class LeaderEligibility {
  public:
   // Call this after every Core::tick(). May append an empty entry to a leader's log (see DiskComparison).
   void tick(Core& core);
@@ -32,9 +32,9 @@ class Fitness {
   // Re-evaluates eligibility without waiting for the next tick, and enables or disables the core's campaigns.
   void look(Core& core);
 
-  [[nodiscard]] bool has_batches_under_way() const { return !on_the_way_.empty(); }
+  [[nodiscard]] bool has_batches_under_way() const { return !in_flight_.empty(); }
   // Returns true if this node is eligible to lead.
-  [[nodiscard]] bool is_fit() const { return can_apply_ && !is_unfit_by_disk_; }
+  [[nodiscard]] bool is_fit() const { return can_apply_ && !is_ineligible_by_disk_; }
   // Returns a human-readable reason why this node is not eligible, or an empty string if it is eligible.
   [[nodiscard]] std::string_view why_not() const;
   // Like why_not(), but also reports the stalled disk of a leader that remains eligible.
@@ -45,7 +45,7 @@ class Fitness {
   // was paused or starved does not mistake the pause for a stalled disk (docs/protocol.md, rule 10).
   struct Batch {
     std::uint64_t number = 0;
-    std::uint64_t since_tick = 0;
+    std::uint64_t submitted_tick = 0;
   };
 
   // Returns how long the disk has had a write pending without completing any.
@@ -54,11 +54,11 @@ class Fitness {
   std::uint64_t ticks_ = 0;
   std::uint64_t last_stored_tick_ = 0;
   DiskComparison comparison_;
-  std::deque<Batch> on_the_way_;  // Oldest first.
+  std::deque<Batch> in_flight_;  // Oldest first.
   bool can_apply_ = true;
   bool is_disk_stalled_ = false;
-  bool is_unfit_by_disk_ = false;  // Once set, stays set until the stall ends.
-  bool may_campaign_ = true;       // The value that was last passed to Core::may_campaign().
+  bool is_ineligible_by_disk_ = false;  // Once set, stays set until the stall ends.
+  bool may_campaign_ = true;            // The value that was last passed to Core::may_campaign().
 };
 
 }  // namespace parley::raft

@@ -9,10 +9,10 @@
 namespace parley::raft {
 namespace {
 
-constexpr std::uint32_t kMostDoublings = 6;
+constexpr std::uint32_t kMaxDoublings = 6;
 
-std::unexpected<StewardRefusal> refuse(StewardError why, std::vector<NodeId> nodes = {}) {
-  return std::unexpected(StewardRefusal{.why = why, .nodes = std::move(nodes)});
+std::unexpected<PolicyRefusal> refuse(PolicyError error, std::vector<NodeId> nodes = {}) {
+  return std::unexpected(PolicyRefusal{.why = error, .nodes = std::move(nodes)});
 }
 
 // Keeps `members` sorted, as Configuration requires.
@@ -39,35 +39,35 @@ const PeerStatus* find_peer(const Status& status, const Member& member) {
 
 // The leader is not in status.peers. It always counts as healthy here, because LeaderEligibility makes an
 // unhealthy leader resign.
-bool is_well(const Status& status, const Member& member) {
+bool is_healthy(const Status& status, const Member& member) {
   const PeerStatus* peer = find_peer(status, member);
   return peer == nullptr ? status.leader == member : peer->recently_active && peer->is_caught_up;
 }
 
-std::size_t count_well(const Status& status, const std::vector<Member>& voters) {
+std::size_t count_healthy(const Status& status, const std::vector<Member>& voters) {
   return static_cast<std::size_t>(
-      std::ranges::count_if(voters, [&](const Member& voter) { return is_well(status, voter); }));
+      std::ranges::count_if(voters, [&](const Member& voter) { return is_healthy(status, voter); }));
 }
 
-bool has_majority(std::size_t well, std::size_t voters) { return well > voters / 2; }
+bool has_majority(std::size_t healthy, std::size_t voters) { return healthy > voters / 2; }
 
 // Returns how many more of `voters` can fail before the healthy ones lose their majority.
-std::size_t spare(const Status& status, const std::vector<Member>& voters) {
+std::size_t tolerable_failures(const Status& status, const std::vector<Member>& voters) {
   const std::size_t needed = voters.size() / 2 + 1;
-  const std::size_t well = count_well(status, voters);
-  return well > needed ? well - needed : 0;
+  const std::size_t healthy = count_healthy(status, voters);
+  return healthy > needed ? healthy - needed : 0;
 }
 
 // Checks the preconditions that all changes of membership or leadership share.
-std::optional<StewardError> obstacle(const Status& status) {
-  if (status.role != Role::leader || status.is_transferring) return StewardError::not_leader;
-  if (!status.lease_holds || !status.term_has_commit) return StewardError::cannot_commit;
-  if (status.change_under_way) return StewardError::change_under_way;
+std::optional<PolicyError> check_preconditions(const Status& status) {
+  if (status.role != Role::leader || status.is_transferring) return PolicyError::not_leader;
+  if (!status.lease_holds || !status.term_has_commit) return PolicyError::cannot_commit;
+  if (status.change_under_way) return PolicyError::change_under_way;
   return std::nullopt;
 }
 
 // Returns `current` without `member`. `current` must not be joint.
-Configuration without(const Configuration& current, const Member& member) {
+Configuration without_member(const Configuration& current, const Member& member) {
   Configuration next = current;
   next.leaves_joint_by_itself = true;
   std::erase(next.voters, member);
@@ -77,26 +77,26 @@ Configuration without(const Configuration& current, const Member& member) {
 
 // Returns the decision to change to `next`. Refuses if the voters change and no majority of the new voters is
 // healthy.
-StewardAnswer change_to(const Status& status, Configuration next) {
-  if (next.voters.empty()) return refuse(StewardError::only_voter);
+PolicyResult change_to(const Status& status, Configuration next) {
+  if (next.voters.empty()) return refuse(PolicyError::only_voter);
   if (next.voters != status.configuration.voters &&
-      !has_majority(count_well(status, next.voters), next.voters.size())) {
+      !has_majority(count_healthy(status, next.voters), next.voters.size())) {
     std::vector<NodeId> missing;
     for (const Member& voter : next.voters) {
-      if (!is_well(status, voter)) missing.push_back(voter.id);
+      if (!is_healthy(status, voter)) missing.push_back(voter.id);
     }
-    return refuse(StewardError::loses_majority, std::move(missing));
+    return refuse(PolicyError::loses_majority, std::move(missing));
   }
   return ChangeMembers{.next = std::move(next)};
 }
 
-std::optional<StewardError> why_not_lead(const Status& status, const Candidacies& candidacies,
-                                         const Member& member) {
-  if (!contains(status.configuration.voters, member)) return StewardError::not_a_voter;
+std::optional<PolicyError> reason_cannot_lead(const Status& status, const Candidacies& candidacies,
+                                              const Member& member) {
+  if (!contains(status.configuration.voters, member)) return PolicyError::not_a_voter;
   const PeerStatus* peer = find_peer(status, member);
-  if (peer == nullptr || !peer->recently_active) return StewardError::silent;
-  if (!peer->is_caught_up) return StewardError::behind;
-  if (!is_fit(candidacies, member.id) || !is_sound(candidacies, member.id)) return StewardError::not_fit;
+  if (peer == nullptr || !peer->recently_active) return PolicyError::silent;
+  if (!peer->is_caught_up) return PolicyError::behind;
+  if (!is_fit(candidacies, member.id) || !is_sound(candidacies, member.id)) return PolicyError::not_fit;
   return std::nullopt;
 }
 
@@ -109,7 +109,7 @@ const PeerStatus* best_candidate(const Status& status, const Candidacies& candid
     return std::pair(priority_of(candidacies, peer.member.id), peer.match);
   };
   for (const PeerStatus& peer : status.peers) {
-    if (why_not_lead(status, candidacies, peer.member) || !may_lead(peer)) continue;
+    if (reason_cannot_lead(status, candidacies, peer.member) || !may_lead(peer)) continue;
     if (best == nullptr || rank(*best) < rank(peer)) best = &peer;
   }
   return best;
@@ -119,31 +119,31 @@ const PeerStatus* best_candidate(const Status& status, const Candidacies& candid
 
 // ---- Ticks and observations ----
 
-std::optional<Decision> Stewardship::tick(const Core& core, const Candidacies& candidacies) {
+std::optional<Decision> MembershipPolicy::tick(const Core& core, const Candidacies& candidacies) {
   ++now_;
-  note_leader(core);
+  track_leader(core);
   if (core.role() != Role::leader) {
-    asked_.reset();
-    abdication_.end();
+    handover_target_.reset();
+    step_down_.end();
     return std::nullopt;
   }
   const Status status = core.status();
-  watch(status, candidacies);
-  note_failed_hand_over(status);
+  observe_peers(status, candidacies);
+  track_failed_handover(status);
   if (!is_fit(candidacies, core.config().self.id)) return abdicate(core, candidacies);
-  abdication_.end();
-  if (obstacle(status)) return std::nullopt;
-  if (auto decision = improve_members(status)) return decision;
-  return improve_leader(status, candidacies);
+  step_down_.end();
+  if (check_preconditions(status)) return std::nullopt;
+  if (auto decision = decide_membership_change(status)) return decision;
+  return decide_handover(status, candidacies);
 }
 
-std::optional<Decision> Stewardship::abdicate(const Core& core, const Candidacies& candidacies) {
+std::optional<Decision> MembershipPolicy::abdicate(const Core& core, const Candidacies& candidacies) {
   if (core.role() != Role::leader) return std::nullopt;
   const auto rank = [&](const PeerStatus& peer) {
     return std::tuple(is_fit(candidacies, peer.member.id), is_sound(candidacies, peer.member.id),
                       peer.is_caught_up, priority_of(candidacies, peer.member.id), peer.match);
   };
-  const auto next = abdication_.next(
+  const auto next = step_down_.next(
       core.status(), now_, core.config().timing.election_timeout_ticks,
       [&](const PeerStatus& one, const PeerStatus& other) { return rank(one) > rank(other); });
   if (!next) return std::nullopt;
@@ -151,62 +151,64 @@ std::optional<Decision> Stewardship::abdicate(const Core& core, const Candidacie
 }
 
 // Every node counts how often each node has lost leadership, so that any future leader has the counts.
-void Stewardship::note_leader(const Core& core) {
+void MembershipPolicy::track_leader(const Core& core) {
   const std::optional<Member> leader = core.leader();
-  if (!leader || (reign_ && reign_->term == core.term())) return;
-  if (reign_) {
-    std::uint32_t& lost = records_[reign_->leader.id].leaderships_lost;
-    if (now_ - reign_->since >= limits_.forgiven_ticks) lost = 0;
+  if (!leader || (tenure_ && tenure_->term == core.term())) return;
+  if (tenure_) {
+    std::uint32_t& lost = histories_[tenure_->leader.id].leaderships_lost;
+    if (now_ - tenure_->since >= limits_.forgiven_ticks) lost = 0;
     ++lost;
   }
-  reign_ = Reign{.leader = *leader, .term = core.term(), .since = now_};
-  watches_.clear();
+  tenure_ = Tenure{.leader = *leader, .term = core.term(), .since = now_};
+  peer_health_.clear();
 }
 
-void Stewardship::watch(const Status& status, const Candidacies& candidacies) {
-  std::erase_if(watches_, [&](const auto& watched) { return find_peer(status, watched.first) == nullptr; });
+void MembershipPolicy::observe_peers(const Status& status, const Candidacies& candidacies) {
+  std::erase_if(peer_health_, [&](const auto& health) { return find_peer(status, health.first) == nullptr; });
   // The configuration does not say whether a learner has been a voter. A leader assumes so of every learner
   // that it inherits, because promoting a new member early costs less than promoting a former voter late.
-  const bool is_new = std::exchange(reign_->has_watched, true);
+  const bool is_new = std::exchange(tenure_->has_observed_peers, true);
   for (const PeerStatus& peer : status.peers) {
     // A new peer counts as just heard from, so it gets the full timeout.
-    Watch& watched =
-        watches_.try_emplace(peer.member, Watch{.heard_at = now_, .is_new = is_new}).first->second;
-    if (peer.recently_active) watched.heard_at = now_;
-    if (!is_well(status, peer.member) || !is_fit(candidacies, peer.member.id)) {
-      watched.well_since.reset();
-    } else if (!watched.well_since) {
-      watched.well_since = now_;
+    PeerHealth& health =
+        peer_health_.try_emplace(peer.member, PeerHealth{.last_active_tick = now_, .is_new = is_new})
+            .first->second;
+    if (peer.recently_active) health.last_active_tick = now_;
+    if (!is_healthy(status, peer.member) || !is_fit(candidacies, peer.member.id)) {
+      health.healthy_since.reset();
+    } else if (!health.healthy_since) {
+      health.healthy_since = now_;
     }
-    if (contains(status.configuration.voters, peer.member)) watched.is_new = false;
+    if (contains(status.configuration.voters, peer.member)) health.is_new = false;
   }
 }
 
 // If the handover ended and this node still leads, the target could not take over, for a reason that is not
 // visible here. Each attempt briefly blocks proposals, so the failure counts as a lost leadership and
 // lengthens the wait before the next attempt.
-void Stewardship::note_failed_hand_over(const Status& status) {
-  if (!asked_ || status.is_transferring) return;
-  ++records_[asked_->id].leaderships_lost;
-  if (const auto watched = watches_.find(*asked_); watched != watches_.end() && watched->second.well_since) {
-    watched->second.well_since = now_;
+void MembershipPolicy::track_failed_handover(const Status& status) {
+  if (!handover_target_ || status.is_transferring) return;
+  ++histories_[handover_target_->id].leaderships_lost;
+  if (const auto health = peer_health_.find(*handover_target_);
+      health != peer_health_.end() && health->second.healthy_since) {
+    health->second.healthy_since = now_;
   }
-  asked_.reset();
+  handover_target_.reset();
 }
 
-bool Stewardship::was_well_for(const Member& member, std::uint64_t ticks) const {
-  const auto watched = watches_.find(member);
-  return watched != watches_.end() && watched->second.well_since &&
-         now_ - *watched->second.well_since >= ticks;
+bool MembershipPolicy::was_healthy_for(const Member& member, std::uint64_t ticks) const {
+  const auto health = peer_health_.find(member);
+  return health != peer_health_.end() && health->second.healthy_since &&
+         now_ - *health->second.healthy_since >= ticks;
 }
 
-std::uint64_t Stewardship::doubled(std::uint64_t ticks, std::uint32_t times) const {
-  return ticks << std::min(times, kMostDoublings);
+std::uint64_t MembershipPolicy::with_backoff(std::uint64_t ticks, std::uint32_t times) const {
+  return ticks << std::min(times, kMaxDoublings);
 }
 
-Stewardship::Record Stewardship::record_of(NodeId id) const {
-  const auto record = records_.find(id);
-  return record == records_.end() ? Record{} : record->second;
+MembershipPolicy::NodeHistory MembershipPolicy::history_of(NodeId id) const {
+  const auto history = histories_.find(id);
+  return history == histories_.end() ? NodeHistory{} : history->second;
 }
 
 // ---- The leader's automatic decisions ----
@@ -214,159 +216,164 @@ Stewardship::Record Stewardship::record_of(NodeId id) const {
 // A new member must first stay healthy for `settled_ticks`. A former voter is promoted without that wait,
 // because until then the cluster tolerates fewer failures than its size promises. A node that comes and goes
 // still causes at most two changes per `gone_ticks`.
-bool Stewardship::may_vote(const Status& status, const Member& learner) const {
-  const auto watched = watches_.find(learner);
+bool MembershipPolicy::may_promote(const Status& status, const Member& learner) const {
+  const auto health = peer_health_.find(learner);
   const PeerStatus* peer = find_peer(status, learner);
-  if (watched == watches_.end() || peer == nullptr) return false;
-  if (watched->second.is_new) return was_well_for(learner, limits_.settled_ticks);
+  if (health == peer_health_.end() || peer == nullptr) return false;
+  if (health->second.is_new) return was_healthy_for(learner, limits_.settled_ticks);
   // A node that is not eligible to lead can still vote, if it shows that its disk stores the log.
-  return was_well_for(learner, 0) || (is_well(status, learner) && peer->match >= status.commit);
+  return was_healthy_for(learner, 0) || (is_healthy(status, learner) && peer->match >= status.commit);
 }
 
-std::vector<Member> Stewardship::settled_learners(const Status& status) const {
-  std::vector<Member> settled = status.configuration.learners;
-  std::erase_if(settled, [&](const Member& learner) { return !may_vote(status, learner); });
+std::vector<Member> MembershipPolicy::learners_to_promote(const Status& status) const {
+  std::vector<Member> promoted = status.configuration.learners;
+  std::erase_if(promoted, [&](const Member& learner) { return !may_promote(status, learner); });
   // Two voters tolerate no failure: losing either one stops the cluster. So a second node stays a learner
   // until a third is ready.
-  if (status.configuration.voters.size() == 1 && settled.size() == 1) settled.clear();
-  return settled;
+  if (status.configuration.voters.size() == 1 && promoted.size() == 1) promoted.clear();
+  return promoted;
 }
 
 // Returns as many inactive voters as can be demoted while leaving an odd number of voters, and at least
 // `min_voters`. An even number tolerates no more failures than the next smaller odd number. `voter_count`
 // includes the learners that the same change promotes.
-std::vector<Member> Stewardship::gone_voters(const Status& status, std::size_t voters) const {
-  std::vector<std::pair<std::uint64_t, Member>> silent;
-  for (const auto& [member, watched] : watches_) {
-    if (contains(status.configuration.voters, member) && now_ - watched.heard_at >= limits_.gone_ticks) {
-      silent.emplace_back(watched.heard_at, member);
+std::vector<Member> MembershipPolicy::voters_to_demote(const Status& status, std::size_t voter_count) const {
+  std::vector<std::pair<std::uint64_t, Member>> inactive;
+  for (const auto& [member, health] : peer_health_) {
+    if (contains(status.configuration.voters, member) &&
+        now_ - health.last_active_tick >= limits_.gone_ticks) {
+      inactive.emplace_back(health.last_active_tick, member);
     }
   }
-  std::ranges::sort(silent);  // The voter that has been inactive for longest comes first.
-  std::size_t count = silent.size();
-  while (count > 0 && (voters < limits_.min_voters + count || (voters - count) % 2 == 0)) --count;
-  std::vector<Member> gone;
-  for (std::size_t i = 0; i < count; ++i) gone.push_back(silent[i].second);
-  return gone;
+  std::ranges::sort(inactive);  // The voter that has been inactive for longest comes first.
+  std::size_t count = inactive.size();
+  while (count > 0 && (voter_count < limits_.min_voters + count || (voter_count - count) % 2 == 0)) --count;
+  std::vector<Member> demoted;
+  for (std::size_t i = 0; i < count; ++i) demoted.push_back(inactive[i].second);
+  return demoted;
 }
 
-std::optional<Decision> Stewardship::improve_members(const Status& status) const {
-  const std::vector<Member> settled = settled_learners(status);
-  const std::vector<Member> gone = gone_voters(status, status.configuration.voters.size() + settled.size());
-  if (settled.empty() && gone.empty()) return std::nullopt;
+std::optional<Decision> MembershipPolicy::decide_membership_change(const Status& status) const {
+  const std::vector<Member> promoted = learners_to_promote(status);
+  const std::vector<Member> demoted =
+      voters_to_demote(status, status.configuration.voters.size() + promoted.size());
+  if (promoted.empty() && demoted.empty()) return std::nullopt;
   Configuration next = status.configuration;
   next.leaves_joint_by_itself = true;
-  for (const Member& learner : settled) {
+  for (const Member& learner : promoted) {
     std::erase(next.learners, learner);
     insert(next.voters, learner);
   }
-  for (const Member& voter : gone) {
+  for (const Member& voter : demoted) {
     std::erase(next.voters, voter);
     insert(next.learners, voter);
   }
-  const StewardAnswer answer = change_to(status, std::move(next));
-  if (!answer) return std::nullopt;
-  return *answer;
+  const PolicyResult result = change_to(status, std::move(next));
+  if (!result) return std::nullopt;
+  return *result;
 }
 
 // A leader that is not sound (see Candidacy) hands over as soon as a peer reports that it is sound. It waits
 // for an explicit report, because otherwise unsound nodes would pass leadership around in a circle. A sound
 // leader hands over only to a higher priority, and not if an operator chose it.
-std::optional<Decision> Stewardship::improve_leader(const Status& status, const Candidacies& candidacies) {
+std::optional<Decision> MembershipPolicy::decide_handover(const Status& status,
+                                                          const Candidacies& candidacies) {
   const PeerStatus* best = nullptr;
   if (!is_sound(candidacies, status.leader->id)) {
     best = best_candidate(status, candidacies, [&](const PeerStatus& peer) {
       if (!says_it_is_sound(candidacies, peer.member.id)) return false;
-      const std::uint32_t lost = record_of(peer.member.id).leaderships_lost;
-      return lost == 0 || was_well_for(peer.member, doubled(limits_.settled_ticks, lost));
+      const std::uint32_t lost = history_of(peer.member.id).leaderships_lost;
+      return lost == 0 || was_healthy_for(peer.member, with_backoff(limits_.settled_ticks, lost));
     });
   } else if (!status.leads_by_order) {
-    best = find_better(status, candidacies);
+    best = find_higher_priority(status, candidacies);
   }
   if (best == nullptr) return std::nullopt;
-  asked_ = best->member;
+  handover_target_ = best->member;
   return HandOver{.to = best->member};
 }
 
-const PeerStatus* Stewardship::find_better(const Status& status, const Candidacies& candidacies) const {
-  const std::uint32_t own = priority_of(candidacies, status.leader->id);
+const PeerStatus* MembershipPolicy::find_higher_priority(const Status& status,
+                                                         const Candidacies& candidacies) const {
+  const std::uint32_t own_priority = priority_of(candidacies, status.leader->id);
   return best_candidate(status, candidacies, [&](const PeerStatus& peer) {
-    const std::uint32_t lost = record_of(peer.member.id).leaderships_lost;
-    return priority_of(candidacies, peer.member.id) > own &&
-           was_well_for(peer.member, doubled(limits_.patience_ticks, lost));
+    const std::uint32_t lost = history_of(peer.member.id).leaderships_lost;
+    return priority_of(candidacies, peer.member.id) > own_priority &&
+           was_healthy_for(peer.member, with_backoff(limits_.patience_ticks, lost));
   });
 }
 
 // ---- Requests from joining nodes and from operators ----
 
-StewardAnswer Stewardship::take_in(const Core& core, const Member& asker) const {
+PolicyResult MembershipPolicy::take_in(const Core& core, const Member& applicant) const {
   const Status status = core.status();
-  if (status.role != Role::leader) return refuse(StewardError::not_leader);
-  if (is_member(status.configuration, asker)) return std::nullopt;
-  if (const auto error = obstacle(status)) return refuse(*error);
+  if (status.role != Role::leader) return refuse(PolicyError::not_leader);
+  if (is_member(status.configuration, applicant)) return std::nullopt;
+  if (const auto error = check_preconditions(status)) return refuse(*error);
   Configuration next = status.configuration;
-  if (const auto known = find_member(status.configuration, asker.id)) {
-    const auto watched = watches_.find(*known);
-    if (watched == watches_.end() || now_ - watched->second.heard_at < limits_.lives_ticks) {
-      return refuse(StewardError::id_lives);
+  if (const auto known = find_member(status.configuration, applicant.id)) {
+    const auto health = peer_health_.find(*known);
+    if (health == peer_health_.end() || now_ - health->second.last_active_tick < limits_.lives_ticks) {
+      return refuse(PolicyError::id_lives);
     }
-    next = without(status.configuration, *known);
+    next = without_member(status.configuration, *known);
   } else if (all_members(status.configuration).size() >= limits_.max_members) {
-    return refuse(StewardError::too_many_members);
+    return refuse(PolicyError::too_many_members);
   }
   next.leaves_joint_by_itself = true;
-  insert(next.learners, asker);
+  insert(next.learners, applicant);
   return change_to(status, std::move(next));
 }
 
-StewardAnswer Stewardship::add(const Core& core, const Member& added) const {
+PolicyResult MembershipPolicy::add(const Core& core, const Member& added) const {
   if (core.role() == Role::leader && find_member(core.configuration(), added.id)) {
-    return refuse(StewardError::already_member);
+    return refuse(PolicyError::already_member);
   }
   return take_in(core, added);
 }
 
-StewardAnswer Stewardship::remove(const Core& core, NodeId id, bool force) const {
+PolicyResult MembershipPolicy::remove(const Core& core, NodeId id, bool force) const {
   const Status status = core.status();
-  if (const auto error = obstacle(status)) return refuse(*error);
+  if (const auto error = check_preconditions(status)) return refuse(*error);
   const auto known = find_member(status.configuration, id);
-  if (!known) return refuse(StewardError::not_member);
-  Configuration next = without(status.configuration, *known);
-  StewardAnswer answer = change_to(status, next);
-  if (answer && !force && spare(status, next.voters) == 0 && spare(status, status.configuration.voters) > 0) {
-    return refuse(StewardError::loses_spare);
+  if (!known) return refuse(PolicyError::not_member);
+  Configuration next = without_member(status.configuration, *known);
+  PolicyResult result = change_to(status, next);
+  if (result && !force && tolerable_failures(status, next.voters) == 0 &&
+      tolerable_failures(status, status.configuration.voters) > 0) {
+    return refuse(PolicyError::loses_spare);
   }
-  return answer;
+  return result;
 }
 
-StewardAnswer Stewardship::replace(const Core& core, NodeId id) const {
+PolicyResult MembershipPolicy::replace(const Core& core, NodeId id) const {
   const Status status = core.status();
-  if (const auto error = obstacle(status)) return refuse(*error);
+  if (const auto error = check_preconditions(status)) return refuse(*error);
   const auto known = find_member(status.configuration, id);
-  if (!known) return refuse(StewardError::not_member);
+  if (!known) return refuse(PolicyError::not_member);
   if (const PeerStatus* peer = find_peer(status, *known); peer == nullptr || peer->recently_active) {
-    return refuse(StewardError::still_alive);
+    return refuse(PolicyError::still_alive);
   }
   if (!contains(status.configuration.voters, *known)) return std::nullopt;
-  Configuration next = without(status.configuration, *known);
+  Configuration next = without_member(status.configuration, *known);
   insert(next.learners, *known);
   return change_to(status, std::move(next));
 }
 
-StewardAnswer Stewardship::transfer(const Core& core, const Candidacies& candidacies, NodeId to) const {
+PolicyResult MembershipPolicy::transfer(const Core& core, const Candidacies& candidacies, NodeId to) const {
   const Status status = core.status();
-  if (const auto error = obstacle(status); error && *error != StewardError::change_under_way) {
+  if (const auto error = check_preconditions(status); error && *error != PolicyError::change_under_way) {
     return refuse(*error);
   }
   if (to.is_none()) {
     const PeerStatus* best = best_candidate(status, candidacies, [](const PeerStatus&) { return true; });
-    if (best == nullptr) return refuse(StewardError::nobody_fit);
+    if (best == nullptr) return refuse(PolicyError::nobody_fit);
     return HandOver{.to = best->member, .by_order = true};
   }
   const auto known = find_member(status.configuration, to);
-  if (!known) return refuse(StewardError::not_member);
+  if (!known) return refuse(PolicyError::not_member);
   if (status.leader == known) return std::nullopt;
-  if (const auto error = why_not_lead(status, candidacies, *known)) return refuse(*error);
+  if (const auto error = reason_cannot_lead(status, candidacies, *known)) return refuse(*error);
   return HandOver{.to = *known, .by_order = true};
 }
 

@@ -33,7 +33,7 @@
 namespace parley::raft {
 
 // Durations are in ticks of the core. The defaults assume ticks of 20 ms.
-struct StewardshipLimits {
+struct MembershipPolicyLimits {
   std::size_t max_members = 9;  // Voters and learners together.
   std::size_t min_voters = 3;   // Automatic demotion never leaves fewer voters than this.
   // A new incarnation may replace a member only after that member has been inactive for this long.
@@ -66,7 +66,7 @@ using Decision = std::variant<ChangeMembers, HandOver, StepDown>;
 
 // The reason why MembershipPolicy rejected a request. A comment that begins with method names applies only to
 // those methods.
-enum class StewardError : std::uint8_t {
+enum class PolicyError : std::uint8_t {
   not_leader,        // This node is not the leader, or is handing over. Ask the leader.
   cannot_commit,     // The leader has no active quorum, or no commit in its term yet. Retry.
   change_under_way,  // Another membership change is in progress. Retry.
@@ -84,17 +84,17 @@ enum class StewardError : std::uint8_t {
   not_fit,           // transfer: the target reports that it cannot lead.
   nobody_fit,        // transfer without a target: no other voter can lead.
 };
-struct StewardRefusal {
-  StewardError why = StewardError::not_leader;
+struct PolicyRefusal {
+  PolicyError why = PolicyError::not_leader;
   std::vector<NodeId> nodes{};  // For `loses_majority`: the voters that are not healthy.
-  bool operator==(const StewardRefusal&) const = default;
+  bool operator==(const PolicyRefusal&) const = default;
 };
 // The result of a request: a decision, a refusal, or nullopt if the cluster is already as requested.
-using StewardAnswer = std::expected<std::optional<Decision>, StewardRefusal>;
+using PolicyResult = std::expected<std::optional<Decision>, PolicyRefusal>;
 
-class Stewardship {
+class MembershipPolicy {
  public:
-  explicit Stewardship(StewardshipLimits limits = {}) : limits_(limits) {}
+  explicit MembershipPolicy(MembershipPolicyLimits limits = {}) : limits_(limits) {}
 
   // Call this after every Core::tick() in every role, because followers also track which nodes lose
   // leadership. Only a leader returns a decision.
@@ -107,65 +107,67 @@ class Stewardship {
 
   // Admits `applicant`, a running node with an empty log, as a learner. If an inactive member has the same
   // id, the applicant replaces it. Repeating the request is harmless.
-  [[nodiscard]] StewardAnswer take_in(const Core& core, const Member& asker) const;
+  [[nodiscard]] PolicyResult take_in(const Core& core, const Member& applicant) const;
 
   // The next four methods handle an operator's requests.
   //
   // Like take_in(), but fails if any member already has this id.
-  [[nodiscard]] StewardAnswer add(const Core& core, const Member& added) const;
+  [[nodiscard]] PolicyResult add(const Core& core, const Member& added) const;
   // Removes a member. Unless `force` is set, fails if the cluster would lose its ability to tolerate a
   // failure.
-  [[nodiscard]] StewardAnswer remove(const Core& core, NodeId id, bool force) const;
+  [[nodiscard]] PolicyResult remove(const Core& core, NodeId id, bool force) const;
   // Declares that this member's log is permanently lost, and demotes the member to a learner. The next node
   // that joins with the same id and an empty log replaces it.
-  [[nodiscard]] StewardAnswer replace(const Core& core, NodeId id) const;
+  [[nodiscard]] PolicyResult replace(const Core& core, NodeId id) const;
   // Transfers leadership to the node `to`, or to the best other voter if `to` is none. The new leader is not
   // displaced by higher priorities for as long as it leads.
-  [[nodiscard]] StewardAnswer transfer(const Core& core, const Candidacies& candidacies, NodeId to) const;
+  [[nodiscard]] PolicyResult transfer(const Core& core, const Candidacies& candidacies, NodeId to) const;
 
  private:
   // This leader's observations of one peer. Times are ticks.
-  struct Watch {
-    std::uint64_t heard_at = 0;
+  struct PeerHealth {
+    std::uint64_t last_active_tick = 0;
     // The start of the current unbroken period in which the peer was healthy and eligible to lead.
-    std::optional<std::uint64_t> well_since;
+    std::optional<std::uint64_t> healthy_since;
     bool is_new = false;  // True if this leader added the member and the member has not been a voter yet.
   };
   // The history of one node id, which is kept across terms.
-  struct Record {
+  struct NodeHistory {
     std::uint32_t leaderships_lost = 0;
   };
   // One node's period as the leader.
-  struct Reign {
+  struct Tenure {
     Member leader;
     Term term;
     std::uint64_t since = 0;
     // True once `peer_health_` covers the members that this node inherited on becoming the leader.
-    bool has_watched = false;
+    bool has_observed_peers = false;
   };
 
-  void note_leader(const Core& core);
-  void watch(const Status& status, const Candidacies& candidacies);
-  void note_failed_hand_over(const Status& status);
-  [[nodiscard]] bool was_well_for(const Member& member, std::uint64_t ticks) const;
-  [[nodiscard]] std::uint64_t doubled(std::uint64_t ticks, std::uint32_t times) const;
-  [[nodiscard]] Record record_of(NodeId id) const;
-  [[nodiscard]] bool may_vote(const Status& status, const Member& learner) const;
-  [[nodiscard]] std::vector<Member> settled_learners(const Status& status) const;
-  [[nodiscard]] std::vector<Member> gone_voters(const Status& status, std::size_t voters) const;
-  [[nodiscard]] std::optional<Decision> improve_members(const Status& status) const;
-  [[nodiscard]] std::optional<Decision> improve_leader(const Status& status, const Candidacies& candidacies);
+  void track_leader(const Core& core);
+  void observe_peers(const Status& status, const Candidacies& candidacies);
+  void track_failed_handover(const Status& status);
+  [[nodiscard]] bool was_healthy_for(const Member& member, std::uint64_t ticks) const;
+  [[nodiscard]] std::uint64_t with_backoff(std::uint64_t ticks, std::uint32_t times) const;
+  [[nodiscard]] NodeHistory history_of(NodeId id) const;
+  [[nodiscard]] bool may_promote(const Status& status, const Member& learner) const;
+  [[nodiscard]] std::vector<Member> learners_to_promote(const Status& status) const;
+  [[nodiscard]] std::vector<Member> voters_to_demote(const Status& status, std::size_t voter_count) const;
+  [[nodiscard]] std::optional<Decision> decide_membership_change(const Status& status) const;
+  [[nodiscard]] std::optional<Decision> decide_handover(const Status& status, const Candidacies& candidacies);
   // Returns the best voter that has a higher priority than the leader and has been healthy for long enough,
   // or nullptr.
-  [[nodiscard]] const PeerStatus* find_better(const Status& status, const Candidacies& candidacies) const;
+  [[nodiscard]] const PeerStatus* find_higher_priority(const Status& status,
+                                                       const Candidacies& candidacies) const;
 
-  StewardshipLimits limits_;
+  MembershipPolicyLimits limits_;
   std::uint64_t now_ = 0;
-  std::optional<Reign> reign_;       // Of the most recent known leader.
-  std::map<Member, Watch> watches_;  // Filled only while this node leads.
-  std::map<NodeId, Record> records_;
-  std::optional<Member> asked_;  // The target of an automatic handover whose outcome is not known yet.
-  Abdication abdication_;
+  std::optional<Tenure> tenure_;              // Of the most recent known leader.
+  std::map<Member, PeerHealth> peer_health_;  // Filled only while this node leads.
+  std::map<NodeId, NodeHistory> histories_;
+  std::optional<Member>
+      handover_target_;  // The target of an automatic handover whose outcome is not known yet.
+  StepDownProcedure step_down_;
 };
 
 }  // namespace parley::raft

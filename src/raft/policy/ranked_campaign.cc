@@ -22,30 +22,31 @@ void RankedCampaign::begin(const Core& core, const Member& lost, const Candidaci
   // The remaining voters are ranked by descending priority, and then by ascending id.
   const auto comes_before = [&](NodeId one, NodeId other) {
     const std::uint32_t priority = priority_of(candidacies, one);
-    const std::uint32_t others = priority_of(candidacies, other);
-    return priority == others ? one < other : priority > others;
+    const std::uint32_t other_priority = priority_of(candidacies, other);
+    return priority == other_priority ? one < other : priority > other_priority;
   };
   std::int64_t rank = 0;
-  std::int64_t left = 0;
+  std::int64_t remaining_voters = 0;
   const Configuration& configuration = core.configuration();
   for (const auto* voters : {&configuration.voters, &configuration.outgoing_voters}) {
     for (const Member& voter : *voters) {
       if (voter != lost) {
-        ++left;
+        ++remaining_voters;
         rank += comes_before(voter.id, core.config().self.id) ? 1 : 0;
       }
     }
   }
   due_us_ = now_us + rank * kRankStep_us + jitter_us();
-  last_turn_at_us_ = now_us + election_timeout_us_ + election_timeout_us_ / 10;
-  next_wait_us_ = std::max<std::int64_t>(left, 1) * kRankStep_us;
+  last_attempt_at_us_ = now_us + election_timeout_us_ + election_timeout_us_ / 10;
+  next_wait_us_ = std::max<std::int64_t>(remaining_voters, 1) * kRankStep_us;
   term_ = core.term();
 }
 
 // The delay exceeds kRankStep_us, because the other node must sync its disk before it requests votes.
 void RankedCampaign::give_way(std::int64_t now_us) {
   if (due_us_) {
-    due_us_ = std::max(*due_us_, std::min(now_us + election_timeout_us_ / 5, last_turn_at_us_) + jitter_us());
+    due_us_ =
+        std::max(*due_us_, std::min(now_us + election_timeout_us_ / 5, last_attempt_at_us_) + jitter_us());
   }
 }
 
@@ -57,7 +58,7 @@ bool RankedCampaign::take_turn(const Core& core, std::int64_t now_us) {
     due_us_.reset();
     return false;
   }
-  const bool is_last = now_us >= last_turn_at_us_;
+  const bool is_last = now_us >= last_attempt_at_us_;
   if (core.is_disk_behind() && !is_last) {
     // The core does not campaign until its log and vote are stored.
     due_us_ = now_us + kRankStep_us + jitter_us();
@@ -66,17 +67,17 @@ bool RankedCampaign::take_turn(const Core& core, std::int64_t now_us) {
   // A new term means that an election is in progress, possibly this node's own. Skip this attempt and wait at
   // least half an election timeout. That lets a node with a slow disk finish the election, and still resolves
   // a split vote sooner than the core's timer would.
-  const bool is_disturbed = core.term() != term_;
+  const bool has_term_changed = core.term() != term_;
   term_ = core.term();
   if (is_last) {
     due_us_.reset();
   } else {
     const std::int64_t wait_us =
-        is_disturbed ? std::max(next_wait_us_, election_timeout_us_ / 2) : next_wait_us_;
-    due_us_ = std::min(now_us + wait_us, last_turn_at_us_) + jitter_us();
+        has_term_changed ? std::max(next_wait_us_, election_timeout_us_ / 2) : next_wait_us_;
+    due_us_ = std::min(now_us + wait_us, last_attempt_at_us_) + jitter_us();
     next_wait_us_ *= 2;
   }
-  return !is_disturbed;
+  return !has_term_changed;
 }
 
 }  // namespace parley::raft

@@ -45,7 +45,7 @@ class RankedCampaign {
   const std::int64_t election_timeout_us_;
   std::minstd_rand random_;
   std::optional<std::int64_t> due_us_;
-  std::int64_t last_turn_at_us_ = 0;
+  std::int64_t last_attempt_at_us_ = 0;
   std::int64_t next_wait_us_ = 0;
   Term term_;  // The core's term at the previous attempt, or at begin().
 };

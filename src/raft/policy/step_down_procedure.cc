@@ -6,7 +6,7 @@ namespace parley::raft {
 namespace {
 
 // Returns the other voters that have responded within the election timeout.
-std::vector<PeerStatus> voters_in_touch(const Status& status) {
+std::vector<PeerStatus> active_voters(const Status& status) {
   std::vector<PeerStatus> voters = status.peers;
   std::erase_if(voters, [&](const PeerStatus& peer) {
     return !peer.recently_active ||
@@ -21,36 +21,36 @@ std::vector<PeerStatus> voters_in_touch(const Status& status) {
 // tried. When all have been tried, another round begins if any voter is still catching up, because this node
 // may be the only one that has the missing entries. Otherwise this node steps down and leaves the election to
 // the others.
-std::optional<std::optional<Member>> Abdication::next(const Status& status, std::uint64_t now_ticks,
-                                                      std::uint64_t patience_ticks,
-                                                      const IsBetter& is_better) {
+std::optional<std::optional<Member>> StepDownProcedure::next(const Status& status, std::uint64_t now_ticks,
+                                                             std::uint64_t timeout_ticks,
+                                                             const IsBetter& is_better) {
   // The next handover must begin in the same tick in which the core abandons the previous one. Otherwise the
   // core would accept the waiting proposals in between.
-  if (!asked_.empty() && now_ticks - asked_since_ < patience_ticks) return std::nullopt;
-  asked_since_ = now_ticks;
-  const std::vector<PeerStatus> voters = voters_in_touch(status);
-  std::vector<PeerStatus> left = voters;
-  std::erase_if(left, [this](const PeerStatus& peer) {
-    return std::ranges::find(asked_, peer.member) != asked_.end();
+  if (!tried_.empty() && now_ticks - last_attempt_tick_ < timeout_ticks) return std::nullopt;
+  last_attempt_tick_ = now_ticks;
+  const std::vector<PeerStatus> voters = active_voters(status);
+  std::vector<PeerStatus> untried = voters;
+  std::erase_if(untried, [this](const PeerStatus& peer) {
+    return std::ranges::find(tried_, peer.member) != tried_.end();
   });
-  if (left.empty()) {
-    asked_.clear();
-    left = voters;
+  if (untried.empty()) {
+    tried_.clear();
+    untried = voters;
     if (std::ranges::none_of(voters, [this](const PeerStatus& peer) { return has_advanced(peer); })) {
       return std::optional<Member>();
     }
   }
-  if (asked_.empty()) at_first_question_ = voters;
-  const Member best = std::ranges::max_element(left, [&](const PeerStatus& a, const PeerStatus& b) {
+  if (tried_.empty()) peers_at_round_start_ = voters;
+  const Member best = std::ranges::max_element(untried, [&](const PeerStatus& a, const PeerStatus& b) {
                         return is_better(b, a);
                       })->member;
-  asked_.push_back(best);
+  tried_.push_back(best);
   return best;
 }
 
-bool Abdication::has_advanced(const PeerStatus& peer) const {
-  const auto before = std::ranges::find(at_first_question_, peer.member, &PeerStatus::member);
-  return before == at_first_question_.end() || before->match < peer.match;
+bool StepDownProcedure::has_advanced(const PeerStatus& peer) const {
+  const auto before = std::ranges::find(peers_at_round_start_, peer.member, &PeerStatus::member);
+  return before == peers_at_round_start_.end() || before->match < peer.match;
 }
 
 }  // namespace parley::raft

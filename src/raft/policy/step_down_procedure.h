@@ -12,7 +12,7 @@
 
 namespace parley::raft {
 
-class Abdication {
+class StepDownProcedure {
  public:
   // Returns true if the first of two active voters would make a better leader than the second.
   using IsBetter = std::function<bool(const PeerStatus&, const PeerStatus&)>;
@@ -21,19 +21,19 @@ class Abdication {
   //   - A member: hand over to that member.
   //   - An empty inner optional: step down.
   [[nodiscard]] std::optional<std::optional<Member>> next(const Status& status, std::uint64_t now_ticks,
-                                                          std::uint64_t patience_ticks,
+                                                          std::uint64_t timeout_ticks,
                                                           const IsBetter& is_better);
   // Resets the procedure. Call this when the node is eligible again or is not the leader.
-  void end() { asked_.clear(); }
+  void end() { tried_.clear(); }
 
  private:
   // Returns true if the peer's log has grown since the current round of attempts began, or if the peer was
   // not an active voter then.
   [[nodiscard]] bool has_advanced(const PeerStatus& peer) const;
 
-  std::vector<Member> asked_;
-  std::uint64_t asked_since_ = 0;  // The tick at which the latest handover began.
-  std::vector<PeerStatus> at_first_question_;
+  std::vector<Member> tried_;
+  std::uint64_t last_attempt_tick_ = 0;  // The tick at which the latest handover began.
+  std::vector<PeerStatus> peers_at_round_start_;
 };
 
 }  // namespace parley::raft

@@ -22,8 +22,8 @@ using CallBasePtr = std::shared_ptr<CallBase>;
 
 // Returns the session that the token in "Bearer TOKEN" identifies. Checks only the token's format and
 // authentication tag, not whether the session still exists.
-[[nodiscard]] base::Result<chat::SessionHash> session_of(const node::ChatNode& node,
-                                                         const std::string& authorization);
+[[nodiscard]] base::Result<chat::SessionHash> session_from_token(const node::ChatNode& node,
+                                                                 const std::string& authorization);
 
 using SessionQuery = std::move_only_function<void(chat::Reader& reader, const chat::SessionInfo& caller,
                                                   const node::AsOf& as_of)>;
@@ -32,35 +32,35 @@ using SessionQuery = std::move_only_function<void(chat::Reader& reader, const ch
 // and is refused only if it is still missing.
 void read_as_session(const CallBasePtr& call, bool stale, SessionQuery query);
 // Like read_as_session(), but for a stream. Errors are passed to `on_error`.
-void with_session(Service::State& service, const chat::SessionHash& session, node::Deadline deadline,
-                  bool stale, SessionQuery query, std::move_only_function<void(base::Error)> refuse);
+void read_with_session(Service::State& service, const chat::SessionHash& session, node::Deadline deadline,
+                       bool stale, SessionQuery query, std::move_only_function<void(base::Error)> on_error);
 
 using Query = std::move_only_function<void(chat::Reader& reader, const node::AsOf& as_of)>;
 // Runs `query` without requiring a token.
-void read_as_anybody(const CallBasePtr& call, bool stale, Query query);
+void read_unauthenticated(const CallBasePtr& call, bool stale, Query query);
 // Runs `query` linearizably if the caller is the operator, or is an admin in that same read snapshot.
 void read_as_admin(const CallBasePtr& call, Query query);
 [[nodiscard]] base::Result<void> check_admin(chat::Reader& reader, chat::AccountId account);
 
-using MakeCommand = std::function<chat::Command(const chat::Authority&)>;  // Called at most once.
-using WriteAnswer = std::move_only_function<void(const chat::CommandResult&)>;
+using MakeCommand = std::function<chat::Command(const chat::Principal&)>;  // Called at most once.
+using WriteCallback = std::move_only_function<void(const chat::CommandResult&)>;
 // Proposes the command that `make_command` builds for the caller's session, and calls `on_success` on the
 // call's executor if the verdict is `done`.
 //
 // If this node does not know the session, it looks the session up after a read barrier. If the session has
 // ended, the write's stored result is looked up in the same read snapshot, so that a retry still gets its
 // first result (rule 5). In that case `on_success` runs on the reading thread.
-void write_as_session(const CallBasePtr& call, MakeCommand make, WriteAnswer answer);
+void write_as_session(const CallBasePtr& call, MakeCommand make_command, WriteCallback on_success);
 
 // Like write_as_session(), but also accepts the operator, whose command has no principal. The state machine
 // checks the rights of a session when it applies the command.
 void write_as_admin(const CallBasePtr& call,
-                    std::function<chat::Command(const std::optional<chat::Authority>&)> make,
-                    WriteAnswer answer);
+                    std::function<chat::Command(const std::optional<chat::Principal>&)> make_command,
+                    WriteCallback on_success);
 
 // Returns the success callback for a write whose response needs only the position.
 template <class Request, class Response>
-[[nodiscard]] WriteAnswer answer_position(const CallPtr<Request, Response>& call) {
+[[nodiscard]] WriteCallback respond_with_position(const CallPtr<Request, Response>& call) {
   return [call](const chat::CommandResult& result) {
     call->response().set_position(result.position.value());
     call->succeed();
@@ -68,37 +68,39 @@ template <class Request, class Response>
 }
 
 // The callbacks of authenticate_writer(). Exactly one of them is called, unless the call fails.
-struct WriterFound {
-  std::move_only_function<void(const chat::Authority&)> known;
+struct WriterCallbacks {
+  std::move_only_function<void(const chat::Principal&)> on_authenticated;
   // Called if the session has ended. The reader's snapshot holds the stored results of its earlier writes
   // (rule 5).
-  std::move_only_function<void(const chat::SessionHash&, chat::Reader&)> ended;
+  std::move_only_function<void(const chat::SessionHash&, chat::Reader&)> on_session_ended;
 };
 // Authenticates the caller once, for a call that consists of several writes.
-void find_writer(const CallBasePtr& call, WriterFound found);
+void authenticate_writer(const CallBasePtr& call, WriterCallbacks callbacks);
 
 // Proposes `command`, and passes its result to `on_result` on the call's executor, whatever the verdict is.
 // Fails the call if there is no result, for example after a timeout.
-void propose(const CallBasePtr& call, chat::Command command, auto decided) {
-  call->note_proposed();
-  call->node().write(std::move(command), call->deadline(),
-                     [call, decided = std::move(decided)](base::Result<chat::CommandResult> result) mutable {
-                       call->post([call, decided = std::move(decided), result = std::move(result)]() mutable {
-                         if (result) {
-                           decided(*result);
-                         } else {
-                           call->fail(std::move(result).error());
-                         }
-                       });
-                     });
+void propose(const CallBasePtr& call, chat::Command command, auto on_result) {
+  call->mark_proposed();
+  call->node().write(
+      std::move(command), call->deadline(),
+      [call, on_result = std::move(on_result)](base::Result<chat::CommandResult> result) mutable {
+        call->post([call, on_result = std::move(on_result), result = std::move(result)]() mutable {
+          if (result) {
+            on_result(*result);
+          } else {
+            call->fail(std::move(result).error());
+          }
+        });
+      });
 }
 
 // Proposes `command`. Calls `on_success` if the verdict is `done`, and fails the call otherwise.
-void write_command(const CallBasePtr& call, chat::Command command, WriteAnswer answer);
+void write_command(const CallBasePtr& call, chat::Command command, WriteCallback on_success);
 
 // Parses the client's request id. If `text` is empty, generates an id and records it in the call, so that
 // forwarding uses the same id. The client cannot safely retry a write that it sent without an id.
-[[nodiscard]] base::Result<base::RequestId> request_id_of(CallBase& call, const std::string& text);
+[[nodiscard]] base::Result<base::RequestId> parse_or_generate_request_id(CallBase& call,
+                                                                         const std::string& text);
 [[nodiscard]] base::RequestId new_request_id(const node::ChatNode& node);
 
 }  // namespace parley::service

@@ -11,11 +11,11 @@ namespace parley::service {
 namespace {
 
 constexpr std::int64_t kTicketLifetime_ms = 3'600'000;
-constexpr std::size_t kSealBytes = crypto_secretbox_NONCEBYTES + crypto_secretbox_MACBYTES;
+constexpr std::size_t kTicketOverheadBytes = crypto_secretbox_NONCEBYTES + crypto_secretbox_MACBYTES;
 
-unsigned char* raw(std::string& text) { return reinterpret_cast<unsigned char*>(text.data()); }
+unsigned char* byte_data(std::string& text) { return reinterpret_cast<unsigned char*>(text.data()); }
 
-chat::TokenKey key_for(chat::FileId file, const chat::TokenKey& key) {
+chat::TokenKey derive_file_key(chat::FileId file, const chat::TokenKey& key) {
   chat::TokenKey derived;
   crypto_kdf_derive_from_key(derived.bytes.data(), derived.bytes.size(), file.value(), "ticket 1",
                              key.bytes.data());
@@ -24,29 +24,29 @@ chat::TokenKey key_for(chat::FileId file, const chat::TokenKey& key) {
 
 }  // namespace
 
-std::string link_to(const chat::File& file, const std::string& authorization, const chat::TokenKey& key,
-                    std::int64_t now_unix_ms) {
+std::string make_download_path(const chat::File& file, const std::string& authorization,
+                               const chat::TokenKey& key, std::int64_t now_unix_ms) {
   std::string plain;
   base::append_le(plain, static_cast<std::uint64_t>(now_unix_ms + kTicketLifetime_ms));
   plain += authorization;
-  std::string ticket(kSealBytes + plain.size(), '\0');
+  std::string ticket(kTicketOverheadBytes + plain.size(), '\0');
   randombytes_buf(ticket.data(), crypto_secretbox_NONCEBYTES);
-  crypto_secretbox_easy(raw(ticket) + crypto_secretbox_NONCEBYTES, raw(plain), plain.size(), raw(ticket),
-                        key_for(file.id, key).bytes.data());
-  return fmt::format("files/{}/{}?ticket={}", file.id.value(), base::percent_encoded(file.label.name),
+  crypto_secretbox_easy(byte_data(ticket) + crypto_secretbox_NONCEBYTES, byte_data(plain), plain.size(),
+                        byte_data(ticket), derive_file_key(file.id, key).bytes.data());
+  return fmt::format("files/{}/{}?ticket={}", file.id.value(), base::percent_encode(file.metadata.name),
                      base::to_hex(ticket));
 }
 
-std::optional<std::string> open_ticket(std::string_view ticket, chat::FileId file, const chat::TokenKey& key,
-                                       std::int64_t now_unix_ms) {
+std::optional<std::string> decrypt_ticket(std::string_view ticket, chat::FileId file,
+                                          const chat::TokenKey& key, std::int64_t now_unix_ms) {
   std::string bytes = base::from_hex(ticket).value_or("");
-  if (bytes.size() < kSealBytes + sizeof(std::uint64_t)) {
+  if (bytes.size() < kTicketOverheadBytes + sizeof(std::uint64_t)) {
     return std::nullopt;
   }
-  std::string plain(bytes.size() - kSealBytes, '\0');
-  if (crypto_secretbox_open_easy(raw(plain), raw(bytes) + crypto_secretbox_NONCEBYTES,
-                                 bytes.size() - crypto_secretbox_NONCEBYTES, raw(bytes),
-                                 key_for(file, key).bytes.data()) != 0 ||
+  std::string plain(bytes.size() - kTicketOverheadBytes, '\0');
+  if (crypto_secretbox_open_easy(byte_data(plain), byte_data(bytes) + crypto_secretbox_NONCEBYTES,
+                                 bytes.size() - crypto_secretbox_NONCEBYTES, byte_data(bytes),
+                                 derive_file_key(file, key).bytes.data()) != 0 ||
       static_cast<std::int64_t>(base::read_le<std::uint64_t>(plain, 0)) <= now_unix_ms) {
     return std::nullopt;
   }

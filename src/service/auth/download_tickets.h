@@ -14,11 +14,11 @@
 namespace parley::service {
 
 // Returns a relative URL of the form "files/ID/NAME?ticket=…".
-[[nodiscard]] std::string link_to(const chat::File& file, const std::string& authorization,
-                                  const chat::TokenKey& key, std::int64_t now_unix_ms);
+[[nodiscard]] std::string make_download_path(const chat::File& file, const std::string& authorization,
+                                             const chat::TokenKey& key, std::int64_t now_unix_ms);
 // Returns the Authorization header value in the ticket. Returns nullopt if the ticket is malformed, has
 // expired or was issued for another file.
-[[nodiscard]] std::optional<std::string> open_ticket(std::string_view ticket, chat::FileId file,
-                                                     const chat::TokenKey& key, std::int64_t now_unix_ms);
+[[nodiscard]] std::optional<std::string> decrypt_ticket(std::string_view ticket, chat::FileId file,
+                                                        const chat::TokenKey& key, std::int64_t now_unix_ms);
 
 }  // namespace parley::service

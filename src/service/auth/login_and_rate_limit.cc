@@ -18,8 +18,8 @@ namespace parley::service {
 namespace {
 
 // One attempt to authenticate with a password for an account name.
-struct Guess {
-  chat::NameKey name;
+struct PasswordAttempt {
+  chat::LoginNameKey name;
   std::optional<chat::Credentials> credentials;  // Empty if no account has this name.
   // Empty if the cluster's state format is too old to count failed logins.
   std::optional<chat::Origin> origin;
@@ -29,11 +29,11 @@ struct Guess {
   }
 };
 
-base::Error too_many_guesses(std::int64_t wait_ms) {
+base::Error login_rate_limit_error(std::int64_t wait_ms) {
   constexpr std::int64_t kMinute_ms = 60'000;
-  wait_ms = std::clamp<std::int64_t>(wait_ms, 1'000, chat::kGuessLifetime_ms);
+  wait_ms = std::clamp<std::int64_t>(wait_ms, 1'000, chat::kFailedLoginLifetime_ms);
   const std::int64_t minutes = (wait_ms + kMinute_ms - 1) / kMinute_ms;
-  auto error = chat::error_of(chat::Verdict::too_many_guesses);
+  auto error = chat::error_of(chat::Verdict::too_many_failed_logins);
   error.message = "Too many wrong passwords. Try again in " +
                   (minutes == 1 ? "a minute." : std::to_string(minutes) + " minutes.");
   error.retry_after_ms = static_cast<std::uint32_t>(wait_ms);
@@ -42,109 +42,115 @@ base::Error too_many_guesses(std::int64_t wait_ms) {
 
 // Checks the login rate limit, then verifies the password. An attempt that exceeds the limit is refused at
 // once, so it costs neither a hash nor a log entry.
-void verify(const CallBasePtr& call, chat::Reader& reader, const Guess& guess, std::string password,
-            std::move_only_function<void(bool is_right)> then) {
-  const chat::Origin from = call->origin();
-  const auto budget = reader.guess_budget(guess.name, guess.account(), from);
-  if (refused_any(*call, budget)) {
+void verify_password(const CallBasePtr& call, chat::Reader& reader, const PasswordAttempt& attempt,
+                     std::string password, std::move_only_function<void(bool is_correct)> then) {
+  const chat::Origin client_origin = call->origin();
+  const auto budget = reader.failed_login_budget(attempt.name, attempt.account(), client_origin);
+  if (fail_if_error(*call, budget)) {
     return;
   }
-  if (budget->spent_until_unix_ms) {
-    call->fail(too_many_guesses(*budget->spent_until_unix_ms - call->node().server_time_unix_ms()));
+  if (budget->blocked_until_unix_ms) {
+    call->fail(login_rate_limit_error(*budget->blocked_until_unix_ms - call->node().server_time_unix_ms()));
     return;
   }
-  call->service().passwords.verify(
-      guess.credentials ? guess.credentials->password_hash : std::string(), std::move(password),
-      {from.network, budget->suspicion}, call->deadline(),
-      [call, then = std::move(then)](const base::Result<bool>& is_right) mutable {
-        if (!refused_any(*call, is_right)) {
-          then(*is_right);
+  call->service().password_pool.verify(
+      attempt.credentials ? attempt.credentials->password_hash : std::string(), std::move(password),
+      {client_origin.network, budget->suspicion_score}, call->deadline(),
+      [call, then = std::move(then)](const base::Result<bool>& is_correct) mutable {
+        if (!fail_if_error(*call, is_correct)) {
+          then(*is_correct);
         }
       });
 }
 
 // Like write_command(), but fails the call with `wrong_password_error` if the state machine finds that the
 // password is wrong or has changed since it was verified.
-void write_guess(const CallBasePtr& call, chat::Command command, base::Error wrong, WriteAnswer answer) {
+void propose_attempt(const CallBasePtr& call, chat::Command command, base::Error wrong_password_error,
+                     WriteCallback on_success) {
   propose(call, std::move(command),
-          [call, wrong = std::move(wrong),
-           answer = std::move(answer)](const chat::CommandResult& result) mutable {
+          [call, wrong_password_error = std::move(wrong_password_error),
+           on_success = std::move(on_success)](const chat::CommandResult& result) mutable {
             if (result.verdict == chat::Verdict::done) {
-              answer(result);
-            } else if (result.verdict == chat::Verdict::too_many_guesses) {
-              call->fail(too_many_guesses(chat::kGuessLifetime_ms));
+              on_success(result);
+            } else if (result.verdict == chat::Verdict::too_many_failed_logins) {
+              call->fail(login_rate_limit_error(chat::kFailedLoginLifetime_ms));
             } else {
-              call->fail(result.verdict == chat::Verdict::password_changed ? std::move(wrong)
-                                                                           : chat::to_error(result));
+              call->fail(result.verdict == chat::Verdict::password_rejected ? std::move(wrong_password_error)
+                                                                            : chat::to_error(result));
             }
           });
 }
 
-struct Opening {
+struct PendingLogin {
   CallBasePtr call;
-  FindCredentials find;
+  FindCredentials find_credentials;
   std::string password;
-  base::Error wrong;
-  std::move_only_function<void(const OpenedSession&)> opened;
+  base::Error wrong_password_error;
+  std::move_only_function<void(const OpenedSession&)> on_opened;
 };
 
-void log_in_with(const std::shared_ptr<Opening>& opening, const Guess& guess, bool is_right) {
-  const auto& call = opening->call;
+void propose_login(const std::shared_ptr<PendingLogin>& pending_login, const PasswordAttempt& attempt,
+                   bool is_correct) {
+  const auto& call = pending_login->call;
   auto token = new_token(call->node());
-  if (refused_any(*call, token)) {
+  if (fail_if_error(*call, token)) {
     return;
   }
-  if (!is_right && !guess.origin) {
-    call->fail(opening->wrong);
+  if (!is_correct && !attempt.origin) {
+    call->fail(pending_login->wrong_password_error);
     return;
   }
   const chat::RequestKey request{.id = new_request_id(call->node())};
-  auto command = is_right
-                     ? sealed(chat::LogIn{request, guess.account(), guess.credentials->version, token->hash,
-                                          guess.origin})
-                     : sealed(chat::WrongPassword{request, {}, *guess.origin, guess.name, guess.account()});
-  write_guess(call, std::move(command), opening->wrong,
-              [opening, token = *std::move(token)](const chat::CommandResult& result) {
-                opening->call->service().sessions.add(token.hash, result.account);
-                opening->opened({token.text, result});
-              });
+  auto command =
+      is_correct ? with_content_digest(chat::LogIn{request, attempt.account(), attempt.credentials->version,
+                                                   token->hash, attempt.origin})
+                 : with_content_digest(
+                       chat::WrongPassword{request, {}, *attempt.origin, attempt.name, attempt.account()});
+  propose_attempt(call, std::move(command), pending_login->wrong_password_error,
+                  [pending_login, token = *std::move(token)](const chat::CommandResult& result) {
+                    pending_login->call->service().session_cache.add(token.hash, result.account);
+                    pending_login->on_opened({token.text, result});
+                  });
 }
 
-struct CheckedWrite {
+struct PendingPasswordWrite {
   CallBasePtr call;
   chat::SessionHash session;
   PasswordWrite write;
 };
 
 base::Error wrong_password() {
-  auto wrong = base::refused(base::Code::unauthenticated, "WRONG_PASSWORD", "The password is wrong.");
-  wrong.field = "password";
-  return wrong;
+  auto wrong_password_error =
+      base::refused(base::Code::unauthenticated, "WRONG_PASSWORD", "The password is wrong.");
+  wrong_password_error.field = "password";
+  return wrong_password_error;
 }
 
 // Proposes the write if the password is correct, and a record of the failed login otherwise. The command is
 // prepared in both cases, so that the response time does not reveal whether the password was correct.
-void write_checked(const std::shared_ptr<CheckedWrite>& checked, const Guess& guess, bool is_right) {
-  if (!is_right && !guess.origin) {
-    checked->call->fail(wrong_password());
+void propose_password_write(const std::shared_ptr<PendingPasswordWrite>& pending,
+                            const PasswordAttempt& attempt, bool is_correct) {
+  if (!is_correct && !attempt.origin) {
+    pending->call->fail(wrong_password());
     return;
   }
-  const chat::Authority authority{guess.account(), checked->session};
-  auto write = [checked, guess, authority, is_right](chat::Command ready) {
-    if (!is_right) {
-      ready = chat::WrongPassword{*chat::request_key(ready),
-                                  authority,
-                                  *guess.origin,
-                                  guess.name,
-                                  guess.account(),
-                                  std::holds_alternative<chat::DeleteAccount>(ready)};
+  const chat::Principal principal{attempt.account(), pending->session};
+  auto write = [pending, attempt, principal, is_correct](chat::Command prepared) {
+    if (!is_correct) {
+      prepared = chat::WrongPassword{*chat::request_key(prepared),
+                                     principal,
+                                     *attempt.origin,
+                                     attempt.name,
+                                     attempt.account(),
+                                     std::holds_alternative<chat::DeleteAccount>(prepared)};
     }
-    write_guess(checked->call, std::move(ready), is_right ? chat::wrong_name_or_password() : wrong_password(),
-                std::move(checked->write.answer));
+    propose_attempt(pending->call, std::move(prepared),
+                    is_correct ? chat::wrong_name_or_password() : wrong_password(),
+                    std::move(pending->write.on_success));
   };
-  auto command = checked->write.make(authority, guess.credentials->version, guess.origin);
-  if (checked->write.prepare) {
-    checked->write.prepare(std::move(command), std::move(write));
+  auto command = pending->write.make_command(principal, attempt.credentials->version, attempt.origin);
+  if (pending->write.prepare) {
+    pending->write.prepare(std::move(command), std::move(write));
   } else {
     write(std::move(command));
   }
@@ -152,24 +158,26 @@ void write_checked(const std::shared_ptr<CheckedWrite>& checked, const Guess& gu
 
 // Reads the session, the stored result and the credentials from one read snapshot (rule 5). A retry gets its
 // stored result, and a new write continues with the password check.
-void check_write(const std::shared_ptr<CheckedWrite>& checked, chat::Reader& reader) {
-  const auto& call = checked->call;
-  const auto info = reader.session(checked->session);
+void verify_password_write(const std::shared_ptr<PendingPasswordWrite>& pending, chat::Reader& reader) {
+  const auto& call = pending->call;
+  const auto info = reader.session(pending->session);
   const chat::AccountId account = info && *info ? (*info)->account : chat::AccountId();
-  const auto remembered = reader.remembered(checked->write.make({account, checked->session}, {}, {}));
+  const auto stored_result =
+      reader.stored_result(pending->write.make_command({account, pending->session}, {}, {}));
   const auto credentials = reader.credentials(account);
-  if (refused_any(*call, info, remembered, credentials)) {
+  if (fail_if_error(*call, info, stored_result, credentials)) {
     return;
   }
-  if (*remembered && (*remembered)->verdict == chat::Verdict::done) {
-    checked->write.answer(**remembered);
-  } else if (*remembered || !*credentials) {
-    call->fail(*remembered ? chat::to_error(**remembered) : chat::session_ended());
+  if (*stored_result && (*stored_result)->verdict == chat::Verdict::done) {
+    pending->write.on_success(**stored_result);
+  } else if (*stored_result || !*credentials) {
+    call->fail(*stored_result ? chat::to_error(**stored_result) : chat::session_ended());
   } else {
-    const Guess guess{chat::key_of_name((*credentials)->account.name), *credentials,
-                      origin_if_understood(*call)};
-    verify(call, reader, guess, std::move(checked->write.password),
-           [checked, guess](bool is_right) { write_checked(checked, guess, is_right); });
+    const PasswordAttempt attempt{chat::login_name_key((*credentials)->account.name), *credentials,
+                                  origin_if_supported(*call)};
+    verify_password(
+        call, reader, attempt, std::move(pending->write.password),
+        [pending, attempt](bool is_correct) { propose_password_write(pending, attempt, is_correct); });
   }
 }
 
@@ -178,37 +186,42 @@ void check_write(const std::shared_ptr<CheckedWrite>& checked, chat::Reader& rea
 base::Result<chat::NewToken> new_token(const node::ChatNode& node) {
   const auto key = node.token_key();
   if (!key) {
-    return std::unexpected(not_founded());
+    return std::unexpected(not_bootstrapped());
   }
   std::array<std::uint8_t, 32> random{};
   randombytes_buf(random.data(), random.size());
   return chat::make_token(*key, random);
 }
 
-void open_session(const CallBasePtr& call, chat::NameKey name, FindCredentials find, std::string password,
-                  base::Error wrong, std::move_only_function<void(const OpenedSession&)> opened) {
-  auto opening = std::make_shared<Opening>(
-      Opening{call, std::move(find), std::move(password), std::move(wrong), std::move(opened)});
-  read_as_anybody(call, false, [call, name, opening](chat::Reader& reader, const node::AsOf&) {
-    const auto credentials = opening->find(reader);
-    if (refused_any(*call, credentials)) {
+void open_session(const CallBasePtr& call, chat::LoginNameKey name, FindCredentials find_credentials,
+                  std::string password, base::Error wrong_password_error,
+                  std::move_only_function<void(const OpenedSession&)> on_opened) {
+  auto pending_login =
+      std::make_shared<PendingLogin>(PendingLogin{call, std::move(find_credentials), std::move(password),
+                                                  std::move(wrong_password_error), std::move(on_opened)});
+  read_unauthenticated(call, false, [call, name, pending_login](chat::Reader& reader, const node::AsOf&) {
+    const auto credentials = pending_login->find_credentials(reader);
+    if (fail_if_error(*call, credentials)) {
       return;
     }
-    const Guess guess{name, *credentials, origin_if_understood(*call)};
-    verify(call, reader, guess, std::move(opening->password),
-           [opening, guess](bool is_right) { log_in_with(opening, guess, is_right); });
+    const PasswordAttempt attempt{name, *credentials, origin_if_supported(*call)};
+    verify_password(
+        call, reader, attempt, std::move(pending_login->password),
+        [pending_login, attempt](bool is_correct) { propose_login(pending_login, attempt, is_correct); });
   });
 }
 
 void write_with_password(const CallBasePtr& call, PasswordWrite write) {
-  const auto session = session_of(call->node(), call->authorization());
+  const auto session = session_from_token(call->node(), call->authorization());
   if (!session) {
     call->fail(session.error());
     return;
   }
-  const auto checked = std::make_shared<CheckedWrite>(CheckedWrite{call, *session, std::move(write)});
-  read_as_anybody(call, false,
-                  [checked](chat::Reader& reader, const node::AsOf&) { check_write(checked, reader); });
+  const auto pending =
+      std::make_shared<PendingPasswordWrite>(PendingPasswordWrite{call, *session, std::move(write)});
+  read_unauthenticated(call, false, [pending](chat::Reader& reader, const node::AsOf&) {
+    verify_password_write(pending, reader);
+  });
 }
 
 }  // namespace parley::service

@@ -24,20 +24,21 @@ struct OpenedSession {
 // Opens a session for the account that `find_credentials` returns, if `password` is correct. A missing
 // account and a wrong password both fail the call with `wrong_password_error`. Failed logins are counted
 // under `name`.
-void open_session(const CallBasePtr& call, chat::NameKey name, FindCredentials find, std::string password,
-                  base::Error wrong, std::move_only_function<void(const OpenedSession&)> opened);
+void open_session(const CallBasePtr& call, chat::LoginNameKey name, FindCredentials find_credentials,
+                  std::string password, base::Error wrong_password_error,
+                  std::move_only_function<void(const OpenedSession&)> on_opened);
 
 // A write that requires the account's password as well as a session.
 struct PasswordWrite {
   std::string password;
   // Builds the command for the verified password version. It is first called with an empty version, to look
   // up a stored result before the token or the password can cause a refusal (rule 5).
-  std::function<chat::Command(const chat::Authority&, chat::PasswordVersion,
+  std::function<chat::Command(const chat::Principal&, chat::PasswordVersion,
                               const std::optional<chat::Origin>&)>
-      make;
+      make_command;
   // Optional. Completes the command after the password check, for example by hashing a new password.
   std::move_only_function<void(chat::Command, std::move_only_function<void(chat::Command)>)> prepare;
-  WriteAnswer answer;
+  WriteCallback on_success;
 };
 void write_with_password(const CallBasePtr& call, PasswordWrite write);
 

@@ -11,26 +11,26 @@ namespace parley::service {
 namespace {
 
 // Longer passwords are assumed not to be common. Checking them would also stall the network thread.
-constexpr std::size_t kLongestCommonBytes = 20;
-constexpr double kCommonBits = 14;  // Corresponds to about 16,000 guesses.
+constexpr std::size_t kMaxCommonPasswordBytes = 20;
+constexpr double kMinEntropyBits = 14;  // Corresponds to about 16,000 guesses.
 // A password of three or more parts needs less entropy, because password lists rarely contain such phrases.
-constexpr double kCommonBitsOfPhrase = 8;
+constexpr double kMinPhraseEntropyBits = 8;
 
-bool is_common(const std::string& password) {
-  if (password.size() > kLongestCommonBytes || password.contains('\0')) {
+bool is_common_password(const std::string& password) {
+  if (password.size() > kMaxCommonPasswordBytes || password.contains('\0')) {
     return false;
   }
   ZxcMatch_t* parts = nullptr;
   const double bits = ZxcvbnMatch(password.c_str(), nullptr, &parts);
   const bool is_phrase = parts != nullptr && parts->Next != nullptr && parts->Next->Next != nullptr;
   ZxcvbnFreeInfo(parts);
-  return bits < (is_phrase ? kCommonBitsOfPhrase : kCommonBits);
+  return bits < (is_phrase ? kMinPhraseEntropyBits : kMinEntropyBits);
 }
 
 }  // namespace
 
 base::Result<void> check_new_password(const std::string& password, std::string_view field) {
-  if (auto checked = chat::check_password(password, field); !checked || !is_common(password)) {
+  if (auto checked = chat::check_password(password, field); !checked || !is_common_password(password)) {
     return checked;
   }
   auto error =
@@ -40,29 +40,29 @@ base::Result<void> check_new_password(const std::string& password, std::string_v
   return std::unexpected(std::move(error));
 }
 
-void hash_password(const CallBasePtr& call, const std::string& password, PasswordHashed then) {
-  call->service().passwords.hash(password, {.network = call->origin().network}, call->deadline(),
-                                 [call, then = std::move(then)](base::Result<std::string> hash) mutable {
-                                   if (!refused_any(*call, hash)) {
-                                     then(*std::move(hash));
-                                   }
-                                 });
+void hash_password(const CallBasePtr& call, const std::string& password, PasswordHashCallback then) {
+  call->service().password_pool.hash(password, {.network = call->origin().network}, call->deadline(),
+                                     [call, then = std::move(then)](base::Result<std::string> hash) mutable {
+                                       if (!fail_if_error(*call, hash)) {
+                                         then(*std::move(hash));
+                                       }
+                                     });
 }
 
-void if_admitted(const CallBasePtr& call, chat::Command command, bool stale,
-                 std::move_only_function<void()> then) {
-  read_as_anybody(call, stale,
-                  [call, stale, command = std::move(command), then = std::move(then)](
-                      chat::Reader& reader, const node::AsOf&) mutable {
-                    const auto verdict = reader.admission(command);
-                    if (verdict == chat::Verdict::done) {
-                      then();
-                    } else if (stale) {
-                      if_admitted(call, std::move(command), false, std::move(then));
-                    } else {
-                      call->fail(verdict ? chat::error_of(*verdict) : verdict.error());
-                    }
-                  });
+void precheck_command(const CallBasePtr& call, chat::Command command, bool stale,
+                      std::move_only_function<void()> then) {
+  read_unauthenticated(call, stale,
+                       [call, stale, command = std::move(command), then = std::move(then)](
+                           chat::Reader& reader, const node::AsOf&) mutable {
+                         const auto verdict = reader.precheck_access(command);
+                         if (verdict == chat::Verdict::done) {
+                           then();
+                         } else if (stale) {
+                           precheck_command(call, std::move(command), false, std::move(then));
+                         } else {
+                           call->fail(verdict ? chat::error_of(*verdict) : verdict.error());
+                         }
+                       });
 }
 
 }  // namespace parley::service

@@ -13,15 +13,15 @@ namespace parley::service {
 // Checks the password's length, and rejects a password that the zxcvbn estimator finds easy to guess.
 [[nodiscard]] base::Result<void> check_new_password(const std::string& password, std::string_view field);
 
-using PasswordHashed = std::move_only_function<void(std::string hash)>;
+using PasswordHashCallback = std::move_only_function<void(std::string hash)>;
 // Hashes `password` and passes the hash to `then`, or fails the call. Hashing happens before the proposal,
 // because applying a command must be fast and must give the same result on every node.
-void hash_password(const CallBasePtr& call, const std::string& password, PasswordHashed then);
+void hash_password(const CallBasePtr& call, const std::string& password, PasswordHashCallback then);
 
 // Checks whether the state machine would refuse this CreateAccount or ResetPassword command, for example for
 // an invalid link. Fails the call if so, and runs `then` otherwise. An unauthorized request thus costs no
 // hash and no log entry. If `stale` is true, only a refusal is confirmed with a read barrier.
-void if_admitted(const CallBasePtr& call, chat::Command command, bool stale,
-                 std::move_only_function<void()> then);
+void precheck_command(const CallBasePtr& call, chat::Command command, bool stale,
+                      std::move_only_function<void()> then);
 
 }  // namespace parley::service

@@ -10,22 +10,22 @@ namespace {
 
 // If the state is already in this format, all members have supported it. That includes members that are
 // unreachable now and may never return.
-bool may_use(const CallBase& call, chat::StateFormat format) {
+bool is_format_usable(const CallBase& call, chat::StateFormat format) {
   return call.service().format >= format ||
          call.node().status().newest_common_command >= chat::newest_command_of(format);
 }
 
 }  // namespace
 
-void with_format(const std::shared_ptr<CallBase>& call, chat::StateFormat format,
-                 std::move_only_function<void()> then) {
+void require_format(const std::shared_ptr<CallBase>& call, chat::StateFormat format,
+                    std::move_only_function<void()> then) {
   if (call->service().format >= format) {
     then();
     return;
   }
-  read_as_anybody(
+  read_unauthenticated(
       call, false, [call, format, then = std::move(then)](chat::Reader&, const node::AsOf&) mutable {
-        if (may_use(*call, format)) {
+        if (is_format_usable(*call, format)) {
           then();
         } else {
           call->fail(base::refused(
@@ -35,46 +35,48 @@ void with_format(const std::shared_ptr<CallBase>& call, chat::StateFormat format
       });
 }
 
-void write_formatted(const CallBasePtr& call, const std::string& request_id, chat::Command command,
-                     WriteAnswer answer) {
-  const auto id = request_id_of(*call, request_id);
-  if (refused_any(*call, id)) {
+void write_session_command(const CallBasePtr& call, const std::string& request_id, chat::Command command,
+                           WriteCallback on_success) {
+  const auto id = parse_or_generate_request_id(*call, request_id);
+  if (fail_if_error(*call, id)) {
     return;
   }
-  const chat::StateFormat format = chat::format_of(command);
+  const chat::StateFormat format = chat::required_format(command);
   const chat::RequestKey key{*id, chat::content_digest(command)};
-  MakeCommand make = [key, command = std::move(command)](const chat::Authority& authority) mutable {
+  MakeCommand make_command = [key, command = std::move(command)](const chat::Principal& principal) mutable {
     std::visit(
         [&](auto& c) {
           if constexpr (requires {
                           c.request;
-                          c.authority;
+                          c.principal;
                         }) {
             c.request = key;
-            c.authority = authority;
+            c.principal = principal;
           }
         },
         command);
     return std::move(command);
   };
   if (call->service().format >= format) {  // Fast path for most writes, which avoids another closure.
-    write_as_session(call, std::move(make), std::move(answer));
+    write_as_session(call, std::move(make_command), std::move(on_success));
     return;
   }
-  with_format(call, format, [call, make = std::move(make), answer = std::move(answer)]() mutable {
-    write_as_session(call, std::move(make), std::move(answer));
-  });
+  require_format(
+      call, format,
+      [call, make_command = std::move(make_command), on_success = std::move(on_success)]() mutable {
+        write_as_session(call, std::move(make_command), std::move(on_success));
+      });
 }
 
-std::optional<chat::Origin> origin_if_understood(const CallBase& call) {
+std::optional<chat::Origin> origin_if_supported(const CallBase& call) {
   chat::Origin origin = call.origin();
   for (const chat::StateFormat format : {chat::StateFormat::fourth, chat::StateFormat::files}) {
-    if (may_use(call, format)) {
+    if (is_format_usable(call, format)) {
       origin.format = format;
       return origin;
     }
   }
-  return given(may_use(call, chat::StateFormat::teams), std::move(origin));
+  return optional_if(is_format_usable(call, chat::StateFormat::teams), std::move(origin));
 }
 
 }  // namespace parley::service

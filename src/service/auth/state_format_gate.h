@@ -12,20 +12,20 @@
 namespace parley::service {
 
 // Runs `then` if commands of `format` may be proposed. Otherwise fails the call with UPGRADE_UNFINISHED.
-void with_format(const std::shared_ptr<CallBase>& call, chat::StateFormat format,
-                 std::move_only_function<void()> then);
+void require_format(const std::shared_ptr<CallBase>& call, chat::StateFormat format,
+                    std::move_only_function<void()> then);
 
 // Checks that the command's state format may be used, fills in its request key and principal, and proposes it
 // with write_as_session().
-void write_formatted(const CallBasePtr& call, const std::string& request_id, chat::Command command,
-                     WriteAnswer answer);
+void write_session_command(const CallBasePtr& call, const std::string& request_id, chat::Command command,
+                           WriteCallback on_success);
 // Like the overload above, for a write whose response contains only the position.
-void write_formatted(const auto& call, chat::Command command) {
-  write_formatted(call, call->request().request_id(), std::move(command), answer_position(call));
+void write_session_command(const auto& call, chat::Command command) {
+  write_session_command(call, call->request().request_id(), std::move(command), respond_with_position(call));
 }
 
 // Returns the call's origin, marked with the newest usable state format. Returns nullopt if the usable format
 // is too old to store origins. This is for commands in which the origin is optional.
-[[nodiscard]] std::optional<chat::Origin> origin_if_understood(const CallBase& call);
+[[nodiscard]] std::optional<chat::Origin> origin_if_supported(const CallBase& call);
 
 }  // namespace parley::service

@@ -16,7 +16,7 @@ v1::Role role_of(bool is_leader, bool is_candidate) {
   return is_candidate ? v1::ROLE_CANDIDATE : v1::ROLE_FOLLOWER;
 }
 
-void convert(const node::PeerView& peer, v1::Node& out) {
+void convert(const node::MemberStatus& peer, v1::Node& out) {
   out.set_id(peer.id.value());
   out.set_role(role_of(peer.is_leader, peer.is_candidate));
   out.set_suffrage(peer.is_voter ? v1::SUFFRAGE_VOTER : v1::SUFFRAGE_LEARNER);
@@ -37,7 +37,7 @@ void add_ids(const auto& from, auto& out) {
   }
 }
 
-void put_quote(const chat::Quote& quote, v1::Quote& out) {
+void fill_quote(const chat::Quote& quote, v1::Quote& out) {
   out.set_message_id(quote.id.value());
   if (!quote.sender.is_none()) {
     out.set_sender(quote.sender_name);
@@ -47,10 +47,10 @@ void put_quote(const chat::Quote& quote, v1::Quote& out) {
   }
 }
 
-void put_details(const chat::MessageDetails& details, chat::AccountId viewer, v1::MessageDetails& out) {
+void fill_details(const chat::MessageDetails& details, chat::AccountId viewer, v1::MessageDetails& out) {
   out.set_version(details.version.value());
   if (!details.reply_to.id.is_none()) {
-    put_quote(details.reply_to, *out.mutable_reply_to());
+    fill_quote(details.reply_to, *out.mutable_reply_to());
   }
   if (details.edited_at_unix_ms != 0) {
     set_time(*out.mutable_edited_at(), details.edited_at_unix_ms);
@@ -58,11 +58,11 @@ void put_details(const chat::MessageDetails& details, chat::AccountId viewer, v1
   out.set_retracted(details.is_retracted);
   out.set_pinned(details.is_pinned);
   for (const chat::Reaction& reaction : details.reactions) {
-    v1::Reaction& one = *out.add_reactions();
-    one.set_emoji(reaction.emoji);
-    one.set_count(static_cast<std::uint32_t>(reaction.accounts.size()));
-    one.mutable_names()->Add(reaction.names.begin(), reaction.names.end());
-    one.set_mine(std::ranges::find(reaction.accounts, viewer) != reaction.accounts.end());
+    v1::Reaction& out_reaction = *out.add_reactions();
+    out_reaction.set_emoji(reaction.emoji);
+    out_reaction.set_count(static_cast<std::uint32_t>(reaction.accounts.size()));
+    out_reaction.mutable_names()->Add(reaction.names.begin(), reaction.names.end());
+    out_reaction.set_mine(std::ranges::find(reaction.accounts, viewer) != reaction.accounts.end());
   }
   for (const chat::File& file : details.files) {
     service::convert(file, *out.add_files());
@@ -75,8 +75,8 @@ void put_details(const chat::MessageDetails& details, chat::AccountId viewer, v1
 // Returns true if the message quotes one that lies before the part of the room's history that `viewer` may
 // read. All members share the event, so the quote has to be hidden per viewer.
 bool hides_quote(const chat::Event& event, const chat::Message& message, chat::AccountId viewer) {
-  return event.room && message.details && !message.details->reply_to.id.is_none() &&
-         message.details->reply_to.id <= find_listener(event.room, viewer)->reads_after;
+  return event.room_members && message.details && !message.details->reply_to.id.is_none() &&
+         message.details->reply_to.id <= find_room_member(event.room_members, viewer)->visible_after;
 }
 
 bool is_personal_message(const chat::Event& event, const chat::Message& message, chat::AccountId viewer) {
@@ -87,12 +87,12 @@ bool is_personal_message(const chat::Event& event, const chat::Message& message,
          (message.details && std::ranges::any_of(message.details->reactions, has_reacted));
 }
 
-void put_message_of(const chat::Event& event, const chat::Message& message, chat::AccountId viewer,
-                    v1::Message& out) {
+void fill_event_message(const chat::Event& event, const chat::Message& message, chat::AccountId viewer,
+                        v1::Message& out) {
   service::convert(message, viewer, out);
   if (hides_quote(event, message, viewer)) {
     out.mutable_details()->clear_reply_to();
-    put_quote({.id = message.details->reply_to.id}, *out.mutable_details()->mutable_reply_to());
+    fill_quote({.id = message.details->reply_to.id}, *out.mutable_details()->mutable_reply_to());
   }
 }
 
@@ -121,7 +121,7 @@ void convert(const chat::Message& message, chat::AccountId viewer, v1::Message& 
     }
   }
   if (message.details) {
-    put_details(*message.details, viewer, *out.mutable_details());
+    fill_details(*message.details, viewer, *out.mutable_details());
   }
   out.set_body(message.body);
   set_time(*out.mutable_sent_at(), message.sent_at_unix_ms);
@@ -136,38 +136,38 @@ void convert(const chat::Message& message, chat::AccountId viewer, v1::Message& 
 
 void convert(const chat::File& file, v1::File& out) {
   out.set_id(file.id.value());
-  out.set_name(file.label.name);
-  out.set_media_type(file.label.media_type);
-  out.set_size_bytes(file.label.size_bytes);
-  out.set_width(file.label.width);
-  out.set_height(file.label.height);
-  out.set_preview_bytes(file.label.preview_bytes);
-  out.set_gone(file.is_gone());
+  out.set_name(file.metadata.name);
+  out.set_media_type(file.metadata.media_type);
+  out.set_size_bytes(file.metadata.size_bytes);
+  out.set_width(file.metadata.width);
+  out.set_height(file.metadata.height);
+  out.set_preview_bytes(file.metadata.preview_bytes);
+  out.set_gone(file.is_deleted());
 }
 
-void convert(const chat::ConversationRow& row, chat::AccountId viewer, v1::Conversation& out) {
+void convert(const chat::ConversationSummary& row, chat::AccountId viewer, v1::Conversation& out) {
   out.set_id(row.id.value());
   out.set_peer(row.peer_name);
-  out.set_peer_gone(row.peer_gone);
+  out.set_peer_gone(row.is_peer_deleted);
   if (!row.last_message.id.is_none()) {
     convert(row.last_message, viewer, *out.mutable_last_message());
   }
   out.set_unread_count(row.unread_count);
 }
 
-void convert(const chat::UnreadRow& row, v1::UnreadCount& out) {
+void convert(const chat::UnreadCount& row, v1::UnreadCount& out) {
   out.set_conversation_id(row.conversation.value());
   out.set_peer(row.peer_name);
   out.set_unread_count(row.unread_count);
 }
 
-void convert(const chat::Hit& hit, chat::AccountId viewer, v1::Hit& out) {
+void convert(const chat::SearchHit& hit, chat::AccountId viewer, v1::Hit& out) {
   convert(hit.message, viewer, *out.mutable_message());
   if (!hit.before.id.is_none()) {
-    put_quote(hit.before, *out.mutable_before());
+    fill_quote(hit.before, *out.mutable_before());
   }
   if (!hit.after.id.is_none()) {
-    put_quote(hit.after, *out.mutable_after());
+    fill_quote(hit.after, *out.mutable_after());
   }
 }
 
@@ -190,17 +190,17 @@ void convert(const chat::RoomView& view, v1::Room& out) {
   out.set_archived(view.room.is_archived);
   out.set_member_count(view.room.member_count);
   out.set_picture_id(view.picture.value());
-  if (!view.seat) {
+  if (!view.membership) {
     return;
   }
   v1::Seat& seat = *out.mutable_seat();
-  seat.set_owner(view.seat->is_owner);
-  seat.set_muted(view.seat->is_muted);
-  seat.set_read_up_to(view.seat->read_up_to.value());
+  seat.set_owner(view.membership->is_owner);
+  seat.set_muted(view.membership->is_muted);
+  seat.set_read_up_to(view.membership->read_up_to.value());
   seat.set_unread_count(view.unread_count);
   seat.set_mention_count(view.mention_count);
   if (!view.last_message.id.is_none()) {
-    put_quote(view.last_message, *seat.mutable_last_message());
+    fill_quote(view.last_message, *seat.mutable_last_message());
   }
 }
 
@@ -216,10 +216,10 @@ bool has_personal_view(const chat::Event& event, chat::AccountId viewer) {
   if (viewer == event.author) {
     return true;
   }
-  if (const auto* sent = std::get_if<chat::MessageSent>(&event.what)) {
+  if (const auto* sent = std::get_if<chat::MessageSent>(&event.payload)) {
     return is_personal_message(event, sent->message, viewer);
   }
-  const auto* changed = std::get_if<chat::MessageChanged>(&event.what);
+  const auto* changed = std::get_if<chat::MessageChanged>(&event.payload);
   return changed != nullptr && is_personal_message(event, changed->message, viewer);
 }
 
@@ -231,40 +231,40 @@ void convert(const chat::Event& event, chat::AccountId viewer, v1::WatchResponse
     out.set_request_id(event.request_id);
   }
   std::visit(
-      [&]<class What>(const What& what) {
-        if constexpr (std::is_same_v<What, chat::MessageSent>) {
-          put_message_of(event, what.message, viewer, *out.mutable_message());
-        } else if constexpr (std::is_same_v<What, chat::MessagesRead>) {
-          add_ids(what.message_ids, *out.mutable_read()->mutable_message_ids());
-          out.mutable_read()->set_reader(what.reader_name);
-        } else if constexpr (std::is_same_v<What, chat::MessagesDeleted>) {
-          add_ids(what.message_ids, *out.mutable_deleted()->mutable_message_ids());
-        } else if constexpr (std::is_same_v<What, chat::AccountGone>) {
-          out.mutable_account_gone()->set_name(what.name);
-          out.mutable_account_gone()->set_account_id(what.account.value());
-        } else if constexpr (std::is_same_v<What, chat::MessageChanged>) {
+      [&]<class Content>(const Content& content) {
+        if constexpr (std::is_same_v<Content, chat::MessageSent>) {
+          fill_event_message(event, content.message, viewer, *out.mutable_message());
+        } else if constexpr (std::is_same_v<Content, chat::MessagesRead>) {
+          add_ids(content.message_ids, *out.mutable_read()->mutable_message_ids());
+          out.mutable_read()->set_reader(content.reader_name);
+        } else if constexpr (std::is_same_v<Content, chat::MessagesDeleted>) {
+          add_ids(content.message_ids, *out.mutable_deleted()->mutable_message_ids());
+        } else if constexpr (std::is_same_v<Content, chat::AccountDeleted>) {
+          out.mutable_account_gone()->set_name(content.name);
+          out.mutable_account_gone()->set_account_id(content.account.value());
+        } else if constexpr (std::is_same_v<Content, chat::MessageChanged>) {
           v1::MessageChanged& changed = *out.mutable_message_changed();
-          put_message_of(event, what.message, viewer, *changed.mutable_message());
-          changed.set_change(static_cast<v1::MessageChange>(what.change));
-          changed.set_actor(what.actor_name);
-          changed.set_emoji(what.emoji);
-        } else if constexpr (std::is_same_v<What, chat::RoomChanged>) {
+          fill_event_message(event, content.message, viewer, *changed.mutable_message());
+          changed.set_change(static_cast<v1::MessageChange>(content.change));
+          changed.set_actor(content.actor_name);
+          changed.set_emoji(content.emoji);
+        } else if constexpr (std::is_same_v<Content, chat::RoomChanged>) {
           v1::RoomChanged& changed = *out.mutable_room_changed();
-          convert(chat::RoomView{.room = what.room, .picture = what.picture}, *changed.mutable_room());
-          changed.set_change(static_cast<v1::MemberChange>(what.change));
-          changed.set_actor(what.actor_name);
-          add_ids(what.accounts, *changed.mutable_account_ids());
-        } else if constexpr (std::is_same_v<What, chat::SeatChanged>) {
-          out.mutable_seat_changed()->set_room_id(what.room.value());
-          out.mutable_seat_changed()->set_read_up_to(what.read_up_to.value());
-          out.mutable_seat_changed()->set_muted(what.is_muted);
-        } else if constexpr (std::is_same_v<What, chat::ProfileChanged>) {
-          convert(what.profile, false, *out.mutable_profile_changed());
+          convert(chat::RoomView{.room = content.room, .picture = content.picture}, *changed.mutable_room());
+          changed.set_change(static_cast<v1::MemberChange>(content.change));
+          changed.set_actor(content.actor_name);
+          add_ids(content.accounts, *changed.mutable_account_ids());
+        } else if constexpr (std::is_same_v<Content, chat::MemberStateChanged>) {
+          out.mutable_seat_changed()->set_room_id(content.room.value());
+          out.mutable_seat_changed()->set_read_up_to(content.read_up_to.value());
+          out.mutable_seat_changed()->set_muted(content.is_muted);
+        } else if constexpr (std::is_same_v<Content, chat::ProfileChanged>) {
+          convert(content.profile, false, *out.mutable_profile_changed());
         } else {
-          static_assert(std::is_same_v<What, chat::SessionsEnded>);  // Ends watches, and is never sent.
+          static_assert(std::is_same_v<Content, chat::SessionsEnded>);  // Ends watches, and is never sent.
         }
       },
-      event.what);
+      event.payload);
 }
 
 void convert(const node::NodeStatus& status, v1::GetStatusResponse& out) {

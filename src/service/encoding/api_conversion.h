@@ -18,9 +18,9 @@ void convert(const chat::Account& account, v1::Account& out);
 // Converts the message as `viewer` sees it. Only the sender sees the request id.
 void convert(const chat::Message& message, chat::AccountId viewer, v1::Message& out);
 void convert(const chat::File& file, v1::File& out);
-void convert(const chat::ConversationRow& row, chat::AccountId viewer, v1::Conversation& out);
-void convert(const chat::UnreadRow& row, v1::UnreadCount& out);
-void convert(const chat::Hit& hit, chat::AccountId viewer, v1::Hit& out);
+void convert(const chat::ConversationSummary& row, chat::AccountId viewer, v1::Conversation& out);
+void convert(const chat::UnreadCount& row, v1::UnreadCount& out);
+void convert(const chat::SearchHit& hit, chat::AccountId viewer, v1::Hit& out);
 void convert(const chat::Profile& profile, bool is_online, v1::Profile& out);
 void convert(const chat::RoomView& view, v1::Room& out);
 void convert(const node::AsOf& as_of, v1::AsOf& out);

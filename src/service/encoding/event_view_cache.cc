@@ -5,7 +5,7 @@
 
 namespace parley::service {
 
-std::string EventViews::serialize(const chat::SharedEvent& event, chat::AccountId viewer) {
+std::string EventViewCache::serialize(const chat::SharedEvent& event, chat::AccountId viewer) {
   const bool is_personal = has_personal_view(*event, viewer);
   const std::scoped_lock lock(mutex_);
   View& view = is_personal ? personal_ : common_;

@@ -10,7 +10,7 @@
 
 namespace parley::service {
 
-class EventViews {
+class EventViewCache {
  public:
   // Returns the serialized WatchResponse that shows `event` to `viewer`.
   [[nodiscard]] std::string serialize(const chat::SharedEvent& event, chat::AccountId viewer);

@@ -15,10 +15,11 @@
 namespace parley::service {
 namespace {
 
-using CreatePtr = CallPtr<v1::CreateAccountRequest, v1::CreateAccountResponse>;
+using CreateAccountCall = CallPtr<v1::CreateAccountRequest, v1::CreateAccountResponse>;
 
-void answer_created(const CreatePtr& call, const std::string& token, const chat::CommandResult& session,
-                    const chat::Account& account, base::Position created_at) {
+void respond_account_created(const CreateAccountCall& call, const std::string& token,
+                             const chat::CommandResult& session, const chat::Account& account,
+                             base::Position created_at) {
   auto& response = call->response();
   convert(account, *response.mutable_account());
   response.set_token(token);
@@ -30,97 +31,100 @@ void answer_created(const CreatePtr& call, const std::string& token, const chat:
 // Handles a CreateAccount whose request id has already created the account (rule 5). A caller with the
 // account's password gets a new session and the original position. Any other caller gets REQUEST_ID_REUSED,
 // and learns nothing about the first request.
-void create_again(const CreatePtr& call, const chat::CommandResult& first) {
+void handle_create_retry(const CreateAccountCall& call, const chat::CommandResult& first) {
   auto account = std::make_shared<chat::Account>();
-  auto find = [id = first.account, account](chat::Reader& reader) {
+  auto find_credentials = [id = first.account, account](chat::Reader& reader) {
     auto credentials = reader.credentials(id);
     if (credentials && *credentials) {
       *account = (*credentials)->account;
     }
     return credentials;
   };
-  open_session(call, chat::key_of_name(first.account_name), std::move(find), call->request().password(),
-               chat::request_id_reused(),
+  open_session(call, chat::login_name_key(first.account_name), std::move(find_credentials),
+               call->request().password(), chat::request_id_reused(),
                [call, account, position = first.position](const OpenedSession& session) {
-                 answer_created(call, session.token, session.result, *account, position);
+                 respond_account_created(call, session.token, session.result, *account, position);
                });
 }
 
-void propose_account(const CreatePtr& call, chat::CreateAccount command) {
+void propose_account(const CreateAccountCall& call, chat::CreateAccount command) {
   auto token = new_token(call->node());
   if (!token) {
     call->fail(std::move(token).error());
     return;
   }
   command.session = token->hash;
-  command.origin = origin_if_understood(*call);
+  command.origin = origin_if_supported(*call);
   if (!command.origin) {
     command.invitation.reset();  // The cluster's state format is too old to have invitations.
   }
-  propose(
-      call, sealed(std::move(command)), [call, token = *std::move(token)](const chat::CommandResult& result) {
-        if (result.verdict == chat::Verdict::created_before) {
-          create_again(call, result);
-        } else if (result.verdict != chat::Verdict::done) {
-          call->fail(chat::to_error(result));
-        } else {
-          call->service().sessions.add(token.hash, result.account);
-          answer_created(call, token.text, result,
-                         {result.account, result.account_name, result.created_at_unix_ms}, result.position);
-        }
-      });
+  propose(call, with_content_digest(std::move(command)),
+          [call, token = *std::move(token)](const chat::CommandResult& result) {
+            if (result.verdict == chat::Verdict::created_by_earlier_attempt) {
+              handle_create_retry(call, result);
+            } else if (result.verdict != chat::Verdict::done) {
+              call->fail(chat::to_error(result));
+            } else {
+              call->service().session_cache.add(token.hash, result.account);
+              respond_account_created(call, token.text, result,
+                                      {result.account, result.account_name, result.created_at_unix_ms},
+                                      result.position);
+            }
+          });
 }
 
 }  // namespace
 
-void create_account(const CreatePtr& call) {
+void create_account(const CreateAccountCall& call) {
   auto name = chat::check_name(call->request().name());
   const auto password = check_new_password(call->request().password(), "password");
-  auto request_id = request_id_of(*call, call->request().request_id());
-  if (refused_any(*call, name, password, request_id)) {
+  auto request_id = parse_or_generate_request_id(*call, call->request().request_id());
+  if (fail_if_error(*call, name, password, request_id)) {
     return;
   }
   chat::CreateAccount command{.request = {.id = *request_id}, .name = *std::move(name)};
   if (!call->request().invitation().empty()) {
-    command.invitation = chat::hash_of_code(call->request().invitation());
+    command.invitation = chat::hash_link_code(call->request().invitation());
   }
-  if_admitted(call, command, !command.invitation, [call, command] {
-    hash_password(call, call->request().password(), [call, ready = command](std::string hash) mutable {
-      ready.password_hash = std::move(hash);
-      propose_account(call, std::move(ready));
+  precheck_command(call, command, !command.invitation, [call, command] {
+    hash_password(call, call->request().password(), [call, prepared = command](std::string hash) mutable {
+      prepared.password_hash = std::move(hash);
+      propose_account(call, std::move(prepared));
     });
   });
 }
 
 void delete_account(const CallPtr<v1::DeleteAccountRequest, v1::DeleteAccountResponse>& call) {
   const auto password = chat::check_password(call->request().password());
-  const auto request_id = request_id_of(*call, call->request().request_id());
-  if (refused_any(*call, password, request_id)) {
+  const auto request_id = parse_or_generate_request_id(*call, call->request().request_id());
+  if (fail_if_error(*call, password, request_id)) {
     return;
   }
-  write_with_password(call, {.password = call->request().password(),
-                             .make =
-                                 [id = *request_id](const chat::Authority& authority,
-                                                    chat::PasswordVersion checked, const auto& origin) {
-                                   return sealed(chat::DeleteAccount{{.id = id}, authority, checked, origin});
-                                 },
-                             .answer = answer_position(call)});
+  write_with_password(
+      call,
+      {.password = call->request().password(),
+       .make_command =
+           [id = *request_id](const chat::Principal& principal, chat::PasswordVersion verified_version,
+                              const auto& origin) {
+             return with_content_digest(chat::DeleteAccount{{.id = id}, principal, verified_version, origin});
+           },
+       .on_success = respond_with_position(call)});
 }
 
 void get_account(const CallPtr<v1::GetAccountRequest, v1::GetAccountResponse>& call) {
   auto name = chat::check_name(call->request().name());
-  if (refused_any(*call, name)) {
+  if (fail_if_error(*call, name)) {
     return;
   }
   read_as_session(call, call->request().stale(),
                   [call, name = *std::move(name)](chat::Reader& reader, const chat::SessionInfo&,
                                                   const node::AsOf& as_of) {
                     const auto account = reader.account(name);
-                    if (refused_any(*call, account)) {
+                    if (fail_if_error(*call, account)) {
                       return;
                     }
                     const auto standing = reader.standing(account->id);
-                    if (refused_any(*call, standing)) {
+                    if (fail_if_error(*call, standing)) {
                       return;
                     }
                     call->response().set_standing(static_cast<v1::Standing>(*standing));
@@ -133,7 +137,7 @@ void get_account(const CallPtr<v1::GetAccountRequest, v1::GetAccountResponse>& c
 void list_accounts(const CallPtr<v1::ListAccountsRequest, v1::ListAccountsResponse>& call) {
   const auto glob = chat::check_glob(call->request().pattern());
   const auto page_size = check_page_size(call->request().page_size());
-  if (refused_any(*call, glob, page_size)) {
+  if (fail_if_error(*call, glob, page_size)) {
     return;
   }
   read_as_session(call, call->request().stale(),
@@ -141,7 +145,7 @@ void list_accounts(const CallPtr<v1::ListAccountsRequest, v1::ListAccountsRespon
                     auto& request = call->request();
                     auto page = reader.accounts(caller.account, request.pattern(),
                                                 {request.page_size(), request.page_token()});
-                    if (refused_any(*call, page)) {
+                    if (fail_if_error(*call, page)) {
                       return;
                     }
                     auto& response = call->response();

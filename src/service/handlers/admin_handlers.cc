@@ -7,45 +7,45 @@
 namespace parley::service {
 
 void get_registration(const CallPtr<v1::GetRegistrationRequest, v1::GetRegistrationResponse>& call) {
-  read_as_anybody(call, call->request().stale(), [call](chat::Reader& reader, const node::AsOf& as_of) {
-    if (const auto way = reader.registration(); !refused_any(*call, way)) {
-      call->response().set_registration(static_cast<v1::Registration>(*way));
+  read_unauthenticated(call, call->request().stale(), [call](chat::Reader& reader, const node::AsOf& as_of) {
+    if (const auto mode = reader.registration(); !fail_if_error(*call, mode)) {
+      call->response().set_registration(static_cast<v1::Registration>(*mode));
       call->succeed(as_of);
     }
   });
 }
 
 void set_registration(const CallPtr<v1::SetRegistrationRequest, v1::SetRegistrationResponse>& call) {
-  const int way = call->request().registration();
-  const auto is_one = check_that(way != 0 && v1::Registration_IsValid(way), "registration",
-                                 "REGISTRATION_OPEN, _INVITATION or _CLOSED");
-  const auto request_id = request_id_of(*call, call->request().request_id());
-  if (refused_any(*call, is_one, request_id)) {
+  const int mode = call->request().registration();
+  const auto enum_check = check_field(mode != 0 && v1::Registration_IsValid(mode), "registration",
+                                      "REGISTRATION_OPEN, _INVITATION or _CLOSED");
+  const auto request_id = parse_or_generate_request_id(*call, call->request().request_id());
+  if (fail_if_error(*call, enum_check, request_id)) {
     return;
   }
   write_as_admin(
       call,
-      [=](const auto& authority) {
-        return sealed(chat::SetRegistration{
-            {.id = *request_id}, authority, call->origin(), static_cast<chat::Registration>(way)});
+      [=](const auto& principal) {
+        return with_content_digest(chat::SetRegistration{
+            {.id = *request_id}, principal, call->origin(), static_cast<chat::Registration>(mode)});
       },
-      answer_position(call));
+      respond_with_position(call));
 }
 
 void list_people(const CallPtr<v1::ListPeopleRequest, v1::ListPeopleResponse>& call) {
-  if (refused_any(*call, chat::check_glob(call->request().pattern()),
-                  check_page_size(call->request().page_size()))) {
+  if (fail_if_error(*call, chat::check_glob(call->request().pattern()),
+                    check_page_size(call->request().page_size()))) {
     return;
   }
   read_as_admin(call, [call](chat::Reader& reader, const node::AsOf& as_of) {
     const auto& request = call->request();
     const auto page = reader.accounts({}, request.pattern(), {request.page_size(), request.page_token()});
-    if (refused_any(*call, page)) {
+    if (fail_if_error(*call, page)) {
       return;
     }
     for (const chat::Account& account : page->items) {
       const auto standing = reader.standing(account.id);
-      if (refused_any(*call, standing)) {
+      if (fail_if_error(*call, standing)) {
         return;
       }
       v1::Person& person = *call->response().add_people();
@@ -59,30 +59,30 @@ void list_people(const CallPtr<v1::ListPeopleRequest, v1::ListPeopleResponse>& c
 
 void set_standing(const CallPtr<v1::SetStandingRequest, v1::SetStandingResponse>& call) {
   const int standing = call->request().standing();
-  const auto whom = check_whom(call->request().name(), call->request().account_id());
-  const auto is_one = check_that(standing != 0 && v1::Standing_IsValid(standing), "standing",
-                                 "STANDING_MEMBER, _ADMIN or _DISABLED");
-  const auto request_id = request_id_of(*call, call->request().request_id());
-  if (refused_any(*call, whom, is_one, request_id)) {
+  const auto target = check_account_reference(call->request().name(), call->request().account_id());
+  const auto enum_check = check_field(standing != 0 && v1::Standing_IsValid(standing), "standing",
+                                      "STANDING_MEMBER, _ADMIN or _DISABLED");
+  const auto request_id = parse_or_generate_request_id(*call, call->request().request_id());
+  if (fail_if_error(*call, target, enum_check, request_id)) {
     return;
   }
   write_as_admin(
       call,
-      [=](const auto& authority) {
-        return sealed(chat::SetStanding{
-            {.id = *request_id}, authority, call->origin(), *whom, static_cast<chat::Standing>(standing)});
+      [=](const auto& principal) {
+        return with_content_digest(chat::SetStanding{
+            {.id = *request_id}, principal, call->origin(), *target, static_cast<chat::Standing>(standing)});
       },
-      answer_position(call));
+      respond_with_position(call));
 }
 
 void list_audit_log(const CallPtr<v1::ListAuditLogRequest, v1::ListAuditLogResponse>& call) {
-  if (refused_any(*call, check_page_size(call->request().page_size()))) {
+  if (fail_if_error(*call, check_page_size(call->request().page_size()))) {
     return;
   }
   read_as_admin(call, [call](chat::Reader& reader, const node::AsOf& as_of) {
     const auto& request = call->request();
     const auto page = reader.audit_log(request.admins_only(), {request.page_size(), request.page_token()});
-    if (refused_any(*call, page)) {
+    if (fail_if_error(*call, page)) {
       return;
     }
     for (const chat::AuditEntry& entry : page->items) {

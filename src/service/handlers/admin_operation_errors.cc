@@ -12,30 +12,30 @@ namespace parley::service {
 namespace {
 
 using base::Code;
-using node::OrderRefusal;
+using node::AdminRefusal;
 
 // The node that an admin operation is about.
-struct Ordered {
+struct OperationTarget {
   std::uint32_t id = 0;  // Zero if the operation names no node, as in a transfer to the best candidate.
   std::string address;   // Set only for a node that is being added.
 };
 
-Ordered ordered(const node::ClusterOrder& order) {
-  if (const auto* add = std::get_if<node::AddNode>(&order)) {
+OperationTarget target_of(const node::AdminOperation& operation) {
+  if (const auto* add = std::get_if<node::AddNode>(&operation)) {
     return {.id = add->id.value(), .address = add->peer_address};
   }
-  if (const auto* remove = std::get_if<node::RemoveNode>(&order)) {
+  if (const auto* remove = std::get_if<node::RemoveNode>(&operation)) {
     return {.id = remove->id.value(), .address = {}};
   }
-  if (const auto* replace = std::get_if<node::ReplaceNode>(&order)) {
+  if (const auto* replace = std::get_if<node::ReplaceNode>(&operation)) {
     return {.id = replace->id.value(), .address = {}};
   }
-  const auto* transfer = std::get_if<node::TransferLeadership>(&order);
+  const auto* transfer = std::get_if<node::TransferLeadership>(&operation);
   return {.id = transfer == nullptr ? 0 : transfer->to.value(), .address = {}};
 }
 
 // Returns text such as "node 2 is" or "nodes 2, 3 are".
-std::string who_is(const std::vector<base::NodeId>& nodes) {
+std::string format_nodes_with_verb(const std::vector<base::NodeId>& nodes) {
   std::vector<std::uint32_t> ids;
   ids.reserve(nodes.size());
   for (const base::NodeId id : nodes) {
@@ -46,11 +46,11 @@ std::string who_is(const std::vector<base::NodeId>& nodes) {
 }
 
 // Returns a clause that lists the unreachable or lagging nodes, or an empty string if there are none.
-std::string out_of_touch(const std::vector<base::NodeId>& nodes) {
-  return nodes.empty() ? "" : fmt::format(": {} not in touch or behind", who_is(nodes));
+std::string describe_unreachable(const std::vector<base::NodeId>& nodes) {
+  return nodes.empty() ? "" : fmt::format(": {} not in touch or behind", format_nodes_with_verb(nodes));
 }
 
-struct Words {
+struct ErrorTemplate {
   Code code;
   std::string_view reason;
   // A format string. {0} is the target's id, {1} is its address, and {2} is the clause from
@@ -58,20 +58,20 @@ struct Words {
   std::string_view message;
 };
 
-Words words_for_joining(OrderRefusal why) {
-  switch (why) {
-    case OrderRefusal::already_member:
+ErrorTemplate template_for_add(AdminRefusal refusal) {
+  switch (refusal) {
+    case AdminRefusal::already_member:
       return {
           Code::already_exists, "ALREADY_MEMBER",
           "Node {0} is a member already. Give a new node another id; if node {0} has lost its data, replace "
           "it."};
-    case OrderRefusal::address_taken:
+    case AdminRefusal::address_taken:
       return {Code::already_exists, "ADDRESS_TAKEN",
               "Another member is reached at {1}. Name the address of the new node."};
-    case OrderRefusal::too_many_members:
+    case AdminRefusal::too_many_members:
       return {Code::failed_precondition, "TOO_MANY_MEMBERS",
               "The cluster has as many nodes as it can have. Remove one first."};
-    case OrderRefusal::wrong_node:
+    case AdminRefusal::wrong_node:
       return {
           Code::failed_precondition, "WRONG_NODE",
           "Who answers at {1} is no new node {0}: it has another id, or data of its own. Start it with --id "
@@ -83,16 +83,16 @@ Words words_for_joining(OrderRefusal why) {
   }
 }
 
-Words words_for_leaving(OrderRefusal why) {
-  switch (why) {
-    case OrderRefusal::still_alive:
+ErrorTemplate template_for_removal(AdminRefusal refusal) {
+  switch (refusal) {
+    case AdminRefusal::still_alive:
       return {Code::failed_precondition, "STILL_ALIVE",
               "Node {0} is alive and has its data. Stop it before it is replaced, or remove it."};
-    case OrderRefusal::only_voter:
+    case AdminRefusal::only_voter:
       return {Code::failed_precondition, "ONLY_VOTER",
               "Node {0} is the only one that votes, and nothing would be left without it. Add another node "
               "first."};
-    case OrderRefusal::loses_majority:
+    case AdminRefusal::loses_majority:
       return {Code::failed_precondition, "LOSES_MAJORITY",
               "Without node {0} the cluster has no majority{2}. Bring back who is missing first."};
     default:
@@ -102,17 +102,17 @@ Words words_for_leaving(OrderRefusal why) {
   }
 }
 
-Words words_for_leading(OrderRefusal why) {
-  switch (why) {
-    case OrderRefusal::not_reached:
+ErrorTemplate template_for_transfer(AdminRefusal refusal) {
+  switch (refusal) {
+    case AdminRefusal::not_reached:
       return {Code::unavailable, "NOT_REACHED",
               "Node {0} is not in touch with the leader. Bring it back first, or choose another."};
-    case OrderRefusal::not_a_voter:
+    case AdminRefusal::not_a_voter:
       return {Code::failed_precondition, "NOT_A_VOTER",
               "Node {0} does not vote, so it cannot lead. It votes by itself once it has caught up."};
-    case OrderRefusal::behind:
+    case AdminRefusal::behind:
       return {Code::unavailable, "BEHIND", "Node {0} has not caught up yet. Try again in a moment."};
-    case OrderRefusal::not_fit:
+    case AdminRefusal::not_eligible:
       return {Code::unavailable, "NOT_FIT",
               "Node {0} says that it cannot lead; its log tells why. Choose another."};
     default:
@@ -121,39 +121,40 @@ Words words_for_leading(OrderRefusal why) {
   }
 }
 
-Words words_for(const node::ClusterOrder& order, OrderRefusal why) {
-  switch (why) {
-    case OrderRefusal::not_leader:
+ErrorTemplate template_for(const node::AdminOperation& operation, AdminRefusal refusal) {
+  switch (refusal) {
+    case AdminRefusal::not_leader:
       return {Code::unavailable, "NO_LEADER", "This node does not lead. Try again."};
-    case OrderRefusal::not_member:
+    case AdminRefusal::not_member:
       return {Code::not_found, "NOT_A_MEMBER",
               "Node {0} is no member of this cluster. The status of the cluster shows who is."};
-    case OrderRefusal::change_in_progress:
+    case AdminRefusal::change_in_progress:
       return {Code::unavailable, "CHANGE_IN_PROGRESS",
               "Another change of the members is under way. Try again in a moment."};
-    case OrderRefusal::cannot_commit:
+    case AdminRefusal::cannot_commit:
       return {Code::unavailable, "NO_MAJORITY",
               "The leader is not in touch with a majority of the nodes{2}. Bring them back first."};
-    case OrderRefusal::older_release:
+    case AdminRefusal::older_release:
       return {Code::unavailable, "OLDER_RELEASE",
               "Not every node has said that it knows how{2}. Start it, or upgrade it."};
     default:
       break;
   }
-  if (std::holds_alternative<node::AddNode>(order)) {
-    return words_for_joining(why);
+  if (std::holds_alternative<node::AddNode>(operation)) {
+    return template_for_add(refusal);
   }
-  return std::holds_alternative<node::TransferLeadership>(order) ? words_for_leading(why)
-                                                                 : words_for_leaving(why);
+  return std::holds_alternative<node::TransferLeadership>(operation) ? template_for_transfer(refusal)
+                                                                     : template_for_removal(refusal);
 }
 
 }  // namespace
 
-base::Error to_error(const node::ClusterOrder& order, const node::OrderRefused& refused) {
-  const Words words = words_for(order, refused.why);
-  const auto [id, address] = ordered(order);
-  return base::refused(words.code, std::string(words.reason),
-                       fmt::format(fmt::runtime(words.message), id, address, out_of_touch(refused.nodes)));
+base::Error to_error(const node::AdminOperation& operation, const node::AdminRefused& refused) {
+  const ErrorTemplate error_template = template_for(operation, refused.reason);
+  const auto [id, address] = target_of(operation);
+  return base::refused(
+      error_template.code, std::string(error_template.reason),
+      fmt::format(fmt::runtime(error_template.message), id, address, describe_unreachable(refused.nodes)));
 }
 
 }  // namespace parley::service

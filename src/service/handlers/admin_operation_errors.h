@@ -7,6 +7,6 @@
 
 namespace parley::service {
 
-[[nodiscard]] base::Error to_error(const node::ClusterOrder& order, const node::OrderRefused& refused);
+[[nodiscard]] base::Error to_error(const node::AdminOperation& operation, const node::AdminRefused& refused);
 
 }  // namespace parley::service

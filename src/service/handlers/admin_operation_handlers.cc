@@ -20,7 +20,7 @@ namespace {
 
 constexpr std::uint32_t kMaxNodeId = 1'000'000;  // The same limit as for parleyd's --id.
 
-base::Error unseen_end() {
+base::Error outcome_not_seen_error() {
   return base::outcome_unknown(base::Code::unavailable, "END_NOT_SEEN",
                                "It was begun, and this node has not seen its end. The status of the cluster "
                                "shows whether it is done.");
@@ -28,11 +28,11 @@ base::Error unseen_end() {
 
 // Rewrites an error from forwarding. The node's call router words its errors for a node whose state is
 // unusable, which is not why an admin operation is forwarded.
-base::Error of_the_way(base::Error error) {
+base::Error translate_forwarding_error(base::Error error) {
   if (error.outcome == base::Outcome::unknown) {
-    return unseen_end();
+    return outcome_not_seen_error();
   }
-  if (error.trouble == base::NodeTrouble::no_leader || error.reason == "DEADLINE_EXCEEDED") {
+  if (error.node_problem == base::NodeProblem::no_leader || error.reason == "DEADLINE_EXCEEDED") {
     return base::refused(base::Code::unavailable, "NO_LEADER",
                          "No node leads: a majority of the nodes cannot be reached. Bring them back first.");
   }
@@ -44,30 +44,34 @@ base::Error of_the_way(base::Error error) {
 }
 
 // A node whose data the cluster loses through an admin operation.
-struct Leaving {
+struct DepartingNode {
   base::NodeId id;
-  node::Departure departure = node::Departure::removal;
+  node::NodeDeparture departure = node::NodeDeparture::removal;
 };
 
 // Runs one admin operation, and forwards it if this node is not the leader. Before a node is removed or
 // replaced, the leader checks that the other nodes have copies of all files (rule 23).
 template <class Request, class Response>
-class Order : public std::enable_shared_from_this<Order<Request, Response>> {
+class AdminOperationCall : public std::enable_shared_from_this<AdminOperationCall<Request, Response>> {
  public:
-  using Fill = std::function<void(const node::OrderOutcome&, Response&)>;
+  using FillResponse = std::function<void(const node::AdminOutcome&, Response&)>;
 
-  Order(CallPtr<Request, Response> call, node::ClusterOrder order, Fill fill, std::optional<Leaving> leaving)
-      : call_(std::move(call)), order_(std::move(order)), fill_(std::move(fill)), leaving_(leaving) {}
+  AdminOperationCall(CallPtr<Request, Response> call, node::AdminOperation operation, FillResponse fill,
+                     std::optional<DepartingNode> departing)
+      : call_(std::move(call)),
+        operation_(std::move(operation)),
+        fill_(std::move(fill)),
+        departing_(departing) {}
 
   void begin() {
-    if (!leaving_) {
+    if (!departing_) {
       submit();
       return;
     }
     const node::NodeStatus status = call_->node().status();
     if (!status.is_leader) {
-      ask_leader();
-    } else if (std::ranges::count(status.nodes, leaving_->id, &node::PeerView::id) == 0) {
+      forward_to_leader();
+    } else if (std::ranges::count(status.nodes, departing_->id, &node::MemberStatus::id) == 0) {
       submit();  // This fails with the usual error for an unknown member.
     } else {
       check_files();
@@ -79,102 +83,110 @@ class Order : public std::enable_shared_from_this<Order<Request, Response>> {
     const auto now = std::chrono::steady_clock::now();
     call_->node().blobs().survey(
         {}, now + (call_->deadline() - now) / 3,
-        [self = this->shared_from_this()](base::Result<blobs::Reports> reports) {
+        [self = this->shared_from_this()](base::Result<blobs::ScrubReports> reports) {
           self->call_->post([self, reports = std::move(reports)] { self->on_file_reports(reports); });
         });
   }
 
-  void on_file_reports(const base::Result<blobs::Reports>& reports) {
-    const auto survive = reports ? node::check_files_survive(*reports, call_->node().status(), leaving_->id,
-                                                             leaving_->departure)
-                                 : std::unexpected(reports.error());
-    if (survive) {
+  void on_file_reports(const base::Result<blobs::ScrubReports>& reports) {
+    const auto file_check = reports ? node::check_files_survive(*reports, call_->node().status(),
+                                                                departing_->id, departing_->departure)
+                                    : std::unexpected(reports.error());
+    if (file_check) {
       submit();
     } else {
-      call_->fail(survive.error());
+      call_->fail(file_check.error());
     }
   }
 
   void submit() {
     // Use an earlier deadline than the call's, so that the client receives the outcome before it times out.
     const auto now = std::chrono::steady_clock::now();
-    const node::Deadline in_time = now + (call_->deadline() - now) * 3 / 4;
-    call_->node().change_cluster(
-        order_, in_time, [self = this->shared_from_this()](node::OrderOutcome outcome) {
+    const node::Deadline operation_deadline = now + (call_->deadline() - now) * 3 / 4;
+    call_->node().run_admin_operation(
+        operation_, operation_deadline, [self = this->shared_from_this()](node::AdminOutcome outcome) {
           self->call_->post([self, outcome = std::move(outcome)] { self->on_outcome(outcome); });
         });
   }
 
-  void on_outcome(const node::OrderOutcome& outcome) {
-    if (const auto* refused = std::get_if<node::OrderRefused>(&outcome)) {
-      if (refused->why == node::OrderRefusal::not_leader) {
-        ask_leader();
+  void on_outcome(const node::AdminOutcome& outcome) {
+    if (const auto* refused = std::get_if<node::AdminRefused>(&outcome)) {
+      if (refused->reason == node::AdminRefusal::not_leader) {
+        forward_to_leader();
       } else {
-        call_->fail(to_error(order_, *refused));
+        call_->fail(to_error(operation_, *refused));
       }
-    } else if (std::holds_alternative<node::OrderUnknown>(outcome)) {
-      call_->fail(unseen_end());
+    } else if (std::holds_alternative<node::AdminOutcomeUnknown>(outcome)) {
+      call_->fail(outcome_not_seen_error());
     } else {
       fill_(outcome, call_->response());
       call_->succeed();
     }
   }
 
-  void ask_leader() {
+  void forward_to_leader() {
     if (call_->is_forwarded()) {
       // A call is forwarded only once. The forwarding node retries with the current leader.
-      call_->fail(base::refused(base::NodeTrouble::no_leader, "This node does not lead."));
+      call_->fail(base::refused(base::NodeProblem::no_leader, "This node does not lead."));
       return;
     }
-    node::CallToLeader call = call_->for_leader();
-    call.is_repeatable = false;  // Admin operations have no stored results, so a retry could run twice.
-    call_->node().call_leader(
-        std::move(call), [self = this->shared_from_this()](base::Result<std::string> answer) {
-          self->call_->post([self, answer = std::move(answer)] { self->on_answer(answer); });
-        });
+    node::CallToLeader call = call_->make_leader_call();
+    call.is_idempotent = false;  // Admin operations have no stored results, so a retry could run twice.
+    call_->node().call_leader(std::move(call),
+                              [self = this->shared_from_this()](base::Result<std::string> leader_response) {
+                                self->call_->post([self, leader_response = std::move(leader_response)] {
+                                  self->on_leader_response(leader_response);
+                                });
+                              });
   }
 
-  void on_answer(const base::Result<std::string>& answer) {
-    if (answer) {
-      if (call_->response().ParseFromString(*answer)) {
+  void on_leader_response(const base::Result<std::string>& leader_response) {
+    if (leader_response) {
+      if (call_->response().ParseFromString(*leader_response)) {
         call_->succeed();
       } else {
-        call_->fail(unseen_end());
+        call_->fail(outcome_not_seen_error());
       }
-    } else if (node::is_state_broken(answer.error()) && answer.error().outcome == base::Outcome::refused &&
-               !std::exchange(came_to_lead_, true)) {
+    } else if (node::is_state_broken(leader_response.error()) &&
+               leader_response.error().outcome == base::Outcome::refused &&
+               !std::exchange(has_retried_as_leader_, true)) {
       begin();  // This node has become the leader in the meantime.
     } else {
-      call_->fail(of_the_way(answer.error()));
+      call_->fail(translate_forwarding_error(leader_response.error()));
     }
   }
 
   const CallPtr<Request, Response> call_;
-  const node::ClusterOrder order_;
-  const Fill fill_;
-  const std::optional<Leaving> leaving_;  // Set if the operation needs the check that no files are lost.
-  bool came_to_lead_ = false;
+  const node::AdminOperation operation_;
+  const FillResponse fill_;
+  const std::optional<DepartingNode>
+      departing_;  // Set if the operation needs the check that no files are lost.
+  bool has_retried_as_leader_ = false;
 };
 
 template <class Request, class Response>
-void carry_out(const CallPtr<Request, Response>& call, node::ClusterOrder order,
-               typename Order<Request, Response>::Fill fill, std::optional<Leaving> leaving = std::nullopt) {
-  std::make_shared<Order<Request, Response>>(call, std::move(order), std::move(fill), leaving)->begin();
+void run_admin_operation(const CallPtr<Request, Response>& call, node::AdminOperation operation,
+                         typename AdminOperationCall<Request, Response>::FillResponse fill,
+                         std::optional<DepartingNode> departing = std::nullopt) {
+  std::make_shared<AdminOperationCall<Request, Response>>(call, std::move(operation), std::move(fill),
+                                                          departing)
+      ->begin();
 }
 
-std::optional<Leaving> unless_forced(const auto& request, node::Departure departure) {
-  return request.force() ? std::nullopt : std::optional(Leaving{base::NodeId(request.node_id()), departure});
+std::optional<DepartingNode> departing_unless_forced(const auto& request, node::NodeDeparture departure) {
+  return request.force() ? std::nullopt
+                         : std::optional(DepartingNode{base::NodeId(request.node_id()), departure});
 }
 
 template <class Response>
-void fill_position(const node::OrderOutcome& outcome, Response& response) {
+void fill_position(const node::AdminOutcome& outcome, Response& response) {
   if (const auto* changed = std::get_if<node::MembersChanged>(&outcome)) {
     response.set_position(changed->position.value());
   }
 }
 
 // Fails the call and returns false if `id` is out of range.
-bool check_id(CallBase& call, std::uint32_t id) {
+bool check_node_id(CallBase& call, std::uint32_t id) {
   if (id != 0 && id <= kMaxNodeId) {
     return true;
   }
@@ -186,17 +198,17 @@ bool check_id(CallBase& call, std::uint32_t id) {
   return false;
 }
 
-v1::Likeness to_api(node::Likeness likeness) {
+v1::Likeness to_api(node::StateMatch likeness) {
   switch (likeness) {
-    case node::Likeness::same:
+    case node::StateMatch::same:
       return v1::LIKENESS_SAME;
-    case node::Likeness::differs:
+    case node::StateMatch::differs:
       return v1::LIKENESS_DIFFERS;
-    case node::Likeness::disputed:
+    case node::StateMatch::disputed:
       return v1::LIKENESS_DISPUTED;
-    case node::Likeness::not_counted:
+    case node::StateMatch::not_reported:
       return v1::LIKENESS_NOT_COUNTED;
-    case node::Likeness::silent:
+    case node::StateMatch::unreachable:
       return v1::LIKENESS_SILENT;
   }
   return v1::LIKENESS_UNSPECIFIED;
@@ -204,10 +216,11 @@ v1::Likeness to_api(node::Likeness likeness) {
 
 // Reports how many voters remain and how many more of them may fail, in the leader's view. `status` may be
 // slightly older than the removal, so the removed node is excluded explicitly.
-void tell_rest(const node::NodeStatus& status, std::uint32_t removed, v1::RemoveNodeResponse& response) {
+void fill_remaining_voters(const node::NodeStatus& status, std::uint32_t removed,
+                           v1::RemoveNodeResponse& response) {
   std::uint32_t voters = 0;
   std::uint32_t alive = 0;
-  for (const node::PeerView& node : status.nodes) {
+  for (const node::MemberStatus& node : status.nodes) {
     if (node.is_voter && node.id.value() != removed) {
       ++voters;
       alive += node.healthy ? 1 : 0;
@@ -222,11 +235,11 @@ void tell_rest(const node::NodeStatus& status, std::uint32_t removed, v1::Remove
 
 void add_node(const CallPtr<v1::AddNodeRequest, v1::AddNodeResponse>& call) {
   const v1::AddNodeRequest& request = call->request();
-  if (!check_id(*call, request.node_id())) {
+  if (!check_node_id(*call, request.node_id())) {
     return;
   }
   const auto address = base::parse_address(request.peer_addr());
-  if (!address || base::is_every_address(*address)) {
+  if (!address || base::is_wildcard_address(*address)) {
     auto error = base::refused(base::Code::invalid_argument, "INVALID_ADDRESS",
                                "peer_addr: " + (address ? "name the one address at which the node is found."
                                                         : address.error() + "."));
@@ -234,57 +247,57 @@ void add_node(const CallPtr<v1::AddNodeRequest, v1::AddNodeResponse>& call) {
     call->fail(std::move(error));
     return;
   }
-  carry_out(call, node::AddNode{base::NodeId(request.node_id()), base::to_string(*address)},
-            fill_position<v1::AddNodeResponse>);
+  run_admin_operation(call, node::AddNode{base::NodeId(request.node_id()), base::to_string(*address)},
+                      fill_position<v1::AddNodeResponse>);
 }
 
 void remove_node(const CallPtr<v1::RemoveNodeRequest, v1::RemoveNodeResponse>& call) {
   const std::uint32_t id = call->request().node_id();
-  if (!check_id(*call, id)) {
+  if (!check_node_id(*call, id)) {
     return;
   }
-  carry_out(
+  run_admin_operation(
       call, node::RemoveNode{base::NodeId(id), call->request().force()},
-      [call, id](const node::OrderOutcome& outcome, v1::RemoveNodeResponse& response) {
+      [call, id](const node::AdminOutcome& outcome, v1::RemoveNodeResponse& response) {
         fill_position(outcome, response);
-        tell_rest(call->node().status(), id, response);
+        fill_remaining_voters(call->node().status(), id, response);
       },
-      unless_forced(call->request(), node::Departure::removal));
+      departing_unless_forced(call->request(), node::NodeDeparture::removal));
 }
 
 void replace_node(const CallPtr<v1::ReplaceNodeRequest, v1::ReplaceNodeResponse>& call) {
-  if (check_id(*call, call->request().node_id())) {
-    carry_out(call, node::ReplaceNode{base::NodeId(call->request().node_id())},
-              fill_position<v1::ReplaceNodeResponse>,
-              unless_forced(call->request(), node::Departure::replacement));
+  if (check_node_id(*call, call->request().node_id())) {
+    run_admin_operation(call, node::ReplaceNode{base::NodeId(call->request().node_id())},
+                        fill_position<v1::ReplaceNodeResponse>,
+                        departing_unless_forced(call->request(), node::NodeDeparture::replacement));
   }
 }
 
 void transfer_leadership(const CallPtr<v1::TransferLeadershipRequest, v1::TransferLeadershipResponse>& call) {
   const std::uint32_t id = call->request().node_id();
-  if (id == 0 || check_id(*call, id)) {
-    carry_out(call, node::TransferLeadership{base::NodeId(id)},
-              [](const node::OrderOutcome& outcome, v1::TransferLeadershipResponse& response) {
-                if (const auto* changed = std::get_if<node::LeaderChanged>(&outcome)) {
-                  response.set_leader_id(changed->leader.value());
-                  response.set_term(changed->term);
-                }
-              });
+  if (id == 0 || check_node_id(*call, id)) {
+    run_admin_operation(call, node::TransferLeadership{base::NodeId(id)},
+                        [](const node::AdminOutcome& outcome, v1::TransferLeadershipResponse& response) {
+                          if (const auto* changed = std::get_if<node::LeaderChanged>(&outcome)) {
+                            response.set_leader_id(changed->leader.value());
+                            response.set_term(changed->term);
+                          }
+                        });
   }
 }
 
 void verify_nodes(const CallPtr<v1::VerifyNodesRequest, v1::VerifyNodesResponse>& call) {
-  carry_out(call, node::VerifyStates{},
-            [](const node::OrderOutcome& outcome, v1::VerifyNodesResponse& response) {
-              if (const auto* compared = std::get_if<node::StatesCompared>(&outcome)) {
-                response.set_position(compared->position.value());
-                for (const node::ComparedNode& node : compared->nodes) {
-                  v1::ComparedNode& item = *response.add_nodes();
-                  item.set_node_id(node.id.value());
-                  item.set_likeness(to_api(node.likeness));
-                }
-              }
-            });
+  run_admin_operation(call, node::VerifyStates{},
+                      [](const node::AdminOutcome& outcome, v1::VerifyNodesResponse& response) {
+                        if (const auto* compared = std::get_if<node::StatesCompared>(&outcome)) {
+                          response.set_position(compared->position.value());
+                          for (const node::ComparedNode& node : compared->nodes) {
+                            v1::ComparedNode& item = *response.add_nodes();
+                            item.set_node_id(node.id.value());
+                            item.set_likeness(to_api(node.match));
+                          }
+                        }
+                      });
 }
 
 }  // namespace parley::service

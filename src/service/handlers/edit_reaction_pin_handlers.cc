@@ -10,8 +10,8 @@ namespace {
 
 void change_message(const auto& call, chat::MessageChange change, std::string text = {}) {
   if (const std::uint64_t id = call->request().message_id();
-      !refused_any(*call, check_id("message_id", id))) {
-    write_formatted(
+      !fail_if_error(*call, check_id("message_id", id))) {
+    write_session_command(
         call, chat::ChangeMessage{.message = chat::MessageId(id), .change = change, .text = std::move(text)});
   }
 }
@@ -21,25 +21,26 @@ void change_message(const auto& call, chat::MessageChange change, std::string te
 void get_message(const CallPtr<v1::GetMessageRequest, v1::GetMessageResponse>& call) {
   read_as_session(
       call, false, [call](chat::Reader& reader, const chat::SessionInfo& caller, const node::AsOf& as_of) {
-        const auto story = reader.message(caller.account, chat::MessageId(call->request().message_id()));
-        if (refused_any(*call, story)) {
+        const auto message_info =
+            reader.message(caller.account, chat::MessageId(call->request().message_id()));
+        if (fail_if_error(*call, message_info)) {
           return;
         }
         auto& response = call->response();
-        convert(story->message, caller.account, *response.mutable_message());
-        for (const chat::EarlierText& text : story->earlier) {
+        convert(message_info->message, caller.account, *response.mutable_message());
+        for (const chat::EarlierText& text : message_info->earlier_texts) {
           v1::EarlierText& out = *response.add_earlier();
           out.set_body(text.body);
           set_time(*out.mutable_written_at(), text.written_at_unix_ms);
         }
-        response.mutable_read_by()->Add(story->read_by.begin(), story->read_by.end());
-        response.set_read_by_count(story->read_by_count);
+        response.mutable_read_by()->Add(message_info->read_by.begin(), message_info->read_by.end());
+        response.set_read_by_count(message_info->read_by_count);
         call->succeed(as_of);
       });
 }
 
 void edit_message(const CallPtr<v1::EditMessageRequest, v1::EditMessageResponse>& call) {
-  if (!refused_any(*call, chat::check_body(call->request().body()))) {
+  if (!fail_if_error(*call, chat::check_body(call->request().body()))) {
     change_message(call, chat::MessageChange::edit, call->request().body());
   }
 }
@@ -49,7 +50,7 @@ void retract_message(const CallPtr<v1::RetractMessageRequest, v1::RetractMessage
 }
 
 void react(const CallPtr<v1::ReactRequest, v1::ReactResponse>& call) {
-  if (const auto emoji = chat::check_emoji(call->request().emoji()); !refused_any(*call, emoji)) {
+  if (const auto emoji = chat::check_emoji(call->request().emoji()); !fail_if_error(*call, emoji)) {
     change_message(call, call->request().remove() ? chat::MessageChange::unreact : chat::MessageChange::react,
                    *emoji);
   }

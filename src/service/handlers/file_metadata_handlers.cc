@@ -12,48 +12,49 @@ namespace parley::service {
 void create_file(const CallPtr<v1::CreateFileRequest, v1::CreateFileResponse>& call) {
   const auto& request = call->request();
   const auto name = chat::check_file_name(request.name());
-  if (refused_any(
+  if (fail_if_error(
           *call, name,
-          check_that(request.preview_bytes() <= base::kChunkBytes, "preview_bytes", "at most 262144"))) {
+          check_field(request.preview_bytes() <= base::kChunkBytes, "preview_bytes", "at most 262144"))) {
     return;
   }
-  write_formatted(
+  write_session_command(
       call, request.request_id(),
-      chat::CreateFile{.label = {*name, media_type_of(request.media_type(), *name), request.size_bytes(),
-                                 request.width(), request.height(), request.preview_bytes()}},
+      chat::CreateFile{.metadata = {*name, media_type_of(request.media_type(), *name), request.size_bytes(),
+                                    request.width(), request.height(), request.preview_bytes()}},
       [call](const chat::CommandResult& result) {
         call->response().set_file_id(result.position.value());
-        answer_position(call)(result);
+        respond_with_position(call)(result);
       });
 }
 
 void get_file(const CallPtr<v1::GetFileRequest, v1::GetFileResponse>& call) {
-  read_as_session(call, call->request().stale(),
-                  [call](chat::Reader& reader, const chat::SessionInfo& caller, const node::AsOf& as_of) {
-                    const auto view = reader.file(caller.account, chat::FileId(call->request().file_id()));
-                    if (refused_any(*call, view)) {
-                      return;
-                    }
-                    auto& response = call->response();
-                    convert(view->file, *response.mutable_file());
-                    response.set_complete(view->is_complete);
-                    response.set_written_bytes(view->written_bytes);
-                    response.set_path(link_to(view->file, call->authorization(), *reader.token_key(),
-                                              call->node().server_time_unix_ms()));
-                    call->succeed(as_of);
-                  });
+  read_as_session(
+      call, call->request().stale(),
+      [call](chat::Reader& reader, const chat::SessionInfo& caller, const node::AsOf& as_of) {
+        const auto view = reader.file(caller.account, chat::FileId(call->request().file_id()));
+        if (fail_if_error(*call, view)) {
+          return;
+        }
+        auto& response = call->response();
+        convert(view->file, *response.mutable_file());
+        response.set_complete(view->is_complete);
+        response.set_written_bytes(view->written_bytes);
+        response.set_path(make_download_path(view->file, call->authorization(), *reader.token_key(),
+                                             call->node().server_time_unix_ms()));
+        call->succeed(as_of);
+      });
 }
 
 void delete_file(const CallPtr<v1::DeleteFileRequest, v1::DeleteFileResponse>& call) {
-  if (!refused_any(*call, check_id("file_id", call->request().file_id()))) {
-    write_formatted(call, chat::DeleteFile{.file = chat::FileId(call->request().file_id())});
+  if (!fail_if_error(*call, check_id("file_id", call->request().file_id()))) {
+    write_session_command(call, chat::DeleteFile{.file = chat::FileId(call->request().file_id())});
   }
 }
 
 void list_files(const CallPtr<v1::ListFilesRequest, v1::ListFilesResponse>& call) {
   const std::string& peer = call->request().peer();
-  if (refused_any(*call, check_page_size(call->request().page_size()),
-                  peer.empty() ? peer : chat::check_name(peer, "peer"))) {
+  if (fail_if_error(*call, check_page_size(call->request().page_size()),
+                    peer.empty() ? peer : chat::check_name(peer, "peer"))) {
     return;
   }
   read_as_session(call, call->request().stale(),
@@ -63,7 +64,7 @@ void list_files(const CallPtr<v1::ListFilesRequest, v1::ListFilesResponse>& call
                         caller.account, {.peer = request.peer(),
                                          .conversation = chat::ConversationId(request.conversation_id()),
                                          .page = {request.page_size(), request.page_token()}});
-                    if (!refused_any(*call, page)) {
+                    if (!fail_if_error(*call, page)) {
                       for (const chat::Message& message : page->items) {
                         convert(message, caller.account, *call->response().add_messages());
                       }
@@ -74,14 +75,14 @@ void list_files(const CallPtr<v1::ListFilesRequest, v1::ListFilesResponse>& call
 }
 
 void list_uploads(const CallPtr<v1::ListUploadsRequest, v1::ListUploadsResponse>& call) {
-  if (refused_any(*call, check_page_size(call->request().page_size()))) {
+  if (fail_if_error(*call, check_page_size(call->request().page_size()))) {
     return;
   }
   read_as_session(call, call->request().stale(),
                   [call](chat::Reader& reader, const chat::SessionInfo& caller, const node::AsOf& as_of) {
                     const auto page = reader.uploads(
                         caller.account, {call->request().page_size(), call->request().page_token()});
-                    if (!refused_any(*call, page)) {
+                    if (!fail_if_error(*call, page)) {
                       for (const chat::File& file : page->items) {
                         convert(file, *call->response().add_files());
                       }
@@ -92,8 +93,9 @@ void list_uploads(const CallPtr<v1::ListUploadsRequest, v1::ListUploadsResponse>
 }
 
 void get_file_limits(const CallPtr<v1::GetFileLimitsRequest, v1::GetFileLimitsResponse>& call) {
-  const auto answer = [call](chat::Reader& reader, const chat::SessionInfo& caller, const node::AsOf& as_of) {
-    if (const auto space = reader.file_space(caller.account); !refused_any(*call, space)) {
+  const auto respond = [call](chat::Reader& reader, const chat::SessionInfo& caller,
+                              const node::AsOf& as_of) {
+    if (const auto space = reader.file_space(caller.account); !fail_if_error(*call, space)) {
       auto& response = call->response();
       response.set_file_bytes(space->limits.file_bytes);
       response.set_account_bytes(space->limits.account_bytes);
@@ -104,41 +106,43 @@ void get_file_limits(const CallPtr<v1::GetFileLimitsRequest, v1::GetFileLimitsRe
     }
   };
   if (call->is_operator() && call->authorization().empty()) {
-    read_as_anybody(call, call->request().stale(),
-                    [answer](chat::Reader& reader, const node::AsOf& as_of) { answer(reader, {}, as_of); });
+    read_unauthenticated(
+        call, call->request().stale(),
+        [respond](chat::Reader& reader, const node::AsOf& as_of) { respond(reader, {}, as_of); });
   } else {
-    read_as_session(call, call->request().stale(), answer);
+    read_as_session(call, call->request().stale(), respond);
   }
 }
 
 void set_file_limits(const CallPtr<v1::SetFileLimitsRequest, v1::SetFileLimitsResponse>& call) {
   const auto& request = call->request();
-  const auto request_id = request_id_of(*call, request.request_id());
-  if (refused_any(
-          *call, check_that(request.file_bytes() <= base::kMaxFileBytes, "file_bytes", "at most 1 GiB"),
-          check_that(request.account_bytes() <= INT64_MAX, "account_bytes", "below 2^63"),
-          check_that(request.cluster_bytes() <= INT64_MAX, "cluster_bytes", "below 2^63"), request_id)) {
+  const auto request_id = parse_or_generate_request_id(*call, request.request_id());
+  if (fail_if_error(
+          *call, check_field(request.file_bytes() <= base::kMaxFileBytes, "file_bytes", "at most 1 GiB"),
+          check_field(request.account_bytes() <= INT64_MAX, "account_bytes", "below 2^63"),
+          check_field(request.cluster_bytes() <= INT64_MAX, "cluster_bytes", "below 2^63"), request_id)) {
     return;
   }
-  const auto make = [call, &request, id = *request_id](const auto& authority) {
-    return sealed(chat::SetFileLimits{{.id = id},
-                                      authority,
-                                      call->origin(),
-                                      given(request.has_file_bytes(), request.file_bytes()),
-                                      given(request.has_account_bytes(), request.account_bytes()),
-                                      given(request.has_cluster_bytes(), request.cluster_bytes())});
+  const auto make_command = [call, &request, id = *request_id](const auto& principal) {
+    return with_content_digest(
+        chat::SetFileLimits{{.id = id},
+                            principal,
+                            call->origin(),
+                            optional_if(request.has_file_bytes(), request.file_bytes()),
+                            optional_if(request.has_account_bytes(), request.account_bytes()),
+                            optional_if(request.has_cluster_bytes(), request.cluster_bytes())});
   };
-  with_format(call, chat::StateFormat::files,
-              [call, make] { write_as_admin(call, make, answer_position(call)); });
+  require_format(call, chat::StateFormat::files,
+                 [call, make_command] { write_as_admin(call, make_command, respond_with_position(call)); });
 }
 
 void list_file_usage(const CallPtr<v1::ListFileUsageRequest, v1::ListFileUsageResponse>& call) {
-  if (refused_any(*call, check_page_size(call->request().page_size()))) {
+  if (fail_if_error(*call, check_page_size(call->request().page_size()))) {
     return;
   }
   read_as_admin(call, [call](chat::Reader& reader, const node::AsOf& as_of) {
     const auto page = reader.file_usage({call->request().page_size(), call->request().page_token()});
-    if (refused_any(*call, page)) {
+    if (fail_if_error(*call, page)) {
       return;
     }
     for (const chat::FileUsage& usage : page->items) {
@@ -154,18 +158,19 @@ void list_file_usage(const CallPtr<v1::ListFileUsageRequest, v1::ListFileUsageRe
 }
 
 void list_account_files(const CallPtr<v1::ListAccountFilesRequest, v1::ListAccountFilesResponse>& call) {
-  const auto owner = check_whom(call->request().name(), call->request().account_id());
-  if (refused_any(*call, owner, check_page_size(call->request().page_size()))) {
+  const auto owner = check_account_reference(call->request().name(), call->request().account_id());
+  if (fail_if_error(*call, owner, check_page_size(call->request().page_size()))) {
     return;
   }
-  read_as_admin(call, [call, whom = *owner](chat::Reader& reader, const node::AsOf& as_of) {
-    const auto page = reader.account_files(whom, {call->request().page_size(), call->request().page_token()});
-    if (refused_any(*call, page)) {
+  read_as_admin(call, [call, target = *owner](chat::Reader& reader, const node::AsOf& as_of) {
+    const auto page =
+        reader.account_files(target, {call->request().page_size(), call->request().page_token()});
+    if (fail_if_error(*call, page)) {
       return;
     }
     for (const chat::AccountFile& file : page->items) {
       v1::AccountFile& out = *call->response().add_files();
-      convert(chat::File{file.id, file.label}, *out.mutable_file());
+      convert(chat::File{file.id, file.metadata}, *out.mutable_file());
       out.set_complete(file.is_complete);
       out.set_uses(file.uses);
     }
@@ -177,31 +182,31 @@ void list_account_files(const CallPtr<v1::ListAccountFilesRequest, v1::ListAccou
 void delete_account_files(
     const CallPtr<v1::DeleteAccountFilesRequest, v1::DeleteAccountFilesResponse>& call) {
   const auto& request = call->request();
-  const auto owner = check_whom(request.name(), request.account_id());
-  const auto request_id = request_id_of(*call, request.request_id());
-  if (refused_any(*call, owner, check_id("file_id", request.file_id()),
-                  check_that(request.file_id() == 0 || !request.include_sent(), "include_sent",
-                             "false when file_id is set"),
-                  request_id)) {
+  const auto owner = check_account_reference(request.name(), request.account_id());
+  const auto request_id = parse_or_generate_request_id(*call, request.request_id());
+  if (fail_if_error(*call, owner, check_id("file_id", request.file_id()),
+                    check_field(request.file_id() == 0 || !request.include_sent(), "include_sent",
+                                "false when file_id is set"),
+                    request_id)) {
     return;
   }
-  const auto make = [call, &request, whom = *owner, id = *request_id](const auto& authority) {
-    return sealed(chat::DeleteAccountFiles{.request = {.id = id},
-                                           .authority = authority,
-                                           .origin = call->origin(),
-                                           .owner = whom,
-                                           .file = chat::FileId(request.file_id()),
-                                           .includes_sent = request.include_sent()});
+  const auto make_command = [call, &request, target = *owner, id = *request_id](const auto& principal) {
+    return with_content_digest(chat::DeleteAccountFiles{.request = {.id = id},
+                                                        .principal = principal,
+                                                        .origin = call->origin(),
+                                                        .owner = target,
+                                                        .file = chat::FileId(request.file_id()),
+                                                        .includes_sent = request.include_sent()});
   };
-  with_format(call, chat::StateFormat::fourth,
-              [call, make] { write_as_admin(call, make, answer_position(call)); });
+  require_format(call, chat::StateFormat::fourth,
+                 [call, make_command] { write_as_admin(call, make_command, respond_with_position(call)); });
 }
 
 void set_picture(const CallPtr<v1::SetPictureRequest, v1::SetPictureResponse>& call) {
   const auto& request = call->request();
-  if (!refused_any(*call, check_id("room_id", request.room_id()), check_id("file_id", request.file_id()))) {
-    write_formatted(call, chat::SetPicture{.room = chat::RoomId(request.room_id()),
-                                           .file = chat::FileId(request.file_id())});
+  if (!fail_if_error(*call, check_id("room_id", request.room_id()), check_id("file_id", request.file_id()))) {
+    write_session_command(call, chat::SetPicture{.room = chat::RoomId(request.room_id()),
+                                                 .file = chat::FileId(request.file_id())});
   }
 }
 

@@ -10,7 +10,7 @@
 namespace parley::service {
 namespace {
 
-constexpr auto kTypesByEnding = std::to_array<std::pair<std::string_view, std::string_view>>(
+constexpr auto kTypesByExtension = std::to_array<std::pair<std::string_view, std::string_view>>(
     {{".3gp", "video/3gpp"},        {".aac", "audio/aac"},      {".aif", "audio/aiff"},
      {".aiff", "audio/aiff"},       {".amr", "audio/amr"},      {".avif", "image/avif"},
      {".caf", "audio/x-caf"},       {".csv", "text/csv"},       {".flac", "audio/flac"},
@@ -26,7 +26,7 @@ constexpr auto kTypesByEnding = std::to_array<std::pair<std::string_view, std::s
      {".wav", "audio/wav"},         {".weba", "audio/webm"},    {".webm", "video/webm"},
      {".webp", "image/webp"},       {".zip", "application/zip"}});
 
-std::string in_lower_case(std::string_view text) {
+std::string to_lower_case(std::string_view text) {
   std::string lower(text);
   std::ranges::transform(lower, lower.begin(),
                          [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; });
@@ -35,15 +35,16 @@ std::string in_lower_case(std::string_view text) {
 
 }  // namespace
 
-std::string media_type_of(std::string_view said, std::string_view name) {
-  std::string type = in_lower_case(base::trimmed(said.substr(0, said.find(';'))));
+std::string media_type_of(std::string_view declared_type, std::string_view name) {
+  std::string type = to_lower_case(base::trimmed(declared_type.substr(0, declared_type.find(';'))));
   if (type.size() <= base::kMaxFileNameBytes && std::ranges::count(type, '/') == 1 &&
       type.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789/.+-_") == std::string::npos) {
     return type;
   }
   const auto* const found = std::ranges::find_if(
-      kTypesByEnding, [lower = in_lower_case(name)](const auto& one) { return lower.ends_with(one.first); });
-  return std::string(found == kTypesByEnding.end() ? "application/octet-stream" : found->second);
+      kTypesByExtension,
+      [lower = to_lower_case(name)](const auto& mapping) { return lower.ends_with(mapping.first); });
+  return std::string(found == kTypesByExtension.end() ? "application/octet-stream" : found->second);
 }
 
 }  // namespace parley::service

@@ -16,7 +16,7 @@
 namespace parley::service {
 namespace {
 
-chat::PageRequest page_of(std::int32_t page_size, const std::string& page_token) {
+chat::PageRequest make_page_request(std::int32_t page_size, const std::string& page_token) {
   return {page_size, page_token};
 }
 
@@ -27,16 +27,16 @@ std::span<const std::uint64_t> span_of(const google::protobuf::RepeatedField<std
 
 // Implements both MarkRead and DeleteMessages, which differ only in their command type.
 template <class Command, class Request, class Response>
-void write_set(const CallPtr<Request, Response>& call) {
+void write_message_id_set(const CallPtr<Request, Response>& call) {
   auto ids = chat::check_message_ids(span_of(call->request().message_ids()));
-  const auto request_id = request_id_of(*call, call->request().request_id());
-  if (refused_any(*call, ids, request_id)) {
+  const auto request_id = parse_or_generate_request_id(*call, call->request().request_id());
+  if (fail_if_error(*call, ids, request_id)) {
     return;
   }
   write_as_session(
       call,
-      [id = *request_id, ids = *std::move(ids)](const chat::Authority& authority) {
-        return sealed(Command{{.id = id}, authority, ids});
+      [id = *request_id, ids = *std::move(ids)](const chat::Principal& principal) {
+        return with_content_digest(Command{{.id = id}, principal, ids});
       },
       [call](const chat::CommandResult& result) {
         call->response().set_position(result.position.value());
@@ -50,12 +50,12 @@ void write_set(const CallPtr<Request, Response>& call) {
 // Validates the attached file ids and the body. The body may be empty only if the message has files.
 base::Result<void> check_content(const v1::SendMessageRequest& request, const std::string& prefix) {
   if (const auto& ids = request.file_ids(); !ids.empty()) {
-    const auto is_good = [&ids](std::uint64_t id) {
+    const auto is_valid_id = [&ids](std::uint64_t id) {
       return id != 0 && check_id({}, id) && std::ranges::count(ids, id) == 1;
     };
     auto checked =
-        check_that(span_of(ids).size() <= base::kMaxFilesPerMessage && std::ranges::all_of(ids, is_good),
-                   prefix + "file_ids", "at most 10 ids of files, each once");
+        check_field(span_of(ids).size() <= base::kMaxFilesPerMessage && std::ranges::all_of(ids, is_valid_id),
+                    prefix + "file_ids", "at most 10 ids of files, each once");
     if (!checked || request.body().empty()) {
       return checked;
     }
@@ -65,12 +65,13 @@ base::Result<void> check_content(const v1::SendMessageRequest& request, const st
 
 }  // namespace
 
-base::Result<chat::SendMessage> check_send(const v1::SendMessageRequest& request, const std::string& prefix) {
+base::Result<chat::SendMessage> check_send_request(const v1::SendMessageRequest& request,
+                                                   const std::string& prefix) {
   const bool is_direct = request.room_id() == 0;
   auto recipient = is_direct ? chat::check_name(request.recipient(), prefix + "recipient") : std::string();
   const bool has_both = !is_direct && (!request.recipient().empty() || request.recipient_id() != 0);
   if (auto error = first_error(recipient, check_content(request, prefix),
-                               check_that(!has_both, prefix + "recipient", "empty where there is a room_id"),
+                               check_field(!has_both, prefix + "recipient", "empty where there is a room_id"),
                                check_id(prefix + "recipient_id", request.recipient_id()),
                                check_id(prefix + "room_id", request.room_id()),
                                check_id(prefix + "reply_to", request.reply_to()))) {
@@ -86,16 +87,16 @@ base::Result<chat::SendMessage> check_send(const v1::SendMessageRequest& request
 }
 
 void send_message(const CallPtr<v1::SendMessageRequest, v1::SendMessageResponse>& call) {
-  auto message = check_send(call->request(), {});
-  if (refused_any(*call, message)) {
+  auto message = check_send_request(call->request(), {});
+  if (fail_if_error(*call, message)) {
     return;
   }
-  write_formatted(call, call->request().request_id(), *std::move(message),
-                  [call](const chat::CommandResult& result) {
-                    convert(result.message, result.account, *call->response().mutable_message());
-                    call->response().set_position(result.position.value());
-                    call->succeed();
-                  });
+  write_session_command(call, call->request().request_id(), *std::move(message),
+                        [call](const chat::CommandResult& result) {
+                          convert(result.message, result.account, *call->response().mutable_message());
+                          call->response().set_position(result.position.value());
+                          call->succeed();
+                        });
 }
 
 void list_messages(const CallPtr<v1::ListMessagesRequest, v1::ListMessagesResponse>& call) {
@@ -103,19 +104,19 @@ void list_messages(const CallPtr<v1::ListMessagesRequest, v1::ListMessagesRespon
   chat::MessageQuery query{.conversation = chat::ConversationId(request.conversation_id()),
                            .unread_only = request.unread_only(),
                            .newest_first = request.newest_first(),
-                           .page = page_of(request.page_size(), request.page_token()),
+                           .page = make_page_request(request.page_size(), request.page_token()),
                            .beyond = chat::MessageId(request.beyond_id()),
                            .pinned_only = request.pinned_only()};
   const bool is_inbox = request.peer().empty() && request.conversation_id() == 0;
-  if (refused_any(*call, check_id("beyond_id", request.beyond_id()),
-                  check_that(!is_inbox || !query.pinned_only, "pinned_only", "of one conversation"),
-                  check_page_size(request.page_size()),
-                  check_id("conversation_id", request.conversation_id()))) {
+  if (fail_if_error(*call, check_id("beyond_id", request.beyond_id()),
+                    check_field(!is_inbox || !query.pinned_only, "pinned_only", "of one conversation"),
+                    check_page_size(request.page_size()),
+                    check_id("conversation_id", request.conversation_id()))) {
     return;
   }
   if (!request.peer().empty()) {
     auto peer = chat::check_name(request.peer(), "peer");
-    if (refused_any(*call, peer)) {
+    if (fail_if_error(*call, peer)) {
       return;
     }
     query.peer = *std::move(peer);
@@ -124,7 +125,7 @@ void list_messages(const CallPtr<v1::ListMessagesRequest, v1::ListMessagesRespon
                   [call, query = std::move(query)](chat::Reader& reader, const chat::SessionInfo& caller,
                                                    const node::AsOf& as_of) {
                     auto page = reader.messages(caller.account, query);
-                    if (refused_any(*call, page)) {
+                    if (fail_if_error(*call, page)) {
                       return;
                     }
                     auto& response = call->response();
@@ -138,15 +139,15 @@ void list_messages(const CallPtr<v1::ListMessagesRequest, v1::ListMessagesRespon
 }
 
 void list_conversations(const CallPtr<v1::ListConversationsRequest, v1::ListConversationsResponse>& call) {
-  if (refused_any(*call, check_page_size(call->request().page_size()))) {
+  if (fail_if_error(*call, check_page_size(call->request().page_size()))) {
     return;
   }
   read_as_session(call, call->request().stale(),
                   [call](chat::Reader& reader, const chat::SessionInfo& caller, const node::AsOf& as_of) {
                     auto& request = call->request();
-                    auto page = reader.conversations(caller.account,
-                                                     page_of(request.page_size(), request.page_token()));
-                    if (refused_any(*call, page)) {
+                    auto page = reader.conversations(
+                        caller.account, make_page_request(request.page_size(), request.page_token()));
+                    if (fail_if_error(*call, page)) {
                       return;
                     }
                     auto& response = call->response();
@@ -160,23 +161,23 @@ void list_conversations(const CallPtr<v1::ListConversationsRequest, v1::ListConv
 }
 
 void mark_read(const CallPtr<v1::MarkReadRequest, v1::MarkReadResponse>& call) {
-  write_set<chat::MarkRead>(call);
+  write_message_id_set<chat::MarkRead>(call);
 }
 
 void delete_messages(const CallPtr<v1::DeleteMessagesRequest, v1::DeleteMessagesResponse>& call) {
-  write_set<chat::DeleteMessages>(call);
+  write_message_id_set<chat::DeleteMessages>(call);
 }
 
 void get_unread_counts(const CallPtr<v1::GetUnreadCountsRequest, v1::GetUnreadCountsResponse>& call) {
-  if (refused_any(*call, check_page_size(call->request().page_size()))) {
+  if (fail_if_error(*call, check_page_size(call->request().page_size()))) {
     return;
   }
   read_as_session(call, call->request().stale(),
                   [call](chat::Reader& reader, const chat::SessionInfo& caller, const node::AsOf& as_of) {
                     auto& request = call->request();
-                    auto unread = reader.unread_counts(caller.account,
-                                                       page_of(request.page_size(), request.page_token()));
-                    if (refused_any(*call, unread)) {
+                    auto unread = reader.unread_counts(
+                        caller.account, make_page_request(request.page_size(), request.page_token()));
+                    if (fail_if_error(*call, unread)) {
                       return;
                     }
                     auto& response = call->response();
@@ -192,8 +193,8 @@ void get_unread_counts(const CallPtr<v1::GetUnreadCountsRequest, v1::GetUnreadCo
 
 void search_messages(const CallPtr<v1::SearchMessagesRequest, v1::SearchMessagesResponse>& call) {
   const auto query = chat::parse_search(call->request().query(), call->request().utc_offset_minutes());
-  const auto session = session_of(call->node(), call->authorization());
-  if (refused_any(*call, query, check_page_size(call->request().page_size()), session)) {
+  const auto session = session_from_token(call->node(), call->authorization());
+  if (fail_if_error(*call, query, check_page_size(call->request().page_size()), session)) {
     return;
   }
   // The search runs after a linearizable read, which ensures that every acknowledged message has been
@@ -201,11 +202,12 @@ void search_messages(const CallPtr<v1::SearchMessagesRequest, v1::SearchMessages
   read_as_session(
       call, false,
       [call, query, session](chat::Reader&, const chat::SessionInfo& caller, const node::AsOf& as_of) {
-        auto answer = [call, viewer = caller.account, as_of](const base::Result<node::Found>& found) {
-          if (refused_any(*call, found)) {
+        auto on_found = [call, viewer = caller.account,
+                         as_of](const base::Result<node::SearchResults>& found) {
+          if (fail_if_error(*call, found)) {
             return;
           }
-          for (const chat::Hit& hit : found->hits.items) {
+          for (const chat::SearchHit& hit : found->hits.items) {
             convert(hit, viewer, *call->response().add_hits());
           }
           call->response().set_next_page_token(found->hits.next_page_token);
@@ -213,8 +215,8 @@ void search_messages(const CallPtr<v1::SearchMessagesRequest, v1::SearchMessages
           call->succeed({found->position, as_of.age_ms, as_of.cluster_id});
         };
         call->node().search({*session, *query,
-                             page_of(call->request().page_size(), call->request().page_token()),
-                             call->deadline(), std::move(answer)});
+                             make_page_request(call->request().page_size(), call->request().page_token()),
+                             call->deadline(), std::move(on_found)});
       });
 }
 

@@ -11,25 +11,26 @@ void set_profile(const CallPtr<v1::SetProfileRequest, v1::SetProfileResponse>& c
   const auto& request = call->request();
   const auto name = chat::check_display_name(request.display_name());
   const auto about = chat::check_line(request.about(), "about", base::kMaxLineChars);
-  if (!refused_any(*call, name, about)) {
-    write_formatted(call, chat::SetProfile{.display_name = given(request.has_display_name(), *name),
-                                           .about = given(request.has_about(), *about)});
+  if (!fail_if_error(*call, name, about)) {
+    write_session_command(call,
+                          chat::SetProfile{.display_name = optional_if(request.has_display_name(), *name),
+                                           .about = optional_if(request.has_about(), *about)});
   }
 }
 
 void get_profiles(const CallPtr<v1::GetProfilesRequest, v1::GetProfilesResponse>& call) {
   std::vector<chat::AccountId> accounts(call->request().account_ids().begin(),
                                         call->request().account_ids().end());
-  if (refused_any(
-          *call, check_that(accounts.size() <= base::kMaxIdsPerRequest, "account_ids", "at most 1000 ids"))) {
+  if (fail_if_error(*call, check_field(accounts.size() <= base::kMaxIdsPerRequest, "account_ids",
+                                       "at most 1000 ids"))) {
     return;
   }
   read_as_session(call, call->request().stale(),
                   [call, accounts = std::move(accounts)](chat::Reader& reader, const chat::SessionInfo&,
                                                          const node::AsOf& as_of) {
-                    if (const auto profiles = reader.profiles(accounts); !refused_any(*call, profiles)) {
+                    if (const auto profiles = reader.profiles(accounts); !fail_if_error(*call, profiles)) {
                       for (const chat::Profile& profile : *profiles) {
-                        convert(profile, call->node().is_present(profile.account),
+                        convert(profile, call->node().is_online(profile.account),
                                 *call->response().add_profiles());
                       }
                       call->succeed(as_of);
@@ -38,18 +39,19 @@ void get_profiles(const CallPtr<v1::GetProfilesRequest, v1::GetProfilesResponse>
 }
 
 void find_people(const CallPtr<v1::FindPeopleRequest, v1::FindPeopleResponse>& call) {
-  if (refused_any(*call, chat::check_line(call->request().query(), "query", base::kMaxLineChars),
-                  check_page_size(call->request().page_size()))) {
+  if (fail_if_error(*call, chat::check_line(call->request().query(), "query", base::kMaxLineChars),
+                    check_page_size(call->request().page_size()))) {
     return;
   }
   read_as_session(
       call, call->request().stale(),
       [call](chat::Reader& reader, const chat::SessionInfo&, const node::AsOf& as_of) {
         const auto& request = call->request();
-        if (const auto page = reader.people(request.query(), {request.page_size(), request.page_token()});
-            !refused_any(*call, page)) {
+        if (const auto page =
+                reader.search_profiles(request.query(), {request.page_size(), request.page_token()});
+            !fail_if_error(*call, page)) {
           for (const chat::Profile& profile : page->items) {
-            convert(profile, call->node().is_present(profile.account), *call->response().add_profiles());
+            convert(profile, call->node().is_online(profile.account), *call->response().add_profiles());
           }
           call->response().set_next_page_token(page->next_page_token);
           call->succeed(as_of);

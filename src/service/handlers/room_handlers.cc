@@ -13,8 +13,8 @@ namespace {
 // Validates the request's room id, copies it into `command`, and proposes the command.
 void write_to_room(const auto& call, auto command) {
   command.room = chat::RoomId(call->request().room_id());
-  if (!refused_any(*call, check_id("room_id", command.room.value()))) {
-    write_formatted(call, std::move(command));
+  if (!fail_if_error(*call, check_id("room_id", command.room.value()))) {
+    write_session_command(call, std::move(command));
   }
 }
 
@@ -24,42 +24,44 @@ void create_room(const CallPtr<v1::CreateRoomRequest, v1::CreateRoomResponse>& c
   const auto& request = call->request();
   const auto name = chat::check_room_name(request.name());
   const auto topic = chat::check_line(request.topic(), "topic", base::kMaxLineChars);
-  if (refused_any(*call, name, topic)) {
+  if (fail_if_error(*call, name, topic)) {
     return;
   }
-  write_formatted(call, request.request_id(),
-                  chat::CreateRoom{{}, {}, *name, *topic, request.by_invitation(), request.hides_past()},
-                  [call](const chat::CommandResult& result) {
-                    call->response().set_room_id(result.position.value());
-                    answer_position(call)(result);
-                  });
+  write_session_command(
+      call, request.request_id(),
+      chat::CreateRoom{{}, {}, *name, *topic, request.by_invitation(), request.hides_past()},
+      [call](const chat::CommandResult& result) {
+        call->response().set_room_id(result.position.value());
+        respond_with_position(call)(result);
+      });
 }
 
 void update_room(const CallPtr<v1::UpdateRoomRequest, v1::UpdateRoomResponse>& call) {
   const auto& request = call->request();
-  const auto name = request.has_name() ? chat::check_room_name(request.name()) : chat::FoldedName();
+  const auto name = request.has_name() ? chat::check_room_name(request.name()) : chat::NormalizedName();
   const auto topic = chat::check_line(request.topic(), "topic", base::kMaxLineChars);
-  if (!refused_any(*call, name, topic)) {
+  if (!fail_if_error(*call, name, topic)) {
     write_to_room(
-        call, chat::UpdateRoom{.name = given(request.has_name(), *name),
-                               .topic = given(request.has_topic(), *topic),
-                               .by_invitation = given(request.has_by_invitation(), request.by_invitation()),
-                               .archived = given(request.has_archived(), request.archived())});
+        call,
+        chat::UpdateRoom{.name = optional_if(request.has_name(), *name),
+                         .topic = optional_if(request.has_topic(), *topic),
+                         .by_invitation = optional_if(request.has_by_invitation(), request.by_invitation()),
+                         .archived = optional_if(request.has_archived(), request.archived())});
   }
 }
 
 void get_room(const CallPtr<v1::GetRoomRequest, v1::GetRoomResponse>& call) {
   const chat::RoomId id(call->request().room_id());
-  const auto name = id.is_none() ? chat::check_room_name(call->request().name()) : chat::FoldedName();
-  if (refused_any(*call, name,
-                  check_that(id.is_none() || call->request().name().empty(), "name",
-                             "empty where there is a room_id"))) {
+  const auto name = id.is_none() ? chat::check_room_name(call->request().name()) : chat::NormalizedName();
+  if (fail_if_error(*call, name,
+                    check_field(id.is_none() || call->request().name().empty(), "name",
+                                "empty where there is a room_id"))) {
     return;
   }
   read_as_session(
       call, call->request().stale(),
       [call, id, name](chat::Reader& reader, const chat::SessionInfo& caller, const node::AsOf& as_of) {
-        if (const auto view = reader.room(caller.account, id, name->key); !refused_any(*call, view)) {
+        if (const auto view = reader.room(caller.account, id, name->key); !fail_if_error(*call, view)) {
           convert(*view, *call->response().mutable_room());
           call->succeed(as_of);
         }
@@ -67,7 +69,7 @@ void get_room(const CallPtr<v1::GetRoomRequest, v1::GetRoomResponse>& call) {
 }
 
 void list_rooms(const CallPtr<v1::ListRoomsRequest, v1::ListRoomsResponse>& call) {
-  if (refused_any(*call, check_page_size(call->request().page_size()))) {
+  if (fail_if_error(*call, check_page_size(call->request().page_size()))) {
     return;
   }
   read_as_session(call, call->request().stale(),
@@ -75,7 +77,7 @@ void list_rooms(const CallPtr<v1::ListRoomsRequest, v1::ListRoomsResponse>& call
                     const auto& request = call->request();
                     const auto page = reader.rooms(caller.account, request.joined_only(),
                                                    {request.page_size(), request.page_token()});
-                    if (refused_any(*call, page)) {
+                    if (fail_if_error(*call, page)) {
                       return;
                     }
                     for (const chat::RoomView& view : page->items) {
@@ -100,10 +102,10 @@ void change_members(const CallPtr<v1::ChangeMembersRequest, v1::ChangeMembersRes
                                     call->request().account_ids().end());
   const bool are_ids = !ids.empty() && ids.size() <= base::kMaxMembersPerChange && !ids.contains(0) &&
                        std::in_range<std::int64_t>(*ids.rbegin());
-  if (!refused_any(*call,
-                   check_that(change != 0 && v1::MemberChange_IsValid(change), "change",
-                              "MEMBER_CHANGE_ADD, _REMOVE, _MAKE_OWNER or _MAKE_MEMBER"),
-                   check_that(are_ids, "account_ids", "1 to 200 ids of accounts"))) {
+  if (!fail_if_error(*call,
+                     check_field(change != 0 && v1::MemberChange_IsValid(change), "change",
+                                 "MEMBER_CHANGE_ADD, _REMOVE, _MAKE_OWNER or _MAKE_MEMBER"),
+                     check_field(are_ids, "account_ids", "1 to 200 ids of accounts"))) {
     write_to_room(call,
                   chat::ChangeMembers{.change = static_cast<chat::MemberChange>(change),
                                       .accounts = std::vector<chat::AccountId>(ids.begin(), ids.end())});
@@ -111,7 +113,7 @@ void change_members(const CallPtr<v1::ChangeMembersRequest, v1::ChangeMembersRes
 }
 
 void list_members(const CallPtr<v1::ListMembersRequest, v1::ListMembersResponse>& call) {
-  if (refused_any(*call, check_page_size(call->request().page_size()))) {
+  if (fail_if_error(*call, check_page_size(call->request().page_size()))) {
     return;
   }
   read_as_session(call, call->request().stale(),
@@ -119,13 +121,12 @@ void list_members(const CallPtr<v1::ListMembersRequest, v1::ListMembersResponse>
                     const auto& request = call->request();
                     const auto page = reader.members(caller.account, chat::RoomId(request.room_id()),
                                                      {request.page_size(), request.page_token()});
-                    if (refused_any(*call, page)) {
+                    if (fail_if_error(*call, page)) {
                       return;
                     }
                     for (const chat::MemberView& member : page->items) {
                       v1::Member& out = *call->response().add_members();
-                      convert(member.profile, call->node().is_present(member.account),
-                              *out.mutable_profile());
+                      convert(member.profile, call->node().is_online(member.account), *out.mutable_profile());
                       out.set_owner(member.is_owner);
                     }
                     call->response().set_next_page_token(page->next_page_token);
@@ -134,13 +135,13 @@ void list_members(const CallPtr<v1::ListMembersRequest, v1::ListMembersResponse>
 }
 
 void mark_room_read(const CallPtr<v1::MarkRoomReadRequest, v1::MarkRoomReadResponse>& call) {
-  if (!refused_any(*call, check_id("up_to", call->request().up_to()))) {
-    write_to_room(call, chat::SetSeat{.read_up_to = chat::MessageId(call->request().up_to())});
+  if (!fail_if_error(*call, check_id("up_to", call->request().up_to()))) {
+    write_to_room(call, chat::SetMemberState{.read_up_to = chat::MessageId(call->request().up_to())});
   }
 }
 
 void mute_room(const CallPtr<v1::MuteRoomRequest, v1::MuteRoomResponse>& call) {
-  write_to_room(call, chat::SetSeat{.muted = call->request().muted()});
+  write_to_room(call, chat::SetMemberState{.muted = call->request().muted()});
 }
 
 }  // namespace parley::service

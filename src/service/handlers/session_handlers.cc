@@ -19,7 +19,7 @@
 namespace parley::service {
 namespace {
 
-std::string text_of(chat::SessionId id) {
+std::string format_session_id(chat::SessionId id) {
   std::string bytes;
   base::append_le(bytes, id.value());
   return base::to_hex(bytes);
@@ -33,22 +33,22 @@ std::optional<chat::SessionId> parse_session_id(std::string_view text) {
   return chat::SessionId(base::read_le<std::uint64_t>(*bytes, 0));
 }
 
-void answer_sessions(const CallPtr<v1::ListSessionsRequest, v1::ListSessionsResponse>& call,
-                     chat::Reader& reader, const std::string& name, const node::AsOf& as_of) {
+void respond_with_sessions(const CallPtr<v1::ListSessionsRequest, v1::ListSessionsResponse>& call,
+                           chat::Reader& reader, const std::string& name, const node::AsOf& as_of) {
   const auto account = reader.account(name);
   const auto sessions = reader.sessions(account ? account->id : chat::AccountId());
-  if (refused_any(*call, account, sessions)) {
+  if (fail_if_error(*call, account, sessions)) {
     return;
   }
-  const auto own = session_of(call->node(), call->authorization());
+  const auto own_session = session_from_token(call->node(), call->authorization());
   for (const chat::SessionView& session : *sessions) {
     v1::Session& out = *call->response().add_sessions();
-    out.set_id(text_of(session.id));
+    out.set_id(format_session_id(session.id));
     out.set_device(session.device);
     out.set_address(session.address);
     set_time(*out.mutable_created_at(), session.created_at_unix_ms);
     set_time(*out.mutable_used_at(), session.renewed_at_unix_ms);
-    out.set_current(own && chat::id_of(*own) == session.id);
+    out.set_current(own_session && chat::session_id_of(*own_session) == session.id);
   }
   call->succeed(as_of);
 }
@@ -58,11 +58,13 @@ void answer_sessions(const CallPtr<v1::ListSessionsRequest, v1::ListSessionsResp
 void log_in(const CallPtr<v1::LogInRequest, v1::LogInResponse>& call) {
   auto name = chat::check_name(call->request().name());
   const auto password = chat::check_password(call->request().password());
-  if (refused_any(*call, name, password)) {
+  if (fail_if_error(*call, name, password)) {
     return;
   }
-  auto find = [name = *name](chat::Reader& reader) { return reader.credentials(std::string_view(name)); };
-  open_session(call, chat::key_of_name(*name), std::move(find), call->request().password(),
+  auto find_credentials = [name = *name](chat::Reader& reader) {
+    return reader.credentials(std::string_view(name));
+  };
+  open_session(call, chat::login_name_key(*name), std::move(find_credentials), call->request().password(),
                chat::wrong_name_or_password(), [call](const OpenedSession& session) {
                  auto& response = call->response();
                  const auto& result = session.result;
@@ -76,30 +78,30 @@ void log_in(const CallPtr<v1::LogInRequest, v1::LogInResponse>& call) {
 }
 
 void log_out(const CallPtr<v1::LogOutRequest, v1::LogOutResponse>& call) {
-  const auto request_id = request_id_of(*call, call->request().request_id());
-  if (refused_any(*call, request_id)) {
+  const auto request_id = parse_or_generate_request_id(*call, call->request().request_id());
+  if (fail_if_error(*call, request_id)) {
     return;
   }
   write_as_session(
       call,
-      [call, id = *request_id](const chat::Authority& authority) {
-        return sealed(chat::LogOut{{.id = id}, authority, origin_if_understood(*call)});
+      [call, id = *request_id](const chat::Principal& principal) {
+        return with_content_digest(chat::LogOut{{.id = id}, principal, origin_if_supported(*call)});
       },
-      answer_position(call));
+      respond_with_position(call));
 }
 
 void change_password(const CallPtr<v1::ChangePasswordRequest, v1::ChangePasswordResponse>& call) {
   const auto password = chat::check_password(call->request().password());
   const auto new_password = check_new_password(call->request().new_password(), "new_password");
-  const auto request_id = request_id_of(*call, call->request().request_id());
-  if (refused_any(*call, password, new_password, request_id)) {
+  const auto request_id = parse_or_generate_request_id(*call, call->request().request_id());
+  if (fail_if_error(*call, password, new_password, request_id)) {
     return;
   }
   PasswordWrite write;
   write.password = call->request().password();
-  write.make = [id = *request_id](const chat::Authority& authority, chat::PasswordVersion checked,
-                                  const auto& origin) {
-    return sealed(chat::ChangePassword{{.id = id}, authority, checked, {}, origin});
+  write.make_command = [id = *request_id](const chat::Principal& principal,
+                                          chat::PasswordVersion verified_version, const auto& origin) {
+    return with_content_digest(chat::ChangePassword{{.id = id}, principal, verified_version, {}, origin});
   };
   write.prepare = [call](chat::Command command, std::move_only_function<void(chat::Command)> then) {
     hash_password(call, call->request().new_password(),
@@ -109,28 +111,30 @@ void change_password(const CallPtr<v1::ChangePasswordRequest, v1::ChangePassword
                     then(std::move(command));
                   });
   };
-  write.answer = answer_position(call);
+  write.on_success = respond_with_position(call);
   write_with_password(call, std::move(write));
 }
 
 void list_sessions(const CallPtr<v1::ListSessionsRequest, v1::ListSessionsResponse>& call) {
-  const std::string& typed = call->request().name();
-  const auto name = typed.empty() && !call->is_operator() ? typed : chat::check_name(typed);
-  if (refused_any(*call, name)) {
+  const std::string& requested_name = call->request().name();
+  const auto name =
+      requested_name.empty() && !call->is_operator() ? requested_name : chat::check_name(requested_name);
+  if (fail_if_error(*call, name)) {
     return;
   }
   if (call->is_operator()) {
     read_as_admin(call, [call, name](chat::Reader& reader, const node::AsOf& as_of) {
-      answer_sessions(call, reader, *name, as_of);
+      respond_with_sessions(call, reader, *name, as_of);
     });
     return;
   }
   read_as_session(
       call, false,
       [call, name](chat::Reader& reader, const chat::SessionInfo& caller, const node::AsOf& as_of) {
-        const std::string& whose = name->empty() ? caller.account_name : *name;
-        if (whose == caller.account_name || !refused_any(*call, check_admin(reader, caller.account))) {
-          answer_sessions(call, reader, whose, as_of);
+        const std::string& target_name = name->empty() ? caller.account_name : *name;
+        if (target_name == caller.account_name ||
+            !fail_if_error(*call, check_admin(reader, caller.account))) {
+          respond_with_sessions(call, reader, target_name, as_of);
         }
       });
 }
@@ -138,24 +142,26 @@ void list_sessions(const CallPtr<v1::ListSessionsRequest, v1::ListSessionsRespon
 void end_sessions(const CallPtr<v1::EndSessionsRequest, v1::EndSessionsResponse>& call) {
   const auto& request = call->request();
   const bool is_own = request.name().empty() && request.account_id() == 0 && !call->is_operator();
-  const auto whom = is_own ? chat::Whom() : check_whom(request.name(), request.account_id());
+  const auto target =
+      is_own ? chat::AccountRef() : check_account_reference(request.name(), request.account_id());
   const auto session = parse_session_id(request.session_id());
-  const auto request_id = request_id_of(*call, request.request_id());
-  if (refused_any(*call, whom,
-                  check_that(session || request.session_id().empty(), "session_id", "16 hexadecimal digits"),
-                  request_id)) {
+  const auto request_id = parse_or_generate_request_id(*call, request.request_id());
+  if (fail_if_error(
+          *call, target,
+          check_field(session || request.session_id().empty(), "session_id", "16 hexadecimal digits"),
+          request_id)) {
     return;
   }
   write_as_admin(
       call,
-      [=](const auto& authority) {
-        return sealed(chat::EndSessions{{.id = *request_id},
-                                        authority,
-                                        call->origin(),
-                                        is_own ? std::nullopt : std::optional(*whom),
-                                        session});
+      [=](const auto& principal) {
+        return with_content_digest(chat::EndSessions{{.id = *request_id},
+                                                     principal,
+                                                     call->origin(),
+                                                     is_own ? std::nullopt : std::optional(*target),
+                                                     session});
       },
-      answer_position(call));
+      respond_with_position(call));
 }
 
 }  // namespace parley::service

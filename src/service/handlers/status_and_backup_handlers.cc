@@ -24,7 +24,7 @@ void fill_status(const Service::State& service, v1::GetStatusResponse& out) {
 class BackupStream final : public node::BackupSink {
  public:
   explicit BackupStream(std::shared_ptr<Stream> stream) : stream_(std::move(stream)) {}
-  [[nodiscard]] bool is_behind() override { return stream_->waiting_messages() >= kWaitingPieces; }
+  [[nodiscard]] bool is_backlogged() override { return stream_->waiting_messages() >= kMaxQueuedPieces; }
   [[nodiscard]] bool on_piece(std::string bytes, base::Position position, bool is_stale) override {
     v1::BackupResponse response;
     response.set_position(position.value());
@@ -37,7 +37,7 @@ class BackupStream final : public node::BackupSink {
   }
 
  private:
-  static constexpr std::size_t kWaitingPieces = 4;
+  static constexpr std::size_t kMaxQueuedPieces = 4;
   std::shared_ptr<Stream> stream_;
 };
 
@@ -49,14 +49,14 @@ class SessionGuard : public node::WatchSink {
   [[nodiscard]] bool on_event(const chat::SharedEvent&) override { return true; }
   [[nodiscard]] bool on_heartbeat(base::Position, const node::AsOf&, bool) override {
     if (const auto stream = stream_.lock()) {
-      stream->service().use->used(session_);
+      stream->service().session_renewer->record_use(session_);
     }
     return true;
   }
   [[nodiscard]] bool on_resync(base::Position) override { return true; }
-  void on_end(const base::Error& why) override {
+  void on_end(const base::Error& end_status) override {
     if (const auto stream = stream_.lock()) {
-      stream->finish(why);
+      stream->finish(end_status);
     }
   }
 
@@ -71,13 +71,13 @@ bool send_status(Stream& stream) {
   return stream.send(response.SerializeAsString());
 }
 
-void begin_status(const std::shared_ptr<Stream>& stream, std::uint32_t interval_ms) {
+void start_status_updates(const std::shared_ptr<Stream>& stream, std::uint32_t interval_ms) {
   if (!send_status(*stream)) {
     return;
   }
-  stream->service().ticker.add(std::chrono::milliseconds(interval_ms), [weak = std::weak_ptr(stream)] {
-    const auto living = weak.lock();
-    return living && send_status(*living);
+  stream->service().status_ticker.add(std::chrono::milliseconds(interval_ms), [weak = std::weak_ptr(stream)] {
+    const auto open_stream = weak.lock();
+    return open_stream && send_status(*open_stream);
   });
 }
 
@@ -110,21 +110,22 @@ void watch_status(const std::shared_ptr<Stream>& stream, const v1::WatchStatusRe
     return;
   }
   if (stream->is_operator()) {
-    begin_status(stream, interval_ms);
+    start_status_updates(stream, interval_ms);
     return;
   }
-  const auto session = session_of(stream->service().node, stream->authorization());
+  const auto session = session_from_token(stream->service().node, stream->authorization());
   if (!session) {
     stream->finish(session.error());
     return;
   }
-  with_session(
+  read_with_session(
       stream->service(), *session, stream->deadline(), true,
       [stream, interval_ms, session = *session](chat::Reader&, const chat::SessionInfo& caller,
                                                 const node::AsOf&) {
-        stream->keep(stream->service().node.watch({.account = caller.account, .session = session},
-                                                  std::make_shared<SessionGuard>(stream, session)));
-        begin_status(stream, interval_ms);
+        stream->hold_subscription(
+            stream->service().node.watch({.account = caller.account, .session = session},
+                                         std::make_shared<SessionGuard>(stream, session)));
+        start_status_updates(stream, interval_ms);
       },
       [stream](const base::Error& error) { stream->finish(error); });
 }

@@ -11,66 +11,66 @@
 namespace parley::service {
 namespace {
 
-constexpr std::chrono::milliseconds kSurveyTime{1'500};
+constexpr std::chrono::milliseconds kSurveyTimeout{1'500};
 constexpr std::size_t kMaxLostFiles = 1'000;  // Per VerifyFiles response.
 
 using WriteFileCall = CallPtr<v1::WriteFileRequest, v1::WriteFileResponse>;
 using VerifyFilesCall = CallPtr<v1::VerifyFilesRequest, v1::VerifyFilesResponse>;
 
-chat::ChunkNumber chunk_of(const auto& request) {
+chat::ChunkNumber requested_chunk(const auto& request) {
   return request.preview() ? chat::ChunkNumber() : chat::chunk_at(request.offset_bytes());
 }
 
 // Returns a deadline slightly before the call's own. If a blob operation times out, its specific error then
 // still reaches the client.
-node::Deadline before_deadline(const CallBase& call) {
+node::Deadline blob_deadline(const CallBase& call) {
   const auto now = std::chrono::steady_clock::now();
   return now + (call.deadline() - now) * 9 / 10;
 }
 
 // Writes the chunk's hash to the log. `is_stored` says whether a majority of the voters has the blob yet.
-void note_chunk(const WriteFileCall& call, const base::BlobHash& hash, bool is_stored, WriteAnswer then) {
-  const auto make = [call, hash, is_stored](const chat::Authority& authority) {
+void record_chunk(const WriteFileCall& call, const base::BlobHash& hash, bool is_stored, WriteCallback then) {
+  const auto make_command = [call, hash, is_stored](const chat::Principal& principal) {
     const auto& request = call->request();
-    return chat::NoteChunk{authority,
+    return chat::NoteChunk{principal,
                            chat::FileId(request.file_id()),
-                           chunk_of(request),
+                           requested_chunk(request),
                            static_cast<std::uint32_t>(request.data().size()),
                            hash,
                            is_stored};
   };
-  write_as_session(call, make, std::move(then));
+  write_as_session(call, make_command, std::move(then));
 }
 
 // Replicates the blob to a majority of the voters, and records that in the log. If the voters have changed in
 // the meantime, repeats both steps before acknowledging the upload (rule 20).
 void store_chunk(const WriteFileCall& call, const blobs::Blob& blob) {
-  auto on_noted = [call, blob,
-                   voters = node::voters_of(call->node().status())](const chat::CommandResult& result) {
+  auto on_recorded = [call, blob,
+                      voters = node::voters_of(call->node().status())](const chat::CommandResult& result) {
     if (node::voters_of(call->node().status()) == voters) {
-      answer_position(call)(result);
+      respond_with_position(call)(result);
     } else {
       store_chunk(call, blob);
     }
   };
-  call->node().blobs().put(
-      blob, before_deadline(*call),
-      [call, hash = blob.hash, on_noted = std::move(on_noted)](const base::Result<void>& stored) mutable {
-        if (!refused_any(*call, stored)) {
-          note_chunk(call, hash, true, std::move(on_noted));
-        }
-      });
+  call->node().blobs().put(blob, blob_deadline(*call),
+                           [call, hash = blob.hash,
+                            on_recorded = std::move(on_recorded)](const base::Result<void>& stored) mutable {
+                             if (!fail_if_error(*call, stored)) {
+                               record_chunk(call, hash, true, std::move(on_recorded));
+                             }
+                           });
 }
 
 // Uploads a chunk in the three steps of rule 20: record its hash in the log, store its blob on a majority of
 // the voters, and record in the log that it is stored.
 void write_chunk(const WriteFileCall& call) {
   const blobs::Blob blob = blobs::make_blob(call->request().data());
-  note_chunk(call, blob.hash, false, [call, blob](const chat::CommandResult&) { store_chunk(call, blob); });
+  record_chunk(call, blob.hash, false, [call, blob](const chat::CommandResult&) { store_chunk(call, blob); });
 }
 
 // Completes the call, after listing the files that contain a chunk which some node could not find anywhere.
-void name_lost_files(const VerifyFilesCall& call, const blobs::Reports& reports) {
+void respond_with_lost_files(const VerifyFilesCall& call, const blobs::ScrubReports& reports) {
   std::vector<base::BlobHash> lost;
   for (const auto& [id, report] : reports) {
     if (report) {
@@ -86,9 +86,9 @@ void name_lost_files(const VerifyFilesCall& call, const blobs::Reports& reports)
   }
   std::ranges::sort(lost);
   lost.erase(std::ranges::unique(lost).begin(), lost.end());
-  read_as_anybody(call, false, [call, lost = std::move(lost)](chat::Reader& reader, const node::AsOf&) {
+  read_unauthenticated(call, false, [call, lost = std::move(lost)](chat::Reader& reader, const node::AsOf&) {
     const auto files = reader.files_with_blobs(lost, kMaxLostFiles);
-    if (refused_any(*call, files)) {
+    if (fail_if_error(*call, files)) {
       return;
     }
     for (const chat::OwnedFile& file : *files) {
@@ -107,22 +107,22 @@ void name_lost_files(const VerifyFilesCall& call, const blobs::Reports& reports)
 void survey_files(const VerifyFilesCall& call) {
   call->node().blobs().survey(
       base::Position(call->request().position()),
-      std::min(before_deadline(*call), std::chrono::steady_clock::now() + kSurveyTime),
-      [call](const base::Result<blobs::Reports>& reports) {
-        if (refused_any(*call, reports)) {
+      std::min(blob_deadline(*call), std::chrono::steady_clock::now() + kSurveyTimeout),
+      [call](const base::Result<blobs::ScrubReports>& reports) {
+        if (fail_if_error(*call, reports)) {
           return;
         }
-        for (const auto& [id, told] : *reports) {
-          const blobs::Report report = told.value_or(blobs::Report());
+        for (const auto& [id, node_report] : *reports) {
+          const blobs::ScrubReport report = node_report.value_or(blobs::ScrubReport());
           v1::NodeFiles& out = *call->response().add_nodes();
           out.set_node_id(id.value());
-          out.set_silent(!told);
+          out.set_silent(!node_report);
           out.set_finished(report.is_finished);
           out.set_chunks(report.blobs);
-          out.set_mended(report.mended);
-          out.set_lacking(report.lacking);
+          out.set_mended(report.repaired);
+          out.set_lacking(report.missing);
         }
-        name_lost_files(call, *reports);
+        respond_with_lost_files(call, *reports);
       });
 }
 
@@ -133,9 +133,9 @@ void write_file(const CallPtr<v1::WriteFileRequest, v1::WriteFileResponse>& call
   if (request.offset_bytes() % base::kChunkBytes != 0 || (request.preview() && request.offset_bytes() != 0) ||
       request.data().empty() || request.data().size() > base::kChunkBytes) {
     call->fail(chat::error_of(chat::Verdict::no_such_chunk));
-  } else if (!refused_any(*call, check_id("file_id", request.file_id()),
-                          session_of(call->node(), call->authorization()))) {
-    with_format(call, chat::StateFormat::files, [call] { write_chunk(call); });
+  } else if (!fail_if_error(*call, check_id("file_id", request.file_id()),
+                            session_from_token(call->node(), call->authorization()))) {
+    require_format(call, chat::StateFormat::files, [call] { write_chunk(call); });
   }
 }
 
@@ -144,31 +144,32 @@ void read_file(const CallPtr<v1::ReadFileRequest, v1::ReadFileResponse>& call) {
       call, call->request().stale(),
       [call](chat::Reader& reader, const chat::SessionInfo& caller, const node::AsOf& as_of) {
         const auto& request = call->request();
-        const auto hash = reader.chunk(caller.account, chat::FileId(request.file_id()), chunk_of(request));
-        if (refused_any(*call, hash)) {
+        const auto hash =
+            reader.chunk(caller.account, chat::FileId(request.file_id()), requested_chunk(request));
+        if (fail_if_error(*call, hash)) {
           return;
         }
         const std::uint64_t skipped_bytes =
             request.preview() ? request.offset_bytes() : request.offset_bytes() % base::kChunkBytes;
-        auto answer = [call, as_of, skipped_bytes](const base::Result<base::Payload>& data) {
-          if (!refused_any(*call, data)) {
+        auto on_data = [call, as_of, skipped_bytes](const base::Result<base::Payload>& data) {
+          if (!fail_if_error(*call, data)) {
             call->response().set_data(
                 std::string(data->view().substr(std::min(skipped_bytes, data->size_bytes()))));
             call->succeed(as_of);
           }
         };
-        *hash ? call->node().blobs().get(**hash, before_deadline(*call), std::move(answer)) : answer({});
+        *hash ? call->node().blobs().get(**hash, blob_deadline(*call), std::move(on_data)) : on_data({});
       });
 }
 
 void verify_files(const CallPtr<v1::VerifyFilesRequest, v1::VerifyFilesResponse>& call) {
-  read_as_anybody(call, false, [call](chat::Reader& reader, const node::AsOf& as_of) {
+  read_unauthenticated(call, false, [call](chat::Reader& reader, const node::AsOf& as_of) {
     const auto space = reader.file_space({});
     if (space && space->cluster_used_bytes == 0) {
       call->succeed();
-    } else if (!refused_any(*call, space,
-                            check_that(call->request().position() <= as_of.position.value(), "position",
-                                       "one that the log has reached"))) {
+    } else if (!fail_if_error(*call, space,
+                              check_field(call->request().position() <= as_of.position.value(), "position",
+                                          "one that the log has reached"))) {
       survey_files(call);
     }
   });

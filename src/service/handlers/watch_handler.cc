@@ -13,11 +13,11 @@ namespace {
 
 // Returns true for the kinds of event that existed before rooms were added. Clients from that time expect no
 // others, so a watch receives only these unless it sets all_events.
-bool is_of_first_kinds(const chat::Event& event) {
-  return (std::holds_alternative<chat::MessageSent>(event.what) && !event.room) ||
-         std::holds_alternative<chat::MessagesRead>(event.what) ||
-         std::holds_alternative<chat::MessagesDeleted>(event.what) ||
-         std::holds_alternative<chat::AccountGone>(event.what);
+bool is_legacy_event(const chat::Event& event) {
+  return (std::holds_alternative<chat::MessageSent>(event.payload) && !event.room_members) ||
+         std::holds_alternative<chat::MessagesRead>(event.payload) ||
+         std::holds_alternative<chat::MessagesDeleted>(event.payload) ||
+         std::holds_alternative<chat::AccountDeleted>(event.payload);
 }
 
 // Passes a subscription's events to the stream. The stream owns the subscription, which owns this object, so
@@ -25,12 +25,15 @@ bool is_of_first_kinds(const chat::Event& event) {
 class WatchFeed : public node::WatchSink {
  public:
   WatchFeed(std::weak_ptr<Stream> stream, chat::AccountId account, const chat::SessionHash& session,
-            bool wants_all)
-      : stream_(std::move(stream)), account_(account), session_(session), wants_all_(wants_all) {}
+            bool wants_all_events)
+      : stream_(std::move(stream)),
+        account_(account),
+        session_(session),
+        wants_all_events_(wants_all_events) {}
 
   [[nodiscard]] bool on_event(const chat::SharedEvent& event) override {
-    if (std::holds_alternative<chat::SessionsEnded>(event->what) ||
-        !(wants_all_ || is_of_first_kinds(*event))) {
+    if (std::holds_alternative<chat::SessionsEnded>(event->payload) ||
+        !(wants_all_events_ || is_legacy_event(*event))) {
       return true;
     }
     const auto stream = stream_.lock();
@@ -43,7 +46,7 @@ class WatchFeed : public node::WatchSink {
     convert(as_of, *response.mutable_heartbeat()->mutable_as_of());
     response.mutable_heartbeat()->set_writable(writable);
     if (const auto stream = stream_.lock()) {
-      stream->service().use->used(session_);
+      stream->service().session_renewer->record_use(session_);
     }
     return send(response);
   }
@@ -54,9 +57,9 @@ class WatchFeed : public node::WatchSink {
     return send(response);
   }
 
-  void on_end(const base::Error& why) override {
+  void on_end(const base::Error& status) override {
     if (const auto stream = stream_.lock()) {
-      stream->finish(why);
+      stream->finish(status);
     }
   }
 
@@ -69,20 +72,20 @@ class WatchFeed : public node::WatchSink {
   std::weak_ptr<Stream> stream_;
   const chat::AccountId account_;
   const chat::SessionHash session_;
-  const bool wants_all_;
+  const bool wants_all_events_;
 };
 
 }  // namespace
 
 void watch(const std::shared_ptr<Stream>& stream, const v1::WatchRequest& request) {
-  const auto session = session_of(stream->service().node, stream->authorization());
+  const auto session = session_from_token(stream->service().node, stream->authorization());
   if (!session) {
     stream->finish(session.error());
     return;
   }
   node::WatchStart start{.session = *session, .cluster_id = request.cluster_id()};
-  if (const auto good = check_id("after_position", request.after_position()); !good) {
-    stream->finish(good.error());
+  if (const auto checked = check_id("after_position", request.after_position()); !checked) {
+    stream->finish(checked.error());
     return;
   }
   if (request.has_after_position()) {
@@ -90,13 +93,13 @@ void watch(const std::shared_ptr<Stream>& stream, const v1::WatchRequest& reques
   }
   // Check the session with a stale read, so that a watch also works on a node that is cut off from the
   // majority.
-  with_session(
+  read_with_session(
       stream->service(), *session, stream->deadline(), true,
-      [stream, wants_all = request.all_events(), start = std::move(start)](
+      [stream, wants_all_events = request.all_events(), start = std::move(start)](
           chat::Reader&, const chat::SessionInfo& caller, const node::AsOf&) mutable {
         start.account = caller.account;
-        stream->keep(stream->service().node.watch(
-            start, std::make_shared<WatchFeed>(stream, caller.account, start.session, wants_all)));
+        stream->hold_subscription(stream->service().node.watch(
+            start, std::make_shared<WatchFeed>(stream, caller.account, start.session, wants_all_events)));
       },
       [stream](const base::Error& error) { stream->finish(error); });
 }

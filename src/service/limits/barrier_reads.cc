@@ -11,9 +11,9 @@ namespace {
 // long.
 constexpr std::size_t kMaxWaiting = 4'096;
 // Limits the duration of a batch, because the deadlines of waiting reads are checked only when a batch ends.
-constexpr auto kLongestBatch = std::chrono::seconds(1);
+constexpr auto kMaxBatchTime = std::chrono::seconds(1);
 
-base::Error too_late() {
+base::Error read_deadline_error() {
   return base::refused(base::Code::deadline_exceeded, "DEADLINE_EXCEEDED",
                        "The read was not answered in time.");
 }
@@ -21,14 +21,14 @@ base::Error too_late() {
 }  // namespace
 
 void BarrierReads::read(node::Deadline deadline, node::ReadCallback done) {
-  std::vector<Waiting> batch;
+  std::vector<PendingRead> batch;
   bool is_full = false;
   {
     const std::scoped_lock lock(mutex_);
     is_full = in_flight_ && waiting_.size() >= kMaxWaiting;
     if (!is_full) {
-      auto& into = in_flight_ ? waiting_ : batch;
-      into.push_back({deadline, std::move(done)});
+      auto& target = in_flight_ ? waiting_ : batch;
+      target.push_back({deadline, std::move(done)});
       in_flight_ = true;
     }
   }
@@ -38,56 +38,56 @@ void BarrierReads::read(node::Deadline deadline, node::ReadCallback done) {
     error.retry_after_ms = 100;
     done(std::unexpected(std::move(error)), {});  // NOLINT(bugprone-use-after-move): not moved when full
   } else if (!batch.empty()) {
-    begin(std::move(batch));
+    start_batch(std::move(batch));
   }
 }
 
 // The batch uses the latest deadline among its reads, so that one short deadline cannot fail all of them.
-void BarrierReads::begin(std::vector<Waiting> batch) {
-  const auto farthest = std::ranges::max_element(batch, {}, &Waiting::deadline)->deadline;
-  const auto deadline = std::min(farthest, clock_() + kLongestBatch);
+void BarrierReads::start_batch(std::vector<PendingRead> batch) {
+  const auto latest_deadline = std::ranges::max_element(batch, {}, &PendingRead::deadline)->deadline;
+  const auto deadline = std::min(latest_deadline, clock_() + kMaxBatchTime);
   node_.read(node::ReadMode::linearizable, deadline,
              [self = shared_from_this(), batch = std::move(batch)](base::Result<chat::Reader*> reader,
                                                                    const node::AsOf& as_of) mutable {
-               self->finish(std::move(batch), std::move(reader), as_of);
+               self->finish_batch(std::move(batch), std::move(reader), as_of);
              });
 }
 
-void BarrierReads::finish(std::vector<Waiting> batch, base::Result<chat::Reader*> reader,
-                          const node::AsOf& as_of) {
+void BarrierReads::finish_batch(std::vector<PendingRead> batch, base::Result<chat::Reader*> reader,
+                                const node::AsOf& as_of) {
   const auto now = clock_();
-  const bool ran_out = !reader && reader.error().code == base::Code::deadline_exceeded;
-  std::vector<Waiting> again;
+  const bool batch_timed_out = !reader && reader.error().code == base::Code::deadline_exceeded;
+  std::vector<PendingRead> next_batch;
   for (auto& waiting : batch) {
     const bool is_late = waiting.deadline <= now;
-    if (ran_out && !is_late) {
-      again.push_back(std::move(waiting));
+    if (batch_timed_out && !is_late) {
+      next_batch.push_back(std::move(waiting));
     } else if (reader && is_late) {
-      waiting.done(std::unexpected(too_late()), {});
+      waiting.done(std::unexpected(read_deadline_error()), {});
     } else {
       waiting.done(reader, as_of);
     }
   }
-  go_on(std::move(again), now);
+  start_next_batch(std::move(next_batch), now);
 }
 
 // Fails the waiting reads whose deadlines have passed, and starts a batch with the rest. `next_batch`
 // initially holds the reads that still had time left when the previous batch timed out.
-void BarrierReads::go_on(std::vector<Waiting> again, node::Deadline now) {
-  std::vector<Waiting> late;
+void BarrierReads::start_next_batch(std::vector<PendingRead> next_batch, node::Deadline now) {
+  std::vector<PendingRead> late;
   {
     const std::scoped_lock lock(mutex_);
     for (auto& waiting : waiting_) {
-      (waiting.deadline <= now ? late : again).push_back(std::move(waiting));
+      (waiting.deadline <= now ? late : next_batch).push_back(std::move(waiting));
     }
     waiting_.clear();
-    in_flight_ = !again.empty();
+    in_flight_ = !next_batch.empty();
   }
   for (auto& waiting : late) {
-    waiting.done(std::unexpected(too_late()), {});
+    waiting.done(std::unexpected(read_deadline_error()), {});
   }
-  if (!again.empty()) {
-    begin(std::move(again));
+  if (!next_batch.empty()) {
+    start_batch(std::move(next_batch));
   }
 }
 

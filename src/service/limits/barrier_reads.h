@@ -31,18 +31,19 @@ class BarrierReads : public std::enable_shared_from_this<BarrierReads> {
   void read(node::Deadline deadline, node::ReadCallback done);
 
  private:
-  struct Waiting {
+  struct PendingRead {
     node::Deadline deadline;
     node::ReadCallback done;
   };
-  void begin(std::vector<Waiting> batch);
-  void finish(std::vector<Waiting> batch, base::Result<chat::Reader*> reader, const node::AsOf& as_of);
-  void go_on(std::vector<Waiting> again, node::Deadline now);
+  void start_batch(std::vector<PendingRead> batch);
+  void finish_batch(std::vector<PendingRead> batch, base::Result<chat::Reader*> reader,
+                    const node::AsOf& as_of);
+  void start_next_batch(std::vector<PendingRead> next_batch, node::Deadline now);
 
   node::ChatNode& node_;
   const Clock clock_;
   std::mutex mutex_;
-  std::vector<Waiting> waiting_;
+  std::vector<PendingRead> waiting_;
   bool in_flight_ = false;
 };
 

@@ -23,22 +23,22 @@
 
 namespace parley::service {
 
-class AnswerBudget;
+class ResponseBudget;
 
 // Counts a number of bytes against the budget until this object is destroyed.
-class AnswerCharge {
+class ResponseCharge {
  public:
-  AnswerCharge() = default;
-  ~AnswerCharge() { give_back(); }
-  AnswerCharge(const AnswerCharge&) = delete;
-  AnswerCharge& operator=(const AnswerCharge&) = delete;
-  AnswerCharge(AnswerCharge&& other) noexcept
+  ResponseCharge() = default;
+  ~ResponseCharge() { release(); }
+  ResponseCharge(const ResponseCharge&) = delete;
+  ResponseCharge& operator=(const ResponseCharge&) = delete;
+  ResponseCharge(ResponseCharge&& other) noexcept
       : budget_(std::move(other.budget_)),
         bytes_(std::exchange(other.bytes_, 0)),
         is_write_(other.is_write_) {}
-  AnswerCharge& operator=(AnswerCharge&& other) noexcept {
+  ResponseCharge& operator=(ResponseCharge&& other) noexcept {
     if (this != &other) {
-      give_back();
+      release();
       budget_ = std::move(other.budget_);
       bytes_ = std::exchange(other.bytes_, 0);
       is_write_ = other.is_write_;
@@ -55,37 +55,37 @@ class AnswerCharge {
   [[nodiscard]] inline bool raise_queued_to(std::size_t bytes);
 
  private:
-  friend class AnswerBudget;
-  AnswerCharge(std::shared_ptr<AnswerBudget> budget, std::size_t bytes, bool is_write)
+  friend class ResponseBudget;
+  ResponseCharge(std::shared_ptr<ResponseBudget> budget, std::size_t bytes, bool is_write)
       : budget_(std::move(budget)), bytes_(bytes), is_write_(is_write) {}
   inline void raise(std::size_t bytes);
-  inline void give_back();
+  inline void release();
 
-  std::shared_ptr<AnswerBudget> budget_;
+  std::shared_ptr<ResponseBudget> budget_;
   std::size_t bytes_ = 0;
   bool is_write_ = false;
 };
 
-class AnswerBudget : public std::enable_shared_from_this<AnswerBudget> {
+class ResponseBudget : public std::enable_shared_from_this<ResponseBudget> {
  public:
-  explicit AnswerBudget(std::size_t max_bytes) : max_bytes_(max_bytes) {}
+  explicit ResponseBudget(std::size_t max_bytes) : max_bytes_(max_bytes) {}
 
   // Returns the total for reads, streams and writes.
   [[nodiscard]] std::size_t used_bytes() const { return used_bytes_.load(std::memory_order_relaxed); }
   // Returns true if a new write (or a new read, if `for_write` is false) must be refused.
-  [[nodiscard]] bool is_used_up(bool for_write) const {
+  [[nodiscard]] bool is_exhausted(bool for_write) const {
     return (for_write ? write_bytes_.load(std::memory_order_relaxed) : used_bytes()) >= max_bytes_;
   }
 
   // These two functions always succeed, even beyond the budget. They are for responses that must be sent.
-  [[nodiscard]] AnswerCharge charge(std::size_t size_bytes) { return charge(size_bytes, false); }
-  [[nodiscard]] AnswerCharge charge_write(std::size_t size_bytes) { return charge(size_bytes, true); }
+  [[nodiscard]] ResponseCharge charge(std::size_t size_bytes) { return charge(size_bytes, false); }
+  [[nodiscard]] ResponseCharge charge_write(std::size_t size_bytes) { return charge(size_bytes, true); }
 
   // Charges the response to a read, or returns nullopt if it does not fit. The last quarter of the budget is
   // reserved for small responses.
-  [[nodiscard]] std::optional<AnswerCharge> charge_answer(std::size_t size_bytes) {
+  [[nodiscard]] std::optional<ResponseCharge> try_charge_read(std::size_t size_bytes) {
     auto charged = charge(size_bytes);
-    const std::size_t limit = size_bytes <= kSmallAnswerBytes ? max_bytes_ : max_bytes_ - max_bytes_ / 4;
+    const std::size_t limit = size_bytes <= kSmallResponseBytes ? max_bytes_ : max_bytes_ - max_bytes_ / 4;
     if (used_bytes() > limit) {
       return std::nullopt;
     }
@@ -95,27 +95,29 @@ class AnswerBudget : public std::enable_shared_from_this<AnswerBudget> {
   // Charges a message for a stream that already holds `held_bytes`, or returns nullopt if it does not fit.
   // Beyond a small guaranteed amount, a stream may hold only a sixteenth of the free budget. As the budget
   // fills, the streams that hold the most are therefore cut off first, and memory remains for the others.
-  [[nodiscard]] std::optional<AnswerCharge> charge_queued(std::size_t size_bytes, std::size_t held_bytes) {
-    if (!may_be_held(held_bytes + size_bytes + kOverheadBytes)) {
+  [[nodiscard]] std::optional<ResponseCharge> try_charge_queued(std::size_t size_bytes,
+                                                                std::size_t held_bytes) {
+    if (!may_stream_hold(held_bytes + size_bytes + kOverheadBytes)) {
       return std::nullopt;
     }
     return charge(size_bytes);
   }
 
  private:
-  friend class AnswerCharge;
+  friend class ResponseCharge;
   static constexpr std::size_t kOverheadBytes = 128;  // Bookkeeping memory per response.
-  static constexpr std::size_t kSmallAnswerBytes = 16UL * 1024;
-  static constexpr std::size_t kAlwaysHeldBytes = 20UL * 1024;  // Enough for one message of the maximum size.
+  static constexpr std::size_t kSmallResponseBytes = 16UL * 1024;
+  static constexpr std::size_t kGuaranteedStreamBytes =
+      20UL * 1024;  // Enough for one message of the maximum size.
 
-  [[nodiscard]] AnswerCharge charge(std::size_t size_bytes, bool is_write) {
+  [[nodiscard]] ResponseCharge charge(std::size_t size_bytes, bool is_write) {
     const std::size_t bytes = size_bytes + kOverheadBytes;
     add(bytes, is_write);
     return {shared_from_this(), bytes, is_write};
   }
-  [[nodiscard]] bool may_be_held(std::size_t bytes) const {
+  [[nodiscard]] bool may_stream_hold(std::size_t bytes) const {
     const std::size_t free_bytes = max_bytes_ - std::min(max_bytes_, used_bytes());
-    return bytes <= kAlwaysHeldBytes || bytes <= free_bytes / 16;
+    return bytes <= kGuaranteedStreamBytes || bytes <= free_bytes / 16;
   }
   void add(std::size_t bytes, bool is_write) {
     used_bytes_.fetch_add(bytes, std::memory_order_relaxed);
@@ -123,7 +125,7 @@ class AnswerBudget : public std::enable_shared_from_this<AnswerBudget> {
       write_bytes_.fetch_add(bytes, std::memory_order_relaxed);
     }
   }
-  void take_off(std::size_t bytes, bool is_write) {
+  void subtract(std::size_t bytes, bool is_write) {
     used_bytes_.fetch_sub(bytes, std::memory_order_relaxed);
     if (is_write) {
       write_bytes_.fetch_sub(bytes, std::memory_order_relaxed);
@@ -135,47 +137,47 @@ class AnswerBudget : public std::enable_shared_from_this<AnswerBudget> {
   std::atomic<std::size_t> write_bytes_{0};  // The part of used_bytes_ that belongs to writes.
 };
 
-bool AnswerCharge::raise_to(std::size_t bytes) {
+bool ResponseCharge::raise_to(std::size_t bytes) {
   if (!budget_ || bytes <= bytes_) {
     return true;
   }
   raise(bytes);
-  return !budget_->is_used_up(false);
+  return !budget_->is_exhausted(false);
 }
 
-bool AnswerCharge::raise_queued_to(std::size_t bytes) {
+bool ResponseCharge::raise_queued_to(std::size_t bytes) {
   if (!budget_ || bytes <= bytes_) {
     return true;
   }
-  if (!budget_->may_be_held(bytes)) {
+  if (!budget_->may_stream_hold(bytes)) {
     return false;
   }
   raise(bytes);
   return true;
 }
 
-void AnswerCharge::raise(std::size_t bytes) {
+void ResponseCharge::raise(std::size_t bytes) {
   budget_->add(bytes - bytes_, is_write_);
   bytes_ = bytes;
 }
 
-void AnswerCharge::give_back() {
+void ResponseCharge::release() {
   if (budget_) {
-    budget_->take_off(bytes_, is_write_);
+    budget_->subtract(bytes_, is_write_);
   }
 }
 
 // A serialized response with its charge. It converts implicitly to and from a plain string, which has no
 // charge.
-struct Answer {
+struct EncodedResponse {
   // NOLINTNEXTLINE(google-explicit-constructor)
-  Answer(std::string the_bytes, AnswerCharge the_charge = {})
-      : bytes(std::move(the_bytes)), charge(std::move(the_charge)) {}
+  EncodedResponse(std::string initial_bytes, ResponseCharge initial_charge = {})
+      : bytes(std::move(initial_bytes)), charge(std::move(initial_charge)) {}
   // NOLINTNEXTLINE(google-explicit-constructor)
   operator std::string() && { return std::move(bytes); }
 
   std::string bytes;
-  AnswerCharge charge;
+  ResponseCharge charge;
 };
 
 }  // namespace parley::service

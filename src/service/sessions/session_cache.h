@@ -14,7 +14,7 @@
 
 namespace parley::service {
 
-struct SessionHashing {
+struct SessionHasher {
   std::size_t operator()(const chat::SessionHash& session) const noexcept {
     std::size_t first = 0;  // The key is already a hash, so its first bytes are enough.
     std::memcpy(&first, session.bytes.data(), sizeof(first));
@@ -46,7 +46,7 @@ class SessionCache {
   }
 
  private:
-  using Generation = std::unordered_map<chat::SessionHash, chat::AccountId, SessionHashing>;
+  using Generation = std::unordered_map<chat::SessionHash, chat::AccountId, SessionHasher>;
 
   // Approximates LRU eviction with two generations. When the young generation is full, it replaces the old
   // one. That evicts the sessions that were not used while the young generation was filling.

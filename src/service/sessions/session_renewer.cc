@@ -9,57 +9,58 @@ namespace parley::service {
 namespace {
 
 // The timeout is short, so that renewals do not pile up while the cluster has no majority.
-constexpr std::chrono::milliseconds kRenewalTime{base::kNoLeaderAnswer_ms};
+constexpr std::chrono::milliseconds kRenewalTimeout{base::kNoLeaderTimeout_ms};
 // No renewal is proposed from a state that is more out of date than this. In a state that is stalled or
 // catching up, sessions appear older than they are.
-constexpr std::uint32_t kFreshState_ms = 10'000;
+constexpr std::uint32_t kMaxStateAge_ms = 10'000;
 
 }  // namespace
 
-bool SessionUse::is_time_to_look(const chat::SessionHash& session) {
+bool SessionRenewer::claim_check_if_due(const chat::SessionHash& session) {
   const auto now = Clock::now();
   const std::scoped_lock lock(mutex_);
-  if (next_looks_.size() >= max_sessions_) {
-    next_looks_.clear();  // This only causes some sessions to be checked early.
+  if (next_check_times_.size() >= max_sessions_) {
+    next_check_times_.clear();  // This only causes some sessions to be checked early.
   }
-  const auto [next, is_first] = next_looks_.try_emplace(session, now);
+  const auto [next, is_first] = next_check_times_.try_emplace(session, now);
   if (!is_first && now < next->second) {
     return false;
   }
-  next->second = now + look_every_;
+  next->second = now + check_interval_;
   return true;
 }
 
-std::optional<node::Place> SessionUse::begin_look(const chat::SessionHash& session) {
+std::optional<node::Permit> SessionRenewer::try_begin_check(const chat::SessionHash& session) {
   // Take the permit first. If no permit is free, the session stays due and is checked at its next use.
-  auto place = node::Place::take(looks_);
-  return place && is_time_to_look(session) ? std::move(place) : std::nullopt;
+  auto permit = node::Permit::try_acquire(check_permits_);
+  return permit && claim_check_if_due(session) ? std::move(permit) : std::nullopt;
 }
 
-void SessionUse::used(const chat::SessionHash& session) {
-  auto place = begin_look(session);
-  if (!place) {
+void SessionRenewer::record_use(const chat::SessionHash& session) {
+  auto permit = try_begin_check(session);
+  if (!permit) {
     return;
   }
-  node_.read(node::ReadMode::stale, Clock::now() + kRenewalTime,
-             [self = shared_from_this(), session, place = std::move(*place)](
+  node_.read(node::ReadMode::stale, Clock::now() + kRenewalTimeout,
+             [self = shared_from_this(), session, permit = std::move(*permit)](
                  base::Result<chat::Reader*> reader, const node::AsOf&) mutable {
                if (!reader) {
                  return;
                }
                if (const auto info = (*reader)->session(session); info && *info) {
-                 self->renew(session, **info, std::move(place));
+                 self->renew(session, **info, std::move(permit));
                }
              });
 }
 
-void SessionUse::used(const chat::SessionHash& session, const chat::SessionInfo& info) {
-  if (auto place = begin_look(session)) {
-    renew(session, info, std::move(*place));
+void SessionRenewer::record_use(const chat::SessionHash& session, const chat::SessionInfo& info) {
+  if (auto permit = try_begin_check(session)) {
+    renew(session, info, std::move(*permit));
   }
 }
 
-void SessionUse::renew(const chat::SessionHash& session, const chat::SessionInfo& info, node::Place place) {
+void SessionRenewer::renew(const chat::SessionHash& session, const chat::SessionInfo& info,
+                           node::Permit permit) {
   if (info.was_renewed) {
     was_any_renewed_ = true;
   }
@@ -67,14 +68,15 @@ void SessionUse::renew(const chat::SessionHash& session, const chat::SessionInfo
     return;
   }
   const auto status = node_.status();
-  const bool is_fresh = status.as_of.age_ms && *status.as_of.age_ms <= kFreshState_ms;
+  const bool is_fresh = status.as_of.age_ms && *status.as_of.age_ms <= kMaxStateAge_ms;
   // All members must support RenewSession. If any session has been renewed before, they all did at that time.
   // Members that have not been heard from since this node started, and may never return, can then be ignored.
-  const auto known = was_any_renewed_ ? status.newest_common_of_heard : status.newest_common_command;
-  if (status.writable && is_fresh && known >= chat::RenewSession::kNumber) {
+  const auto newest_supported_command =
+      was_any_renewed_ ? status.newest_common_command_of_seen : status.newest_common_command;
+  if (status.writable && is_fresh && newest_supported_command >= chat::RenewSession::kNumber) {
     node_.write(chat::RenewSession{{.account = info.account, .session = session}},
-                Clock::now() + kRenewalTime,
-                [place = std::move(place)](const base::Result<chat::CommandResult>&) {});
+                Clock::now() + kRenewalTimeout,
+                [permit = std::move(permit)](const base::Result<chat::CommandResult>&) {});
   }
 }
 

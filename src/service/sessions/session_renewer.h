@@ -23,33 +23,34 @@
 
 namespace parley::service {
 
-class SessionUse : public std::enable_shared_from_this<SessionUse> {
+class SessionRenewer : public std::enable_shared_from_this<SessionRenewer> {
  public:
   using Clock = std::chrono::steady_clock;
 
-  SessionUse(node::ChatNode& node, std::chrono::milliseconds look_every, std::size_t max_sessions)
-      : node_(node), look_every_(look_every), max_sessions_(max_sessions) {}
+  SessionRenewer(node::ChatNode& node, std::chrono::milliseconds check_interval, std::size_t max_sessions)
+      : node_(node), check_interval_(check_interval), max_sessions_(max_sessions) {}
 
-  void used(const chat::SessionHash& session);
+  void record_use(const chat::SessionHash& session);
   // Like the overload above, for a caller that has already read the session's `info`.
-  void used(const chat::SessionHash& session, const chat::SessionInfo& info);
+  void record_use(const chat::SessionHash& session, const chat::SessionInfo& info);
 
  private:
-  static constexpr std::size_t kLooksAtOnce = 16;  // A check counts until its renewal has completed.
+  static constexpr std::size_t kMaxConcurrentChecks = 16;  // A check counts until its renewal has completed.
 
   // Returns a permit if the session is due for a check and a permit is free. This succeeds at most once per
   // check interval for each session, so a session never has two renewals in progress.
-  [[nodiscard]] std::optional<node::Place> begin_look(const chat::SessionHash& session);
-  [[nodiscard]] bool is_time_to_look(const chat::SessionHash& session);
-  void renew(const chat::SessionHash& session, const chat::SessionInfo& info, node::Place place);
+  [[nodiscard]] std::optional<node::Permit> try_begin_check(const chat::SessionHash& session);
+  [[nodiscard]] bool claim_check_if_due(const chat::SessionHash& session);
+  void renew(const chat::SessionHash& session, const chat::SessionInfo& info, node::Permit permit);
 
   node::ChatNode& node_;
-  const std::chrono::milliseconds look_every_;
+  const std::chrono::milliseconds check_interval_;
   const std::size_t max_sessions_;
   std::atomic<bool> was_any_renewed_ = false;
-  const std::shared_ptr<node::Places> looks_ = std::make_shared<node::Places>(kLooksAtOnce);
+  const std::shared_ptr<node::Permits> check_permits_ = std::make_shared<node::Permits>(kMaxConcurrentChecks);
   std::mutex mutex_;
-  std::unordered_map<chat::SessionHash, Clock::time_point, SessionHashing> next_looks_;  // Guarded by mutex_.
+  std::unordered_map<chat::SessionHash, Clock::time_point, SessionHasher>
+      next_check_times_;  // Guarded by mutex_.
 };
 
 }  // namespace parley::service

@@ -15,21 +15,21 @@
 
 namespace parley::sim {
 
-class CoreWatch {
+class ConsensusChecker {
  public:
   // If `compares_iterations` is true, each core is also compared with a copy from its previous iteration.
-  CoreWatch(History& history, Ledger& ledger, bool compares_turns)
-      : history_(history), ledger_(ledger), compares_turns_(compares_turns) {}
+  ConsensusChecker(HistoryChecker& history, LogChecker& log_checker, bool compares_iterations)
+      : history_(history), log_checker_(log_checker), compares_iterations_(compares_iterations) {}
 
   // Runs all checks. `core` must stay alive until on_process_ended().
-  void turned(const raft::Member& member, const raft::Core& core);
-  void ended(const raft::Member& member) { seen_.erase(member); }
+  void after_iteration(const raft::Member& member, const raft::Core& core);
+  void on_process_ended(const raft::Member& member) { observations_.erase(member); }
 
   [[nodiscard]] std::uint64_t elections() const { return leaders_.size(); }
 
  private:
   // One process's core as of the end of its previous iteration. Only `core` points to the current state.
-  struct Seen {
+  struct Observation {
     const raft::Core* core = nullptr;
     raft::Role role = raft::Role::follower;
     raft::Term term;
@@ -37,18 +37,19 @@ class CoreWatch {
     std::optional<raft::Core> before;
   };
 
-  void check_invariants(const raft::Member& member, Seen& seen);
-  void check_leader(const raft::Member& member, const Seen& seen);
-  void check_members(const raft::Member& member, const Seen& seen);
-  void check_commit(const raft::Member& member, const Seen& seen);
+  void check_invariants(const raft::Member& member, Observation& observed);
+  void check_leader(const raft::Member& member, const Observation& observed);
+  void check_membership_change(const raft::Member& member, const Observation& observed);
+  void check_commit(const raft::Member& member, const Observation& observed);
   // Checks that the current leaders of terms after `committed_in` have the entry that was just committed.
   void check_later_leaders(raft::Index index, raft::Term term, raft::Term committed_in);
-  void check_has(const raft::Member& leader, const raft::Core& core, raft::Index index, raft::Term term);
+  void check_leader_has_entry(const raft::Member& leader, const raft::Core& core, raft::Index index,
+                              raft::Term term);
 
-  History& history_;
-  Ledger& ledger_;
-  const bool compares_turns_;
-  std::map<raft::Member, Seen> seen_;
+  HistoryChecker& history_;
+  LogChecker& log_checker_;
+  const bool compares_iterations_;
+  std::map<raft::Member, Observation> observations_;
   std::map<raft::Term, raft::Member> leaders_;
 };
 

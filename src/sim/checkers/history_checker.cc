@@ -10,68 +10,72 @@
 
 namespace parley::sim {
 
-void History::report(std::string what) {
+void HistoryChecker::report_violation(std::string description) {
   if (!violation_) {
-    story_.tell("VIOLATION: {}", what);
-    violation_ = std::move(what);
+    trace_.record("VIOLATION: {}", description);
+    violation_ = std::move(description);
   }
 }
 
-void History::applies(base::NodeId node, const raft::Entry& entry) {
+void HistoryChecker::on_apply(base::NodeId node, const raft::Entry& entry) {
   const Applied now{.term = entry.term, .content = base::crc32c(entry.data.view())};
   hash_ = (hash_ ^ (entry.index.value() << 8U) ^ node.value() ^ now.content) * 0x9e3779b97f4a7c15ULL;
   const auto [first, is_new] = entries_.try_emplace(entry.index, now);
   if (first->second.term != now.term || first->second.content != now.content) {
-    report(fmt::format("node {} applies another entry {} than those before it", node.value(),
-                       entry.index.value()));
+    report_violation(fmt::format("node {} applies another entry {} than those before it", node.value(),
+                                 entry.index.value()));
   }
 }
 
-void History::publishes(base::NodeId node, const std::vector<chat::SharedEvent>& events) {
+void HistoryChecker::on_publish(base::NodeId node, const std::vector<chat::SharedEvent>& events) {
   for (auto first = events.begin(); first != events.end();) {
     const base::Position position = (*first)->position;
     const auto next = std::find_if(first, events.end(), [position](const chat::SharedEvent& event) {
       return event->position != position;
     });
-    const std::vector<chat::SharedEvent> here(first, next);
-    const auto [known, is_new] = events_.try_emplace(position, here);
-    if (!is_new &&
-        !std::ranges::equal(known->second, here, [](const auto& a, const auto& b) { return *a == *b; })) {
-      report(fmt::format("node {} tells other events of {} than those before it", node.value(),
-                         position.value()));
+    const std::vector<chat::SharedEvent> at_position(first, next);
+    const auto [known, is_new] = events_.try_emplace(position, at_position);
+    if (!is_new && !std::ranges::equal(known->second, at_position,
+                                       [](const auto& a, const auto& b) { return *a == *b; })) {
+      report_violation(fmt::format("node {} tells other events of {} than those before it", node.value(),
+                                   position.value()));
     }
     first = next;
   }
 }
 
-void History::commits(base::NodeId node, base::Position applied, const chat::StateHash& hash) {
-  story_.tell_of(node, "has committed its state up to {}: {:016x}", applied.value(), hash.value);
+void HistoryChecker::on_state_committed(base::NodeId node, base::Position applied,
+                                        const chat::StateHash& hash) {
+  trace_.record_for(node, "has committed its state up to {}: {:016x}", applied.value(), hash.value);
   const auto [known, is_new] = states_.try_emplace(applied, hash);
   states_compared_ += is_new ? 0 : 1;
   if (known->second != hash) {
-    report(
+    report_violation(
         fmt::format("node {} has another state at {} than those before it", node.value(), applied.value()));
   }
 }
 
-void History::sent(base::Position begun, const std::string& body, base::Position position) {
-  const auto [at, is_new] = taken_.try_emplace(position, body);
+void HistoryChecker::on_message_acknowledged(base::Position observed_at_start, const std::string& body,
+                                             base::Position position) {
+  const auto [at, is_new] = bodies_.try_emplace(position, body);
   if (!is_new) {
-    report(fmt::format("\"{}\" and \"{}\" were both told to be at {}", at->second, body, position.value()));
+    report_violation(
+        fmt::format("\"{}\" and \"{}\" were both told to be at {}", at->second, body, position.value()));
   }
-  if (position <= begun) {
-    report(fmt::format("\"{}\" is at {}, and {} was answered before it was sent", body, position.value(),
-                       begun.value()));
+  if (position <= observed_at_start) {
+    report_violation(fmt::format("\"{}\" is at {}, and {} was answered before it was sent", body,
+                                 position.value(), observed_at_start.value()));
   }
   acknowledged_.emplace(body, position);
-  answered_ = std::max(answered_, position);
+  highest_observed_ = std::max(highest_observed_, position);
 }
 
-void History::has_read(base::Position begun, base::Position applied) {
-  if (applied < begun) {
-    report(fmt::format("a read saw {}, and {} was answered before it began", applied.value(), begun.value()));
+void HistoryChecker::on_read(base::Position observed_at_start, base::Position applied) {
+  if (applied < observed_at_start) {
+    report_violation(fmt::format("a read saw {}, and {} was answered before it began", applied.value(),
+                                 observed_at_start.value()));
   }
-  answered_ = std::max(answered_, applied);
+  highest_observed_ = std::max(highest_observed_, applied);
 }
 
 }  // namespace parley::sim

@@ -20,35 +20,36 @@ namespace parley::sim {
 
 using Counts = std::map<std::string, std::uint64_t, std::less<>>;
 
-class History {
+class HistoryChecker {
  public:
-  explicit History(const Story& story) : story_(story) {}
+  explicit HistoryChecker(const Trace& trace) : trace_(trace) {}
 
   // Checks that `node` applies the same entry at this index as all other nodes.
-  void applies(base::NodeId node, const raft::Entry& entry);
+  void on_apply(base::NodeId node, const raft::Entry& entry);
   // Checks that `node` publishes the same events for each position as all other nodes.
-  void publishes(base::NodeId node, const std::vector<chat::SharedEvent>& events);
+  void on_publish(base::NodeId node, const std::vector<chat::SharedEvent>& events);
 
   // Checks that `node` has committed the same state at position `applied` as all other nodes.
-  void commits(base::NodeId node, base::Position applied, const chat::StateHash& hash);
+  void on_state_committed(base::NodeId node, base::Position applied, const chat::StateHash& hash);
   // Returns how often on_state_committed() had an earlier hash to compare with.
   [[nodiscard]] std::uint64_t states_compared() const { return states_compared_; }
 
   // Returns the highest position that any client has seen in a response. A client notes this value when it
   // begins an operation, and later passes it back as `observed_at_start`. To be linearizable, a write must
   // take effect after that position, and a read must include it.
-  [[nodiscard]] base::Position begins() const { return answered_; }
-  void sent(base::Position begun, const std::string& body, base::Position position);
-  void has_read(base::Position begun, base::Position applied);
+  [[nodiscard]] base::Position highest_observed() const { return highest_observed_; }
+  void on_message_acknowledged(base::Position observed_at_start, const std::string& body,
+                               base::Position position);
+  void on_read(base::Position observed_at_start, base::Position applied);
   [[nodiscard]] const std::map<std::string, base::Position>& acknowledged() const { return acknowledged_; }
 
   // Counts a notable event, so that tests can verify their coverage. For example, a run without a snapshot
   // proves nothing about snapshots.
-  void meets(std::string_view event) { ++met_[std::string(event)]; }
-  [[nodiscard]] const Counts& met() const { return met_; }
+  void count_event(std::string_view event) { ++event_counts_[std::string(event)]; }
+  [[nodiscard]] const Counts& event_counts() const { return event_counts_; }
 
   // Only the first violation of a run is kept.
-  void report(std::string what);
+  void report_violation(std::string description);
   [[nodiscard]] const std::optional<std::string>& violation() const { return violation_; }
   // Returns a hash over which node applied which entry, in order. Tests use it to verify that runs are
   // deterministic.
@@ -60,16 +61,16 @@ class History {
     std::uint64_t content = 0;
   };
 
-  const Story& story_;
+  const Trace& trace_;
   std::optional<std::string> violation_;
   std::map<raft::Index, Applied> entries_;
   std::map<base::Position, std::vector<chat::SharedEvent>> events_;
   std::map<base::Position, chat::StateHash> states_;
   std::uint64_t states_compared_ = 0;
   std::map<std::string, base::Position> acknowledged_;  // Acknowledged messages, keyed by body.
-  std::map<base::Position, std::string> taken_;         // The same messages, keyed by position.
-  base::Position answered_;
-  Counts met_;
+  std::map<base::Position, std::string> bodies_;        // The same messages, keyed by position.
+  base::Position highest_observed_;
+  Counts event_counts_;
   std::uint64_t hash_ = 0;
 };
 

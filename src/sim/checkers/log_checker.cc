@@ -20,14 +20,14 @@ std::uint64_t key(raft::Index index, raft::Term term) {
 
 }  // namespace
 
-raft::Term Ledger::Disk::term_at(raft::Index index) const {
+raft::Term LogChecker::DiskModel::term_at(raft::Index index) const {
   if (index == base) {
     return base_term;
   }
   return index < base || index > last() ? raft::Term() : terms[index.value() - base.value() - 1];
 }
 
-void Ledger::Disk::store(const raft::StorageBatch& batch) {
+void LogChecker::DiskModel::store(const raft::StorageBatch& batch) {
   if (batch.hard_state) {
     hard_state = *batch.hard_state;
   }
@@ -49,7 +49,7 @@ void Ledger::Disk::store(const raft::StorageBatch& batch) {
 }
 
 // Ignores entries that either of the two logs has compacted.
-bool Ledger::Disk::is(const Disk& found) const {
+bool LogChecker::DiskModel::matches(const DiskModel& found) const {
   if (hard_state != found.hard_state || last() != found.last()) {
     return false;
   }
@@ -61,105 +61,106 @@ bool Ledger::Disk::is(const Disk& found) const {
   return true;
 }
 
-void Ledger::opened(const raft::Member& member, const raft::RecoveredLog& found, raft::Index applied) {
-  Disk disk{.hard_state = found.hard_state,
-            .base = found.compaction.index,
-            .base_term = found.compaction.term,
-            .applied = applied};
+void LogChecker::on_opened(const raft::Member& member, const raft::RecoveredLog& found, raft::Index applied) {
+  DiskModel disk{.hard_state = found.hard_state,
+                 .base = found.compaction.index,
+                 .base_term = found.compaction.term,
+                 .applied = applied};
   for (std::size_t run = 0; run < found.terms.size(); ++run) {
     const raft::Index end = run + 1 < found.terms.size() ? found.terms[run + 1].first : found.last.next();
     disk.terms.insert(disk.terms.end(), end.value() - found.terms[run].first.value(), found.terms[run].term);
   }
-  const auto before = newest_.find(member.id);
-  if (before != newest_.end()) {
-    Disk expected = disks_[before->second];
-    bool is_expected = expected.is(disk);
-    for (const raft::StorageBatch& batch : cut_short_[before->second]) {
+  const auto before = current_member_.find(member.id);
+  if (before != current_member_.end()) {
+    DiskModel expected = disks_[before->second];
+    bool is_expected = expected.matches(disk);
+    for (const raft::StorageBatch& batch : interrupted_batches_[before->second]) {
       expected.store(batch);
-      is_expected = is_expected || expected.is(disk);
+      is_expected = is_expected || expected.matches(disk);
     }
     if (!is_expected) {
-      const Disk& stored = disks_[before->second];
-      history_.report(
+      const DiskModel& recorded = disks_[before->second];
+      history_.report_violation(
           fmt::format("node {} had stored {} entries and term {}, and restarts with {} and term {}",
-                      member.id.value(), stored.last().value(), stored.hard_state.term.value(),
+                      member.id.value(), recorded.last().value(), recorded.hard_state.term.value(),
                       disk.last().value(), disk.hard_state.term.value()));
     }
   }
-  newest_.insert_or_assign(member.id, member);
-  cut_short_.erase(member);
+  current_member_.insert_or_assign(member.id, member);
+  interrupted_batches_.erase(member);
   disks_.insert_or_assign(member, std::move(disk));
 }
 
-void Ledger::cut_short(const raft::Member& member, std::span<const raft::StorageBatch> batches) {
-  cut_short_.insert_or_assign(member, std::vector(batches.begin(), batches.end()));
+void LogChecker::on_write_interrupted(const raft::Member& member,
+                                      std::span<const raft::StorageBatch> batches) {
+  interrupted_batches_.insert_or_assign(member, std::vector(batches.begin(), batches.end()));
 }
 
-void Ledger::stored(const raft::Member& member, std::span<const raft::StorageBatch> batches) {
-  Disk& disk = disks_.at(member);
+void LogChecker::on_stored(const raft::Member& member, std::span<const raft::StorageBatch> batches) {
+  DiskModel& disk = disks_.at(member);
   for (const raft::StorageBatch& batch : batches) {
     if (batch.hard_state && (batch.hard_state->term < disk.hard_state.term)) {
-      history_.report(fmt::format("node {} goes back from term {} to {}", member.id.value(),
-                                  disk.hard_state.term.value(), batch.hard_state->term.value()));
+      history_.report_violation(fmt::format("node {} goes back from term {} to {}", member.id.value(),
+                                            disk.hard_state.term.value(), batch.hard_state->term.value()));
     }
     check_entries(member, disk, batch);
     disk.store(batch);
   }
 }
 
-void Ledger::is_to_store(const raft::StorageBatch& batch) {
+void LogChecker::on_batch_submitted(const raft::StorageBatch& batch) {
   for (const raft::Entry& entry : batch.entries) {
-    if (const auto brought = raft::configuration_of(entry); brought && *brought) {
-      brought_.insert_or_assign({entry.index, entry.term}, **brought);
+    if (const auto configuration = raft::configuration_of(entry); configuration && *configuration) {
+      configurations_.insert_or_assign({entry.index, entry.term}, **configuration);
     }
   }
 }
 
-std::vector<raft::Configuration> Ledger::deciding() const {
+std::vector<raft::Configuration> LogChecker::possible_configurations() const {
   std::vector<raft::Configuration> all;
-  for (const auto& [place, configuration] : brought_) {
-    if (place.first > committed()) {
+  for (const auto& [entry_id, configuration] : configurations_) {
+    if (entry_id.first > committed()) {
       all.push_back(configuration);
-    } else if (committed_term_at(place.first) == place.second) {
+    } else if (committed_term_at(entry_id.first) == entry_id.second) {
       all = {configuration};
     }
   }
   return all;
 }
 
-std::optional<Ledger::Place> Ledger::newest_committed_before(raft::Term term) const {
+std::optional<LogChecker::EntryId> LogChecker::newest_committed_before(raft::Term term) const {
   raft::Index index = committed();
   while (!index.is_none() && committed_[index.value() - 1].committed_in >= term) {
     index = raft::Index(index.value() - 1);
   }
-  return index.is_none() ? std::nullopt : std::optional(Place{index, committed_term_at(index)});
+  return index.is_none() ? std::nullopt : std::optional(EntryId{index, committed_term_at(index)});
 }
 
-bool Ledger::is_on_majority(const raft::Configuration& configuration, raft::Index index,
-                            raft::Term term) const {
-  const auto is_on = [&](const auto& disk) {
+bool LogChecker::is_on_majority(const raft::Configuration& configuration, raft::Index index,
+                                raft::Term term) const {
+  const auto holds_entry = [&](const auto& disk) {
     return disk.second.base > index || disk.second.term_at(index) == term;
   };
   // Lost disks count too, because a valid acknowledgement may still be in flight when its sender's disk is
   // wiped or restored.
-  const auto has_it = [&](const raft::Member& voter) {
+  const auto voter_holds_entry = [&](const raft::Member& voter) {
     const auto disk = disks_.find(voter);
-    const auto [first, end] = put_back_.equal_range(voter);
-    return (disk != disks_.end() && is_on(*disk)) || std::any_of(first, end, is_on);
+    const auto [first, end] = before_restore_.equal_range(voter);
+    return (disk != disks_.end() && holds_entry(*disk)) || std::any_of(first, end, holds_entry);
   };
-  const auto most = [&](const std::vector<raft::Member>& voters) {
-    return 2 * static_cast<std::size_t>(std::ranges::count_if(voters, has_it)) > voters.size();
+  const auto has_majority = [&](const std::vector<raft::Member>& voters) {
+    return 2 * static_cast<std::size_t>(std::ranges::count_if(voters, voter_holds_entry)) > voters.size();
   };
-  return most(configuration.voters) &&
-         (configuration.outgoing_voters.empty() || most(configuration.outgoing_voters));
+  return has_majority(configuration.voters) &&
+         (configuration.outgoing_voters.empty() || has_majority(configuration.outgoing_voters));
 }
 
-bool Ledger::is_lost(const raft::Member& member) const {
-  const auto newest = newest_.find(member.id);
-  return newest == newest_.end() || newest->second != member || put_back_.contains(member);
+bool LogChecker::is_lost(const raft::Member& member) const {
+  const auto newest = current_member_.find(member.id);
+  return newest == current_member_.end() || newest->second != member || before_restore_.contains(member);
 }
 
-bool Ledger::has_all_committed(const raft::Member& member) const {
+bool LogChecker::has_all_committed(const raft::Member& member) const {
   const auto disk = disks_.find(member);
   if (is_lost(member) || disk == disks_.end() || committed_.empty()) {
     return false;
@@ -169,7 +170,8 @@ bool Ledger::has_all_committed(const raft::Member& member) const {
 
 // Log matching by induction: if every (index, term) has one content and one predecessor, then two logs that
 // share an (index, term) share everything before it.
-void Ledger::check_entries(const raft::Member& member, const Disk& disk, const raft::StorageBatch& batch) {
+void LogChecker::check_entries(const raft::Member& member, const DiskModel& disk,
+                               const raft::StorageBatch& batch) {
   if (batch.entries.empty()) {
     return;
   }
@@ -181,25 +183,26 @@ void Ledger::check_entries(const raft::Member& member, const Disk& disk, const r
     const Content content{base::crc32c(entry.data.view()), previous};
     const auto [known, is_new] = contents_.try_emplace(key(entry.index, entry.term), content);
     if (known->second.hash != content.hash || known->second.previous_term != content.previous_term) {
-      history_.report(fmt::format("node {} stores entry {} of term {}, which is another one elsewhere",
-                                  member.id.value(), entry.index.value(), entry.term.value()));
+      history_.report_violation(
+          fmt::format("node {} stores entry {} of term {}, which is another one elsewhere", member.id.value(),
+                      entry.index.value(), entry.term.value()));
     }
     const raft::Term committed = committed_term_at(entry.index);
     if (entry.index <= this->committed() && committed != entry.term &&
         disk.term_at(entry.index) == committed) {
-      history_.report(
+      history_.report_violation(
           fmt::format("node {} overrides the committed entry {}", member.id.value(), entry.index.value()));
     }
     previous = entry.term;
   }
 }
 
-void Ledger::says(const raft::Message& message) {
+void LogChecker::on_send(const raft::Message& message) {
   const auto found = disks_.find(message.from);
   if (found == disks_.end()) {
     return;
   }
-  const Disk& disk = found->second;
+  const DiskModel& disk = found->second;
   if (std::holds_alternative<raft::VoteRequest>(message.body) ||
       std::holds_alternative<raft::VoteResponse>(message.body)) {
     check_vote(message, disk);
@@ -207,9 +210,9 @@ void Ledger::says(const raft::Message& message) {
              append != nullptr && !append->rejected) {
     const raft::Term term = disk.hard_state.term;
     if (term < message.term || (term == message.term && disk.last() < append->match_index)) {
-      history_.report(fmt::format("node {} acknowledges entry {} in term {}, and its disk has {} in term {}",
-                                  message.from.id.value(), append->match_index.value(), message.term.value(),
-                                  disk.last().value(), term.value()));
+      history_.report_violation(fmt::format(
+          "node {} acknowledges entry {} in term {}, and its disk has {} in term {}", message.from.id.value(),
+          append->match_index.value(), message.term.value(), disk.last().value(), term.value()));
     }
   } else if (const auto* request = std::get_if<raft::AppendRequest>(&message.body)) {
     std::size_t size_bytes = 0;
@@ -218,8 +221,8 @@ void Ledger::says(const raft::Message& message) {
     }
     if (request->entries.size() > flow_.max_append_entries ||
         (request->entries.size() > 1 && size_bytes > flow_.max_append_size_bytes)) {
-      history_.report(fmt::format("node {} sends {} entries of {} bytes at once", message.from.id.value(),
-                                  request->entries.size(), size_bytes));
+      history_.report_violation(fmt::format("node {} sends {} entries of {} bytes at once",
+                                            message.from.id.value(), request->entries.size(), size_bytes));
     }
   }
 }
@@ -227,50 +230,54 @@ void Ledger::says(const raft::Message& message) {
 // A vote must be stored before it is sent, and that includes the vote for itself that a candidate's request
 // implies. Otherwise the candidate could crash, campaign again in the same term with a shorter log, and count
 // a vote that was granted to the longer log.
-void Ledger::check_vote(const raft::Message& message, const Disk& disk) {
-  const auto* answer = std::get_if<raft::VoteResponse>(&message.body);
-  if (answer != nullptr && !answer->granted) {
+void LogChecker::check_vote(const raft::Message& message, const DiskModel& disk) {
+  const auto* response = std::get_if<raft::VoteResponse>(&message.body);
+  if (response != nullptr && !response->granted) {
     return;
   }
-  const raft::Member& chosen = answer != nullptr ? message.to : message.from;
-  const raft::HardState& stored = disk.hard_state;
-  if (stored.term < message.term || (stored.term == message.term && stored.voted_for != chosen)) {
-    history_.report(fmt::format("node {} votes for {} in term {}, and its disk does not know",
-                                message.from.id.value(), chosen.id.value(), message.term.value()));
+  const raft::Member& chosen = response != nullptr ? message.to : message.from;
+  const raft::HardState& stored_state = disk.hard_state;
+  if (stored_state.term < message.term ||
+      (stored_state.term == message.term && stored_state.voted_for != chosen)) {
+    history_.report_violation(fmt::format("node {} votes for {} in term {}, and its disk does not know",
+                                          message.from.id.value(), chosen.id.value(), message.term.value()));
   }
   const auto [given, is_new] = votes_.try_emplace({message.from, message.term}, chosen);
   if (given->second != chosen) {
-    history_.report(fmt::format("node {} votes for {} and for {} in term {}", message.from.id.value(),
-                                given->second.id.value(), chosen.id.value(), message.term.value()));
+    history_.report_violation(fmt::format("node {} votes for {} and for {} in term {}",
+                                          message.from.id.value(), given->second.id.value(),
+                                          chosen.id.value(), message.term.value()));
   }
 }
 
-void Ledger::takes_state(const raft::Member& member, raft::Index position) {
-  Disk& disk = disks_.at(member);
+void LogChecker::on_snapshot_installed(const raft::Member& member, raft::Index position) {
+  DiskModel& disk = disks_.at(member);
   disk.applied = std::max(disk.applied, position);
 }
 
-void Ledger::applies(const raft::Member& member, const raft::Entry& entry) {
-  Disk& disk = disks_.at(member);
+void LogChecker::on_apply(const raft::Member& member, const raft::Entry& entry) {
+  DiskModel& disk = disks_.at(member);
   if (entry.index != disk.applied.next()) {
-    history_.report(fmt::format("node {} applies entry {} after {}", member.id.value(), entry.index.value(),
-                                disk.applied.value()));
+    history_.report_violation(fmt::format("node {} applies entry {} after {}", member.id.value(),
+                                          entry.index.value(), disk.applied.value()));
   }
   disk.applied = entry.index;
   if (disk.term_at(entry.index) != entry.term) {
-    history_.report(fmt::format("node {} applies entry {}, which is not on its disk", member.id.value(),
-                                entry.index.value()));
+    history_.report_violation(fmt::format("node {} applies entry {}, which is not on its disk",
+                                          member.id.value(), entry.index.value()));
   }
   if (committed_term_at(entry.index) != entry.term) {
-    history_.report(fmt::format("node {} applies entry {} of term {}, which is not committed",
-                                member.id.value(), entry.index.value(), entry.term.value()));
+    history_.report_violation(fmt::format("node {} applies entry {} of term {}, which is not committed",
+                                          member.id.value(), entry.index.value(), entry.term.value()));
   }
   newest_applied_term_ = std::max(newest_applied_term_, entry.term);
 }
 
-void Ledger::waits(const raft::Member& member, std::size_t size_bytes, std::size_t newest_bytes) {
+void LogChecker::on_apply_queued(const raft::Member& member, std::size_t size_bytes,
+                                 std::size_t newest_bytes) {
   if (size_bytes > flow_.max_unapplied_bytes + newest_bytes) {
-    history_.report(fmt::format("{} bytes wait to be applied on node {}", size_bytes, member.id.value()));
+    history_.report_violation(
+        fmt::format("{} bytes wait to be applied on node {}", size_bytes, member.id.value()));
   }
 }
 

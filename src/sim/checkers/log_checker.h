@@ -26,41 +26,41 @@
 
 namespace parley::sim {
 
-class Ledger {
+class LogChecker {
  public:
-  Ledger(History& history, const raft::FlowConfig& flow) : history_(history), flow_(flow) {}
+  LogChecker(HistoryChecker& history, const raft::FlowConfig& flow) : history_(history), flow_(flow) {}
 
   // A process has started with the recovered log `found`, and with its state applied up to `applied`. Checks
   // that the log is the one that was stored before.
-  void opened(const raft::Member& member, const raft::RecoveredLog& found, raft::Index applied);
+  void on_opened(const raft::Member& member, const raft::RecoveredLog& found, raft::Index applied);
   // A node has queued `batch` for its disk. Records the configurations in the batch.
-  void is_to_store(const raft::StorageBatch& batch);
-  void stored(const raft::Member& member, std::span<const raft::StorageBatch> batches);
+  void on_batch_submitted(const raft::StorageBatch& batch);
+  void on_stored(const raft::Member& member, std::span<const raft::StorageBatch> batches);
   // A process crashed while writing these batches, so any prefix of them may be on disk.
-  void cut_short(const raft::Member& member, std::span<const raft::StorageBatch> batches);
+  void on_write_interrupted(const raft::Member& member, std::span<const raft::StorageBatch> batches);
   // The node's disk was replaced, so its next process may start with an empty log.
-  void wiped(base::NodeId id) { newest_.erase(id); }
+  void on_wiped(base::NodeId id) { current_member_.erase(id); }
   // The member's disk was replaced by an older copy. The member counts as lost from now on.
-  void put_back(const raft::Member& member) {
-    wiped(member.id);
-    put_back_.emplace(member, disks_.at(member));
+  void on_restored(const raft::Member& member) {
+    on_wiped(member.id);
+    before_restore_.emplace(member, disks_.at(member));
   }
 
   // A node is sending `message`. Checks that the sender has stored everything that the message promises.
-  void says(const raft::Message& message);
+  void on_send(const raft::Message& message);
   // Records that the entry at committed() + 1 has `term`, and was committed by the leader of `committed_in`.
-  void commits(raft::Term term, raft::Term committed_in) { committed_.push_back({term, committed_in}); }
+  void on_commit(raft::Term term, raft::Term committed_in) { committed_.push_back({term, committed_in}); }
   // The member has switched to a snapshot at `position`. If `position` is none, its applied index stays
   // unchanged.
-  void takes_state(const raft::Member& member, raft::Index position);
+  void on_snapshot_installed(const raft::Member& member, raft::Index position);
   // The member's state machine is about to apply `entry`.
-  void applies(const raft::Member& member, const raft::Entry& entry);
+  void on_apply(const raft::Member& member, const raft::Entry& entry);
   // An entry of `newest_bytes` has joined the member's apply queue, which now holds `size_bytes` in total.
-  void waits(const raft::Member& member, std::size_t size_bytes, std::size_t newest_bytes);
+  void on_apply_queued(const raft::Member& member, std::size_t size_bytes, std::size_t newest_bytes);
 
   // Returns the configurations that may be in effect: the newest committed one, and all uncommitted ones that
   // could follow it.
-  [[nodiscard]] std::vector<raft::Configuration> deciding() const;
+  [[nodiscard]] std::vector<raft::Configuration> possible_configurations() const;
   // Returns true if the member's disk was wiped or restored from an old copy.
   [[nodiscard]] bool is_lost(const raft::Member& member) const;
   // Returns true if the member has every committed entry on its disk.
@@ -68,12 +68,12 @@ class Ledger {
 
   // Returns the highest index that any leader has committed.
   [[nodiscard]] raft::Index committed() const { return raft::Index(committed_.size()); }
-  struct Place {
+  struct EntryId {
     raft::Index index;
     raft::Term term;
   };
   // Returns the newest entry that was committed by a leader of a term before `term`.
-  [[nodiscard]] std::optional<Place> newest_committed_before(raft::Term term) const;
+  [[nodiscard]] std::optional<EntryId> newest_committed_before(raft::Term term) const;
   // Returns true if a majority of the voters has stored this entry. A joint configuration needs a majority in
   // both halves.
   [[nodiscard]] bool is_on_majority(const raft::Configuration& configuration, raft::Index index,
@@ -82,7 +82,7 @@ class Ledger {
   [[nodiscard]] raft::Term newest_applied_term() const { return newest_applied_term_; }
 
  private:
-  struct Disk {
+  struct DiskModel {
     raft::HardState hard_state;
     raft::Index base;  // The compaction point.
     raft::Term base_term;
@@ -93,7 +93,7 @@ class Ledger {
     [[nodiscard]] raft::Index last() const { return raft::Index(base.value() + terms.size()); }
     [[nodiscard]] raft::Term term_at(raft::Index index) const;  // None if the entry is missing or compacted.
     void store(const raft::StorageBatch& batch);
-    [[nodiscard]] bool is(const Disk& found) const;
+    [[nodiscard]] bool matches(const DiskModel& found) const;
   };
   struct Committed {
     raft::Term term;
@@ -104,21 +104,22 @@ class Ledger {
     raft::Term previous_term;
   };
 
-  void check_entries(const raft::Member& member, const Disk& disk, const raft::StorageBatch& batch);
-  void check_vote(const raft::Message& message, const Disk& disk);
+  void check_entries(const raft::Member& member, const DiskModel& disk, const raft::StorageBatch& batch);
+  void check_vote(const raft::Message& message, const DiskModel& disk);
   [[nodiscard]] raft::Term committed_term_at(raft::Index index) const {
     return index.is_none() || index > committed() ? raft::Term() : committed_[index.value() - 1].term;
   }
 
-  History& history_;
+  HistoryChecker& history_;
   const raft::FlowConfig flow_;
-  std::map<raft::Member, Disk> disks_;
-  std::map<base::NodeId, raft::Member> newest_;  // The member whose log is on each node's disk.
-  std::multimap<raft::Member, Disk> put_back_;   // Each restored member's disk just before the restore.
-  std::map<raft::Member, std::vector<raft::StorageBatch>> cut_short_;
+  std::map<raft::Member, DiskModel> disks_;
+  std::map<base::NodeId, raft::Member> current_member_;  // The member whose log is on each node's disk.
+  std::multimap<raft::Member, DiskModel>
+      before_restore_;  // Each restored member's disk just before the restore.
+  std::map<raft::Member, std::vector<raft::StorageBatch>> interrupted_batches_;
   std::map<std::pair<raft::Member, raft::Term>, raft::Member> votes_;
   // All configurations in any log, keyed by their entry's (index, term).
-  std::map<std::pair<raft::Index, raft::Term>, raft::Configuration> brought_;
+  std::map<std::pair<raft::Index, raft::Term>, raft::Configuration> configurations_;
   // Keyed by (index, term). Never iterated, so its order cannot affect a run.
   std::unordered_map<std::uint64_t, Content> contents_;
   std::vector<Committed> committed_;  // Element 0 describes index 1.

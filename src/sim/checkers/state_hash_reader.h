@@ -10,24 +10,24 @@
 
 namespace parley::sim {
 
-class StateLook {
+class StateHashReader {
  public:
-  struct Seen {
+  struct CommittedState {
     chat::Position applied;
     chat::StateHash hash;
   };
 
-  explicit StateLook(chat::StateOptions state);
-  ~StateLook();
-  StateLook(const StateLook&) = delete;
-  StateLook& operator=(const StateLook&) = delete;
+  explicit StateHashReader(chat::StateOptions state);
+  ~StateHashReader();
+  StateHashReader(const StateHashReader&) = delete;
+  StateHashReader& operator=(const StateHashReader&) = delete;
 
   // Returns the committed position and hash. Returns nullopt if the file cannot be read now or its hash is
   // not up to date.
-  [[nodiscard]] std::optional<Seen> look();
+  [[nodiscard]] std::optional<CommittedState> read();
   // Closes the connection, so that the next read() opens `state`. Call this when the state file may have been
   // replaced.
-  void look_at(chat::StateOptions state);
+  void reopen(chat::StateOptions state);
 
  private:
   struct Connection;

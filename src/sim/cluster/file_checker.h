@@ -15,7 +15,7 @@ namespace parley::sim {
 
 class FileChecker {
  public:
-  explicit FileChecker(ShippedCluster& cluster) : cluster_(cluster) {}
+  explicit FileChecker(SimulatedCluster& cluster) : cluster_(cluster) {}
 
   // A client's upload of this chunk was acknowledged.
   void on_acknowledged(const blobs::Blob& chunk) { acknowledged_[chunk.hash] = chunk; }
@@ -23,14 +23,14 @@ class FileChecker {
   void on_deleting(const blobs::Blob& chunk) { acknowledged_.erase(chunk.hash); }
   // Called when `node` publishes its status. When the node first reports ready, checks that it has every
   // chunk that it could have copied.
-  void on_status(const ShippedNode& node);
+  void on_status(const SimulatedNode& node);
 
   // Returns true if /readyz and `parley cluster doctor` would show an operator no problem on any member.
-  [[nodiscard]] bool are_all_members_in_order() const;
+  [[nodiscard]] bool are_all_members_ready() const;
   // If are_all_members_ready(), checks that every chunk would survive the loss of any minority of the voters.
   void check_copies();
   // Returns true if every member reports ready and holds every acknowledged chunk.
-  [[nodiscard]] bool have_all_members_everything() const;
+  [[nodiscard]] bool do_all_members_hold_all_chunks() const;
 
  private:
   // Records which nodes held each chunk at the moment when a process became a voter in contact with the
@@ -39,16 +39,16 @@ class FileChecker {
     raft::Member member;
     std::uint64_t process = 0;
     Time at{0};
-    std::map<base::BlobHash, std::set<const ShippedNode*>> holders;  // Emptied once the node is ready.
+    std::map<base::BlobHash, std::set<const SimulatedNode*>> holders;  // Emptied once the node is ready.
   };
 
-  [[nodiscard]] std::vector<const ShippedNode*> members() const;
-  [[nodiscard]] Arrival note_arrival(const ShippedNode& node) const;
-  void check_ready_node(const ShippedNode& node, const Arrival& arrival);
+  [[nodiscard]] std::vector<const SimulatedNode*> members() const;
+  [[nodiscard]] Arrival record_arrival(const SimulatedNode& node) const;
+  void check_ready_node(const SimulatedNode& node, const Arrival& arrival);
   // Returns true if the nodes know each other as members and their links have had no fault since `since`.
-  [[nodiscard]] bool could_copy(const ShippedNode& from, const ShippedNode& to, Time since) const;
+  [[nodiscard]] bool could_copy(const SimulatedNode& from, const SimulatedNode& to, Time since) const;
 
-  ShippedCluster& cluster_;
+  SimulatedCluster& cluster_;
   std::map<base::BlobHash, blobs::Blob> acknowledged_;
   std::map<base::NodeId, Arrival> arrivals_;
 };

@@ -18,76 +18,76 @@
 
 namespace parley::sim {
 
-class People {
+class SimulatedClients {
  public:
-  using Nodes = std::vector<std::unique_ptr<ShippedNode>>;
+  using Nodes = std::vector<std::unique_ptr<SimulatedNode>>;
 
-  People(ShippedWorld& world, const Nodes& nodes, std::size_t count, Rng rng);
+  SimulatedClients(NodeContext& context, const Nodes& nodes, std::size_t count, Rng rng);
 
   void start();
   // Sends all further requests to these nodes. `nodes` must not be empty.
-  void ask_only(std::vector<ShippedNode*> nodes) { asked_ = std::move(nodes); }
-  void ask_also(ShippedNode& node) { asked_.push_back(&node); }
+  void use_only(std::vector<SimulatedNode*> nodes) { nodes_ = std::move(nodes); }
+  void also_use(SimulatedNode& node) { nodes_.push_back(&node); }
   // Adds extra commands to the workload. The first of them raises the state format.
-  void give_chores() { have_chores_ = true; }
+  void enable_extra_commands() { extra_commands_enabled_ = true; }
   // Lets the clients finish their current operations without starting new ones.
   void stop() { is_stopping_ = true; }
-  [[nodiscard]] bool are_done() const;
+  [[nodiscard]] bool are_idle() const;
 
   [[nodiscard]] std::uint64_t writes() const { return writes_; }
   [[nodiscard]] std::uint64_t reads() const { return reads_; }
   // Returns true if every client has completed an operation since this method last returned true.
-  [[nodiscard]] bool have_all_gone_on();
+  [[nodiscard]] bool have_all_progressed();
 
  private:
-  struct Person {
+  struct Client {
     std::size_t number = 0;
     chat::SessionHash session;
     chat::AccountId account;    // None until the account has been created.
     std::uint64_t attempt = 0;  // Responses to earlier attempts are ignored.
     std::uint64_t messages = 0;
     bool is_busy = false;
-    bool has_gone_on = false;
+    bool has_progressed = false;
     chat::Command command;
     std::size_t recipient = 0;
-    base::Position newest_sent;  // The position of its last acknowledged message, sent to `recipient`.
-    std::string body;            // The text of the message being sent. Empty for any other operation.
-    base::Position begun;        // HistoryChecker::highest_observed() when the operation began.
-    bool has_chore = false;
+    base::Position newest_sent;        // The position of its last acknowledged message, sent to `recipient`.
+    std::string body;                  // The text of the message being sent. Empty for any other operation.
+    base::Position observed_at_start;  // HistoryChecker::highest_observed() when the operation began.
+    bool is_extra_command = false;
     chat::FileId file;    // The file that it created last.
     int chunk_notes = 0;  // How many NoteChunk commands it has sent for `file`.
     // An earlier result of the current extra command, which each retry must repeat.
-    std::optional<std::pair<chat::Verdict, base::Position>> lost_answer;
+    std::optional<std::pair<chat::Verdict, base::Position>> previous_result;
   };
 
-  void think(Person& person);
-  void begin(Person& person);
-  void attempt(Person& person);
-  void retry(Person& person);
-  void done(Person& person);
-  void write(Person& person, ShippedNode& node);
-  void read(Person& person, ShippedNode& node);
-  void on_read(Person& person, chat::Reader& reader);
-  void search(const Person& person, chat::SearchIndex& index, chat::Reader& reader);
-  void on_result(Person& person, const chat::CommandResult& result);
-  [[nodiscard]] chat::Command draw_chore(Person& person);
-  [[nodiscard]] chat::Command draw_file_chore(Person& person, const chat::RequestKey& request);
-  void on_chore(Person& person, const chat::CommandResult& result);
+  void begin_after_pause(Client& client);
+  void begin(Client& client);
+  void attempt(Client& client);
+  void retry(Client& client);
+  void finish(Client& client);
+  void write(Client& client, SimulatedNode& node);
+  void read(Client& client, SimulatedNode& node);
+  void on_read(Client& client, chat::Reader& reader);
+  void search(const Client& client, chat::SearchIndex& index, chat::Reader& reader);
+  void on_result(Client& client, const chat::CommandResult& result);
+  [[nodiscard]] chat::Command draw_extra_command(Client& client);
+  [[nodiscard]] chat::Command draw_file_command(Client& client, const chat::RequestKey& request);
+  void on_extra_result(Client& client, const chat::CommandResult& result);
   [[nodiscard]] chat::RequestKey new_request();
   [[nodiscard]] static std::string name_of(std::size_t number) { return "person-" + std::to_string(number); }
 
-  ShippedWorld& world_;
-  std::vector<ShippedNode*> asked_;
+  NodeContext& context_;
+  std::vector<SimulatedNode*> nodes_;
   Rng rng_;
-  std::vector<Person> people_;
+  std::vector<Client> clients_;
   // One search index per node. It outlives the node's crashes and snapshot installs.
-  std::map<const ShippedNode*, chat::SearchIndex> indexes_;
+  std::map<const SimulatedNode*, chat::SearchIndex> indexes_;
   chat::RoomId room_;
-  chat::MessageId said_in_room_;
+  chat::MessageId newest_room_message_;
   std::uint64_t requests_ = 0;
   std::uint64_t writes_ = 0;
   std::uint64_t reads_ = 0;
-  bool have_chores_ = false;
+  bool extra_commands_enabled_ = false;
   bool is_stopping_ = false;
 };
 

@@ -7,13 +7,13 @@
 namespace parley::sim {
 namespace {
 
-constexpr std::size_t kPeople = 5;
-constexpr Duration kStartsWithin{200'000};
+constexpr std::size_t kClientCount = 5;
+constexpr Duration kStartSpread{200'000};
 // Only one seed in this many compares each core with its previous state, because copying a core after every
 // loop iteration is expensive.
-constexpr std::uint64_t kComparesTurnsOneIn = 8;
+constexpr std::uint64_t kCompareIterationsOneIn = 8;
 
-std::vector<base::NodeId> ids(std::uint32_t count) {
+std::vector<base::NodeId> node_ids(std::uint32_t count) {
   std::vector<base::NodeId> all;
   for (std::uint32_t id = 1; id <= count; ++id) {
     all.emplace_back(id);
@@ -23,64 +23,64 @@ std::vector<base::NodeId> ids(std::uint32_t count) {
 
 }  // namespace
 
-ShippedCluster::ShippedCluster(const ClusterOptions& options, Listener listener)
+SimulatedCluster::SimulatedCluster(const ClusterOptions& options, TraceListener listener)
     : rng(options.seed),
-      story(scheduler, std::move(listener)),
-      history(story),
-      links(scheduler, rng.fork()),
-      ledger(history, options.flow),
-      cores(history, ledger, options.seed % kComparesTurnsOneIn == 0),
-      world{.scheduler = scheduler,
-            .links = links,
-            .history = history,
-            .ledger = ledger,
-            .cores = cores,
-            .story = story,
-            .listed = {},
-            .flow = options.flow,
-            .log_write = options.log_write,
-            .retention = options.retention,
-            .stewardship = options.stewardship,
-            .has_priorities = options.has_priorities,
-            .plant = options.plant} {
-  for (const base::NodeId id : ids(options.nodes)) {
-    world.listed.push_back({id, peer_address_of(id)});
+      trace(scheduler, std::move(listener)),
+      history(trace),
+      network(scheduler, rng.fork()),
+      log_checker(history, options.flow),
+      consensus_checker(history, log_checker, options.seed % kCompareIterationsOneIn == 0),
+      context{.scheduler = scheduler,
+              .network = network,
+              .history = history,
+              .log_checker = log_checker,
+              .consensus_checker = consensus_checker,
+              .trace = trace,
+              .listed = {},
+              .flow = options.flow,
+              .log_write = options.log_write,
+              .retention = options.retention,
+              .membership_policy = options.membership_policy,
+              .has_priorities = options.has_priorities,
+              .planted_bug = options.planted_bug} {
+  for (const base::NodeId id : node_ids(options.nodes)) {
+    context.listed.push_back({id, peer_address_of(id)});
   }
-  for (const base::NodeId id : ids(options.nodes)) {
-    nodes.push_back(std::make_unique<ShippedNode>(world, id, rng.fork()));
+  for (const base::NodeId id : node_ids(options.nodes)) {
+    nodes.push_back(std::make_unique<SimulatedNode>(context, id, rng.fork()));
   }
-  people = std::make_unique<People>(world, nodes, kPeople, rng.fork());
+  clients = std::make_unique<SimulatedClients>(context, nodes, kClientCount, rng.fork());
 }
 
-void ShippedCluster::start() {
+void SimulatedCluster::start() {
   for (const auto& node : nodes) {
-    scheduler.after(rng.between(Duration(0), kStartsWithin), [&each = *node] { each.start(); });
+    scheduler.after(rng.between(Duration(0), kStartSpread), [&each = *node] { each.start(); });
   }
-  people->start();
+  clients->start();
 }
 
-void ShippedCluster::observe_status(ShippedNode::StatusObserver observer) {
+void SimulatedCluster::observe_status(SimulatedNode::StatusObserver observer) {
   status_observer_ = std::move(observer);
   for (const auto& node : nodes) {
     node->observe_status(status_observer_);
   }
 }
 
-ShippedNode& ShippedCluster::add_node() {
-  ShippedWorld around = world;
-  around.listed.clear();
+SimulatedNode& SimulatedCluster::add_node() {
+  NodeContext node_context = context;
+  node_context.listed.clear();
   for (const auto& node : nodes) {
-    around.join.push_back(peer_address_of(node->id()));
+    node_context.join.push_back(peer_address_of(node->id()));
   }
-  nodes.push_back(std::make_unique<ShippedNode>(
-      std::move(around), base::NodeId(static_cast<std::uint32_t>(nodes.size() + 1)), rng.fork()));
+  nodes.push_back(std::make_unique<SimulatedNode>(
+      std::move(node_context), base::NodeId(static_cast<std::uint32_t>(nodes.size() + 1)), rng.fork()));
   nodes.back()->observe_status(status_observer_);
-  people->ask_also(*nodes.back());
+  clients->also_use(*nodes.back());
   return *nodes.back();
 }
 
-bool ShippedCluster::run_until(const std::function<bool()>& is_done, Duration limit) {
-  const Time deadline = scheduler.now() + limit;
+bool SimulatedCluster::run_until(const std::function<bool()>& is_done, Duration timeout) {
+  const Time deadline = scheduler.now() + timeout;
   while (!history.violation() && scheduler.now() <= deadline) {
     if (is_done()) {
       return true;
@@ -92,20 +92,20 @@ bool ShippedCluster::run_until(const std::function<bool()>& is_done, Duration li
   return false;
 }
 
-void ShippedCluster::run_for(Duration time) {
+void SimulatedCluster::run_for(Duration time) {
   run_until([] { return false; }, time);
 }
 
-std::vector<ShippedNode*> ShippedCluster::everybody() const {
-  std::vector<ShippedNode*> all;
-  std::ranges::transform(nodes, std::back_inserter(all), &std::unique_ptr<ShippedNode>::get);
+std::vector<SimulatedNode*> SimulatedCluster::all_nodes() const {
+  std::vector<SimulatedNode*> all;
+  std::ranges::transform(nodes, std::back_inserter(all), &std::unique_ptr<SimulatedNode>::get);
   return all;
 }
 
-ShippedNode* ShippedCluster::leader() const {
-  ShippedNode* found = nullptr;
+SimulatedNode* SimulatedCluster::leader() const {
+  SimulatedNode* found = nullptr;
   for (const auto& node : nodes) {
-    if (node->runs() && node->status().is_leader &&
+    if (node->is_running() && node->status().is_leader &&
         (found == nullptr || node->status().term > found->status().term)) {
       found = node.get();
     }

@@ -15,47 +15,47 @@ namespace parley::sim {
 struct ClusterOptions {
   std::uint64_t seed = 1;
   std::uint32_t nodes = 3;
-  ShippedPlant plant = ShippedPlant::none;
+  PlantedBug planted_bug = PlantedBug::none;
   raft::FlowConfig flow;
-  WriteTime log_write;
+  WriteLatency log_write;
   node::LogRetention retention = kShortLog;
-  raft::StewardshipLimits stewardship;
+  raft::MembershipPolicyLimits membership_policy;
   bool has_priorities = false;  // If true, each node's priority equals its id.
 };
 
-class ShippedCluster {
+class SimulatedCluster {
  public:
-  ShippedCluster(const ClusterOptions& options, Listener listener);
+  SimulatedCluster(const ClusterOptions& options, TraceListener listener);
 
   // Starts the clients, and schedules the nodes to start at slightly different times.
   void start();
   // Sets the status observer of all present nodes and of those added later.
-  void observe_status(ShippedNode::StatusObserver observer);
+  void observe_status(SimulatedNode::StatusObserver observer);
   // Creates a node that will join through the existing nodes. The caller must start it.
-  ShippedNode& add_node();
+  SimulatedNode& add_node();
   // Runs events until `is_done` returns true. Returns false if `timeout` passes first, a checker reports a
   // violation, or no events are left.
-  bool run_until(const std::function<bool()>& is_done, Duration limit);
+  bool run_until(const std::function<bool()>& is_done, Duration timeout);
   void run_for(Duration time);
 
-  [[nodiscard]] std::vector<ShippedNode*> everybody() const;
+  [[nodiscard]] std::vector<SimulatedNode*> all_nodes() const;
   // Returns the running leader with the highest term, or nullptr if no node leads.
-  [[nodiscard]] ShippedNode* leader() const;
+  [[nodiscard]] SimulatedNode* leader() const;
 
   // These members are declared in dependency order.
   Rng rng;
   Scheduler scheduler;
-  const Story story;
-  History history;
-  Links links;
-  Ledger ledger;
-  CoreWatch cores;
-  ShippedWorld world;
-  std::vector<std::unique_ptr<ShippedNode>> nodes;
-  std::unique_ptr<People> people;
+  const Trace trace;
+  HistoryChecker history;
+  SimulatedNetwork network;
+  LogChecker log_checker;
+  ConsensusChecker consensus_checker;
+  NodeContext context;
+  std::vector<std::unique_ptr<SimulatedNode>> nodes;
+  std::unique_ptr<SimulatedClients> clients;
 
  private:
-  ShippedNode::StatusObserver status_observer_;
+  SimulatedNode::StatusObserver status_observer_;
 };
 
 }  // namespace parley::sim

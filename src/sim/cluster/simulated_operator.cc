@@ -9,207 +9,211 @@
 namespace parley::sim {
 namespace {
 
-constexpr Duration kOrderLimit{400'000};
-constexpr Duration kAtMostOpen = 3 * kOrderLimit;  // Allows for a node with a slow clock.
-constexpr Duration kNoticedAfter{1'000'000};
-constexpr std::size_t kMostNodes = 9;  // The largest possible cluster.
-constexpr std::size_t kMostAdded = 4;
-constexpr std::size_t kFewestMembers = 3;
+constexpr Duration kOperationTimeout{400'000};
+constexpr Duration kMaxOperationTime = 3 * kOperationTimeout;  // Allows for a node with a slow clock.
+constexpr Duration kReplaceDelay{1'000'000};
+constexpr std::size_t kMaxNodes = 9;  // The largest possible cluster.
+constexpr std::size_t kMaxAddedNodes = 4;
+constexpr std::size_t kMinMembers = 3;
 
 bool has_id(const std::vector<raft::Member>& members, base::NodeId id) {
   return std::ranges::find(members, id, &raft::Member::id) != members.end();
 }
 
-const char* outcome_of(const node::OrderOutcome& outcome) {
-  if (std::holds_alternative<node::OrderRefused>(outcome)) {
+const char* outcome_of(const node::AdminOutcome& outcome) {
+  if (std::holds_alternative<node::AdminRefused>(outcome)) {
     return "refused";
   }
-  return std::holds_alternative<node::OrderUnknown>(outcome) ? "begun, and nobody knows more" : "done";
+  return std::holds_alternative<node::AdminOutcomeUnknown>(outcome) ? "begun, and nobody knows more" : "done";
 }
 
 }  // namespace
 
-void Operator::order(const node::ClusterOrder& order) {
-  ShippedNode* const leader = cluster_.leader();
+void SimulatedOperator::submit(const node::AdminOperation& operation) {
+  SimulatedNode* const leader = cluster_.leader();
   if (leader == nullptr) {
     return;
   }
-  orders_open_until_ = cluster_.scheduler.now() + kAtMostOpen;
-  leader->change_cluster(order, kOrderLimit, [this](const node::OrderOutcome& outcome) {
-    cluster_.story.tell("the order is {}", outcome_of(outcome));
+  operation_pending_until_ = cluster_.scheduler.now() + kMaxOperationTime;
+  leader->change_cluster(operation, kOperationTimeout, [this](const node::AdminOutcome& outcome) {
+    cluster_.trace.record("the order is {}", outcome_of(outcome));
   });
 }
 
-void Operator::order_departure(const node::ClusterOrder& order, base::NodeId leaving,
-                               node::Departure departure) {
-  ShippedNode* const leader = cluster_.leader();
+void SimulatedOperator::submit_departure(const node::AdminOperation& operation, base::NodeId leaving,
+                                         node::NodeDeparture departure) {
+  SimulatedNode* const leader = cluster_.leader();
   if (files_ == nullptr || leader == nullptr) {
-    this->order(order);
+    this->submit(operation);
     return;
   }
-  orders_open_until_ = cluster_.scheduler.now() + kAtMostOpen;
+  operation_pending_until_ = cluster_.scheduler.now() + kMaxOperationTime;
   leader->survey_blobs(
-      kOrderLimit, [this, order, leaving, departure, leader,
-                    expires_at = orders_open_until_](const base::Result<blobs::Reports>& reports) {
+      kOperationTimeout, [this, operation, leaving, departure, leader, expires_at = operation_pending_until_](
+                             const base::Result<blobs::ScrubReports>& reports) {
         const auto survive = node::check_files_survive(*reports, leader->status(), leaving, departure);
         if (!survive) {
-          cluster_.story.tell("{}", survive.error().message);
-          cluster_.history.meets("departure_refused_for_files");
+          cluster_.trace.record("{}", survive.error().message);
+          cluster_.history.count_event("departure_refused_for_files");
         } else if (cluster_.scheduler.now() < expires_at) {
-          this->order(order);
+          this->submit(operation);
         }
       });
 }
 
-bool Operator::misses_disk(base::NodeId other_than) const {
-  return std::ranges::any_of(cluster_.ledger.deciding(), [&](const raft::Configuration& configuration) {
-    return std::ranges::any_of(raft::all_members(configuration), [&](const raft::Member& member) {
-      return member.id != other_than && raft::is_voter(configuration, member) &&
-             cluster_.ledger.is_lost(member);
-    });
-  });
+bool SimulatedOperator::has_lost_voter(base::NodeId other_than) const {
+  return std::ranges::any_of(
+      cluster_.log_checker.possible_configurations(), [&](const raft::Configuration& configuration) {
+        return std::ranges::any_of(raft::all_members(configuration), [&](const raft::Member& member) {
+          return member.id != other_than && raft::is_voter(configuration, member) &&
+                 cluster_.log_checker.is_lost(member);
+        });
+      });
 }
 
-bool Operator::may_lose(const ShippedNode& node) const {
-  const auto is_well = [&](const raft::Member& member) {
-    return member.id != node.id() && cluster_.ledger.has_all_committed(member);
+bool SimulatedOperator::may_wipe(const SimulatedNode& node) const {
+  const auto has_all_entries = [&](const raft::Member& member) {
+    return member.id != node.id() && cluster_.log_checker.has_all_committed(member);
   };
   // If the node is only a learner, it may be promoted at any moment, so it counts as one more voter.
-  const auto goes_on = [&](const std::vector<raft::Member>& voters) {
+  const auto keeps_majority = [&](const std::vector<raft::Member>& voters) {
     const bool votes = has_id(voters, node.id());
-    return 2 * static_cast<std::size_t>(std::ranges::count_if(voters, is_well)) >
+    return 2 * static_cast<std::size_t>(std::ranges::count_if(voters, has_all_entries)) >
            voters.size() + (votes ? 0 : 1);
   };
-  const std::vector<raft::Configuration> deciding = cluster_.ledger.deciding();
-  return !deciding.empty() && cluster_.scheduler.now() >= orders_open_until_ && !misses_disk(node.id()) &&
-         may_lose_files() && std::ranges::all_of(deciding, [&](const raft::Configuration& configuration) {
-           return goes_on(configuration.voters) &&
-                  (configuration.outgoing_voters.empty() || goes_on(configuration.outgoing_voters));
+  const std::vector<raft::Configuration> configurations = cluster_.log_checker.possible_configurations();
+  return !configurations.empty() && cluster_.scheduler.now() >= operation_pending_until_ &&
+         !has_lost_voter(node.id()) && files_allow_wipe() &&
+         std::ranges::all_of(configurations, [&](const raft::Configuration& configuration) {
+           return keeps_majority(configuration.voters) &&
+                  (configuration.outgoing_voters.empty() || keeps_majority(configuration.outgoing_voters));
          });
 }
 
-bool Operator::replace_disk(ShippedNode& node) {
-  if (!may_lose(node)) {
+bool SimulatedOperator::replace_disk(SimulatedNode& node) {
+  if (!may_wipe(node)) {
     return false;
   }
   if (files_ != nullptr) {
     files_->check_copies();
-    cluster_.history.meets("wiped_with_files");
+    cluster_.history.count_event("wiped_with_files");
   }
-  node.die(Death::power_failed);
+  node.crash(CrashKind::power_failed);
   node.wipe();
-  cluster_.story.tell_of(node.id(), "has a new disk");
+  cluster_.trace.record_for(node.id(), "has a new disk");
   if (rng_.coin()) {
-    cluster_.scheduler.after(kNoticedAfter, [this, id = node.id()] {
-      if (!misses_disk(id)) {
-        cluster_.story.tell_of(id, "is to be replaced");
-        order_departure(node::ReplaceNode{id}, id, node::Departure::replacement);
+    cluster_.scheduler.after(kReplaceDelay, [this, id = node.id()] {
+      if (!has_lost_voter(id)) {
+        cluster_.trace.record_for(id, "is to be replaced");
+        submit_departure(node::ReplaceNode{id}, id, node::NodeDeparture::replacement);
       }
     });
   }
   return true;
 }
 
-bool Operator::add_node() {
-  if (cluster_.nodes.size() >= std::min(kMostNodes, cluster_.world.listed.size() + kMostAdded)) {
+bool SimulatedOperator::add_node() {
+  if (cluster_.nodes.size() >= std::min(kMaxNodes, cluster_.context.listed.size() + kMaxAddedNodes)) {
     return false;
   }
-  ShippedNode& node = cluster_.add_node();
-  cluster_.story.tell_of(node.id(), "is new, and is to join");
+  SimulatedNode& node = cluster_.add_node();
+  cluster_.trace.record_for(node.id(), "is new, and is to join");
   node.start();
   if (rng_.coin()) {
-    order(node::AddNode{node.id(), peer_address_of(node.id())});
+    submit(node::AddNode{node.id(), peer_address_of(node.id())});
   }
   return true;
 }
 
-bool Operator::remove_node() {
-  const std::vector<ShippedNode*> candidates = members();
-  if (candidates.size() <= kFewestMembers || misses_disk({}) || cluster_.leader() == nullptr) {
+bool SimulatedOperator::remove_node() {
+  const std::vector<SimulatedNode*> candidates = members();
+  if (candidates.size() <= kMinMembers || has_lost_voter({}) || cluster_.leader() == nullptr) {
     return false;
   }
   const base::NodeId id = rng_.pick(candidates)->id();
-  to_leave_.insert(id);
-  cluster_.story.tell_of(id, "is to be removed");
-  order_departure(node::RemoveNode{.id = id, .force = rng_.coin()}, id, node::Departure::removal);
+  removal_requested_.insert(id);
+  cluster_.trace.record_for(id, "is to be removed");
+  submit_departure(node::RemoveNode{.id = id, .force = rng_.coin()}, id, node::NodeDeparture::removal);
   return true;
 }
 
-bool Operator::transfer_leadership() {
+bool SimulatedOperator::transfer_leadership() {
   const base::NodeId to = rng_.chance(30) ? base::NodeId() : rng_.pick(cluster_.nodes)->id();
-  cluster_.story.tell("{} is to lead", to.value());
-  order(node::TransferLeadership{to});
+  cluster_.trace.record("{} is to lead", to.value());
+  submit(node::TransferLeadership{to});
   return true;
 }
 
-void Operator::verify_states() {
-  ShippedNode* const leader = cluster_.leader();
+void SimulatedOperator::verify_states() {
+  SimulatedNode* const leader = cluster_.leader();
   if (leader == nullptr) {
     return;
   }
-  leader->change_cluster(node::VerifyStates{}, kOrderLimit, [this](const node::OrderOutcome& outcome) {
+  leader->change_cluster(node::VerifyStates{}, kOperationTimeout, [this](const node::AdminOutcome& outcome) {
     const auto* const compared = std::get_if<node::StatesCompared>(&outcome);
     if (compared != nullptr && std::ranges::any_of(compared->nodes, [](const node::ComparedNode& node) {
-          return node.likeness == node::Likeness::differs || node.likeness == node::Likeness::disputed;
+          return node.match == node::StateMatch::differs || node.match == node::StateMatch::disputed;
         })) {
-      cluster_.history.report("nodes find that their states differ");
+      cluster_.history.report_violation("nodes find that their states differ");
     }
   });
 }
 
-std::vector<ShippedNode*> Operator::members() const {
-  std::vector<ShippedNode*> all = cluster_.everybody();
-  std::erase_if(all, [this](const ShippedNode* node) { return to_leave_.contains(node->id()); });
+std::vector<SimulatedNode*> SimulatedOperator::members() const {
+  std::vector<SimulatedNode*> all = cluster_.all_nodes();
+  std::erase_if(all, [this](const SimulatedNode* node) { return removal_requested_.contains(node->id()); });
   return all;
 }
 
 // Every learner outside the set counts as a failed voter, because it may be promoted just as it fails.
-std::vector<ShippedNode*> Operator::draw_majority() {
-  std::vector<ShippedNode*> order = cluster_.everybody();
-  rng_.shuffle(order);
-  std::vector<ShippedNode*> drawn;
+std::vector<SimulatedNode*> SimulatedOperator::draw_majority() {
+  std::vector<SimulatedNode*> shuffled = cluster_.all_nodes();
+  rng_.shuffle(shuffled);
+  std::vector<SimulatedNode*> drawn;
   const auto is_drawn = [&](const raft::Member& member) {
-    return !cluster_.ledger.is_lost(member) &&
-           std::ranges::find(drawn, member.id, &ShippedNode::id) != drawn.end();
+    return !cluster_.log_checker.is_lost(member) &&
+           std::ranges::find(drawn, member.id, &SimulatedNode::id) != drawn.end();
   };
-  const auto goes_on = [&](const raft::Configuration& configuration) {
+  const auto keeps_majority = [&](const raft::Configuration& configuration) {
     const auto& learners = configuration.learners;
-    const auto may_vote =
+    const auto other_learners =
         learners.size() - static_cast<std::size_t>(std::ranges::count_if(learners, is_drawn));
     return std::ranges::all_of(std::array{&configuration.voters, &configuration.outgoing_voters},
                                [&](const std::vector<raft::Member>* voters) {
                                  const auto count = std::ranges::count_if(*voters, is_drawn);
                                  return voters->empty() ||
-                                        2 * static_cast<std::size_t>(count) > voters->size() + may_vote;
+                                        2 * static_cast<std::size_t>(count) > voters->size() + other_learners;
                                });
   };
-  const std::vector<raft::Configuration> deciding = cluster_.ledger.deciding();
-  while (drawn.size() < order.size() && !std::ranges::all_of(deciding, goes_on)) {
-    drawn.push_back(order[drawn.size()]);
+  const std::vector<raft::Configuration> configurations = cluster_.log_checker.possible_configurations();
+  while (drawn.size() < shuffled.size() && !std::ranges::all_of(configurations, keeps_majority)) {
+    drawn.push_back(shuffled[drawn.size()]);
   }
   return drawn;
 }
 
-std::vector<ShippedNode*> Operator::voters() const {
-  std::vector<ShippedNode*> all = cluster_.everybody();
-  std::erase_if(all, [this](const ShippedNode* node) {
-    return std::ranges::none_of(cluster_.ledger.deciding(), [node](const raft::Configuration& configuration) {
-      return has_id(configuration.voters, node->id());
-    });
+std::vector<SimulatedNode*> SimulatedOperator::voters() const {
+  std::vector<SimulatedNode*> all = cluster_.all_nodes();
+  std::erase_if(all, [this](const SimulatedNode* node) {
+    return std::ranges::none_of(cluster_.log_checker.possible_configurations(),
+                                [node](const raft::Configuration& configuration) {
+                                  return has_id(configuration.voters, node->id());
+                                });
   });
   return all;
 }
 
-bool Operator::has_what_it_wants() const {
-  const std::vector<raft::Configuration> deciding = cluster_.ledger.deciding();
-  if (deciding.size() != 1 || raft::is_joint(deciding.front()) || !deciding.front().learners.empty()) {
+bool SimulatedOperator::is_membership_settled() const {
+  const std::vector<raft::Configuration> configurations = cluster_.log_checker.possible_configurations();
+  if (configurations.size() != 1 || raft::is_joint(configurations.front()) ||
+      !configurations.front().learners.empty()) {
     return false;
   }
-  const std::vector<raft::Member>& voters = deciding.front().voters;
-  return std::ranges::none_of(voters,
-                              [this](const raft::Member& voter) { return cluster_.ledger.is_lost(voter); }) &&
+  const std::vector<raft::Member>& voters = configurations.front().voters;
+  return std::ranges::none_of(
+             voters, [this](const raft::Member& voter) { return cluster_.log_checker.is_lost(voter); }) &&
          std::ranges::all_of(members(),
-                             [&voters](const ShippedNode* node) { return has_id(voters, node->id()); });
+                             [&voters](const SimulatedNode* node) { return has_id(voters, node->id()); });
 }
 
 }  // namespace parley::sim

@@ -12,10 +12,10 @@
 
 namespace parley::sim {
 
-class Operator {
+class SimulatedOperator {
  public:
   // `files` is null in a run without uploads.
-  Operator(ShippedCluster& cluster, Rng rng, FileChecker* files = nullptr)
+  SimulatedOperator(SimulatedCluster& cluster, Rng rng, FileChecker* files = nullptr)
       : cluster_(cluster), rng_(rng), files_(files) {}
 
   // Each of these returns false if the operation cannot be requested right now.
@@ -26,38 +26,37 @@ class Operator {
   void verify_states();
   // Crashes the node and wipes its disk, or returns false if may_wipe() forbids that. In half of the cases,
   // it later asks the leader to replace the member. The caller must restart the node.
-  bool replace_disk(ShippedNode& node);
+  bool replace_disk(SimulatedNode& node);
 
   // Returns true if the node's disk can be wiped safely: the other nodes form a majority that has all
   // committed entries, no other voter's disk is lost, no admin operation is pending, and files_allow_wipe().
-  [[nodiscard]] bool may_lose(const ShippedNode& node) const;
+  [[nodiscard]] bool may_wipe(const SimulatedNode& node) const;
   // Returns true if the operator's manual allows giving up a disk now, as far as uploaded files are
   // concerned.
-  [[nodiscard]] bool may_lose_files() const {
-    return files_ == nullptr || files_->are_all_members_in_order();
-  }
+  [[nodiscard]] bool files_allow_wipe() const { return files_ == nullptr || files_->are_all_members_ready(); }
   // Returns a random set of nodes that is just large enough to make progress.
-  [[nodiscard]] std::vector<ShippedNode*> draw_majority();
+  [[nodiscard]] std::vector<SimulatedNode*> draw_majority();
   // Returns all nodes except those whose removal was requested.
-  [[nodiscard]] std::vector<ShippedNode*> members() const;
+  [[nodiscard]] std::vector<SimulatedNode*> members() const;
   // Returns true if all members() are voters, no voter's disk is lost and no membership change is in
   // progress. Nodes whose removal was requested may still be voters.
-  [[nodiscard]] bool has_what_it_wants() const;
-  [[nodiscard]] std::vector<ShippedNode*> voters() const;
+  [[nodiscard]] bool is_membership_settled() const;
+  [[nodiscard]] std::vector<SimulatedNode*> voters() const;
 
  private:
-  void order(const node::ClusterOrder& order);
+  void submit(const node::AdminOperation& operation);
   // Submits the operation unless the leader finds that files could be lost, as
   // service/handlers/admin_operation_handlers.cc does.
-  void order_departure(const node::ClusterOrder& order, base::NodeId leaving, node::Departure departure);
+  void submit_departure(const node::AdminOperation& operation, base::NodeId leaving,
+                        node::NodeDeparture departure);
   // Returns true if a member other than `other_than` still counts as a voter although its log is lost.
-  [[nodiscard]] bool misses_disk(base::NodeId other_than) const;
+  [[nodiscard]] bool has_lost_voter(base::NodeId other_than) const;
 
-  ShippedCluster& cluster_;
+  SimulatedCluster& cluster_;
   Rng rng_;
   FileChecker* const files_;
-  std::set<base::NodeId> to_leave_;
-  Time orders_open_until_{0};
+  std::set<base::NodeId> removal_requested_;
+  Time operation_pending_until_{0};
 };
 
 }  // namespace parley::sim

@@ -13,8 +13,8 @@ namespace parley::sim {
 namespace {
 
 constexpr Duration kLongestUploadPause{200'000};
-constexpr Duration kUploadStepLimit{600'000};
-constexpr Duration kUploadLimit{1'500'000};
+constexpr Duration kUploadStepTimeout{600'000};
+constexpr Duration kUploadTimeout{1'500'000};
 constexpr std::uint64_t kDeletionsPercent = 15;
 // Uploads pause at this many files. Under the smallest flow limits, a node applies entries more slowly than
 // uploads add them, and would not become ready while the uploads continue.
@@ -22,7 +22,7 @@ constexpr std::size_t kMaxUploadedFiles = 80;
 
 }  // namespace
 
-Uploader::Uploader(ShippedCluster& cluster, FileChecker& checker, Rng rng)
+Uploader::Uploader(SimulatedCluster& cluster, FileChecker& checker, Rng rng)
     : cluster_(cluster), checker_(checker), rng_(rng) {}
 
 void Uploader::begin_later() {
@@ -35,12 +35,12 @@ void Uploader::begin_later() {
 
 void Uploader::begin() {
   node_ = rng_.pick(cluster_.nodes).get();
-  if (!node_->runs()) {
+  if (!node_->is_running()) {
     begin_later();
     return;
   }
   // A node that crashes never responds, so each attempt needs a timeout.
-  cluster_.scheduler.after(kUploadLimit, [this, attempt = attempt_] {
+  cluster_.scheduler.after(kUploadTimeout, [this, attempt = attempt_] {
     if (attempt == attempt_) {
       begin_later();
     }
@@ -58,11 +58,12 @@ chat::RequestKey Uploader::new_request() {
   const std::uint64_t number = rng_.next();
   std::array<std::uint8_t, 10> random{};
   std::memcpy(random.data() + 2, &number, sizeof number);
-  return {.id = base::make_request_id(cluster_.world.wall_clock().count(), random), .content_digest = number};
+  return {.id = base::make_request_id(cluster_.context.wall_clock().count(), random),
+          .content_digest = number};
 }
 
 void Uploader::write(const chat::Command& command, OnDone then) {
-  node_->write(command, kUploadStepLimit,
+  node_->write(command, kUploadStepTimeout,
                [this, attempt = attempt_,
                 then = std::move(then)](const base::Result<chat::CommandResult>& result) mutable {
                  if (attempt != attempt_) {
@@ -90,7 +91,7 @@ void Uploader::create_account() {
         });
 }
 
-chat::NoteChunk Uploader::note_of(const Upload& upload, bool is_stored) const {
+chat::NoteChunk Uploader::make_chunk_note(const Upload& upload, bool is_stored) const {
   return {self_,
           upload.file,
           chat::ChunkNumber(1),
@@ -104,7 +105,8 @@ void Uploader::create_file() {
   write(chat::CreateFile{new_request(), self_, {"notes.txt", "text/plain", chunk.data.size_bytes()}},
         [this, chunk](const chat::CommandResult& created) {
           const Upload upload{chat::FileId(created.position.value()), chunk};
-          write(note_of(upload, false), [this, upload](const chat::CommandResult&) { store_chunk(upload); });
+          write(make_chunk_note(upload, false),
+                [this, upload](const chat::CommandResult&) { store_chunk(upload); });
         });
 }
 
@@ -114,20 +116,20 @@ void Uploader::store_chunk(const Upload& upload) {
       store_chunk(upload);
       return;
     }
-    cluster_.story.tell_of(node_->id(), "acknowledges \"{}\"", upload.chunk.data.view());
-    cluster_.history.meets("chunk_acknowledged");
+    cluster_.trace.record_for(node_->id(), "acknowledges \"{}\"", upload.chunk.data.view());
+    cluster_.history.count_event("chunk_acknowledged");
     checker_.on_acknowledged(upload.chunk);
     acknowledged_.push_back(upload);
     begin_later();
   };
-  node_->put_blob(upload.chunk, kUploadStepLimit,
+  node_->put_blob(upload.chunk, kUploadStepTimeout,
                   [this, upload, attempt = attempt_,
                    on_noted = std::move(on_noted)](const base::Result<void>& stored) mutable {
                     if (attempt != attempt_) {
                       return;
                     }
                     if (stored) {
-                      write(note_of(upload, true), std::move(on_noted));
+                      write(make_chunk_note(upload, true), std::move(on_noted));
                     } else {
                       begin_later();
                     }

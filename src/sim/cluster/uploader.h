@@ -13,7 +13,7 @@ namespace parley::sim {
 
 class Uploader {
  public:
-  Uploader(ShippedCluster& cluster, FileChecker& checker, Rng rng);
+  Uploader(SimulatedCluster& cluster, FileChecker& checker, Rng rng);
 
   void start() { begin_later(); }
   // Starts no further attempts. The current attempt may still finish.
@@ -35,14 +35,14 @@ class Uploader {
   void delete_oldest_file();
   // Calls `then` if the command succeeds within this attempt.
   void write(const chat::Command& command, OnDone then);
-  [[nodiscard]] chat::NoteChunk note_of(const Upload& upload, bool is_stored) const;
+  [[nodiscard]] chat::NoteChunk make_chunk_note(const Upload& upload, bool is_stored) const;
   [[nodiscard]] chat::RequestKey new_request();
 
-  ShippedCluster& cluster_;
+  SimulatedCluster& cluster_;
   FileChecker& checker_;
   Rng rng_;
-  chat::Authority self_;
-  ShippedNode* node_ = nullptr;  // The node that the current attempt uses.
+  chat::Principal self_;
+  SimulatedNode* node_ = nullptr;  // The node that the current attempt uses.
   std::uint64_t attempt_ = 0;
   std::deque<Upload> acknowledged_;
   bool is_stopping_ = false;

@@ -31,18 +31,18 @@ std::unexpected<DiskError> failed(std::string operation, const std::string& path
 class FaultyFileSystem::Handle final : public RandomAccessFile {
  public:
   Handle(FaultyFileSystem& disk, InodeId inode, std::string path)
-      : disk_(disk), inode_(inode), life_(disk.life_), path_(std::move(path)) {}
+      : disk_(disk), inode_(inode), generation_(disk.generation_), path_(std::move(path)) {}
 
   DiskResult<void> write_at(std::uint64_t offset_bytes, std::string_view bytes) override {
     const std::scoped_lock lock(disk_.mutex_);
-    if (life_ != disk_.life_) return failed("write", path_, EBADF);
+    if (generation_ != disk_.generation_) return failed("write", path_, EBADF);
     if (const auto error = disk_.write(inode_, offset_bytes, bytes)) return failed("write", path_, *error);
     return {};
   }
 
   DiskResult<std::string> read_at(std::uint64_t offset_bytes, std::size_t size_bytes) override {
     const std::scoped_lock lock(disk_.mutex_);
-    if (life_ != disk_.life_) return failed("read", path_, EBADF);
+    if (generation_ != disk_.generation_) return failed("read", path_, EBADF);
     if (const auto error = disk_.begin_operation()) return failed("read", path_, *error);
     const std::string& content = disk_.inodes_.at(inode_).cached;
     if (offset_bytes >= content.size()) return std::string();
@@ -51,7 +51,7 @@ class FaultyFileSystem::Handle final : public RandomAccessFile {
 
   DiskResult<std::size_t> read_into(std::uint64_t offset_bytes, std::span<char> to) override {
     const std::scoped_lock lock(disk_.mutex_);
-    if (life_ != disk_.life_) return failed("read", path_, EBADF);
+    if (generation_ != disk_.generation_) return failed("read", path_, EBADF);
     if (const auto error = disk_.begin_operation()) return failed("read", path_, *error);
     const std::string& content = disk_.inodes_.at(inode_).cached;
     if (offset_bytes >= content.size()) return 0;
@@ -60,7 +60,7 @@ class FaultyFileSystem::Handle final : public RandomAccessFile {
 
   DiskResult<void> truncate(std::uint64_t size_bytes) override {
     const std::scoped_lock lock(disk_.mutex_);
-    if (life_ != disk_.life_) return failed("truncate", path_, EBADF);
+    if (generation_ != disk_.generation_) return failed("truncate", path_, EBADF);
     if (const auto error = disk_.begin_operation()) return failed("truncate", path_, *error);
     Inode& inode = disk_.inodes_.at(inode_);
     if (size_bytes >= inode.cached.size()) return {};
@@ -75,18 +75,18 @@ class FaultyFileSystem::Handle final : public RandomAccessFile {
 
   DiskResult<std::uint64_t> size_bytes() override {
     const std::scoped_lock lock(disk_.mutex_);
-    if (life_ != disk_.life_) return failed("stat", path_, EBADF);
+    if (generation_ != disk_.generation_) return failed("stat", path_, EBADF);
     if (const auto error = disk_.begin_operation()) return failed("stat", path_, *error);
     return disk_.inodes_.at(inode_).cached.size();
   }
 
   void fail_next_sync() override {
-    if (life_ == disk_.life_) disk_.fail_next_sync();
+    if (generation_ == disk_.generation_) disk_.fail_next_sync();
   }
 
   DiskResult<void> sync_data() override {
     const std::scoped_lock lock(disk_.mutex_);
-    if (life_ != disk_.life_) return failed("fdatasync", path_, EBADF);
+    if (generation_ != disk_.generation_) return failed("fdatasync", path_, EBADF);
     if (const auto error = disk_.sync(inode_)) return failed("fdatasync", path_, *error);
     return {};
   }
@@ -94,25 +94,25 @@ class FaultyFileSystem::Handle final : public RandomAccessFile {
  private:
   FaultyFileSystem& disk_;
   InodeId inode_;
-  std::uint64_t life_;
+  std::uint64_t generation_;
   std::string path_;
 };
 
 class FaultyFileSystem::Lock final : public wal::FolderLock {
  public:
   Lock(FaultyFileSystem& disk, std::string folder)
-      : disk_(disk), folder_(std::move(folder)), life_(disk.life_) {}
+      : disk_(disk), folder_(std::move(folder)), generation_(disk.generation_) {}
   Lock(const Lock&) = delete;
   Lock& operator=(const Lock&) = delete;
   ~Lock() override {
     const std::scoped_lock lock(disk_.mutex_);
-    if (life_ == disk_.life_) disk_.locked_.erase(folder_);
+    if (generation_ == disk_.generation_) disk_.locked_.erase(folder_);
   }
 
  private:
   FaultyFileSystem& disk_;
   std::string folder_;
-  std::uint64_t life_;
+  std::uint64_t generation_;
 };
 
 void FaultyFileSystem::inject(DiskFault fault, std::uint64_t operations) {
@@ -155,14 +155,14 @@ void FaultyFileSystem::lie_about_syncs(bool lies) {
 
 void FaultyFileSystem::kill() {
   const std::scoped_lock lock(mutex_);
-  ++life_;
+  ++generation_;
   process_is_gone_ = false;
   locked_.clear();
 }
 
 void FaultyFileSystem::crash() {
   const std::scoped_lock lock(mutex_);
-  ++life_;
+  ++generation_;
   locked_.clear();
   power_is_off_ = false;
   process_is_gone_ = false;
@@ -240,10 +240,10 @@ void FaultyFileSystem::set_content(const std::string& path, std::string content)
   Inode& inode = inodes_[cached_names_[path]];
   inode.cached = content;
   inode.durable = std::move(content);
-  inode.all_clean();
+  inode.mark_clean();
 }
 
-void FaultyFileSystem::remove_for_good(const std::string& path) {
+void FaultyFileSystem::remove_durably(const std::string& path) {
   const std::scoped_lock lock(mutex_);
   cached_names_.erase(path);
   durable_names_.erase(path);
@@ -351,13 +351,13 @@ DiskResult<std::vector<std::string>> FaultyFileSystem::list(const std::string& p
   return names;
 }
 
-DiskResult<wal::DiskRoom> FaultyFileSystem::room(const std::string& /*path*/) {
+DiskResult<wal::DiskSpace> FaultyFileSystem::disk_space(const std::string& /*path*/) {
   const std::scoped_lock lock(mutex_);
-  if (capacity_bytes_ == UINT64_MAX) return wal::DiskRoom{};
+  if (capacity_bytes_ == UINT64_MAX) return wal::DiskSpace{};
   const std::uint64_t used = used_bytes();
   if (used >= capacity_bytes_) ++times_full_;
-  return wal::DiskRoom{.free_bytes = capacity_bytes_ > used ? capacity_bytes_ - used : 0,
-                       .size_bytes = capacity_bytes_};
+  return wal::DiskSpace{.free_bytes = capacity_bytes_ > used ? capacity_bytes_ - used : 0,
+                        .size_bytes = capacity_bytes_};
 }
 
 std::optional<int> FaultyFileSystem::begin_operation() {
@@ -365,12 +365,12 @@ std::optional<int> FaultyFileSystem::begin_operation() {
   if (power_is_off_ || process_is_gone_) return EIO;
   const auto fault = faults_.find(number);
   if (fault == faults_.end()) return std::nullopt;
-  const DiskFault what = fault->second;
+  const DiskFault kind = fault->second;
   faults_.erase(fault);
   has_injected_ = true;
-  if (what == DiskFault::power_fails) power_is_off_ = true;
-  if (what == DiskFault::process_ends) process_is_gone_ = true;
-  return what == DiskFault::out_of_space ? ENOSPC : EIO;
+  if (kind == DiskFault::power_fails) power_is_off_ = true;
+  if (kind == DiskFault::process_ends) process_is_gone_ = true;
+  return kind == DiskFault::out_of_space ? ENOSPC : EIO;
 }
 
 void FaultyFileSystem::change_names(NameChange change) {
@@ -397,9 +397,9 @@ std::optional<int> FaultyFileSystem::write(InodeId id, std::uint64_t offset_byte
   const std::uint64_t end = offset_bytes + bytes.size();
   if (end > inode.cached.size() && capacity_bytes_ != UINT64_MAX) {
     const std::uint64_t used = used_bytes();
-    const std::uint64_t room = capacity_bytes_ > used ? capacity_bytes_ - used : 0;
-    if (end - inode.cached.size() > room) {
-      const std::uint64_t fits = inode.cached.size() + room;
+    const std::uint64_t free_bytes = capacity_bytes_ > used ? capacity_bytes_ - used : 0;
+    if (end - inode.cached.size() > free_bytes) {
+      const std::uint64_t fits = inode.cached.size() + free_bytes;
       bytes = bytes.substr(0, fits > offset_bytes ? fits - offset_bytes : 0);
       if (!error) error = ENOSPC;
       ++times_full_;
@@ -449,7 +449,7 @@ std::optional<int> FaultyFileSystem::sync(InodeId id) {
     if (inode.dirty[sector])
       put_sector(inode.durable, sector, cached.substr(sector * kSectorBytes, kSectorBytes));
   }
-  inode.all_clean();
+  inode.mark_clean();
   return std::nullopt;
 }
 
@@ -477,7 +477,7 @@ void FaultyFileSystem::lose_unsynced(Inode& inode) {
                    ? before->second[version]
                    : std::string_view(inode.cached).substr(sector * kSectorBytes, kSectorBytes));
   }
-  inode.all_clean();
+  inode.mark_clean();
 }
 
 }  // namespace parley::sim

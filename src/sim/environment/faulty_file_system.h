@@ -80,7 +80,7 @@ class FaultyFileSystem final : public wal::FileSystem {
   [[nodiscard]] std::string content(const std::string& path) const;
   // Creates or replaces the file. The file and its folders are durable at once.
   void set_content(const std::string& path, std::string content);
-  void remove_for_good(const std::string& path);
+  void remove_durably(const std::string& path);
 
   // --- wal::FileSystem ---
   wal::DiskResult<std::unique_ptr<wal::FolderLock>> lock_folder(const std::string& path) override;
@@ -91,7 +91,8 @@ class FaultyFileSystem final : public wal::FileSystem {
   wal::DiskResult<void> make_folder(const std::string& path) override;
   wal::DiskResult<void> sync_folder(const std::string& path) override;
   wal::DiskResult<std::vector<std::string>> list(const std::string& path) override;
-  wal::DiskResult<wal::DiskRoom> room(const std::string& path) override;  // Does not count as an operation.
+  wal::DiskResult<wal::DiskSpace> disk_space(
+      const std::string& path) override;  // Does not count as an operation.
 
   // Creates the file if it is missing and `may_create` is true.
   [[nodiscard]] wal::DiskResult<std::unique_ptr<RandomAccessFile>> open_random_access(const std::string& path,
@@ -118,7 +119,7 @@ class FaultyFileSystem final : public wal::FileSystem {
     std::vector<bool> dirty;
     std::vector<OldSector> older;
 
-    void all_clean() {
+    void mark_clean() {
       dirty.clear();
       older.clear();
     }
@@ -156,7 +157,7 @@ class FaultyFileSystem final : public wal::FileSystem {
   std::set<std::string> locked_;
   InodeId next_inode_ = 1;
   // Incremented by crash() and kill(). Handles of an earlier generation are invalid.
-  std::uint64_t life_ = 0;
+  std::uint64_t generation_ = 0;
   std::uint64_t operations_ = 0;
   std::uint64_t syncs_ = 0;
   std::uint64_t times_full_ = 0;

@@ -28,11 +28,11 @@ class Scheduler {
   // The actions are kept outside the heap, so that heap operations move only these small structs.
   struct Event {
     Time when;
-    std::uint64_t order;
+    std::uint64_t sequence;
     std::size_t slot;  // An index into `actions_`.
   };
-  static bool later(const Event& a, const Event& b) {
-    return a.when != b.when ? a.when > b.when : a.order > b.order;
+  static bool is_later(const Event& a, const Event& b) {
+    return a.when != b.when ? a.when > b.when : a.sequence > b.sequence;
   }
 
   Time now_{0};
@@ -40,7 +40,7 @@ class Scheduler {
   std::uint64_t events_run_ = 0;
   std::vector<Event> heap_;  // The earliest event is on top.
   std::vector<Action> actions_;
-  std::vector<std::size_t> free_;  // Unused indexes of `actions_`.
+  std::vector<std::size_t> free_slots_;  // Unused indexes of `actions_`.
 };
 
 }  // namespace parley::sim

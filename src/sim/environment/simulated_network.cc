@@ -14,8 +14,8 @@
 namespace parley::sim {
 namespace {
 
-constexpr Duration kHopMin{50};
-constexpr Duration kHopMax{1'500};
+constexpr Duration kLatencyMin{50};
+constexpr Duration kLatencyMax{1'500};
 constexpr Duration kDialMax{20'000};
 constexpr Duration kBackoffMin{50'000};
 constexpr Duration kBackoffMax{300'000};
@@ -23,8 +23,8 @@ constexpr Duration kKeepaliveMin{2'000'000};
 constexpr Duration kKeepaliveMax{3'500'000};
 constexpr Duration kResentAfterMin{200'000};  // Linux's minimum retransmission timeout.
 constexpr Duration kResentAfterMax{800'000};
-constexpr Duration kSoonLate{30'000};
-constexpr Duration kVeryLate{2'000'000};
+constexpr Duration kShortDelayMax{30'000};
+constexpr Duration kLongDelayMax{2'000'000};
 constexpr std::string_view kHost = "node";
 
 base::NodeId node_at(std::string_view address) {
@@ -35,84 +35,86 @@ base::NodeId node_at(std::string_view address) {
   return base::NodeId(id);
 }
 
-node::Speaker speaker_of(const node::Hello& hello) {
-  return {.member = hello.self, .process = hello.process};
+node::PeerIdentity speaker_of(const node::Hello& hello) {
+  return {.member = hello.self, .process_run_id = hello.process_run_id};
 }
 
 }  // namespace
 
 std::string peer_address_of(base::NodeId id) { return fmt::format("{}{}:7701", kHost, id.value()); }
 
-void Links::open(node::Hello hello, node::PeerHandler& handler) {
+void SimulatedNetwork::open(node::Hello hello, node::PeerHandler& handler) {
   const base::NodeId id = hello.self.id;
-  ends_.insert_or_assign(id, End{.hello = std::move(hello), .handler = &handler, .life = ++lives_});
+  endpoints_.insert_or_assign(
+      id, Endpoint{.hello = std::move(hello), .handler = &handler, .generation = ++generations_});
 }
 
-void Links::set_peers(base::NodeId of, const std::vector<node::PeerAddresses>& peers) {
-  End& end = ends_.at(of);
-  const auto before = std::exchange(end.peers, {});
+void SimulatedNetwork::set_peers(base::NodeId id, const std::vector<node::PeerAddresses>& peers) {
+  Endpoint& endpoint = endpoints_.at(id);
+  const auto before = std::exchange(endpoint.peers, {});
   for (const node::PeerAddresses& peer : peers) {
     for (const std::string& address : peer.addresses) {
       const base::NodeId at = node_at(address);
-      if (at != of && (peer.id.is_none() || peer.id == at)) {
-        end.peers[at] = end.peers[at] || !peer.id.is_none();
+      if (at != id && (peer.id.is_none() || peer.id == at)) {
+        endpoint.peers[at] = endpoint.peers[at] || !peer.id.is_none();
       }
     }
   }
-  for (const auto& [peer, is_known] : end.peers) {
+  for (const auto& [peer, is_known] : endpoint.peers) {
     if (!before.contains(peer)) {
-      dial({of, peer}, rng_.between(Duration(0), kDialMax));
+      dial({id, peer}, rng_.between(Duration(0), kDialMax));
     }
   }
   for (const auto& [peer, is_known] : before) {
-    const auto link = links_.find({of, peer});
-    if (!end.peers.contains(peer) && link != links_.end() && link->second.is_up) {
-      lose({of, peer}, node::LinkLoss::replaced);
+    const auto link = links_.find({id, peer});
+    if (!endpoint.peers.contains(peer) && link != links_.end() && link->second.is_up) {
+      disconnect({id, peer}, node::LinkLoss::closed_locally);
     }
   }
 }
 
-void Links::close(base::NodeId id) {
-  ends_.erase(id);
+void SimulatedNetwork::close(base::NodeId id) {
+  endpoints_.erase(id);
   for (auto& [pair, link] : links_) {
     if (pair.first == id) {
       link.is_up = false;  // Messages that were already flushed may still arrive.
       link.unsent.clear();
     } else if (pair.second == id && link.is_up) {
-      lose(pair, node::LinkLoss::closed);
+      disconnect(pair, node::LinkLoss::closed);
     }
   }
 }
 
-void Links::set_hello(const node::Hello& hello) {
+void SimulatedNetwork::set_hello(const node::Hello& hello) {
   const base::NodeId id = hello.self.id;
-  ends_.at(id).hello = hello;
+  endpoints_.at(id).hello = hello;
   for (const auto& [pair, link] : links_) {
     if (pair.first != id || !link.is_up) {
       continue;
     }
-    scheduler_.after(rng_.between(kHopMin, kHopMax), [this, pair, connection = link.connection, hello] {
-      const auto end = ends_.find(pair.second);
-      if (end == ends_.end() || end->second.handler->on_hello(hello)) {
-        return;
-      }
-      const Link& refused = links_.at(pair);
-      if (refused.is_up && refused.connection == connection) {
-        lose(pair, node::LinkLoss::closed);
-      }
-    });
+    scheduler_.after(rng_.between(kLatencyMin, kLatencyMax),
+                     [this, pair, connection = link.connection, hello] {
+                       const auto endpoint = endpoints_.find(pair.second);
+                       if (endpoint == endpoints_.end() || endpoint->second.handler->on_hello(hello)) {
+                         return;
+                       }
+                       const Link& refused = links_.at(pair);
+                       if (refused.is_up && refused.connection == connection) {
+                         disconnect(pair, node::LinkLoss::closed);
+                       }
+                     });
   }
 }
 
-void Links::dial(const Pair& pair, Duration wait) {
-  const auto end = ends_.find(pair.first);
-  if (end == ends_.end()) {
+void SimulatedNetwork::dial(const Pair& pair, Duration wait) {
+  const auto endpoint = endpoints_.find(pair.first);
+  if (endpoint == endpoints_.end()) {
     return;
   }
-  scheduler_.after(wait, [this, pair, life = end->second.life] {
-    const auto from = ends_.find(pair.first);
-    if (from == ends_.end() || from->second.life != life || !from->second.peers.contains(pair.second) ||
-        links_[pair].is_up) {
+  scheduler_.after(wait, [this, pair, generation = endpoint->second.generation] {
+    const auto from = endpoints_.find(pair.first);
+    if (from == endpoints_.end() || from->second.generation != generation ||
+        !from->second.peers.contains(pair.second) || links_[pair].is_up) {
       return;
     }
     if (!connect(pair)) {
@@ -121,14 +123,14 @@ void Links::dial(const Pair& pair, Duration wait) {
   });
 }
 
-bool Links::connect(const Pair& pair) {
-  End& from = ends_.at(pair.first);
-  const auto to = ends_.find(pair.second);
-  if (to == ends_.end() || from.is_frozen || to->second.is_frozen || is_cut(pair)) {
+bool SimulatedNetwork::connect(const Pair& pair) {
+  Endpoint& from = endpoints_.at(pair.first);
+  const auto to = endpoints_.find(pair.second);
+  if (to == endpoints_.end() || from.is_frozen || to->second.is_frozen || is_cut(pair)) {
     return false;
   }
-  if (const auto taken = to->second.handler->on_hello(from.hello); !taken) {
-    from.handler->on_refused(from.peers.at(pair.second) ? pair.second : base::NodeId(), taken.error());
+  if (const auto admitted = to->second.handler->on_hello(from.hello); !admitted) {
+    from.handler->on_refused(from.peers.at(pair.second) ? pair.second : base::NodeId(), admitted.error());
     return false;
   }
   if (!from.handler->on_hello(to->second.hello)) {
@@ -146,43 +148,43 @@ bool Links::connect(const Pair& pair) {
 }
 
 // Closes the link. Its sender is notified after a short delay, and then dials again.
-void Links::lose(const Pair& pair, node::LinkLoss why) {
+void SimulatedNetwork::disconnect(const Pair& pair, node::LinkLoss reason) {
   Link& link = links_.at(pair);
   link.is_up = false;
   ++link.connection;
   link.unsent.clear();
   link.held.clear();
-  const auto end = ends_.find(pair.first);
-  if (end == ends_.end()) {
+  const auto endpoint = endpoints_.find(pair.first);
+  if (endpoint == endpoints_.end()) {
     return;
   }
-  scheduler_.after(rng_.between(kHopMin, kHopMax + news_spread_),
-                   [this, pair, peer = link.to.member, life = end->second.life, why] {
-                     const auto from = ends_.find(pair.first);
-                     if (from != ends_.end() && from->second.life == life) {
-                       from->second.handler->on_link_down(peer, why);
+  scheduler_.after(rng_.between(kLatencyMin, kLatencyMax + close_notice_spread_),
+                   [this, pair, peer = link.to.member, generation = endpoint->second.generation, reason] {
+                     const auto from = endpoints_.find(pair.first);
+                     if (from != endpoints_.end() && from->second.generation == generation) {
+                       from->second.handler->on_link_down(peer, reason);
                        dial(pair, rng_.between(Duration(0), kDialMax));
                      }
                    });
 }
 
-bool Links::send(base::NodeId from, base::NodeId to, node::PeerMessage message) {
+bool SimulatedNetwork::send(base::NodeId from, base::NodeId to, node::PeerMessage message) {
   const auto link = links_.find({from, to});
   if (link == links_.end() || !link->second.is_up ||
-      link->second.unsent.size() >= quality_of({from, to}).most_unsent) {
+      link->second.unsent.size() >= quality_of({from, to}).max_unsent) {
     return false;
   }
   link->second.unsent.push_back(std::move(message));
   return true;
 }
 
-Duration Links::hop(const Pair& pair) {
+Duration SimulatedNetwork::draw_latency(const Pair& pair) {
   const Quality quality = quality_of(pair);
-  const Duration slower = rng_.between(kHopMin, kHopMax + quality.delay_max);
+  const Duration slower = rng_.between(kLatencyMin, kLatencyMax + quality.delay_max);
   return rng_.chance(quality.loss_percent) ? slower + rng_.between(kResentAfterMin, kResentAfterMax) : slower;
 }
 
-void Links::flush(base::NodeId from) {
+void SimulatedNetwork::flush(base::NodeId from) {
   for (auto at = links_.lower_bound({from, base::NodeId()}); at != links_.end() && at->first.first == from;
        ++at) {
     const Pair pair = at->first;
@@ -190,33 +192,33 @@ void Links::flush(base::NodeId from) {
     if (link.unsent.empty()) {
       continue;
     }
-    link.last_arrival = std::max(link.last_arrival, scheduler_.now() + hop(pair));
+    link.last_arrival = std::max(link.last_arrival, scheduler_.now() + draw_latency(pair));
     scheduler_.at(link.last_arrival, [this, pair, connection = link.connection,
                                       messages = std::exchange(link.unsent, {})]() mutable {
-      arrive(pair, connection, std::move(messages));
+      deliver(pair, connection, std::move(messages));
     });
   }
 }
 
-void Links::arrive(const Pair& pair, std::uint64_t connection, Messages messages) {
+void SimulatedNetwork::deliver(const Pair& pair, std::uint64_t connection, Messages messages) {
   Link& link = links_.at(pair);
-  const auto to = ends_.find(pair.second);
-  if (connection != link.connection || to == ends_.end() || speaker_of(to->second.hello) != link.to) {
+  const auto to = endpoints_.find(pair.second);
+  if (connection != link.connection || to == endpoints_.end() || speaker_of(to->second.hello) != link.to) {
     return;
   }
   if (cuts_.contains(pair) || !link.held.empty()) {
     link.held.push_back(std::move(messages));
     return;
   }
-  if (rng_.chance(quality_of(pair).echo_percent)) {
-    bring_late(pair, messages);
+  if (rng_.chance(quality_of(pair).late_percent)) {
+    deliver_late(pair, messages);
   }
   to->second.handler->on_messages(link.from, std::move(messages));
 }
 
 // Only Raft messages are reordered or duplicated, because the rest of the node relies on the guarantees of a
 // connection.
-void Links::bring_late(const Pair& pair, Messages& messages) {
+void SimulatedNetwork::deliver_late(const Pair& pair, Messages& messages) {
   const auto is_raft = [](const node::PeerMessage& message) {
     return std::holds_alternative<node::RaftMessage>(message);
   };
@@ -226,16 +228,16 @@ void Links::bring_late(const Pair& pair, Messages& messages) {
     std::erase_if(messages, is_raft);
   }
   const Link& link = links_.at(pair);
-  scheduler_.after(rng_.between(Duration(0), rng_.chance(20) ? kVeryLate : kSoonLate),
+  scheduler_.after(rng_.between(Duration(0), rng_.chance(20) ? kLongDelayMax : kShortDelayMax),
                    [this, pair, from = link.from, to = link.to, late = std::move(late)]() mutable {
-                     const auto end = ends_.find(pair.second);
-                     if (end != ends_.end() && speaker_of(end->second.hello) == to) {
-                       end->second.handler->on_messages(from, std::move(late));
+                     const auto endpoint = endpoints_.find(pair.second);
+                     if (endpoint != endpoints_.end() && speaker_of(endpoint->second.hello) == to) {
+                       endpoint->second.handler->on_messages(from, std::move(late));
                      }
                    });
 }
 
-void Links::cut(base::NodeId from, base::NodeId to) {
+void SimulatedNetwork::cut(base::NodeId from, base::NodeId to) {
   const std::uint64_t number = ++cuts_made_;
   const Pair pair{from, to};
   cuts_.insert_or_assign(pair, number);
@@ -247,22 +249,22 @@ void Links::cut(base::NodeId from, base::NodeId to) {
     for (const Pair& dead : {pair, Pair{pair.second, pair.first}}) {
       const auto link = links_.find(dead);
       if (link != links_.end() && link->second.is_up) {
-        lose(dead, node::LinkLoss::silent);
+        disconnect(dead, node::LinkLoss::timed_out);
       }
     }
   });
 }
 
 // The handlers are not notified if the immediate reconnect reaches the same process (node/peer/transport.h).
-void Links::reset(base::NodeId one, base::NodeId other) {
+void SimulatedNetwork::reset(base::NodeId one, base::NodeId other) {
   for (const Pair& pair : {Pair{one, other}, Pair{other, one}}) {
     const auto link = links_.find(pair);
     if (link == links_.end() || !link->second.is_up) {
       continue;
     }
-    const auto to = ends_.find(pair.second);
-    if (to == ends_.end() || to->second.is_frozen || is_cut(pair)) {
-      lose(pair, node::LinkLoss::closed);
+    const auto to = endpoints_.find(pair.second);
+    if (to == endpoints_.end() || to->second.is_frozen || is_cut(pair)) {
+      disconnect(pair, node::LinkLoss::closed);
       continue;
     }
     ++link->second.connection;
@@ -271,29 +273,29 @@ void Links::reset(base::NodeId one, base::NodeId other) {
   }
 }
 
-void Links::freeze(base::NodeId id, bool is_frozen) {
-  End& end = ends_.at(id);
-  end.is_frozen = is_frozen;
-  end.thawed_at = scheduler_.now();
+void SimulatedNetwork::freeze(base::NodeId id, bool is_frozen) {
+  Endpoint& endpoint = endpoints_.at(id);
+  endpoint.is_frozen = is_frozen;
+  endpoint.thawed_at = scheduler_.now();
 }
 
-bool Links::is_undisturbed_since(base::NodeId one, base::NodeId other, Time since) const {
+bool SimulatedNetwork::is_undisturbed_since(base::NodeId one, base::NodeId other, Time since) const {
   return std::ranges::all_of(std::array{Pair{one, other}, Pair{other, one}}, [&](const Pair& pair) {
     const auto link = links_.find(pair);
-    const auto end = ends_.find(pair.first);
+    const auto endpoint = endpoints_.find(pair.first);
     return link != links_.end() && link->second.is_up && link->second.repaired_at < since &&
-           end != ends_.end() && !end->second.is_frozen && end->second.thawed_at < since &&
-           !cuts_.contains(pair) && !quality_.contains(pair);
+           endpoint != endpoints_.end() && !endpoint->second.is_frozen &&
+           endpoint->second.thawed_at < since && !cuts_.contains(pair) && !quality_.contains(pair);
   });
 }
 
-void Links::mend_all() {
+void SimulatedNetwork::heal_all() {
   for (auto& [pair, link] : links_) {
     if (cuts_.contains(pair) || quality_.contains(pair)) {
       link.repaired_at = scheduler_.now();
     }
     if (!link.held.empty()) {
-      scheduler_.after(Duration(0), [this, pair] { release(pair); });
+      scheduler_.after(Duration(0), [this, pair] { deliver_held(pair); });
     }
   }
   cuts_.clear();
@@ -301,10 +303,10 @@ void Links::mend_all() {
 }
 
 // Delivers the messages that a cut held back, ahead of any that are still in flight.
-void Links::release(const Pair& pair) {
+void SimulatedNetwork::deliver_held(const Pair& pair) {
   Link& link = links_.at(pair);
   for (Messages& messages : std::exchange(link.held, {})) {
-    arrive(pair, link.connection, std::move(messages));
+    deliver(pair, link.connection, std::move(messages));
   }
 }
 

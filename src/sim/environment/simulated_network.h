@@ -20,16 +20,16 @@ namespace parley::sim {
 // Returns the fixed address at which the node listens for peers.
 [[nodiscard]] std::string peer_address_of(base::NodeId id);
 
-class Links {
+class SimulatedNetwork {
  public:
-  Links(Scheduler& scheduler, Rng rng) : scheduler_(scheduler), rng_(rng) {}
+  SimulatedNetwork(Scheduler& scheduler, Rng rng) : scheduler_(scheduler), rng_(rng) {}
 
   // Registers a process that has started. `handler` receives its callbacks until close().
   void open(node::Hello hello, node::PeerHandler& handler);
   // Unregisters a process that has ended, and closes all its connections.
   void close(base::NodeId id);
   void set_hello(const node::Hello& hello);
-  void set_peers(base::NodeId of, const std::vector<node::PeerAddresses>& peers);
+  void set_peers(base::NodeId id, const std::vector<node::PeerAddresses>& peers);
   // A frozen process neither dials nor accepts connections, but its open connections stay open.
   void freeze(base::NodeId id, bool is_frozen);
 
@@ -41,25 +41,25 @@ class Links {
   void cut(base::NodeId from, base::NodeId to);
   // Delays the messages on one link by up to `delay_max`, and loses `loss_percent` of the packets. As in TCP,
   // a lost packet is retransmitted later, and holds up all messages behind it.
-  void spoil(base::NodeId from, base::NodeId to, Duration delay_max, std::uint64_t loss_percent) {
+  void degrade(base::NodeId from, base::NodeId to, Duration delay_max, std::uint64_t loss_percent) {
     quality_.insert_or_assign({from, to}, Quality{.delay_max = delay_max, .loss_percent = loss_percent});
   }
   // Limits one link's send queue. send() returns false while `max_unsent` messages are waiting for flush().
-  void narrow(base::NodeId from, base::NodeId to, std::size_t most_unsent) {
-    quality_[{from, to}].most_unsent = most_unsent;
+  void limit_send_queue(base::NodeId from, base::NodeId to, std::size_t max_unsent) {
+    quality_[{from, to}].max_unsent = max_unsent;
   }
   // Delays the Raft messages in `percent` of the deliveries on one link, so that they arrive out of order.
   // Half of the delayed messages also arrive on time, and so twice.
-  void echo(base::NodeId from, base::NodeId to, std::uint64_t percent) {
-    quality_[{from, to}].echo_percent = percent;
+  void delay_and_duplicate(base::NodeId from, base::NodeId to, std::uint64_t percent) {
+    quality_[{from, to}].late_percent = percent;
   }
   // Resets the connections between two nodes. Messages in flight are lost, and both nodes reconnect at once
   // if they can.
   void reset(base::NodeId one, base::NodeId other);
   // Peers notice a closed connection after a random extra delay of up to `spread`.
-  void set_news_spread(Duration spread) { news_spread_ = spread; }
+  void set_close_notice_spread(Duration spread) { close_notice_spread_ = spread; }
   // Ends all cuts and all other link faults.
-  void mend_all();
+  void heal_all();
 
   // Returns true if both directions have been connected and free of faults, with neither node frozen, since
   // `since`.
@@ -69,10 +69,10 @@ class Links {
   using Pair = std::pair<base::NodeId, base::NodeId>;  // from, to
   using Messages = std::vector<node::PeerMessage>;
   // A running process.
-  struct End {
+  struct Endpoint {
     node::Hello hello;
     node::PeerHandler* handler = nullptr;
-    std::uint64_t life = 0;
+    std::uint64_t generation = 0;
     bool is_frozen = false;
     Time thawed_at{0};
     // The nodes that it dials. The value is false if it knows only the address, not the id.
@@ -81,8 +81,8 @@ class Links {
   struct Link {
     bool is_up = false;
     std::uint64_t connection = 0;  // Messages that were sent on an earlier connection are dropped.
-    node::Speaker from;
-    node::Speaker to;
+    node::PeerIdentity from;
+    node::PeerIdentity to;
     Time last_arrival{0};
     Time repaired_at{0};  // When the link last connected, or when its last fault ended.
     Messages unsent;
@@ -92,33 +92,33 @@ class Links {
   struct Quality {
     Duration delay_max{0};
     std::uint64_t loss_percent = 0;
-    std::size_t most_unsent = 10'000;
-    std::uint64_t echo_percent = 0;
+    std::size_t max_unsent = 10'000;
+    std::uint64_t late_percent = 0;
   };
 
   [[nodiscard]] Quality quality_of(const Pair& pair) const {
     const auto found = quality_.find(pair);
     return found == quality_.end() ? Quality() : found->second;
   }
-  [[nodiscard]] Duration hop(const Pair& pair);
+  [[nodiscard]] Duration draw_latency(const Pair& pair);
   void dial(const Pair& pair, Duration wait);
   [[nodiscard]] bool connect(const Pair& pair);
-  void arrive(const Pair& pair, std::uint64_t connection, Messages messages);
-  void release(const Pair& pair);
-  void bring_late(const Pair& pair, Messages& messages);
-  void lose(const Pair& pair, node::LinkLoss why);
+  void deliver(const Pair& pair, std::uint64_t connection, Messages messages);
+  void deliver_held(const Pair& pair);
+  void deliver_late(const Pair& pair, Messages& messages);
+  void disconnect(const Pair& pair, node::LinkLoss reason);
   [[nodiscard]] bool is_cut(const Pair& pair) const {
     return cuts_.contains(pair) || cuts_.contains({pair.second, pair.first});
   }
 
   Scheduler& scheduler_;
   Rng rng_;
-  std::map<base::NodeId, End> ends_;
+  std::map<base::NodeId, Endpoint> endpoints_;
   std::map<Pair, Link> links_;
   std::map<Pair, std::uint64_t> cuts_;
   std::map<Pair, Quality> quality_;  // Only for links that have a fault.
-  Duration news_spread_{0};
-  std::uint64_t lives_ = 0;
+  Duration close_notice_spread_{0};
+  std::uint64_t generations_ = 0;
   std::uint64_t cuts_made_ = 0;
 };
 

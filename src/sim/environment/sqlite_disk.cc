@@ -28,7 +28,7 @@ struct OpenFile {
 };
 
 // The data that all handles of one file share: the shared-memory regions and their locks.
-struct Common {
+struct SharedFileState {
   std::vector<const OpenFile*> open;
   std::vector<std::unique_ptr<std::vector<std::max_align_t>>> memory;
   std::array<const OpenFile*, SQLITE_SHM_NLOCK> exclusive{};
@@ -56,7 +56,7 @@ struct SqliteDisk::State {
   std::string name;
   sqlite3_vfs vfs{};
   sqlite3_io_methods methods{};
-  std::map<std::string, Common> common;  // Keyed by path.
+  std::map<std::string, SharedFileState> common;  // Keyed by path.
   bool is_full = false;
   bool next_sync_fails = false;
 
@@ -73,7 +73,9 @@ struct SqliteDisk::State::Calls {
   // NOLINTNEXTLINE(cppcoreguidelines-pro-type-reinterpret-cast): a VFS extends sqlite3_file by casting
   static Slot& slot(sqlite3_file* file) { return *reinterpret_cast<Slot*>(file); }
   static OpenFile& open_file(sqlite3_file* file) { return *slot(file).open; }
-  static Common& common(sqlite3_file* file) { return slot(file).state->common.at(open_file(file).path); }
+  static SharedFileState& common(sqlite3_file* file) {
+    return slot(file).state->common.at(open_file(file).path);
+  }
   static State& state(sqlite3_vfs* vfs) { return *static_cast<State*>(vfs->pAppData); }
 
   static int open(sqlite3_vfs* vfs, const char* name, sqlite3_file* file, int flags, int* out_flags) {
@@ -158,14 +160,14 @@ struct SqliteDisk::State::Calls {
   }
 
   // Returns true if the file already has these bytes at this offset. A full disk still allows such a write.
-  static bool has(sqlite3_file* file, const void* bytes, int size, sqlite3_int64 at) {
-    std::string there(static_cast<std::size_t>(size), '\0');
-    return read(file, there.data(), size, at) == SQLITE_OK &&
-           std::memcmp(there.data(), bytes, there.size()) == 0;
+  static bool already_contains(sqlite3_file* file, const void* bytes, int size, sqlite3_int64 at) {
+    std::string existing(static_cast<std::size_t>(size), '\0');
+    return read(file, existing.data(), size, at) == SQLITE_OK &&
+           std::memcmp(existing.data(), bytes, existing.size()) == 0;
   }
 
   static int write(sqlite3_file* file, const void* from, int size, sqlite3_int64 at) {
-    if (slot(file).state->is_full && !has(file, from, size, at)) {
+    if (slot(file).state->is_full && !already_contains(file, from, size, at)) {
       return SQLITE_FULL;
     }
     const auto done = open_file(file).file->write_at(
@@ -252,14 +254,14 @@ struct SqliteDisk::State::Calls {
   }
 
   static int lock_memory(sqlite3_file* file, int first, int count, int flags) {
-    Common& all = common(file);
+    SharedFileState& all = common(file);
     const OpenFile* const own = &open_file(file);
     const auto begin = static_cast<std::size_t>(first);
     const std::size_t end = begin + static_cast<std::size_t>(count);
     const bool is_exclusive = (flags & SQLITE_SHM_EXCLUSIVE) != 0;
     for (std::size_t i = begin; i < end && (flags & SQLITE_SHM_LOCK) != 0; ++i) {
-      const bool is_others = all.exclusive[i] != nullptr && all.exclusive[i] != own;
-      if (is_others || (is_exclusive && !all.shared[i].empty())) {
+      const bool is_held_by_other = all.exclusive[i] != nullptr && all.exclusive[i] != own;
+      if (is_held_by_other || (is_exclusive && !all.shared[i].empty())) {
         return SQLITE_BUSY;
       }
     }

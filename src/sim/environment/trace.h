@@ -13,34 +13,35 @@
 
 namespace parley::sim {
 
-using Listener = std::function<void(const std::string& line)>;
+using TraceListener = std::function<void(const std::string& line)>;
 
-class Story {
+class Trace {
  public:
-  Story(const Scheduler& scheduler, Listener listener)
+  Trace(const Scheduler& scheduler, TraceListener listener)
       : scheduler_(scheduler), listener_(std::move(listener)) {}
 
   template <class... Values>
-  void tell(fmt::format_string<const Values&...> text, const Values&... values) const {
+  void record(fmt::format_string<const Values&...> text, const Values&... values) const {
     if (listener_) {
-      say("", fmt::format(text, values...));
+      emit("", fmt::format(text, values...));
     }
   }
   template <class... Values>
-  void tell_of(base::NodeId node, fmt::format_string<const Values&...> text, const Values&... values) const {
+  void record_for(base::NodeId node, fmt::format_string<const Values&...> text,
+                  const Values&... values) const {
     if (listener_) {
-      say(fmt::format("node {}", node.value()), fmt::format(text, values...));
+      emit(fmt::format("node {}", node.value()), fmt::format(text, values...));
     }
   }
 
  private:
-  void say(const std::string& who, const std::string& what) const {
+  void emit(const std::string& source, const std::string& message) const {
     const auto now_us = scheduler_.now().count();
-    listener_(fmt::format("{:>4}.{:06}  {:<7} {}", now_us / 1'000'000, now_us % 1'000'000, who, what));
+    listener_(fmt::format("{:>4}.{:06}  {:<7} {}", now_us / 1'000'000, now_us % 1'000'000, source, message));
   }
 
   const Scheduler& scheduler_;
-  const Listener listener_;
+  const TraceListener listener_;
 };
 
 }  // namespace parley::sim

@@ -10,42 +10,42 @@ namespace {
 constexpr Duration kSlowestLink{150'000};
 constexpr Duration kLongStallMin{1'000'000};
 constexpr Duration kLongStallMax{5'000'000};
-constexpr Duration kPatienceOfSigterm{500'000};
-constexpr Duration kLook{1'000};
-constexpr Duration kYoung{8'000};
-constexpr Duration kForGood{600'000'000};
+constexpr Duration kStopGracePeriod{500'000};
+constexpr Duration kLeaderPollInterval{1'000};
+constexpr Duration kMaxNewLeaderAge{8'000};
+constexpr Duration kForever{600'000'000};
 
 }  // namespace
 
-const std::vector<ShippedNemesis::Deed>& ShippedNemesis::all_deeds() {
-  using N = ShippedNemesis;
-  static const std::vector<Deed> deeds = {
+const std::vector<Nemesis::Fault>& Nemesis::all_faults() {
+  using N = Nemesis;
+  static const std::vector<Fault> faults = {
       {"killed", 1, &N::kill},
       {"killed_leader", 1, &N::kill_leader},
-      {"killed_young_leaders", 1, &N::kill_young_leaders},
-      {"killed_in_restart", 1, &N::die_in_restart},
-      {"doomed", 1, &N::die_at_work},
-      {"doomed_in_snapshot", 2, &N::die_in_snapshot},
-      {"asked_to_stop", 1, &N::ask_to_stop},
+      {"killed_young_leaders", 1, &N::kill_new_leaders},
+      {"killed_in_restart", 1, &N::crash_during_restart},
+      {"doomed", 1, &N::crash_during_disk_work},
+      {"doomed_in_snapshot", 2, &N::crash_during_snapshot},
+      {"asked_to_stop", 1, &N::request_stop},
       {"power_failed", 1, &N::fail_power},
       {"power_failed_leader", 1, &N::fail_power_of_leader},
       {"power_failed_everywhere", 1, &N::fail_all_power},
-      {"power_failed_among_absent", 3, &N::fail_power_among_the_absent},
+      {"power_failed_among_absent", 3, &N::fail_power_with_others_unreachable},
       {"wiped", 3, &N::wipe},
-      {"old_copy_put_back", 3, &N::put_old_copy_back},
+      {"old_copy_put_back", 3, &N::restore_old_copy},
       {"frozen", 1, &N::freeze},
       {"frozen_leader", 1, &N::freeze_leader},
-      {"cut_off", 2, &N::cut_off_one},
-      {"cut_one_way", 2, &N::cut_one_way},
-      {"cut_off_leader_with_few", 3, &N::cut_off_leader_with_few},
-      {"cut_in_two", 2, &N::cut_in_two},
-      {"cut_but_for_a_bridge", 3, &N::leave_a_bridge},
-      {"cut_but_for_two_leaves", 4, &N::leave_two_leaves},
+      {"cut_off", 2, &N::isolate_one},
+      {"cut_one_way", 2, &N::partition_one_way},
+      {"cut_off_leader_with_few", 3, &N::isolate_leader_in_minority},
+      {"cut_in_two", 2, &N::partition_in_two},
+      {"cut_but_for_a_bridge", 3, &N::partition_with_bridge},
+      {"cut_but_for_two_leaves", 4, &N::partition_with_two_leaves},
       {"links_slow", 2, &N::slow_links},
       {"links_lossy", 2, &N::lossy_links},
-      {"links_full", 2, &N::narrow_links},
+      {"links_full", 2, &N::limit_send_queues},
       {"connections_reset", 2, &N::reset_connections},
-      {"messages_doubled", 2, &N::double_messages},
+      {"messages_doubled", 2, &N::duplicate_messages},
       {"disk_stalled", 1, &N::stall_disk},
       {"disk_stalled_for_long", 1, &N::stall_disk_for_long},
       {"state_disk_full", 1, &N::fill_state_disk},
@@ -57,69 +57,70 @@ const std::vector<ShippedNemesis::Deed>& ShippedNemesis::all_deeds() {
       {"node_removed", 3, &N::remove_node, true},
       {"leadership_transferred", 2, &N::transfer_leadership, true},
   };
-  return deeds;
+  return faults;
 }
 
-std::vector<std::string_view> ShippedNemesis::kinds(std::size_t nodes) {
+std::vector<std::string_view> Nemesis::kinds(std::size_t nodes) {
   std::vector<std::string_view> names;
-  for (const Deed& deed : all_deeds()) {
-    if (deed.nodes <= nodes) {
-      names.push_back(deed.name);
+  for (const Fault& fault : all_faults()) {
+    if (fault.min_nodes <= nodes) {
+      names.push_back(fault.name);
     }
   }
   return names;
 }
 
-ShippedNemesis::ShippedNemesis(ShippedCluster& cluster, Operator& the_operator, Rng rng,
-                               const NemesisOptions& options)
-    : world_(cluster.world),
+Nemesis::Nemesis(SimulatedCluster& cluster, SimulatedOperator& cluster_operator, Rng rng,
+                 const NemesisOptions& options)
+    : context_(cluster.context),
       nodes_(cluster.nodes),
-      operator_(the_operator),
+      operator_(cluster_operator),
       rng_(rng),
-      old_copies_(cluster, the_operator, Rng(rng_.next())),
-      most_deeds_(options.most_deeds),
+      restorer_(cluster, cluster_operator, Rng(rng_.next())),
+      max_faults_(options.max_faults),
       pause_max_(rng_.between(Duration(50'000), Duration(400'000))),
-      longest_(rng_.coin() ? Duration(300'000) : Duration(2'500'000)) {
-  for (const Deed& deed : all_deeds()) {
-    if (deed.nodes <= nodes_.size() && rng_.coin() && (options.changes_members || !deed.changes_members)) {
-      deeds_of_run_.push_back(deed);
+      max_duration_(rng_.coin() ? Duration(300'000) : Duration(2'500'000)) {
+  for (const Fault& fault : all_faults()) {
+    if (fault.min_nodes <= nodes_.size() && rng_.coin() &&
+        (options.changes_members || !fault.changes_members)) {
+      enabled_faults_.push_back(fault);
     }
   }
 }
 
-void ShippedNemesis::start() {
-  world_.scheduler.after(rng_.between(Duration(0), pause_max_), [this] {
-    if (!has_stopped_ && deeds_ < most_deeds_ && !deeds_of_run_.empty()) {
-      act();
+void Nemesis::start() {
+  context_.scheduler.after(rng_.between(Duration(0), pause_max_), [this] {
+    if (!has_stopped_ && fault_count_ < max_faults_ && !enabled_faults_.empty()) {
+      inject_random_fault();
       start();
     }
   });
 }
 
-void ShippedNemesis::act() {
-  if (old_copies_.wants_peace()) {
+void Nemesis::inject_random_fault() {
+  if (restorer_.needs_quiet_period()) {
     return;
   }
-  const Deed& deed = rng_.pick(deeds_of_run_);
-  world_.story.tell("-- {}", deed.name);
-  if ((this->*deed.act)()) {
-    ++deeds_;
-    ++counts_[std::string(deed.name)];
+  const Fault& fault = rng_.pick(enabled_faults_);
+  context_.trace.record("-- {}", fault.name);
+  if ((this->*fault.inject)()) {
+    ++fault_count_;
+    ++counts_[std::string(fault.name)];
   }
 }
 
-void ShippedNemesis::later(Scheduler::Action undo) {
-  world_.scheduler.after(span(), [this, undo = std::move(undo)]() mutable {
+void Nemesis::after_fault_duration(Scheduler::Action undo) {
+  context_.scheduler.after(random_duration(), [this, undo = std::move(undo)]() mutable {
     if (!has_stopped_) {
       undo();
     }
   });
 }
 
-ShippedNode* ShippedNemesis::leader() const {
-  ShippedNode* found = nullptr;
+SimulatedNode* Nemesis::leader() const {
+  SimulatedNode* found = nullptr;
   for (const auto& node : nodes_) {
-    if (node->runs() && node->status().is_leader &&
+    if (node->is_running() && node->status().is_leader &&
         (found == nullptr || node->status().term > found->status().term)) {
       found = node.get();
     }
@@ -127,26 +128,26 @@ ShippedNode* ShippedNemesis::leader() const {
   return found;
 }
 
-ShippedNode& ShippedNemesis::leader_or_any() {
-  ShippedNode* const at = rng_.coin() ? leader() : nullptr;
-  return at != nullptr ? *at : *any();
+SimulatedNode& Nemesis::leader_or_any() {
+  SimulatedNode* const at = rng_.coin() ? leader() : nullptr;
+  return at != nullptr ? *at : *random_node();
 }
 
 // ---- Process faults ----
 
-bool ShippedNemesis::end(ShippedNode* node, Death how) {
-  if (node == nullptr || !node->runs()) {
+bool Nemesis::crash_and_restart(SimulatedNode* node, CrashKind kind) {
+  if (node == nullptr || !node->is_running()) {
     return false;
   }
-  world_.story.tell_of(node->id(), "{}", how == Death::killed ? "is killed" : "has no power");
-  node->die(how);
+  context_.trace.record_for(node->id(), "{}", kind == CrashKind::killed ? "is killed" : "has no power");
+  node->crash(kind);
   restart_later(*node);
   return true;
 }
 
-void ShippedNemesis::restart_later(ShippedNode& node) {
-  later([&node] {
-    if (!node.runs()) {
+void Nemesis::restart_later(SimulatedNode& node) {
+  after_fault_duration([&node] {
+    if (!node.is_running()) {
       node.start();
     }
   });
@@ -154,115 +155,116 @@ void ShippedNemesis::restart_later(ShippedNode& node) {
 
 // Each short-lived leader leaves entries on only some of the nodes, which a later leader must keep or
 // overwrite (Raft thesis, figure 3.7).
-bool ShippedNemesis::kill_young_leaders() {
-  const ShippedNode* const old = leader();
-  hunt(rng_.between(2, 5), old == nullptr ? 0 : old->status().term, world_.scheduler.now() + longest_);
+bool Nemesis::kill_new_leaders() {
+  const SimulatedNode* const old = leader();
+  kill_next_leaders(rng_.between(2, 5), old == nullptr ? 0 : old->status().term,
+                    context_.scheduler.now() + max_duration_);
   return true;
 }
 
-void ShippedNemesis::hunt(std::uint64_t times, std::uint64_t term, Time until) {
-  world_.scheduler.after(kLook, [this, times, term, until] {
-    ShippedNode* const found = leader();
-    if (has_stopped_ || times == 0 || world_.scheduler.now() > until) {
+void Nemesis::kill_next_leaders(std::uint64_t times, std::uint64_t term, Time until) {
+  context_.scheduler.after(kLeaderPollInterval, [this, times, term, until] {
+    SimulatedNode* const found = leader();
+    if (has_stopped_ || times == 0 || context_.scheduler.now() > until) {
       return;
     }
     if (found == nullptr || found->status().term <= term) {
-      hunt(times, term, until);
+      kill_next_leaders(times, term, until);
       return;
     }
-    world_.scheduler.after(rng_.between(Duration(0), kYoung), [this, found] {
-      if (!has_stopped_ && !old_copies_.wants_peace()) {
-        end(found, Death::killed);
+    context_.scheduler.after(rng_.between(Duration(0), kMaxNewLeaderAge), [this, found] {
+      if (!has_stopped_ && !restorer_.needs_quiet_period()) {
+        crash_and_restart(found, CrashKind::killed);
       }
     });
-    hunt(times - 1, found->status().term, until);
+    kill_next_leaders(times - 1, found->status().term, until);
   });
 }
 
-bool ShippedNemesis::fail_all_power() {
+bool Nemesis::fail_all_power() {
   for (const auto& node : nodes_) {
-    end(node.get(), Death::power_failed);
+    crash_and_restart(node.get(), CrashKind::power_failed);
   }
   return true;
 }
 
 // Cuts one node's power and makes some other nodes unreachable. Anything that the node promised before the
 // failure may then be known only to nodes that cannot be asked for a while.
-bool ShippedNemesis::fail_power_among_the_absent() {
-  ShippedNode* const victim = &leader_or_any();
-  if (!end(victim, Death::power_failed)) {
+bool Nemesis::fail_power_with_others_unreachable() {
+  SimulatedNode* const victim = &leader_or_any();
+  if (!crash_and_restart(victim, CrashKind::power_failed)) {
     return false;
   }
   for (std::size_t absent = 0; absent < nodes_.size() / 2; ++absent) {
-    ShippedNode* const other = any();
+    SimulatedNode* const other = random_node();
     if (other == victim) {
       continue;
     }
     if (rng_.coin()) {
-      hang(other);
+      freeze_node(other);
     } else {
-      cut_unless([](std::size_t from, std::size_t to) { return from != 0 && to != 0; }, other);
+      partition([](std::size_t from, std::size_t to) { return from != 0 && to != 0; }, other);
     }
   }
   return true;
 }
 
-bool ShippedNemesis::die_in_restart() {
-  ShippedNode* const node = any();
-  if (node->runs()) {
-    node->die(Death::killed);
+bool Nemesis::crash_during_restart() {
+  SimulatedNode* const node = random_node();
+  if (node->is_running()) {
+    node->crash(CrashKind::killed);
   }
-  world_.story.tell_of(node->id(), "is killed, and will be again while it starts");
-  later([this, node] {
-    if (!node->runs()) {
-      node->start_in_vain(rng_.coin() ? Death::killed : Death::power_failed);
-      world_.story.tell_of(node->id(), "died while it started");
+  context_.trace.record_for(node->id(), "is killed, and will be again while it starts");
+  after_fault_duration([this, node] {
+    if (!node->is_running()) {
+      node->crash_during_start(rng_.coin() ? CrashKind::killed : CrashKind::power_failed);
+      context_.trace.record_for(node->id(), "died while it started");
     }
     restart_later(*node);
   });
   return true;
 }
 
-bool ShippedNemesis::doom(ShippedNode& node, DiskWork work) {
-  if (!node.runs()) {
+bool Nemesis::arm_crash(SimulatedNode& node, DiskWork work) {
+  if (!node.is_running()) {
     return false;
   }
-  node.die_while(work, rng_.coin() ? Death::killed : Death::power_failed);
-  old_copies_.expect_death(world_.scheduler.now() + longest_);
-  world_.scheduler.after(longest_, [this, &node] {
+  node.crash_during(work, rng_.coin() ? CrashKind::killed : CrashKind::power_failed);
+  restorer_.expect_crash(context_.scheduler.now() + max_duration_);
+  context_.scheduler.after(max_duration_, [this, &node] {
     if (!has_stopped_) {
-      node.spare();
+      node.cancel_pending_crash();
     }
   });
   return true;
 }
 
-bool ShippedNemesis::die_at_work() {
+bool Nemesis::crash_during_disk_work() {
   static const std::vector works = {DiskWork::writes_log, DiskWork::compacts_log, DiskWork::commits_state};
-  return doom(leader_or_any(), rng_.pick(works));
+  return arm_crash(leader_or_any(), rng_.pick(works));
 }
 
 // Arms the crash on all nodes, because any of them may be the next to receive a snapshot.
-bool ShippedNemesis::die_in_snapshot() {
-  const DiskWork work = rng_.coin() ? DiskWork::takes_snapshot : DiskWork::installs_snapshot;
+bool Nemesis::crash_during_snapshot() {
+  const DiskWork work = rng_.coin() ? DiskWork::receives_snapshot : DiskWork::installs_snapshot;
   for (const auto& node : nodes_) {
-    doom(*node, work);
+    arm_crash(*node, work);
   }
   return true;
 }
 
-bool ShippedNemesis::ask_to_stop() {
-  ShippedNode& node = leader_or_any();
-  if (!node.runs()) {
+bool Nemesis::request_stop() {
+  SimulatedNode& node = leader_or_any();
+  if (!node.is_running()) {
     return false;
   }
-  world_.story.tell_of(node.id(), "is asked to stop");
+  context_.trace.record_for(node.id(), "is asked to stop");
   node.prepare_stop();
-  old_copies_.expect_death(world_.scheduler.now() + kPatienceOfSigterm);
+  restorer_.expect_crash(context_.scheduler.now() + kStopGracePeriod);
   // A graceful shutdown cannot be cancelled, so the process must end even if the nemesis has stopped by then.
-  world_.scheduler.after(rng_.between(Duration(0), kPatienceOfSigterm), [this, &node] {
-    if (node.runs()) {
-      node.die(Death::killed);
+  context_.scheduler.after(rng_.between(Duration(0), kStopGracePeriod), [this, &node] {
+    if (node.is_running()) {
+      node.crash(CrashKind::killed);
     }
     if (has_stopped_) {
       node.start();
@@ -273,36 +275,36 @@ bool ShippedNemesis::ask_to_stop() {
   return true;
 }
 
-bool ShippedNemesis::wipe() {
-  std::vector<ShippedNode*> candidates;
+bool Nemesis::wipe() {
+  std::vector<SimulatedNode*> candidates;
   for (const auto& node : nodes_) {
-    if (operator_.may_lose(*node)) {
+    if (operator_.may_wipe(*node)) {
       candidates.push_back(node.get());
     }
   }
   if (candidates.empty()) {
     return false;
   }
-  ShippedNode& node = *rng_.pick(candidates);
+  SimulatedNode& node = *rng_.pick(candidates);
   operator_.replace_disk(node);
   restart_later(node);
   return true;
 }
 
-bool ShippedNemesis::hang(ShippedNode* node) {
-  if (node == nullptr || !node->runs()) {
+bool Nemesis::freeze_node(SimulatedNode* node) {
+  if (node == nullptr || !node->is_running()) {
     return false;
   }
-  const Duration time = span();
-  world_.story.tell_of(node->id(), "hangs for {} ms", time.count() / 1'000);
+  const Duration time = random_duration();
+  context_.trace.record_for(node->id(), "hangs for {} ms", time.count() / 1'000);
   node->freeze(time);
   return true;
 }
 
 // ---- Network faults ----
 
-void ShippedNemesis::cut_unless(const Allowed& allowed, const ShippedNode* first) {
-  std::vector<const ShippedNode*> order;
+void Nemesis::partition(const Allowed& allowed, const SimulatedNode* first) {
+  std::vector<const SimulatedNode*> order;
   for (const auto& node : nodes_) {
     order.push_back(node.get());
   }
@@ -310,139 +312,142 @@ void ShippedNemesis::cut_unless(const Allowed& allowed, const ShippedNode* first
   if (first != nullptr) {
     std::swap(order.front(), *std::ranges::find(order, first));
   }
-  world_.links.mend_all();
+  context_.network.heal_all();
   for (std::size_t from = 0; from < order.size(); ++from) {
     for (std::size_t to = 0; to < order.size(); ++to) {
       if (from != to && !allowed(from, to)) {
-        world_.links.cut(order[from]->id(), order[to]->id());
-        world_.story.tell_of(order[from]->id(), "is not heard by {}", order[to]->id().value());
+        context_.network.cut(order[from]->id(), order[to]->id());
+        context_.trace.record_for(order[from]->id(), "is not heard by {}", order[to]->id().value());
       }
     }
   }
-  later([this, number = ++cuts_] {
-    if (number == cuts_) {
-      world_.story.tell("links are whole again");
-      world_.links.mend_all();
+  after_fault_duration([this, number = ++network_fault_count_] {
+    if (number == network_fault_count_) {
+      context_.trace.record("links are whole again");
+      context_.network.heal_all();
     }
   });
 }
 
-bool ShippedNemesis::cut_off_one() {
-  cut_unless([](std::size_t from, std::size_t to) { return from != 0 && to != 0; }, &leader_or_any());
+bool Nemesis::isolate_one() {
+  partition([](std::size_t from, std::size_t to) { return from != 0 && to != 0; }, &leader_or_any());
   return true;
 }
 
-bool ShippedNemesis::cut_one_way() {
-  const bool speaks = rng_.coin();
+bool Nemesis::partition_one_way() {
+  const bool is_outbound = rng_.coin();
   const std::size_t size = rng_.between(1, nodes_.size() - 1);
-  cut_unless(
-      [speaks, size](std::size_t from, std::size_t to) {
+  partition(
+      [is_outbound, size](std::size_t from, std::size_t to) {
         const bool crosses = (from < size) != (to < size);
-        return !crosses || (from < size) == speaks;
+        return !crosses || (from < size) == is_outbound;
       },
       &leader_or_any());
   return true;
 }
 
-bool ShippedNemesis::cut_off_leader_with_few() {
-  const ShippedNode* const old = leader();
+bool Nemesis::isolate_leader_in_minority() {
+  const SimulatedNode* const old = leader();
   if (old == nullptr) {
     return false;
   }
-  const std::size_t few = rng_.between(1, (nodes_.size() - 1) / 2);
-  cut_unless([few](std::size_t from, std::size_t to) { return (from < few) == (to < few); }, old);
+  const std::size_t minority_size = rng_.between(1, (nodes_.size() - 1) / 2);
+  partition([minority_size](std::size_t from,
+                            std::size_t to) { return (from < minority_size) == (to < minority_size); },
+            old);
   return true;
 }
 
-bool ShippedNemesis::cut_in_two() {
+bool Nemesis::partition_in_two() {
   const std::size_t size = rng_.between(1, nodes_.size() - 1);
-  cut_unless([size](std::size_t from, std::size_t to) { return (from < size) == (to < size); });
+  partition([size](std::size_t from, std::size_t to) { return (from < size) == (to < size); });
   return true;
 }
 
 // Splits the cluster into two halves that are connected only through node 0.
-bool ShippedNemesis::leave_a_bridge() {
+bool Nemesis::partition_with_bridge() {
   const std::size_t half = nodes_.size() / 2;
-  cut_unless([half](std::size_t from, std::size_t to) {
+  partition([half](std::size_t from, std::size_t to) {
     return from == 0 || to == 0 || (from <= half) == (to <= half);
   });
   return true;
 }
 
 // Node 0 can reach only node 2, and node 1 can reach only node 3. All other nodes are fully connected.
-bool ShippedNemesis::leave_two_leaves() {
-  cut_unless([](std::size_t from, std::size_t to) {
+bool Nemesis::partition_with_two_leaves() {
+  partition([](std::size_t from, std::size_t to) {
     const auto [low, high] = std::minmax(from, to);
     return low >= 2 || high == low + 2;
   });
   return true;
 }
 
-bool ShippedNemesis::spoil(std::uint64_t loss_percent) {
-  const ShippedNode& node = leader_or_any();
+bool Nemesis::degrade_links(std::uint64_t loss_percent) {
+  const SimulatedNode& node = leader_or_any();
   const Duration delay_max = rng_.between(Duration(1'000), kSlowestLink);
-  const bool is_of_all = rng_.coin();
-  const base::NodeId one = any()->id();
+  const bool affects_all = rng_.coin();
+  const base::NodeId one = random_node()->id();
   for (const auto& other : nodes_) {
-    if (other->id() != node.id() && (is_of_all || other->id() == one)) {
-      world_.links.spoil(node.id(), other->id(), delay_max, loss_percent);
-      world_.links.spoil(other->id(), node.id(), delay_max, loss_percent);
+    if (other->id() != node.id() && (affects_all || other->id() == one)) {
+      context_.network.degrade(node.id(), other->id(), delay_max, loss_percent);
+      context_.network.degrade(other->id(), node.id(), delay_max, loss_percent);
     }
   }
-  world_.story.tell_of(node.id(), "has links that take {} ms more and lose {} %", delay_max.count() / 1'000,
-                       loss_percent);
-  later([this, number = ++cuts_] {
-    if (number == cuts_) {
-      world_.links.mend_all();
+  context_.trace.record_for(node.id(), "has links that take {} ms more and lose {} %",
+                            delay_max.count() / 1'000, loss_percent);
+  after_fault_duration([this, number = ++network_fault_count_] {
+    if (number == network_fault_count_) {
+      context_.network.heal_all();
     }
   });
   return true;
 }
 
 // Shrinks a node's send queues, so that at most the first two messages of each loop iteration are sent.
-bool ShippedNemesis::narrow_links() {
-  const ShippedNode& node = leader_or_any();
-  const std::size_t most = rng_.between(0, 2);
+bool Nemesis::limit_send_queues() {
+  const SimulatedNode& node = leader_or_any();
+  const std::size_t max_unsent = rng_.between(0, 2);
   for (const auto& other : nodes_) {
     if (other->id() != node.id() && rng_.chance(70)) {
-      world_.links.narrow(node.id(), other->id(), most);
+      context_.network.limit_send_queue(node.id(), other->id(), max_unsent);
     }
   }
-  world_.story.tell_of(node.id(), "has links that take {} messages at once", most);
-  later([this, number = ++cuts_] {
-    if (number == cuts_) {
-      world_.links.mend_all();
+  context_.trace.record_for(node.id(), "has links that take {} messages at once", max_unsent);
+  after_fault_duration([this, number = ++network_fault_count_] {
+    if (number == network_fault_count_) {
+      context_.network.heal_all();
     }
   });
   return true;
 }
 
-bool ShippedNemesis::reset_connections() {
-  const ShippedNode& node = leader_or_any();
-  const ShippedNode* const other = any();
+bool Nemesis::reset_connections() {
+  const SimulatedNode& node = leader_or_any();
+  const SimulatedNode* const other = random_node();
   if (other == &node) {
     return false;
   }
-  world_.story.tell_of(node.id(), "loses its connections with {}", other->id().value());
-  world_.links.reset(node.id(), other->id());
+  context_.trace.record_for(node.id(), "loses its connections with {}", other->id().value());
+  context_.network.reset(node.id(), other->id());
   return true;
 }
 
 // A real connection never duplicates or reorders messages. The Raft core must tolerate both anyway, because
 // another transport might do so.
-bool ShippedNemesis::double_messages() {
-  const ShippedNode& node = leader_or_any();
+bool Nemesis::duplicate_messages() {
+  const SimulatedNode& node = leader_or_any();
   const std::uint64_t percent = rng_.between(5, 50);
   for (const auto& other : nodes_) {
     if (other->id() != node.id()) {
-      world_.links.echo(node.id(), other->id(), percent);
-      world_.links.echo(other->id(), node.id(), percent);
+      context_.network.delay_and_duplicate(node.id(), other->id(), percent);
+      context_.network.delay_and_duplicate(other->id(), node.id(), percent);
     }
   }
-  world_.story.tell_of(node.id(), "has links that bring {} % of what the cores say late, or twice", percent);
-  later([this, number = ++cuts_] {
-    if (number == cuts_) {
-      world_.links.mend_all();
+  context_.trace.record_for(node.id(), "has links that bring {} % of what the cores say late, or twice",
+                            percent);
+  after_fault_duration([this, number = ++network_fault_count_] {
+    if (number == network_fault_count_) {
+      context_.network.heal_all();
     }
   });
   return true;
@@ -450,22 +455,22 @@ bool ShippedNemesis::double_messages() {
 
 // ---- Disk and clock faults ----
 
-bool ShippedNemesis::stall_disk() {
-  leader_or_any().stall_disk(span());
+bool Nemesis::stall_disk() {
+  leader_or_any().stall_disk(random_duration());
   return true;
 }
 
-bool ShippedNemesis::stall_disk_for_long() {
+bool Nemesis::stall_disk_for_long() {
   leader_or_any().stall_disk(rng_.between(kLongStallMin, kLongStallMax));
   return true;
 }
 
-bool ShippedNemesis::fill_state_disk() {
-  ShippedNode& node = leader_or_any();
-  world_.story.tell_of(node.id(), "has no space left for its state");
+bool Nemesis::fill_state_disk() {
+  SimulatedNode& node = leader_or_any();
+  context_.trace.record_for(node.id(), "has no space left for its state");
   node.fill_state_disk(true);
-  later([this, &node] {
-    world_.story.tell_of(node.id(), "has space again");
+  after_fault_duration([this, &node] {
+    context_.trace.record_for(node.id(), "has space again");
     node.fill_state_disk(false);
   });
   return true;
@@ -473,85 +478,85 @@ bool ShippedNemesis::fill_state_disk() {
 
 // A power failure follows the failed sync. It loses the data of that sync, unless the node has written the
 // data again by then.
-bool ShippedNemesis::fail_state_sync() {
-  ShippedNode& node = leader_or_any();
-  world_.story.tell_of(node.id(), "has a state whose next sync fails");
+bool Nemesis::fail_state_sync() {
+  SimulatedNode& node = leader_or_any();
+  context_.trace.record_for(node.id(), "has a state whose next sync fails");
   node.fail_state_sync();
-  later([this, &node] { end(&node, Death::power_failed); });
+  after_fault_duration([this, &node] { crash_and_restart(&node, CrashKind::power_failed); });
   return true;
 }
 
-bool ShippedNemesis::change_speed(std::uint64_t percent) {
-  ShippedNode* const node = any();
-  world_.story.tell_of(node->id(), "has a clock that runs at {} %", percent);
+bool Nemesis::change_speed(std::uint64_t percent) {
+  SimulatedNode* const node = random_node();
+  context_.trace.record_for(node->id(), "has a clock that runs at {} %", percent);
   node->set_speed(static_cast<std::int64_t>(percent));
-  later([node] { node->set_speed(100); });
+  after_fault_duration([node] { node->set_speed(100); });
   return true;
 }
 
-bool ShippedNemesis::move_wall_clock() {
-  any()->move_wall_clock(std::chrono::milliseconds(rng_.below(20'000)) - std::chrono::seconds(10));
+bool Nemesis::move_wall_clock() {
+  random_node()->move_wall_clock(std::chrono::milliseconds(rng_.below(20'000)) - std::chrono::seconds(10));
   return true;
 }
 
 // ---- Healing ----
 
-void ShippedNemesis::heal(ShippedNode& node) {
+void Nemesis::heal(SimulatedNode& node) {
   node.stall_disk(Duration(0));
   node.fill_state_disk(false);
   node.set_speed(100);
   node.thaw();
-  if (!node.runs()) {
+  if (!node.is_running()) {
     node.start();
   }
 }
 
 // Leaves armed crashes in place, because most snapshots are transferred after healing. Each such crash fires
 // once, and the node restarts soon.
-void ShippedNemesis::heal_all() {
-  world_.story.tell("== healed");
-  world_.links.mend_all();
+void Nemesis::heal_all() {
+  context_.trace.record("== healed");
+  context_.network.heal_all();
   for (const auto& node : nodes_) {
     heal(*node);
   }
 }
 
-void ShippedNemesis::let_live() {
+void Nemesis::cancel_pending_crashes() {
   for (const auto& node : nodes_) {
-    node->spare();
+    node->cancel_pending_crash();
   }
 }
 
-std::vector<ShippedNode*> ShippedNemesis::spare_majority() {
-  std::vector<ShippedNode*> well = operator_.draw_majority();
-  world_.story.tell("== {} of {} nodes are well", well.size(), nodes_.size());
-  for (const ShippedNode* const node : well) {
-    world_.story.tell_of(node->id(), "is well");
+std::vector<SimulatedNode*> Nemesis::heal_only_majority() {
+  std::vector<SimulatedNode*> healthy = operator_.draw_majority();
+  context_.trace.record("== {} of {} nodes are well", healthy.size(), nodes_.size());
+  for (const SimulatedNode* const node : healthy) {
+    context_.trace.record_for(node->id(), "is well");
   }
-  world_.links.mend_all();
-  for (ShippedNode* const node : well) {
+  context_.network.heal_all();
+  for (SimulatedNode* const node : healthy) {
     heal(*node);
   }
   for (const auto& node : nodes_) {
-    if (std::ranges::find(well, node.get()) != well.end()) {
+    if (std::ranges::find(healthy, node.get()) != healthy.end()) {
       continue;
     }
-    const std::uint64_t how = rng_.below(5);
-    if (how == 0) {
-      node->die(Death::killed);
-    } else if (how == 1) {
-      node->freeze(kForGood);
+    const std::uint64_t kind = rng_.below(5);
+    if (kind == 0) {
+      node->crash(CrashKind::killed);
+    } else if (kind == 1) {
+      node->freeze(kForever);
     }
     for (const auto& other : nodes_) {
-      if (other != node && how != 2) {
-        world_.links.cut(node->id(), other->id());
+      if (other != node && kind != 2) {
+        context_.network.cut(node->id(), other->id());
       }
-      if (other != node && how != 3) {
-        world_.links.cut(other->id(), node->id());
+      if (other != node && kind != 3) {
+        context_.network.cut(other->id(), node->id());
       }
     }
   }
-  return well;
+  return healthy;
 }
 
 }  // namespace parley::sim

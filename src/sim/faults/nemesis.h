@@ -20,83 +20,84 @@
 namespace parley::sim {
 
 struct NemesisOptions {
-  std::uint64_t most_deeds = UINT64_MAX;
+  std::uint64_t max_faults = UINT64_MAX;
   bool changes_members = false;
 };
 
-class ShippedNemesis {
+class Nemesis {
  public:
-  using Nodes = std::vector<std::unique_ptr<ShippedNode>>;
+  using Nodes = std::vector<std::unique_ptr<SimulatedNode>>;
 
-  ShippedNemesis(ShippedCluster& cluster, Operator& the_operator, Rng rng, const NemesisOptions& options);
+  Nemesis(SimulatedCluster& cluster, SimulatedOperator& cluster_operator, Rng rng,
+          const NemesisOptions& options);
 
   void start();
   // Stops injecting faults. The faults that are active are no longer undone automatically.
   void stop() {
     has_stopped_ = true;
-    old_copies_.stop();
+    restorer_.stop();
   }
   // Heals just enough nodes to form a majority, and returns those. All other nodes are killed, frozen or
   // partitioned, and stay so until heal_all().
-  [[nodiscard]] std::vector<ShippedNode*> spare_majority();
+  [[nodiscard]] std::vector<SimulatedNode*> heal_only_majority();
   void heal_all();
   // Disarms all pending crashes. Call this after heal_all(), so that no node crashes any more.
-  void let_live();
+  void cancel_pending_crashes();
 
   [[nodiscard]] const Counts& counts() const { return counts_; }
-  [[nodiscard]] std::uint64_t deeds() const { return deeds_; }
+  [[nodiscard]] std::uint64_t fault_count() const { return fault_count_; }
 
   // Returns the names of the faults that are possible in a cluster of this size.
   [[nodiscard]] static std::vector<std::string_view> kinds(std::size_t nodes);
 
  private:
   // Injects one fault. Returns false if the fault is not possible right now.
-  using Act = bool (ShippedNemesis::*)();
-  struct Deed {
+  using Injector = bool (Nemesis::*)();
+  struct Fault {
     std::string_view name;
-    std::size_t nodes;  // The smallest cluster in which the fault is possible.
-    Act act;
+    std::size_t min_nodes;  // The smallest cluster in which the fault is possible.
+    Injector inject;
     bool changes_members = false;
   };
   // Returns true if `from` may send to `to`. Both are indexes into a shuffled list of the nodes.
   using Allowed = std::function<bool(std::size_t from, std::size_t to)>;
-  static const std::vector<Deed>& all_deeds();
+  static const std::vector<Fault>& all_faults();
 
-  void act();
+  void inject_random_fault();
   // Runs `undo` after a random fault duration, unless stop() has been called by then.
-  void later(Scheduler::Action undo);
-  [[nodiscard]] Duration span() { return rng_.between(Duration(5'000), longest_); }
+  void after_fault_duration(Scheduler::Action undo);
+  [[nodiscard]] Duration random_duration() { return rng_.between(Duration(5'000), max_duration_); }
 
-  bool kill() { return end(any(), Death::killed); }
-  bool kill_leader() { return end(leader(), Death::killed); }
-  bool kill_young_leaders();
-  bool fail_power() { return end(any(), Death::power_failed); }
-  bool fail_power_of_leader() { return end(leader(), Death::power_failed); }
+  bool kill() { return crash_and_restart(random_node(), CrashKind::killed); }
+  bool kill_leader() { return crash_and_restart(leader(), CrashKind::killed); }
+  bool kill_new_leaders();
+  bool fail_power() { return crash_and_restart(random_node(), CrashKind::power_failed); }
+  bool fail_power_of_leader() { return crash_and_restart(leader(), CrashKind::power_failed); }
   bool fail_all_power();
-  bool fail_power_among_the_absent();
-  bool die_in_restart();
-  bool die_at_work();
-  bool die_in_snapshot();
-  bool ask_to_stop();
+  bool fail_power_with_others_unreachable();
+  bool crash_during_restart();
+  bool crash_during_disk_work();
+  bool crash_during_snapshot();
+  bool request_stop();
   bool wipe();
-  bool put_old_copy_back() { return old_copies_.begin(*any()); }
+  bool restore_old_copy() { return restorer_.begin(*random_node()); }
   bool add_node() { return operator_.add_node(); }
   bool remove_node() { return operator_.remove_node(); }
   bool transfer_leadership() { return operator_.transfer_leadership(); }
-  bool freeze() { return hang(any()); }
-  bool freeze_leader() { return hang(leader()); }
+  bool freeze() { return freeze_node(random_node()); }
+  bool freeze_leader() { return freeze_node(leader()); }
 
-  bool cut_off_one();
-  bool cut_one_way();
-  bool cut_off_leader_with_few();
-  bool cut_in_two();
-  bool leave_a_bridge();
-  bool leave_two_leaves();
-  bool slow_links() { return spoil(0); }
-  bool lossy_links() { return spoil(rng_.between(5, 50)); }
-  bool narrow_links();
+  bool isolate_one();
+  bool partition_one_way();
+  bool isolate_leader_in_minority();
+  bool partition_in_two();
+  bool partition_with_bridge();
+  bool partition_with_two_leaves();
+  bool slow_links() { return degrade_links(0); }
+  bool lossy_links() { return degrade_links(rng_.between(5, 50)); }
+  bool limit_send_queues();
   bool reset_connections();
-  bool double_messages();
+  bool duplicate_messages();
 
   bool stall_disk();
   bool stall_disk_for_long();
@@ -106,35 +107,35 @@ class ShippedNemesis {
   bool clock_slow() { return change_speed(rng_.between(40, 95)); }
   bool move_wall_clock();
 
-  bool end(ShippedNode* node, Death how);
-  bool doom(ShippedNode& node, DiskWork work);
+  bool crash_and_restart(SimulatedNode* node, CrashKind kind);
+  bool arm_crash(SimulatedNode& node, DiskWork work);
   // Kills each of the next `times` leaders with a term after `term`, shortly after its election. Gives up at
   // `until`.
-  void hunt(std::uint64_t times, std::uint64_t term, Time until);
-  void restart_later(ShippedNode& node);
-  bool hang(ShippedNode* node);
-  bool spoil(std::uint64_t loss_percent);
+  void kill_next_leaders(std::uint64_t times, std::uint64_t term, Time until);
+  void restart_later(SimulatedNode& node);
+  bool freeze_node(SimulatedNode* node);
+  bool degrade_links(std::uint64_t loss_percent);
   bool change_speed(std::uint64_t percent);
   // Shuffles the nodes and cuts every link that `allowed` rejects. If `first` is given, that node gets index
   // 0.
-  void cut_unless(const Allowed& allowed, const ShippedNode* first = nullptr);
-  void heal(ShippedNode& node);
-  [[nodiscard]] ShippedNode* any() { return nodes_[rng_.below(nodes_.size())].get(); }
-  [[nodiscard]] ShippedNode* leader() const;
-  [[nodiscard]] ShippedNode& leader_or_any();
+  void partition(const Allowed& allowed, const SimulatedNode* first = nullptr);
+  void heal(SimulatedNode& node);
+  [[nodiscard]] SimulatedNode* random_node() { return nodes_[rng_.below(nodes_.size())].get(); }
+  [[nodiscard]] SimulatedNode* leader() const;
+  [[nodiscard]] SimulatedNode& leader_or_any();
 
-  ShippedWorld& world_;
+  NodeContext& context_;
   const Nodes& nodes_;
-  Operator& operator_;
+  SimulatedOperator& operator_;
   Rng rng_;
-  OldCopies old_copies_;
-  const std::uint64_t most_deeds_;
-  const Duration pause_max_;  // The longest pause between two faults.
-  const Duration longest_;    // The longest duration of a fault.
-  std::vector<Deed> deeds_of_run_;
+  OldCopyRestorer restorer_;
+  const std::uint64_t max_faults_;
+  const Duration pause_max_;     // The longest pause between two faults.
+  const Duration max_duration_;  // The longest duration of a fault.
+  std::vector<Fault> enabled_faults_;
   Counts counts_;
-  std::uint64_t deeds_ = 0;
-  std::uint64_t cuts_ = 0;  // Only the newest network fault heals the network when it ends.
+  std::uint64_t fault_count_ = 0;
+  std::uint64_t network_fault_count_ = 0;  // Only the newest network fault heals the network when it ends.
   bool has_stopped_ = false;
 };
 

@@ -5,16 +5,16 @@
 namespace parley::sim {
 namespace {
 
-constexpr Duration kYoungest{400'000};
-constexpr Duration kOldest{2'000'000};
-constexpr Duration kHeldUp{400'000};
+constexpr Duration kMinCopyAge{400'000};
+constexpr Duration kMaxCopyAge{2'000'000};
+constexpr Duration kStallTime{400'000};
 // After this long, the nodes have certainly saved their peers' durable positions in their logs.
-constexpr Duration kRemembered{2'500'000};
-constexpr Duration kAway{800'000};
+constexpr Duration kPositionsSavedWithin{2'500'000};
+constexpr Duration kOutageTime{800'000};
 
 }  // namespace
 
-void OldCopies::after(Duration wait, const std::shared_ptr<const Copy>& copy, Later next) {
+void OldCopyRestorer::after(Duration wait, const std::shared_ptr<const Copy>& copy, Step next) {
   cluster_.scheduler.after(wait, [this, copy, next = std::move(next), round = round_] {
     if (round == round_) {
       next(copy);
@@ -22,88 +22,93 @@ void OldCopies::after(Duration wait, const std::shared_ptr<const Copy>& copy, La
   });
 }
 
-bool OldCopies::begin(ShippedNode& node) {
-  if (!node.runs() || wants_peace() || node.log_end().is_none()) {
+bool OldCopyRestorer::begin(SimulatedNode& node) {
+  if (!node.is_running() || needs_quiet_period() || node.log_end().is_none()) {
     return false;
   }
   ++round_;
   const auto copy = std::make_shared<const Copy>(
       Copy{.node = &node, .member = node.member(), .end = node.log_end(), .disk = node.copy_disk()});
-  cluster_.story.tell_of(node.id(), "is copied, its log ends at {}", copy->end.value());
-  after(rng_.between(kYoungest, kOldest), copy, [this](const auto& what) { hold_up_others(what); });
+  cluster_.trace.record_for(node.id(), "is copied, its log ends at {}", copy->end.value());
+  after(rng_.between(kMinCopyAge, kMaxCopyAge), copy,
+        [this](const auto& same_copy) { stall_followers(same_copy); });
   return true;
 }
 
-bool OldCopies::is_as_before(const Copy& copy) const {
-  return copy.node->runs() && copy.node->member() == copy.member;
+bool OldCopyRestorer::is_same_member_running(const Copy& copy) const {
+  return copy.node->is_running() && copy.node->member() == copy.member;
 }
 
 // Stalls the disks of enough followers to form a majority with the copied node. These followers still learn
 // how far that node has stored its log, but they do not store the new entries themselves.
-void OldCopies::hold_up_others(const std::shared_ptr<const Copy>& copy) {
-  const ShippedNode* const leader = cluster_.leader();
-  const std::vector<ShippedNode*> voters = operator_.voters();
-  laggards_.clear();
-  if (!is_as_before(*copy) || leader == nullptr || !operator_.has_what_it_wants() ||
-      cluster_.scheduler.now() < death_until_) {
+void OldCopyRestorer::stall_followers(const std::shared_ptr<const Copy>& copy) {
+  const SimulatedNode* const leader = cluster_.leader();
+  const std::vector<SimulatedNode*> voters = operator_.voters();
+  stalled_followers_.clear();
+  if (!is_same_member_running(*copy) || leader == nullptr || !operator_.is_membership_settled() ||
+      cluster_.scheduler.now() < crash_possible_until_) {
     return;
   }
-  for (ShippedNode* const node : voters) {
-    if (node != copy->node && node != leader && node->runs() && laggards_.size() < voters.size() / 2) {
-      laggards_.push_back(node);
-      node->stall_disk(kHeldUp);
+  for (SimulatedNode* const node : voters) {
+    if (node != copy->node && node != leader && node->is_running() &&
+        stalled_followers_.size() < voters.size() / 2) {
+      stalled_followers_.push_back(node);
+      node->stall_disk(kStallTime);
     }
   }
-  peace_until_ = cluster_.scheduler.now() + kHeldUp + kRemembered;
-  after(kHeldUp - Duration(1'000), copy, [this](const auto& what) { put_back(what); });
+  quiet_until_ = cluster_.scheduler.now() + kStallTime + kPositionsSavedWithin;
+  after(kStallTime - Duration(1'000), copy,
+        [this](const auto& same_copy) { restore_during_outage(same_copy); });
 }
 
 // Cuts the power of all nodes except the stalled followers and restores the copy, so that only rollback
 // detection keeps the outdated majority from electing a leader. If the preconditions no longer hold, tries a
 // restore without the outage.
-void OldCopies::put_back(const std::shared_ptr<const Copy>& copy) {
-  ShippedNode* const leader = cluster_.leader();
-  const bool is_known = laggards_.size() == operator_.voters().size() / 2 &&
-                        std::ranges::all_of(laggards_, [&](const ShippedNode* node) {
-                          return node->runs() && node->knows_of(copy->member) > copy->end;
-                        });
-  if (!is_as_before(*copy) || leader == nullptr || leader == copy->node || !is_known ||
-      !operator_.may_lose_files()) {
-    peace_until_ = Time(0);
-    put_back_alone(*copy);
+void OldCopyRestorer::restore_during_outage(const std::shared_ptr<const Copy>& copy) {
+  SimulatedNode* const leader = cluster_.leader();
+  const bool is_rollback_detectable =
+      stalled_followers_.size() == operator_.voters().size() / 2 &&
+      std::ranges::all_of(stalled_followers_, [&](const SimulatedNode* node) {
+        return node->is_running() && node->known_stored_index(copy->member) > copy->end;
+      });
+  if (!is_same_member_running(*copy) || leader == nullptr || leader == copy->node ||
+      !is_rollback_detectable || !operator_.files_allow_wipe()) {
+    quiet_until_ = Time(0);
+    restore_without_outage(*copy);
     return;
   }
-  for (ShippedNode* const node : cluster_.everybody()) {
-    if (node != copy->node && node->runs() && std::ranges::find(laggards_, node) == laggards_.end()) {
-      cluster_.story.tell_of(node->id(), "has no power");
-      node->die(Death::power_failed);
-      after(kAway, copy, [node](const auto&) {
-        if (!node->runs()) {
+  for (SimulatedNode* const node : cluster_.all_nodes()) {
+    if (node != copy->node && node->is_running() &&
+        std::ranges::find(stalled_followers_, node) == stalled_followers_.end()) {
+      cluster_.trace.record_for(node->id(), "has no power");
+      node->crash(CrashKind::power_failed);
+      after(kOutageTime, copy, [node](const auto&) {
+        if (!node->is_running()) {
           node->start();
         }
       });
     }
   }
-  replace(*copy);
+  restore(*copy);
 }
 
 // Restores the copy only if all other nodes are running and know that its log is too short.
-void OldCopies::put_back_alone(const Copy& copy) {
-  const auto everybody = cluster_.everybody();
-  const bool is_known = std::ranges::all_of(everybody, [&copy](const ShippedNode* node) {
-    return node == copy.node || (node->runs() && node->knows_of(copy.member) > copy.end);
+void OldCopyRestorer::restore_without_outage(const Copy& copy) {
+  const auto nodes = cluster_.all_nodes();
+  const bool is_rollback_detectable = std::ranges::all_of(nodes, [&copy](const SimulatedNode* node) {
+    return node == copy.node || (node->is_running() && node->known_stored_index(copy.member) > copy.end);
   });
-  if (is_known && is_as_before(copy) && cluster_.scheduler.now() >= death_until_ &&
-      operator_.may_lose(*copy.node)) {
-    peace_until_ = cluster_.scheduler.now() + kRemembered;
-    replace(copy);
+  if (is_rollback_detectable && is_same_member_running(copy) &&
+      cluster_.scheduler.now() >= crash_possible_until_ && operator_.may_wipe(*copy.node)) {
+    quiet_until_ = cluster_.scheduler.now() + kPositionsSavedWithin;
+    restore(copy);
   }
 }
 
-void OldCopies::replace(const Copy& copy) {
-  cluster_.story.tell_of(copy.node->id(), "is put back to entry {}", copy.end.value());
-  copy.node->die(Death::power_failed);
-  copy.node->put_back(copy.member, copy.disk);
+void OldCopyRestorer::restore(const Copy& copy) {
+  cluster_.trace.record_for(copy.node->id(), "is put back to entry {}", copy.end.value());
+  copy.node->crash(CrashKind::power_failed);
+  copy.node->restore_disk(copy.member, copy.disk);
   copy.node->start();
 }
 

@@ -13,43 +13,43 @@
 
 namespace parley::sim {
 
-class OldCopies {
+class OldCopyRestorer {
  public:
-  OldCopies(ShippedCluster& cluster, Operator& the_operator, Rng rng)
-      : cluster_(cluster), operator_(the_operator), rng_(rng) {}
+  OldCopyRestorer(SimulatedCluster& cluster, SimulatedOperator& cluster_operator, Rng rng)
+      : cluster_(cluster), operator_(cluster_operator), rng_(rng) {}
 
   // Copies the node's folder now and schedules the restore, which replaces any earlier plan. Returns false if
   // the node is down, has an empty log, or a quiet period is in progress.
-  bool begin(ShippedNode& node);
+  bool begin(SimulatedNode& node);
   // Returns true while the nemesis must not inject other faults. A node saves the durable positions of its
   // peers only after a delay, so a crash in this period could erase the evidence of the rollback.
-  [[nodiscard]] bool wants_peace() const { return cluster_.scheduler.now() < peace_until_; }
+  [[nodiscard]] bool needs_quiet_period() const { return cluster_.scheduler.now() < quiet_until_; }
   // Reports that another fault may crash a node at any time before `until`. No restore begins before then.
-  void expect_death(Time until) { death_until_ = std::max(death_until_, until); }
+  void expect_crash(Time until) { crash_possible_until_ = std::max(crash_possible_until_, until); }
   void stop() { ++round_; }
 
  private:
   struct Copy {
-    ShippedNode* node;
+    SimulatedNode* node;
     raft::Member member;
     raft::Index end;
-    ShippedNode::Disk disk;
+    SimulatedNode::DiskImage disk;
   };
-  using Later = std::function<void(const std::shared_ptr<const Copy>&)>;
+  using Step = std::function<void(const std::shared_ptr<const Copy>&)>;
 
-  void after(Duration wait, const std::shared_ptr<const Copy>& copy, Later next);
-  void hold_up_others(const std::shared_ptr<const Copy>& copy);
-  void put_back(const std::shared_ptr<const Copy>& copy);
-  void put_back_alone(const Copy& copy);
-  void replace(const Copy& copy);
-  [[nodiscard]] bool is_as_before(const Copy& copy) const;
+  void after(Duration wait, const std::shared_ptr<const Copy>& copy, Step next);
+  void stall_followers(const std::shared_ptr<const Copy>& copy);
+  void restore_during_outage(const std::shared_ptr<const Copy>& copy);
+  void restore_without_outage(const Copy& copy);
+  void restore(const Copy& copy);
+  [[nodiscard]] bool is_same_member_running(const Copy& copy) const;
 
-  ShippedCluster& cluster_;
-  Operator& operator_;
+  SimulatedCluster& cluster_;
+  SimulatedOperator& operator_;
   Rng rng_;
-  std::vector<ShippedNode*> laggards_;
-  Time peace_until_{0};
-  Time death_until_{0};
+  std::vector<SimulatedNode*> stalled_followers_;
+  Time quiet_until_{0};
+  Time crash_possible_until_{0};
   std::uint64_t round_ = 0;
 };
 

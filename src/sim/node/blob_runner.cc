@@ -20,10 +20,10 @@ BlobRunner::BlobRunner(Process& process, wal::FileSystem& disk, const std::strin
                        std::uint64_t seed)
     : process_(process),
       last_ask_(seed >> 1U),
-      keeper_(disk, data_folder, static_cast<blobs::Ports&>(*this)) {}
+      blob_service_(disk, data_folder, static_cast<blobs::Environment&>(*this)) {}
 
 void BlobRunner::post(std::move_only_function<void()> task) {
-  process_.later(kBlobTaskDelay, [this, task = std::move(task)]() mutable {
+  process_.schedule(kBlobTaskDelay, [this, task = std::move(task)]() mutable {
     members_.reset();
     task();
     step();
@@ -32,14 +32,14 @@ void BlobRunner::post(std::move_only_function<void()> task) {
 
 void BlobRunner::step() {
   if (readiness_.take_request()) {
-    keeper_.begin_catch_up();
+    blob_service_.begin_catch_up();
   }
-  const blobs::Time next = std::max(keeper_.step(), now() + kBlobStepTime);
-  lacking_ = keeper_.patrol().lacking();
-  readiness_.set_behind(keeper_.is_behind());
+  const blobs::Time next = std::max(blob_service_.step(), now() + kBlobStepTime);
+  missing_blobs_ = blob_service_.scrubber().missing_count();
+  readiness_.set_behind(blob_service_.is_behind());
   if (next < wakes_at_) {
     wakes_at_ = next;
-    process_.later(std::chrono::ceil<Duration>(next - now()), [this, next] {
+    process_.schedule(std::chrono::ceil<Duration>(next - now()), [this, next] {
       if (next == wakes_at_) {
         wakes_at_ = blobs::Time::max();
         members_.reset();
@@ -49,30 +49,30 @@ void BlobRunner::step() {
   }
 }
 
-void BlobRunner::put(const blobs::Blob& blob, Duration limit, blobs::PutDone done) {
-  post([this, blob, limit, done = std::move(done)]() mutable {
-    keeper_.put(blob, now() + limit, std::move(done));
+void BlobRunner::put(const blobs::Blob& blob, Duration timeout, blobs::PutDone done) {
+  post([this, blob, timeout, done = std::move(done)]() mutable {
+    blob_service_.put(blob, now() + timeout, std::move(done));
   });
 }
 
-void BlobRunner::survey(Duration limit, blobs::SurveyDone done) {
-  post([this, limit, done = std::move(done)]() mutable {
-    keeper_.survey({.is_fresh = true}, now() + limit, std::move(done));
+void BlobRunner::survey(Duration timeout, blobs::SurveyDone done) {
+  post([this, timeout, done = std::move(done)]() mutable {
+    blob_service_.survey({.is_fresh = true}, now() + timeout, std::move(done));
   });
 }
 
 void BlobRunner::on_message(base::NodeId from, blobs::Message message) {
-  post([this, from, message = std::move(message)] { keeper_.on_message(from, message); });
+  post([this, from, message = std::move(message)] { blob_service_.on_message(from, message); });
 }
 
 void BlobRunner::on_changed() {
   has_files_ = true;
-  post([this] { keeper_.patrol().notice(); });
+  post([this] { blob_service_.scrubber().schedule_round(); });
 }
 
 void BlobRunner::on_link_changed() {
   if (has_files_) {
-    post([this] { keeper_.patrol().hurry(); });
+    post([this] { blob_service_.scrubber().on_links_changed(); });
   }
 }
 
@@ -84,7 +84,7 @@ void BlobRunner::on_status(const node::NodeStatus& status, std::optional<std::ui
 
 void BlobRunner::describe(node::NodeStatus& status) const {
   status.blob_state = readiness_.state(status.as_of.age_ms);
-  status.lacking_blobs = lacking_;
+  status.missing_blobs = missing_blobs_;
 }
 
 const blobs::Members& BlobRunner::members() {
@@ -95,16 +95,17 @@ const blobs::Members& BlobRunner::members() {
 }
 
 bool BlobRunner::send(base::NodeId to, blobs::Message message) {
-  return formats_.who_know(chat::StateFormat::files).contains(to) &&
+  return formats_.peers_supporting(chat::StateFormat::files).contains(to) &&
          process_.send_now(to, std::move(message));
 }
 
-void BlobRunner::read_named(unsigned first_shelf) {
+void BlobRunner::read_referenced_blobs(unsigned first_bucket) {
   process_.read(node::ReadMode::linearizable, std::chrono::milliseconds(base::kDefaultDeadline_ms),
-                [this, first_shelf](const base::Result<chat::Reader*>& reader, const node::AsOf&) {
-                  auto named = reader ? (*reader)->blobs(first_shelf) : std::unexpected(reader.error());
+                [this, first_bucket](const base::Result<chat::Reader*>& reader, const node::AsOf&) {
+                  auto named =
+                      reader ? (*reader)->referenced_blobs(first_bucket) : std::unexpected(reader.error());
                   post([this, named = named ? std::optional(*std::move(named)) : std::nullopt] {
-                    keeper_.patrol().on_named(named);
+                    blob_service_.scrubber().on_referenced_blobs(named);
                   });
                 });
 }

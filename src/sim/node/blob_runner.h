@@ -14,7 +14,7 @@
 
 namespace parley::sim {
 
-class BlobRunner final : private blobs::Ports {
+class BlobRunner final : private blobs::Environment {
  public:
   // The rest of the simulated process.
   class Process {
@@ -23,17 +23,17 @@ class BlobRunner final : private blobs::Ports {
     [[nodiscard]] virtual blobs::Time steady_now() const = 0;
     [[nodiscard]] virtual const node::NodeStatus& status() const = 0;
     // Runs `action` unless the process has ended by then. A frozen process runs it when it thaws.
-    virtual void later(Duration delay, std::move_only_function<void()> action) = 0;
+    virtual void schedule(Duration delay, std::move_only_function<void()> action) = 0;
     [[nodiscard]] virtual bool send_now(base::NodeId to, node::PeerMessage message) = 0;
-    virtual void read(node::ReadMode mode, Duration limit, node::ReadCallback done) = 0;
+    virtual void read(node::ReadMode mode, Duration timeout, node::ReadCallback done) = 0;
   };
 
   BlobRunner(Process& process, wal::FileSystem& disk, const std::string& data_folder, std::uint64_t seed);
 
   // These correspond to the methods of node::BlobThread.
-  void put(const blobs::Blob& blob, Duration limit, blobs::PutDone done);
-  void survey(Duration limit, blobs::SurveyDone done);
-  void on_hello(const node::Hello& hello) { formats_.heard(hello); }
+  void put(const blobs::Blob& blob, Duration timeout, blobs::PutDone done);
+  void survey(Duration timeout, blobs::SurveyDone done);
+  void on_hello(const node::Hello& hello) { formats_.on_hello(hello); }
   void on_message(base::NodeId from, blobs::Message message);
   void on_changed();
   void on_link_changed();
@@ -44,9 +44,9 @@ class BlobRunner final : private blobs::Ports {
   // blobs::Ports
   [[nodiscard]] blobs::Time now() override { return process_.steady_now(); }
   [[nodiscard]] const blobs::Members& members() override;
-  [[nodiscard]] blobs::AskId next_ask() override { return last_ask_ = last_ask_.next(); }
+  [[nodiscard]] blobs::CorrelationId next_correlation_id() override { return last_ask_ = last_ask_.next(); }
   bool send(base::NodeId to, blobs::Message message) override;
-  void read_named(unsigned first_shelf) override;
+  void read_referenced_blobs(unsigned first_bucket) override;
   void warn(const std::string& /*what*/) override {}
 
   // Schedules `task`, followed by step(), to run after the caller has returned.
@@ -56,12 +56,12 @@ class BlobRunner final : private blobs::Ports {
   Process& process_;
   node::PeerFormats formats_;
   node::BlobReadiness readiness_;
-  blobs::AskId last_ask_;
+  blobs::CorrelationId last_ask_;
   std::optional<blobs::Members> members_;  // Cached for the duration of one step.
   bool has_files_ = false;
-  std::uint64_t lacking_ = 0;
+  std::uint64_t missing_blobs_ = 0;
   blobs::Time wakes_at_ = blobs::Time::max();
-  blobs::Keeper keeper_;
+  blobs::BlobService blob_service_;
 };
 
 }  // namespace parley::sim

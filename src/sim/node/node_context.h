@@ -24,7 +24,7 @@
 namespace parley::sim {
 
 // A deliberate bug that the simulator can switch on, so that a test can verify that a checker finds it.
-enum class ShippedPlant : std::uint8_t {
+enum class PlantedBug : std::uint8_t {
   none,
   lying_disk,           // The disk reports syncs as successful but makes nothing durable.
   persisted_early,      // A batch is reported as stored while it is still being written.
@@ -39,49 +39,49 @@ enum class ShippedPlant : std::uint8_t {
 // A monotonic clock that can run faster or slower than virtual time. It never jumps.
 class DriftingClock {
  public:
-  [[nodiscard]] Duration at(Time now) const { return shown_ + (now - since_) * speed_percent_ / 100; }
+  [[nodiscard]] Duration at(Time now) const { return reading_ + (now - since_) * speed_percent_ / 100; }
   void set_speed(Time now, std::int64_t percent) {
-    shown_ = at(now);
+    reading_ = at(now);
     since_ = now;
     speed_percent_ = percent;
   }
   // Returns how much virtual time must pass for this clock to advance by `amount`. The result is at least 1
   // µs.
-  [[nodiscard]] Duration until(Duration more) const {
-    return std::max(Duration(1), more * 100 / speed_percent_ + Duration(1));
+  [[nodiscard]] Duration time_to_advance(Duration amount) const {
+    return std::max(Duration(1), amount * 100 / speed_percent_ + Duration(1));
   }
 
  private:
   Time since_{0};
-  Duration shown_{0};
+  Duration reading_{0};
   std::int64_t speed_percent_ = 100;
 };
 
 // The range of times that one log write takes, including its sync.
-struct WriteTime {
+struct WriteLatency {
   Duration shortest{80};
   Duration longest{3'000};
 };
 
 // Retains so little log that a node needs a snapshot even after a brief absence.
-inline constexpr node::LogRetention kShortLog{.keep_bytes = 16'384, .keep_entries = 16, .most_bytes = 32'768};
+inline constexpr node::LogRetention kShortLog{.keep_bytes = 16'384, .keep_entries = 16, .max_bytes = 32'768};
 
-struct ShippedWorld {
+struct NodeContext {
   Scheduler& scheduler;
-  Links& links;
-  History& history;
-  Ledger& ledger;
-  CoreWatch& cores;
-  const Story& story;
+  SimulatedNetwork& network;
+  HistoryChecker& history;
+  LogChecker& log_checker;
+  ConsensusChecker& consensus_checker;
+  const Trace& trace;
   std::vector<node::ListedNode> listed;  // The node's --cluster list.
   // The --join addresses of a node that is added later, instead of `listed`.
   std::vector<std::string> join{};
   raft::FlowConfig flow;
-  WriteTime log_write;
+  WriteLatency log_write;
   node::LogRetention retention = kShortLog;
-  raft::StewardshipLimits stewardship{};
+  raft::MembershipPolicyLimits membership_policy{};
   bool has_priorities = false;  // If true, each node's priority equals its id.
-  ShippedPlant plant = ShippedPlant::none;
+  PlantedBug planted_bug = PlantedBug::none;
   DriftingClock clock;
 
   [[nodiscard]] node::SteadyTime now() const {

@@ -15,10 +15,10 @@ namespace parley::sim {
 namespace {
 
 constexpr std::chrono::milliseconds kTick{20};
-constexpr std::size_t kMostReadBytes = 64UL * 1024;
+constexpr std::size_t kMaxReadBytes = 64UL * 1024;
 constexpr Duration kSealAfter{10'000};
 
-bool is_of_election(const raft::Message& message) {
+bool is_election_message(const raft::Message& message) {
   return std::visit(
       []<class Body>(const Body&) {
         return std::is_same_v<Body, raft::PreVoteRequest> || std::is_same_v<Body, raft::PreVoteResponse> ||
@@ -40,23 +40,23 @@ std::vector<raft::StorageBatch> batches_of(const std::vector<node::LogJob>& jobs
 
 }  // namespace
 
-ShippedNode::Life::Life(ShippedNode& home, node::OpenedFolder folder)
-    : home_(home),
-      world_(home.world_),
+SimulatedNode::Life::Life(SimulatedNode& owner, node::DataFolder folder)
+    : owner_(owner),
+      context_(owner.context_),
       folder_(std::move(folder)),
-      self_{home.id_, folder_.recovered.incarnation},
-      process_(home.rng_.next() | 1U),
+      self_{owner.id_, folder_.recovered.incarnation},
+      process_id_(owner.rng_.next() | 1U),
       cluster_id_(folder_.cluster_id()),
       log_jobs_(folder_.log),
-      snapshots_(*home.disk_, home.folder_, home.sqlite_disk_->vfs()),
+      snapshots_(*owner.disk_, owner.folder_, owner.sqlite_disk_->vfs()),
       state_file_(folder_.state_options),
-      admission_(self_, world_.listed, folder_.cluster_id(), {}),
-      applier_(std::move(folder_.state), folder_.why_no_state, state_file_, {}, folder_.applied(), *this,
-               progress_, freshness_, world_.now()),
-      loop_(make_core(), folder_.founding, folder_.last_stamp,
-            {.listed = world_.listed,
-             .join = world_.join,
-             .only_joins = folder_.only_joins,
+      admission_(self_, context_.listed, folder_.cluster_id(), {}),
+      applier_(std::move(folder_.state), folder_.state_error, state_file_, {}, folder_.applied(), *this,
+               progress_, freshness_, context_.now()),
+      loop_(make_core(), folder_.bootstrap, folder_.last_timestamp,
+            {.cluster_list = context_.listed,
+             .join = context_.join,
+             .must_join = folder_.must_join,
              .addresses = {.node = self_.id,
                            .incarnation = self_.incarnation,
                            .peer_address = peer_address_of(self_.id),
@@ -67,70 +67,71 @@ ShippedNode::Life::Life(ShippedNode& home, node::OpenedFolder folder)
              .reads = {},
              .calls = {},
              .priority = priority(),
-             .stewardship = world_.stewardship,
-             .retention = world_.retention,
+             .membership_policy = context_.membership_policy,
+             .retention = context_.retention,
              .state_file = folder_.state_file,
-             .stored_places = folder_.recovered.peers_stored,
-             .first_forward_id = home.rng_.next() >> 1U},
-            *this, admission_, progress_, std::make_shared<node::Places>(1'000), world_.now()) {}
+             .durable_positions = folder_.recovered.peer_positions,
+             .first_forward_id = owner.rng_.next() >> 1U},
+            *this, admission_, progress_, std::make_shared<node::Permits>(1'000), context_.now()) {}
 
-raft::Core ShippedNode::Life::make_core() {
-  raft::FlowConfig flow = world_.flow;
-  if (world_.plant == ShippedPlant::endless_queue) {
+raft::Core SimulatedNode::Life::make_core() {
+  raft::FlowConfig flow = context_.flow;
+  if (context_.planted_bug == PlantedBug::endless_queue) {
     flow.max_unapplied_bytes = SIZE_MAX;
   }
-  return {raft::Config{.self = self_, .flow = flow, .seed = home_.rng_.next()},
+  return {raft::Config{.self = self_, .flow = flow, .seed = owner_.rng_.next()},
           std::move(folder_.recovered.log), folder_.applied()};
 }
 
-node::Hello ShippedNode::Life::hello(const base::ClusterId& cluster_id) const {
+node::Hello SimulatedNode::Life::hello(const base::ClusterId& cluster_id) const {
   return {.cluster_id = cluster_id,
           .self = self_,
           .peer_address = peer_address_of(self_.id),
-          .founders = world_.listed,
-          .process = process_,
+          .cluster_list = context_.listed,
+          .process_run_id = process_id_,
           .newest_command = chat::kNewestCommand,
           .peer_protocol = node::kPeerProtocol,
           .priority = priority()};
 }
 
-void ShippedNode::Life::later(Duration delay, Action action) {
-  world_.scheduler.after(delay, [this, alive = std::weak_ptr(alive_), action = std::move(action)]() mutable {
-    if (alive.expired()) {
-      return;
-    }
-    if (is_frozen_) {
-      backlog_.push_back(std::move(action));
-      return;
-    }
-    action();
-    if (home_.is_doomed() && !std::exchange(is_ending_, true)) {
-      world_.scheduler.after(Duration(0), [&home = home_, alive = std::weak_ptr(alive_)] {
-        if (!alive.expired()) {
-          home.die(home.doom_->how);
-          home.start_again();
+void SimulatedNode::Life::schedule(Duration delay, Action action) {
+  context_.scheduler.after(
+      delay, [this, alive = std::weak_ptr(alive_), action = std::move(action)]() mutable {
+        if (alive.expired()) {
+          return;
+        }
+        if (is_frozen_) {
+          backlog_.push_back(std::move(action));
+          return;
+        }
+        action();
+        if (owner_.is_crashing() && !std::exchange(is_crash_scheduled_, true)) {
+          context_.scheduler.after(Duration(0), [&owner = owner_, alive = std::weak_ptr(alive_)] {
+            if (!alive.expired()) {
+              owner.crash(owner.pending_crash_->kind);
+              owner.restart_later();
+            }
+          });
         }
       });
-    }
-  });
 }
 
-void ShippedNode::Life::freeze(Duration span) {
+void SimulatedNode::Life::freeze(Duration duration) {
   is_frozen_ = true;
-  world_.links.freeze(self_.id, true);
-  world_.scheduler.after(span, [this, alive = std::weak_ptr(alive_), freeze = ++freezes_] {
+  context_.network.freeze(self_.id, true);
+  context_.scheduler.after(duration, [this, alive = std::weak_ptr(alive_), freeze = ++freezes_] {
     if (!alive.expired() && freeze == freezes_) {
       thaw();
     }
   });
 }
 
-void ShippedNode::Life::thaw() {
+void SimulatedNode::Life::thaw() {
   if (!is_frozen_) {
     return;
   }
   is_frozen_ = false;
-  world_.links.freeze(self_.id, false);
+  context_.network.freeze(self_.id, false);
   for (Action& action : std::exchange(backlog_, {})) {
     action();
   }
@@ -138,52 +139,53 @@ void ShippedNode::Life::thaw() {
 
 // ---- The simulated core loop ----
 
-void ShippedNode::Life::post(node::CoreEvent event) {
+void SimulatedNode::Life::post(node::CoreEvent event) {
   inbox_.push_back(std::move(event));
-  if (!std::exchange(has_turn_, true)) {
-    later(home_.rng_.between(Duration(0), Duration(300)), [this] {
-      has_turn_ = false;
-      take_turn();
+  if (!std::exchange(is_iteration_scheduled_, true)) {
+    schedule(owner_.rng_.between(Duration(0), Duration(300)), [this] {
+      is_iteration_scheduled_ = false;
+      run_iteration();
     });
   }
 }
 
-void ShippedNode::Life::take_turn() {
-  loop_.turn(std::exchange(inbox_, {}), world_.now());
-  world_.cores.turned(self_, loop_.core());
-  const auto wait = std::chrono::ceil<Duration>(loop_.next_wakeup() - world_.now());
-  later(world_.clock.until(wait), [this, turn = ++turns_] {
-    if (turn == turns_) {
-      take_turn();
+void SimulatedNode::Life::run_iteration() {
+  loop_.run_iteration(std::exchange(inbox_, {}), context_.now());
+  context_.consensus_checker.after_iteration(self_, loop_.core());
+  const auto wait = std::chrono::ceil<Duration>(loop_.next_wakeup() - context_.now());
+  schedule(context_.clock.time_to_advance(wait), [this, iteration = ++iterations_] {
+    if (iteration == iterations_) {
+      run_iteration();
     }
   });
 }
 
-void ShippedNode::Life::publish(node::NodeStatus status, std::int64_t, node::SteadyTime) {
+void SimulatedNode::Life::publish_status(node::NodeStatus status, std::int64_t, node::SteadyTime) {
   if (status.is_leader && (!status_.is_leader || status_.term != status.term)) {
-    world_.story.tell_of(self_.id, "leads term {}, its log ends at {}", status.term, status.log_entries);
+    context_.trace.record_for(self_.id, "leads term {}, its log ends at {}", status.term, status.log_entries);
   } else if (status_.is_leader && !status.is_leader) {
-    world_.story.tell_of(self_.id, "leads no more, now in term {}", status.term);
+    context_.trace.record_for(self_.id, "leads no more, now in term {}", status.term);
   }
-  blobs_.on_status(status, freshness_.age_ms(freshness_.asked_at()));
+  blobs_.on_status(status, freshness_.age_ms(freshness_.current_as_of()));
   status_ = std::move(status);
-  if (home_.runs() && home_.status_observer_) {  // The first status is published during construction.
-    home_.status_observer_(home_);
+  if (owner_.is_running() && owner_.status_observer_) {  // The first status is published during construction.
+    owner_.status_observer_(owner_);
   }
 }
 
-node::NodeStatus ShippedNode::Life::full_status() const {
+node::NodeStatus SimulatedNode::Life::full_status() const {
   node::NodeStatus status = status_;
-  status.as_of.age_ms = freshness_.age_ms(freshness_.asked_at());
-  if (world_.plant != ShippedPlant::ready_without_files) {
+  status.as_of.age_ms = freshness_.age_ms(freshness_.current_as_of());
+  if (context_.planted_bug != PlantedBug::ready_without_files) {
     blobs_.describe(status);
   }
   return status;
 }
 
-void ShippedNode::Life::on_messages(const node::Speaker& from, std::vector<node::PeerMessage> messages) {
-  const bool is_deaf = world_.plant == ShippedPlant::deaf_after_restart && home_.lives_ > 1;
-  if (!admission_.may_speak(from) || is_deaf) {
+void SimulatedNode::Life::on_messages(const node::PeerIdentity& from,
+                                      std::vector<node::PeerMessage> messages) {
+  const bool is_deaf = context_.planted_bug == PlantedBug::deaf_after_restart && owner_.process_runs_ > 1;
+  if (!admission_.is_accepted_process(from) || is_deaf) {
     return;
   }
   for (node::PeerMessage& message : messages) {
@@ -191,149 +193,150 @@ void ShippedNode::Life::on_messages(const node::Speaker& from, std::vector<node:
       blobs_.on_message(from.member.id, std::move(*blob));
     }
   }
-  post(node::PeerSaid{from.member, std::move(messages), {}});
+  post(node::PeerMessagesReceived{from.member, std::move(messages), {}});
 }
 
-std::expected<void, std::string> ShippedNode::Life::on_hello(const node::Hello& hello) {
+std::expected<void, std::string> SimulatedNode::Life::on_hello(const node::Hello& hello) {
   auto admitted = admission_.check(hello);
   if (admitted) {
     blobs_.on_hello(hello);
   }
-  post(node::HelloHeard{hello, admitted.has_value()});
+  post(node::HelloReceived{hello, admitted.has_value()});
   return admitted;
 }
 
-void ShippedNode::Life::founded(const raft::Founding& founding) {
-  cluster_id_ = founding.cluster_id;
-  if (folder_.only_joins) {
+void SimulatedNode::Life::on_bootstrapped(const raft::BootstrapRecord& record) {
+  cluster_id_ = record.cluster_id;
+  if (folder_.must_join) {
     // A crash may leave the join-only marker on disk. That is harmless, because the marker is ignored once
     // the log has entries.
-    [[maybe_unused]] const auto noted = node::note_joined(*home_.disk_, home_.folder_);
+    [[maybe_unused]] const auto noted = node::clear_join_marker(*owner_.disk_, owner_.folder_);
   }
-  if (!folder_.founding) {
-    world_.links.set_hello(hello(founding.cluster_id));
+  if (!folder_.bootstrap) {
+    context_.network.set_hello(hello(record.cluster_id));
   }
 }
 
-node::FoundingSecrets ShippedNode::Life::make_secrets() {
-  node::FoundingSecrets secrets{.cluster_id = {}, .state_seed = std::string(32, 's')};
+node::BootstrapSecrets SimulatedNode::Life::make_bootstrap_secrets() {
+  node::BootstrapSecrets secrets{.cluster_id = {}, .state_seed = std::string(32, 's')};
   for (std::uint8_t& byte : secrets.cluster_id.bytes) {
-    byte = static_cast<std::uint8_t>(home_.rng_.next() | 1U);
+    byte = static_cast<std::uint8_t>(owner_.rng_.next() | 1U);
   }
   return secrets;
 }
 
-void ShippedNode::Life::ask_nodes() {
+void SimulatedNode::Life::read_announced_addresses() {
   read(node::ReadMode::stale, Duration(10'000'000),
        [this](base::Result<chat::Reader*> reader, const node::AsOf&) {
          if (reader) {
            if (auto nodes = (*reader)->nodes()) {
-             post(node::NodesKnown{std::move(*nodes)});
+             post(node::AnnouncedAddressesRead{std::move(*nodes)});
            }
          }
        });
 }
 
 // Every Raft message is checked, but only election messages are traced.
-bool ShippedNode::Life::send(base::NodeId to, node::PeerMessage message) {
-  if (const auto* said = std::get_if<node::RaftMessage>(&message)) {
-    world_.ledger.says(said->message);
-    if (is_of_election(said->message)) {
-      world_.story.tell_of(self_.id, "says {}", raft::describe(said->message));
+bool SimulatedNode::Life::send(base::NodeId to, node::PeerMessage message) {
+  if (const auto* raft_message = std::get_if<node::RaftMessage>(&message)) {
+    context_.log_checker.on_send(raft_message->message);
+    if (is_election_message(raft_message->message)) {
+      context_.trace.record_for(self_.id, "says {}", raft::describe(raft_message->message));
     }
   }
-  return world_.links.send(self_.id, to, std::move(message));
+  return context_.network.send(self_.id, to, std::move(message));
 }
 
 // ---- The simulated disk thread ----
 
-bool ShippedNode::Life::store(raft::StorageBatch& batch) {
-  if (world_.plant == ShippedPlant::persisted_early) {
-    post(node::Persisted{batch.number});
+bool SimulatedNode::Life::store(raft::StorageBatch& batch) {
+  if (context_.planted_bug == PlantedBug::persisted_early) {
+    post(node::BatchPersisted{batch.number});
   }
-  world_.ledger.is_to_store(batch);
+  context_.log_checker.on_batch_submitted(batch);
   for (const raft::Entry& entry : batch.entries) {
-    if (const auto brought = raft::configuration_of(entry); brought && *brought) {
-      world_.story.tell_of(self_.id, "has the members {} as of {}", raft::describe(**brought),
-                           entry.index.value());
-      if (raft::is_joint(**brought)) {
-        world_.history.meets("members_joint");
+    if (const auto configuration = raft::configuration_of(entry); configuration && *configuration) {
+      context_.trace.record_for(self_.id, "has the members {} as of {}", raft::describe(**configuration),
+                                entry.index.value());
+      if (raft::is_joint(**configuration)) {
+        context_.history.count_event("members_joint");
       }
     }
   }
-  waiting_.emplace_back(std::move(batch));
+  queued_log_jobs_.emplace_back(std::move(batch));
   write_log();
   return true;
 }
 
-void ShippedNode::Life::write_log() {
-  if (!writing_.empty() || waiting_.empty()) {
+void SimulatedNode::Life::write_log() {
+  if (!active_log_jobs_.empty() || queued_log_jobs_.empty()) {
     return;
   }
-  writing_ = std::exchange(waiting_, {});
-  later(home_.rng_.between(world_.log_write.shortest, world_.log_write.longest),
-        [this] { finish_writing(); });
+  active_log_jobs_ = std::exchange(queued_log_jobs_, {});
+  schedule(owner_.rng_.between(context_.log_write.shortest, context_.log_write.longest),
+           [this] { finish_writing(); });
 }
 
-void ShippedNode::Life::finish_writing() {
-  if (world_.scheduler.now() < home_.disk_stalled_until_) {
-    later(home_.disk_stalled_until_ - world_.scheduler.now(), [this] { finish_writing(); });
+void SimulatedNode::Life::finish_writing() {
+  if (context_.scheduler.now() < owner_.disk_stalled_until_) {
+    schedule(owner_.disk_stalled_until_ - context_.scheduler.now(), [this] { finish_writing(); });
     return;
   }
-  meet_end_in(writing_);
-  const std::vector<raft::StorageBatch> batches = batches_of(writing_);
-  const auto stored = log_jobs_.run(std::exchange(writing_, {}));
-  if (!works(stored)) {
-    world_.ledger.cut_short(self_, batches);
+  begin_disk_work_for(active_log_jobs_);
+  const std::vector<raft::StorageBatch> batches = batches_of(active_log_jobs_);
+  const auto stored = log_jobs_.run(std::exchange(active_log_jobs_, {}));
+  if (!succeeded(stored)) {
+    context_.log_checker.on_write_interrupted(self_, batches);
     return;
   }
-  world_.ledger.stored(self_, batches);
+  context_.log_checker.on_stored(self_, batches);
   if (*stored) {
-    post(node::Persisted{**stored});
+    post(node::BatchPersisted{**stored});
   }
-  if (log_jobs_.has_covered() && !works(log_jobs_.delete_covered())) {
+  if (log_jobs_.has_obsolete_segments() && !succeeded(log_jobs_.delete_obsolete_segment())) {
     return;
   }
   write_log();
-  if (writing_.empty()) {
-    later(kSealAfter, [this] {
-      if (writing_.empty()) {
-        [[maybe_unused]] const bool is_sealed = works(folder_.log.seal());
+  if (active_log_jobs_.empty()) {
+    schedule(kSealAfter, [this] {
+      if (active_log_jobs_.empty()) {
+        [[maybe_unused]] const bool is_sealed = succeeded(folder_.log.seal());
       }
     });
   }
 }
 
-void ShippedNode::Life::meet_end_in(const std::vector<node::LogJob>& jobs) {
-  home_.meet(DiskWork::writes_log);
+void SimulatedNode::Life::begin_disk_work_for(const std::vector<node::LogJob>& jobs) {
+  owner_.begin_disk_work(DiskWork::writes_log);
   for (const node::LogJob& job : jobs) {
     if (std::holds_alternative<raft::CompactionPoint>(job)) {
-      home_.meet(DiskWork::compacts_log);
+      owner_.begin_disk_work(DiskWork::compacts_log);
     } else if (const auto* batch = std::get_if<raft::StorageBatch>(&job); batch && batch->installed) {
-      home_.meet(DiskWork::installs_snapshot);
+      owner_.begin_disk_work(DiskWork::installs_snapshot);
     }
   }
 }
 
-bool ShippedNode::Life::compact(const raft::CompactionPoint& point) {
-  world_.history.meets("log_compacted");
-  waiting_.emplace_back(point);
+bool SimulatedNode::Life::compact(const raft::CompactionPoint& point) {
+  context_.history.count_event("log_compacted");
+  queued_log_jobs_.emplace_back(point);
   write_log();
   return true;
 }
 
-bool ShippedNode::Life::fetch(raft::FetchRequest& request) {
-  later(home_.rng_.between(Duration(50), Duration(1'000)), [this, request = std::move(request)]() mutable {
-    auto entries = folder_.log.read(request.first, request.max_size_bytes);
-    if (works(entries)) {
-      post(node::Fetched{std::move(request), std::move(*entries)});
-    }
-  });
+bool SimulatedNode::Life::fetch(raft::FetchRequest& request) {
+  schedule(owner_.rng_.between(Duration(50), Duration(1'000)),
+           [this, request = std::move(request)]() mutable {
+             auto entries = folder_.log.read(request.first, request.max_size_bytes);
+             if (succeeded(entries)) {
+               post(node::EntriesFetched{std::move(request), std::move(*entries)});
+             }
+           });
   return true;
 }
 
-std::expected<std::vector<raft::Entry>, std::string> ShippedNode::Life::read_log(base::Position first) {
-  auto entries = folder_.log.read(first, kMostReadBytes);
+std::expected<std::vector<raft::Entry>, std::string> SimulatedNode::Life::read_log(base::Position first) {
+  auto entries = folder_.log.read(first, kMaxReadBytes);
   if (!entries) {
     return std::unexpected(entries.error().describe());
   }
@@ -342,67 +345,68 @@ std::expected<std::vector<raft::Entry>, std::string> ShippedNode::Life::read_log
 
 // ---- The simulated apply thread ----
 
-bool ShippedNode::Life::apply(node::ApplyBatch& batch) {
-  if (home_.rng_.chance(2)) {
+bool SimulatedNode::Life::apply(node::ApplyBatch& batch) {
+  if (owner_.rng_.chance(2)) {
     return false;  // Simulates a full queue.
   }
-  if (world_.plant == ShippedPlant::skip_entry && home_.rng_.chance(1) && !batch.items.empty()) {
+  if (context_.planted_bug == PlantedBug::skip_entry && owner_.rng_.chance(1) && !batch.items.empty()) {
     batch.items.pop_back();
   }
   for (const node::ApplyItem& item : batch.items) {
     to_apply_bytes_ += item.entry.data.size_bytes();
-    world_.ledger.waits(self_, to_apply_bytes_, item.entry.data.size_bytes());
+    context_.log_checker.on_apply_queued(self_, to_apply_bytes_, item.entry.data.size_bytes());
   }
   to_apply_.push_back(std::move(batch));
-  later(home_.rng_.between(Duration(20), Duration(500)), [this] { work(); });
+  schedule(owner_.rng_.between(Duration(20), Duration(500)), [this] { run_applier(); });
   return true;
 }
 
-void ShippedNode::Life::work() {
-  home_.meet(DiskWork::commits_state);
+void SimulatedNode::Life::run_applier() {
+  owner_.begin_disk_work(DiskWork::commits_state);
   to_apply_bytes_ = 0;
   for (node::ApplyBatch& batch : std::exchange(to_apply_, {})) {
     if (batch.change) {
-      world_.history.meets("snapshot_taken");
-      world_.ledger.takes_state(self_, batch.change->position);
-      home_.state_file_ = batch.change->file;
-      applier_.change_state(*batch.change, world_.now());
+      context_.history.count_event("snapshot_taken");
+      context_.log_checker.on_snapshot_installed(self_, batch.change->position);
+      owner_.state_file_ = batch.change->file;
+      applier_.switch_state(*batch.change, context_.now());
     }
     for (const node::ApplyItem& item : batch.items) {
-      world_.history.applies(self_.id, item.entry);
-      world_.ledger.applies(self_, item.entry);
+      context_.history.on_apply(self_.id, item.entry);
+      context_.log_checker.on_apply(self_, item.entry);
     }
     if (!batch.items.empty()) {
-      applier_.apply(std::move(batch.items), world_.now());
+      applier_.apply(std::move(batch.items), context_.now());
     }
     for (node::ReadyReads& ready : batch.ready) {
-      applier_.serve(std::move(ready), world_.now());
+      applier_.enqueue_reads(std::move(ready), context_.now());
     }
   }
-  applier_.idle(world_.now());
-  compare_state();
-  const auto wait = std::chrono::ceil<Duration>(applier_.next_wakeup(world_.now()) - world_.now());
-  later(world_.clock.until(wait), [this, work_number = ++works_] {
-    if (work_number == works_) {
-      work();
+  applier_.run_pending_work(context_.now());
+  check_committed_state();
+  const auto wait = std::chrono::ceil<Duration>(applier_.next_wakeup(context_.now()) - context_.now());
+  schedule(context_.clock.time_to_advance(wait), [this, run_number = ++applier_runs_] {
+    if (run_number == applier_runs_) {
+      run_applier();
     }
   });
 }
 
-void ShippedNode::Life::compare_state() {
+void SimulatedNode::Life::check_committed_state() {
   const std::uint64_t committed = progress_.committed.load();
-  if (committed == std::exchange(compared_, committed)) {
+  if (committed == std::exchange(last_checked_position_, committed)) {
     return;
   }
-  if (const std::uint64_t opening = state_file_.opening(); opening != std::exchange(look_opening_, opening)) {
-    state_look_.look_at(state_file_.options());
+  if (const std::uint64_t opening = state_file_.generation();
+      opening != std::exchange(hash_reader_opening_, opening)) {
+    hash_reader_.reopen(state_file_.options());
   }
-  if (const auto seen = state_look_.look()) {
-    world_.history.commits(self_.id, seen->applied, seen->hash);
+  if (const auto seen = hash_reader_.read()) {
+    context_.history.on_state_committed(self_.id, seen->applied, seen->hash);
     // Compaction relies on the position that the node reports as committed, so the file must have at least
     // that. It may have more, if a sync failed after a commit.
     if (seen->applied.value() < committed) {
-      world_.history.report(
+      context_.history.report_violation(
           fmt::format("node {} says that its state is committed up to {}, and it is up to {}",
                       self_.id.value(), committed, seen->applied.value()));
     }
@@ -411,22 +415,22 @@ void ShippedNode::Life::compare_state() {
 
 // ---- The simulated snapshot thread ----
 
-bool ShippedNode::Life::work_on_snapshot(node::SnapshotJob& job) {
-  if (home_.rng_.chance(2)) {
+bool SimulatedNode::Life::submit_snapshot_job(node::SnapshotJob& job) {
+  if (owner_.rng_.chance(2)) {
     return false;  // Simulates a full queue.
   }
   snapshot_jobs_.push_back(std::move(job));
-  later(home_.rng_.between(Duration(50), Duration(2'000)), [this] {
-    home_.meet(DiskWork::takes_snapshot);
+  schedule(owner_.rng_.between(Duration(50), Duration(2'000)), [this] {
+    owner_.begin_disk_work(DiskWork::receives_snapshot);
     auto outcome = snapshots_.run(std::move(snapshot_jobs_.front()));
     snapshot_jobs_.pop_front();
     std::visit(
-        [this]<class What>(What& what) {
-          if constexpr (std::is_same_v<What, node::SnapshotFiles::ToSend>) {
-            static_cast<void>(send(what.to.id, std::move(what.piece)));
+        [this]<class What>(What& result) {
+          if constexpr (std::is_same_v<What, node::SnapshotFiles::OutgoingPiece>) {
+            static_cast<void>(send(result.to.id, std::move(result.piece)));
             flush();
           } else if constexpr (!std::is_same_v<What, std::monostate>) {
-            post(std::move(what));
+            post(std::move(result));
           }
         },
         outcome);
@@ -434,35 +438,35 @@ bool ShippedNode::Life::work_on_snapshot(node::SnapshotJob& job) {
   return true;
 }
 
-bool ShippedNode::Life::copy_state(std::uint64_t id, const std::string& file) {
-  later(home_.rng_.between(Duration(20), Duration(500)), [this, id, file] {
-    applier_.copy_state(id, file, world_.now());
-    work();
+bool SimulatedNode::Life::copy_state(std::uint64_t id, const std::string& file) {
+  schedule(owner_.rng_.between(Duration(20), Duration(500)), [this, id, file] {
+    applier_.copy_state(id, file, context_.now());
+    run_applier();
   });
   return true;
 }
 
 // ---- The simulated reader thread ----
 
-void ShippedNode::Life::answer(node::PendingRead read) {
-  const auto asked_at = freshness_.asked_at();
-  if (std::exchange(reader_opening_, state_file_.opening()) != state_file_.opening()) {
+void SimulatedNode::Life::answer(node::PendingRead read) {
+  const auto asked_at = freshness_.current_as_of();
+  if (std::exchange(reader_opening_, state_file_.generation()) != state_file_.generation()) {
     reader_.reset();
   }
   if (!reader_) {
     auto opened = chat::Reader::open(state_file_.options());
     if (!opened) {
-      fail(read, base::NodeTrouble::state_unreadable, opened.error().what);
+      fail(read, base::NodeProblem::state_unreadable, opened.error().what);
       return;
     }
     reader_ = std::move(*opened);
   }
   if (const auto begun = reader_->begin(); !begun) {
-    fail(read, base::NodeTrouble::state_unreadable, begun.error().what);
+    fail(read, base::NodeProblem::state_unreadable, begun.error().what);
     return;
   }
-  if (reader_->applied() < read.needs) {
-    world_.history.report("a read is handed over before the state has what it needs");
+  if (reader_->applied() < read.min_position) {
+    context_.history.report_violation("a read is handed over before the state has what it needs");
   }
   read.done(reader_.get(), {.position = reader_->applied(),
                             .age_ms = freshness_.age_ms(asked_at),
@@ -472,26 +476,31 @@ void ShippedNode::Life::answer(node::PendingRead read) {
 
 // ---- Client requests ----
 
-void ShippedNode::Life::write(const chat::Command& command, Duration limit, node::WriteCallback done) {
+void SimulatedNode::Life::write(const chat::Command& command, Duration timeout, node::WriteCallback done) {
   auto write = std::make_unique<node::PendingWrite>();
   write->command = base::Payload(chat::encode(command));
-  write->deadline = world_.now() + limit;
+  write->deadline = context_.now() + timeout;
   write->done = std::move(done);
   post(std::move(write));
 }
 
-void ShippedNode::Life::read(node::ReadMode mode, Duration limit, node::ReadCallback done) {
-  node::PendingRead pending{
-      .mode = mode, .deadline = world_.now() + limit, .done = std::move(done), .place = {}, .needs = {}};
-  if (mode == node::ReadMode::linearizable && world_.plant != ShippedPlant::stale_read) {
+void SimulatedNode::Life::read(node::ReadMode mode, Duration timeout, node::ReadCallback done) {
+  node::PendingRead pending{.mode = mode,
+                            .deadline = context_.now() + timeout,
+                            .done = std::move(done),
+                            .permit = {},
+                            .min_position = {}};
+  if (mode == node::ReadMode::linearizable && context_.planted_bug != PlantedBug::stale_read) {
     post(std::move(pending));
     return;
   }
-  later(Duration(20), [this, taken = std::move(pending)]() mutable {
-    applier_.serve_stale(std::move(taken), world_.now());
+  schedule(Duration(20), [this, taken = std::move(pending)]() mutable {
+    applier_.serve_stale_read(std::move(taken), context_.now());
   });
 }
 
-std::vector<raft::StorageBatch> ShippedNode::Life::being_written() const { return batches_of(writing_); }
+std::vector<raft::StorageBatch> SimulatedNode::Life::being_written() const {
+  return batches_of(active_log_jobs_);
+}
 
 }  // namespace parley::sim

@@ -17,8 +17,8 @@ namespace {
 
 constexpr std::uint64_t kSegmentBytes = 16'384;  // Small, so that even a short run has many segments.
 constexpr std::uint64_t kCheckpointBytes = 64UL * 1024;
-constexpr Duration kEndsWithin{100'000};
-constexpr Duration kLongestDeath{500'000};
+constexpr Duration kExitDelay{100'000};
+constexpr Duration kMaxDowntime{500'000};
 constexpr std::uint64_t kStartOperations = 60;  // Covers most of the disk operations of a start.
 
 std::string_view name_of(DiskWork work) {
@@ -29,7 +29,7 @@ std::string_view name_of(DiskWork work) {
       return "died_compacting_log";
     case DiskWork::commits_state:
       return "died_committing_state";
-    case DiskWork::takes_snapshot:
+    case DiskWork::receives_snapshot:
       return "died_taking_snapshot";
     case DiskWork::installs_snapshot:
       return "died_installing_snapshot";
@@ -38,7 +38,7 @@ std::string_view name_of(DiskWork work) {
 }
 
 // Returns a number of disk operations that covers most of `work`. A random crash point is drawn below it.
-std::uint64_t operations_of(DiskWork work) {
+std::uint64_t typical_operation_count(DiskWork work) {
   switch (work) {
     case DiskWork::writes_log:
     case DiskWork::installs_snapshot:
@@ -47,7 +47,7 @@ std::uint64_t operations_of(DiskWork work) {
       return 12;
     case DiskWork::commits_state:
       return 40;
-    case DiskWork::takes_snapshot:
+    case DiskWork::receives_snapshot:
       return 60;
   }
   return 1;
@@ -55,132 +55,135 @@ std::uint64_t operations_of(DiskWork work) {
 
 }  // namespace
 
-ShippedNode::ShippedNode(ShippedWorld world, base::NodeId id, Rng rng)
-    : world_(std::move(world)), id_(id), folder_(std::to_string(id.value())), rng_(rng) {
+SimulatedNode::SimulatedNode(NodeContext context, base::NodeId id, Rng rng)
+    : context_(std::move(context)), id_(id), folder_(std::to_string(id.value())), rng_(rng) {
   wipe();
 }
 
-ShippedNode::~ShippedNode() = default;
+SimulatedNode::~SimulatedNode() = default;
 
-void ShippedNode::wipe() {
-  base::ensure(!life_, "a node is wiped while it is dead");
+void SimulatedNode::wipe() {
+  base::ensure(!process_, "a node is wiped while it is dead");
   is_removed_ = false;
   sqlite_disk_.reset();
-  state_file_ = node::kFirstStateFile;
+  state_file_ = node::kInitialStateFile;
   disk_ = std::make_unique<FaultyFileSystem>(rng_.next());
-  disk_->lie_about_syncs(world_.plant == ShippedPlant::lying_disk);
+  disk_->lie_about_syncs(context_.planted_bug == PlantedBug::lying_disk);
   sqlite_disk_ = std::make_unique<SqliteDisk>(*disk_);
-  world_.ledger.wiped(id_);
+  context_.log_checker.on_wiped(id_);
 }
 
-ShippedNode::Disk ShippedNode::copy_disk() const {
-  Disk disk;
+SimulatedNode::DiskImage SimulatedNode::copy_disk() const {
+  DiskImage disk;
   for (const std::string& path : disk_->files()) {
     disk[path] = disk_->content(path);
   }
   return disk;
 }
 
-void ShippedNode::put_back(const raft::Member& whose, const Disk& disk) {
+void SimulatedNode::restore_disk(const raft::Member& owner, const DiskImage& disk) {
   wipe();
-  world_.ledger.put_back(whose);
+  context_.log_checker.on_restored(owner);
   for (const auto& [path, content] : disk) {
     disk_->set_content(path, content);
   }
 }
 
-std::expected<node::OpenedFolder, std::string> ShippedNode::open() {
-  base::ensure(!life_, "a process is started once");
-  return node::open_folder(
+std::expected<node::DataFolder, std::string> SimulatedNode::open() {
+  base::ensure(!process_, "a process is started once");
+  return node::open_data_folder(
       *disk_, folder_,
-      {.segment_size_bytes = kSegmentBytes, .seed = rng_.next() | 1U, .prepares_in_thread = false},
+      {.segment_size_bytes = kSegmentBytes, .seed = rng_.next() | 1U, .preallocates_in_thread = false},
       {.path = {}, .vfs = sqlite_disk_->vfs(), .checkpoint_wal_size_bytes = kCheckpointBytes},
-      {id_, world_.listed});
+      {id_, context_.listed});
 }
 
-void ShippedNode::was_removed() {
-  const raft::Member& self = life_->member();
-  world_.story.tell_of(id_, "was removed, and ends");
-  const std::vector<raft::Configuration> deciding = world_.ledger.deciding();
-  if (std::ranges::all_of(deciding, [&](const auto& members) { return raft::is_member(members, self); })) {
-    world_.history.report(fmt::format("node {} ends as if it were removed", id_.value()));
+void SimulatedNode::on_removed() {
+  const raft::Member& self = process_->member();
+  context_.trace.record_for(id_, "was removed, and ends");
+  const std::vector<raft::Configuration> configurations = context_.log_checker.possible_configurations();
+  if (std::ranges::all_of(configurations,
+                          [&](const auto& members) { return raft::is_member(members, self); })) {
+    context_.history.report_violation(fmt::format("node {} ends as if it were removed", id_.value()));
   }
   is_removed_ = true;
-  world_.scheduler.after(kEndsWithin, [this] {
+  context_.scheduler.after(kExitDelay, [this] {
     if (is_removed_) {
-      die(Death::killed);
+      crash(CrashKind::killed);
     }
   });
 }
 
-void ShippedNode::begins_anew() {
-  world_.story.tell_of(id_, "begins anew: its log had lost some");
-  if (!node::note_new_beginning(*disk_, folder_)) {
+void SimulatedNode::on_rollback_detected() {
+  context_.trace.record_for(id_, "begins anew: its log had lost some");
+  if (!node::write_wipe_marker(*disk_, folder_)) {
     return;  // The node is crashing. It detects the rollback again after its restart.
   }
-  world_.ledger.wiped(id_);  // The old log is now lost, whenever and however the process ends.
-  world_.scheduler.after(kEndsWithin, [this, life = life_.get()] {
-    if (life_.get() == life) {
-      die(Death::killed);
+  context_.log_checker.on_wiped(id_);  // The old log is now lost, whenever and however the process ends.
+  context_.scheduler.after(kExitDelay, [this, process = process_.get()] {
+    if (process_.get() == process) {
+      crash(CrashKind::killed);
       start();
     }
   });
 }
 
-void ShippedNode::start() {
+void SimulatedNode::start() {
   if (is_removed_) {
     return;
   }
   auto folder = open();
   if (!folder) {
-    world_.history.report("node " + std::to_string(id_.value()) + " does not start: " + folder.error());
+    context_.history.report_violation("node " + std::to_string(id_.value()) +
+                                      " does not start: " + folder.error());
     return;
   }
   const raft::RecoveredLog& log = folder->recovered.log;
-  world_.story.tell_of(id_, "starts: term {}, its log ends at {}, its state at {}{}",
-                       log.hard_state.term.value(), log.last.value(), folder->applied().value(),
-                       folder->state ? "" : " and is unusable");
-  world_.ledger.opened({id_, folder->recovered.incarnation}, log, folder->applied());
+  context_.trace.record_for(id_, "starts: term {}, its log ends at {}, its state at {}{}",
+                            log.hard_state.term.value(), log.last.value(), folder->applied().value(),
+                            folder->state ? "" : " and is unusable");
+  context_.log_checker.on_opened({id_, folder->recovered.incarnation}, log, folder->applied());
   state_file_ = folder->state_options.path.substr(folder_.size() + 1);
-  ++lives_;
-  life_ = std::make_unique<Life>(*this, std::move(*folder));
-  life_->begin();
+  ++process_runs_;
+  process_ = std::make_unique<Life>(*this, std::move(*folder));
+  process_->begin();
 }
 
-void ShippedNode::die_while(DiskWork work, Death how, std::optional<std::uint64_t> operation) {
-  if (!doom_) {
-    doom_ = Doom{.work = work, .how = how, .operation = operation};
+void SimulatedNode::crash_during(DiskWork work, CrashKind kind, std::optional<std::uint64_t> operation) {
+  if (!pending_crash_) {
+    pending_crash_ = PendingCrash{.work = work, .kind = kind, .operation = operation};
   }
 }
 
-void ShippedNode::spare() {
-  if (is_doomed()) {
-    die(doom_->how);
-    start_again();
-  } else if (doom_) {
-    doom_.reset();
+void SimulatedNode::cancel_pending_crash() {
+  if (is_crashing()) {
+    crash(pending_crash_->kind);
+    restart_later();
+  } else if (pending_crash_) {
+    pending_crash_.reset();
     disk_->clear_faults();
   }
 }
 
-void ShippedNode::meet(DiskWork work) {
-  if (doom_ && !doom_->has_begun && doom_->work == work) {
-    doom_->has_begun = true;
-    disk_->inject(doom_->how == Death::killed ? DiskFault::process_ends : DiskFault::power_fails,
-                  doom_->operation ? *doom_->operation : rng_.below(operations_of(work)));
+void SimulatedNode::begin_disk_work(DiskWork work) {
+  if (pending_crash_ && !pending_crash_->has_begun && pending_crash_->work == work) {
+    pending_crash_->has_begun = true;
+    disk_->inject(
+        pending_crash_->kind == CrashKind::killed ? DiskFault::process_ends : DiskFault::power_fails,
+        pending_crash_->operation ? *pending_crash_->operation : rng_.below(typical_operation_count(work)));
   }
 }
 
-void ShippedNode::start_again() {
-  world_.scheduler.after(rng_.between(Duration(0), kLongestDeath), [this] {
-    if (!life_) {
+void SimulatedNode::restart_later() {
+  context_.scheduler.after(rng_.between(Duration(0), kMaxDowntime), [this] {
+    if (!process_) {
       start();
     }
   });
 }
 
-void ShippedNode::start_in_vain(Death how) {
-  const bool power_fails = how == Death::power_failed;
+void SimulatedNode::crash_during_start(CrashKind kind) {
+  const bool power_fails = kind == CrashKind::power_failed;
   disk_->inject(power_fails ? DiskFault::power_fails : DiskFault::process_ends, rng_.below(kStartOperations));
   auto folder = open();
   disk_->clear_faults();
@@ -191,100 +194,104 @@ void ShippedNode::start_in_vain(Death how) {
   }
 }
 
-void ShippedNode::die(Death how) {
-  if (!life_) {
+void SimulatedNode::crash(CrashKind kind) {
+  if (!process_) {
     return;
   }
-  world_.links.close(id_);
-  const bool power_fails = how == Death::power_failed || (is_doomed() && doom_->how == Death::power_failed);
-  if (is_doomed()) {
-    world_.story.tell_of(id_, "died in the middle of a disk operation");
-    world_.history.meets(name_of(doom_->work));
-  } else if (life_->is_writing() && rng_.chance(80)) {
+  context_.network.close(id_);
+  const bool power_fails =
+      kind == CrashKind::power_failed || (is_crashing() && pending_crash_->kind == CrashKind::power_failed);
+  if (is_crashing()) {
+    context_.trace.record_for(id_, "died in the middle of a disk operation");
+    context_.history.count_event(name_of(pending_crash_->work));
+  } else if (process_->is_writing() && rng_.chance(80)) {
     disk_->clear_faults();  // Removes the fault of an armed crash that has not fired.
     disk_->inject(power_fails ? DiskFault::power_fails : DiskFault::fails, rng_.below(4));
-    world_.ledger.cut_short(life_->member(), life_->being_written());
-    life_->write_in_vain();
+    context_.log_checker.on_write_interrupted(process_->member(), process_->being_written());
+    process_->write_until_crash();
   }
   // Invalidate the file handles before destroying the process. Its destructors close files cleanly, which a
   // crashed process could not do.
-  doom_.reset();
+  pending_crash_.reset();
   disk_->clear_faults();
   disk_->kill();
-  world_.cores.ended(life_->member());
-  life_.reset();
+  context_.consensus_checker.on_process_ended(process_->member());
+  process_.reset();
   if (power_fails) {
     disk_->crash();
   }
 }
 
-void ShippedNode::freeze(Duration span) {
-  if (life_) {
-    life_->freeze(span);
+void SimulatedNode::freeze(Duration duration) {
+  if (process_) {
+    process_->freeze(duration);
   }
 }
 
-void ShippedNode::thaw() {
-  if (life_) {
-    life_->thaw();
+void SimulatedNode::thaw() {
+  if (process_) {
+    process_->thaw();
   }
 }
 
-void ShippedNode::prepare_stop() {
-  if (life_) {
-    life_->prepare_stop();
+void SimulatedNode::prepare_stop() {
+  if (process_) {
+    process_->prepare_stop();
   }
 }
 
-void ShippedNode::stall_disk(Duration span) { disk_stalled_until_ = world_.scheduler.now() + span; }
+void SimulatedNode::stall_disk(Duration duration) {
+  disk_stalled_until_ = context_.scheduler.now() + duration;
+}
 
-void ShippedNode::write(const chat::Command& command, Duration limit, node::WriteCallback done) {
-  if (life_) {
-    life_->write(command, limit, std::move(done));
+void SimulatedNode::write(const chat::Command& command, Duration timeout, node::WriteCallback done) {
+  if (process_) {
+    process_->write(command, timeout, std::move(done));
   }
 }
 
-void ShippedNode::read(Duration limit, node::ReadCallback done) {
-  if (life_) {
-    life_->read(node::ReadMode::linearizable, limit, std::move(done));
+void SimulatedNode::read(Duration timeout, node::ReadCallback done) {
+  if (process_) {
+    process_->read(node::ReadMode::linearizable, timeout, std::move(done));
   }
 }
 
-void ShippedNode::change_cluster(const node::ClusterOrder& order, Duration limit, node::OrderCallback done) {
-  if (life_) {
-    life_->change_cluster(order, limit, std::move(done));
+void SimulatedNode::change_cluster(const node::AdminOperation& operation, Duration timeout,
+                                   node::AdminCallback done) {
+  if (process_) {
+    process_->change_cluster(operation, timeout, std::move(done));
   }
 }
 
-void ShippedNode::put_blob(const blobs::Blob& blob, Duration limit, blobs::PutDone done) {
-  if (life_) {
-    life_->blobs().put(blob, limit, std::move(done));
+void SimulatedNode::put_blob(const blobs::Blob& blob, Duration timeout, blobs::PutDone done) {
+  if (process_) {
+    process_->blobs().put(blob, timeout, std::move(done));
   }
 }
 
-void ShippedNode::survey_blobs(Duration limit, blobs::SurveyDone done) {
-  if (life_) {
-    life_->blobs().survey(limit, std::move(done));
+void SimulatedNode::survey_blobs(Duration timeout, blobs::SurveyDone done) {
+  if (process_) {
+    process_->blobs().survey(timeout, std::move(done));
   }
 }
 
-bool ShippedNode::is_ready() const {
-  return life_ && !life_->is_frozen() && !is_doomed() && node::why_not_ready(full_status()).empty();
+bool SimulatedNode::is_ready() const {
+  return process_ && !process_->is_frozen() && !is_crashing() && node::why_not_ready(full_status()).empty();
 }
 
-bool ShippedNode::holds(const blobs::Blob& blob) const {
+bool SimulatedNode::holds(const blobs::Blob& blob) const {
   const std::string name = base::to_hex(std::string(blob.hash.bytes.begin(), blob.hash.bytes.end()));
   const std::string path = fmt::format("{}/{}/{}/{}", folder_, blobs::kFolder, name.substr(0, 2), name);
   return disk_->has_file(path) && disk_->content(path) == blob.data.view();
 }
 
-node::NodeStatus ShippedNode::full_status() const { return life_->full_status(); }
-const node::NodeStatus& ShippedNode::status() const { return life_->status(); }
-const raft::Member& ShippedNode::member() const { return life_->member(); }
-raft::Index ShippedNode::log_end() const { return life_->loop().core().last_index(); }
-raft::Index ShippedNode::compacted() const { return life_->loop().core().compaction().index; }
-raft::Index ShippedNode::knows_of(const raft::Member& other) const {
-  return life_->loop().memory().knows_of(other);
+node::NodeStatus SimulatedNode::full_status() const { return process_->full_status(); }
+const node::NodeStatus& SimulatedNode::status() const { return process_->status(); }
+const raft::Member& SimulatedNode::member() const { return process_->member(); }
+raft::Index SimulatedNode::log_end() const { return process_->loop().core().last_index(); }
+raft::Index SimulatedNode::compacted_index() const { return process_->loop().core().compaction().index; }
+raft::Index SimulatedNode::known_stored_index(const raft::Member& other) const {
+  return process_->loop().rollback_detector().durable_index_of(other);
 }
 
 }  // namespace parley::sim

@@ -22,69 +22,71 @@
 
 namespace parley::sim {
 
-enum class Death : std::uint8_t { killed, power_failed };
+enum class CrashKind : std::uint8_t { killed, power_failed };
 
 // The kinds of disk work during which a crash can be injected.
 enum class DiskWork : std::uint8_t {
   writes_log,
   compacts_log,
   commits_state,
-  takes_snapshot,
+  receives_snapshot,
   installs_snapshot
 };
 
-class ShippedNode {
+class SimulatedNode {
  public:
-  ShippedNode(ShippedWorld world, base::NodeId id, Rng rng);
-  ~ShippedNode();
-  ShippedNode(const ShippedNode&) = delete;
-  ShippedNode& operator=(const ShippedNode&) = delete;
+  SimulatedNode(NodeContext context, base::NodeId id, Rng rng);
+  ~SimulatedNode();
+  SimulatedNode(const SimulatedNode&) = delete;
+  SimulatedNode& operator=(const SimulatedNode&) = delete;
 
   void start();
   // Simulates a start that is cut short by a crash at a random disk operation. The node stays down.
-  void start_in_vain(Death how);
+  void crash_during_start(CrashKind kind);
   // Ends the process at once. Its pending requests never get a response.
-  void die(Death how);
+  void crash(CrashKind kind);
   // Arms a crash for the next time that the node does `work`. The node crashes at the disk operation with the
   // zero-based number `operation`, or at a random one, and restarts shortly afterwards.
-  void die_while(DiskWork work, Death how, std::optional<std::uint64_t> operation = std::nullopt);
+  void crash_during(DiskWork work, CrashKind kind, std::optional<std::uint64_t> operation = std::nullopt);
   // Disarms crash_during(). If the disk fault has already fired, completes the crash and schedules the
   // restart.
-  void spare();
+  void cancel_pending_crash();
   // Replaces the disk with an empty one. The node must be down.
   void wipe();
   // A copy of the data folder, as a map from path to content.
-  using Disk = std::map<std::string, std::string>;
-  [[nodiscard]] Disk copy_disk() const;
+  using DiskImage = std::map<std::string, std::string>;
+  [[nodiscard]] DiskImage copy_disk() const;
   // Replaces the disk with `disk`, a copy that was taken from the member `owner`. The node must be down.
-  void put_back(const raft::Member& whose, const Disk& disk);
+  void restore_disk(const raft::Member& owner, const DiskImage& disk);
   // Pauses the process, like SIGSTOP, until `duration` has passed or thaw() is called.
-  void freeze(Duration span);
+  void freeze(Duration duration);
   void thaw();
   // Keeps log writes from completing until `duration` has passed.
-  void stall_disk(Duration span);
+  void stall_disk(Duration duration);
   void fail_state_sync() { sqlite_disk_->fail_next_sync(); }
   void fill_state_disk(bool is_full) { sqlite_disk_->set_full(is_full); }
   void move_wall_clock(std::chrono::milliseconds by) { wall_offset_ += by; }
   // Sets the speed of the node's monotonic clock. 100 is normal.
-  void set_speed(std::int64_t percent) { world_.clock.set_speed(world_.scheduler.now(), percent); }
+  void set_speed(std::int64_t percent) { context_.clock.set_speed(context_.scheduler.now(), percent); }
   // Begins a graceful shutdown, as SIGTERM does. A leader hands over its leadership.
   void prepare_stop();
 
   // These methods correspond to those of node::ChatNode. `done` is never called if the node is down or
   // crashes first.
-  void write(const chat::Command& command, Duration limit, node::WriteCallback done);
-  void read(Duration limit, node::ReadCallback done);
-  void change_cluster(const node::ClusterOrder& order, Duration limit, node::OrderCallback done);
-  void put_blob(const blobs::Blob& blob, Duration limit, blobs::PutDone done);
-  void survey_blobs(Duration limit, blobs::SurveyDone done);
+  void write(const chat::Command& command, Duration timeout, node::WriteCallback done);
+  void read(Duration timeout, node::ReadCallback done);
+  void change_cluster(const node::AdminOperation& operation, Duration timeout, node::AdminCallback done);
+  void put_blob(const blobs::Blob& blob, Duration timeout, blobs::PutDone done);
+  void survey_blobs(Duration timeout, blobs::SurveyDone done);
   // `observer` is called each time that a process of this node publishes its status.
-  using StatusObserver = std::function<void(const ShippedNode&)>;
+  using StatusObserver = std::function<void(const SimulatedNode&)>;
   void observe_status(StatusObserver observer) { status_observer_ = std::move(observer); }
 
   [[nodiscard]] base::NodeId id() const { return id_; }
-  [[nodiscard]] std::uint64_t lives() const { return lives_; }  // How often the node has started.
-  [[nodiscard]] bool runs() const { return life_ != nullptr; }
+  [[nodiscard]] std::uint64_t process_runs() const {
+    return process_runs_;
+  }  // How often the node has started.
+  [[nodiscard]] bool is_running() const { return process_ != nullptr; }
   // Returns the status that the process last published. The node must be running.
   [[nodiscard]] const node::NodeStatus& status() const;
   // Returns status() plus the fields that node::Replica adds to it: the age of the state, and the blob
@@ -96,13 +98,15 @@ class ShippedNode {
   [[nodiscard]] bool holds(const blobs::Blob& blob) const;
   // Returns true if an armed crash has fired but the process has not been torn down yet. The disk already
   // rejects all operations, so nothing that the process still does is stored.
-  [[nodiscard]] bool is_doomed() const { return doom_ && doom_->has_begun && disk_->is_dead(); }
+  [[nodiscard]] bool is_crashing() const {
+    return pending_crash_ && pending_crash_->has_begun && disk_->is_dead();
+  }
   // The next four methods require a running node.
   [[nodiscard]] const raft::Member& member() const;
   [[nodiscard]] raft::Index log_end() const;
-  [[nodiscard]] raft::Index compacted() const;
+  [[nodiscard]] raft::Index compacted_index() const;
   // Returns how far this node knows `other` to have stored its log (docs/protocol.md, rule 14).
-  [[nodiscard]] raft::Index knows_of(const raft::Member& other) const;
+  [[nodiscard]] raft::Index known_stored_index(const raft::Member& other) const;
   // Returns the options for opening the node's current state file, so that checkers can inspect it. Also
   // works while the node is down.
   [[nodiscard]] chat::StateOptions state_options() const {
@@ -111,26 +115,26 @@ class ShippedNode {
 
  private:
   class Life;
-  struct Doom {
+  struct PendingCrash {
     DiskWork work;
-    Death how;
+    CrashKind kind;
     std::optional<std::uint64_t> operation{};
     bool has_begun = false;
   };
 
   // Called when the process begins `work`. If a crash is armed for that work, injects the disk fault.
-  void meet(DiskWork work);
-  void start_again();
+  void begin_disk_work(DiskWork work);
+  void restart_later();
   // Called when the node learns that it was removed from the cluster. The process exits and never restarts on
   // this disk.
-  void was_removed();
+  void on_removed();
   // Called when the node must discard its rolled-back log. The process exits, and the next one empties the
   // data folder and starts as a new incarnation.
-  void begins_anew();
+  void on_rollback_detected();
 
-  [[nodiscard]] std::expected<node::OpenedFolder, std::string> open();
+  [[nodiscard]] std::expected<node::DataFolder, std::string> open();
 
-  ShippedWorld world_;
+  NodeContext context_;
   const base::NodeId id_;
   const std::string folder_;
   Rng rng_;
@@ -140,10 +144,10 @@ class ShippedNode {
   std::chrono::milliseconds wall_offset_{0};
   Time disk_stalled_until_{0};
   bool is_removed_ = false;
-  std::uint64_t lives_ = 0;
-  std::optional<Doom> doom_;
+  std::uint64_t process_runs_ = 0;
+  std::optional<PendingCrash> pending_crash_;
   StatusObserver status_observer_;
-  std::unique_ptr<Life> life_;
+  std::unique_ptr<Life> process_;
 };
 
 }  // namespace parley::sim

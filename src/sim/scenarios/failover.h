@@ -12,12 +12,12 @@
 
 namespace parley::sim {
 
-struct ShippedFailover {
+struct FailoverResult {
   std::uint64_t terms = 0;  // How many terms the failover took. More than 1 means a split vote.
-  Duration gap{0};          // The time from the fault until an entry of the new leader was applied.
+  Duration downtime{0};     // The time from the fault until an entry of the new leader was applied.
 };
 
-enum class LeaderTrouble : std::uint8_t {
+enum class LeaderFault : std::uint8_t {
   killed,
   disk_hangs,       // For three seconds (rule 11).
   state_disk_full,  // Permanently (rule 16).
@@ -27,14 +27,13 @@ struct FailoverOptions {
   std::uint64_t seed = 1;
   std::uint32_t nodes = 3;
   // The last peer notices a closed connection up to this much later than the first.
-  Duration news_spread{500};
-  WriteTime log_write{Duration(100), Duration(500)};
-  Listener listener{};  // Receives the trace.
+  Duration close_notice_spread{500};
+  WriteLatency log_write{Duration(100), Duration(500)};
+  TraceListener listener{};  // Receives the trace.
 };
 
 // Injects `fault` into the leader of a healthy cluster. Returns nullopt if no other node takes over.
-[[nodiscard]] std::optional<ShippedFailover> replace_leader(const FailoverOptions& options,
-                                                            LeaderTrouble trouble);
+[[nodiscard]] std::optional<FailoverResult> replace_leader(const FailoverOptions& options, LeaderFault fault);
 // In a cluster of three, one follower is far behind when the other follower crashes and the leader's state
 // disk fills up. Only the unhealthy leader can bring the lagging follower up to date. Returns true if that
 // follower becomes the leader.
@@ -42,20 +41,21 @@ struct FailoverOptions {
 // The state disks of the leader and of one follower fill up, and the other follower's disk hangs for three
 // seconds, so no node can lead. Returns the time from the leader noticing its problem until it steps down, or
 // nullopt if it never does.
-[[nodiscard]] std::optional<Duration> leader_among_the_ill_stays(std::uint64_t seed);
-struct IllFavourite {
+[[nodiscard]] std::optional<Duration> time_until_step_down_without_successor(std::uint64_t seed);
+struct FlakyPreferredLeaderResult {
   std::vector<Duration> waits;  // For each stall, the time until the preferred node led again.
-  bool does_choice_stay = false;
+  bool operator_choice_stays = false;
 };
 // In a cluster of three, stalls the disk of the node with the highest priority whenever it becomes the
 // leader, `times` times in all. Then an operator transfers leadership to another node. Returns nullopt if an
 // expected change of leader does not happen.
-[[nodiscard]] std::optional<IllFavourite> favour_the_ill(std::uint64_t seed, std::size_t times);
+[[nodiscard]] std::optional<FlakyPreferredLeaderResult> run_flaky_preferred_leader(std::uint64_t seed,
+                                                                                   std::size_t times);
 // One stall of one node's disk. Node 0 is the leader at the start, and the others are its followers.
 struct DiskStall {
   std::size_t node = 0;
-  Duration begins{0};
-  Duration lasts{0};
+  Duration start{0};
+  Duration duration{0};
 };
 enum class Traffic : std::uint8_t {
   steady,

@@ -6,11 +6,12 @@ namespace parley::sim {
 namespace {
 
 constexpr int kMaintenanceSteps = 4;
-constexpr Duration kInOrderWithin{40'000'000};
+constexpr Duration kAllReadyWithin{40'000'000};
 constexpr Duration kReadinessPollEvery{10'000};
 constexpr Duration kLongestStop{2'000'000};  // Long enough for the stopped voters to be demoted.
 
-bool wait_until_in_order(ShippedCluster& cluster, const Operator& the_operator, const FileChecker& files) {
+bool wait_until_all_ready(SimulatedCluster& cluster, const SimulatedOperator& cluster_operator,
+                          const FileChecker& files) {
   Time next_poll{0};
   return cluster.run_until(
       [&] {
@@ -18,22 +19,23 @@ bool wait_until_in_order(ShippedCluster& cluster, const Operator& the_operator, 
           return false;
         }
         next_poll = cluster.scheduler.now() + kReadinessPollEvery;
-        return the_operator.has_what_it_wants() && files.are_all_members_in_order();
+        return cluster_operator.is_membership_settled() && files.are_all_members_ready();
       },
-      kInOrderWithin);
+      kAllReadyWithin);
 }
 
-void stop_minority_for_a_while(ShippedCluster& cluster, const Operator& the_operator, Rng& rng) {
-  std::vector<ShippedNode*> stopped = the_operator.voters();
+void stop_minority_for_a_while(SimulatedCluster& cluster, const SimulatedOperator& cluster_operator,
+                               Rng& rng) {
+  std::vector<SimulatedNode*> stopped = cluster_operator.voters();
   rng.shuffle(stopped);
   stopped.resize((stopped.size() - 1) / 2);
-  for (ShippedNode* const node : stopped) {
-    cluster.story.tell_of(node->id(), "is stopped for maintenance");
-    node->die(Death::power_failed);
+  for (SimulatedNode* const node : stopped) {
+    cluster.trace.record_for(node->id(), "is stopped for maintenance");
+    node->crash(CrashKind::power_failed);
   }
   cluster.run_for(rng.between(Duration(0), kLongestStop));
-  for (ShippedNode* const node : stopped) {
-    if (!node->runs()) {
+  for (SimulatedNode* const node : stopped) {
+    if (!node->is_running()) {
       node->start();
     }
   }
@@ -41,24 +43,26 @@ void stop_minority_for_a_while(ShippedCluster& cluster, const Operator& the_oper
 
 }  // namespace
 
-void run_maintenance(ShippedCluster& cluster, Operator& the_operator, FileChecker& files, Rng rng) {
+void run_planned_maintenance(SimulatedCluster& cluster, SimulatedOperator& cluster_operator,
+                             FileChecker& files, Rng rng) {
   for (int step = 0; step < kMaintenanceSteps; ++step) {
-    if (!wait_until_in_order(cluster, the_operator, files)) {
-      cluster.history.report("during maintenance, a member does not become ready with all files");
+    if (!wait_until_all_ready(cluster, cluster_operator, files)) {
+      cluster.history.report_violation("during maintenance, a member does not become ready with all files");
       return;
     }
     files.check_copies();
     const std::uint64_t choice = rng.below(6);
     if (choice < 3) {
-      if (ShippedNode* const node = rng.pick(the_operator.members()); the_operator.replace_disk(*node)) {
+      if (SimulatedNode* const node = rng.pick(cluster_operator.members());
+          cluster_operator.replace_disk(*node)) {
         node->start();
       }
     } else if (choice == 3) {
-      stop_minority_for_a_while(cluster, the_operator, rng);
+      stop_minority_for_a_while(cluster, cluster_operator, rng);
     } else if (choice == 4) {
-      the_operator.add_node();
+      cluster_operator.add_node();
     } else {
-      the_operator.remove_node();
+      cluster_operator.remove_node();
     }
   }
 }

@@ -9,6 +9,7 @@
 namespace parley::sim {
 
 // Returns after the last step has begun, or at the first violation.
-void run_maintenance(ShippedCluster& cluster, Operator& the_operator, FileChecker& files, Rng rng);
+void run_planned_maintenance(SimulatedCluster& cluster, SimulatedOperator& cluster_operator,
+                             FileChecker& files, Rng rng);
 
 }  // namespace parley::sim

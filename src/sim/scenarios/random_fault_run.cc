@@ -26,21 +26,21 @@ namespace {
 
 // An election takes only a few hundred milliseconds, but a node whose state could not be written retries with
 // a backoff of 1, 2, 4 … seconds.
-constexpr Duration kGoesOnWithin{40'000'000};
-constexpr Duration kVerifiedEvery{3'000'000};
+constexpr Duration kProgressTimeout{40'000'000};
+constexpr Duration kVerifyInterval{3'000'000};
 // These limits are much shorter than the defaults, because a run lasts only seconds.
-constexpr raft::StewardshipLimits kQuickSteward{
+constexpr raft::MembershipPolicyLimits kQuickPolicy{
     .lives_ticks = 25, .settled_ticks = 10, .gone_ticks = 60, .patience_ticks = 75, .forgiven_ticks = 500};
-constexpr raft::StewardshipLimits kPatientSteward{.lives_ticks = 25, .settled_ticks = 10};
-constexpr std::uint64_t kLongSettled = 75;
+constexpr raft::MembershipPolicyLimits kPatientPolicy{.lives_ticks = 25, .settled_ticks = 10};
+constexpr std::uint64_t kLongSettledTicks = 75;
 
-SQLite::Database open_state(const ShippedNode& node) {
+SQLite::Database open_state(const SimulatedNode& node) {
   const chat::StateOptions state = node.state_options();
   return {state.path, SQLite::OPEN_READONLY, 0, state.vfs};
 }
 
 // Returns a checksum over all rows of each table, keyed by table name.
-std::map<std::string, std::uint32_t> hashes_of(SQLite::Database& db) {
+std::map<std::string, std::uint32_t> table_hashes(SQLite::Database& db) {
   SQLite::Statement tables(db, "SELECT name FROM sqlite_schema WHERE type = 'table' ORDER BY name");
   std::map<std::string, std::uint32_t> hashes;
   while (tables.executeStep()) {
@@ -58,29 +58,29 @@ std::map<std::string, std::uint32_t> hashes_of(SQLite::Database& db) {
   return hashes;
 }
 
-class ShippedRun {
+class RandomFaultRun {
  public:
-  ShippedRun(const ShippedOptions& options, Listener listener);
-  ShippedResult run();
+  RandomFaultRun(const RunOptions& options, TraceListener listener);
+  RunResult run();
 
  private:
   // Each phase ends early at the first violation.
-  void get_into_trouble();
-  void get_out_of_trouble();
+  void run_fault_phase();
+  void run_recovery_phases();
   // Reports `failure_message` as a violation unless every client completes an operation in time.
-  void demand_progress(const std::string& otherwise);
-  void demand_one_state();
-  void demand_all_files();
-  [[nodiscard]] bool all_are_equal() const;
-  void check_messages(const ShippedNode& node);
+  void require_progress(const std::string& failure_message);
+  void require_equal_states();
+  void require_all_files();
+  [[nodiscard]] bool are_states_equal() const;
+  void check_messages(const SimulatedNode& node);
   // Writes a summary of each node's state to the trace, to help find where the states differ.
-  void tell_states();
+  void trace_states();
 
-  const ShippedOptions options_;
-  ShippedCluster cluster_;
+  const RunOptions options_;
+  SimulatedCluster cluster_;
   FileChecker files_{cluster_};
-  Operator operator_;
-  ShippedNemesis nemesis_;
+  SimulatedOperator operator_;
+  Nemesis nemesis_;
   Uploader uploader_{cluster_, files_, Rng(~options_.seed)};
 };
 
@@ -109,34 +109,34 @@ bool uploads_files(std::uint64_t seed) { return seed % 3 == 0; }
 
 // Half of the seeds keep new nodes as learners for longer. Several are then promoted at once, which requires
 // a joint configuration.
-raft::StewardshipLimits draw_steward(std::uint64_t seed) {
-  raft::StewardshipLimits steward = changes_members(seed) ? kQuickSteward : kPatientSteward;
+raft::MembershipPolicyLimits draw_policy_limits(std::uint64_t seed) {
+  raft::MembershipPolicyLimits limits = changes_members(seed) ? kQuickPolicy : kPatientPolicy;
   if (changes_members(seed / 2)) {
-    steward.settled_ticks = kLongSettled;
+    limits.settled_ticks = kLongSettledTicks;
   }
-  return steward;
+  return limits;
 }
 
-ShippedRun::ShippedRun(const ShippedOptions& options, Listener listener)
+RandomFaultRun::RandomFaultRun(const RunOptions& options, TraceListener listener)
     : options_(options),
       cluster_({.seed = options.seed,
                 .nodes = options.nodes,
-                .plant = options.plant,
+                .planted_bug = options.planted_bug,
                 .flow = draw_flow(Rng(options.seed)),
                 .log_write = {},
-                .stewardship = draw_steward(options.seed)},
+                .membership_policy = draw_policy_limits(options.seed)},
                std::move(listener)),
       operator_(cluster_, cluster_.rng.fork(), uploads_files(options.seed) ? &files_ : nullptr),
       nemesis_(cluster_, operator_, cluster_.rng.fork(),
-               {.most_deeds = options.most_deeds, .changes_members = changes_members(options.seed)}) {}
+               {.max_faults = options.max_faults, .changes_members = changes_members(options.seed)}) {}
 
 // Returns true if all voters have committed identical states that include every position that a client has
 // seen. A node responds before it commits its state, so this can be false for a moment.
-bool ShippedRun::all_are_equal() const {
+bool RandomFaultRun::are_states_equal() const {
   std::vector<SQLite::Database> states;
   std::set<std::int64_t> positions;
   try {
-    for (const ShippedNode* const node : operator_.voters()) {
+    for (const SimulatedNode* const node : operator_.voters()) {
       states.push_back(open_state(*node));
       positions.insert(states.back().execAndGet("SELECT applied FROM state").getInt64());
     }
@@ -144,125 +144,127 @@ bool ShippedRun::all_are_equal() const {
     return false;  // A snapshot is replacing a node's state right now.
   }
   if (positions.size() != 1 ||
-      *positions.begin() < static_cast<std::int64_t>(cluster_.history.begins().value())) {
+      *positions.begin() < static_cast<std::int64_t>(cluster_.history.highest_observed().value())) {
     return false;
   }
   std::set<std::map<std::string, std::uint32_t>> hashes;
-  std::ranges::transform(states, std::inserter(hashes, hashes.end()), hashes_of);
+  std::ranges::transform(states, std::inserter(hashes, hashes.end()), table_hashes);
   return hashes.size() == 1;
 }
 
 // Checks that each acknowledged message is at its acknowledged position, and that no message occurs twice.
 // The query skips retracted messages.
-void ShippedRun::check_messages(const ShippedNode& node) {
+void RandomFaultRun::check_messages(const SimulatedNode& node) {
   SQLite::Database db = open_state(node);
   SQLite::Statement rows(db, "SELECT id, body FROM message WHERE body NOT LIKE '(%' ORDER BY id");
-  std::map<std::string, std::uint64_t> there;
+  std::map<std::string, std::uint64_t> stored;
   while (rows.executeStep()) {
     const std::string body = rows.getColumn(1);
-    if (!there.try_emplace(body, static_cast<std::uint64_t>(rows.getColumn(0).getInt64())).second) {
-      cluster_.history.report(fmt::format("\"{}\" is there twice", body));
+    if (!stored.try_emplace(body, static_cast<std::uint64_t>(rows.getColumn(0).getInt64())).second) {
+      cluster_.history.report_violation(fmt::format("\"{}\" is there twice", body));
     }
   }
   for (const auto& [body, position] : cluster_.history.acknowledged()) {
-    const auto found = there.find(body);
-    if (found == there.end() || found->second != position.value()) {
-      cluster_.history.report(
+    const auto found = stored.find(body);
+    if (found == stored.end() || found->second != position.value()) {
+      cluster_.history.report_violation(
           fmt::format("\"{}\" was acknowledged at {}, and is {}", body, position.value(),
-                      found == there.end() ? "lost" : fmt::format("at {}", found->second)));
+                      found == stored.end() ? "lost" : fmt::format("at {}", found->second)));
     }
   }
 }
 
-void ShippedRun::demand_progress(const std::string& otherwise) {
-  static_cast<void>(cluster_.people->have_all_gone_on());
-  if (!cluster_.run_until([this] { return cluster_.people->have_all_gone_on(); }, kGoesOnWithin)) {
-    cluster_.history.report(otherwise);
+void RandomFaultRun::require_progress(const std::string& failure_message) {
+  static_cast<void>(cluster_.clients->have_all_progressed());
+  if (!cluster_.run_until([this] { return cluster_.clients->have_all_progressed(); }, kProgressTimeout)) {
+    cluster_.history.report_violation(failure_message);
   }
 }
 
-void ShippedRun::demand_one_state() {
-  cluster_.people->stop();
+void RandomFaultRun::require_equal_states() {
+  cluster_.clients->stop();
   uploader_.stop();
-  nemesis_.let_live();
+  nemesis_.cancel_pending_crashes();
   // Nodes commit their open transactions within 50 ms, so it is enough to compare the states every 100 ms.
-  Time next_look{0};
-  const auto are_equal = [this, &next_look] {
-    if (!cluster_.people->are_done() || cluster_.scheduler.now() < next_look) {
+  Time next_check{0};
+  const auto are_equal = [this, &next_check] {
+    if (!cluster_.clients->are_idle() || cluster_.scheduler.now() < next_check) {
       return false;
     }
-    next_look = cluster_.scheduler.now() + Duration(100'000);
-    return operator_.has_what_it_wants() && all_are_equal();
+    next_check = cluster_.scheduler.now() + Duration(100'000);
+    return operator_.is_membership_settled() && are_states_equal();
   };
-  if (!cluster_.run_until(are_equal, kGoesOnWithin)) {
-    cluster_.history.report(operator_.has_what_it_wants() ? "the states of a healed cluster differ"
-                                                          : "not everybody votes in a healed cluster");
+  if (!cluster_.run_until(are_equal, kProgressTimeout)) {
+    cluster_.history.report_violation(operator_.is_membership_settled()
+                                          ? "the states of a healed cluster differ"
+                                          : "not everybody votes in a healed cluster");
   }
 }
 
 // In runs with extra commands, one chunk exists on no disk (see SimulatedClients::draw_file_command). That
 // must not keep any node from becoming ready.
-void ShippedRun::demand_all_files() {
-  Time next_look{0};
-  const auto have_all = [this, &next_look] {
-    if (cluster_.scheduler.now() < next_look) {
+void RandomFaultRun::require_all_files() {
+  Time next_check{0};
+  const auto have_all = [this, &next_check] {
+    if (cluster_.scheduler.now() < next_check) {
       return false;
     }
-    next_look = cluster_.scheduler.now() + Duration(100'000);
-    return files_.have_all_members_everything();
+    next_check = cluster_.scheduler.now() + Duration(100'000);
+    return files_.do_all_members_hold_all_chunks();
   };
-  if (!cluster_.run_until(have_all, kGoesOnWithin)) {
-    cluster_.history.report("in a healed cluster, a member is not ready or lacks an acknowledged chunk");
+  if (!cluster_.run_until(have_all, kProgressTimeout)) {
+    cluster_.history.report_violation(
+        "in a healed cluster, a member is not ready or lacks an acknowledged chunk");
   }
 }
 
-void ShippedRun::get_into_trouble() {
+void RandomFaultRun::run_fault_phase() {
   cluster_.start();
   // Faults begin only after the cluster works. Bootstrap waits for all listed nodes, and a disk that was
   // wiped before then would just be a new node.
-  demand_progress("a new cluster takes no writes");
+  require_progress("a new cluster takes no writes");
   if (uploads_files(options_.seed)) {
-    cluster_.observe_status([this](const ShippedNode& node) { files_.on_status(node); });
+    cluster_.observe_status([this](const SimulatedNode& node) { files_.on_status(node); });
     uploader_.start();
   }
   nemesis_.start();
   if (options_.seed % 4 == 1) {  // The extra commands raise the state format during the faults.
-    cluster_.scheduler.after(options_.trouble / 4, [this] { cluster_.people->give_chores(); });
+    cluster_.scheduler.after(options_.fault_phase / 4, [this] { cluster_.clients->enable_extra_commands(); });
   }
-  for (Duration left = options_.trouble; left > Duration(0); left -= kVerifiedEvery) {
-    cluster_.run_for(std::min(left, kVerifiedEvery));
+  for (Duration left = options_.fault_phase; left > Duration(0); left -= kVerifyInterval) {
+    cluster_.run_for(std::min(left, kVerifyInterval));
     operator_.verify_states();
   }
   nemesis_.stop();
 }
 
-void ShippedRun::get_out_of_trouble() {
+void RandomFaultRun::run_recovery_phases() {
   // In runs that change the membership, the chosen nodes might stop being a majority, so those runs skip this
   // phase.
   if (!changes_members(options_.seed)) {
-    cluster_.people->ask_only(nemesis_.spare_majority());
-    demand_progress("a healthy majority does not go on");
+    cluster_.clients->use_only(nemesis_.heal_only_majority());
+    require_progress("a healthy majority does not go on");
   }
   if (cluster_.history.violation()) {
     return;
   }
   nemesis_.heal_all();
-  cluster_.people->ask_only(operator_.members());
-  demand_progress("a healed cluster does not go on");
+  cluster_.clients->use_only(operator_.members());
+  require_progress("a healed cluster does not go on");
   if (uploads_files(options_.seed) && changes_members(options_.seed) && options_.nodes >= 3) {
-    nemesis_.let_live();
-    cluster_.people->stop();  // Only the uploader continues, which halves the time of this phase.
-    run_maintenance(cluster_, operator_, files_, cluster_.rng.fork());
+    nemesis_.cancel_pending_crashes();
+    cluster_.clients->stop();  // Only the uploader continues, which halves the time of this phase.
+    run_planned_maintenance(cluster_, operator_, files_, cluster_.rng.fork());
   }
-  demand_one_state();
+  require_equal_states();
   if (!cluster_.history.violation()) {
     check_messages(*operator_.voters().front());
-    demand_all_files();
+    require_all_files();
   }
 }
 
-void ShippedRun::tell_states() {
-  for (const ShippedNode* const node : cluster_.everybody()) {
+void RandomFaultRun::trace_states() {
+  for (const SimulatedNode* const node : cluster_.all_nodes()) {
     try {
       SQLite::Database db = open_state(*node);
       SQLite::Statement row(db,
@@ -273,41 +275,41 @@ void ShippedRun::tell_states() {
       for (int column = 0; column < row.getColumnCount(); ++column) {
         text += " " + row.getColumn(column).getString();
       }
-      for (const auto& [table, hash] : hashes_of(db)) {
+      for (const auto& [table, hash] : table_hashes(db)) {
         text += fmt::format(", {} {:08x}", table, hash);
       }
-      cluster_.story.tell_of(node->id(), "{}", text);
+      cluster_.trace.record_for(node->id(), "{}", text);
     } catch (const SQLite::Exception& thrown) {
-      cluster_.story.tell_of(node->id(), "has no state to look at: {}", thrown.what());
+      cluster_.trace.record_for(node->id(), "has no state to look at: {}", thrown.what());
     }
   }
 }
 
-ShippedResult ShippedRun::run() {
-  get_into_trouble();
+RunResult RandomFaultRun::run() {
+  run_fault_phase();
   if (!cluster_.history.violation()) {
-    get_out_of_trouble();
+    run_recovery_phases();
   }
   if (cluster_.history.violation()) {
-    tell_states();
+    trace_states();
   }
   Counts counts = nemesis_.counts();
-  counts.insert(cluster_.history.met().begin(), cluster_.history.met().end());
+  counts.insert(cluster_.history.event_counts().begin(), cluster_.history.event_counts().end());
   return {.violation = cluster_.history.violation(),
           .hash = cluster_.history.hash(),
-          .writes = cluster_.people->writes(),
-          .reads = cluster_.people->reads(),
-          .elections = cluster_.cores.elections(),
+          .writes = cluster_.clients->writes(),
+          .reads = cluster_.clients->reads(),
+          .elections = cluster_.consensus_checker.elections(),
           .states_compared = cluster_.history.states_compared(),
-          .deeds = nemesis_.deeds(),
+          .fault_count = nemesis_.fault_count(),
           .faults = std::move(counts),
           .virtual_time = cluster_.scheduler.now()};
 }
 
 }  // namespace
 
-ShippedResult run_shipped(const ShippedOptions& options, Listener listener) {
-  return ShippedRun(options, std::move(listener)).run();
+RunResult run_seed(const RunOptions& options, TraceListener listener) {
+  return RandomFaultRun(options, std::move(listener)).run();
 }
 
 }  // namespace parley::sim

@@ -18,28 +18,28 @@
 
 namespace parley::sim {
 
-struct ShippedOptions {
+struct RunOptions {
   std::uint64_t seed = 1;
   std::uint32_t nodes = 3;
-  Duration trouble{6'000'000};  // The length of phase 1, in virtual time.
+  Duration fault_phase{6'000'000};  // The length of phase 1, in virtual time.
   // The nemesis stops after this many faults. Up to that point, the run is unaffected by the limit.
-  std::uint64_t most_deeds = UINT64_MAX;
-  ShippedPlant plant = ShippedPlant::none;
+  std::uint64_t max_faults = UINT64_MAX;
+  PlantedBug planted_bug = PlantedBug::none;
 };
 
-struct ShippedResult {
+struct RunResult {
   std::optional<std::string> violation;
   std::uint64_t hash = 0;  // A fingerprint of the run. Equal options give equal hashes.
   std::uint64_t writes = 0;
   std::uint64_t reads = 0;
   std::uint64_t elections = 0;
   std::uint64_t states_compared = 0;
-  std::uint64_t deeds = 0;
+  std::uint64_t fault_count = 0;
   Counts faults;  // How often each kind of fault or notable event occurred.
   Duration virtual_time{0};
 };
 
 // Runs one seed. `listener` receives the trace, and does not influence the run.
-[[nodiscard]] ShippedResult run_shipped(const ShippedOptions& options, Listener listener = {});
+[[nodiscard]] RunResult run_seed(const RunOptions& options, TraceListener listener = {});
 
 }  // namespace parley::sim

@@ -24,36 +24,36 @@ namespace parley::sim {
 namespace {
 
 constexpr std::uint64_t kSeedsPerChild = 50;
-constexpr std::array<std::pair<std::string_view, ShippedPlant>, 9> kPlants = {
-    {{"none", ShippedPlant::none},
-     {"lying_disk", ShippedPlant::lying_disk},
-     {"persisted_early", ShippedPlant::persisted_early},
-     {"stale_read", ShippedPlant::stale_read},
-     {"retry_as_new", ShippedPlant::retry_as_new},
-     {"skip_entry", ShippedPlant::skip_entry},
-     {"deaf_after_restart", ShippedPlant::deaf_after_restart},
-     {"endless_queue", ShippedPlant::endless_queue},
-     {"ready_without_files", ShippedPlant::ready_without_files}}};
+constexpr std::array<std::pair<std::string_view, PlantedBug>, 9> kPlantedBugs = {
+    {{"none", PlantedBug::none},
+     {"lying_disk", PlantedBug::lying_disk},
+     {"persisted_early", PlantedBug::persisted_early},
+     {"stale_read", PlantedBug::stale_read},
+     {"retry_as_new", PlantedBug::retry_as_new},
+     {"skip_entry", PlantedBug::skip_entry},
+     {"deaf_after_restart", PlantedBug::deaf_after_restart},
+     {"endless_queue", PlantedBug::endless_queue},
+     {"ready_without_files", PlantedBug::ready_without_files}}};
 
 // Sends one line from a child to the parent. The lines are "seed N" before seed N runs, "told LINE" for each
 // trace line, and finally either "fail DESCRIPTION" or "total" followed by the counters.
-void say(int to, std::string line) {
+void send_line(int pipe_fd, std::string line) {
   std::ranges::replace(line, '\n', ' ');
   line += '\n';
   std::string_view left = line;
   while (!left.empty()) {
-    const ssize_t count = ::write(to, left.data(), left.size());
+    const ssize_t count = ::write(pipe_fd, left.data(), left.size());
     base::ensure(count > 0 || errno == EINTR, "the parent listens");
     left.remove_prefix(static_cast<std::size_t>(std::max<ssize_t>(count, 0)));
   }
 }
 
-void add(ShippedTotal& total, const ShippedResult& result) {
+void add(RunTotals& total, const RunResult& result) {
   total.writes += result.writes;
   total.reads += result.reads;
   total.elections += result.elections;
   total.states_compared += result.states_compared;
-  total.deeds += result.deeds;
+  total.fault_count += result.fault_count;
   total.virtual_time += result.virtual_time;
   for (const auto& [fault, times] : result.faults) {
     total.faults[fault] += times;
@@ -62,7 +62,7 @@ void add(ShippedTotal& total, const ShippedResult& result) {
 
 // Makes malloc keep freed memory, because each node allocates and frees files of several megabytes. Also
 // turns off SQLite's mutexes and memory statistics, which the single-threaded simulator does not need.
-void save_time() {
+void tune_for_speed() {
   ::sqlite3_config(SQLITE_CONFIG_SINGLETHREAD);
   ::sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
   constexpr int kKeptBytes = 1 << 30;
@@ -70,55 +70,56 @@ void save_time() {
   ::mallopt(M_TRIM_THRESHOLD, kKeptBytes);
 }
 
-[[noreturn]] void run_seeds(const ShippedSeeds& seeds, std::uint64_t first, std::uint64_t last, bool tells,
-                            int to) {
-  save_time();
+[[noreturn]] void run_child(const SeedRange& seeds, std::uint64_t first, std::uint64_t last, bool is_tracing,
+                            int pipe_fd) {
+  tune_for_speed();
   spdlog::set_level(spdlog::level::off);
-  const Listener listener =
-      tells ? Listener([to](const std::string& line) { say(to, "told " + line); }) : Listener();
-  ShippedTotal total;
+  const TraceListener listener =
+      is_tracing ? TraceListener([pipe_fd](const std::string& line) { send_line(pipe_fd, "told " + line); })
+                 : TraceListener();
+  RunTotals total;
   for (std::uint64_t seed = first; seed <= last; ++seed) {
-    say(to, fmt::format("seed {}", seed));
-    const ShippedResult result = run_shipped(seeds.of(seed), listener);
+    send_line(pipe_fd, fmt::format("seed {}", seed));
+    const RunResult result = run_seed(seeds.options_for(seed), listener);
     if (result.violation) {
-      say(to, "fail " + *result.violation);
+      send_line(pipe_fd, "fail " + *result.violation);
       std::_Exit(0);
     }
     add(total, result);
   }
   std::string line = fmt::format("total {} {} {} {} {} {}", total.writes, total.reads, total.elections,
-                                 total.states_compared, total.deeds, total.virtual_time.count());
+                                 total.states_compared, total.fault_count, total.virtual_time.count());
   for (const auto& [fault, times] : total.faults) {
     line += fmt::format(" {} {}", fault, times);
   }
-  say(to, line);
+  send_line(pipe_fd, line);
   std::_Exit(0);
 }
 
-struct ShippedChild {
+struct ChildProcess {
   pid_t pid = 0;
-  int from = -1;
+  int pipe_fd = -1;
   std::uint64_t seed = 0;  // The seed that the child is running.
   std::uint64_t seeds = 0;
   std::string unread;
   bool has_finished = false;  // The child has sent its "fail" or "total" line.
 };
 
-class ShippedSoak {
+class SeedRunner {
  public:
-  ShippedSoak(const ShippedSeeds& seeds, const std::function<void(const ShippedTotal&)>& progress,
-              const Listener& listener)
+  SeedRunner(const SeedRange& seeds, const std::function<void(const RunTotals&)>& progress,
+             const TraceListener& listener)
       : seeds_(seeds), progress_(progress), listener_(listener), next_(seeds.first) {}
 
-  ShippedTotal run() {
+  RunTotals run() {
     while (true) {
       while (!total_.failure && next_ <= seeds_.last && children_.size() < seeds_.processes) {
-        begin();
+        start_child();
       }
       if (children_.empty()) {
         return std::move(total_);
       }
-      listen();
+      poll_children();
       if (progress_) {
         progress_(total_);
       }
@@ -126,7 +127,7 @@ class ShippedSoak {
   }
 
  private:
-  void begin() {
+  void start_child() {
     const std::uint64_t first = next_;
     const std::uint64_t last = std::min(seeds_.last, first + kSeedsPerChild - 1);
     int ends[2];
@@ -136,48 +137,48 @@ class ShippedSoak {
     base::ensure(pid >= 0, "a process can be made");
     if (pid == 0) {
       ::close(ends[0]);
-      run_seeds(seeds_, first, last, static_cast<bool>(listener_), ends[1]);
+      run_child(seeds_, first, last, static_cast<bool>(listener_), ends[1]);
     }
     ::close(ends[1]);
-    children_.push_back({.pid = pid, .from = ends[0], .seed = first, .seeds = last - first + 1});
+    children_.push_back({.pid = pid, .pipe_fd = ends[0], .seed = first, .seeds = last - first + 1});
     next_ = last + 1;
   }
 
-  void listen() {
+  void poll_children() {
     std::vector<pollfd> polled;
-    for (const ShippedChild& child : children_) {
-      polled.push_back(pollfd{child.from, POLLIN, 0});
+    for (const ChildProcess& child : children_) {
+      polled.push_back(pollfd{child.pipe_fd, POLLIN, 0});
     }
     if (::poll(polled.data(), polled.size(), -1) < 0) {
       return;  // Interrupted by a signal.
     }
     for (std::size_t i = polled.size(); i-- > 0;) {
-      if (polled[i].revents != 0 && !hear(children_[i])) {
-        end(children_[i]);
+      if (polled[i].revents != 0 && !read_from(children_[i])) {
+        reap(children_[i]);
         children_.erase(children_.begin() + static_cast<std::ptrdiff_t>(i));
       }
     }
   }
 
   // Returns false if the child has closed the pipe.
-  bool hear(ShippedChild& child) {
+  bool read_from(ChildProcess& child) {
     std::array<char, 65'536> buffer{};
-    const ssize_t count = ::read(child.from, buffer.data(), buffer.size());
+    const ssize_t count = ::read(child.pipe_fd, buffer.data(), buffer.size());
     if (count <= 0) {
       return count < 0 && errno == EINTR;
     }
     child.unread.append(buffer.data(), static_cast<std::size_t>(count));
-    std::size_t begin = 0;
-    for (std::size_t end = child.unread.find('\n'); end != std::string::npos;
-         end = child.unread.find('\n', begin)) {
-      take(child, child.unread.substr(begin, end - begin));
-      begin = end + 1;
+    std::size_t line_begin = 0;
+    for (std::size_t line_end = child.unread.find('\n'); line_end != std::string::npos;
+         line_end = child.unread.find('\n', line_begin)) {
+      handle_line(child, child.unread.substr(line_begin, line_end - line_begin));
+      line_begin = line_end + 1;
     }
-    child.unread.erase(0, begin);
+    child.unread.erase(0, line_begin);
     return true;
   }
 
-  void take(ShippedChild& child, const std::string& line) {
+  void handle_line(ChildProcess& child, const std::string& line) {
     const std::size_t space = line.find(' ');
     const std::string kind = line.substr(0, space);
     const std::string rest = line.substr(space + 1);
@@ -197,9 +198,9 @@ class ShippedSoak {
 
   void add_total(const std::string& line) {
     std::istringstream words(line);
-    ShippedResult sum;
+    RunResult sum;
     Duration::rep virtual_us = 0;
-    words >> sum.writes >> sum.reads >> sum.elections >> sum.states_compared >> sum.deeds >> virtual_us;
+    words >> sum.writes >> sum.reads >> sum.elections >> sum.states_compared >> sum.fault_count >> virtual_us;
     sum.virtual_time = Duration(virtual_us);
     std::string fault;
     for (std::uint64_t times = 0; words >> fault >> times;) {
@@ -208,8 +209,8 @@ class ShippedSoak {
     add(total_, sum);
   }
 
-  void end(ShippedChild& child) {
-    ::close(child.from);
+  void reap(ChildProcess& child) {
+    ::close(child.pipe_fd);
     int status = 0;
     while (::waitpid(child.pid, &status, 0) < 0 && errno == EINTR) {
     }
@@ -218,24 +219,24 @@ class ShippedSoak {
     }
   }
 
-  void fail(ShippedFailure failure) {
+  void fail(SeedFailure failure) {
     if (!total_.failure || failure.seed < total_.failure->seed) {
       total_.failure = std::move(failure);
     }
   }
 
-  const ShippedSeeds& seeds_;
-  const std::function<void(const ShippedTotal&)>& progress_;
-  const Listener& listener_;
+  const SeedRange& seeds_;
+  const std::function<void(const RunTotals&)>& progress_;
+  const TraceListener& listener_;
   std::uint64_t next_;
-  std::vector<ShippedChild> children_;
-  ShippedTotal total_;
+  std::vector<ChildProcess> children_;
+  RunTotals total_;
 };
 
 }  // namespace
 
-ShippedOptions ShippedSeeds::of(std::uint64_t seed) const {
-  ShippedOptions one = options;
+RunOptions SeedRange::options_for(std::uint64_t seed) const {
+  RunOptions one = options;
   one.seed = seed;
   if (mixes_sizes) {
     one.nodes = seed % 3 == 0 ? 5 : 3;
@@ -243,23 +244,23 @@ ShippedOptions ShippedSeeds::of(std::uint64_t seed) const {
   return one;
 }
 
-ShippedTotal soak_shipped(const ShippedSeeds& seeds, const std::function<void(const ShippedTotal&)>& progress,
-                          const Listener& listener) {
-  return ShippedSoak(seeds, progress, listener).run();
+RunTotals run_seed_range(const SeedRange& seeds, const std::function<void(const RunTotals&)>& progress,
+                         const TraceListener& listener) {
+  return SeedRunner(seeds, progress, listener).run();
 }
 
-std::uint64_t fewest_deeds(const ShippedOptions& failing) {
-  const auto fails_with = [&failing](std::uint64_t deeds) {
-    ShippedSeeds one{.options = failing, .first = failing.seed, .last = failing.seed};
-    one.options.most_deeds = deeds;
-    return soak_shipped(one).failure.has_value();
+std::uint64_t min_faults_to_fail(const RunOptions& failing) {
+  const auto fails_with = [&failing](std::uint64_t fault_count) {
+    SeedRange one{.options = failing, .first = failing.seed, .last = failing.seed};
+    one.options.max_faults = fault_count;
+    return run_seed_range(one).failure.has_value();
   };
   if (fails_with(0)) {
     return 0;
   }
   std::uint64_t passes = 0;
   std::uint64_t fails = 1;
-  while (fails < failing.most_deeds && !fails_with(fails)) {
+  while (fails < failing.max_faults && !fails_with(fails)) {
     passes = fails;
     fails *= 2;
   }
@@ -270,23 +271,23 @@ std::uint64_t fewest_deeds(const ShippedOptions& failing) {
   return fails;
 }
 
-std::string_view name(ShippedPlant plant) {
-  return std::ranges::find(kPlants, plant, &std::pair<std::string_view, ShippedPlant>::second)->first;
+std::string_view name(PlantedBug bug) {
+  return std::ranges::find(kPlantedBugs, bug, &std::pair<std::string_view, PlantedBug>::second)->first;
 }
 
-std::string plant_names() {
+std::string planted_bug_names() {
   std::string names;
-  for (const auto& [name, plant] : kPlants) {
+  for (const auto& [name, bug] : kPlantedBugs) {
     names += names.empty() ? "" : ", ";
     names += name;
   }
   return names;
 }
 
-std::optional<ShippedPlant> shipped_plant_named(std::string_view text) {
+std::optional<PlantedBug> planted_bug_named(std::string_view text) {
   const auto* const found =
-      std::ranges::find(kPlants, text, &std::pair<std::string_view, ShippedPlant>::first);
-  return found == kPlants.end() ? std::nullopt : std::optional(found->second);
+      std::ranges::find(kPlantedBugs, text, &std::pair<std::string_view, PlantedBug>::first);
+  return found == kPlantedBugs.end() ? std::nullopt : std::optional(found->second);
 }
 
 }  // namespace parley::sim

@@ -12,46 +12,46 @@
 
 namespace parley::sim {
 
-struct ShippedSeeds {
-  ShippedOptions options;    // Its `seed` is ignored.
+struct SeedRange {
+  RunOptions options;        // Its `seed` is ignored.
   bool mixes_sizes = false;  // If true, each seed determines whether its cluster has 3 or 5 nodes.
   std::uint64_t first = 1;
   std::uint64_t last = 100;
   unsigned processes = 1;
 
-  [[nodiscard]] ShippedOptions of(std::uint64_t seed) const;
+  [[nodiscard]] RunOptions options_for(std::uint64_t seed) const;
 };
 
-struct ShippedFailure {
+struct SeedFailure {
   std::uint64_t seed = 0;
-  std::string what;
+  std::string description;
 };
 
-struct ShippedTotal {
+struct RunTotals {
   // The failure with the lowest seed. Later seeds may not have been run.
-  std::optional<ShippedFailure> failure;
+  std::optional<SeedFailure> failure;
   std::uint64_t seeds = 0;  // The number of seeds that passed.
   std::uint64_t writes = 0;
   std::uint64_t reads = 0;
   std::uint64_t elections = 0;
   std::uint64_t states_compared = 0;
-  std::uint64_t deeds = 0;
+  std::uint64_t fault_count = 0;
   Duration virtual_time{0};
   Counts faults;
 };
 
 // Runs the seeds until one fails. `progress` is called repeatedly with the totals so far. `listener` receives
 // the trace of every run.
-[[nodiscard]] ShippedTotal soak_shipped(const ShippedSeeds& seeds,
-                                        const std::function<void(const ShippedTotal&)>& progress = {},
-                                        const Listener& listener = {});
+[[nodiscard]] RunTotals run_seed_range(const SeedRange& seeds,
+                                       const std::function<void(const RunTotals&)>& progress = {},
+                                       const TraceListener& listener = {});
 
 // Given the options of a failing run, finds by bisection the lowest `max_faults` with which the run still
 // fails.
-[[nodiscard]] std::uint64_t fewest_deeds(const ShippedOptions& failing);
+[[nodiscard]] std::uint64_t min_faults_to_fail(const RunOptions& failing);
 
-[[nodiscard]] std::string_view name(ShippedPlant plant);
-[[nodiscard]] std::string plant_names();
-[[nodiscard]] std::optional<ShippedPlant> shipped_plant_named(std::string_view text);
+[[nodiscard]] std::string_view name(PlantedBug bug);
+[[nodiscard]] std::string planted_bug_names();
+[[nodiscard]] std::optional<PlantedBug> planted_bug_named(std::string_view text);
 
 }  // namespace parley::sim

@@ -10,40 +10,43 @@ constexpr Duration kCaughtUpWithin{30'000'000};
 
 }  // namespace
 
-LateNode die_while_catching_up(const LateNodeOptions& options) {
-  ShippedCluster cluster({.seed = options.seed}, {});
+SnapshotCrashOutcome crash_while_catching_up(const SnapshotCrashOptions& options) {
+  SimulatedCluster cluster({.seed = options.seed}, {});
   cluster.start();
-  const auto all_write = [&] { return cluster.people->have_all_gone_on(); };
+  const auto all_write = [&] { return cluster.clients->have_all_progressed(); };
   base::ensure(cluster.run_until(all_write, kCaughtUpWithin), "a quiet cluster takes writes");
-  ShippedNode* late = cluster.everybody().front();
+  SimulatedNode* late = cluster.all_nodes().front();
   if (late == cluster.leader()) {
-    late = cluster.everybody().back();
+    late = cluster.all_nodes().back();
   }
-  const raft::Index had = late->log_end();
-  late->die(Death::killed);
+  const raft::Index old_log_end = late->log_end();
+  late->crash(CrashKind::killed);
   // Wait until the leader has compacted entries that the node lacks.
-  const auto is_gone = [&] {
-    const ShippedNode* const leader = cluster.leader();
-    return leader != nullptr && leader->compacted() > had;
+  const auto is_compacted = [&] {
+    const SimulatedNode* const leader = cluster.leader();
+    return leader != nullptr && leader->compacted_index() > old_log_end;
   };
-  if (!cluster.run_until(is_gone, kCaughtUpWithin)) {
-    return LateNode::is_stuck;
+  if (!cluster.run_until(is_compacted, kCaughtUpWithin)) {
+    return SnapshotCrashOutcome::is_stuck;
   }
   late->start();
-  late->die_while(options.work, options.how, options.operation);
-  const std::uint64_t lives = late->lives();
-  const auto has_all = [&] {
-    const ShippedNode* const leader = cluster.leader();
-    return leader != nullptr && late->runs() && late->status().trouble.empty() &&
-           late->status().commit_index >= leader->status().commit_index && late->log_end() > had.next();
+  late->crash_during(options.work, options.kind, options.operation);
+  const std::uint64_t process_runs = late->process_runs();
+  const auto has_caught_up = [&] {
+    const SimulatedNode* const leader = cluster.leader();
+    return leader != nullptr && late->is_running() && late->status().trouble.empty() &&
+           late->status().commit_index >= leader->status().commit_index &&
+           late->log_end() > old_log_end.next();
   };
-  if (!cluster.run_until([&] { return late->lives() > lives || has_all(); }, kCaughtUpWithin)) {
-    return LateNode::is_stuck;
+  if (!cluster.run_until([&] { return late->process_runs() > process_runs || has_caught_up(); },
+                         kCaughtUpWithin)) {
+    return SnapshotCrashOutcome::is_stuck;
   }
-  if (late->lives() == lives) {
-    return LateNode::did_not_die;
+  if (late->process_runs() == process_runs) {
+    return SnapshotCrashOutcome::did_not_crash;
   }
-  return cluster.run_until(has_all, kCaughtUpWithin) ? LateNode::came_back : LateNode::is_stuck;
+  return cluster.run_until(has_caught_up, kCaughtUpWithin) ? SnapshotCrashOutcome::recovered
+                                                           : SnapshotCrashOutcome::is_stuck;
 }
 
 }  // namespace parley::sim

@@ -9,19 +9,19 @@
 
 namespace parley::sim {
 
-struct LateNodeOptions {
+struct SnapshotCrashOptions {
   std::uint64_t seed = 1;
-  DiskWork work = DiskWork::takes_snapshot;  // Or installs_snapshot.
+  DiskWork work = DiskWork::receives_snapshot;  // Or installs_snapshot.
   std::uint64_t operation = 0;  // The disk operation of `work` at which the node crashes, counted from 0.
-  Death how = Death::killed;
+  CrashKind kind = CrashKind::killed;
 };
 
-enum class LateNode : std::uint8_t {
-  did_not_die,  // The work finished before it reached that operation.
-  came_back,    // The node crashed, restarted and caught up with the leader.
+enum class SnapshotCrashOutcome : std::uint8_t {
+  did_not_crash,  // The work finished before it reached that operation.
+  recovered,      // The node crashed, restarted and caught up with the leader.
   is_stuck,
 };
 
-[[nodiscard]] LateNode die_while_catching_up(const LateNodeOptions& options);
+[[nodiscard]] SnapshotCrashOutcome crash_while_catching_up(const SnapshotCrashOptions& options);
 
 }  // namespace parley::sim

@@ -29,46 +29,46 @@ using ::testing::SizeIs;
 
 constexpr std::int64_t kTodayUnix_ms = 1'790'000'000'000;
 
-using WriteAnswer = std::optional<base::Result<chat::CommandResult>>;
+using WriteOutcome = std::optional<base::Result<chat::CommandResult>>;
 // Once the read has completed: its error reason, or "" on success.
-using ReadAnswer = std::optional<std::string>;
+using ReadOutcome = std::optional<std::string>;
 
 // Records the Applier's output, and serves a log that the test has filled. It fails the test if positions are
 // published out of order, which would make the real EventRing abort the process.
-class HandOutlet final : public ApplyOutlet {
+class FakeApplierPorts final : public ApplierPorts {
  public:
-  explicit HandOutlet(const ApplyProgress& of) : progress(of) {}
-  void answer(WriteResults results) override { finish(results); }
-  void reply(const RemoteWriter&, chat::CommandResult) override {}
-  void replied() override {}
-  void give_back(std::vector<PendingWritePtr> writes, std::vector<RemoteWriter>) override {
-    std::ranges::move(writes, std::back_inserter(given_back));
+  explicit FakeApplierPorts(const ApplyProgress& apply_progress) : progress(apply_progress) {}
+  void deliver_results(WriteResults results) override { finish(results); }
+  void send_forward_reply(const RemoteWriter&, chat::CommandResult) override {}
+  void flush_forward_replies() override {}
+  void return_writes(std::vector<PendingWritePtr> writes, std::vector<RemoteWriter>) override {
+    std::ranges::move(writes, std::back_inserter(returned_writes));
   }
   void publish(base::Position applied, std::vector<chat::SharedEvent> events) override {
-    EXPECT_GT(applied, told);
-    readable_before_told = readable_before_told || progress.committed > told.value();
+    EXPECT_GT(applied, published);
+    committed_before_published = committed_before_published || progress.committed > published.value();
     for (const chat::SharedEvent& event : events) {
-      EXPECT_GT(event->position, told) << "given out twice";
+      EXPECT_GT(event->position, published) << "given out twice";
       EXPECT_LE(event->position, applied);
       event_positions.push_back(event->position.value());
     }
-    told = applied;
+    published = applied;
   }
   void skip_to(base::Position applied) override {
-    EXPECT_GE(applied, told) << "the ring of events never goes back";
-    told = applied;
+    EXPECT_GE(applied, published) << "the ring of events never goes back";
+    published = applied;
   }
-  void read(PendingRead read) override { reads.push_back(std::move(read)); }
-  void cannot_apply(const ApplyTrouble& cannot) override { trouble = cannot.why; }
-  void copied(const StateCopied&) override {}
-  void counted(const chat::CountedState& state) override { counts.push_back(state); }
+  void submit_read(PendingRead read) override { reads.push_back(std::move(read)); }
+  void report_apply_health(const ApplyHealth& health) override { failure_reason = health.reason; }
+  void on_state_copied(const StateCopied&) override {}
+  void on_state_hashed(const chat::RecomputedHash& state) override { hashes.push_back(state); }
   [[nodiscard]] std::expected<std::vector<raft::Entry>, std::string> read_log(base::Position first) override {
     ++log_reads;
     if (first.value() > log_fails_after) {
       return std::unexpected("the log cannot be read now");
     }
     const auto begin = log.begin() + static_cast<std::ptrdiff_t>(std::min(first.value() - 1, log.size()));
-    const auto count = std::min(portion, log.end() - begin);
+    const auto count = std::min(entries_per_read, log.end() - begin);
     return std::vector<raft::Entry>(begin, begin + count);
   }
   [[nodiscard]] base::ClusterId cluster_id() const override { return cluster; }
@@ -76,16 +76,16 @@ class HandOutlet final : public ApplyOutlet {
   const ApplyProgress& progress;
   base::ClusterId cluster;
   std::vector<raft::Entry> log;
-  std::ptrdiff_t portion = 1'000;  // The most entries that one read_log() call returns.
+  std::ptrdiff_t entries_per_read = 1'000;  // The most entries that one read_log() call returns.
   std::uint64_t log_fails_after = UINT64_MAX;
   int log_reads = 0;
-  std::string trouble;
-  base::Position told;  // All events up to this position have been published.
-  bool readable_before_told = false;
+  std::string failure_reason;
+  base::Position published;  // All events up to this position have been published.
+  bool committed_before_published = false;
   std::vector<std::uint64_t> event_positions;
-  std::vector<chat::CountedState> counts;
+  std::vector<chat::RecomputedHash> hashes;
   std::vector<PendingRead> reads;
-  std::vector<PendingWritePtr> given_back;
+  std::vector<PendingWritePtr> returned_writes;
 };
 
 class ApplierTest : public ::testing::Test {
@@ -93,18 +93,20 @@ class ApplierTest : public ::testing::Test {
   // Fills the log. Entry 1 bootstraps the cluster, and entry 2 creates the account "anna". Each later entry
   // is a message from her, and produces one event.
   ApplierTest() {
-    raft::Founding founding;
-    founding.configuration.voters = {member(1)};
-    founding.cluster_id.bytes.fill(7);
-    founding.state_seed = std::string(32, 's');
-    outlet_.cluster = founding.cluster_id;
-    outlet_.log.push_back(
-        {base::Position(1), raft::Term(1), raft::EntryKind::founding, base::Payload(raft::encode(founding))});
-    append(chat::CreateAccount{
-        .request = request(), .name = "anna", .password_hash = "$argon2id$fake", .session = session_of(1)});
-    while (outlet_.log.size() < kEntries) {
+    raft::BootstrapRecord bootstrap;
+    bootstrap.configuration.voters = {member(1)};
+    bootstrap.cluster_id.bytes.fill(7);
+    bootstrap.state_seed = std::string(32, 's');
+    ports_.cluster = bootstrap.cluster_id;
+    ports_.log.push_back({base::Position(1), raft::Term(1), raft::EntryKind::founding,
+                          base::Payload(raft::encode(bootstrap))});
+    append(chat::CreateAccount{.request = request(),
+                               .name = "anna",
+                               .password_hash = "$argon2id$fake",
+                               .session = make_session_hash(1)});
+    while (ports_.log.size() < kEntries) {
       append(chat::SendMessage{.request = request(),
-                               .authority = {chat::AccountId(2), session_of(1)},
+                               .principal = {chat::AccountId(2), make_session_hash(1)},
                                .recipient = "anna",
                                .recipient_id = chat::AccountId(2),
                                .body = "hello"});
@@ -112,9 +114,9 @@ class ApplierTest : public ::testing::Test {
   }
 
   void append(const chat::Command& command) {
-    outlet_.log.push_back({base::Position(outlet_.log.size() + 1), raft::Term(1), raft::EntryKind::command,
-                           make_stamped_entry({.cluster_time_ms = 1'000, .wall_unix_ms = kTodayUnix_ms},
-                                              chat::encode(command))});
+    ports_.log.push_back({base::Position(ports_.log.size() + 1), raft::Term(1), raft::EntryKind::command,
+                          make_timestamped_entry({.cluster_time_ms = 1'000, .wall_unix_ms = kTodayUnix_ms},
+                                                 chat::encode(command))});
   }
   [[nodiscard]] chat::RequestKey request() {
     ++requests_;
@@ -131,41 +133,41 @@ class ApplierTest : public ::testing::Test {
       ASSERT_TRUE(opened.has_value()) << opened.error().what;
       state = std::move(*opened);
     }
-    outlet_.told = base::Position(received);
+    ports_.published = base::Position(received);
     // The delay exceeds the second by which commit() advances the time. Otherwise commit() would at once
     // reopen a state that has just failed.
-    limits_.reopen_after = std::chrono::seconds(10);
-    applier_.emplace(std::move(state), "it is not there", file_, limits_, base::Position(received), outlet_,
+    limits_.first_reopen_delay = std::chrono::seconds(10);
+    applier_.emplace(std::move(state), "it is not there", file_, limits_, base::Position(received), ports_,
                      progress_, freshness_, std::chrono::steady_clock::now());
   }
   void apply(std::uint64_t first, std::uint64_t last, Writer writer = {}) {
     std::vector<ApplyItem> items;
     for (std::uint64_t position = first; position <= last; ++position) {
-      items.push_back({outlet_.log.at(position - 1), {}});
+      items.push_back({ports_.log.at(position - 1), {}});
     }
     items.back().writer = std::move(writer);
     applier_->apply(std::move(items), std::chrono::steady_clock::now());
   }
   // Advances the time far enough that the Applier commits its open transaction.
-  void commit() { applier_->idle(std::chrono::steady_clock::now() + std::chrono::seconds(1)); }
-  void reopen() { applier_->idle(std::chrono::steady_clock::now() + std::chrono::hours(1)); }
-  void idle() { applier_->idle(std::chrono::steady_clock::now()); }
+  void commit() { applier_->run_pending_work(std::chrono::steady_clock::now() + std::chrono::seconds(1)); }
+  void reopen() { applier_->run_pending_work(std::chrono::steady_clock::now() + std::chrono::hours(1)); }
+  void idle() { applier_->run_pending_work(std::chrono::steady_clock::now()); }
   // Applies these entries, which publishes their events, and then makes the SQLite commit fail.
-  void break_at(std::uint64_t first, std::uint64_t last) {
+  void fail_commit_of(std::uint64_t first, std::uint64_t last) {
     disk_.set_full(true);
     apply(first, last);
     commit();
     disk_.set_full(false);
-    ASSERT_THAT(outlet_.trouble, Not(IsEmpty()));
+    ASSERT_THAT(ports_.failure_reason, Not(IsEmpty()));
   }
   // Makes the Applier reopen the state and rebuild it up to `position`, after which reading the log fails.
-  void make_again_and_fail_after(std::uint64_t position) {
-    outlet_.portion = static_cast<std::ptrdiff_t>(position);
-    outlet_.log_fails_after = position;
+  void rebuild_until_log_fails(std::uint64_t position) {
+    ports_.entries_per_read = static_cast<std::ptrdiff_t>(position);
+    ports_.log_fails_after = position;
     reopen();
     idle();
-    outlet_.log_fails_after = UINT64_MAX;
-    ASSERT_EQ(outlet_.trouble, "the log cannot be read now");
+    ports_.log_fails_after = UINT64_MAX;
+    ASSERT_EQ(ports_.failure_reason, "the log cannot be read now");
   }
   void move_state(const std::string& from, const std::string& to) const {
     for (const char* suffix : {"", "-wal", "-shm"}) {
@@ -174,25 +176,25 @@ class ApplierTest : public ::testing::Test {
       }
     }
   }
-  [[nodiscard]] static PendingWritePtr make_write(const std::shared_ptr<WriteAnswer>& answer) {
+  [[nodiscard]] static PendingWritePtr make_write(const std::shared_ptr<WriteOutcome>& answer) {
     auto write = std::make_unique<PendingWrite>();
     write->attempts.begin();
     write->done = [answer](base::Result<chat::CommandResult> result) { *answer = std::move(result); };
     return write;
   }
-  [[nodiscard]] static PendingRead make_read(ReadMode mode, std::shared_ptr<ReadAnswer> answer) {
+  [[nodiscard]] static PendingRead make_read(ReadMode mode, std::shared_ptr<ReadOutcome> answer) {
     return {
         .mode = mode,
         .deadline = std::chrono::steady_clock::now() + std::chrono::minutes(10),
         .done = [answer = std::move(answer)](const base::Result<chat::Reader*>& reader,
                                              const AsOf&) { *answer = reader ? "" : reader.error().reason; },
-        .place = {}};
+        .permit = {}};
   }
   // Submits a stale read, and returns the position that its read snapshot must have reached.
-  [[nodiscard]] std::uint64_t stale_read_needs() {
-    applier_->serve_stale(make_read(ReadMode::stale, std::make_shared<ReadAnswer>()),
-                          std::chrono::steady_clock::now());
-    return outlet_.reads.back().needs.value();
+  [[nodiscard]] std::uint64_t stale_read_min_position() {
+    applier_->serve_stale_read(make_read(ReadMode::stale, std::make_shared<ReadOutcome>()),
+                               std::chrono::steady_clock::now());
+    return ports_.reads.back().min_position.value();
   }
 
   static constexpr std::size_t kEntries = 110;
@@ -202,10 +204,10 @@ class ApplierTest : public ::testing::Test {
   FailingVfs disk_{"applier-test"};
   const std::string path_ = folder_.path() + "/state.db";
   const chat::StateOptions options_{.path = path_, .vfs = disk_.name()};
-  StateFile file_{options_};
-  ApplyLimits limits_{.commit_after = std::chrono::milliseconds(0)};
+  LiveStateFile file_{options_};
+  ApplyLimits limits_{.max_transaction_age = std::chrono::milliseconds(0)};
   ApplyProgress progress_;
-  HandOutlet outlet_{progress_};
+  FakeApplierPorts ports_{progress_};
   Freshness freshness_{[] { return BootTime(); }};
   std::optional<Applier> applier_;
 };
@@ -214,73 +216,73 @@ class ApplierTest : public ::testing::Test {
 // in the meantime must not wait for more than one batch of the replay.
 TEST_F(ApplierTest, ReplaysLogInBatchesAndHandlesRequestsInBetween) {
   ASSERT_NO_FATAL_FAILURE(start(false, 60));
-  outlet_.portion = 10;
+  ports_.entries_per_read = 10;
   reopen();
-  EXPECT_EQ(outlet_.log_reads, 1) << "and then it is somebody else's turn";
-  EXPECT_THAT(outlet_.trouble, Not(IsEmpty()));
+  EXPECT_EQ(ports_.log_reads, 1) << "and then it is somebody else's turn";
+  EXPECT_THAT(ports_.failure_reason, Not(IsEmpty()));
   const SteadyTime now = std::chrono::steady_clock::now();
   EXPECT_LE(applier_->next_wakeup(now), now) << "it goes on at once";
-  EXPECT_EQ(stale_read_needs(), 10U);
-  const auto given_back = std::make_shared<WriteAnswer>();
-  apply(61, 61, make_write(given_back));
-  ASSERT_THAT(outlet_.given_back, SizeIs(1)) << "asked for again where somebody can apply it";
-  EXPECT_TRUE(outlet_.given_back.front()->attempts.may_have_happened());
-  const auto barrier = std::make_shared<ReadAnswer>();
-  ReadyReads ready{.position = base::Position(5), .asked_at = {}, .reads = {}};
+  EXPECT_EQ(stale_read_min_position(), 10U);
+  const auto returned_outcome = std::make_shared<WriteOutcome>();
+  apply(61, 61, make_write(returned_outcome));
+  ASSERT_THAT(ports_.returned_writes, SizeIs(1)) << "asked for again where somebody can apply it";
+  EXPECT_TRUE(ports_.returned_writes.front()->attempts.may_have_happened());
+  const auto barrier = std::make_shared<ReadOutcome>();
+  ReadyReads ready{.position = base::Position(5), .requested_at = {}, .reads = {}};
   ready.reads.push_back(make_read(ReadMode::linearizable, barrier));
-  applier_->serve(std::move(ready), std::chrono::steady_clock::now());
+  applier_->enqueue_reads(std::move(ready), std::chrono::steady_clock::now());
   EXPECT_EQ(*barrier, "STATE_FAILED");
 
-  int portions = 1;
-  while (!outlet_.trouble.empty() && portions < 100) {
+  int batches = 1;
+  while (!ports_.failure_reason.empty() && batches < 100) {
     idle();
-    ++portions;
-    EXPECT_EQ(outlet_.log_reads, portions);
+    ++batches;
+    EXPECT_EQ(ports_.log_reads, batches);
   }
-  EXPECT_EQ(portions, 7) << "61 entries, of which one came meanwhile";
+  EXPECT_EQ(batches, 7) << "61 entries, of which one came meanwhile";
   EXPECT_EQ(progress_.applied, 61U);
   EXPECT_EQ(progress_.committed, 61U);
-  const auto answer = std::make_shared<WriteAnswer>();
+  const auto answer = std::make_shared<WriteOutcome>();
   apply(62, 62, make_write(answer));
   ASSERT_TRUE(answer->has_value() && (*answer)->has_value()) << "entries are run as they come again";
   EXPECT_EQ((**answer)->position, base::Position(62));
-  EXPECT_FALSE(given_back->has_value());
-  EXPECT_THAT(outlet_.event_positions, ElementsAre(61, 62)) << "those before this life are not told";
+  EXPECT_FALSE(returned_outcome->has_value());
+  EXPECT_THAT(ports_.event_positions, ElementsAre(61, 62)) << "those before this life are not told";
 }
 
 TEST_F(ApplierTest, ShutdownDoesNotWaitForReplayToFinish) {
   ASSERT_NO_FATAL_FAILURE(start(false, 100));
-  outlet_.portion = 10;
+  ports_.entries_per_read = 10;
   reopen();
   applier_->stop();
-  EXPECT_EQ(outlet_.log_reads, 1);
+  EXPECT_EQ(ports_.log_reads, 1);
   applier_.reset();
-  const auto left = chat::StateMachine::open(options_);
-  ASSERT_TRUE(left.has_value()) << left.error().what;
-  EXPECT_EQ((*left)->applied(), base::Position(10)) << "the next life goes on from there";
+  const auto reopened = chat::StateMachine::open(options_);
+  ASSERT_TRUE(reopened.has_value()) << reopened.error().what;
+  EXPECT_EQ((*reopened)->applied(), base::Position(10)) << "the next life goes on from there";
 }
 
 // A transaction writes each changed page only once, so long transactions are cheaper. Only reads need an
 // early commit.
 TEST_F(ApplierTest, KeepsTransactionOpenUntilTimeLimitOrRead) {
-  limits_.commit_after = 1s;
+  limits_.max_transaction_age = 1s;
   ASSERT_NO_FATAL_FAILURE(start(true, 0));
   const SteadyTime now = std::chrono::steady_clock::now();
   const auto apply_one = [&](std::uint64_t position) {
     std::vector<ApplyItem> items;
-    items.push_back({outlet_.log.at(position - 1), {}});
+    items.push_back({ports_.log.at(position - 1), {}});
     applier_->apply(std::move(items), now);
-    applier_->idle(now + 500ms);
+    applier_->run_pending_work(now + 500ms);
   };
   for (std::uint64_t position = 1; position <= 10; ++position) {
     apply_one(position);
   }
   EXPECT_EQ(progress_.applied, 10U);
   EXPECT_EQ(progress_.committed, 0U);
-  applier_->idle(now + 1s);
+  applier_->run_pending_work(now + 1s);
   EXPECT_EQ(progress_.committed, 10U);
   apply_one(11);
-  EXPECT_EQ(stale_read_needs(), 11U) << "somebody reads";
+  EXPECT_EQ(stale_read_min_position(), 11U) << "somebody reads";
 }
 
 // The state has reached entry 100, and the age of stale reads refers to that position. The state is then
@@ -291,14 +293,14 @@ TEST_F(ApplierTest, StaleReadOfRebuiltStateRequiresPreviouslyCommittedPosition) 
   apply(1, 100);
   commit();
   ASSERT_EQ(progress_.committed, 100U);
-  ASSERT_NO_FATAL_FAILURE(break_at(101, 101));
-  EXPECT_EQ(stale_read_needs(), 100U) << "the file has that";
+  ASSERT_NO_FATAL_FAILURE(fail_commit_of(101, 101));
+  EXPECT_EQ(stale_read_min_position(), 100U) << "the file has that";
   move_state(path_, path_ + ".away");
-  ASSERT_NO_FATAL_FAILURE(make_again_and_fail_after(60));
-  EXPECT_EQ(stale_read_needs(), 100U);
+  ASSERT_NO_FATAL_FAILURE(rebuild_until_log_fails(60));
+  EXPECT_EQ(stale_read_min_position(), 100U);
   reopen();
-  EXPECT_THAT(outlet_.trouble, IsEmpty());
-  EXPECT_EQ(stale_read_needs(), 101U);
+  EXPECT_THAT(ports_.failure_reason, IsEmpty());
+  EXPECT_EQ(stale_read_min_position(), 101U);
 }
 
 // 1. Entries 96 to 100 are published, but are lost from the state because the commit fails.
@@ -309,44 +311,44 @@ TEST_F(ApplierTest, RestoredStateCatchesUpWithoutPublishingEventsTwice) {
   ASSERT_NO_FATAL_FAILURE(start(true, 0));
   apply(1, 95);
   commit();
-  ASSERT_NO_FATAL_FAILURE(break_at(96, 100));
-  ASSERT_EQ(outlet_.told, base::Position(100));
+  ASSERT_NO_FATAL_FAILURE(fail_commit_of(96, 100));
+  ASSERT_EQ(ports_.published, base::Position(100));
   move_state(path_, path_ + ".away");
-  ASSERT_NO_FATAL_FAILURE(make_again_and_fail_after(60));
+  ASSERT_NO_FATAL_FAILURE(rebuild_until_log_fails(60));
   move_state(path_, path_ + ".second");
   move_state(path_ + ".away", path_);
   apply(101, 101);
   reopen();
-  EXPECT_THAT(outlet_.trouble, IsEmpty());
+  EXPECT_THAT(ports_.failure_reason, IsEmpty());
   EXPECT_EQ(progress_.committed, 101U);
-  EXPECT_EQ(outlet_.told, base::Position(101));
+  EXPECT_EQ(ports_.published, base::Position(101));
   apply(102, 102);
   std::vector<std::uint64_t> each_once(100);
   std::iota(each_once.begin(), each_once.end(), 3);
-  EXPECT_EQ(outlet_.event_positions, each_once);
+  EXPECT_EQ(ports_.event_positions, each_once);
 }
 
 // A transaction can reach its entry limit in the middle of a batch. Suppose that it holds a logout, followed
 // by a message to that account. If the commit came before the events were published, a watch could replay the
 // message from the state without knowing that its session had ended.
 TEST_F(ApplierTest, PublishesEventsBeforeCommittingFullTransaction) {
-  limits_.commit_entries = 8;
+  limits_.max_transaction_entries = 8;
   ASSERT_NO_FATAL_FAILURE(start(true, 0));
   apply(1, 100);
   EXPECT_EQ(progress_.committed, 96U);
-  EXPECT_EQ(outlet_.told, base::Position(100));
-  EXPECT_FALSE(outlet_.readable_before_told);
+  EXPECT_EQ(ports_.published, base::Position(100));
+  EXPECT_FALSE(ports_.committed_before_published);
 }
 
 TEST_F(ApplierTest, RejectsExpiredStaleRead) {
   ASSERT_NO_FATAL_FAILURE(start(true, 0));
   apply(1, 3);
-  const auto answer = std::make_shared<ReadAnswer>();
+  const auto answer = std::make_shared<ReadOutcome>();
   PendingRead read = make_read(ReadMode::stale, answer);
   const SteadyTime deadline = read.deadline;
-  applier_->serve_stale(std::move(read), deadline);
+  applier_->serve_stale_read(std::move(read), deadline);
   EXPECT_EQ(*answer, "DEADLINE_EXCEEDED");
-  EXPECT_THAT(outlet_.reads, IsEmpty());
+  EXPECT_THAT(ports_.reads, IsEmpty());
 }
 
 // A state that was installed from a snapshot can be ahead of the entries that arrive. The Applier has no
@@ -357,9 +359,9 @@ TEST_F(ApplierTest, ReturnsWriteWhoseEntryIsAlreadyInState) {
   applier_->stop();
   applier_.reset();
   ASSERT_NO_FATAL_FAILURE(start(true, 5));
-  const auto answer = std::make_shared<WriteAnswer>();
+  const auto answer = std::make_shared<WriteOutcome>();
   apply(6, 6, make_write(answer));
-  EXPECT_THAT(outlet_.given_back, SizeIs(1));
+  EXPECT_THAT(ports_.returned_writes, SizeIs(1));
 }
 
 // A comparison of state hashes finds that this node's state has diverged. The Applier must not reopen that
@@ -369,37 +371,37 @@ TEST_F(ApplierTest, DivergedStateStaysUnusedUntilReplaced) {
   append(chat::CompareStates{});
   ASSERT_NO_FATAL_FAILURE(start(true, 0));
   apply(1, kEntries + 1);
-  for (int i = 0; i < 10 && outlet_.counts.empty(); ++i) {
+  for (int i = 0; i < 10 && ports_.hashes.empty(); ++i) {
     commit();
   }
-  ASSERT_THAT(outlet_.counts, SizeIs(1));
-  const base::Position position = outlet_.counts.front().position;
+  ASSERT_THAT(ports_.hashes, SizeIs(1));
+  const base::Position position = ports_.hashes.front().position;
   EXPECT_EQ(position.value(), kEntries + 1);
-  applier_->give_up_state(position, std::chrono::steady_clock::now());
-  EXPECT_THAT(outlet_.trouble, Not(IsEmpty()));
+  applier_->discard_state(position, std::chrono::steady_clock::now());
+  EXPECT_THAT(ports_.failure_reason, Not(IsEmpty()));
   reopen();
-  EXPECT_THAT(outlet_.trouble, Not(IsEmpty()));
-  applier_->change_state({.file = "state-2.db", .position = {}}, std::chrono::steady_clock::now());
+  EXPECT_THAT(ports_.failure_reason, Not(IsEmpty()));
+  applier_->switch_state({.file = "state-2.db", .position = {}}, std::chrono::steady_clock::now());
   idle();
-  EXPECT_THAT(outlet_.trouble, IsEmpty());
-  applier_->give_up_state(position, std::chrono::steady_clock::now());
-  EXPECT_THAT(outlet_.trouble, IsEmpty());
+  EXPECT_THAT(ports_.failure_reason, IsEmpty());
+  applier_->discard_state(position, std::chrono::steady_clock::now());
+  EXPECT_THAT(ports_.failure_reason, IsEmpty());
 }
 
 // An older release applies entries without maintaining the state hash. Resetting `hash_position` imitates
 // that.
 TEST_F(ApplierTest, RecomputesStateHashAfterOlderReleaseWroteState) {
-  const auto live = [this](std::uint64_t first, std::uint64_t last) {
+  const auto apply_and_restart = [this](std::uint64_t first, std::uint64_t last) {
     ASSERT_NO_FATAL_FAILURE(start(true, first - 1));
     idle();
     apply(first, last);
     applier_->stop();
     applier_.reset();
   };
-  ASSERT_NO_FATAL_FAILURE(live(1, 100));
+  ASSERT_NO_FATAL_FAILURE(apply_and_restart(1, 100));
   SQLite::Database(path_, SQLite::OPEN_READWRITE).exec("UPDATE state SET hash_position = 0");
   EXPECT_FALSE((*chat::StateMachine::open(options_))->hash().has_value());
-  ASSERT_NO_FATAL_FAILURE(live(101, 110));
+  ASSERT_NO_FATAL_FAILURE(apply_and_restart(101, 110));
   EXPECT_TRUE((*chat::StateMachine::open(options_))->hash().has_value());
 }
 
@@ -408,15 +410,15 @@ TEST_F(ApplierTest, RecomputesStateHashAfterOlderReleaseWroteState) {
 TEST_F(ApplierTest, KeepsOnlyOldestAndNewestProbeWhileStateLags) {
   ASSERT_NO_FATAL_FAILURE(start(true, 0));
   for (int probe = 1; probe <= 4; ++probe) {
-    applier_->serve({.position = base::Position(static_cast<std::uint64_t>(probe)),
-                     .asked_at = BootTime(std::chrono::seconds(probe)),
-                     .reads = {}},
-                    std::chrono::steady_clock::now());
+    applier_->enqueue_reads({.position = base::Position(static_cast<std::uint64_t>(probe)),
+                             .requested_at = BootTime(std::chrono::seconds(probe)),
+                             .reads = {}},
+                            std::chrono::steady_clock::now());
   }
-  for (const auto& [applied, known] : {std::pair(1, 1), {3, 1}, {4, 4}}) {
-    apply(outlet_.told.value() + 1, static_cast<std::uint64_t>(applied));
+  for (const auto& [applied, expected_probe] : {std::pair(1, 1), {3, 1}, {4, 4}}) {
+    apply(ports_.published.value() + 1, static_cast<std::uint64_t>(applied));
     commit();
-    EXPECT_EQ(freshness_.asked_at(), BootTime(std::chrono::seconds(known))) << applied;
+    EXPECT_EQ(freshness_.current_as_of(), BootTime(std::chrono::seconds(expected_probe))) << applied;
   }
 }
 

@@ -15,17 +15,17 @@ namespace {
 
 class ReaderPoolTest : public ::testing::Test {
  protected:
-  void run_up_to(std::uint64_t last) const {
+  void apply_up_to(std::uint64_t last) const {
     const auto opened = chat::StateMachine::open(options_);
     ASSERT_TRUE(opened.has_value()) << opened.error().what;
     chat::StateMachine& state = **opened;
     if (state.applied().is_none()) {
       base::ClusterId cluster_id;
       cluster_id.bytes.fill(7);
-      ASSERT_TRUE(state.apply_founding(base::Position(1), cluster_id, std::string(32, 's')));
+      ASSERT_TRUE(state.apply_bootstrap(base::Position(1), cluster_id, std::string(32, 's')));
     }
     while (state.applied() < base::Position(last)) {
-      ASSERT_TRUE(state.apply_nothing(state.applied().next()));
+      ASSERT_TRUE(state.apply_no_op(state.applied().next()));
     }
     ASSERT_TRUE(state.commit());
   }
@@ -33,7 +33,7 @@ class ReaderPoolTest : public ::testing::Test {
     pool_.emplace(file_, 1, 100, freshness_, progress_,
                   [this](base::Position position) { return position.value() <= log_end_; });
   }
-  [[nodiscard]] base::Result<AsOf> read(std::uint64_t needs) {
+  [[nodiscard]] base::Result<AsOf> read(std::uint64_t min_position) {
     auto promise = std::make_shared<std::promise<base::Result<AsOf>>>();
     auto future = promise->get_future();
     pool_->submit({.mode = ReadMode::stale,
@@ -46,24 +46,24 @@ class ReaderPoolTest : public ::testing::Test {
                            promise->set_value(std::unexpected(reader.error()));
                          }
                        },
-                   .place = {},
-                   .needs = base::Position(needs)});
+                   .permit = {},
+                   .min_position = base::Position(min_position)});
     return future.get();
   }
-  void expect_unreadable(std::uint64_t needs) {
-    const auto answer = read(needs);
+  void expect_unreadable(std::uint64_t min_position) {
+    const auto answer = read(min_position);
     ASSERT_FALSE(answer) << "read at " << answer->position.value();
     EXPECT_EQ(answer.error().reason, "STATE_UNREADABLE");
   }
-  void expect_read_at(std::uint64_t position, std::uint64_t needs) {
-    const auto answer = read(needs);
+  void expect_read_at(std::uint64_t position, std::uint64_t min_position) {
+    const auto answer = read(min_position);
     ASSERT_TRUE(answer) << answer.error().message;
     EXPECT_EQ(answer->position, base::Position(position));
   }
 
   TemporaryFolder folder_;
   const chat::StateOptions options_{.path = folder_.path() + "/state.db", .vfs = {}};
-  const StateFile file_{options_};
+  const LiveStateFile file_{options_};
   Freshness freshness_{[] { return BootTime(); }};
   ApplyProgress progress_;
   std::atomic<std::uint64_t> log_end_{1'000};
@@ -73,7 +73,7 @@ class ReaderPoolTest : public ::testing::Test {
 // A state that is ahead of the log would satisfy any read's minimum position, but with entries that this node
 // never stored.
 TEST_F(ReaderPoolTest, RefusesToReadStateAheadOfLog) {
-  ASSERT_NO_FATAL_FAILURE(run_up_to(6));
+  ASSERT_NO_FATAL_FAILURE(apply_up_to(6));
   log_end_ = 5;
   start();
   expect_unreadable(3);
@@ -87,14 +87,14 @@ TEST_F(ReaderPoolTest, RefusesToReadStateAheadOfLog) {
 // 3. The state fails, and has been rebuilt only up to position 6 when the read runs.
 // The read must fail, because it would report the age of data that it cannot see.
 TEST_F(ReaderPoolTest, RefusesToReadStateBehindPreviouslyCommittedPosition) {
-  ASSERT_NO_FATAL_FAILURE(run_up_to(6));
+  ASSERT_NO_FATAL_FAILURE(apply_up_to(6));
   start();
   progress_.committed = 6;
-  freshness_.as_of(BootTime());
+  freshness_.advance_to(BootTime());
   expect_read_at(6, 6);
   progress_.committed = 10;
   expect_unreadable(6);
-  ASSERT_NO_FATAL_FAILURE(run_up_to(10));
+  ASSERT_NO_FATAL_FAILURE(apply_up_to(10));
   expect_read_at(10, 6);
 }
 

@@ -29,53 +29,54 @@ class StateComparisonTest : public ::testing::Test {
   }
 
   void send(const std::string& body) {
-    ASSERT_TRUE(cluster_.write_until_known(cluster_.wait_for_leader(), cluster_.message(anna_, anna_, body)));
+    ASSERT_TRUE(
+        cluster_.write_with_retries(cluster_.wait_for_leader(), cluster_.message(anna_, anna_, body)));
   }
   // Has the leader compare the states, and returns each node's result in id order. The result is empty if the
   // operation was refused or the leader changed.
-  [[nodiscard]] std::vector<Likeness> verify() {
-    std::promise<OrderOutcome> promise;
+  [[nodiscard]] std::vector<StateMatch> verify() {
+    std::promise<AdminOutcome> promise;
     cluster_.node(cluster_.wait_for_leader())
-        .change_cluster(VerifyStates{}, std::chrono::steady_clock::now() + std::chrono::seconds(30),
-                        [&promise](OrderOutcome what) { promise.set_value(std::move(what)); });
-    const OrderOutcome outcome = promise.get_future().get();
-    std::vector<Likeness> nodes;
+        .run_admin_operation(VerifyStates{}, std::chrono::steady_clock::now() + std::chrono::seconds(30),
+                             [&promise](AdminOutcome result) { promise.set_value(std::move(result)); });
+    const AdminOutcome outcome = promise.get_future().get();
+    std::vector<StateMatch> nodes;
     if (const auto* compared = std::get_if<StatesCompared>(&outcome)) {
-      std::ranges::transform(compared->nodes, std::back_inserter(nodes), &ComparedNode::likeness);
+      std::ranges::transform(compared->nodes, std::back_inserter(nodes), &ComparedNode::match);
     }
     return nodes;
   }
-  [[nodiscard]] bool are_all_the_same() {
-    const std::vector<Likeness> nodes = verify();
+  [[nodiscard]] bool do_all_states_match() {
+    const std::vector<StateMatch> nodes = verify();
     return nodes.size() == 3 &&
-           std::ranges::all_of(nodes, [](Likeness one) { return one == Likeness::same; });
+           std::ranges::all_of(nodes, [](StateMatch match) { return match == StateMatch::same; });
   }
   void change_a_row(std::uint32_t id) {
-    cluster_.wait_until_equal();
+    cluster_.wait_until_caught_up();
     cluster_.stop(id);
     {
       SQLite::Database state(cluster_.folder(id) + "/state.db", SQLite::OPEN_READWRITE);
       EXPECT_EQ(state.exec("UPDATE message SET body = 'Hello'"), 1);
     }
     cluster_.start(id);
-    wait_until_all_are_in_touch();
+    wait_until_all_are_reachable();
   }
   // Waits until the leader sees all nodes as healthy, because a comparison does not wait for unreachable
   // nodes.
-  void wait_until_all_are_in_touch() {
+  void wait_until_all_are_reachable() {
     EXPECT_TRUE(wait_until([&] {
       const NodeStatus status = cluster_.node(cluster_.wait_for_leader()).status();
       return status.is_leader && status.nodes.size() == 3 &&
-             std::ranges::all_of(status.nodes, [](const PeerView& node) { return node.healthy; });
+             std::ranges::all_of(status.nodes, [](const MemberStatus& node) { return node.healthy; });
     }));
   }
-  void expect_mended(std::uint32_t id) {
+  void expect_repaired(std::uint32_t id) {
     EXPECT_TRUE(wait_until([&] { return cluster_.node(id).status().trouble.empty(); }))
         << cluster_.node(id).status().trouble;
-    EXPECT_TRUE(wait_until([&] { return are_all_the_same(); }));
+    EXPECT_TRUE(wait_until([&] { return do_all_states_match(); }));
     EXPECT_THAT(cluster_.inbox(id, ReadMode::stale, anna_), ElementsAre("hello"));
-    SQLite::Database kept(cluster_.folder(id) + "/state.db.given-up", SQLite::OPEN_READWRITE);
-    EXPECT_EQ(kept.execAndGet("SELECT body FROM message").getString(), "Hello") << "kept for people";
+    SQLite::Database quarantined(cluster_.folder(id) + "/state.db.given-up", SQLite::OPEN_READWRITE);
+    EXPECT_EQ(quarantined.execAndGet("SELECT body FROM message").getString(), "Hello") << "kept for people";
   }
 
   TestCluster cluster_{3};
@@ -83,60 +84,60 @@ class StateComparisonTest : public ::testing::Test {
 };
 
 TEST_F(StateComparisonTest, DivergedFollowerIsReportedAndReceivesSnapshot) {
-  ASSERT_TRUE(wait_until([&] { return are_all_the_same(); }));
-  const std::uint32_t wrong = cluster_.other_than(cluster_.wait_for_leader());
-  change_a_row(wrong);
-  std::vector<Likeness> expected(3, Likeness::same);
-  expected[wrong - 1] = Likeness::differs;
+  ASSERT_TRUE(wait_until([&] { return do_all_states_match(); }));
+  const std::uint32_t diverged = cluster_.other_than(cluster_.wait_for_leader());
+  change_a_row(diverged);
+  std::vector<StateMatch> expected(3, StateMatch::same);
+  expected[diverged - 1] = StateMatch::differs;
   EXPECT_EQ(verify(), expected);
-  expect_mended(wrong);
+  expect_repaired(diverged);
   // Installing the snapshot has compacted the node's log. The node must still be able to restart.
-  cluster_.kill(wrong);
+  cluster_.kill(diverged);
   send("again");
-  cluster_.start(wrong);
-  cluster_.wait_until_equal();
-  EXPECT_THAT(cluster_.inbox(wrong, ReadMode::linearizable, anna_), ElementsAre("hello", "again"));
+  cluster_.start(diverged);
+  cluster_.wait_until_caught_up();
+  EXPECT_THAT(cluster_.inbox(diverged, ReadMode::linearizable, anna_), ElementsAre("hello", "again"));
 }
 
 TEST_F(StateComparisonTest, DivergedLeaderStopsLeading) {
-  const std::uint32_t wrong = cluster_.wait_for_leader();
-  change_a_row(wrong);
+  const std::uint32_t diverged = cluster_.wait_for_leader();
+  change_a_row(diverged);
   ASSERT_TRUE(wait_until([&] {
     const std::uint32_t leader = cluster_.wait_for_leader();
-    if (leader != wrong) {
-      cluster_.node(leader).change_cluster(TransferLeadership{base::NodeId(wrong)},
-                                           std::chrono::steady_clock::now() + std::chrono::seconds(1),
-                                           [](const OrderOutcome&) {});
+    if (leader != diverged) {
+      cluster_.node(leader).run_admin_operation(TransferLeadership{base::NodeId(diverged)},
+                                                std::chrono::steady_clock::now() + std::chrono::seconds(1),
+                                                [](const AdminOutcome&) {});
     }
-    return leader == wrong;
+    return leader == diverged;
   }));
-  std::vector<Likeness> expected(3, Likeness::same);
-  expected[wrong - 1] = Likeness::differs;
+  std::vector<StateMatch> expected(3, StateMatch::same);
+  expected[diverged - 1] = StateMatch::differs;
   EXPECT_EQ(verify(), expected);
-  EXPECT_TRUE(wait_until([&] { return cluster_.wait_for_leader() != wrong; }));
-  expect_mended(wrong);
+  EXPECT_TRUE(wait_until([&] { return cluster_.wait_for_leader() != diverged; }));
+  expect_repaired(diverged);
 }
 
 // Simulates a node that marked its state as diverged, and stopped before it had received a snapshot.
 TEST_F(StateComparisonTest, DivergedStateIsNotUsedAfterRestart) {
-  const std::uint32_t wrong = cluster_.other_than(cluster_.wait_for_leader());
-  change_a_row(wrong);
-  cluster_.stop(wrong);
+  const std::uint32_t diverged = cluster_.other_than(cluster_.wait_for_leader());
+  change_a_row(diverged);
+  cluster_.stop(diverged);
   {
-    const auto state = chat::StateMachine::open({.path = cluster_.folder(wrong) + "/state.db", .vfs = {}});
+    const auto state = chat::StateMachine::open({.path = cluster_.folder(diverged) + "/state.db", .vfs = {}});
     ASSERT_TRUE(state.has_value());
-    ASSERT_TRUE((*state)->give_up().has_value());
+    ASSERT_TRUE((*state)->mark_diverged().has_value());
   }
-  cluster_.start(wrong);
-  expect_mended(wrong);
+  cluster_.start(diverged);
+  expect_repaired(diverged);
 }
 
 TEST_F(StateComparisonTest, ReportsKilledNodeAsUnreachable) {
-  ASSERT_TRUE(wait_until([&] { return are_all_the_same(); }));
-  const std::uint32_t silent = cluster_.other_than(cluster_.wait_for_leader());
-  cluster_.kill(silent);
-  std::vector<Likeness> expected(3, Likeness::same);
-  expected[silent - 1] = Likeness::silent;
+  ASSERT_TRUE(wait_until([&] { return do_all_states_match(); }));
+  const std::uint32_t killed = cluster_.other_than(cluster_.wait_for_leader());
+  cluster_.kill(killed);
+  std::vector<StateMatch> expected(3, StateMatch::same);
+  expected[killed - 1] = StateMatch::unreachable;
   EXPECT_TRUE(wait_until([&] { return verify() == expected; }));
 }
 

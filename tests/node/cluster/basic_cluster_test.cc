@@ -30,18 +30,18 @@ TEST(Cluster, EveryNodeServesWritesAndReads) {
   TestCluster cluster(3);
   cluster.start_all();
   static_cast<void>(cluster.wait_for_leader());
-  cluster.wait_until_equal();
+  cluster.wait_until_caught_up();
   const TestUser anna = cluster.make_user(1, "anna");
   const TestUser bob = cluster.make_user(2, "bob");
-  for (std::uint32_t through = 1; through <= 3; ++through) {
+  for (std::uint32_t node_id = 1; node_id <= 3; ++node_id) {
     const auto sent =
-        cluster.write(through, cluster.message(anna, bob, "through " + std::to_string(through)));
+        cluster.write(node_id, cluster.message(anna, bob, "through " + std::to_string(node_id)));
     ASSERT_TRUE(sent) << sent.error().message;
     EXPECT_EQ(sent->verdict, chat::Verdict::done);
-    EXPECT_EQ(sent->message.body, "through " + std::to_string(through));
+    EXPECT_EQ(sent->message.body, "through " + std::to_string(node_id));
   }
-  for (std::uint32_t at = 1; at <= 3; ++at) {
-    EXPECT_THAT(cluster.inbox(at, ReadMode::linearizable, bob),
+  for (std::uint32_t node_id = 1; node_id <= 3; ++node_id) {
+    EXPECT_THAT(cluster.inbox(node_id, ReadMode::linearizable, bob),
                 ElementsAre("through 1", "through 2", "through 3"));
   }
 }
@@ -50,14 +50,14 @@ TEST(Cluster, DataSurvivesRestartOfAllNodes) {
   TestCluster cluster(3);
   cluster.start_all();
   static_cast<void>(cluster.wait_for_leader());
-  cluster.wait_until_equal();
+  cluster.wait_until_caught_up();
   const TestUser anna = cluster.make_user(1, "anna");
   ASSERT_TRUE(cluster.write(2, cluster.message(anna, anna, "before")));
   for (std::uint32_t id = 1; id <= 3; ++id) {
     cluster.stop(id);
   }
   cluster.start_all();
-  EXPECT_TRUE(cluster.write_until_known(3, cluster.message(anna, anna, "after")));
+  EXPECT_TRUE(cluster.write_with_retries(3, cluster.message(anna, anna, "after")));
   EXPECT_THAT(cluster.inbox(1, ReadMode::linearizable, anna), ElementsAre("before", "after"));
 }
 
@@ -71,12 +71,12 @@ TEST(Cluster, NewCommandIsEnabledOnceLastNodeSupportsIt) {
   const auto common = [&](std::uint32_t id) { return cluster.node(id).status().newest_common_command; };
   cluster.start_all();
   static_cast<void>(cluster.wait_for_leader());
-  cluster.wait_until_equal();
+  cluster.wait_until_caught_up();
   const TestUser anna = cluster.make_user(1, "anna");
   EXPECT_EQ(common(1), kOlder);
   EXPECT_EQ(common(2), kOlder);
   cluster.stop(3);
-  EXPECT_TRUE(cluster.write_until_known(1, cluster.message(anna, anna, "while it is away")));
+  EXPECT_TRUE(cluster.write_with_retries(1, cluster.message(anna, anna, "while it is away")));
   EXPECT_EQ(common(1), kOlder) << "it may come back as it was";
   is_upgraded = true;
   cluster.start(3);
@@ -90,7 +90,7 @@ TEST(Cluster, NewCommandIsEnabledOnceLastNodeSupportsIt) {
   cluster.start(1);
   EXPECT_TRUE(wait_until([&] { return cluster.node(1).status().writable; }));
   EXPECT_EQ(common(1), 0U) << "a new process has not heard who is away";
-  EXPECT_EQ(cluster.node(1).status().newest_common_of_heard, chat::kNewestCommand);
+  EXPECT_EQ(cluster.node(1).status().newest_common_command_of_seen, chat::kNewestCommand);
 }
 
 // A majority must sync each write before it is acknowledged. Under load, one sync covers several writes.
@@ -100,10 +100,10 @@ TEST(Cluster, MajoritySyncsBeforeAcknowledgementAndWritesShareSyncs) {
   cluster.start_all();
   const std::uint32_t leader = cluster.wait_for_leader();
   const TestUser anna = cluster.make_user(leader, "anna");
-  cluster.wait_until_equal();
+  cluster.wait_until_caught_up();
   const auto counts = [&cluster] {
-    return std::array{cluster.stalling_disk(1).syncs(), cluster.stalling_disk(2).syncs(),
-                      cluster.stalling_disk(3).syncs()};
+    return std::array{cluster.stalling_disk(1).sync_count(), cluster.stalling_disk(2).sync_count(),
+                      cluster.stalling_disk(3).sync_count()};
   };
   for (int i = 0; i < 10; ++i) {
     const auto before = counts();
@@ -116,10 +116,10 @@ TEST(Cluster, MajoritySyncsBeforeAcknowledgementAndWritesShareSyncs) {
     }
     EXPECT_GE(have_synced, 2);
   }
-  const std::uint64_t syncs_before = cluster.stalling_disk(leader).syncs();
-  Load load({&cluster.node(1), &cluster.node(2), &cluster.node(3)}, anna, 64);
+  const std::uint64_t syncs_before = cluster.stalling_disk(leader).sync_count();
+  WriteLoad load({&cluster.node(1), &cluster.node(2), &cluster.node(3)}, anna, 64);
   ASSERT_TRUE(wait_until([&] { return load.acknowledged() >= 1'000; }));
-  const std::uint64_t syncs = cluster.stalling_disk(leader).syncs() - syncs_before;
+  const std::uint64_t syncs = cluster.stalling_disk(leader).sync_count() - syncs_before;
   load.stop();
   std::printf("%llu sends, %llu syncs of the leader\n", static_cast<unsigned long long>(load.acknowledged()),
               static_cast<unsigned long long>(syncs));
@@ -130,27 +130,29 @@ TEST(Cluster, MajoritySyncsBeforeAcknowledgementAndWritesShareSyncs) {
 // A machine is suspended, which stops its monotonic clock, and resumes without a network. The node must not
 // report its old data as fresh.
 TEST(Cluster, AgeOfStaleReadIncludesTimeMachineWasSuspended) {
-  constexpr std::uint32_t kSleep_ms = 8 * 3'600'000;
-  std::atomic<std::uint32_t> slept_ms{0};
-  TestCluster cluster(3, [&slept_ms](ReplicaOptions& options) {
-    options.boot_clock = [&slept_ms] { return boot_now() + std::chrono::milliseconds(slept_ms.load()); };
+  constexpr std::uint32_t kSuspend_ms = 8 * 3'600'000;
+  std::atomic<std::uint32_t> suspended_ms{0};
+  TestCluster cluster(3, [&suspended_ms](ReplicaOptions& options) {
+    options.boot_clock = [&suspended_ms] {
+      return boot_now() + std::chrono::milliseconds(suspended_ms.load());
+    };
   });
   cluster.start_all();
   const std::uint32_t leader = cluster.wait_for_leader();
-  cluster.wait_until_equal();
-  const std::uint32_t sleeper = cluster.other_than(leader);
+  cluster.wait_until_caught_up();
+  const std::uint32_t suspended = cluster.other_than(leader);
   const auto age_ms = [&] {
-    const auto as_of = cluster.read(sleeper, ReadMode::stale, [](chat::Reader&) {});
+    const auto as_of = cluster.read(suspended, ReadMode::stale, [](chat::Reader&) {});
     EXPECT_TRUE(as_of.has_value()) << as_of.error().message;
     return as_of ? as_of->age_ms : std::nullopt;
   };
-  EXPECT_LT(age_ms().value_or(kSleep_ms), kSleep_ms);
-  cluster.network().isolate(base::NodeId(sleeper));
-  slept_ms = kSleep_ms;
-  EXPECT_GE(age_ms().value_or(0), kSleep_ms);
-  EXPECT_GE(cluster.node(sleeper).status().as_of.age_ms.value_or(0), kSleep_ms);
+  EXPECT_LT(age_ms().value_or(kSuspend_ms), kSuspend_ms);
+  cluster.network().isolate(base::NodeId(suspended));
+  suspended_ms = kSuspend_ms;
+  EXPECT_GE(age_ms().value_or(0), kSuspend_ms);
+  EXPECT_GE(cluster.node(suspended).status().as_of.age_ms.value_or(0), kSuspend_ms);
   cluster.network().heal();
-  EXPECT_TRUE(wait_until([&] { return age_ms().value_or(kSleep_ms) < kSleep_ms; }));
+  EXPECT_TRUE(wait_until([&] { return age_ms().value_or(kSuspend_ms) < kSuspend_ms; }));
 }
 
 }  // namespace

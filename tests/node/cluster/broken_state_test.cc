@@ -41,7 +41,7 @@ class InboxReader final : public ApiHandler {
     {
       const std::scoped_lock lock(mutex_);
       ++(call.method == kWrite ? writes_ : reads_);
-      if (holds_) {
+      if (is_holding_) {
         held_.push_back({deadline, std::move(done)});
         return;
       }
@@ -50,18 +50,18 @@ class InboxReader final : public ApiHandler {
   }
   void hold() {
     const std::scoped_lock lock(mutex_);
-    holds_ = true;
+    is_holding_ = true;
   }
   // Answers the delayed calls. Later calls are answered immediately.
   void release() {
-    std::vector<Asked> held;
+    std::vector<HeldCall> held;
     {
       const std::scoped_lock lock(mutex_);
-      holds_ = false;
+      is_holding_ = false;
       held = std::exchange(held_, {});
     }
-    for (Asked& asked : held) {
-      answer(std::move(asked));
+    for (HeldCall& held_call : held) {
+      answer(std::move(held_call));
     }
   }
   [[nodiscard]] int reads() const {
@@ -74,35 +74,36 @@ class InboxReader final : public ApiHandler {
   }
 
  private:
-  struct Asked {
+  struct HeldCall {
     Deadline deadline;
     ApiCallback done;
   };
 
-  void answer(Asked asked) {
-    node_.read(ReadMode::linearizable, asked.deadline,
-               [this, done = std::move(asked.done)](base::Result<chat::Reader*> reader, const AsOf&) mutable {
-                 if (!reader) {
-                   done(std::unexpected(reader.error()));
-                   return;
-                 }
-                 std::string text = std::to_string(id_) + ":";
-                 const auto page = (*reader)->messages(user_.account, {.page = {.page_size = 500}});
-                 for (const chat::Message& message : page->items) {
-                   text += " " + message.body;
-                 }
-                 done(std::move(text));
-               });
+  void answer(HeldCall held_call) {
+    node_.read(
+        ReadMode::linearizable, held_call.deadline,
+        [this, done = std::move(held_call.done)](base::Result<chat::Reader*> reader, const AsOf&) mutable {
+          if (!reader) {
+            done(std::unexpected(reader.error()));
+            return;
+          }
+          std::string text = std::to_string(id_) + ":";
+          const auto page = (*reader)->messages(user_.account, {.page = {.page_size = 500}});
+          for (const chat::Message& message : page->items) {
+            text += " " + message.body;
+          }
+          done(std::move(text));
+        });
   }
 
   Replica& node_;
   const std::uint32_t id_;
   const TestUser user_;
   mutable std::mutex mutex_;
-  bool holds_ = false;
+  bool is_holding_ = false;
   int reads_ = 0;
   int writes_ = 0;
-  std::vector<Asked> held_;
+  std::vector<HeldCall> held_;
 };
 
 class BrokenState : public ::testing::Test {
@@ -111,7 +112,7 @@ class BrokenState : public ::testing::Test {
     cluster_.start_all();
     const std::uint32_t leader = cluster_.wait_for_leader();
     anna_ = cluster_.make_user(leader, "anna");
-    cluster_.wait_until_equal();
+    cluster_.wait_until_caught_up();
     for (std::uint32_t id = 1; id <= 3; ++id) {
       handlers_[id] = std::make_shared<InboxReader>(cluster_.node(id), id, anna_);
       cluster_.node(id).set_api_handler(handlers_[id]);
@@ -119,25 +120,25 @@ class BrokenState : public ::testing::Test {
   }
   // Makes writes to the state of node `id` fail, and waits until the node reports that it cannot apply
   // entries.
-  void fill(std::uint32_t id) {
+  void fill_state_disk(std::uint32_t id) {
     disks_.at(id)->set_full(true);
     send(cluster_.other_than(id), "filler");
     ASSERT_TRUE(wait_until([&] {
       return cluster_.node(id).status().trouble.find("cannot apply") != std::string::npos;
     })) << cluster_.node(id).status().trouble;
   }
-  void send(std::uint32_t through, const std::string& body) {
-    const auto sent = cluster_.write_until_known(through, cluster_.message(anna_, anna_, body));
+  void send(std::uint32_t node_id, const std::string& body) {
+    const auto sent = cluster_.write_with_retries(node_id, cluster_.message(anna_, anna_, body));
     ASSERT_TRUE(sent && sent->verdict == chat::Verdict::done);
   }
-  std::future<base::Result<std::string>> ask(std::uint32_t id, bool is_write = false) {
+  std::future<base::Result<std::string>> call_leader(std::uint32_t id, bool is_write = false) {
     auto promise = std::make_shared<std::promise<base::Result<std::string>>>();
     auto future = promise->get_future();
     cluster_.node(id).call_leader(
         {.call = {.method = is_write ? InboxReader::kWrite : InboxReader::kRead},
          .deadline = std::chrono::steady_clock::now() + std::chrono::seconds(60),
          .is_write = is_write,
-         .is_repeatable = !is_write},
+         .is_idempotent = !is_write},
         [promise](base::Result<std::string> result) { promise->set_value(std::move(result)); });
     return future;
   }
@@ -148,14 +149,16 @@ class BrokenState : public ::testing::Test {
   }
   // Makes a call at node `full`, and expects that another node answers it. The test cannot know which node
   // leads at that time, only that node `full` does not.
-  void expect_answered_by_another_than(std::uint32_t full) {
-    const auto answer = ask(full).get();
+  void expect_answered_by_other_node(std::uint32_t full) {
+    const auto answer = call_leader(full).get();
     ASSERT_TRUE(answer) << answer.error().message;
     EXPECT_THAT(*answer, EndsWith(": filler acknowledged"));
     EXPECT_THAT(*answer, Not(StartsWith(std::to_string(full) + ":")));
     EXPECT_EQ(handlers_[full]->reads(), 0);
   }
-  [[nodiscard]] std::uint32_t third(std::uint32_t one, std::uint32_t other) const { return 6 - one - other; }
+  [[nodiscard]] std::uint32_t third_node(std::uint32_t one, std::uint32_t other) const {
+    return 6 - one - other;
+  }
 
   std::map<std::uint32_t, std::unique_ptr<FailingVfs>> disks_ = [] {
     std::map<std::uint32_t, std::unique_ptr<FailingVfs>> disks;
@@ -165,10 +168,10 @@ class BrokenState : public ::testing::Test {
     return disks;
   }();
   std::map<std::uint32_t, std::shared_ptr<InboxReader>> handlers_;
-  std::chrono::milliseconds no_leader_answer_ = std::chrono::seconds(20);
+  std::chrono::milliseconds no_leader_timeout_ = std::chrono::seconds(20);
   TestCluster cluster_{3, [this](ReplicaOptions& options) {
                          options.sqlite_vfs = disks_.at(options.id.value())->name();
-                         options.limits.no_leader_answer = no_leader_answer_;
+                         options.limits.no_leader_timeout = no_leader_timeout_;
                          // A long election timeout keeps a busy test machine from deposing the leader. A
                          // killed leader is still replaced at once, because its connections close.
                          options.timing.election_timeout_ticks = 50;
@@ -179,26 +182,26 @@ class BrokenState : public ::testing::Test {
 TEST_F(BrokenState, FollowerWithFullStateForwardsCallToLeader) {
   const std::uint32_t leader = cluster_.wait_for_leader();
   const std::uint32_t full = cluster_.other_than(leader);
-  fill(full);
+  fill_state_disk(full);
   send(leader, "acknowledged");
-  expect_answered_by_another_than(full);
+  expect_answered_by_other_node(full);
 }
 
 TEST_F(BrokenState, LeaderWithFullStateForwardsCallToItsSuccessor) {
   const std::uint32_t full = cluster_.wait_for_leader();
-  fill(full);
+  fill_state_disk(full);
   send(cluster_.other_than(full), "acknowledged");
-  expect_answered_by_another_than(full);
+  expect_answered_by_other_node(full);
   EXPECT_NE(cluster_.wait_for_leader(), full);
 }
 
 TEST_F(BrokenState, AfterLeaderDiesReadIsResentButNonIdempotentWriteIsNot) {
   const std::uint32_t full = cluster_.other_than(cluster_.wait_for_leader());
-  fill(full);
+  fill_state_disk(full);
   send(cluster_.other_than(full), "acknowledged");
   hold_everywhere();
-  auto read = ask(full);
-  auto write = ask(full, true);
+  auto read = call_leader(full);
+  auto write = call_leader(full, true);
   std::uint32_t leader = 0;  // The node that receives both calls, even if leadership has changed.
   ASSERT_TRUE(wait_until([&] {
     for (const auto& [id, handler] : handlers_) {
@@ -206,31 +209,31 @@ TEST_F(BrokenState, AfterLeaderDiesReadIsResentButNonIdempotentWriteIsNot) {
     }
     return leader != 0;
   }));
-  const std::uint32_t heir = third(leader, full);
-  handlers_[heir]->release();
+  const std::uint32_t successor = third_node(leader, full);
+  handlers_[successor]->release();
   cluster_.kill(leader);
   const auto answer = read.get();
   ASSERT_TRUE(answer) << answer.error().message;
-  EXPECT_EQ(*answer, std::to_string(heir) + ": filler acknowledged");
+  EXPECT_EQ(*answer, std::to_string(successor) + ": filler acknowledged");
   const auto lost = write.get();
   ASSERT_FALSE(lost) << "nothing makes a second attempt the same";
   EXPECT_EQ(lost.error().code, base::Code::unavailable);
   EXPECT_EQ(lost.error().outcome, base::Outcome::unknown);
-  EXPECT_EQ(handlers_[heir]->writes(), 0);
+  EXPECT_EQ(handlers_[successor]->writes(), 0);
 }
 
-class BrokenStateAlone : public BrokenState {
+class BrokenStateWithoutLeader : public BrokenState {
  protected:
-  BrokenStateAlone() { no_leader_answer_ = ReplicaLimits().no_leader_answer; }
+  BrokenStateWithoutLeader() { no_leader_timeout_ = ReplicaLimits().no_leader_timeout; }
 };
 
-TEST_F(BrokenStateAlone, CallFailsWithNoLeaderError) {
+TEST_F(BrokenStateWithoutLeader, CallFailsWithNoLeaderError) {
   const std::uint32_t leader = cluster_.wait_for_leader();
   const std::uint32_t full = cluster_.other_than(leader);
-  fill(full);
+  fill_state_disk(full);
   cluster_.kill(leader);
-  cluster_.kill(third(leader, full));
-  const auto answer = ask(full).get();
+  cluster_.kill(third_node(leader, full));
+  const auto answer = call_leader(full).get();
   ASSERT_FALSE(answer);
   EXPECT_EQ(answer.error().code, base::Code::unavailable);
   EXPECT_EQ(answer.error().reason, "NO_LEADER");
@@ -242,9 +245,9 @@ TEST_F(BrokenState, LimitsCallsInFlightAndFailsThemAtShutdown) {
   const std::size_t limit = ReplicaLimits().max_calls;
   std::vector<std::future<base::Result<std::string>>> calls;
   for (std::size_t i = 0; i < limit; ++i) {
-    calls.push_back(ask(follower));
+    calls.push_back(call_leader(follower));
   }
-  const auto refused = ask(follower).get();
+  const auto refused = call_leader(follower).get();
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, base::Code::resource_exhausted);
   cluster_.stop(follower);
@@ -262,11 +265,11 @@ TEST_F(BrokenState, ReadersSwitchToRebuiltStateFile) {
   const std::uint32_t leader = cluster_.wait_for_leader();
   const std::uint32_t full = cluster_.other_than(leader);
   send(leader, "before");
-  cluster_.wait_until_equal();
+  cluster_.wait_until_caught_up();
   for (int i = 0; i < 32; ++i) {
     EXPECT_THAT(cluster_.inbox(full, ReadMode::linearizable, anna_), ::testing::ElementsAre("before"));
   }
-  fill(full);
+  fill_state_disk(full);
   for (const char* suffix : {"", "-wal", "-shm"}) {
     const std::string file = cluster_.folder(full) + "/state.db" + suffix;
     if (std::filesystem::exists(file)) {
@@ -287,7 +290,7 @@ TEST_F(BrokenState, ReadersSwitchToRebuiltStateFile) {
 // 3. A client starts a watch with the old session.
 // 4. The logout is replayed, which does not publish its event again. The watch must end nevertheless.
 TEST_F(BrokenState, WatchEndsEvenIfItsLogoutWasRolledBackAndReplayed) {
-  class Ended final : public WatchSink {
+  class EndSink final : public WatchSink {
    public:
     [[nodiscard]] bool on_event(const chat::SharedEvent&) override {
       ++events_;
@@ -295,8 +298,8 @@ TEST_F(BrokenState, WatchEndsEvenIfItsLogoutWasRolledBackAndReplayed) {
     }
     [[nodiscard]] bool on_heartbeat(base::Position, const AsOf&, bool) override { return true; }
     [[nodiscard]] bool on_resync(base::Position) override { return true; }
-    void on_end(const base::Error& why) override {
-      EXPECT_EQ(why.reason, "SESSION_ENDED") << why.message;
+    void on_end(const base::Error& error) override {
+      EXPECT_EQ(error.reason, "SESSION_ENDED") << error.message;
       has_ended_ = true;
     }
     [[nodiscard]] bool has_ended() const { return has_ended_; }
@@ -308,15 +311,15 @@ TEST_F(BrokenState, WatchEndsEvenIfItsLogoutWasRolledBackAndReplayed) {
   };
   const std::uint32_t leader = cluster_.wait_for_leader();
   const std::uint32_t full = cluster_.other_than(leader);
-  cluster_.wait_until_equal();
+  cluster_.wait_until_caught_up();
   disks_[full]->set_full(true);
-  const auto out = cluster_.write_until_known(
-      leader, chat::LogOut{.request = cluster_.new_request(), .authority = {anna_.account, anna_.session}});
-  ASSERT_TRUE(out && out->verdict == chat::Verdict::done);
+  const auto logout = cluster_.write_with_retries(
+      leader, chat::LogOut{.request = cluster_.new_request(), .principal = {anna_.account, anna_.session}});
+  ASSERT_TRUE(logout && logout->verdict == chat::Verdict::done);
   ASSERT_TRUE(wait_until(
       [&] { return cluster_.node(full).status().trouble.find("cannot apply") != std::string::npos; }));
-  const auto sink = std::make_shared<Ended>();
-  const auto watching = cluster_.node(full).watch(start_of(anna_), sink);
+  const auto sink = std::make_shared<EndSink>();
+  const auto subscription = cluster_.node(full).watch(make_watch_start(anna_), sink);
   disks_[full]->set_full(false);
   EXPECT_TRUE(wait_until([&] { return sink->has_ended(); }));
   EXPECT_EQ(sink->events(), 0);
@@ -325,7 +328,7 @@ TEST_F(BrokenState, WatchEndsEvenIfItsLogoutWasRolledBackAndReplayed) {
 // Watches on a node with a failed state keep receiving heartbeats, which report a growing age. That includes
 // a watch that is waiting for a position which the node has not reached.
 TEST_F(BrokenState, WatchHeartbeatsReportGrowingAgeWhileStateIsFull) {
-  class Ages final : public WatchSink {
+  class AgeSink final : public WatchSink {
    public:
     [[nodiscard]] bool on_event(const chat::SharedEvent&) override { return true; }
     [[nodiscard]] bool on_heartbeat(base::Position, const AsOf& as_of, bool) override {
@@ -334,8 +337,8 @@ TEST_F(BrokenState, WatchHeartbeatsReportGrowingAgeWhileStateIsFull) {
       return true;
     }
     [[nodiscard]] bool on_resync(base::Position) override { return true; }
-    void on_end(const base::Error& why) override { ADD_FAILURE() << why.message; }
-    [[nodiscard]] bool grows() const {
+    void on_end(const base::Error& error) override { ADD_FAILURE() << error.message; }
+    [[nodiscard]] bool has_grown() const {
       const std::scoped_lock lock(mutex_);
       return ages_ms_.size() >= 3 && ages_ms_.back() > 3'000;
     }
@@ -346,14 +349,14 @@ TEST_F(BrokenState, WatchHeartbeatsReportGrowingAgeWhileStateIsFull) {
   };
   const std::uint32_t leader = cluster_.wait_for_leader();
   const std::uint32_t full = cluster_.other_than(leader);
-  const auto live = std::make_shared<Ages>();
-  const auto watching = cluster_.node(full).watch(start_of(anna_), live);
-  fill(full);
+  const auto live = std::make_shared<AgeSink>();
+  const auto subscription = cluster_.node(full).watch(make_watch_start(anna_), live);
+  fill_state_disk(full);
   // This watch resumes at a position that the node cannot reach while its state is full.
   const base::Position far(cluster_.node(leader).status().applied_index + 1'000);
-  const auto beyond = std::make_shared<Ages>();
-  const auto waiting = cluster_.node(full).watch(start_of(anna_, far), beyond);
-  EXPECT_TRUE(wait_until([&] { return live->grows() && beyond->grows(); }));
+  const auto beyond = std::make_shared<AgeSink>();
+  const auto waiting = cluster_.node(full).watch(make_watch_start(anna_, far), beyond);
+  EXPECT_TRUE(wait_until([&] { return live->has_grown() && beyond->has_grown(); }));
 }
 
 }  // namespace

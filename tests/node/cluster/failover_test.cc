@@ -35,35 +35,35 @@ std::vector<Replica*> replicas(TestCluster& cluster) {
 // Returns a description of each way in which `inbox` contradicts the clients' histories. No message may
 // appear twice, and each client's acknowledged messages must all appear, in the order in which they were
 // sent.
-std::vector<std::string> problems_of(const std::vector<std::string>& inbox,
-                                     const std::vector<ClientHistory>& histories) {
-  std::vector<std::string> problems;
-  std::map<std::string, std::size_t> place;
+std::vector<std::string> find_violations(const std::vector<std::string>& inbox,
+                                         const std::vector<ClientHistory>& histories) {
+  std::vector<std::string> violations;
+  std::map<std::string, std::size_t> index_of;
   for (std::size_t i = 0; i < inbox.size(); ++i) {
-    if (!place.emplace(inbox[i], i).second) {
-      problems.push_back(inbox[i] + " is there twice");
+    if (!index_of.emplace(inbox[i], i).second) {
+      violations.push_back(inbox[i] + " is there twice");
     }
   }
   for (const ClientHistory& history : histories) {
     std::size_t before = 0;
     for (const std::string& body : history.acknowledged) {
-      const auto found = place.find(body);
-      if (found == place.end()) {
-        problems.push_back(body + " was acknowledged and is lost");
+      const auto found = index_of.find(body);
+      if (found == index_of.end()) {
+        violations.push_back(body + " was acknowledged and is lost");
         continue;
       }
       if (found->second < before) {
-        problems.push_back(body + " is out of order");
+        violations.push_back(body + " is out of order");
       }
       before = found->second;
     }
   }
-  return problems;
+  return violations;
 }
 
-void expect_exactly_once(TestCluster& cluster, const Load& load, const TestUser& user) {
+void expect_exactly_once(TestCluster& cluster, const WriteLoad& load, const TestUser& user) {
   const std::vector<std::string> inbox = cluster.inbox(1, ReadMode::linearizable, user);
-  EXPECT_THAT(problems_of(inbox, load.histories()), IsEmpty());
+  EXPECT_THAT(find_violations(inbox, load.histories()), IsEmpty());
   for (std::uint32_t id = 2; id <= cluster.size(); ++id) {
     EXPECT_EQ(cluster.inbox(id, ReadMode::linearizable, user), inbox)
         << "node " << id << " shows another history";
@@ -84,28 +84,28 @@ std::uint64_t count_messages(chat::Reader& reader, chat::AccountId account) {
   return count;
 }
 
-void wait_for_more(const Load& load, std::uint64_t more) {
+void wait_for_more_writes(const WriteLoad& load, std::uint64_t more) {
   const std::uint64_t from = load.acknowledged();
   EXPECT_TRUE(wait_until([&] { return load.acknowledged() >= from + more; }))
       << "the cluster takes no writes";
 }
 
 // Starts all nodes, creates a user, and waits until every node has applied that write.
-TestUser begin(TestCluster& cluster) {
+TestUser start_with_user(TestCluster& cluster) {
   cluster.start_all();
   static_cast<void>(cluster.wait_for_leader());
   const TestUser anna = cluster.make_user(1, "anna");
-  cluster.wait_until_equal();
+  cluster.wait_until_caught_up();
   return anna;
 }
 
 // Restores the production timeout, for tests that expect requests to be refused for lack of a leader.
-void say_soon_that_nobody_leads(ReplicaOptions& options) {
-  options.limits.no_leader_answer = ReplicaLimits().no_leader_answer;
+void use_default_no_leader_timeout(ReplicaOptions& options) {
+  options.limits.no_leader_timeout = ReplicaLimits().no_leader_timeout;
 }
 
 // The next two functions kill and start nodes, and make sure that `load` uses only running nodes.
-void kill(TestCluster& cluster, Load& load, const std::vector<std::uint32_t>& ids) {
+void kill(TestCluster& cluster, WriteLoad& load, const std::vector<std::uint32_t>& ids) {
   for (const std::uint32_t id : ids) {
     load.set_node(id - 1, nullptr);
   }
@@ -113,7 +113,7 @@ void kill(TestCluster& cluster, Load& load, const std::vector<std::uint32_t>& id
     cluster.kill(id);
   }
 }
-void start(TestCluster& cluster, Load& load, const std::vector<std::uint32_t>& ids) {
+void start(TestCluster& cluster, WriteLoad& load, const std::vector<std::uint32_t>& ids) {
   for (const std::uint32_t id : ids) {
     cluster.start(id);
     load.set_node(id - 1, &cluster.node(id));
@@ -122,53 +122,53 @@ void start(TestCluster& cluster, Load& load, const std::vector<std::uint32_t>& i
 
 TEST(Failover, KillingLeaderUnderLoadLosesAndDuplicatesNothing) {
   TestCluster cluster(3);
-  const TestUser anna = begin(cluster);
-  Load load(replicas(cluster), anna, 6);
+  const TestUser anna = start_with_user(cluster);
+  WriteLoad load(replicas(cluster), anna, 6);
   for (int round = 0; round < 4; ++round) {
-    wait_for_more(load, 200);
+    wait_for_more_writes(load, 200);
     const std::uint32_t leader = cluster.wait_for_leader();
     kill(cluster, load, {leader});
-    wait_for_more(load, 200);
+    wait_for_more_writes(load, 200);
     start(cluster, load, {leader});
   }
-  wait_for_more(load, 200);
+  wait_for_more_writes(load, 200);
   load.stop();
-  cluster.wait_until_equal();
+  cluster.wait_until_caught_up();
   expect_exactly_once(cluster, load, anna);
 }
 
 TEST(Failover, SurvivesLossOfTwoOfFiveNodes) {
   TestCluster cluster(5);
-  const TestUser anna = begin(cluster);
-  Load load(replicas(cluster), anna, 6);
-  wait_for_more(load, 100);
+  const TestUser anna = start_with_user(cluster);
+  WriteLoad load(replicas(cluster), anna, 6);
+  wait_for_more_writes(load, 100);
   const std::uint32_t leader = cluster.wait_for_leader();
   const std::uint32_t other = leader % 5 + 1;
   kill(cluster, load, {leader, other});
-  wait_for_more(load, 100);
+  wait_for_more_writes(load, 100);
   start(cluster, load, {leader, other});
-  wait_for_more(load, 100);
+  wait_for_more_writes(load, 100);
   load.stop();
-  cluster.wait_until_equal();
+  cluster.wait_until_caught_up();
   expect_exactly_once(cluster, load, anna);
 }
 
 TEST(Failover, AllKilledAtOnceAndBack) {
   TestCluster cluster(3);
-  const TestUser anna = begin(cluster);
-  Load load(replicas(cluster), anna, 4);
-  wait_for_more(load, 300);
+  const TestUser anna = start_with_user(cluster);
+  WriteLoad load(replicas(cluster), anna, 4);
+  wait_for_more_writes(load, 300);
   kill(cluster, load, {1, 2, 3});
   start(cluster, load, {1, 2, 3});
-  wait_for_more(load, 100);
+  wait_for_more_writes(load, 100);
   load.stop();
   expect_exactly_once(cluster, load, anna);
 }
 
 TEST(Failover, IsolatedLeaderAcknowledgesNothingAndRetryAppliesOnce) {
-  TestCluster cluster(3, say_soon_that_nobody_leads);
-  const TestUser anna = begin(cluster);
-  const auto cut_off = cluster.message(anna, anna, "into the void");
+  TestCluster cluster(3, use_default_no_leader_timeout);
+  const TestUser anna = start_with_user(cluster);
+  const auto isolated_write = cluster.message(anna, anna, "into the void");
   std::uint32_t leader = 0;
   WriteResult result = std::unexpected(base::Error{});
   // Sometimes the isolated leader steps down before the write arrives, and refuses it. The write then has no
@@ -178,7 +178,7 @@ TEST(Failover, IsolatedLeaderAcknowledgesNothingAndRetryAppliesOnce) {
     leader = cluster.wait_for_leader();
     EXPECT_TRUE(wait_until([&] { return cluster.node(leader).status().as_of.age_ms.has_value(); }));
     cluster.network().isolate(base::NodeId(leader));
-    result = cluster.write(leader, cut_off, std::chrono::seconds(3));
+    result = cluster.write(leader, isolated_write, std::chrono::seconds(3));
     return result || result.error().outcome == base::Outcome::unknown;
   }));
   ASSERT_FALSE(result);
@@ -190,24 +190,24 @@ TEST(Failover, IsolatedLeaderAcknowledgesNothingAndRetryAppliesOnce) {
   EXPECT_GE(stale->age_ms.value_or(0), 2000U);
   // The majority still accepts writes.
   const std::uint32_t other = cluster.other_than(leader);
-  const auto meanwhile = cluster.write_until_known(other, cluster.message(anna, anna, "meanwhile"));
+  const auto meanwhile = cluster.write_with_retries(other, cluster.message(anna, anna, "meanwhile"));
   EXPECT_TRUE(meanwhile && meanwhile->verdict == chat::Verdict::done);
   cluster.network().heal();
-  const auto again = cluster.write_until_known(leader, cut_off);
+  const auto again = cluster.write_with_retries(leader, isolated_write);
   EXPECT_TRUE(again && again->verdict == chat::Verdict::done);
-  cluster.wait_until_equal();
+  cluster.wait_until_caught_up();
   EXPECT_THAT(cluster.inbox(leader, ReadMode::linearizable, anna), ElementsAre("meanwhile", "into the void"));
 }
 
 TEST(Failover, TwoOfThreeDeadStaleReadsWorkAndWritesAreRefused) {
   TestCluster cluster(3, [](ReplicaOptions& options) {
     if (options.id == base::NodeId(1)) {
-      say_soon_that_nobody_leads(options);
+      use_default_no_leader_timeout(options);
     }
   });
-  const TestUser anna = begin(cluster);
-  ASSERT_TRUE(cluster.write_until_known(1, cluster.message(anna, anna, "note")));
-  cluster.wait_until_equal();
+  const TestUser anna = start_with_user(cluster);
+  ASSERT_TRUE(cluster.write_with_retries(1, cluster.message(anna, anna, "note")));
+  cluster.wait_until_caught_up();
   cluster.kill(2);
   cluster.kill(3);
   EXPECT_TRUE(wait_until([&] { return !cluster.node(1).status().writable; }));
@@ -221,18 +221,18 @@ TEST(Failover, TwoOfThreeDeadStaleReadsWorkAndWritesAreRefused) {
   EXPECT_EQ(refused.error().code, base::Code::unavailable);
   EXPECT_EQ(refused.error().outcome, base::Outcome::refused);
   cluster.start(2);
-  EXPECT_TRUE(cluster.write_until_known(1, cluster.message(anna, anna, "back")));
+  EXPECT_TRUE(cluster.write_with_retries(1, cluster.message(anna, anna, "back")));
   EXPECT_THAT(cluster.inbox(2, ReadMode::linearizable, anna), ElementsAre("note", "back"));
 }
 
 // Returns whether the peers reject wiped node `id`, because its earlier incarnation is still a member.
-bool is_refused_for_now(TestCluster& cluster, std::uint32_t id) {
+bool is_rejected_as_duplicate_id(TestCluster& cluster, std::uint32_t id) {
   return cluster.node(id).status().trouble.contains(fmt::format("a node {} is a member already", id));
 }
 
 // Returns whether node `id` reports itself as a healthy voter.
-bool votes(TestCluster& cluster, std::uint32_t id) {
-  return std::ranges::any_of(cluster.node(id).status().nodes, [&](const PeerView& node) {
+bool is_healthy_voter(TestCluster& cluster, std::uint32_t id) {
+  return std::ranges::any_of(cluster.node(id).status().nodes, [&](const MemberStatus& node) {
     return node.id.value() == id && node.is_voter && node.healthy;
   });
 }
@@ -243,7 +243,7 @@ bool votes(TestCluster& cluster, std::uint32_t id) {
 // once the old leader is back.
 TEST(Failover, J1AWipedNodeDoesNotVoteAndNothingIsLost) {
   TestCluster cluster(3);
-  const TestUser anna = begin(cluster);
+  const TestUser anna = start_with_user(cluster);
   const std::uint32_t leader = cluster.wait_for_leader();
   const std::uint32_t wiped = leader % 3 + 1;
   const std::uint32_t lagging = 6 - leader - wiped;
@@ -254,26 +254,26 @@ TEST(Failover, J1AWipedNodeDoesNotVoteAndNothingIsLost) {
   cluster.wipe(wiped);
   cluster.network().heal();
   cluster.start(wiped);
-  EXPECT_TRUE(wait_until([&] { return is_refused_for_now(cluster, wiped); }))
+  EXPECT_TRUE(wait_until([&] { return is_rejected_as_duplicate_id(cluster, wiped); }))
       << cluster.node(wiped).status().trouble;
   EXPECT_FALSE(cluster.node(lagging).status().is_leader) << "elected by a node that has forgotten X";
   cluster.start(leader);
-  EXPECT_TRUE(cluster.write_until_known(lagging, cluster.message(anna, anna, "Y")));
+  EXPECT_TRUE(cluster.write_with_retries(lagging, cluster.message(anna, anna, "Y")));
   EXPECT_THAT(cluster.inbox(lagging, ReadMode::linearizable, anna), ElementsAre("X", "Y"));
-  EXPECT_TRUE(wait_until([&] { return votes(cluster, wiped); }));
+  EXPECT_TRUE(wait_until([&] { return is_healthy_voter(cluster, wiped); }));
   EXPECT_THAT(cluster.inbox(wiped, ReadMode::linearizable, anna), ElementsAre("X", "Y"));
 }
 
 TEST(Failover, J1NodeRejoinsAfterLosingOnlyItsLog) {
   TestCluster cluster(3);
-  const TestUser anna = begin(cluster);
+  const TestUser anna = start_with_user(cluster);
   ASSERT_TRUE(cluster.write(1, cluster.message(anna, anna, "X")));
-  cluster.wait_until_equal();
+  cluster.wait_until_caught_up();
   cluster.stop(3);
   cluster.wipe_log(3);
   cluster.start(3);
-  EXPECT_TRUE(cluster.write_until_known(1, cluster.message(anna, anna, "Y")));
-  EXPECT_TRUE(wait_until([&] { return votes(cluster, 3); }));
+  EXPECT_TRUE(cluster.write_with_retries(1, cluster.message(anna, anna, "Y")));
+  EXPECT_TRUE(wait_until([&] { return is_healthy_voter(cluster, 3); }));
   EXPECT_THAT(cluster.inbox(3, ReadMode::linearizable, anna), ElementsAre("X", "Y"));
 }
 
@@ -288,21 +288,22 @@ TEST(Failover, J1WipedBootstrapNodeDoesNotBootstrapSecondCluster) {
   slow.set_stalled(true);
   cluster.start(1);
   ASSERT_TRUE(wait_until([&] { return !cluster.node(2).status().cluster_id.is_none(); }));
-  const base::ClusterId founded = cluster.node(2).status().cluster_id;
+  const base::ClusterId cluster_id = cluster.node(2).status().cluster_id;
   EXPECT_TRUE(cluster.node(3).status().cluster_id.is_none());
   cluster.kill(1);
   cluster.wipe(1);
   cluster.start(1);
-  EXPECT_TRUE(wait_until([&] { return is_refused_for_now(cluster, 1); })) << cluster.node(1).status().trouble;
+  EXPECT_TRUE(wait_until([&] { return is_rejected_as_duplicate_id(cluster, 1); }))
+      << cluster.node(1).status().trouble;
   slow.set_stalled(false);
   const std::uint32_t leader = cluster.wait_for_leader();
   EXPECT_NE(leader, 1U);
   const TestUser anna = cluster.make_user(2, "anna");
-  EXPECT_TRUE(cluster.write_until_known(3, cluster.message(anna, anna, "X")));
+  EXPECT_TRUE(cluster.write_with_retries(3, cluster.message(anna, anna, "X")));
   EXPECT_THAT(cluster.inbox(2, ReadMode::linearizable, anna), ElementsAre("X"));
-  EXPECT_EQ(cluster.node(3).status().cluster_id, founded);
-  EXPECT_TRUE(wait_until([&] { return votes(cluster, 1); }));
-  EXPECT_EQ(cluster.node(1).status().cluster_id, founded);
+  EXPECT_EQ(cluster.node(3).status().cluster_id, cluster_id);
+  EXPECT_TRUE(wait_until([&] { return is_healthy_voter(cluster, 1); }));
+  EXPECT_EQ(cluster.node(1).status().cluster_id, cluster_id);
 }
 
 TEST(Failover, J1BootstrapWaitsForMissingNodeAndReportsIt) {
@@ -322,7 +323,7 @@ TEST(Failover, J1DifferentClusterListsPreventBootstrapAndAreReported) {
   auto other = cluster.list();
   other[0].peer_address = "elsewhere:1";
   other[1].peer_address = cluster.address(2);
-  cluster.set_list(1, other);
+  cluster.set_cluster_list(1, other);
   cluster.start_all();
   EXPECT_TRUE(wait_until([&] {
     return cluster.node(1).status().trouble.find("lists differ") != std::string::npos;
@@ -331,17 +332,17 @@ TEST(Failover, J1DifferentClusterListsPreventBootstrapAndAreReported) {
 
 TEST(Failover, J20ClusterReconnectsAfterAllAddressesChange) {
   TestCluster cluster(3);
-  const TestUser anna = begin(cluster);
+  const TestUser anna = start_with_user(cluster);
   ASSERT_TRUE(cluster.write(1, cluster.message(anna, anna, "old address")));
   for (std::uint32_t id = 1; id <= 3; ++id) {
     cluster.stop(id);
   }
-  cluster.move_all_addresses();
+  cluster.change_all_addresses();
   cluster.start_all();
-  EXPECT_TRUE(cluster.write_until_known(2, cluster.message(anna, anna, "new address")));
+  EXPECT_TRUE(cluster.write_with_retries(2, cluster.message(anna, anna, "new address")));
   EXPECT_THAT(cluster.inbox(3, ReadMode::linearizable, anna), ElementsAre("old address", "new address"));
   EXPECT_TRUE(wait_until([&] {
-    for (const PeerView& peer : cluster.node(1).status().nodes) {
+    for (const MemberStatus& peer : cluster.node(1).status().nodes) {
       if (peer.peer_address != cluster.address(peer.id.value())) {
         return false;
       }
@@ -355,7 +356,7 @@ TEST(Failover, J4LogoutAtOneNodeTakesEffectAtAllNodes) {
   TestCluster cluster(3);
   cluster.start_all();
   static_cast<void>(cluster.wait_for_leader());
-  cluster.wait_until_equal();
+  cluster.wait_until_caught_up();
   for (int round = 0; round < 20; ++round) {
     const TestUser user = cluster.make_user(1, "user" + std::to_string(round));
     for (std::uint32_t at = 1; at <= 3; ++at) {
@@ -366,7 +367,7 @@ TEST(Failover, J4LogoutAtOneNodeTakesEffectAtAllNodes) {
       EXPECT_TRUE(is_known) << "a token right after log-in, at node " << at;
     }
     ASSERT_TRUE(cluster.write(
-        2, chat::LogOut{.request = cluster.new_request(), .authority = {user.account, user.session}}));
+        2, chat::LogOut{.request = cluster.new_request(), .principal = {user.account, user.session}}));
     for (std::uint32_t at = 1; at <= 3; ++at) {
       bool is_known = true;
       ASSERT_TRUE(cluster.read(at, ReadMode::linearizable, [&](chat::Reader& reader) {
@@ -385,15 +386,15 @@ TEST(Failover, J4LogoutAtOneNodeTakesEffectAtAllNodes) {
 TEST(Failover, J16JumpOfLeadersClockDoesNotAffectClients) {
   constexpr std::int64_t kDay_ms = 24LL * 3600 * 1000;
   std::map<std::uint32_t, std::atomic<std::int64_t>> offsets_ms;
-  std::map<std::uint32_t, std::atomic<int>> looks;  // How often each node has read its wall clock.
+  std::map<std::uint32_t, std::atomic<int>> clock_reads;  // How often each node has read its wall clock.
   for (std::uint32_t id = 1; id <= 3; ++id) {
     offsets_ms[id] = 0;
-    looks[id] = 0;
+    clock_reads[id] = 0;
   }
   TestCluster cluster(3, [&](ReplicaOptions& options) {
     options.wall_clock = [&, id = options.id.value()] {
       const std::int64_t time_ms = unix_ms() + offsets_ms.at(id);
-      ++looks.at(id);
+      ++clock_reads.at(id);
       return time_ms;
     };
   });
@@ -403,18 +404,18 @@ TEST(Failover, J16JumpOfLeadersClockDoesNotAffectClients) {
   for (const std::int64_t jump_ms : {365 * kDay_ms, -2 * kDay_ms}) {
     const std::uint32_t leader = cluster.wait_for_leader();
     offsets_ms.at(leader) = jump_ms;
-    const int before = looks.at(leader);
-    ASSERT_TRUE(wait_until([&] { return looks.at(leader) > before + 2; }));
+    const int before = clock_reads.at(leader);
+    ASSERT_TRUE(wait_until([&] { return clock_reads.at(leader) > before + 2; }));
     for (int i = 0; i < 20; ++i) {
       sent.push_back(std::to_string(jump_ms) + "/" + std::to_string(i));
-      const auto result = cluster.write_until_known(leader, cluster.message(anna, anna, sent.back()));
+      const auto result = cluster.write_with_retries(leader, cluster.message(anna, anna, sent.back()));
       ASSERT_TRUE(result);
       EXPECT_EQ(result->verdict, chat::Verdict::done) << sent.back();
       EXPECT_LT(std::abs(result->message.sent_at_unix_ms - unix_ms()), kDay_ms) << "one clock of three";
     }
     chat::SendMessage ahead = cluster.message(anna, anna, "of next year");
     ahead.request.id = base::make_request_id(unix_ms() + 365 * kDay_ms, {1, 2, 3});
-    const auto refused = cluster.write_until_known(leader, ahead);
+    const auto refused = cluster.write_with_retries(leader, ahead);
     ASSERT_TRUE(refused);
     EXPECT_EQ(refused->verdict, chat::Verdict::request_id_ahead);
     offsets_ms.at(leader) = 0;
@@ -431,23 +432,23 @@ TEST(Failover, J19AFullStateHandsOverAndServesStaleReads) {
   }
   TestCluster cluster(
       3, [&](ReplicaOptions& options) { options.sqlite_vfs = disks.at(options.id.value())->name(); });
-  const TestUser anna = begin(cluster);
-  std::map<std::uint32_t, std::shared_ptr<Collector>> seen;
+  const TestUser anna = start_with_user(cluster);
+  std::map<std::uint32_t, std::shared_ptr<WatchCollector>> sinks;
   std::vector<std::unique_ptr<Subscription>> watches;
   for (std::uint32_t id = 1; id <= 3; ++id) {
-    seen[id] = std::make_shared<Collector>();
-    watches.push_back(cluster.node(id).watch(start_of(anna), seen[id]));
-    ASSERT_TRUE(wait_until([&] { return seen[id]->heartbeats() > 0; }));
+    sinks[id] = std::make_shared<WatchCollector>();
+    watches.push_back(cluster.node(id).watch(make_watch_start(anna), sinks[id]));
+    ASSERT_TRUE(wait_until([&] { return sinks[id]->heartbeats() > 0; }));
   }
-  Load load(replicas(cluster), anna, 4);
-  wait_for_more(load, 100);
+  WriteLoad load(replicas(cluster), anna, 4);
+  wait_for_more_writes(load, 100);
   const std::uint32_t full = cluster.wait_for_leader();
   disks.at(full)->set_full(true);
   EXPECT_TRUE(wait_until([&] {
     const NodeStatus status = cluster.node(full).status();
     return !status.is_leader && status.trouble.find("cannot apply") != std::string::npos;
   })) << cluster.node(full).status().trouble;
-  wait_for_more(load, 200);
+  wait_for_more_writes(load, 200);
   EXPECT_FALSE(cluster.node(full).status().is_leader);
   EXPECT_TRUE(cluster.read(full, ReadMode::stale, [](chat::Reader&) {}));
   const auto linearizable = cluster.read(full, ReadMode::linearizable, [](chat::Reader&) {});
@@ -460,11 +461,11 @@ TEST(Failover, J19AFullStateHandsOverAndServesStaleReads) {
   EXPECT_TRUE(wait_until([&] { return cluster.node(full).status().trouble.empty(); }))
       << cluster.node(full).status().trouble;
   load.stop();
-  cluster.wait_until_equal();
+  cluster.wait_until_caught_up();
   expect_exactly_once(cluster, load, anna);
   // Every watch must have received each event exactly once, including the watch on the full node.
   const std::vector<std::string> inbox = cluster.inbox(1, ReadMode::linearizable, anna);
-  for (const auto& [id, sink] : seen) {
+  for (const auto& [id, sink] : sinks) {
     EXPECT_TRUE(wait_until([&] { return sink->count() >= inbox.size(); })) << "node " << id;
     EXPECT_EQ(sink->bodies(), inbox) << "node " << id;
   }
@@ -473,38 +474,38 @@ TEST(Failover, J19AFullStateHandsOverAndServesStaleReads) {
 // Uses planted bugs to prove that find_violations() detects duplicated, lost and reordered messages.
 TEST(Failover, CheckerDetectsDuplicatedLostAndReorderedMessages) {
   TestCluster cluster(1);
-  const TestUser anna = begin(cluster);
-  const std::vector<ClientHistory> told = {{.acknowledged = {"0:0", "0:1"}}};
+  const TestUser anna = start_with_user(cluster);
+  const std::vector<ClientHistory> histories = {{.acknowledged = {"0:0", "0:1"}}};
   ASSERT_TRUE(cluster.write(1, cluster.message(anna, anna, "0:0")));
   const auto second = cluster.message(anna, anna, "0:1");
   // Retries with the same request id have no further effect.
   for (int retry = 0; retry < 3; ++retry) {
     ASSERT_TRUE(cluster.write(1, second));
   }
-  EXPECT_THAT(problems_of(cluster.inbox(1, ReadMode::linearizable, anna), told), IsEmpty());
+  EXPECT_THAT(find_violations(cluster.inbox(1, ReadMode::linearizable, anna), histories), IsEmpty());
   // The planted bug is a retry with a new request id.
-  auto forgot = second;
-  forgot.request = cluster.new_request();
-  ASSERT_TRUE(cluster.write(1, forgot));
-  EXPECT_THAT(problems_of(cluster.inbox(1, ReadMode::linearizable, anna), told),
+  auto with_new_id = second;
+  with_new_id.request = cluster.new_request();
+  ASSERT_TRUE(cluster.write(1, with_new_id));
+  EXPECT_THAT(find_violations(cluster.inbox(1, ReadMode::linearizable, anna), histories),
               ElementsAre("0:1 is there twice"));
-  EXPECT_THAT(problems_of({"0:1"}, told), ElementsAre("0:0 was acknowledged and is lost"));
-  EXPECT_THAT(problems_of({"0:1", "0:0"}, told), ElementsAre("0:1 is out of order"));
+  EXPECT_THAT(find_violations({"0:1"}, histories), ElementsAre("0:0 was acknowledged and is lost"));
+  EXPECT_THAT(find_violations({"0:1", "0:0"}, histories), ElementsAre("0:1 is out of order"));
 }
 
 // Reads at all nodes under load for `time`. If `with_kills` is set, it also kills and restarts the leader
 // repeatedly. Returns the number of reads that saw fewer messages than had been acknowledged before the read
 // began.
-std::uint64_t count_late_reads(TestCluster& cluster, ReadMode mode, std::chrono::milliseconds time,
-                               bool with_kills) {
+std::uint64_t count_outdated_reads(TestCluster& cluster, ReadMode mode, std::chrono::milliseconds time,
+                                   bool with_kills) {
   const TestUser anna = cluster.make_user(cluster.wait_for_leader(), "anna");
-  Load load(replicas(cluster), anna, 2);
-  wait_for_more(load, 20);
-  std::atomic<std::uint64_t> late{0};
+  WriteLoad load(replicas(cluster), anna, 2);
+  wait_for_more_writes(load, 20);
+  std::atomic<std::uint64_t> outdated{0};
   std::atomic<bool> is_over{false};
   std::mutex nodes_mutex;  // Held while a read is submitted to a node or a node is replaced.
   std::vector<Replica*> nodes = replicas(cluster);
-  const auto read_on = [&] {
+  const auto read_loop = [&] {
     for (std::size_t round = 0; !is_over; ++round) {
       const std::uint64_t before = load.acknowledged();
       auto promise = std::make_shared<std::promise<std::uint64_t>>();
@@ -523,7 +524,7 @@ std::uint64_t count_late_reads(TestCluster& cluster, ReadMode mode, std::chrono:
             });
       }
       if (future.get() < before) {
-        ++late;
+        ++outdated;
       }
     }
   };
@@ -531,7 +532,7 @@ std::uint64_t count_late_reads(TestCluster& cluster, ReadMode mode, std::chrono:
     const std::vector<std::jthread> readers = [&] {
       std::vector<std::jthread> threads;
       for (int i = 0; i < 2; ++i) {
-        threads.emplace_back(read_on);
+        threads.emplace_back(read_loop);
       }
       return threads;
     }();
@@ -539,9 +540,9 @@ std::uint64_t count_late_reads(TestCluster& cluster, ReadMode mode, std::chrono:
     // because the reader threads may get little time on a busy machine.
     const auto end = std::chrono::steady_clock::now() + time;
     const auto last = end + std::chrono::seconds(mode == ReadMode::stale ? 30 : 0);
-    for (auto now = std::chrono::steady_clock::now(); now < end || (late == 0 && now < last);
+    for (auto now = std::chrono::steady_clock::now(); now < end || (outdated == 0 && now < last);
          now = std::chrono::steady_clock::now()) {
-      wait_for_more(load, 30);
+      wait_for_more_writes(load, 30);
       if (!with_kills) {
         continue;
       }
@@ -559,25 +560,25 @@ std::uint64_t count_late_reads(TestCluster& cluster, ReadMode mode, std::chrono:
     is_over = true;
   }
   load.stop();
-  return late;
+  return outdated;
 }
 
 TEST(Failover, LinearizableReadsSeeAcknowledgedWritesWhileLeadersDie) {
   TestCluster cluster(3);
   cluster.start_all();
   static_cast<void>(cluster.wait_for_leader());
-  EXPECT_EQ(count_late_reads(cluster, ReadMode::linearizable, std::chrono::seconds(3), true), 0U);
+  EXPECT_EQ(count_outdated_reads(cluster, ReadMode::linearizable, std::chrono::seconds(3), true), 0U);
 }
 
 // Proves that the previous test can fail. With stale reads and an isolated node, the check must find outdated
 // reads.
 TEST(Failover, CheckerDetectsStaleReads) {
-  TestCluster cluster(3, say_soon_that_nobody_leads);
+  TestCluster cluster(3, use_default_no_leader_timeout);
   cluster.start_all();
   const std::uint32_t leader = cluster.wait_for_leader();
-  cluster.wait_until_equal();
+  cluster.wait_until_caught_up();
   cluster.network().isolate(base::NodeId(leader % 3 + 1));
-  EXPECT_GT(count_late_reads(cluster, ReadMode::stale, std::chrono::milliseconds(500), false), 0U);
+  EXPECT_GT(count_outdated_reads(cluster, ReadMode::stale, std::chrono::milliseconds(500), false), 0U);
 }
 
 // H2, rule 11: the leader blocks in fdatasync. Another node takes over, no write is lost, and the old leader
@@ -585,19 +586,19 @@ TEST(Failover, CheckerDetectsStaleReads) {
 TEST(Failover, H2LeaderWithStalledDiskHandsOver) {
   TestCluster cluster(3);
   cluster.use_stalling_disks();
-  const TestUser anna = begin(cluster);
-  Load load(replicas(cluster), anna, 4);
-  wait_for_more(load, 100);
+  const TestUser anna = start_with_user(cluster);
+  WriteLoad load(replicas(cluster), anna, 4);
+  wait_for_more_writes(load, 100);
   const std::uint32_t stalled = cluster.wait_for_leader();
   cluster.stalling_disk(stalled).set_stalled(true);
   EXPECT_TRUE(wait_until([&] { return !cluster.node(stalled).status().is_leader; }));
-  wait_for_more(load, 200);
+  wait_for_more_writes(load, 200);
   EXPECT_TRUE(wait_until([&] { return cluster.node(stalled).status().trouble.contains("disk is stalled"); }))
       << cluster.node(stalled).status().trouble;
   cluster.stalling_disk(stalled).set_stalled(false);
   EXPECT_TRUE(wait_until([&] { return cluster.node(stalled).status().trouble.empty(); }));
   load.stop();
-  cluster.wait_until_equal();
+  cluster.wait_until_caught_up();
   expect_exactly_once(cluster, load, anna);
 }
 
@@ -609,7 +610,7 @@ TEST(Failover, J3NothingIsAppliedThatIsNotInTheNodesOwnLog) {
   cluster.start_all();
   const std::uint32_t leader = cluster.wait_for_leader();
   const TestUser anna = cluster.make_user(1, "anna");
-  cluster.wait_until_equal();
+  cluster.wait_until_caught_up();
   cluster.stalling_disk(leader).set_stalled(true);
   const std::uint64_t before = cluster.node(leader).status().applied_index;
   const auto sent = cluster.write(leader, cluster.message(anna, anna, "committed by the others"));
@@ -619,32 +620,32 @@ TEST(Failover, J3NothingIsAppliedThatIsNotInTheNodesOwnLog) {
   cluster.stalling_disk(leader).set_stalled(false);
   cluster.kill(leader);
   cluster.start(leader);
-  cluster.wait_until_equal();
+  cluster.wait_until_caught_up();
   EXPECT_THAT(cluster.inbox(leader, ReadMode::linearizable, anna), ElementsAre("committed by the others"));
 }
 
 // J2: a failed fdatasync is fatal for the node. The acknowledged writes survive on the other nodes, and the
 // node catches up after a restart.
 TEST(Failover, J2FailedSyncStopsNodeAndLosesNothing) {
-  std::atomic<std::uint32_t> ended{0};
+  std::atomic<std::uint32_t> failed_node{0};
   TestCluster cluster(3, [&](ReplicaOptions& options) {
-    options.on_fatal = [&ended, id = options.id](const std::string&) { ended = id.value(); };
+    options.on_fatal = [&failed_node, id = options.id](const std::string&) { failed_node = id.value(); };
   });
   cluster.use_stalling_disks();
-  const TestUser anna = begin(cluster);
-  Load load(replicas(cluster), anna, 4);
-  wait_for_more(load, 100);
+  const TestUser anna = start_with_user(cluster);
+  WriteLoad load(replicas(cluster), anna, 4);
+  wait_for_more_writes(load, 100);
   const std::uint32_t leader = cluster.wait_for_leader();
   cluster.stalling_disk(leader).fail_syncs();
-  EXPECT_TRUE(wait_until([&] { return ended == leader; }));
+  EXPECT_TRUE(wait_until([&] { return failed_node == leader; }));
   kill(cluster, load, {leader});
-  wait_for_more(load, 100);
-  StallingDisk mended;
-  cluster.set_disk(leader, mended);
+  wait_for_more_writes(load, 100);
+  StallingDisk healthy_disk;
+  cluster.set_disk(leader, healthy_disk);
   start(cluster, load, {leader});
-  wait_for_more(load, 100);
+  wait_for_more_writes(load, 100);
   load.stop();
-  cluster.wait_until_equal();
+  cluster.wait_until_caught_up();
   expect_exactly_once(cluster, load, anna);
   cluster.kill(leader);
 }

@@ -15,16 +15,16 @@ namespace {
 
 using parley::testing::wait_until;
 
-Deadline in_a_while() { return std::chrono::steady_clock::now() + std::chrono::seconds(10); }
+Deadline in_ten_seconds() { return std::chrono::steady_clock::now() + std::chrono::seconds(10); }
 
 // Repeats the asynchronous operation `start(done)` until it succeeds, and returns its value.
 template <class T>
-T patiently(const auto& ask) {
+T retry_until_ok(const auto& start) {
   base::Result<T> answer;
   const bool is_answered = wait_until([&] {
     std::promise<base::Result<T>> promise;
     auto future = promise.get_future();
-    ask([promise = std::move(promise)](base::Result<T> result) mutable {
+    start([promise = std::move(promise)](base::Result<T> result) mutable {
       promise.set_value(std::move(result));
     });
     answer = future.get();
@@ -40,9 +40,9 @@ class CheckedBackup final : public BackupSink {
   explicit CheckedBackup(std::move_only_function<void(base::Result<backup::Contents>)> done)
       : done_(std::move(done)) {}
 
-  bool is_behind() override { return false; }
+  bool is_backlogged() override { return false; }
   bool on_piece(std::string bytes, base::Position, bool) override {
-    return unpacker_.take(bytes).has_value();
+    return unpacker_.feed(bytes).has_value();
   }
   void on_end(const base::Result<void>& end) override {
     end ? done_(unpacker_.finish().value()) : done_(std::unexpected(end.error()));
@@ -50,15 +50,15 @@ class CheckedBackup final : public BackupSink {
 
  private:
   std::move_only_function<void(base::Result<backup::Contents>)> done_;
-  backup::Unpacker unpacker_{[](auto&&...) { return backup::Done(); }};
+  backup::Unpacker unpacker_{[](auto&&...) { return backup::Status(); }};
 };
 
-class Files : public ::testing::Test {
+class FilesTest : public ::testing::Test {
  protected:
   void SetUp() override {
     cluster_.start_all();
     static_cast<void>(cluster_.wait_for_leader());
-    cluster_.wait_until_equal();
+    cluster_.wait_until_caught_up();
     anna_ = cluster_.make_user(1, "anna");
     ASSERT_TRUE(
         wait_until([&] { return cluster_.node(1).status().newest_common_command == chat::kNewestCommand; }));
@@ -66,60 +66,63 @@ class Files : public ::testing::Test {
 
   static blobs::Blob blob_of(const std::string& name) { return blobs::make_blob("the bytes of " + name); }
 
-  base::Position write(std::uint32_t through, const chat::Command& command) {
-    const auto result = patiently<chat::CommandResult>(
-        [&](auto done) { cluster_.node(through).write(command, in_a_while(), std::move(done)); });
+  base::Position write(std::uint32_t node_id, const chat::Command& command) {
+    const auto result = retry_until_ok<chat::CommandResult>(
+        [&](auto done) { cluster_.node(node_id).write(command, in_ten_seconds(), std::move(done)); });
     EXPECT_EQ(result.verdict, chat::Verdict::done);
     return result.position;
   }
 
   // Uploads a file with one chunk in the same steps as the service layer (rule 20), and sends it in a
   // message.
-  chat::FileId send(std::uint32_t through, const std::string& name) {
+  chat::FileId send(std::uint32_t node_id, const std::string& name) {
     const blobs::Blob blob = blob_of(name);
-    const chat::Authority anna{anna_.account, anna_.session};
+    const chat::Principal anna{anna_.account, anna_.session};
     const auto size_bytes = static_cast<std::uint32_t>(blob.data.size_bytes());
     const chat::FileId file(
-        write(through, chat::CreateFile{cluster_.new_request(), anna, {name, "text/plain", size_bytes}})
+        write(node_id, chat::CreateFile{cluster_.new_request(), anna, {name, "text/plain", size_bytes}})
             .value());
-    write(through, chat::NoteChunk{anna, file, chat::ChunkNumber(1), size_bytes, blob.hash, false});
-    patiently<void>(
-        [&](auto done) { cluster_.node(through).blobs().put(blob, in_a_while(), std::move(done)); });
-    write(through, chat::NoteChunk{anna, file, chat::ChunkNumber(1), size_bytes, blob.hash, true});
+    write(node_id, chat::NoteChunk{anna, file, chat::ChunkNumber(1), size_bytes, blob.hash, false});
+    retry_until_ok<void>(
+        [&](auto done) { cluster_.node(node_id).blobs().put(blob, in_ten_seconds(), std::move(done)); });
+    write(node_id, chat::NoteChunk{anna, file, chat::ChunkNumber(1), size_bytes, blob.hash, true});
     chat::SendMessage message = cluster_.message(anna_, anna_, "attached");
     message.files = {file};
-    write(through, message);
+    write(node_id, message);
     return file;
   }
 
   // Expects that node `id` can read the file's blob, and that a search there finds the file by its name.
-  void expect_at(std::uint32_t id, const std::string& name) {
+  void expect_file_at(std::uint32_t id, const std::string& name) {
     const blobs::Blob blob = blob_of(name);
-    EXPECT_EQ(patiently<base::Payload>([&](auto done) {
-                cluster_.node(id).blobs().get(blob.hash, in_a_while(), std::move(done));
+    EXPECT_EQ(retry_until_ok<base::Payload>([&](auto done) {
+                cluster_.node(id).blobs().get(blob.hash, in_ten_seconds(), std::move(done));
               }),
               blob.data);
     EXPECT_TRUE(wait_until([&] {
-      return patiently<Found>([&](auto done) {
-               cluster_.node(id).search(
-                   {anna_.session, chat::parse_search(name, 0).value(), {}, in_a_while(), std::move(done)});
+      return retry_until_ok<SearchResults>([&](auto done) {
+               cluster_.node(id).search({anna_.session,
+                                         chat::parse_search(name, 0).value(),
+                                         {},
+                                         in_ten_seconds(),
+                                         std::move(done)});
              }).hits.items.size() == 1;
     })) << name;
   }
 
   backup::Contents back_up(std::uint32_t id) {
-    return patiently<backup::Contents>(
+    return retry_until_ok<backup::Contents>(
         [&](auto done) { cluster_.node(id).back_up(std::make_shared<CheckedBackup>(std::move(done))); });
   }
 
   // Returns whether every node reports that it should have `count` blobs, and that none of them is missing.
-  bool do_all_keep(std::uint64_t count) {
+  bool do_all_nodes_have_blobs(std::uint64_t count) {
     const base::Position position = write(1, cluster_.message(anna_, anna_, "now"));
-    const auto reports = patiently<blobs::Reports>(
-        [&](auto done) { cluster_.node(1).blobs().survey(position, in_a_while(), std::move(done)); });
-    return std::ranges::count_if(reports, [&](const auto& of_node) {
-             const blobs::Report report = of_node.second.value_or(blobs::Report());
-             return report.is_finished && report.blobs == count && report.lacking == 0;
+    const auto reports = retry_until_ok<blobs::ScrubReports>(
+        [&](auto done) { cluster_.node(1).blobs().survey(position, in_ten_seconds(), std::move(done)); });
+    return std::ranges::count_if(reports, [&](const auto& node_report) {
+             const blobs::ScrubReport report = node_report.second.value_or(blobs::ScrubReport());
+             return report.is_finished && report.blobs == count && report.missing == 0;
            }) == cluster_.size();
   }
 
@@ -127,27 +130,27 @@ class Files : public ::testing::Test {
   TestUser anna_;
 };
 
-TEST_F(Files, UploadsSearchesAndBackupsRunConcurrently) {
+TEST_F(FilesTest, UploadsSearchesAndBackupsRunConcurrently) {
   constexpr std::uint32_t kEach = 8;
   {
-    std::vector<std::jthread> people;
+    std::vector<std::jthread> clients;
     for (std::uint32_t id = 1; id <= 3; ++id) {
-      people.emplace_back([this, id] {
+      clients.emplace_back([this, id] {
         for (std::uint32_t number = 0; number < kEach; ++number) {
           const std::string name = "file" + std::to_string(100 * id + number);
           send(id, name);
-          expect_at(id % 3 + 1, name);
+          expect_file_at(id % 3 + 1, name);
           const backup::Contents contents = back_up(id);
           EXPECT_GT(contents.blobs, number);
-          EXPECT_EQ(contents.lacking_blobs, 0U);
+          EXPECT_EQ(contents.missing_blobs, 0U);
         }
       });
     }
   }
-  EXPECT_TRUE(wait_until([&] { return do_all_keep(3UL * kEach); }));
+  EXPECT_TRUE(wait_until([&] { return do_all_nodes_have_blobs(3UL * kEach); }));
 }
 
-TEST_F(Files, RepeatedlyWipedNodeFetchesAllBlobs) {
+TEST_F(FilesTest, RepeatedlyWipedNodeFetchesAllBlobs) {
   constexpr std::uint32_t kKept = 4;
   for (std::uint32_t number = 0; number < kKept; ++number) {
     send(1, "kept" + std::to_string(number));
@@ -157,12 +160,12 @@ TEST_F(Files, RepeatedlyWipedNodeFetchesAllBlobs) {
     cluster_.wipe(3);
     cluster_.start(3);
   }
-  EXPECT_TRUE(wait_until([&] { return do_all_keep(kKept); }));
-  cluster_.wait_until_equal();
+  EXPECT_TRUE(wait_until([&] { return do_all_nodes_have_blobs(kKept); }));
+  cluster_.wait_until_caught_up();
   cluster_.stop(1);
   cluster_.stop(2);
   for (std::uint32_t number = 0; number < kKept; ++number) {
-    expect_at(3, "kept" + std::to_string(number));
+    expect_file_at(3, "kept" + std::to_string(number));
   }
 }
 

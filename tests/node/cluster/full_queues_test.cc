@@ -25,8 +25,8 @@ namespace {
 using parley::testing::wait_until;
 using ::testing::UnorderedElementsAreArray;
 
-constexpr std::size_t kPlaces = 8;
-constexpr std::size_t kTries = 3 * kPlaces;
+constexpr std::size_t kPermits = 8;
+constexpr std::size_t kAttempts = 3 * kPermits;
 
 void expect_refused(const base::Error& error) {
   EXPECT_EQ(error.code, base::Code::resource_exhausted) << error.message;
@@ -38,10 +38,10 @@ SteadyTime in_a_minute() { return std::chrono::steady_clock::now() + std::chrono
 
 class FullQueues : public ::testing::Test {
  protected:
-  struct Try {
+  struct StartedWrite {
     chat::SendMessage command;
     std::future<WriteResult> answer;
-    [[nodiscard]] bool is_over() const {
+    [[nodiscard]] bool is_complete() const {
       return answer.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
     }
   };
@@ -51,7 +51,7 @@ class FullQueues : public ::testing::Test {
     cluster_.start_all();
     leader_ = cluster_.wait_for_leader();
     anna_ = cluster_.make_user(leader_, "anna");
-    cluster_.wait_until_equal();
+    cluster_.wait_until_caught_up();
     leader_ = cluster_.wait_for_leader();
   }
   // While the followers' disks are stalled, no entry can be committed, but the leader still gets heartbeat
@@ -65,90 +65,90 @@ class FullQueues : public ::testing::Test {
   }
   void begin_write(const std::string& body) {
     auto promise = std::make_shared<std::promise<WriteResult>>();
-    tries_.push_back({.command = cluster_.message(anna_, anna_, body), .answer = promise->get_future()});
-    cluster_.node(leader_).write(tries_.back().command, in_a_minute(),
+    writes_.push_back({.command = cluster_.message(anna_, anna_, body), .answer = promise->get_future()});
+    cluster_.node(leader_).write(writes_.back().command, in_a_minute(),
                                  [promise](WriteResult result) { promise->set_value(std::move(result)); });
   }
-  [[nodiscard]] std::size_t over() const {
-    return static_cast<std::size_t>(std::ranges::count_if(tries_, &Try::is_over));
+  [[nodiscard]] std::size_t completed_writes() const {
+    return static_cast<std::size_t>(std::ranges::count_if(writes_, &StartedWrite::is_complete));
   }
   // Releases the disks, and expects that each write either succeeded or was refused for overload. Only the
   // successful writes may be visible. After the refused writes are retried, every message must exist exactly
   // once.
-  void expect_nothing_lost_doubled_or_done_though_refused() {
+  void expect_each_write_applied_once_or_refused() {
     stall_followers(false);
     std::vector<std::string> done;
     std::vector<std::string> all;
     std::vector<chat::SendMessage> refused;
-    for (Try& one : tries_) {
-      const auto result = one.answer.get();
-      all.push_back(one.command.body);
+    for (StartedWrite& started : writes_) {
+      const auto result = started.answer.get();
+      all.push_back(started.command.body);
       if (result) {
         EXPECT_EQ(result->verdict, chat::Verdict::done) << all.back();
         done.push_back(all.back());
       } else {
         expect_refused(result.error());
-        refused.push_back(one.command);
+        refused.push_back(started.command);
       }
     }
     EXPECT_FALSE(done.empty());
     EXPECT_FALSE(refused.empty());
     EXPECT_THAT(cluster_.inbox(leader_, ReadMode::linearizable, anna_), UnorderedElementsAreArray(done));
     for (const chat::SendMessage& command : refused) {
-      const auto sent = cluster_.write_until_known(leader_, command);
+      const auto sent = cluster_.write_with_retries(leader_, command);
       EXPECT_TRUE(sent && sent->verdict == chat::Verdict::done) << command.body;
     }
     EXPECT_THAT(cluster_.inbox(leader_, ReadMode::linearizable, anna_), UnorderedElementsAreArray(all));
   }
 
   TestCluster cluster_{3, [](ReplicaOptions& options) {
-                         options.limits.max_writes = kPlaces;
-                         options.limits.max_reads = kPlaces;
+                         options.limits.max_writes = kPermits;
+                         options.limits.max_reads = kPermits;
                          options.limits.max_call_bytes = 1'000;
                          options.limits.flow.max_uncommitted_bytes = 6'000;
-                         options.limits.no_leader_answer = std::chrono::minutes(2);
+                         options.limits.no_leader_timeout = std::chrono::minutes(2);
                          options.timing.election_timeout_ticks = 50;
                        }};
   std::uint32_t leader_ = 0;
   TestUser anna_;
-  std::vector<Try> tries_;
+  std::vector<StartedWrite> writes_;
 };
 
 TEST_F(FullQueues, RefusesWritesBeyondPermitLimitImmediately) {
   stall_followers(true);
-  for (std::size_t i = 0; i < kTries; ++i) {
+  for (std::size_t i = 0; i < kAttempts; ++i) {
     begin_write(std::to_string(i));
   }
   // One permit may be held by the write with which the node announces its addresses.
-  EXPECT_GE(over(), kTries - kPlaces);
-  EXPECT_LE(over(), kTries - kPlaces + 1);
-  expect_nothing_lost_doubled_or_done_though_refused();
+  EXPECT_GE(completed_writes(), kAttempts - kPermits);
+  EXPECT_LE(completed_writes(), kAttempts - kPermits + 1);
+  expect_each_write_applied_once_or_refused();
 }
 
 // A few large writes reach the limit for uncommitted bytes before the permits run out.
 TEST_F(FullQueues, RefusesWritesBeyondUncommittedBytesLimit) {
   stall_followers(true);
-  for (std::size_t i = 0; i < kPlaces - 1; ++i) {
+  for (std::size_t i = 0; i < kPermits - 1; ++i) {
     begin_write(std::to_string(i) + std::string(2'000, '.'));
   }
-  ASSERT_TRUE(wait_until([&] { return over() > 0; })) << "refused by the core thread";
-  expect_nothing_lost_doubled_or_done_though_refused();
+  ASSERT_TRUE(wait_until([&] { return completed_writes() > 0; })) << "refused by the core thread";
+  expect_each_write_applied_once_or_refused();
 }
 
 TEST_F(FullQueues, RefusesReadsBeyondPermitLimitImmediately) {
-  const std::uint32_t alone = cluster_.other_than(leader_);
-  cluster_.network().isolate(base::NodeId(alone));
+  const std::uint32_t isolated = cluster_.other_than(leader_);
+  cluster_.network().isolate(base::NodeId(isolated));
   std::vector<std::future<base::Result<AsOf>>> reads;
-  for (std::size_t i = 0; i < kTries; ++i) {
+  for (std::size_t i = 0; i < kAttempts; ++i) {
     auto promise = std::make_shared<std::promise<base::Result<AsOf>>>();
     reads.push_back(promise->get_future());
-    cluster_.node(alone).read(
+    cluster_.node(isolated).read(
         ReadMode::linearizable, in_a_minute(),
         [promise](base::Result<chat::Reader*> reader, const AsOf& as_of) {
           promise->set_value(reader ? base::Result<AsOf>(as_of) : std::unexpected(reader.error()));
         });
   }
-  for (std::size_t i = kPlaces; i < kTries; ++i) {
+  for (std::size_t i = kPermits; i < kAttempts; ++i) {
     ASSERT_EQ(reads[i].wait_for(std::chrono::seconds(0)), std::future_status::ready) << i;
     const auto refused = reads[i].get();
     ASSERT_FALSE(refused);
@@ -156,7 +156,7 @@ TEST_F(FullQueues, RefusesReadsBeyondPermitLimitImmediately) {
   }
   cluster_.network().heal();
   std::size_t answered = 0;
-  for (std::size_t i = 0; i < kPlaces; ++i) {
+  for (std::size_t i = 0; i < kPermits; ++i) {
     const auto answer = reads[i].get();
     if (answer) {
       ++answered;
@@ -164,31 +164,31 @@ TEST_F(FullQueues, RefusesReadsBeyondPermitLimitImmediately) {
       expect_refused(answer.error());
     }
   }
-  EXPECT_GE(answered, kPlaces - 1) << "a read from before may have had one of the places";
+  EXPECT_GE(answered, kPermits - 1) << "a read from before may have had one of the places";
   // A permit is released shortly after its read completes, so the next read may need a retry.
   EXPECT_TRUE(wait_until(
-      [&] { return cluster_.read(alone, ReadMode::linearizable, [](chat::Reader&) {}).has_value(); }));
+      [&] { return cluster_.read(isolated, ReadMode::linearizable, [](chat::Reader&) {}).has_value(); }));
 }
 
 TEST_F(FullQueues, RefusesForwardedCallsBeyondByteLimitImmediately) {
-  const std::uint32_t alone = cluster_.other_than(leader_);
-  cluster_.network().isolate(base::NodeId(alone));
-  const auto ask = [&](std::size_t size_bytes) {
+  const std::uint32_t isolated = cluster_.other_than(leader_);
+  cluster_.network().isolate(base::NodeId(isolated));
+  const auto call_leader = [&](std::size_t size_bytes) {
     auto promise = std::make_shared<std::promise<base::Result<std::string>>>();
-    cluster_.node(alone).call_leader(
+    cluster_.node(isolated).call_leader(
         {.call = {.method = "S/Read", .request = base::Payload(std::string(size_bytes, 'r'))},
          .deadline = in_a_minute()},
         [promise](base::Result<std::string> result) { promise->set_value(std::move(result)); });
     return promise->get_future();
   };
-  auto first = ask(1'000);
-  auto second = ask(1);
+  auto first = call_leader(1'000);
+  auto second = call_leader(1);
   ASSERT_EQ(second.wait_for(std::chrono::seconds(0)), std::future_status::ready);
   const auto refused = second.get();
   ASSERT_FALSE(refused);
   expect_refused(refused.error());
   EXPECT_EQ(first.wait_for(std::chrono::seconds(0)), std::future_status::timeout) << "it waits for a leader";
-  cluster_.stop(alone);
+  cluster_.stop(isolated);
   const auto ended = first.get();
   ASSERT_FALSE(ended);
   EXPECT_EQ(ended.error().reason, "SHUTTING_DOWN");
@@ -197,24 +197,24 @@ TEST_F(FullQueues, RefusesForwardedCallsBeyondByteLimitImmediately) {
 // The first read blocks the only reader thread, and the queue behind it holds kPermits reads.
 TEST(FullReadQueue, RefusesExcessReadsAndServesQueuedReads) {
   const TemporaryFolder folder;
-  const StateFile file({.path = folder.path() + "/state.db", .vfs = {}});
+  const LiveStateFile file({.path = folder.path() + "/state.db", .vfs = {}});
   const auto state = chat::StateMachine::open(file.options());
   ASSERT_TRUE(state.has_value()) << state.error().what;
   const Freshness freshness(boot_now);
-  std::promise<void> begun;
+  std::promise<void> started;
   std::promise<void> release;
   std::vector<std::future<base::Result<void>>> answers;
   const ApplyProgress progress;
-  ReaderPool pool(file, 1, kPlaces, freshness, progress, [](base::Position) { return true; });
+  ReaderPool pool(file, 1, kPermits, freshness, progress, [](base::Position) { return true; });
   pool.submit({.deadline = in_a_minute(),
                .done =
                    [&](base::Result<chat::Reader*> reader, const AsOf&) {
                      EXPECT_TRUE(reader.has_value());
-                     begun.set_value();
+                     started.set_value();
                      release.get_future().wait();
                    },
-               .place = {}});
-  begun.get_future().wait();
+               .permit = {}});
+  started.get_future().wait();
   const auto submit = [&] {
     auto promise = std::make_shared<std::promise<base::Result<void>>>();
     answers.push_back(promise->get_future());
@@ -223,18 +223,18 @@ TEST(FullReadQueue, RefusesExcessReadsAndServesQueuedReads) {
                      [promise](base::Result<chat::Reader*> reader, const AsOf&) {
                        promise->set_value(reader ? base::Result<void>() : std::unexpected(reader.error()));
                      },
-                 .place = {}});
+                 .permit = {}});
   };
-  for (std::size_t i = 0; i < kTries; ++i) {
+  for (std::size_t i = 0; i < kAttempts; ++i) {
     submit();
   }
-  for (std::size_t i = kPlaces; i < kTries; ++i) {
+  for (std::size_t i = kPermits; i < kAttempts; ++i) {
     EXPECT_EQ(answers[i].wait_for(std::chrono::seconds(0)), std::future_status::ready) << i;
   }
   release.set_value();
-  for (std::size_t i = 0; i < kTries; ++i) {
+  for (std::size_t i = 0; i < kAttempts; ++i) {
     const auto answer = answers[i].get();
-    EXPECT_EQ(answer.has_value(), i < kPlaces) << i;
+    EXPECT_EQ(answer.has_value(), i < kPermits) << i;
     if (!answer) {
       expect_refused(answer.error());
     }
@@ -271,7 +271,7 @@ TEST(FullDiskQueue, IsBoundedAndStoresAllAcceptedBatchesInOrder) {
     std::atomic<std::uint64_t> stored{0};
     DiskWriter writer(
         opened->log, [&stored](std::uint64_t last) { stored = last; },
-        [](const std::string& what) { ADD_FAILURE() << what; });
+        [](const std::string& message) { ADD_FAILURE() << message; });
     disk.set_stalled(true);
     raft::StorageBatch batch = batch_of(number);
     while (number < kManyBatches && writer.store(batch)) {
@@ -285,10 +285,10 @@ TEST(FullDiskQueue, IsBoundedAndStoresAllAcceptedBatchesInOrder) {
     ASSERT_TRUE(wait_until([&] { return stored == number; })) << stored;
     writer.stop();
   }
-  auto again = open_log(disk, folder.path() + "/log", 2);
-  ASSERT_TRUE(again.has_value()) << again.error().describe();
-  EXPECT_EQ(again->recovered.log.last, raft::Index(number));
-  const auto last = again->log.read(raft::Index(number), 1);
+  auto reopened = open_log(disk, folder.path() + "/log", 2);
+  ASSERT_TRUE(reopened.has_value()) << reopened.error().describe();
+  EXPECT_EQ(reopened->recovered.log.last, raft::Index(number));
+  const auto last = reopened->log.read(raft::Index(number), 1);
   ASSERT_TRUE(last && !last->empty());
   EXPECT_EQ(last->front().data, batch_of(number).entries.front().data);
 }
@@ -304,7 +304,7 @@ TEST(FullFetchQueue, IsBoundedAndServesAllAcceptedRequests) {
   std::promise<void> release;
   const std::shared_future<void> released = release.get_future().share();
   std::atomic<std::size_t> fetched{0};
-  std::size_t taken = 0;
+  std::size_t accepted = 0;
   LogFetcher fetcher(
       opened->log,
       [&](const raft::FetchRequest&, const std::vector<raft::Entry>& entries) {
@@ -312,17 +312,17 @@ TEST(FullFetchQueue, IsBoundedAndServesAllAcceptedRequests) {
         released.wait();
         ++fetched;
       },
-      [](const std::string& what) { ADD_FAILURE() << what; });
+      [](const std::string& message) { ADD_FAILURE() << message; });
   raft::FetchRequest request{.peer = {}, .first = raft::Index(1), .max_size_bytes = 1'000};
-  while (taken < kManyFetches && fetcher.fetch(request)) {
-    ++taken;
+  while (accepted < kManyFetches && fetcher.fetch(request)) {
+    ++accepted;
   }
   release.set_value();
-  ASSERT_LT(taken, kManyFetches) << "the queue has no bound";
+  ASSERT_LT(accepted, kManyFetches) << "the queue has no bound";
   EXPECT_EQ(request.first, raft::Index(1)) << "what was refused is untouched";
-  ASSERT_TRUE(wait_until([&] { return fetched == taken; })) << fetched;
+  ASSERT_TRUE(wait_until([&] { return fetched == accepted; })) << fetched;
   EXPECT_TRUE(fetcher.fetch(request));
-  EXPECT_TRUE(wait_until([&] { return fetched == taken + 1; })) << fetched;
+  EXPECT_TRUE(wait_until([&] { return fetched == accepted + 1; })) << fetched;
 }
 
 }  // namespace

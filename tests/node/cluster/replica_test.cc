@@ -25,7 +25,7 @@ using ::testing::SizeIs;
 constexpr std::size_t kMaxPeerMessages = 4;
 
 // Accepts every outgoing message, and records the forward ids of forwarded writes and of replies to them.
-class HandTransport final : public Transport {
+class FakeTransport final : public Transport {
  public:
   void start(Hello hello, PeerHandler& handler) override {
     const std::scoped_lock lock(mutex_);
@@ -53,7 +53,7 @@ class HandTransport final : public Transport {
   void flush() override {}
 
   // The next two methods may be called only while the replica is running.
-  void say(const raft::Member& from, std::vector<PeerMessage> messages) {
+  void deliver(const raft::Member& from, std::vector<PeerMessage> messages) {
     handler()->on_messages({.member = from}, std::move(messages));
   }
   void link_up(const raft::Member& peer) { handler()->on_link_up({.member = peer}); }
@@ -124,18 +124,18 @@ class ReplicaTest : public ::testing::Test {
     ReplicaOptions options;
     options.id = base::NodeId(2);
     options.data_folder = folder_.path() + "/2";
-    options.founders = {{base::NodeId(1), "a:1"}, {base::NodeId(2), "b:1"}};
+    options.cluster_list = {{base::NodeId(1), "a:1"}, {base::NodeId(2), "b:1"}};
     options.peer_address = "b:1";
     options.log.segment_size_bytes = 256UL * 1024;
     options.limits.max_peer_messages = kMaxPeerMessages;
-    options.limits.no_leader_answer = std::chrono::minutes(1);  // Tolerates a busy test machine.
+    options.limits.no_leader_timeout = std::chrono::minutes(1);  // Tolerates a busy test machine.
     // The core thread reads the wall clock at every tick. This is the only hook through which a test can
     // block that thread.
     options.wall_clock = [this] {
       core_gate_.pass();
       return unix_ms();
     };
-    transport_ = std::make_unique<HandTransport>();
+    transport_ = std::make_unique<FakeTransport>();
     auto opened = Replica::open(std::move(options), *files_, *transport_);
     ASSERT_TRUE(opened.has_value()) << opened.error();
     replica_ = std::move(*opened);
@@ -146,31 +146,31 @@ class ReplicaTest : public ::testing::Test {
   }
   // Bootstraps the cluster as node 1, and sends heartbeats until the replica follows node 1.
   void follow() {
-    raft::Founding founding;
-    founding.configuration.voters = {leader_, transport_->hello().self};
-    founding.cluster_id.bytes.fill(7);
-    founding.state_seed = std::string(32, 's');
+    raft::BootstrapRecord bootstrap;
+    bootstrap.configuration.voters = {leader_, transport_->hello().self};
+    bootstrap.cluster_id.bytes.fill(7);
+    bootstrap.state_seed = std::string(32, 's');
     transport_->link_up(leader_);
-    transport_->say(leader_, {FoundingOffer{founding}});
+    transport_->deliver(leader_, {BootstrapOffer{bootstrap}});
     ASSERT_TRUE(wait_until([&] { return replica_->token_key().has_value(); })) << "it has stored entry 1";
     ASSERT_TRUE(wait_until([&] {
-      beat();
+      send_heartbeat();
       return replica_->status().leader == leader_.id;
     }));
   }
-  void beat() {
-    transport_->say(leader_,
-                    {RaftMessage{.message = {.from = leader_,
-                                             .to = transport_->hello().self,
-                                             .term = raft::Term(1'000'000),  // Above any term of the replica.
-                                             .body = raft::HeartbeatRequest{.commit = {}, .round = 0}}}});
+  void send_heartbeat() {
+    transport_->deliver(
+        leader_, {RaftMessage{.message = {.from = leader_,
+                                          .to = transport_->hello().self,
+                                          .term = raft::Term(1'000'000),  // Above any term of the replica.
+                                          .body = raft::HeartbeatRequest{.commit = {}, .round = 0}}}});
   }
   // Submits a write, and returns the first forward id that the replica has used in this process run.
   [[nodiscard]] std::uint64_t first_forward_id() {
     replica_->write(chat::Tick{}, std::chrono::steady_clock::now() + std::chrono::minutes(1),
                     [](const base::Result<chat::CommandResult>&) {});
     EXPECT_TRUE(wait_until([&] {
-      beat();
+      send_heartbeat();
       return !transport_->forwarded().empty();
     }));
     const auto forwarded = transport_->forwarded();
@@ -185,7 +185,7 @@ class ReplicaTest : public ::testing::Test {
   std::unique_ptr<wal::FileSystem> files_ = wal::make_posix_file_system();
   Gate core_gate_;
   const raft::Member leader_ = member(1);
-  std::unique_ptr<HandTransport> transport_;
+  std::unique_ptr<FakeTransport> transport_;
   std::unique_ptr<Replica> replica_;
 };
 
@@ -201,7 +201,7 @@ TEST_F(ReplicaTest, EachProcessRunUsesDifferentForwardIds) {
   kill();
   ASSERT_NO_FATAL_FAILURE(start());
   ASSERT_TRUE(wait_until([&] {
-    beat();
+    send_heartbeat();
     return replica_->status().leader == leader_.id;
   }));
   first_ids.insert(first_forward_id());
@@ -219,24 +219,24 @@ TEST_F(ReplicaTest, DropsPeerMessagesBeyondLimitAndRecovers) {
   // Earlier messages may still hold some of the permits, so fewer than kMaxPeerMessages of these may be
   // accepted.
   for (std::uint64_t id = 1; id <= 10 * kMaxPeerMessages; ++id) {
-    transport_->say(leader_, {forward(id)});
+    transport_->deliver(leader_, {forward(id)});
   }
   core_gate_.set_open(true);
   // The replica is not the leader, so it rejects each forwarded write that it accepted with a reply. Once
   // write 1000 has a reply, all earlier replies have been sent.
   ASSERT_TRUE(wait_until([&] {
-    transport_->say(leader_, {forward(1'000)});
+    transport_->deliver(leader_, {forward(1'000)});
     const auto replied = transport_->replied();
     return std::ranges::find(replied, 1'000U) != replied.end();
   }));
-  auto heard = transport_->replied();
-  std::erase(heard, 1'000U);
-  EXPECT_LE(heard.size(), kMaxPeerMessages);
-  EXPECT_TRUE(std::ranges::is_sorted(heard)) << "the last were dropped, and nothing changed places";
+  auto processed = transport_->replied();
+  std::erase(processed, 1'000U);
+  EXPECT_LE(processed.size(), kMaxPeerMessages);
+  EXPECT_TRUE(std::ranges::is_sorted(processed)) << "the last were dropped, and nothing changed places";
   // The dropped messages are processed when they are sent again.
   for (std::uint64_t id = 1; id <= 10 * kMaxPeerMessages; ++id) {
     EXPECT_TRUE(wait_until([&] {
-      transport_->say(leader_, {forward(id)});
+      transport_->deliver(leader_, {forward(id)});
       const auto replied = transport_->replied();
       return std::ranges::find(replied, id) != replied.end();
     })) << id;
@@ -249,7 +249,7 @@ TEST(Replica, StartsAfterEntryOneWasCompacted) {
   TestCluster cluster(1);
   cluster.start(1);
   const TestUser anna = cluster.make_user(1, "anna");
-  const auto before = cluster.write_until_known(1, cluster.message(anna, anna, "before"));
+  const auto before = cluster.write_with_retries(1, cluster.message(anna, anna, "before"));
   ASSERT_TRUE(before);
   cluster.stop(1);
   {
@@ -257,15 +257,15 @@ TEST(Replica, StartsAfterEntryOneWasCompacted) {
     auto opened = wal::Log::open(*files, cluster.folder(1) + "/log", {.seed = 1});
     ASSERT_TRUE(opened) << opened.error().describe();
     const auto first = opened->log.read(raft::Index(1), 1);
-    const auto founding = raft::decode_founding(first->front().data.view());
+    const auto bootstrap = raft::decode_founding(first->front().data.view());
     const raft::RecoveredLog& log = opened->recovered.log;
     ASSERT_TRUE(opened->log.compact({.index = before->position,  // Later entries may not be applied yet.
                                      .term = log.terms.back().term,
-                                     .configuration = founding->configuration,
-                                     .founding = *founding}));
+                                     .configuration = bootstrap->configuration,
+                                     .founding = *bootstrap}));
   }
   cluster.start(1);
-  ASSERT_TRUE(cluster.write_until_known(1, cluster.message(anna, anna, "after")));
+  ASSERT_TRUE(cluster.write_with_retries(1, cluster.message(anna, anna, "after")));
   EXPECT_EQ(cluster.inbox(1, ReadMode::linearizable, anna), (std::vector<std::string>{"before", "after"}));
 }
 

@@ -12,19 +12,19 @@ namespace parley::node {
 namespace {
 
 struct CountingThread final : CoreThread {
-  void begin(Turn /*iteration*/) override {}
+  void start(Iteration /*iteration*/) override {}
   void wake() override { ++wakes; }
-  [[nodiscard]] bool is_this_thread() const override { return is_caller; }
-  void end() override {}
+  [[nodiscard]] bool is_current_thread() const override { return is_core_thread; }
+  void stop() override {}
 
   std::atomic<int> wakes = 0;
-  bool is_caller = false;
+  bool is_core_thread = false;
 };
 
-std::vector<std::uint64_t> numbers(const std::deque<CoreEvent>& events) {
+std::vector<std::uint64_t> batch_numbers(const std::deque<CoreEvent>& events) {
   std::vector<std::uint64_t> found;
   for (const CoreEvent& event : events) {
-    found.push_back(std::get<Persisted>(event).batch_number);
+    found.push_back(std::get<BatchPersisted>(event).batch_number);
   }
   return found;
 }
@@ -32,35 +32,36 @@ std::vector<std::uint64_t> numbers(const std::deque<CoreEvent>& events) {
 TEST(CoreInbox, KeepsOrderAndWakesCoreOncePerIteration) {
   CountingThread core;
   CoreInbox inbox(10, core);
-  ASSERT_TRUE(inbox.try_push(Persisted{1}));
-  ASSERT_TRUE(inbox.push_waiting(Persisted{2}));
+  ASSERT_TRUE(inbox.try_push(BatchPersisted{1}));
+  ASSERT_TRUE(inbox.push_blocking(BatchPersisted{2}));
   EXPECT_EQ(core.wakes, 1);
-  EXPECT_THAT(numbers(inbox.take()), ::testing::ElementsAre(1, 2));
-  ASSERT_TRUE(inbox.try_push(Persisted{3}));
+  EXPECT_THAT(batch_numbers(inbox.take_all()), ::testing::ElementsAre(1, 2));
+  ASSERT_TRUE(inbox.try_push(BatchPersisted{3}));
   EXPECT_EQ(core.wakes, 2);
 }
 
 TEST(CoreInbox, RejectsOrBlocksWhenFullAndRejectsWhenClosed) {
   CountingThread core;
   CoreInbox inbox(1, core);
-  ASSERT_TRUE(inbox.try_push(Persisted{1}));
-  EXPECT_FALSE(inbox.try_push(Persisted{2}));
-  auto waits = std::async(std::launch::async, [&inbox] { return inbox.push_waiting(Persisted{3}); });
-  EXPECT_THAT(numbers(inbox.take()), ::testing::ElementsAre(1));
-  EXPECT_TRUE(waits.get());
-  waits = std::async(std::launch::async, [&inbox] { return inbox.push_waiting(Persisted{4}); });
+  ASSERT_TRUE(inbox.try_push(BatchPersisted{1}));
+  EXPECT_FALSE(inbox.try_push(BatchPersisted{2}));
+  auto blocked_push =
+      std::async(std::launch::async, [&inbox] { return inbox.push_blocking(BatchPersisted{3}); });
+  EXPECT_THAT(batch_numbers(inbox.take_all()), ::testing::ElementsAre(1));
+  EXPECT_TRUE(blocked_push.get());
+  blocked_push = std::async(std::launch::async, [&inbox] { return inbox.push_blocking(BatchPersisted{4}); });
   inbox.close();
-  EXPECT_FALSE(waits.get());
-  EXPECT_FALSE(inbox.try_push(Persisted{5}));
+  EXPECT_FALSE(blocked_push.get());
+  EXPECT_FALSE(inbox.try_push(BatchPersisted{5}));
 }
 
 TEST(CoreInbox, CoreThreadNeverBlocksOnFullInbox) {
   CountingThread core;
-  core.is_caller = true;
+  core.is_core_thread = true;
   CoreInbox inbox(1, core);
-  ASSERT_TRUE(inbox.push_waiting(Persisted{1}));
-  ASSERT_TRUE(inbox.push_waiting(Persisted{2}));
-  EXPECT_THAT(numbers(inbox.take()), ::testing::ElementsAre(1, 2));
+  ASSERT_TRUE(inbox.push_blocking(BatchPersisted{1}));
+  ASSERT_TRUE(inbox.push_blocking(BatchPersisted{2}));
+  EXPECT_THAT(batch_numbers(inbox.take_all()), ::testing::ElementsAre(1, 2));
 }
 
 TEST(CoreInbox, CloseCompletesAppliedWritesAndFailsQueuedWrites) {

@@ -25,21 +25,21 @@ class FakePorts final : public CorePorts {
     if (!has_links) {
       return false;
     }
-    if (std::holds_alternative<FoundingOffer>(message)) {
+    if (std::holds_alternative<BootstrapOffer>(message)) {
       offered.push_back(to);
     }
     if (const auto* report = std::get_if<StateReport>(&message)) {
-      reported.emplace_back(to.value(), report->asks);
+      reported.emplace_back(to.value(), report->wants_reply);
     }
     if (const auto* join = std::get_if<JoinRequest>(&message)) {
-      told_of.emplace_back(join->of.self.id.value(), to.value());
+      forwarded_joins.emplace_back(join->hello.self.id.value(), to.value());
     }
     return true;
   }
   void flush() override {}
   [[nodiscard]] bool store(raft::StorageBatch& batch) override {
-    if (!disk_has_room) {
-      ++refused;
+    if (!disk_accepts) {
+      ++rejected_submissions;
       return false;
     }
     last_batch = batch.number;
@@ -51,18 +51,20 @@ class FakePorts final : public CorePorts {
     compacted = point.index;
     return true;
   }
-  [[nodiscard]] raft::Index last_before_newest(std::uint64_t /*size_bytes*/) override { return too_old; }
-  [[nodiscard]] bool work_on_snapshot(SnapshotJob& /*job*/) override { return true; }
+  [[nodiscard]] raft::Index compaction_limit_keeping(std::uint64_t /*size_bytes*/) override {
+    return compaction_limit;
+  }
+  [[nodiscard]] bool submit_snapshot_job(SnapshotJob& /*job*/) override { return true; }
   [[nodiscard]] bool copy_state(std::uint64_t /*id*/, const std::string& /*file*/) override { return true; }
-  [[nodiscard]] bool give_up_state(base::Position counted_at) override {
-    given_up.push_back(counted_at);
+  [[nodiscard]] bool quarantine_state(base::Position hashed_at) override {
+    quarantined.push_back(hashed_at);
     return true;
   }
-  [[nodiscard]] bool is_watched() const override { return has_watches; }
+  [[nodiscard]] bool has_watchers() const override { return is_watch_open; }
   [[nodiscard]] bool serve_call(const raft::Member&, ForwardCall&) override { return false; }
   [[nodiscard]] bool apply(ApplyBatch& batch) override {
-    if (!apply_has_room) {
-      ++refused;
+    if (!apply_accepts) {
+      ++rejected_submissions;
       return false;
     }
     for (ApplyItem& item : batch.items) {
@@ -73,39 +75,41 @@ class FakePorts final : public CorePorts {
     }
     return true;
   }
-  void founded(const raft::Founding& /*record*/) override { is_founded = true; }
-  void removed() override {}
-  void begin_anew() override {}
-  [[nodiscard]] bool remember(const std::vector<raft::StoredPlace>&) override { return true; }
+  void on_bootstrapped(const raft::BootstrapRecord& /*record*/) override { is_bootstrapped = true; }
+  void on_removed() override {}
+  void request_wipe_and_rejoin() override {}
+  [[nodiscard]] bool record_durable_positions(const std::vector<raft::DurablePosition>&) override {
+    return true;
+  }
   void set_peers(std::vector<PeerAddresses> /*peers*/) override {}
-  void ask_nodes() override {}
-  void publish(NodeStatus said, std::int64_t /*wall_unix_ms*/, SteadyTime /*at*/) override {
-    status = std::move(said);
+  void read_announced_addresses() override {}
+  void publish_status(NodeStatus published, std::int64_t /*wall_unix_ms*/, SteadyTime /*at*/) override {
+    status = std::move(published);
   }
   [[nodiscard]] std::int64_t wall_unix_ms() override { return 1'700'000'000'000; }
   [[nodiscard]] BootTime boot_time() override { return BootTime(std::chrono::hours(2)); }
-  [[nodiscard]] FoundingSecrets make_secrets() override {
+  [[nodiscard]] BootstrapSecrets make_bootstrap_secrets() override {
     base::ClusterId cluster_id;
     cluster_id.bytes.fill(7);
     return {.cluster_id = cluster_id, .state_seed = std::string(32, 's')};
   }
 
   bool has_links = false;
-  bool is_founded = false;
-  bool disk_has_room = true;
-  bool apply_has_room = true;
-  bool has_watches = false;
-  int refused = 0;
+  bool is_bootstrapped = false;
+  bool disk_accepts = true;
+  bool apply_accepts = true;
+  bool is_watch_open = false;
+  int rejected_submissions = 0;
   std::uint64_t last_batch = 0;
   std::vector<raft::StorageBatch> stored;
   std::vector<ApplyItem> applied;
   std::size_t answered_reads = 0;
   std::vector<base::NodeId> offered;
   // Pairs of the joining node's id and the id of the node to which its request was forwarded.
-  std::vector<std::pair<std::uint32_t, std::uint32_t>> told_of;
-  raft::Index too_old;  // The index up to which the log's retention limits allow compaction.
+  std::vector<std::pair<std::uint32_t, std::uint32_t>> forwarded_joins;
+  raft::Index compaction_limit;  // The index up to which the log's retention limits allow compaction.
   raft::Index compacted;
-  std::vector<base::Position> given_up;
+  std::vector<base::Position> quarantined;
   // For each state hash sent: the recipient's id, and whether its hash was requested in return.
   std::vector<std::pair<std::uint32_t, bool>> reported;
   NodeStatus status;
@@ -117,35 +121,35 @@ class CoreLoopTest : public ::testing::Test {
     return {{base::NodeId(1), "a:1"}, {base::NodeId(2), "b:1"}, {base::NodeId(3), "c:1"}};
   }
   [[nodiscard]] static CoreEvent hello_of(std::uint32_t id) {
-    return HelloHeard{.hello = {.cluster_id = {},
-                                .self = member(id),
-                                .peer_address = "x:1",
-                                .founders = list(),
-                                .peer_protocol = kPeerProtocol},
-                      .is_admitted = true};
+    return HelloReceived{.hello = {.cluster_id = {},
+                                   .self = member(id),
+                                   .peer_address = "x:1",
+                                   .cluster_list = list(),
+                                   .peer_protocol = kPeerProtocol},
+                         .is_admitted = true};
   }
   // Returns a message from node `id` as the leader of `term`. The default is a heartbeat.
-  [[nodiscard]] static CoreEvent word_of_leader(std::uint32_t id, std::uint64_t term,
-                                                raft::MessageBody body = raft::HeartbeatRequest{}) {
-    PeerSaid said{.from = member(id), .messages = {}, .place = {}};
-    said.messages.emplace_back(RaftMessage{
+  [[nodiscard]] static CoreEvent message_from_leader(std::uint32_t id, std::uint64_t term,
+                                                     raft::MessageBody body = raft::HeartbeatRequest{}) {
+    PeerMessagesReceived received{.from = member(id), .messages = {}, .permit = {}};
+    received.messages.emplace_back(RaftMessage{
         .message = {.from = member(id), .to = member(1), .term = raft::Term(term), .body = std::move(body)}});
-    return said;
+    return received;
   }
-  void turn(std::deque<CoreEvent> events = {}) {
+  void run_iteration(std::deque<CoreEvent> events = {}) {
     now_ += std::chrono::milliseconds(20);  // One tick per iteration.
-    loop_.turn(std::move(events), now_);
+    loop_.run_iteration(std::move(events), now_);
   }
-  void found_cluster() {
-    std::deque<CoreEvent> heard;
-    heard.push_back(hello_of(2));
-    heard.push_back(hello_of(3));
-    turn(std::move(heard));
+  void bootstrap_cluster() {
+    std::deque<CoreEvent> hellos;
+    hellos.push_back(hello_of(2));
+    hellos.push_back(hello_of(3));
+    run_iteration(std::move(hellos));
     ASSERT_NE(ports_.last_batch, 0U) << "entry 1 is to be stored";
     std::deque<CoreEvent> stored;
-    stored.emplace_back(Persisted{ports_.last_batch});
-    turn(std::move(stored));
-    ASSERT_TRUE(ports_.is_founded);
+    stored.emplace_back(BatchPersisted{ports_.last_batch});
+    run_iteration(std::move(stored));
+    ASSERT_TRUE(ports_.is_bootstrapped);
   }
 
   SteadyTime now_{std::chrono::hours(1)};
@@ -155,14 +159,14 @@ class CoreLoopTest : public ::testing::Test {
   CoreLoop loop_{raft::Core({.self = member(1), .seed = 1}, {}, {}),
                  std::nullopt,
                  {},
-                 {.listed = list(),
+                 {.cluster_list = list(),
                   .addresses = {.node = base::NodeId(1), .incarnation = base::Incarnation(1)},
                   .writes = {},
                   .reads = {}},
                  ports_,
                  admission_,
                  progress_,
-                 std::make_shared<Places>(10),
+                 std::make_shared<Permits>(10),
                  now_};
 };
 
@@ -170,78 +174,79 @@ class CoreLoopTest : public ::testing::Test {
 // messages. If entry 1 is offered in that interval, the offer must be repeated. Otherwise the cluster would
 // never get a leader.
 TEST_F(CoreLoopTest, RetriesBootstrapOfferUntilLinkAcceptsIt) {
-  found_cluster();
-  turn();
-  turn();
+  bootstrap_cluster();
+  run_iteration();
+  run_iteration();
   ASSERT_THAT(ports_.offered, IsEmpty());
   ports_.has_links = true;
-  turn();
+  run_iteration();
   EXPECT_THAT(ports_.offered, Contains(base::NodeId(2)));
   EXPECT_THAT(ports_.offered, Contains(base::NodeId(3)));
   const auto once = ports_.offered;
-  turn();
+  run_iteration();
   EXPECT_EQ(ports_.offered, once);
 }
 
 // Node 4 has an empty log and has reached only this node, which must forward its join request to the leader.
 // Nodes 2 and 3 sent their Hellos before the bootstrap, and may never send another.
 TEST_F(CoreLoopTest, ForwardsJoinRequestToEachNewLeader) {
-  found_cluster();
+  bootstrap_cluster();
   ports_.has_links = true;
   std::deque<CoreEvent> events;
-  events.push_back(word_of_leader(2, 5));
-  events.emplace_back(HelloHeard{.hello = {.self = member(4), .peer_address = "d:1"}, .is_admitted = false});
-  turn(std::move(events));
-  ASSERT_THAT(ports_.told_of, Contains(Pair(4U, 2U)));
+  events.push_back(message_from_leader(2, 5));
+  events.emplace_back(
+      HelloReceived{.hello = {.self = member(4), .peer_address = "d:1"}, .is_admitted = false});
+  run_iteration(std::move(events));
+  ASSERT_THAT(ports_.forwarded_joins, Contains(Pair(4U, 2U)));
   // Node 4 becomes a learner and sends no further Hello. Node 3 then becomes the leader, and does not know
   // node 4's address.
   const raft::Configuration members{.voters = {member(1), member(2), member(3)}, .learners = {member(4)}};
   events.clear();
   events.push_back(
-      word_of_leader(2, 5,
-                     raft::AppendRequest{.prev_index = raft::Index(1),
-                                         .prev_term = raft::Term(1),
-                                         .entries = {{.index = raft::Index(2),
-                                                      .term = raft::Term(5),
-                                                      .kind = raft::EntryKind::configuration,
-                                                      .data = base::Payload(encode(members))}}}));
-  turn(std::move(events));
+      message_from_leader(2, 5,
+                          raft::AppendRequest{.prev_index = raft::Index(1),
+                                              .prev_term = raft::Term(1),
+                                              .entries = {{.index = raft::Index(2),
+                                                           .term = raft::Term(5),
+                                                           .kind = raft::EntryKind::configuration,
+                                                           .data = base::Payload(encode(members))}}}));
+  run_iteration(std::move(events));
   now_ += std::chrono::minutes(1);
-  turn();
-  ports_.told_of.clear();
+  run_iteration();
+  ports_.forwarded_joins.clear();
   events.clear();
-  events.push_back(word_of_leader(3, 6));
+  events.push_back(message_from_leader(3, 6));
   now_ += std::chrono::seconds(1);
-  turn(std::move(events));
-  EXPECT_THAT(ports_.told_of, Contains(Pair(4U, 3U)));
+  run_iteration(std::move(events));
+  EXPECT_THAT(ports_.forwarded_joins, Contains(Pair(4U, 3U)));
 }
 
 // Rule 10: a leader that hangs does not close its connections, so followers must react to its silence.
 TEST_F(CoreLoopTest, CampaignsAfterTenTicksWithoutDataFromLeader) {
-  found_cluster();
-  for (int words = 0; words < 3; ++words) {
+  bootstrap_cluster();
+  for (int heartbeats = 0; heartbeats < 3; ++heartbeats) {
     std::deque<CoreEvent> events;
-    events.push_back(word_of_leader(2, 5));
-    loop_.turn(std::move(events), now_);
+    events.push_back(message_from_leader(2, 5));
+    loop_.run_iteration(std::move(events), now_);
     for (int ticks = 0; ticks < 9; ++ticks) {
-      turn();
+      run_iteration();
     }
     ASSERT_EQ(loop_.core().leader(), member(2));
   }
   std::deque<CoreEvent> stored;
-  stored.emplace_back(Persisted{ports_.last_batch});
-  turn(std::move(stored));
-  turn();
+  stored.emplace_back(BatchPersisted{ports_.last_batch});
+  run_iteration(std::move(stored));
+  run_iteration();
   EXPECT_EQ(loop_.core().role(), raft::Role::pre_candidate);
 }
 
 // An event without messages means that bytes have arrived from the peer, but no complete message yet.
 TEST_F(CoreLoopTest, DoesNotCampaignEarlyWhileBytesArriveFromLeader) {
-  found_cluster();
+  bootstrap_cluster();
   for (int ticks = 0; ticks < 14; ++ticks) {
     std::deque<CoreEvent> events;
-    events.push_back(ticks == 0 ? word_of_leader(2, 5) : PeerSaid{.from = member(2)});
-    turn(std::move(events));
+    events.push_back(ticks == 0 ? message_from_leader(2, 5) : PeerMessagesReceived{.from = member(2)});
+    run_iteration(std::move(events));
   }
   EXPECT_EQ(loop_.core().leader(), member(2));
 }
@@ -249,33 +254,33 @@ TEST_F(CoreLoopTest, DoesNotCampaignEarlyWhileBytesArriveFromLeader) {
 // Applying entries in larger batches is cheaper. A follower may delay them briefly if no client is waiting
 // for them.
 TEST_F(CoreLoopTest, FollowerDefersApplyingUnlessItHasWatchers) {
-  found_cluster();
+  bootstrap_cluster();
   std::uint64_t last = 1;
   const auto commit_one = [&] {
     ++last;
     std::deque<CoreEvent> events;
-    events.push_back(word_of_leader(2, 5,
-                                    raft::AppendRequest{.prev_index = raft::Index(last - 1),
-                                                        .prev_term = raft::Term(last == 2 ? 1 : 5),
-                                                        .commit = raft::Index(last),
-                                                        .entries = {{.index = raft::Index(last),
-                                                                     .term = raft::Term(5),
-                                                                     .kind = raft::EntryKind::no_op,
-                                                                     .data = {}}}}));
-    loop_.turn(std::move(events), now_);
+    events.push_back(message_from_leader(2, 5,
+                                         raft::AppendRequest{.prev_index = raft::Index(last - 1),
+                                                             .prev_term = raft::Term(last == 2 ? 1 : 5),
+                                                             .commit = raft::Index(last),
+                                                             .entries = {{.index = raft::Index(last),
+                                                                          .term = raft::Term(5),
+                                                                          .kind = raft::EntryKind::no_op,
+                                                                          .data = {}}}}));
+    loop_.run_iteration(std::move(events), now_);
     events.clear();
-    events.emplace_back(Persisted{ports_.last_batch});
-    loop_.turn(std::move(events), now_);
+    events.emplace_back(BatchPersisted{ports_.last_batch});
+    loop_.run_iteration(std::move(events), now_);
   };
   commit_one();
   ASSERT_THAT(ports_.applied, SizeIs(1)) << "entry 1";
   commit_one();
   commit_one();
   EXPECT_THAT(ports_.applied, SizeIs(1)) << "they wait for others";
-  turn();
-  turn();
+  run_iteration();
+  run_iteration();
   EXPECT_THAT(ports_.applied, SizeIs(4)) << "but not for long";
-  ports_.has_watches = true;
+  ports_.is_watch_open = true;
   commit_one();
   EXPECT_THAT(ports_.applied, SizeIs(5));
 }
@@ -283,160 +288,160 @@ TEST_F(CoreLoopTest, FollowerDefersApplyingUnlessItHasWatchers) {
 // Node 3 was wiped. Its `--cluster` list differs from this node's, and names only one other node, which no
 // longer exists. So only its id and address show that it belongs to this cluster.
 TEST_F(CoreLoopTest, RecognizesWipedMemberByItsAddress) {
-  found_cluster();
+  bootstrap_cluster();
   ports_.has_links = true;
   const auto hello_of_wiped = [](const std::string& address) {
-    return HelloHeard{.hello = {.self = {base::NodeId(3), base::Incarnation(9)},
-                                .peer_address = address,
-                                .founders = {{base::NodeId(3), address}, {base::NodeId(8), "gone:1"}}},
-                      .is_admitted = false};
+    return HelloReceived{.hello = {.self = {base::NodeId(3), base::Incarnation(9)},
+                                   .peer_address = address,
+                                   .cluster_list = {{base::NodeId(3), address}, {base::NodeId(8), "gone:1"}}},
+                         .is_admitted = false};
   };
-  HelloHeard founded{.hello = {.self = member(3), .peer_address = "x:1"}, .is_admitted = true};
+  HelloReceived founded{.hello = {.self = member(3), .peer_address = "x:1"}, .is_admitted = true};
   founded.hello.cluster_id.bytes.fill(7);
   std::deque<CoreEvent> events;
-  events.emplace_back(
-      NodesKnown{{{.node = base::NodeId(3), .incarnation = base::Incarnation(1), .peer_address = "x:1"}}});
+  events.emplace_back(AnnouncedAddressesRead{
+      {{.node = base::NodeId(3), .incarnation = base::Incarnation(1), .peer_address = "x:1"}}});
   events.emplace_back(founded);
-  events.push_back(word_of_leader(2, 5));
+  events.push_back(message_from_leader(2, 5));
   events.emplace_back(hello_of_wiped("another-cluster:1"));
-  turn(std::move(events));
-  EXPECT_THAT(ports_.told_of, Not(Contains(Pair(3U, 2U))));
+  run_iteration(std::move(events));
+  EXPECT_THAT(ports_.forwarded_joins, Not(Contains(Pair(3U, 2U))));
   events.clear();
   events.emplace_back(hello_of_wiped("x:1"));
-  turn(std::move(events));
-  EXPECT_THAT(ports_.told_of, Contains(Pair(3U, 2U)));
+  run_iteration(std::move(events));
+  EXPECT_THAT(ports_.forwarded_joins, Contains(Pair(3U, 2U)));
 }
 
 // Tests the comparison of state hashes (rule 13). All hashes refer to entry 40. Node 3 runs an older release
 // that does not support the comparison.
-class ACoreLoopThatCompares : public CoreLoopTest {
+class CoreLoopStateComparisonTest : public CoreLoopTest {
  protected:
-  ACoreLoopThatCompares() {
-    found_cluster();
+  CoreLoopStateComparisonTest() {
+    bootstrap_cluster();
     ports_.has_links = true;
     std::deque<CoreEvent> events;
     for (const std::uint32_t id : {2U, 3U}) {
       events.emplace_back(
-          HelloHeard{.hello = {.self = member(id), .newest_command = id == 2 ? chat::kNewestCommand : 12},
-                     .is_admitted = true});
+          HelloReceived{.hello = {.self = member(id), .newest_command = id == 2 ? chat::kNewestCommand : 12},
+                        .is_admitted = true});
     }
-    turn(std::move(events));
+    run_iteration(std::move(events));
   }
-  [[nodiscard]] static chat::CountedState state(std::uint64_t hash) {
-    return {.position = base::Position(40), .kept = {1, hash}, .counted = {1, hash}};
+  [[nodiscard]] static chat::RecomputedHash state(std::uint64_t hash) {
+    return {.position = base::Position(40), .incremental = {1, hash}, .recomputed = {1, hash}};
   }
-  void count(std::uint64_t hash) {
+  void compute_own_hash(std::uint64_t hash) {
     std::deque<CoreEvent> events;
-    events.emplace_back(StateCounted{state(hash)});
-    turn(std::move(events));
+    events.emplace_back(StateHashComputed{state(hash)});
+    run_iteration(std::move(events));
   }
-  void hear(std::uint32_t id, std::uint64_t hash, bool asks = false) {
-    PeerSaid said{.from = member(id), .messages = {}, .place = {}};
-    said.messages.emplace_back(StateReport{.state = state(hash), .asks = asks});
+  void receive_hash(std::uint32_t id, std::uint64_t hash, bool wants_reply = false) {
+    PeerMessagesReceived received{.from = member(id), .messages = {}, .permit = {}};
+    received.messages.emplace_back(StateReport{.state = state(hash), .wants_reply = wants_reply});
     std::deque<CoreEvent> events;
-    events.emplace_back(std::move(said));
-    turn(std::move(events));
+    events.emplace_back(std::move(received));
+    run_iteration(std::move(events));
   }
 };
 
-TEST_F(ACoreLoopThatCompares, DiscardsStateOnceIfMajorityHasOtherHash) {
-  hear(2, 7);
-  hear(3, 7);
-  EXPECT_THAT(ports_.given_up, IsEmpty()) << "it has not come as far yet";
-  count(8);
-  turn();
-  EXPECT_THAT(ports_.given_up, ::testing::ElementsAre(base::Position(40)));
+TEST_F(CoreLoopStateComparisonTest, DiscardsStateOnceIfMajorityHasOtherHash) {
+  receive_hash(2, 7);
+  receive_hash(3, 7);
+  EXPECT_THAT(ports_.quarantined, IsEmpty()) << "it has not come as far yet";
+  compute_own_hash(8);
+  run_iteration();
+  EXPECT_THAT(ports_.quarantined, ::testing::ElementsAre(base::Position(40)));
   EXPECT_THAT(ports_.status.alarm, IsEmpty()) << "it is mended";
   now_ += std::chrono::seconds(1);
-  turn();
+  run_iteration();
   EXPECT_EQ(ports_.status.differing_nodes, 1U);
 }
 
-TEST_F(ACoreLoopThatCompares, OnlyRaisesAlarmWithoutMajority) {
-  count(8);
-  hear(2, 7);
+TEST_F(CoreLoopStateComparisonTest, OnlyRaisesAlarmWithoutMajority) {
+  compute_own_hash(8);
+  receive_hash(2, 7);
   now_ += std::chrono::seconds(1);
-  turn();
+  run_iteration();
   EXPECT_THAT(ports_.status.alarm, IsEmpty()) << "node 3 is still awaited";
   now_ += std::chrono::seconds(20);
-  turn();
+  run_iteration();
   EXPECT_THAT(ports_.status.alarm, ::testing::HasSubstr("entry 40"));
-  EXPECT_THAT(ports_.given_up, IsEmpty());
-  hear(3, 8);
+  EXPECT_THAT(ports_.quarantined, IsEmpty());
+  receive_hash(3, 8);
   now_ += std::chrono::seconds(1);
-  turn();
+  run_iteration();
   EXPECT_THAT(ports_.status.alarm, IsEmpty()) << "now it is known that node 2 is wrong";
   EXPECT_EQ(ports_.status.differing_nodes, 1U);
 }
 
-TEST_F(ACoreLoopThatCompares, ResendsHashToSupportingPeersUntilTheyReport) {
+TEST_F(CoreLoopStateComparisonTest, ResendsHashToSupportingPeersUntilTheyReport) {
   using ::testing::ElementsAre;
-  count(8);
+  compute_own_hash(8);
   EXPECT_THAT(ports_.reported, ElementsAre(Pair(2U, true))) << "node 3 runs an older release";
   now_ += std::chrono::seconds(2);
-  turn();
+  run_iteration();
   EXPECT_THAT(ports_.reported, ElementsAre(Pair(2U, true), Pair(2U, true))) << "it was lost, maybe";
-  hear(2, 8, true);
+  receive_hash(2, 8, true);
   now_ += std::chrono::minutes(5);
-  turn();
+  run_iteration();
   EXPECT_THAT(ports_.reported, ElementsAre(Pair(2U, true), Pair(2U, true), Pair(2U, false)));
 }
 
 // The older release cannot read a compacted log, and an operator may downgrade to it until all nodes are
 // upgraded.
 TEST(CoreLoopCompaction, WaitsUntilAllNodesAreUpgraded) {
-  const raft::Founding founding{.configuration = {.voters = {member(1), member(2), member(3)}},
-                                .cluster_id = {{7}},
-                                .state_seed = std::string(32, 's')};
+  const raft::BootstrapRecord bootstrap{.configuration = {.voters = {member(1), member(2), member(3)}},
+                                        .cluster_id = {{7}},
+                                        .state_seed = std::string(32, 's')};
   const raft::Index first(1);
   const raft::Term term(1);
   raft::RecoveredLog log{.hard_state = {.term = term},
                          .last = first,
                          .terms = {{.first = first, .term = term}},
-                         .configurations = {{.index = first, .configuration = founding.configuration}}};
+                         .configurations = {{.index = first, .configuration = bootstrap.configuration}}};
   FakePorts ports;
-  ports.too_old = first;
-  Admission admission(member(1), {}, founding.cluster_id, {});
+  ports.compaction_limit = first;
+  Admission admission(member(1), {}, bootstrap.cluster_id, {});
   ApplyProgress progress;
   progress.applied = progress.synced = first.value();
   SteadyTime now{std::chrono::hours(1)};
-  CoreLoop loop(raft::Core({.self = member(1), .seed = 1}, std::move(log), first), founding, {},
-                {.listed = {}, .addresses = {}, .writes = {}, .reads = {}}, ports, admission, progress,
-                std::make_shared<Places>(10), now);
-  const auto hear = [&](std::uint32_t id, std::uint32_t protocol) {
+  CoreLoop loop(raft::Core({.self = member(1), .seed = 1}, std::move(log), first), bootstrap, {},
+                {.cluster_list = {}, .addresses = {}, .writes = {}, .reads = {}}, ports, admission, progress,
+                std::make_shared<Permits>(10), now);
+  const auto receive_hello = [&](std::uint32_t id, std::uint32_t protocol) {
     std::deque<CoreEvent> events;
-    events.emplace_back(HelloHeard{
-        .hello = {.cluster_id = founding.cluster_id, .self = member(id), .peer_protocol = protocol},
+    events.emplace_back(HelloReceived{
+        .hello = {.cluster_id = bootstrap.cluster_id, .self = member(id), .peer_protocol = protocol},
         .is_admitted = true});
     now += std::chrono::seconds(2);
-    loop.turn(std::move(events), now);
+    loop.run_iteration(std::move(events), now);
   };
-  hear(2, kPeerProtocol);
+  receive_hello(2, kPeerProtocol);
   EXPECT_TRUE(ports.compacted.is_none()) << "node 3 has not said anything yet";
-  hear(3, 0);
+  receive_hello(3, 0);
   EXPECT_TRUE(ports.compacted.is_none());
-  hear(3, kPeerProtocol);
+  receive_hello(3, kPeerProtocol);
   EXPECT_EQ(ports.compacted, first);
 }
 
 // Runs the core loop of a single-node cluster. A batch that the disk accepts is durable by the next
 // iteration.
-class FullQueuesOfACoreLoop : public ::testing::Test {
+class SingleNodeCoreLoopTest : public ::testing::Test {
  protected:
-  explicit FullQueuesOfACoreLoop(const raft::FlowConfig& flow = {}) : flow_(flow) {
+  explicit SingleNodeCoreLoopTest(const raft::FlowConfig& flow = {}) : flow_(flow) {
     for (int i = 0; i < 10; ++i) {
-      turn();
+      run_iteration();
     }
-    before_ = ports_.applied.size();
+    applied_at_start_ = ports_.applied.size();
   }
   // Runs one iteration, which advances the time by one tick and reports the latest batch as persisted.
-  void turn(std::deque<CoreEvent> events = {}) {
+  void run_iteration(std::deque<CoreEvent> events = {}) {
     now_ += std::chrono::milliseconds(20);
-    if (told_ != ports_.last_batch) {
-      told_ = ports_.last_batch;
-      events.emplace_front(Persisted{told_});
+    if (last_persisted_batch_ != ports_.last_batch) {
+      last_persisted_batch_ = ports_.last_batch;
+      events.emplace_front(BatchPersisted{last_persisted_batch_});
     }
-    loop_.turn(std::move(events), now_);
+    loop_.run_iteration(std::move(events), now_);
   }
   void write(std::chrono::minutes time = std::chrono::minutes(1)) {
     auto write = std::make_unique<PendingWrite>();
@@ -445,7 +450,7 @@ class FullQueuesOfACoreLoop : public ::testing::Test {
     write->done = [](const base::Result<chat::CommandResult>&) { ADD_FAILURE() << "applying answers it"; };
     std::deque<CoreEvent> events;
     events.emplace_back(std::move(write));
-    turn(std::move(events));
+    run_iteration(std::move(events));
   }
   void read() {
     std::deque<CoreEvent> events;
@@ -453,16 +458,17 @@ class FullQueuesOfACoreLoop : public ::testing::Test {
         .mode = ReadMode::linearizable,
         .deadline = now_ + std::chrono::minutes(1),
         .done = [](base::Result<chat::Reader*>, const AsOf&) { ADD_FAILURE() << "a reader answers it"; },
-        .place = {}});
-    turn(std::move(events));
+        .permit = {}});
+    run_iteration(std::move(events));
   }
   // Expects that exactly `writes` entries were passed on for applying since the set-up, each with its writer,
   // and that all entries were passed on in order and without gaps.
-  void expect_applied_since(std::size_t writes) {
-    ASSERT_EQ(ports_.applied.size(), before_ + writes);
+  void expect_writes_applied(std::size_t writes) {
+    ASSERT_EQ(ports_.applied.size(), applied_at_start_ + writes);
     for (std::size_t i = 0; i < ports_.applied.size(); ++i) {
       EXPECT_EQ(ports_.applied[i].entry.index, base::Position(i + 1));
-      EXPECT_EQ(std::holds_alternative<PendingWritePtr>(ports_.applied[i].writer), i >= before_) << i;
+      EXPECT_EQ(std::holds_alternative<PendingWritePtr>(ports_.applied[i].writer), i >= applied_at_start_)
+          << i;
     }
   }
 
@@ -471,36 +477,36 @@ class FullQueuesOfACoreLoop : public ::testing::Test {
   const raft::FlowConfig flow_;
   SteadyTime now_{std::chrono::hours(1)};
   FakePorts ports_;
-  std::uint64_t told_ = 0;
-  std::size_t before_ = 0;
-  const std::vector<ListedNode> alone_{{base::NodeId(1), "a:1"}};
-  Admission admission_{member(1), alone_, {}, {}};
+  std::uint64_t last_persisted_batch_ = 0;
+  std::size_t applied_at_start_ = 0;
+  const std::vector<ListedNode> cluster_list_{{base::NodeId(1), "a:1"}};
+  Admission admission_{member(1), cluster_list_, {}, {}};
   ApplyProgress progress_;
   CoreLoop loop_{raft::Core({.self = member(1), .flow = flow_, .seed = 1}, {}, {}),
                  std::nullopt,
                  {},
-                 {.listed = alone_, .addresses = {}, .writes = {}, .reads = {}},
+                 {.cluster_list = cluster_list_, .addresses = {}, .writes = {}, .reads = {}},
                  ports_,
                  admission_,
                  progress_,
-                 std::make_shared<Places>(10),
+                 std::make_shared<Permits>(10),
                  now_};
 };
 
-TEST_F(FullQueuesOfACoreLoop, ResubmitsBatchesInOrderAfterDiskQueueWasFull) {
-  ASSERT_GT(before_, 0U) << "it leads";
-  ports_.disk_has_room = false;
+TEST_F(SingleNodeCoreLoopTest, ResubmitsBatchesInOrderAfterDiskQueueWasFull) {
+  ASSERT_GT(applied_at_start_, 0U) << "it leads";
+  ports_.disk_accepts = false;
   for (std::size_t i = 0; i < kWrites; ++i) {
     write();
   }
-  turn();
-  EXPECT_GT(ports_.refused, 0);
-  EXPECT_EQ(ports_.applied.size(), before_) << "applied, and not in this node's own log";
-  ports_.disk_has_room = true;
-  turn();
-  turn();
-  turn();
-  expect_applied_since(kWrites);
+  run_iteration();
+  EXPECT_GT(ports_.rejected_submissions, 0);
+  EXPECT_EQ(ports_.applied.size(), applied_at_start_) << "applied, and not in this node's own log";
+  ports_.disk_accepts = true;
+  run_iteration();
+  run_iteration();
+  run_iteration();
+  expect_writes_applied(kWrites);
   std::uint64_t before = 0;
   std::uint64_t entries = 0;
   for (const raft::StorageBatch& batch : ports_.stored) {
@@ -511,67 +517,67 @@ TEST_F(FullQueuesOfACoreLoop, ResubmitsBatchesInOrderAfterDiskQueueWasFull) {
   EXPECT_EQ(entries, ports_.applied.size());
 }
 
-TEST_F(FullQueuesOfACoreLoop, ResubmitsEntriesAndReadsInOrderAfterApplyQueueWasFull) {
-  ASSERT_GT(before_, 0U) << "it leads";
-  ports_.apply_has_room = false;
+TEST_F(SingleNodeCoreLoopTest, ResubmitsEntriesAndReadsInOrderAfterApplyQueueWasFull) {
+  ASSERT_GT(applied_at_start_, 0U) << "it leads";
+  ports_.apply_accepts = false;
   for (std::size_t i = 0; i < kWrites; ++i) {
     write();
     read();
   }
-  turn();
-  EXPECT_GT(ports_.refused, 0);
-  EXPECT_EQ(ports_.applied.size(), before_);
+  run_iteration();
+  EXPECT_GT(ports_.rejected_submissions, 0);
+  EXPECT_EQ(ports_.applied.size(), applied_at_start_);
   EXPECT_EQ(ports_.answered_reads, 0U);
-  ports_.apply_has_room = true;
-  turn();
-  turn();
-  expect_applied_since(kWrites);
+  ports_.apply_accepts = true;
+  run_iteration();
+  run_iteration();
+  expect_writes_applied(kWrites);
   EXPECT_EQ(ports_.answered_reads, kWrites);
   write();
-  turn();
-  turn();
-  expect_applied_since(kWrites + 1);
+  run_iteration();
+  run_iteration();
+  expect_writes_applied(kWrites + 1);
 }
 
 // J16: everything that has an expiry must eventually expire. Cluster time that no entry records is lost when
 // the leader changes. An idle cluster has no other entries, so the leader must propose a Tick every hour.
-TEST_F(FullQueuesOfACoreLoop, IdleLeaderLogsClusterTimeHourlyWhileExpiryIsPending) {
-  ASSERT_GT(before_, 0U) << "it leads";
+TEST_F(SingleNodeCoreLoopTest, IdleLeaderLogsClusterTimeHourlyWhileExpiryIsPending) {
+  ASSERT_GT(applied_at_start_, 0U) << "it leads";
   now_ += std::chrono::hours(3);
   for (int i = 0; i < 5; ++i) {
-    turn();
+    run_iteration();
   }
-  EXPECT_EQ(ports_.applied.size(), before_) << "nothing is ever to expire";
+  EXPECT_EQ(ports_.applied.size(), applied_at_start_) << "nothing is ever to expire";
   progress_.next_expiry_ms = std::int64_t{30} * 24 * 3600 * 1000;
-  const auto last_stamp = [this] {
-    return read_stamped_entry(ports_.applied.back().entry.data.view())->stamp;
+  const auto last_timestamp = [this] {
+    return parse_timestamped_entry(ports_.applied.back().entry.data.view())->stamp;
   };
-  std::int64_t kept_ms = 0;
+  std::int64_t logged_ms = 0;
   for (std::size_t hours = 1; hours <= 3; ++hours) {
     for (int i = 0; i < 5; ++i) {
-      turn();
+      run_iteration();
     }
-    EXPECT_EQ(ports_.applied.size(), before_ + hours) << "one, and not one with every turn";
+    EXPECT_EQ(ports_.applied.size(), applied_at_start_ + hours) << "one, and not one with every turn";
     progress_.applied = ports_.applied.size();
-    EXPECT_GE(last_stamp().cluster_time_ms, kept_ms + std::int64_t{3600} * 1000);
-    kept_ms = last_stamp().cluster_time_ms;
+    EXPECT_GE(last_timestamp().cluster_time_ms, logged_ms + std::int64_t{3600} * 1000);
+    logged_ms = last_timestamp().cluster_time_ms;
     now_ += std::chrono::minutes(59);
-    turn();
-    EXPECT_EQ(ports_.applied.size(), before_ + hours) << "less than an hour";
+    run_iteration();
+    EXPECT_EQ(ports_.applied.size(), applied_at_start_ + hours) << "less than an hour";
     now_ += std::chrono::minutes(1);
   }
 }
 
-TEST_F(FullQueuesOfACoreLoop, ProposesStateComparisonOncePerDay) {
-  ASSERT_GT(before_, 0U) << "it leads";
+TEST_F(SingleNodeCoreLoopTest, ProposesStateComparisonOncePerDay) {
+  ASSERT_GT(applied_at_start_, 0U) << "it leads";
   const auto is_comparison = [](const ApplyItem& item) {
-    const auto stamped = read_stamped_entry(item.entry.data.view());
-    return stamped && stamped->command == chat::encode(chat::CompareStates{});
+    const auto parsed = parse_timestamped_entry(item.entry.data.view());
+    return parsed && parsed->command == chat::encode(chat::CompareStates{});
   };
   for (std::ptrdiff_t days = 1; days <= 2; ++days) {
     now_ += std::chrono::hours(24);
     for (int i = 0; i < 5; ++i) {
-      turn();
+      run_iteration();
       progress_.applied = ports_.applied.size();
     }
     EXPECT_EQ(std::ranges::count_if(ports_.applied, is_comparison), days);
@@ -579,27 +585,27 @@ TEST_F(FullQueuesOfACoreLoop, ProposesStateComparisonOncePerDay) {
 }
 
 // The log of this core loop rejects proposals while an earlier entry is uncommitted.
-class ACoreLoopOfOneEntryAtATime : public FullQueuesOfACoreLoop {
+class OneEntryInFlightCoreLoopTest : public SingleNodeCoreLoopTest {
  protected:
-  ACoreLoopOfOneEntryAtATime() : FullQueuesOfACoreLoop({.max_uncommitted_bytes = 1}) {}
+  OneEntryInFlightCoreLoopTest() : SingleNodeCoreLoopTest({.max_uncommitted_bytes = 1}) {}
 };
 
 // J16: a rejected Tick records no cluster time. It must be proposed again soon, and not an hour later.
-TEST_F(ACoreLoopOfOneEntryAtATime, ProposesRejectedTickAgain) {
-  ASSERT_GT(before_, 0U) << "it leads";
+TEST_F(OneEntryInFlightCoreLoopTest, ProposesRejectedTickAgain) {
+  ASSERT_GT(applied_at_start_, 0U) << "it leads";
   progress_.next_expiry_ms = std::int64_t{30} * 24 * 3600 * 1000;
-  ports_.disk_has_room = false;
+  ports_.disk_accepts = false;
   write(std::chrono::hours(10));
   now_ += std::chrono::hours(2);
-  turn();
-  ports_.disk_has_room = true;
+  run_iteration();
+  ports_.disk_accepts = true;
   for (int i = 0; i < 5; ++i) {
-    turn();
+    run_iteration();
   }
-  ASSERT_EQ(ports_.applied.size(), before_ + 2) << "the write, and the Tick that was due meanwhile";
-  const auto stamped = read_stamped_entry(ports_.applied.back().entry.data.view());
-  ASSERT_TRUE(stamped.has_value());
-  EXPECT_GE(stamped->stamp.cluster_time_ms, std::int64_t{2} * 3600 * 1000);
+  ASSERT_EQ(ports_.applied.size(), applied_at_start_ + 2) << "the write, and the Tick that was due meanwhile";
+  const auto parsed = parse_timestamped_entry(ports_.applied.back().entry.data.view());
+  ASSERT_TRUE(parsed.has_value());
+  EXPECT_GE(parsed->stamp.cluster_time_ms, std::int64_t{2} * 3600 * 1000);
 }
 
 }  // namespace

@@ -12,13 +12,13 @@ SteadyTime at_ms(std::int64_t ms) { return SteadyTime(milliseconds(ms)); }
 
 // Rule 9: maintenance gives way to client writes, but constant load must not starve it.
 TEST(MaintenanceThrottle, AllowsStepsImmediatelyWhenIdleAndOncePerSecondUnderLoad) {
-  HousePace pace;
-  pace.proposed(at_ms(10'000));
-  EXPECT_TRUE(pace.is_time(true, at_ms(10'001))) << "nobody waits for it";
-  EXPECT_FALSE(pace.is_time(false, at_ms(10'999)));
-  EXPECT_TRUE(pace.is_time(false, at_ms(11'000)));
-  pace.proposed(at_ms(11'000));
-  EXPECT_FALSE(pace.is_time(false, at_ms(11'500)));
+  MaintenanceThrottle throttle;
+  throttle.on_proposed(at_ms(10'000));
+  EXPECT_TRUE(throttle.may_propose(true, at_ms(10'001))) << "nobody waits for it";
+  EXPECT_FALSE(throttle.may_propose(false, at_ms(10'999)));
+  EXPECT_TRUE(throttle.may_propose(false, at_ms(11'000)));
+  throttle.on_proposed(at_ms(11'000));
+  EXPECT_FALSE(throttle.may_propose(false, at_ms(11'500)));
 }
 
 }  // namespace

@@ -18,7 +18,7 @@ namespace {
 
 constexpr int kStallTicks = 8;  // More than half an election timeout.
 
-class KeptWorld final : public RaftWorld {
+class RecordingRaftPorts final : public RaftPorts {
  public:
   void send(raft::Message message) override { sent.push_back(std::move(message)); }
   [[nodiscard]] bool store(raft::StorageBatch& batch) override {
@@ -33,48 +33,48 @@ class KeptWorld final : public RaftWorld {
 
 class RaftLogTest : public ::testing::Test {
  protected:
-  RaftLogTest() : log_(raft::Core(config(), {}, raft::Index()), std::chrono::milliseconds(20), world_) {
-    log_.found({.configuration = {.voters = raft::testing::members({1, 2, 3})},
-                .cluster_id = {},
-                .state_seed = std::string(32, 's')});
-    take_and_store();
+  RaftLogTest() : log_(raft::Core(config(), {}, raft::Index()), std::chrono::milliseconds(20), ports_) {
+    log_.bootstrap({.configuration = {.voters = raft::testing::members({1, 2, 3})},
+                    .cluster_id = {},
+                    .state_seed = std::string(32, 's')});
+    process_output_and_persist();
   }
 
   [[nodiscard]] static raft::Config config() { return {.self = raft::testing::member(1), .seed = 1}; }
 
   // Processes the log's output. If `peers_answer` is set, the peers grant or acknowledge each request that
   // was sent to them.
-  void take(bool peers_answer = true) {
+  void process_output(bool peers_answer = true) {
     (void)log_.take_output(SteadyTime());
-    for (const raft::Message& message : std::exchange(world_.sent, {})) {
+    for (const raft::Message& message : std::exchange(ports_.sent, {})) {
       timeouts_now_ += std::holds_alternative<raft::TimeoutNow>(message.body) ? 1 : 0;
       if (peers_answer) {
-        std::visit([&](const auto& body) { answer(message, body); }, message.body);
+        std::visit([&](const auto& body) { respond_to(message, body); }, message.body);
       }
     }
   }
-  void take_and_store() {
+  void process_output_and_persist() {
     std::uint64_t stored = 0;
     do {
-      take();
-      stored = world_.last_batch;
-      log_.persisted(stored);
-      take();
-    } while (stored != world_.last_batch);
+      process_output();
+      stored = ports_.last_batch;
+      log_.on_persisted(stored);
+      process_output();
+    } while (stored != ports_.last_batch);
   }
   void tick(int times = 1, bool peers_answer = true) {
     for (int i = 0; i < times; ++i) {
       log_.tick();
-      decide(steward_.tick(log_.core(), fitness()));
-      take(peers_answer);
+      execute(policy_.tick(log_.core(), eligibility()));
+      process_output(peers_answer);
     }
   }
-  [[nodiscard]] raft::Candidacies fitness() {
-    return {{config().self.id, {.is_fit = log_.is_fit_to_lead()}}};
+  [[nodiscard]] raft::Candidacies eligibility() {
+    return {{config().self.id, {.is_fit = log_.is_eligible_to_lead()}}};
   }
-  void decide(const std::optional<raft::Decision>& decision) {
-    if (const auto* hand_over = decision ? std::get_if<raft::HandOver>(&*decision) : nullptr) {
-      log_.transfer_leadership(hand_over->to, hand_over->by_order);
+  void execute(const std::optional<raft::Decision>& decision) {
+    if (const auto* handover = decision ? std::get_if<raft::HandOver>(&*decision) : nullptr) {
+      log_.transfer_leadership(handover->to, handover->by_order);
     } else if (decision) {
       log_.step_down();
     }
@@ -83,7 +83,7 @@ class RaftLogTest : public ::testing::Test {
   void lead() {
     for (int i = 0; i < 40 && !log_.status().can_commit; ++i) {
       log_.tick();
-      take_and_store();
+      process_output_and_persist();
     }
     ASSERT_TRUE(log_.status().is_leader);
     ASSERT_TRUE(log_.status().can_commit);
@@ -97,18 +97,18 @@ class RaftLogTest : public ::testing::Test {
                                            .prev_term = raft::Term(index == 2 ? 1 : 2),
                                            .commit = raft::Index(1),
                                            .entries = {raft::testing::entry(index, 2)}}});
-    take();
+    process_output();
     ASSERT_EQ(log_.status().last, raft::Index(index));
   }
 
-  KeptWorld world_;
+  RecordingRaftPorts ports_;
   RaftLog log_;
-  raft::Stewardship steward_;
+  raft::MembershipPolicy policy_;
   int timeouts_now_ = 0;
 
  private:
   template <class Body>
-  void answer(const raft::Message& to, const Body& body) {
+  void respond_to(const raft::Message& to, const Body& body) {
     raft::Message message{.from = to.to, .to = to.from, .term = to.term, .body = {}};
     if constexpr (std::is_same_v<Body, raft::PreVoteRequest>) {
       message.body = raft::PreVoteResponse{.next_term = body.next_term, .granted = true};
@@ -129,53 +129,53 @@ class RaftLogTest : public ::testing::Test {
 TEST_F(RaftLogTest, DiskStallEndsWhenSlowWriteCompletesDespiteNewerWrites) {
   append(2);
   tick(kStallTicks);
-  ASSERT_NE(log_.why_not_leading(), "");
+  ASSERT_NE(log_.ineligibility_reason(), "");
   append(3);
-  log_.persisted(world_.last_batch - 1);
+  log_.on_persisted(ports_.last_batch - 1);
   tick();
-  EXPECT_EQ(log_.why_not_leading(), "");
+  EXPECT_EQ(log_.ineligibility_reason(), "");
   // Under load, some write is in flight at every tick. That must not count as a stall.
   for (std::uint64_t index = 4; index < 40; ++index) {
     append(index);
-    log_.persisted(world_.last_batch - 1);
+    log_.on_persisted(ports_.last_batch - 1);
     tick();
-    EXPECT_EQ(log_.why_not_leading(), "") << index;
+    EXPECT_EQ(log_.ineligibility_reason(), "") << index;
   }
 }
 
 TEST_F(RaftLogTest, PausedProcessDoesNotCountAsDiskStall) {
   lead();
   ASSERT_TRUE(log_.propose(base::Payload("x")));
-  take();
+  process_output();
   // However long the process was paused, the core loop calls tick() only once afterwards.
   tick();
-  EXPECT_EQ(log_.why_not_leading(), "");
+  EXPECT_EQ(log_.ineligibility_reason(), "");
   EXPECT_EQ(timeouts_now_, 0);
   EXPECT_TRUE(log_.propose(base::Payload("y")));
-  take();
+  process_output();
   tick(kStallTicks);
-  EXPECT_NE(log_.why_not_leading(), "") << "a disk that really hangs";
+  EXPECT_NE(log_.ineligibility_reason(), "") << "a disk that really hangs";
   EXPECT_GT(timeouts_now_, 0);
 }
 
 TEST_F(RaftLogTest, LeaderThatCannotApplyRejectsProposalsWhileHandingOver) {
   lead();
-  log_.may_lead(false);
-  decide(steward_.abdicate(log_.core(), fitness()));
-  take();
+  log_.set_may_lead(false);
+  execute(policy_.abdicate(log_.core(), eligibility()));
+  process_output();
   EXPECT_GT(timeouts_now_, 0) << "the best follower is asked to lead";
   int ticks = 0;
   for (; ticks < 40 && log_.status().is_leader; ++ticks) {
-    const auto place = log_.propose(base::Payload("given back by apply, proposed again"));
-    ASSERT_FALSE(place) << "after " << ticks << " ticks";
-    EXPECT_EQ(place.error(), ProposeRefusal::handing_over);
+    const auto entry_id = log_.propose(base::Payload("given back by apply, proposed again"));
+    ASSERT_FALSE(entry_id) << "after " << ticks << " ticks";
+    EXPECT_EQ(entry_id.error(), ProposeRefusal::handing_over);
     tick();
   }
   EXPECT_FALSE(log_.status().is_leader);
   EXPECT_GE(ticks, 15) << "an election timeout for the follower";
-  const auto place = log_.propose(base::Payload("z"));
-  ASSERT_FALSE(place);
-  EXPECT_EQ(place.error(), ProposeRefusal::not_leader);
+  const auto entry_id = log_.propose(base::Payload("z"));
+  ASSERT_FALSE(entry_id);
+  EXPECT_EQ(entry_id.error(), ProposeRefusal::not_leader);
 }
 
 }  // namespace

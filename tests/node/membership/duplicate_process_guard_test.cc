@@ -7,41 +7,42 @@
 namespace parley::node {
 namespace {
 
-Speaker process(std::uint64_t number) {
-  return {.member = {base::NodeId(2), base::Incarnation(5)}, .process = number};
+PeerIdentity process(std::uint64_t number) {
+  return {.member = {base::NodeId(2), base::Incarnation(5)}, .process_run_id = number};
 }
 
 TEST(DuplicateProcessGuard, AcceptsRestartedProcessImmediately) {
-  Processes processes;
-  EXPECT_TRUE(processes.may_speak(process(1)));
-  processes.link_up(process(1));
-  processes.link_down(process(1).member);
-  EXPECT_TRUE(processes.may_speak(process(2)));
-  processes.link_up(process(2));
-  EXPECT_TRUE(processes.may_speak(process(2)));
+  DuplicateProcessGuard guard;
+  EXPECT_TRUE(guard.is_accepted_process(process(1)));
+  guard.on_link_up(process(1));
+  guard.on_link_down(process(1).member);
+  EXPECT_TRUE(guard.is_accepted_process(process(2)));
+  guard.on_link_up(process(2));
+  EXPECT_TRUE(guard.is_accepted_process(process(2)));
 }
 
 TEST(DuplicateProcessGuard, AcceptsOnlyLinkedProcessOfTwo) {
-  Processes processes;
-  processes.link_up(process(1));
-  EXPECT_TRUE(processes.may_speak(process(1)));
-  EXPECT_FALSE(processes.may_speak(process(2)));
-  EXPECT_TRUE(processes.may_speak({.member = {base::NodeId(2), base::Incarnation(6)}, .process = 2}))
+  DuplicateProcessGuard guard;
+  guard.on_link_up(process(1));
+  EXPECT_TRUE(guard.is_accepted_process(process(1)));
+  EXPECT_FALSE(guard.is_accepted_process(process(2)));
+  EXPECT_TRUE(
+      guard.is_accepted_process({.member = {base::NodeId(2), base::Incarnation(6)}, .process_run_id = 2}))
       << "another life is another member";
-  EXPECT_TRUE(processes.may_speak(process(0))) << "a release that does not say it";
+  EXPECT_TRUE(guard.is_accepted_process(process(0))) << "a release that does not say it";
 }
 
 // A machine is paused and copied, the copy runs as process 2, and then the original resumes as process 1.
 TEST(DuplicateProcessGuard, NeverAcceptsReplacedProcessAgain) {
-  Processes processes;
-  processes.link_up(process(1));
-  processes.link_down(process(1).member);
-  processes.link_up(process(2));
-  processes.link_down(process(1).member);
-  EXPECT_FALSE(processes.may_speak(process(1)));
-  processes.link_up(process(1));
-  EXPECT_FALSE(processes.may_speak(process(1)));
-  EXPECT_TRUE(processes.may_speak(process(2)));
+  DuplicateProcessGuard guard;
+  guard.on_link_up(process(1));
+  guard.on_link_down(process(1).member);
+  guard.on_link_up(process(2));
+  guard.on_link_down(process(1).member);
+  EXPECT_FALSE(guard.is_accepted_process(process(1)));
+  guard.on_link_up(process(1));
+  EXPECT_FALSE(guard.is_accepted_process(process(1)));
+  EXPECT_TRUE(guard.is_accepted_process(process(2)));
 }
 
 }  // namespace

@@ -21,16 +21,16 @@ class Membership : public ::testing::Test {
       : cluster_(3, [](ReplicaOptions& options) {
           // Short timeouts make changes fast. The log is so short that a node which misses a hundred messages
           // needs a snapshot.
-          options.limits.stewardship = {.lives_ticks = 25, .settled_ticks = 10, .gone_ticks = 50};
+          options.limits.membership_policy = {.lives_ticks = 25, .settled_ticks = 10, .gone_ticks = 50};
           options.log.segment_size_bytes = kSegmentBytes;
           options.limits.log = {
-              .keep_bytes = kSegmentBytes, .keep_entries = 50, .most_bytes = 2 * kSegmentBytes};
+              .keep_bytes = kSegmentBytes, .keep_entries = 50, .max_bytes = 2 * kSegmentBytes};
           options.limits.checkpoint_wal_size_bytes = 64UL * 1024;
           if (options.id.value() > 3) {
             options.join = {"node1:7701"};
           }
         }) {
-    cluster_.set_list(4, {});
+    cluster_.set_cluster_list(4, {});
     cluster_.start_all();
     anna_ = cluster_.make_user(cluster_.wait_for_leader(), "anna");
   }
@@ -39,24 +39,24 @@ class Membership : public ::testing::Test {
     for (std::size_t i = 0; i < count; ++i) {
       const std::string body = std::to_string(sent_++) + std::string(1'000, '.');
       ASSERT_TRUE(
-          cluster_.write_until_known(cluster_.wait_for_leader(), cluster_.message(anna_, anna_, body)));
+          cluster_.write_with_retries(cluster_.wait_for_leader(), cluster_.message(anna_, anna_, body)));
     }
   }
   // Returns the ids of the voters, according to the leader.
   [[nodiscard]] std::vector<std::uint32_t> voters() {
     std::vector<std::uint32_t> ids;
-    for (const PeerView& node : cluster_.node(cluster_.wait_for_leader()).status().nodes) {
+    for (const MemberStatus& node : cluster_.node(cluster_.wait_for_leader()).status().nodes) {
       if (node.is_voter) {
         ids.push_back(node.id.value());
       }
     }
     return ids;
   }
-  [[nodiscard]] OrderOutcome order(const ClusterOrder& order) {
-    std::promise<OrderOutcome> outcome;
+  [[nodiscard]] AdminOutcome run_operation(const AdminOperation& operation) {
+    std::promise<AdminOutcome> outcome;
     cluster_.node(cluster_.wait_for_leader())
-        .change_cluster(order, std::chrono::steady_clock::now() + std::chrono::seconds(30),
-                        [&outcome](OrderOutcome what) { outcome.set_value(std::move(what)); });
+        .run_admin_operation(operation, std::chrono::steady_clock::now() + std::chrono::seconds(30),
+                             [&outcome](AdminOutcome result) { outcome.set_value(std::move(result)); });
     return outcome.get_future().get();
   }
 
@@ -74,11 +74,11 @@ TEST_F(Membership, AWipedVoterComesBackAndCounts) {
   cluster_.start(wiped);
   ASSERT_TRUE(wait_until([&] {
     const auto status = cluster_.node(wiped).status();
-    return std::ranges::any_of(status.nodes, [&](const PeerView& node) {
+    return std::ranges::any_of(status.nodes, [&](const MemberStatus& node) {
       return node.id.value() == wiped && node.is_voter && status.applied_index > 300;
     });
   }));
-  cluster_.wait_until_equal();
+  cluster_.wait_until_caught_up();
   // With the other follower killed, no write can commit without the node that was wiped.
   cluster_.kill(6 - leader - wiped);
   send(5);
@@ -89,27 +89,27 @@ TEST_F(Membership, AWipedVoterComesBackAndCounts) {
 // had reached.
 TEST_F(Membership, NodeRestoredFromOldCopyWipesItselfAndRejoins) {
   const std::uint32_t leader = cluster_.wait_for_leader();
-  const std::uint32_t old = cluster_.other_than(leader);
+  const std::uint32_t restored = cluster_.other_than(leader);
   const TemporaryFolder copy;
   const auto copy_all = std::filesystem::copy_options::recursive;
   send(20);
-  cluster_.stop(old);
-  std::filesystem::copy(cluster_.folder(old), copy.path(), copy_all);
-  cluster_.start(old);
+  cluster_.stop(restored);
+  std::filesystem::copy(cluster_.folder(restored), copy.path(), copy_all);
+  cluster_.start(restored);
   send(20);
-  cluster_.wait_until_equal();
-  cluster_.kill(old);
-  cluster_.wipe(old);
-  std::filesystem::copy(copy.path(), cluster_.folder(old), copy_all);
-  cluster_.start(old);
-  ASSERT_TRUE(wait_until([&] { return cluster_.node(old).status().begins_anew; }));
-  EXPECT_LT(cluster_.node(old).status().applied_index, 40U) << "it took nothing more with what it had";
-  cluster_.stop(old);
-  cluster_.start(old);
+  cluster_.wait_until_caught_up();
+  cluster_.kill(restored);
+  cluster_.wipe(restored);
+  std::filesystem::copy(copy.path(), cluster_.folder(restored), copy_all);
+  cluster_.start(restored);
+  ASSERT_TRUE(wait_until([&] { return cluster_.node(restored).status().must_wipe_and_rejoin; }));
+  EXPECT_LT(cluster_.node(restored).status().applied_index, 40U) << "it took nothing more with what it had";
+  cluster_.stop(restored);
+  cluster_.start(restored);
   ASSERT_TRUE(wait_until([&] { return voters().size() == 3; }));
-  cluster_.kill(6 - leader - old);
+  cluster_.kill(6 - leader - restored);
   send(5);
-  EXPECT_EQ(cluster_.inbox(old, ReadMode::linearizable, anna_).size(), 45U);
+  EXPECT_EQ(cluster_.inbox(restored, ReadMode::linearizable, anna_).size(), 45U);
 }
 
 TEST_F(Membership, ANodeJoinsAndIsRemoved) {
@@ -117,11 +117,11 @@ TEST_F(Membership, ANodeJoinsAndIsRemoved) {
   cluster_.start(4);
   ASSERT_TRUE(wait_until([&] { return voters().size() == 4; }));
   send(5);
-  cluster_.wait_until_equal();
+  cluster_.wait_until_caught_up();
   EXPECT_EQ(cluster_.inbox(4, ReadMode::linearizable, anna_).size(), 305U);
   const std::uint32_t leader = cluster_.wait_for_leader();
   const std::uint32_t removed = leader == 2 ? 3 : 2;
-  EXPECT_TRUE(std::holds_alternative<MembersChanged>(order(RemoveNode{.id = base::NodeId(removed)})));
+  EXPECT_TRUE(std::holds_alternative<MembersChanged>(run_operation(RemoveNode{.id = base::NodeId(removed)})));
   EXPECT_TRUE(wait_until([&] { return voters() == std::vector<std::uint32_t>{1, 5 - removed, 4}; }));
   EXPECT_TRUE(wait_until([&] { return cluster_.node(removed).status().is_removed; }));
   cluster_.kill(removed);
@@ -133,8 +133,8 @@ TEST_F(Membership, ANodeJoinsAndIsRemoved) {
 TEST_F(Membership, NodeRemovedWhileOfflineLearnsOfItsRemoval) {
   const std::uint32_t removed = cluster_.other_than(cluster_.wait_for_leader());
   cluster_.kill(removed);
-  EXPECT_TRUE(
-      std::holds_alternative<MembersChanged>(order(RemoveNode{.id = base::NodeId(removed), .force = true})));
+  EXPECT_TRUE(std::holds_alternative<MembersChanged>(
+      run_operation(RemoveNode{.id = base::NodeId(removed), .force = true})));
   cluster_.start(removed);
   EXPECT_TRUE(wait_until([&] { return cluster_.node(removed).status().is_removed; }));
   send(5);
@@ -144,32 +144,32 @@ TEST_F(Membership, NodeRemovedWhileOfflineLearnsOfItsRemoval) {
 // must rejoin the nodes that joined it, and not bootstrap a new, empty cluster.
 TEST(GrownCluster, WipedFirstNodeRejoinsInsteadOfBootstrapping) {
   TestCluster cluster(1, [](ReplicaOptions& options) {
-    options.limits.stewardship = {.lives_ticks = 25, .settled_ticks = 10, .gone_ticks = 50};
-    options.founds_alone_after = std::chrono::milliseconds(500);
+    options.limits.membership_policy = {.lives_ticks = 25, .settled_ticks = 10, .gone_ticks = 50};
+    options.solo_bootstrap_delay = std::chrono::milliseconds(500);
     if (options.id.value() > 1) {
       options.join = {"node1:7701"};
     }
   });
   cluster.start(1);
   const TestUser anna = cluster.make_user(1, "anna");
-  const auto counts = [&](std::uint32_t id) {
+  const auto wait_until_voter = [&](std::uint32_t id) {
     return wait_until([&] {
       const auto nodes = cluster.node(id).status().nodes;
       return std::ranges::any_of(
-          nodes, [&](const PeerView& node) { return node.id.value() == id && node.is_voter; });
+          nodes, [&](const MemberStatus& node) { return node.id.value() == id && node.is_voter; });
     });
   };
   for (const std::uint32_t id : {2U, 3U}) {
-    cluster.set_list(id, {});
+    cluster.set_cluster_list(id, {});
     cluster.start(id);
   }
-  ASSERT_TRUE(counts(2));
-  ASSERT_TRUE(counts(3));
-  ASSERT_TRUE(cluster.write_until_known(2, cluster.message(anna, anna, "still here")));
+  ASSERT_TRUE(wait_until_voter(2));
+  ASSERT_TRUE(wait_until_voter(3));
+  ASSERT_TRUE(cluster.write_with_retries(2, cluster.message(anna, anna, "still here")));
   cluster.kill(1);
   cluster.wipe(1);
   cluster.start(1);
-  ASSERT_TRUE(counts(1));
+  ASSERT_TRUE(wait_until_voter(1));
   EXPECT_EQ(cluster.node(1).status().cluster_id, cluster.node(2).status().cluster_id);
   EXPECT_EQ(cluster.inbox(1, ReadMode::linearizable, anna).size(), 1U);
 }
@@ -177,13 +177,13 @@ TEST(GrownCluster, WipedFirstNodeRejoinsInsteadOfBootstrapping) {
 TEST_F(Membership, TransfersLeadershipAndRefusesToRemoveNonMember) {
   const std::uint32_t next = cluster_.other_than(cluster_.wait_for_leader());
   ASSERT_TRUE(wait_until([&] {
-    const OrderOutcome outcome = order(TransferLeadership{.to = base::NodeId(next)});
+    const AdminOutcome outcome = run_operation(TransferLeadership{.to = base::NodeId(next)});
     const auto* changed = std::get_if<LeaderChanged>(&outcome);
     return changed != nullptr && changed->leader.value() == next;
   }));
-  const OrderOutcome refused = order(RemoveNode{.id = base::NodeId(9)});
-  ASSERT_TRUE(std::holds_alternative<OrderRefused>(refused));
-  EXPECT_EQ(std::get<OrderRefused>(refused).why, OrderRefusal::not_member);
+  const AdminOutcome refused = run_operation(RemoveNode{.id = base::NodeId(9)});
+  ASSERT_TRUE(std::holds_alternative<AdminRefused>(refused));
+  EXPECT_EQ(std::get<AdminRefused>(refused).reason, AdminRefusal::not_member);
 }
 
 }  // namespace

@@ -39,12 +39,12 @@ raft::AppendRequest append() {
 }
 
 raft::CompactionPoint snapshot_point() {
-  raft::Founding founding{.configuration = configuration(), .state_seed = std::string(32, 's')};
-  founding.cluster_id.bytes.fill(0x5a);
+  raft::BootstrapRecord bootstrap{.configuration = configuration(), .state_seed = std::string(32, 's')};
+  bootstrap.cluster_id.bytes.fill(0x5a);
   return {.index = raft::Index(100),
           .term = raft::Term(3),
           .configuration = configuration(),
-          .founding = std::move(founding)};
+          .founding = std::move(bootstrap)};
 }
 
 chat::CommandResult result() {
@@ -91,19 +91,19 @@ std::vector<PeerMessage> one_of_each() {
   Hello hello;
   hello.self = member(1);
   hello.peer_address = "10.0.0.1:7701";
-  hello.founders = {{base::NodeId(1), "10.0.0.1:7701"}, {base::NodeId(2), "10.0.0.2:7701"}};
-  hello.process = 0xfedc'ba98'7654'3210;
+  hello.cluster_list = {{base::NodeId(1), "10.0.0.1:7701"}, {base::NodeId(2), "10.0.0.2:7701"}};
+  hello.process_run_id = 0xfedc'ba98'7654'3210;
   hello.newest_command = 12;
   hello.peer_protocol = 1;
   hello.priority = 10;
-  Hello of_cluster = hello;
-  of_cluster.cluster_id.bytes.fill(0x5a);
-  raft::Founding founding{.configuration = configuration(),
-                          .cluster_id = of_cluster.cluster_id,
-                          .state_seed = std::string(32, 's')};
+  Hello bootstrapped_hello = hello;
+  bootstrapped_hello.cluster_id.bytes.fill(0x5a);
+  raft::BootstrapRecord bootstrap{.configuration = configuration(),
+                                  .cluster_id = bootstrapped_hello.cluster_id,
+                                  .state_seed = std::string(32, 's')};
   return {
       hello,
-      of_cluster,
+      bootstrapped_hello,
       raft_message(raft::PreVoteRequest{raft::Term(8), raft::Index(3), raft::Term(2)}),
       raft_message(raft::PreVoteResponse{raft::Term(8), true}),
       raft_message(raft::VoteRequest{raft::Index(3), raft::Term(2), true}),
@@ -117,8 +117,8 @@ std::vector<PeerMessage> one_of_each() {
       raft_message(raft::ReadIndexResponse{4, std::nullopt}),
       raft_message(raft::TimeoutNow{.by_order = true}),
       raft_message(raft::SnapshotOffer{snapshot_point()}),
-      FoundingOffer{founding},
-      PeersStored{.places = {}, .addresses = hello.founders},
+      BootstrapOffer{bootstrap},
+      PeerGossip{.durable_positions = {}, .addresses = hello.cluster_list},
       ForwardWrite{.forward_id = 9, .deadline_ms = 1500, .command = base::Payload("command")},
       ForwardReply{.forward_id = 9, .answer = ForwardFailure::lost},
       ForwardReply{.forward_id = 9, .answer = result()},
@@ -131,19 +131,20 @@ std::vector<PeerMessage> one_of_each() {
       CallReply{.forward_id = 3, .answer = error()},
       JoinRequest{hello},
       Presence{{chat::AccountId(3)}},
-      blobs::Message{blobs::AskId(9), blobs::Keep{{{{1, 2}}, base::Payload("blob")}}},
-      blobs::Message{blobs::AskId(9), blobs::Kept::no_room},
-      blobs::Message{blobs::AskId(9), blobs::Want{{{3}}}},
-      blobs::Message{blobs::AskId(9), blobs::Given{}},
-      blobs::Message{blobs::AskId(9), blobs::Given{base::Payload("blob")}},
-      blobs::Message{blobs::AskId(9), blobs::Check{base::Position(4), true}},
-      blobs::Message{blobs::AskId(9), blobs::Report{true, 3, 2, 1}},
-      blobs::Message{blobs::AskId(9), blobs::Check{.is_fresh = true}},
-      blobs::Message{blobs::AskId(9), blobs::Report{.is_catching_up = true, .not_found = {{{3}}, {{4}}}}},
-      Removal{Removal::Word::i_have, raft::Index(7), raft::Term(3)},
-      StateReport{.state = {.position = base::Position(40), .kept = {1, ~0ULL}, .counted = {1, 7}},
-                  .asks = true},
-      SnapshotRequest{.snapshot_id = 5, .least = raft::Index(100), .offset_bytes = 7},
+      blobs::Message{blobs::CorrelationId(9), blobs::PutRequest{{{{1, 2}}, base::Payload("blob")}}},
+      blobs::Message{blobs::CorrelationId(9), blobs::PutResult::no_space},
+      blobs::Message{blobs::CorrelationId(9), blobs::FetchRequest{{{3}}}},
+      blobs::Message{blobs::CorrelationId(9), blobs::FetchResponse{}},
+      blobs::Message{blobs::CorrelationId(9), blobs::FetchResponse{base::Payload("blob")}},
+      blobs::Message{blobs::CorrelationId(9), blobs::ScrubRequest{base::Position(4), true}},
+      blobs::Message{blobs::CorrelationId(9), blobs::ScrubReport{true, 3, 2, 1}},
+      blobs::Message{blobs::CorrelationId(9), blobs::ScrubRequest{.is_fresh = true}},
+      blobs::Message{blobs::CorrelationId(9),
+                     blobs::ScrubReport{.is_catching_up = true, .not_found = {{{3}}, {{4}}}}},
+      RemovalMessage{RemovalMessage::Kind::commit_report, raft::Index(7), raft::Term(3)},
+      StateReport{.state = {.position = base::Position(40), .incremental = {1, ~0ULL}, .recomputed = {1, 7}},
+                  .wants_reply = true},
+      SnapshotRequest{.snapshot_id = 5, .min_index = raft::Index(100), .offset_bytes = 7},
       SnapshotPiece{.snapshot_id = 5,
                     .point = snapshot_point(),
                     .size_bytes = 100,
@@ -176,7 +177,7 @@ TEST(PeerCodec, AFrameThatIsTooLargeIsRefused) {
 
 // The largest forwarded call and the largest response must fit into a frame. Anything larger is rejected.
 TEST(PeerCodec, ForwardedCallsAndResponsesHaveSizeLimits) {
-  const auto comes_back = [](const PeerMessage& message) {
+  const auto round_trips = [](const PeerMessage& message) {
     const auto received = decode_frame(encode_frame({&message, 1}));
     return received && received->size() == 1 && received->front() == message;
   };
@@ -184,7 +185,7 @@ TEST(PeerCodec, ForwardedCallsAndResponsesHaveSizeLimits) {
   largest.call.method = std::string(kMaxMethodBytes, 'm');
   largest.call.request = base::Payload(std::string(base::kMaxRequestBytes, 'r'));
   largest.call.authorization = std::string(kMaxAuthorizationBytes, 'a');
-  EXPECT_TRUE(comes_back(largest));
+  EXPECT_TRUE(round_trips(largest));
   EXPECT_GE(estimated_size_bytes(largest), base::kMaxRequestBytes + kMaxAuthorizationBytes);
   for (const int part : {0, 1, 2}) {
     ForwardCall larger = largest;
@@ -195,13 +196,13 @@ TEST(PeerCodec, ForwardedCallsAndResponsesHaveSizeLimits) {
     } else {
       larger.call.authorization += 'a';
     }
-    EXPECT_FALSE(comes_back(larger)) << part;
+    EXPECT_FALSE(round_trips(larger)) << part;
   }
-  const CallReply answer{.forward_id = 1, .answer = base::Payload(std::string(kMaxAnswerBytes, 'p'))};
-  EXPECT_TRUE(comes_back(answer));
-  EXPECT_GE(estimated_size_bytes(answer), kMaxAnswerBytes);
-  EXPECT_FALSE(
-      comes_back(CallReply{.forward_id = 1, .answer = base::Payload(std::string(kMaxAnswerBytes + 1, 'p'))}));
+  const CallReply reply{.forward_id = 1, .answer = base::Payload(std::string(kMaxResponseBytes, 'p'))};
+  EXPECT_TRUE(round_trips(reply));
+  EXPECT_GE(estimated_size_bytes(reply), kMaxResponseBytes);
+  EXPECT_FALSE(round_trips(
+      CallReply{.forward_id = 1, .answer = base::Payload(std::string(kMaxResponseBytes + 1, 'p'))}));
 }
 
 TEST(PeerCodec, AnAppendWithAGapIsRefused) {
@@ -218,35 +219,35 @@ TEST(PeerCodec, AHelloWithoutAnIncarnationIsRefused) {
 
 // Anyone who can connect can send a Hello, and the addresses in it are stored and logged.
 TEST(PeerCodec, HelloAddressesMustBeShortAndPrintable) {
-  const auto is_taken = [](const Hello& hello) {
+  const auto is_accepted = [](const Hello& hello) {
     const PeerMessage message = hello;
     const auto received = decode_frame(encode_frame({&message, 1}));
     return received && received->front() == message;
   };
   Hello hello{.self = member(1), .peer_address = std::string(300, 'h')};
   for (std::uint32_t id = 1; id <= 16; ++id) {
-    hello.founders.push_back({base::NodeId(id), "[2001:db8::1]:7701"});
+    hello.cluster_list.push_back({base::NodeId(id), "[2001:db8::1]:7701"});
   }
-  EXPECT_TRUE(is_taken(hello));
+  EXPECT_TRUE(is_accepted(hello));
   for (const std::string& address :
        {std::string(301, 'h'), std::string("a:1\nforged line"), std::string("a\x1b[2J:1"),
         std::string("a b:1"), std::string("\xc3\xa4:1"), std::string("a\0:1", 4), std::string("a\x7f:1")}) {
     Hello other = hello;
     other.peer_address = address;
-    EXPECT_FALSE(is_taken(other)) << address;
+    EXPECT_FALSE(is_accepted(other)) << address;
     other = hello;
-    other.founders.back().peer_address = address;
-    EXPECT_FALSE(is_taken(other)) << address;
+    other.cluster_list.back().peer_address = address;
+    EXPECT_FALSE(is_accepted(other)) << address;
   }
-  hello.founders.push_back({base::NodeId(17), "a:1"});
-  EXPECT_FALSE(is_taken(hello));
+  hello.cluster_list.push_back({base::NodeId(17), "a:1"});
+  EXPECT_FALSE(is_accepted(hello));
 }
 
 // Decodes a frame with each bit flipped in turn, every prefix of the frame, and seeded random bytes. Any
 // input that decodes must also survive a round trip.
 TEST(PeerCodec, DamagedFramesNeverCrash) {
   const std::vector<PeerMessage> sent = one_of_each();
-  const std::string whole = encode_frame(sent);
+  const std::string frame = encode_frame(sent);
   std::size_t decoded = 0;
   const auto attempt = [&decoded](const std::string& bytes) {
     const auto messages = decode_frame(bytes);
@@ -256,13 +257,13 @@ TEST(PeerCodec, DamagedFramesNeverCrash) {
     ++decoded;
     EXPECT_TRUE(decode_frame(encode_frame(*messages)) == messages);
   };
-  for (std::size_t bit = 0; bit < whole.size() * 8; ++bit) {
-    std::string damaged = whole;
+  for (std::size_t bit = 0; bit < frame.size() * 8; ++bit) {
+    std::string damaged = frame;
     damaged[bit / 8] = static_cast<char>(damaged[bit / 8] ^ (1 << (bit % 8)));
     attempt(damaged);
   }
-  for (std::size_t size = 0; size < whole.size(); ++size) {
-    attempt(whole.substr(0, size));
+  for (std::size_t size = 0; size < frame.size(); ++size) {
+    attempt(frame.substr(0, size));
   }
   EXPECT_GT(decoded, 0U) << "nothing got as far as the decoder of messages";
   std::mt19937_64 random(20261120);

@@ -18,7 +18,7 @@ using std::chrono::milliseconds;
 using ::testing::IsEmpty;
 using ::testing::SizeIs;
 
-using Answer = std::optional<base::Result<std::string>>;
+using CallResult = std::optional<base::Result<std::string>>;
 
 struct Sent {
   base::NodeId to;
@@ -31,18 +31,18 @@ CallToLeader write_call() {
 }
 CallToLeader log_in_call() {
   return {
-      .call = {.method = "S/LogIn", .request = base::Payload("l")}, .is_write = true, .is_repeatable = false};
+      .call = {.method = "S/LogIn", .request = base::Payload("l")}, .is_write = true, .is_idempotent = false};
 }
 
 constexpr std::uint64_t kFirstForwardId = 1;
 
 class CallRouterTest : public ::testing::Test {
  protected:
-  std::shared_ptr<Answer> submit(CallToLeader what, milliseconds deadline = milliseconds(10'000)) {
-    auto answer = std::make_shared<Answer>();
+  std::shared_ptr<CallResult> submit(CallToLeader details, milliseconds deadline = milliseconds(10'000)) {
+    auto answer = std::make_shared<CallResult>();
     auto call = std::make_unique<PendingCall>();
-    call->what = std::move(what);
-    call->what.deadline = now_ + deadline;
+    call->details = std::move(details);
+    call->details.deadline = now_ + deadline;
     call->done = [answer](base::Result<std::string> result) {
       EXPECT_FALSE(answer->has_value()) << "answered twice";
       *answer = std::move(result);
@@ -52,21 +52,21 @@ class CallRouterTest : public ::testing::Test {
   }
   void follow(std::optional<raft::Member> leader, std::uint64_t term) {
     log_.follow(leader, term);
-    router_.on_status(log_.now, now_);
+    router_.on_status(log_.current_status, now_);
   }
   void lead(std::uint64_t term) {
     log_.lead(1, term);
-    router_.on_status(log_.now, now_);
+    router_.on_status(log_.current_status, now_);
   }
-  void pass(milliseconds time) {
+  void advance_time(milliseconds time) {
     now_ += time;
     router_.tick(now_);
   }
-  void reply(std::size_t at, std::variant<CallFailure, base::Payload, base::Error> answer) {
-    router_.on_reply(member(sent_.at(at).to.value()),
-                     {.forward_id = forwarded(at).forward_id, .answer = std::move(answer)}, now_);
+  void reply(std::size_t index, std::variant<CallFailure, base::Payload, base::Error> answer) {
+    router_.on_reply(member(sent_.at(index).to.value()),
+                     {.forward_id = forwarded(index).forward_id, .answer = std::move(answer)}, now_);
   }
-  ForwardCall forwarded(std::size_t at) { return std::get<ForwardCall>(sent_.at(at).message); }
+  ForwardCall forwarded(std::size_t index) { return std::get<ForwardCall>(sent_.at(index).message); }
   static base::Error refusal() {
     return base::refused(base::Code::unauthenticated, "SESSION_ENDED", "The session has ended.");
   }
@@ -76,7 +76,7 @@ class CallRouterTest : public ::testing::Test {
   std::vector<Sent> sent_;
   std::vector<ForwardCall> served_;
   bool can_send_ = true;
-  bool has_room_ = true;
+  bool has_capacity_ = true;
   CallRouter router_{[this](base::NodeId to, PeerMessage message) {
                        if (can_send_) {
                          sent_.push_back({to, std::move(message)});
@@ -84,10 +84,10 @@ class CallRouterTest : public ::testing::Test {
                        return can_send_;
                      },
                      [this](const raft::Member&, ForwardCall& forward) {
-                       if (has_room_) {
+                       if (has_capacity_) {
                          served_.push_back(std::move(forward));
                        }
-                       return has_room_;
+                       return has_capacity_;
                      },
                      CallLimits{}, kFirstForwardId, now_};
 };
@@ -122,9 +122,9 @@ TEST_F(CallRouterTest, IgnoresReplyFromOtherIncarnationOrWithUnknownId) {
 TEST_F(CallRouterTest, RefusesCallAfterTwoSecondsWithoutLeader) {
   const auto early = submit(write_call());
   EXPECT_THAT(sent_, IsEmpty());
-  pass(milliseconds(1900));
+  advance_time(milliseconds(1900));
   EXPECT_FALSE(early->has_value());
-  pass(milliseconds(200));
+  advance_time(milliseconds(200));
   ASSERT_TRUE(early->has_value());
   EXPECT_EQ((*early)->error().code, base::Code::unavailable);
   EXPECT_EQ((*early)->error().outcome, base::Outcome::refused);
@@ -136,9 +136,9 @@ TEST_F(CallRouterTest, RetriesUnservedCallAtCurrentLeader) {
   follow(member(2), 5);
   const auto answer = submit(write_call());
   reply(0, CallFailure::not_served);
-  pass(milliseconds(20));
+  advance_time(milliseconds(20));
   EXPECT_THAT(sent_, SizeIs(1)) << "not at every tick";
-  pass(milliseconds(100));
+  advance_time(milliseconds(100));
   ASSERT_THAT(sent_, SizeIs(2));
   EXPECT_NE(forwarded(1).forward_id, forwarded(0).forward_id);
   reply(1, CallFailure::not_served);
@@ -190,7 +190,7 @@ TEST_F(CallRouterTest, RefusalWithPositionIsFinalDespiteLostAttempt) {
   follow(member(2), 5);
   const auto answer = submit(write_call());
   reply(0, CallFailure::lost);
-  pass(milliseconds(100));
+  advance_time(milliseconds(100));
   ASSERT_THAT(sent_, SizeIs(2));
   base::Error decided = refusal();
   decided.position = base::Position(9);
@@ -203,17 +203,17 @@ TEST_F(CallRouterTest, NeverResendsWriteWithoutRequestId) {
   follow(member(2), 5);
   const auto answer = submit(log_in_call());
   follow(member(3), 6);
-  pass(milliseconds(7'000));
+  advance_time(milliseconds(7'000));
   EXPECT_FALSE(answer->has_value()) << "its answer may still come";
   router_.on_link_down(member(2), now_);
   ASSERT_TRUE(answer->has_value());
   EXPECT_EQ((*answer)->error().code, base::Code::unavailable);
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::unknown);
   EXPECT_THAT(sent_, SizeIs(1));
-  const auto begun = submit(log_in_call());
+  const auto started = submit(log_in_call());
   reply(1, CallFailure::lost);
-  ASSERT_TRUE(begun->has_value());
-  EXPECT_EQ((*begun)->error().outcome, base::Outcome::unknown);
+  ASSERT_TRUE(started->has_value());
+  EXPECT_EQ((*started)->error().outcome, base::Outcome::unknown);
 }
 
 TEST_F(CallRouterTest, ResendsWriteWithoutRequestIdIfLeaderDidNotStartIt) {
@@ -230,9 +230,9 @@ TEST_F(CallRouterTest, ResendsWriteWithoutRequestIdIfLeaderDidNotStartIt) {
 TEST_F(CallRouterTest, ResendsCallAfterSixSecondsWithoutReply) {
   follow(member(2), 5);
   const auto answer = submit(read_call());
-  pass(milliseconds(5'900));
+  advance_time(milliseconds(5'900));
   EXPECT_THAT(sent_, SizeIs(1));
-  pass(milliseconds(200));
+  advance_time(milliseconds(200));
   ASSERT_THAT(sent_, SizeIs(2));
   reply(1, base::Payload("page"));
   EXPECT_TRUE(answer->has_value());
@@ -241,7 +241,7 @@ TEST_F(CallRouterTest, ResendsCallAfterSixSecondsWithoutReply) {
 TEST_F(CallRouterTest, AcceptsReplyToFirstAttemptAfterResend) {
   follow(member(2), 5);
   const auto answer = submit(write_call());
-  pass(milliseconds(6'000));
+  advance_time(milliseconds(6'000));
   ASSERT_THAT(sent_, SizeIs(2));
   reply(0, base::Payload("done at last"));
   ASSERT_TRUE(answer->has_value());
@@ -251,9 +251,9 @@ TEST_F(CallRouterTest, AcceptsReplyToFirstAttemptAfterResend) {
 
 TEST_F(CallRouterTest, DoesNotForwardNonIdempotentWriteThatMayHaveHappened) {
   follow(member(2), 5);
-  CallToLeader what = log_in_call();
-  what.may_have_happened = true;
-  const auto answer = submit(std::move(what));
+  CallToLeader details = log_in_call();
+  details.may_have_happened = true;
+  const auto answer = submit(std::move(details));
   EXPECT_THAT(sent_, SizeIs(0));
   ASSERT_TRUE(answer->has_value());
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::unknown);
@@ -261,7 +261,7 @@ TEST_F(CallRouterTest, DoesNotForwardNonIdempotentWriteThatMayHaveHappened) {
 
 TEST_F(CallRouterTest, DeadlineFailsBothWaitingAndForwardedCalls) {
   const auto waiting = submit(write_call(), milliseconds(500));
-  pass(milliseconds(500));
+  advance_time(milliseconds(500));
   ASSERT_TRUE(waiting->has_value());
   EXPECT_EQ((*waiting)->error().code, base::Code::deadline_exceeded);
   EXPECT_EQ((*waiting)->error().outcome, base::Outcome::refused) << "it reached nobody";
@@ -271,7 +271,7 @@ TEST_F(CallRouterTest, DeadlineFailsBothWaitingAndForwardedCalls) {
   const auto not_served = submit(write_call(), milliseconds(500));
   reply(2, CallFailure::not_served);
   can_send_ = false;
-  pass(milliseconds(500));
+  advance_time(milliseconds(500));
   ASSERT_TRUE(read->has_value() && write->has_value() && not_served->has_value());
   EXPECT_EQ((*read)->error().code, base::Code::deadline_exceeded);
   EXPECT_EQ((*read)->error().outcome, base::Outcome::refused);
@@ -283,7 +283,7 @@ TEST_F(CallRouterTest, WaitsForLinkToLeader) {
   follow(member(2), 5);
   can_send_ = false;
   const auto answer = submit(read_call());
-  pass(milliseconds(100));
+  advance_time(milliseconds(100));
   EXPECT_FALSE(answer->has_value());
   can_send_ = true;
   router_.on_link_up(now_);
@@ -294,14 +294,14 @@ TEST_F(CallRouterTest, WaitsForLinkToLeader) {
 // leader can apply entries, the call is here because the state could not be read. No other node can answer
 // it, so it fails.
 TEST_F(CallRouterTest, LeaderHoldsCallOnlyWhileItIsHandingOver) {
-  router_.may_serve(false);
+  router_.set_may_serve(false);
   lead(5);
   const auto answer = submit(read_call());
   EXPECT_FALSE(answer->has_value());
   EXPECT_THAT(sent_, IsEmpty());
   follow(member(3), 6);
   EXPECT_THAT(sent_, SizeIs(1));
-  router_.may_serve(true);
+  router_.set_may_serve(true);
   lead(7);
   ASSERT_TRUE(answer->has_value()) << "nobody else is there to ask";
   EXPECT_EQ((*answer)->error().code, base::Code::unavailable);
@@ -311,7 +311,7 @@ TEST_F(CallRouterTest, WriteAlreadyProposedLocallyTimesOutAsUnknown) {
   CallToLeader proposed = write_call();
   proposed.may_have_happened = true;
   const auto answer = submit(proposed, milliseconds(500));
-  pass(milliseconds(500));
+  advance_time(milliseconds(500));
   ASSERT_TRUE(answer->has_value());
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::unknown);
 }
@@ -347,11 +347,11 @@ TEST_F(CallRouterTest, OnlyLeaderThatCanApplyServesForwardedCall) {
   router_.on_forward(member(3), forward);
   EXPECT_EQ(refusals(), 1U) << "not the leader";
   lead(6);
-  router_.may_serve(false);
+  router_.set_may_serve(false);
   router_.on_forward(member(3), forward);
   EXPECT_EQ(refusals(), 2U) << "its state is broken, too";
   EXPECT_THAT(served_, IsEmpty());
-  router_.may_serve(true);
+  router_.set_may_serve(true);
   router_.on_forward(member(3), forward);
   ASSERT_THAT(served_, SizeIs(1));
   EXPECT_EQ(served_[0], forward);
@@ -360,7 +360,7 @@ TEST_F(CallRouterTest, OnlyLeaderThatCanApplyServesForwardedCall) {
 
 TEST_F(CallRouterTest, RefusesForwardedCallWhenOverloaded) {
   lead(6);
-  has_room_ = false;
+  has_capacity_ = false;
   router_.on_forward(member(3), {.forward_id = 4, .deadline_ms = 100, .call = read_call().call});
   ASSERT_THAT(sent_, SizeIs(1));
   const auto reply = std::get<CallReply>(sent_[0].message);

@@ -19,39 +19,39 @@ namespace {
 using parley::testing::wait_until;
 
 // Holds all calls until the test calls answer_all().
-class Keeper final : public ApiHandler {
+class HoldingHandler final : public ApiHandler {
  public:
   void on_call(ApiCall call, Deadline, ApiCallback done) override {
     const std::scoped_lock lock(mutex_);
     thread_ = std::this_thread::get_id();
-    kept_.emplace_back(std::move(call), std::move(done));
+    held_.emplace_back(std::move(call), std::move(done));
   }
   [[nodiscard]] std::size_t count() const {
     const std::scoped_lock lock(mutex_);
-    return kept_.size();
+    return held_.size();
   }
   [[nodiscard]] std::thread::id thread() const {
     const std::scoped_lock lock(mutex_);
     return thread_;
   }
   void answer_all(const base::Result<std::string>& result) {
-    std::vector<std::pair<ApiCall, ApiCallback>> kept;
+    std::vector<std::pair<ApiCall, ApiCallback>> held;
     {
       const std::scoped_lock lock(mutex_);
-      kept.swap(kept_);
+      held.swap(held_);
     }
-    for (auto& [call, done] : kept) {
+    for (auto& [call, done] : held) {
       done(result);
     }
   }
 
  private:
   mutable std::mutex mutex_;
-  std::vector<std::pair<ApiCall, ApiCallback>> kept_;
+  std::vector<std::pair<ApiCall, ApiCallback>> held_;
   std::thread::id thread_;
 };
 
-class CallServerTest : public ::testing::Test {
+class ForwardedCallServerTest : public ::testing::Test {
  protected:
   static ForwardCall forward(std::uint64_t id, std::size_t size_bytes = 10) {
     return {.forward_id = id,
@@ -65,53 +65,53 @@ class CallServerTest : public ::testing::Test {
 
   mutable std::mutex mutex_;
   std::vector<CallReply> replies_;
-  CallServer server_{2, 1'000, [this](const raft::Member& origin, CallReply reply) {
-                       EXPECT_EQ(origin, member(3));
-                       const std::scoped_lock lock(mutex_);
-                       replies_.push_back(std::move(reply));
-                     }};
+  ForwardedCallServer server_{2, 1'000, [this](const raft::Member& origin, CallReply reply) {
+                                EXPECT_EQ(origin, member(3));
+                                const std::scoped_lock lock(mutex_);
+                                replies_.push_back(std::move(reply));
+                              }};
 };
 
-TEST_F(CallServerTest, RunsHandlerOnAnotherThreadAndRepliesWithForwardId) {
-  const auto keeper = std::make_shared<Keeper>();
-  server_.set_handler(keeper);
+TEST_F(ForwardedCallServerTest, RunsHandlerOnAnotherThreadAndRepliesWithForwardId) {
+  const auto handler = std::make_shared<HoldingHandler>();
+  server_.set_handler(handler);
   auto call = forward(7);
   ASSERT_TRUE(server_.serve(member(3), call));
-  ASSERT_TRUE(wait_until([&] { return keeper->count() == 1; }));
-  EXPECT_NE(keeper->thread(), std::this_thread::get_id());
-  keeper->answer_all("page");
+  ASSERT_TRUE(wait_until([&] { return handler->count() == 1; }));
+  EXPECT_NE(handler->thread(), std::this_thread::get_id());
+  handler->answer_all("page");
   EXPECT_EQ(replies(), (std::vector<CallReply>{{.forward_id = 7, .answer = base::Payload("page")}}));
 }
 
-TEST_F(CallServerTest, RepliesNotServedWithoutHandler) {
-  server_.set_handler(std::make_shared<Keeper>());  // Held weakly, so it is destroyed at once.
+TEST_F(ForwardedCallServerTest, RepliesNotServedWithoutHandler) {
+  server_.set_handler(std::make_shared<HoldingHandler>());  // Held weakly, so it is destroyed at once.
   auto call = forward(7);
   ASSERT_TRUE(server_.serve(member(3), call));
   ASSERT_TRUE(wait_until([&] { return !replies().empty(); }));
   EXPECT_EQ(replies().front(), (CallReply{.forward_id = 7, .answer = CallFailure::not_served}));
 }
 
-TEST_F(CallServerTest, HoldsPermitsUntilCallIsAnswered) {
-  const auto keeper = std::make_shared<Keeper>();
-  server_.set_handler(keeper);
+TEST_F(ForwardedCallServerTest, HoldsPermitsUntilCallIsAnswered) {
+  const auto handler = std::make_shared<HoldingHandler>();
+  server_.set_handler(handler);
   auto call = forward(1);
   ASSERT_TRUE(server_.serve(member(3), call));
   call = forward(2);
   ASSERT_TRUE(server_.serve(member(3), call));
-  ASSERT_TRUE(wait_until([&] { return keeper->count() == 2; }));
+  ASSERT_TRUE(wait_until([&] { return handler->count() == 2; }));
   call = forward(3);
   EXPECT_FALSE(server_.serve(member(3), call));
   EXPECT_EQ(call, forward(3)) << "untouched";
-  keeper->answer_all("page");
+  handler->answer_all("page");
   EXPECT_TRUE(server_.serve(member(3), call));
-  ASSERT_TRUE(wait_until([&] { return keeper->count() == 1; }));
-  keeper->answer_all("page");
+  ASSERT_TRUE(wait_until([&] { return handler->count() == 1; }));
+  handler->answer_all("page");
   call = forward(4, 1'000);
   ASSERT_TRUE(server_.serve(member(3), call));
-  ASSERT_TRUE(wait_until([&] { return keeper->count() == 1; }));
+  ASSERT_TRUE(wait_until([&] { return handler->count() == 1; }));
   call = forward(5);
   EXPECT_FALSE(server_.serve(member(3), call)) << "so many bytes are under way";
-  keeper->answer_all("page");
+  handler->answer_all("page");
 }
 
 // An error that concerns only this node becomes a CallFailure, so that the forwarding node can retry at
@@ -121,7 +121,7 @@ TEST(CallReplies, OnlyNodeLocalErrorsBecomeRetryableFailures) {
   const auto reply = [](base::Error error) {
     return make_reply(5, std::unexpected(std::move(error))).answer;
   };
-  using enum base::NodeTrouble;
+  using enum base::NodeProblem;
   for (const auto trouble : {state_failed, state_unreadable, no_leader, shutting_down}) {
     const auto refused = base::refused(trouble, "");
     EXPECT_TRUE(reply(refused) == CallReply{.answer = CallFailure::not_served}.answer) << refused.reason;
@@ -130,7 +130,7 @@ TEST(CallReplies, OnlyNodeLocalErrorsBecomeRetryableFailures) {
   }
   const auto error = base::refused(Code::resource_exhausted, "OVERLOADED", "busy");
   EXPECT_TRUE(reply(error) == CallReply{.answer = error}.answer);
-  const auto too_large = make_reply(5, std::string(kMaxAnswerBytes + 1, 'x'));
+  const auto too_large = make_reply(5, std::string(kMaxResponseBytes + 1, 'x'));
   ASSERT_TRUE(std::holds_alternative<base::Error>(too_large.answer));
   EXPECT_EQ(make_reply(5, "page"), (CallReply{.forward_id = 5, .answer = base::Payload("page")}));
 }

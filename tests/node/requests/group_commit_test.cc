@@ -6,51 +6,51 @@
 namespace parley::node {
 namespace {
 
-class BatchPaceTest : public ::testing::Test {
+class GroupCommitTest : public ::testing::Test {
  protected:
-  [[nodiscard]] bool lets_go(std::size_t writes, bool is_batch_under_way = false) {
-    return pace_.lets_go({.writes = writes, .is_batch_under_way = is_batch_under_way, .is_leader = true},
-                         now_);
+  [[nodiscard]] bool try_release(std::size_t writes, bool is_batch_in_flight = false) {
+    return group_commit_.try_release_batch(
+        {.writes = writes, .is_batch_in_flight = is_batch_in_flight, .is_leader = true}, now_);
   }
   // Lets a batch wait for the longest possible delay. It starts with `first` writes and is released with
   // `all`.
-  void wait_in_vain(std::size_t first, std::size_t all) {
-    ASSERT_FALSE(lets_go(first));
-    now_ += kLongestGathering;
-    ASSERT_EQ(pace_.latest(), now_);
-    ASSERT_TRUE(lets_go(all));
+  void wait_for_max_delay(std::size_t first, std::size_t all) {
+    ASSERT_FALSE(try_release(first));
+    now_ += kMaxBatchDelay;
+    ASSERT_EQ(group_commit_.deadline(), now_);
+    ASSERT_TRUE(try_release(all));
   }
 
-  BatchPace pace_;
+  GroupCommit group_commit_;
   SteadyTime now_{std::chrono::hours(1)};
 };
 
-TEST_F(BatchPaceTest, FewWritersWaitOnlyForPreviousBatchUpToMaxDelay) {
-  EXPECT_FALSE(lets_go(0));
-  EXPECT_TRUE(lets_go(1));
-  EXPECT_FALSE(lets_go(3, true));
-  now_ += kLongestGathering;
-  EXPECT_TRUE(lets_go(7, true));
-  EXPECT_EQ(pace_.latest(), std::nullopt);
-  EXPECT_TRUE(lets_go(1));
+TEST_F(GroupCommitTest, FewWritersWaitOnlyForPreviousBatchUpToMaxDelay) {
+  EXPECT_FALSE(try_release(0));
+  EXPECT_TRUE(try_release(1));
+  EXPECT_FALSE(try_release(3, true));
+  now_ += kMaxBatchDelay;
+  EXPECT_TRUE(try_release(7, true));
+  EXPECT_EQ(group_commit_.deadline(), std::nullopt);
+  EXPECT_TRUE(try_release(1));
 }
 
 // The first batch shows that there are 60 writers. The leader then waits for two fifths of them, which is 24.
-TEST_F(BatchPaceTest, LeaderWaitsForShareOfEstimatedWriters) {
-  wait_in_vain(10, 60);
-  EXPECT_FALSE(lets_go(22));
-  EXPECT_TRUE(lets_go(24));
-  EXPECT_TRUE(pace_.lets_go({.writes = 10, .is_leader = false}, now_));
+TEST_F(GroupCommitTest, LeaderWaitsForShareOfEstimatedWriters) {
+  wait_for_max_delay(10, 60);
+  EXPECT_FALSE(try_release(22));
+  EXPECT_TRUE(try_release(24));
+  EXPECT_TRUE(group_commit_.try_release_batch({.writes = 10, .is_leader = false}, now_));
 }
 
-TEST_F(BatchPaceTest, LastRemainingWriterIsDelayedAtMostOnce) {
-  wait_in_vain(10, 60);
-  wait_in_vain(1, 1);
-  EXPECT_TRUE(lets_go(1));
+TEST_F(GroupCommitTest, LastRemainingWriterIsDelayedAtMostOnce) {
+  wait_for_max_delay(10, 60);
+  wait_for_max_delay(1, 1);
+  EXPECT_TRUE(try_release(1));
   now_ += std::chrono::seconds(1);
-  wait_in_vain(10, 60);
+  wait_for_max_delay(10, 60);
   now_ += std::chrono::seconds(1);
-  EXPECT_TRUE(lets_go(1)) << "an old count says nothing";
+  EXPECT_TRUE(try_release(1)) << "an old count says nothing";
 }
 
 }  // namespace

@@ -18,7 +18,7 @@ class ReadRouterTest : public ::testing::Test {
  protected:
   ReadRouterTest() {
     log_.follow(member(2), 5);
-    router_.on_status(log_.now, now_);
+    router_.on_status(log_.current_status, now_);
   }
   std::shared_ptr<std::optional<base::Error>> submit(milliseconds deadline = milliseconds(10'000)) {
     auto error = std::make_shared<std::optional<base::Error>>();
@@ -27,18 +27,18 @@ class ReadRouterTest : public ::testing::Test {
          .deadline = now_ + deadline,
          .done = [error](base::Result<chat::Reader*> reader,
                          const AsOf&) { *error = reader ? std::nullopt : std::optional(reader.error()); },
-         .place = {}});
+         .permit = {}});
     return error;
   }
-  void pass(milliseconds time) {
+  void advance_time(milliseconds time) {
     now_ += time;
     boot_now_ += time;
     router_.tick(now_, boot_now_);
-    ask();
+    flush();
   }
-  void ask() { router_.ask(now_, boot_now_); }
+  void flush() { router_.flush(now_, boot_now_); }
   // Simulates a suspended machine: the boot clock advances, but the monotonic clock does not.
-  void machine_is_off_for(milliseconds time) { boot_now_ += time; }
+  void suspend_machine(milliseconds time) { boot_now_ += time; }
 
   SteadyTime now_{milliseconds(1'000'000)};
   BootTime boot_now_{milliseconds(7'000'000)};
@@ -49,93 +49,93 @@ class ReadRouterTest : public ::testing::Test {
 TEST_F(ReadRouterTest, ReadsShareBarrierOnlyIfTheyArriveBeforeItIsRequested) {
   static_cast<void>(submit());
   static_cast<void>(submit());
-  ask();
+  flush();
   ASSERT_THAT(log_.barriers, SizeIs(1));
   static_cast<void>(submit());
-  ask();
+  flush();
   ASSERT_THAT(log_.barriers, SizeIs(2)) << "the first was asked for before the third read came";
-  const auto ready = router_.on_answers({{log_.barriers[0], base::Position(4)}});
+  const auto ready = router_.on_barrier_results({{log_.barriers[0], base::Position(4)}});
   ASSERT_THAT(ready, SizeIs(1));
   EXPECT_EQ(ready[0].position, base::Position(4));
   EXPECT_THAT(ready[0].reads, SizeIs(2));
-  EXPECT_EQ(ready[0].asked_at, boot_now_);
+  EXPECT_EQ(ready[0].requested_at, boot_now_);
 }
 
 // The result of a barrier shows only that the data was current when the barrier was requested.
 TEST_F(ReadRouterTest, BarrierResultAfterSuspendKeepsItsRequestTime) {
-  const BootTime asked_at = boot_now_;
+  const BootTime requested_at = boot_now_;
   static_cast<void>(submit());
-  ask();
-  machine_is_off_for(std::chrono::hours(8));
-  const auto ready = router_.on_answers({{log_.barriers[0], base::Position(4)}});
+  flush();
+  suspend_machine(std::chrono::hours(8));
+  const auto ready = router_.on_barrier_results({{log_.barriers[0], base::Position(4)}});
   ASSERT_THAT(ready, SizeIs(1));
-  EXPECT_EQ(ready[0].asked_at, asked_at);
+  EXPECT_EQ(ready[0].requested_at, requested_at);
 }
 
 TEST_F(ReadRouterTest, RetriesFailedBarrier) {
   static_cast<void>(submit());
-  ask();
-  EXPECT_THAT(router_.on_answers({{log_.barriers[0], std::nullopt}}), IsEmpty());
-  pass(milliseconds(20));
+  flush();
+  EXPECT_THAT(router_.on_barrier_results({{log_.barriers[0], std::nullopt}}), IsEmpty());
+  advance_time(milliseconds(20));
   ASSERT_THAT(log_.barriers, SizeIs(2));
-  EXPECT_THAT(router_.on_answers({{log_.barriers[1], base::Position(4)}})[0].reads, SizeIs(1));
+  EXPECT_THAT(router_.on_barrier_results({{log_.barriers[1], base::Position(4)}})[0].reads, SizeIs(1));
 }
 
 TEST_F(ReadRouterTest, RetriesOverdueBarrierAndIgnoresItsLateResult) {
   static_cast<void>(submit());
-  ask();
-  pass(milliseconds(450));
+  flush();
+  advance_time(milliseconds(450));
   ASSERT_THAT(log_.barriers, SizeIs(2));
-  EXPECT_THAT(router_.on_answers({{log_.barriers[0], base::Position(4)}}), IsEmpty());
-  EXPECT_THAT(router_.on_answers({{log_.barriers[1], base::Position(4)}}), SizeIs(1));
+  EXPECT_THAT(router_.on_barrier_results({{log_.barriers[0], base::Position(4)}}), IsEmpty());
+  EXPECT_THAT(router_.on_barrier_results({{log_.barriers[1], base::Position(4)}}), SizeIs(1));
 }
 
 TEST_F(ReadRouterTest, RetriesBarrierAfterLeaderChange) {
   static_cast<void>(submit());
-  ask();
+  flush();
   log_.follow(member(3), 6);
-  router_.on_status(log_.now, now_);
-  ask();
+  router_.on_status(log_.current_status, now_);
+  flush();
   EXPECT_THAT(log_.barriers, SizeIs(2));
 }
 
 TEST_F(ReadRouterTest, FailsReadsAfterTwoSecondsWithoutLeader) {
   log_.follow(std::nullopt, 6);
-  router_.on_status(log_.now, now_);
+  router_.on_status(log_.current_status, now_);
   const auto early = submit();
-  ask();
-  pass(milliseconds(1900));
+  flush();
+  advance_time(milliseconds(1900));
   EXPECT_FALSE(early->has_value());
-  pass(milliseconds(200));
+  advance_time(milliseconds(200));
   ASSERT_TRUE(early->has_value());
   EXPECT_EQ((*early)->code, base::Code::unavailable);
   const auto late = submit();
-  ask();
+  flush();
   EXPECT_TRUE(late->has_value());
 }
 
 TEST_F(ReadRouterTest, FailsReadAtItsDeadline) {
   const auto read = submit(milliseconds(300));
-  ask();
-  pass(milliseconds(450));
+  flush();
+  advance_time(milliseconds(450));
   ASSERT_TRUE(read->has_value());
   EXPECT_EQ((*read)->code, base::Code::deadline_exceeded);
 }
 
 // A probe is a barrier without reads. It keeps the reported age of stale reads low.
 TEST_F(ReadRouterTest, SendsPeriodicProbesWhileThereAreNoReads) {
-  pass(milliseconds(20));
+  advance_time(milliseconds(20));
   ASSERT_THAT(log_.barriers, SizeIs(1)) << "a new leader is asked soon";
-  static_cast<void>(router_.on_answers({{log_.barriers[0], base::Position(4)}}));
+  static_cast<void>(router_.on_barrier_results({{log_.barriers[0], base::Position(4)}}));
   log_.barriers.clear();
-  pass(milliseconds(499));
+  advance_time(milliseconds(499));
   EXPECT_THAT(log_.barriers, IsEmpty());
-  pass(milliseconds(2));
+  advance_time(milliseconds(2));
   ASSERT_THAT(log_.barriers, SizeIs(1));
-  const auto ready = router_.on_answers({{log_.barriers[0], base::Position(4)}});
+  const auto ready = router_.on_barrier_results({{log_.barriers[0], base::Position(4)}});
   ASSERT_THAT(ready, SizeIs(1));
   EXPECT_THAT(ready[0].reads, IsEmpty());
-  EXPECT_EQ(ready[0].asked_at, boot_now_);
+  EXPECT_EQ(ready[0].requested_at, boot_now_);
 }
 
 }  // namespace

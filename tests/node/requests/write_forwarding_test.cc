@@ -15,7 +15,7 @@ namespace {
 using std::chrono::milliseconds;
 using ::testing::SizeIs;
 
-using Answer = std::optional<base::Result<chat::CommandResult>>;
+using WriteOutcome = std::optional<base::Result<chat::CommandResult>>;
 
 struct Sent {
   base::NodeId to;
@@ -26,9 +26,9 @@ constexpr std::uint64_t kFirstForwardId = 1;
 
 class WriteRouterTest : public ::testing::Test {
  protected:
-  std::shared_ptr<Answer> submit(milliseconds deadline = milliseconds(10'000),
-                                 const chat::Command& command = chat::Tick{}) {
-    auto answer = std::make_shared<Answer>();
+  std::shared_ptr<WriteOutcome> submit(milliseconds deadline = milliseconds(10'000),
+                                       const chat::Command& command = chat::Tick{}) {
+    auto answer = std::make_shared<WriteOutcome>();
     auto write = std::make_unique<PendingWrite>();
     write->command = base::Payload(chat::encode(command));
     write->deadline = now_ + deadline;
@@ -39,13 +39,13 @@ class WriteRouterTest : public ::testing::Test {
     router_.submit(std::move(write), now_);
     return answer;
   }
-  void status() { router_.on_status(log_.now, now_); }
-  void pass(milliseconds time) {
+  void report_status() { router_.on_status(log_.current_status, now_); }
+  void advance_time(milliseconds time) {
     now_ += time;
     router_.tick(now_);
   }
-  ForwardWrite forwarded(std::size_t at) { return std::get<ForwardWrite>(sent_.at(at).message); }
-  ForwardReply replied(std::size_t at) { return std::get<ForwardReply>(sent_.at(at).message); }
+  ForwardWrite forwarded(std::size_t index) { return std::get<ForwardWrite>(sent_.at(index).message); }
+  ForwardReply replied(std::size_t index) { return std::get<ForwardReply>(sent_.at(index).message); }
   static chat::CommandResult result(std::uint64_t position) {
     chat::CommandResult value;
     value.position = base::Position(position);
@@ -57,7 +57,7 @@ class WriteRouterTest : public ::testing::Test {
 
   SteadyTime now_{milliseconds(1'000'000)};
   FakeLog log_;
-  ClusterClock clock_{chat::Stamp{}};
+  ClusterClock clock_{chat::Timestamp{}};
   std::vector<Sent> sent_;
   bool can_send_ = true;
   WriteRouter router_{log_,
@@ -75,23 +75,23 @@ class WriteRouterTest : public ::testing::Test {
 
 TEST_F(WriteRouterTest, LeaderProposesWriteAndAttachesWriterToEntry) {
   log_.lead(1, 5);
-  status();
+  report_status();
   const auto answer = submit();
   ASSERT_THAT(log_.entries, SizeIs(1));
-  auto items = router_.claim(log_.entries);
+  auto items = router_.attach_writers(log_.entries);
   ASSERT_THAT(items, SizeIs(1));
   ASSERT_TRUE(std::holds_alternative<PendingWritePtr>(items[0].writer));
   EXPECT_FALSE(answer->has_value()) << "not applied yet";
-  EXPECT_EQ(read_stamped_entry(items[0].entry.data.view())->command, chat::encode(chat::Tick{}));
+  EXPECT_EQ(parse_timestamped_entry(items[0].entry.data.view())->command, chat::encode(chat::Tick{}));
 }
 
 TEST_F(WriteRouterTest, AcceptsOnlyDeletionsWhenSpaceIsCriticalAndNothingWhenExhausted) {
   chat::DeleteMessages deletion{.message_ids = {chat::MessageId(1)}};
   deletion.request.id = base::make_request_id(1'700'000'000'000, {});
-  deletion.authority = {chat::AccountId(1), {{1}}};
+  deletion.principal = {chat::AccountId(1), {{1}}};
   log_.lead(1, 5);
-  status();
-  router_.room_is(Space::little, "The disk of node 1 is full.");
+  report_status();
+  router_.set_space_level(SpaceLevel::critical, "The disk of node 1 is full.");
   const auto refused = submit();
   ASSERT_TRUE(refused->has_value());
   EXPECT_EQ((*refused)->error().code, base::Code::resource_exhausted);
@@ -103,16 +103,16 @@ TEST_F(WriteRouterTest, AcceptsOnlyDeletionsWhenSpaceIsCriticalAndNothingWhenExh
   EXPECT_EQ(std::get<base::Error>(replied(0).answer).reason, "DISK_FULL");
   EXPECT_FALSE(submit(milliseconds(10'000), deletion)->has_value());
   EXPECT_THAT(log_.entries, SizeIs(1));
-  router_.room_is(Space::none, "The disk of node 1 is full.");
+  router_.set_space_level(SpaceLevel::exhausted, "The disk of node 1 is full.");
   EXPECT_TRUE(submit(milliseconds(10'000), deletion)->has_value());
-  router_.room_is(Space::plenty, "");
+  router_.set_space_level(SpaceLevel::ample, "");
   EXPECT_FALSE(submit()->has_value());
   EXPECT_THAT(log_.entries, SizeIs(2));
 }
 
 TEST_F(WriteRouterTest, FollowerForwardsWriteAndReturnsResult) {
   log_.follow(member(2), 5);
-  status();
+  report_status();
   const auto answer = submit();
   ASSERT_THAT(sent_, SizeIs(1));
   EXPECT_EQ(sent_[0].to, base::NodeId(2));
@@ -123,7 +123,7 @@ TEST_F(WriteRouterTest, FollowerForwardsWriteAndReturnsResult) {
 
 TEST_F(WriteRouterTest, IgnoresReplyFromOtherIncarnationOfLeader) {
   log_.follow(member(2), 5);
-  status();
+  report_status();
   const auto answer = submit();
   router_.on_reply(member(2, 99), {.forward_id = forwarded(0).forward_id, .answer = result(7)});
   EXPECT_FALSE(answer->has_value());
@@ -132,9 +132,9 @@ TEST_F(WriteRouterTest, IgnoresReplyFromOtherIncarnationOfLeader) {
 TEST_F(WriteRouterTest, RefusesWriteAfterTwoSecondsWithoutLeader) {
   const auto early = submit();
   EXPECT_FALSE(early->has_value());
-  pass(milliseconds(1900));
+  advance_time(milliseconds(1900));
   EXPECT_FALSE(early->has_value());
-  pass(milliseconds(200));
+  advance_time(milliseconds(200));
   ASSERT_TRUE(early->has_value());
   EXPECT_EQ((*early)->error().code, base::Code::unavailable);
   EXPECT_EQ((*early)->error().outcome, base::Outcome::refused);
@@ -144,12 +144,12 @@ TEST_F(WriteRouterTest, RefusesWriteAfterTwoSecondsWithoutLeader) {
 
 TEST_F(WriteRouterTest, ForwardedWriteFailsAsUnknownWithoutLeader) {
   log_.follow(member(2), 5);
-  status();
+  report_status();
   const auto answer = submit();
   router_.on_link_down(member(2), now_);
   log_.follow(std::nullopt, 5);
-  status();
-  pass(milliseconds(2100));
+  report_status();
+  advance_time(milliseconds(2100));
   // Sending would still succeed, but there is no leader to which the write could be resent.
   ASSERT_TRUE(answer->has_value());
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::unknown);
@@ -157,10 +157,10 @@ TEST_F(WriteRouterTest, ForwardedWriteFailsAsUnknownWithoutLeader) {
 
 TEST_F(WriteRouterTest, ResendsSameBytesToNextLeader) {
   log_.follow(member(2), 5);
-  status();
+  report_status();
   const auto answer = submit();
   log_.follow(member(3), 6);
-  status();
+  report_status();
   ASSERT_THAT(sent_, SizeIs(2));
   EXPECT_EQ(sent_[1].to, base::NodeId(3));
   EXPECT_EQ(forwarded(0).command, forwarded(1).command);
@@ -172,10 +172,10 @@ TEST_F(WriteRouterTest, ResendsSameBytesToNextLeader) {
 // J6: the first leader receives the write and dies. The second leader refuses it because of overload.
 TEST_F(WriteRouterTest, J6ARefusalNeverOverridesAnEarlierUnknown) {
   log_.follow(member(2), 5);
-  status();
+  report_status();
   const auto answer = submit();
   log_.follow(member(3), 6);
-  status();
+  report_status();
   router_.on_reply(member(3), {.forward_id = forwarded(1).forward_id, .answer = overloaded()});
   ASSERT_TRUE(answer->has_value());
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::unknown);
@@ -183,11 +183,11 @@ TEST_F(WriteRouterTest, J6ARefusalNeverOverridesAnEarlierUnknown) {
 
 TEST_F(WriteRouterTest, J6LocalRefusalAfterForwardingIsUnknown) {
   log_.follow(member(2), 5);
-  status();
+  report_status();
   const auto answer = submit();
   log_.lead(1, 6);
   log_.refusal = ProposeRefusal::overloaded;
-  status();
+  report_status();
   ASSERT_TRUE(answer->has_value());
   EXPECT_EQ((*answer)->error().code, base::Code::resource_exhausted);
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::unknown);
@@ -195,10 +195,10 @@ TEST_F(WriteRouterTest, J6LocalRefusalAfterForwardingIsUnknown) {
 
 TEST_F(WriteRouterTest, J6RemoteRefusalAfterLocalProposalIsUnknown) {
   log_.lead(1, 5);
-  status();
+  report_status();
   const auto answer = submit();
   log_.follow(member(2), 6);
-  status();
+  report_status();
   ASSERT_THAT(sent_, SizeIs(1));
   router_.on_reply(member(2), {.forward_id = forwarded(0).forward_id, .answer = overloaded()});
   ASSERT_TRUE(answer->has_value());
@@ -207,7 +207,7 @@ TEST_F(WriteRouterTest, J6RemoteRefusalAfterLocalProposalIsUnknown) {
 
 TEST_F(WriteRouterTest, RefusalOfFirstAttemptIsReportedAsRefused) {
   log_.follow(member(2), 5);
-  status();
+  report_status();
   const auto answer = submit();
   router_.on_reply(member(2), {.forward_id = forwarded(0).forward_id, .answer = overloaded()});
   ASSERT_TRUE(answer->has_value());
@@ -216,12 +216,12 @@ TEST_F(WriteRouterTest, RefusalOfFirstAttemptIsReportedAsRefused) {
 
 TEST_F(WriteRouterTest, ResendsUnproposedWriteAndCanStillRefuseIt) {
   log_.follow(member(2), 5);
-  status();
+  report_status();
   const auto answer = submit();
   router_.on_reply(member(2),
                    {.forward_id = forwarded(0).forward_id, .answer = ForwardFailure::not_proposed});
   EXPECT_THAT(sent_, SizeIs(1)) << "not at once: it would ask the same node again";
-  pass(milliseconds(20));
+  advance_time(milliseconds(20));
   ASSERT_THAT(sent_, SizeIs(2));
   router_.on_reply(member(2), {.forward_id = forwarded(1).forward_id, .answer = overloaded()});
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::refused);
@@ -229,11 +229,11 @@ TEST_F(WriteRouterTest, ResendsUnproposedWriteAndCanStillRefuseIt) {
 
 TEST_F(WriteRouterTest, WriteLostByLeaderTimesOutAsUnknown) {
   log_.follow(member(2), 5);
-  status();
+  report_status();
   const auto answer = submit(milliseconds(500));
   router_.on_reply(member(2), {.forward_id = forwarded(0).forward_id, .answer = ForwardFailure::lost});
   can_send_ = false;
-  pass(milliseconds(600));
+  advance_time(milliseconds(600));
   ASSERT_TRUE(answer->has_value());
   EXPECT_EQ((*answer)->error().code, base::Code::deadline_exceeded);
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::unknown);
@@ -241,31 +241,31 @@ TEST_F(WriteRouterTest, WriteLostByLeaderTimesOutAsUnknown) {
 
 TEST_F(WriteRouterTest, UnsentWriteTimesOutAsRefused) {
   log_.follow(member(2), 5);
-  status();
+  report_status();
   can_send_ = false;
   const auto answer = submit(milliseconds(500));
-  pass(milliseconds(600));
+  advance_time(milliseconds(600));
   ASSERT_TRUE(answer->has_value());
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::refused);
 }
 
 TEST_F(WriteRouterTest, ProposedWriteTimesOutAsUnknownAndEntryIsStillApplied) {
   log_.lead(1, 5);
-  status();
+  report_status();
   const auto answer = submit(milliseconds(500));
-  pass(milliseconds(600));
+  advance_time(milliseconds(600));
   ASSERT_TRUE(answer->has_value());
   EXPECT_EQ((*answer)->error().outcome, base::Outcome::unknown);
-  const auto items = router_.claim(log_.entries);
+  const auto items = router_.attach_writers(log_.entries);
   ASSERT_THAT(items, SizeIs(1));
   EXPECT_TRUE(std::holds_alternative<std::monostate>(items[0].writer));
 }
 
 TEST_F(WriteRouterTest, ResendsWriteWhenReplyIsOverdue) {
   log_.follow(member(2), 5);
-  status();
+  report_status();
   const auto answer = submit();
-  pass(milliseconds(1600));
+  advance_time(milliseconds(1600));
   ASSERT_THAT(sent_, SizeIs(2));
   EXPECT_EQ(forwarded(0).command, forwarded(1).command);
   router_.on_reply(member(2), {.forward_id = forwarded(1).forward_id, .answer = result(7)});
@@ -275,17 +275,17 @@ TEST_F(WriteRouterTest, ResendsWriteWhenReplyIsOverdue) {
 // A slow leader may reply to the first attempt after the resend interval has passed.
 TEST_F(WriteRouterTest, AcceptsReplyToFirstAttemptAfterResend) {
   log_.follow(member(2), 5);
-  status();
+  report_status();
   const auto answer = submit();
   const std::uint64_t first = forwarded(0).forward_id;
-  pass(milliseconds(1600));
+  advance_time(milliseconds(1600));
   router_.on_reply(member(2), {.forward_id = first, .answer = result(7)});
   EXPECT_TRUE(answer->has_value() && (*answer)->has_value());
 }
 
 TEST_F(WriteRouterTest, DoesNotProposeResentWriteWhileItsEntryIsPending) {
   log_.lead(1, 5);
-  status();
+  report_status();
   const ForwardWrite write{
       .forward_id = 44, .deadline_ms = 1000, .command = base::Payload(chat::encode(chat::Tick{}))};
   router_.on_forward(member(3), write, now_);
@@ -294,7 +294,7 @@ TEST_F(WriteRouterTest, DoesNotProposeResentWriteWhileItsEntryIsPending) {
   router_.on_forward(member(2), write, now_);
   EXPECT_THAT(log_.entries, SizeIs(2)) << "another node's";
   EXPECT_THAT(sent_, SizeIs(0));
-  EXPECT_THAT(router_.claim(log_.entries), SizeIs(2));
+  EXPECT_THAT(router_.attach_writers(log_.entries), SizeIs(2));
   router_.on_forward(member(3), write, now_);
   EXPECT_THAT(log_.entries, SizeIs(3)) << "its answer may have been lost";
 }
@@ -304,9 +304,9 @@ TEST_F(WriteRouterTest, DoesNotProposeResentWriteWhileItsEntryIsPending) {
 // 3. The leader's reply to the first write must not be delivered to the second client.
 TEST_F(WriteRouterTest, IgnoresReplyMeantForEarlierProcessRun) {
   log_.follow(member(2), 5);
-  status();
+  report_status();
   static_cast<void>(submit());
-  WriteRouter next_life(
+  WriteRouter restarted(
       log_, clock_,
       [this](base::NodeId to, PeerMessage message) {
         sent_.push_back({to, std::move(message)});
@@ -318,11 +318,11 @@ TEST_F(WriteRouterTest, IgnoresReplyMeantForEarlierProcessRun) {
   write->command = base::Payload(chat::encode(chat::Tick{}));
   write->deadline = now_ + milliseconds(10'000);
   write->done = [&is_answered](const base::Result<chat::CommandResult>&) { is_answered = true; };
-  next_life.submit(std::move(write), now_);
+  restarted.submit(std::move(write), now_);
   ASSERT_THAT(sent_, SizeIs(2));
-  next_life.on_reply(member(2), {.forward_id = forwarded(0).forward_id, .answer = result(7)});
+  restarted.on_reply(member(2), {.forward_id = forwarded(0).forward_id, .answer = result(7)});
   EXPECT_FALSE(is_answered);
-  next_life.on_reply(member(2), {.forward_id = forwarded(1).forward_id, .answer = result(8)});
+  restarted.on_reply(member(2), {.forward_id = forwarded(1).forward_id, .answer = result(8)});
   EXPECT_TRUE(is_answered);
 }
 
@@ -332,13 +332,13 @@ TEST_F(WriteRouterTest, RequestIdAheadIsUnknownIfEarlierAttemptMayHaveHappened) 
   chat::CommandResult ahead = result(7);
   ahead.verdict = chat::Verdict::request_id_ahead;
   log_.follow(member(2), 5);
-  status();
+  report_status();
   const auto first = submit();
   router_.on_reply(member(2), {.forward_id = forwarded(0).forward_id, .answer = ahead});
   ASSERT_TRUE(first->has_value() && (*first)->has_value()) << "a result as any other";
   const auto second = submit();
   log_.follow(member(3), 6);
-  status();
+  report_status();
   router_.on_reply(member(3), {.forward_id = forwarded(2).forward_id, .answer = ahead});
   ASSERT_TRUE(second->has_value());
   ASSERT_FALSE((*second)->has_value());
@@ -352,10 +352,10 @@ TEST_F(WriteRouterTest, ForgottenRequestIdIsUnknownIfEarlierAttemptMayHaveHappen
   chat::CommandResult forgotten = result(7);
   forgotten.verdict = chat::Verdict::request_id_forgotten;
   log_.follow(member(2), 5);
-  status();
+  report_status();
   const auto answer = submit();
   log_.follow(member(3), 6);
-  status();
+  report_status();
   router_.on_reply(member(3), {.forward_id = forwarded(1).forward_id, .answer = forgotten});
   ASSERT_TRUE(answer->has_value());
   ASSERT_FALSE((*answer)->has_value());
@@ -365,10 +365,11 @@ TEST_F(WriteRouterTest, ForgottenRequestIdIsUnknownIfEarlierAttemptMayHaveHappen
 
 TEST_F(WriteRouterTest, DoesNotAttachWriterToEntryOfOtherTermAtSameIndex) {
   log_.lead(1, 5);
-  status();
+  report_status();
   const auto answer = submit();
-  raft::Entry other{raft::Index(1), raft::Term(6), raft::EntryKind::command, make_stamped_entry({}, "other")};
-  const auto items = router_.claim({other});
+  raft::Entry other{raft::Index(1), raft::Term(6), raft::EntryKind::command,
+                    make_timestamped_entry({}, "other")};
+  const auto items = router_.attach_writers({other});
   ASSERT_THAT(items, SizeIs(1));
   EXPECT_TRUE(std::holds_alternative<std::monostate>(items[0].writer));
   EXPECT_FALSE(answer->has_value()) << "it is proposed again";
@@ -376,13 +377,13 @@ TEST_F(WriteRouterTest, DoesNotAttachWriterToEntryOfOtherTermAtSameIndex) {
 
 TEST_F(WriteRouterTest, ReportsForwardedWritesAsLostAfterLosingLeadership) {
   log_.lead(1, 5);
-  status();
+  report_status();
   router_.on_forward(
       member(3),
       {.forward_id = 44, .deadline_ms = 1000, .command = base::Payload(chat::encode(chat::Tick{}))}, now_);
   EXPECT_THAT(log_.entries, SizeIs(1));
   log_.follow(std::nullopt, 6);
-  status();
+  report_status();
   ASSERT_THAT(sent_, SizeIs(1));
   EXPECT_EQ(sent_[0].to, base::NodeId(3));
   EXPECT_EQ(replied(0).forward_id, 44U);
@@ -391,7 +392,7 @@ TEST_F(WriteRouterTest, ReportsForwardedWritesAsLostAfterLosingLeadership) {
 
 TEST_F(WriteRouterTest, FollowerDoesNotProposeForwardedWrite) {
   log_.follow(member(2), 5);
-  status();
+  report_status();
   router_.on_forward(
       member(3),
       {.forward_id = 44, .deadline_ms = 1000, .command = base::Payload(chat::encode(chat::Tick{}))}, now_);
@@ -400,7 +401,7 @@ TEST_F(WriteRouterTest, FollowerDoesNotProposeForwardedWrite) {
 
 TEST_F(WriteRouterTest, RejectsForwardedBytesThatAreNotACommand) {
   log_.lead(1, 5);
-  status();
+  report_status();
   router_.on_forward(member(3),
                      {.forward_id = 44, .deadline_ms = 1000, .command = base::Payload("\xff garbage")}, now_);
   EXPECT_THAT(log_.entries, SizeIs(0));
@@ -425,7 +426,7 @@ TEST_F(WriteRouterTest, RefusesWritesBeyondLimitOfUncommittedProposals) {
         {.forward_id = id, .deadline_ms = 1000, .command = base::Payload(chat::encode(chat::Tick{}))}, now_);
   };
   const auto submit_here = [&] {
-    auto answer = std::make_shared<Answer>();
+    auto answer = std::make_shared<WriteOutcome>();
     auto write = std::make_unique<PendingWrite>();
     write->command = base::Payload(chat::encode(chat::Tick{}));
     write->deadline = now_ + std::chrono::minutes(1);
@@ -446,7 +447,7 @@ TEST_F(WriteRouterTest, RefusesWritesBeyondLimitOfUncommittedProposals) {
   EXPECT_EQ(replied(0).forward_id, 8U);
   ASSERT_TRUE(std::holds_alternative<base::Error>(replied(0).answer));
   EXPECT_EQ(std::get<base::Error>(replied(0).answer).outcome, base::Outcome::refused);
-  EXPECT_THAT(router.claim(log_.entries), SizeIs(2));
+  EXPECT_THAT(router.attach_writers(log_.entries), SizeIs(2));
   forward(8);
   EXPECT_THAT(log_.entries, SizeIs(3));
 }
@@ -455,10 +456,10 @@ TEST_F(WriteRouterTest, ShutdownFailsProposedWritesAsUnknownAndOthersAsRefused) 
   const auto waiting = submit();
   log_.lead(1, 5);
   log_.refusal = ProposeRefusal::handing_over;
-  status();
+  report_status();
   EXPECT_FALSE(waiting->has_value());
   log_.refusal.reset();
-  pass(milliseconds(20));
+  advance_time(milliseconds(20));
   log_.refusal = ProposeRefusal::handing_over;
   const auto never_sent = submit();
   router_.stop();

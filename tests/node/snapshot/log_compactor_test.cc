@@ -9,7 +9,7 @@ namespace parley::node {
 namespace {
 
 constexpr std::uint64_t kLast = 10'000;
-constexpr LogRetention kRetention{.keep_bytes = 1'000, .keep_entries = 5'000, .most_bytes = 3'000};
+constexpr LogRetention kRetention{.keep_bytes = 1'000, .keep_entries = 5'000, .max_bytes = 3'000};
 
 // Returns a follower whose log has kLast entries. The tests count each entry as one byte.
 raft::Core core() {
@@ -23,48 +23,53 @@ raft::Core core() {
   return {raft::Config{.self = self, .seed = 1}, std::move(log), raft::Index(kLast)};
 }
 
-std::optional<raft::Index> decide(std::uint64_t synced, const std::optional<SnapshotGiver::Hold>& given = {},
-                                  LogRetention retention = kRetention) {
-  return LogKeeper(retention).decide(core(), raft::Index(synced), given, [](std::uint64_t size_bytes) {
-    return raft::Index(size_bytes < kLast ? kLast - size_bytes : 0);
-  });
+std::optional<raft::Index> compaction_index(std::uint64_t synced,
+                                            const std::optional<SnapshotSender::LogHold>& hold = {},
+                                            LogRetention retention = kRetention) {
+  return LogCompactor(retention).choose_compaction_index(
+      core(), raft::Index(synced), hold,
+      [](std::uint64_t size_bytes) { return raft::Index(size_bytes < kLast ? kLast - size_bytes : 0); });
 }
 
-TEST(LogCompactor, KeepsConfiguredNumberOfBytes) { EXPECT_EQ(decide(kLast), raft::Index(9'000)); }
+TEST(LogCompactor, KeepsConfiguredNumberOfBytes) { EXPECT_EQ(compaction_index(kLast), raft::Index(9'000)); }
 
 TEST(LogCompactor, KeepsConfiguredNumberOfEntriesIfThatIsLess) {
-  EXPECT_EQ(decide(kLast, {}, {.keep_bytes = 1'000'000, .keep_entries = 5'000, .most_bytes = 3'000'000}),
-            raft::Index(5'000));
-  EXPECT_EQ(decide(kLast, {}, {.keep_bytes = 1'000'000, .keep_entries = 20'000, .most_bytes = 3'000'000}),
-            std::nullopt);
+  EXPECT_EQ(
+      compaction_index(kLast, {}, {.keep_bytes = 1'000'000, .keep_entries = 5'000, .max_bytes = 3'000'000}),
+      raft::Index(5'000));
+  EXPECT_EQ(
+      compaction_index(kLast, {}, {.keep_bytes = 1'000'000, .keep_entries = 20'000, .max_bytes = 3'000'000}),
+      std::nullopt);
 }
 
 TEST(LogCompactor, KeepsShorterLogWhenFreeSpaceIsLow) {
-  constexpr std::uint64_t kMany = 1'000'000'000'000;  // A limit that is never reached.
-  LogKeeper keeper({.keep_bytes = kMany, .keep_entries = kMany, .most_bytes = kMany});
+  constexpr std::uint64_t kUnlimited = 1'000'000'000'000;  // A limit that is never reached.
+  LogCompactor compactor({.keep_bytes = kUnlimited, .keep_entries = kUnlimited, .max_bytes = kUnlimited});
   const auto kept_bytes = [&] {
-    std::uint64_t asked = 0;
-    static_cast<void>(keeper.decide(core(), raft::Index(kLast), {}, [&](std::uint64_t size_bytes) {
-      asked = std::max(asked, size_bytes);
-      return raft::Index();
-    }));
-    return asked;
+    std::uint64_t largest_limit = 0;
+    static_cast<void>(
+        compactor.choose_compaction_index(core(), raft::Index(kLast), {}, [&](std::uint64_t size_bytes) {
+          largest_limit = std::max(largest_limit, size_bytes);
+          return raft::Index();
+        }));
+    return largest_limit;
   };
-  keeper.room_is(Space::scarce);
+  compactor.set_space_level(SpaceLevel::low);
   EXPECT_LE(kept_bytes(), 64U * 1024 * 1024);
-  keeper.room_is(Space::plenty);
-  EXPECT_EQ(kept_bytes(), kMany);
+  compactor.set_space_level(SpaceLevel::ample);
+  EXPECT_EQ(kept_bytes(), kUnlimited);
 }
 
 TEST(LogCompactor, NeverCompactsBeyondSyncedState) {
-  EXPECT_EQ(decide(100), raft::Index(100));
-  EXPECT_EQ(decide(0), std::nullopt);
+  EXPECT_EQ(compaction_index(100), raft::Index(100));
+  EXPECT_EQ(compaction_index(0), std::nullopt);
 }
 
 TEST(LogCompactor, KeepsEntriesAfterOutgoingSnapshotUpToLimit) {
-  EXPECT_EQ(decide(kLast, SnapshotGiver::Hold{.after = raft::Index(8'000)}), raft::Index(8'000));
-  EXPECT_EQ(decide(kLast, SnapshotGiver::Hold{.after = raft::Index(10)}), raft::Index(7'000));
-  EXPECT_EQ(decide(kLast, SnapshotGiver::Hold{.after = raft::Index(10), .size_bytes = 2'000}),
+  EXPECT_EQ(compaction_index(kLast, SnapshotSender::LogHold{.after = raft::Index(8'000)}),
+            raft::Index(8'000));
+  EXPECT_EQ(compaction_index(kLast, SnapshotSender::LogHold{.after = raft::Index(10)}), raft::Index(7'000));
+  EXPECT_EQ(compaction_index(kLast, SnapshotSender::LogHold{.after = raft::Index(10), .size_bytes = 2'000}),
             raft::Index(5'000))
       << "a large one takes longer";
 }

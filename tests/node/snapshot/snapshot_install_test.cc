@@ -24,7 +24,7 @@ class Snapshots : public ::testing::Test {
       : cluster_(3, [](ReplicaOptions& options) {
           options.log.segment_size_bytes = kSegmentBytes;
           options.limits.log = {
-              .keep_bytes = kSegmentBytes, .keep_entries = 50, .most_bytes = 2 * kSegmentBytes};
+              .keep_bytes = kSegmentBytes, .keep_entries = 50, .max_bytes = 2 * kSegmentBytes};
           options.limits.checkpoint_wal_size_bytes = 64UL * 1024;
         }) {
     cluster_.start_all();
@@ -35,7 +35,7 @@ class Snapshots : public ::testing::Test {
     for (std::size_t i = 0; i < count; ++i) {
       const std::string body = std::to_string(bodies_.size()) + std::string(2'000, '.');
       ASSERT_TRUE(
-          cluster_.write_until_known(cluster_.wait_for_leader(), cluster_.message(anna_, anna_, body)));
+          cluster_.write_with_retries(cluster_.wait_for_leader(), cluster_.message(anna_, anna_, body)));
       bodies_.push_back(body);
     }
   }
@@ -49,14 +49,14 @@ class Snapshots : public ::testing::Test {
     }
     ASSERT_TRUE(is_compacted(id));
   }
-  void expect_all_at(std::uint32_t id) {
-    cluster_.wait_until_equal();
+  void expect_messages_at(std::uint32_t id) {
+    cluster_.wait_until_caught_up();
     const auto newest = cluster_.inbox(id, ReadMode::linearizable, anna_);
     ASSERT_FALSE(newest.empty());
     EXPECT_TRUE(
         std::ranges::equal(newest, std::vector(bodies_.begin(), bodies_.begin() + std::ssize(newest))));
   }
-  [[nodiscard]] bool has_taken_state(std::uint32_t id) const {
+  [[nodiscard]] bool has_installed_snapshot(std::uint32_t id) const {
     return fs::exists(cluster_.folder(id) + "/state-2.db");
   }
 
@@ -67,19 +67,19 @@ class Snapshots : public ::testing::Test {
 
 TEST_F(Snapshots, NodeBehindCompactedLogReceivesSnapshotAndLaterEntries) {
   const std::uint32_t leader = cluster_.wait_for_leader();
-  const std::uint32_t away = cluster_.other_than(leader);
-  cluster_.stop(away);
+  const std::uint32_t offline = cluster_.other_than(leader);
+  cluster_.stop(offline);
   send_until_compacted(leader);
-  cluster_.start(away);
-  expect_all_at(away);
-  EXPECT_TRUE(has_taken_state(away));
-  EXPECT_FALSE(fs::exists(cluster_.folder(away) + "/state.db")) << "the state before it goes";
+  cluster_.start(offline);
+  expect_messages_at(offline);
+  EXPECT_TRUE(has_installed_snapshot(offline));
+  EXPECT_FALSE(fs::exists(cluster_.folder(offline) + "/state.db")) << "the state before it goes";
   // The node must keep working with the installed state, also after a restart.
   send(10);
-  cluster_.kill(away);
+  cluster_.kill(offline);
   send(10);
-  cluster_.start(away);
-  expect_all_at(away);
+  cluster_.start(offline);
+  expect_messages_at(offline);
 }
 
 TEST_F(Snapshots, AllNodesRestartFromCompactedLogsWithoutSnapshots) {
@@ -91,22 +91,22 @@ TEST_F(Snapshots, AllNodesRestartFromCompactedLogsWithoutSnapshots) {
   }
   cluster_.start_all();
   for (const std::uint32_t id : {1U, 2U, 3U}) {
-    expect_all_at(id);
-    EXPECT_FALSE(has_taken_state(id)) << "nobody is sent what it has";
+    expect_messages_at(id);
+    EXPECT_FALSE(has_installed_snapshot(id)) << "nobody is sent what it has";
   }
 }
 
 TEST_F(Snapshots, LostStateIsReplacedBySnapshot) {
   const std::uint32_t leader = cluster_.wait_for_leader();
-  const std::uint32_t loser = cluster_.other_than(leader);
-  send_until_compacted(loser);
-  cluster_.stop(loser);
+  const std::uint32_t victim = cluster_.other_than(leader);
+  send_until_compacted(victim);
+  cluster_.stop(victim);
   for (const char* const suffix : {"", "-wal", "-shm"}) {
-    fs::remove(cluster_.folder(loser) + "/state.db" + suffix);
+    fs::remove(cluster_.folder(victim) + "/state.db" + suffix);
   }
-  cluster_.start(loser);
-  expect_all_at(loser);
-  EXPECT_TRUE(has_taken_state(loser));
+  cluster_.start(victim);
+  expect_messages_at(victim);
+  EXPECT_TRUE(has_installed_snapshot(victim));
 }
 
 // The test flips a bit in every page but the first. SQLite alone would miss most of these flips, and return
@@ -130,8 +130,8 @@ TEST_F(Snapshots, StateWithFlippedBitsIsReplacedBySnapshot) {
   }
   cluster_.start(damaged);
   send(10);
-  EXPECT_TRUE(wait_until([&] { return has_taken_state(damaged); }));
-  expect_all_at(damaged);
+  EXPECT_TRUE(wait_until([&] { return has_installed_snapshot(damaged); }));
+  expect_messages_at(damaged);
   EXPECT_TRUE(wait_until([&] { return cluster_.node(damaged).status().trouble.empty(); }));
 }
 
@@ -139,16 +139,16 @@ TEST_F(Snapshots, StateWithFlippedBitsIsReplacedBySnapshot) {
 // log is lost, that file must still be found and set aside.
 TEST_F(Snapshots, InstalledStateIsSetAsideWhenLogIsLost) {
   const std::uint32_t leader = cluster_.wait_for_leader();
-  const std::uint32_t loser = cluster_.other_than(leader);
-  cluster_.stop(loser);
+  const std::uint32_t victim = cluster_.other_than(leader);
+  cluster_.stop(victim);
   send_until_compacted(leader);
-  cluster_.start(loser);
-  expect_all_at(loser);
-  ASSERT_TRUE(has_taken_state(loser));
-  cluster_.stop(loser);
-  cluster_.wipe_log(loser);
-  cluster_.start(loser);
-  EXPECT_TRUE(fs::exists(cluster_.folder(loser) + "/state-2.db.of-lost-log-0"));
+  cluster_.start(victim);
+  expect_messages_at(victim);
+  ASSERT_TRUE(has_installed_snapshot(victim));
+  cluster_.stop(victim);
+  cluster_.wipe_log(victim);
+  cluster_.start(victim);
+  EXPECT_TRUE(fs::exists(cluster_.folder(victim) + "/state-2.db.of-lost-log-0"));
 }
 
 }  // namespace

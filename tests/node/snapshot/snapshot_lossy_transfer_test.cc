@@ -16,66 +16,67 @@ namespace {
 
 using namespace std::chrono_literals;
 
-const raft::Member kGiver{base::NodeId(2), base::Incarnation(2)};
+const raft::Member kSender{base::NodeId(2), base::Incarnation(2)};
 
 // Simulates the sender, the receiver's disk and the link between the nodes. The seed determines the faults.
-class World final : public StatePorts {
+class UnreliableSender final : public SnapshotPorts {
  public:
-  explicit World(std::uint64_t seed, std::string state) : random_(seed), state_(std::move(state)) {}
+  explicit UnreliableSender(std::uint64_t seed, std::string state)
+      : random_(seed), state_(std::move(state)) {}
 
   [[nodiscard]] bool send(base::NodeId to, PeerMessage message) override {
-    EXPECT_EQ(to, kGiver.id);
+    EXPECT_EQ(to, kSender.id);
     requests_.push_back(std::get<SnapshotRequest>(message));
     return true;
   }
   [[nodiscard]] bool compact(const raft::CompactionPoint&) override { return false; }
-  [[nodiscard]] raft::Index last_before_newest(std::uint64_t) override { return {}; }
+  [[nodiscard]] raft::Index compaction_limit_keeping(std::uint64_t) override { return {}; }
   [[nodiscard]] bool copy_state(std::uint64_t, const std::string&) override { return false; }
-  [[nodiscard]] bool work_on_snapshot(SnapshotJob& job) override {
-    if (is_bad()) {
+  [[nodiscard]] bool submit_snapshot_job(SnapshotJob& job) override {
+    if (draw_fault()) {
       return false;  // Simulates a full job queue.
     }
-    if (const auto* keep = std::get_if<KeepPiece>(&job)) {
-      if (keep->offset_bytes == 0) {
+    if (const auto* write_job = std::get_if<WriteSnapshotPiece>(&job)) {
+      if (write_job->offset_bytes == 0) {
         file.clear();
       }
-      EXPECT_EQ(keep->offset_bytes, file.size()) << "in order, without a gap";
-      file += keep->data.view();
-      kept_.push_back({.snapshot_id = keep->snapshot_id, .end_bytes = file.size()});
+      EXPECT_EQ(write_job->offset_bytes, file.size()) << "in order, without a gap";
+      file += write_job->data.view();
+      written_.push_back({.snapshot_id = write_job->snapshot_id, .end_bytes = file.size()});
     } else {
-      placed = std::get<PlaceState>(job);
+      finalize_job = std::get<FinalizeSnapshot>(job);
     }
     return true;
   }
 
   // Answers the pending requests, with random faults, and reports the completed disk writes to the receiver.
-  void pass_on(SnapshotTaker& taker, SteadyTime now) {
+  void deliver_pending(SnapshotReceiver& receiver, SteadyTime now) {
     for (const SnapshotRequest& request : std::exchange(requests_, {})) {
-      SnapshotPiece piece = answer(request);
-      asked_bytes += piece.data.size_bytes();
-      if (is_bad()) {
+      SnapshotPiece piece = piece_for(request);
+      requested_bytes += piece.data.size_bytes();
+      if (draw_fault()) {
         continue;
       }
-      if (is_bad()) {
+      if (draw_fault()) {
         piece.data = base::Payload(std::string(piece.data.size_bytes(), 'x'));
       }
-      taker.on_piece(kGiver, piece, now);
-      if (is_bad()) {
-        taker.on_piece(kGiver, piece, now);
+      receiver.on_piece(kSender, piece, now);
+      if (draw_fault()) {
+        receiver.on_piece(kSender, piece, now);
       }
     }
-    for (const PieceKept& kept : std::exchange(kept_, {})) {
-      taker.on_kept(kept, now);
+    for (const SnapshotPieceWritten& written : std::exchange(written_, {})) {
+      receiver.on_piece_written(written, now);
     }
   }
 
   std::string file;
-  std::optional<PlaceState> placed;
-  std::size_t asked_bytes = 0;
+  std::optional<FinalizeSnapshot> finalize_job;
+  std::size_t requested_bytes = 0;
 
  private:
-  [[nodiscard]] bool is_bad() { return random_() % 10 == 0; }
-  [[nodiscard]] SnapshotPiece answer(const SnapshotRequest& request) const {
+  [[nodiscard]] bool draw_fault() { return random_() % 10 == 0; }
+  [[nodiscard]] SnapshotPiece piece_for(const SnapshotRequest& request) const {
     const std::size_t offset = request.snapshot_id == 7 ? request.offset_bytes : 0;
     const std::string data = state_.substr(offset, kSnapshotPieceBytes);
     return {.snapshot_id = 7,
@@ -89,7 +90,7 @@ class World final : public StatePorts {
   std::mt19937_64 random_;
   const std::string state_;
   std::deque<SnapshotRequest> requests_;
-  std::deque<PieceKept> kept_;
+  std::deque<SnapshotPieceWritten> written_;
 };
 
 TEST(SnapshotReceiver, ReceivesCompleteFileOverUnreliableLink) {
@@ -97,35 +98,35 @@ TEST(SnapshotReceiver, ReceivesCompleteFileOverUnreliableLink) {
     std::string state(12 * kSnapshotPieceBytes + 17, '\0');
     std::mt19937_64 random(seed);
     std::generate(state.begin(), state.end(), [&random] { return static_cast<char>(random()); });
-    World world(seed, state);
-    SnapshotTaker taker(world, [] { return std::string("state-2.db"); });
+    UnreliableSender sender(seed, state);
+    SnapshotReceiver receiver(sender, [] { return std::string("state-2.db"); });
     SteadyTime now(1h);
-    taker.want(kGiver, raft::Index(90), now);
-    for (int turn = 0; turn < 10'000 && !world.placed; ++turn) {
+    receiver.request_snapshot(kSender, raft::Index(90), now);
+    for (int iteration = 0; iteration < 10'000 && !sender.finalize_job; ++iteration) {
       now += 100ms;
-      world.pass_on(taker, now);
-      taker.tick(now);
+      sender.deliver_pending(receiver, now);
+      receiver.tick(now);
     }
-    ASSERT_TRUE(world.placed) << "seed " << seed;
-    EXPECT_EQ(world.placed->file, "state-2.db");
-    EXPECT_EQ(world.placed->point.index, raft::Index(100));
-    EXPECT_TRUE(world.file == state) << "seed " << seed;
-    EXPECT_LT(world.asked_bytes, 5 * state.size()) << "it goes on from where it was";
+    ASSERT_TRUE(sender.finalize_job) << "seed " << seed;
+    EXPECT_EQ(sender.finalize_job->file, "state-2.db");
+    EXPECT_EQ(sender.finalize_job->point.index, raft::Index(100));
+    EXPECT_TRUE(sender.file == state) << "seed " << seed;
+    EXPECT_LT(sender.requested_bytes, 5 * state.size()) << "it goes on from where it was";
   }
 }
 
 TEST(SnapshotReceiver, IgnoresSnapshotOlderThanRequired) {
-  World world(1, "state");
-  SnapshotTaker taker(world, [] { return std::string("state-2.db"); });
+  UnreliableSender sender(1, "state");
+  SnapshotReceiver receiver(sender, [] { return std::string("state-2.db"); });
   SteadyTime now(1h);
-  taker.want(kGiver, raft::Index(101), now);
-  for (int turn = 0; turn < 100; ++turn) {
+  receiver.request_snapshot(kSender, raft::Index(101), now);
+  for (int iteration = 0; iteration < 100; ++iteration) {
     now += 100ms;
-    world.pass_on(taker, now);
-    taker.tick(now);
+    sender.deliver_pending(receiver, now);
+    receiver.tick(now);
   }
-  EXPECT_FALSE(world.placed);
-  EXPECT_EQ(world.file, "");
+  EXPECT_FALSE(sender.finalize_job);
+  EXPECT_EQ(sender.file, "");
 }
 
 }  // namespace

@@ -19,15 +19,15 @@ using std::chrono::seconds;
 
 constexpr std::uint64_t kGigabyte = 1'000'000'000;
 
-class KeptJobs final : public StatePorts {
+class RecordingSnapshotPorts final : public SnapshotPorts {
  public:
   [[nodiscard]] bool send(base::NodeId /*to*/, PeerMessage message) override {
     requests.push_back(std::get<SnapshotRequest>(message));
     return true;
   }
   [[nodiscard]] bool compact(const raft::CompactionPoint& /*point*/) override { return true; }
-  [[nodiscard]] raft::Index last_before_newest(std::uint64_t /*size_bytes*/) override { return {}; }
-  [[nodiscard]] bool work_on_snapshot(SnapshotJob& job) override {
+  [[nodiscard]] raft::Index compaction_limit_keeping(std::uint64_t /*size_bytes*/) override { return {}; }
+  [[nodiscard]] bool submit_snapshot_job(SnapshotJob& job) override {
     jobs.push_back(std::move(job));
     return true;
   }
@@ -37,14 +37,14 @@ class KeptJobs final : public StatePorts {
     return true;
   }
 
-  [[nodiscard]] std::optional<std::string> lacks_room(std::uint64_t more_bytes) const override {
+  [[nodiscard]] std::optional<std::string> check_free_space(std::uint64_t more_bytes) const override {
     return more_bytes > free_bytes ? std::optional<std::string>("there is no room") : std::nullopt;
   }
 
-  [[nodiscard]] bool has_dropped(const std::string& file) const {
+  [[nodiscard]] bool has_deleted(const std::string& file) const {
     return std::ranges::any_of(jobs, [&](const SnapshotJob& job) {
-      const auto* drop = std::get_if<DropState>(&job);
-      return drop != nullptr && drop->file == file;
+      const auto* deletion = std::get_if<DeleteStateFile>(&job);
+      return deletion != nullptr && deletion->file == file;
     });
   }
 
@@ -55,15 +55,15 @@ class KeptJobs final : public StatePorts {
   std::uint64_t free_bytes = UINT64_MAX;
 };
 
-class SnapshotGiverTest : public ::testing::Test {
+class SnapshotSenderTest : public ::testing::Test {
  protected:
-  void ask(const SnapshotRequest& request) { giver_.on_request(member(2), request, core_, now_); }
+  void send_request(const SnapshotRequest& request) { sender_.on_request(member(2), request, core_, now_); }
   // Requests a snapshot, and reports that the copy of the state is complete. `point` is nullopt if the log no
   // longer has the copy's position.
-  void make(std::uint64_t size_bytes, std::optional<raft::CompactionPoint> point) {
-    ask({});
-    giver_.on_copied(
-        {.id = ports_.copy_id, .position = base::Position(7), .size_bytes = size_bytes, .why = {}},
+  void create_snapshot(std::uint64_t size_bytes, std::optional<raft::CompactionPoint> point) {
+    send_request({});
+    sender_.on_copied(
+        {.id = ports_.copy_id, .position = base::Position(7), .size_bytes = size_bytes, .error = {}},
         std::move(point), now_);
   }
   [[nodiscard]] static raft::CompactionPoint point() {
@@ -71,68 +71,69 @@ class SnapshotGiverTest : public ::testing::Test {
   }
 
   SteadyTime now_{std::chrono::hours(1)};
-  KeptJobs ports_;
+  RecordingSnapshotPorts ports_;
   const raft::Core core_{{.self = member(1), .seed = 1}, {}, {}};
-  SnapshotGiver giver_{ports_, 17};
+  SnapshotSender sender_{ports_, 17};
 };
 
 // A receiver sends no requests while it verifies a snapshot, which takes long for a large one.
-TEST_F(SnapshotGiverTest, KeepsLargeSnapshotWhileReceiverMayBeVerifyingIt) {
-  make(10 * kGigabyte, point());
+TEST_F(SnapshotSenderTest, KeepsLargeSnapshotWhileReceiverMayBeVerifyingIt) {
+  create_snapshot(10 * kGigabyte, point());
   now_ += seconds(120);
-  giver_.tick(now_);
-  EXPECT_TRUE(giver_.hold()) << "or the log that follows it goes";
+  sender_.tick(now_);
+  EXPECT_TRUE(sender_.log_hold()) << "or the log that follows it goes";
   now_ += seconds(600);
-  giver_.tick(now_);
-  EXPECT_FALSE(giver_.hold());
-  EXPECT_TRUE(ports_.has_dropped("copy-17.db"));
+  sender_.tick(now_);
+  EXPECT_FALSE(sender_.log_hold());
+  EXPECT_TRUE(ports_.has_deleted("copy-17.db"));
 }
 
 // A receiver rejects a snapshot by requesting the offset at its end.
-TEST_F(SnapshotGiverTest, CreatesNewSnapshotAfterReceiverRejectsFirst) {
-  make(kGigabyte, point());
-  ask({.snapshot_id = 17, .offset_bytes = kGigabyte - 1});
-  EXPECT_FALSE(ports_.has_dropped("copy-17.db"));
-  ask({.snapshot_id = 17, .offset_bytes = kGigabyte});
-  EXPECT_TRUE(ports_.has_dropped("copy-17.db"));
+TEST_F(SnapshotSenderTest, CreatesNewSnapshotAfterReceiverRejectsFirst) {
+  create_snapshot(kGigabyte, point());
+  send_request({.snapshot_id = 17, .offset_bytes = kGigabyte - 1});
+  EXPECT_FALSE(ports_.has_deleted("copy-17.db"));
+  send_request({.snapshot_id = 17, .offset_bytes = kGigabyte});
+  EXPECT_TRUE(ports_.has_deleted("copy-17.db"));
   EXPECT_EQ(ports_.copy_file, "copy-18.db");
 }
 
-TEST_F(SnapshotGiverTest, DeletesSnapshotWhosePositionIsNoLongerInLog) {
-  make(kGigabyte, std::nullopt);
-  EXPECT_TRUE(ports_.has_dropped("copy-17.db"));
+TEST_F(SnapshotSenderTest, DeletesSnapshotWhosePositionIsNoLongerInLog) {
+  create_snapshot(kGigabyte, std::nullopt);
+  EXPECT_TRUE(ports_.has_deleted("copy-17.db"));
 }
 
 // The sender must not retry while space is still lacking, because each attempt causes disk writes and a log
 // message.
-TEST_F(SnapshotGiverTest, RetriesSnapshotOnlyOnceThereIsEnoughSpace) {
+TEST_F(SnapshotSenderTest, RetriesSnapshotOnlyOnceThereIsEnoughSpace) {
   ports_.free_bytes = kGigabyte / 2;
-  ask({});
-  giver_.on_copied({.id = 17, .position = {}, .size_bytes = kGigabyte, .why = "there is no room"}, {}, now_);
-  EXPECT_TRUE(ports_.has_dropped("copy-17.db"));
+  send_request({});
+  sender_.on_copied({.id = 17, .position = {}, .size_bytes = kGigabyte, .error = "there is no room"}, {},
+                    now_);
+  EXPECT_TRUE(ports_.has_deleted("copy-17.db"));
   now_ += seconds(600);
-  ask({});
+  send_request({});
   EXPECT_EQ(ports_.copy_file, "copy-17.db");
   ports_.free_bytes = kGigabyte;
-  ask({});
+  send_request({});
   EXPECT_EQ(ports_.copy_file, "copy-18.db");
 }
 
 TEST(SnapshotReceiverTest, RetriesDownloadOnlyOnceThereIsEnoughSpace) {
   SteadyTime now{std::chrono::hours(1)};
-  KeptJobs ports;
+  RecordingSnapshotPorts ports;
   ports.free_bytes = 5;
-  SnapshotTaker taker(ports, [] { return "state-2.db"; });
+  SnapshotReceiver receiver(ports, [] { return "state-2.db"; });
   const std::string data = "a state";
   const auto offer = [&] {
-    taker.want(member(1), raft::Index(5), now);
-    taker.on_piece(member(1),
-                   {.snapshot_id = 17,
-                    .point = {.index = raft::Index(7), .term = raft::Term(1)},
-                    .size_bytes = data.size(),
-                    .checksum = base::crc32c(data),
-                    .data = base::Payload(data)},
-                   now);
+    receiver.request_snapshot(member(1), raft::Index(5), now);
+    receiver.on_piece(member(1),
+                      {.snapshot_id = 17,
+                       .point = {.index = raft::Index(7), .term = raft::Term(1)},
+                       .size_bytes = data.size(),
+                       .checksum = base::crc32c(data),
+                       .data = base::Payload(data)},
+                      now);
     now += seconds(600);
   };
   offer();
@@ -146,22 +147,22 @@ TEST(SnapshotReceiverTest, RetriesDownloadOnlyOnceThereIsEnoughSpace) {
 
 TEST(SnapshotReceiverTest, ReportsUnusableSnapshotByRequestingItsEnd) {
   const SteadyTime now{std::chrono::hours(1)};
-  KeptJobs ports;
-  SnapshotTaker taker(ports, [] { return "state-2.db"; });
-  taker.want(member(1), raft::Index(5), now);
+  RecordingSnapshotPorts ports;
+  SnapshotReceiver receiver(ports, [] { return "state-2.db"; });
+  receiver.request_snapshot(member(1), raft::Index(5), now);
   const std::string data = "a state";
-  taker.on_piece(member(1),
-                 {.snapshot_id = 17,
-                  .point = {.index = raft::Index(7), .term = raft::Term(1)},
-                  .size_bytes = data.size(),
-                  .checksum = base::crc32c(data),
-                  .data = base::Payload(data)},
-                 now);
-  taker.on_kept({.snapshot_id = 17, .end_bytes = data.size()}, now);
-  ASSERT_TRUE(std::holds_alternative<PlaceState>(ports.jobs.back()));
-  taker.failed(now);
+  receiver.on_piece(member(1),
+                    {.snapshot_id = 17,
+                     .point = {.index = raft::Index(7), .term = raft::Term(1)},
+                     .size_bytes = data.size(),
+                     .checksum = base::crc32c(data),
+                     .data = base::Payload(data)},
+                    now);
+  receiver.on_piece_written({.snapshot_id = 17, .end_bytes = data.size()}, now);
+  ASSERT_TRUE(std::holds_alternative<FinalizeSnapshot>(ports.jobs.back()));
+  receiver.on_failed(now);
   EXPECT_EQ(ports.requests.back(),
-            (SnapshotRequest{.snapshot_id = 17, .least = raft::Index(5), .offset_bytes = data.size()}));
+            (SnapshotRequest{.snapshot_id = 17, .min_index = raft::Index(5), .offset_bytes = data.size()}));
 }
 
 }  // namespace

@@ -18,28 +18,28 @@ constexpr raft::Incarnation kThisLog(11);
 
 // Describes a data folder that belongs to node `id`, in a cluster whose voters are `members`.
 FolderOwner folder_of(std::uint32_t id, const std::vector<std::uint32_t>& members) {
-  FolderOwner owner{.incarnation = kThisLog, .members = {}, .was_founded_alone = members.size() == 1};
+  FolderOwner owner{.incarnation = kThisLog, .members = {}, .was_bootstrapped_alone = members.size() == 1};
   for (const std::uint32_t member : members) {
     owner.members.voters.push_back(
         {base::NodeId(member), member == id ? kThisLog : raft::Incarnation(100 + member)});
   }
-  owner.was_founded_alone = members.size() == 1;
+  owner.was_bootstrapped_alone = members.size() == 1;
   return owner;
 }
 
-StartedAs started(std::uint32_t id, const std::vector<std::uint32_t>& listed) {
-  StartedAs as{.id = base::NodeId(id), .listed = {}};
-  for (const std::uint32_t node : listed) {
-    as.listed.push_back({base::NodeId(node), "host" + std::to_string(node) + ":7701"});
+StartupIdentity started_as(std::uint32_t id, const std::vector<std::uint32_t>& listed_ids) {
+  StartupIdentity identity{.id = base::NodeId(id), .cluster_list = {}};
+  for (const std::uint32_t node : listed_ids) {
+    identity.cluster_list.push_back({base::NodeId(node), "host" + std::to_string(node) + ":7701"});
   }
-  return as;
+  return identity;
 }
 
 // An operator tries a node alone, and then restarts it with a `--cluster` list. If this were allowed, the
 // node would remain a separate cluster, and users would register there.
 TEST(DataFolderChecks, RejectsClusterListForNodeBootstrappedAlone) {
-  for (const auto& as : {started(1, {1, 2, 3}), started(1, {1, 2}), started(2, {1, 2, 3})}) {
-    EXPECT_THAT(refuse_owner("data", folder_of(1, {1}), as).value_or(""),
+  for (const auto& identity : {started_as(1, {1, 2, 3}), started_as(1, {1, 2}), started_as(2, {1, 2, 3})}) {
+    EXPECT_THAT(check_folder_owner("data", folder_of(1, {1}), identity).value_or(""),
                 AllOf(HasSubstr("data belongs to a cluster of one, node 1"), HasSubstr("leave --cluster out"),
                       HasSubstr("--reset")));
   }
@@ -48,70 +48,74 @@ TEST(DataFolderChecks, RejectsClusterListForNodeBootstrappedAlone) {
 // This node is the last of three members. It is started with its original list, and holds all of the data.
 TEST(DataFolderChecks, AcceptsLastRemainingMemberWithOriginalList) {
   FolderOwner owner = folder_of(1, {1});
-  owner.was_founded_alone = false;
-  EXPECT_FALSE(refuse_owner("data", owner, started(1, {1, 2, 3})));
+  owner.was_bootstrapped_alone = false;
+  EXPECT_FALSE(check_folder_owner("data", owner, started_as(1, {1, 2, 3})));
 }
 
 TEST(DataFolderChecks, AcceptsAnyOtherClusterList) {
-  EXPECT_FALSE(refuse_owner("data", folder_of(1, {1}), started(1, {1}))) << "alone, as before";
-  EXPECT_FALSE(refuse_owner("data", folder_of(1, {1}), started(1, {})));
-  EXPECT_FALSE(refuse_owner("data", folder_of(1, {}), started(1, {1, 2, 3}))) << "in no cluster yet";
+  EXPECT_FALSE(check_folder_owner("data", folder_of(1, {1}), started_as(1, {1}))) << "alone, as before";
+  EXPECT_FALSE(check_folder_owner("data", folder_of(1, {1}), started_as(1, {})));
+  EXPECT_FALSE(check_folder_owner("data", folder_of(1, {}), started_as(1, {1, 2, 3}))) << "in no cluster yet";
   FolderOwner last = folder_of(1, {1});
-  last.was_founded_alone = false;
-  EXPECT_FALSE(refuse_owner("data", last, started(1, {1, 2, 3}))) << "the others were removed";
-  for (const auto& listed :
+  last.was_bootstrapped_alone = false;
+  EXPECT_FALSE(check_folder_owner("data", last, started_as(1, {1, 2, 3}))) << "the others were removed";
+  for (const auto& listed_ids :
        std::vector<std::vector<std::uint32_t>>{{1, 2, 3}, {1}, {}, {1, 2}, {1, 2, 3, 4, 5}, {1, 8, 9}}) {
-    EXPECT_FALSE(refuse_owner("data", folder_of(1, {1, 2, 3}), started(1, listed)));
+    EXPECT_FALSE(check_folder_owner("data", folder_of(1, {1, 2, 3}), started_as(1, listed_ids)));
   }
 }
 
 TEST(DataFolderChecks, RejectsFolderOfAnotherNodeAndNamesOwner) {
-  EXPECT_THAT(refuse_owner("data", folder_of(2, {1, 2, 3}), started(3, {1, 2, 3})).value_or(""),
+  EXPECT_THAT(check_folder_owner("data", folder_of(2, {1, 2, 3}), started_as(3, {1, 2, 3})).value_or(""),
               AllOf(HasSubstr("data is the folder of node 2"), HasSubstr("as node 3")));
-  EXPECT_THAT(refuse_owner("data", folder_of(1, {1}), started(2, {2})).value_or(""),
+  EXPECT_THAT(check_folder_owner("data", folder_of(1, {1}), started_as(2, {2})).value_or(""),
               HasSubstr("is the folder of node 1"));
 }
 
 TEST(DataFolderChecks, WarnsAboutListedNodesThatAreNotMembers) {
   const FolderOwner owner = folder_of(1, {1, 2, 3});
-  EXPECT_THAT(listed_strangers(owner, started(1, {1, 2, 3, 4})).value_or(""),
+  EXPECT_THAT(check_listed_non_members(owner, started_as(1, {1, 2, 3, 4})).value_or(""),
               HasSubstr("node 4, which is not"));
-  EXPECT_THAT(listed_strangers(owner, started(1, {1, 4, 5})).value_or(""),
+  EXPECT_THAT(check_listed_non_members(owner, started_as(1, {1, 4, 5})).value_or(""),
               HasSubstr("nodes 4, 5, which are not"));
-  EXPECT_FALSE(listed_strangers(owner, started(1, {1, 2})));
-  EXPECT_FALSE(listed_strangers(folder_of(1, {}), started(1, {1, 2}))) << "in no cluster yet";
+  EXPECT_FALSE(check_listed_non_members(owner, started_as(1, {1, 2})));
+  EXPECT_FALSE(check_listed_non_members(folder_of(1, {}), started_as(1, {1, 2}))) << "in no cluster yet";
 }
 
 TEST(DataFolderChecks, WarnsAboutMemberWithOnlyLoopbackAddress) {
   const FolderOwner owner = folder_of(1, {1, 2, 3});
-  StartedAs alone = started(1, {1});
-  alone.listed.front().peer_address = "127.0.0.1:7701";
-  EXPECT_THAT(lacks_list(owner, alone).value_or(""), HasSubstr("start it with their --cluster list"));
-  EXPECT_FALSE(lacks_list(folder_of(1, {1}), alone));
-  alone.listed.front().peer_address = "192.0.2.1:7701";
-  EXPECT_FALSE(lacks_list(owner, alone));
-  EXPECT_FALSE(lacks_list(owner, started(1, {1, 2, 3})));
+  StartupIdentity alone = started_as(1, {1});
+  alone.cluster_list.front().peer_address = "127.0.0.1:7701";
+  EXPECT_THAT(check_loopback_peer_address(owner, alone).value_or(""),
+              HasSubstr("start it with their --cluster list"));
+  EXPECT_FALSE(check_loopback_peer_address(folder_of(1, {1}), alone));
+  alone.cluster_list.front().peer_address = "192.0.2.1:7701";
+  EXPECT_FALSE(check_loopback_peer_address(owner, alone));
+  EXPECT_FALSE(check_loopback_peer_address(owner, started_as(1, {1, 2, 3})));
 }
 
-std::string trouble(const std::string& folder, int errno_value, const std::string& at) {
-  return describe_folder_trouble(folder, {.operation = "open", .path = at, .errno_value = errno_value});
+std::string error_message(const std::string& folder, int errno_value, const std::string& path) {
+  return describe_folder_error(folder, {.operation = "open", .path = path, .errno_value = errno_value});
 }
 
 TEST(DataFolderChecks, ExplainsSystemErrors) {
-  EXPECT_EQ(trouble("a/b/c", ENOENT, "a/b/c"), "cannot make the data folder a/b/c: a/b does not exist");
-  EXPECT_EQ(trouble("/a/b/", ENOENT, "/a/b/"), "cannot make the data folder /a/b/: /a does not exist");
-  EXPECT_THAT(trouble("data", ENOENT, "data/log/1"), HasSubstr("open data/log/1: No such file"));
-  EXPECT_THAT(trouble("data", ENOENT, "data/log"), HasSubstr("it is a link to a folder that does not exist"));
-  EXPECT_EQ(trouble("data", ENOSPC, "data"), "cannot make the data folder data: No space left on device");
-  EXPECT_THAT(trouble("data", EACCES, "data/log"), HasSubstr("data: Permission denied (data/log)"));
-  EXPECT_EQ(trouble("/data", EACCES, "/data"),
+  EXPECT_EQ(error_message("a/b/c", ENOENT, "a/b/c"), "cannot make the data folder a/b/c: a/b does not exist");
+  EXPECT_EQ(error_message("/a/b/", ENOENT, "/a/b/"), "cannot make the data folder /a/b/: /a does not exist");
+  EXPECT_THAT(error_message("data", ENOENT, "data/log/1"), HasSubstr("open data/log/1: No such file"));
+  EXPECT_THAT(error_message("data", ENOENT, "data/log"),
+              HasSubstr("it is a link to a folder that does not exist"));
+  EXPECT_EQ(error_message("data", ENOSPC, "data"),
+            "cannot make the data folder data: No space left on device");
+  EXPECT_THAT(error_message("data", EACCES, "data/log"), HasSubstr("data: Permission denied (data/log)"));
+  EXPECT_EQ(error_message("/data", EACCES, "/data"),
             "cannot make the data folder /data: Permission denied; --data names another");
-  EXPECT_THAT(trouble("data", EACCES, "data"), HasSubstr("/data: Permission denied")) << "wherever that is";
-  EXPECT_THAT(trouble("data", ENOTDIR, "data/log"), HasSubstr("data: it is no folder"));
-  EXPECT_EQ(trouble("data", EWOULDBLOCK, "data/log"), "another process works on this folder: data");
-  EXPECT_EQ(trouble("data", EWOULDBLOCK, "data/log/lock"),
+  EXPECT_THAT(error_message("data", EACCES, "data"), HasSubstr("/data: Permission denied"))
+      << "wherever that is";
+  EXPECT_THAT(error_message("data", ENOTDIR, "data/log"), HasSubstr("data: it is no folder"));
+  EXPECT_EQ(error_message("data", EWOULDBLOCK, "data/log"), "another process works on this folder: data");
+  EXPECT_EQ(error_message("data", EWOULDBLOCK, "data/log/lock"),
             "a process on another machine works on this folder: data");
-  EXPECT_THAT(trouble("data", ENOLCK, "data/log/lock"), HasSubstr("has no locks"));
+  EXPECT_THAT(error_message("data", ENOLCK, "data/log/lock"), HasSubstr("has no locks"));
 }
 
 }  // namespace

@@ -13,34 +13,34 @@ using ::testing::HasSubstr;
 
 constexpr std::uint64_t kMiB = 1024ULL * 1024;
 
-Space look(SpaceGauge& gauge, std::uint64_t free_mib) {
-  return gauge.look({.free_bytes = free_mib * kMiB, .size_bytes = 100'000 * kMiB});
+SpaceLevel update_gauge(SpaceGauge& gauge, std::uint64_t free_mib) {
+  return gauge.update({.free_bytes = free_mib * kMiB, .size_bytes = 100'000 * kMiB});
 }
 
 TEST(SpaceGauge, LevelWorsensImmediatelyAndImprovesWithHysteresis) {
   SpaceGauge gauge;
-  EXPECT_EQ(look(gauge, 256), Space::plenty);
-  EXPECT_EQ(look(gauge, 255), Space::scarce);
-  EXPECT_EQ(look(gauge, 300), Space::scarce);
-  EXPECT_EQ(look(gauge, 63), Space::little);
-  EXPECT_EQ(look(gauge, 95), Space::little);
-  EXPECT_EQ(look(gauge, 15), Space::none);
-  EXPECT_EQ(look(gauge, 96), Space::scarce);
-  EXPECT_EQ(look(gauge, 500), Space::plenty);
+  EXPECT_EQ(update_gauge(gauge, 256), SpaceLevel::ample);
+  EXPECT_EQ(update_gauge(gauge, 255), SpaceLevel::low);
+  EXPECT_EQ(update_gauge(gauge, 300), SpaceLevel::low);
+  EXPECT_EQ(update_gauge(gauge, 63), SpaceLevel::critical);
+  EXPECT_EQ(update_gauge(gauge, 95), SpaceLevel::critical);
+  EXPECT_EQ(update_gauge(gauge, 15), SpaceLevel::exhausted);
+  EXPECT_EQ(update_gauge(gauge, 96), SpaceLevel::low);
+  EXPECT_EQ(update_gauge(gauge, 500), SpaceLevel::ample);
 }
 
 TEST(SpaceGauge, ReservesAnEighthOfSmallDisk) {
   SpaceGauge gauge;
-  EXPECT_EQ(gauge.look({.free_bytes = 33 * kMiB, .size_bytes = 256 * kMiB}), Space::scarce);
-  EXPECT_EQ(gauge.look({.free_bytes = 31 * kMiB, .size_bytes = 256 * kMiB}), Space::little);
-  EXPECT_EQ(gauge.look({}), Space::plenty) << "of one without an end nothing";
+  EXPECT_EQ(gauge.update({.free_bytes = 33 * kMiB, .size_bytes = 256 * kMiB}), SpaceLevel::low);
+  EXPECT_EQ(gauge.update({.free_bytes = 31 * kMiB, .size_bytes = 256 * kMiB}), SpaceLevel::critical);
+  EXPECT_EQ(gauge.update({}), SpaceLevel::ample) << "of one without an end nothing";
 }
 
 // Provides the Raft core of node 1, which has just been elected leader of three voters with the vote of
 // node 2.
-class SpaceKeeperTest : public ::testing::Test {
+class DiskQuotaTest : public ::testing::Test {
  protected:
-  SpaceKeeperTest() {
+  DiskQuotaTest() {
     const raft::Configuration members{.voters = {member(1), member(2), member(3)}};
     raft::RecoveredLog log{.hard_state = {.term = raft::Term(1)},
                            .last = raft::Index(1),
@@ -48,57 +48,57 @@ class SpaceKeeperTest : public ::testing::Test {
                            .configurations = {{.index = raft::Index(1), .configuration = members}}};
     core_.emplace(raft::Config{.self = member(1), .seed = 1}, std::move(log), raft::Index(1));
     core_->campaign();
-    settle();
-    answer(raft::PreVoteResponse{.next_term = raft::Term(2), .granted = true});
-    settle();
-    answer(raft::VoteResponse{.granted = true});
+    persist_output();
+    receive_from_node_2(raft::PreVoteResponse{.next_term = raft::Term(2), .granted = true});
+    persist_output();
+    receive_from_node_2(raft::VoteResponse{.granted = true});
   }
-  void settle() {
+  void persist_output() {
     const raft::Output output = core_->take_output();
     if (output.store) {
       core_->persisted(output.store->number);
     }
   }
-  void answer(raft::MessageBody body) {
+  void receive_from_node_2(raft::MessageBody body) {
     core_->step({.from = member(2), .to = member(1), .term = core_->term(), .body = std::move(body)});
   }
 
   std::optional<raft::Core> core_;
-  SpaceKeeper keeper_;
+  DiskQuota quota_;
 };
 
-TEST_F(SpaceKeeperTest, RefusesWritesOnceMajorityLacksSpace) {
+TEST_F(DiskQuotaTest, RefusesWritesOnceMajorityLacksSpace) {
   ASSERT_EQ(core_->role(), raft::Role::leader);
-  EXPECT_EQ(keeper_.why_refused(*core_), "");
-  keeper_.saw({.room = Space::none, .what = "12 MiB are free"});
-  EXPECT_EQ(keeper_.why_refused(*core_), "") << "the others have some";
-  EXPECT_EQ(keeper_.trouble(), "12 MiB are free");
-  keeper_.heard(member(3), Space::little);
-  EXPECT_THAT(keeper_.why_refused(*core_), HasSubstr("The disks of nodes 1, 3 are full"));
-  EXPECT_EQ(keeper_.of_majority(*core_), Space::little);
-  keeper_.saw({.room = Space::scarce, .what = "200 MiB are free"});
-  EXPECT_EQ(keeper_.why_refused(*core_), "");
-  EXPECT_EQ(keeper_.trouble(), "");
+  EXPECT_EQ(quota_.rejection_message(*core_), "");
+  quota_.set_own_space({.level = SpaceLevel::exhausted, .description = "12 MiB are free"});
+  EXPECT_EQ(quota_.rejection_message(*core_), "") << "the others have some";
+  EXPECT_EQ(quota_.problem(), "12 MiB are free");
+  quota_.on_peer_report(member(3), SpaceLevel::critical);
+  EXPECT_THAT(quota_.rejection_message(*core_), HasSubstr("The disks of nodes 1, 3 are full"));
+  EXPECT_EQ(quota_.majority_level(*core_), SpaceLevel::critical);
+  quota_.set_own_space({.level = SpaceLevel::low, .description = "200 MiB are free"});
+  EXPECT_EQ(quota_.rejection_message(*core_), "");
+  EXPECT_EQ(quota_.problem(), "");
 }
 
-TEST_F(SpaceKeeperTest, NewLeaderUsesPreviousLeadersLevelUntilPeersReport) {
-  keeper_.saw({.room = Space::little, .what = "40 MiB are free"});
-  keeper_.heard(member(2), Space::plenty);
-  keeper_.told(Space::little);
-  keeper_.begins_to_lead();
-  EXPECT_NE(keeper_.why_refused(*core_), "") << "what it heard before it led is old";
-  keeper_.heard(member(2), Space::plenty);
-  keeper_.heard(member(3), Space::plenty);
-  EXPECT_EQ(keeper_.why_refused(*core_), "");
+TEST_F(DiskQuotaTest, NewLeaderUsesPreviousLeadersLevelUntilPeersReport) {
+  quota_.set_own_space({.level = SpaceLevel::critical, .description = "40 MiB are free"});
+  quota_.on_peer_report(member(2), SpaceLevel::ample);
+  quota_.set_majority_level(SpaceLevel::critical);
+  quota_.on_became_leader();
+  EXPECT_NE(quota_.rejection_message(*core_), "") << "what it heard before it led is old";
+  quota_.on_peer_report(member(2), SpaceLevel::ample);
+  quota_.on_peer_report(member(3), SpaceLevel::ample);
+  EXPECT_EQ(quota_.rejection_message(*core_), "");
 }
 
-TEST_F(SpaceKeeperTest, NewLeaderWithFreeSpaceAlsoUsesPreviousLeadersLevel) {
-  keeper_.told(Space::none);
-  keeper_.begins_to_lead();
-  EXPECT_THAT(keeper_.why_refused(*core_), HasSubstr("The disks of most nodes are full"));
-  keeper_.heard(member(2), Space::none);
-  keeper_.heard(member(3), Space::none);
-  EXPECT_THAT(keeper_.why_refused(*core_), HasSubstr("The disks of nodes 2, 3 are full"));
+TEST_F(DiskQuotaTest, NewLeaderWithFreeSpaceAlsoUsesPreviousLeadersLevel) {
+  quota_.set_majority_level(SpaceLevel::exhausted);
+  quota_.on_became_leader();
+  EXPECT_THAT(quota_.rejection_message(*core_), HasSubstr("The disks of most nodes are full"));
+  quota_.on_peer_report(member(2), SpaceLevel::exhausted);
+  quota_.on_peer_report(member(3), SpaceLevel::exhausted);
+  EXPECT_THAT(quota_.rejection_message(*core_), HasSubstr("The disks of nodes 2, 3 are full"));
 }
 
 }  // namespace

@@ -20,34 +20,37 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
 constexpr std::uint64_t kMiB = 1024ULL * 1024;
-constexpr std::uint64_t kPlenty_bytes = 900 * kMiB;
-constexpr std::uint64_t kLittle_bytes = 40 * kMiB;
+constexpr std::uint64_t kAmple_bytes = 900 * kMiB;
+constexpr std::uint64_t kCritical_bytes = 40 * kMiB;
 
 // The state file never shrinks, but new messages can reuse its free pages. These pages therefore count as
 // free space, unless the disk itself is nearly exhausted.
 TEST(FreeSpaceMonitorTest, CountsReusablePagesAsFreeSpace) {
   StallingDisk disk;
-  disk.set_free_bytes(kLittle_bytes);
+  disk.set_free_bytes(kCritical_bytes);
   std::atomic<std::uint64_t> reusable_bytes = 0;
-  std::atomic<Space> room = Space::plenty;
-  SpaceWatch watch(
-      disk, "data", [&] { return reusable_bytes.load(); }, [&](const SpaceSeen& seen) { room = seen.room; });
-  EXPECT_TRUE(wait_until([&] { return room == Space::little; }));
+  std::atomic<SpaceLevel> level = SpaceLevel::ample;
+  FreeSpaceMonitor monitor(
+      disk, "data", [&] { return reusable_bytes.load(); },
+      [&](const SpaceReport& report) { level = report.level; });
+  EXPECT_TRUE(wait_until([&] { return level == SpaceLevel::critical; }));
   reusable_bytes = 70 * kMiB;
-  EXPECT_TRUE(wait_until([&] { return room == Space::scarce; }));
-  disk.set_free_bytes(kLittle_bytes / 2);
-  EXPECT_TRUE(wait_until([&] { return room == Space::little; })) << "SQLite needs more than its own file";
-  EXPECT_EQ(watch.free_bytes(), kLittle_bytes / 2);
-  EXPECT_FALSE(watch.why_not(0) == std::nullopt);
-  disk.set_free_bytes(kPlenty_bytes);
-  EXPECT_TRUE(wait_until([&] { return !watch.why_not(800 * kMiB) && watch.why_not(840 * kMiB); }));
+  EXPECT_TRUE(wait_until([&] { return level == SpaceLevel::low; }));
+  disk.set_free_bytes(kCritical_bytes / 2);
+  EXPECT_TRUE(wait_until([&] { return level == SpaceLevel::critical; }))
+      << "SQLite needs more than its own file";
+  EXPECT_EQ(monitor.free_bytes(), kCritical_bytes / 2);
+  EXPECT_FALSE(monitor.check_free_space(0) == std::nullopt);
+  disk.set_free_bytes(kAmple_bytes);
+  EXPECT_TRUE(wait_until(
+      [&] { return !monitor.check_free_space(800 * kMiB) && monitor.check_free_space(840 * kMiB); }));
 }
 
 class FullDisk : public ::testing::Test {
  protected:
   FullDisk() {
     cluster_.use_stalling_disks();
-    set_free_bytes({1, 2, 3}, kPlenty_bytes);
+    set_free_bytes({1, 2, 3}, kAmple_bytes);
     cluster_.start_all();
     leader_ = cluster_.wait_for_leader();
     anna_ = cluster_.make_user(1, "anna");
@@ -58,23 +61,23 @@ class FullDisk : public ::testing::Test {
     }
   }
   // Writes more than fits into the log's preallocated segments, which hold 256 KiB each.
-  void write_much() {
+  void write_past_preallocated_segments() {
     for (int i = 0; i < 80; ++i) {
       const auto written =
-          cluster_.write_until_known(leader_, cluster_.message(anna_, anna_, std::string(16'000, 'x')));
+          cluster_.write_with_retries(leader_, cluster_.message(anna_, anna_, std::string(16'000, 'x')));
       ASSERT_TRUE(written && written->verdict == chat::Verdict::done);
     }
   }
   [[nodiscard]] bool is_full(std::uint32_t id) { return cluster_.node(id).status().is_disk_full; }
   // Returns true once the leader knows that every disk is full, so that it will not hand over, and all nodes
   // know that writes are refused.
-  [[nodiscard]] bool do_all_know_that_all_are_full() {
+  [[nodiscard]] bool do_all_report_full_disks() {
     const std::vector<std::uint32_t> ids = {1, 2, 3};
     return std::ranges::all_of(ids,
                                [&](std::uint32_t id) { return cluster_.node(id).status().are_disks_full; }) &&
            std::ranges::any_of(ids, [&](std::uint32_t id) {
              const NodeStatus status = cluster_.node(id).status();
-             return status.is_leader && std::ranges::all_of(status.nodes, &PeerView::is_disk_full);
+             return status.is_leader && std::ranges::all_of(status.nodes, &MemberStatus::is_disk_full);
            });
   }
 
@@ -85,22 +88,22 @@ class FullDisk : public ::testing::Test {
 
 TEST_F(FullDisk, LeaderHandsOverToNodeWithFreeSpace) {
   const std::uint32_t old = leader_;
-  set_free_bytes({old}, kLittle_bytes);
+  set_free_bytes({old}, kCritical_bytes);
   ASSERT_TRUE(wait_until([&] { return (leader_ = cluster_.wait_for_leader()) != old; }));
   EXPECT_TRUE(is_full(old));
   EXPECT_THAT(cluster_.node(old).status().trouble, HasSubstr("the disk is full: 40 MiB are free"));
   const auto written = cluster_.write(old, cluster_.message(anna_, anna_, "through the full one"));
   EXPECT_TRUE(written.has_value()) << written.error().message;
-  set_free_bytes({old}, kPlenty_bytes);
+  set_free_bytes({old}, kAmple_bytes);
   EXPECT_TRUE(wait_until([&] { return cluster_.node(old).status().trouble.empty(); }));
 }
 
 TEST_F(FullDisk, WhenAllDisksAreFullOnlyReadsAndDeletionsSucceed) {
-  const auto first = cluster_.write_until_known(1, cluster_.message(anna_, anna_, "first"));
+  const auto first = cluster_.write_with_retries(1, cluster_.message(anna_, anna_, "first"));
   ASSERT_TRUE(first.has_value());
-  cluster_.wait_until_equal();
-  set_free_bytes({1, 2, 3}, kLittle_bytes);
-  ASSERT_TRUE(wait_until([&] { return do_all_know_that_all_are_full(); }));
+  cluster_.wait_until_caught_up();
+  set_free_bytes({1, 2, 3}, kCritical_bytes);
+  ASSERT_TRUE(wait_until([&] { return do_all_report_full_disks(); }));
   for (const std::uint32_t id : {1U, 2U, 3U}) {
     EXPECT_FALSE(cluster_.node(id).status().writable) << id;
     const auto refused = cluster_.write(id, cluster_.message(anna_, anna_, "no"));
@@ -112,11 +115,11 @@ TEST_F(FullDisk, WhenAllDisksAreFullOnlyReadsAndDeletionsSucceed) {
     EXPECT_THAT(cluster_.inbox(id, ReadMode::linearizable, anna_), ElementsAre("first"));
   }
   const auto deleted = cluster_.write(2, chat::DeleteMessages{.request = cluster_.new_request(),
-                                                              .authority = {anna_.account, anna_.session},
+                                                              .principal = {anna_.account, anna_.session},
                                                               .message_ids = {first->message.id}});
   ASSERT_TRUE(deleted.has_value()) << deleted.error().message;
   EXPECT_EQ(deleted->verdict, chat::Verdict::done);
-  set_free_bytes({1, 2, 3}, kPlenty_bytes);
+  set_free_bytes({1, 2, 3}, kAmple_bytes);
   ASSERT_TRUE(
       wait_until([&] { return cluster_.write(3, cluster_.message(anna_, anna_, "second")).has_value(); }));
   EXPECT_THAT(cluster_.inbox(1, ReadMode::linearizable, anna_), ElementsAre("second"));
@@ -127,24 +130,24 @@ TEST_F(FullDisk, WhenAllDisksAreFullOnlyReadsAndDeletionsSucceed) {
 TEST_F(FullDisk, LogWritesResumeWhenSpaceIsFreed) {
   const std::uint32_t full = cluster_.other_than(leader_);
   set_free_bytes({full}, 0);
-  write_much();
+  write_past_preallocated_segments();
   ASSERT_TRUE(wait_until([&] { return is_full(full); }));
   const std::uint64_t last = cluster_.node(leader_).status().commit_index;
   EXPECT_LT(cluster_.node(full).status().applied_index, last);
-  set_free_bytes({full}, kPlenty_bytes);
+  set_free_bytes({full}, kAmple_bytes);
   EXPECT_TRUE(wait_until([&] { return cluster_.node(full).status().applied_index >= last; }));
 }
 
 TEST_F(FullDisk, ANodeThatWaitsForSpaceCanRestart) {
   const std::uint32_t full = cluster_.other_than(leader_);
   set_free_bytes({full}, 0);
-  write_much();
+  write_past_preallocated_segments();
   const std::uint64_t last = cluster_.node(leader_).status().commit_index;
   ASSERT_LT(cluster_.node(full).status().applied_index, last);
   cluster_.stop(full);  // This must not block on the log write that is waiting for space.
   cluster_.start(full);
   EXPECT_TRUE(wait_until([&] { return is_full(full); }));
-  set_free_bytes({full}, kPlenty_bytes);
+  set_free_bytes({full}, kAmple_bytes);
   EXPECT_TRUE(wait_until([&] { return cluster_.node(full).status().applied_index >= last; }));
 }
 

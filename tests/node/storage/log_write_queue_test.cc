@@ -13,15 +13,15 @@ namespace {
 
 constexpr std::uint64_t kSegment_bytes = 16'384;
 
-class LogJobsTest : public ::testing::Test {
+class LogWriteQueueTest : public ::testing::Test {
  protected:
-  LogJobsTest() {
+  LogWriteQueueTest() {
     EXPECT_TRUE(disk_.make_folder("data") && disk_.sync_folder("."));
     log_.emplace(std::move(wal::Log::open(disk_, "data/log", options_)->log));
-    jobs_.emplace(*log_);
+    queue_.emplace(*log_);
   }
 
-  raft::StorageBatch next() {
+  raft::StorageBatch next_batch() {
     const std::uint64_t number = ++last_;
     return {.number = number,
             .entries = {{.index = raft::Index(number),
@@ -39,63 +39,64 @@ class LogJobsTest : public ::testing::Test {
   // Submits `jobs` and runs the queue. Returns the number of the last batch that this run stored, or 0 if it
   // stored none.
   std::uint64_t run(std::vector<LogJob> jobs = {}) {
-    const auto stored = jobs_->run(std::move(jobs));
+    const auto stored = queue_->run(std::move(jobs));
     EXPECT_TRUE(stored.has_value()) << stored.error().describe();
     return stored && *stored ? **stored : 0;
   }
   // Stores batches until the disk is full. Returns the number of the first batch that is blocked.
-  std::uint64_t fill() {
+  std::uint64_t fill_disk() {
     disk_.set_capacity_bytes(10 * kSegment_bytes);
-    std::uint64_t waits = 0;
-    while (waits == 0 && last_ < 1'000) {
+    std::uint64_t blocked = 0;
+    while (blocked == 0 && last_ < 1'000) {
       std::vector<LogJob> jobs;
-      jobs.emplace_back(next());
+      jobs.emplace_back(next_batch());
       if (run(std::move(jobs)) == 0) {
-        waits = last_;
+        blocked = last_;
       }
     }
-    return waits;
+    return blocked;
   }
 
   sim::FaultyFileSystem disk_{1};
-  const wal::Options options_{.segment_size_bytes = kSegment_bytes, .seed = 1, .prepares_in_thread = false};
+  const wal::Options options_{
+      .segment_size_bytes = kSegment_bytes, .seed = 1, .preallocates_in_thread = false};
   std::optional<wal::Log> log_;
-  std::optional<LogJobs> jobs_;
+  std::optional<LogWriteQueue> queue_;
   std::uint64_t last_ = 0;
 };
 
-TEST_F(LogJobsTest, BlockedBatchesAreStoredOnceSpaceIsFreed) {
-  const std::uint64_t waits = fill();
-  ASSERT_GT(waits, 1U);
-  ASSERT_TRUE(jobs_->waits_for().has_value());
-  EXPECT_TRUE(jobs_->waits_for()->may_pass());
+TEST_F(LogWriteQueueTest, BlockedBatchesAreStoredOnceSpaceIsFreed) {
+  const std::uint64_t blocked = fill_disk();
+  ASSERT_GT(blocked, 1U);
+  ASSERT_TRUE(queue_->blocked_by().has_value());
+  EXPECT_TRUE(queue_->blocked_by()->is_transient());
   std::vector<LogJob> more;
-  more.emplace_back(next());
+  more.emplace_back(next_batch());
   EXPECT_EQ(run(std::move(more)), 0U);
   disk_.set_capacity_bytes(UINT64_MAX);
-  EXPECT_EQ(run(), waits + 1);
-  EXPECT_FALSE(jobs_->waits_for().has_value());
-  jobs_.reset();
+  EXPECT_EQ(run(), blocked + 1);
+  EXPECT_FALSE(queue_->blocked_by().has_value());
+  queue_.reset();
   log_.reset();
-  const auto again = wal::Log::open(disk_, "data/log", options_);
-  ASSERT_TRUE(again.has_value());
-  EXPECT_EQ(again->recovered.log.last, raft::Index(waits + 1)) << "each once";
+  const auto reopened = wal::Log::open(disk_, "data/log", options_);
+  ASSERT_TRUE(reopened.has_value());
+  EXPECT_EQ(reopened->recovered.log.last, raft::Index(blocked + 1)) << "each once";
 }
 
 // If a compaction had to wait behind the blocked batches, the log could never free space by itself.
-TEST_F(LogJobsTest, CompactionOvertakesBlockedBatchesAndFreesSpace) {
-  const std::uint64_t waits = fill();
-  ASSERT_GT(waits, 50U);
+TEST_F(LogWriteQueueTest, CompactionOvertakesBlockedBatchesAndFreesSpace) {
+  const std::uint64_t blocked = fill_disk();
+  ASSERT_GT(blocked, 50U);
   std::vector<LogJob> jobs;
   jobs.emplace_back(point(20));
-  jobs.emplace_back(next());
+  jobs.emplace_back(next_batch());
   jobs.emplace_back(point(50));
   EXPECT_EQ(run(std::move(jobs)), 0U);
-  EXPECT_TRUE(jobs_->has_covered());
-  while (jobs_->has_covered()) {
-    ASSERT_TRUE(jobs_->delete_covered());
+  EXPECT_TRUE(queue_->has_obsolete_segments());
+  while (queue_->has_obsolete_segments()) {
+    ASSERT_TRUE(queue_->delete_obsolete_segment());
   }
-  EXPECT_EQ(run(), waits + 1);
+  EXPECT_EQ(run(), blocked + 1);
   const auto entries = log_->read(raft::Index(51), 1);
   ASSERT_TRUE(entries && !entries->empty());
   EXPECT_EQ(entries->front().index, raft::Index(51));

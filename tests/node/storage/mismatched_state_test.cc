@@ -22,11 +22,11 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::StartsWith;
 
-constexpr std::chrono::milliseconds kReopenAfter{50};
+constexpr std::chrono::milliseconds kReopenDelay{50};
 
 // Opens and closes the state, which moves the contents of SQLite's WAL into the database file. That file can
 // then be copied alone.
-void gather_into_one_file(const std::string& path) {
+void checkpoint_state(const std::string& path) {
   const auto opened = chat::StateMachine::open({.path = path, .vfs = {}});
   ASSERT_TRUE(opened.has_value()) << opened.error().what;
 }
@@ -37,13 +37,13 @@ void make_state(const std::string& path, const base::ClusterId& cluster_id, std:
     const auto made = chat::StateMachine::open({.path = path, .vfs = {}});
     ASSERT_TRUE(made.has_value()) << made.error().what;
     chat::StateMachine& state = **made;
-    ASSERT_TRUE(state.apply_founding(base::Position(1), cluster_id, std::string(32, 's')));
+    ASSERT_TRUE(state.apply_bootstrap(base::Position(1), cluster_id, std::string(32, 's')));
     for (std::uint64_t position = 2; position <= applied; ++position) {
-      ASSERT_TRUE(state.apply_nothing(base::Position(position)));
+      ASSERT_TRUE(state.apply_no_op(base::Position(position)));
     }
     ASSERT_TRUE(state.commit());
   }
-  gather_into_one_file(path);
+  checkpoint_state(path);
 }
 
 class WrongState : public ::testing::Test {
@@ -56,28 +56,28 @@ class WrongState : public ::testing::Test {
     cluster_id_ = cluster_.node(1).status().cluster_id;
   }
   void send(const std::string& body) {
-    const auto sent = cluster_.write_until_known(1, cluster_.message(anna_, anna_, body));
+    const auto sent = cluster_.write_with_retries(1, cluster_.message(anna_, anna_, body));
     ASSERT_TRUE(sent && sent->verdict == chat::Verdict::done);
   }
   [[nodiscard]] std::string state() const { return cluster_.folder(1) + "/state.db"; }
   [[nodiscard]] std::vector<std::string> inbox() { return cluster_.inbox(1, ReadMode::linearizable, anna_); }
   // Writes the state of a separate cluster to `to`. It has the account "stranger", and a higher position than
   // this cluster has after SetUp().
-  void make_strangers_state(const std::string& to) {
+  void make_foreign_state(const std::string& to) {
     TestCluster other(1);
     other.start_all();
     static_cast<void>(other.wait_for_leader());
     const TestUser stranger = other.make_user(1, "stranger");
     for (int i = 0; i < 20; ++i) {
-      ASSERT_TRUE(other.write_until_known(1, other.message(stranger, stranger, "theirs")));
+      ASSERT_TRUE(other.write_with_retries(1, other.message(stranger, stranger, "theirs")));
     }
     other.stop(1);
-    gather_into_one_file(other.folder(1) + "/state.db");
+    checkpoint_state(other.folder(1) + "/state.db");
     fs::copy_file(other.folder(1) + "/state.db", to, fs::copy_options::overwrite_existing);
   }
-  void stop_and_take_state_away() {
+  void stop_and_remove_state() {
     cluster_.stop(1);
-    gather_into_one_file(state());
+    checkpoint_state(state());
     remove_state();
   }
   void remove_state() const {
@@ -89,14 +89,14 @@ class WrongState : public ::testing::Test {
   }
   // Restarts the node with a state of an unsupported version, so that the node keeps retrying to open it.
   void start_with_a_state_that_cannot_be_opened() {
-    stop_and_take_state_away();
+    stop_and_remove_state();
     SQLite::Database(state(), SQLite::OPEN_READWRITE | SQLite::OPEN_CREATE).exec("PRAGMA user_version = 999");
     cluster_.start(1);
     ASSERT_TRUE(wait_until([&] { return !trouble().empty(); }));
   }
   [[nodiscard]] std::string trouble() { return cluster_.node(1).status().trouble; }
-  [[nodiscard]] bool comes_to_say(const std::string& what) {
-    return wait_until([&] { return trouble().find(what) != std::string::npos; });
+  [[nodiscard]] bool wait_for_status_text(const std::string& text) {
+    return wait_until([&] { return trouble().find(text) != std::string::npos; });
   }
   [[nodiscard]] std::vector<std::string> files() const {
     std::vector<std::string> names;
@@ -105,7 +105,7 @@ class WrongState : public ::testing::Test {
     }
     return names;
   }
-  void expect_not_read() {
+  void expect_reads_fail() {
     for (const ReadMode mode : {ReadMode::stale, ReadMode::linearizable}) {
       const auto read =
           cluster_.read(1, mode, [](chat::Reader&) { ADD_FAILURE() << "read as if it were ours"; });
@@ -113,7 +113,7 @@ class WrongState : public ::testing::Test {
       EXPECT_TRUE(is_state_broken(read.error())) << read.error().reason;
     }
   }
-  void expect_no_stranger() {
+  void expect_own_accounts_only() {
     const auto done = cluster_.read(1, ReadMode::linearizable, [](chat::Reader& reader) {
       EXPECT_FALSE(reader.account("stranger").has_value());
       EXPECT_TRUE(reader.account("anna").has_value());
@@ -121,51 +121,52 @@ class WrongState : public ::testing::Test {
     EXPECT_TRUE(done.has_value()) << done.error().message;
   }
 
-  TestCluster cluster_{1, [](ReplicaOptions& options) { options.limits.apply.reopen_after = kReopenAfter; }};
+  TestCluster cluster_{
+      1, [](ReplicaOptions& options) { options.limits.apply.first_reopen_delay = kReopenDelay; }};
   TestUser anna_;
   base::ClusterId cluster_id_;
-  TemporaryFolder elsewhere_;
+  TemporaryFolder other_folder_;
 };
 
 TEST_F(WrongState, AtStartupForeignStateIsSetAsideAndRebuilt) {
-  const std::string strangers = elsewhere_.path() + "/strangers.db";
-  ASSERT_NO_FATAL_FAILURE(make_strangers_state(strangers));
-  stop_and_take_state_away();
-  fs::copy_file(strangers, state());
+  const std::string foreign = other_folder_.path() + "/strangers.db";
+  ASSERT_NO_FATAL_FAILURE(make_foreign_state(foreign));
+  stop_and_remove_state();
+  fs::copy_file(foreign, state());
   cluster_.start(1);
   EXPECT_THAT(inbox(), ElementsAre("ours"));
-  expect_no_stranger();
+  expect_own_accounts_only();
   EXPECT_TRUE(wait_until([&] { return trouble().empty(); })) << trouble();
   EXPECT_THAT(files(), Contains("state.db.of-another-cluster-0"));
   // Repeat the test, now with this cluster's log ahead of the foreign state.
   for (int i = 0; i < 40; ++i) {
     send("more");
   }
-  stop_and_take_state_away();
-  fs::copy_file(strangers, state());
+  stop_and_remove_state();
+  fs::copy_file(foreign, state());
   cluster_.start(1);
   EXPECT_EQ(inbox().size(), 41U);
-  expect_no_stranger();
+  expect_own_accounts_only();
   EXPECT_THAT(files(), Contains("state.db.of-another-cluster-0"));
   EXPECT_THAT(files(), Contains("state.db.of-another-cluster-1"));
   cluster_.stop(1);
-  const auto kept = chat::StateMachine::open({.path = state() + ".of-another-cluster-0", .vfs = {}});
-  ASSERT_TRUE(kept.has_value()) << kept.error().what;
-  EXPECT_NE((*kept)->cluster_id(), cluster_id_);
+  const auto set_aside = chat::StateMachine::open({.path = state() + ".of-another-cluster-0", .vfs = {}});
+  ASSERT_TRUE(set_aside.has_value()) << set_aside.error().what;
+  EXPECT_NE((*set_aside)->cluster_id(), cluster_id_);
 }
 
 TEST_F(WrongState, RunningNodeRejectsStateOfAnotherCluster) {
-  const std::string strangers = cluster_.folder(1) + "/state.db.strangers";
-  ASSERT_NO_FATAL_FAILURE(make_strangers_state(strangers));
+  const std::string foreign = cluster_.folder(1) + "/state.db.strangers";
+  ASSERT_NO_FATAL_FAILURE(make_foreign_state(foreign));
   ASSERT_NO_FATAL_FAILURE(start_with_a_state_that_cannot_be_opened());
-  fs::rename(strangers, state());
-  ASSERT_TRUE(comes_to_say("another cluster")) << trouble();
-  expect_not_read();
+  fs::rename(foreign, state());
+  ASSERT_TRUE(wait_for_status_text("another cluster")) << trouble();
+  expect_reads_fail();
   EXPECT_THAT(files(), Contains("state.db")) << "an open database is not renamed";
   remove_state();
   ASSERT_TRUE(wait_until([&] { return trouble().empty(); })) << trouble();
   EXPECT_THAT(inbox(), ElementsAre("ours"));
-  expect_no_stranger();
+  expect_own_accounts_only();
 }
 
 TEST_F(WrongState, RunningNodeRejectsStateAheadOfLog) {
@@ -173,31 +174,31 @@ TEST_F(WrongState, RunningNodeRejectsStateAheadOfLog) {
   ASSERT_NO_FATAL_FAILURE(make_state(ahead, cluster_id_, 10'000));
   ASSERT_NO_FATAL_FAILURE(start_with_a_state_that_cannot_be_opened());
   fs::rename(ahead, state());
-  ASSERT_TRUE(comes_to_say("has applied entry 10000")) << trouble();
-  expect_not_read();
+  ASSERT_TRUE(wait_for_status_text("has applied entry 10000")) << trouble();
+  expect_reads_fail();
   remove_state();
   ASSERT_TRUE(wait_until([&] { return trouble().empty(); })) << trouble();
   EXPECT_THAT(inbox(), ElementsAre("ours"));
 }
 
 TEST_F(WrongState, StateAheadOfLogPreventsStartup) {
-  stop_and_take_state_away();
+  stop_and_remove_state();
   ASSERT_NO_FATAL_FAILURE(make_state(state(), cluster_id_, 10'000));
   const auto files = wal::make_posix_file_system();
-  const auto opened = open_folder(*files, cluster_.folder(1), {.segment_size_bytes = 256UL * 1024}, {},
-                                  {base::NodeId(1), {}});
+  const auto opened = open_data_folder(*files, cluster_.folder(1), {.segment_size_bytes = 256UL * 1024}, {},
+                                       {base::NodeId(1), {}});
   ASSERT_FALSE(opened.has_value());
   EXPECT_THAT(opened.error(), HasSubstr("do not belong together"));
 }
 
 TEST_F(WrongState, OldCopyCatchesUpFromLog) {
   cluster_.stop(1);
-  gather_into_one_file(state());
+  checkpoint_state(state());
   const std::string old_copy = cluster_.folder(1) + "/state.db.old-copy";
   fs::copy_file(state(), old_copy);
   cluster_.start(1);
   send("since then");
-  stop_and_take_state_away();
+  stop_and_remove_state();
   fs::copy_file(old_copy, state());
   cluster_.start(1);
   EXPECT_THAT(inbox(), ElementsAre("ours", "since then"));
@@ -209,7 +210,7 @@ TEST_F(WrongState, OldCopyCatchesUpFromLog) {
 }
 
 TEST_F(WrongState, EmptyStateMatchesAnyLog) {
-  stop_and_take_state_away();
+  stop_and_remove_state();
   ASSERT_TRUE(chat::StateMachine::open({.path = state(), .vfs = {}}));
   cluster_.start(1);
   EXPECT_THAT(inbox(), ElementsAre("ours"));

@@ -89,28 +89,28 @@ int shim_open(sqlite3_vfs* vfs, const char* name, sqlite3_file* file, int flags,
   if (code != SQLITE_OK) {
     return code;
   }
-  ShimFile* own = shim(file);
-  own->is_full = &state->is_full;
-  own->methods = {.iVersion = 2,
-                  .xClose = shim_close,
-                  .xRead = shim_read,
-                  .xWrite = shim_write,
-                  .xTruncate = shim_truncate,
-                  .xSync = shim_sync,
-                  .xFileSize = shim_size,
-                  .xLock = shim_lock,
-                  .xUnlock = shim_unlock,
-                  .xCheckReservedLock = shim_reserved,
-                  .xFileControl = shim_control,
-                  .xSectorSize = shim_sector,
-                  .xDeviceCharacteristics = shim_device,
-                  .xShmMap = shim_map,
-                  .xShmLock = shim_shm_lock,
-                  .xShmBarrier = shim_barrier,
-                  .xShmUnmap = shim_unmap,
-                  .xFetch = nullptr,
-                  .xUnfetch = nullptr};
-  file->pMethods = &own->methods;
+  ShimFile* wrapper = shim(file);
+  wrapper->is_full = &state->is_full;
+  wrapper->methods = {.iVersion = 2,
+                      .xClose = shim_close,
+                      .xRead = shim_read,
+                      .xWrite = shim_write,
+                      .xTruncate = shim_truncate,
+                      .xSync = shim_sync,
+                      .xFileSize = shim_size,
+                      .xLock = shim_lock,
+                      .xUnlock = shim_unlock,
+                      .xCheckReservedLock = shim_reserved,
+                      .xFileControl = shim_control,
+                      .xSectorSize = shim_sector,
+                      .xDeviceCharacteristics = shim_device,
+                      .xShmMap = shim_map,
+                      .xShmLock = shim_shm_lock,
+                      .xShmBarrier = shim_barrier,
+                      .xShmUnmap = shim_unmap,
+                      .xFetch = nullptr,
+                      .xUnfetch = nullptr};
+  file->pMethods = &wrapper->methods;
   return SQLITE_OK;
 }
 

@@ -16,34 +16,34 @@ inline raft::Member member(std::uint32_t id, std::uint64_t incarnation = 0) {
 
 class FakeLog final : public OrderedLog {
  public:
-  [[nodiscard]] std::expected<LogPlace, ProposeRefusal> propose(base::Payload entry) override {
+  [[nodiscard]] std::expected<EntryId, ProposeRefusal> propose(base::Payload entry) override {
     if (refusal) {
       return std::unexpected(*refusal);
     }
-    if (!now.is_leader) {
+    if (!current_status.is_leader) {
       return std::unexpected(ProposeRefusal::not_leader);
     }
-    now.last = now.last.next();
-    entries.push_back({now.last, now.term, raft::EntryKind::command, std::move(entry)});
-    return LogPlace{now.last, now.term};
+    current_status.last = current_status.last.next();
+    entries.push_back({current_status.last, current_status.term, raft::EntryKind::command, std::move(entry)});
+    return EntryId{current_status.last, current_status.term};
   }
-  void barrier(std::uint64_t barrier_id) override { barriers.push_back(barrier_id); }
-  void applied(base::Position) override {}
-  void may_lead(bool) override {}
-  [[nodiscard]] LogStatus status() const override { return now; }
+  void request_read_barrier(std::uint64_t barrier_id) override { barriers.push_back(barrier_id); }
+  void on_applied(base::Position) override {}
+  void set_may_lead(bool) override {}
+  [[nodiscard]] LogStatus status() const override { return current_status; }
 
   void lead(std::uint32_t self, std::uint64_t term) {
-    now.is_leader = true;
-    now.term = raft::Term(term);
-    now.leader = member(self);
+    current_status.is_leader = true;
+    current_status.term = raft::Term(term);
+    current_status.leader = member(self);
   }
   void follow(std::optional<raft::Member> leader, std::uint64_t term) {
-    now.is_leader = false;
-    now.term = raft::Term(term);
-    now.leader = leader;
+    current_status.is_leader = false;
+    current_status.term = raft::Term(term);
+    current_status.leader = leader;
   }
 
-  LogStatus now;
+  LogStatus current_status;
   std::optional<ProposeRefusal> refusal;  // If set, every proposal fails with this reason.
   std::vector<raft::Entry> entries;
   std::vector<std::uint64_t> barriers;

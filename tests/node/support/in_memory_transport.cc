@@ -10,7 +10,7 @@
 namespace parley::node {
 namespace {
 
-constexpr std::chrono::milliseconds kRedial{50};
+constexpr std::chrono::milliseconds kRedialInterval{50};
 constexpr std::size_t kMaxQueuedPackets = 16'384;
 
 SteadyTime steady_now() { return std::chrono::steady_clock::now(); }
@@ -75,9 +75,9 @@ void InMemoryNetwork::cut_one_way(base::NodeId from, base::NodeId to) {
   cut_.emplace(from, to);
 }
 
-void InMemoryNetwork::cut(base::NodeId one, base::NodeId other) {
-  cut_one_way(one, other);
-  cut_one_way(other, one);
+void InMemoryNetwork::cut(base::NodeId first, base::NodeId second) {
+  cut_one_way(first, second);
+  cut_one_way(second, first);
 }
 
 void InMemoryNetwork::isolate(base::NodeId node) {
@@ -171,17 +171,17 @@ void InMemoryTransport::set_hello(Hello hello) {
 void InMemoryTransport::set_peers(std::vector<PeerAddresses> peers) {
   const std::scoped_lock lock(mutex_);
   peers_ = std::move(peers);
-  std::erase_if(links_, [&](const auto& item) { return !is_named(item.first, item.second.to); });
+  std::erase_if(links_, [&](const auto& item) { return !is_configured_peer(item.first, item.second.to); });
 }
 
-bool InMemoryTransport::leads_to(const PeerAddresses& peer, const EndpointPtr& endpoint) const {
+bool InMemoryTransport::has_address_of(const PeerAddresses& peer, const EndpointPtr& endpoint) const {
   return std::ranges::any_of(peer.addresses,
                              [&](const std::string& address) { return network_.find(address) == endpoint; });
 }
 
-bool InMemoryTransport::is_named(base::NodeId id, const EndpointPtr& endpoint) const {
+bool InMemoryTransport::is_configured_peer(base::NodeId id, const EndpointPtr& endpoint) const {
   return std::ranges::any_of(peers_, [&](const PeerAddresses& peer) {
-    return peer.id == id || (peer.id.is_none() && leads_to(peer, endpoint));
+    return peer.id == id || (peer.id.is_none() && has_address_of(peer, endpoint));
   });
 }
 
@@ -189,7 +189,7 @@ bool InMemoryTransport::is_linked(const PeerAddresses& peer) const {
   if (!peer.id.is_none()) {
     return links_.contains(peer.id);
   }
-  return std::ranges::any_of(links_, [&](const auto& item) { return leads_to(peer, item.second.to); });
+  return std::ranges::any_of(links_, [&](const auto& item) { return has_address_of(peer, item.second.to); });
 }
 
 bool InMemoryTransport::send(base::NodeId to, PeerMessage message) {
@@ -207,23 +207,23 @@ bool InMemoryTransport::send(base::NodeId to, PeerMessage message) {
 }
 
 void InMemoryTransport::run() {
-  name_this_thread("transport");
+  set_thread_name("transport");
   while (!self_->is_closed()) {
-    auto packets = self_->pop_until(steady_now() + kRedial);
+    auto packets = self_->pop_until(steady_now() + kRedialInterval);
     if (self_->is_closed()) {
       return;
     }
     for (InMemoryPacket& packet : packets) {
-      take(packet);
+      handle_packet(packet);
     }
-    notice_closed();
+    drop_closed_links();
     dial(steady_now());
   }
 }
 
 // Drops the links to nodes that have stopped. While the network is cut, the link stays up, because a real
 // sender would not receive the connection reset either.
-void InMemoryTransport::notice_closed() {
+void InMemoryTransport::drop_closed_links() {
   std::vector<EndpointPtr> closed;
   {
     const std::scoped_lock lock(mutex_);
@@ -248,7 +248,7 @@ void InMemoryTransport::dial(SteadyTime now) {
     if (now < dial.next_at) {
       continue;
     }
-    dial.next_at = now + kRedial;
+    dial.next_at = now + kRedialInterval;
     const std::string& address = peer.addresses[dial.next_address++ % peer.addresses.size()];
     if (const EndpointPtr endpoint = network_.find(address); endpoint && endpoint != self_) {
       static_cast<void>(
@@ -257,12 +257,12 @@ void InMemoryTransport::dial(SteadyTime now) {
   }
 }
 
-void InMemoryTransport::break_links(const EndpointPtr& with, LinkLoss why) {
+void InMemoryTransport::break_links(const EndpointPtr& endpoint, LinkLoss cause) {
   std::vector<raft::Member> broken;
   {
     const std::scoped_lock lock(mutex_);
     std::erase_if(links_, [&](const auto& item) {
-      if (item.second.to != with) {
+      if (item.second.to != endpoint) {
         return false;
       }
       broken.push_back(item.second.peer);
@@ -270,11 +270,11 @@ void InMemoryTransport::break_links(const EndpointPtr& with, LinkLoss why) {
     });
   }
   for (const raft::Member& peer : broken) {
-    handler_->on_link_down(peer, why);
+    handler_->on_link_down(peer, cause);
   }
 }
 
-void InMemoryTransport::take(InMemoryPacket& packet) {
+void InMemoryTransport::handle_packet(InMemoryPacket& packet) {
   switch (packet.kind) {
     case PacketKind::dial: {
       if (auto admitted = handler_->on_hello(packet.hello); !admitted) {
@@ -282,7 +282,7 @@ void InMemoryTransport::take(InMemoryPacket& packet) {
             packet.from, {.kind = PacketKind::refuse, .from = {}, .hello = {}, .bytes = admitted.error()}));
         return;
       }
-      admitted_[packet.from] = {.member = packet.hello.self, .process = packet.hello.process};
+      admitted_[packet.from] = {.member = packet.hello.self, .process_run_id = packet.hello.process_run_id};
       const std::scoped_lock lock(mutex_);
       static_cast<void>(
           deliver(packet.from, {.kind = PacketKind::accept, .from = {}, .hello = hello_, .bytes = {}}));
@@ -294,23 +294,23 @@ void InMemoryTransport::take(InMemoryPacket& packet) {
       }
       {
         const std::scoped_lock lock(mutex_);
-        if (!is_named(packet.hello.self.id, packet.from) || links_.contains(packet.hello.self.id)) {
+        if (!is_configured_peer(packet.hello.self.id, packet.from) || links_.contains(packet.hello.self.id)) {
           return;
         }
         links_[packet.hello.self.id] = {packet.from, packet.hello.self};
       }
-      handler_->on_link_up({.member = packet.hello.self, .process = packet.hello.process});
+      handler_->on_link_up({.member = packet.hello.self, .process_run_id = packet.hello.process_run_id});
       return;
     }
     case PacketKind::refuse: {
-      base::NodeId by = packet.from->id();
+      base::NodeId refused_by = packet.from->id();
       {
         const std::scoped_lock lock(mutex_);
-        if (std::ranges::find(peers_, by, &PeerAddresses::id) == peers_.end()) {
-          by = {};  // The peer was dialled without an id.
+        if (std::ranges::find(peers_, refused_by, &PeerAddresses::id) == peers_.end()) {
+          refused_by = {};  // The peer was dialled without an id.
         }
       }
-      handler_->on_refused(by, packet.bytes);
+      handler_->on_refused(refused_by, packet.bytes);
       return;
     }
     case PacketKind::hello:

@@ -26,7 +26,7 @@ class InMemoryNetwork {
  public:
   // Silently drops everything that `from` sends to `to`. The connections stay open.
   void cut_one_way(base::NodeId from, base::NodeId to);
-  void cut(base::NodeId one, base::NodeId other);
+  void cut(base::NodeId first, base::NodeId second);
   // Cuts `node` off from all other nodes, in both directions.
   void isolate(base::NodeId node);
   void heal();
@@ -74,14 +74,14 @@ class InMemoryTransport final : public Transport {
   };
 
   // The next three methods require mutex_ to be held.
-  [[nodiscard]] bool leads_to(const PeerAddresses& peer, const EndpointPtr& endpoint) const;
-  [[nodiscard]] bool is_named(base::NodeId id, const EndpointPtr& endpoint) const;
+  [[nodiscard]] bool has_address_of(const PeerAddresses& peer, const EndpointPtr& endpoint) const;
+  [[nodiscard]] bool is_configured_peer(base::NodeId id, const EndpointPtr& endpoint) const;
   [[nodiscard]] bool is_linked(const PeerAddresses& peer) const;
   void run();
-  void notice_closed();
+  void drop_closed_links();
   void dial(std::chrono::steady_clock::time_point now);
-  void break_links(const EndpointPtr& with, LinkLoss why);
-  void take(struct InMemoryPacket& packet);
+  void break_links(const EndpointPtr& endpoint, LinkLoss cause);
+  void handle_packet(struct InMemoryPacket& packet);
   [[nodiscard]] bool deliver(const EndpointPtr& to, struct InMemoryPacket packet) const;
 
   InMemoryNetwork& network_;
@@ -97,7 +97,7 @@ class InMemoryTransport final : public Transport {
   // Only the transport's thread uses dials_ and admitted_.
   // The key of dials_ is the peer's id, plus its first address if the peer has no id.
   std::map<std::pair<base::NodeId, std::string>, Dial> dials_;
-  std::map<EndpointPtr, Speaker> admitted_;
+  std::map<EndpointPtr, PeerIdentity> admitted_;
   std::jthread thread_;
 };
 

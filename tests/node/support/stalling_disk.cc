@@ -19,12 +19,12 @@ class StallingFile final : public wal::File {
   }
   [[nodiscard]] wal::DiskResult<std::uint64_t> size_bytes() override { return real_->size_bytes(); }
   [[nodiscard]] wal::DiskResult<void> sync_data() override {
-    if (!disk_.may_sync()) {
+    if (!disk_.wait_before_sync()) {
       return std::unexpected(wal::DiskError{.operation = "fdatasync", .path = path_, .errno_value = EIO});
     }
     auto synced = real_->sync_data();
     if (synced) {
-      disk_.has_synced();
+      disk_.count_sync();
     }
     return synced;
   }
@@ -53,7 +53,7 @@ void StallingDisk::fail_syncs() {
   changed_.notify_all();
 }
 
-bool StallingDisk::may_sync() {
+bool StallingDisk::wait_before_sync() {
   std::unique_lock lock(mutex_);
   changed_.wait(lock, [this] { return !is_stalled_ || is_failing_; });
   return !is_failing_;
@@ -85,12 +85,12 @@ wal::DiskResult<void> StallingDisk::sync_folder(const std::string& path) { retur
 wal::DiskResult<std::vector<std::string>> StallingDisk::list(const std::string& path) {
   return real_->list(path);
 }
-wal::DiskResult<wal::DiskRoom> StallingDisk::room(const std::string& path) {
+wal::DiskResult<wal::DiskSpace> StallingDisk::disk_space(const std::string& path) {
   constexpr std::uint64_t kSize_bytes = 1024ULL * 1024 * 1024;
   const std::uint64_t free_bytes = free_bytes_;
   return free_bytes == UINT64_MAX
-             ? real_->room(path)
-             : wal::DiskResult<wal::DiskRoom>({.free_bytes = free_bytes, .size_bytes = kSize_bytes});
+             ? real_->disk_space(path)
+             : wal::DiskResult<wal::DiskSpace>({.free_bytes = free_bytes, .size_bytes = kSize_bytes});
 }
 
 }  // namespace parley::node::testing

@@ -23,7 +23,7 @@ class StallingDisk final : public wal::FileSystem {
   // Makes the disk report a size of 1 GiB, of which `free_bytes` are free. Writes are not actually limited.
   void set_free_bytes(std::uint64_t free_bytes) { free_bytes_ = free_bytes; }
   // Returns the number of file syncs that have succeeded.
-  [[nodiscard]] std::uint64_t syncs() const { return syncs_; }
+  [[nodiscard]] std::uint64_t sync_count() const { return sync_count_; }
 
   // The wal::FileSystem interface.
   [[nodiscard]] wal::DiskResult<std::unique_ptr<wal::FolderLock>> lock_folder(
@@ -35,12 +35,12 @@ class StallingDisk final : public wal::FileSystem {
   [[nodiscard]] wal::DiskResult<void> make_folder(const std::string& path) override;
   [[nodiscard]] wal::DiskResult<void> sync_folder(const std::string& path) override;
   [[nodiscard]] wal::DiskResult<std::vector<std::string>> list(const std::string& path) override;
-  [[nodiscard]] wal::DiskResult<wal::DiskRoom> room(const std::string& path) override;
+  [[nodiscard]] wal::DiskResult<wal::DiskSpace> disk_space(const std::string& path) override;
 
   // A file calls this before each sync. Blocks while the disk is stalled. Returns false if the sync must
   // fail.
-  [[nodiscard]] bool may_sync();
-  void has_synced() { ++syncs_; }
+  [[nodiscard]] bool wait_before_sync();
+  void count_sync() { ++sync_count_; }
 
  private:
   std::unique_ptr<wal::FileSystem> real_ = wal::make_posix_file_system();
@@ -48,7 +48,7 @@ class StallingDisk final : public wal::FileSystem {
   std::condition_variable changed_;
   bool is_stalled_ = false;
   bool is_failing_ = false;
-  std::atomic<std::uint64_t> syncs_{0};
+  std::atomic<std::uint64_t> sync_count_{0};
   std::atomic<std::uint64_t> free_bytes_{UINT64_MAX};
 };
 

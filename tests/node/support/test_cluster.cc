@@ -34,15 +34,15 @@ TemporaryFolder::~TemporaryFolder() {
   std::filesystem::remove_all(path_, ignored);
 }
 
-chat::SessionHash session_of(std::uint64_t number) {
+chat::SessionHash make_session_hash(std::uint64_t number) {
   chat::SessionHash hash;
   std::memcpy(hash.bytes.data(), &number, sizeof number);
   hash.bytes.back() = 1;
   return hash;
 }
 
-TestCluster::TestCluster(std::uint32_t size, Adjust adjust)
-    : size_(size), adjust_(std::move(adjust)), files_(wal::make_posix_file_system()) {}
+TestCluster::TestCluster(std::uint32_t size, CustomizeOptions customize)
+    : size_(size), customize_(std::move(customize)), files_(wal::make_posix_file_system()) {}
 
 TestCluster::~TestCluster() {
   // A failed test may have left a disk stalled. Release it, because a blocked disk thread cannot be joined.
@@ -57,7 +57,7 @@ TestCluster::~TestCluster() {
 std::string TestCluster::folder(std::uint32_t id) const { return folder_.path() + "/" + std::to_string(id); }
 
 std::string TestCluster::address(std::uint32_t id) const {
-  return "node" + std::to_string(id) + ":" + std::to_string(7701 + address_round_);
+  return "node" + std::to_string(id) + ":" + std::to_string(7701 + address_generation_);
 }
 
 std::vector<ListedNode> TestCluster::list() const {
@@ -68,7 +68,7 @@ std::vector<ListedNode> TestCluster::list() const {
   return list;
 }
 
-void TestCluster::move_all_addresses() { ++address_round_; }
+void TestCluster::change_all_addresses() { ++address_generation_; }
 
 void TestCluster::use_stalling_disks() {
   for (std::uint32_t id = 1; id <= size_; ++id) {
@@ -80,15 +80,15 @@ void TestCluster::start(std::uint32_t id) {
   ReplicaOptions options;
   options.id = base::NodeId(id);
   options.data_folder = folder(id);
-  options.founders = lists_.contains(id) ? lists_.at(id) : list();
+  options.cluster_list = cluster_lists_.contains(id) ? cluster_lists_.at(id) : list();
   options.peer_address = address(id);
   options.client_address = "client" + std::to_string(id) + ":7700";
   options.http_address = "http" + std::to_string(id) + ":8080";
   options.log.segment_size_bytes = 256UL * 1024;
   // On a busy test machine an election can take long. Requests wait for it, so that tests need not retry.
-  options.limits.no_leader_answer = std::chrono::seconds(20);
-  if (adjust_) {
-    adjust_(options);
+  options.limits.no_leader_timeout = std::chrono::seconds(20);
+  if (customize_) {
+    customize_(options);
   }
   Node node;
   node.transport = std::make_unique<InMemoryTransport>(network_, address(id));
@@ -150,7 +150,7 @@ std::uint32_t TestCluster::other_than(std::uint32_t id) const {
   return 0;
 }
 
-void TestCluster::wait_until_equal() {
+void TestCluster::wait_until_caught_up() {
   // A linearizable read succeeds only after the node has applied all previously acknowledged writes.
   for (auto& [id, node] : nodes_) {
     EXPECT_TRUE(wait_until([&] {
@@ -168,11 +168,11 @@ WriteResult TestCluster::write(std::uint32_t id, chat::Command command, std::chr
   return future.get();
 }
 
-WriteResult TestCluster::write_until_known(std::uint32_t id, const chat::Command& command) {
+WriteResult TestCluster::write_with_retries(std::uint32_t id, const chat::Command& command) {
   WriteResult result = std::unexpected(base::Error{});
   EXPECT_TRUE(wait_until([&] {
-    const std::uint32_t at = is_running(id) ? id : nodes_.begin()->first;
-    result = write(at, command);
+    const std::uint32_t target = is_running(id) ? id : nodes_.begin()->first;
+    result = write(target, command);
     if (result) {
       return true;
     }
@@ -208,10 +208,10 @@ chat::RequestKey TestCluster::new_request() {
   return {.id = base::make_request_id(unix_ms(), random), .content_digest = number};
 }
 
-TestUser TestCluster::make_user(std::uint32_t through, const std::string& name) {
-  const chat::SessionHash session = session_of(next_random_++);
-  const auto result = write_until_known(
-      through,
+TestUser TestCluster::make_user(std::uint32_t node_id, const std::string& name) {
+  const chat::SessionHash session = make_session_hash(next_random_++);
+  const auto result = write_with_retries(
+      node_id,
       chat::CreateAccount{
           .request = new_request(), .name = name, .password_hash = "$argon2id$fake", .session = session});
   EXPECT_TRUE(result && result->verdict == chat::Verdict::done) << name;
@@ -220,7 +220,7 @@ TestUser TestCluster::make_user(std::uint32_t through, const std::string& name) 
 
 chat::SendMessage TestCluster::message(const TestUser& from, const TestUser& to, const std::string& body) {
   return {.request = new_request(),
-          .authority = {from.account, from.session},
+          .principal = {from.account, from.session},
           .recipient = to.name,
           .recipient_id = to.account,
           .body = body};

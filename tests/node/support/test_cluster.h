@@ -47,12 +47,12 @@ struct TestUser {
 
 class TestCluster {
  public:
-  using Adjust = std::function<void(ReplicaOptions&)>;
+  using CustomizeOptions = std::function<void(ReplicaOptions&)>;
 
   // `customize` may change a node's options, and is called at each start of the node. It receives the
   // production defaults, except that log segments are smaller and requests wait longer for a leader before
   // they are refused.
-  explicit TestCluster(std::uint32_t size, Adjust adjust = {});
+  explicit TestCluster(std::uint32_t size, CustomizeOptions customize = {});
   ~TestCluster();
   TestCluster(const TestCluster&) = delete;
   TestCluster& operator=(const TestCluster&) = delete;
@@ -66,9 +66,11 @@ class TestCluster {
   void wipe_log(std::uint32_t id) const;  // Deletes only the log.
   // Gives every node a new peer address. Each node uses the new addresses, for listening and in its
   // `--cluster` list, from its next start on.
-  void move_all_addresses();
+  void change_all_addresses();
   // Gives node `id` its own `--cluster` list instead of the default one, from its next start on.
-  void set_list(std::uint32_t id, std::vector<ListedNode> list) { lists_[id] = std::move(list); }
+  void set_cluster_list(std::uint32_t id, std::vector<ListedNode> list) {
+    cluster_lists_[id] = std::move(list);
+  }
 
   // Makes node `id` use `disk` instead of the real file system, from its next start on. This does not affect
   // SQLite's files.
@@ -90,13 +92,13 @@ class TestCluster {
   // Returns the id of a running node other than `id`, or 0 if there is none.
   [[nodiscard]] std::uint32_t other_than(std::uint32_t id) const;
   // Waits until every running node has applied all writes that were acknowledged before this call.
-  void wait_until_equal();
+  void wait_until_caught_up();
 
   [[nodiscard]] WriteResult write(std::uint32_t id, chat::Command command,
                                   std::chrono::milliseconds deadline = std::chrono::seconds(30));
   // Retries `command` as a client would, until it has a result or is refused for a reason that is not
   // temporary. If node `id` is not running, another node is used.
-  [[nodiscard]] WriteResult write_until_known(std::uint32_t id, const chat::Command& command);
+  [[nodiscard]] WriteResult write_with_retries(std::uint32_t id, const chat::Command& command);
   // Runs `query` on a reader thread of node `id`. If the node rejects the read, returns the node's error.
   [[nodiscard]] base::Result<AsOf> read(std::uint32_t id, ReadMode mode,
                                         const std::function<void(chat::Reader&)>& query,
@@ -104,7 +106,7 @@ class TestCluster {
 
   // Helpers for building common requests.
   [[nodiscard]] chat::RequestKey new_request();
-  [[nodiscard]] TestUser make_user(std::uint32_t through, const std::string& name);
+  [[nodiscard]] TestUser make_user(std::uint32_t node_id, const std::string& name);
   [[nodiscard]] chat::SendMessage message(const TestUser& from, const TestUser& to, const std::string& body);
   // Reads the bodies of all of `user`'s messages at node `id`, oldest first.
   [[nodiscard]] std::vector<std::string> inbox(std::uint32_t id, ReadMode mode, const TestUser& user);
@@ -116,12 +118,12 @@ class TestCluster {
   };
 
   const std::uint32_t size_;
-  const Adjust adjust_;
-  std::uint32_t address_round_ = 0;
+  const CustomizeOptions customize_;
+  std::uint32_t address_generation_ = 0;
   TemporaryFolder folder_;
   std::unique_ptr<wal::FileSystem> files_;
   InMemoryNetwork network_;
-  std::map<std::uint32_t, std::vector<ListedNode>> lists_;
+  std::map<std::uint32_t, std::vector<ListedNode>> cluster_lists_;
   std::map<std::uint32_t, wal::FileSystem*> disks_;
   std::map<std::uint32_t, StallingDisk> stalling_disks_;
   std::map<std::uint32_t, Node> nodes_;
@@ -129,6 +131,6 @@ class TestCluster {
 };
 
 // Returns a session hash that is different for each `number`.
-[[nodiscard]] chat::SessionHash session_of(std::uint64_t number);
+[[nodiscard]] chat::SessionHash make_session_hash(std::uint64_t number);
 
 }  // namespace parley::node::testing

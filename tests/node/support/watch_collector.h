@@ -15,17 +15,17 @@
 namespace parley::node::testing {
 
 // Once it holds `capacity` events, the collector reports that it is full, as the sink of a slow client would.
-class Collector final : public WatchSink {
+class WatchCollector final : public WatchSink {
  public:
-  explicit Collector(std::size_t room = SIZE_MAX) : room_(room) {}
+  explicit WatchCollector(std::size_t capacity = SIZE_MAX) : capacity_(capacity) {}
 
   [[nodiscard]] bool on_event(const chat::SharedEvent& event) override {
     const std::scoped_lock lock(mutex_);
-    EXPECT_TRUE(has_begun_) << "an event before the first heartbeat";
+    EXPECT_TRUE(has_heartbeat_) << "an event before the first heartbeat";
     EXPECT_GT(event->position, position_) << "a position twice, or out of order";
     position_ = event->position;
     events_.push_back(event);
-    return events_.size() < room_;
+    return events_.size() < capacity_;
   }
   [[nodiscard]] bool on_heartbeat(base::Position position, const AsOf& as_of, bool writable) override {
     const std::scoped_lock lock(mutex_);
@@ -34,7 +34,7 @@ class Collector final : public WatchSink {
     as_of_position_ = as_of.position;
     age_ms_ = as_of.age_ms;
     is_writable_ = writable;
-    has_begun_ = true;
+    has_heartbeat_ = true;
     ++heartbeats_;
     return true;
   }
@@ -43,17 +43,17 @@ class Collector final : public WatchSink {
     ++resyncs_;
     return true;
   }
-  void on_end(const base::Error& why) override {
+  void on_end(const base::Error& error) override {
     const std::scoped_lock lock(mutex_);
-    EXPECT_FALSE(end_) << "ended twice";
-    end_ = why;
+    EXPECT_FALSE(end_error_) << "ended twice";
+    end_error_ = error;
   }
 
   [[nodiscard]] std::vector<std::string> bodies() const {
     const std::scoped_lock lock(mutex_);
     std::vector<std::string> bodies;
     for (const auto& event : events_) {
-      if (const auto* sent = std::get_if<chat::MessageSent>(&event->what)) {
+      if (const auto* sent = std::get_if<chat::MessageSent>(&event->payload)) {
         bodies.push_back(sent->message.body);
       }
     }
@@ -92,26 +92,26 @@ class Collector final : public WatchSink {
     const std::scoped_lock lock(mutex_);
     return resyncs_;
   }
-  [[nodiscard]] std::optional<base::Error> end() const {
+  [[nodiscard]] std::optional<base::Error> end_error() const {
     const std::scoped_lock lock(mutex_);
-    return end_;
+    return end_error_;
   }
 
  private:
-  const std::size_t room_;
+  const std::size_t capacity_;
   mutable std::mutex mutex_;
   std::vector<chat::SharedEvent> events_;
   base::Position position_;
   base::Position as_of_position_;
   std::optional<std::uint32_t> age_ms_;
   bool is_writable_ = false;
-  bool has_begun_ = false;
+  bool has_heartbeat_ = false;
   int heartbeats_ = 0;
   int resyncs_ = 0;
-  std::optional<base::Error> end_;
+  std::optional<base::Error> end_error_;
 };
 
-inline WatchStart start_of(const TestUser& user, std::optional<base::Position> after = std::nullopt) {
+inline WatchStart make_watch_start(const TestUser& user, std::optional<base::Position> after = std::nullopt) {
   return {.account = user.account, .session = user.session, .after = after, .cluster_id = {}};
 }
 

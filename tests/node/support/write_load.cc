@@ -12,24 +12,24 @@ constexpr std::chrono::seconds kDeadline{5};
 
 }  // namespace
 
-Load::Load(std::vector<Replica*> nodes, const TestUser& user, std::uint32_t clients)
+WriteLoad::WriteLoad(std::vector<Replica*> nodes, const TestUser& user, std::uint32_t clients)
     : user_(user), nodes_(std::move(nodes)), histories_(clients) {
   for (std::uint32_t client = 0; client < clients; ++client) {
     threads_.emplace_back([this, client] { run(client); });
   }
 }
 
-void Load::stop() {
+void WriteLoad::stop() {
   is_stopping_ = true;
   threads_.clear();
 }
 
-void Load::set_node(std::size_t at, Replica* node) {
+void WriteLoad::set_node(std::size_t index, Replica* node) {
   const std::scoped_lock lock(mutex_);
-  nodes_[at] = node;
+  nodes_[index] = node;
 }
 
-WriteResult Load::send_once(std::uint64_t attempt, const chat::Command& command) {
+WriteResult WriteLoad::send_once(std::uint64_t attempt, const chat::Command& command) {
   auto promise = std::make_shared<std::promise<WriteResult>>();
   auto future = promise->get_future();
   {
@@ -44,7 +44,7 @@ WriteResult Load::send_once(std::uint64_t attempt, const chat::Command& command)
   return future.get();
 }
 
-void Load::run(std::uint32_t client) {
+void WriteLoad::run(std::uint32_t client) {
   for (std::uint64_t number = 0; !is_stopping_; ++number) {
     std::array<std::uint8_t, 10> random{};
     const std::uint64_t unique = (std::uint64_t{client} + 1) << 40 | next_number_++;
@@ -52,7 +52,7 @@ void Load::run(std::uint32_t client) {
     const std::string body = std::to_string(client) + ":" + std::to_string(number);
     const chat::Command command = chat::SendMessage{
         .request = {.id = base::make_request_id(unix_ms(), random), .content_digest = unique},
-        .authority = {user_.account, user_.session},
+        .principal = {user_.account, user_.session},
         .recipient = user_.name,
         .recipient_id = user_.account,
         .body = body};

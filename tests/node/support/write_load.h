@@ -22,15 +22,15 @@ struct ClientHistory {
 // Each of the `clients` threads sends messages from `user` to `user` until stop() is called. A client retries
 // the same command, at one node after another, until it is acknowledged, and only then sends the next
 // message. So a client's acknowledged messages are numbered from 0 without gaps.
-class Load {
+class WriteLoad {
  public:
-  Load(std::vector<Replica*> nodes, const TestUser& user, std::uint32_t clients);
-  ~Load() { stop(); }
-  Load(const Load&) = delete;
-  Load& operator=(const Load&) = delete;
+  WriteLoad(std::vector<Replica*> nodes, const TestUser& user, std::uint32_t clients);
+  ~WriteLoad() { stop(); }
+  WriteLoad(const WriteLoad&) = delete;
+  WriteLoad& operator=(const WriteLoad&) = delete;
   void stop();
   // Replaces the node at `index` while the clients run. Pass null to make the clients skip that node.
-  void set_node(std::size_t at, Replica* node);
+  void set_node(std::size_t index, Replica* node);
   [[nodiscard]] std::uint64_t acknowledged() const { return acknowledged_; }
   // Call this only after stop().
   [[nodiscard]] const std::vector<ClientHistory>& histories() const { return histories_; }

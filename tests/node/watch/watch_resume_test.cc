@@ -26,7 +26,7 @@
 namespace parley::node::testing {
 namespace {
 
-using chat::testing::StatementListener;
+using chat::testing::StatementTracer;
 using chat::testing::User;
 using parley::testing::wait_until;
 
@@ -35,38 +35,38 @@ base::Position at(std::uint64_t position) { return base::Position(position); }
 TEST(ReplayPlan, SharesScanUnlessIndividualReplaysAreCheaper) {
   const base::Position floor = at(100'000);
   const std::vector<base::Position> near = {at(99'000)};
-  EXPECT_EQ(first_of_scan(near, floor, 2'000), 0U) << "alone, and near";
+  EXPECT_EQ(first_in_shared_scan(near, floor, 2'000), 0U) << "alone, and near";
   const std::vector<base::Position> far = {at(10'000)};
-  EXPECT_EQ(first_of_scan(far, floor, 2'000), 1U) << "alone, and far back: apart";
+  EXPECT_EQ(first_in_shared_scan(far, floor, 2'000), 1U) << "alone, and far back: apart";
   const std::vector<base::Position> many(45, at(10'000));
-  EXPECT_EQ(first_of_scan(many, floor, 2'000), 0U) << "far back, but enough of them";
+  EXPECT_EQ(first_in_shared_scan(many, floor, 2'000), 0U) << "far back, but enough of them";
   const std::vector<base::Position> one_far = {at(10), at(97'000), at(98'000)};
-  EXPECT_EQ(first_of_scan(one_far, floor, 2'000), 1U) << "one apart, a scan for the others";
+  EXPECT_EQ(first_in_shared_scan(one_far, floor, 2'000), 1U) << "one apart, a scan for the others";
   const std::vector<base::Position> reached = {at(100'000)};
-  EXPECT_EQ(first_of_scan(reached, floor, 0), 0U);
+  EXPECT_EQ(first_in_shared_scan(reached, floor, 0), 0U);
 }
 
 // Runs the hub's reads one at a time on a separate thread, like a node's reader. No read runs until the test
 // calls start(), so the test can first register all its watches, however slow the machine is.
-class StateReads final : public WatchHub::World {
+class StateReader final : public WatchHub::Ports {
  public:
-  explicit StateReads(chat::testing::World& world)
-      : reader_(std::move(*chat::Reader::open_for_test(world.options(), world.limits()))),
+  explicit StateReader(chat::testing::ChatHarness& harness)
+      : reader_(std::move(*chat::Reader::open_for_test(harness.options(), harness.limits()))),
         thread_([this] { run(); }) {}
-  ~StateReads() override { stop(); }
-  StateReads(const StateReads&) = delete;
-  StateReads& operator=(const StateReads&) = delete;
+  ~StateReader() override { stop(); }
+  StateReader(const StateReader&) = delete;
+  StateReader& operator=(const StateReader&) = delete;
 
   void read_applied(ReadCallback done) override { EXPECT_TRUE(queue_.try_push(std::move(done))); }
   [[nodiscard]] AsOf as_of() const override { return {}; }
   [[nodiscard]] bool is_writable() const override { return true; }
-  void begin() {
-    has_begun_ = true;
-    has_begun_.notify_all();
+  void start() {
+    has_started_ = true;
+    has_started_.notify_all();
   }
   // Runs the queued reads, and then joins the thread.
   void stop() {
-    begin();
+    start();
     queue_.close();
     if (thread_.joinable()) {
       thread_.join();
@@ -76,23 +76,23 @@ class StateReads final : public WatchHub::World {
 
  private:
   void run() {
-    has_begun_.wait(false);
+    has_started_.wait(false);
     while (true) {
-      auto taken = queue_.pop_some(1);
-      if (taken.empty()) {
+      auto batch = queue_.pop_some(1);
+      if (batch.empty()) {
         return;
       }
       ++reads_;
       EXPECT_TRUE(reader_->begin().has_value());
-      taken.front()(reader_.get(), AsOf{.position = reader_->applied(), .age_ms = {}, .cluster_id = {}});
+      batch.front()(reader_.get(), AsOf{.position = reader_->applied(), .age_ms = {}, .cluster_id = {}});
       reader_->end();
     }
   }
 
   std::unique_ptr<chat::Reader> reader_;
-  base::BoundedQueue<ReadCallback, base::Consumers::several> queue_{"reads", 16'384};
+  base::BoundedQueue<ReadCallback, base::Consumers::multiple> queue_{"reads", 16'384};
   std::atomic<std::size_t> reads_{0};
-  std::atomic<bool> has_begun_{false};
+  std::atomic<bool> has_started_{false};
   std::jthread thread_;
 };
 
@@ -103,37 +103,37 @@ class WatchResume : public ::testing::Test {
 
   void SetUp() override {
     for (std::size_t i = 0; i < kUsers; ++i) {
-      users_.push_back(world_.create("user" + std::to_string(i)));
+      users_.push_back(harness_.create_account("user" + std::to_string(i)));
     }
-    start_ = world_.position();
-    world_.events.clear();
+    start_ = harness_.position();
+    harness_.events.clear();
     for (std::size_t i = 0; i < kMessages; ++i) {
-      static_cast<void>(world_.send(users_[i % kUsers], users_[(i * 7 + 1) % kUsers], std::to_string(i)));
+      static_cast<void>(harness_.send(users_[i % kUsers], users_[(i * 7 + 1) % kUsers], std::to_string(i)));
     }
-    ASSERT_TRUE(world_.machine().commit().has_value());
-    for (const chat::SharedEvent& event : world_.events) {
+    ASSERT_TRUE(harness_.machine().commit().has_value());
+    for (const chat::SharedEvent& event : harness_.events) {
       for (const chat::AccountId account : event->audience) {
         ++expected_[account];
       }
     }
-    reads_ = std::make_unique<StateReads>(world_);
+    reads_ = std::make_unique<StateReader>(harness_);
   }
 
   // Resumes `count` watches from before the first message. The event ring is empty, so all events come from
   // the state. Expects that each watch receives exactly the number of events addressed to its account.
   void resume(std::size_t count, WatchLimits limits) {
-    limits.heartbeat = std::chrono::minutes(10);
-    WatchHub hub(*reads_, limits, world_.position());
-    std::vector<std::shared_ptr<Collector>> sinks;
+    limits.heartbeat_interval = std::chrono::minutes(10);
+    WatchHub hub(*reads_, limits, harness_.position());
+    std::vector<std::shared_ptr<WatchCollector>> sinks;
     std::vector<std::unique_ptr<Subscription>> watches;
     listener_.start();
     for (std::size_t i = 0; i < count; ++i) {
       const User& user = users_[i % kUsers];
-      sinks.push_back(std::make_shared<Collector>());
+      sinks.push_back(std::make_shared<WatchCollector>());
       watches.push_back(hub.watch(
           {.account = user.id, .session = user.session, .after = start_, .cluster_id = {}}, sinks.back()));
     }
-    reads_->begin();
+    reads_->start();
     for (std::size_t i = 0; i < count; ++i) {
       const std::size_t expected = expected_[users_[i % kUsers].id];
       ASSERT_TRUE(wait_until([&] { return sinks[i]->count() >= expected; })) << i << " " << sinks[i]->count();
@@ -152,12 +152,12 @@ class WatchResume : public ::testing::Test {
                                  [&](const std::string& sql) { return sql.contains(text); });
   }
 
-  StatementListener listener_;
-  chat::testing::World world_;
+  StatementTracer listener_;
+  chat::testing::ChatHarness harness_;
   std::vector<User> users_;
   base::Position start_;
   std::map<chat::AccountId, std::size_t> expected_;
-  std::unique_ptr<StateReads> reads_;
+  std::unique_ptr<StateReader> reads_;
 };
 
 TEST_F(WatchResume, FiveThousandWatchesShareScans) {
@@ -176,12 +176,12 @@ TEST_F(WatchResume, FiveThousandWatchesShareScans) {
 }
 
 TEST_F(WatchResume, IndividualReplaysDeliverAllEvents) {
-  resume(30, {.replay_page = 7, .rows_apart = 0});
+  resume(30, {.replay_page_size = 7, .individual_replay_cost_rows = 0});
   EXPECT_EQ(statements_with("FROM message WHERE id >"), 0) << "no scan by id";
 }
 
 TEST_F(WatchResume, DeliversAllEventsWithSmallPagesAndCheapIndividualReplays) {
-  resume(200, {.replay_page = 50, .rows_apart = kMessages / 100});
+  resume(200, {.replay_page_size = 50, .individual_replay_cost_rows = kMessages / 100});
   EXPECT_GT(statements_with("FROM message WHERE id >"), 0);
 }
 
@@ -189,35 +189,36 @@ class WatchReplay : public ::testing::Test {
  protected:
   static constexpr std::size_t kWholeRing = 100'000;
 
-  chat::RoomId create_room(const std::string& name, bool hides_past) {
+  chat::RoomId create_room(const std::string& name, bool hides_history) {
     const auto created =
-        world_.act<chat::CreateRoom>(ann_, chat::FoldedName{name, name}, "", true, hides_past);
+        harness_.apply_as<chat::CreateRoom>(ann_, chat::NormalizedName{name, name}, "", true, hides_history);
     return chat::RoomId(created.position.value());
   }
   void change_member(chat::RoomId room, chat::MemberChange change, const User& user) {
-    world_.act<chat::ChangeMembers>(ann_, room, change, std::vector{user.id});
+    harness_.apply_as<chat::ChangeMembers>(ann_, room, change, std::vector{user.id});
   }
   // Adds an event that every watch receives, so that replay() can detect when the replay is complete.
   void finish() {
-    world_.act<chat::SetProfile>(ann_, chat::FoldedName{"end", "end"});
-    ASSERT_TRUE(world_.machine().commit().has_value());
+    harness_.apply_as<chat::SetProfile>(ann_, chat::NormalizedName{"end", "end"});
+    ASSERT_TRUE(harness_.machine().commit().has_value());
   }
   // Returns what a watch from position 0 receives on a node that keeps the newest `ring_events` events in
   // memory.
-  std::shared_ptr<Collector> replay(const User& user, std::size_t ring_events,
-                                    std::size_t rows_apart = 2'000) {
-    StateReads reads(world_);
-    WatchHub hub(reads, {.ring_events = ring_events, .rows_apart = rows_apart}, {});
-    hub.publish(world_.position(), world_.events);
-    auto sink = std::make_shared<Collector>();
+  std::shared_ptr<WatchCollector> replay(const User& user, std::size_t ring_events,
+                                         std::size_t individual_cost_rows = 2'000) {
+    StateReader reads(harness_);
+    WatchHub hub(reads, {.ring_events = ring_events, .individual_replay_cost_rows = individual_cost_rows},
+                 {});
+    hub.publish(harness_.position(), harness_.events);
+    auto sink = std::make_shared<WatchCollector>();
     const auto watch = hub.watch({.account = user.id, .session = user.session, .after = at(0)}, sink);
-    reads.begin();
-    EXPECT_TRUE(wait_until([&] { return sink->position() == world_.position(); }));
+    reads.start();
+    EXPECT_TRUE(wait_until([&] { return sink->position() == harness_.position(); }));
     hub.stop();
     reads.stop();
     return sink;
   }
-  static std::vector<std::uint64_t> positions(const std::shared_ptr<Collector>& sink) {
+  static std::vector<std::uint64_t> positions(const std::shared_ptr<WatchCollector>& sink) {
     std::vector<std::uint64_t> values;
     for (const chat::SharedEvent& event : sink->events()) {
       values.push_back(event->position.value());
@@ -227,44 +228,46 @@ class WatchReplay : public ::testing::Test {
   // Returns the message bodies, quotes and file names of all events in `ring`, one per line.
   static std::string texts_in(const EventRing& ring) {
     std::string texts;
-    for (const chat::SharedEvent& event : ring.after(ring.floor())) {
-      const auto* const sent = std::get_if<chat::MessageSent>(&event->what);
-      const auto* const changed = std::get_if<chat::MessageChanged>(&event->what);
+    for (const chat::SharedEvent& event : ring.events_after(ring.floor())) {
+      const auto* const sent = std::get_if<chat::MessageSent>(&event->payload);
+      const auto* const changed = std::get_if<chat::MessageChanged>(&event->payload);
       const chat::Message message = sent ? sent->message : changed ? changed->message : chat::Message();
       const chat::MessageDetails details = message.details ? *message.details : chat::MessageDetails();
       texts += message.body + '\n' + details.reply_to.text + '\n';
-      std::ranges::for_each(details.files, [&](const chat::File& file) { texts += file.label.name + '\n'; });
+      std::ranges::for_each(details.files,
+                            [&](const chat::File& file) { texts += file.metadata.name + '\n'; });
     }
     return texts;
   }
 
-  chat::testing::World world_;
-  User ann_ = world_.create("ann");
-  User bob_ = world_.create("bob");
+  chat::testing::ChatHarness harness_;
+  User ann_ = harness_.create_account("ann");
+  User bob_ = harness_.create_account("bob");
 };
 
 TEST_F(WatchReplay, ARemovedMemberReceivesOnlyTheRemovalAndWhatFollowsTheNextJoin) {
   const chat::RoomId room = create_room("board", true);
   change_member(room, chat::MemberChange::add, bob_);
-  const chat::MessageId secret = world_.say(ann_, room, "secret").message.id;
-  world_.act<chat::ChangeMessage>(ann_, secret, chat::MessageChange::edit, "more secret");
-  world_.act<chat::ChangeMessage>(ann_, secret, chat::MessageChange::react, "x");
-  world_.act<chat::UpdateRoom>(ann_, room, std::nullopt, "secret topic");
+  const chat::MessageId secret = harness_.send_to_room(ann_, room, "secret").message.id;
+  harness_.apply_as<chat::ChangeMessage>(ann_, secret, chat::MessageChange::edit, "more secret");
+  harness_.apply_as<chat::ChangeMessage>(ann_, secret, chat::MessageChange::react, "x");
+  harness_.apply_as<chat::UpdateRoom>(ann_, room, std::nullopt, "secret topic");
   change_member(room, chat::MemberChange::remove, bob_);
-  const std::uint64_t removed = world_.position().value();
+  const std::uint64_t removed = harness_.position().value();
   change_member(room, chat::MemberChange::add, bob_);
-  world_.say(ann_, room, "welcome back");
-  world_.act<chat::ChangeMessage>(ann_, secret, chat::MessageChange::pin);
+  harness_.send_to_room(ann_, room, "welcome back");
+  harness_.apply_as<chat::ChangeMessage>(ann_, secret, chat::MessageChange::pin);
   finish();
   EXPECT_THAT(positions(replay(bob_, kWholeRing)),
-              ::testing::ElementsAre(removed, removed + 1, removed + 2, world_.position().value()));
+              ::testing::ElementsAre(removed, removed + 1, removed + 2, harness_.position().value()));
   EXPECT_EQ(replay(ann_, kWholeRing)->bodies().size(), 2U);
 }
 
 TEST_F(WatchReplay, MemoryAndStateGiveTheSameEventsAfterRandomJoinsAndDepartures) {
-  const std::vector<User> users = {ann_, bob_, world_.create("eve"), world_.create("zoe")};
+  const std::vector<User> users = {ann_, bob_, harness_.create_account("eve"),
+                                   harness_.create_account("zoe")};
   const std::vector<chat::RoomId> rooms = {create_room("all past", false), create_room("no past", true)};
-  std::vector<chat::MessageId> messages = {world_.say(ann_, rooms[0], "first").message.id};
+  std::vector<chat::MessageId> messages = {harness_.send_to_room(ann_, rooms[0], "first").message.id};
   std::mt19937_64 random(1);
   for (int step = 0; step < 600; ++step) {
     const User& guest = users[1 + random() % 3];
@@ -276,21 +279,21 @@ TEST_F(WatchReplay, MemoryAndStateGiveTheSameEventsAfterRandomJoinsAndDepartures
     } else if (action == 3) {
       change_member(room, chat::MemberChange::remove, guest);
     } else if (action == 4) {
-      world_.act<chat::JoinOrLeave>(guest, room, false);
+      harness_.apply_as<chat::JoinOrLeave>(guest, room, false);
     } else if (action == 5) {
-      world_.act<chat::UpdateRoom>(ann_, room, std::nullopt, text);
+      harness_.apply_as<chat::UpdateRoom>(ann_, room, std::nullopt, text);
     } else if (action == 6) {
-      world_.act<chat::SetSeat>(guest, room, chat::MessageId());
+      harness_.apply_as<chat::SetMemberState>(guest, room, chat::MessageId());
     } else if (action == 7) {
-      world_.send(ann_, guest, text);
+      harness_.send(ann_, guest, text);
     } else if (action < 14) {
-      messages.push_back(world_.say(ann_, room, text).message.id);
+      messages.push_back(harness_.send_to_room(ann_, room, text).message.id);
     } else {
       const auto change = static_cast<chat::MessageChange>(action - 13);
       const bool has_text = change == chat::MessageChange::edit || change == chat::MessageChange::react ||
                             change == chat::MessageChange::unreact;
-      world_.act<chat::ChangeMessage>(ann_, messages[random() % messages.size()], change,
-                                      has_text ? text : "");
+      harness_.apply_as<chat::ChangeMessage>(ann_, messages[random() % messages.size()], change,
+                                             has_text ? text : "");
     }
   }
   finish();
@@ -305,38 +308,38 @@ TEST_F(WatchReplay, MemoryAndStateGiveTheSameEventsAfterRandomJoinsAndDepartures
 
 TEST_F(WatchReplay, ARetractionExaminesOnlyTheEventsThatContainItsText) {
   const chat::RoomId room = create_room("room", false);
-  const chat::MessageId secret = world_.say(ann_, room, "secret").message.id;
-  world_.act<chat::ChangeMessage>(ann_, secret, chat::MessageChange::edit, "secret, edited");
-  const chat::MessageId reply = world_.say(ann_, room, "reply", secret).message.id;
-  world_.act<chat::ChangeMessage>(ann_, reply, chat::MessageChange::pin);
+  const chat::MessageId secret = harness_.send_to_room(ann_, room, "secret").message.id;
+  harness_.apply_as<chat::ChangeMessage>(ann_, secret, chat::MessageChange::edit, "secret, edited");
+  const chat::MessageId reply = harness_.send_to_room(ann_, room, "reply", secret).message.id;
+  harness_.apply_as<chat::ChangeMessage>(ann_, reply, chat::MessageChange::pin);
   for (int i = 0; i < 1'000; ++i) {
-    world_.say(ann_, room, "small talk");
+    harness_.send_to_room(ann_, room, "small talk");
   }
-  world_.act<chat::ChangeMessage>(ann_, secret, chat::MessageChange::retract);
+  harness_.apply_as<chat::ChangeMessage>(ann_, secret, chat::MessageChange::retract);
   EventRing ring(kWholeRing, SIZE_MAX, {});
-  ring.push(world_.position(), world_.events);
+  ring.push(harness_.position(), harness_.events);
   EXPECT_EQ(ring.events_examined(), 4U);
   EXPECT_THAT(texts_in(ring), ::testing::AllOf(::testing::HasSubstr("reply"),
                                                ::testing::Not(::testing::HasSubstr("secret"))));
 }
 
 TEST_F(WatchReplay, DeletingFileRemovesItsNameFromEventsInMemory) {
-  world_.apply(chat::RaiseFormat{});
+  harness_.apply(chat::RaiseFormat{});
   const chat::RoomId room = create_room("room", false);
   const chat::FileId file(
-      world_.act<chat::CreateFile>(ann_, chat::FileLabel{"layoffs.xlsx"}).position.value());
+      harness_.apply_as<chat::CreateFile>(ann_, chat::FileMetadata{"layoffs.xlsx"}).position.value());
   for (const char* body : {"see this", ""}) {
-    const auto sent = world_.act<chat::SendMessage>(ann_, "", chat::AccountId(), body, room,
-                                                    chat::MessageId(), std::vector{file});
-    world_.act<chat::ChangeMessage>(ann_, sent.message.id, chat::MessageChange::pin);
-    world_.say(ann_, room, "reply", sent.message.id);
+    const auto sent = harness_.apply_as<chat::SendMessage>(ann_, "", chat::AccountId(), body, room,
+                                                           chat::MessageId(), std::vector{file});
+    harness_.apply_as<chat::ChangeMessage>(ann_, sent.message.id, chat::MessageChange::pin);
+    harness_.send_to_room(ann_, room, "reply", sent.message.id);
   }
   EventRing ring(kWholeRing, SIZE_MAX, {});
-  ring.push(world_.position(), std::exchange(world_.events, {}));
+  ring.push(harness_.position(), std::exchange(harness_.events, {}));
   EXPECT_TRUE(texts_in(ring).contains("layoffs"));
-  world_.act<chat::DeleteFile>(ann_, file);
-  world_.sweep_all();
-  ring.push(world_.position(), world_.events);
+  harness_.apply_as<chat::DeleteFile>(ann_, file);
+  harness_.sweep_all();
+  ring.push(harness_.position(), harness_.events);
   EXPECT_FALSE(texts_in(ring).contains("layoffs"));
   EXPECT_TRUE(texts_in(ring).contains("see this"));
 }

@@ -27,17 +27,17 @@ using ::testing::SizeIs;
 
 class WatchTest : public ::testing::Test {
  protected:
-  void begin(std::uint32_t size, TestCluster::Adjust adjust = {}) {
-    cluster_ = std::make_unique<TestCluster>(size, std::move(adjust));
+  void start_cluster(std::uint32_t size, TestCluster::CustomizeOptions customize = {}) {
+    cluster_ = std::make_unique<TestCluster>(size, std::move(customize));
     cluster_->use_stalling_disks();
     cluster_->start_all();
     static_cast<void>(cluster_->wait_for_leader());
     anna_ = cluster_->make_user(1, "anna");
     bob_ = cluster_->make_user(1, "bob");
-    cluster_->wait_until_equal();
+    cluster_->wait_until_caught_up();
   }
-  void send(std::uint32_t through, const std::string& body) {
-    const auto sent = cluster_->write_until_known(through, cluster_->message(anna_, bob_, body));
+  void send(std::uint32_t node_id, const std::string& body) {
+    const auto sent = cluster_->write_with_retries(node_id, cluster_->message(anna_, bob_, body));
     ASSERT_TRUE(sent && sent->verdict == chat::Verdict::done);
   }
 
@@ -47,10 +47,10 @@ class WatchTest : public ::testing::Test {
 };
 
 TEST_F(WatchTest, StartsWithHeartbeatAndDeliversOnlyNewEvents) {
-  begin(1);
+  start_cluster(1);
   send(1, "before");
-  auto sink = std::make_shared<Collector>();
-  const auto watch = cluster_->node(1).watch(start_of(bob_), sink);
+  auto sink = std::make_shared<WatchCollector>();
+  const auto watch = cluster_->node(1).watch(make_watch_start(bob_), sink);
   ASSERT_TRUE(wait_until([&] { return sink->heartbeats() >= 1; }));
   send(1, "one");
   send(1, "two");
@@ -59,53 +59,60 @@ TEST_F(WatchTest, StartsWithHeartbeatAndDeliversOnlyNewEvents) {
 }
 
 TEST_F(WatchTest, SendsHeartbeatsWhileIdle) {
-  begin(1, [](ReplicaOptions& options) { options.limits.watch.heartbeat = std::chrono::milliseconds(50); });
-  auto sink = std::make_shared<Collector>();
-  const auto watch = cluster_->node(1).watch(start_of(bob_), sink);
+  start_cluster(1, [](ReplicaOptions& options) {
+    options.limits.watch.heartbeat_interval = std::chrono::milliseconds(50);
+  });
+  auto sink = std::make_shared<WatchCollector>();
+  const auto watch = cluster_->node(1).watch(make_watch_start(bob_), sink);
   EXPECT_TRUE(wait_until([&] { return sink->heartbeats() >= 4; }));
 }
 
 TEST_F(WatchTest, SinkIsNotCalledAfterSubscriptionIsDestroyed) {
-  begin(1, [](ReplicaOptions& options) { options.limits.watch.heartbeat = std::chrono::milliseconds(20); });
-  auto gone = std::make_shared<Collector>();
-  auto stays = std::make_shared<Collector>();
-  auto watch = cluster_->node(1).watch(start_of(bob_), gone);
-  const auto other = cluster_->node(1).watch(start_of(bob_), stays);
-  ASSERT_TRUE(wait_until([&] { return gone->heartbeats() > 0 && stays->heartbeats() > 0; }));
+  start_cluster(1, [](ReplicaOptions& options) {
+    options.limits.watch.heartbeat_interval = std::chrono::milliseconds(20);
+  });
+  auto cancelled = std::make_shared<WatchCollector>();
+  auto remaining = std::make_shared<WatchCollector>();
+  auto watch = cluster_->node(1).watch(make_watch_start(bob_), cancelled);
+  const auto other = cluster_->node(1).watch(make_watch_start(bob_), remaining);
+  ASSERT_TRUE(wait_until([&] { return cancelled->heartbeats() > 0 && remaining->heartbeats() > 0; }));
   watch.reset();
-  const int heartbeats = gone->heartbeats();
+  const int heartbeats = cancelled->heartbeats();
   send(1, "unseen");
-  ASSERT_TRUE(wait_until([&] { return stays->count() == 1; }));
-  EXPECT_EQ(gone->count(), 0U);
-  EXPECT_EQ(gone->heartbeats(), heartbeats);
+  ASSERT_TRUE(wait_until([&] { return remaining->count() == 1; }));
+  EXPECT_EQ(cancelled->count(), 0U);
+  EXPECT_EQ(cancelled->heartbeats(), heartbeats);
 }
 
 // The stalled follower still forwards writes, and the other nodes commit them. So only the age in its
 // heartbeats shows clients that they should move to another node.
 TEST_F(WatchTest, FollowerWithStalledDiskReportsGrowingAge) {
-  begin(3, [](ReplicaOptions& options) { options.limits.watch.heartbeat = std::chrono::milliseconds(50); });
+  start_cluster(3, [](ReplicaOptions& options) {
+    options.limits.watch.heartbeat_interval = std::chrono::milliseconds(50);
+  });
   const std::uint32_t leader = cluster_->wait_for_leader();
   const std::uint32_t stalled = leader % 3 + 1;
-  auto sink = std::make_shared<Collector>();
-  auto well = std::make_shared<Collector>();
-  const auto watch = cluster_->node(stalled).watch(start_of(bob_), sink);
-  const auto other = cluster_->node(leader).watch(start_of(bob_), well);
-  ASSERT_TRUE(wait_until([&] { return sink->heartbeats() > 0 && well->heartbeats() > 0; }));
+  auto sink = std::make_shared<WatchCollector>();
+  auto leader_sink = std::make_shared<WatchCollector>();
+  const auto watch = cluster_->node(stalled).watch(make_watch_start(bob_), sink);
+  const auto other = cluster_->node(leader).watch(make_watch_start(bob_), leader_sink);
+  ASSERT_TRUE(wait_until([&] { return sink->heartbeats() > 0 && leader_sink->heartbeats() > 0; }));
   cluster_->stalling_disk(stalled).set_stalled(true);
   send(leader, "late there");
   EXPECT_TRUE(wait_until([&] { return sink->age_ms().value_or(0) >= 3'000 && sink->is_writable(); }));
   send(stalled, "by way of it");
   EXPECT_EQ(sink->count(), 0U);
-  EXPECT_TRUE(wait_until([&] { return well->count() == 2 && well->age_ms().value_or(UINT32_MAX) < 2'000; }));
+  EXPECT_TRUE(wait_until(
+      [&] { return leader_sink->count() == 2 && leader_sink->age_ms().value_or(UINT32_MAX) < 2'000; }));
   cluster_->stalling_disk(stalled).set_stalled(false);
   EXPECT_TRUE(wait_until([&] { return sink->count() == 2 && sink->age_ms().value_or(UINT32_MAX) < 2'000; }));
   EXPECT_THAT(sink->bodies(), ElementsAre("late there", "by way of it"));
 }
 
 TEST_F(WatchTest, ResumesFromStateOfRestartedNode) {
-  begin(3);
-  auto sink = std::make_shared<Collector>();
-  auto watch = cluster_->node(2).watch(start_of(bob_), sink);
+  start_cluster(3);
+  auto sink = std::make_shared<WatchCollector>();
+  auto watch = cluster_->node(2).watch(make_watch_start(bob_), sink);
   ASSERT_TRUE(wait_until([&] { return sink->heartbeats() > 0; }));
   const base::Position position = sink->position();
   watch.reset();
@@ -114,8 +121,8 @@ TEST_F(WatchTest, ResumesFromStateOfRestartedNode) {
   }
   cluster_->stop(3);
   cluster_->start(3);
-  auto resumed = std::make_shared<Collector>();
-  const auto again = cluster_->node(3).watch(start_of(bob_, position), resumed);
+  auto resumed = std::make_shared<WatchCollector>();
+  const auto again = cluster_->node(3).watch(make_watch_start(bob_, position), resumed);
   EXPECT_TRUE(wait_until([&] { return resumed->count() == 30; })) << resumed->count();
   EXPECT_EQ(resumed->bodies().front(), "0");
   EXPECT_EQ(resumed->bodies().back(), "29");
@@ -126,11 +133,11 @@ TEST_F(WatchTest, ResumesFromStateOfRestartedNode) {
 // few entries, because of the low flow limit, so the state is ahead of them. The event ring has none of the
 // state's events, so the watch must replay them from the state.
 TEST_F(WatchTest, ReplaysEventsFromStateThatWasOpenedLate) {
-  begin(1, [](ReplicaOptions& options) {
+  start_cluster(1, [](ReplicaOptions& options) {
     options.limits.flow.max_unapplied_bytes = 1000;
-    options.limits.apply.reopen_after = std::chrono::milliseconds(50);
+    options.limits.apply.first_reopen_delay = std::chrono::milliseconds(50);
   });
-  const auto before = cluster_->write_until_known(1, cluster_->message(anna_, bob_, "before"));
+  const auto before = cluster_->write_with_retries(1, cluster_->message(anna_, bob_, "before"));
   ASSERT_TRUE(before);
   for (int i = 0; i < 30; ++i) {
     send(1, std::to_string(i));
@@ -141,12 +148,12 @@ TEST_F(WatchTest, ReplaysEventsFromStateThatWasOpenedLate) {
   std::filesystem::create_directory(state);
   cluster_->start(1);
   ASSERT_TRUE(wait_until([&] { return !cluster_->node(1).status().trouble.empty(); }));
-  auto sink = std::make_shared<Collector>();
+  auto sink = std::make_shared<WatchCollector>();
   // Swap the two atomically. If the path were missing for a moment, the node would create a new state.
   ASSERT_EQ(::renameat2(AT_FDCWD, (state + ".away").c_str(), AT_FDCWD, state.c_str(), RENAME_EXCHANGE), 0);
   static_cast<void>(cluster_->wait_for_leader());
   send(1, "after");
-  const auto watch = cluster_->node(1).watch(start_of(bob_, before->position), sink);
+  const auto watch = cluster_->node(1).watch(make_watch_start(bob_, before->position), sink);
   ASSERT_TRUE(wait_until([&] { return sink->count() >= 31; })) << sink->count();
   EXPECT_THAT(sink->bodies(), SizeIs(31));
   EXPECT_EQ(sink->bodies().front(), "0");
@@ -154,20 +161,20 @@ TEST_F(WatchTest, ReplaysEventsFromStateThatWasOpenedLate) {
 }
 
 TEST_F(WatchTest, ReplaysSeveralPagesAndThenDeliversLiveEvents) {
-  begin(1, [](ReplicaOptions& options) {
-    options.limits.watch.replay_page = 7;
+  start_cluster(1, [](ReplicaOptions& options) {
+    options.limits.watch.replay_page_size = 7;
     options.limits.watch.ring_events = 5;
   });
-  auto first = std::make_shared<Collector>();
-  auto watch = cluster_->node(1).watch(start_of(bob_), first);
+  auto first = std::make_shared<WatchCollector>();
+  auto watch = cluster_->node(1).watch(make_watch_start(bob_), first);
   ASSERT_TRUE(wait_until([&] { return first->heartbeats() > 0; }));
   const base::Position position = first->position();
   watch.reset();
   for (int i = 0; i < 40; ++i) {
     send(1, std::to_string(i));
   }
-  auto resumed = std::make_shared<Collector>();
-  const auto again = cluster_->node(1).watch(start_of(bob_, position), resumed);
+  auto resumed = std::make_shared<WatchCollector>();
+  const auto again = cluster_->node(1).watch(make_watch_start(bob_, position), resumed);
   for (int i = 40; i < 60; ++i) {
     send(1, std::to_string(i));
   }
@@ -180,15 +187,15 @@ TEST_F(WatchTest, ReplaysSeveralPagesAndThenDeliversLiveEvents) {
 }
 
 TEST_F(WatchTest, WaitsUntilLaggingNodeReachesStartPosition) {
-  begin(3);
+  start_cluster(3);
   const std::uint32_t leader = cluster_->wait_for_leader();
   const std::uint32_t lagging = leader % 3 + 1;
   cluster_->network().isolate(base::NodeId(lagging));
   send(leader, "old");
   const auto sent = cluster_->write(leader, cluster_->message(anna_, bob_, "old too"));
   ASSERT_TRUE(sent);
-  auto sink = std::make_shared<Collector>();
-  const auto watch = cluster_->node(lagging).watch(start_of(bob_, sent->position), sink);
+  auto sink = std::make_shared<WatchCollector>();
+  const auto watch = cluster_->node(lagging).watch(make_watch_start(bob_, sent->position), sink);
   ASSERT_TRUE(wait_until([&] { return sink->heartbeats() > 0; }));
   EXPECT_EQ(sink->position(), sent->position);
   EXPECT_LT(sink->as_of_position(), sent->position) << "the node does not have it";
@@ -199,10 +206,10 @@ TEST_F(WatchTest, WaitsUntilLaggingNodeReachesStartPosition) {
 }
 
 TEST_F(WatchTest, AnotherClustersPositionCausesOneResyncAndNoReplay) {
-  begin(1);
+  start_cluster(1);
   send(1, "old");
-  auto sink = std::make_shared<Collector>();
-  auto start = start_of(bob_, base::Position(1));
+  auto sink = std::make_shared<WatchCollector>();
+  auto start = make_watch_start(bob_, base::Position(1));
   start.cluster_id = std::string(32, 'a');
   const auto watch = cluster_->node(1).watch(start, sink);
   ASSERT_TRUE(wait_until([&] { return sink->heartbeats() > 0; }));
@@ -213,66 +220,66 @@ TEST_F(WatchTest, AnotherClustersPositionCausesOneResyncAndNoReplay) {
 }
 
 TEST_F(WatchTest, LogoutEndsOnlyThatSessionsWatch) {
-  begin(3);
-  auto anna = std::make_shared<Collector>();
-  auto bob = std::make_shared<Collector>();
-  const auto annas = cluster_->node(2).watch(start_of(anna_), anna);
-  const auto bobs = cluster_->node(2).watch(start_of(bob_), bob);
+  start_cluster(3);
+  auto anna = std::make_shared<WatchCollector>();
+  auto bob = std::make_shared<WatchCollector>();
+  const auto annas = cluster_->node(2).watch(make_watch_start(anna_), anna);
+  const auto bobs = cluster_->node(2).watch(make_watch_start(bob_), bob);
   ASSERT_TRUE(wait_until([&] { return anna->heartbeats() > 0 && bob->heartbeats() > 0; }));
   ASSERT_TRUE(cluster_->write(
-      1, chat::LogOut{.request = cluster_->new_request(), .authority = {bob_.account, bob_.session}}));
-  EXPECT_TRUE(wait_until([&] { return bob->end().has_value(); }));
-  EXPECT_EQ(bob->end()->code, base::Code::unauthenticated);
+      1, chat::LogOut{.request = cluster_->new_request(), .principal = {bob_.account, bob_.session}}));
+  EXPECT_TRUE(wait_until([&] { return bob->end_error().has_value(); }));
+  EXPECT_EQ(bob->end_error()->code, base::Code::unauthenticated);
   send(1, "to the one who left");
   EXPECT_TRUE(wait_until([&] { return anna->count() == 1; }));
   EXPECT_EQ(bob->count(), 0U);
-  EXPECT_FALSE(anna->end());
+  EXPECT_FALSE(anna->end_error());
   // A new watch with the ended session must also end without events, even if it resumes from before the
   // logout.
   for (const auto after : {std::optional(base::Position(2)), std::optional<base::Position>()}) {
-    auto late = std::make_shared<Collector>();
-    const auto again = cluster_->node(3).watch(start_of(bob_, after), late);
-    EXPECT_TRUE(wait_until([&] { return late->end().has_value(); }));
+    auto late = std::make_shared<WatchCollector>();
+    const auto again = cluster_->node(3).watch(make_watch_start(bob_, after), late);
+    EXPECT_TRUE(wait_until([&] { return late->end_error().has_value(); }));
     EXPECT_EQ(late->count(), 0U);
   }
 }
 
 TEST_F(WatchTest, ASlowReaderIsCutOffAndResumes) {
-  begin(1);
-  auto slow = std::make_shared<Collector>(3);
-  const auto watch = cluster_->node(1).watch(start_of(bob_), slow);
+  start_cluster(1);
+  auto slow = std::make_shared<WatchCollector>(3);
+  const auto watch = cluster_->node(1).watch(make_watch_start(bob_), slow);
   ASSERT_TRUE(wait_until([&] { return slow->heartbeats() > 0; }));
   for (int i = 0; i < 6; ++i) {
     send(1, std::to_string(i));
   }
-  ASSERT_TRUE(wait_until([&] { return slow->end().has_value(); }));
-  EXPECT_EQ(slow->end()->code, base::Code::resource_exhausted);
+  ASSERT_TRUE(wait_until([&] { return slow->end_error().has_value(); }));
+  EXPECT_EQ(slow->end_error()->code, base::Code::resource_exhausted);
   EXPECT_THAT(slow->bodies(), ElementsAre("0", "1", "2"));
-  auto resumed = std::make_shared<Collector>();
-  const auto again = cluster_->node(1).watch(start_of(bob_, slow->position()), resumed);
+  auto resumed = std::make_shared<WatchCollector>();
+  const auto again = cluster_->node(1).watch(make_watch_start(bob_, slow->position()), resumed);
   EXPECT_TRUE(wait_until([&] { return resumed->count() == 3; }));
   EXPECT_THAT(resumed->bodies(), ElementsAre("3", "4", "5"));
 }
 
 TEST_F(WatchTest, AStoppedNodeEndsItsWatches) {
-  begin(1);
-  auto sink = std::make_shared<Collector>();
-  const auto watch = cluster_->node(1).watch(start_of(bob_), sink);
+  start_cluster(1);
+  auto sink = std::make_shared<WatchCollector>();
+  const auto watch = cluster_->node(1).watch(make_watch_start(bob_), sink);
   ASSERT_TRUE(wait_until([&] { return sink->heartbeats() > 0; }));
   cluster_->stop(1);
-  ASSERT_TRUE(sink->end().has_value());
-  EXPECT_EQ(sink->end()->code, base::Code::unavailable);
+  ASSERT_TRUE(sink->end_error().has_value());
+  EXPECT_EQ(sink->end_error()->code, base::Code::unavailable);
 }
 
 TEST_F(WatchTest, DeliversEachMessageOnceInOrderAcrossNodesAndFailovers) {
-  begin(3);
-  auto first = std::make_shared<Collector>();
-  auto watch = cluster_->node(1).watch(start_of(anna_), first);
+  start_cluster(3);
+  auto first = std::make_shared<WatchCollector>();
+  auto watch = cluster_->node(1).watch(make_watch_start(anna_), first);
   ASSERT_TRUE(wait_until([&] { return first->heartbeats() > 0; }));
   base::Position position = first->position();
   watch.reset();
   std::vector<Replica*> nodes = {&cluster_->node(1), &cluster_->node(2), &cluster_->node(3)};
-  Load load(nodes, anna_, 4);
+  WriteLoad load(nodes, anna_, 4);
   std::vector<std::string> seen;
   for (int move = 0; move < 9; ++move) {
     if (move % 3 == 2) {
@@ -283,8 +290,8 @@ TEST_F(WatchTest, DeliversEachMessageOnceInOrderAcrossNodesAndFailovers) {
       load.set_node(leader - 1, &cluster_->node(leader));
     }
     const auto at = static_cast<std::uint32_t>(move % 3 + 1);
-    auto sink = std::make_shared<Collector>();
-    auto moved = cluster_->node(at).watch(start_of(anna_, position), sink);
+    auto sink = std::make_shared<WatchCollector>();
+    auto moved = cluster_->node(at).watch(make_watch_start(anna_, position), sink);
     ASSERT_TRUE(wait_until([&] { return sink->count() >= 100; })) << "move " << move << ": " << sink->count();
     moved.reset();
     position = sink->position();
@@ -293,9 +300,9 @@ TEST_F(WatchTest, DeliversEachMessageOnceInOrderAcrossNodesAndFailovers) {
     }
   }
   load.stop();
-  cluster_->wait_until_equal();
-  auto last = std::make_shared<Collector>();
-  const auto rest = cluster_->node(2).watch(start_of(anna_, position), last);
+  cluster_->wait_until_caught_up();
+  auto last = std::make_shared<WatchCollector>();
+  const auto rest = cluster_->node(2).watch(make_watch_start(anna_, position), last);
   const std::vector<std::string> inbox = cluster_->inbox(2, ReadMode::linearizable, anna_);
   ASSERT_TRUE(wait_until([&] { return seen.size() + last->count() >= inbox.size(); }));
   for (const std::string& body : last->bodies()) {
@@ -308,12 +315,12 @@ chat::SharedEvent event_at(std::uint64_t position) {
   chat::Event event;
   event.position = base::Position(position);
   event.audience = {chat::AccountId(1)};
-  event.what = chat::MessageSent{};
+  event.payload = chat::MessageSent{};
   return std::make_shared<const chat::Event>(event);
 }
 
 // Holds all reads of the state until the test calls fail_reads().
-class SlowWorld final : public WatchHub::World {
+class BlockedReads final : public WatchHub::Ports {
  public:
   void read_applied(ReadCallback done) override {
     const std::scoped_lock lock(mutex_);
@@ -339,32 +346,32 @@ class SlowWorld final : public WatchHub::World {
 };
 
 TEST(WatchHub, SendsNoHeartbeatToWatchFromOtherClusterBeforeResync) {
-  SlowWorld world;
-  WatchHub hub(world, {.heartbeat = std::chrono::milliseconds(10)}, base::Position(7));
-  auto foreign = std::make_shared<Collector>();
-  auto ours = std::make_shared<Collector>();
-  const TestUser nobody;
-  WatchStart start = start_of(nobody, base::Position(1000));
+  BlockedReads ports;
+  WatchHub hub(ports, {.heartbeat_interval = std::chrono::milliseconds(10)}, base::Position(7));
+  auto foreign = std::make_shared<WatchCollector>();
+  auto local = std::make_shared<WatchCollector>();
+  const TestUser user;
+  WatchStart start = make_watch_start(user, base::Position(1000));
   start.cluster_id = std::string(32, 'a');
-  const auto theirs_watch = hub.watch(start, foreign);
-  const auto ours_watch = hub.watch(start_of(nobody, base::Position(7)), ours);
-  ASSERT_TRUE(wait_until([&] { return ours->heartbeats() >= 3; }));
+  const auto foreign_watch = hub.watch(start, foreign);
+  const auto local_watch = hub.watch(make_watch_start(user, base::Position(7)), local);
+  ASSERT_TRUE(wait_until([&] { return local->heartbeats() >= 3; }));
   EXPECT_EQ(foreign->heartbeats(), 0);
   ASSERT_TRUE(wait_until([&] {
-    world.fail_reads();
-    return foreign->end().has_value();
+    ports.fail_reads();
+    return foreign->end_error().has_value();
   }));
 }
 
 TEST(EventRing, KeepsAllEventsAfterFloorAndDropsOldest) {
   EventRing ring(3, 1 << 20, base::Position(10));
   ring.push(base::Position(12), {event_at(11), event_at(12)});
-  EXPECT_THAT(ring.after(base::Position(10)), SizeIs(2));
-  EXPECT_THAT(ring.after(base::Position(12)), IsEmpty());
+  EXPECT_THAT(ring.events_after(base::Position(10)), SizeIs(2));
+  EXPECT_THAT(ring.events_after(base::Position(12)), IsEmpty());
   ring.push(base::Position(20), {event_at(14), event_at(20)});
   EXPECT_EQ(ring.floor(), base::Position(11));
   EXPECT_EQ(ring.end(), base::Position(20));
-  EXPECT_THAT(ring.after(base::Position(12)), SizeIs(2));
+  EXPECT_THAT(ring.events_after(base::Position(12)), SizeIs(2));
 }
 
 TEST(EventRing, LimitsTotalSizeInBytes) {

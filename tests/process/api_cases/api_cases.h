@@ -21,9 +21,9 @@ struct Case {
 };
 
 // `prefix` starts every account name, to keep the names unique in a cluster. It has at most 8 characters.
-[[nodiscard]] std::vector<Case> account_cases(const World& world, const std::string& prefix);
-[[nodiscard]] std::vector<Case> message_cases(const World& world, const std::string& prefix);
-[[nodiscard]] Case team_case(const World& world, const std::string& prefix);
-[[nodiscard]] std::vector<Case> all_cases(const World& world, const std::string& prefix);
+[[nodiscard]] std::vector<Case> account_cases(const CaseContext& context, const std::string& prefix);
+[[nodiscard]] std::vector<Case> message_cases(const CaseContext& context, const std::string& prefix);
+[[nodiscard]] Case team_case(const CaseContext& context, const std::string& prefix);
+[[nodiscard]] std::vector<Case> all_cases(const CaseContext& context, const std::string& prefix);
 
 }  // namespace parley::testing

@@ -26,7 +26,7 @@ namespace {
 using google::protobuf::Message;
 using namespace std::chrono_literals;
 
-constexpr std::array<std::string_view, 17> kCodes = {
+constexpr std::array<std::string_view, 17> kConnectCodes = {
     "ok",        "canceled",       "unknown",           "invalid_argument",   "deadline_exceeded",
     "not_found", "already_exists", "permission_denied", "resource_exhausted", "failed_precondition",
     "aborted",   "out_of_range",   "unimplemented",     "internal",           "unavailable",
@@ -47,10 +47,10 @@ std::string path_of(const std::string& method) {
 std::string from_base64(const std::string& text) {
   std::string bytes(text.size(), '\0');
   std::size_t size = 0;
-  const int failed =
+  const int failure =
       sodium_base642bin(reinterpret_cast<unsigned char*>(bytes.data()), bytes.size(), text.data(),
                         text.size(), nullptr, &size, nullptr, sodium_base64_VARIANT_ORIGINAL_NO_PADDING);
-  base::ensure(failed == 0, "details of an error are base64 without padding");
+  base::ensure(failure == 0, "details of an error are base64 without padding");
   bytes.resize(size);
   return bytes;
 }
@@ -60,15 +60,15 @@ client::AttemptError error_of(const test::HttpReply& reply) {
   google::protobuf::Struct json;
   base::ensure(google::protobuf::util::JsonStringToMessage(reply.body, &json).ok(), "an error is JSON");
   const auto& fields = json.fields();
-  const auto code = std::ranges::find(kCodes, fields.at("code").string_value());
-  base::ensure(code != kCodes.end(), "an error has one of Connect's codes");
+  const auto code = std::ranges::find(kConnectCodes, fields.at("code").string_value());
+  base::ensure(code != kConnectCodes.end(), "an error has one of Connect's codes");
   internal::v1::RpcStatus status;
   for (const auto& detail : fields.at("details").list_value().values()) {
     auto& any = *status.add_details();
     any.set_type_url("type.googleapis.com/" + detail.struct_value().fields().at("type").string_value());
     any.set_value(from_base64(detail.struct_value().fields().at("value").string_value()));
   }
-  return client::to_attempt_error({static_cast<grpc::StatusCode>(code - kCodes.begin()),
+  return client::to_attempt_error({static_cast<grpc::StatusCode>(code - kConnectCodes.begin()),
                                    fields.at("message").string_value(), status.SerializeAsString()});
 }
 
@@ -86,13 +86,13 @@ class ConnectApi final : public ApiUnderTest {
     const std::string path = path_of(method);
     const std::string body = encode(*with_request_id(request));
     std::optional<base::Result<void>> result;
-    const bool answered = wait_until(
+    const bool has_result = wait_until(
         [&] {
           result = attempt(path, token, body, response);
           return result.has_value();
         },
         60s, 50ms);
-    if (!answered) {
+    if (!has_result) {
       return std::unexpected(base::outcome_unknown(base::Code::unavailable, "NO_ANSWER", "no node answered"));
     }
     return *std::move(result);
@@ -104,7 +104,7 @@ class ConnectApi final : public ApiUnderTest {
     copy->CopyFrom(request);
     const auto* field = copy->GetDescriptor()->FindFieldByName("request_id");
     if (field != nullptr && copy->GetReflection()->GetString(*copy, field).empty()) {
-      copy->GetReflection()->SetString(copy.get(), field, ids_.make());
+      copy->GetReflection()->SetString(copy.get(), field, ids_.generate());
     }
     return copy;
   }
@@ -128,7 +128,7 @@ class ConnectApi final : public ApiUnderTest {
     if (!token.empty()) {
       headers.emplace_back("Authorization", "Bearer " + token);
     }
-    const auto reply = connection.ask("POST", path, headers, body);
+    const auto reply = connection.round_trip("POST", path, headers, body);
     if (reply.status == 0) {
       return std::nullopt;  // The node did not respond.
     }
@@ -139,16 +139,17 @@ class ConnectApi final : public ApiUnderTest {
                    "the answer can be read");
       return base::Result<void>{};
     }
-    const auto failed = error_of(reply);
-    if (failed.error.code == base::Code::unavailable || failed.error.code == base::Code::deadline_exceeded) {
+    const auto failure = error_of(reply);
+    if (failure.error.code == base::Code::unavailable ||
+        failure.error.code == base::Code::deadline_exceeded) {
       return std::nullopt;
     }
-    return std::unexpected(failed.error);
+    return std::unexpected(failure.error);
   }
 
   const std::vector<base::Address> nodes_;
   const bool is_json_;
-  client::RequestIds ids_;
+  client::RequestIdGenerator ids_;
   std::size_t next_ = 0;
 };
 

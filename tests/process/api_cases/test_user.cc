@@ -5,66 +5,67 @@
 namespace parley::testing {
 
 template <class Response, class Request>
-base::Result<Response> Person::call(const std::string& method, const Request& request) {
+base::Result<Response> TestUser::call(const std::string& method, const Request& request) {
   Response response;
-  if (auto done = world_->api->call(method, token_, request, response); !done) {
+  if (auto done = context_->api->call(method, token_, request, response); !done) {
     return std::unexpected(std::move(done).error());
   }
   return response;
 }
 
-base::Result<v1::CreateAccountResponse> Person::sign_up() {
+base::Result<v1::CreateAccountResponse> TestUser::sign_up() {
   v1::CreateAccountRequest request;
   request.set_name(name_);
   request.set_password(password_);
-  auto answer = call<v1::CreateAccountResponse>("CreateAccount", request);
-  if (answer) {
-    token_ = answer->token();
-    id_ = answer->account().id();
+  auto response = call<v1::CreateAccountResponse>("CreateAccount", request);
+  if (response) {
+    token_ = response->token();
+    id_ = response->account().id();
   }
-  return answer;
+  return response;
 }
 
-base::Result<v1::LogInResponse> Person::log_in() {
+base::Result<v1::LogInResponse> TestUser::log_in() {
   v1::LogInRequest request;
   request.set_name(name_);
   request.set_password(password_);
-  auto answer = call<v1::LogInResponse>("LogIn", request);
-  if (answer) {
-    token_ = answer->token();
-    id_ = answer->account().id();
+  auto response = call<v1::LogInResponse>("LogIn", request);
+  if (response) {
+    token_ = response->token();
+    id_ = response->account().id();
   }
-  return answer;
+  return response;
 }
 
-base::Result<v1::LogOutResponse> Person::log_out() {
+base::Result<v1::LogOutResponse> TestUser::log_out() {
   return call<v1::LogOutResponse>("LogOut", v1::LogOutRequest());
 }
 
-base::Result<v1::ChangePasswordResponse> Person::change_password(const std::string& new_password) {
+base::Result<v1::ChangePasswordResponse> TestUser::change_password(const std::string& new_password) {
   v1::ChangePasswordRequest request;
   request.set_password(password_);
   request.set_new_password(new_password);
   return call<v1::ChangePasswordResponse>("ChangePassword", request);
 }
 
-base::Result<v1::DeleteAccountResponse> Person::delete_account() {
+base::Result<v1::DeleteAccountResponse> TestUser::delete_account() {
   v1::DeleteAccountRequest request;
   request.set_password(password_);
   return call<v1::DeleteAccountResponse>("DeleteAccount", request);
 }
 
-base::Result<v1::Account> Person::look_up(const std::string& name) {
+base::Result<v1::Account> TestUser::look_up(const std::string& name) {
   v1::GetAccountRequest request;
   request.set_name(name);
-  const auto answer = call<v1::GetAccountResponse>("GetAccount", request);
-  if (!answer) {
-    return std::unexpected(answer.error());
+  const auto response = call<v1::GetAccountResponse>("GetAccount", request);
+  if (!response) {
+    return std::unexpected(response.error());
   }
-  return answer->account();
+  return response->account();
 }
 
-base::Result<std::vector<std::string>> Person::accounts(const std::string& pattern, std::int32_t page_size) {
+base::Result<std::vector<std::string>> TestUser::list_account_names(const std::string& pattern,
+                                                                    std::int32_t page_size) {
   v1::ListAccountsRequest request;
   request.set_pattern(pattern);
   request.set_page_size(page_size);
@@ -82,58 +83,59 @@ base::Result<std::vector<std::string>> Person::accounts(const std::string& patte
   return names;
 }
 
-base::Result<v1::Message> Person::send(const std::string& to, const std::string& body, std::uint64_t to_id) {
+base::Result<v1::Message> TestUser::send(const std::string& to, const std::string& body,
+                                         std::uint64_t to_id) {
   v1::SendMessageRequest request;
   request.set_recipient(to);
   request.set_recipient_id(to_id);
   request.set_body(body);
-  const auto answer = call<v1::SendMessageResponse>("SendMessage", request);
-  if (!answer) {
-    return std::unexpected(answer.error());
+  const auto response = call<v1::SendMessageResponse>("SendMessage", request);
+  if (!response) {
+    return std::unexpected(response.error());
   }
-  return answer->message();
+  return response->message();
 }
 
-base::Result<v1::ListMessagesResponse> Person::list(const Page& page) {
+base::Result<v1::ListMessagesResponse> TestUser::list_messages(const MessageQuery& query) {
   v1::ListMessagesRequest request;
-  request.set_peer(page.peer);
-  request.set_unread_only(page.unread_only);
-  request.set_newest_first(page.newest_first);
-  request.set_page_size(page.size);
-  request.set_page_token(page.token);
+  request.set_peer(query.peer);
+  request.set_unread_only(query.unread_only);
+  request.set_newest_first(query.newest_first);
+  request.set_page_size(query.size);
+  request.set_page_token(query.token);
   return call<v1::ListMessagesResponse>("ListMessages", request);
 }
 
-base::Result<std::vector<std::string>> Person::bodies(Page page) {
+base::Result<std::vector<std::string>> TestUser::bodies(MessageQuery query) {
   std::vector<std::string> bodies;
   do {
-    const auto answer = list(page);
-    if (!answer) {
-      return std::unexpected(answer.error());
+    const auto response = list_messages(query);
+    if (!response) {
+      return std::unexpected(response.error());
     }
-    for (const v1::Message& message : answer->messages()) {
+    for (const v1::Message& message : response->messages()) {
       bodies.push_back(message.body());
     }
-    page.token = answer->next_page_token();
-  } while (!page.token.empty());
+    query.token = response->next_page_token();
+  } while (!query.token.empty());
   return bodies;
 }
 
-base::Result<v1::ListConversationsResponse> Person::conversations() {
+base::Result<v1::ListConversationsResponse> TestUser::conversations() {
   return call<v1::ListConversationsResponse>("ListConversations", v1::ListConversationsRequest());
 }
 
-base::Result<v1::GetUnreadCountsResponse> Person::unread() {
+base::Result<v1::GetUnreadCountsResponse> TestUser::unread_counts() {
   return call<v1::GetUnreadCountsResponse>("GetUnreadCounts", v1::GetUnreadCountsRequest());
 }
 
-base::Result<v1::MarkReadResponse> Person::mark_read(const std::vector<std::uint64_t>& ids) {
+base::Result<v1::MarkReadResponse> TestUser::mark_read(const std::vector<std::uint64_t>& ids) {
   v1::MarkReadRequest request;
   request.mutable_message_ids()->Add(ids.begin(), ids.end());
   return call<v1::MarkReadResponse>("MarkRead", request);
 }
 
-base::Result<v1::DeleteMessagesResponse> Person::remove(const std::vector<std::uint64_t>& ids) {
+base::Result<v1::DeleteMessagesResponse> TestUser::delete_messages(const std::vector<std::uint64_t>& ids) {
   v1::DeleteMessagesRequest request;
   request.mutable_message_ids()->Add(ids.begin(), ids.end());
   return call<v1::DeleteMessagesResponse>("DeleteMessages", request);

@@ -14,12 +14,12 @@ namespace parley::testing {
 
 // Points to the API through which the users make their calls. A suite may replace `api` between two steps, to
 // send the next step to other nodes.
-struct World {
+struct CaseContext {
   ApiUnderTest* api = nullptr;
 };
 
 // The parameters of a ListMessages call.
-struct Page {
+struct MessageQuery {
   std::string peer;  // Empty to list the inbox.
   bool unread_only = false;
   bool newest_first = false;
@@ -27,9 +27,9 @@ struct Page {
   std::string token;
 };
 
-class Person {
+class TestUser {
  public:
-  Person(const World& world, std::string name) : world_(&world), name_(std::move(name)) {}
+  TestUser(const CaseContext& context, std::string name) : context_(&context), name_(std::move(name)) {}
 
   [[nodiscard]] const std::string& name() const { return name_; }
   [[nodiscard]] const std::string& password() const { return password_; }
@@ -45,23 +45,23 @@ class Person {
   base::Result<v1::DeleteAccountResponse> delete_account();
 
   [[nodiscard]] base::Result<v1::Account> look_up(const std::string& name);
-  [[nodiscard]] base::Result<std::vector<std::string>> accounts(const std::string& pattern,
-                                                                std::int32_t page_size = 0);
+  [[nodiscard]] base::Result<std::vector<std::string>> list_account_names(const std::string& pattern,
+                                                                          std::int32_t page_size = 0);
 
   base::Result<v1::Message> send(const std::string& to, const std::string& body, std::uint64_t to_id = 0);
-  [[nodiscard]] base::Result<v1::ListMessagesResponse> list(const Page& page);
+  [[nodiscard]] base::Result<v1::ListMessagesResponse> list_messages(const MessageQuery& query);
   // Fetches all pages of the list and returns the message bodies.
-  [[nodiscard]] base::Result<std::vector<std::string>> bodies(Page page);
+  [[nodiscard]] base::Result<std::vector<std::string>> bodies(MessageQuery query);
   [[nodiscard]] base::Result<v1::ListConversationsResponse> conversations();
-  [[nodiscard]] base::Result<v1::GetUnreadCountsResponse> unread();
+  [[nodiscard]] base::Result<v1::GetUnreadCountsResponse> unread_counts();
   base::Result<v1::MarkReadResponse> mark_read(const std::vector<std::uint64_t>& ids);
-  base::Result<v1::DeleteMessagesResponse> remove(const std::vector<std::uint64_t>& ids);
+  base::Result<v1::DeleteMessagesResponse> delete_messages(const std::vector<std::uint64_t>& ids);
 
  private:
   template <class Response, class Request>
   base::Result<Response> call(const std::string& method, const Request& request);
 
-  const World* world_;
+  const CaseContext* context_;
   std::string name_;
   std::string password_ = "correct horse";
   std::string token_;

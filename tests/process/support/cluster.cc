@@ -21,11 +21,11 @@
 namespace parley::testing {
 namespace {
 
-constexpr std::chrono::minutes kPatience{2};
+constexpr std::chrono::minutes kClusterWaitTimeout{2};
 
 std::size_t index(int node) { return static_cast<std::size_t>(node - 1); }
 
-NodeAddresses on_loopback() {
+NodeAddresses free_loopback_addresses() {
   return {.client = {"127.0.0.1", free_port()},
           .peer = {"127.0.0.1", free_port()},
           .http = {"127.0.0.1", free_port()}};
@@ -40,13 +40,13 @@ std::string last_lines(const std::string& text, std::size_t count) {
 }
 
 // Lists each file under `folder` with its size. Tolerates a running node that changes the folder meanwhile.
-std::string listing(const std::filesystem::path& folder) {
+std::string list_files(const std::filesystem::path& folder) {
   std::set<std::string> lines;
   std::error_code error;
   std::filesystem::recursive_directory_iterator entry(folder, error);
   for (; !error && entry != std::filesystem::recursive_directory_iterator(); entry.increment(error)) {
-    std::error_code gone;
-    if (const auto size_bytes = entry->file_size(gone); !gone) {
+    std::error_code size_error;
+    if (const auto size_bytes = entry->file_size(size_error); !size_error) {
       lines.insert(fmt::format("{:>12} {}\n", size_bytes, entry->path().lexically_relative(folder).string()));
     }
   }
@@ -56,11 +56,11 @@ std::string listing(const std::filesystem::path& folder) {
 }  // namespace
 
 Cluster::Cluster(ClusterOptions options) : options_(std::move(options)) {
-  if (options_.founders == 0) {
-    options_.founders = options_.nodes;
+  if (options_.initial_nodes == 0) {
+    options_.initial_nodes = options_.nodes;
   }
   while (std::cmp_less(options_.addresses.size(), options_.nodes)) {
-    options_.addresses.push_back(on_loopback());
+    options_.addresses.push_back(free_loopback_addresses());
   }
   processes_.resize(static_cast<std::size_t>(options_.nodes));
   if (options_.start_now) {
@@ -70,7 +70,7 @@ Cluster::Cluster(ClusterOptions options) : options_(std::move(options)) {
 
 Cluster::~Cluster() {
   if (::testing::Test::HasFailure()) {
-    print_evidence();
+    print_diagnostics();
   }
   for (auto& process : processes_) {
     process.reset();
@@ -91,9 +91,9 @@ std::vector<int> Cluster::all_but(int node) const {
   return others;
 }
 
-std::vector<int> Cluster::founders() const {
+std::vector<int> Cluster::initial_node_ids() const {
   std::vector<int> nodes = ids();
-  nodes.resize(static_cast<std::size_t>(options_.founders));
+  nodes.resize(static_cast<std::size_t>(options_.initial_nodes));
   return nodes;
 }
 
@@ -101,7 +101,7 @@ const NodeAddresses& Cluster::advertised(int node) const {
   return options_.advertised.empty() ? options_.addresses[index(node)] : options_.advertised[index(node)];
 }
 
-std::string Cluster::members_list(const std::vector<int>& nodes) const {
+std::string Cluster::cluster_list(const std::vector<int>& nodes) const {
   std::string list;
   for (const int node : nodes) {
     list += fmt::format("{}{}={}", list.empty() ? "" : ",", node, to_string(advertised(node).peer));
@@ -114,14 +114,14 @@ std::vector<std::string> Cluster::command(int node, const std::vector<int>& memb
   if (options_.wrapper) {
     words = options_.wrapper(node);
   }
-  const NodeAddresses& own = options_.addresses[index(node)];
-  const bool joins = node > options_.founders;
+  const NodeAddresses& addresses = options_.addresses[index(node)];
+  const bool joins = node > options_.initial_nodes;
   for (const std::string& word :
        {options_.program ? options_.program(node) : program("parleyd").string(), std::string("--id"),
         std::to_string(node), std::string("--data"), data_folder(node).string(), std::string("--client"),
-        to_string(own.client), std::string("--peer"), to_string(own.peer), std::string("--http"),
-        to_string(own.http), std::string(joins ? "--join" : "--cluster"),
-        joins ? to_string(advertised(members.front()).peer) : members_list(members)}) {
+        to_string(addresses.client), std::string("--peer"), to_string(addresses.peer), std::string("--http"),
+        to_string(addresses.http), std::string(joins ? "--join" : "--cluster"),
+        joins ? to_string(advertised(members.front()).peer) : cluster_list(members)}) {
     words.push_back(word);
   }
   if (options_.extra_flags) {
@@ -132,17 +132,17 @@ std::vector<std::string> Cluster::command(int node, const std::vector<int>& memb
 
 void Cluster::start(int node) {
   base::ensure(!is_running(node), "a node is started once");
-  processes_[index(node)] = std::make_unique<Process>(command(node, founders()), log_file(node));
+  processes_[index(node)] = std::make_unique<Process>(command(node, initial_node_ids()), log_file(node));
 }
 
-void Cluster::start_with_other_list(int node) {
+void Cluster::start_with_mismatched_cluster_list(int node) {
   std::vector<int> members = ids();
   members.erase(members.begin() + (node == 1 ? 1 : 0));
   processes_[index(node)] = std::make_unique<Process>(command(node, members), log_file(node));
 }
 
-void Cluster::start_to_be_added(int node) {
-  std::vector<std::string> words = command(node, founders());
+void Cluster::start_with_unreachable_join_address(int node) {
+  std::vector<std::string> words = command(node, initial_node_ids());
   const auto join = std::ranges::find(words, "--join");
   base::ensure(join != words.end(), "it is no founder");
   *std::next(join) = to_string(base::Address{"127.0.0.1", free_port()});
@@ -150,7 +150,7 @@ void Cluster::start_to_be_added(int node) {
 }
 
 void Cluster::start_all() {
-  for (const int node : founders()) {
+  for (const int node : initial_node_ids()) {
     if (!is_running(node)) {
       start(node);
     }
@@ -172,41 +172,42 @@ bool blocks_sigterm(const std::filesystem::path& thread) {
 // If `signal` is SIGTERM, waits until the node has set up its signal handling. Before that, SIGTERM would
 // kill the node instead of shutting it down cleanly. The set-up is done once any thread blocks SIGTERM: all
 // threads block it, except for the thread that is waiting for signals.
-void wait_until_it_listens(const Process& process, int signal) {
-  const auto listens = [&process] {
-    std::error_code gone;
-    const std::filesystem::directory_iterator threads(fmt::format("/proc/{}/task", process.pid()), gone);
-    return gone || std::any_of(begin(threads), end(threads),
-                               [](const auto& thread) { return blocks_sigterm(thread.path()); });
+void wait_until_handles_signals(const Process& process, int signal) {
+  const auto handles_signals = [&process] {
+    std::error_code error;
+    const std::filesystem::directory_iterator threads(fmt::format("/proc/{}/task", process.pid()), error);
+    return error || std::any_of(begin(threads), end(threads),
+                                [](const auto& thread) { return blocks_sigterm(thread.path()); });
   };
-  EXPECT_TRUE(signal != SIGTERM || parley::testing::wait_until(listens)) << "it does not listen to signals";
+  EXPECT_TRUE(signal != SIGTERM || parley::testing::wait_until(handles_signals))
+      << "it does not listen to signals";
 }
 
 }  // namespace
 
 void Cluster::stop(int node, int signal) {
-  wait_until_it_listens(*processes_[index(node)], signal);
+  wait_until_handles_signals(*processes_[index(node)], signal);
   processes_[index(node)]->send_signal(signal);
-  wait_for_end(node, signal);
+  wait_for_exit(node, signal);
 }
 
 void Cluster::stop(const std::vector<int>& nodes, int signal) {
   for (const int node : nodes) {
-    wait_until_it_listens(*processes_[index(node)], signal);
+    wait_until_handles_signals(*processes_[index(node)], signal);
     processes_[index(node)]->send_signal(signal);
   }
   for (const int node : nodes) {
-    wait_for_end(node, signal);
+    wait_for_exit(node, signal);
   }
 }
 
-void Cluster::wait_for_end(int node, int signal) {
+void Cluster::wait_for_exit(int node, int signal) {
   Process& process = *processes_[index(node)];
   const auto limit = signal == SIGTERM ? std::chrono::seconds(30) : std::chrono::seconds(60);
-  EXPECT_TRUE(process.wait_for_end(limit)) << "node " << node << " still runs after signal " << signal;
+  EXPECT_TRUE(process.wait_for_exit(limit)) << "node " << node << " still runs after signal " << signal;
   if (signal == SIGTERM) {
-    EXPECT_TRUE(WIFEXITED(process.status()) && WEXITSTATUS(process.status()) == 0)
-        << "node " << node << " ended with status " << process.status() << " after SIGTERM";
+    EXPECT_TRUE(WIFEXITED(process.wait_status()) && WEXITSTATUS(process.wait_status()) == 0)
+        << "node " << node << " ended with status " << process.wait_status() << " after SIGTERM";
   }
   processes_[index(node)].reset();
 }
@@ -219,7 +220,7 @@ void Cluster::stop_all(int signal) {
   }
   for (const int node : ids()) {
     if (processes_[index(node)]) {
-      wait_for_end(node, signal);
+      wait_for_exit(node, signal);
     }
   }
 }
@@ -241,9 +242,9 @@ base::Address Cluster::client_address(int node) const { return advertised(node).
 base::Address Cluster::http_address(int node) const { return advertised(node).http; }
 base::Address Cluster::peer_address(int node) const { return advertised(node).peer; }
 
-std::vector<base::Address> Cluster::listening(int node) const {
-  const auto& own = options_.addresses[index(node)];
-  return {own.client, own.peer, own.http};
+std::vector<base::Address> Cluster::listen_addresses(int node) const {
+  const auto& addresses = options_.addresses[index(node)];
+  return {addresses.client, addresses.peer, addresses.http};
 }
 
 std::string Cluster::servers(const std::vector<int>& nodes) const {
@@ -260,12 +261,12 @@ std::filesystem::path Cluster::log_file(int node) const {
   return folder() / fmt::format("node-{}.log", node);
 }
 
-std::string Cluster::log(int node) const { return text_of(log_file(node)); }
+std::string Cluster::log(int node) const { return read_file_or_empty(log_file(node)); }
 
 void Cluster::change_all_addresses() {
   for (const int node : ids()) {
     base::ensure(!is_running(node), "addresses change while nothing runs");
-    options_.addresses[index(node)] = on_loopback();
+    options_.addresses[index(node)] = free_loopback_addresses();
   }
 }
 
@@ -286,14 +287,14 @@ bool Cluster::log_in_observer() {
   if (!observer_token_.empty()) {
     return true;
   }
-  const auto everywhere = client();
+  const auto any_node = client();
   v1::CreateAccountRequest request;
   request.set_name("observer");
   request.set_password("only looks on");
-  const auto outcome = everywhere->create_account(request, {.timeout = kPatience});
+  const auto outcome = any_node->create_account(request, {.timeout = kClusterWaitTimeout});
   const auto* const done = std::get_if<client::Done<v1::CreateAccountResponse>>(&outcome);
   if (done != nullptr) {
-    observer_token_ = done->answer.token();
+    observer_token_ = done->response.token();
   }
   return done != nullptr;
 }
@@ -302,10 +303,10 @@ std::optional<v1::GetStatusResponse> Cluster::status(int node) {
   if (!log_in_observer()) {
     return std::nullopt;
   }
-  const auto one = client({node});
-  one->set_token(observer_token_);
-  auto answer = one->get_status({}, {.timeout = std::chrono::seconds(2)});
-  return answer ? std::optional(*std::move(answer)) : std::nullopt;
+  const auto node_client = client({node});
+  node_client->set_token(observer_token_);
+  auto response = node_client->get_status({}, {.timeout = std::chrono::seconds(2)});
+  return response ? std::optional(*std::move(response)) : std::nullopt;
 }
 
 int Cluster::wait_for_leader() { return wait_for_leader_among(ids()); }
@@ -319,19 +320,19 @@ int Cluster::wait_for_leader_among(const std::vector<int>& nodes) {
           if (!is_running(node)) {
             continue;
           }
-          const auto answer = status(node);
-          if (!answer || !answer->writable() || answer->leader_id() == 0) {
+          const auto response = status(node);
+          if (!response || !response->writable() || response->leader_id() == 0) {
             return false;
           }
-          leaders.insert(answer->leader_id());
+          leaders.insert(response->leader_id());
         }
         leader = leaders.size() == 1 ? static_cast<int>(*leaders.begin()) : 0;
         return leader != 0 && std::ranges::find(nodes, leader) != nodes.end() && is_running(leader);
       },
-      kPatience);
+      kClusterWaitTimeout);
   EXPECT_TRUE(found) << "no leader that all running nodes follow";
   if (!found) {
-    print_evidence();  // The ensure() below aborts, so the destructor will not print them.
+    print_diagnostics();  // The ensure() below aborts, so the destructor will not print them.
   }
   base::ensure(found, "a cluster with a majority has a leader");
   return leader;
@@ -346,10 +347,10 @@ void Cluster::wait_until_applied(const std::vector<int>& nodes, std::uint64_t po
   for (const int node : nodes) {
     const bool applied = wait_until(
         [&] {
-          const auto answer = status(node);
-          return answer && answer->applied_index() >= position;
+          const auto response = status(node);
+          return response && response->applied_index() >= position;
         },
-        kPatience);
+        kClusterWaitTimeout);
     EXPECT_TRUE(applied) << "node " << node << " has not applied " << position;
   }
 }
@@ -365,13 +366,13 @@ int Cluster::any_follower(int leader) {
 
 // Prints, for each node, whether it is running, the end of its log and the files in its data folder. Also
 // prints the first sanitizer report in the log, which may come from an earlier process run.
-void Cluster::print_evidence() {
+void Cluster::print_diagnostics() {
   constexpr std::size_t kLines = 30;
   for (const int node : ids()) {
     const std::string text = log(node);
     fmt::print(stderr, "---- node {} {}; the end of its log:\n{}---- its data folder:\n{}", node,
                is_running(node) ? "runs" : "does not run", last_lines(text, kLines),
-               listing(data_folder(node)));
+               list_files(data_folder(node)));
     if (const std::size_t report = text.find("==ERROR: "); report != std::string::npos) {
       constexpr std::size_t kReportBytes = 12'000;
       fmt::print(stderr, "---- a sanitizer's first report in its log:\n{}\n",

@@ -29,7 +29,7 @@ struct NodeAddresses {
 struct ClusterOptions {
   int nodes = 5;
   // How many nodes bootstrap the cluster. Nodes with higher ids start with --join. Zero means all nodes.
-  int founders = 0;
+  int initial_nodes = 0;
   bool start_now = true;
   // The addresses that each node listens on. If empty, the nodes use free loopback ports.
   std::vector<NodeAddresses> addresses;
@@ -60,10 +60,10 @@ class Cluster {
   void start(int node);
   void start_all();  // Starts the initial nodes that are not running, but no node that uses --join.
   // Starts the node with a --cluster list that omits one of the other nodes.
-  void start_with_other_list(int node);
+  void start_with_mismatched_cluster_list(int node);
   // Starts a joining node with a --join address on which nothing listens. The node can then become a member
   // only through `parley cluster add`.
-  void start_to_be_added(int node);
+  void start_with_unreachable_join_address(int node);
   // Sends `signal` (SIGKILL or SIGTERM) and waits for the node to exit. After SIGTERM, the test fails unless
   // the node exits with code 0 within 30 s.
   void stop(int node, int signal);
@@ -78,11 +78,11 @@ class Cluster {
   [[nodiscard]] base::Address http_address(int node) const;
   [[nodiscard]] base::Address peer_address(int node) const;
   // Returns the client, peer and HTTP addresses that the node listens on, in that order.
-  [[nodiscard]] std::vector<base::Address> listening(int node) const;
+  [[nodiscard]] std::vector<base::Address> listen_addresses(int node) const;
   [[nodiscard]] std::string servers() const;  // The --servers value for all nodes.
   [[nodiscard]] std::string servers(const std::vector<int>& nodes) const;
   // Returns the --cluster value for `nodes`, in the form "1=host:port,2=host:port".
-  [[nodiscard]] std::string members_list(const std::vector<int>& nodes) const;
+  [[nodiscard]] std::string cluster_list(const std::vector<int>& nodes) const;
   [[nodiscard]] std::filesystem::path folder() const { return folder_.path(); }
   [[nodiscard]] std::filesystem::path data_folder(int node) const;
   [[nodiscard]] std::filesystem::path log_file(int node) const;
@@ -111,12 +111,12 @@ class Cluster {
   [[nodiscard]] int any_follower(int leader);
 
  private:
-  void wait_for_end(int node, int signal);
-  [[nodiscard]] std::vector<int> founders() const;
+  void wait_for_exit(int node, int signal);
+  [[nodiscard]] std::vector<int> initial_node_ids() const;
   [[nodiscard]] std::vector<std::string> command(int node, const std::vector<int>& members) const;
   [[nodiscard]] const NodeAddresses& advertised(int node) const;
   [[nodiscard]] bool log_in_observer();
-  void print_evidence();
+  void print_diagnostics();
 
   ClusterOptions options_;
   TempFolder folder_;

@@ -1,4 +1,4 @@
-// CostPage holds the counts of a node's allocations, system calls and frames. A preloaded library
+// CostCounters holds the counts of a node's allocations, system calls and frames. A preloaded library
 // (count_preload.cc) updates them in a file that the test also maps.
 //
 // Any thread of either process may access the counters.
@@ -9,13 +9,13 @@
 
 namespace parley::testing {
 
-struct CostPage {
+struct CostCounters {
   std::atomic<std::uint64_t> allocations;
   std::atomic<std::uint64_t> socket_calls;  // Sends, receives and epoll waits.
   std::atomic<std::uint64_t> file_calls;    // Reads, writes and syncs.
   std::atomic<std::uint64_t> frames;        // HTTP/2 frames and peer frames that were sent.
 };
 
-inline constexpr const char* kCostPageVariable = "PARLEY_TEST_COST_PAGE";
+inline constexpr const char* kCostCountersVariable = "PARLEY_TEST_COST_PAGE";
 
 }  // namespace parley::testing

@@ -15,18 +15,18 @@ namespace {
 
 constexpr std::string_view kPrompt = "$ ";
 constexpr std::string_view kFence = "```";
-constexpr std::string_view kAnything = "…";
+constexpr std::string_view kWildcard = "…";
 
 // Adds the commands of one fenced block to `page`. `line` is the line number of the opening fence.
 void read_block(const std::vector<std::string>& block, int line, DocPage& page) {
   if (!block.front().starts_with(kPrompt)) {
-    page.complaints.push_back(fmt::format("line {}: a block that is run begins with \"$ \"", line + 1));
+    page.errors.push_back(fmt::format("line {}: a block that is run begins with \"$ \"", line + 1));
     return;
   }
-  bool goes_on = false;
+  bool is_continued = false;
   for (const std::string& text : block) {
     ++line;
-    if (goes_on) {
+    if (is_continued) {
       page.commands.back().text += text + "\n";
     } else if (text.starts_with(kPrompt)) {
       page.commands.push_back({.line = line, .text = text.substr(kPrompt.size()) + "\n"});
@@ -34,22 +34,22 @@ void read_block(const std::vector<std::string>& block, int line, DocPage& page) 
       page.commands.back().output += text + "\n";
       continue;
     }
-    goes_on = text.ends_with('\\');
+    is_continued = text.ends_with('\\');
   }
 }
 
 // Removes white space, and replaces the values that vary between runs with fixed placeholders.
-std::string shape_of(const std::string& text) {
+std::string normalize_output(const std::string& text) {
   const std::regex time(R"("\d{4}-\d\d-\d\dT[\d:.]+Z")");
   const std::regex uuid(R"("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")");
-  const std::regex figures(R"("\d+")");
+  const std::regex number_string(R"("\d+")");
   const std::regex age(R"("ageMs":\d+)");
-  std::string shape;
-  std::ranges::copy_if(text, std::back_inserter(shape), [](char at) { return at > ' ' || at < 0; });
-  shape = std::regex_replace(shape, time, "\"TIME\"");
-  shape = std::regex_replace(shape, uuid, "\"UUID\"");
-  shape = std::regex_replace(shape, figures, "\"0\"");
-  return std::regex_replace(shape, age, "\"ageMs\":0");
+  std::string normalized;
+  std::ranges::copy_if(text, std::back_inserter(normalized), [](char at) { return at > ' ' || at < 0; });
+  normalized = std::regex_replace(normalized, time, "\"TIME\"");
+  normalized = std::regex_replace(normalized, uuid, "\"UUID\"");
+  normalized = std::regex_replace(normalized, number_string, "\"0\"");
+  return std::regex_replace(normalized, age, "\"ageMs\":0");
 }
 
 std::string read_file(const std::filesystem::path& path) {
@@ -64,20 +64,20 @@ DocPage read_doc_page(const std::string& markdown, std::string_view word) {
   DocPage page;
   std::istringstream lines(markdown);
   std::vector<std::string> block;
-  bool is_block = false;
+  bool in_block = false;
   int number = 0;
   for (std::string line; std::getline(lines, line);) {
     ++number;
     if (!line.starts_with(kFence)) {
-      if (is_block) {
+      if (in_block) {
         block.push_back(line);
       }
       continue;
     }
-    if (is_block && std::ranges::any_of(block, [word](const auto& text) { return text.contains(word); })) {
+    if (in_block && std::ranges::any_of(block, [word](const auto& text) { return text.contains(word); })) {
       read_block(block, number - 1 - static_cast<int>(block.size()), page);
     }
-    is_block = !is_block;
+    in_block = !in_block;
     block.clear();
   }
   return page;
@@ -104,24 +104,24 @@ std::vector<std::string> run_doc_commands(const std::vector<DocCommand>& command
 }
 
 bool is_as_documented(const std::string& documented, const std::string& printed) {
-  const std::string wanted = shape_of(documented);
-  const std::string got = shape_of(printed);
+  const std::string expected = normalize_output(documented);
+  const std::string actual = normalize_output(printed);
   // Match the pieces between the wildcards in order. The first piece must be at the start of the output, and
   // the last piece at its end.
   std::size_t at = 0;
   std::size_t from = 0;
   while (true) {
-    const std::size_t to = wanted.find(kAnything, from);
-    const std::string_view piece = std::string_view(wanted).substr(from, to - from);
+    const std::size_t to = expected.find(kWildcard, from);
+    const std::string_view piece = std::string_view(expected).substr(from, to - from);
     if (to == std::string::npos) {
-      return from == 0 ? got == wanted : got.size() >= at + piece.size() && got.ends_with(piece);
+      return from == 0 ? actual == expected : actual.size() >= at + piece.size() && actual.ends_with(piece);
     }
-    const std::size_t found = got.find(piece, at);
+    const std::size_t found = actual.find(piece, at);
     if (found == std::string::npos || (from == 0 && found != 0)) {
       return false;
     }
     at = found + piece.size();
-    from = to + kAnything.size();
+    from = to + kWildcard.size();
   }
 }
 

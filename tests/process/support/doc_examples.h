@@ -17,8 +17,8 @@ struct DocCommand {
 };
 
 struct DocPage {
-  std::vector<DocCommand> commands;     // In the order of the page.
-  std::vector<std::string> complaints;  // One for each block that cannot be run.
+  std::vector<DocCommand> commands;  // In the order of the page.
+  std::vector<std::string> errors;   // One for each block that cannot be run.
 };
 
 // Reads the commands of every fenced block that contains `word`. A line that starts with "$ " is a command,

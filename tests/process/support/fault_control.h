@@ -1,4 +1,4 @@
-// FaultPage is the shared memory through which a test (NodeFaults) controls the library that is preloaded
+// FaultControl is the shared memory through which a test (NodeFaults) controls the library that is preloaded
 // into a node (fault_preload.cc). Both processes map the same file, so the settings can change while the node
 // runs, and survive its restart.
 //
@@ -18,7 +18,7 @@ enum class LogSync : std::uint32_t {
   stalls = 2,  // Blocks until the test sets another value.
 };
 
-struct FaultPage {
+struct FaultControl {
   std::atomic<std::int64_t> wall_offset_ms;  // Added to the node's wall clock.
   std::atomic<LogSync> log_sync;
   std::atomic<std::uint32_t> is_stalled;  // Nonzero if a sync has blocked since `log_sync` was last set.
@@ -26,10 +26,10 @@ struct FaultPage {
 
 static_assert(std::atomic<std::int64_t>::is_always_lock_free && std::atomic<LogSync>::is_always_lock_free);
 
-inline constexpr const char* kFaultPageVariable = "PARLEY_TEST_FAULT_PAGE";
+inline constexpr const char* kFaultControlVariable = "PARLEY_TEST_FAULT_PAGE";
 // This variable names a folder that holds the previous content of each log page that was written but not yet
 // synced.
-inline constexpr const char* kUnsyncedVariable = "PARLEY_TEST_UNSYNCED";
-inline constexpr std::uint64_t kFaultPageSize_bytes = 4096;
+inline constexpr const char* kUnsyncedFolderVariable = "PARLEY_TEST_UNSYNCED";
+inline constexpr std::uint64_t kDiskPageSize_bytes = 4096;
 
 }  // namespace parley::testing

@@ -34,13 +34,15 @@ void enter_namespace(const std::string& name) {
   ::close(file);
 }
 
-const sockaddr* generic(const sockaddr_in& address) { return reinterpret_cast<const sockaddr*>(&address); }
+const sockaddr* as_generic_sockaddr(const sockaddr_in& address) {
+  return reinterpret_cast<const sockaddr*>(&address);
+}
 
 // An HTTP/2 client sends fewer bytes than this (preface, settings and acknowledgements) before its first
 // request.
-constexpr std::size_t kGreeting_bytes = 256;
+constexpr std::size_t kHandshake_bytes = 256;
 
-struct Pair {
+struct ProxiedConnection {
   int client;
   int node;
   std::size_t from_client_bytes = 0;
@@ -48,18 +50,19 @@ struct Pair {
 
 // Reads once from `from` and, unless `drop` is set, writes the bytes to `to`. Returns false if either socket
 // is closed.
-bool pass(int from, int to, bool drop, std::size_t* counted_bytes = nullptr) {
+bool forward_bytes(int from, int to, bool drop, std::size_t* counted_bytes = nullptr) {
   std::array<char, 65536> buffer{};
-  const ssize_t got = ::recv(from, buffer.data(), buffer.size(), 0);
-  if (got <= 0) {
+  const ssize_t received = ::recv(from, buffer.data(), buffer.size(), 0);
+  if (received <= 0) {
     return false;
   }
   if (counted_bytes != nullptr) {
-    *counted_bytes += static_cast<std::size_t>(got);
+    *counted_bytes += static_cast<std::size_t>(received);
   }
-  std::size_t sent = drop ? static_cast<std::size_t>(got) : 0;
-  while (sent < static_cast<std::size_t>(got)) {
-    const ssize_t n = ::send(to, buffer.data() + sent, static_cast<std::size_t>(got) - sent, MSG_NOSIGNAL);
+  std::size_t sent = drop ? static_cast<std::size_t>(received) : 0;
+  while (sent < static_cast<std::size_t>(received)) {
+    const ssize_t n =
+        ::send(to, buffer.data() + sent, static_cast<std::size_t>(received) - sent, MSG_NOSIGNAL);
     if (n <= 0) {
       return false;
     }
@@ -85,9 +88,10 @@ std::uint16_t FaultyProxy::listen() {
   listener_ = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
   sockaddr_in address = to_sockaddr(route_.listen);
   socklen_t size = sizeof(address);
-  const bool listens = ::bind(listener_, generic(address), size) == 0 && ::listen(listener_, 64) == 0 &&
-                       ::getsockname(listener_, reinterpret_cast<sockaddr*>(&address), &size) == 0;
-  base::ensure(listens, "a port for the proxy");
+  const bool is_listening = ::bind(listener_, as_generic_sockaddr(address), size) == 0 &&
+                            ::listen(listener_, 64) == 0 &&
+                            ::getsockname(listener_, reinterpret_cast<sockaddr*>(&address), &size) == 0;
+  base::ensure(is_listening, "a port for the proxy");
   return ntohs(address.sin_port);
 }
 
@@ -100,40 +104,42 @@ FaultyProxy::~FaultyProxy() {
 void FaultyProxy::run(const std::stop_token& stop) {
   port_ = listen();
   port_.notify_all();
-  std::list<Pair> pairs;
+  std::list<ProxiedConnection> connections;
   while (!stop.stop_requested()) {
     std::vector<pollfd> files = {{.fd = listener_, .events = POLLIN, .revents = 0}};
-    for (const Pair& pair : pairs) {
-      files.push_back({.fd = pair.client, .events = POLLIN, .revents = 0});
-      files.push_back({.fd = pair.node, .events = POLLIN, .revents = 0});
+    for (const ProxiedConnection& connection : connections) {
+      files.push_back({.fd = connection.client, .events = POLLIN, .revents = 0});
+      files.push_back({.fd = connection.node, .events = POLLIN, .revents = 0});
     }
     ::poll(files.data(), files.size(), 50);
     std::size_t at = 1;
-    for (auto pair = pairs.begin(); pair != pairs.end(); at += 2) {
-      bool open = files[at].revents == 0 || pass(pair->client, pair->node, false, &pair->from_client_bytes);
-      const bool drop = dropping_ || (dropping_data_ && pair->from_client_bytes > kGreeting_bytes);
-      open = open && (files[at + 1].revents == 0 || pass(pair->node, pair->client, drop));
+    for (auto connection = connections.begin(); connection != connections.end(); at += 2) {
+      bool open = files[at].revents == 0 ||
+                  forward_bytes(connection->client, connection->node, false, &connection->from_client_bytes);
+      const bool drop = dropping_ || (dropping_data_ && connection->from_client_bytes > kHandshake_bytes);
+      open =
+          open && (files[at + 1].revents == 0 || forward_bytes(connection->node, connection->client, drop));
       if (!open) {
-        ::close(pair->client);
-        ::close(pair->node);
+        ::close(connection->client);
+        ::close(connection->node);
       }
-      pair = open ? std::next(pair) : pairs.erase(pair);
+      connection = open ? std::next(connection) : connections.erase(connection);
     }
     if (files[0].revents != 0) {
-      Pair pair{.client = ::accept4(listener_, nullptr, nullptr, SOCK_CLOEXEC),
-                .node = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
+      ProxiedConnection connection{.client = ::accept4(listener_, nullptr, nullptr, SOCK_CLOEXEC),
+                                   .node = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
       const sockaddr_in node = to_sockaddr(route_.target);
-      if (::connect(pair.node, generic(node), sizeof(node)) == 0) {
-        pairs.push_back(pair);
+      if (::connect(connection.node, as_generic_sockaddr(node), sizeof(node)) == 0) {
+        connections.push_back(connection);
       } else {
-        ::close(pair.client);
-        ::close(pair.node);
+        ::close(connection.client);
+        ::close(connection.node);
       }
     }
   }
-  for (const Pair& pair : pairs) {
-    ::close(pair.client);
-    ::close(pair.node);
+  for (const ProxiedConnection& connection : connections) {
+    ::close(connection.client);
+    ::close(connection.node);
   }
 }
 

@@ -13,18 +13,19 @@ namespace parley::testing {
 
 // Returns the ids of the healthy voters in `node`'s status. The node lists itself only if its current
 // incarnation is the voter.
-[[nodiscard]] std::set<int> voters_seen_by(Cluster& cluster, int node);
+[[nodiscard]] std::set<int> healthy_voters(Cluster& cluster, int node);
 // Returns the ids of all voters in `node`'s status, including failed voters that have not been demoted yet.
-[[nodiscard]] std::set<int> voters_that_count(Cluster& cluster, int node);
+[[nodiscard]] std::set<int> all_voters(Cluster& cluster, int node);
 // Waits until the node reports itself as a healthy voter. Fails the test after `limit`.
-void wait_until_it_votes(Cluster& cluster, int node, std::chrono::minutes limit = std::chrono::minutes(1));
+void wait_until_voter(Cluster& cluster, int node, std::chrono::minutes limit = std::chrono::minutes(1));
 
 // Kills the node, deletes its data folder, and restarts it with the same command line.
-void lose_disk(Cluster& cluster, int node);
+void wipe_and_restart(Cluster& cluster, int node);
 
 // Runs `parley cluster <words>` through the admin socket of `node`, and retries for up to a minute while the
 // command fails. Fails the test unless the output contains `expected_output`. If an attempt had an unknown
 // outcome, a later "no member" error also counts as success, because that attempt removed the node.
-void order(const Cluster& cluster, int at, std::vector<std::string> words, const std::string& answer);
+void run_admin_operation(const Cluster& cluster, int node, std::vector<std::string> words,
+                         const std::string& expected_output);
 
 }  // namespace parley::testing

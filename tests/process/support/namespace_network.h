@@ -25,9 +25,9 @@ class Network {
   // Returns the options for a cluster that runs one node on each machine.
   [[nodiscard]] ClusterOptions cluster_options() const;
   // Returns the command prefix that runs a program on `machine`.
-  [[nodiscard]] std::vector<std::string> on(int machine) const;
+  [[nodiscard]] std::vector<std::string> command_prefix(int machine) const;
   // Returns the addresses that the machine's node listens on, as seen from the machine itself.
-  [[nodiscard]] NodeAddresses own_addresses(int machine) const;
+  [[nodiscard]] NodeAddresses local_addresses(int machine) const;
 
   void cut(int machine);  // Takes down the machine's link to the switch.
   void heal(int machine);
@@ -36,20 +36,20 @@ class Network {
   void heal_from_peers(int machine);
 
  private:
-  [[nodiscard]] std::string name(const std::string& what) const;
-  [[nodiscard]] std::string space(int machine) const;
+  [[nodiscard]] std::string name(const std::string& suffix) const;
+  [[nodiscard]] std::string netns_name(int machine) const;
   void change_peer_filter(int machine, const std::string& action);
   // Returns the IP address at which other hosts reach the machine: its own, or its gateway's.
   [[nodiscard]] std::string outer_ip(int machine) const;
   [[nodiscard]] bool is_behind_gateway(int machine) const { return machine == machines_; }
   void add_namespace(const std::string& name);
-  void plug_in(const std::string& space, const std::string& port, const std::string& ip);
+  void connect_to_switch(const std::string& netns_name, const std::string& port, const std::string& ip);
   void add_gateway();
 
   const int machines_;
-  const std::string prefix_;     // Starts the names of the namespaces and of the test's interface.
-  const std::string net_;        // The switch's subnet, such as "10.101.4.".
-  const std::string inner_net_;  // The subnet behind the gateway.
+  const std::string prefix_;        // Starts the names of the namespaces and of the test's interface.
+  const std::string subnet_;        // The switch's subnet, such as "10.101.4.".
+  const std::string inner_subnet_;  // The subnet behind the gateway.
   std::vector<std::string> namespaces_;
   std::vector<std::unique_ptr<FaultyProxy>> forwarders_;
 };

@@ -17,21 +17,21 @@ namespace parley::testing {
 NodeFaults::NodeFaults() {
   std::filesystem::create_directory(folder_.path() / "unsynced");
   const int file = ::open((folder_.path() / "page").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-  base::ensure(file >= 0 && ::ftruncate(file, sizeof(FaultPage)) == 0, "a file can be made");
-  void* const memory = ::mmap(nullptr, sizeof(FaultPage), PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
+  base::ensure(file >= 0 && ::ftruncate(file, sizeof(FaultControl)) == 0, "a file can be made");
+  void* const memory = ::mmap(nullptr, sizeof(FaultControl), PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
   ::close(file);
   base::ensure(memory != MAP_FAILED, "a file can be mapped");
-  page_ = static_cast<FaultPage*>(memory);
+  page_ = static_cast<FaultControl*>(memory);
 }
 
-NodeFaults::~NodeFaults() { ::munmap(page_, sizeof(FaultPage)); }
+NodeFaults::~NodeFaults() { ::munmap(page_, sizeof(FaultControl)); }
 
 std::vector<std::string> NodeFaults::wrapper() const {
   const auto library = program("tests/libparley_fault_preload.so");
   base::ensure(std::filesystem::exists(library), "the library of faults is built");
   return {"env", "LD_PRELOAD=" + library.string(),
-          std::string(kFaultPageVariable) + "=" + (folder_.path() / "page").string(),
-          std::string(kUnsyncedVariable) + "=" + (folder_.path() / "unsynced").string()};
+          std::string(kFaultControlVariable) + "=" + (folder_.path() / "page").string(),
+          std::string(kUnsyncedFolderVariable) + "=" + (folder_.path() / "unsynced").string()};
 }
 
 int NodeFaults::lose_power(const std::filesystem::path& data_folder) {
@@ -49,10 +49,10 @@ int NodeFaults::lose_power(const std::filesystem::path& data_folder) {
     const std::string name = entry.path().stem().string();  // Has the form INODE-PAGE.
     const auto dash = name.find('-');
     if (const auto file = files.find(name.substr(0, dash)); file != files.end()) {
-      std::ifstream kept(entry.path(), std::ios::binary);
-      const std::string bytes{std::istreambuf_iterator<char>(kept), {}};
+      std::ifstream saved_page(entry.path(), std::ios::binary);
+      const std::string bytes{std::istreambuf_iterator<char>(saved_page), {}};
       std::fstream log(file->second, std::ios::in | std::ios::out | std::ios::binary);
-      log.seekp(static_cast<std::streamoff>(std::stoull(name.substr(dash + 1)) * kFaultPageSize_bytes));
+      log.seekp(static_cast<std::streamoff>(std::stoull(name.substr(dash + 1)) * kDiskPageSize_bytes));
       log.write(bytes.data(), static_cast<std::streamsize>(bytes.size()));
       ++pages;
     }

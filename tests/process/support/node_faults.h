@@ -43,7 +43,7 @@ class NodeFaults {
 
  private:
   TempFolder folder_;
-  FaultPage* page_ = nullptr;
+  FaultControl* page_ = nullptr;
 };
 
 // Returns `options` with a wrapper that applies `faults[id - 1]` to the node with that id.

@@ -48,7 +48,7 @@ Process::Process(const std::vector<std::string>& command, const std::filesystem:
 Process::~Process() {
   if (is_running()) {
     send_signal(SIGKILL);
-    ::waitpid(pid_, &status_, 0);
+    ::waitpid(pid_, &wait_status_, 0);
   }
 }
 
@@ -63,13 +63,13 @@ void Process::freeze() const {
 }
 
 bool Process::is_running() {
-  if (!ended_) {
-    ended_ = ::waitpid(pid_, &status_, WNOHANG) == pid_;
+  if (!has_exited_) {
+    has_exited_ = ::waitpid(pid_, &wait_status_, WNOHANG) == pid_;
   }
-  return !ended_;
+  return !has_exited_;
 }
 
-bool Process::wait_for_end(std::chrono::milliseconds limit) {
+bool Process::wait_for_exit(std::chrono::milliseconds limit) {
   return wait_until([this] { return !is_running(); }, limit, std::chrono::milliseconds(2));
 }
 
@@ -80,11 +80,11 @@ namespace {
 // running.
 constexpr unsigned kFirstPort = 12'000;
 constexpr unsigned kPortsPerBlock = 300;
-constexpr unsigned kBlocks = 60;
+constexpr unsigned kPortBlocks = 60;
 
-unsigned take_block() {
-  for (unsigned attempt = 0; attempt < kBlocks; ++attempt) {
-    const unsigned block = (static_cast<unsigned>(::getpid()) + attempt) % kBlocks;
+unsigned lock_port_block() {
+  for (unsigned attempt = 0; attempt < kPortBlocks; ++attempt) {
+    const unsigned block = (static_cast<unsigned>(::getpid()) + attempt) % kPortBlocks;
     const std::string path = fmt::format("/tmp/parley-test-ports-{}.lock", block);
     const int file = ::open(path.c_str(), O_CREAT | O_RDWR | O_CLOEXEC, 0600);
     if (file >= 0 && ::flock(file, LOCK_EX | LOCK_NB) == 0) {
@@ -109,7 +109,7 @@ bool is_free(std::uint16_t port) {
 }  // namespace
 
 std::uint16_t free_port() {
-  static const unsigned block = take_block();
+  static const unsigned block = lock_port_block();
   static std::atomic<unsigned> next = 0;
   for (unsigned attempt = 0; attempt < kPortsPerBlock; ++attempt) {
     const auto port =

@@ -27,16 +27,16 @@ class Process {
   // scheduled to handle it.
   void freeze() const;
   // Returns false if the process is still running after `limit`.
-  [[nodiscard]] bool wait_for_end(std::chrono::milliseconds limit);
+  [[nodiscard]] bool wait_for_exit(std::chrono::milliseconds limit);
   [[nodiscard]] bool is_running();
   // Returns the status that waitpid() reported. Valid only after the process has exited.
-  [[nodiscard]] int status() const { return status_; }
+  [[nodiscard]] int wait_status() const { return wait_status_; }
   [[nodiscard]] pid_t pid() const { return pid_; }
 
  private:
   pid_t pid_ = -1;
-  bool ended_ = false;
-  int status_ = 0;
+  bool has_exited_ = false;
+  int wait_status_ = 0;
 };
 
 // Returns an unused TCP port. The port is below the ephemeral range, so the kernel never assigns it to an

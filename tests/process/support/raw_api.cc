@@ -31,13 +31,13 @@ class RawGrpcApi final : public RawApi {
       return queue.Next(&tag, &ok) && ok;
     };
     const grpc::Slice slice(bytes);
-    grpc::ByteBuffer answer;
+    grpc::ByteBuffer response;
     call->StartCall(nullptr);
     bool ok = done();
     if (ok) {
       call->WriteLast(grpc::ByteBuffer(&slice, 1), {}, nullptr);
       [[maybe_unused]] const bool written = done();  // If the write fails, the status has the reason.
-      call->Read(&answer, nullptr);
+      call->Read(&response, nullptr);
       ok = done();
       if (ok) {
         context.TryCancel();
@@ -50,7 +50,7 @@ class RawGrpcApi final : public RawApi {
       return std::unexpected(client::to_attempt_error(status).error);
     }
     grpc::Slice flat;
-    return ok && answer.DumpToSingleSlice(&flat).ok()
+    return ok && response.DumpToSingleSlice(&flat).ok()
                ? std::string(reinterpret_cast<const char*>(flat.begin()), flat.size())
                : std::string();
   }

@@ -14,7 +14,7 @@ namespace parley::testing {
 
 using std::chrono::steady_clock;
 
-void PrintTo(const Acknowledged& message, std::ostream* out) {
+void PrintTo(const MessageRecord& message, std::ostream* out) {
   *out << message.id << " \"" << message.body << '"';
 }
 
@@ -25,15 +25,16 @@ std::string sign_up(client::Client& client, const std::string& name) {
   const auto outcome = client.create_account(request);
   const auto* const done = std::get_if<client::Done<v1::CreateAccountResponse>>(&outcome);
   base::ensure(done != nullptr, "an account can be made");
-  return done->answer.token();
+  return done->response.token();
 }
 
-Talk::Talk(const Cluster& cluster, const std::string& sender, const std::string& recipient)
-    : Talk(cluster.client(), cluster.client(), sender, recipient) {}
+SendWorkload::SendWorkload(const Cluster& cluster, const std::string& sender, const std::string& recipient)
+    : SendWorkload(cluster.client(), cluster.client(), sender, recipient) {}
 
-Talk::Talk(std::unique_ptr<client::Client> sending, std::unique_ptr<client::Client> reading,
-           const std::string& sender, const std::string& recipient)
-    : recipient_(recipient), client_(std::move(sending)), reader_(std::move(reading)) {
+SendWorkload::SendWorkload(std::unique_ptr<client::Client> sender_client,
+                           std::unique_ptr<client::Client> reader_client, const std::string& sender,
+                           const std::string& recipient)
+    : recipient_(recipient), client_(std::move(sender_client)), reader_(std::move(reader_client)) {
   recipient_token_ = sign_up(*reader_, recipient);
   sender_token_ = sign_up(*client_, sender);
   client_->set_token(sender_token_);
@@ -41,22 +42,22 @@ Talk::Talk(std::unique_ptr<client::Client> sending, std::unique_ptr<client::Clie
   thread_ = std::jthread([this](const std::stop_token& stop) { run(stop); });
 }
 
-Talk::~Talk() { finish(); }
+SendWorkload::~SendWorkload() { finish(); }
 
-void Talk::finish() {
+void SendWorkload::finish() {
   if (thread_.joinable()) {
     thread_.request_stop();
     thread_.join();
   }
 }
 
-void Talk::wait_for_more(std::uint64_t more) const {
-  const std::uint64_t wanted = count() + more;
-  EXPECT_TRUE(wait_until([&] { return count() >= wanted; }, std::chrono::minutes(2)))
+void SendWorkload::wait_for_more(std::uint64_t more) const {
+  const std::uint64_t target = count() + more;
+  EXPECT_TRUE(wait_until([&] { return count() >= target; }, std::chrono::minutes(2)))
       << "nothing more was acknowledged";
 }
 
-void Talk::run(const std::stop_token& stop) {
+void SendWorkload::run(const std::stop_token& stop) {
   auto last = steady_clock::now();
   for (std::uint64_t number = 1; !stop.stop_requested(); ++number) {
     send_one(number);
@@ -66,7 +67,7 @@ void Talk::run(const std::stop_token& stop) {
   }
 }
 
-void Talk::send_one(std::uint64_t number) {
+void SendWorkload::send_one(std::uint64_t number) {
   v1::SendMessageRequest request;
   request.set_recipient(recipient_);
   request.set_body(fmt::format("message {}", number));
@@ -75,11 +76,10 @@ void Talk::send_one(std::uint64_t number) {
   if (done == nullptr) {
     const auto* const refused = std::get_if<client::Refused>(&outcome);
     const base::Error& error = refused != nullptr ? refused->error : std::get<client::Unknown>(outcome).error;
-    complaints_.push_back(
-        fmt::format("{}: {}: {}", request.body(), base::to_string(error.code), error.message));
+    errors_.push_back(fmt::format("{}: {}: {}", request.body(), base::to_string(error.code), error.message));
     return;
   }
-  acknowledged_.push_back({.id = done->answer.message().id(), .body = request.body()});
+  acknowledged_.push_back({.id = done->response.message().id(), .body = request.body()});
   ++count_;
   // Reads are linearizable, so a read that starts after the acknowledgement must see the message, at any
   // node.
@@ -88,31 +88,31 @@ void Talk::send_one(std::uint64_t number) {
   newest.set_page_size(1);
   const auto page = reader_->list_messages(newest);
   if (!page) {
-    complaints_.push_back(fmt::format("read after {}: {}", request.body(), page.error().message));
+    errors_.push_back(fmt::format("read after {}: {}", request.body(), page.error().message));
   } else if (page->messages_size() != 1 || page->messages(0).body() != request.body()) {
-    complaints_.push_back(fmt::format("read after {} shows {}", request.body(),
-                                      page->messages_size() == 1 ? page->messages(0).body() : "nothing"));
+    errors_.push_back(fmt::format("read after {} shows {}", request.body(),
+                                  page->messages_size() == 1 ? page->messages(0).body() : "nothing"));
   }
 }
 
-std::vector<Acknowledged> inbox_of(const Cluster& cluster, const std::vector<int>& nodes,
-                                   const std::string& token) {
+std::vector<MessageRecord> inbox_of(const Cluster& cluster, const std::vector<int>& nodes,
+                                    const std::string& token) {
   const auto client = cluster.client(nodes);
   client->set_token(token);
   return inbox_of(*client);
 }
 
-std::uint64_t send_note(client::Client& client, const std::string& to, const std::string& body) {
-  v1::SendMessageRequest note;
-  note.set_recipient(to);
-  note.set_body(body);
-  const auto outcome = client.send_message(note);
+std::uint64_t send_text(client::Client& client, const std::string& to, const std::string& body) {
+  v1::SendMessageRequest request;
+  request.set_recipient(to);
+  request.set_body(body);
+  const auto outcome = client.send_message(request);
   const auto* const sent = std::get_if<client::Done<v1::SendMessageResponse>>(&outcome);
-  return sent == nullptr ? 0 : sent->answer.position();
+  return sent == nullptr ? 0 : sent->response.position();
 }
 
-std::vector<Acknowledged> inbox_of(client::Client& client) {
-  std::vector<Acknowledged> messages;
+std::vector<MessageRecord> inbox_of(client::Client& client) {
+  std::vector<MessageRecord> messages;
   v1::ListMessagesRequest request;
   request.set_page_size(500);
   do {

@@ -20,24 +20,24 @@
 
 namespace parley::testing {
 
-struct Acknowledged {
+struct MessageRecord {
   std::uint64_t id = 0;
   std::string body;
-  bool operator==(const Acknowledged&) const = default;
+  bool operator==(const MessageRecord&) const = default;
 };
 
 // Prints the message in GoogleTest's failure output.
-void PrintTo(const Acknowledged& message, std::ostream* out);
+void PrintTo(const MessageRecord& message, std::ostream* out);
 
-class Talk {
+class SendWorkload {
  public:
   // Creates both accounts and starts sending. The names must not exist in the cluster yet.
-  Talk(const Cluster& cluster, const std::string& sender, const std::string& recipient);
-  Talk(std::unique_ptr<client::Client> sending, std::unique_ptr<client::Client> reading,
-       const std::string& sender, const std::string& recipient);
-  ~Talk();  // Calls finish().
-  Talk(const Talk&) = delete;
-  Talk& operator=(const Talk&) = delete;
+  SendWorkload(const Cluster& cluster, const std::string& sender, const std::string& recipient);
+  SendWorkload(std::unique_ptr<client::Client> sender_client, std::unique_ptr<client::Client> reader_client,
+               const std::string& sender, const std::string& recipient);
+  ~SendWorkload();  // Calls finish().
+  SendWorkload(const SendWorkload&) = delete;
+  SendWorkload& operator=(const SendWorkload&) = delete;
 
   // Returns the number of messages acknowledged so far.
   [[nodiscard]] std::uint64_t count() const { return count_.load(); }
@@ -47,10 +47,10 @@ class Talk {
   void finish();
 
   // The next three accessors may be called only after finish().
-  [[nodiscard]] const std::vector<Acknowledged>& acknowledged() const { return acknowledged_; }
+  [[nodiscard]] const std::vector<MessageRecord>& acknowledged() const { return acknowledged_; }
   [[nodiscard]] std::chrono::milliseconds longest_gap() const { return longest_gap_; }
   // Describes each send that did not succeed, and each read that failed or returned the wrong message.
-  [[nodiscard]] const std::vector<std::string>& complaints() const { return complaints_; }
+  [[nodiscard]] const std::vector<std::string>& errors() const { return errors_; }
 
   [[nodiscard]] const std::string& sender_token() const { return sender_token_; }
   [[nodiscard]] const std::string& recipient_token() const { return recipient_token_; }
@@ -64,8 +64,8 @@ class Talk {
   std::string recipient_token_;
   std::unique_ptr<client::Client> client_;
   std::unique_ptr<client::Client> reader_;
-  std::vector<Acknowledged> acknowledged_;
-  std::vector<std::string> complaints_;
+  std::vector<MessageRecord> acknowledged_;
+  std::vector<std::string> errors_;
   std::chrono::milliseconds longest_gap_{0};
   std::atomic<std::uint64_t> count_{0};
   std::jthread thread_;
@@ -75,12 +75,12 @@ class Talk {
 [[nodiscard]] std::string sign_up(client::Client& client, const std::string& name);
 
 // Sends a message. Returns its position, or 0 if the send was not acknowledged.
-[[nodiscard]] std::uint64_t send_note(client::Client& client, const std::string& to, const std::string& body);
+[[nodiscard]] std::uint64_t send_text(client::Client& client, const std::string& to, const std::string& body);
 
 // Returns all messages that an account has received, oldest first. The second overload reads the inbox of
 // `token`'s account through `nodes`.
-[[nodiscard]] std::vector<Acknowledged> inbox_of(client::Client& client);
-[[nodiscard]] std::vector<Acknowledged> inbox_of(const Cluster& cluster, const std::vector<int>& nodes,
-                                                 const std::string& token);
+[[nodiscard]] std::vector<MessageRecord> inbox_of(client::Client& client);
+[[nodiscard]] std::vector<MessageRecord> inbox_of(const Cluster& cluster, const std::vector<int>& nodes,
+                                                  const std::string& token);
 
 }  // namespace parley::testing

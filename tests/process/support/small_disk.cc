@@ -25,14 +25,14 @@ void mount_tmpfs(const std::filesystem::path& folder, const std::string& size) {
 
 SmallDisk::SmallDisk(std::filesystem::path data_folder, LogDisk log)
     : data_folder_(std::move(data_folder)), log_(log) {
-  mount_tmpfs(data_folder_, log_ == LogDisk::apart ? "8m" : "128m");
-  if (log_ == LogDisk::apart) {
+  mount_tmpfs(data_folder_, log_ == LogDisk::separate ? "8m" : "128m");
+  if (log_ == LogDisk::separate) {
     mount_tmpfs(data_folder_ / "log", "256m");
   }
 }
 
 SmallDisk::~SmallDisk() {
-  if (log_ == LogDisk::apart) {
+  if (log_ == LogDisk::separate) {
     ::umount2((data_folder_ / "log").c_str(), MNT_DETACH);
   }
   ::umount2(data_folder_.c_str(), MNT_DETACH);
@@ -54,6 +54,6 @@ void SmallDisk::set_read_only(bool is_read_only) {
   base::ensure(code == 0, "a tmpfs that nobody writes to can be mounted anew");
 }
 
-void SmallDisk::make_room() { std::filesystem::remove(data_folder_ / "filler"); }
+void SmallDisk::remove_filler() { std::filesystem::remove(data_folder_ / "filler"); }
 
 }  // namespace parley::testing

@@ -8,13 +8,13 @@
 namespace parley::testing {
 
 // Whether the log gets a separate file system, which SmallDisk::fill() does not fill.
-enum class LogDisk : std::uint8_t { apart, shared };
+enum class LogDisk : std::uint8_t { separate, shared };
 
 class SmallDisk {
  public:
   // Creates `data_folder` and mounts a tmpfs on it. With LogDisk::separate, also does so for the log's
   // folder.
-  explicit SmallDisk(std::filesystem::path data_folder, LogDisk log = LogDisk::apart);
+  explicit SmallDisk(std::filesystem::path data_folder, LogDisk log = LogDisk::separate);
   ~SmallDisk();
   SmallDisk(const SmallDisk&) = delete;
   SmallDisk& operator=(const SmallDisk&) = delete;
@@ -23,7 +23,7 @@ class SmallDisk {
   // that its own files release.
   void fill(std::uint64_t left_bytes = 0);
   // Deletes the filler file.
-  void make_room();
+  void remove_filler();
   // Remounts the file system read-only, as the kernel does after a disk error, or writable again. No file may
   // be open for writing.
   void set_read_only(bool is_read_only);

@@ -10,62 +10,61 @@ ChatModel::Message* ChatModel::find(std::uint64_t id) {
   return found != messages_.end() && found->seen.id == id ? &*found : nullptr;
 }
 
-void ChatModel::send(PersonNumber sender, const Sent& message, std::uint64_t position) {
+void ChatModel::send(UserNumber sender, const Sent& message, std::uint64_t position) {
   conversations_[std::minmax(sender, message.recipient)].push_back(messages_.size());
   messages_.push_back(
-      {.seen = {.id = position, .text = message.text}, .sender = sender, .recipient = message.recipient});
+      {.seen = {.id = position, .number = message.number}, .sender = sender, .recipient = message.recipient});
   ++unread_[message.recipient];
 }
 
-std::vector<std::uint64_t> ChatModel::mark_read(PersonNumber reader, const std::vector<std::uint64_t>& ids) {
-  std::vector<std::uint64_t> done;
+std::vector<std::uint64_t> ChatModel::mark_read(UserNumber reader, const std::vector<std::uint64_t>& ids) {
+  std::vector<std::uint64_t> applied_ids;
   for (const std::uint64_t id : ids) {
     Message* const message = find(id);
     if (message != nullptr && message->recipient == reader && !message->is_hidden_from_recipient) {
       unread_[reader] -= message->seen.is_read ? 0 : 1;
       message->seen.is_read = true;
-      done.push_back(id);
+      applied_ids.push_back(id);
     }
   }
-  return done;
+  return applied_ids;
 }
 
-std::vector<std::uint64_t> ChatModel::remove(PersonNumber person, const std::vector<std::uint64_t>& ids) {
-  std::vector<std::uint64_t> done;
+std::vector<std::uint64_t> ChatModel::remove(UserNumber user, const std::vector<std::uint64_t>& ids) {
+  std::vector<std::uint64_t> applied_ids;
   for (const std::uint64_t id : ids) {
     Message* const message = find(id);
-    if (message == nullptr || !message->is_seen_by(person)) {
+    if (message == nullptr || !message->is_visible_to(user)) {
       continue;
     }
-    done.push_back(id);
-    if (person == message->recipient) {
-      unread_[person] -= message->seen.is_read ? 0 : 1;
+    applied_ids.push_back(id);
+    if (user == message->recipient) {
+      unread_[user] -= message->seen.is_read ? 0 : 1;
       message->is_hidden_from_recipient = true;
     } else {
       message->is_hidden_from_sender = true;
     }
   }
-  return done;
+  return applied_ids;
 }
 
-std::vector<SeenMessage> ChatModel::newest(PersonNumber person, PersonNumber peer,
-                                           std::size_t at_most) const {
+std::vector<SeenMessage> ChatModel::newest(UserNumber user, UserNumber peer, std::size_t limit) const {
   std::vector<SeenMessage> seen;
-  const auto conversation = conversations_.find(std::minmax(person, peer));
+  const auto conversation = conversations_.find(std::minmax(user, peer));
   if (conversation == conversations_.end()) {
     return seen;
   }
-  const auto& places = conversation->second;
-  for (auto place = places.rbegin(); place != places.rend() && seen.size() < at_most; ++place) {
-    if (messages_[*place].is_seen_by(person)) {
-      seen.push_back(messages_[*place].seen);
+  const auto& indexes = conversation->second;
+  for (auto entry = indexes.rbegin(); entry != indexes.rend() && seen.size() < limit; ++entry) {
+    if (messages_[*entry].is_visible_to(user)) {
+      seen.push_back(messages_[*entry].seen);
     }
   }
   return seen;
 }
 
-std::uint64_t ChatModel::unread(PersonNumber person) const {
-  const auto count = unread_.find(person);
+std::uint64_t ChatModel::unread(UserNumber user) const {
+  const auto count = unread_.find(user);
   return count == unread_.end() ? 0 : count->second;
 }
 

@@ -15,27 +15,26 @@ namespace parley::testing {
 
 class ChatModel {
  public:
-  void send(PersonNumber sender, const Sent& message, std::uint64_t position);
+  void send(UserNumber sender, const Sent& message, std::uint64_t position);
   // These two methods return the subset of `ids` that the operation applies to.
-  std::vector<std::uint64_t> mark_read(PersonNumber reader, const std::vector<std::uint64_t>& ids);
-  std::vector<std::uint64_t> remove(PersonNumber person, const std::vector<std::uint64_t>& ids);
+  std::vector<std::uint64_t> mark_read(UserNumber reader, const std::vector<std::uint64_t>& ids);
+  std::vector<std::uint64_t> remove(UserNumber user, const std::vector<std::uint64_t>& ids);
 
-  [[nodiscard]] std::vector<SeenMessage> newest(PersonNumber person, PersonNumber peer,
-                                                std::size_t at_most) const;
-  [[nodiscard]] std::uint64_t unread(PersonNumber person) const;
+  [[nodiscard]] std::vector<SeenMessage> newest(UserNumber user, UserNumber peer, std::size_t limit) const;
+  [[nodiscard]] std::uint64_t unread(UserNumber user) const;
   // Returns the inbox of every user who has received a message.
   [[nodiscard]] Inboxes inboxes() const;
 
  private:
   struct Message {
     SeenMessage seen;
-    PersonNumber sender = 0;
-    PersonNumber recipient = 0;
+    UserNumber sender = 0;
+    UserNumber recipient = 0;
     bool is_hidden_from_sender = false;
     bool is_hidden_from_recipient = false;
 
-    [[nodiscard]] bool is_seen_by(PersonNumber person) const {
-      return person == recipient ? !is_hidden_from_recipient : person == sender && !is_hidden_from_sender;
+    [[nodiscard]] bool is_visible_to(UserNumber user) const {
+      return user == recipient ? !is_hidden_from_recipient : user == sender && !is_hidden_from_sender;
     }
   };
 
@@ -43,8 +42,8 @@ class ChatModel {
 
   std::vector<Message> messages_;  // Sorted by id, because ids are log positions.
   // Maps each pair of users to indexes into `messages_`.
-  std::map<std::pair<PersonNumber, PersonNumber>, std::vector<std::size_t>> conversations_;
-  std::unordered_map<PersonNumber, std::uint64_t> unread_;  // Never iterated, so its order does not matter.
+  std::map<std::pair<UserNumber, UserNumber>, std::vector<std::size_t>> conversations_;
+  std::unordered_map<UserNumber, std::uint64_t> unread_;  // Never iterated, so its order does not matter.
 };
 
 }  // namespace parley::testing

@@ -11,19 +11,19 @@ namespace parley::testing {
 namespace {
 
 constexpr std::size_t kPage_bytes = 4096;
-constexpr int kPagesLookedAt = 1000;  // Most of a log segment may be zeros.
+constexpr int kMaxPagesSampled = 1000;  // Most of a log segment may be zeros.
 
-struct Place {
+struct ByteLocation {
   std::uint64_t offset_bytes = 0;
   char content = 0;
 };
 
 // Picks a random nonzero byte of the file. Returns nullopt if the sampled pages are all zeros.
-std::optional<Place> place_in_use(const std::filesystem::path& file, std::mt19937_64& random) {
-  std::error_code gone;
-  const std::uintmax_t size_bytes = std::filesystem::file_size(file, gone);
+std::optional<ByteLocation> pick_nonzero_byte(const std::filesystem::path& file, std::mt19937_64& random) {
+  std::error_code error;
+  const std::uintmax_t size_bytes = std::filesystem::file_size(file, error);
   std::ifstream in(file, std::ios::binary);
-  for (int looked = 0; !gone && size_bytes > 0 && in && looked < kPagesLookedAt; ++looked) {
+  for (int sampled = 0; !error && size_bytes > 0 && in && sampled < kMaxPagesSampled; ++sampled) {
     const std::uint64_t begin = random() % size_bytes / kPage_bytes * kPage_bytes;
     std::string page(std::min<std::uint64_t>(kPage_bytes, size_bytes - begin), '\0');
     in.seekg(static_cast<std::streamoff>(begin));
@@ -32,7 +32,7 @@ std::optional<Place> place_in_use(const std::filesystem::path& file, std::mt1993
     for (std::size_t i = 0; i < page.size(); ++i) {
       const std::size_t at = (start + i) % page.size();
       if (page[at] != '\0') {
-        return Place{.offset_bytes = begin + at, .content = page[at]};
+        return ByteLocation{.offset_bytes = begin + at, .content = page[at]};
       }
     }
   }
@@ -44,9 +44,9 @@ std::optional<Place> place_in_use(const std::filesystem::path& file, std::mt1993
 template <class Predicate>
 std::vector<std::filesystem::path> files_in(const std::filesystem::path& folder, Predicate is_wanted) {
   std::vector<std::filesystem::path> files;
-  std::error_code gone;
-  for (std::filesystem::directory_iterator entry(folder, gone), end; !gone && entry != end;
-       entry.increment(gone)) {
+  std::error_code error;
+  for (std::filesystem::directory_iterator entry(folder, error), end; !error && entry != end;
+       entry.increment(error)) {
     if (is_wanted(entry->path())) {
       files.push_back(entry->path());
     }
@@ -70,20 +70,20 @@ std::vector<std::filesystem::path> state_files(const std::filesystem::path& data
 }
 
 bool flip_bit(const std::filesystem::path& file, std::mt19937_64& random) {
-  const auto place = place_in_use(file, random);
-  if (!place) {
+  const auto location = pick_nonzero_byte(file, random);
+  if (!location) {
     return false;
   }
   std::fstream out(file, std::ios::in | std::ios::out | std::ios::binary);
-  out.seekp(static_cast<std::streamoff>(place->offset_bytes));
-  out.put(static_cast<char>(place->content ^ static_cast<char>(1U << (random() % 7))));
+  out.seekp(static_cast<std::streamoff>(location->offset_bytes));
+  out.put(static_cast<char>(location->content ^ static_cast<char>(1U << (random() % 7))));
   return out.good();
 }
 
-void cut_short(const std::filesystem::path& file, std::mt19937_64& random) {
-  const auto place = place_in_use(file, random);
-  std::error_code gone;
-  std::filesystem::resize_file(file, place ? place->offset_bytes : 0, gone);
+void truncate_randomly(const std::filesystem::path& file, std::mt19937_64& random) {
+  const auto location = pick_nonzero_byte(file, random);
+  std::error_code error;
+  std::filesystem::resize_file(file, location ? location->offset_bytes : 0, error);
 }
 
 }  // namespace parley::testing

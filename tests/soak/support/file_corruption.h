@@ -15,6 +15,6 @@ namespace parley::testing {
 // false if no such byte was found or the write failed.
 bool flip_bit(const std::filesystem::path& file, std::mt19937_64& random);
 // Truncates the file at a random nonzero byte, or to zero length if none is found.
-void cut_short(const std::filesystem::path& file, std::mt19937_64& random);
+void truncate_randomly(const std::filesystem::path& file, std::mt19937_64& random);
 
 }  // namespace parley::testing

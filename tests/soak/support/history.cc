@@ -10,14 +10,14 @@ constexpr std::string_view kPrefix = "message ";
 
 }  // namespace
 
-std::string body_of(Text text) { return std::string(kPrefix) + std::to_string(text); }
+std::string body_of(MessageNumber number) { return std::string(kPrefix) + std::to_string(number); }
 
-Text text_of(const std::string& body) {
-  Text text = 0;
+MessageNumber message_number_of(const std::string& body) {
+  MessageNumber number = 0;
   if (body.starts_with(kPrefix)) {
-    std::from_chars(body.data() + kPrefix.size(), body.data() + body.size(), text);
+    std::from_chars(body.data() + kPrefix.size(), body.data() + body.size(), number);
   }
-  return text;
+  return number;
 }
 
 }  // namespace parley::testing

@@ -14,36 +14,36 @@ namespace parley::testing {
 
 // Each message of a run has a unique number, which its body contains. message_number_of() returns 0 for a
 // body that body_of() did not produce.
-using Text = std::uint64_t;
-[[nodiscard]] std::string body_of(Text text);
-[[nodiscard]] Text text_of(const std::string& body);
+using MessageNumber = std::uint64_t;
+[[nodiscard]] std::string body_of(MessageNumber number);
+[[nodiscard]] MessageNumber message_number_of(const std::string& body);
 
-using PersonNumber = std::uint32_t;
+using UserNumber = std::uint32_t;
 
 struct SeenMessage {
   std::uint64_t id = 0;
-  Text text = 0;
+  MessageNumber number = 0;
   bool is_read = false;
   bool operator==(const SeenMessage&) const = default;
 };
 
 struct Sent {
-  PersonNumber recipient = 0;
-  Text text = 0;
+  UserNumber recipient = 0;
+  MessageNumber number = 0;
 };
 struct MarkedRead {
-  std::vector<std::uint64_t> asked;
+  std::vector<std::uint64_t> requested_ids;
   // The ids that the call applied to. Empty if a log entry refused the call.
-  std::vector<std::uint64_t> done;
+  std::vector<std::uint64_t> applied_ids;
 };
 struct Deleted {
-  std::vector<std::uint64_t> asked;
-  std::vector<std::uint64_t> done;
+  std::vector<std::uint64_t> requested_ids;
+  std::vector<std::uint64_t> applied_ids;
 };
 // A read of the newest messages of a conversation, newest first.
 struct ReadConversation {
-  PersonNumber peer = 0;
-  std::size_t at_most = 0;
+  UserNumber peer = 0;
+  std::size_t limit = 0;
   std::vector<SeenMessage> seen;
 };
 struct CountedUnread {
@@ -51,17 +51,17 @@ struct CountedUnread {
 };
 
 struct Operation {
-  PersonNumber person = 0;
+  UserNumber user = 0;
   std::chrono::steady_clock::time_point began;
   std::chrono::steady_clock::time_point ended;
   // For a write, the position at which it took effect. For a read, the position of the state that it saw.
   std::uint64_t position = 0;
-  std::variant<Sent, MarkedRead, Deleted, ReadConversation, CountedUnread> what;
+  std::variant<Sent, MarkedRead, Deleted, ReadConversation, CountedUnread> details;
 
-  [[nodiscard]] bool is_write() const { return what.index() <= 2; }
+  [[nodiscard]] bool is_write() const { return details.index() <= 2; }
 };
 
 // For each user, the messages received and not deleted, oldest first, as one node stores them.
-using Inboxes = std::map<PersonNumber, std::vector<SeenMessage>>;
+using Inboxes = std::map<UserNumber, std::vector<SeenMessage>>;
 
 }  // namespace parley::testing

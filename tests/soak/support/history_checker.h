@@ -18,25 +18,27 @@
 
 namespace parley::testing {
 
-enum class Flaw : std::uint8_t {
-  lost,       // A node lacks an acknowledged message.
-  doubled,    // A node has a message twice, or two writes returned the same position.
-  reordered,  // The positions contradict real time, or a node's inbox is in the wrong order.
-  diverged,   // A node has a message that does not match the history.
-  misread,    // A response does not match the model at its position.
+enum class Anomaly : std::uint8_t {
+  lost,        // A node lacks an acknowledged message.
+  duplicated,  // A node has a message twice, or two writes returned the same position.
+  reordered,   // The positions contradict real time, or a node's inbox is in the wrong order.
+  diverged,    // A node has a message that does not match the history.
+  misread,     // A response does not match the model at its position.
   count,
 };
 
-struct Verdict {
-  std::array<std::uint64_t, static_cast<std::size_t>(Flaw::count)> flaws{};
+struct CheckResult {
+  std::array<std::uint64_t, static_cast<std::size_t>(Anomaly::count)> anomalies{};
   std::vector<std::string> examples;  // Descriptions of the first few anomalies.
 
-  [[nodiscard]] std::uint64_t operator[](Flaw flaw) const { return flaws[static_cast<std::size_t>(flaw)]; }
-  [[nodiscard]] bool is_clean() const { return flaws == decltype(flaws){}; }
-  void add(Flaw flaw, std::string example);
+  [[nodiscard]] std::uint64_t operator[](Anomaly anomaly) const {
+    return anomalies[static_cast<std::size_t>(anomaly)];
+  }
+  [[nodiscard]] bool is_clean() const { return anomalies == decltype(anomalies){}; }
+  void add(Anomaly anomaly, std::string example);
 };
 
 // `nodes` maps each node id to the inboxes that the node held after the last operation.
-[[nodiscard]] Verdict judge(std::vector<Operation> history, const std::map<int, Inboxes>& nodes);
+[[nodiscard]] CheckResult check_history(std::vector<Operation> history, const std::map<int, Inboxes>& nodes);
 
 }  // namespace parley::testing

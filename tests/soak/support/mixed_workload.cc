@@ -21,25 +21,25 @@ using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
 // The timeout of a call. It is longer than any fault lasts.
-constexpr std::chrono::minutes kUntilItIsKnown{10};
-constexpr std::size_t kPage = 10;
-constexpr std::size_t kMostIds = 3;
+constexpr std::chrono::minutes kCallTimeout{10};
+constexpr std::size_t kReadPageSize = 10;
+constexpr std::size_t kMaxIdsPerChange = 3;
 
-std::string crowd_name(PersonNumber person) { return fmt::format("person.{}", person); }
+std::string user_name(UserNumber user) { return fmt::format("person.{}", user); }
 
 SeenMessage to_seen(const v1::Message& message) {
-  return {.id = message.id(), .text = text_of(message.body()), .is_read = message.read()};
+  return {.id = message.id(), .number = message_number_of(message.body()), .is_read = message.read()};
 }
 
 }  // namespace
 
-class Crowd::Device {
+class MixedWorkload::Device {
  public:
-  Device(Crowd& crowd, PersonNumber person, std::uint64_t seed, std::unique_ptr<client::Client> client)
-      : crowd_(crowd), person_(person), random_(seed), client_(std::move(client)) {
+  Device(MixedWorkload& workload, UserNumber user, std::uint64_t seed, std::unique_ptr<client::Client> client)
+      : workload_(workload), user_(user), random_(seed), client_(std::move(client)) {
     thread_ = std::jthread([this](const std::stop_token& stop) {
       while (!stop.stop_requested()) {
-        act();
+        run_operation();
       }
     });
   }
@@ -47,22 +47,22 @@ class Crowd::Device {
   void request_stop() { thread_.request_stop(); }
   void join() { thread_.join(); }
   std::vector<Operation> history;
-  std::vector<std::string> complaints;
+  std::vector<std::string> errors;
 
  private:
-  void act() {
-    const Habits& habits = crowd_.options_.habits;
-    peer_ = (person_ + 1 + below(crowd_.options_.people - 1)) % crowd_.options_.people;
+  void run_operation() {
+    const OperationMix& mix = workload_.options_.mix;
+    peer_ = (user_ + 1 + below(workload_.options_.users - 1)) % workload_.options_.users;
     auto drawn = static_cast<std::int64_t>(below(100));
     const auto is_drawn = [&drawn](std::uint32_t percent) { return (drawn -= percent) < 0; };
-    operation_ = {.person = person_, .began = steady_clock::now()};
-    if (is_drawn(habits.reads)) {
+    operation_ = {.user = user_, .began = steady_clock::now()};
+    if (is_drawn(mix.reads)) {
       read();
-    } else if (is_drawn(habits.counts)) {
+    } else if (is_drawn(mix.counts)) {
       count();
-    } else if (is_drawn(habits.marks) && !known_.empty()) {
+    } else if (is_drawn(mix.marks) && !last_read_.empty()) {
       change<v1::MarkReadRequest, MarkedRead>(&client::Client::mark_read);
-    } else if (is_drawn(habits.deletions) && !known_.empty()) {
+    } else if (is_drawn(mix.deletions) && !last_read_.empty()) {
       change<v1::DeleteMessagesRequest, Deleted>(&client::Client::delete_messages);
     } else {
       send();
@@ -72,41 +72,41 @@ class Crowd::Device {
   std::uint64_t below(std::uint64_t bound) { return random_() % bound; }
 
   void send() {
-    const Text text = crowd_.next_text_++;
+    const MessageNumber number = workload_.next_message_number_++;
     v1::SendMessageRequest request;
-    request.set_recipient(crowd_name(peer_));
-    request.set_body(body_of(text) + std::string(crowd_.options_.padding_bytes, ' '));
+    request.set_recipient(user_name(peer_));
+    request.set_body(body_of(number) + std::string(workload_.options_.padding_bytes, ' '));
     const auto outcome = client_->send_message(request);
     if (const auto* const done = std::get_if<client::Done<v1::SendMessageResponse>>(&outcome)) {
-      crowd_.acknowledge();
-      keep(done->answer.position(), Sent{.recipient = peer_, .text = text});
+      workload_.record_acknowledgement();
+      record(done->response.position(), Sent{.recipient = peer_, .number = number});
     } else {
-      complain(outcome);
+      add_error(outcome);
     }
   }
 
   void read() {
     v1::ListMessagesRequest request;
-    request.set_peer(crowd_name(peer_));
+    request.set_peer(user_name(peer_));
     request.set_newest_first(true);
-    request.set_page_size(kPage);
+    request.set_page_size(kReadPageSize);
     const auto page = client_->list_messages(request);
     if (!page) {
-      complain(page.error());
+      add_error(page.error());
       return;
     }
-    ReadConversation read{.peer = peer_, .at_most = kPage};
+    ReadConversation read{.peer = peer_, .limit = kReadPageSize};
     std::ranges::transform(page->messages(), std::back_inserter(read.seen), to_seen);
-    known_ = read.seen;
-    keep(page->as_of().position(), std::move(read));
+    last_read_ = read.seen;
+    record(page->as_of().position(), std::move(read));
   }
 
   void count() {
     const auto unread = client_->get_unread_counts({});
     if (unread) {
-      keep(unread->as_of().position(), CountedUnread{.total = unread->total()});
+      record(unread->as_of().position(), CountedUnread{.total = unread->total()});
     } else {
-      complain(unread.error());
+      add_error(unread.error());
     }
   }
 
@@ -115,94 +115,96 @@ class Crowd::Device {
   template <class Request, class Change, class Response>
   void change(client::WriteOutcome<Response> (client::Client::*method)(Request, const client::CallOptions&)) {
     Change change;
-    for (std::size_t i = 0; i < kMostIds; ++i) {
-      change.asked.push_back(known_[below(known_.size())].id);
+    for (std::size_t i = 0; i < kMaxIdsPerChange; ++i) {
+      change.requested_ids.push_back(last_read_[below(last_read_.size())].id);
     }
-    std::ranges::sort(change.asked);
-    const auto [first, last] = std::ranges::unique(change.asked);
-    change.asked.erase(first, last);
+    std::ranges::sort(change.requested_ids);
+    const auto [first, last] = std::ranges::unique(change.requested_ids);
+    change.requested_ids.erase(first, last);
     Request request;
-    request.mutable_message_ids()->Add(change.asked.begin(), change.asked.end());
+    request.mutable_message_ids()->Add(change.requested_ids.begin(), change.requested_ids.end());
     const auto outcome = (client_.get()->*method)(request, {});
     const auto* const refused = std::get_if<client::Refused>(&outcome);
     if (const auto* const done = std::get_if<client::Done<Response>>(&outcome)) {
-      const auto& ids = done->answer.message_ids();
-      change.done.assign(ids.begin(), ids.end());
-      keep(done->answer.position(), std::move(change));
+      const auto& ids = done->response.message_ids();
+      change.applied_ids.assign(ids.begin(), ids.end());
+      record(done->response.position(), std::move(change));
     } else if (refused != nullptr && refused->error.is_final()) {
-      keep(refused->error.position.value(), std::move(change));
+      record(refused->error.position.value(), std::move(change));
     } else {
-      complain(outcome);
+      add_error(outcome);
     }
   }
 
-  template <class What>
-  void keep(std::uint64_t position, What what) {
+  template <class Details>
+  void record(std::uint64_t position, Details details) {
     operation_.ended = steady_clock::now();
     operation_.position = position;
-    operation_.what = std::move(what);
+    operation_.details = std::move(details);
     history.push_back(std::move(operation_));
   }
 
   template <class Outcome>
-  void complain(const Outcome& outcome) {
+  void add_error(const Outcome& outcome) {
     const auto* const refused = std::get_if<client::Refused>(&outcome);
-    complain(refused != nullptr ? refused->error : std::get<client::Unknown>(outcome).error);
+    add_error(refused != nullptr ? refused->error : std::get<client::Unknown>(outcome).error);
   }
-  void complain(const base::Error& error) {
-    complaints.push_back(fmt::format("person {}: {} {}: {}", person_, base::to_string(error.code),
-                                     error.reason, error.message));
+  void add_error(const base::Error& error) {
+    errors.push_back(
+        fmt::format("person {}: {} {}: {}", user_, base::to_string(error.code), error.reason, error.message));
   }
 
-  Crowd& crowd_;
-  const PersonNumber person_;
+  MixedWorkload& workload_;
+  const UserNumber user_;
   std::mt19937_64 random_;
   std::unique_ptr<client::Client> client_;
-  PersonNumber peer_ = 0;
+  UserNumber peer_ = 0;
   Operation operation_;
-  std::vector<SeenMessage> known_;  // The result of this device's last read.
+  std::vector<SeenMessage> last_read_;  // The result of this device's last read.
   std::jthread thread_;
 };
 
-Crowd::Crowd(const Cluster& cluster, CrowdOptions options) : options_(std::move(options)) {
-  const auto everywhere = cluster.client();
-  for (PersonNumber person = 0; person < options_.people; ++person) {
-    tokens_.push_back(sign_up(*everywhere, crowd_name(person)));
+MixedWorkload::MixedWorkload(const Cluster& cluster, MixedWorkloadOptions options)
+    : options_(std::move(options)) {
+  const auto any_node = cluster.client();
+  for (UserNumber user = 0; user < options_.users; ++user) {
+    tokens_.push_back(sign_up(*any_node, user_name(user)));
   }
   last_acknowledged_ = steady_clock::now();
   std::mt19937_64 random(options_.seed);
   for (std::uint32_t device = 0; device < options_.devices; ++device) {
-    for (PersonNumber person = 0; person < options_.people; ++person) {
-      const bool asks_one = device == 1 && !options_.single_nodes.empty();
+    for (UserNumber user = 0; user < options_.users; ++user) {
+      const bool uses_single_node = device == 1 && !options_.single_nodes.empty();
       auto client_options =
-          asks_one ? cluster.client_options({options_.single_nodes[person % options_.single_nodes.size()]})
-                   : cluster.client_options();
-      client_options.token = tokens_[person];
-      client_options.timeout = kUntilItIsKnown;
+          uses_single_node
+              ? cluster.client_options({options_.single_nodes[user % options_.single_nodes.size()]})
+              : cluster.client_options();
+      client_options.token = tokens_[user];
+      client_options.timeout = kCallTimeout;
       // Keep attempts short, because a frozen node blocks each of its callers for a whole attempt.
       client_options.attempt_timeout = milliseconds(1'000);
-      client_options.skip.first = milliseconds(2'000);
+      client_options.skip_times.initial = milliseconds(2'000);
       devices_.push_back(std::make_unique<Device>(
-          *this, person, random(), std::make_unique<client::Client>(std::move(client_options))));
+          *this, user, random(), std::make_unique<client::Client>(std::move(client_options))));
     }
   }
 }
 
-Crowd::~Crowd() { finish(); }
+MixedWorkload::~MixedWorkload() { finish(); }
 
-void Crowd::finish() {
+void MixedWorkload::finish() {
   for (const auto& device : devices_) {
     device->request_stop();
   }
   for (const auto& device : devices_) {
     device->join();
     std::ranges::move(device->history, std::back_inserter(history_));
-    std::ranges::move(device->complaints, std::back_inserter(complaints_));
+    std::ranges::move(device->errors, std::back_inserter(errors_));
   }
   devices_.clear();
 }
 
-void Crowd::acknowledge() {
+void MixedWorkload::record_acknowledgement() {
   const std::scoped_lock lock(mutex_);
   const auto now = steady_clock::now();
   longest_gap_ = std::max(longest_gap_, now - last_acknowledged_);
@@ -210,18 +212,18 @@ void Crowd::acknowledge() {
   ++acknowledged_;
 }
 
-milliseconds Crowd::take_longest_gap() {
+milliseconds MixedWorkload::take_longest_gap() {
   const std::scoped_lock lock(mutex_);
   return std::chrono::duration_cast<milliseconds>(std::exchange(longest_gap_, steady_clock::duration(0)));
 }
 
-void Crowd::wait_for_more(std::uint64_t sends) const {
-  const std::uint64_t wanted = acknowledged_ + sends;
-  EXPECT_TRUE(wait_until([&] { return acknowledged_ >= wanted; }, std::chrono::minutes(2)))
+void MixedWorkload::wait_for_more(std::uint64_t sends) const {
+  const std::uint64_t target = acknowledged_ + sends;
+  EXPECT_TRUE(wait_until([&] { return acknowledged_ >= target; }, std::chrono::minutes(2)))
       << "nothing more was acknowledged";
 }
 
-std::map<int, Inboxes> Crowd::inboxes_at(Cluster& cluster, const std::vector<int>& nodes) const {
+std::map<int, Inboxes> MixedWorkload::inboxes_at(Cluster& cluster, const std::vector<int>& nodes) const {
   std::uint64_t last = 0;
   for (const Operation& operation : history_) {
     last = std::max(last, operation.position);
@@ -229,17 +231,17 @@ std::map<int, Inboxes> Crowd::inboxes_at(Cluster& cluster, const std::vector<int
   cluster.wait_until_applied(nodes, last);
   std::map<int, Inboxes> all;
   for (const int node : nodes) {
-    const auto here = cluster.client({node});
-    for (PersonNumber person = 0; person < options_.people; ++person) {
-      here->set_token(tokens_[person]);
-      auto& inbox = all[node][person];
+    const auto node_client = cluster.client({node});
+    for (UserNumber user = 0; user < options_.users; ++user) {
+      node_client->set_token(tokens_[user]);
+      auto& inbox = all[node][user];
       v1::ListMessagesRequest request;
       request.set_page_size(500);
       // Use a stale read, because a node that cannot read its own state would forward a linearizable read to
       // the leader.
       request.set_stale(true);
       do {
-        const auto page = here->list_messages(request);
+        const auto page = node_client->list_messages(request);
         EXPECT_TRUE(page.has_value()) << "node " << node << ": " << (page ? "" : page.error().message);
         if (!page) {
           break;

@@ -20,17 +20,17 @@
 namespace parley::testing {
 
 // The percentage of each kind of operation. The remaining operations are sends.
-struct Habits {
+struct OperationMix {
   std::uint32_t reads = 0;
   std::uint32_t counts = 0;
   std::uint32_t marks = 0;
   std::uint32_t deletions = 0;
 };
 
-struct CrowdOptions {
-  std::uint32_t people = 8;
+struct MixedWorkloadOptions {
+  std::uint32_t users = 8;
   std::uint32_t devices = 1;  // Per user.
-  Habits habits;
+  OperationMix mix;
   std::uint64_t seed = 1;
   // If not empty, each user's second device calls only one of these nodes, even while that node is cut off.
   // The nodes are assigned to the users round-robin.
@@ -38,12 +38,12 @@ struct CrowdOptions {
   std::size_t padding_bytes = 0;  // Added to each message body.
 };
 
-class Crowd {
+class MixedWorkload {
  public:
-  Crowd(const Cluster& cluster, CrowdOptions options);
-  ~Crowd();  // Calls finish().
-  Crowd(const Crowd&) = delete;
-  Crowd& operator=(const Crowd&) = delete;
+  MixedWorkload(const Cluster& cluster, MixedWorkloadOptions options);
+  ~MixedWorkload();  // Calls finish().
+  MixedWorkload(const MixedWorkload&) = delete;
+  MixedWorkload& operator=(const MixedWorkload&) = delete;
 
   [[nodiscard]] std::uint64_t acknowledged() const { return acknowledged_; }  // Counts only sends.
   // Waits until `sends` further sends are acknowledged. Fails the test after two minutes.
@@ -58,24 +58,24 @@ class Crowd {
   [[nodiscard]] const std::vector<Operation>& history() const { return history_; }
   // Describes each operation whose outcome stayed unknown, or that was refused without a log entry deciding
   // it.
-  [[nodiscard]] const std::vector<std::string>& complaints() const { return complaints_; }
+  [[nodiscard]] const std::vector<std::string>& errors() const { return errors_; }
   // Waits until `nodes` have applied the whole history, and returns all inboxes from each node's own state.
   [[nodiscard]] std::map<int, Inboxes> inboxes_at(Cluster& cluster, const std::vector<int>& nodes) const;
 
  private:
   class Device;
-  void acknowledge();
+  void record_acknowledgement();
 
-  const CrowdOptions options_;
+  const MixedWorkloadOptions options_;
   std::vector<std::string> tokens_;  // Indexed by user number.
-  std::atomic<Text> next_text_{1};
+  std::atomic<MessageNumber> next_message_number_{1};
   std::atomic<std::uint64_t> acknowledged_{0};
   std::mutex mutex_;  // Guards the next two fields.
   std::chrono::steady_clock::time_point last_acknowledged_;
   std::chrono::steady_clock::duration longest_gap_{0};
   std::vector<std::unique_ptr<Device>> devices_;
   std::vector<Operation> history_;
-  std::vector<std::string> complaints_;
+  std::vector<std::string> errors_;
 };
 
 }  // namespace parley::testing

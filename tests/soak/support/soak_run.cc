@@ -13,7 +13,7 @@
 namespace parley::testing {
 namespace {
 
-void keep_evidence(Cluster& cluster, const std::string& name) {
+void save_data_folders(Cluster& cluster, const std::string& name) {
   const std::filesystem::path kept = program("kept") / name;
   cluster.stop_all(SIGKILL);
   std::filesystem::remove_all(kept);
@@ -26,31 +26,32 @@ void keep_evidence(Cluster& cluster, const std::string& name) {
       std::filesystem::copy_file(entry.path(), copy);
     }
   }
-  say("all data folders and logs are in {}", kept.string());
+  print_progress("all data folders and logs are in {}", kept.string());
 }
 
 }  // namespace
 
-RunOptions run_options(int short_rounds) {
+SoakOptions soak_options(int short_rounds) {
   const char* const rounds = std::getenv("PARLEY_ROUNDS");
   const char* const seed = std::getenv("PARLEY_SEED");
-  RunOptions options{.rounds = rounds == nullptr ? short_rounds : std::stoi(rounds),
-                     .is_short = rounds == nullptr,
-                     .seed = seed == nullptr ? std::random_device()() : std::stoull(seed)};
-  say("seed {}, {} rounds", options.seed, options.rounds);
+  SoakOptions options{.rounds = rounds == nullptr ? short_rounds : std::stoi(rounds),
+                      .is_short = rounds == nullptr,
+                      .seed = seed == nullptr ? std::random_device()() : std::stoull(seed)};
+  print_progress("seed {}, {} rounds", options.seed, options.rounds);
   return options;
 }
 
-Verdict conclude(Cluster& cluster, Crowd& crowd, const std::vector<int>& nodes, const std::string& name) {
-  crowd.finish();
-  const Verdict verdict = judge(crowd.history(), crowd.inboxes_at(cluster, nodes));
-  EXPECT_THAT(verdict.examples, ::testing::IsEmpty());
-  EXPECT_TRUE(verdict.is_clean());
-  EXPECT_THAT(crowd.complaints(), ::testing::IsEmpty());
+CheckResult finish_and_check(Cluster& cluster, MixedWorkload& workload, const std::vector<int>& nodes,
+                             const std::string& name) {
+  workload.finish();
+  const CheckResult result = check_history(workload.history(), workload.inboxes_at(cluster, nodes));
+  EXPECT_THAT(result.examples, ::testing::IsEmpty());
+  EXPECT_TRUE(result.is_clean());
+  EXPECT_THAT(workload.errors(), ::testing::IsEmpty());
   if (::testing::Test::HasFailure()) {
-    keep_evidence(cluster, name);
+    save_data_folders(cluster, name);
   }
-  return verdict;
+  return result;
 }
 
 }  // namespace parley::testing

@@ -16,7 +16,7 @@
 
 namespace parley::testing {
 
-struct RunOptions {
+struct SoakOptions {
   int rounds = 1;
   bool is_short = true;  // True when running as part of the regular tests.
   std::uint64_t seed = 0;
@@ -24,18 +24,18 @@ struct RunOptions {
 
 // Reads PARLEY_ROUNDS, which `./dev soak` sets, and PARLEY_SEED. The defaults are a short run of
 // `short_rounds` rounds and a random seed. Prints the seed.
-[[nodiscard]] RunOptions run_options(int short_rounds);
+[[nodiscard]] SoakOptions soak_options(int short_rounds);
 
 // Prints a line and flushes it, so that it appears at once.
 template <class... Args>
-void say(fmt::format_string<Args...> text, Args&&... args) {
+void print_progress(fmt::format_string<Args...> text, Args&&... args) {
   fmt::print("{}\n", fmt::format(text, std::forward<Args>(args)...));
   std::fflush(stdout);
 }
 
 // Stops the workload and checks its history against the inboxes at `nodes`. Any anomaly fails the test. After
 // a failure, all data folders and logs are copied to build/<preset>/kept/<name>.
-[[nodiscard]] Verdict conclude(Cluster& cluster, Crowd& crowd, const std::vector<int>& nodes,
-                               const std::string& name);
+[[nodiscard]] CheckResult finish_and_check(Cluster& cluster, MixedWorkload& workload,
+                                           const std::vector<int>& nodes, const std::string& name);
 
 }  // namespace parley::testing

@@ -1,0 +1,64 @@
+// The options, errors and hashes of the chat's state, which the state machine shares with its readers and
+// with the SQLite layer.
+#pragma once
+
+#include <cstdint>
+#include <expected>
+#include <memory>
+#include <string>
+
+#include "chat/model/types.h"
+
+namespace parley::chat {
+
+// A failure of this node, such as an error of the disk or of SQLite. It stops this node from applying
+// entries, and never becomes the result of a command (rule 3).
+struct StateError {
+  std::string what;
+  bool is_disk_full = false;
+  bool is_damaged = false;
+  bool is_diverged = false;  // The file was marked by StateMachine::mark_diverged().
+  bool is_newer_format = false;
+  bool operator==(const StateError&) const = default;
+};
+
+template <class T>
+using StateResult = std::expected<T, StateError>;
+
+class ChecksumVfs;  // Defined in chat/sqlite/checksum_vfs.h.
+
+struct StateOptions {
+  std::string path;  // The path of state.db. A missing file is created with mode 0600.
+  std::string vfs;   // The name of an SQLite VFS, or empty for the default. Tests use it to inject faults.
+  std::uint64_t checkpoint_wal_size_bytes = 4 * 1024 * 1024;
+  bool uses_background_checkpoints = false;  // Whether large checkpoints run on a separate thread.
+  std::shared_ptr<ChecksumVfs> disk{};       // Adds page checksums on top of `vfs`. May be null.
+};
+
+// A checksum over all replicated rows (rule 13). Nodes that have applied the same position have the same
+// hash, unless the rows of one node do not match the log. Hashes of different versions are computed
+// differently, and cannot be compared.
+struct StateHash {
+  std::int64_t version = 0;  // 0 if the hash is unknown.
+  std::uint64_t value = 0;
+  bool operator==(const StateHash&) const = default;
+};
+inline constexpr std::int64_t kStateHashVersion = 1;
+
+// The outcome of one step of recomputing the state hash from the rows.
+enum class RehashStatus : std::uint8_t { in_progress, agrees, differs };
+
+// The state hash at the position of a CompareStates command, obtained in two ways. If the two hashes differ,
+// something other than a log entry has changed the rows.
+struct RecomputedHash {
+  Position position;
+  StateHash incremental;  // Updated incrementally while entries were applied.
+  StateHash recomputed;   // Computed by reading all rows.
+  bool operator==(const RecomputedHash&) const = default;
+};
+
+// Turns off SQLite's memory statistics, which take a global lock for each allocation. A program must call
+// this before it opens any state.
+void disable_sqlite_memory_statistics();
+
+}  // namespace parley::chat

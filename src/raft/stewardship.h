@@ -1,0 +1,10 @@
+// Deprecated: this header keeps an include path of the 0.1 releases working.
+#pragma once
+
+#include "raft/policy/membership_policy.h"
+
+namespace parley::raft {
+
+using StewardAnswer = PolicyResult;
+
+}  // namespace parley::raft
