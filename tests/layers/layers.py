@@ -1,13 +1,18 @@
 #!/usr/bin/env python3
-"""Who may include whom: reads every #include under src/ and fails where a layer reaches where it may not.
+"""Checks the direction of every #include under src/.
 
     layers.py [--self-check] ROOT
 
---self-check first plants bad includes in a copy of a small tree and demands that each is found.
+A layer (a folder of src/) may include only the layers that ALLOWED lists for it. Within a layer, the includes between
+folders must not form a cycle. Some layers must not depend on certain libraries, even through other headers.
+With --self-check, the script first verifies that it finds planted violations in a small example tree.
 """
+import graphlib
+import posixpath
 import re
 import sys
 import tempfile
+from collections import defaultdict
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "support"))
@@ -40,7 +45,7 @@ THREADS = r"thread|mutex|shared_mutex|condition_variable|future|stop_token|semap
 CLOCKS = r"chrono|ctime|time\.h|sys/time\.h"
 FILES = r"fstream|filesystem|cstdio|fcntl\.h|unistd\.h|sys/stat\.h"
 
-# Headers from outside that a layer may not see, not even through another header of ours.
+# The library headers that a layer must not include, directly or through one of our headers.
 FORBIDDEN = {
     "base": "|".join([SQLITE, GRPC, PROTOBUF]),
     "raft": "|".join([SQLITE, NETWORK, PROTOBUF, THREADS, CLOCKS, FILES]),
@@ -55,6 +60,8 @@ FORBIDDEN = {
 }
 
 GENERATED = r"parley/(internal/)?v1/.*\.pb\.h"
+# A header that begins with this text only forwards a released include path. Our own code must not include it.
+FORWARDING_HEADER = "// Deprecated:"
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^>"]+)[>"]', re.MULTILINE)
 
 
@@ -64,11 +71,12 @@ class Tree:
     def __init__(self, root):
         self.src = Path(root) / "src"
         self.includes = {
-            file.removeprefix("src/"): INCLUDE.findall(text) for file, text in checks.sources(root, "src")
+            file.removeprefix("src/"): INCLUDE.findall(text)
+            for file, text in checks.sources(root, "src") if not text.startswith(FORWARDING_HEADER)
         }
 
     def outside_headers(self, file, seen):
-        """Yields (header from outside, file that names it) for everything that `file` sees."""
+        """Yields (library header, including file) for each library header that `file` includes, directly or not."""
         if file in seen:
             return
         seen.add(file)
@@ -82,11 +90,26 @@ class Tree:
         for file, includes in self.includes.items():
             layer = file.split("/")[0]
             if layer not in ALLOWED:
-                yield f"src/{file}: layer '{layer}' has no place in tests/layers/layers.py"
+                yield f"src/{file}: the layer '{layer}' is not listed in tests/layers/layers.py"
                 continue
             for kind, name in includes:
                 yield from self.own_problems(file, layer, kind, name)
             yield from self.outside_problems(file, layer)
+        yield from self.folder_cycles()
+
+    def folder_cycles(self):
+        """Yields one cycle of includes between folders, if there is any."""
+        included_folders = defaultdict(dict)  # folder -> included folder -> an example of such an include
+        for file, includes in self.includes.items():
+            for _, name in includes:
+                if name in self.includes and posixpath.dirname(name) != posixpath.dirname(file):
+                    included_folders[posixpath.dirname(file)][posixpath.dirname(name)] = f"{file} includes {name}"
+        try:
+            graphlib.TopologicalSorter(included_folders).prepare()
+        except graphlib.CycleError as error:
+            cycle = error.args[1]
+            steps = [included_folders[user][used] for used, user in zip(cycle, cycle[1:])]
+            yield "the includes between folders form a cycle: " + "; ".join(steps)
 
     def own_problems(self, file, layer, kind, name):
         if re.fullmatch(GENERATED, name):
@@ -96,7 +119,7 @@ class Tree:
             if target != layer and target not in ALLOWED[layer]:
                 yield f"src/{file}: {layer} may not include {name}"
             elif name not in self.includes:
-                yield f"src/{file}: there is no src/{name}"
+                yield f"src/{file}: src/{name} does not exist, or is deprecated"
         elif kind == '"':
             yield f'src/{file}: "{name}" is not rooted at src/'
 
@@ -107,7 +130,7 @@ class Tree:
         for name, by in self.outside_headers(file, set()):
             if re.fullmatch(pattern, name):
                 way = "" if by == file else f" (through src/{by})"
-                yield f"src/{file}: {layer} may not see <{name}>{way}"
+                yield f"src/{file}: {layer} must not depend on <{name}>{way}"
 
 
 def self_check():
@@ -117,7 +140,9 @@ def self_check():
         "raft/core.h": '#include "base/ids.h"\n',
         "chat/state.h": '#include "base/ids.h"\n',
         "chat/state.cc": '#include "chat/state.h"\n#include <SQLiteCpp/Database.h>\n',
-        "node/node.h": '#include "chat/state.h"\n#include "raft/core.h"\n',
+        "raft/old.h": FORWARDING_HEADER + '\n#include "raft/core.h"\n',
+        "node/node.h": '#include "chat/state.h"\n#include "raft/core.h"\n#include "node/log/log.h"\n',
+        "node/log/log.h": '#include "raft/core.h"\n',
         "gateway/calls.cc": '#include "node/node.h"\n#include <boost/asio.hpp>\n#include "parley/v1/api.pb.h"\n',
         "client/client.h": '#include "base/ids.h"\n#include "parley/v1/api.pb.h"\n',
         "cli/main.cc": '#include "client/client.h"\n#include "parley/v1/api.pb.h"\n',
@@ -135,8 +160,10 @@ def self_check():
         ("gateway/bad.cc", '#include "core.h"'),
         ("gateway/bad.cc", "#include <grpcpp/server.h>"),
         ("raft/bad.cc", '#include "raft/absent.h"'),
+        ("node/log/bad.cc", '#include "node/node.h"'),  # a cycle between the folders of one layer
+        ("node/bad.cc", '#include "raft/old.h"'),
         ("attic/bad.cc", "#include <vector>"),
-        ("chat/state.h", "#include <SQLiteCpp/Database.h>"),  # seen by gateway through node
+        ("chat/state.h", "#include <SQLiteCpp/Database.h>"),  # gateway includes it through node
     ]
     failures = []
     for file, line in [(None, None), *planted]:
