@@ -17,6 +17,9 @@ Stream::~Stream() { state_->open_streams -= 1; }
 node::Deadline Stream::deadline() const { return bounded_deadline(context_.deadline); }
 
 bool Stream::send(std::string message) {
+  if (is_closed_) {
+    return false;
+  }
   const std::scoped_lock lock(mutex_);
   if (!out_) {
     return false;
@@ -35,7 +38,7 @@ std::size_t Stream::waiting_messages() {
 
 void Stream::finish(const base::Error& status) {
   const std::scoped_lock lock(mutex_);
-  if (out_) {
+  if (out_ && !is_closed_) {
     std::exchange(out_, nullptr)->finish(status);
   }
 }
@@ -43,17 +46,17 @@ void Stream::finish(const base::Error& status) {
 void Stream::hold_subscription(std::unique_ptr<node::Subscription> subscription) {
   {
     const std::scoped_lock lock(mutex_);
-    if (!closed_) {
+    if (!is_closed_) {
       subscription_ = std::move(subscription);
     }
   }
 }
 
 void Stream::close() {
+  is_closed_ = true;
   std::unique_ptr<node::Subscription> ending;
   {
     const std::scoped_lock lock(mutex_);
-    closed_ = true;
     out_ = nullptr;
     ending = std::move(subscription_);
   }

@@ -45,7 +45,9 @@ class Stream {
   std::mutex mutex_;  // Held during calls to out_, but never while a subscription is destroyed.
   std::shared_ptr<ReplyStream> out_;  // Null once the stream is finished or closed.
   std::unique_ptr<node::Subscription> subscription_;
-  bool closed_ = false;
+  // close() sets this before it waits for mutex_. The mutex is not fair, so a thread that replays many events
+  // could otherwise keep it from the network thread, and with that stall consensus, until the replay ends.
+  std::atomic<bool> is_closed_ = false;
 };
 
 }  // namespace parley::service
