@@ -51,9 +51,9 @@ ScrubReport Scrubber::handle_request(const ScrubRequest& request) {
   RequestProgress& progress = request.verifies_contents ? verified_ : checked_;
   progress.requested = std::max(progress.requested, request.position);
   if (progress.finished >= request.position) {
-    return progress.handle_request;
+    return progress.report;
   }
-  return round_ ? round_->handle_request : ScrubReport();
+  return round_ ? round_->report : ScrubReport();
 }
 
 RoundNumber Scrubber::request_round() {
@@ -63,9 +63,9 @@ RoundNumber Scrubber::request_round() {
 
 ScrubReport Scrubber::report_of(RoundNumber round) const {
   if (has_finished(round)) {
-    return checked_.handle_request;
+    return checked_.report;
   }
-  return round_ ? round_->handle_request : ScrubReport();
+  return round_ ? round_->report : ScrubReport();
 }
 
 void Scrubber::check_folder() {
@@ -76,15 +76,13 @@ void Scrubber::check_folder() {
 
 std::uint64_t Scrubber::missing_count() const {
   if (!round_ || round_->next_bucket == 0) {
-    return checked_.handle_request.missing;
+    return checked_.report.missing;
   }
-  const std::uint64_t seen = round_->handle_request.missing + round_->to_fetch.size() + round_->fetching;
+  const std::uint64_t seen = round_->report.missing + round_->to_fetch.size() + round_->fetching;
   // Hashes are evenly distributed, so assume that the remaining buckets lack as many blobs each as those so
   // far.
-  const std::uint64_t unseen =
-      (seen + round_->handle_request.repaired) * (base::kBucketCount - round_->next_bucket);
-  return std::max(checked_.handle_request.missing,
-                  seen + (unseen + round_->next_bucket - 1) / round_->next_bucket);
+  const std::uint64_t unseen = (seen + round_->report.repaired) * (base::kBucketCount - round_->next_bucket);
+  return std::max(checked_.report.missing, seen + (unseen + round_->next_bucket - 1) / round_->next_bucket);
 }
 
 Time Scrubber::next_step_at() const {
@@ -163,7 +161,7 @@ void Scrubber::on_referenced_blobs(const std::optional<base::ReferencedBlobs>& r
     if (!blob.is_stored) {
       continue;
     }
-    ++round.handle_request.blobs;
+    ++round.report.blobs;
     if (!std::ranges::binary_search(on_disk, blob.hash)) {
       round.to_fetch.push_back(blob.hash);
     } else if (!round.verify_position.is_none() || round.verified_bucket == blob.hash.bytes.front() ||
@@ -186,7 +184,7 @@ void Scrubber::process_buckets(Round& round) {
     }
   }
   if (!round.to_fetch.empty() && (round.store_failures >= kMaxStoreFailures || !store_.has_free_space())) {
-    round.handle_request.missing += round.to_fetch.size();
+    round.report.missing += round.to_fetch.size();
     std::ranges::copy(std::exchange(round.to_fetch, {}), std::back_inserter(round.unrepaired));
     round.is_refilling = false;  // A node with a full disk stays in service.
   }
@@ -204,13 +202,13 @@ void Scrubber::on_fetched(Round& round, const base::BlobHash& hash,
   --round.fetching;
   round.store_failures = fetched && !fetched->is_stored ? round.store_failures + 1 : 0;
   if (fetched && fetched->is_stored) {
-    ++round.handle_request.repaired;
+    ++round.report.repaired;
     if (round.number <= refill_round_ || std::ranges::binary_search(backlog_, hash)) {
       round.is_refilling = true;
     }
     return;
   }
-  ++round.handle_request.missing;
+  ++round.report.missing;
   round.unrepaired.push_back(hash);
   if (!fetched && round.not_found.size() < kMaxNotFound) {
     round.not_found.push_back(hash);
@@ -219,26 +217,25 @@ void Scrubber::on_fetched(Round& round, const base::BlobHash& hash,
 
 void Scrubber::end_round(Round round) {
   store_.end_collecting();
-  ScrubReport& handle_request = round.handle_request;
-  handle_request.is_finished = true;
-  handle_request.not_found = std::move(round.not_found);
+  ScrubReport& report = round.report;
+  report.is_finished = true;
+  report.not_found = std::move(round.not_found);
   finished_ = round.number;
   backlog_ = std::move(round.unrepaired);
   std::ranges::sort(backlog_);
   // Warn only if two rounds in a row miss blobs. In a single round, the cause may be a file that was just
   // deleted.
-  if (handle_request.missing > 0 && checked_.handle_request.missing > 0) {
-    env_.warn(std::to_string(handle_request.missing) +
+  if (report.missing > 0 && checked_.report.missing > 0) {
+    env_.warn(std::to_string(report.missing) +
               " chunks of files are missing here, and cannot be fetched now");
   }
-  checked_ = {checked_.requested, round.check_position, handle_request};
+  checked_ = {checked_.requested, round.check_position, report};
   if (!round.verify_position.is_none()) {
-    verified_ = {verified_.requested, round.verify_position, handle_request};
+    verified_ = {verified_.requested, round.verify_position, report};
   }
-  is_due_ = is_due_ || handle_request.missing > 0;
-  paused_until_ =
-      env_.now() + std::min<Time::duration>(kMaxPause, kMinPause + handle_request.blobs * kPausePerBlob +
-                                                           handle_request.missing * kPausePerMissingBlob);
+  is_due_ = is_due_ || report.missing > 0;
+  paused_until_ = env_.now() + std::min<Time::duration>(kMaxPause, kMinPause + report.blobs * kPausePerBlob +
+                                                                       report.missing * kPausePerMissingBlob);
 }
 
 }  // namespace parley::blobs

@@ -65,7 +65,7 @@ class Scrubber {
     base::Position
         verify_position;  // The same for requests to verify all blobs; none if there is no such request.
     std::optional<unsigned> verified_bucket;  // The bucket whose periodic verification falls into this round.
-    ScrubReport handle_request;
+    ScrubReport report;
     unsigned next_bucket = 0;
     unsigned store_failures = 0;    // Consecutive fetched blobs that could not be stored.
     bool is_reading_state = false;  // The round is waiting for on_referenced_blobs().
@@ -87,7 +87,7 @@ class Scrubber {
   struct RequestProgress {
     base::Position requested;
     base::Position finished;
-    ScrubReport handle_request;
+    ScrubReport report;
   };
 
   void begin_round();

@@ -107,7 +107,7 @@ class RunningReplica final : public Replica,
 
  private:
   // Implementation of PeerHandler.
-  [[nodiscard]] std::expected<void, std::string> on_hello(const Hello& make_hello) override;
+  [[nodiscard]] std::expected<void, std::string> on_hello(const Hello& hello) override;
   void on_messages(const PeerIdentity& from, std::vector<PeerMessage> messages) override {
     if (!admission_.is_accepted_process(from)) {
       return;
@@ -443,15 +443,15 @@ NodeStatus RunningReplica::status() const {
 
 // ---- PeerHandler ----
 
-std::expected<void, std::string> RunningReplica::on_hello(const Hello& make_hello) {
-  auto admitted = admission_.check(make_hello);
+std::expected<void, std::string> RunningReplica::on_hello(const Hello& hello) {
+  auto admitted = admission_.check(hello);
   if (admitted) {
-    formats_.on_hello(make_hello);
+    formats_.on_hello(hello);
   }
   // Pass on a rejected Hello too, because the core loop needs to know the peer's address and whether it has
   // data.
-  if (make_hello.self.id != self_.id) {
-    post(HelloReceived{make_hello, admitted.has_value()});
+  if (hello.self.id != self_.id) {
+    post(HelloReceived{hello, admitted.has_value()});
   }
   return admitted;
 }

@@ -121,12 +121,12 @@ void RequestIntake::call_leader(CallToLeader call, ApiCallback done) {
   }
 }
 
-void RequestIntake::deliver_messages(const raft::Member& from, std::vector<PeerMessage> deliver_messages) {
-  auto permit = Permit::try_acquire(message_permits_, deliver_messages.size());
+void RequestIntake::deliver_messages(const raft::Member& from, std::vector<PeerMessage> messages) {
+  auto permit = Permit::try_acquire(message_permits_, messages.size());
   if (!permit) {
     return;
   }
-  CoreEvent event = PeerMessagesReceived{from, std::move(deliver_messages), std::move(*permit)};
+  CoreEvent event = PeerMessagesReceived{from, std::move(messages), std::move(*permit)};
   // A full or closed inbox drops the messages. The peer protocol tolerates that.
   [[maybe_unused]] const bool posted = inbox_.try_push(std::move(event));
 }

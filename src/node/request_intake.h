@@ -27,7 +27,7 @@ class RequestIntake {
   void read_applied(ReadCallback done);
   void call_leader(CallToLeader call, ApiCallback done);
   // Drops the messages if no permit is free. The peer protocol tolerates lost messages.
-  void deliver_messages(const raft::Member& from, std::vector<PeerMessage> deliver_messages);
+  void deliver_messages(const raft::Member& from, std::vector<PeerMessage> messages);
 
   // From now on, a request that cannot be queued fails as "shutting down" instead of "overloaded". Returns
   // false if close() was called before.

@@ -111,12 +111,12 @@ base::Result<EncodedResponse> CallBase::charge_response(base::Result<std::string
     return std::unexpected(std::move(result).error());
   }
   ResponseBudget& budget = *state_->response_budget;
-  auto charge_response = method_.is_write ? std::optional(budget.charge_write(result->size()))
-                                          : budget.try_charge_read(result->size());
-  if (!charge_response) {
+  auto charge = method_.is_write ? std::optional(budget.charge_write(result->size()))
+                                 : budget.try_charge_read(result->size());
+  if (!charge) {
     return std::unexpected(overloaded());
   }
-  return EncodedResponse(*std::move(result), *std::move(charge_response));
+  return EncodedResponse(*std::move(result), *std::move(charge));
 }
 
 void CallBase::complete(base::Result<std::string> result) {

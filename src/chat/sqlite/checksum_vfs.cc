@@ -106,7 +106,7 @@ struct ChecksumVfs::State {
   sqlite3_vfs* real;
   std::string name;
   sqlite3_io_methods methods{};
-  sqlite3_vfs vfs_name{};
+  sqlite3_vfs vfs{};
   std::mutex mutex;
   std::map<std::string, std::weak_ptr<DatabaseChecksums>> databases;  // By path; guarded by mutex.
 };
@@ -132,10 +132,10 @@ struct ChecksumVfs::State::Callbacks {
   static sqlite3_file* real(sqlite3_file* file) { return reinterpret_cast<sqlite3_file*>(&slot(file) + 1); }
   // NOLINTEND(cppcoreguidelines-pro-type-reinterpret-cast)
   static OpenFile& open_file(sqlite3_file* file) { return *slot(file).open; }
-  static State& state(sqlite3_vfs* vfs_name) { return *static_cast<State*>(vfs_name->pAppData); }
+  static State& state(sqlite3_vfs* vfs) { return *static_cast<State*>(vfs->pAppData); }
 
-  static int open(sqlite3_vfs* vfs_name, const char* name, sqlite3_file* file, int flags, int* out_flags) {
-    State& self = state(vfs_name);
+  static int open(sqlite3_vfs* vfs, const char* name, sqlite3_file* file, int flags, int* out_flags) {
+    State& self = state(vfs);
     file->pMethods = nullptr;
     const int code = self.real->xOpen(self.real, name, real(file), flags, out_flags);
     if (real(file)->pMethods == nullptr) {
@@ -319,25 +319,25 @@ ChecksumVfs::State::State(const std::string& real_name)
   methods.xShmLock = Callbacks::lock_memory;
   methods.xShmBarrier = Callbacks::barrier;
   methods.xShmUnmap = Callbacks::unmap_memory;
-  vfs_name = *real;
-  vfs_name.pNext = nullptr;
-  vfs_name.szOsFile = static_cast<int>(sizeof(Callbacks::Slot)) + real->szOsFile;
-  vfs_name.zName = name.c_str();
-  vfs_name.pAppData = this;
-  vfs_name.xOpen = Callbacks::open;
-  vfs_name.xDelete = [](sqlite3_vfs* self, const char* path, int syncs_folder) {
+  vfs = *real;
+  vfs.pNext = nullptr;
+  vfs.szOsFile = static_cast<int>(sizeof(Callbacks::Slot)) + real->szOsFile;
+  vfs.zName = name.c_str();
+  vfs.pAppData = this;
+  vfs.xOpen = Callbacks::open;
+  vfs.xDelete = [](sqlite3_vfs* self, const char* path, int syncs_folder) {
     sqlite3_vfs* const wrapped = Callbacks::state(self).real;
     return wrapped->xDelete(wrapped, path, syncs_folder);
   };
-  vfs_name.xAccess = [](sqlite3_vfs* self, const char* path, int flags, int* out) {
+  vfs.xAccess = [](sqlite3_vfs* self, const char* path, int flags, int* out) {
     sqlite3_vfs* const wrapped = Callbacks::state(self).real;
     return wrapped->xAccess(wrapped, path, flags, out);
   };
-  vfs_name.xFullPathname = [](sqlite3_vfs* self, const char* path, int size, char* out) {
+  vfs.xFullPathname = [](sqlite3_vfs* self, const char* path, int size, char* out) {
     sqlite3_vfs* const wrapped = Callbacks::state(self).real;
     return wrapped->xFullPathname(wrapped, path, size, out);
   };
-  base::ensure(sqlite3_vfs_register(&vfs_name, 0) == SQLITE_OK, "SQLite takes another VFS");
+  base::ensure(sqlite3_vfs_register(&vfs, 0) == SQLITE_OK, "SQLite takes another VFS");
 }
 
 std::shared_ptr<DatabaseChecksums> ChecksumVfs::State::find(const std::string& path) {

@@ -95,11 +95,10 @@ void RoomTable::insert_memberships(RoomId room, const std::vector<RoomMembership
     return;
   }
   std::vector<RoomMember> added;
-  for (const RoomMembership& find_membership : memberships) {
-    sql_.execute("INSERT INTO seat VALUES (?, ?, ?, ?, ?, ?, 0)", room, find_membership.account,
-                 find_membership.joined_at, find_membership.visible_after, find_membership.read_up_to,
-                 find_membership.is_owner);
-    added.push_back({find_membership.account, find_membership.joined_at, find_membership.visible_after});
+  for (const RoomMembership& membership : memberships) {
+    sql_.execute("INSERT INTO seat VALUES (?, ?, ?, ?, ?, ?, 0)", room, membership.account,
+                 membership.joined_at, membership.visible_after, membership.read_up_to, membership.is_owner);
+    added.push_back({membership.account, membership.joined_at, membership.visible_after});
   }
   add_to_member_count(room, std::ssize(memberships));
   // Earlier events share the cached list, so the list is replaced and never modified.
@@ -129,10 +128,10 @@ void RoomTable::erase_memberships(RoomId room, std::vector<AccountId> accounts) 
   }
 }
 
-void RoomTable::update_membership(const RoomMembership& find_membership) {
+void RoomTable::update_membership(const RoomMembership& membership) {
   sql_.execute("UPDATE seat SET read_up_to = ?, owner = ?, muted = ? WHERE room = ? AND account = ?",
-               find_membership.read_up_to, find_membership.is_owner, find_membership.is_muted,
-               find_membership.room, find_membership.account);
+               membership.read_up_to, membership.is_owner, membership.is_muted, membership.room,
+               membership.account);
 }
 
 void RoomTable::insert_addition(AccountId account, RoomId room, AccountId added_by) {
@@ -159,12 +158,12 @@ void RoomTable::insert_mention(RoomId room, AccountId account, MessageId message
   sql_.execute("INSERT INTO mention VALUES (?, ?, ?, ?)", room, account, message, sender);
 }
 
-std::uint32_t RoomTable::count_mentions(const RoomMembership& find_membership) {
+std::uint32_t RoomTable::count_mentions(const RoomMembership& membership) {
   return sql_
       .first<std::uint32_t>(
           "SELECT sum(sender != ?1) FROM (SELECT sender FROM mention WHERE room = ?2 AND account IN (0, ?1) "
           "AND message > ?3 LIMIT ?4)",
-          find_membership.account, find_membership.room, find_membership.read_up_to, base::kMaxUnreadCounted)
+          membership.account, membership.room, membership.read_up_to, base::kMaxUnreadCounted)
       .value_or(0);
 }
 

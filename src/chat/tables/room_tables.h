@@ -52,7 +52,7 @@ class RoomTable {
   // Inserting and erasing update the cached member list, so that a large room is not read again (rule 9).
   void insert_memberships(RoomId room, const std::vector<RoomMembership>& memberships);
   void erase_memberships(RoomId room, std::vector<AccountId> accounts);
-  void update_membership(const RoomMembership& find_membership);
+  void update_membership(const RoomMembership& membership);
 
   // An addition records that another member put `account` into a room. The record is kept until the account
   // reads, mutes or leaves that room.
@@ -63,7 +63,7 @@ class RoomTable {
   // Pass none as `account` for a mention of @all.
   void insert_mention(RoomId room, AccountId account, MessageId message, AccountId sender);
   // Counts the member's unread mentions by other accounts, up to base::kMaxUnreadCounted.
-  [[nodiscard]] std::uint32_t count_mentions(const RoomMembership& find_membership);
+  [[nodiscard]] std::uint32_t count_mentions(const RoomMembership& membership);
 
  private:
   void add_to_member_count(RoomId room, std::int64_t delta);

@@ -19,9 +19,9 @@ std::int64_t steady_ms(SteadyTime now) {
 
 }  // namespace
 
-void ClusterClock::observe(const chat::Timestamp& make_timestamp) {
-  if (make_timestamp.cluster_time_ms > last_in_log_.cluster_time_ms) {
-    last_in_log_ = make_timestamp;
+void ClusterClock::observe(const chat::Timestamp& timestamp) {
+  if (timestamp.cluster_time_ms > last_in_log_.cluster_time_ms) {
+    last_in_log_ = timestamp;
   }
 }
 

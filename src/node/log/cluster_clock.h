@@ -27,7 +27,7 @@ class ClusterClock {
   explicit ClusterClock(chat::Timestamp last_in_log) : last_in_log_(last_in_log) {}
 
   // Records the timestamp of an entry in this node's log, whichever leader created it.
-  void observe(const chat::Timestamp& make_timestamp);
+  void observe(const chat::Timestamp& timestamp);
   void on_became_leader(SteadyTime now);
   // Records this node's own wall clock, as read at `now`.
   void record_own_wall_time(std::int64_t unix_ms, SteadyTime now);
