@@ -8,7 +8,7 @@
 namespace parley::chat {
 namespace {
 
-constexpr std::size_t kTagBytes = 8;
+constexpr std::size_t kPageTokenTagBytes = 8;
 constexpr std::size_t kMaxTokenChars = 512;
 constexpr int kBase64Variant = sodium_base64_VARIANT_URLSAFE_NO_PADDING;
 
@@ -23,7 +23,7 @@ std::string compute_tag(const PageScope& scope, std::string_view cursor) {
                                         reinterpret_cast<const unsigned char*>(input.data()), input.size(),
                                         scope.key.bytes.data(), scope.key.bytes.size());
   base::ensure(failed == 0, "BLAKE2b takes a key of 32 bytes");
-  tag.resize(kTagBytes);
+  tag.resize(kPageTokenTagBytes);
   return tag;
 }
 
@@ -48,13 +48,13 @@ std::optional<std::string> decode_page_token(const PageScope& scope, std::string
   const int failed =
       sodium_base642bin(reinterpret_cast<unsigned char*>(bytes.data()), bytes.size(), token.data(),
                         token.size(), nullptr, &size_bytes, &end, kBase64Variant);
-  if (failed != 0 || size_bytes < kTagBytes || end != token.data() + token.size()) {
+  if (failed != 0 || size_bytes < kPageTokenTagBytes || end != token.data() + token.size()) {
     return std::nullopt;
   }
   bytes.resize(size_bytes);
-  std::string cursor = bytes.substr(kTagBytes);
+  std::string cursor = bytes.substr(kPageTokenTagBytes);
   const std::string tag = compute_tag(scope, cursor);
-  if (sodium_memcmp(tag.data(), bytes.data(), kTagBytes) != 0) {
+  if (sodium_memcmp(tag.data(), bytes.data(), kPageTokenTagBytes) != 0) {
     return std::nullopt;
   }
   return cursor;

@@ -17,6 +17,7 @@
 #include "chat/commands/command.h"
 #include "chat/model/command_result.h"
 #include "chat/model/event.h"
+#include "chat/model/format_limits.h"
 #include "chat/model/session_token.h"
 #include "chat/model/state_types.h"
 #include "chat/model/types.h"

@@ -88,7 +88,7 @@ struct ChecksumVfs::State {
   explicit State(const std::string& real_name);
   State(const State&) = delete;
   State& operator=(const State&) = delete;
-  ~State() { sqlite3_vfs_unregister(&vfs_name); }
+  ~State() { sqlite3_vfs_unregister(&vfs); }
 
   [[nodiscard]] std::shared_ptr<DatabaseChecksums> find(const std::string& path);
   // Returns the checksums of the database at `path`, loading them from disk if no connection has them open. A
