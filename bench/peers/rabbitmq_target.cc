@@ -23,13 +23,13 @@ using Clock = std::chrono::steady_clock;
 constexpr const char* kQueue = "load";
 constexpr timeval kConnectTimeout{.tv_sec = 10, .tv_usec = 0};
 
-struct Closing {
+struct ConnectionDeleter {
   void operator()(amqp_connection_state_t connection) const { amqp_destroy_connection(connection); }
 };
-using Connection = std::unique_ptr<amqp_connection_state_t_, Closing>;
+using Connection = std::unique_ptr<amqp_connection_state_t_, ConnectionDeleter>;
 
 // Returns an error message if `reply` reports that `operation` failed.
-std::optional<std::string> wrong(const amqp_rpc_reply_t& reply, const char* what) {
+std::optional<std::string> reply_error(const amqp_rpc_reply_t& reply, const char* what) {
   switch (reply.reply_type) {
     case AMQP_RESPONSE_NORMAL:
       return std::nullopt;
@@ -53,7 +53,7 @@ std::expected<Connection, std::string> connect(const std::string& server) {
   const amqp_rpc_reply_t reply =
       amqp_login(connection.get(), AMQP_DEFAULT_VHOST, AMQP_DEFAULT_MAX_CHANNELS, AMQP_DEFAULT_FRAME_SIZE,
                  AMQP_DEFAULT_HEARTBEAT, AMQP_SASL_METHOD_PLAIN, "guest", "guest");
-  if (auto error = wrong(reply, "login")) {
+  if (auto error = reply_error(reply, "login")) {
     return std::unexpected(std::move(*error));
   }
   return connection;
@@ -61,7 +61,7 @@ std::expected<Connection, std::string> connect(const std::string& server) {
 
 std::optional<std::string> open_channel(amqp_connection_state_t connection, amqp_channel_t channel) {
   amqp_channel_open(connection, channel);
-  return wrong(amqp_get_rpc_reply(connection), "channel.open");
+  return reply_error(amqp_get_rpc_reply(connection), "channel.open");
 }
 
 // Each client has its own AMQP channel. The clients of a server are spread evenly over its connections.
@@ -84,14 +84,14 @@ class RabbitmqTarget final : public Target {
         return error;
       }
       amqp_confirm_select(connection, channel_of(client));
-      if (auto error = wrong(amqp_get_rpc_reply(connection), "confirm.select")) {
+      if (auto error = reply_error(amqp_get_rpc_reply(connection), "confirm.select")) {
         return error;
       }
     }
     return std::nullopt;
   }
 
-  void begin(std::size_t client) override {
+  void start_operation(std::size_t client) override {
     std::string body(body_size_bytes_, static_cast<char>('a' + client % 26));
     amqp_basic_properties_t properties{};
     properties._flags = AMQP_BASIC_DELIVERY_MODE_FLAG;
@@ -101,19 +101,19 @@ class RabbitmqTarget final : public Target {
                                           {.len = body.size(), .bytes = body.data()});
     in_flight_[client] = true;
     if (status != AMQP_STATUS_OK) {
-      end(client, amqp_error_string2(status));
+      finish_operation(client, amqp_error_string2(status));
     }
   }
 
-  [[nodiscard]] std::optional<Ended> next(Clock::time_point until) override {
+  [[nodiscard]] std::optional<OperationResult> wait_for_result(Clock::time_point until) override {
     while (true) {
       const auto left = std::chrono::ceil<std::chrono::milliseconds>(until - Clock::now());
       if (left.count() <= 0) {
         return std::nullopt;
       }
-      if (!ended_.empty()) {
-        Ended first = std::move(ended_.front());
-        ended_.pop_front();
+      if (!results_.empty()) {
+        OperationResult first = std::move(results_.front());
+        results_.pop_front();
         return first;
       }
       if (::poll(polled_.data(), polled_.size(), static_cast<int>(left.count())) > 0) {
@@ -134,43 +134,43 @@ class RabbitmqTarget final : public Target {
     return static_cast<amqp_channel_t>(client / connections_.size() + 1);  // Channel 0 is reserved by AMQP.
   }
 
-  void end(std::size_t client, std::string error) {
+  void finish_operation(std::size_t client, std::string error) {
     if (in_flight_[client]) {
       in_flight_[client] = false;
-      ended_.push_back({.client = client, .error = std::move(error)});
+      results_.push_back({.client = client, .error = std::move(error)});
     }
   }
 
   // Handles all frames that have arrived on the connection `index`.
   void read(std::size_t index) {
     amqp_connection_state_t connection = connections_[index].get();
-    const timeval at_once{};
+    const timeval no_wait{};
     do {
       amqp_frame_t frame{};
-      const int status = amqp_simple_wait_frame_noblock(connection, &frame, &at_once);
+      const int status = amqp_simple_wait_frame_noblock(connection, &frame, &no_wait);
       if (status == AMQP_STATUS_TIMEOUT) {
         return;
       }
       if (status != AMQP_STATUS_OK) {
         polled_[index].fd = -1;  // poll() ignores negative descriptors.
         for (std::size_t client = index; client < in_flight_.size(); client += connections_.size()) {
-          end(client, amqp_error_string2(status));
+          finish_operation(client, amqp_error_string2(status));
         }
         return;
       }
       if (frame.frame_type == AMQP_FRAME_METHOD && frame.channel > 0) {
         const amqp_method_number_t answer = frame.payload.method.id;
-        end((frame.channel - 1U) * connections_.size() + index,
-            answer == AMQP_BASIC_ACK_METHOD ? "" : amqp_method_name(answer));
+        finish_operation((frame.channel - 1U) * connections_.size() + index,
+                         answer == AMQP_BASIC_ACK_METHOD ? "" : amqp_method_name(answer));
       }
       amqp_maybe_release_buffers(connection);
     } while (amqp_data_in_buffer(connection) != 0);
   }
 
   std::vector<Connection> connections_;
-  std::vector<pollfd> polled_;   // Indexed by connection.
-  std::vector<bool> in_flight_;  // Indexed by client.
-  std::deque<Ended> ended_;      // Results that have not been returned to the caller yet.
+  std::vector<pollfd> polled_;           // Indexed by connection.
+  std::vector<bool> in_flight_;          // Indexed by client.
+  std::deque<OperationResult> results_;  // Results that have not been returned to the caller yet.
   std::size_t body_size_bytes_;
 };
 
@@ -194,7 +194,7 @@ std::optional<std::string> declare_queue(const std::vector<std::string>& servers
   entries[1].value.value.i64 = static_cast<std::int64_t>(servers.size());
   amqp_queue_declare(connection->get(), kChannel, amqp_cstring_bytes(kQueue), 0, 1, 0, 0,
                      {.num_entries = static_cast<int>(entries.size()), .entries = entries.data()});
-  return wrong(amqp_get_rpc_reply(connection->get()), "queue.declare");
+  return reply_error(amqp_get_rpc_reply(connection->get()), "queue.declare");
 }
 
 TargetOrError make_rabbitmq_target(const TargetOptions& flags) {

@@ -17,7 +17,7 @@ namespace parley::test {
 namespace {
 
 using namespace std::chrono_literals;
-using testing::HasSubstr;
+using ::testing::HasSubstr;
 
 void expect_refused(const base::Result<std::string>& result, const std::string& field,
                     const std::string& limit) {

@@ -8,17 +8,17 @@ namespace {
 
 using std::chrono::milliseconds;
 
-SteadyTime at_ms(std::int64_t ms) { return SteadyTime(milliseconds(ms)); }
+SteadyTime steady_time_at_ms(std::int64_t ms) { return SteadyTime(milliseconds(ms)); }
 
 // Rule 9: maintenance gives way to client writes, but constant load must not starve it.
 TEST(MaintenanceThrottle, AllowsStepsImmediatelyWhenIdleAndOncePerSecondUnderLoad) {
   MaintenanceThrottle throttle;
-  throttle.on_proposed(at_ms(10'000));
-  EXPECT_TRUE(throttle.may_propose(true, at_ms(10'001))) << "nobody waits for it";
-  EXPECT_FALSE(throttle.may_propose(false, at_ms(10'999)));
-  EXPECT_TRUE(throttle.may_propose(false, at_ms(11'000)));
-  throttle.on_proposed(at_ms(11'000));
-  EXPECT_FALSE(throttle.may_propose(false, at_ms(11'500)));
+  throttle.on_proposed(steady_time_at_ms(10'000));
+  EXPECT_TRUE(throttle.may_propose(true, steady_time_at_ms(10'001))) << "nobody waits for it";
+  EXPECT_FALSE(throttle.may_propose(false, steady_time_at_ms(10'999)));
+  EXPECT_TRUE(throttle.may_propose(false, steady_time_at_ms(11'000)));
+  throttle.on_proposed(steady_time_at_ms(11'000));
+  EXPECT_FALSE(throttle.may_propose(false, steady_time_at_ms(11'500)));
 }
 
 }  // namespace

@@ -17,12 +17,12 @@ using ::testing::SizeIs;
 
 using WriteOutcome = std::optional<base::Result<chat::CommandResult>>;
 
-struct Sent {
+struct SentWrite {
   base::NodeId to;
   PeerMessage message;
 };
 
-constexpr std::uint64_t kFirstForwardId = 1;
+constexpr std::uint64_t kFirstWriteForwardId = 1;
 
 class WriteRouterTest : public ::testing::Test {
  protected:
@@ -58,7 +58,7 @@ class WriteRouterTest : public ::testing::Test {
   SteadyTime now_{milliseconds(1'000'000)};
   FakeLog log_;
   ClusterClock clock_{chat::Timestamp{}};
-  std::vector<Sent> sent_;
+  std::vector<SentWrite> sent_;
   bool can_send_ = true;
   WriteRouter router_{log_,
                       clock_,
@@ -69,7 +69,7 @@ class WriteRouterTest : public ::testing::Test {
                         return can_send_;
                       },
                       WriteLimits{},
-                      kFirstForwardId,
+                      kFirstWriteForwardId,
                       now_};
 };
 
@@ -418,7 +418,7 @@ TEST_F(WriteRouterTest, RefusesWritesBeyondLimitOfUncommittedProposals) {
                        return true;
                      },
                      {.max_proposed = 2},
-                     kFirstForwardId,
+                     kFirstWriteForwardId,
                      now_};
   const auto forward = [&](std::uint64_t id) {
     router.on_forward(
