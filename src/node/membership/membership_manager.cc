@@ -57,6 +57,7 @@ AdminRefusal to_admin_refusal(raft::PolicyError error) {
     case raft::PolicyError::behind:
       return AdminRefusal::behind;
     case raft::PolicyError::not_fit:
+      return AdminRefusal::not_eligible;
     case raft::PolicyError::nobody_fit:
       return AdminRefusal::none_eligible;
   }

@@ -186,5 +186,19 @@ TEST_F(Membership, TransfersLeadershipAndRefusesToRemoveNonMember) {
   EXPECT_EQ(std::get<AdminRefused>(refused).reason, AdminRefusal::not_member);
 }
 
+TEST_F(Membership, TransferToIneligibleNodeIsRefusedAsNotEligible) {
+  const std::uint32_t target = cluster_.other_than(cluster_.wait_for_leader());
+  cluster_.stop(target);
+  cluster_.use_stalling_disks();
+  cluster_.stalling_disk(target).set_free_bytes(32UL * 1024 * 1024);  // Too little free space to lead.
+  cluster_.start(target);
+  // Until the target has reconnected and reported its free space, the transfer has other outcomes.
+  EXPECT_TRUE(wait_until([&] {
+    const AdminOutcome outcome = run_operation(TransferLeadership{.to = base::NodeId(target)});
+    const auto* refused = std::get_if<AdminRefused>(&outcome);
+    return refused != nullptr && refused->reason == AdminRefusal::not_eligible;
+  }));
+}
+
 }  // namespace
 }  // namespace parley::node::testing
