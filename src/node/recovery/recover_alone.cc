@@ -77,15 +77,9 @@ std::expected<void, std::string> recover_alone(wal::FileSystem& files, const Rec
     // Opening the folder would create an empty log.
     return std::unexpected(options.data_folder + " holds no node's data");
   }
-  // The folder was marked to be wiped because other nodes had newer data. Now it is the best copy that is
-  // left, so cancel the wipe.
-  if (std::ranges::find(*names, kWipeMarkerFile) != names->end()) {
-    if (auto removed = files.remove(options.data_folder + "/" + kWipeMarkerFile); !removed) {
-      return std::unexpected(removed.error().describe());
-    }
-  }
-  auto folder = open_data_folder(files, options.data_folder, {.seed = randombytes_random()},
-                                 {.path = {}, .vfs = options.sqlite_vfs}, {options.id, {}});
+  auto folder =
+      open_data_folder(files, options.data_folder, {.seed = randombytes_random()},
+                       {.path = {}, .vfs = options.sqlite_vfs}, {options.id, {}}, PendingWipe::postpone);
   if (!folder) {
     return std::unexpected(folder.error());
   }
@@ -104,6 +98,14 @@ std::expected<void, std::string> recover_alone(wal::FileSystem& files, const Rec
   if (auto copied = copy_state_and_apply_log(*folder, next_state_options(*folder, options.data_folder));
       !copied) {
     return copied;
+  }
+  // The folder may be marked for a wipe because other nodes had newer data. Now it is the best copy that is
+  // left, so cancel the wipe. This comes after all checks, so that a refused recovery leaves the wipe
+  // pending, and before the switch, so that a crash cannot leave the new cluster marked.
+  if (std::ranges::find(*names, kWipeMarkerFile) != names->end()) {
+    if (auto removed = files.remove(options.data_folder + "/" + kWipeMarkerFile); !removed) {
+      return std::unexpected(removed.error().describe());
+    }
   }
   return become_new_cluster(files, *folder, options.data_folder, options.id);
 }

@@ -290,7 +290,8 @@ void limit_sqlite_wal(wal::FileSystem& files, const std::string& path, chat::Sta
 
 std::expected<DataFolder, std::string> open_data_folder(wal::FileSystem& files, const std::string& path,
                                                         wal::Options log_options, chat::StateOptions state,
-                                                        const StartupIdentity& identity) {
+                                                        const StartupIdentity& identity,
+                                                        PendingWipe pending_wipe) {
   if (auto made = wal::make_durable_folder(files, path); !made) {
     return std::unexpected(describe_folder_error(path, made.error()));
   }
@@ -300,7 +301,8 @@ std::expected<DataFolder, std::string> open_data_folder(wal::FileSystem& files, 
     return std::unexpected(*std::move(refused));
   }
   bool has_join_marker = names && std::ranges::find(*names, kJoinMarkerFile) != names->end();
-  if (names && std::ranges::find(*names, kWipeMarkerFile) != names->end()) {
+  if (pending_wipe == PendingWipe::perform && names &&
+      std::ranges::find(*names, kWipeMarkerFile) != names->end()) {
     has_join_marker = true;
     spdlog::warn("{} has lost entries of its log that the other nodes have: it is emptied, and made anew",
                  path);

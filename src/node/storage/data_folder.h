@@ -3,6 +3,7 @@
 // through which a running node leaves instructions for its next start.
 #pragma once
 
+#include <cstdint>
 #include <expected>
 #include <memory>
 #include <optional>
@@ -35,17 +36,21 @@ struct DataFolder {
   [[nodiscard]] base::Position applied() const { return applied_at_start; }
 };
 
+// What open_data_folder() does with a folder that write_wipe_marker() has marked.
+enum class PendingWipe : std::uint8_t {
+  perform,
+  postpone,  // Opens the data as it is, and leaves the marker in place.
+};
+
 // Opens the data folder at `path`, and creates it if it is missing. The error is a message for the operator
 // that explains why the node cannot start. node/storage/data_folder_checks.h has the checks for a folder of
 // the wrong node.
 //
 // A state that belongs to a lost log or to another cluster is moved aside and never used (rule 2). This
 // function fills in `state.path` itself.
-[[nodiscard]] std::expected<DataFolder, std::string> open_data_folder(wal::FileSystem& files,
-                                                                      const std::string& path,
-                                                                      wal::Options log_options,
-                                                                      chat::StateOptions state,
-                                                                      const StartupIdentity& identity);
+[[nodiscard]] std::expected<DataFolder, std::string> open_data_folder(
+    wal::FileSystem& files, const std::string& path, wal::Options log_options, chat::StateOptions state,
+    const StartupIdentity& identity, PendingWipe pending_wipe = PendingWipe::perform);
 
 // Records that this node was removed from its cluster. From then on, open_data_folder() fails with a message
 // that says so.

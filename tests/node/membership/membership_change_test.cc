@@ -3,8 +3,11 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <filesystem>
 #include <future>
 
+#include "node/recovery/recover_alone.h"
+#include "node/storage/snapshot_files.h"
 #include "tests/node/support/test_cluster.h"
 #include "tests/support/wait_until.h"
 
@@ -110,6 +113,26 @@ TEST_F(Membership, NodeRestoredFromOldCopyWipesItselfAndRejoins) {
   cluster_.kill(6 - leader - restored);
   send(5);
   EXPECT_EQ(cluster_.inbox(restored, ReadMode::linearizable, anna_).size(), 45U);
+}
+
+TEST_F(Membership, RecoveryCancelsPendingWipeOnlyIfItSucceeds) {
+  cluster_.wait_until_caught_up();
+  cluster_.stop(1);
+  const auto files = wal::make_posix_file_system();
+  const std::string folder = cluster_.folder(1);
+  const std::string marker = folder + "/" + kWipeMarkerFile;
+  const auto recover_as = [&](std::uint32_t id) {
+    return recover_alone(*files, {.data_folder = folder, .id = base::NodeId(id)},
+                         [](const RecoverySummary&) {});
+  };
+  ASSERT_TRUE(write_wipe_marker(*files, folder));
+
+  EXPECT_FALSE(recover_as(2)) << "the folder belongs to node 1";
+  EXPECT_TRUE(std::filesystem::exists(marker));
+
+  const auto recovered = recover_as(1);
+  EXPECT_TRUE(recovered) << recovered.error();
+  EXPECT_FALSE(std::filesystem::exists(marker));
 }
 
 TEST_F(Membership, ANodeJoinsAndIsRemoved) {
