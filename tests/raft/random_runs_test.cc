@@ -10,6 +10,7 @@
 #include <cstdlib>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "raft/random.h"
@@ -269,6 +270,13 @@ void expect_happened(const std::map<std::string, int>& counts, const std::vector
 std::uint64_t scaled_run_count(std::uint64_t count) {
   const char* factor = std::getenv("PARLEY_LIVES");  // NOLINT(concurrency-mt-unsafe): one thread
   return factor == nullptr ? count : count * std::stoull(factor);
+}
+
+TEST(CoreValue, CopyCanBeAssignedToMovedFromCore) {
+  Core core(Config{.self = {NodeId(1), Incarnation(1)}}, RecoveredLog{}, Index());
+  const Core moved = std::move(core);
+  core = moved;
+  EXPECT_TRUE(core == moved);
 }
 
 TEST(RandomRuns, ThreeNodes) {

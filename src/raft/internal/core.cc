@@ -168,7 +168,12 @@ Core::Core(Config config, RecoveredLog log, Index applied)
     : state_(std::make_unique<CoreState>(std::move(config), std::move(log), applied)) {}
 Core::Core(const Core& other) : state_(std::make_unique<CoreState>(*other.state_)) {}
 Core& Core::operator=(const Core& other) {
-  if (this != &other) *state_ = *other.state_;
+  if (this == &other) return *this;
+  if (state_ == nullptr) {  // This core was moved from.
+    state_ = std::make_unique<CoreState>(*other.state_);
+  } else {
+    *state_ = *other.state_;
+  }
   return *this;
 }
 Core::Core(Core&&) noexcept = default;
