@@ -50,14 +50,6 @@ void prepare_process() {
   pthread_sigmask(SIG_BLOCK, &signals, nullptr);  // Threads that start later inherit this mask.
 }
 
-int wait_for_stop_signal() {
-  while (true) {
-    if (const auto number = wait_for_stop_signal(std::chrono::hours(1))) {
-      return *number;
-    }
-  }
-}
-
 std::optional<int> wait_for_stop_signal(std::chrono::milliseconds timeout) {
   const sigset_t signals = stop_signals();
   const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(timeout);

@@ -12,9 +12,7 @@ namespace parley::parleyd {
 void prepare_process();
 
 // Waits for SIGTERM, SIGINT or SIGHUP, and returns the signal's number. A second signal then ends the process
-// at once.
-[[nodiscard]] int wait_for_stop_signal();
-// Like the overload above, but returns nullopt if no signal arrives within `timeout`.
+// at once. Returns nullopt if no signal arrives within `timeout`.
 [[nodiscard]] std::optional<int> wait_for_stop_signal(std::chrono::milliseconds timeout);
 
 // Replaces this process with a new run of the same program and arguments. Returns an exit code only if that

@@ -89,7 +89,6 @@ class SegmentAllocator {
   std::uint64_t requested_number_ = 0;
   std::uint64_t salt_counter_ = 0;
   std::uint32_t version_;
-  bool is_making_ = false;
   bool is_stopping_ = false;
   std::optional<DiskError> error_;  // The background thread's error, which ensure_created() handles.
   std::thread thread_;
