@@ -51,10 +51,9 @@ class Snapshots : public ::testing::Test {
   }
   void expect_messages_at(std::uint32_t id) {
     cluster_.wait_until_caught_up();
-    const auto newest = cluster_.inbox(id, ReadMode::linearizable, anna_);
-    ASSERT_FALSE(newest.empty());
-    EXPECT_TRUE(
-        std::ranges::equal(newest, std::vector(bodies_.begin(), bodies_.begin() + std::ssize(newest))));
+    const auto received = cluster_.inbox(id, ReadMode::linearizable, anna_);
+    ASSERT_EQ(received.size(), bodies_.size());
+    EXPECT_TRUE(received == bodies_);  // EXPECT_EQ would print megabytes on failure.
   }
   [[nodiscard]] bool has_installed_snapshot(std::uint32_t id) const {
     return fs::exists(cluster_.folder(id) + "/state-2.db");
