@@ -30,7 +30,7 @@ void append_members(std::string& out, const std::vector<Member>& members) {
 }
 
 void append_count(std::string& out, const std::vector<Member>& members) {
-  base::ensure(members.size() <= kMaxMembersPerList, "a list of members is longer than the format allows");
+  base::ensure(members.size() <= kMaxMembersPerList, "a member list must not exceed the format's limit");
   append_le(out, static_cast<std::uint16_t>(members.size()));
 }
 
@@ -96,7 +96,7 @@ std::string encode(const Configuration& configuration) {
 
 std::string encode(const BootstrapRecord& record) {
   base::ensure(record.state_seed.size() <= kMaxStateSeedBytes,
-               "a state seed is longer than the format allows");
+               "a state seed must not exceed the format's limit");
   std::string out;
   append_le(out, kBootstrapLayout);
   append_le(out, static_cast<std::uint8_t>(record.state_seed.size()));

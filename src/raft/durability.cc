@@ -29,7 +29,7 @@ void Durability::truncate_from(Index index) {
 }
 
 std::optional<Index> Durability::finish_batch(std::uint64_t number) {
-  base::ensure(number <= last_batch_, "only a batch that was given out can be stored");
+  base::ensure(number <= last_batch_, "only a batch that was passed to storage may be reported as stored");
   std::optional<Index> stored;
   while (!in_flight_.empty() && in_flight_.front().number <= number) {
     stored = std::max(stored.value_or(Index()), in_flight_.front().last);

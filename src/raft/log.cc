@@ -17,15 +17,17 @@ Log::Log(RecoveredLog recovered)
       last_(recovered.last),
       handed_(recovered.last),
       stored_(recovered.last) {
-  base::ensure(last_ >= compaction_.index, "the log ends at or after its compaction point");
-  base::ensure(cache_.empty() || cache_.back().index == last_, "recovered entries end with the last one");
-  base::ensure(terms_.empty() == (last_ == compaction_.index), "recovered terms cover the log");
+  base::ensure(last_ >= compaction_.index, "the log must not end before its compaction point");
+  base::ensure(cache_.empty() || cache_.back().index == last_,
+               "recovered entries must end at the last index");
+  base::ensure(terms_.empty() == (last_ == compaction_.index), "recovered terms must cover the log");
   base::ensure(terms_.empty() || terms_.front().first == compaction_.index.next(),
-               "recovered terms cover the log");
+               "recovered terms must cover the log");
   for (std::size_t i = 0; i < cache_.size(); ++i) {
-    base::ensure(i == 0 || cache_[i].index == cache_[i - 1].index.next(), "recovered entries have no gap");
+    base::ensure(i == 0 || cache_[i].index == cache_[i - 1].index.next(),
+                 "recovered entries must be consecutive");
     base::ensure(matches(cache_[i].index, cache_[i].term),
-                 "recovered entries agree with the recovered terms");
+                 "recovered entries must match the recovered terms");
     cached_bytes_ += entry_size_bytes(cache_[i]);
   }
 }
@@ -36,7 +38,7 @@ std::optional<Term> Log::term_at(Index index) const {
   if (index == compaction_.index) return compaction_.term;
   if (index < compaction_.index || index > last_) return std::nullopt;
   const auto after = std::ranges::upper_bound(terms_, index, std::ranges::less{}, &TermRun::first);
-  base::ensure(after != terms_.begin(), "terms cover the log");
+  base::ensure(after != terms_.begin(), "the term runs must cover the log");
   return std::prev(after)->term;
 }
 
@@ -55,8 +57,8 @@ Index Log::last_with_term_at_most(Index from, Term term) const {
 }
 
 void Log::append(Entry entry) {
-  base::ensure(entry.index == last_.next(), "an entry follows the last one");
-  base::ensure(entry.term >= last_term(), "terms never fall along the log");
+  base::ensure(entry.index == last_.next(), "an appended entry must follow the last entry");
+  base::ensure(entry.term >= last_term(), "entry terms must not decrease");
   if (terms_.empty() || terms_.back().term != entry.term) {
     terms_.push_back({.first = entry.index, .term = entry.term});
   }
@@ -66,7 +68,7 @@ void Log::append(Entry entry) {
 }
 
 void Log::truncate_from(Index index) {
-  base::ensure(index > compaction_.index, "what was compacted is never overridden");
+  base::ensure(index > compaction_.index, "a compacted entry must not be overwritten");
   while (!cache_.empty() && cache_.back().index >= index) {
     cached_bytes_ -= entry_size_bytes(cache_.back());
     cache_.pop_back();
@@ -104,7 +106,7 @@ std::vector<Entry> Log::hand_over() {
   entries.reserve(last_.value() - handed_.value());
   for (Index at = handed_.next(); at <= last_; at = at.next()) {
     const Entry* entry = cached(at);
-    base::ensure(entry != nullptr, "what is not stored is cached");
+    base::ensure(entry != nullptr, "an entry that is not stored yet must be cached");
     entries.push_back(*entry);
   }
   handed_ = last_;
@@ -112,7 +114,7 @@ std::vector<Entry> Log::hand_over() {
 }
 
 void Log::mark_stored(Index index) {
-  base::ensure(index <= handed_, "stored only after it was handed over");
+  base::ensure(index <= handed_, "an entry must be passed to storage before it is marked as stored");
   stored_ = std::max(stored_, index);
 }
 
@@ -126,8 +128,8 @@ void Log::trim_cache(Index needed_after, std::size_t max_cached_bytes) {
 
 void Log::compact(const CompactionPoint& point) {
   if (point.index <= compaction_.index) return;
-  base::ensure(point.index <= stored_, "only what is stored is compacted");
-  base::ensure(matches(point.index, point.term), "a compaction point names an entry of this log");
+  base::ensure(point.index <= stored_, "only stored entries may be compacted");
+  base::ensure(matches(point.index, point.term), "a compaction point must match an entry of this log");
   while (!cache_.empty() && cache_.front().index <= point.index) {
     cached_bytes_ -= entry_size_bytes(cache_.front());
     cache_.pop_front();

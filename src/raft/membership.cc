@@ -142,7 +142,7 @@ Configuration leave_joint(const Configuration& joint) {
 Membership::Membership(Configuration as_of_compaction, std::vector<ConfigurationAt> in_log)
     : base_(std::move(as_of_compaction)), in_log_(std::move(in_log)) {
   base::ensure(std::ranges::is_sorted(in_log_, std::ranges::less{}, &ConfigurationAt::index),
-               "configurations come in the order of the log");
+               "configurations must be in log order");
 }
 
 const Configuration& Membership::current() const {
@@ -165,8 +165,7 @@ bool Membership::may_vote(const Member& member, Index commit) const {
 }
 
 void Membership::append(Index index, Configuration configuration) {
-  base::ensure(in_log_.empty() || in_log_.back().index < index,
-               "configurations come in the order of the log");
+  base::ensure(in_log_.empty() || in_log_.back().index < index, "configurations must be in log order");
   in_log_.push_back({.index = index, .configuration = std::move(configuration)});
 }
 

@@ -83,7 +83,7 @@ TEST(Durability, NewTermDropsHeldMessages) {
 
 TEST(DurabilityDeathTest, FinishingUnknownBatchAborts) {
   Durability durability;
-  EXPECT_DEATH(static_cast<void>(durability.finish_batch(1)), "only a batch that was given out");
+  EXPECT_DEATH(static_cast<void>(durability.finish_batch(1)), "only a batch that was passed to storage");
 }
 
 }  // namespace

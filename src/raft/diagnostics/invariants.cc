@@ -28,20 +28,22 @@ void check_log(Checker& checker, const CoreState& state) {
   checker.expect(
       log.compaction().index <= log.stored() && log.stored() <= log.handed() && log.handed() <= log.last(),
       "1: compaction <= stored <= handed <= last");
-  checker.expect(log.first_cached() <= log.stored().next(), "2: what is not stored is cached");
+  checker.expect(log.first_cached() <= log.stored().next(),
+                 "2: entries that are not stored yet must be cached");
   for (std::size_t i = 1; i < log.terms().size(); ++i) {
     checker.expect(
         log.terms()[i - 1].first < log.terms()[i].first && log.terms()[i - 1].term < log.terms()[i].term,
-        "3: terms rise along the log");
+        "3: terms must increase along the log");
   }
   for (Index at = log.first_cached(); at <= log.last(); at = at.next()) {
     const Entry* entry = log.cached(at);
     checker.expect(entry != nullptr && entry->index == at && log.matches(at, entry->term),
-                   "2: cached entries stand at their index, with the term that the log says");
+                   "2: a cached entry must have the index and term that the log records");
   }
-  checker.expect(state.term() >= log.last_term(), "4: the term is at least the log's newest");
+  checker.expect(state.term() >= log.last_term(),
+                 "4: the current term must be at least the last entry's term");
   checker.expect(state.membership.current_index(log.compaction().index) <= log.last(),
-                 "5: the configuration is one of the log");
+                 "5: the current configuration must come from the log");
 }
 
 void check_commit(Checker& checker, const CoreState& state) {
@@ -49,44 +51,50 @@ void check_commit(Checker& checker, const CoreState& state) {
   checker.expect(state.commit <= state.log.last(), "6: commit <= last");
   checker.expect(
       unapplied.last_delivered() <= std::min(state.commit, state.log.stored()) || unapplied.sizes.empty(),
-      "7: given out only what is committed and stored here");
-  checker.expect(state.log.compaction().index <= unapplied.applied, "8: compacted only what is applied");
+      "7: only committed and locally stored entries may be delivered");
+  checker.expect(state.log.compaction().index <= unapplied.applied,
+                 "8: only applied entries may be compacted");
 }
 
 void check_peer(Checker& checker, const CoreState& state, const Progress& peer) {
   checker.expect(peer.match < peer.next, "9: match < next");
   checker.expect(peer.match <= state.log.last() && previous_index(peer.next) <= state.log.last(),
-                 "9: a peer's progress lies within the log");
+                 "9: a peer's progress must lie within the log");
   checker.expect(peer.state == ProgressState::replicate || peer.window.count() == 0,
-                 "9: only a replicating peer has appends on their way");
-  checker.expect(peer.window.count() <= state.config.flow.max_inflight_appends, "9: the window is bounded");
-  checker.expect(peer.sent_commit <= state.commit, "9: a peer was told of no more than is committed");
+                 "9: only a replicating peer may have appends in flight");
+  checker.expect(peer.window.count() <= state.config.flow.max_inflight_appends,
+                 "9: appends in flight must not exceed max_inflight_appends");
+  checker.expect(peer.sent_commit <= state.commit,
+                 "9: the commit index sent to a peer must not exceed the leader's");
 }
 
 void check_leader(Checker& checker, const CoreState& state, const Leader& leader) {
-  checker.expect(state.hard_state.voted_for == state.self(), "10: a leader voted for itself");
-  checker.expect(state.hard_state == state.handed_hard_state, "10: a leader's vote went to the disk");
+  checker.expect(state.hard_state.voted_for == state.self(), "10: a leader must have voted for itself");
+  checker.expect(state.hard_state == state.handed_hard_state,
+                 "10: a leader's vote must have been passed to storage");
   checker.expect(
       leader.term_start <= state.log.compaction().index || state.log.matches(leader.term_start, state.term()),
-      "11: a leader's log has its no-op");
-  checker.expect(state.log.last_term() == state.term(), "11: a leader's log ends in its own term");
+      "11: a leader's log must contain its no-op entry");
+  checker.expect(state.log.last_term() == state.term(),
+                 "11: a leader's last entry must be of the current term");
   std::vector<Member> expected = all_members(state.configuration());
   std::erase(expected, state.self());
   std::vector<Member> known;
   for (const Progress& peer : leader.peers) {
     if (!peer.leaving) known.push_back(peer.member);
     checker.expect(peer.leaving != is_member(state.configuration(), peer.member),
-                   "12: who leaves is not in the configuration");
+                   "12: a peer must be marked as leaving exactly if it is not in the configuration");
   }
-  checker.expect(expected == known, "12: a leader has one progress for each other member");
+  checker.expect(expected == known, "12: a leader must track the progress of each other member exactly once");
   for (const Progress& peer : leader.peers) check_peer(checker, state, peer);
   std::size_t uncommitted_bytes = 0;
   for (Index at = std::max(state.commit.next(), leader.term_start); at <= state.log.last(); at = at.next()) {
     const Entry* entry = state.log.cached(at);
-    checker.expect(entry != nullptr, "2: what is not committed in this term is cached");
+    checker.expect(entry != nullptr, "2: uncommitted entries of this term must be cached");
     if (entry != nullptr) uncommitted_bytes += entry_size_bytes(*entry);
   }
-  checker.expect(uncommitted_bytes == leader.uncommitted_bytes, "13: the uncommitted bytes add up");
+  checker.expect(uncommitted_bytes == leader.uncommitted_bytes,
+                 "13: uncommitted_bytes must equal the size of the uncommitted entries");
 }
 
 }  // namespace
@@ -98,11 +106,11 @@ std::vector<std::string> broken_invariants(const Core& core) {
   check_commit(checker, state);
   if (const Leader* leader = state.as_leader(); leader != nullptr) check_leader(checker, state, *leader);
   if (std::holds_alternative<Candidate>(state.role)) {
-    checker.expect(state.hard_state.voted_for == state.self(), "14: a candidate voted for itself");
+    checker.expect(state.hard_state.voted_for == state.self(), "14: a candidate must have voted for itself");
   }
   if (!state.is_bootstrapped()) {
     checker.expect(std::holds_alternative<Follower>(state.role) && !state.hard_state.voted_for,
-                   "15: a node without state neither votes nor campaigns");
+                   "15: a node with an empty log must not vote or campaign");
   }
   return std::move(checker).broken();
 }
@@ -111,27 +119,30 @@ std::vector<std::string> broken_changes(const Core& before_core, const Core& aft
   const CoreState& before = before_core.machine();
   const CoreState& after = after_core.machine();
   Checker checker;
-  checker.expect(after.term() >= before.term(), "16: the term never falls");
+  checker.expect(after.term() >= before.term(), "16: the term must not decrease");
   if (after.term() == before.term() && before.hard_state.voted_for) {
-    checker.expect(after.hard_state.voted_for == before.hard_state.voted_for, "17: one vote in a term");
+    checker.expect(after.hard_state.voted_for == before.hard_state.voted_for,
+                   "17: a vote must not change within a term");
   }
-  checker.expect(after.commit >= before.commit, "18: the commit index never falls");
-  checker.expect(after.unapplied.applied >= before.unapplied.applied, "18: the applied index never falls");
+  checker.expect(after.commit >= before.commit, "18: the commit index must not decrease");
+  checker.expect(after.unapplied.applied >= before.unapplied.applied,
+                 "18: the applied index must not decrease");
   const Index first = std::max(before.log.compaction().index, after.log.compaction().index);
   for (Index at = first; at <= before.commit; at = at.next()) {
-    checker.expect(after.log.term_at(at) == before.log.term_at(at), "19: a committed entry stays what it is");
+    checker.expect(after.log.term_at(at) == before.log.term_at(at), "19: a committed entry must not change");
   }
   const bool kept_leading =
       before.as_leader() != nullptr && after.as_leader() != nullptr && after.term() == before.term();
   if (kept_leading) {
-    checker.expect(after.log.last() >= before.log.last(), "20: a leader only appends");
+    checker.expect(after.log.last() >= before.log.last(), "20: a leader must only append to its log");
     for (Index at = first; at <= before.log.last(); at = at.next()) {
-      checker.expect(after.log.term_at(at) == before.log.term_at(at), "20: a leader only appends");
+      checker.expect(after.log.term_at(at) == before.log.term_at(at),
+                     "20: a leader must only append to its log");
     }
   }
   checker.expect(after.durability.finished_batch() >= before.durability.finished_batch() &&
                      after.durability.last_batch() >= before.durability.last_batch(),
-                 "21: batches count upwards");
+                 "21: batch numbers must not decrease");
   return std::move(checker).broken();
 }
 

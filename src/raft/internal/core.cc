@@ -183,7 +183,7 @@ bool Core::operator==(const Core& other) const { return *state_ == *other.state_
 std::uint64_t Core::hash() const { return hash_of(*state_); }
 
 void Core::found(const BootstrapRecord& record) {
-  base::ensure(!state_->is_bootstrapped(), "only an empty log is founded");
+  base::ensure(!state_->is_bootstrapped(), "only an empty log may be bootstrapped");
   const Term first_term(1);
   if (state_->term() < first_term) become_follower(*state_, first_term, std::nullopt);
   append_to_log(
@@ -242,7 +242,7 @@ void Core::fetched(const FetchRequest& request, std::vector<Entry> entries) {
 
 void Core::applied(Index index) {
   UnappliedEntries& unapplied = state_->unapplied;
-  base::ensure(index <= unapplied.last_delivered(), "only what was given out is applied");
+  base::ensure(index <= unapplied.last_delivered(), "only delivered entries may be reported as applied");
   while (unapplied.applied < index) {
     unapplied.size_bytes -= unapplied.sizes.front();
     unapplied.sizes.pop_front();
@@ -279,7 +279,7 @@ bool Core::install(const CompactionPoint& point) {
 }
 
 void Core::compacted(const CompactionPoint& point) {
-  base::ensure(point.index <= state_->unapplied.applied, "only what is applied is compacted");
+  base::ensure(point.index <= state_->unapplied.applied, "only applied entries may be compacted");
   state_->log.compact(point);
   state_->membership.compact(point);
 }

@@ -25,10 +25,10 @@ CoreState::CoreState(Config core_config, RecoveredLog recovered, Index applied)
       log(std::move(recovered)),
       commit(std::max(log.compaction().index, applied)),
       random(per_node_seed(config)) {
-  base::ensure(config.validate().has_value(), "a core gets a valid configuration");
-  base::ensure(applied <= log.last(), "the state machine has applied only what the log holds");
-  base::ensure(applied >= log.compaction().index, "what was compacted is in the state machine");
-  base::ensure(hard_state.term >= log.last_term(), "the term is at least the log's newest");
+  base::ensure(config.validate().has_value(), "the Config must be valid");
+  base::ensure(applied <= log.last(), "the applied index must not exceed the log's last index");
+  base::ensure(applied >= log.compaction().index, "the applied index must not be below the compaction point");
+  base::ensure(hard_state.term >= log.last_term(), "the current term must be at least the last entry's term");
   unapplied.applied = applied;
   next_read_request_id = random.next();
   election_timeout =
@@ -65,7 +65,7 @@ void append_to_log(CoreState& state, Entry entry, std::optional<Configuration> c
 }
 
 void truncate_log(CoreState& state, Index from) {
-  base::ensure(from > state.commit, "a committed entry is never overridden");
+  base::ensure(from > state.commit, "a committed entry must not be overwritten");
   state.log.truncate_from(from);
   state.membership.truncate_from(from);
   state.durability.truncate_from(from);

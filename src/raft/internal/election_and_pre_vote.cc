@@ -75,7 +75,7 @@ void start_pre_vote(CoreState& state) {
 }  // namespace
 
 void become_follower(CoreState& state, Term term, std::optional<Member> leader) {
-  base::ensure(term >= state.term(), "a term never falls");
+  base::ensure(term >= state.term(), "the term must not decrease");
   fail_reads(state);
   if (term > state.term()) {
     state.hard_state = {.term = term, .voted_for = std::nullopt};

@@ -14,13 +14,13 @@ namespace {
 // Records a message from the leader of the current term: becomes its follower if necessary, and resets the
 // election timer.
 void follow_leader(CoreState& state, const Member& leader) {
-  base::ensure(state.as_leader() == nullptr, "a term has one leader");
+  base::ensure(state.as_leader() == nullptr, "a term must have at most one leader");
   auto* follower = std::get_if<Follower>(&state.role);
   if (follower == nullptr || !follower->leader) {
     become_follower(state, state.term(), leader);
     return;
   }
-  base::ensure(*follower->leader == leader, "a term has one leader");
+  base::ensure(*follower->leader == leader, "a term must have at most one leader");
   follower->last_leader_contact = state.now;
   state.election_elapsed = 0;
 }
@@ -53,7 +53,7 @@ bool append_entries(CoreState& state, const AppendRequest& request) {
   for (const Entry& entry : request.entries) {
     if (entry.index <= state.commit) {
       base::ensure(state.log.term_at(entry.index).value_or(entry.term) == entry.term,
-                   "a committed entry is the same in every leader's log");
+                   "a committed entry must be the same in every leader's log");
       continue;
     }
     if (state.log.matches(entry.index, entry.term)) continue;

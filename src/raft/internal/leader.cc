@@ -130,7 +130,7 @@ std::unexpected<ChangeRefusal> refusal(ChangeError error, std::string reason) {
 
 void become_leader(CoreState& state) {
   const auto* candidate = std::get_if<Candidate>(&state.role);
-  base::ensure(candidate != nullptr, "only a candidate wins an election");
+  base::ensure(candidate != nullptr, "only a candidate may become leader");
   const bool by_operator = candidate->by_operator;
   Leader& leader = state.role.emplace<Leader>();
   leader.by_operator = by_operator;
