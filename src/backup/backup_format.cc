@@ -41,7 +41,7 @@ std::unexpected<std::string> damaged(std::string_view reason) {
 class Checksum {
  public:
   Checksum() {
-    base::ensure(sodium_init() >= 0, "libsodium can be used");
+    base::ensure(sodium_init() >= 0, "libsodium must initialize");
     crypto_generichash_init(&state_, nullptr, 0, crypto_generichash_BYTES);
   }
   void add(std::string_view bytes) {
@@ -89,7 +89,7 @@ std::expected<Contents, std::string> decode_header(std::string_view header) {
   base::ByteReader reader(header.substr(kHeaderMagic.size()));
   if (const auto format = reader.take<std::uint32_t>(); format != kFormat && format != kFormatWithoutBlobs) {
     return std::unexpected(
-        fmt::format("the backup has format {}: it is of a later release, or damaged", format));
+        fmt::format("the backup has unknown format {}: it comes from a newer release or is damaged", format));
   }
   Contents contents;
   std::ranges::copy(reader.take_bytes(contents.cluster_id.bytes.size()), contents.cluster_id.bytes.begin());
@@ -103,7 +103,7 @@ std::expected<Contents, std::string> decode_header(std::string_view header) {
     contents.blob_bytes = reader.take<std::uint64_t>();
   }
   if (contents.created_unix_ms >= kYear10000_ms) {
-    return damaged("it has no date");
+    return damaged("its creation time is invalid");
   }
   return contents;
 }
@@ -135,7 +135,7 @@ struct Packer::State {
 };
 
 Packer::Packer(const Contents& contents) : state_(std::make_unique<State>()) {
-  base::ensure(state_->zstd != nullptr, "Zstandard has memory");
+  base::ensure(state_->zstd != nullptr, "Zstandard must be able to allocate a context");
   state_->header = encode_header(contents);
   state_->remaining_bytes = contents.state_bytes;
   state_->remaining_blobs = contents.blobs;
@@ -145,7 +145,7 @@ Packer::~Packer() = default;
 
 std::string Packer::pack(std::string_view state) {
   base::ensure(!state.empty() && state.size() <= state_->remaining_bytes,
-               "a state is as large as it was said to be");
+               "state data must be nonempty and must not exceed the declared size");
   state_->remaining_bytes -= state.size();
   const bool is_last = state_->remaining_bytes == 0;
   std::string bytes = std::exchange(state_->header, {});
@@ -154,7 +154,7 @@ std::string Packer::pack(std::string_view state) {
     ZSTD_outBuffer out{state_->buffer.data(), kBufferBytes, 0};
     buffered_bytes =
         ZSTD_compressStream2(state_->zstd.get(), &out, &in, is_last ? ZSTD_e_end : ZSTD_e_continue);
-    base::ensure(ZSTD_isError(buffered_bytes) == 0, "Zstandard has memory");
+    base::ensure(ZSTD_isError(buffered_bytes) == 0, "Zstandard compression must not fail");
     bytes.append(state_->buffer, 0, out.pos);
   }
   return state_->emit(std::move(bytes));
@@ -162,7 +162,7 @@ std::string Packer::pack(std::string_view state) {
 
 std::string Packer::pack_blob(std::string_view blob) {
   base::ensure(state_->remaining_bytes == 0 && state_->remaining_blobs > 0,
-               "as many blobs as were said follow the state");
+               "blobs must follow the state and must not exceed the declared count");
   --state_->remaining_blobs;
   std::string bytes(kBlobMagic);
   base::append_le(bytes, static_cast<std::uint32_t>(blob.size()));
@@ -205,7 +205,7 @@ Status Unpacker::State::send_to_sink(std::string_view bytes) {
 Status Unpacker::State::consume_header(std::string_view& bytes) {
   fill(header, header_size(header), bytes);
   if (!kHeaderMagic.starts_with(std::string_view(header).substr(0, kHeaderMagic.size()))) {
-    return std::unexpected("this is not a backup of Parley, or its beginning is damaged");
+    return std::unexpected("this is not a Parley backup, or its header is damaged");
   }
   if (header.size() == header_size(header)) {
     const auto decoded = decode_header(header);
@@ -222,13 +222,13 @@ Status Unpacker::State::consume_state(std::string_view& bytes) {
   ZSTD_outBuffer out{buffer.data(), kBufferBytes, 0};
   const std::size_t wanted_bytes = ZSTD_decompressStream(zstd.get(), &out, &in);
   if (ZSTD_isError(wanted_bytes) != 0 || out.pos > contents->state_bytes - delivered_bytes) {
-    return damaged("it cannot be unpacked");
+    return damaged("it cannot be decompressed");
   }
   checksum.add(bytes.substr(0, in.pos));
   bytes.remove_prefix(in.pos);
   if (wanted_bytes == 0) {
     if (delivered_bytes + out.pos != contents->state_bytes) {
-      return damaged("its state is cut short");
+      return damaged("its state is truncated");
     }
     remaining_blobs = contents->blobs;
   }
@@ -251,7 +251,7 @@ Status Unpacker::State::consume_blob(std::string_view& bytes) {
 }
 
 Unpacker::Unpacker(Sink sink) : state_(std::make_unique<State>()) {
-  base::ensure(state_->zstd != nullptr, "Zstandard has memory");
+  base::ensure(state_->zstd != nullptr, "Zstandard must be able to allocate a context");
   ZSTD_DCtx_setParameter(state_->zstd.get(), ZSTD_d_windowLogMax, kMaxWindowLog);
   state_->sink = std::move(sink);
 }
@@ -268,17 +268,17 @@ Status Unpacker::feed(std::string_view bytes) {
     }
   }
   if (state_->trailer.append(bytes).size() > kTrailerBytes) {
-    return damaged("something follows its end");
+    return damaged("it has unexpected data after its end");
   }
   return {};
 }
 
 std::expected<Contents, std::string> Unpacker::finish() {
   if (state_->trailer.size() < kTrailerBytes) {
-    return damaged(state_->header.empty() ? "it is empty" : "it is cut short");
+    return damaged(state_->header.empty() ? "it is empty" : "it is truncated");
   }
   if (state_->trailer != state_->checksum.trailer()) {
-    return damaged("its checksum is wrong");
+    return damaged("its checksum does not match");
   }
   return *state_->contents;
 }

@@ -227,7 +227,7 @@ void Scrubber::end_round(Round round) {
   // deleted.
   if (report.missing > 0 && checked_.report.missing > 0) {
     env_.warn(std::to_string(report.missing) +
-              " chunks of files are missing here, and cannot be fetched now");
+              " file chunks are missing on this node and cannot be fetched at the moment");
   }
   checked_ = {checked_.requested, round.check_position, report};
   if (!round.verify_position.is_none()) {

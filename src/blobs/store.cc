@@ -22,7 +22,7 @@ base::BlobHash hash_of(std::string_view data) {
   const int failed =
       crypto_generichash(hash.bytes.data(), hash.bytes.size(),
                          reinterpret_cast<const unsigned char*>(data.data()), data.size(), nullptr, 0);
-  base::ensure(failed == 0, "BLAKE2b takes any input");
+  base::ensure(failed == 0, "BLAKE2b hashing must not fail");
   return hash;
 }
 
@@ -100,7 +100,7 @@ bool Store::has_free_space() {
   auto space = files_.disk_space(folder_);  // The blobs folder may be on a separate disk.
   space = space ? space : files_.disk_space(data_folder_);
   if (space && space->free_bytes < reserved_bytes(*space) + base::kChunkBytes) {
-    warning_ = "the disk of " + folder_ + " has no room for more files";
+    warning_ = "the disk that holds " + folder_ + " has no space for more files";
     return false;
   }
   return true;
@@ -115,7 +115,7 @@ base::Payload Store::get(const base::BlobHash& hash) {
   const Blob blob{hash, base::Payload((*file)->read_at(0, size_bytes).value_or(""))};
   if (!is_intact(blob)) {
     damaged_.insert(hash);
-    warning_ = path_of(hash) + " is damaged; the other nodes are asked for it";
+    warning_ = path_of(hash) + " is damaged; requesting a copy from the other nodes";
     return {};
   }
   damaged_.erase(hash);
@@ -159,9 +159,10 @@ bool Store::claim(const base::ClusterId& cluster_id) {
     return name.starts_with(kMarkerPrefix) && name != own_marker;
   });
   if (other != names->end()) {
-    warning_ = folder_ +
-               " has files of another cluster, so nothing is deleted there; to let them go, remove " +
-               folder_ + "/" + *other;
+    warning_ =
+        folder_ +
+        " contains files of another cluster, so nothing in it is deleted; to allow their deletion, remove " +
+        folder_ + "/" + *other;
   }
   return other == names->end();
 }

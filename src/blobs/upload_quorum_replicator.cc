@@ -76,13 +76,13 @@ std::optional<base::Result<void>> Replicator::quorum_result(const Upload& upload
   if (!voters.empty() && std::ssize(voters) - count(PutResult::no_space) < majority) {
     return std::unexpected(
         base::refused(base::Code::failed_precondition, "NO_ROOM_FOR_FILES",
-                      "The disks of this chat have no room for more files. Messages still work."));
+                      "The servers have no disk space for more files. You can still send messages."));
   }
   if (std::ssize(voters) - count(PutResult::no_space) - count(PutResult::failed) < majority ||
       upload.deadline <= env_.now()) {
-    return std::unexpected(base::refused(
-        base::Code::unavailable, "TOO_FEW_COPIES",
-        "Too few nodes could store this part of the file: some are away, slow or full. Try again."));
+    return std::unexpected(base::refused(base::Code::unavailable, "TOO_FEW_COPIES",
+                                         "Too few nodes could store this part of the file, because some are "
+                                         "offline, slow or full. Try again."));
   }
   return std::nullopt;
 }

@@ -55,10 +55,10 @@ void Certificates::refresh() {
   }
   const auto was_replaced = keyring_->refresh(std::time(nullptr));
   if (was_replaced.value_or(false)) {
-    spdlog::info("a new certificate is shown");
+    spdlog::info("loaded a new certificate");
   }
   const std::string warning =
-      was_replaced ? problem().text : was_replaced.error() + "; the certificate before is still shown";
+      was_replaced ? problem().text : was_replaced.error() + "; still using the previous certificate";
   if (std::exchange(last_warning_, warning) != warning && !warning.empty()) {
     spdlog::warn("{}", warning);
   }
@@ -80,7 +80,7 @@ std::expected<std::vector<std::string>, std::string> check_certificates(const Op
     return warnings;
   }
   if (const auto switched = switch_user(*owner); !switched) {
-    warnings.push_back("the service's access to the certificates was not checked: " + switched.error());
+    warnings.push_back("could not check whether the service can read the certificates: " + switched.error());
   } else if (const auto as_service = Certificates::open(options); !as_service) {
     const std::string message = "the user " + owner->name + ", who owns " + options.data_folder +
                                 ", cannot start the node: " + as_service.error();

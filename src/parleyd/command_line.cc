@@ -88,7 +88,7 @@ void declare_flags(CLI::App& app, FlagValues& flag_values, std::map<std::string,
 
 std::unexpected<EarlyExit> unexpected_argument_error(const std::string& argument) {
   if (!argument.starts_with('-') || argument == "--") {
-    return usage_error("not expected: \"" + argument + "\"");
+    return usage_error("unexpected argument \"" + argument + "\"");
   }
   std::vector<std::string_view> names = {"--help", "--version"};
   for (const Flag& flag : kFlags) {
@@ -99,14 +99,15 @@ std::unexpected<EarlyExit> unexpected_argument_error(const std::string& argument
   }
   const std::string_view typed = std::string_view(argument).substr(0, argument.find('='));
   const auto suggestion = base::closest_name(typed, names);
-  return usage_error("there is no flag " + std::string(typed) +
+  return usage_error("unknown flag " + std::string(typed) +
                      (suggestion ? "; did you mean " + std::string(*suggestion) + "?" : std::string()));
 }
 
 }  // namespace
 
 std::unexpected<EarlyExit> usage_error(std::string_view text) {
-  return std::unexpected(EarlyExit{2, "parleyd: " + std::string(text) + "\nparleyd --help shows all flags"});
+  return std::unexpected(
+      EarlyExit{2, "parleyd: " + std::string(text) + "\nRun parleyd --help to list all flags."});
 }
 
 std::expected<Settings, EarlyExit> read_settings(const std::vector<std::string>& arguments) {
@@ -145,17 +146,17 @@ std::expected<Settings, EarlyExit> read_settings(const std::vector<std::string>&
     const bool differs = std::ranges::adjacent_find(given, std::not_equal_to()) != given.end();
     if (differs && (flag == "--cluster" || flag == "--join" || flag == "--proxies")) {
       return usage_error(flag + " is given " + std::to_string(given.size()) +
-                         " times; write one list, with commas between the " +
+                         " times; give it once, with commas between the " +
                          (flag == "--proxies" ? "proxies" : "nodes"));
     }
     if (differs && flag == "--advertise-http") {
       return usage_error("--advertise-http is given " + std::to_string(given.size()) +
-                         " times; browsers are told one address");
+                         " times; it accepts only one address");
     }
     // An empty value usually comes from an unset variable in a script. It must not be treated like an absent
     // flag, which has a different meaning.
     if (text.empty()) {
-      return usage_error(flag + " is given without a value");
+      return usage_error(flag + " requires a value");
     }
     settings.insert_or_assign(flag.substr(2), Setting{text, flag});
   }

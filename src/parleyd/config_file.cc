@@ -61,13 +61,13 @@ std::expected<std::string, std::string> read_bytes(const std::string& path) {
   std::error_code error;
   const auto status = std::filesystem::status(path, error);
   if (status.type() == std::filesystem::file_type::not_found) {
-    return std::unexpected("there is no file " + path);
+    return std::unexpected("no such file: " + path);
   }
   if (status.type() == std::filesystem::file_type::directory) {
-    return std::unexpected(path + " is a folder; name the file in it");
+    return std::unexpected(path + " is a folder; specify the settings file");
   }
   if (!error && !std::filesystem::is_regular_file(status)) {
-    return std::unexpected(path + " is not a file");
+    return std::unexpected(path + " is not a regular file");
   }
   errno = 0;
   std::ifstream file(path, std::ios::binary);
@@ -86,7 +86,7 @@ std::expected<std::string, std::string> read_text(const std::string& path) {
     return bytes;
   }
   if (bytes->starts_with("\xff\xfe") || bytes->starts_with("\xfe\xff") || bytes->contains('\0')) {
-    return std::unexpected(path + " is UTF-16, or no text; save it as UTF-8");
+    return std::unexpected(path + " is UTF-16 or not a text file; save it as UTF-8");
   }
   if (!chat::is_utf8(*bytes)) {
     return std::unexpected(path + " is not UTF-8; save it as UTF-8");
@@ -125,9 +125,9 @@ std::string type_error_message(const Key& key) {
   const std::string name = quoted(key.name);
   switch (key.kind) {
     case Kind::text:
-      return name + " must be a text in quotes";
+      return name + " must be a string in quotes";
     case Kind::number:
-      return name + " must be a number, as 2";
+      return name + " must be a number, such as 2";
     case Kind::boolean:
       return name + " must be true or false";
   }
@@ -141,13 +141,13 @@ std::string explain_syntax_error(const std::vector<std::string_view>& lines,
   const std::string_view line = lines.back();
   for (const char* quote : {"“", "”", "„", "‘", "’", "«", "»"}) {
     if (line.contains(quote)) {
-      return std::string("there is a ") + quote + "; the quotes must be plain: \"";
+      return std::string("found the typographic quote ") + quote + "; use plain quotes: \"";
     }
   }
   const Key* key = find_key(key_of_line(line));
   const std::size_t end = line.find_first_of("=:\"'");
   if (end == std::string_view::npos || line[end] != '=') {
-    return "this is not KEY = VALUE, as client = \"127.0.0.1:7700\"";
+    return "expected KEY = VALUE, such as client = \"127.0.0.1:7700\"";
   }
   const std::string_view value = base::trimmed(line.substr(end + 1));
   const bool is_in_quotes = value.starts_with('"') || value.starts_with('\'');
@@ -155,13 +155,13 @@ std::string explain_syntax_error(const std::vector<std::string_view>& lines,
     return type_error_message(*key);
   }
   if (is_in_quotes && value.find(value.front(), 1) == std::string_view::npos) {
-    return "the quotes are not closed";
+    return "the closing quote is missing";
   }
   if (value.starts_with('"') && value.contains('\\')) {
-    return "a \\ in quotes is written \\\\";
+    return "inside quotes, write \\ as \\\\";
   }
   if (key != nullptr && std::ranges::count(lines, key->name, key_of_line) > 1) {
-    return quoted(key->name) + " stands there twice";
+    return quoted(key->name) + " is set more than once";
   }
   return key != nullptr && key->kind != Kind::text ? type_error_message(*key) : std::string(parser_message);
 }
@@ -169,7 +169,7 @@ std::string explain_syntax_error(const std::vector<std::string_view>& lines,
 std::string unknown_key_message(std::string_view key) {
   if (key == "reset" || key == "restore" || key == "recover-alone" || key == "force" || key == "set-aside" ||
       key == "bootstrap" || key == "config") {
-    return quoted(key) + " stands on the command line only";
+    return quoted(key) + " can only be given on the command line";
   }
   std::vector<std::string_view> names;
   std::string all;
@@ -178,8 +178,8 @@ std::string unknown_key_message(std::string_view key) {
     all += (all.empty() ? "" : ", ") + std::string(known.name);
   }
   const auto suggestion = base::closest_name(key, names);
-  return "there is no key " + quoted(key) +
-         (suggestion ? "; did you mean " + quoted(*suggestion) + "?" : "; there are " + all);
+  return "unknown key " + quoted(key) +
+         (suggestion ? "; did you mean " + quoted(*suggestion) + "?" : "; valid keys are " + all);
 }
 
 // Returns the value as it would be written on the command line, or nullopt for a boolean that is false. The
@@ -220,7 +220,7 @@ std::expected<Settings, std::string> read_config_file(const std::string& path) {
                            explain_syntax_error(lines_up_to(*text, line), error.description()));
   }
   if (table.empty()) {
-    return std::unexpected(path + " sets nothing: it is empty, or all of it is comments");
+    return std::unexpected(path + " contains no settings: it is empty or has only comments");
   }
   Settings settings;
   for (const auto& [name, value] : table) {
@@ -228,7 +228,7 @@ std::expected<Settings, std::string> read_config_file(const std::string& path) {
     const Key* key = find_key(name.str());
     if (key == nullptr && value.is_table()) {
       return std::unexpected(location + quoted(name.str()) +
-                             " is a section; there are none here, only KEY = VALUE");
+                             " is a section, but this file allows only KEY = VALUE lines");
     }
     if (key == nullptr) {
       return std::unexpected(location + unknown_key_message(name.str()));

@@ -76,8 +76,8 @@ std::expected<std::vector<fs::path>, std::string> list_node_entries(
       continue;
     }
     if (!is_ours(entry.path().filename())) {
-      return std::unexpected(folder.string() + " holds " + entry.path().filename().string() +
-                             ", which is not a node's; nothing was removed");
+      return std::unexpected(folder.string() + " contains " + entry.path().filename().string() +
+                             ", which does not belong to a Parley node; nothing was removed");
     }
     entries.push_back(entry.path());
   }
@@ -198,8 +198,8 @@ std::optional<std::string> shared_folder_warning(const std::string& path, std::u
   if (shared == std::end(kShared)) {
     return std::nullopt;
   }
-  return path + " is on a file system that other machines may have, too (" + std::string(shared->second) +
-         "): start no other node on this folder";
+  return path + " is on a file system that other machines may share (" + std::string(shared->second) +
+         "); do not start another node on this folder";
 }
 
 }  // namespace parley::parleyd

@@ -54,7 +54,7 @@ std::expected<void, std::string> switch_user(const FolderOwner& owner) {
   const int groups_set =
       account != nullptr ? ::initgroups(owner.name.c_str(), group) : ::setgroups(0, nullptr);
   if (groups_set != 0 || ::setgid(group) != 0 || ::setuid(owner.user) != 0) {
-    return base::file_error("switch to the user", owner.name);
+    return base::file_error("switch to user", owner.name);
   }
   return {};
 }

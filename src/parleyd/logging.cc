@@ -46,8 +46,9 @@ std::string format_line(spdlog::formatter& formatter, const spdlog::details::log
 }
 
 std::string dropped_lines_message(std::uint64_t dropped) {
-  return dropped == 1 ? "1 line of the log was lost: nobody took it"
-                      : fmt::format("{} lines of the log were lost: nobody took them", dropped);
+  return dropped == 1
+             ? "1 log line was dropped because standard error was not being read"
+             : fmt::format("{} log lines were dropped because standard error was not being read", dropped);
 }
 
 // The spdlog sink that feeds the writer. Its mutex guards the formatter and keeps the lines in time order.
@@ -96,7 +97,7 @@ std::shared_ptr<spdlog::logger> make_logger(std::shared_ptr<StderrLogWriter> wri
   // Handles a line that cannot be formatted. spdlog's default handler writes directly to stderr, which can
   // block.
   logger->set_error_handler([writer = std::move(writer)](const std::string& reason) {
-    writer->push("a line of the log failed: " + reason + "\n");
+    writer->push("cannot format a log line: " + reason + "\n");
   });
   return logger;
 }

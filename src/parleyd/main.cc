@@ -138,8 +138,8 @@ std::optional<int> run_until_stopped(const node::ChatNode& node, const Options& 
     }
   } else if (!options.join.empty() && at_start.nodes.size() == 1 && at_start.nodes.front().id == options.id) {
     spdlog::warn(
-        "--join: {} holds a cluster of this node alone, with which it goes on; to join another one, take "
-        "another --data, or add --reset once, which sets that data aside",
+        "ignoring --join: {} already contains a single-node cluster; to join another cluster, use a "
+        "different --data, or add --reset once to set the existing data aside",
         options.data_folder);
   }
   while (!signal && !has_cluster()) {
@@ -166,7 +166,8 @@ std::string describe_stop_reason(std::optional<int> signal, const node::NodeStat
     return strsignal(*signal);
   }
   return status.is_removed ? "this node was removed from its cluster"
-                           : "it begins anew, since its log has lost what the others have";
+                           : "this node's log has lost entries that the other nodes have; restarting to "
+                             "discard its data and rejoin";
 }
 
 // Returns true if `host` resolves only to loopback addresses. Returns false if the lookup takes over a
@@ -184,7 +185,7 @@ bool resolves_to_loopback(const std::string& host) {
 std::unique_ptr<gateway::AdminSocket> open_admin_socket(const Options& options, gateway::Gateway& gateway) {
   auto admin = gateway::AdminSocket::listen(options.data_folder, gateway);
   if (!admin) {
-    spdlog::warn("{}; parley cluster changes nothing through this node", admin.error());
+    spdlog::warn("{}; parley cluster commands cannot make changes through this node", admin.error());
     return nullptr;
   }
   return *std::move(admin);
@@ -194,20 +195,21 @@ std::vector<std::string> collect_warnings(const Options& options) {
   std::vector<std::string> warnings;
   for (const base::Address& address : exposed_addresses(options)) {
     if (resolves_to_loopback(address.host)) {
-      warnings.push_back(
-          base::to_string(address) +
-          " leads only to this machine, so nobody else connects there; name an address of its network");
+      warnings.push_back(base::to_string(address) +
+                         " resolves to a loopback address, so other machines cannot connect to it; use this "
+                         "machine's network address");
     } else if (options.accepts_plaintext()) {
       warnings.push_back(base::to_string(address) +
-                         " can be reached from other machines, and what passes there is not encrypted");
+                         " can be reached from other machines, and its traffic is not encrypted");
     }
   }
   if (!options.tls_folder.empty() && options.insecure) {
     warnings.emplace_back(
-        "with --insecure, nodes without a certificate are taken in, too; leave it out once all have --tls");
+        "--insecure also admits nodes without a certificate; remove it once all nodes use --tls");
   }
   if (::access(options.tls_folder.c_str(), W_OK) != 0 && (errno == EACCES || errno == EROFS)) {
-    warnings.push_back(options.tls_folder + " cannot be written, so this node takes no one-time codes");
+    warnings.push_back(options.tls_folder +
+                       " is not writable, so this node cannot accept join tokens (one-time codes)");
   }
   if (const auto other = find_peer_port_mismatch(options)) {
     warnings.push_back("--peer: " + *other);
@@ -217,8 +219,8 @@ std::vector<std::string> collect_warnings(const Options& options) {
   }
   if (!options.accepts_plaintext() && options.advertise_http.scheme == base::WebScheme::http) {
     warnings.emplace_back(
-        "--advertise-http: links will begin with http://, and this node takes only https://; correct it, "
-        "unless a proxy is in front");
+        "--advertise-http: links will begin with http://, but this node accepts only https://; correct the "
+        "address unless a proxy is in front of this node");
   }
   return warnings;
 }
@@ -243,7 +245,7 @@ int check_config(const Options& options) {
 // another machine for this id.
 std::string peer_port_hint(const Options& options) {
   return options.cluster.size() > 1
-             ? fmt::format("; --cluster lists it for node {}: is --id right?", options.id.value())
+             ? fmt::format("; --cluster lists this address for node {}, so check --id", options.id.value())
              : std::string();
 }
 

@@ -107,9 +107,8 @@ void MembershipRecorder::derive_guard() {
 
 std::string MembershipRecorder::format_refusal(const std::string& evidence) const {
   return fmt::format(
-      "{} holds no data, but {}. Check that the data disk is mounted and that --data is right, or stop the "
-      "service and "
-      "restore a backup with --restore. {}",
+      "{} contains no data, but {}. Check that the data disk is mounted and that --data is correct, or stop "
+      "the service and restore a backup with --restore. {}",
       options_.data_folder, evidence, kHowToStartOver);
 }
 
@@ -123,7 +122,7 @@ bool MembershipRecorder::log_reason_for_waiting() const {
   } else {
     return false;
   }
-  spdlog::info("{} holds no data, but {} shows that this machine belongs to a cluster. {}",
+  spdlog::info("{} contains no data, but {} shows that this machine belongs to a cluster. {}",
                options_.data_folder, found_path_, kHowToStartOver);
   return true;
 }
@@ -150,8 +149,8 @@ void MembershipRecorder::update(const node::NodeStatus& status) {
   record_ = std::move(current);
   if (!store() && would_bootstrap_alone(options_) && record_.size() > 1) {
     spdlog::warn(
-        "cannot write {}, so this node would start a new chat if it lost its data; name another member's "
-        "peer address with --join to prevent that",
+        "cannot write {}, so this node would start a new chat if it lost its data; to prevent that, set "
+        "--join to another member's peer address",
         all_record_paths(options_).front());
   }
 }

@@ -67,7 +67,8 @@ Parsed<ListedPeer> parse_listed_peer(std::string_view item) {
   const auto equals = std::min(item.find('='), item.size());
   const auto id = parse_node_id(item.substr(0, equals));
   if (equals == item.size() || !id) {
-    return std::unexpected("\"" + std::string(item) + "\" is not ID=HOST:PORT, as 1=192.0.2.7:7701");
+    return std::unexpected("\"" + std::string(item) +
+                           "\" is not in the form ID=HOST:PORT, such as 1=192.0.2.7:7701");
   }
   auto address = base::parse_address(base::trimmed(item.substr(equals + 1)));
   if (!address) {
@@ -87,23 +88,23 @@ std::string format_node_ids(const std::vector<ListedPeer>& peers) {
 Parsed<void> check_list(const std::vector<ListedPeer>& peers) {
   if (const auto duplicate = std::ranges::adjacent_find(peers, {}, &ListedPeer::id);
       duplicate != peers.end()) {
-    return std::unexpected("node " + std::to_string(duplicate->id.value()) + " is named twice");
+    return std::unexpected("node " + std::to_string(duplicate->id.value()) + " is listed twice");
   }
   for (auto peer = peers.begin(); peer != peers.end(); ++peer) {
     if (base::is_wildcard_address(peer->address)) {
       return std::unexpected(base::to_string(peer->address) +
-                             " is no address at which the others find node " +
+                             " is a wildcard address, which other nodes cannot use to reach node " +
                              std::to_string(peer->id.value()));
     }
     const auto same = std::ranges::find(peer + 1, peers.end(), peer->address, &ListedPeer::address);
     if (same != peers.end()) {
       return std::unexpected("nodes " + std::to_string(peer->id.value()) + " and " +
-                             std::to_string(same->id.value()) + " have one address, " +
+                             std::to_string(same->id.value()) + " have the same address, " +
                              base::to_string(peer->address));
     }
   }
   if (peers.size() > kMaxNodes) {
-    return std::unexpected("a cluster has at most " + std::to_string(kMaxNodes) + " nodes, not " +
+    return std::unexpected("a cluster can have at most " + std::to_string(kMaxNodes) + " nodes, not " +
                            std::to_string(peers.size()));
   }
   return {};
@@ -111,7 +112,7 @@ Parsed<void> check_list(const std::vector<ListedPeer>& peers) {
 
 Parsed<std::vector<ListedPeer>> parse_cluster(std::string_view text) {
   if (text.contains(';')) {
-    return std::unexpected("nodes are separated by commas, not by ;");
+    return std::unexpected("separate the nodes with commas, not semicolons");
   }
   std::vector<ListedPeer> peers;
   for (const std::string_view item : base::split_list(text)) {
@@ -122,7 +123,7 @@ Parsed<std::vector<ListedPeer>> parse_cluster(std::string_view text) {
     peers.push_back(*std::move(peer));
   }
   if (peers.empty()) {
-    return std::unexpected("it names no node; write 1=HOST:PORT,2=HOST:PORT,...");
+    return std::unexpected("the list is empty; use the form 1=HOST:PORT,2=HOST:PORT,...");
   }
   std::ranges::sort(peers, {}, &ListedPeer::id);
   if (auto checked = check_list(peers); !checked) {
@@ -166,7 +167,7 @@ Parsed<void> check_listen_conflicts(const Settings& settings, const Options& opt
       if (key != other_key && is_first && is_same_endpoint(address, other) && address.port != 0) {
         const std::string location = find_setting(settings, other_key).location;
         return setting_error(find_setting(settings, key),
-                             base::to_string(address) + " is the address of " + location + ", too");
+                             base::to_string(address) + " is also used by " + location);
       }
     }
   }
@@ -184,9 +185,9 @@ Parsed<void> fill_cluster(const Settings& settings, Options& options) {
   }
   options.cluster = *std::move(cluster);
   if (std::ranges::find(options.cluster, options.id, &ListedPeer::id) == options.cluster.end()) {
-    return setting_error(list, "it names " + format_node_ids(options.cluster) +
-                                   ", but not this one, which is node " + std::to_string(options.id.value()) +
-                                   "; --id says which node this is");
+    return setting_error(list, "the list contains " + format_node_ids(options.cluster) +
+                                   ", but not this node (node " + std::to_string(options.id.value()) +
+                                   "); check --id");
   }
   return {};
 }
@@ -195,25 +196,24 @@ Parsed<std::vector<base::Address>> parse_join(std::string_view text) {
   std::vector<base::Address> addresses;
   for (const std::string_view item : base::split_list(text)) {
     if (item.contains('=')) {
-      return std::unexpected("\"" + std::string(item) +
-                             "\" is not HOST:PORT; who answers there says which node it is");
+      return std::unexpected("\"" + std::string(item) + "\" is not in the form HOST:PORT; omit the node id");
     }
     auto address = base::parse_address(item);
     if (!address) {
       return std::unexpected(std::move(address).error());
     }
     if (base::is_wildcard_address(*address)) {
-      return std::unexpected(std::string(item) + " is no address at which a node is found");
+      return std::unexpected(std::string(item) + " is a wildcard address; use the address of a running node");
     }
     if (std::ranges::find(addresses, *address) == addresses.end()) {
       addresses.push_back(*std::move(address));
     }
   }
   if (addresses.empty()) {
-    return std::unexpected("it names no node; write HOST:PORT");
+    return std::unexpected("the list is empty; use the form HOST:PORT");
   }
   if (addresses.size() > kMaxNodes) {
-    return std::unexpected("a cluster has at most " + std::to_string(kMaxNodes) + " nodes, not " +
+    return std::unexpected("a cluster can have at most " + std::to_string(kMaxNodes) + " nodes, not " +
                            std::to_string(addresses.size()));
   }
   return addresses;
@@ -230,13 +230,12 @@ Parsed<void> fill_join(const Settings& settings, Options& options) {
   }
   options.join = *std::move(addresses);
   if (settings.contains("cluster")) {
-    return setting_error(join, "it makes this node one more of a running cluster, and " +
+    return setting_error(join, "this setting joins a running cluster, but " +
                                    find_setting(settings, "cluster").location +
-                                   " founds a new one; leave one of them out");
+                                   " bootstraps a new one; use only one of them");
   }
   if (!settings.contains("id")) {
-    return setting_error(
-        join, "say with --id which number this node has; one that no other node of the cluster has");
+    return setting_error(join, "requires --id; choose an id that no other node of the cluster uses");
   }
   return {};
 }
@@ -249,16 +248,17 @@ Parsed<void> check_join(const Settings& settings, const Options& options) {
   for (const base::Address& address : options.join) {
     for (const auto& [key, listens] : own) {
       if (is_same_endpoint(address, listens)) {
-        return setting_error(find_setting(settings, "join"),
-                             base::to_string(address) + " is this node's own address (" +
-                                 find_setting(settings, key).location + "); name another node's --peer");
+        return setting_error(find_setting(settings, "join"), base::to_string(address) +
+                                                                 " is this node's own address (" +
+                                                                 find_setting(settings, key).location +
+                                                                 "); use another node's --peer address");
       }
     }
     if (!address.is_loopback() && options.advertise_peer.is_loopback()) {
       return setting_error(find_setting(settings, "join"),
-                           "the node at " + base::to_string(address) + " cannot reach this one at " +
+                           "the node at " + base::to_string(address) + " cannot reach this node at " +
                                base::to_string(options.advertise_peer) +
-                               "; say with --peer at which address of this machine it can");
+                               "; set --peer to an address of this machine that it can reach");
     }
   }
   return {};
@@ -310,9 +310,10 @@ Parsed<void> fill_addresses(const Settings& settings, Options& options) {
       const std::string advertise_setting = std::string("advertise-") + flag;
       const Setting setting = find_setting(
           settings, settings.contains(advertise_setting) ? std::string_view(advertise_setting) : flag);
-      return setting_error(setting, "others cannot connect to " + setting.text + "; say with --" +
-                                        advertise_setting +
-                                        " where they can, as 192.0.2.7:" + std::to_string(address->port));
+      return setting_error(
+          setting,
+          "other machines cannot connect to " + setting.text + "; set --" + advertise_setting +
+              " to an address that they can reach, such as 192.0.2.7:" + std::to_string(address->port));
     }
   }
   return {};
@@ -329,7 +330,9 @@ Parsed<void> fill_proxies(const Settings& settings, Options& options) {
     const auto network = base::IpNetwork::parse(text);
     if (!network) {
       return setting_error(
-          proxies, std::string(text) + " is no IP address; write 192.0.2.9 or 192.0.2.0/24, without a port");
+          proxies,
+          std::string(text) +
+              " is not an IP address or network; use the form 192.0.2.9 or 192.0.2.0/24, without a port");
     }
     options.proxies.push_back(*network);
   }
@@ -344,7 +347,7 @@ Parsed<void> fill_files(const Settings& settings, Options& options) {
                                     {"restore", &options.restore_file}}) {
     const Setting path = find_setting(settings, key);
     if (path.text == "~" || path.text.starts_with("~/")) {
-      return setting_error(path, "only shells know what ~ is; write the whole path");
+      return setting_error(path, "~ is expanded only by a shell; use the full path");
     }
     *target = path.text;
   }
@@ -353,7 +356,7 @@ Parsed<void> fill_files(const Settings& settings, Options& options) {
                                     {"certificate-key", "certificate"},
                                     {"force", "recover-alone"}}) {
     if (settings.contains(key) && !settings.contains(needed)) {
-      return setting_error(find_setting(settings, key), std::string("it needs --") + needed + ", too");
+      return setting_error(find_setting(settings, key), std::string("requires --") + needed);
     }
   }
   for (const auto& [key, other] : {std::pair("restore", "reset"),
@@ -363,7 +366,7 @@ Parsed<void> fill_files(const Settings& settings, Options& options) {
                                    {"set-aside", "reset"},
                                    {"set-aside", "recover-alone"}}) {
     if (settings.contains(key) && settings.contains(other)) {
-      return setting_error(find_setting(settings, key), std::string("it does not go with --") + other);
+      return setting_error(find_setting(settings, key), std::string("cannot be combined with --") + other);
     }
   }
   return {};
@@ -423,10 +426,10 @@ Parsed<Options> read_options(const Settings& settings) {
     const Setting& setting = find_setting(settings, listen_setting_key(exposed.front(), options));
     return setting_error(
         setting, base::to_string(exposed.front()) +
-                     " can be reached from other machines, and nothing is encrypted; " +
-                     (setting.location.starts_with("--") ? "say --tls DIR, or --insecure"
+                     " can be reached from other machines, but its traffic would not be encrypted; " +
+                     (setting.location.starts_with("--") ? "use --tls DIR, or --insecure"
                                                          : "add tls = \"DIR\", or add insecure = true") +
-                     " if that network is yours alone");
+                     " if the network is private and trusted");
   }
   return options;
 }
@@ -462,7 +465,7 @@ std::optional<std::string> find_wrong_port_in_cluster(const Options& options) {
     return std::nullopt;
   }
   const std::string listed = base::to_string(self->address) + " is where ";
-  const std::string advice = "; name the port for other nodes there (--peer, usually 7701)";
+  const std::string advice = "; list the node's peer port instead (--peer, usually 7701)";
   if (is_same_endpoint(self->address, options.client) || self->address == options.advertise_client) {
     return listed + "clients connect to node " + std::to_string(self->id.value()) + " (--client)" + advice;
   }
@@ -478,9 +481,9 @@ std::optional<std::string> find_peer_port_mismatch(const Options& options) {
       self->address != options.advertise_peer || self->address.port == options.peer.port) {
     return std::nullopt;
   }
-  return "this node listens on port " + std::to_string(options.peer.port) +
-         ", and --cluster tells the others " + std::to_string(self->address.port) +
-         "; unless something passes that on, correct one of them";
+  return "this node listens for peers on port " + std::to_string(options.peer.port) +
+         ", but --cluster lists port " + std::to_string(self->address.port) +
+         "; correct one of them unless the port is forwarded";
 }
 
 std::optional<std::string> find_loopback_in_cluster(
@@ -492,8 +495,8 @@ std::optional<std::string> find_loopback_in_cluster(
   if (local == options.cluster.end() || std::ranges::all_of(options.cluster, is_local)) {
     return std::nullopt;
   }
-  return base::to_string(local->address) + " leads every machine to itself, so others do not find node " +
-         std::to_string(local->id.value()) + " there; list an address of its network";
+  return base::to_string(local->address) + " is a loopback address, so other machines cannot reach node " +
+         std::to_string(local->id.value()) + " there; list its network address instead";
 }
 
 std::string describe_node(const Options& options) {

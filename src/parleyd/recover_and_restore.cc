@@ -24,14 +24,14 @@ void print_recovery_summary(const Options& options, const node::RecoverySummary&
     nodes.push_back(member.id.value());
   }
   fmt::print(
-      "Node {} was one of the cluster of nodes {}. Its data ends at entry {}, written {:%Y-%m-%d %H:%M:%S} "
+      "Node {} belonged to the cluster of nodes {}. Its data ends at entry {}, written {:%Y-%m-%d %H:%M:%S} "
       "UTC.\n",
       options.id.value(), fmt::join(nodes, ", "), survival.last_index.value(),
       fmt::gmtime(static_cast<std::time_t>(survival.last_write_unix_ms / 1'000)));
   for (const raft::DurablePosition& durable_position : survival.members_ahead) {
     const bool is_own = durable_position.member.id == options.id;
-    fmt::print("{} had at least {} entries more, which are lost{}.\n",
-               is_own ? "This data is an older copy: the node"
+    fmt::print("{} had at least {} more entries, which are lost{}.\n",
+               is_own ? "This data is an old copy: the node"
                       : fmt::format("Node {}", durable_position.member.id.value()),
                durable_position.index.value() - survival.last_index.value(), is_own ? "" : " with it");
   }
@@ -48,11 +48,11 @@ std::string describe_probed(const ProbedMember& other, std::uint64_t applied_her
   const std::string at = "at " + other.peer_address;
   switch (other.state) {
     case MemberState::unreachable:
-      return at + " does not answer";
+      return at + " does not respond";
     case MemberState::other_cluster:
       return at + " no longer has this cluster's data";
     case MemberState::unidentified:
-      return at + " answers on its peer port";
+      return at + " responds on its peer port";
     case MemberState::running:
       break;
   }
@@ -75,11 +75,10 @@ bool check_majority_is_gone(wal::FileSystem& files, const Options& options) {
   }
   if (std::ranges::none_of(probe->others, &ProbedMember::accepts_writes) &&
       std::ranges::count(probe->others, MemberState::unidentified, &ProbedMember::state) > 0) {
-    fmt::print(
-        stderr,
-        "--recover-alone: enough nodes answer to form a majority, so a recovery could split the chat in "
-        "two. Not all of them could be asked whether they still have their data. If they have lost "
-        "it, stop them or add --force.\nNothing was changed.\n");
+    fmt::print(stderr,
+               "--recover-alone: enough nodes respond to form a majority, so a recovery could split the chat "
+               "in two. Some of them could not be asked whether they still have their data. If they have "
+               "lost it, stop them or add --force.\nNothing was changed.\n");
     return false;
   }
   fmt::print(stderr,
@@ -104,15 +103,15 @@ int recover_alone(const Options& options) {
     return EXIT_FAILURE;
   }
   fmt::print(
-      "Node {} is a cluster of its own now, under a new id. Start it without --recover-alone. To add a "
-      "remaining node of the old cluster, start that node once with --reset, which sets its data aside, and "
-      "with --join and the address of this node.\n",
+      "Node {} is now a single-node cluster with a new cluster id. Start it without --recover-alone. To add "
+      "a remaining node of the old cluster, start that node once with --reset, which sets its data aside, "
+      "and with --join and the address of this node.\n",
       options.id.value());
   return EXIT_SUCCESS;
 }
 
 int restore(const Options& options) {
-  fmt::print("Reading {}, and checking every row.\n", options.restore_file);
+  fmt::print("Reading {} and checking every row.\n", options.restore_file);
   std::fflush(stdout);
   const auto contents = node::restore_backup(*wal::make_posix_file_system(), options.restore_file,
                                              options.data_folder, options.id);
@@ -121,9 +120,9 @@ int restore(const Options& options) {
     return EXIT_FAILURE;
   }
   fmt::print(
-      "Restored: {}.\nAccounts, passwords and sessions are those of that time, too.\nNode {} is a cluster of "
-      "its own, under a new id. Start it without --restore and --cluster; start the others with an empty "
-      "--data and --join.\n",
+      "Restored: {}.\nAccounts, passwords and sessions have also returned to the time of the backup.\nNode "
+      "{} is now a single-node cluster with a new cluster id. Start it without --restore and --cluster, then "
+      "start the other nodes with an empty --data and --join.\n",
       backup::describe(*contents), options.id.value());
   return EXIT_SUCCESS;
 }

@@ -68,7 +68,7 @@ std::optional<int> wait_for_stop_signal(std::chrono::milliseconds timeout) {
 
 int restart_process(char** arguments) {
   ::execv("/proc/self/exe", arguments);
-  std::perror("parleyd cannot start itself again");
+  std::perror("parleyd: cannot restart");
   return EXIT_FAILURE;
 }
 

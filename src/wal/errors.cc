@@ -26,7 +26,7 @@ std::string Damage::describe() const {
 }
 
 std::string NewerFormat::describe() const {
-  return fmt::format("{} has format {} of the log, which is newer than this program: start a newer parleyd",
+  return fmt::format("{} uses log format {}, which this version does not support; start a newer parleyd",
                      file, version);
 }
 

@@ -43,9 +43,9 @@ std::uint64_t segment_size_for(std::uint64_t batch_bytes) {
 void ensure_readable(const raft::Entry& entry) {
   if (entry.kind == raft::EntryKind::configuration) {
     base::ensure(raft::decode_configuration(entry.data.view()).has_value(),
-                 "a configuration entry is readable");
+                 "a configuration entry must be decodable");
   } else if (entry.kind == raft::EntryKind::founding) {
-    base::ensure(raft::decode_founding(entry.data.view()).has_value(), "a founding entry is readable");
+    base::ensure(raft::decode_founding(entry.data.view()).has_value(), "a bootstrap entry must be decodable");
   }
 }
 
@@ -98,7 +98,7 @@ struct Log::State {
   [[nodiscard]] DiskResult<bool> delete_compacted_segment();
   [[nodiscard]] DiskResult<void> sync_deletion();
   [[nodiscard]] DiskError damaged_record_error(std::uint64_t segment) const {
-    return {.operation = "read a record that is damaged in",
+    return {.operation = "found a damaged record in",
             .path = folder + "/" + segment_file_name(segment),
             .errno_value = EIO};
   }
@@ -147,18 +147,20 @@ void Log::State::begin_batch() {
 
 void Log::State::add_hard_state(const raft::HardState& next) {
   const raft::HardState& before = hard_state ? *hard_state : index.hard_state();
-  base::ensure(next.term >= before.term, "terms are stored in ascending order");
+  base::ensure(next.term >= before.term, "the stored term must not decrease");
   hard_state = next;
 }
 
 // Must be called before the batch's entries are added, because they follow the compaction point.
 void Log::State::add_compaction(const raft::CompactionPoint& point) {
   const raft::CompactionPoint& before = index.compaction();
-  base::ensure(!point.index.is_none() && !point.term.is_none(), "a compaction point is an entry's place");
+  base::ensure(!point.index.is_none() && !point.term.is_none(),
+               "a compaction point must have an index and a term");
   base::ensure(point.index > before.index || (point.index == before.index && point.term == before.term),
-               "compaction points never go backwards");
-  base::ensure(!point.founding.cluster_id.is_none(), "whose log it is outlives entry 1");
-  base::ensure(!compaction && entries.empty(), "a batch has one compaction point, and begins with it");
+               "the compaction point must not move backwards");
+  base::ensure(!point.founding.cluster_id.is_none(), "a compaction point must carry the cluster id");
+  base::ensure(!compaction && entries.empty(),
+               "a compaction point must be the first record of its batch, and the only one of its kind");
   compaction = Compaction{.resets_log = index.term_at(point.index) != point.term, .point = point};
   batch.add(RecordType::compaction, encode(*compaction));
 }
@@ -179,10 +181,10 @@ std::optional<raft::Term> Log::State::term_at(raft::Index at) const {
 // Asserts the rules that recovery checks, so that an invalid entry never reaches the disk.
 void Log::State::add_entry(const raft::Entry& entry) {
   base::ensure(entry.index <= last().next() && entry.index > compaction_point().index,
-               "an entry continues the log, or overrides what is not compacted");
+               "an entry must follow the last entry or overwrite an uncompacted one");
   const auto term_before = term_at(raft::Index(entry.index.value() - 1));
   base::ensure(!entry.term.is_none() && (!term_before || entry.term >= *term_before),
-               "terms of entries ascend");
+               "entry terms must be nonzero and must not decrease");
   ensure_readable(entry);
   const std::size_t at = batch.add(entry);
   entries.push_back(
@@ -297,7 +299,7 @@ void Log::State::publish_batch() {
     entry.end_bytes += end_bytes;
     is_valid = is_valid && index.add_entry(entry).has_value();
   }
-  base::ensure(is_valid, "a stored batch continues the log");
+  base::ensure(is_valid, "a stored batch must continue the log");
   if (batch_has_peer_positions) {
     index.set_peer_positions(std::move(*pending_peer_positions));
     pending_peer_positions.reset();

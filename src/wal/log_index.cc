@@ -17,7 +17,7 @@ std::unexpected<std::string> invalid(const char* reason) { return std::unexpecte
 LogIndex::UpdateResult LogIndex::start_segment(const SegmentStart& start, bool is_oldest) {
   if (!is_oldest) {
     if (start != segment_start()) {
-      return invalid("a segment that does not begin where the one before it ended");
+      return invalid("the segment does not begin where the previous one ended");
     }
     return {};
   }
@@ -31,7 +31,7 @@ LogIndex::UpdateResult LogIndex::start_segment(const SegmentStart& start, bool i
 
 LogIndex::UpdateResult LogIndex::set_hard_state(const raft::HardState& hard_state) {
   if (hard_state.term < hard_state_.term) {
-    return invalid("a term that is lower than one stored before");
+    return invalid("the stored term decreases");
   }
   hard_state_ = hard_state;
   return {};
@@ -39,13 +39,13 @@ LogIndex::UpdateResult LogIndex::set_hard_state(const raft::HardState& hard_stat
 
 LogIndex::UpdateResult LogIndex::add_entry(const EntryLocation& entry) {
   if (entry.index > last_.next() || entry.index <= compaction_.index) {
-    return invalid("an entry that does not continue the log");
+    return invalid("an entry does not continue the log");
   }
   const bool overwrites = entry.index <= last_;
   const auto term_before =
       overwrites ? term_at(raft::Index(entry.index.value() - 1)) : std::optional<raft::Term>(last_term_);
   if (term_before && entry.term < *term_before) {
-    return invalid("an entry with a lower term than the one before it");
+    return invalid("an entry has a lower term than the previous entry");
   }
   if (overwrites) drop_from(entry.index);
   if (terms_.empty() || terms_.back().term != entry.term) {
@@ -84,7 +84,7 @@ LogIndex::UpdateResult LogIndex::compact(const Compaction& compaction) {
   const raft::CompactionPoint& point = compaction.point;
   if (point.index < compaction_.index ||
       (point.index == compaction_.index && point.term != compaction_.term)) {
-    return invalid("a compaction point that goes backwards");
+    return invalid("the compaction point moves backwards");
   }
   if (compaction.resets_log) {
     extents_.clear();
@@ -94,7 +94,7 @@ LogIndex::UpdateResult LogIndex::compact(const Compaction& compaction) {
   } else {
     const auto term = term_at(point.index);
     if (point.index > last_ || (term && *term != point.term)) {
-      return invalid("a compaction point that the log does not have");
+      return invalid("the compaction point does not match any entry of the log");
     }
     while (!extents_.empty() && extents_.front().last <= point.index) extents_.pop_front();
     // Drop the terms of the compacted entries. The first remaining run now starts right after the point.

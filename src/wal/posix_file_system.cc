@@ -142,7 +142,7 @@ DiskResult<base::FileDescriptor> lock_for_other_machines(const std::string& fold
   whole_file.l_whence = SEEK_SET;
   if (::fcntl(descriptor->fd(), F_SETLK, &whole_file) != 0) {
     const bool is_held = errno == EACCES || errno == EAGAIN;
-    return is_held ? failed("another machine works on this folder: lock", path, EWOULDBLOCK)
+    return is_held ? failed("another machine is using this folder: lock", path, EWOULDBLOCK)
                    : failed("lock", path, errno);
   }
   return descriptor;
@@ -158,7 +158,7 @@ class PosixFileSystem final : public FileSystem {
       return std::unexpected(descriptor.error());
     }
     if (::flock(descriptor->fd(), LOCK_EX | LOCK_NB) != 0) {
-      return failed(errno == EWOULDBLOCK ? "another process works on this folder: lock" : "lock", path,
+      return failed(errno == EWOULDBLOCK ? "another process is using this folder: lock" : "lock", path,
                     errno);
     }
     auto file = lock_for_other_machines(path);
@@ -192,7 +192,7 @@ class PosixFileSystem final : public FileSystem {
 
   DiskResult<void> make_folder(const std::string& path) override {
     if (::mkdir(path.c_str(), kFolderMode) != 0 && errno != EEXIST) {
-      return failed("make folder", path, errno);
+      return failed("create folder", path, errno);
     }
     return {};
   }

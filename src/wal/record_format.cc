@@ -95,14 +95,15 @@ Decoded<raft::HardState> read_hard_state(base::ByteReader& reader) {
   const raft::NodeId id(reader.take<std::uint32_t>());
   const auto zero = reader.take<std::uint32_t>();
   if (reader.failed() || zero != 0 || id.is_none() != incarnation.is_none()) {
-    return invalid("a term and vote that make no sense");
+    return invalid("invalid term and vote");
   }
   if (!id.is_none()) hard_state.voted_for = raft::Member{.id = id, .incarnation = incarnation};
   return hard_state;
 }
 
 void append_compaction(std::string& out, const raft::CompactionPoint& point) {
-  base::ensure(point.state_file.size() <= kMaxStateFileNameBytes, "a state file's name fits the format");
+  base::ensure(point.state_file.size() <= kMaxStateFileNameBytes,
+               "a state file name must not exceed the format's limit");
   const std::string configuration = raft::encode(point.configuration);
   const bool has_bootstrap_record = !point.index.is_none();
   const std::string bootstrap_record = has_bootstrap_record ? raft::encode(point.founding) : std::string();
@@ -136,18 +137,18 @@ Decoded<raft::CompactionPoint> read_compaction(base::ByteReader& reader) {
   if (reader.failed() || zero != 0 || name_bytes > kMaxStateFileNameBytes ||
       name.find_first_of(std::string_view("/\0", 2)) != std::string_view::npos ||
       point.index.is_none() != point.term.is_none()) {
-    return invalid("a compaction point that makes no sense");
+    return invalid("invalid compaction point");
   }
   auto decoded = raft::decode_configuration(configuration);
   if (!decoded) {
-    return invalid("a compaction point with " + decoded.error());
+    return invalid("invalid compaction point: " + decoded.error());
   }
   point.configuration = std::move(*decoded);
   point.state_file = name;
   if (has_bootstrap_record) {
     auto decoded_bootstrap = raft::decode_founding(bootstrap_record);
     if (!decoded_bootstrap) {
-      return invalid("a compaction point with " + decoded_bootstrap.error());
+      return invalid("invalid compaction point: " + decoded_bootstrap.error());
     }
     point.founding = std::move(*decoded_bootstrap);
   }
@@ -155,7 +156,7 @@ Decoded<raft::CompactionPoint> read_compaction(base::ByteReader& reader) {
 }
 
 void append_peers(std::string& out, const std::vector<PeerPosition>& peers) {
-  base::ensure(peers.size() <= kMaxPeers, "the remembered peers fit the format");
+  base::ensure(peers.size() <= kMaxPeers, "the number of peer positions must not exceed the format's limit");
   append_le(out, static_cast<std::uint32_t>(peers.size()));
   append_le(out, std::uint32_t{0});
   for (const PeerPosition& peer : peers) {
@@ -182,7 +183,7 @@ Decoded<std::vector<PeerPosition>> read_peers(base::ByteReader& reader) {
     peers.push_back(peer);
   }
   if (!is_valid || reader.failed()) {
-    return invalid("remembered peers that make no sense");
+    return invalid("invalid peer positions");
   }
   return peers;
 }
@@ -204,19 +205,20 @@ std::string encode(const SegmentHeader& header) {
 
 std::expected<SegmentHeader, HeaderError> decode_segment_header(std::string_view bytes) {
   if (bytes.size() < kSegmentHeaderBytes) {
-    return std::unexpected(HeaderError{.what = "the file is shorter than a segment's header"});
+    return std::unexpected(HeaderError{.what = "the file is shorter than a segment header"});
   }
   std::string without_crc(bytes.substr(0, kSegmentHeaderBytes));
   write_le(without_crc, kSegmentCrcOffset, std::uint32_t{0});
   if (!bytes.starts_with(kMagic) ||
       base::crc32c(without_crc) != read_le<std::uint32_t>(bytes, kSegmentCrcOffset)) {
-    return std::unexpected(HeaderError{.what = "the segment's header is damaged"});
+    return std::unexpected(HeaderError{.what = "the segment header is damaged"});
   }
   base::ByteReader reader(bytes.substr(kMagic.size(), kSegmentHeaderBytes - kMagic.size()));
   SegmentHeader header;
   header.version = reader.take<std::uint32_t>();
   if (header.version > kFormatVersion) {
-    return std::unexpected(HeaderError{.what = "a newer format", .newer_version = header.version});
+    return std::unexpected(
+        HeaderError{.what = "the segment uses a newer format", .newer_version = header.version});
   }
   static_cast<void>(reader.take<std::uint32_t>());  // Skips the checksum.
   header.salt = reader.take<std::uint64_t>();
@@ -225,7 +227,7 @@ std::expected<SegmentHeader, HeaderError> decode_segment_header(std::string_view
   header.size_bytes = reader.take<std::uint64_t>();
   if (header.version == 0 || header.incarnation.is_none() || header.size_bytes < kSegmentHeaderBytes ||
       !is_all_zero(reader.take_bytes(reader.left_bytes()))) {
-    return std::unexpected(HeaderError{.what = "the segment's header makes no sense"});
+    return std::unexpected(HeaderError{.what = "invalid segment header"});
   }
   return header;
 }
@@ -336,7 +338,7 @@ Decoded<SegmentStart> decode_segment_start(std::string_view body) {
   start.peer_positions = std::move(*peers);
   if (!reader.is_done() || start.last.is_none() != start.last_term.is_none() ||
       start.last < start.compaction.index || start.last_term < start.compaction.term) {
-    return invalid("a segment start that makes no sense");
+    return invalid("invalid segment start record");
   }
   return start;
 }
@@ -351,7 +353,7 @@ Decoded<raft::HardState> decode_hard_state(std::string_view body) {
   base::ByteReader reader(body);
   auto hard_state = read_hard_state(reader);
   if (hard_state && !reader.is_done()) {
-    return invalid("bytes behind a term and vote");
+    return invalid("unexpected bytes after the term and vote");
   }
   return hard_state;
 }
@@ -364,7 +366,7 @@ Decoded<raft::Entry> decode_entry(const RecordView& record) {
   if (reader.failed() || entry.index.is_none() || entry.term.is_none() ||
       record.entry_kind < static_cast<std::uint8_t>(raft::EntryKind::founding) ||
       record.entry_kind > static_cast<std::uint8_t>(raft::EntryKind::command)) {
-    return invalid("an entry that makes no sense");
+    return invalid("invalid entry record");
   }
   entry.data = raft::Payload(std::string(reader.take_bytes(reader.left_bytes())));
   return entry;
@@ -385,7 +387,7 @@ Decoded<Compaction> decode_compaction(std::string_view body) {
     return std::unexpected(point.error());
   }
   if (!reader.is_done() || (flags & ~std::uint64_t{kResetsLog}) != 0 || point->index.is_none()) {
-    return invalid("a compaction that makes no sense");
+    return invalid("invalid compaction record");
   }
   return Compaction{.resets_log = (flags & kResetsLog) != 0, .point = std::move(*point)};
 }
@@ -400,7 +402,7 @@ Decoded<std::vector<PeerPosition>> decode_peer_positions(std::string_view body) 
   base::ByteReader reader(body);
   auto peers = read_peers(reader);
   if (peers && !reader.is_done()) {
-    return invalid("bytes behind the remembered peers");
+    return invalid("unexpected bytes after the peer positions");
   }
   return peers;
 }
@@ -412,7 +414,8 @@ namespace {
 void append_record(std::string& out, RecordType type, std::uint8_t entry_kind, std::string_view head,
                    std::string_view rest) {
   const std::size_t body_bytes = head.size() + rest.size();
-  base::ensure(body_bytes <= std::numeric_limits<std::uint32_t>::max() - kAlignment, "a record fits 4 GiB");
+  base::ensure(body_bytes <= std::numeric_limits<std::uint32_t>::max() - kAlignment,
+               "a record must be smaller than 4 GiB");
   const std::size_t at = out.size();
   out.resize(at + kRecordHeaderBytes, '\0');
   write_le(out, at + kBodySizeOffset, static_cast<std::uint32_t>(body_bytes));
@@ -456,7 +459,7 @@ std::size_t BatchBuilder::add(const raft::Entry& entry) {
 }
 
 std::string_view BatchBuilder::finish(std::uint64_t salt, std::uint64_t offset_bytes, std::uint64_t number) {
-  base::ensure(!bytes_.empty(), "a batch has a record");
+  base::ensure(!bytes_.empty(), "a batch must contain at least one record");
   const auto size_of_record = [this](std::size_t at) {
     return kRecordHeaderBytes + padded(read_le<std::uint32_t>(bytes_, at + kBodySizeOffset));
   };

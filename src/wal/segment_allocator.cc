@@ -105,7 +105,7 @@ DiskResult<void> SegmentAllocator::ensure_created(std::uint64_t number) {
 
 DiskResult<Segment> SegmentAllocator::take(std::uint64_t number, std::uint64_t size_bytes) {
   std::unique_lock lock(mutex_);
-  base::ensure(next_number_ > number, "a segment is made before it is taken");
+  base::ensure(next_number_ > number, "a segment must be created before it is taken");
   auto node = unused_.extract(number);
   if (!node.empty() && node.mapped().header.size_bytes >= size_bytes) {
     return std::move(node.mapped());
@@ -213,7 +213,7 @@ DiskResult<void> SegmentAllocator::check_free_space(std::uint64_t size_bytes) co
   const auto space = files_.disk_space(settings_.folder);
   if (space && space->free_bytes < size_bytes + std::min(settings_.min_free_bytes, space->size_bytes / 16)) {
     return std::unexpected(
-        DiskError{.operation = "make a segment in", .path = settings_.folder, .errno_value = ENOSPC});
+        DiskError{.operation = "create a segment in", .path = settings_.folder, .errno_value = ENOSPC});
   }
   return {};
 }
@@ -235,7 +235,7 @@ DiskResult<void> SegmentAllocator::fill(File& file, const SegmentHeader& header)
   }
   if (is_stopping()) {
     return std::unexpected(
-        DiskError{.operation = "make a segment", .path = settings_.folder, .errno_value = ECANCELED});
+        DiskError{.operation = "create a segment in", .path = settings_.folder, .errno_value = ECANCELED});
   }
   return {};
 }

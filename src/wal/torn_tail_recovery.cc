@@ -144,7 +144,7 @@ RecoveryStatus LogRecovery::list_segments() {
     }
     const std::uint64_t number = parsed->number;
     if (!segments_.empty() && number == segments_.back().segment.header.number) {
-      return damaged(name, 0, "the same segment is there twice");
+      return damaged(name, 0, "two files have the same segment number");
     }
     if (!segments_.empty() && number != segments_.back().segment.header.number + 1) {
       const std::uint64_t lost = segments_.back().segment.header.number + 1;
@@ -179,7 +179,7 @@ RecoveryStatus LogRecovery::open_segment(ScannedSegment& scanned) {
     return damaged(scanned.name, 0, header.error().what);
   }
   if (header->number != scanned.segment.header.number) {
-    return damaged(scanned.name, 0, fmt::format("the file's content is segment {}", header->number));
+    return damaged(scanned.name, 0, fmt::format("the file contains segment {}", header->number));
   }
   if (header->incarnation != segments_.front().segment.header.incarnation && &scanned != &segments_.front()) {
     return damaged(scanned.name, 0, "the segment belongs to another log");
@@ -187,7 +187,7 @@ RecoveryStatus LogRecovery::open_segment(ScannedSegment& scanned) {
   if (header->size_bytes != *size_bytes) {
     return damaged(
         scanned.name, *size_bytes,
-        fmt::format("the file was made with {} bytes and has {}", header->size_bytes, *size_bytes));
+        fmt::format("the file was created with {} bytes but now has {}", header->size_bytes, *size_bytes));
   }
   scanned.segment = {.header = *header, .file = std::move(*file)};
   return {};
@@ -198,7 +198,7 @@ RecoveryStatus LogRecovery::read_segment(ScannedSegment& scanned) {
       scanned.segment.file->read_at(0, static_cast<std::size_t>(scanned.segment.header.size_bytes));
   if (!bytes) return disk_failed(bytes.error());
   if (bytes->size() != scanned.segment.header.size_bytes) {
-    return damaged(scanned.name, bytes->size(), "the file became shorter while it was read");
+    return damaged(scanned.name, bytes->size(), "the file was truncated while it was being read");
   }
   while (const auto batch = read_batch(*bytes, scanned.end_bytes, scanned.segment.header.salt, next_batch_)) {
     if (!scanned.is_used) {
@@ -206,7 +206,8 @@ RecoveryStatus LogRecovery::read_segment(ScannedSegment& scanned) {
     }
     if (!scanned.is_used && any_used_ &&
         segments_[last_used_].segment.header.number + 1 != scanned.segment.header.number) {
-      return damaged(segments_[last_used_ + 1].name, kSegmentHeaderBytes, "the segment has lost its batches");
+      return damaged(segments_[last_used_ + 1].name, kSegmentHeaderBytes,
+                     "the segment's batches are missing");
     }
     if (auto applied = apply(scanned, *batch); !applied) return applied;
     last_batch_offset_bytes_ = scanned.end_bytes;
@@ -226,7 +227,7 @@ RecoveryStatus LogRecovery::check_no_earlier_garbage(const ScannedSegment& scann
     if (&earlier == &scanned) break;
     if (earlier.has_garbage) {
       return damaged(earlier.name, earlier.end_bytes,
-                     fmt::format("a batch is damaged, and {} holds later ones", scanned.name));
+                     fmt::format("a batch is damaged, and {} contains later batches", scanned.name));
     }
   }
   return {};
@@ -237,7 +238,7 @@ RecoveryStatus LogRecovery::check_no_earlier_garbage(const ScannedSegment& scann
 // that the invalid batch had been synced, so that it is damaged and not torn.
 RecoveryStatus LogRecovery::check_trailing_bytes(ScannedSegment& scanned, std::string_view bytes) {
   if (!next_batch_) {
-    return damaged(scanned.name, scanned.end_bytes, "the oldest segment has lost its first batch");
+    return damaged(scanned.name, scanned.end_bytes, "the first batch of the oldest segment is missing");
   }
   scanned.has_garbage = !is_all_zero(bytes.substr(static_cast<std::size_t>(scanned.end_bytes)));
   if (scanned.has_garbage) {
@@ -246,7 +247,7 @@ RecoveryStatus LogRecovery::check_trailing_bytes(ScannedSegment& scanned, std::s
   if (scanned.has_garbage &&
       has_record_from_batch(bytes, scanned.end_bytes, scanned.segment.header.salt, *next_batch_ + 1)) {
     return damaged(scanned.name, scanned.end_bytes,
-                   fmt::format("batch {} is damaged, later ones are there", *next_batch_));
+                   fmt::format("batch {} is damaged, and later batches follow it", *next_batch_));
   }
   return {};
 }
@@ -260,7 +261,7 @@ RecoveryStatus LogRecovery::check_end() {
     const std::size_t segment_count = segments_.size();
     if (segments_.front().segment.header.number != 1 || segment_count > 2 ||
         (segment_count == 2 && segments_[1].has_garbage)) {
-      return damaged(segments_.front().name, kSegmentHeaderBytes, "the log has lost its batches");
+      return damaged(segments_.front().name, kSegmentHeaderBytes, "the log's batches are missing");
     }
     return {};
   }
@@ -285,8 +286,7 @@ RecoveryStatus LogRecovery::apply(ScannedSegment& scanned, const BatchView& batc
   for (const RecordView& record : batch.records) {
     const bool is_start = record.type == RecordType::segment_start;
     if (is_start != (starts_segment && record.ordinal == 0)) {
-      return damaged(scanned.name, record.offset_bytes,
-                     "a segment that does not begin with its start record");
+      return damaged(scanned.name, record.offset_bytes, "the segment's start record is missing or misplaced");
     }
     if (auto applied = apply(scanned, record); !applied) {
       return damaged(scanned.name, record.offset_bytes, applied.error());
@@ -326,11 +326,10 @@ LogIndex::UpdateResult LogRecovery::apply(const ScannedSegment& scanned, const R
       return {};
     }
     case RecordType::seal:
-      if (!record.body.empty() || !record.is_last_of_batch)
-        return std::unexpected("a seal that makes no sense");
+      if (!record.body.empty() || !record.is_last_of_batch) return std::unexpected("invalid seal record");
       return {};
   }
-  return std::unexpected("a record of an unknown type");
+  return std::unexpected("unknown record type");
 }
 
 LogIndex::UpdateResult LogRecovery::apply_entry(const ScannedSegment& scanned, const RecordView& record) {
@@ -400,7 +399,7 @@ RecoveryStatus LogRecovery::rewrite_last_batch() {
     const auto bytes =
         scanned.segment.file->read_at(at, std::min<std::uint64_t>(kCopyBytes, scanned.end_bytes - at));
     if (!bytes) return disk_failed(bytes.error());
-    if (bytes->empty()) return damaged(scanned.name, at, "the file became shorter while it was read");
+    if (bytes->empty()) return damaged(scanned.name, at, "the file was truncated while it was being read");
     if (auto written = scanned.segment.file->write_at(at, *bytes); !written)
       return disk_failed(written.error());
     at += bytes->size();

@@ -321,8 +321,9 @@ TEST_F(Connect, ReadyzListsReasonsWhenNodeIsNotReady) {
   HttpConnection connection("127.0.0.1", gateway->port());
   const auto reply = connection.round_trip("GET", "/readyz");
   EXPECT_EQ(reply.status, 503);
-  EXPECT_EQ(reply.body, R"({"ready":false,"reasons":["no cluster yet: it waits for the other nodes",)"
-                        R"("no word from a majority since it started","the disk is \"full\""]})");
+  EXPECT_EQ(reply.body,
+            R"({"ready":false,"reasons":["no cluster yet: waiting for the other nodes",)"
+            R"("this node has not reached a majority since it started","the disk is \"full\""]})");
   EXPECT_EQ(connection.round_trip("GET", "/healthz").status, 200);
 }
 

@@ -62,14 +62,14 @@ class Backup(Ground):
         send(cluster, token, ["later"])
         self.assertIn("is there already", self.parley("cluster", "backup", "file", "--data", "n1", code=2))
         whole = (self.folder / "file").read_bytes()
-        for bad, why in ((whole[:300] + bytes([whole[300] ^ 4]) + whole[301:], "damaged"), (whole[:-1], "cut short"),
-                         (b"", "empty"), (b"SQLite format 3", "not a backup")):
+        for bad, why in ((whole[:300] + bytes([whole[300] ^ 4]) + whole[301:], "damaged"), (whole[:-1], "truncated"),
+                         (b"", "empty"), (b"SQLite format 3", "not a Parley backup")):
             (self.folder / "bad").write_bytes(bad)
             self.assertIn(why, self.parley("cluster", "backup", "--verify", "bad", code=1))
             self.assertIn(why, self.restore("bad", "fresh", code=1))
             self.assertEqual(list(self.folder.glob("fresh/*")), [])
         cluster.stop()
-        self.assertIn("holds a node's data", self.restore("file", "n1", code=1))
+        self.assertIn("already contains node data", self.restore("file", "n1", code=1))
         cluster.start()
         self.assertEqual(inbox(cluster, token), ["later"])
 

@@ -250,8 +250,8 @@ class Files(Team):
         self.move_in(1)
         file = self.send(b"early")
         self.by("ann", "admin", "limits", "--file", "1GB")
-        self.assertIn("no room", self.shell(f"head -c 130M /dev/urandom | ann send bob --request-id {request_id()} --file -", 1))
-        self.assertIn("no room", self.shell("echo late | ann send bob --file -", 1))
+        self.assertIn("no disk space", self.shell(f"head -c 130M /dev/urandom | ann send bob --request-id {request_id()} --file -", 1))
+        self.assertIn("no disk space", self.shell("echo late | ann send bob --file -", 1))
         self.by("ann", "send", "bob", "still here")
         self.assertEqual((self.get(file)[2], self.nodes.is_ready(1)), (b"early", True))
         wait_until(lambda: "no free space for more files" in self.command(

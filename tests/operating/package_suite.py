@@ -49,7 +49,7 @@ class Package(Ground):
             return self.command(BUILD / "parleyd", "check-config", "--config", "settings", code=code)
 
         shipped = (ROOT / "packaging/parleyd.toml").read_text()
-        known = check("zzzzzzzzzz = 1", 2).split("there are ")[1].splitlines()[0].split(", ")
+        known = check("zzzzzzzzzz = 1", 2).split("valid keys are ")[1].splitlines()[0].split(", ")
         self.assertCountEqual(re.findall(r"^#?([a-z-]+) = ", shipped, re.MULTILINE), known)
         defaults = [re.sub(r"^#(?=\w)", "", part, flags=re.MULTILINE) for part in shipped.split("\n\n") if "Default:" not in part]
         self.assertEqual(check("\n".join(defaults)), check(shipped))

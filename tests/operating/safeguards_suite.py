@@ -45,10 +45,10 @@ class Safeguards(Ground):
         cluster.client[1] = free_port()
         cluster.launch(1)
         wait_until(lambda: "NO_NODE" not in self.shell("parley --json cluster status --data n1 && echo || echo NO_NODE"), "node 1 runs")
-        self.assertIn("answers on its peer port", self.shell(recover, code=1))
+        self.assertIn("responds on its peer port", self.shell(recover, code=1))
         end(cluster, 1)
         said = self.shell(recover)
-        self.assertRegex(said, r"(?s)Node 1 .* does not answer.*Node 2 .* does not answer.* are lost.*is a cluster of its own now")
+        self.assertRegex(said, r"(?s)Node 1 .* does not respond.*Node 2 .* does not respond.* are lost.*is now a single-node cluster")
         begin(cluster, 3)
         self.assertEqual(inbox(cluster, token, 3), ["kept"])
 

@@ -96,7 +96,7 @@ class Tls(Ground):
         cluster.start()
         second = self.showing(self.certify("good", "tls", "node 2"))
         self.assertIn(b"the certificate is not that of node 3", exchange(cluster.peer[1], hello(3), second))
-        self.assertIn(b"the leader is asked to take it in", exchange(cluster.peer[1], hello(2), second))
+        self.assertIn(b"forwarding the request to the leader", exchange(cluster.peer[1], hello(2), second))
 
     def test_plain_text_on_a_port_of_clients_is_refused(self) -> None:
         cluster = self.cluster(1, tls=True)

@@ -90,7 +90,7 @@ TEST_F(ConfigFile, RejectsUnknownKeyAndSuggestsASimilarOne) {
 
 TEST_F(ConfigFile, RejectsValuesOfTheWrongType) {
   EXPECT_THAT(read_error("id = \"one\"\n"), AllOf(HasSubstr("\"id\""), HasSubstr("a number")));
-  EXPECT_THAT(read_error("data = 7\n"), AllOf(HasSubstr("\"data\""), HasSubstr("a text in quotes")));
+  EXPECT_THAT(read_error("data = 7\n"), AllOf(HasSubstr("\"data\""), HasSubstr("a string in quotes")));
   EXPECT_THAT(read_error("insecure = 1\n"), HasSubstr("true or false"));
   EXPECT_THAT(read_error("cluster = \"\"\n"), AllOf(HasSubstr("line 1"), HasSubstr("\"cluster\" is empty")));
 }
@@ -102,14 +102,14 @@ TEST_F(ConfigFile, ResetIsAllowedOnlyOnTheCommandLine) {
 // These mistakes are typical of users who do not know TOML, or who paste text from a web page.
 TEST_F(ConfigFile, SyntaxErrorReportsTheLineAndHowToFixIt) {
   const std::pair<const char*, const char*> cases[] = {
-      {"data = /var/lib/parley", "\"data\" must be a text in quotes"},
-      {"client = 127.0.0.1:7700", "\"client\" must be a text in quotes"},
-      {"client = “127.0.0.1:7700”", "quotes must be plain"},
+      {"data = /var/lib/parley", "\"data\" must be a string in quotes"},
+      {"client = 127.0.0.1:7700", "\"client\" must be a string in quotes"},
+      {"client = “127.0.0.1:7700”", "use plain quotes"},
       {"client: \"127.0.0.1:7700\"", "KEY = VALUE"},
       {"client 127.0.0.1:7700", "KEY = VALUE"},
-      {R"(data = "C:\parley")", "written \\\\"},
-      {"client = \"127.0.0.1:7700", "the quotes are not closed"},
-      {"peer = \"127.0.0.1:2\"", "\"peer\" stands there twice"},
+      {R"(data = "C:\parley")", "as \\\\"},
+      {"client = \"127.0.0.1:7700", "the closing quote is missing"},
+      {"peer = \"127.0.0.1:2\"", "\"peer\" is set more than once"},
       {"insecure = yes", "\"insecure\" must be true or false"},
       {"id = 010", "\"id\" must be a number"},
       {"id = 0x10", "\"id\" must be a number"},
@@ -124,9 +124,9 @@ TEST_F(ConfigFile, SyntaxErrorReportsTheLineAndHowToFixIt) {
 TEST_F(ConfigFile, InvalidValueIsReportedWithItsLineAndKey) {
   const std::pair<const char*, const char*> cases[] = {
       {"client = \"127.0.0.1\"", "line 2: client: \"127.0.0.1\""},
-      {"cluster = \"1=127.0.0.1:7701,1=127.0.0.1:7711\"", "line 2: cluster: node 1 is named twice"},
-      {"cluster = \"7=127.0.0.1:7701\"", "line 2: cluster: it names node 7"},
-      {"peer = \"127.0.0.1:7700\"", "line 2: peer: 127.0.0.1:7700 is the address of --client"},
+      {"cluster = \"1=127.0.0.1:7701,1=127.0.0.1:7711\"", "line 2: cluster: node 1 is listed twice"},
+      {"cluster = \"7=127.0.0.1:7701\"", "line 2: cluster: the list contains node 7"},
+      {"peer = \"127.0.0.1:7700\"", "line 2: peer: 127.0.0.1:7700 is also used by --client"},
       {"http = \"8080\"", "line 2: http: "},
       {"advertise-peer = \"tcp://x:1\"", "line 2: advertise-peer: "},
       {"join = \"127.0.0.1:7711\"", "line 2: join: "},
@@ -159,7 +159,7 @@ TEST_F(ConfigFile, AcceptsBomAndAnyLineEndingButOnlyUtf8) {
 // A file that is empty because copying it failed must not bootstrap a single-node cluster.
 TEST_F(ConfigFile, RejectsFileWithoutSettings) {
   for (const char* text : {"", "\n\n", " \t\r\n", "# id = 2\n", "\xef\xbb\xbf"}) {
-    EXPECT_THAT(read_error(text), HasSubstr("sets nothing")) << text;
+    EXPECT_THAT(read_error(text), HasSubstr("contains no settings")) << text;
   }
 }
 
@@ -168,9 +168,9 @@ TEST_F(ConfigFile, PathMustBeARegularFile) {
     const auto settings = read_config_file(path);
     return settings ? std::string() : settings.error();
   };
-  EXPECT_THAT(error_of("/does/not/exist.toml"), HasSubstr("there is no file /does/not/exist.toml"));
+  EXPECT_THAT(error_of("/does/not/exist.toml"), HasSubstr("no such file: /does/not/exist.toml"));
   EXPECT_THAT(error_of("/tmp"), HasSubstr("/tmp is a folder"));
-  EXPECT_THAT(error_of("/dev/zero"), HasSubstr("is not a file"));
+  EXPECT_THAT(error_of("/dev/zero"), HasSubstr("is not a regular file"));
   EXPECT_FALSE(read_config_file(""));
 }
 

@@ -100,7 +100,7 @@ TEST_F(DataFolder, ResetDeletesNothingWhileAnotherProcessHoldsTheLock) {
   ASSERT_TRUE(lock);
   const auto refused = reset_folder();
   ASSERT_FALSE(refused);
-  EXPECT_THAT(refused.error(), ::testing::HasSubstr("another process works on this folder"));
+  EXPECT_THAT(refused.error(), ::testing::HasSubstr("another process is using this data folder"));
   EXPECT_TRUE(fs::exists(path_ / "state.db"));
   EXPECT_TRUE(fs::exists(path_ / kSegment));
   lock->reset();

@@ -50,7 +50,8 @@ TEST(Logging, ReportsDroppedLines) {
   const std::size_t at = text.find(last);
   ASSERT_NE(at, std::string::npos) << text.substr(text.size() - std::min<std::size_t>(text.size(), 300));
   EXPECT_THAT(text.substr(at + last.size()),
-              MatchesRegex(std::string(kTime) + "warning 3 lines of the log were lost: nobody took them\n"));
+              MatchesRegex(std::string(kTime) +
+                           "warning 3 log lines were dropped because standard error was not being read\n"));
 }
 
 [[noreturn]] void fail_to_start() {

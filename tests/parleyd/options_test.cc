@@ -63,15 +63,15 @@ TEST(Options, RejectsInvalidAddresses) {
 TEST(Options, RejectsInvalidClusterLists) {
   EXPECT_THAT(usage_error_of({"--cluster", "127.0.0.1:7701"}), HasSubstr("ID=HOST:PORT"));
   EXPECT_THAT(usage_error_of({"--cluster", "0=127.0.0.1:7701"}), HasSubstr("ID=HOST:PORT"));
-  EXPECT_THAT(usage_error_of({"--cluster", " , "}), HasSubstr("names no node"));
-  EXPECT_THAT(usage_error_of({"--cluster", "1=127.0.0.1:1;2=127.0.0.1:2"}), HasSubstr("by commas"));
+  EXPECT_THAT(usage_error_of({"--cluster", " , "}), HasSubstr("the list is empty"));
+  EXPECT_THAT(usage_error_of({"--cluster", "1=127.0.0.1:1;2=127.0.0.1:2"}), HasSubstr("with commas"));
   EXPECT_THAT(usage_error_of({"--cluster", "1=127.0.0.1:1,1=127.0.0.1:2"}),
-              HasSubstr("node 1 is named twice"));
+              HasSubstr("node 1 is listed twice"));
   EXPECT_THAT(usage_error_of({"--id", "9", "--cluster", "1=127.0.0.1:1"}),
-              AllOf(HasSubstr("names node 1,"), HasSubstr("this one, which is node 9")));
+              AllOf(HasSubstr("contains node 1,"), HasSubstr("not this node (node 9)")));
   EXPECT_THAT(usage_error_of({"--id", "0"}), HasSubstr("--id"));
   EXPECT_THAT(usage_error_of({"--cluster", "1=127.0.0.1:1,2=127.0.0.1:2,3=127.0.0.1:1"}),
-              AllOf(HasSubstr("nodes 1 and 3"), HasSubstr("one address, 127.0.0.1:1")));
+              AllOf(HasSubstr("nodes 1 and 3"), HasSubstr("the same address, 127.0.0.1:1")));
   EXPECT_THAT(usage_error_of({"--cluster", "1=127.0.0.1:1,2=0.0.0.0:2"}), HasSubstr("0.0.0.0:2"));
 }
 
@@ -142,7 +142,8 @@ TEST(Options, WarnsOfLoopbackAddressesInAMultiMachineList) {
     return find_loopback_in_cluster(*options, [](const std::string& host) { return host == "this-host"; })
         .value_or("");
   };
-  EXPECT_THAT(warning("1=127.0.0.1:7701,2=192.0.2.2:7701"), HasSubstr("127.0.0.1:7701 leads every machine"));
+  EXPECT_THAT(warning("1=127.0.0.1:7701,2=192.0.2.2:7701"),
+              HasSubstr("127.0.0.1:7701 is a loopback address"));
   EXPECT_THAT(warning("1=192.0.2.1:7701,2=localhost:7701"), HasSubstr("node 2"));
   EXPECT_THAT(warning("1=this-host:7701,2=other-host:7701"), HasSubstr("this-host:7701"));
   EXPECT_EQ(warning("1=192.0.2.1:7701,2=192.0.2.2:7701"), "");
@@ -169,16 +170,16 @@ TEST(Options, RejectsTheSameAddressForTwoListeners) {
 
 TEST(Options, RejectsRepeatedClusterOrAdvertiseFlagButNotRepeatedData) {
   EXPECT_THAT(usage_error_of({"--id", "2", "--cluster", "1=127.0.0.1:10", "--cluster", "2=127.0.0.1:20"}),
-              HasSubstr("--cluster is given 2 times; write one list"));
+              HasSubstr("--cluster is given 2 times; give it once"));
   EXPECT_THAT(
       usage_error_of({"--advertise-http", "https://a.example", "--advertise-http", "https://b.example"}),
-      HasSubstr("told one address"));
+      HasSubstr("accepts only one address"));
   EXPECT_TRUE(parse_options({"--data", "one", "--data", "two"})) << "a script's, and that of who calls it";
 }
 
 TEST(Options, RejectsUnexpandedTildeInPath) {
   EXPECT_THAT(usage_error_of({"--data", "~/parley"}),
-              AllOf(HasSubstr("--data"), HasSubstr("write the whole path")));
+              AllOf(HasSubstr("--data"), HasSubstr("use the full path")));
   EXPECT_TRUE(parse_options({"--data", "/srv/~old"}));
 }
 
@@ -190,7 +191,7 @@ TEST(Options, WarnsIfPeerPortDiffersFromTheClusterList) {
     EXPECT_TRUE(options);
     return find_peer_port_mismatch(*options).value_or("");
   };
-  EXPECT_THAT(with({"127.0.0.1:11"}), AllOf(HasSubstr("port 11"), HasSubstr("tells the others 10")));
+  EXPECT_THAT(with({"127.0.0.1:11"}), AllOf(HasSubstr("port 11"), HasSubstr("lists port 10")));
   EXPECT_EQ(with({"127.0.0.1:10"}), "");
   EXPECT_EQ(with({"127.0.0.1:11", "--advertise-peer", "127.0.0.1:11"}), "");
 }
@@ -281,26 +282,26 @@ TEST(Options, RejectsInvalidJoinAddresses) {
   };
   EXPECT_THAT(join("127.0.0.1:7711", {}), AllOf(HasSubstr("--join: "), HasSubstr("--id")));
   EXPECT_THAT(join("127.0.0.1:7711", {"--id", "2", "--cluster", "1=127.0.0.1:7701,2=127.0.0.1:7721"}),
-              HasSubstr("--cluster founds a new one"));
+              HasSubstr("--cluster bootstraps a new one"));
   EXPECT_THAT(join("http://127.0.0.1:7711"), AllOf(HasSubstr("--join: "), HasSubstr("scheme")));
-  EXPECT_THAT(join("1=127.0.0.1:7711"), HasSubstr("is not HOST:PORT"));
+  EXPECT_THAT(join("1=127.0.0.1:7711"), HasSubstr("is not in the form HOST:PORT"));
   EXPECT_THAT(join("127.0.0.1"), AllOf(HasSubstr("--join: "), HasSubstr("port")));
-  EXPECT_THAT(join("0.0.0.0:7711"), HasSubstr("no address"));
-  EXPECT_THAT(join(" , "), HasSubstr("names no node"));
+  EXPECT_THAT(join("0.0.0.0:7711"), HasSubstr("is a wildcard address"));
+  EXPECT_THAT(join(" , "), HasSubstr("the list is empty"));
   EXPECT_THAT(join("127.0.0.1:7711,localhost:7701"), HasSubstr("own address (--peer)"));
   EXPECT_THAT(join("127.0.0.1:7700"), HasSubstr("own address (--client)"));
   EXPECT_THAT(join("127.0.0.1:1,127.0.0.1:2,127.0.0.1:3,127.0.0.1:4,127.0.0.1:5,127.0.0.1:6,127.0.0.1:7,"
                    "127.0.0.1:8,127.0.0.1:9,127.0.0.1:10"),
               HasSubstr("at most 9"));
   EXPECT_THAT(usage_error_of({"--id", "4", "--join", "127.0.0.1:7711", "--join", "127.0.0.1:7721"}),
-              HasSubstr("--join is given 2 times; write one list"));
+              HasSubstr("--join is given 2 times; give it once"));
 }
 
 // The cluster has to connect back to the joining node, but the default --peer is a loopback address.
 TEST(Options, JoiningARemoteClusterNeedsAReachablePeerAddress) {
   EXPECT_THAT(
       usage_error_of({"--id", "4", "--join", "192.0.2.1:7701"}),
-      AllOf(HasSubstr("192.0.2.1:7701 cannot reach this one at 127.0.0.1:7701"), HasSubstr("--peer")));
+      AllOf(HasSubstr("192.0.2.1:7701 cannot reach this node at 127.0.0.1:7701"), HasSubstr("--peer")));
   EXPECT_TRUE(
       parse_options({"--id", "4", "--join", "192.0.2.1:7701", "--peer", "192.0.2.4:7701", "--insecure"}));
   EXPECT_TRUE(parse_options({"--id", "4", "--join", "192.0.2.1:7701", "--advertise-peer", "192.0.2.4:7701"}));
@@ -319,8 +320,9 @@ TEST(Options, RejectsUnknownFlagsAndExtraArguments) {
   EXPECT_THAT(usage_error_of({"--clinet", "127.0.0.1:1"}),
               AllOf(HasSubstr("--clinet"), HasSubstr("mean --client?")));
   EXPECT_THAT(usage_error_of({"-data", "x"}), HasSubstr("mean --data?"));
-  EXPECT_THAT(usage_error_of({"--port=7700"}), AllOf(HasSubstr("no flag --port"), Not(HasSubstr("mean"))));
-  EXPECT_THAT(usage_error_of({"stray", "--id", "2", "more"}), HasSubstr("not expected: \"stray\""));
+  EXPECT_THAT(usage_error_of({"--port=7700"}),
+              AllOf(HasSubstr("unknown flag --port"), Not(HasSubstr("mean"))));
+  EXPECT_THAT(usage_error_of({"stray", "--id", "2", "more"}), HasSubstr("unexpected argument \"stray\""));
 }
 
 }  // namespace

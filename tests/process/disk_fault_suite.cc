@@ -274,7 +274,7 @@ TEST_F(FullDiskSuite, F01_NodeWithFullDiskWaitsForFreeSpaceAndCatchesUp) {
   for (int i = 0; i < kLargeMessages; ++i) {
     ASSERT_NE(send_text(*client, "ann", kLargeBody), 0U);
   }
-  EXPECT_TRUE(wait_until([&] { return cluster_.log(full).contains("the log waits"); }));
+  EXPECT_TRUE(wait_until([&] { return cluster_.log(full).contains("log writes are paused"); }));
   EXPECT_THAT(cluster_.log(full), HasSubstr("disk is full"));
   EXPECT_TRUE(cluster_.is_running(full));
 

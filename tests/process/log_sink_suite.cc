@@ -124,7 +124,7 @@ TEST(LogSinkSuite, QueuedLogLinesAreWrittenOncePipeIsRead) {
   EXPECT_TRUE(wait_for_output(" leads")) << text;
   cluster.stop_all(SIGTERM);
   EXPECT_TRUE(wait_for_output("stopped\n")) << text;
-  EXPECT_FALSE(text.contains("lost: nobody took")) << text;
+  EXPECT_FALSE(text.contains("dropped because standard error")) << text;
 }
 
 // If the node left descriptor 2 closed, the next socket or WAL file would get that number and receive the log

@@ -86,8 +86,9 @@ TEST(MembersSuite, NodeRestoredFromOldCopyRejoinsAsNewIncarnation) {
   cluster.wipe(old);
   std::filesystem::copy(copy, cluster.data_folder(old), std::filesystem::copy_options::recursive);
   cluster.start(old);
-  EXPECT_TRUE(wait_until([&] { return cluster.log(old).contains("it is emptied, and made anew"); }))
-      << cluster.log(old);
+  EXPECT_TRUE(wait_until([&] {
+    return cluster.log(old).contains("emptying it so that this node can rejoin");
+  })) << cluster.log(old);
   expect_becomes_voter(cluster, old, workload);
   finish_and_verify(cluster, cluster.ids(), workload);
 }
@@ -176,8 +177,8 @@ TEST(MembersSuite, SingleSurvivorRecoversClusterAfterMajorityLoss) {
   Process recovery(command, output);
   ASSERT_TRUE(recovery.wait_for_exit(std::chrono::minutes(1)));
   EXPECT_EQ(recovery.wait_status(), 0) << read_file_or_empty(output);
-  EXPECT_THAT(read_file_or_empty(output), HasSubstr("Node 3 was one of the cluster of nodes 1, 2, 3."));
-  EXPECT_THAT(read_file_or_empty(output), HasSubstr("Node 3 is a cluster of its own now"));
+  EXPECT_THAT(read_file_or_empty(output), HasSubstr("Node 3 belonged to the cluster of nodes 1, 2, 3."));
+  EXPECT_THAT(read_file_or_empty(output), HasSubstr("Node 3 is now a single-node cluster"));
   cluster.start(3);
   EXPECT_EQ(cluster.wait_for_leader_among({3}), 3);
   EXPECT_EQ(inbox_of(cluster, {3}, workload.recipient_token()), workload.acknowledged());
@@ -219,8 +220,7 @@ TEST(MembersSuite, NewNodeWithIdOfRunningMemberIsRefused) {
                                        (cluster.folder() / "another").string(), "--join",
                                        to_string(cluster.listen_addresses(1)[1])}),
                         cluster.folder() / "another.log");
-  EXPECT_TRUE(wait_until([&] { return cluster.log(1).contains("a node 3 is a member already"); }))
-      << cluster.log(1);
+  EXPECT_TRUE(wait_until([&] { return cluster.log(1).contains("already has a node 3"); })) << cluster.log(1);
   SendWorkload workload(cluster, "ann", "bob");
   workload.wait_for_more(100);
   EXPECT_EQ(peer_address_of(cluster, 3), original_address);
@@ -241,7 +241,7 @@ TEST(MembersSuite, CloneOfRunningNodeIsRefused) {
   const Process clone(on_free_ports({program("parleyd").string(), "--id", std::to_string(original), "--data",
                                      copy.string(), "--cluster", cluster.cluster_list(cluster.ids())}),
                       log);
-  EXPECT_TRUE(wait_until([&] { return read_file_or_empty(log).contains("If one is a copy"); }))
+  EXPECT_TRUE(wait_until([&] { return read_file_or_empty(log).contains("if one of them is a copy"); }))
       << read_file_or_empty(log);
   workload.wait_for_more(100);
   EXPECT_EQ(peer_address_of(cluster, static_cast<std::uint32_t>(original)), original_address);

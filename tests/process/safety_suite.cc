@@ -44,9 +44,8 @@ TEST(SafetySuite, J01_WipedVoterDoesNotVoteAsOldIncarnation) {
   cluster.thaw(b);
   cluster.start(c);
   // C logs that it is waiting to be admitted, and B has no majority without C's vote.
-  ASSERT_TRUE(wait_until([&] {
-    return cluster.log(c).contains(fmt::format("a node {} is a member already", c));
-  })) << cluster.log(c);
+  ASSERT_TRUE(wait_until([&] { return cluster.log(c).contains(fmt::format("already has a node {}", c)); }))
+      << cluster.log(c);
   const auto other_client = cluster.client({b, c});
   other_client->set_token(ann);
   v1::SendMessageRequest request;
@@ -91,16 +90,17 @@ TEST(SafetySuite, J01_MismatchedClusterListsAreRefused) {
     // The node that accepts the connection refuses it, and the connecting node receives the reason.
     const std::string refused = fmt::format(
         "the --cluster lists differ: node 3 has \"{}\", node {} has \"{}\"", other_list, node, list);
-    EXPECT_TRUE(wait_until([&] { return log_contains(node, "not taken in by node 3: " + refused); }))
+    EXPECT_TRUE(wait_until([&] { return log_contains(node, "node 3 refused the connection: " + refused); }))
         << cluster.log(node);
     EXPECT_TRUE(wait_until([&] { return log_contains(3, "is refused: " + refused); })) << cluster.log(3);
   }
   // If several nodes refuse a node, its log names only one of them.
   const auto logs_refusal_by = [&](int by) {
     return log_contains(
-        3, fmt::format("not taken in by node {0}: the --cluster lists differ: node {0} has \"{1}\", node 3 "
-                       "has \"{2}\"",
-                       by, list, other_list));
+        3, fmt::format(
+               "node {0} refused the connection: the --cluster lists differ: node {0} has \"{1}\", node 3 "
+               "has \"{2}\"",
+               by, list, other_list));
   };
   EXPECT_TRUE(wait_until([&] { return logs_refusal_by(1) || logs_refusal_by(2); })) << cluster.log(3);
   for (const int node : cluster.ids()) {

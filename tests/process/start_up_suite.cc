@@ -75,9 +75,9 @@ TEST_F(StartUpSuite, SecondProcessOnFolderInUseChangesNothingEvenWithReset) {
     EXPECT_THAT(expect_start_failure(node, node, Ports::same_as_node, {"--reset"}),
                 HasSubstr("the address is in use"));
     EXPECT_THAT(expect_start_failure(node, node, Ports::unused, {"--reset"}),
-                HasSubstr("another process works on this folder"));
+                HasSubstr("another process is using this data folder"));
     EXPECT_THAT(expect_start_failure(node, node, Ports::unused),
-                HasSubstr("another process works on this folder"));
+                HasSubstr("another process is using this data folder"));
   }
   ASSERT_NE(send_text(*client, "ann", "after"), 0U);
   cluster_.wait_for_leader();
@@ -98,8 +98,8 @@ TEST_F(StartUpSuite, RefusesFolderOfAnotherNodeAndNamesItsOwner) {
   const std::string ann = sign_up(*client, "ann");
   cluster_.stop(2, SIGTERM);
   cluster_.stop(3, SIGKILL);
-  EXPECT_THAT(expect_start_failure(3, 2, Ports::same_as_node), HasSubstr("is the folder of node 2"));
-  EXPECT_THAT(expect_start_failure(2, 3, Ports::same_as_node), HasSubstr("is the folder of node 3"));
+  EXPECT_THAT(expect_start_failure(3, 2, Ports::same_as_node), HasSubstr("belongs to node 2"));
+  EXPECT_THAT(expect_start_failure(2, 3, Ports::same_as_node), HasSubstr("belongs to node 3"));
   cluster_.start(2);
   cluster_.start(3);
   cluster_.wait_for_leader();
@@ -158,7 +158,7 @@ TEST(StartUp, RefusesSingleNodeFolderWithLargerClusterList) {
                  output);
   EXPECT_TRUE(second.wait_for_exit(std::chrono::minutes(1))) << "it runs";
   EXPECT_EQ(WEXITSTATUS(second.wait_status()), 1);
-  EXPECT_THAT(text_of(output), HasSubstr("belongs to a cluster of one, node 1"));
+  EXPECT_THAT(text_of(output), HasSubstr("belongs to a single-node cluster (node 1)"));
   single_node.start(1);  // The node still starts with its original --cluster list.
   client->set_token(ann);
   EXPECT_NE(send_text(*client, "ann", "still here"), 0U);

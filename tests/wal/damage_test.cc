@@ -198,7 +198,7 @@ TEST(LogDamage, swapped_or_foreign_segments_are_damage) {
     sim::FaultyFileSystem disk(3);
     const auto opened = open_image(disk, image);
     ASSERT_FALSE(opened);
-    EXPECT_THAT(opened.error().describe(), testing::HasSubstr("the file's content is segment"));
+    EXPECT_THAT(opened.error().describe(), testing::HasSubstr("the file contains segment"));
   }
   {
     Image image = sample.image;
@@ -356,8 +356,7 @@ TEST(LogDamage, segment_start_that_contradicts_earlier_segments_is_damage) {
     sim::FaultyFileSystem disk(3);
     const auto opened = open_image(disk, image);
     ASSERT_FALSE(opened);
-    EXPECT_THAT(opened.error().describe(),
-                testing::HasSubstr("does not begin where the one before it ended"));
+    EXPECT_THAT(opened.error().describe(), testing::HasSubstr("does not begin where the previous one ended"));
     EXPECT_EQ(opened.error().damage->file, second);
   }
   // Segment 1 has no earlier segments, so its start record must describe an empty log.

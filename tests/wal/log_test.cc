@@ -84,7 +84,7 @@ TEST_F(LogOnDisk, cannot_be_opened_while_another_machine_holds_the_lock) {
   ASSERT_EQ(::fcntl(file, F_OFD_SETLK, &whole_file), 0);
   const auto second = Log::open(*files_, folder(), {});
   ASSERT_FALSE(second);
-  EXPECT_THAT(second.error().describe(), testing::HasSubstr("another machine works on this folder"));
+  EXPECT_THAT(second.error().describe(), testing::HasSubstr("another machine is using this folder"));
   ::close(file);
   static_cast<void>(open());
 }

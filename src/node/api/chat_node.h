@@ -222,8 +222,8 @@ class ChatNode {
                                                             std::shared_ptr<WatchSink> sink) = 0;
   // Searches a state that is at least as new as the state that any earlier read saw.
   virtual void search(PendingSearch search) {
-    search.done(
-        std::unexpected(base::refused(base::Code::unimplemented, "NO_SEARCH", "This node keeps no index.")));
+    search.done(std::unexpected(
+        base::refused(base::Code::unimplemented, "NO_SEARCH", "This node has no search index.")));
   }
   // Returns true if the account has an open watch at any node.
   [[nodiscard]] virtual bool is_online(chat::AccountId /*account*/) const { return false; }

@@ -22,15 +22,15 @@ bool is_confirmed_voter(const NodeStatus& status) {
 std::vector<std::string> why_not_ready(const NodeStatus& status) {
   std::vector<std::string> reasons;
   if (status.cluster_id == base::ClusterId()) {
-    reasons.emplace_back("no cluster yet: it waits for the other nodes");
+    reasons.emplace_back("no cluster yet: waiting for the other nodes");
   } else if (status.leader.is_none()) {
     reasons.emplace_back("no leader");
   } else if (!is_confirmed_voter(status) && !is_second_of_two(status)) {
     // Until this node votes, stopping the next node could leave the cluster without a majority.
-    reasons.emplace_back("it does not vote yet: it has to catch up first");
+    reasons.emplace_back("this node is not a voter yet: it must catch up first");
   }
   if (!status.as_of.age_ms) {
-    reasons.emplace_back("no word from a majority since it started");
+    reasons.emplace_back("this node has not reached a majority since it started");
   }
   if (!status.trouble.empty()) {
     reasons.push_back(status.trouble);

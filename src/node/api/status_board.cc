@@ -46,7 +46,7 @@ void StatusBoard::log_trouble(const NodeStatus& next, SteadyTime now) {
   if (should_warn && (has_changed || !has_warned_)) {
     spdlog::warn("{}: {}", log_prefix_, next.trouble);
   } else if (has_changed) {
-    spdlog::info("{}: {}", log_prefix_, next.trouble.empty() ? "all is well" : next.trouble);
+    spdlog::info("{}: {}", log_prefix_, next.trouble.empty() ? "no problems" : next.trouble);
   }
   has_warned_ = should_warn;
 }

@@ -28,7 +28,8 @@ constexpr std::chrono::milliseconds kHashStepInterval{2};
 constexpr std::chrono::milliseconds kHashStepIntervalUnderLoad{20};
 
 chat::StateError diverged_state_error() {
-  return {.what = "its data are not those that most nodes have; it takes theirs", .is_diverged = true};
+  return {.what = "this node's state differs from the majority's and will be replaced by a snapshot",
+          .is_diverged = true};
 }
 
 // A probe is an answered read barrier without any reads, either because it never had any or because they have
@@ -59,7 +60,8 @@ Applier::Applier(std::unique_ptr<chat::StateMachine> state, const std::string& r
 }
 
 bool Applier::apply_one(ApplyItem& item) {
-  base::ensure(item.entry.index == received_.next(), "committed entries come in order and without a gap");
+  base::ensure(item.entry.index == received_.next(),
+               "committed entries must arrive in order and without gaps");
   received_ = item.entry.index;
   // A state that could not be opened at startup may already contain this entry.
   if (item.entry.index <= state_->applied()) {
@@ -171,7 +173,7 @@ void Applier::fail_state(const chat::StateError& error, bool needs_snapshot) {
                  .is_diverged = error.is_diverged});
   // This node cannot answer linearizable reads without its state (rule 16).
   fail_waiting_reads(base::NodeProblem::state_failed,
-                     "This node cannot apply what is committed: " + error.what);
+                     "This node cannot apply committed entries: " + error.what);
 }
 
 void Applier::report_health(ApplyHealth health) {
@@ -208,7 +210,7 @@ void Applier::enqueue_reads(ReadyReads reads, SteadyTime now) {
   now_ = now;
   if (!state_ || is_replaying_) {
     for (PendingRead& read : reads.reads) {
-      fail(read, base::NodeProblem::state_failed, "This node cannot apply what is committed.");
+      fail(read, base::NodeProblem::state_failed, "This node cannot apply committed entries.");
     }
     return;
   }
@@ -219,7 +221,7 @@ void Applier::enqueue_reads(ReadyReads reads, SteadyTime now) {
 void Applier::serve_stale_read(PendingRead read, SteadyTime now) {
   now_ = now;
   if (read.deadline <= now) {
-    fail(read, base::Code::deadline_exceeded, "DEADLINE_EXCEEDED", "The read was not answered in time.");
+    fail(read, base::Code::deadline_exceeded, "DEADLINE_EXCEEDED", "The read timed out.");
     return;
   }
   // If the commit fails, the read still runs. It then sees older data, and its response reports that age.
@@ -300,7 +302,7 @@ void Applier::run_pending_work(SteadyTime now) {
   for (ReadyReads& group : waiting_reads_) {
     for (PendingRead& read : group.reads) {
       if (is_expired(read)) {
-        fail(read, base::Code::deadline_exceeded, "DEADLINE_EXCEEDED", "The read was not answered in time.");
+        fail(read, base::Code::deadline_exceeded, "DEADLINE_EXCEEDED", "The read timed out.");
       }
     }
     std::erase_if(group.reads, is_expired);
@@ -332,10 +334,9 @@ chat::StateResult<std::unique_ptr<chat::StateMachine>> Applier::open_checked_sta
   const base::Position applied = (*opened)->applied();
   if (is_of_another_cluster(applied, (*opened)->cluster_id().value_or(base::ClusterId{}),
                             ports_.cluster_id())) {
-    return std::unexpected(chat::StateError{
-        .what =
-            file_.options().path +
-            " is the state of another cluster. Move it away: this node's own is made again from the log"});
+    return std::unexpected(chat::StateError{.what = file_.options().path +
+                                                    " belongs to another cluster; move it out of the data "
+                                                    "folder, and this node rebuilds its state from the log"});
   }
   // A state must never be ahead of its log (rule 3). Entries up to `received_` are known to be stored, so the
   // log needs checking only beyond that position.
@@ -343,11 +344,11 @@ chat::StateResult<std::unique_ptr<chat::StateMachine>> Applier::open_checked_sta
     const auto entries = ports_.read_log(applied);
     if (!entries || entries->empty()) {
       return std::unexpected(chat::StateError{
-          .what = entries
-                      ? fmt::format("{} has applied entry {}, and this node's log does not go as far. Is it "
-                                    "another node's, or is the log an old copy?",
-                                    file_.options().path, applied.value())
-                      : entries.error()});
+          .what = entries ? fmt::format(
+                                "{} has applied entry {}, which is beyond the end of this node's log; check "
+                                "whether the file belongs to another node or the log is an old copy",
+                                file_.options().path, applied.value())
+                          : entries.error()});
     }
   }
   return opened;
@@ -377,7 +378,7 @@ void Applier::try_reopen(SteadyTime now) {
   }
   continue_replay();
   if (is_replaying_) {
-    report_health({.reason = "the state was opened again, and is being brought up to date from the log"});
+    report_health({.reason = "the state was reopened and is catching up from the log"});
   }
 }
 
@@ -402,7 +403,8 @@ bool Applier::replay_batch() {
     return false;
   }
   if (entries->empty()) {
-    fail_state({.what = "the log no longer has the entries after the state: another node's state is needed"},
+    fail_state({.what = "the entries that the state needs were compacted from the log; a snapshot from "
+                        "another node is required"},
                true);
     return false;
   }
@@ -428,7 +430,7 @@ bool Applier::replay_batch() {
 void Applier::switch_state(const StateSwitch& change, SteadyTime now) {
   now_ = now;
   flush_results();
-  fail_copy("another state takes the place of this one");
+  fail_copy("the state is being replaced by a snapshot");
   state_.reset();
   progress_.synced.store(0, std::memory_order_release);
   is_replaying_ = false;
@@ -488,7 +490,7 @@ void Applier::copy_state(std::uint64_t id, const std::string& file, SteadyTime n
   fail_copy(kBusyWithSnapshot);
   copy_ = CopyInProgress{.id = id, .path = file_.path_of(file), .next_step = now};
   if (!state_ || is_replaying_) {
-    fail_copy("this node cannot apply what is committed");
+    fail_copy("this node cannot apply committed entries");
   } else if (auto space_error = ports_.check_free_space(state_->size_bytes())) {
     fail_copy(*std::move(space_error), state_->size_bytes());
   } else if (const auto begun = state_->begin_copy(copy_->path); !begun) {

@@ -13,14 +13,15 @@ chat::StateResult<chat::AppliedCommand> apply_entry(chat::StateMachine& state, c
     const auto stamped = parse_timestamped_entry(entry.data.view());
     if (!stamped) {
       return std::unexpected(
-          chat::StateError{.what = "an entry that is no command of ours", .is_newer_format = true});
+          chat::StateError{.what = "a log entry does not contain a known command", .is_newer_format = true});
     }
     return state.apply(entry.index, stamped->stamp, stamped->command);
   }
   chat::StateResult<void> done;
   if (entry.kind == raft::EntryKind::founding) {
     const auto bootstrap = raft::decode_founding(entry.data.view());
-    base::ensure(bootstrap.has_value(), "entry 1 decodes: it was checked before it was stored");
+    base::ensure(bootstrap.has_value(),
+                 "entry 1 must be decodable, because it was validated before it was stored");
     done = state.apply_bootstrap(entry.index, bootstrap->cluster_id, bootstrap->state_seed);
   } else {
     done = state.apply_no_op(entry.index);

@@ -37,7 +37,7 @@ void ReaderPool::submit(PendingRead read) {
     return;
   }
   fail(read, base::Code::resource_exhausted, "OVERLOADED",
-       "This node is busy: too many reads wait for their turn.");
+       "This node is busy: too many reads are queued. Try again.");
 }
 
 void ReaderPool::stop() {
@@ -64,8 +64,8 @@ chat::StateResult<std::unique_ptr<chat::Reader>> ReaderPool::open_reader() const
   const base::Position applied = (*opened)->applied();
   if (!is_in_log_(applied)) {
     return std::unexpected(chat::StateError{
-        .what =
-            fmt::format("it has applied entry {}, and this node's log does not go as far", applied.value())});
+        .what = fmt::format("it has applied entry {}, which is beyond the end of this node's log",
+                            applied.value())});
   }
   return opened;
 }
@@ -97,7 +97,7 @@ std::size_t ReaderPool::serve_batch(chat::Reader& reader, std::vector<PendingRea
          reads[next].min_position <= reader.applied()) {
     PendingRead& read = reads[next++];
     if (read.deadline <= now) {
-      fail(read, base::Code::deadline_exceeded, "DEADLINE_EXCEEDED", "The read was not answered in time.");
+      fail(read, base::Code::deadline_exceeded, "DEADLINE_EXCEEDED", "The read timed out.");
     } else {
       const AsOf as_of{.position = reader.applied(),
                        .age_ms = freshness_.age_ms(asked_at),
@@ -142,9 +142,8 @@ void ReaderPool::run() {
         next = served;
       } else if (is_freshly_opened) {
         fail(reads[next++], base::NodeProblem::state_unreadable,
-             is_foreign(*reader)
-                 ? "This node's state file is that of another cluster."
-                 : "This node's state is being made again, and is not as far as this read needs.");
+             is_foreign(*reader) ? "This node's state file belongs to another cluster."
+                                 : "This node is rebuilding its state and cannot serve this read yet.");
       } else {
         // The connection sees outdated data because the file was replaced after it was opened, so reopen it.
         reader.reset();

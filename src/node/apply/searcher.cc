@@ -31,8 +31,9 @@ Searcher::Searcher(const LiveStateFile& file, const ApplyProgress& progress, Por
 void Searcher::submit(PendingSearch search) {
   if (!queue_.try_push(std::move(search))) {
     // NOLINTNEXTLINE(bugprone-use-after-move): a full queue leaves it untouched
-    search.done(std::unexpected(base::refused(base::Code::resource_exhausted, "OVERLOADED",
-                                              "Too many searches wait at this node. Try again.")));
+    search.done(
+        std::unexpected(base::refused(base::Code::resource_exhausted, "OVERLOADED",
+                                      "This node is busy: too many searches are queued. Try again.")));
   }
 }
 
@@ -132,7 +133,7 @@ base::Result<void> Searcher::begin_read_snapshot() {
   if (!reader_->begin() || reader_->cluster_id() != ports_.cluster_id() ||
       reader_->applied().value() < committed) {
     reader_.reset();
-    return std::unexpected(chat::state_unreadable("it is being made again"));
+    return std::unexpected(chat::state_unreadable("it is being rebuilt"));
   }
   return {};
 }
@@ -155,8 +156,8 @@ base::Result<Searcher::Progress> Searcher::index_step(Scope scope) {
 base::Result<SearchResults> Searcher::run_search(const PendingSearch& search) {
   const auto began = std::chrono::steady_clock::now();
   if (began >= search.deadline) {
-    return std::unexpected(base::refused(base::Code::deadline_exceeded, "DEADLINE_EXCEEDED",
-                                         "The search was not answered in time."));
+    return std::unexpected(
+        base::refused(base::Code::deadline_exceeded, "DEADLINE_EXCEEDED", "The search timed out."));
   }
   auto progress = index_step();
   // Retries once, because a failed step deletes a damaged index file.

@@ -104,16 +104,17 @@ void StateComparison::evaluate(base::Position position, Comparison& comparison, 
     }
   }
   const bool is_alarm = verdict.is_disputed && now - comparison.started_at >= kDisputeAlarmDelay;
-  alarm_ = is_alarm ? fmt::format("as of entry {} the nodes have different data, and no majority agrees",
-                                  position.value())
-                    : "";
+  alarm_ = is_alarm
+               ? fmt::format("the nodes' states differ at entry {}, and no majority agrees", position.value())
+               : "";
   const bool is_conclusive = !differing.empty() && (verdict.correct_hash || is_alarm);
   differing_nodes_ = is_conclusive ? static_cast<std::uint32_t>(differing.size()) : 0;
   if (is_conclusive && differing != comparison.logged_nodes) {
     recheck_at_ = now + kRecheckAfterDifference;
-    spdlog::error("as of entry {} {} {} other data than {}", position.value(), format_node_ids(differing),
-                  differing.size() == 1 ? "has" : "have",
-                  verdict.correct_hash ? "most nodes, and takes theirs" : "the rest, and no majority agrees");
+    spdlog::error("state mismatch at entry {}: {} {} a different state from {}", position.value(),
+                  format_node_ids(differing), differing.size() == 1 ? "has" : "have",
+                  verdict.correct_hash ? "the majority, whose state will replace it"
+                                       : "the other nodes, and no majority agrees");
     comparison.logged_nodes = std::move(differing);
   }
 }

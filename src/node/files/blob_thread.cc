@@ -90,7 +90,7 @@ void BlobThread::post_call(const std::shared_ptr<Permits>& permits, auto done, a
   auto permit = Permit::try_acquire(permits);
   if (!permit) {
     auto error = base::refused(base::Code::resource_exhausted, "OVERLOADED",
-                               "This node has too many files on their way. Try again.");
+                               "This node is busy: too many file transfers are in progress. Try again.");
     error.retry_after_ms = 100;
     done(std::unexpected(std::move(error)));
     return;

@@ -35,7 +35,7 @@ std::expected<EntryId, ProposeRefusal> RaftLog::propose(base::Payload entry) {
     case raft::ProposeError::transferring:
       return std::unexpected(ProposeRefusal::handing_over);
   }
-  base::stop_process("a refusal of a kind that is not known");
+  base::stop_process("unknown kind of proposal refusal");
 }
 
 void RaftLog::request_read_barrier(std::uint64_t barrier_id) { core_.read(barrier_id); }

@@ -132,8 +132,9 @@ std::string Bootstrapper::rejection_message() const {
     return "";
   }
   const auto& [peer, reason] = *rejections_.begin();
-  return peer.is_none() ? "not taken in yet: " + reason
-                        : fmt::format("not taken in by node {}: {}", peer.value(), reason);
+  return peer.is_none()
+             ? "waiting to join; the cluster refused the connection: " + reason
+             : fmt::format("waiting to join; node {} refused the connection: {}", peer.value(), reason);
 }
 
 std::string Bootstrapper::problem() const {
@@ -146,7 +147,7 @@ std::string Bootstrapper::problem() const {
     return message;
   }
   if (!bootstrapped_peers_.empty()) {
-    return fmt::format("this node has no data yet, but node {} has: waiting to be taken in",
+    return fmt::format("this node has no data yet, but node {} does; waiting to be added to the cluster",
                        bootstrapped_peers_.begin()->value());
   }
   std::vector<std::uint32_t> missing;
@@ -154,13 +155,13 @@ std::string Bootstrapper::problem() const {
     missing.push_back(id.value());
   }
   if (!missing.empty()) {
-    return fmt::format("the cluster is not founded yet: waiting for {} {}",
+    return fmt::format("the cluster is not bootstrapped yet: waiting for {} {}",
                        missing.size() == 1 ? "node" : "nodes", fmt::join(missing, ", "));
   }
   if (cluster_list_.empty()) {
-    return "not a member of a cluster yet";
+    return "this node is not a member of a cluster yet";
   }
-  return "the cluster is not founded yet";
+  return "the cluster is not bootstrapped yet";
 }
 
 std::string format_cluster_list(const std::vector<ListedNode>& cluster_list) {

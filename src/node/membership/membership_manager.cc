@@ -74,14 +74,13 @@ bool has_member_with_id(const raft::Configuration& configuration, base::NodeId i
                              [id](const raft::Member& member) { return member.id == id; });
 }
 
-// Returns text such as "nodes 1, 2, 3 vote" or "node 4 learns".
-std::string describe_role(const std::vector<raft::Member>& members, std::string_view verb) {
+// Returns text such as "voters 1, 2, 3" or "learner 4".
+std::string describe_role(const std::vector<raft::Member>& members, std::string_view role) {
   std::vector<std::uint32_t> ids;
   for (const raft::Member& member : members) {
     ids.push_back(member.id.value());
   }
-  return ids.size() == 1 ? fmt::format("node {} {}s", ids.front(), verb)
-                         : fmt::format("nodes {} {}", fmt::join(ids, ", "), verb);
+  return fmt::format("{}{} {}", role, ids.size() == 1 ? "" : "s", fmt::join(ids, ", "));
 }
 
 }  // namespace
@@ -290,8 +289,8 @@ void MembershipManager::log_configuration_change() {
     return;
   }
   logged_configuration_ = members;
-  spdlog::info("members: {}{}", describe_role(members.voters, "vote"),
-               members.learners.empty() ? "" : "; " + describe_role(members.learners, "learn"));
+  spdlog::info("members: {}{}", describe_role(members.voters, "voter"),
+               members.learners.empty() ? "" : "; " + describe_role(members.learners, "learner"));
 }
 
 // On the leader, adds each node that asks to join as a learner, which then receives the log or a snapshot.
@@ -313,10 +312,11 @@ void MembershipManager::process_join_requests(SteadyTime now) {
     }
     const auto answer = policy_.take_in(log_.core(), joiner.hello.self);
     if (answer && *answer && execute(**answer)) {
-      spdlog::info("node {} has no data: it is taken in, and votes once it has caught up", id.value());
+      spdlog::info("adding node {} as a learner; it has no data, and becomes a voter after it catches up",
+                   id.value());
     } else if (!answer && answer.error().why == raft::PolicyError::too_many_members &&
                !std::exchange(joiner.has_logged_cluster_full, true)) {
-      spdlog::warn("node {} is not taken in: the cluster has as many nodes as it can have", id.value());
+      spdlog::warn("refused to add node {}: the cluster already has the maximum number of nodes", id.value());
     }
   }
 }

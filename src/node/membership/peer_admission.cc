@@ -64,33 +64,33 @@ std::expected<void, std::string> Admission::check_member(const Hello& hello) con
     const bool is_known = std::ranges::find(all, peer.id, &raft::Member::id) != all.end();
     return std::unexpected(
         is_known
-            ? fmt::format(
-                  "node {0} has no data, and a node {0} is a member already: once that one has "
-                  "been silent for some seconds, this one takes its place (from another address only after "
-                  "`parley cluster replace {0}`)",
-                  peer.id.value())
-            : fmt::format("node {} has no data yet: the leader is asked to take it in", peer.id.value()));
+            ? fmt::format("node {0} has no data, but the cluster already has a node {0}; the new node "
+                          "replaces the old one after that has been unreachable for a few seconds (if the "
+                          "address has changed, run `parley cluster replace {0}`)",
+                          peer.id.value())
+            : fmt::format("node {} asked to join; forwarding the request to the leader", peer.id.value()));
   }
-  return std::unexpected(fmt::format("node {} is no member of this cluster (any more)", peer.id.value()));
+  return std::unexpected(
+      fmt::format("node {} is not a member of this cluster; it may have been removed", peer.id.value()));
 }
 
 std::expected<void, std::string> Admission::check(const Hello& hello) const {
   if (hello.self.id == self_.id) {
     return std::unexpected(
-        fmt::format("two nodes have --id {}, or addresses in --cluster are swapped", self_.id.value()));
+        fmt::format("two nodes use --id {}, or two addresses in --cluster are swapped", self_.id.value()));
   }
   const std::scoped_lock lock(mutex_);
   const bool is_bootstrapped = !cluster_id_.is_none();
   if (is_bootstrapped && hello.has_cluster_id() && hello.cluster_id != cluster_id_) {
-    return std::unexpected(
-        fmt::format("node {} is of another cluster ({}) than node {} ({}): is one --data another node's?",
-                    hello.self.id.value(), base::to_string(hello.cluster_id), self_.id.value(),
-                    base::to_string(cluster_id_)));
+    return std::unexpected(fmt::format(
+        "node {} belongs to a different cluster ({}) than node {} ({}); check --data on both nodes",
+        hello.self.id.value(), base::to_string(hello.cluster_id), self_.id.value(),
+        base::to_string(cluster_id_)));
   }
   if (!process_guard_.is_accepted_process({hello.self, hello.process_run_id})) {
     return std::unexpected(
-        fmt::format("another process is node {}, with the same data, or was until a moment ago. If one is a "
-                    "copy, start it with another --id, an empty --data and --join",
+        fmt::format("another process is running as node {} with the same data, or stopped only a moment ago; "
+                    "if one of them is a copy, start it with a different --id, an empty --data and --join",
                     hello.self.id.value()));
   }
   if (is_bootstrapped) {
@@ -102,8 +102,9 @@ std::expected<void, std::string> Admission::check(const Hello& hello) const {
     return {};
   }
   if (hello.cluster_list.empty() && !cluster_list_.empty()) {
-    return std::unexpected(fmt::format("node {} has no cluster yet that node {} could join", self_.id.value(),
-                                       hello.self.id.value()));
+    return std::unexpected(
+        fmt::format("node {} does not belong to a cluster yet, so node {} cannot join through it",
+                    self_.id.value(), hello.self.id.value()));
   }
   if (hello.cluster_list != cluster_list_) {
     return std::unexpected(fmt::format("the --cluster lists differ: node {} has \"{}\", node {} has \"{}\"",

@@ -70,9 +70,9 @@ void RollbackDetector::check_own_log(const std::vector<raft::DurablePosition>& k
   }
   is_rolled_back_ = true;
   spdlog::error(
-      "node {}: its log ends at entry {}, and others know that it had more: its data is an older copy, or "
-      "its "
-      "disk has lost what it had confirmed. It begins anew as soon as the others can do without it",
+      "node {}: the log ends at entry {}, but other nodes recorded that it had stored more; the data folder "
+      "is an old copy, or the disk lost synced writes. This node will discard its data and rejoin as soon as "
+      "the other nodes can continue without it",
       core.config().self.id.value(), core.last_index().value());
 }
 

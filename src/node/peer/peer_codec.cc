@@ -64,9 +64,9 @@ constexpr std::size_t kMaxAddressBytes = 300;
 constexpr int kMaxListedNodes = 16;
 
 std::string take_address(std::string& in) {
-  require(in.size() <= kMaxAddressBytes, "an address that is longer than any");
+  require(in.size() <= kMaxAddressBytes, "address is too long");
   require(std::ranges::all_of(in, [](char byte) { return byte > ' ' && byte <= '~'; }),
-          "an address with characters that none has");
+          "address contains invalid characters");
   return std::move(in);
 }
 
@@ -79,7 +79,7 @@ void put(const std::vector<ListedNode>& nodes, WireListedNodes& out) {
   }
 }
 std::vector<ListedNode> get(WireListedNodes& in) {
-  require(in.size() <= kMaxListedNodes, "a list of more nodes than a cluster can have");
+  require(in.size() <= kMaxListedNodes, "node list is too long");
   std::vector<ListedNode> nodes;
   for (wire::ListedNode& item : in) {
     nodes.push_back({base::NodeId(item.id()), take_address(*item.mutable_peer_address())});
@@ -102,11 +102,12 @@ void put(const Hello& hello, wire::PeerHello& out) {
 Hello get(wire::PeerHello& in) {
   Hello hello;
   if (!in.cluster_id().empty()) {
-    require(in.cluster_id().size() == hello.cluster_id.bytes.size(), "a cluster id that is not 16 bytes");
+    require(in.cluster_id().size() == hello.cluster_id.bytes.size(), "cluster id is not 16 bytes long");
     std::copy(in.cluster_id().begin(), in.cluster_id().end(), hello.cluster_id.bytes.begin());
   }
   hello.self = get(in.self());
-  require(!hello.self.id.is_none() && !hello.self.incarnation.is_none(), "a hello without id or incarnation");
+  require(!hello.self.id.is_none() && !hello.self.incarnation.is_none(),
+          "Hello has no node id or incarnation");
   hello.peer_address = take_address(*in.mutable_peer_address());
   hello.cluster_list = get(*in.mutable_founders());
   hello.process_run_id = in.process();
@@ -127,7 +128,7 @@ void put(const raft::Entry& entry, wire::RaftEntry& out) {
 }
 raft::Entry get(wire::RaftEntry& in) {
   require(in.kind() >= 1 && in.kind() <= static_cast<std::uint32_t>(raft::EntryKind::command),
-          "an entry of a kind that this version does not know");
+          "unknown entry kind");
   return {.index = index_of(in.index()),
           .term = term_of(in.term()),
           .kind = static_cast<raft::EntryKind>(in.kind()),
@@ -198,17 +199,17 @@ raft::AppendRequest get(wire::AppendRequest& in) {
   raft::Index previous = request.prev_index;
   for (wire::RaftEntry& entry : *in.mutable_entries()) {
     request.entries.push_back(get(entry));
-    require(request.entries.back().index == previous.next(), "an append with a gap");
+    require(request.entries.back().index == previous.next(), "append request has a gap between its entries");
     previous = previous.next();
   }
   return request;
 }
 raft::CompactionPoint get(const wire::SnapshotOffer& in) {
   auto configuration = raft::decode_configuration(in.configuration());
-  require(configuration.has_value(), "a snapshot whose configuration does not decode");
+  require(configuration.has_value(), "snapshot offer has an invalid configuration");
   auto record = raft::decode_founding(in.founding());
-  require(record.has_value(), "a snapshot whose founding does not decode");
-  require(in.index() != 0 && in.term() != 0, "a snapshot of nothing");
+  require(record.has_value(), "snapshot offer has an invalid bootstrap record");
+  require(in.index() != 0 && in.term() != 0, "snapshot offer has no index or term");
   return {.index = index_of(in.index()),
           .term = term_of(in.term()),
           .configuration = std::move(*configuration),
@@ -256,7 +257,7 @@ raft::MessageBody get_body(wire::RaftMessage& in) {
     case wire::RaftMessage::BODY_NOT_SET:
       break;
   }
-  throw BadFrame{"a raft message of a kind that this version does not know"};
+  throw BadFrame{"unknown kind of Raft message"};
 }
 
 using WireDurablePositions = google::protobuf::RepeatedPtrField<wire::StoredPlace>;
@@ -345,8 +346,7 @@ void put(const chat::CommandResult& result, wire::PeerCommandResult& out) {
   out.set_server_time_unix_ms(result.server_time_unix_ms);
 }
 chat::CommandResult get(wire::PeerCommandResult& in) {
-  require(in.verdict() <= static_cast<std::uint32_t>(chat::kNewestVerdict),
-          "a verdict that this version does not know");
+  require(in.verdict() <= static_cast<std::uint32_t>(chat::kNewestVerdict), "unknown verdict");
   chat::CommandResult result{.verdict = static_cast<chat::Verdict>(in.verdict()),
                              .position = base::Position(in.position()),
                              .is_retry = in.is_retry(),
@@ -379,8 +379,7 @@ void put(const base::Error& error, wire::PeerError& out) {
   out.set_position(error.position.value());
 }
 base::Error get(wire::PeerError& in) {
-  require(in.code() <= static_cast<std::uint32_t>(base::Code::unauthenticated),
-          "an error of an unknown code");
+  require(in.code() <= static_cast<std::uint32_t>(base::Code::unauthenticated), "unknown error code");
   // An outcome that this release does not recognize is treated as `unknown`, which is always safe.
   const bool is_refused = in.outcome() == static_cast<std::uint32_t>(base::Outcome::refused);
   base::Error error{.code = static_cast<base::Code>(in.code()),
@@ -421,7 +420,7 @@ ForwardReply get(wire::ForwardReply& in) {
     case wire::ForwardReply::ANSWER_NOT_SET:
       break;
   }
-  throw BadFrame{"a forward reply without an answer"};
+  throw BadFrame{"reply to a forwarded write has no result"};
 }
 
 // ---- Forwarded calls, snapshots and state reports ----
@@ -445,7 +444,7 @@ ForwardCall get(wire::ForwardCall& in) {
                                .address = in.address(),
                                .user_agent = in.user_agent(),
                                .is_operator = in.is_operator()}};
-  require(is_within_limits(forward.call), "a call that is larger than any client's");
+  require(is_within_limits(forward.call), "forwarded call is too large");
   return forward;
 }
 
@@ -468,7 +467,7 @@ CallReply get(wire::CallReply& in) {
                          : CallFailure::lost;
       return reply;
     case wire::CallReply::kResponse:
-      require(in.response().size() <= kMaxResponseBytes, "an answer that is larger than any");
+      require(in.response().size() <= kMaxResponseBytes, "response to a forwarded call is too large");
       reply.answer = base::Payload(std::move(*in.mutable_response()));
       return reply;
     case wire::CallReply::kError:
@@ -477,7 +476,7 @@ CallReply get(wire::CallReply& in) {
     case wire::CallReply::ANSWER_NOT_SET:
       break;
   }
-  throw BadFrame{"a reply to a call without an answer"};
+  throw BadFrame{"reply to a forwarded call has no result"};
 }
 
 void put(const SnapshotRequest& request, wire::SnapshotRequest& out) {
@@ -496,7 +495,7 @@ void put(const SnapshotPiece& piece, wire::SnapshotPiece& out) {
 }
 SnapshotPiece get(wire::SnapshotPiece& in) {
   require(in.data().size() <= in.size_bytes() && in.offset_bytes() <= in.size_bytes() - in.data().size(),
-          "a piece that lies outside of its snapshot");
+          "snapshot piece lies outside the snapshot");
   return {.snapshot_id = in.snapshot_id(),
           .point = get(in.point()),
           .size_bytes = in.size_bytes(),
@@ -513,7 +512,7 @@ void put(const StateReport& report, wire::StateReport& out) {
   out.set_asks(report.wants_reply);
 }
 StateReport get(const wire::StateReport& in) {
-  require(in.position() != 0, "a state as of no entry");
+  require(in.position() != 0, "state report has no position");
   return {.state = {.position = base::Position(in.position()),
                     .incremental = {.version = in.hash_version(), .value = in.kept()},
                     .recomputed = {.version = in.hash_version(), .value = in.counted()}},
@@ -555,13 +554,13 @@ void put(const blobs::Message& message, wire::BlobMessage& out) {
 
 base::BlobHash blob_hash_of(const std::string& in) {
   base::BlobHash hash;
-  require(in.size() == hash.bytes.size(), "a hash of a wrong size");
+  require(in.size() == hash.bytes.size(), "blob hash has the wrong size");
   std::ranges::copy(in, hash.bytes.begin());
   return hash;
 }
 
 blobs::ScrubReport get(const wire::BlobReport& in) {
-  require(std::cmp_less_equal(in.not_found_size(), blobs::kMaxNotFound), "a report with too many hashes");
+  require(std::cmp_less_equal(in.not_found_size(), blobs::kMaxNotFound), "scrub report has too many hashes");
   blobs::ScrubReport report{in.is_finished(), in.blobs(), in.mended(), in.lacking(), in.is_catching_up()};
   for (const std::string& hash : in.not_found()) {
     report.not_found.push_back(blob_hash_of(hash));
@@ -571,14 +570,14 @@ blobs::ScrubReport get(const wire::BlobReport& in) {
 
 blobs::Message get(wire::BlobMessage& in) {
   const blobs::CorrelationId ask(in.ask());
-  require(in.keep().data().size() + in.given().size() <= base::kChunkBytes, "a blob that is larger than any");
+  require(in.keep().data().size() + in.given().size() <= base::kChunkBytes, "blob is too large");
   switch (in.what_case()) {
     case wire::BlobMessage::kKeep:
       return {ask, blobs::PutRequest{{blob_hash_of(in.keep().hash()),
                                       base::Payload(std::move(*in.mutable_keep()->mutable_data()))}}};
     case wire::BlobMessage::kKept:
       require(in.kept() >= 1 && in.kept() <= std::to_underlying(blobs::PutResult::failed),
-              "an unknown fate of a blob");
+              "unknown result of storing a blob");
       return {ask, static_cast<blobs::PutResult>(in.kept())};
     case wire::BlobMessage::kWant:
       return {ask, blobs::FetchRequest{blob_hash_of(in.want())}};
@@ -592,7 +591,7 @@ blobs::Message get(wire::BlobMessage& in) {
     case wire::BlobMessage::WHAT_NOT_SET:
       break;
   }
-  throw BadFrame{"a message about blobs that this version does not know"};
+  throw BadFrame{"unknown kind of blob message"};
 }
 
 void put(const PeerMessage& message, wire::PeerMessage& out) {
@@ -641,7 +640,7 @@ PeerMessage get(wire::PeerMessage& in) {
       return get(*in.mutable_raft());
     case wire::PeerMessage::kFoundingOffer: {
       auto record = raft::decode_founding(in.founding_offer().founding());
-      require(record.has_value(), "a founding offer that does not decode");
+      require(record.has_value(), "bootstrap offer has an invalid record");
       return BootstrapOffer{std::move(*record)};
     }
     case wire::PeerMessage::kForwardWrite: {
@@ -667,7 +666,7 @@ PeerMessage get(wire::PeerMessage& in) {
     case wire::PeerMessage::kRemoval: {
       const wire::Removal& w = in.removal();
       require(w.word() >= 1 && w.word() <= static_cast<std::uint32_t>(RemovalMessage::Kind::wipe_and_rejoin),
-              "a removal with a word that this version does not know");
+              "unknown kind of removal message");
       return RemovalMessage{static_cast<RemovalMessage::Kind>(w.word()), index_of(w.last()),
                             term_of(w.term())};
     }
@@ -684,7 +683,7 @@ PeerMessage get(wire::PeerMessage& in) {
     case wire::PeerMessage::KIND_NOT_SET:
       break;
   }
-  throw BadFrame{"a message of a kind that this version does not know"};
+  throw BadFrame{"unknown kind of peer message"};
 }
 
 std::size_t payload_bytes(const chat::CommandResult& result) {
@@ -766,17 +765,17 @@ std::string encode_frame(std::span<const PeerMessage> messages) {
     put(message, *frame.add_messages());
   }
   std::string bytes;
-  base::ensure(frame.SerializeToString(&bytes), "a frame of our own messages can be encoded");
+  base::ensure(frame.SerializeToString(&bytes), "an outgoing frame must be serializable");
   return bytes;
 }
 
 std::expected<std::vector<PeerMessage>, std::string> decode_frame(std::string_view bytes) {
   if (bytes.size() > kMaxFrame_bytes) {
-    return std::unexpected("a frame of more than kMaxFrame_bytes");
+    return std::unexpected("frame is too large");
   }
   wire::PeerFrame frame;
   if (!frame.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
-    return std::unexpected("a frame that does not parse");
+    return std::unexpected("frame cannot be parsed");
   }
   std::vector<PeerMessage> messages;
   messages.reserve(static_cast<std::size_t>(frame.messages_size()));

@@ -13,7 +13,7 @@ namespace {
 
 std::unexpected<base::Error> backup_error(const std::string& reason) {
   return std::unexpected(
-      base::refused(base::Code::unavailable, "NO_BACKUP", "No backup was made: " + reason + "."));
+      base::refused(base::Code::unavailable, "NO_BACKUP", "The backup failed: " + reason + "."));
 }
 
 constexpr const char* kNodeStoppingReason = "the node is stopping";
@@ -47,7 +47,7 @@ std::optional<T> BackupMaker::wait_for(std::optional<T>& slot, const std::stop_t
 void BackupMaker::start(std::shared_ptr<BackupSink> sink) {
   std::unique_lock lock(mutex_);
   if (is_stopped_ || std::exchange(is_busy_, true)) {
-    const auto refusal = backup_error(is_stopped_ ? kNodeStoppingReason : "another one is under way");
+    const auto refusal = backup_error(is_stopped_ ? kNodeStoppingReason : "another backup is in progress");
     lock.unlock();
     sink->on_end(refusal);
     return;
@@ -118,14 +118,15 @@ base::Result<void> BackupMaker::make_backup(BackupSink& sink, const std::stop_to
     if (stop.stop_requested()) {
       return backup_error(kNodeStoppingReason);
     }
-    return sink.on_piece(std::move(bytes), contents.position, is_stale) ? base::Result<void>()
-                                                                        : backup_error("nobody takes it");
+    return sink.on_piece(std::move(bytes), contents.position, is_stale)
+               ? base::Result<void>()
+               : backup_error("the client stopped receiving it");
   };
   backup::Packer packer(contents);
   auto done = counted ? pack_state(packer, contents.state_bytes, emit) : backup_error(counted.error().what);
   done = done ? pack_blobs(packer, emit, stop) : done;
   if (done) {
-    spdlog::info("a backup is given out: {}", backup::describe(contents));
+    spdlog::info("sent a backup: {}", backup::describe(contents));
   }
   return done;
 }
@@ -141,7 +142,7 @@ base::Result<void> BackupMaker::pack_state(backup::Packer& packer, std::uint64_t
   for (std::uint64_t offset_bytes = 0; done && offset_bytes < size_bytes;) {
     const auto state = (*file)->read_at(offset_bytes, std::min(kPieceBytes, size_bytes - offset_bytes));
     if (!state || state->empty()) {
-      return backup_error(state ? "the copy of the state is cut short" : state.error().describe());
+      return backup_error(state ? "the copy of the state is truncated" : state.error().describe());
     }
     offset_bytes += state->size();
     done = emit(packer.pack(*state));

@@ -32,7 +32,7 @@ chat::StateResult<void> rebase_state(const chat::StateOptions& options, raft::Co
   state->reset();
   const auto reopened = chat::StateMachine::open(options);
   if (!reopened || (*reopened)->checkpointed() != point.index) {
-    return std::unexpected(reopened ? chat::StateError{.what = "the new state is not on the disk"}
+    return std::unexpected(reopened ? chat::StateError{.what = "the new state was not fully written to disk"}
                                     : reopened.error());
   }
   return {};

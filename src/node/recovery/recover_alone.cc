@@ -42,16 +42,16 @@ RecoveryResult copy_state_and_apply_log(DataFolder& folder, const chat::StateOpt
     }
   }
   if (!begun) {
-    return std::unexpected("the state cannot be copied: " + begun.error().what);
+    return std::unexpected("cannot copy the state: " + begun.error().what);
   }
   auto copy = chat::StateMachine::open(to);
   if (!copy) {
-    return std::unexpected("the copy of the state does not open: " + copy.error().what);
+    return std::unexpected("cannot open the copy of the state: " + copy.error().what);
   }
   while ((*copy)->applied() < folder.recovered.log.last) {
     const auto entries = folder.log.read((*copy)->applied().next(), kRecoveryRead_bytes);
     if (!entries || entries->empty()) {
-      return std::unexpected("the log cannot be read" + (entries ? "" : ": " + entries.error().describe()));
+      return std::unexpected("cannot read the log" + (entries ? "" : ": " + entries.error().describe()));
     }
     for (const raft::Entry& entry : *entries) {
       if (const auto result = apply_entry(**copy, entry); !result) {
@@ -70,12 +70,12 @@ RecoveryResult copy_state_and_apply_log(DataFolder& folder, const chat::StateOpt
 std::expected<void, std::string> recover_alone(wal::FileSystem& files, const RecoverAloneOptions& options,
                                                const std::function<void(const RecoverySummary&)>& report) {
   if (sodium_init() < 0) {
-    return std::unexpected("libsodium cannot be used: no random numbers");
+    return std::unexpected("cannot initialize libsodium to generate random numbers");
   }
   const auto names = files.list(options.data_folder);
   if (!names || std::ranges::find(*names, "log") == names->end()) {
     // Opening the folder would create an empty log.
-    return std::unexpected(options.data_folder + " holds no node's data");
+    return std::unexpected(options.data_folder + " contains no node data");
   }
   auto folder =
       open_data_folder(files, options.data_folder, {.seed = randombytes_random()},
@@ -84,15 +84,15 @@ std::expected<void, std::string> recover_alone(wal::FileSystem& files, const Rec
     return std::unexpected(folder.error());
   }
   if (!folder->bootstrap) {
-    return std::unexpected(options.data_folder + " holds no data of a cluster");
+    return std::unexpected(options.data_folder + " contains no cluster data");
   }
   const raft::Member self{options.id, folder->recovered.incarnation};
   const RecoverySummary summary = summarize_recovery(*folder);
   if (raft::all_members(summary.members) == std::vector{self}) {
-    return std::unexpected("this node is a cluster of its own already; start it without --recover-alone");
+    return std::unexpected("this node is already a single-node cluster; start it without --recover-alone");
   }
   if (!folder->state) {
-    return std::unexpected(folder->state_error + "; another node's folder may be whole");
+    return std::unexpected(folder->state_error + "; try the data folder of another node");
   }
   report(summary);
   if (auto copied = copy_state_and_apply_log(*folder, next_state_options(*folder, options.data_folder));

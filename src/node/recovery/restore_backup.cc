@@ -42,7 +42,7 @@ RestoreResult unpack_state(wal::FileSystem& files, const std::string& backup_fil
   if (inspected->cluster_id.is_none() || inspected->cluster_id != contents->cluster_id ||
       inspected->applied != contents->position ||
       (has_same_hash_version && inspected->hash.value != contents->hash)) {
-    return std::unexpected(backup_file + " does not hold the state that it says");
+    return std::unexpected(backup_file + " contains a state that does not match its header");
   }
   return contents;
 }
@@ -81,7 +81,7 @@ wal::DiskResult<void> move_restored_files(wal::FileSystem& files, const std::str
 RestoreResult restore_backup(wal::FileSystem& files, const std::string& backup_file,
                              const std::string& data_folder, base::NodeId id) {
   if (sodium_init() < 0) {
-    return std::unexpected("libsodium cannot be used: no random numbers");
+    return std::unexpected("cannot initialize libsodium to generate random numbers");
   }
   const auto listed = files.list(data_folder);
   if (!listed) {
@@ -91,7 +91,7 @@ RestoreResult restore_backup(wal::FileSystem& files, const std::string& backup_f
   const auto has = [&names](const char* name) { return std::ranges::find(names, name) != names.end(); };
   if (has("log") || (!has(kRestoringFolder) && std::ranges::any_of(names, is_state_or_companion_file))) {
     return std::unexpected(data_folder +
-                           " holds a node's data, which was not changed; name an empty --data, or run "
+                           " already contains node data and was not changed; use an empty --data, or run "
                            "parleyd with --set-aside first");
   }
   const std::string staging_folder = data_folder + "/" + kRestoringFolder;

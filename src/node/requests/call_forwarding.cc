@@ -48,7 +48,7 @@ bool CallRouter::try_dispatch(PendingCallPtr& call, SteadyTime now) {
   const CallToLeader& details = call->details;
   if (details.deadline <= now) {
     fail(*call, base::Code::deadline_exceeded, "DEADLINE_EXCEEDED",
-         "This node's state cannot be used, and no leader answered in time.");
+         "This node's state is unavailable, and no leader responded in time.");
     return true;
   }
   if (!leader_) {
@@ -56,7 +56,7 @@ bool CallRouter::try_dispatch(PendingCallPtr& call, SteadyTime now) {
       return false;
     }
     fail(*call, base::NodeProblem::no_leader,
-         "This node's state cannot be used, and there is no leader to ask.");
+         "This node's state is unavailable, and there is no leader to forward the call to.");
     return true;
   }
   if (is_leader_) {
@@ -65,13 +65,13 @@ bool CallRouter::try_dispatch(PendingCallPtr& call, SteadyTime now) {
     // over, and the call waits for the next leader.
     if (may_serve_) {
       fail(*call, base::NodeProblem::state_failed,
-           "This node leads, and its state could not be read. Try again.");
+           "This node is the leader, but could not read its state. Try again.");
     }
     return may_serve_;
   }
   if (!details.is_idempotent && details.may_have_happened) {
     fail(*call, base::NodeProblem::state_failed,
-         "This node's state cannot be used, and the call cannot be made twice.");
+         "This node's state is unavailable, and the call cannot be retried safely.");
     return true;
   }
   const std::uint64_t forward_id = next_forward_id_;
@@ -131,7 +131,8 @@ void CallRouter::retry_or_fail(PendingCallPtr call) {
   if (call->details.is_idempotent) {
     waiting_.push_back(std::move(call));
   } else {
-    fail(*call, base::Code::unavailable, "LEADER_LOST", "The leader was asked, and its answer did not come.");
+    fail(*call, base::Code::unavailable, "LEADER_LOST",
+         "The call was forwarded to the leader, but no response arrived.");
   }
 }
 
@@ -181,7 +182,7 @@ void CallRouter::expire(SteadyTime now) {
     const bool is_expired = call.details.deadline <= now;
     if (is_expired) {
       call.details.may_have_happened = true;
-      fail(call, base::Code::deadline_exceeded, "DEADLINE_EXCEEDED", "The leader did not answer in time.");
+      fail(call, base::Code::deadline_exceeded, "DEADLINE_EXCEEDED", "The leader did not respond in time.");
     }
     return is_expired;
   });
@@ -226,8 +227,9 @@ void CallRouter::on_forward(const raft::Member& origin, ForwardCall forward) {
     if (serve_(origin, forward)) {
       return;
     }
-    base::Error error = base::refused(base::Code::resource_exhausted, "OVERLOADED",
-                                      "The leader has too many calls of other nodes under way. Try again.");
+    base::Error error =
+        base::refused(base::Code::resource_exhausted, "OVERLOADED",
+                      "The leader is busy: too many forwarded calls are in progress. Try again.");
     error.retry_after_ms = kCallOverloadRetry_ms;
     reply.answer = std::move(error);
   }

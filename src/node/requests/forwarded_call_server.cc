@@ -13,7 +13,7 @@ CallReply make_reply(std::uint64_t forward_id, base::Result<std::string> result)
   if (result) {
     if (result->size() > kMaxResponseBytes) {
       reply.answer = base::outcome_unknown(base::Code::internal, "ANSWER_TOO_LARGE",
-                                           "The leader's answer is larger than any may be.");
+                                           "The leader's response exceeds the size limit.");
     } else {
       reply.answer = base::Payload(*std::move(result));
     }

@@ -98,7 +98,7 @@ void ReadRouter::drop_expired(SteadyTime now) {
     if (is_leaderless) {
       fail(read, base::NodeProblem::no_leader, "No leader: a majority of the nodes cannot be reached.");
     } else if (read.deadline <= now) {
-      fail(read, base::Code::deadline_exceeded, "DEADLINE_EXCEEDED", "The read was not answered in time.");
+      fail(read, base::Code::deadline_exceeded, "DEADLINE_EXCEEDED", "The read timed out.");
     } else {
       return false;
     }

@@ -16,7 +16,7 @@ constexpr std::uint32_t kDiskFullRetry_ms = 2'000;
 
 base::Error write_overload_error() {
   base::Error error = base::refused(base::Code::resource_exhausted, "OVERLOADED",
-                                    "The cluster is busy: too many writes wait for their turn. Try again.");
+                                    "The cluster is busy: too many writes are queued. Try again.");
   error.retry_after_ms = kWriteOverloadRetry_ms;
   return error;
 }

@@ -97,7 +97,7 @@ void SnapshotReceiver::on_piece(const raft::Member& from, SnapshotPiece piece, S
 // copy its whole state.
 void SnapshotReceiver::abort_for_lack_of_space(std::uint64_t size_bytes, const std::string& reason,
                                                SteadyTime now) {
-  spdlog::warn("the state of another node is not taken: {}", reason);
+  spdlog::warn("cannot receive a snapshot: {}", reason);
   needed_bytes_ = size_bytes;
   transfer_ = std::monostate();
   retry_at_ = now + kSnapshotReceiveRetryDelay;

@@ -51,7 +51,7 @@ std::expected<void, std::string> set_state_aside(wal::FileSystem& files, const s
     if (auto done = files.rename(path + "/" + name, path + "/" + new_name); !done) {
       return std::unexpected(done.error().describe());
     }
-    spdlog::warn("{}/{} {}; kept as {}", path, name, request.reason, new_name);
+    spdlog::warn("{}/{} {}; renamed it to {}", path, name, request.reason, new_name);
   }
   if (auto done = files.sync_folder(path); !done) {
     return std::unexpected(done.error().describe());
@@ -83,7 +83,7 @@ std::expected<std::optional<raft::BootstrapRecord>, std::string> read_bootstrap_
   }
   if (!recovered.compaction.index.is_none()) {
     if (recovered.compaction.founding.cluster_id.is_none()) {
-      return std::unexpected("the log does not say of which cluster it is");
+      return std::unexpected("the log has no cluster id");
     }
     return recovered.compaction.founding;
   }
@@ -96,7 +96,7 @@ std::expected<std::optional<raft::BootstrapRecord>, std::string> read_bootstrap_
   }
   auto bootstrap = raft::decode_founding(entries->front().data.view());
   if (!bootstrap) {
-    return std::unexpected("entry 1 of the log does not decode: " + bootstrap.error());
+    return std::unexpected("cannot decode entry 1 of the log: " + bootstrap.error());
   }
   return std::move(*bootstrap);
 }
@@ -141,7 +141,7 @@ std::expected<void, std::string> set_states_of_lost_log_aside(wal::FileSystem& f
     }
     if (auto done = set_state_aside(
             files, path,
-            {.state_file = name, .suffix = "of-lost-log", .reason = "belongs to a log that is gone"});
+            {.state_file = name, .suffix = "of-lost-log", .reason = "belongs to a log that was lost"});
         !done) {
       return done;
     }
@@ -165,7 +165,7 @@ chat::StateResult<std::unique_ptr<chat::StateMachine>> open_state_of_this_log(wa
   // Otherwise it is the only copy of the data, and stays in place.
   const bool can_be_rebuilt = folder.recovered.log.compaction.index.is_none() || has_other_members(folder);
   if (!opened && (opened.error().is_diverged || (opened.error().is_damaged && can_be_rebuilt))) {
-    spdlog::warn("{}/{}: {}; kept as {}", path, state_file, opened.error().what, kQuarantinedFile);
+    spdlog::warn("{}/{}: {}; renaming it to {}", path, state_file, opened.error().what, kQuarantinedFile);
     if (auto done = quarantine_state_file(files, path, state_file); !done) {
       return std::unexpected(chat::StateError{.what = done.error().describe()});
     }
@@ -180,10 +180,10 @@ chat::StateResult<std::unique_ptr<chat::StateMachine>> open_state_of_this_log(wa
   if (auto done = set_state_aside(files, path,
                                   {.state_file = state_file,
                                    .suffix = "of-another-cluster",
-                                   .reason = "is the state of another cluster than the log"});
+                                   .reason = "belongs to a different cluster than the log"});
       !done) {
-    return std::unexpected(chat::StateError{
-        .what = "it is that of another cluster, and cannot be moved out of the way: " + done.error()});
+    return std::unexpected(
+        chat::StateError{.what = "it belongs to another cluster and cannot be moved aside: " + done.error()});
   }
   return chat::StateMachine::open(folder.state_options);
 }
@@ -194,13 +194,13 @@ void open_state(DataFolder& folder, wal::FileSystem& files, const std::string& p
                 const std::string& state_file) {
   auto opened = open_state_of_this_log(files, path, state_file, folder);
   if (!opened) {
-    folder.state_error = "the state cannot be opened: " + opened.error().what;
+    folder.state_error = "cannot open the state: " + opened.error().what;
     return;
   }
   const base::Position applied = (*opened)->applied();
   if (applied < folder.recovered.log.compaction.index) {
     folder.state_error =
-        fmt::format("the state is older than the log: it ends at entry {}, the log begins after {}",
+        fmt::format("the state is older than the log: it ends at entry {}, but the log begins after entry {}",
                     applied.value(), folder.recovered.log.compaction.index.value());
     return;
   }
@@ -268,13 +268,13 @@ std::optional<std::string> check_marker_files(const std::string& path,
   const auto has = [&names](const char* name) { return std::ranges::find(names, name) != names.end(); };
   if (has(kRemovedMarkerFile)) {
     return fmt::format(
-        "this node was removed from its cluster, and {} is what it had there. To join anew, start it with "
-        "--join and another --data, or add --reset once, which empties that folder",
+        "this node was removed from its cluster, and {} still contains its old data. To join again, start it "
+        "with --join and either use a different --data or add --reset once to empty that folder",
         path);
   }
   if (has(kRestoringFolder) && !has("log")) {
-    return fmt::format(
-        "a restore into {} has not come to its end; run --restore again, or give it up by --reset", path);
+    return fmt::format("a restore into {} did not finish; run --restore again, or abandon it with --reset",
+                       path);
   }
   return std::nullopt;
 }
@@ -304,8 +304,8 @@ std::expected<DataFolder, std::string> open_data_folder(wal::FileSystem& files, 
   if (pending_wipe == PendingWipe::perform && names &&
       std::ranges::find(*names, kWipeMarkerFile) != names->end()) {
     has_join_marker = true;
-    spdlog::warn("{} has lost entries of its log that the other nodes have: it is emptied, and made anew",
-                 path);
+    spdlog::warn(
+        "{} has lost log entries that the other nodes have; emptying it so that this node can rejoin", path);
     if (auto emptied = wipe_data_folder(files, path); !emptied) {
       return std::unexpected(describe_folder_error(path, emptied.error()));
     }
@@ -348,8 +348,8 @@ std::expected<DataFolder, std::string> open_data_folder(wal::FileSystem& files, 
   open_state(folder, files, path, state_file);
   if (folder.state && folder.state->applied() > folder.recovered.log.last) {
     return std::unexpected(fmt::format(
-        "{} has applied entry {}, but the log ends at {}: they do not belong together. Is one of them an old "
-        "copy?",
+        "{} has applied entry {}, but the log ends at entry {}; they do not belong together, so check "
+        "whether one of them is an old copy",
         folder.state_options.path, folder.state->applied().value(), folder.recovered.log.last.value()));
   }
   folder.applied_at_start = folder.state ? folder.state->applied() : folder.recovered.log.compaction.index;

@@ -45,10 +45,10 @@ std::optional<std::string> check_folder_owner(const std::string& path, const Fol
       identity.cluster_list, [&](const ListedNode& node) { return node.id != identity.id; });
   if (members.size() == 1 && owner.was_bootstrapped_alone && lists_other_nodes) {
     return fmt::format(
-        "{} belongs to a cluster of one, node {}, which --cluster does not make a larger one. To go on with "
-        "its accounts and messages, leave --cluster out, and start the other nodes with --join and an empty "
-        "--data. To begin anew with them, take another --data, or add --reset once, which sets that data "
-        "aside",
+        "{} belongs to a single-node cluster (node {}), and --cluster cannot add nodes to an existing "
+        "cluster. To keep its accounts and messages, omit --cluster and start the other nodes with --join "
+        "and an empty --data. To start a new cluster instead, use a different --data, or add --reset once to "
+        "set the existing data aside",
         path, members.front().id.value());
   }
   // An incarnation is chosen at random when a log is created, so it identifies the member that owns this log.
@@ -58,9 +58,8 @@ std::optional<std::string> check_folder_owner(const std::string& path, const Fol
   if (log_owner == members.end() || is_own) {
     return std::nullopt;
   }
-  return fmt::format(
-      "{} is the folder of node {}, and this is started as node {}: is --id or --data another node's?", path,
-      log_owner->id.value(), identity.id.value());
+  return fmt::format("{} belongs to node {}, but this process was started as node {}; check --id and --data",
+                     path, log_owner->id.value(), identity.id.value());
 }
 
 std::optional<std::string> check_listed_non_members(const FolderOwner& owner,
@@ -70,7 +69,7 @@ std::optional<std::string> check_listed_non_members(const FolderOwner& owner,
   if (members.empty() || ids.empty()) {
     return std::nullopt;
   }
-  return fmt::format("--cluster names {} {}, which {} not of this cluster: a new one is started with --join",
+  return fmt::format("--cluster lists {} {}, which {} not in this cluster; start new nodes with --join",
                      ids.size() == 1 ? "node" : "nodes", fmt::join(ids, ", "),
                      ids.size() == 1 ? "is" : "are");
 }
@@ -86,53 +85,54 @@ std::optional<std::string> check_loopback_peer_address(const FolderOwner& owner,
     return std::nullopt;
   }
   return fmt::format(
-      "this node is one of {}, and listens for the others at {}, where only this machine connects; start it "
-      "with "
-      "their --cluster list, or with --peer",
+      "this node is one of {} members, but listens for peers on {}, which other machines cannot reach; start "
+      "it with the cluster's --cluster list or with --peer",
       members, identity.cluster_list.front().peer_address);
 }
 
 std::string describe_folder_error(const std::string& path, const wal::DiskError& error) {
   switch (error.errno_value) {
     case EWOULDBLOCK:
-      return (error.path.ends_with("/lock") ? "a process on another machine works on this folder: "
-                                            : "another process works on this folder: ") +
+      return (error.path.ends_with("/lock") ? "a process on another machine is using this data folder: "
+                                            : "another process is using this data folder: ") +
              path;
     case ENOLCK:
       return fmt::format(
-          "cannot lock the data folder {}: its file system has no locks; take another one, or "
-          "have it mounted with locks",
+          "cannot lock the data folder {}: its file system does not support locks; use a different folder, "
+          "or mount the file system with locking enabled",
           path);
     case ENOENT: {
       // Creating the data folder reported that it exists, but creating `log` inside it failed. So the data
       // folder is a dangling symbolic link.
       if (error.path == path + "/log") {
-        return fmt::format("cannot use the data folder {}: it is a link to a folder that does not exist",
-                           path);
+        return fmt::format(
+            "cannot use the data folder {}: it is a symbolic link to a folder that does not exist", path);
       }
       if (error.path != path) {
         return error.describe();
       }
       const auto parent = std::filesystem::path(path + "/").parent_path().parent_path();
-      return fmt::format("cannot make the data folder {}: {} does not exist", path, parent.string());
+      return fmt::format("cannot create the data folder {}: {} does not exist", path, parent.string());
     }
     case ENOTDIR:
-      return fmt::format("cannot use the data folder {}: it is no folder, or below a file", path);
+      return fmt::format("cannot use the data folder {}: it or one of its parents is not a folder", path);
     case EACCES:
     case EPERM: {
       const std::string reason = std::generic_category().message(error.errno_value);
       // The message shows the absolute path, because a system service starts in the root folder, where it may
       // not write.
       const std::string absolute_path = std::filesystem::absolute(path).lexically_normal().string();
-      return error.path == path ? fmt::format("cannot make the data folder {}: {}; --data names another",
-                                              absolute_path, reason)
-                                : fmt::format("cannot use the data folder {}: {} ({}); is it another user's?",
-                                              path, reason, error.path);
+      return error.path == path
+                 ? fmt::format("cannot create the data folder {}: {}; choose a different folder with --data",
+                               absolute_path, reason)
+                 : fmt::format(
+                       "cannot use the data folder {}: {} ({}); check whether it belongs to another user",
+                       path, reason, error.path);
     }
     case EROFS:
       return fmt::format("cannot write to the data folder {}: its file system is read-only", path);
     default:
-      return error.path == path ? fmt::format("cannot make the data folder {}: {}", path,
+      return error.path == path ? fmt::format("cannot create the data folder {}: {}", path,
                                               std::generic_category().message(error.errno_value))
                                 : error.describe();
   }

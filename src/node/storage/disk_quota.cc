@@ -84,7 +84,7 @@ std::string DiskQuota::rejection_message(const raft::Core& core) const {
       full.push_back(voter.id.value());
     }
   }
-  constexpr std::string_view kAdvice = "What is there can be read; writes go on once there is room.";
+  constexpr std::string_view kAdvice = "Reading still works, and writes resume when space is freed.";
   if (is_full_unconfirmed(core)) {
     return fmt::format("The disks of most nodes are full. {}", kAdvice);
   }

@@ -55,7 +55,7 @@ bool DiskWriter::run_jobs(std::vector<LogJob> jobs) {
   const auto began_at = std::chrono::steady_clock::now();
   const auto stored = jobs_.run(std::move(jobs));
   if (!stored) {
-    on_failed_("the log cannot be written: " + stored.error().describe());
+    on_failed_("cannot write the log: " + stored.error().describe());
     return false;
   }
   const auto ended_at = std::chrono::steady_clock::now();
@@ -78,9 +78,9 @@ void DiskWriter::log_blocked_change() {
     return;
   }
   if (blocking_error) {
-    spdlog::warn("the log waits until it can be written: {}", blocking_error->describe());
+    spdlog::warn("log writes are paused and will be retried: {}", blocking_error->describe());
   } else {
-    spdlog::info("the log is written again");
+    spdlog::info("log writes have resumed");
   }
 }
 
@@ -90,7 +90,7 @@ bool DiskWriter::delete_segment_if_due(std::chrono::steady_clock::time_point now
   }
   next_deletion_ = now + kSegmentDeletionInterval;
   if (auto done = jobs_.delete_obsolete_segment(); !done) {
-    on_failed_("the log cannot be compacted: " + done.error().describe());
+    on_failed_("cannot compact the log: " + done.error().describe());
     return false;
   }
   return true;
@@ -99,7 +99,7 @@ bool DiskWriter::delete_segment_if_due(std::chrono::steady_clock::time_point now
 bool DiskWriter::seal(std::chrono::steady_clock::time_point now) {
   const auto sealed = log_.seal();
   if (!sealed && !sealed.error().is_transient()) {
-    on_failed_("the log cannot be sealed: " + sealed.error().describe());
+    on_failed_("cannot seal the log: " + sealed.error().describe());
     return false;
   }
   seal_at_ = sealed ? std::nullopt : std::optional(now + kBlockedWriteRetryInterval);

@@ -55,8 +55,7 @@ void FreeSpaceMonitor::poll() {
   const Disk& fuller = log_level > state_level ? log_disk_ : state_disk_;
   on_change_({.level = level,
               .description = fmt::format(
-                  "the disk is full: {} MiB are free for {}, and {} MiB are kept for what must be "
-                  "written",
+                  "the disk is full: {} MiB are free for {}, and {} MiB are reserved for essential writes",
                   fuller.free_bytes / kMebibyte, fuller.folder,
                   std::max<std::uint64_t>(1, fuller.reserve_bytes / kMebibyte))});
 }
@@ -106,7 +105,7 @@ std::optional<std::string> FreeSpaceMonitor::check_free_space(std::uint64_t more
   if (free_bytes >= needed_bytes) {
     return std::nullopt;
   }
-  return fmt::format("there is no room: {} MiB are free, {} MiB are needed", free_bytes / kMebibyte,
+  return fmt::format("not enough disk space: {} MiB are free, {} MiB are needed", free_bytes / kMebibyte,
                      needed_bytes / kMebibyte + 1);
 }
 

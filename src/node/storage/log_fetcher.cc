@@ -37,7 +37,7 @@ void LogFetcher::run() {
     for (raft::FetchRequest& request : requests) {
       auto entries = log_.read(request.first, request.max_size_bytes);
       if (!entries) {
-        on_failed_("the log cannot be read: " + entries.error().describe());
+        on_failed_("cannot read the log: " + entries.error().describe());
         return;
       }
       on_fetched_(std::move(request), std::move(*entries));

@@ -167,7 +167,7 @@ SnapshotFiles::Outcome SnapshotFiles::run_one(FinalizeSnapshot& job, const std::
     failure = inspected.error().what;
   } else if (inspected->applied != job.point.index ||
              inspected->cluster_id != job.point.founding.cluster_id) {
-    failure = "it is not the state that it was said to be";
+    failure = "the snapshot's position or cluster id does not match the sender's offer";
   } else if (auto done = sync_and_rename(); !done) {
     failure = done.error().describe();
   } else {
@@ -189,7 +189,7 @@ SnapshotFiles::Outcome SnapshotFiles::run_one(DeleteStateFile& job, const std::s
 
 SnapshotFiles::Outcome SnapshotFiles::run_one(QuarantineStateFile& job, const std::stop_token& /*stop*/) {
   if (const auto done = quarantine_state_file(files_, folder_, job.file); !done) {
-    spdlog::warn("{} is not kept: {}", path_of(job.file), done.error().describe());
+    spdlog::warn("cannot quarantine {}: {}", path_of(job.file), done.error().describe());
     remove_with_companions(job.file);
   }
   return {};
@@ -200,8 +200,8 @@ SnapshotFiles::Outcome SnapshotFiles::run_one(QuarantineStateFile& job, const st
 wal::DiskResult<void> SnapshotFiles::check_reserve() const {
   const auto usage = files_.disk_space(folder_);
   if (usage && usage->free_bytes < UINT64_MAX && usage->free_bytes < reserve_bytes(*usage)) {
-    return std::unexpected(
-        wal::DiskError{.operation = "keep a reserve in", .path = folder_, .errno_value = ENOSPC});
+    return std::unexpected(wal::DiskError{
+        .operation = "keep the free-space reserve in", .path = folder_, .errno_value = ENOSPC});
   }
   return {};
 }

@@ -113,7 +113,7 @@ bool Departures::hides(const chat::Event& event, chat::AccountId account) const 
 void EventRing::push(base::Position applied, std::vector<chat::SharedEvent> events) {
   for (chat::SharedEvent& event : events) {
     base::ensure(event->position > end_ || (!events_.empty() && event->position == events_.back()->position),
-                 "events come in order of position, each position once");
+                 "events must be added in order of position, and each position only once");
     if (const auto* changed = std::get_if<chat::MessageChanged>(&event->payload);
         changed != nullptr && deletes_content(*changed)) {
       replace_copies(changed->message);
@@ -178,7 +178,7 @@ void EventRing::replace_copy_at(base::Position position, const chat::Message& cu
 }
 
 void EventRing::skip_to(base::Position position) {
-  base::ensure(position >= end_, "the ring never goes back");
+  base::ensure(position >= end_, "the event ring must not move backwards");
   events_.clear();
   references_.clear();
   departures_ = {};
@@ -188,7 +188,7 @@ void EventRing::skip_to(base::Position position) {
 }
 
 std::vector<chat::SharedEvent> EventRing::events_after(base::Position position) const {
-  base::ensure(position >= floor_, "the ring has everything that it is asked for");
+  base::ensure(position >= floor_, "the event ring must still hold the requested events");
   return {std::ranges::upper_bound(events_, position, {}, position_of_event), events_.end()};
 }
 

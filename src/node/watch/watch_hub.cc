@@ -331,9 +331,11 @@ bool WatchHub::send_event(Watch& watch, const chat::SharedEvent& event) {
     }
   }
   if (!was_accepted) {
-    end_watch(watch, base::refused(
-                         base::Code::resource_exhausted, "WATCHER_TOO_SLOW",
-                         "This watcher reads more slowly than events come. Resume after the last position."));
+    end_watch(
+        watch,
+        base::refused(
+            base::Code::resource_exhausted, "WATCHER_TOO_SLOW",
+            "The client is reading events too slowly. Resume the watch from the last position received."));
   }
   return was_accepted;
 }
@@ -354,9 +356,11 @@ bool WatchHub::send_heartbeat(Watch& watch) {
     }
   }
   if (!was_accepted) {
-    end_watch(watch, base::refused(
-                         base::Code::resource_exhausted, "WATCHER_TOO_SLOW",
-                         "This watcher reads more slowly than events come. Resume after the last position."));
+    end_watch(
+        watch,
+        base::refused(
+            base::Code::resource_exhausted, "WATCHER_TOO_SLOW",
+            "The client is reading events too slowly. Resume the watch from the last position received."));
   }
   return was_accepted;
 }

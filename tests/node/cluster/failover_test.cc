@@ -227,7 +227,7 @@ TEST(Failover, TwoOfThreeDeadStaleReadsWorkAndWritesAreRefused) {
 
 // Returns whether the peers reject wiped node `id`, because its earlier incarnation is still a member.
 bool is_rejected_as_duplicate_id(TestCluster& cluster, std::uint32_t id) {
-  return cluster.node(id).status().trouble.contains(fmt::format("a node {} is a member already", id));
+  return cluster.node(id).status().trouble.contains(fmt::format("already has a node {}", id));
 }
 
 // Returns whether node `id` reports itself as a healthy voter.
@@ -311,8 +311,8 @@ TEST(Failover, J1BootstrapWaitsForMissingNodeAndReportsIt) {
   cluster.start(1);
   cluster.start(2);
   EXPECT_TRUE(wait_until([&] {
-    return cluster.node(1).status().trouble == "the cluster is not founded yet: waiting for node 3" &&
-           cluster.node(2).status().trouble == "the cluster is not founded yet: waiting for node 3";
+    return cluster.node(1).status().trouble == "the cluster is not bootstrapped yet: waiting for node 3" &&
+           cluster.node(2).status().trouble == "the cluster is not bootstrapped yet: waiting for node 3";
   }));
   cluster.start(3);
   static_cast<void>(cluster.wait_for_leader());

@@ -228,10 +228,10 @@ TEST(Admission, AdmitsOnlyCurrentIncarnationsOfMembers) {
   EXPECT_FALSE(admission.check(bootstrapped_hello(member(4)))) << "no member";
   const auto wiped = admission.check(hello(member(3, 99)));
   ASSERT_FALSE(wiped);
-  EXPECT_THAT(wiped.error(), HasSubstr("a node 3 is a member already"));
+  EXPECT_THAT(wiped.error(), HasSubstr("already has a node 3"));
   const auto joining = admission.check(hello(member(4)));
   ASSERT_FALSE(joining);
-  EXPECT_THAT(joining.error(), HasSubstr("node 4 has no data yet"));
+  EXPECT_THAT(joining.error(), HasSubstr("node 4 asked to join"));
 }
 
 TEST(Admission, AdmitsAnyNodeOfClusterWhileConfigurationMayBeOutdated) {
@@ -257,7 +257,7 @@ TEST(Admission, J1RejectsDifferentClusterListAndShowsBothLists) {
 TEST(Admission, RejectsPeerWithOwnIdAndExplainsCause) {
   const auto refused = Admission(member(1), list(), {}, {}).check(hello(member(1, 99)));
   ASSERT_FALSE(refused);
-  EXPECT_THAT(refused.error(), HasSubstr("two nodes have --id 1"));
+  EXPECT_THAT(refused.error(), HasSubstr("two nodes use --id 1"));
 }
 
 TEST(Admission, NodeWithEmptyLogAdmitsBootstrappedPeer) {

@@ -40,8 +40,8 @@ StartupIdentity started_as(std::uint32_t id, const std::vector<std::uint32_t>& l
 TEST(DataFolderChecks, RejectsClusterListForNodeBootstrappedAlone) {
   for (const auto& identity : {started_as(1, {1, 2, 3}), started_as(1, {1, 2}), started_as(2, {1, 2, 3})}) {
     EXPECT_THAT(check_folder_owner("data", folder_of(1, {1}), identity).value_or(""),
-                AllOf(HasSubstr("data belongs to a cluster of one, node 1"), HasSubstr("leave --cluster out"),
-                      HasSubstr("--reset")));
+                AllOf(HasSubstr("data belongs to a single-node cluster (node 1)"),
+                      HasSubstr("omit --cluster"), HasSubstr("--reset")));
   }
 }
 
@@ -67,9 +67,9 @@ TEST(DataFolderChecks, AcceptsAnyOtherClusterList) {
 
 TEST(DataFolderChecks, RejectsFolderOfAnotherNodeAndNamesOwner) {
   EXPECT_THAT(check_folder_owner("data", folder_of(2, {1, 2, 3}), started_as(3, {1, 2, 3})).value_or(""),
-              AllOf(HasSubstr("data is the folder of node 2"), HasSubstr("as node 3")));
+              AllOf(HasSubstr("data belongs to node 2"), HasSubstr("as node 3")));
   EXPECT_THAT(check_folder_owner("data", folder_of(1, {1}), started_as(2, {2})).value_or(""),
-              HasSubstr("is the folder of node 1"));
+              HasSubstr("belongs to node 1"));
 }
 
 TEST(DataFolderChecks, WarnsAboutListedNodesThatAreNotMembers) {
@@ -87,7 +87,7 @@ TEST(DataFolderChecks, WarnsAboutMemberWithOnlyLoopbackAddress) {
   StartupIdentity alone = started_as(1, {1});
   alone.cluster_list.front().peer_address = "127.0.0.1:7701";
   EXPECT_THAT(check_loopback_peer_address(owner, alone).value_or(""),
-              HasSubstr("start it with their --cluster list"));
+              HasSubstr("start it with the cluster's --cluster list"));
   EXPECT_FALSE(check_loopback_peer_address(folder_of(1, {1}), alone));
   alone.cluster_list.front().peer_address = "192.0.2.1:7701";
   EXPECT_FALSE(check_loopback_peer_address(owner, alone));
@@ -99,23 +99,27 @@ std::string error_message(const std::string& folder, int errno_value, const std:
 }
 
 TEST(DataFolderChecks, ExplainsSystemErrors) {
-  EXPECT_EQ(error_message("a/b/c", ENOENT, "a/b/c"), "cannot make the data folder a/b/c: a/b does not exist");
-  EXPECT_EQ(error_message("/a/b/", ENOENT, "/a/b/"), "cannot make the data folder /a/b/: /a does not exist");
+  EXPECT_EQ(error_message("a/b/c", ENOENT, "a/b/c"),
+            "cannot create the data folder a/b/c: a/b does not exist");
+  EXPECT_EQ(error_message("/a/b/", ENOENT, "/a/b/"),
+            "cannot create the data folder /a/b/: /a does not exist");
   EXPECT_THAT(error_message("data", ENOENT, "data/log/1"), HasSubstr("open data/log/1: No such file"));
   EXPECT_THAT(error_message("data", ENOENT, "data/log"),
-              HasSubstr("it is a link to a folder that does not exist"));
+              HasSubstr("it is a symbolic link to a folder that does not exist"));
   EXPECT_EQ(error_message("data", ENOSPC, "data"),
-            "cannot make the data folder data: No space left on device");
+            "cannot create the data folder data: No space left on device");
   EXPECT_THAT(error_message("data", EACCES, "data/log"), HasSubstr("data: Permission denied (data/log)"));
   EXPECT_EQ(error_message("/data", EACCES, "/data"),
-            "cannot make the data folder /data: Permission denied; --data names another");
+            "cannot create the data folder /data: Permission denied; choose a different folder with --data");
   EXPECT_THAT(error_message("data", EACCES, "data"), HasSubstr("/data: Permission denied"))
       << "wherever that is";
-  EXPECT_THAT(error_message("data", ENOTDIR, "data/log"), HasSubstr("data: it is no folder"));
-  EXPECT_EQ(error_message("data", EWOULDBLOCK, "data/log"), "another process works on this folder: data");
+  EXPECT_THAT(error_message("data", ENOTDIR, "data/log"),
+              HasSubstr("data: it or one of its parents is not a folder"));
+  EXPECT_EQ(error_message("data", EWOULDBLOCK, "data/log"),
+            "another process is using this data folder: data");
   EXPECT_EQ(error_message("data", EWOULDBLOCK, "data/log/lock"),
-            "a process on another machine works on this folder: data");
-  EXPECT_THAT(error_message("data", ENOLCK, "data/log/lock"), HasSubstr("has no locks"));
+            "a process on another machine is using this data folder: data");
+  EXPECT_THAT(error_message("data", ENOLCK, "data/log/lock"), HasSubstr("does not support locks"));
 }
 
 }  // namespace
