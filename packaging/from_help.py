@@ -12,10 +12,11 @@ from dataclasses import dataclass
 from pathlib import Path
 
 Rows = list[tuple[str, str]]  # what is typed, and what that does
+OPTION_TITLES = r"Options|\w+ options"  # parleyd groups its options by task, as in "TLS options"
 PATHS = ("FILE", "DIR", "PATH")
 FILES = [("/etc/parley/parleyd.toml", "The settings of the service parleyd"), ("/etc/parley/tls", "The cluster's authority"),
          ("/var/lib/parley", "The node's data"), ("$XDG_CONFIG_HOME/parley, ~/.config/parley", "A person's profiles")]
-CHECK_CONFIG = ("check-config", "Say whether settings and certificates are good")
+CHECK_CONFIG = ("check-config", "Check the settings and certificates without starting the node")
 
 
 @dataclass
@@ -30,8 +31,8 @@ class Command:
 
 
 def rows(text: str, title: str) -> Rows:
-    section = re.search(rf"^{title}:\n((?:  .*\n)+)", text, re.MULTILINE)
-    return re.findall(r"^  (\S+(?: \S+)??)(?:\s{2,}|(?<=.{27}) )(\S.*)$", section[1], re.MULTILINE) if section else []
+    sections = "".join(re.findall(rf"^(?:{title}):\n((?:  .*\n)+)", text, re.MULTILINE))
+    return re.findall(r"^  (\S+(?: \S+)??)(?:\s{2,}|(?<=.{27}) )(\S.*)$", sections, re.MULTILINE)
 
 
 def read(build: Path, name: str) -> Iterator[Command]:
@@ -39,8 +40,8 @@ def read(build: Path, name: str) -> Iterator[Command]:
     program, *words = name.split()
     text = subprocess.run([build / program, *words, "--help"], capture_output=True, text=True, check=True).stdout
     about, usage = text.splitlines()[:2]
-    footer = re.split(r"^(?:Options|Subcommands):\n(?:  .*\n)+", text, flags=re.MULTILINE)[-1].strip()
-    command = Command(name, about, usage.removeprefix("Usage: "), rows(text, "Arguments"), rows(text, "Options"),
+    footer = re.split(rf"^(?:{OPTION_TITLES}|Subcommands):\n(?:  .*\n)+", text, flags=re.MULTILINE)[-1].strip()
+    command = Command(name, about, usage.removeprefix("Usage: "), rows(text, "Arguments"), rows(text, OPTION_TITLES),
                       rows(text, "Subcommands"), footer)
     yield command
     for below, _ in command.commands:

@@ -16,73 +16,86 @@ namespace {
 
 std::string version_line() { return std::string("parleyd ") + base::version(); }
 
+// The sections of --help. packaging/from_help.py recognizes a section by the last word of its title.
+constexpr const char* kGeneralGroup = "Options";
+constexpr const char* kClusterGroup = "Cluster options";
+constexpr const char* kNetworkGroup = "Network options";
+constexpr const char* kTlsGroup = "TLS options";
+constexpr const char* kRecoveryGroup = "Recovery options";
+
 struct Flag {
+  const char* group;
   const char* name;
-  const char* type;
+  const char* type;  // The placeholder for the value in --help. Null for a switch, which takes no value.
   const char* help;
 };
 
 constexpr Flag kFlags[] = {
-    {"--config", "FILE", "FILE in TOML with these flags as keys; flags given here go before it"},
-    {"--id", "N", "this node's number in the cluster, 1 and up (default 1)"},
-    {"--data", "DIR", "the folder of this node's data (default ./parley-data)"},
-    {"--client", "HOST:PORT", "where clients connect (default 127.0.0.1:7700)"},
-    {"--peer", "HOST:PORT",
-     "where the other nodes connect (default: this node's address in --cluster, or 127.0.0.1:7701)"},
-    {"--http", "HOST:PORT", "where browsers find the page and the API as JSON (default 127.0.0.1:8080)"},
-    {"--cluster", "1=HOST:PORT,2=HOST:PORT,...",
-     "the peer addresses of the first members, the same list for each (default: this node alone)"},
-    {"--join", "HOST:PORT,...",
-     "the peer address of one or more nodes of a running cluster, which takes this new node in"},
-    {"--priority", "P",
-     "0 to 1000: of the nodes that are up to date, the one with the highest leads (default 0)"},
-    {"--advertise-client", "HOST:PORT",
-     "the address that clients are told, where it is not that of --client"},
-    {"--advertise-peer", "HOST:PORT",
-     "the address that the other nodes are told, where it is not that of --peer"},
-    {"--advertise-http", "URL|HOST:PORT",
-     "the address that browsers use, where it is not that of --http, as https://chat.example.org"},
-    {"--proxies", "ADDRESS[/BITS],...",
-     "proxies in front, whose X-Forwarded-For is believed (default: none)"},
-    {"--tls", "DIR", "TLS on every port, with the cluster's authority in DIR (parley cluster init-tls)"},
-    {"--certificate", "FILE",
-     "a certificate of your own for clients and browsers, with its chain, in PEM; read again when it "
-     "changes"},
-    {"--certificate-key", "FILE", "the key of --certificate"},
-    {"--restore", "FILE",
-     "make an empty --data a cluster of this node alone with the backup in FILE (- is standard input), and "
-     "end"}};
+    {kGeneralGroup, "--config", "FILE",
+     "Read settings from a TOML file with the flag names as keys; flags override the file"},
+    {kGeneralGroup, "--data", "DIR", "Store this node's data in DIR (default: ./parley-data)"},
 
-constexpr Flag kSwitches[] = {
-    {"--reset", "",
-     "empty the data folder and start as a new node; the data is set aside unless another node has a copy"},
-    {"--bootstrap", "",
-     "let an empty --data become a new cluster, even though this machine has belonged to another one"},
-    {"--set-aside", "", "move the node's data into a new subfolder of --data, and end"},
-    {"--recover-alone", "",
-     "a majority of the nodes is gone for good: say what is lost, make this one a cluster of its own, and "
-     "end"},
-    {"--force", "", "with --recover-alone: continue even though a majority of the nodes answers"},
-    {"--insecure", "",
-     "listen without encryption on addresses that others can reach; with --tls: take both"}};
+    {kClusterGroup, "--id", "N", "This node's id, 1 or higher and unique in the cluster (default: 1)"},
+    {kClusterGroup, "--join", "HOST:PORT,...",
+     "Join a running cluster through the peer address of one or more of its nodes"},
+    {kClusterGroup, "--cluster", "1=HOST:PORT,2=HOST:PORT,...",
+     "Bootstrap a cluster with these peer addresses; give every node the same list"},
+    {kClusterGroup, "--priority", "P",
+     "From 0 to 1000; the up-to-date node with the highest priority leads (default: 0)"},
+
+    {kNetworkGroup, "--client", "HOST:PORT", "Listen for clients on this address (default: 127.0.0.1:7700)"},
+    {kNetworkGroup, "--peer", "HOST:PORT",
+     "Listen for other nodes (default: this node's address in --cluster, or 127.0.0.1:7701)"},
+    {kNetworkGroup, "--http", "HOST:PORT",
+     "Serve the web app and the JSON API on this address (default: 127.0.0.1:8080)"},
+    {kNetworkGroup, "--advertise-client", "HOST:PORT",
+     "The address that clients should use, if it differs from --client"},
+    {kNetworkGroup, "--advertise-peer", "HOST:PORT",
+     "The address that other nodes should use, if it differs from --peer"},
+    {kNetworkGroup, "--advertise-http", "URL|HOST:PORT",
+     "The address that browsers should use, such as https://chat.example.org (default: --http)"},
+    {kNetworkGroup, "--proxies", "ADDRESS[/BITS],...",
+     "Trust the X-Forwarded-For header from these reverse proxies (default: none)"},
+
+    {kTlsGroup, "--tls", "DIR",
+     "Use TLS on every port, with the cluster's CA in DIR (see parley cluster init-tls)"},
+    {kTlsGroup, "--certificate", "FILE",
+     "Present this PEM certificate chain to clients and browsers; reloaded when it changes"},
+    {kTlsGroup, "--certificate-key", "FILE", "The private key for --certificate"},
+    {kTlsGroup, "--insecure", nullptr,
+     "Allow unencrypted traffic on non-loopback addresses; with --tls, accept both kinds"},
+
+    {kRecoveryGroup, "--restore", "FILE",
+     "Restore a backup (- for stdin) into an empty --data as a single-node cluster, and exit"},
+    {kRecoveryGroup, "--recover-alone", nullptr,
+     "After losing a majority for good: report what is lost, become a single-node cluster, and exit"},
+    {kRecoveryGroup, "--force", nullptr,
+     "With --recover-alone: continue even if a majority of the nodes responds"},
+    {kRecoveryGroup, "--reset", nullptr,
+     "Empty the data folder and start as a new node; the data is set aside unless another node has a copy"},
+    {kRecoveryGroup, "--set-aside", nullptr,
+     "Move this node's data into a new subfolder of --data, and exit"},
+    {kRecoveryGroup, "--bootstrap", nullptr,
+     "Let an empty --data start a new cluster, even if this machine has belonged to another one"}};
 
 using FlagValues = std::map<std::string, std::string, std::less<>>;
 
 void declare_flags(CLI::App& app, FlagValues& flag_values, std::map<std::string, bool>& switches) {
   app.set_version_flag("--version", version_line());
   app.footer(
-      "parleyd check-config [OPTIONS] says whether settings and certificates are good, and starts nothing.");
+      "Run parleyd check-config [OPTIONS] to check the settings and certificates without starting the node.");
   app.allow_extras();                  // read_settings() reports unknown arguments itself.
   app.option_defaults()->take_last();  // If a flag is repeated, its last value counts.
-  const auto add = [&](const Flag& flag) {
-    // Accept a flag without a value here. read_settings() sees it as empty and rejects it.
-    return app.add_option(flag.name, flag_values[flag.name], flag.help)->type_name(flag.type)->expected(0, 1);
-  };
   for (const Flag& flag : kFlags) {
-    add(flag);
-  }
-  for (const Flag& flag : kSwitches) {
-    app.add_flag(flag.name, switches[flag.name], flag.help);
+    if (flag.type == nullptr) {
+      app.add_flag(flag.name, switches[flag.name], flag.help)->group(flag.group);
+      continue;
+    }
+    // Accept a flag without a value here. read_settings() sees it as empty and rejects it.
+    app.add_option(flag.name, flag_values[flag.name], flag.help)
+        ->type_name(flag.type)
+        ->expected(0, 1)
+        ->group(flag.group);
   }
 }
 
@@ -92,9 +105,6 @@ std::unexpected<EarlyExit> unexpected_argument_error(const std::string& argument
   }
   std::vector<std::string_view> names = {"--help", "--version"};
   for (const Flag& flag : kFlags) {
-    names.emplace_back(flag.name);
-  }
-  for (const Flag& flag : kSwitches) {
     names.emplace_back(flag.name);
   }
   const std::string_view typed = std::string_view(argument).substr(0, argument.find('='));
@@ -114,8 +124,7 @@ std::expected<Settings, EarlyExit> read_settings(const std::vector<std::string>&
   FlagValues flag_values;
   std::map<std::string, bool> switches;
   CLI::App app(
-      "One node of a Parley cluster: chat that survives. Without flags: a cluster of this node alone, in "
-      "./parley-data.",
+      "Runs one node of a Parley cluster. Without flags, it runs a single-node cluster in ./parley-data.",
       "parleyd");
   declare_flags(app, flag_values, switches);
   try {

@@ -257,6 +257,15 @@ TEST(Options, HelpListsTheFlags) {
   }
 }
 
+TEST(Options, HelpGroupsTheFlagsByTask) {
+  const auto help = parse_options({"--help"});
+  ASSERT_FALSE(help);
+  for (const char* section : {"\nCluster options:\n  --id ", "\nNetwork options:\n  --client ",
+                              "\nTLS options:\n  --tls ", "\nRecovery options:\n  --restore "}) {
+    EXPECT_THAT(help.error().text, HasSubstr(section));
+  }
+}
+
 TEST(Options, TextValuesAreTakenLiterally) {
   for (const char* folder : {"[a,b]", "a b", "a=b", "a,b", "\"x\"", "{x}"}) {
     const auto options = parse_options({"--data", folder});
