@@ -161,7 +161,7 @@ def main(build: Path, share: Path) -> None:
         write(f"zsh/vendor-completions/_{name}", zsh(commands))
         write(f"fish/vendor_completions.d/{name}.fish", fish(commands))
     write("man/man8/parleyd.8.gz", man_page(node, 8, "one node of a replicated chat", "parley(1)"))
-    write("man/man1/parley.1.gz", man_page(client, 1, "chat, and look after a Parley cluster", "parleyd(8)"))
+    write("man/man1/parley.1.gz", man_page(client, 1, "command-line client and administration tool for Parley", "parleyd(8)"))
 
 
 if __name__ == "__main__":

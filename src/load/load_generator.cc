@@ -121,7 +121,8 @@ class LoadGenerator::Engine {
 
 LoadGenerator::Engine::Engine(LoadOptions options)
     : options_(std::move(options)), affinity_(options_.servers.size()) {
-  base::ensure(!options_.accounts.empty() && options_.clients > 0, "a load has accounts and clients");
+  base::ensure(!options_.accounts.empty() && options_.clients > 0,
+               "the load generator has at least one account and one client");
   for (const Account& account : options_.accounts) {
     authorizations_.push_back("Bearer " + account.token);
   }
@@ -188,7 +189,7 @@ void LoadGenerator::Engine::cancel_remaining(LoadStats& stats) {
     ++operation_stats.errors;
     operation_stats.latencies.add(now - caller.latency_start);
     if (stats.last_error.empty()) {
-      stats.last_error = "no answer until the end";
+      stats.last_error = "no response before the run ended";
     }
     finish_operation(caller, now, stats);
   };

@@ -8,7 +8,7 @@ namespace parley::load {
 
 ServerAffinity::ServerAffinity(std::size_t servers, client::SkipTimes skip)
     : servers_(servers, Server{.backoff = skip.initial}), skip_(skip) {
-  base::ensure(servers > 0, "a load has at least one server");
+  base::ensure(servers > 0, "the load generator has at least one server");
 }
 
 std::size_t ServerAffinity::choose(std::size_t preferred, std::optional<std::size_t> avoid, Time now) {

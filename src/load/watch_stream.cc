@@ -141,7 +141,7 @@ void WatchStream::write() {
            : base::to_io_result(::send(socket_.native_handle(), out_.data(), out_.size(), MSG_NOSIGNAL));
   out_.erase(0, sent.bytes);
   if (sent.has_ended) {
-    fail_over("write: the connection has ended");
+    fail_over("write: the connection was closed");
   } else if (out_.empty()) {
     read();
   } else {
@@ -169,7 +169,7 @@ void WatchStream::read_now() {
   const base::IoResult received =
       tls_ ? tls_->read(in_) : base::to_io_result(::recv(socket_.native_handle(), in_.data(), in_.size(), 0));
   if (received.has_ended) {
-    fail_over("read: the connection has ended");
+    fail_over("read: the connection was closed");
   } else {
     parse_received(received.bytes);
   }
@@ -185,7 +185,7 @@ void WatchStream::parse_received(std::size_t size_bytes) {
       break;
     }
     if (error) {
-      fail_over("answer: " + error.message());
+      fail_over("invalid response: " + error.message());
       return;
     }
   }
@@ -215,7 +215,7 @@ bool WatchStream::parse_envelopes() {
     }
     v1::WatchResponse response;
     if (!response.ParseFromString(message)) {
-      fail_over("an event that does not parse");
+      fail_over("cannot parse an event");
       return false;
     }
     handle_response(response);

@@ -95,8 +95,8 @@ TEST(Cli, ClusterStatusShowsEachNodesOwnView) {
   EXPECT_THAT(table[2], HasSubstr("1234"));
   EXPECT_THAT(table[3], HasSubstr("follower"));
   EXPECT_THAT(table[3], HasSubstr("4321"));
-  EXPECT_THAT(table[4], HasSubstr("no answer; leader: stored 703, never seen"));
-  EXPECT_THAT(table[5], HasSubstr("no answer"));
+  EXPECT_THAT(table[4], HasSubstr("no response; leader: stored 703, never seen"));
+  EXPECT_THAT(table[5], HasSubstr("no response"));
   v1::GetStatusResponse parsed;
   const auto json = ann.run({"cluster", "status", "--json"}).out;
   ASSERT_TRUE(google::protobuf::util::JsonStringToMessage(json, &parsed).ok()) << json;
@@ -107,16 +107,16 @@ TEST(Cli, UsageErrorsNameTheProblem) {
   const CliRunner cli("");
   const auto bare = cli.run({});
   EXPECT_EQ(bare.exit_code, 2);
-  EXPECT_EQ(bare.err, "parley: no command was given\nparley --help tells more\n");
+  EXPECT_EQ(bare.err, "parley: no command was given\nsee parley --help\n");
   EXPECT_THAT(cli.run({"inbxo"}).err,
-              HasSubstr("there is no command \"inbxo\"; did you mean inbox?\nparley --help tells"));
+              HasSubstr("unknown command \"inbxo\"; did you mean inbox?\nsee parley --help"));
   EXPECT_THAT(cli.run({"cluster", "stats"}).err,
-              HasSubstr("there is no command \"stats\"; did you mean status?"));
+              HasSubstr("unknown command \"stats\"; did you mean status?"));
   const auto missing_text = cli.run({"send", "bob"});
   EXPECT_EQ(missing_text.exit_code, 2);
   EXPECT_EQ(missing_text.err,
-            "parley: TEXT is required; - reads it from standard input\nparley --help and parley send --help "
-            "tell more\n");
+            "parley: TEXT is required; use - to read it from standard input\n"
+            "see parley --help and parley send --help\n");
 }
 
 TEST(Cli, AWrongPasswordIsRefused) {

@@ -26,9 +26,9 @@ TEST(CliBench, UsageErrorNamesTheBadArgument) {
            {{"bench", "send", "--body-bytes", "16385"}, "from 1 to 16384"},
            {{"bench", "send", "--rate", "0"}, "--rate"},
            {{"bench", "send", "--seconds", "-1"}, "--seconds"},
-           {{"bench", "send", "--stale"}, "not expected: --stale"},
+           {{"bench", "send", "--stale"}, "unexpected arguments: --stale"},
            {{"bench", "mix", "--reads", "100"}, "from 1 to 99"},
-           {{"bench", "watch", "--clients", "4"}, "not expected"}}) {
+           {{"bench", "watch", "--clients", "4"}, "unexpected arguments"}}) {
     const CliResult result = runner.run(arguments);
     EXPECT_EQ(result.exit_code, 2) << result.err;
     EXPECT_THAT(result.err, HasSubstr(expected_error));
@@ -41,8 +41,8 @@ TEST(CliBench, HelpWarnsAboutLoadOnTheCluster) {
   for (const std::string kind : {"send", "read", "mix", "watch", "failover"}) {
     const CliResult result = runner.run({"bench", kind, "--help"});
     EXPECT_EQ(result.exit_code, 0);
-    EXPECT_THAT(result.out, HasSubstr("loads the cluster for real"));
-    EXPECT_THAT(result.out, HasSubstr("stays reserved in the nodes' files"));
+    EXPECT_THAT(result.out, HasSubstr("puts real load on the cluster"));
+    EXPECT_THAT(result.out, HasSubstr("the nodes keep the disk space"));
   }
 }
 
@@ -69,7 +69,7 @@ TEST(CliBench, ListsAccountsThatItCouldNotDelete) {
   EXPECT_EQ(result.exit_code, 3) << result.err;
   EXPECT_THAT(result.err, HasSubstr("the leader is lost"));
   EXPECT_THAT(result.err, ::testing::ContainsRegex("these accounts could not be deleted: bench-[a-z0-9]+-1 "
-                                                   "\\(password [a-z0-9]+\\); to do it"));
+                                                   "\\(password [a-z0-9]+\\); to delete each one"));
   const std::string program = "parley --profile bench --servers " + runner.servers();
   EXPECT_THAT(result.err, HasSubstr(program + " login NAME"));
   EXPECT_THAT(result.err, HasSubstr(program + " delete-account"));

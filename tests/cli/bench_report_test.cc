@@ -114,7 +114,7 @@ TEST(BenchReportTest, WatchDeliveryFaultsCountAsErrors) {
   EXPECT_EQ(object.at("doubled").number_value(), 3);
   EXPECT_EQ(object.at("foreign").number_value(), 5);
   EXPECT_THAT(format_report_table(report),
-              Contains(HasSubstr("foreign            5  events of other people")));
+              Contains(HasSubstr("foreign            5  events meant for other accounts")));
 }
 
 TEST(BenchReportTest, LostWatchConnectionsAreReportedButAreNotErrors) {
@@ -122,7 +122,7 @@ TEST(BenchReportTest, LostWatchConnectionsAreReportedButAreNotErrors) {
   report.watch = WatchReport{.connection_losses = 30, .last_connection_error = "silent for 6.0 s"};
   EXPECT_EQ(report.errors(), 0U);
   const std::vector<std::string> lines = format_report_table(report);
-  EXPECT_THAT(lines, Contains(HasSubstr("nodes lost          30")));
+  EXPECT_THAT(lines, Contains(HasSubstr("disconnects         30")));
   EXPECT_THAT(lines, Contains(HasSubstr("silent for 6.0 s")));
 }
 
@@ -191,9 +191,10 @@ TEST_F(OutageDetectorTest, FinishReportsUnsettledLeaderChange) {
 
 TEST_F(OutageDetectorTest, FormatsOutageAsTextAndJson) {
   const Outage change{.gap = {at(0), at(26)}, .leader_before = 2, .leader_after = 1};
-  EXPECT_THAT(describe(change), HasSubstr("  no answer for 26.0 ms, node 2 led, now node 1"));
+  EXPECT_THAT(describe(change),
+              HasSubstr("  no response for 26.0 ms, the leader changed from node 2 to node 1"));
   EXPECT_THAT(describe(Outage{.gap = {at(0), at(300)}, .leader_before = 2, .leader_after = 2}),
-              HasSubstr("node 2 leads as before"));
+              HasSubstr("node 2 is still the leader"));
   const auto object = parsed_object(to_json(change)).fields();
   EXPECT_EQ(object.at("gap_ms").number_value(), 26);
   EXPECT_EQ(object.at("leader_before").number_value(), 2);

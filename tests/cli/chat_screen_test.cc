@@ -352,8 +352,8 @@ TEST_F(ChatScreen, PathIsNotParsedAsSlashCommand) {
   terminal.type("/QUIT ");
   terminal.press("Enter");
   ASSERT_TRUE(terminal.wait_for("left with 0")) << terminal.screen();
-  EXPECT_THAT(terminal.screen(), HasSubstr("there is no command /nosuch thing; /help tells which there are, "
-                                           "//nosuch thing sends it"));
+  EXPECT_THAT(terminal.screen(), HasSubstr("unknown command /nosuch thing; type /help for a list, or "
+                                           "//nosuch thing to send"));
   EXPECT_THAT(conversation_.sent(),
               ElementsAre("/srv/data is full", "/Help", "//nas/share/file", "// a note", "/ 2"));
 }
@@ -464,7 +464,7 @@ TEST_F(ChatScreen, J22_LostReplyIsShownAsUnknownAndRetriedUntilSent) {
   ASSERT_TRUE(terminal.wait_for("from yesterday"));
   terminal.type("lose my reply");
   terminal.press("Enter");
-  ASSERT_TRUE(terminal.wait_for("-- unknown whether it was sent, asking again: \"lose my reply\""))
+  ASSERT_TRUE(terminal.wait_for("-- unknown whether it was sent, retrying: \"lose my reply\""))
       << terminal.screen();
   EXPECT_THAT(terminal.screen(), AllOf(Not(reports_failure()), Not(HasSubstr("you: lose my reply"))));
   conversation_.allow_retries();
@@ -482,8 +482,8 @@ TEST_F(ChatScreen, J22_ReportsOutcomeThatBecomesUnknownOnLaterAttempt) {
   ASSERT_TRUE(terminal.wait_for("from yesterday"));
   terminal.type("lose late");
   terminal.press("Enter");
-  ASSERT_TRUE(terminal.wait_for("-- not sent yet, asking again: \"lose late\"")) << terminal.screen();
-  ASSERT_TRUE(terminal.wait_for("-- unknown whether it was sent, asking again: \"lose late\""))
+  ASSERT_TRUE(terminal.wait_for("-- not sent yet, retrying: \"lose late\"")) << terminal.screen();
+  ASSERT_TRUE(terminal.wait_for("-- unknown whether it was sent, retrying: \"lose late\""))
       << terminal.screen();
   conversation_.allow_retries();
   EXPECT_TRUE(terminal.wait_for("you: lose late")) << terminal.screen();
@@ -494,7 +494,7 @@ TEST_F(ChatScreen, J22_QuittingDuringRetryReportsUnknownOutcomeAndRetryCommand) 
   ASSERT_TRUE(terminal.wait_for("from yesterday"));
   terminal.type("lose for good");
   terminal.press("Enter");
-  ASSERT_TRUE(terminal.wait_for("-- unknown whether it was sent, asking again")) << terminal.screen();
+  ASSERT_TRUE(terminal.wait_for("-- unknown whether it was sent, retrying")) << terminal.screen();
   conversation_.allow_retries();
   terminal.type("/quit");
   terminal.press("Enter");

@@ -61,7 +61,7 @@ TEST(ChatTranscript, ReportsDeletionOnlyOfThePeersAccountId) {
   gone.mutable_account_gone()->set_account_id(9);
   EXPECT_EQ(transcript.line_for_event(gone), std::nullopt);
   gone.mutable_account_gone()->set_account_id(2);
-  EXPECT_THAT(transcript.line_for_event(gone), Optional(HasSubstr("bob has deleted")));
+  EXPECT_THAT(transcript.line_for_event(gone), Optional(HasSubstr("bob deleted their account")));
 }
 
 }  // namespace

@@ -69,15 +69,15 @@ TEST_F(CliCluster, SendsEachAdminOperationAndPrintsItsResult) {
   });
   const auto added = run({"add", "4", "192.0.2.4:7701"});
   EXPECT_EQ(added.exit_code, 0) << added.err;
-  EXPECT_EQ(added.out, "node 4 is a member now, and votes as soon as it has caught up\n");
+  EXPECT_EQ(added.out, "added node 4; it becomes a voter once it has caught up\n");
   const auto removed = run({"remove", "4"});
   EXPECT_EQ(removed.exit_code, 0) << removed.err;
-  EXPECT_EQ(removed.out, "node 4 is removed; 3 nodes that vote are left, and 1 of them may fail\n");
+  EXPECT_EQ(removed.out, "removed node 4; 3 voters remain, of which 1 can fail\n");
   const auto replaced = run({"replace", "3"});
   EXPECT_EQ(replaced.out,
             "the old node 3 is out; start the new one with --id 3, --join and an empty --data folder\n");
   set_outcome(node::LeaderChanged{base::NodeId(2), 5});
-  EXPECT_EQ(run({"transfer"}).out, "node 2 leads now\n");
+  EXPECT_EQ(run({"transfer"}).out, "node 2 is now the leader\n");
   EXPECT_EQ(run({"transfer", "2"}).exit_code, 0);
   EXPECT_THAT(operations_,
               ElementsAre(node::AddNode{base::NodeId(4), "192.0.2.4:7701"},
@@ -99,9 +99,9 @@ TEST_F(CliCluster, VerifyListsEachNodeAndFailsOnMismatch) {
   EXPECT_EQ(matching.exit_code, 0) << matching.err;
   EXPECT_EQ(matching.out,
             "node  position  data\n"
-            "   1        40  the same\n"
-            "   2        40  the same\n"
-            "   3         -  no answer\n");
+            "   1        40  identical\n"
+            "   2        40  identical\n"
+            "   3         -  no response\n");
   set_outcome(compared({same, differs, same}));
   const auto mismatching = run({"verify"});
   EXPECT_EQ(mismatching.exit_code, 1);
@@ -144,7 +144,7 @@ TEST_F(CliCluster, StatusNeedsNoLogin) {
   EXPECT_THAT(status.out, AllOf(HasSubstr("cluster "), HasSubstr("leader")));
   const auto table = lines_of(status.out);
   ASSERT_EQ(table.size(), 4U);
-  EXPECT_THAT(table[3], HasSubstr("in touch, as node 1 sees it"));
+  EXPECT_THAT(table[3], HasSubstr("connected, according to node 1"));
   EXPECT_EQ(table[3].find("192.0.2.7:7701"), table[1].find("peers")) << "each in its column";
   EXPECT_THAT(run({"status", "--json"}).out, HasSubstr("\"nodeId\":1"));
 }
@@ -153,7 +153,7 @@ TEST_F(CliCluster, ExplainsDataFolderWithoutRunningNode) {
   const TempFolder empty;
   const auto no_node = CliRunner("").run({"cluster", "remove", "3", "--data", empty.path().string()});
   EXPECT_EQ(no_node.exit_code, 2);
-  EXPECT_THAT(no_node.err, AllOf(HasSubstr("no node runs with its data in " + empty.path().string()),
+  EXPECT_THAT(no_node.err, AllOf(HasSubstr("no node is running with its data in " + empty.path().string()),
                                  HasSubstr("--data")));
   EXPECT_EQ(CliRunner("").run({"cluster", "remove", "3", "--data", "/does/not/exist"}).exit_code, 2);
 }

@@ -129,11 +129,13 @@ TEST_F(CommandLine, RejectsLikelyMistypedOption) {
     EXPECT_EQ(parsed.action, ParseAction::error);
     EXPECT_THAT(parsed.error, HasSubstr("parley send NAME -- TEXT"));
   }
-  EXPECT_EQ(parse_words({"users", "-n", "2", "3"}).error, "not expected: -n 3");
-  EXPECT_EQ(parse_words({"--jsn", "send", "bob", "hi"}).error, "not expected: --jsn; did you mean --json?");
+  EXPECT_EQ(parse_words({"users", "-n", "2", "3"}).error, "unexpected arguments: -n 3");
+  EXPECT_EQ(parse_words({"--jsn", "send", "bob", "hi"}).error,
+            "unexpected arguments: --jsn; did you mean --json?");
   EXPECT_THAT(parse_words({"send", "bob", "hi", "--recipient-id"}).error,
               AllOf(HasSubstr("--recipient-id needs a value"), HasSubstr("-- TEXT")));
-  EXPECT_EQ(parse_words({"send", "bob", "--"}).error, "TEXT is required; - reads it from standard input");
+  EXPECT_EQ(parse_words({"send", "bob", "--"}).error,
+            "TEXT is required; use - to read it from standard input");
 }
 
 TEST_F(CommandLine, PatternsArePassedUnchanged) {

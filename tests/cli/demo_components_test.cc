@@ -70,7 +70,7 @@ TEST_F(WriteHistoryTest, DuplicateIsReported) {
   twice.push_back({Speaker::ann, 2, 13});
   const Verdict verdict = history_.check({twice});
   EXPECT_EQ(verdict.duplicated, 1);
-  EXPECT_THAT(verdict.violations, ElementsAre(HasSubstr("#2 is there 2 times")));
+  EXPECT_THAT(verdict.violations, ElementsAre(HasSubstr("#2 is stored 2 times")));
 }
 
 TEST_F(WriteHistoryTest, DeliveredTwiceIsDuplicateAndNeverDeliveredIsLost) {

@@ -98,7 +98,7 @@ std::string text_of(const std::vector<StyledLine>& lines) {
 TEST(DemoDashboard, ShowsNodesGapAndCounts) {
   const std::string text = text_of(lay_out(example_dashboard(), {.columns = 80, .rows = 24}));
   EXPECT_THAT(text, HasSubstr("1    killed   -"));
-  EXPECT_THAT(text, HasSubstr("2    runs     LEADER        4     12,345     12,344"));
+  EXPECT_THAT(text, HasSubstr("2    running  LEADER        4     12,345     12,344"));
   EXPECT_THAT(text, HasSubstr("3    cut off  (leader)      3")) << "what it believes is not what is";
   EXPECT_THAT(text, HasSubstr("──·─────")) << "the gap is on the floor line";
   EXPECT_THAT(text, HasSubstr("▼ kill"));
@@ -128,9 +128,9 @@ TEST(DemoDashboard, LabelsLearnersAndJoiningNodes) {
   dashboard.rows[4].status = NodeStatus{.term = 4, .commit_index = 7, .applied_index = 7};
   const std::string text = text_of(lay_out(dashboard, {.columns = 80, .rows = 24}));
   EXPECT_THAT(text, HasSubstr("1    killed   -  "));
-  EXPECT_THAT(text, HasSubstr("4    runs     joining       - "));
-  EXPECT_THAT(text, HasSubstr("5    runs     learner       4 "));
-  EXPECT_THAT(format_summary_line(dashboard), HasSubstr("4:runs(joining) 5:runs(learner)"));
+  EXPECT_THAT(text, HasSubstr("4    running  joining       - "));
+  EXPECT_THAT(text, HasSubstr("5    running  learner       4 "));
+  EXPECT_THAT(format_summary_line(dashboard), HasSubstr("4:running(joining) 5:running(learner)"));
 }
 
 // The lines above the new row and the key help at the bottom keep their positions. The chart moves down and
@@ -155,7 +155,7 @@ TEST(DemoDashboard, AddingNodeKeepsRestOfLayoutStable) {
 }
 
 TEST(DemoDashboard, SummaryLineShowsNodeStates) {
-  EXPECT_THAT(format_summary_line(example_dashboard()), HasSubstr("1:killed 2:runs(leader) 3:cut off"));
+  EXPECT_THAT(format_summary_line(example_dashboard()), HasSubstr("1:killed 2:running(leader) 3:cut off"));
 }
 
 }  // namespace

@@ -39,7 +39,7 @@ TEST_F(VoterTrackerTest, WipedNodeIsJoiningThenLearnerThenVoter) {
   EXPECT_EQ(tracker_.joining_node(), 3);
   EXPECT_THAT(tracker_.voters(), ElementsAre(1, 2));
   EXPECT_THAT(changes_after({.term = 2, .is_voter = {{1, true}, {2, true}, {3, true}}}),
-              ElementsAre("node 3 has caught up: it votes"));
+              ElementsAre("node 3 is now a voter"));
   EXPECT_EQ(tracker_.membership(3), Membership::voter);
   EXPECT_FALSE(tracker_.joining_node());
 }
@@ -49,20 +49,20 @@ TEST_F(VoterTrackerTest, NewNodeIsJoiningUntilLeaderListsIt) {
   EXPECT_THAT(changes_after({.term = 2, .is_voter = {{1, true}, {2, true}, {3, true}}}), IsEmpty());
   EXPECT_EQ(tracker_.membership(4), Membership::joining);
   EXPECT_THAT(changes_after({.term = 2, .is_voter = {{1, true}, {2, true}, {3, true}, {4, true}}}),
-              ElementsAre("node 4 has caught up: it votes"))
+              ElementsAre("node 4 is now a voter"))
       << "nobody was asked while it learned";
 }
 
 TEST_F(VoterTrackerTest, ReportsDemotionAndPromotionOfAbsentNodes) {
   EXPECT_THAT(changes_after({.term = 3, .is_voter = {{1, true}, {2, false}, {3, false}}}),
-              ElementsAre("nodes 2 and 3 stayed away: the majority is counted without them"));
+              ElementsAre("nodes 2 and 3 stayed down: the majority is counted without them"));
   EXPECT_FALSE(tracker_.joining_node()) << "it has its data";
   EXPECT_THAT(changes_after({.term = 2, .is_voter = {{1, true}, {2, true}, {3, true}}}), IsEmpty())
       << "an old leader's view";
   EXPECT_THAT(changes_after({}), IsEmpty()) << "nobody leads";
   EXPECT_EQ(tracker_.membership(2), Membership::learner);
   EXPECT_THAT(changes_after({.term = 3, .is_voter = {{1, true}, {2, true}, {3, false}}}),
-              ElementsAre("node 2 has caught up: it votes"));
+              ElementsAre("node 2 is now a voter"));
 }
 
 }  // namespace

@@ -41,18 +41,18 @@ TEST(Diagnosis, ReportsEachProblemWithItsNode) {
       "");
   EXPECT_EQ(problems_with({.free_bytes = 500 << 20}), "disk: node 3 has 500 MiB free");
   EXPECT_EQ(problems_with({.is_disk_full = true, .free_bytes = 5 << 20}), "disk! node 3 has 5 MiB free");
-  EXPECT_EQ(problems_with({.mean_sync_s = 0.2}), "disk: node 3 takes 200 ms for a write");
-  EXPECT_EQ(problems_with({.missing_chunks = 40}), "files! node 3 lacks about 40 chunks of files");
+  EXPECT_EQ(problems_with({.mean_sync_s = 0.2}), "disk: node 3 takes 200 ms per disk write");
+  EXPECT_EQ(problems_with({.missing_chunks = 40}), "files! node 3 is missing about 40 file chunks");
   EXPECT_EQ(problems_with({.is_file_disk_full = true}), "files! node 3 has no free space for more files");
   EXPECT_EQ(problems_with({.clock_ahead_s = -60}), "clock: node 3 is 60 s behind this machine");
-  EXPECT_EQ(problems_with({.certificate_left_s = -1}), "certificates! node 3 shows one that has expired");
+  EXPECT_EQ(problems_with({.certificate_left_s = -1}), "certificates! node 3 has an expired certificate");
   EXPECT_EQ(problems_with({.accepts_plaintext = true}),
-            "certificates: node 3 speaks in clear with other machines");
+            "certificates: node 3 accepts unencrypted connections from other machines");
   EXPECT_EQ(problems_with({.uncovered_host_name = "a.example"}),
-            "certificates: node 3 shows one that is not for a.example");
+            "certificates: node 3 has a certificate that is not valid for a.example");
   EXPECT_TRUE(problems_with({.version = "9.0"}).ends_with("on nodes 1, 2; 9.0 on node 3"));
   EXPECT_EQ(problems_with({.is_writable = false}),
-            "majority: voters at work: 2 of 3; the next failure stops the chat");
+            "majority: working voters: 2 of 3; one more failure will stop the chat");
 }
 
 TEST(Diagnosis, NamesTheNewestVersionDuringAnUpgrade) {

@@ -123,14 +123,14 @@ TEST(CliInput, RejectsOversizedBodies) {
   // The CLI stops reading stdin at the limit, possibly in the middle of a character. It must then report the
   // length, not invalid UTF-8.
   expect_all_refused({
-      {{"send", "bob", "-"}, umlauts, "a message has 1 to 16384 bytes"},
-      {{"send", "bob", "-"}, "a" + umlauts, "a message has 1 to 16384 bytes"},
-      {{"send", "bob", umlauts}, "", "a message has 1 to 16384 bytes"},
+      {{"send", "bob", "-"}, umlauts, "it must be 1 to 16384 bytes long"},
+      {{"send", "bob", "-"}, "a" + umlauts, "it must be 1 to 16384 bytes long"},
+      {{"send", "bob", umlauts}, "", "it must be 1 to 16384 bytes long"},
   });
 }
 
 TEST(CliInput, RejectsMalformedAndOutOfRangeNumbers) {
-  const std::string ids = "is not a whole number from 1 on";
+  const std::string ids = "is not a whole number of at least 1";
   expect_all_refused({
       {{"read", "x"}, "", ids, 2},
       {{"read", "010"}, "", ids, 2},
@@ -143,7 +143,7 @@ TEST(CliInput, RejectsMalformedAndOutOfRangeNumbers) {
       {{"inbox", "--limit", "-1"}, "", ids, 2},
       {{"inbox", "--limit", "0"}, "", ids, 2},
       {{"users", "--limit", "1.5"}, "", ids, 2},
-      {{"watch", "--after", "-1"}, "", "is not a whole number from 0 on", 2},
+      {{"watch", "--after", "-1"}, "", "is not a whole number of at least 0", 2},
       {{"watch", "--count", "0"}, "", ids, 2},
       {{"send", "bob", "hello", "--recipient-id", "0"}, "", ids, 2},
       {{"--timeout", "nan", "inbox"}, "", "not a number from 0.001 to 86400", 2},
@@ -151,7 +151,7 @@ TEST(CliInput, RejectsMalformedAndOutOfRangeNumbers) {
       {{"--timeout", "0,5", "inbox"}, "", "not a number from 0.001 to 86400", 2},
       {{"demo", "--rate", "nan"}, "", "not a number from 1 to 2000", 2},
       {{"inbox", "--limit"}, "", "--limit needs a value", 2},
-      {{"inbox", "--limit", "1", "--limit", "2"}, "", "--limit is given more than once", 2},
+      {{"inbox", "--limit", "1", "--limit", "2"}, "", "--limit was given more than once", 2},
   });
 }
 

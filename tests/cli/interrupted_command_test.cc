@@ -64,8 +64,9 @@ TEST_F(CliInterruption, InterruptedWriteReportsUnknownOutcomeAndRequestId) {
   EXPECT_EQ(result.exit_code, 4) << result.err;
   EXPECT_THAT(result.out, IsEmpty());
   ASSERT_THAT(request_id_, Not(IsEmpty()));
-  EXPECT_THAT(result.err, AllOf(HasSubstr("outcome unknown"), HasSubstr("interrupted"),
-                                HasSubstr("--request-id " + request_id_ + " asks again")));
+  EXPECT_THAT(result.err,
+              AllOf(HasSubstr("outcome unknown"), HasSubstr("interrupted"),
+                    HasSubstr("--request-id " + request_id_ + " (the write is never applied twice)")));
 }
 
 TEST_F(CliInterruption, SigtermDuringWriteReportsUnknownOutcomeInJson) {
@@ -129,10 +130,10 @@ TEST(CliOutput, ReportsUnwritableStdout) {
     ann.cli().set_wrapper({"/bin/sh", "-c", R"("$@" >)" + unwritable, "sh"});
     const auto list = ann.run({"inbox"});
     EXPECT_EQ(list.exit_code, 2) << list.err;
-    EXPECT_THAT(list.err, HasSubstr("standard output cannot be written"));
+    EXPECT_THAT(list.err, HasSubstr("cannot write to standard output"));
     const auto sent = ann.run({"send", "bob", "once"});
     EXPECT_EQ(sent.exit_code, 0) << "a script that sends again would send twice: " << sent.err;
-    EXPECT_THAT(sent.err, HasSubstr("it is done, but standard output cannot be written"));
+    EXPECT_THAT(sent.err, HasSubstr("the command succeeded, but cannot write to standard output"));
   }
 }
 

@@ -116,7 +116,7 @@ TEST_F(Open, PrefersReadyNodeAndSkipsOtherHttpServers) {
   EXPECT_EQ(result.out, alive.url() + "\n") << "its page tells that there is no majority";
   result = cli_.run({"open", "--print", "--http", fmt::format("{},{}", dead, other_server.address())});
   EXPECT_EQ(result.exit_code, 3);
-  EXPECT_THAT(result.err, AllOf(HasSubstr("no node serves its page at " + dead), HasSubstr("--http")));
+  EXPECT_THAT(result.err, AllOf(HasSubstr("no node serves the web app at " + dead), HasSubstr("--http")));
 }
 
 TEST_F(Open, UsesAddressesFromClusterStatusWhenLoggedIn) {
@@ -181,7 +181,7 @@ TEST(ConnectionDiagnosis, ExplainsWebPortGivenAsClientPort) {
       CliRunner(web_app.address()).run({"login", "ann", "--password-stdin"}, "correct horse\n");
   EXPECT_EQ(result.exit_code, 3);
   EXPECT_EQ(result.err, "parley: unavailable: " + web_app.address() +
-                            " serves the page; clients use another port (default 7700)\n");
+                            " serves the web app; clients use another port (default 7700)\n");
 }
 
 TEST(ConnectionDiagnosis, ReportsUnresolvableHostName) {

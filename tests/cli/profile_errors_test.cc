@@ -127,7 +127,7 @@ TEST(CliProfile, FullDiskIsDetectedBeforeCallingNode) {
     EXPECT_EQ(result.exit_code, 1) << result.err;
     EXPECT_THAT(result.out, IsEmpty());
     EXPECT_THAT(result.err, AllOf(HasSubstr("parley: cannot write " + ann.file().string() + ": "),
-                                  Not(HasSubstr("it is done"))));
+                                  Not(HasSubstr("the command succeeded"))));
     auto in_json = change.arguments;
     in_json.emplace_back("--json");
     EXPECT_THAT(ann.cli().run(in_json, change.input).err,
@@ -149,7 +149,7 @@ TEST(CliProfile, CompletedWriteIsReportedAsDoneEvenIfProfileCannotBeSaved) {
     const auto result = ann.cli().run(change.arguments, change.input);
     EXPECT_EQ(result.exit_code, change.exit_code_if_unsaved) << result.err;
     EXPECT_THAT(result.out, HasSubstr(change.success_text));
-    EXPECT_THAT(result.err, AllOf(HasSubstr("parley: it is done, but the session "),
+    EXPECT_THAT(result.err, AllOf(HasSubstr("parley: the command succeeded, but the session "),
                                   HasSubstr("cannot write " + ann.file().string() + ": ")));
     EXPECT_EQ(ann.writes(), 1);
     EXPECT_THAT(ann.files(), ElementsAre("default.toml"));
@@ -168,7 +168,7 @@ TEST(CliProfile, JsonDoesNotReportRefusalIfProfileCannotBeSaved) {
     EXPECT_TRUE(is_json_object(result.out)) << result.out;
     EXPECT_TRUE(is_json_object(result.err)) << result.err;
     EXPECT_THAT(result.err,
-                AllOf(HasSubstr(R"("message":"it is done, but the session )"),
+                AllOf(HasSubstr(R"("message":"the command succeeded, but the session )"),
                       HasSubstr(R"("details":[{"reason":"PROFILE"}])"), Not(HasSubstr("OUTCOME"))));
   }
 }
@@ -217,8 +217,9 @@ TEST(CliProfile, InvalidProfileIsNotReportedAsLoggedOut) {
   std::ofstream(ann.file()) << "account = 'ann'\ntoken = 5\n";
   const auto number = ann.cli().run({"inbox"});
   EXPECT_EQ(number.exit_code, 1) << number.err;
-  EXPECT_EQ(number.err, "parley: " + ann.file().string() +
-                            ": line 2: token must be a text; mend it, or remove it and log in again\n");
+  EXPECT_EQ(number.err,
+            "parley: " + ann.file().string() +
+                ": line 2: token must be a string; fix the file, or remove it and log in again\n");
   std::filesystem::remove(ann.file());
   std::filesystem::create_directories(ann.file());
   const auto folder = ann.cli().run({"inbox", "--json"});

@@ -100,7 +100,7 @@ TEST(CliText, ReportsDirectoryAsUnreadableStdin) {
   ann.cli().set_wrapper({"/bin/sh", "-c", R"("$@" </tmp)", "sh"});
   const auto result = ann.run({"send", "bob", "-"});
   EXPECT_EQ(result.exit_code, 2);
-  EXPECT_EQ(result.err, "parley: standard input cannot be read: Is a directory\n");
+  EXPECT_EQ(result.err, "parley: cannot read standard input: Is a directory\n");
 }
 
 TEST(CliText, StripsBomAndLineEndingFromPassword) {
@@ -141,7 +141,7 @@ TEST(CliText, ValidatesNameBeforePromptingForPassword) {
   for (const char* const command : {"register", "login"}) {
     const auto result = CliRunner("127.0.0.1:1").run({command, "max mustermann"});
     EXPECT_EQ(result.exit_code, 1);
-    EXPECT_EQ(result.err, "parley: \"max mustermann\" is not a name; a name has 1 to 32 of a-z 0-9 . _ -\n");
+    EXPECT_EQ(result.err, "parley: \"max mustermann\" is not a valid name; use 1 to 32 of a-z 0-9 . _ -\n");
   }
 }
 

@@ -26,7 +26,7 @@ using ::testing::IsEmpty;
 using ::testing::Not;
 using ::testing::SizeIs;
 
-constexpr const char* kRetryNotice = "outcome unknown, asking again";
+constexpr const char* kRetryNotice = "outcome unknown, retrying";
 
 enum class FinalOutcome : std::uint8_t { done, refused_in_the_log, stays_unknown };
 
@@ -169,7 +169,8 @@ TEST(CliOutcome, J22_OverloadUntilTimeoutIsReportedAsUnknown) {
     const auto err_lines = lines_of(result.err);
     ASSERT_THAT(err_lines, SizeIs(3)) << result.err;
     EXPECT_THAT(err_lines[0], HasSubstr(kRetryNotice));
-    EXPECT_THAT(err_lines[1], HasSubstr("outcome unknown: it may have happened, or may still happen"));
+    EXPECT_THAT(err_lines[1],
+                HasSubstr("outcome unknown: the write may have been applied, or may still be applied"));
     ASSERT_THAT(reply.ids(), AllOf(Not(IsEmpty()), Each(reply.ids().front())));
     EXPECT_THAT(err_lines[2], HasSubstr("--request-id " + reply.ids().front()));
     EXPECT_THAT(result.err, AllOf(Not(HasSubstr("failed")), Not(HasSubstr("refused"))));
@@ -230,7 +231,7 @@ TEST(CliOutcome, J22_LoginIsRetriedAndReportedAsSafeToRepeat) {
   loses_every_reply = true;
   result = cli.run({"login", "ann", "--password-stdin", "--timeout", "5"}, "correct horse\n");
   EXPECT_EQ(result.exit_code, 4) << result.err;
-  EXPECT_THAT(result.err, HasSubstr("the same command again does no harm"));
+  EXPECT_THAT(result.err, HasSubstr("it is safe to run the same command again"));
 }
 
 // On a terminal, the result replaces the progress line.

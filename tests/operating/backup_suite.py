@@ -60,7 +60,7 @@ class Backup(Ground):
         token = register(cluster)
         self.assertFalse(json.loads(self.parley("--json", "cluster", "backup", "file", "--data", "n1"))["stale"])
         send(cluster, token, ["later"])
-        self.assertIn("is there already", self.parley("cluster", "backup", "file", "--data", "n1", code=2))
+        self.assertIn("already exists", self.parley("cluster", "backup", "file", "--data", "n1", code=2))
         whole = (self.folder / "file").read_bytes()
         for bad, why in ((whole[:300] + bytes([whole[300] ^ 4]) + whole[301:], "damaged"), (whole[:-1], "truncated"),
                          (b"", "empty"), (b"SQLite format 3", "not a Parley backup")):
@@ -116,7 +116,7 @@ class Backup(Ground):
         shown = re.findall(r'<p dir="auto">([^<]*)</p></article>', (self.folder / "out/messages.html").read_text())
         self.assertEqual([html.unescape(text) for text in shown], bodies)
         self.assertEqual(json.loads(self.parley("--json", "export", "again")), {"folder": "again", "messages": 603})
-        self.assertIn("is there already", self.parley("export", "out", code=2))
+        self.assertIn("already exists", self.parley("export", "out", code=2))
 
 
 if __name__ == "__main__":

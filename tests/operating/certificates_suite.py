@@ -106,7 +106,7 @@ class Certificates(Ground):
         cluster.flags[1] = ["--tls", self.folder / "tls"]
         cluster.launch(1)
         logged(cluster, 1, "ready: ")
-        self.expect_doctor("wrong", "cluster authority")
+        self.expect_doctor("wrong", "cluster CA")
 
 
 if __name__ == "__main__":

@@ -70,7 +70,7 @@ class Files(Team):
         file = self.send(b"x" * 1_500, ".Über\x1b sicht.txt")
         self.assertIn(f"(file {file}, 1.5 KB): .Über_ sicht.txt", self.by("bob", "inbox"))
         self.assertEqual(self.by("bob", "get", file), "saved _Über_ sicht.txt (1.5 KB)\n")
-        self.assertIn("there already", self.by("bob", "get", file, code=2))
+        self.assertIn("already exists", self.by("bob", "get", file, code=2))
         self.assertEqual((self.folder / self.rows("bob", "get", self.send(b"", "e" * 255))[0]["path"]).read_bytes(), b"")
         self.shell("ann room create general && bob join general")
         once = f"seq 200000 | ann send '#general' --request-id {request_id()} --file - --file <(echo two) both"
@@ -87,7 +87,7 @@ class Files(Team):
                 ("ann send cy --file a.png", 1, "cy: "), ("ann send bob --file - -", 2, "only once"), ("yes | ann send bob --file -", 1, "1.5 MB"),
                 ("seq 200000 | ann send bob --file a.png --file -", 1, "Your space"), ("ann me --picture a.png", 1, "PNG"),
                 ("ann send bob --file a.png face", 2, "before each"), ("bob search stdin", 0, "both"),
-                ("bob admin limits --file 1", 1, "admin"), ("ann admin limits --file 2GB", 1, "1 GiB"), ("ann admin limits --file -1", 2, "no size"),
+                ("bob admin limits --file 1", 1, "admin"), ("ann admin limits --file 2GB", 1, "1 GiB"), ("ann admin limits --file -1", 2, "not a size"),
                 (f"bob delete-file {file}", 1, "no such file"), ("ann send bob try --file a.png 2>&1", 0, "no file was sent")):
             self.assertIn(words, self.shell(line, code), line)
         self.assertEqual(self.by("ann", "files", "--mine"), before)
@@ -106,7 +106,7 @@ class Files(Team):
         self.send(b"lost" * 99)
         flip(self.blobs(1)[hashes_of(b"lost" * 99).pop()])
         file = self.send(content := random.randbytes(CHUNK + 1), '."<ä>#.bin')
-        self.assertIn("lacks files", self.by("bob", "export", "out", "--files", code=1))
+        self.assertIn("lacks some files", self.by("bob", "export", "out", "--files", code=1))
         self.assertTrue((self.folder / f'out/files/{file}/_"<ä>#.bin').read_bytes() == content)
         self.assertRegex((self.folder / "out/messages.html").read_text(),
                          f'file deleted.*\n.*file lost.*\n.*href="files/{file}/_%22%3C%C3%A4%3E%23.bin" dir="auto">."&lt;ä&gt;#.bin</a>')
@@ -191,13 +191,13 @@ class Files(Team):
         flip(self.blobs(1)[last])
         self.assertTrue(self.get(whole)[2] == content)
         flip(self.blobs(2)[last])
-        self.assertRegex(self.parley("cluster", "verify", "--data", "n1"), r"1 +3  whole\n +2 +3  whole; 1 mended")
+        self.assertRegex(self.parley("cluster", "verify", "--data", "n1"), r"1 +3  complete\n +2 +3  complete; 1 repaired")
         self.assertTrue(self.blobs(2)[last].read_bytes() == content[-CHUNK:])
         for node in self.nodes.ids:
             flip(self.blobs(node)[last])
         self.assertRegex(self.parley("cluster", "verify", "--data", "n1", code=1),
-                         f"(?s)1 LACKING.*No node has a good copy[^\n]*\n  file {whole} of ann: a.bin\n(?! )")
-        self.assertIn("lacks about 1 chunks", self.parley("cluster", "doctor", "--data", "n1", code=1))
+                         f"(?s)1 MISSING.*No node has an intact copy[^\n]*\n  file {whole} of ann: a.bin\n(?! )")
+        self.assertIn("is missing about 1 file chunks", self.parley("cluster", "doctor", "--data", "n1", code=1))
         self.assertIn("1 of their 3 chunks missing", self.parley("cluster", "backup", "b", "--data", "n1", code=1))
         self.assertIn("No node has a good copy", self.by("bob", "get", whole, code=1))
         self.assertEqual(list(self.folder.glob("a.bin*")), [])
@@ -222,7 +222,7 @@ class Files(Team):
                 return fcntl.fcntl(held, fcntl.F_SETLEASE, fcntl.F_WRLCK) == 0
             return False
         wait_until(is_leased, "the node has closed it")
-        self.assertIn("node 2 gets no further", self.parley("--timeout", 2, "cluster", "verify", "--data", "n1", code=3))
+        self.assertIn("node 2 has stopped making progress", self.parley("--timeout", 2, "cluster", "verify", "--data", "n1", code=3))
 
     def test_a_backup_has_also_what_its_node_lacks(self) -> None:
         self.move_in()

@@ -98,7 +98,7 @@ class Membership(Ground):
         self.add_others(machines)
         self.assertEqual(self.status(machines, 2)["clusterId"], self.status(machines, 1)["clusterId"])
         self.assert_no_warning(machines)
-        self.assertIn("voters: 1 of 2 nodes, and none of them may fail now",
+        self.assertIn("voters: 1 of 2 nodes, and none of them can fail now",
                       self.parley("cluster", "status", "--data", machines.data(1)))
 
     def assert_no_warning(self, machines: Machines) -> None:

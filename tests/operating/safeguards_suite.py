@@ -155,7 +155,7 @@ class Safeguards(Ground):
             self.assertRegex(self.parley(*typed.split(), code=2), f"did you mean .*parley {meant}")
         for typed in ("help cluster backup", "cluster help backup", "help backup", "backup --help"):
             self.assertIn("Usage: parley cluster backup", self.parley(*typed.split()))
-        self.assertIn("there is no command", self.parley("help", "zzzzzz", code=2))
+        self.assertIn("unknown command", self.parley("help", "zzzzzz", code=2))
         listed = self.parley("help")
         self.assertIn("Subcommands:\n    --- Your account ---\n  register", listed)
         self.assertNotIn("--- Other ---", listed, "add the new command to command_groups.cc")

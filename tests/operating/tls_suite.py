@@ -56,7 +56,7 @@ class Tls(Ground):
         bodies = [os.urandom(8_000).hex() for _ in range(120)]
         send(cluster, token, bodies[:60], node=2)
         servers = ("--servers", ",".join(f"localhost:{port}" for port in cluster.client.values()))
-        self.assertIn("speaks TLS: add --tls", self.parley(*servers, "login", "ann", code=3))
+        self.assertIn("uses TLS: add --tls", self.parley(*servers, "login", "ann", code=3))
         self.assertIn("with --authority", self.parley(*servers, "--tls", "login", "ann", code=3))
         self.parley(*servers, "--authority", "tls/authority.crt", "login", "ann")
         for options, version in ((["--tlsv1.3"], "2"), (["--tls-max", "1.2"], "2"), (["--http1.1"], "1.1")):

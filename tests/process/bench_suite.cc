@@ -106,7 +106,7 @@ TEST_F(BenchSuite, MeasuresSends) {
   const CliResult as_text =
       ann_.run({"bench", "send", "--seconds", "0.5", "--warmup", "0", "--timeout", kTimeout_s});
   EXPECT_EQ(as_text.exit_code, 0) << as_text.err;
-  EXPECT_THAT(as_text.out, HasSubstr("send: 64 clients at 3 of 3 nodes, 200 bytes a message, "));
+  EXPECT_THAT(as_text.out, HasSubstr("send: 64 clients at 3 of 3 nodes, 200 bytes per message, "));
   EXPECT_THAT(as_text.err, IsEmpty());
 }
 

@@ -49,7 +49,7 @@ TEST_F(ChatTmuxSuite, IncomingMessageKeepsHalfTypedLine) {
   ann.press("Enter");
   ASSERT_TRUE(ann.wait_for("you: half a line, now whole")) << ann.screen();
   EXPECT_THAT(bob_.run({"inbox"}).out, HasSubstr("half a line, now whole"));
-  EXPECT_THAT(ann_.run({"unread"}).out, HasSubstr("0  in all")) << "what was shown is read";
+  EXPECT_THAT(ann_.run({"unread"}).out, HasSubstr("0  total")) << "what was shown is read";
   ann.type("/quit");
   ann.press("Enter");
   EXPECT_TRUE(ann.wait_for("left with 0")) << ann.screen();
@@ -58,8 +58,8 @@ TEST_F(ChatTmuxSuite, IncomingMessageKeepsHalfTypedLine) {
 TEST_F(ChatTmuxSuite, TwoUsersChatThroughFailover) {
   const Tmux ann(chat_command(ann_, "bob"), 80, 24);
   const Tmux bob(chat_command(bob_, "ann"), 80, 24);
-  ASSERT_TRUE(ann.wait_for("you are talking to bob"));
-  ASSERT_TRUE(bob.wait_for("you are talking to ann"));
+  ASSERT_TRUE(ann.wait_for("chatting with bob"));
+  ASSERT_TRUE(bob.wait_for("chatting with ann"));
   ann.type("one");
   ann.press("Enter");
   ASSERT_TRUE(bob.wait_for("ann: one")) << bob.screen();

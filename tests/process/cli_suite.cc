@@ -194,7 +194,7 @@ TEST_F(CliSuite, J22_LostReplyIsReportedAsUnknownUntilRetrySucceeds) {
   bool saw_retry_notice = false;
   const auto result =
       through_proxy.run_watched({"send", "bob", "once", "--timeout", "60"}, "", [&](const std::string& err) {
-        if (err.contains("outcome unknown, asking again")) {
+        if (err.contains("outcome unknown, retrying")) {
           saw_retry_notice = true;
           proxy.pass_replies();
         }

@@ -83,7 +83,7 @@ class DemoSuite : public ::testing::Test {
   // ignores the key and shows a notice. In that case the key is pressed again after the notice disappears.
   [[nodiscard]] static bool press_until(const Tmux& terminal, const std::string& key,
                                         const std::string& expected) {
-    const std::string no_leader_notice = "nobody leads right now";
+    const std::string no_leader_notice = "there is no leader";
     return wait_until([&] {
       if (!terminal.wait_until(
               [&](const std::string& screen) { return !screen.contains(no_leader_notice); })) {
@@ -105,11 +105,11 @@ class DemoSuite : public ::testing::Test {
 
 TEST_F(DemoSuite, FullAutoScriptLosesAndDuplicatesNothing) {
   const std::string out = run_auto_demo();
-  EXPECT_THAT(out, AllOf(ContainsRegex("lost +0\n"), ContainsRegex("doubled +0\n")));
+  EXPECT_THAT(out, AllOf(ContainsRegex("lost +0\n"), ContainsRegex("duplicated +0\n")));
   EXPECT_THAT(out, ContainsRegex("acknowledged +[0-9,]*[1-9]"));
   for (const char* const pattern :
        {"killed node [1-5], the leader", "started node [1-5] again", "froze node [1-5]",
-        "thawed node [1-5] again", "cut off node [1-5]", "plugged in node [1-5] again",
+        "thawed node [1-5] again", "cut off node [1-5]", "connected node [1-5] again",
         "stopped all five nodes", "started all five nodes again"}) {
     EXPECT_THAT(out, ContainsRegex(pattern));
   }
@@ -125,27 +125,27 @@ TEST_F(DemoSuite, FullAutoScriptLosesAndDuplicatesNothing) {
 
 TEST_F(DemoSuite, WipedAndAddedNodesCatchUpAndBecomeVoters) {
   const std::string out = run_auto_demo("wa");
-  EXPECT_THAT(out, AllOf(ContainsRegex("lost +0\n"), ContainsRegex("doubled +0\n")));
+  EXPECT_THAT(out, AllOf(ContainsRegex("lost +0\n"), ContainsRegex("duplicated +0\n")));
   EXPECT_THAT(out, ContainsRegex("wiped the disk of node [1-5]: no write"));
-  EXPECT_THAT(out, ContainsRegex("node [1-5] has caught up: it votes"));
-  EXPECT_THAT(out, AllOf(HasSubstr("added node 6"), HasSubstr("node 6 has caught up: it votes")));
-  EXPECT_THAT(out, HasSubstr("Counted at all six nodes"));
+  EXPECT_THAT(out, ContainsRegex("node [1-5] is now a voter"));
+  EXPECT_THAT(out, AllOf(HasSubstr("added node 6"), HasSubstr("node 6 is now a voter")));
+  EXPECT_THAT(out, HasSubstr("Checked at all six nodes"));
 
   // Run again on the same folder. Node 6 is a member from the start, and one more node can be added.
   const Tmux terminal(interactive_command(), 80, 24);
   ASSERT_TRUE(terminal.wait_for("LEADER")) << terminal.screen();
-  ASSERT_TRUE(terminal.wait_for("6    runs     follower")) << terminal.screen();
+  ASSERT_TRUE(terminal.wait_for("6    running  follower")) << terminal.screen();
   terminal.press("a");
   ASSERT_TRUE(terminal.wait_for("added node 7")) << terminal.screen();
   terminal.press("a");
-  ASSERT_TRUE(terminal.wait_for("seven nodes are the most")) << terminal.screen();
+  ASSERT_TRUE(terminal.wait_for("supports at most seven nodes")) << terminal.screen();
   terminal.press("7");
   ASSERT_TRUE(terminal.wait_for("node 7: k kills it")) << terminal.screen();
   terminal.press("k");
   ASSERT_TRUE(terminal.wait_for("7    killed")) << terminal.screen();
   terminal.press("q");
   ASSERT_TRUE(terminal.wait_for("left with 0")) << terminal.screen();
-  EXPECT_THAT(terminal.screen(), AllOf(ContainsRegex("lost +0\n"), HasSubstr("Counted at all seven nodes")));
+  EXPECT_THAT(terminal.screen(), AllOf(ContainsRegex("lost +0\n"), HasSubstr("Checked at all seven nodes")));
   EXPECT_THAT(running_nodes(), IsEmpty());
 }
 
@@ -161,14 +161,14 @@ TEST_F(DemoSuite, ScreenShowsEffectOfEachKey) {
   ASSERT_TRUE(terminal.wait_for("again")) << terminal.screen();
   ASSERT_TRUE(press_until(terminal, "c", "cut off  ")) << terminal.screen();
   terminal.press("b");
-  ASSERT_TRUE(terminal.wait_for("plugged in node")) << terminal.screen();
+  ASSERT_TRUE(terminal.wait_for("connected node")) << terminal.screen();
   terminal.press("1");
   ASSERT_TRUE(terminal.wait_for("node 1: k kills it")) << terminal.screen();
   terminal.press("f");
   ASSERT_TRUE(terminal.wait_for("1    frozen")) << terminal.screen();
   terminal.press("q");
   ASSERT_TRUE(terminal.wait_for("left with 0")) << terminal.screen();
-  EXPECT_THAT(terminal.screen(), AllOf(ContainsRegex("lost +0\n"), ContainsRegex("doubled +0\n")));
+  EXPECT_THAT(terminal.screen(), AllOf(ContainsRegex("lost +0\n"), ContainsRegex("duplicated +0\n")));
   EXPECT_THAT(running_nodes(), IsEmpty());
 }
 
@@ -204,11 +204,11 @@ TEST_F(DemoSuite, NodesExitWhenDemoIsTerminatedOrKilled) {
 TEST_F(DemoSuite, ReportsInvalidScriptAndDataFolder) {
   const auto script = cli_.run({"demo", "--auto", "--script", "lx"});
   EXPECT_EQ(script.exit_code, 2);
-  EXPECT_THAT(script.err, HasSubstr("'x' is no key of a script"));
+  EXPECT_THAT(script.err, HasSubstr("'x' is not a valid script key"));
   std::filesystem::create_directory(folder_.path() / "node-1");
   const auto data = cli_.run({"demo", "--auto", "--data", folder()});
   EXPECT_EQ(data.exit_code, 2);
-  EXPECT_THAT(data.err, HasSubstr("holds 1 node, and the demo has 5"));
+  EXPECT_THAT(data.err, HasSubstr("contains 1 node, but the demo needs 5"));
 }
 
 TEST(OpenSuite, PrintsWebAppUrlOfRunningNode) {

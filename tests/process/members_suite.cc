@@ -106,16 +106,16 @@ TEST(MembersSuite, NodesJoinAreReplacedAndAreRemovedUnderLoad) {
   }
   // Replace nodes 1 and 2 under a leader that is not in the --cluster list, and node 3 while it is the
   // leader.
-  run_admin_operation(cluster, 2, {"transfer", "4"}, "node 4 leads now");
+  run_admin_operation(cluster, 2, {"transfer", "4"}, "node 4 is now the leader");
   for (const int old : {1, 2, 3}) {
     SCOPED_TRACE(fmt::format("node {} is replaced", old));
     if (old == 3) {
-      run_admin_operation(cluster, 5, {"transfer", "3"}, "node 3 leads now");
+      run_admin_operation(cluster, 5, {"transfer", "3"}, "node 3 is now the leader");
     }
     wipe_and_restart(cluster, old);
     expect_becomes_voter(cluster, old, workload);
   }
-  run_admin_operation(cluster, 1, {"remove", "3"}, "node 3 is removed; 4 nodes that vote are left");
+  run_admin_operation(cluster, 1, {"remove", "3"}, "removed node 3; 4 voters remain");
   const std::vector<int> remaining = cluster.all_but(3);
   EXPECT_TRUE(wait_until([&] {
     return std::ranges::all_of(remaining, [&](int node) {
@@ -149,9 +149,10 @@ TEST(MembersSuite, DivergedNodeIsReportedAndReplacesItsState) {
   };
   ASSERT_TRUE(wait_until([&] { return verify() == 1; }, std::chrono::minutes(1))) << result.out << result.err;
   const auto line = fmt::format("\n   {}", changed);
-  EXPECT_THAT(result.out.substr(result.out.find(line)), HasSubstr("DIFFERENT: it takes those of the others"));
+  EXPECT_THAT(result.out.substr(result.out.find(line)),
+              HasSubstr("DIFFERENT: the node will copy the majority's state"));
   const auto all_states_match = [&] {
-    return verify() == 0 && !result.out.contains("no answer") && !result.out.contains("not known yet");
+    return verify() == 0 && !result.out.contains("no response") && !result.out.contains("not known yet");
   };
   EXPECT_TRUE(wait_until(all_states_match, std::chrono::minutes(1)))
       << result.out << result.err << cluster.log(changed);

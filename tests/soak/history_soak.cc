@@ -92,7 +92,7 @@ class HistorySoak : public ::testing::Test {
       wipe_and_restart(cluster_, node);
     } else {
       run_admin_operation(cluster_, 1, {"remove", std::to_string(node), "--force"},
-                          fmt::format("node {} is removed", node));
+                          fmt::format("removed node {}", node));
       EXPECT_TRUE(wait_until([&] { return !cluster_.is_running(node); })) << "it does not end by itself";
       cluster_.wipe(node);
       cluster_.start(node);

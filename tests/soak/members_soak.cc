@@ -41,15 +41,13 @@ class MembersSoak : public ::testing::Test {
     cluster_.start(4);
     cluster_.wipe(5);
     cluster_.start_with_unreachable_join_address(5);
-    run_admin_operation(cluster_, 1, {"add", "5", to_string(cluster_.peer_address(5))},
-                        "node 5 is a member now");
+    run_admin_operation(cluster_, 1, {"add", "5", to_string(cluster_.peer_address(5))}, "added node 5;");
     wait_until_voter(cluster_, 4);
     wait_until_voter(cluster_, 5);
   }
 
   void remove(int node) {
-    run_admin_operation(cluster_, 1, {"remove", std::to_string(node)},
-                        fmt::format("node {} is removed", node));
+    run_admin_operation(cluster_, 1, {"remove", std::to_string(node)}, fmt::format("removed node {}", node));
     EXPECT_TRUE(wait_until([&] { return !cluster_.is_running(node); })) << "it does not end by itself";
   }
 

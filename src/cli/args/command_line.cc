@@ -160,7 +160,7 @@ class CommandLineParser {
       const bool is_here = path[path.size() - 2] == path_.back();
       names.push_back(is_here ? path.back()->name : full_command_name(path));
     }
-    record_error("there is no command \"" + word + "\"" +
+    record_error("unknown command \"" + word + "\"" +
                  (names.empty() ? "" : fmt::format("; did you mean {}?", fmt::join(names, " or "))));
   }
 
@@ -231,7 +231,7 @@ class CommandLineParser {
       }
       value = *normalized;
     } else if (!option_values_.insert_or_assign(option.name, value).second && !option.is_repeatable) {
-      return record_error(option.name + " is given more than once" + free_text_hint());
+      return record_error(option.name + " was given more than once" + free_text_hint());
     }
     if (const ParseStatus status = option.parse(value); !status) {
       record_error(option.name + ": " + status.error());
@@ -240,7 +240,8 @@ class CommandLineParser {
 
   [[nodiscard]] std::string free_text_hint() const {
     return text_has_begun()
-               ? "; if it is text, write -- before the text: " + full_command_name(path_) + " NAME -- TEXT"
+               ? "; if it is part of the text, put -- before the text: " + full_command_name(path_) +
+                     " NAME -- TEXT"
                : "";
   }
 
@@ -280,9 +281,9 @@ class CommandLineParser {
       for (const std::string& word : unexpected_) {
         words += " " + word;
       }
-      record_error("not expected:" + words +
-                   (may_be_text_ ? "; if it is text, write -- before the text: " + full_command_name(path_) +
-                                       " NAME -- TEXT"
+      record_error("unexpected arguments:" + words +
+                   (may_be_text_ ? "; if they are part of the text, put -- before the text: " +
+                                       full_command_name(path_) + " NAME -- TEXT"
                                  : did_you_mean(option_name_of(unexpected_.front()), option_names())));
     }
     if (!command.subcommands.empty()) {
@@ -292,7 +293,7 @@ class CommandLineParser {
         command.arguments[argument_index_].arity != Arity::optional &&
         !option_values_.contains(command.arguments[argument_index_].optional_with)) {
       record_error(command.arguments[argument_index_].name + " is required" +
-                   (text_is_next() ? "; - reads it from standard input" : ""));
+                   (text_is_next() ? "; use - to read it from standard input" : ""));
     }
   }
 
@@ -351,9 +352,9 @@ std::string format_help(const CommandPath& path) {
     usage += " " + usage_of(argument);
     arguments += help_row(usage_of(argument), argument.help);
   }
-  std::string options = help_row("-h, --help", "Print this, and do nothing");
+  std::string options = help_row("-h, --help", "Show this help and exit");
   if (path.size() == 1) {
-    options += help_row("--version", "Print the version, and do nothing");
+    options += help_row("--version", "Show the version and exit");
   }
   for (const Option& option : command.options) {
     options +=

@@ -27,7 +27,7 @@ std::unexpected<base::Error> invalid_input(const char* reason, const char* field
 std::unexpected<base::Error> invalid_password(const char* problem) {
   const std::string limit = fmt::format("{} to {} bytes", base::kMinPasswordBytes, base::kMaxPasswordBytes);
   return invalid_input("INVALID_PASSWORD", "password", limit,
-                       fmt::format("the password {}; a password has {}", problem, limit));
+                       fmt::format("the password {}; it must be {} long", problem, limit));
 }
 
 std::unexpected<base::Error> password_not_utf8_error() {
@@ -57,7 +57,7 @@ base::Result<std::string> read_body_from_stdin() {
   const std::size_t length_bytes = std::fread(bytes.data(), 1, bytes.size(), stdin);
   if (std::ferror(stdin) != 0) {
     return std::unexpected(
-        usage_error("standard input cannot be read: " + std::generic_category().message(errno)));
+        usage_error("cannot read standard input: " + std::generic_category().message(errno)));
   }
   bytes.resize(length_bytes);
   std::string body = base::normalize_text(bytes);
@@ -89,30 +89,31 @@ base::Result<std::string> body_from_arguments(const std::vector<std::string>& wo
 base::Result<void> check_name(std::string_view name) {
   const std::string limit = fmt::format("1 to {} of a-z 0-9 . _ -", base::kMaxNameBytes);
   if (name.empty()) {
-    return invalid_input("INVALID_NAME", "name", limit, "the name is empty; a name has " + limit);
+    return invalid_input("INVALID_NAME", "name", limit, "the name is empty; use " + limit);
   }
   if (name.size() > base::kMaxNameBytes) {
-    return invalid_input("INVALID_NAME", "name", limit, "the name is too long; a name has " + limit);
+    return invalid_input("INVALID_NAME", "name", limit, "the name is too long; use " + limit);
   }
   if (!std::ranges::all_of(name, is_name_char)) {
     return invalid_input("INVALID_NAME", "name", limit,
-                         fmt::format("\"{}\" is not a name; a name has {}", name, limit));
+                         fmt::format("\"{}\" is not a valid name; use {}", name, limit));
   }
   return {};
 }
 
 base::Result<void> check_pattern(std::string_view pattern) {
   const std::string limit = fmt::format("{} characters", base::kMaxGlobChars);
-  return is_utf8(pattern) ? base::Result<void>()
-                          : invalid_input("INVALID_UTF8", "pattern", limit,
-                                          "the pattern is not UTF-8; it has at most " + limit + " of it");
+  return is_utf8(pattern)
+             ? base::Result<void>()
+             : invalid_input("INVALID_UTF8", "pattern", limit,
+                             "the pattern is not UTF-8; use at most " + limit + " of UTF-8 text");
 }
 
 base::Result<void> check_body(std::string_view body) {
   const std::string limit = fmt::format("1 to {} bytes", base::kMaxBodyBytes);
   if (body.size() > base::kMaxBodyBytes) {
     return invalid_input("INVALID_BODY", "body", limit,
-                         fmt::format("the message is too long; a message has {}", limit));
+                         fmt::format("the message is too long; it must be {} long", limit));
   }
   if (!is_utf8(body) || looks_like_other_encoding(body)) {
     return invalid_input("INVALID_UTF8", "body", "valid UTF-8",
@@ -143,7 +144,8 @@ base::Result<void> check_new_password(std::string_view password) {
   }
   if (escape_line(password) != password) {
     return invalid_input("INVALID_PASSWORD", "password", "what can be typed",
-                         "the password has a key or an invisible character in it that is hard to type again");
+                         "the password contains a control character or an invisible character, which would "
+                         "be hard to type again");
   }
   return password.size() >= base::kMinPasswordBytes ? base::Result<void>() : invalid_password("is too short");
 }

@@ -26,7 +26,7 @@ std::expected<std::uint64_t, std::string> parse_whole_number(std::string_view va
     return std::unexpected(fmt::format("{} is too large", text));
   }
   if (errc != std::errc() || number < min || text != std::to_string(number)) {
-    return std::unexpected(fmt::format("\"{}\" is not a whole number from {} on", value, min));
+    return std::unexpected(fmt::format("\"{}\" is not a whole number of at least {}", value, min));
   }
   return static_cast<std::uint64_t>(number);
 }
@@ -98,8 +98,9 @@ ValueParser checked_name_into(std::string& into) {
 ValueParser link_code_into(std::string& into, LinkKind kind) {
   return [&into, kind](const std::string& value) -> ParseStatus {
     if (value.contains(kind == LinkKind::reset ? "#/invite/" : "#/reset/")) {
-      return std::unexpected(kind == LinkKind::reset ? "this link is for parley register NAME --invitation"
-                                                     : "this link is for parley reset-password");
+      return std::unexpected(kind == LinkKind::reset
+                                 ? "this is an invitation link; use it with parley register NAME --invitation"
+                                 : "this is a password reset link; use it with parley reset-password");
     }
     // A link copied from an email or a chat may end with a closing bracket or punctuation.
     const std::string link = value.substr(0, value.find_last_not_of(" \t\r\n/>).,") + 1);
@@ -119,7 +120,7 @@ ValueParser id_into(std::uint64_t& into) {
   return [&into](const std::string& value) -> ParseStatus {
     std::vector<std::uint64_t> ids;
     if (ParseStatus parsed = ids_into(ids)(value); !parsed || ids.size() != 1) {
-      return parsed ? std::unexpected("name one message") : parsed;
+      return parsed ? std::unexpected("expected exactly one message id") : parsed;
     }
     into = ids.front();
     return {};
@@ -186,7 +187,7 @@ ValueParser size_into(std::optional<std::uint64_t>& into_bytes) {
       into_bytes = std::llround(number);
       return {};
     }
-    return std::unexpected("\"" + value + "\" is no size like 200MB or 1.5GB");
+    return std::unexpected("\"" + value + "\" is not a size such as 200MB or 1.5GB");
   };
 }
 

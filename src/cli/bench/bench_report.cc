@@ -32,12 +32,12 @@ std::string note_row(const char* name, const std::string& value, const std::stri
 std::string headline(const BenchReport& report) {
   std::string load_text = fmt::format("{} clients", format_count(report.clients));
   if (report.rate_per_s) {
-    load_text = fmt::format("{} a second", format_rate(*report.rate_per_s));
+    load_text = fmt::format("{} per second", format_rate(*report.rate_per_s));
   }
   if (report.watch) {
     load_text += fmt::format(", {} watchers", format_count(report.watch->watchers));
   }
-  return fmt::format("{}: {} at {} of {} nodes, {} bytes a message, {:.1f} s", report.command, load_text,
+  return fmt::format("{}: {} at {} of {} nodes, {} bytes per message, {:.1f} s", report.command, load_text,
                      report.servers, report.nodes, format_count(report.body_size_bytes),
                      std::chrono::duration<double>(report.duration).count());
 }
@@ -45,33 +45,36 @@ std::string headline(const BenchReport& report) {
 void add_notes(const BenchReport& report, std::vector<std::string>& lines) {
   lines.push_back(note_row("errors", format_count(report.errors())));
   if (report.watch && report.watch->errors() > 0) {
-    lines.push_back(note_row("  missing", format_count(report.watch->missing), "events that never came"));
-    lines.push_back(note_row("  doubled", format_count(report.watch->duplicated), "events that came again"));
-    lines.push_back(note_row("  foreign", format_count(report.watch->foreign), "events of other people"));
+    lines.push_back(note_row("  missing", format_count(report.watch->missing), "events that never arrived"));
+    lines.push_back(note_row("  duplicate", format_count(report.watch->duplicated),
+                             "events that arrived more than once"));
     lines.push_back(
-        note_row("  resyncs", format_count(report.watch->resyncs), "watchers that were told to read anew"));
+        note_row("  foreign", format_count(report.watch->foreign), "events meant for other accounts"));
+    lines.push_back(note_row("  resyncs", format_count(report.watch->resyncs),
+                             "times that a watcher was told to reload"));
   }
   if (report.watch && report.watch->connection_losses > 0) {
-    lines.push_back(note_row("nodes lost", format_count(report.watch->connection_losses),
-                             "by watchers, who then ask another"));
-    lines.push_back("last loss   " + escape_line(report.watch->last_connection_error));
+    lines.push_back(note_row("disconnects", format_count(report.watch->connection_losses),
+                             "times that a watcher lost its connection"));
+    lines.push_back("last reason " + escape_line(report.watch->last_connection_error));
   }
   if (report.watch && report.watch->disconnected > 0) {
-    lines.push_back(note_row("no node", format_count(report.watch->disconnected), "watchers, at the end"));
+    lines.push_back(note_row("unconnected", format_count(report.watch->disconnected),
+                             "watchers without a connection at the end"));
   }
   if (report.retries > 0) {
-    lines.push_back(note_row("retries", format_count(report.retries), "attempts that were made again"));
+    lines.push_back(note_row("retries", format_count(report.retries), "attempts that were repeated"));
   }
   if (report.not_started > 0) {
-    lines.push_back(
-        note_row("not begun", format_count(report.not_started), "were due, and all clients were busy"));
+    lines.push_back(note_row("not started", format_count(report.not_started),
+                             "operations that were due while all clients were busy"));
   }
   lines.push_back(
-      note_row("longest gap", format_duration(report.longest_gap), "without an answer to anybody"));
+      note_row("longest gap", format_duration(report.longest_gap), "without any acknowledgement"));
   const auto cpu_us = report.cpu_us_per_ack();
-  lines.push_back(cpu_us
-                      ? note_row("CPU", fmt::format("{:.0f} us", *cpu_us), "of all nodes, for each operation")
-                      : note_row("CPU", "-", "a node does not tell at /metrics"));
+  lines.push_back(
+      cpu_us ? note_row("CPU", fmt::format("{:.0f} us", *cpu_us), "per operation, summed over all nodes")
+             : note_row("CPU", "-", "unknown: a node did not report it at /metrics"));
   if (!report.last_error.empty()) {
     lines.push_back("last error  " + escape_line(report.last_error));
   }

@@ -35,7 +35,7 @@ std::chrono::nanoseconds to_nanoseconds(double seconds) {
   return std::chrono::duration_cast<std::chrono::nanoseconds>(std::chrono::duration<double>(seconds));
 }
 
-// Produces the progress text, such as "6,712 a second, p99 30.1 ms, 0 errors", once a second.
+// Produces the progress text, such as "6,712 per second, p99 30.1 ms, 0 errors", once a second.
 class LiveProgress {
  public:
   explicit LiveProgress(steady_clock::time_point began) : since_(began) {}
@@ -52,8 +52,8 @@ class LiveProgress {
     acknowledged_before_ = all.acknowledged;
     const auto open_gap = figures.gaps.current_gap(now).length();
     const std::string speed = open_gap > std::chrono::seconds(1)
-                                  ? "no answer for " + format_duration(open_gap)
-                                  : format_rate(rate_per_s) + " a second";
+                                  ? "no response for " + format_duration(open_gap)
+                                  : format_rate(rate_per_s) + " per second";
     return fmt::format("{}, p99 {}, {} errors", speed, format_duration(all.latencies.quantile(0.99)),
                        format_count(all.errors));
   }
@@ -89,7 +89,7 @@ load::LoadOptions Measurement::load_options() const {
 }
 
 std::optional<base::Error> Measurement::prefill_conversations() const {
-  progress_.set_text("writing what is to be read");
+  progress_.set_text("writing the messages to read");
   load::LoadOptions options = load_options();
   const std::size_t accounts = options.accounts.size();
   options.clients = kDefaultClients;
@@ -122,7 +122,7 @@ std::optional<base::Error> Measurement::open_watches() {
     if (steady_clock::now() >= deadline) {
       const load::WatcherStats seen = watchers_->stats();
       return base::refused(base::Code::unavailable, "NO_ANSWER",
-                           fmt::format("{} of {} watches are open; the last that was not: {}", seen.served,
+                           fmt::format("only {} of {} watches could be opened; last error: {}", seen.served,
                                        options_.watchers, seen.last_loss_reason));
     }
   }
@@ -166,7 +166,8 @@ std::expected<BenchReport, base::Error> Measurement::run() {
     load_until(load, steady_clock::now() + to_nanoseconds(options_.warmup_seconds), warmup_figures, [] {});
   }
   if (is_interrupted()) {
-    return std::unexpected(base::refused(base::Code::cancelled, "INTERRUPTED", "nothing was measured yet"));
+    return std::unexpected(
+        base::refused(base::Code::cancelled, "INTERRUPTED", "interrupted before the measurement began"));
   }
   measure(load, report);
   return report;
@@ -226,7 +227,7 @@ void Measurement::measure(load::LoadGenerator& load, BenchReport& report) {
 // however long they take, but they do not count towards the throughput.
 void Measurement::drain(load::LoadGenerator& load, BenchReport& report) const {
   load::LoadStats late(steady_clock::now());
-  progress_.set_text("waiting for the last answers");
+  progress_.set_text("waiting for the last responses");
   std::optional<Time> give_up_at;
   while (!load.drain_until(steady_clock::now() + kTimeSlice, late)) {
     if (is_interrupted() && !give_up_at) {

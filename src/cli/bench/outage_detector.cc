@@ -97,14 +97,14 @@ std::vector<Outage> OutageDetector::finish(const load::Gap& open_gap) {
 std::string describe(const Outage& outage) {
   const auto& [gap, before, after, has_ended] = outage;
   const std::string length =
-      gap.length().count() == 0 ? "no interruption" : "no answer for " + format_duration(gap.length());
+      gap.length().count() == 0 ? "no interruption" : "no response for " + format_duration(gap.length());
   std::string leader_text;
   if (!has_ended) {
-    leader_text = "and none yet" + (before == 0 ? "" : fmt::format("; node {} led", before));
+    leader_text = "still ongoing" + (before == 0 ? "" : fmt::format("; the leader was node {}", before));
   } else if (before == after) {
-    leader_text = before == 0 ? "nobody knows who leads" : fmt::format("node {} leads as before", before);
+    leader_text = before == 0 ? "the leader is unknown" : fmt::format("node {} is still the leader", before);
   } else {
-    leader_text = fmt::format("node {} led, now node {}", before, after);
+    leader_text = fmt::format("the leader changed from node {} to node {}", before, after);
   }
   return fmt::format("{:%H:%M:%S}  {}, {}", fmt::localtime(system_clock::to_time_t(wall_time(gap.from))),
                      length, leader_text);

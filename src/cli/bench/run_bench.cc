@@ -30,15 +30,18 @@ std::optional<base::Error> find_failure(const BenchReport& report) {
   if (report.acknowledged() == 0) {
     return base::refused(
         base::Code::unavailable, "NOTHING_ACKNOWLEDGED",
-        "nothing was acknowledged" + (report.last_error.empty() ? "" : "; last: " + report.last_error));
+        "nothing was acknowledged" + (report.last_error.empty() ? "" : "; last error: " + report.last_error));
   }
   if (report.watch && report.watch->disconnected > 0 && report.watch->errors() == report.watch->missing) {
-    return base::refused(base::Code::unavailable, "WATCHERS_WITHOUT_NODE",
-                         fmt::format("{} watchers have no node, and cannot say what was sent; last: {}",
-                                     report.watch->disconnected, report.watch->last_connection_error));
+    return base::refused(
+        base::Code::unavailable, "WATCHERS_WITHOUT_NODE",
+        fmt::format(
+            "{} watchers are not connected to any node, so their events cannot be checked; last error: {}",
+            report.watch->disconnected, report.watch->last_connection_error));
   }
   if (report.watch && report.watch->errors() > 0) {
-    return base::refused(base::Code::data_loss, "EVENTS_WRONG", "the watchers were not given what was sent");
+    return base::refused(base::Code::data_loss, "EVENTS_WRONG",
+                         "the events that the watchers received do not match the messages that were sent");
   }
   return std::nullopt;
 }
@@ -59,8 +62,8 @@ void report_leftover_accounts(const CliContext& context, const std::vector<load:
                                                    : " --authority authority.crt");
   const base::Error error =
       base::refused(base::Code::unavailable, "ACCOUNTS_LEFT",
-                    fmt::format("these accounts could not be deleted: {}; to do it, for each: {} login NAME, "
-                                "and then: {} delete-account",
+                    fmt::format("these accounts could not be deleted: {}; to delete each one, run: {} login "
+                                "NAME, and then: {} delete-account",
                                 names, program, program));
   if (succeeded) {
     print_error_after_write(error, context.json());
@@ -74,18 +77,20 @@ void report_leftover_accounts(const CliContext& context, const std::vector<load:
 ExitCode run_bench(CliContext& context, const BenchOptions& options) {
   if (options.kind == BenchKind::watch && !load::WatcherPool::raise_file_limit_for(options.watchers)) {
     return context.fail_usage(
-        fmt::format("{} watchers need more open files than are allowed here (ulimit -Hn)", options.watchers));
+        fmt::format("{} watchers would exceed the limit on open files; raise the limit (ulimit -Hn) or use "
+                    "fewer watchers",
+                    options.watchers));
   }
   if (options.kind == BenchKind::failover && context.servers().size() == 1 && !context.json()) {
     print_diagnostic(
-        "only one address is known, so nothing goes on while it is down; name all nodes with --servers");
+        "only one server is known, so all sends will fail while it is down; list all nodes with --servers");
   }
   // Block these signals until the accounts are deleted. This includes SIGPIPE from a closed output pipe.
   const SignalFd blocked_signals({SIGINT, SIGTERM, SIGHUP, SIGPIPE});
   BenchFixture fixture(context);
   std::optional<base::Error> failure;
   {
-    Progress progress("making accounts", {.second_signal_terminates = false});
+    Progress progress("creating accounts", {.second_signal_terminates = false});
     failure = fixture.set_up(context.call_options(progress));
     if (!failure) {
       const auto report = Measurement(context, options, fixture, progress).run();

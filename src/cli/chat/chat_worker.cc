@@ -62,7 +62,7 @@ void ChatWorker::send(std::string body) {
 
 void ChatWorker::send_now(const std::string& body, const std::stop_token& stop) {
   if (stop.stop_requested()) {
-    const client::Refused refused{base::refused(base::Code::cancelled, "LEFT", "the chat was left first")};
+    const client::Refused refused{base::refused(base::Code::cancelled, "LEFT", "you left the chat first")};
     mailbox_.post([this, body, refused] { callbacks_.on_sent(body, refused); });
     return;
   }

@@ -30,7 +30,8 @@ std::expected<BackupTarget, std::string> BackupTarget::open(const std::string& p
     // An operator who forgets --verify must not lose the backup that was to be checked.
     if (exists && S_ISREG(file_status.st_mode)) {
       return std::unexpected(
-          path + " is there already, and stays as it is; name a new file, or check this one with --verify");
+          path +
+          " already exists and was not overwritten; choose a new file, or check this one with --verify");
     }
     return target;
   }
@@ -42,8 +43,8 @@ std::expected<BackupTarget, std::string> BackupTarget::open(const std::string& p
     return base::file_error("write", target.path_);
   }
   if (::isatty(target.stream_.fd()) == 1) {
-    return std::unexpected(target.path_ +
-                           " is a terminal, and a backup is binary; redirect it or name a file");
+    return std::unexpected(
+        target.path_ + " is a terminal, but a backup is binary data; redirect the output or specify a file");
   }
   std::signal(SIGPIPE, SIG_IGN);  // Report a reader that exits early as a write error.
   return target;

@@ -65,9 +65,9 @@ std::string responding_node_row(std::uint32_t id, const v1::GetStatusResponse& n
 std::string unresponsive_node_row(const v1::Node& node, const v1::GetStatusResponse* leader) {
   const v1::Node* const known = leader == nullptr ? nullptr : find_node(*leader, node.id());
   const std::string description = known == nullptr
-                                      ? "no answer"
-                                      : fmt::format("no answer; leader: stored {}, {}", known->match_index(),
-                                                    format_last_contact(*known));
+                                      ? "no response"
+                                      : fmt::format("no response; leader: stored {}, {}",
+                                                    known->match_index(), format_last_contact(*known));
   return fmt::format("{:>4}  {:<58}  {}", node.id(), description, format_addresses(&node));
 }
 
@@ -75,8 +75,9 @@ std::string unresponsive_node_row(const v1::Node& node, const v1::GetStatusRespo
 std::string unqueried_node_row(const v1::Node& node, const v1::GetStatusResponse& observer) {
   const bool is_learner = node.suffrage() == v1::SUFFRAGE_LEARNER;
   const std::string role = is_learner ? "learner" : node.id() == observer.leader_id() ? "leader" : "follower";
-  const std::string description = fmt::format(
-      "{}, as node {} sees it", node.healthy() ? "in touch" : format_last_contact(node), observer.node_id());
+  const std::string description =
+      fmt::format("{}, according to node {}", node.healthy() ? "connected" : format_last_contact(node),
+                  observer.node_id());
   return fmt::format("{:>4}  {:<10}  {:<46}  {}", node.id(), role, description, format_addresses(&node));
 }
 
@@ -98,7 +99,7 @@ std::string reduced_tolerance_note(const v1::GetStatusResponse& status) {
     return "";
   }
   const int may_fail = std::max(0, reachable_voters - (voters / 2 + 1));
-  return fmt::format("voters: {} of {} nodes, and {} of them may fail now; not voting until {}: node{} {}",
+  return fmt::format("voters: {} of {} nodes, and {} of them can fail now; not voting until {}: node{} {}",
                      voters, status.nodes_size(), may_fail == 0 ? "none" : std::to_string(may_fail),
                      status.nodes_size() == 2 ? "a third node joins" : "connected and caught up",
                      learners.size() == 1 ? "" : "s", fmt::join(learners, ", "));

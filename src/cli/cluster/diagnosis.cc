@@ -40,7 +40,8 @@ std::string remedy_for_no_writes(const std::vector<NodeObservation>& nodes) {
       nodes, [&](const NodeObservation& node) { return node.is_voter && is_running(node); });
   return 2 * running_voters > std::ranges::count_if(nodes, &NodeObservation::is_voter)
              ? "a majority is running; see the findings below, and the nodes' logs"
-             : "start the missing nodes; if most are gone for good, see --recover-alone in the manual";
+             : "start the missing nodes; if a majority is permanently lost, see --recover-alone in the "
+               "manual";
 }
 
 Finding check_majority(const std::vector<NodeObservation>& nodes, bool is_writable) {
@@ -51,43 +52,45 @@ Finding check_majority(const std::vector<NodeObservation>& nodes, bool is_writab
   });
   const auto spare = working - (voters / 2 + 1);
   if (!is_writable) {
-    return {"majority", Health::wrong, "the node on this machine takes no writes",
+    return {"majority", Health::wrong, "the node on this machine does not accept writes",
             remedy_for_no_writes(nodes)};
   }
   if (spare <= 0) {
     return {"majority", Health::warning,
-            fmt::format("voters at work: {} of {}; the next failure stops the chat", working, voters),
+            fmt::format("working voters: {} of {}; one more failure will stop the chat", working, voters),
             working < voters ? "start the missing nodes"
-                             : "add nodes with parleyd --join: three survive one failure"};
+                             : "add nodes with parleyd --join; three nodes tolerate one failure"};
   }
   return {"majority",
           Health::ok,
-          fmt::format("voters at work: {} of {}; {} may fail", working, voters, spare),
+          fmt::format("working voters: {} of {}; {} can fail", working, voters, spare),
           {}};
 }
 
 CheckResult check_readiness(const NodeReport& node) {
   if (node.is_in_other_cluster) {
     return make_finding(
-        Health::wrong, "is of another cluster: people there and here do not see each other",
-        "back up the side that is not to count, then let its nodes --join with an empty --data");
+        Health::wrong,
+        "belongs to another cluster, so its users and this cluster's users cannot see each other",
+        "back up the cluster that you want to give up, then start its nodes with --join and an empty --data "
+        "folder");
   }
   return node.problems.empty()
              ? CheckResult()
-             : make_finding(Health::wrong, fmt::format("says: {}", fmt::join(node.problems, "; ")),
-                            "its log tells more");
+             : make_finding(Health::wrong, fmt::format("reports: {}", fmt::join(node.problems, "; ")),
+                            "see that node's log for details");
 }
 
 CheckResult check_disk(const NodeReport& node) {
   if (node.is_disk_full || node.free_bytes.value_or(kLowFreeSpace_bytes) < kLowFreeSpace_bytes) {
     return make_finding(node.is_disk_full ? Health::wrong : Health::warning,
                         fmt::format("has {:.0f} MiB free", node.free_bytes.value_or(0) / kMiB),
-                        "free space, or give it a larger disk");
+                        "free up space, or move the node to a larger disk");
   }
   if (node.mean_sync_s > kSlowSync_s) {
     return make_finding(Health::warning,
-                        fmt::format("takes {:.0f} ms for a write", *node.mean_sync_s * 1'000),
-                        "give it a local disk that nothing else keeps busy");
+                        fmt::format("takes {:.0f} ms per disk write", *node.mean_sync_s * 1'000),
+                        "move its data to a local disk that no other program keeps busy");
   }
   return {};
 }
@@ -96,14 +99,14 @@ CheckResult check_files(const NodeReport& node) {
   if (node.is_file_disk_full) {
     return make_finding(
         Health::wrong, "has no free space for more files",
-        "free space on the disk of its blobs folder, and wipe or remove no other node until then");
+        "free up space on the disk of its blobs folder, and do not wipe or remove any other node until then");
   }
   return node.missing_chunks == 0
              ? CheckResult()
-             : make_finding(
-                   Health::wrong, fmt::format("lacks about {:.0f} chunks of files", node.missing_chunks),
-                   "wipe or remove no node now; parley cluster verify copies the chunks, or lists the "
-                   "lost files");
+             : make_finding(Health::wrong,
+                            fmt::format("is missing about {:.0f} file chunks", node.missing_chunks),
+                            "do not wipe or remove any node now; run parley cluster verify to copy the "
+                            "chunks or list the lost files");
 }
 
 CheckResult check_clock(const NodeReport& node) {
@@ -114,44 +117,47 @@ CheckResult check_clock(const NodeReport& node) {
   return make_finding(
       Health::warning,
       fmt::format("is {:.0f} s {} this machine", std::abs(ahead_s), ahead_s > 0 ? "ahead of" : "behind"),
-      "on both: timedatectl set-ntp true");
+      "run timedatectl set-ntp true on both machines");
 }
 
 CheckResult check_certificate(const NodeReport& node) {
-  constexpr const char* kRenew = "put a new one into the files of --certificate; no restart is needed";
+  constexpr const char* kRenew =
+      "replace the --certificate files with a new certificate; no restart is needed";
   const double left_s = node.certificate_left_s.value_or(kRenewWithin_s);
   if (node.certificate_problem == "invalid_cluster_ca") {
-    return make_finding(Health::wrong, "has a cluster authority that has expired or is not valid yet",
-                        "correct its clock, or replace the authority as docs/security.md describes");
+    return make_finding(Health::wrong, "has a cluster CA that has expired or is not valid yet",
+                        "correct its clock, or replace the CA as docs/security.md describes");
   }
   if (node.is_certificate_refused) {
-    return make_finding(Health::wrong,
-                        "cannot use what the files of --certificate hold now, and may not start again",
-                        "its log says why; correct them before any restart");
+    return make_finding(Health::wrong, "cannot use the current --certificate files, and may fail to restart",
+                        "see its log for the reason, and fix the files before you restart it");
   }
   if (left_s < 0) {
-    return make_finding(Health::wrong, "shows one that has expired", kRenew);
+    return make_finding(Health::wrong, "has an expired certificate", kRenew);
   }
   if (node.certificate_problem == "invalid") {
-    return make_finding(Health::wrong, "shows a certificate chain that clients reject",
-                        "parleyd check-config on that machine says why");
+    return make_finding(Health::wrong, "has a certificate chain that clients reject",
+                        "run parleyd check-config on that machine to see why");
   }
   if (node.certificate_problem == "missing_issuer") {
-    return make_finding(Health::warning, "shows a certificate without its issuer, which most clients reject",
+    return make_finding(Health::warning, "has a certificate without its issuer, which most clients reject",
                         "give --certificate a file with the full chain, such as certbot's fullchain.pem");
   }
   if (!node.uncovered_host_name.empty()) {
-    return make_finding(Health::warning, "shows one that is not for " + node.uncovered_host_name,
-                        "correct --certificate or --advertise-http, unless a proxy is in front");
+    return make_finding(Health::warning,
+                        "has a certificate that is not valid for " + node.uncovered_host_name,
+                        "correct --certificate or --advertise-http, unless the node is behind a proxy");
   }
   if (left_s < kRenewWithin_s) {
     return make_finding(Health::warning,
-                        fmt::format("shows one that expires in {:.1f} days", left_s / kOneDay_s), kRenew);
+                        fmt::format("has a certificate that expires in {:.1f} days", left_s / kOneDay_s),
+                        kRenew);
   }
   if (node.accepts_plaintext) {
-    return make_finding(Health::warning, "speaks in clear with other machines",
-                        node.certificate_left_s ? "once all have --tls, take --insecure away"
-                                                : "parley cluster init-tls, then parleyd --tls");
+    return make_finding(Health::warning, "accepts unencrypted connections from other machines",
+                        node.certificate_left_s
+                            ? "remove --insecure once all nodes use --tls"
+                            : "run parley cluster init-tls, then start parleyd with --tls");
   }
   return {};
 }
@@ -180,14 +186,16 @@ Finding check_versions(const std::vector<NodeObservation>& nodes) {
 // replacing the other node, which may well be running.
 std::string remedy_for_closed_ports(const NodeObservation& node, bool is_writable) {
   if (node.report || node.is_in_contact) {
-    return "it runs: look at its addresses, at DNS and at the firewall";
+    return "the node is running; check its addresses, DNS and the firewall";
   }
   if (!is_writable) {
     return "start it if it is stopped; if it has moved, put the current address of any member in this node's "
            "join setting";
   }
   return fmt::format(
-      "start it; if its machine is gone: parley cluster replace {}, and a new one with that --id", node.id);
+      "start it; if its machine is lost, run parley cluster replace {} and start a new node with the same "
+      "--id",
+      node.id);
 }
 
 struct NodeCheck {
@@ -197,11 +205,12 @@ struct NodeCheck {
 };
 
 constexpr NodeCheck kNodeChecks[] = {
-    {"nodes", check_readiness, "none tells of trouble"},
-    {"disk", check_disk, "room and speed are enough"},
-    {"files", check_files, "no node lacks any"},
+    {"nodes", check_readiness, "no node reports a problem"},
+    {"disk", check_disk, "free space and speed are sufficient"},
+    {"files", check_files, "no node is missing any"},
     {"clock", check_clock, "within 5 s of this machine's"},
-    {"certificates", check_certificate, "none expires within 14 days; nothing leaves a machine in clear"}};
+    {"certificates", check_certificate,
+     "none expires within 14 days; all traffic between machines is encrypted"}};
 
 }  // namespace
 
@@ -216,11 +225,11 @@ std::vector<Finding> diagnose(const std::vector<NodeObservation>& nodes, bool is
     if (!node.closed_ports.empty()) {
       findings.push_back(
           {"ports", Health::wrong,
-           fmt::format("node {} does not answer at {}", node.id, fmt::join(node.closed_ports, ", ")),
+           fmt::format("node {} does not respond at {}", node.id, fmt::join(node.closed_ports, ", ")),
            remedy_for_closed_ports(node, is_writable)});
     }
   }
-  add_ok_if_none("ports", "all answer from here");
+  add_ok_if_none("ports", "all are reachable from this machine");
   if (std::ranges::none_of(nodes, [](const NodeObservation& node) { return node.report.has_value(); })) {
     return findings;
   }
@@ -250,10 +259,10 @@ Finding diagnose_non_member(const std::string& trouble) {
 
 Finding diagnose_admins(bool has_admin) {
   if (has_admin) {
-    return {"admins", Health::ok, "there is one at least", {}};
+    return {"admins", Health::ok, "at least one account is an admin", {}};
   }
   return {"admins", Health::warning, "no account is an admin",
-          "parley admin make-admin NAME, with the --data of this command"};
+          "run parley admin make-admin NAME with the same --data as this command"};
 }
 
 }  // namespace parley::cli

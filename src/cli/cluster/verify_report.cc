@@ -18,15 +18,15 @@ bool has_reported_hash(v1::Likeness likeness) {
 std::string_view describe_likeness(v1::Likeness likeness) {
   switch (likeness) {
     case v1::LIKENESS_SAME:
-      return "the same";
+      return "identical";
     case v1::LIKENESS_DIFFERS:
-      return "DIFFERENT: it takes those of the others, and keeps its own in state.db.given-up";
+      return "DIFFERENT: the node will copy the majority's state, and keep its own in state.db.given-up";
     case v1::LIKENESS_DISPUTED:
-      return "DIFFERENT: no majority agrees, so nobody takes another's";
+      return "DIFFERENT: no majority agrees, so no node's state is replaced";
     case v1::LIKENESS_NOT_COUNTED:
-      return "not known yet: ask again in a while";
+      return "not known yet: try again later";
     case v1::LIKENESS_SILENT:
-      return "no answer";
+      return "no response";
     default:
       return "?";
   }
@@ -39,14 +39,14 @@ void add_lost_files(const v1::VerifyFilesResponse& response, std::vector<std::st
   lines.emplace_back();
   lines.emplace_back(
       std::ranges::any_of(response.nodes(), &v1::NodeFiles::silent)
-          ? "These files cannot be opened now. A node that did not answer may have them, so start it again."
-          : "No node has a good copy of these files. Uploading the same file again repairs it.");
+          ? "These files cannot be opened now. A node that did not respond may have them, so start it again."
+          : "No node has an intact copy of these files. Uploading the same file again repairs it.");
   for (const v1::LostFile& file : response.lost_files()) {
     lines.push_back(fmt::format("  file {} of {}: {}", file.file_id(), escape_line(file.owner()),
                                 escape_line(file.name())));
   }
   if (response.more_lost_files()) {
-    lines.emplace_back("  This list is cut short: more files may be affected.");
+    lines.emplace_back("  This list is truncated: more files may be affected.");
   }
 }
 
@@ -68,12 +68,12 @@ std::vector<std::string> format_verify_table(const v1::VerifyFilesResponse& resp
   for (const v1::NodeFiles& node : response.nodes()) {
     std::string description =
         node.lacking() == 0
-            ? "whole"
-            : fmt::format("{} LACKING: no node gave them, or the disk is full", node.lacking());
-    description += node.mended() == 0 ? "" : fmt::format("; {} mended from other nodes", node.mended());
+            ? "complete"
+            : fmt::format("{} MISSING: no other node supplied them, or the disk is full", node.lacking());
+    description += node.mended() == 0 ? "" : fmt::format("; {} repaired from other nodes", node.mended());
     lines.push_back(fmt::format("{:>4}  {:>8}  {}", node.node_id(),
                                 node.silent() ? "-" : std::to_string(node.chunks()),
-                                node.silent() ? "no answer" : description));
+                                node.silent() ? "no response" : description));
   }
   add_lost_files(response, lines);
   return response.nodes().empty() ? std::vector<std::string>() : lines;

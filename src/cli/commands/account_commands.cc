@@ -171,7 +171,7 @@ ExitCode change_password(CliContext& context, const std::string& request_id) {
   if (!context.require_login()) {
     return ExitCode::refused;
   }
-  const auto old_password = read_password(context.password_source(), "Present password: ");
+  const auto old_password = read_password(context.password_source(), "Current password: ");
   if (!old_password) {
     return context.fail(old_password.error());
   }
@@ -210,7 +210,7 @@ ExitCode reset_password(CliContext& context, const std::string& code, const std:
   const auto outcome = context.client().write<v1::ResetPasswordResponse>(request, call);
   progress.end();
   return context.finish_write(outcome, [&context](const v1::ResetPasswordResponse&) {
-    print_line(fmt::format("password set, and all sessions have ended; now: {} login NAME",
+    print_line(fmt::format("password set, and all sessions have ended; to log in, run: {} login NAME",
                            context.command_prefix()));
   });
 }
@@ -219,9 +219,9 @@ ExitCode delete_account(CliContext& context, const std::string& request_id) {
   if (!context.require_login()) {
     return ExitCode::refused;
   }
-  const auto password =
-      read_password(context.password_source(), fmt::format("Password of {}, to delete the account for good: ",
-                                                           escape_line(context.profile().account)));
+  const auto password = read_password(context.password_source(),
+                                      fmt::format("Password for {} (this permanently deletes the account): ",
+                                                  escape_line(context.profile().account)));
   if (!password) {
     return context.fail(password.error());
   }
@@ -307,42 +307,45 @@ void add_account_commands(Command& program) {
   const auto code = std::make_shared<std::string>();
   const auto request_id = std::make_shared<std::string>();
 
-  Command& create =
-      add_command(program, "register", "Make an account, and log in with it", "parley register ann");
-  create.arguments = {{.name = "NAME", .help = "1 to 32 of a-z 0-9 . _ -", .parse = name_into(*name)}};
+  Command& create = add_command(program, "register", "Create an account and log in", "parley register ann");
+  create.arguments = {{.name = "NAME",
+                       .help = "The account name: 1 to 32 characters from a-z 0-9 . _ -",
+                       .parse = name_into(*name)}};
   create.options = {{.name = "--invitation",
                      .value_name = "LINK",
-                     .help = "From an admin, where the chat asks for one",
+                     .help = "The invitation link from an admin, if the chat requires one",
                      .parse = link_code_into(*code, LinkKind::invitation)}};
   add_request_id_option(create, *request_id);
   create.run = [name, code, request_id](CliContext& context) {
     return register_account(context, *name, *code, *request_id);
   };
 
-  Command& login = add_command(program, "login", "Open a session, and keep it in the profile",
+  Command& login = add_command(program, "login", "Log in and save the session in the profile",
                                "parley --servers 127.0.0.1:7700,127.0.0.1:7710 login ann");
-  login.arguments = {{.name = "NAME", .help = "The account", .parse = name_into(*name)}};
+  login.arguments = {{.name = "NAME", .help = "The account name", .parse = name_into(*name)}};
   login.run = [name](CliContext& context) { return log_in(context, *name); };
 
-  Command& logout = add_command(program, "logout", "End this profile's session", "parley logout");
+  Command& logout = add_command(program, "logout", "Log out of this profile's session", "parley logout");
   add_request_id_option(logout, *request_id);
   logout.run = [request_id](CliContext& context) { return log_out(context, *request_id); };
 
-  Command& passwd = add_command(program, "passwd", "Change the password; other sessions end",
+  Command& passwd = add_command(program, "passwd", "Change your password and end your other sessions",
                                 "printf '%s\\n' \"$old\" \"$new\" | parley passwd --password-stdin");
   add_request_id_option(passwd, *request_id);
   passwd.run = [request_id](CliContext& context) { return change_password(context, *request_id); };
 
-  Command& reset = add_command(program, "reset-password", "Choose a new password, with a link from an admin",
-                               "parley reset-password 'https://chat.example.org/#/reset/CODE'");
-  reset.arguments = {
-      {.name = "LINK", .help = "Of parley admin reset", .parse = link_code_into(*code, LinkKind::reset)}};
+  Command& reset =
+      add_command(program, "reset-password", "Set a new password with a reset link from an admin",
+                  "parley reset-password 'https://chat.example.org/#/reset/CODE'");
+  reset.arguments = {{.name = "LINK",
+                      .help = "The link that parley admin reset printed",
+                      .parse = link_code_into(*code, LinkKind::reset)}};
   add_request_id_option(reset, *request_id);
   reset.run = [code, request_id](CliContext& context) { return reset_password(context, *code, *request_id); };
 
-  Command& remove =
-      add_command(program, "delete-account", "Delete the account, and everything it received, for good",
-                  "parley delete-account");
+  Command& remove = add_command(program, "delete-account",
+                                "Permanently delete your account and all messages that it received",
+                                "parley delete-account");
   add_request_id_option(remove, *request_id);
   remove.run = [request_id](CliContext& context) { return delete_account(context, *request_id); };
 
@@ -350,11 +353,11 @@ void add_account_commands(Command& program) {
   Command& list = add_command(program, "users", "List accounts by name", "parley users 'a*' --limit 20");
   list.arguments = {{.name = "PATTERN",
                      .arity = Arity::optional,
-                     .help = "A glob of at most 64 characters: * ? [...] (default: all)",
+                     .help = "A glob (* ? [...]) of at most 64 characters (default: all accounts)",
                      .parse = text_into(users->pattern)}};
   list.options = {{.name = "--limit",
                    .value_name = "N",
-                   .help = "At most so many (default: all)",
+                   .help = "Show at most N accounts (default: all)",
                    .parse = count_into(users->limit)},
                   stale_option(users->stale)};
   list.run = [users](CliContext& context) { return list_users(context, *users); };

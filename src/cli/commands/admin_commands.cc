@@ -93,7 +93,7 @@ ExitCode create_link(RpcHelper& rpc, const auto& request, std::string_view kind)
   return rpc.write<Response>(request, [&](const Response& response) {
     print_line(escape_line(fmt::format("{}#/{}/{}", web_app_url, kind, response.code())));
     const std::uint32_t uses = response.link().uses_left();
-    print_stderr(fmt::format("good {} until {}; it is not shown again",
+    print_stderr(fmt::format("this link can be used {} until {}; it will not be shown again",
                              uses == 1 ? "once" : fmt::format("{} times", uses),
                              local_time(response.link().expires_at())));
   });
@@ -115,8 +115,8 @@ ExitCode create_reset_link(RpcHelper& rpc, const AdminArgs& args) {
 ExitCode list_links(RpcHelper& rpc, const AdminArgs&) {
   return rpc.list(v1::ListLinksRequest(), &v1::ListLinksResponse::links, [](const v1::Link& link) {
     const std::string purpose = link.resets().empty() ? fmt::format("invitation for {}", link.uses_left())
-                                                      : "new password for " + escape_line(link.resets());
-    return fmt::format("{}  {}, by {}, until {}", link.id(), purpose,
+                                                      : "password reset for " + escape_line(link.resets());
+    return fmt::format("{}  {}, created by {}, expires {}", link.id(), purpose,
                        escaped_or(link.created_by(), "the operator"), local_time(link.expires_at()));
   });
 }
@@ -125,7 +125,7 @@ ExitCode revoke_link(RpcHelper& rpc, const AdminArgs& args) {
   v1::RevokeLinkRequest request;
   request.set_link_id(args.link_id);
   request.set_request_id(args.request_id);
-  return rpc.write<v1::RevokeLinkResponse>(request, fmt::format("link {} is revoked", args.link_id));
+  return rpc.write<v1::RevokeLinkResponse>(request, fmt::format("revoked link {}", args.link_id));
 }
 
 ExitCode list_people(RpcHelper& rpc, const AdminArgs& args) {
@@ -183,16 +183,16 @@ ExitCode list_audit(RpcHelper& rpc, const AdminArgs& args) {
 }
 
 Argument account_argument(const AdminArgsPtr& args) {
-  return {.name = "NAME", .help = "The account", .parse = checked_name_into(args->name)};
+  return {.name = "NAME", .help = "The account name", .parse = checked_name_into(args->name)};
 }
 
 void configure_sessions_command(Command& command, const AdminArgsPtr& args) {
   command.options = {{.name = "--end",
                       .value_name = "ID|all",
-                      .help = "End this session, or all but the one in use here",
+                      .help = "End the session with this id, or all sessions except the current one",
                       .parse = [args](const std::string& value) -> ParseStatus {
                         if (base::trimmed(value).empty()) {
-                          return std::unexpected("name a session, or all");
+                          return std::unexpected("expected a session id or \"all\"");
                         }
                         args->session_to_end = value == "all" ? "" : escape_invalid_utf8(value);
                         return {};
@@ -202,47 +202,51 @@ void configure_sessions_command(Command& command, const AdminArgsPtr& args) {
 }
 
 void add_registration_and_link_commands(Command& admin, const AdminArgsPtr& args) {
-  Command& registration_command = add_command(admin, "registration", "Show or set who may make an account",
+  Command& registration_command = add_command(admin, "registration", "Show or set who can create an account",
                                               "parley admin registration invitation");
   registration_command.arguments = {
-      {.name = "WAY",
+      {.name = "MODE",
        .arity = Arity::optional,
-       .help = "open, invitation or closed",
+       .help = "The new mode: open, invitation or closed",
        .parse = [args](std::string value) -> ParseStatus {
          std::ranges::transform(value, value.begin(),
                                 [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
          const bool is_known = v1::Registration_Parse("REGISTRATION_" + std::string(base::trimmed(value)),
                                                       &args->registration_mode);
-         return is_known && args->registration_mode != 0 ? ParseStatus()
-                                                         : std::unexpected("say open, invitation or closed");
+         return is_known && args->registration_mode != 0
+                    ? ParseStatus()
+                    : std::unexpected("expected open, invitation or closed");
        }}};
   add_request_id_option(registration_command, args->request_id);
   registration_command.run = with_rpc_helper(args, show_or_set_registration);
 
   Command& inviting =
-      add_command(admin, "invite", "A link with which to make an account", "parley admin invite --uses 12");
+      add_command(admin, "invite", "Create an invitation link", "parley admin invite --uses 12");
   inviting.options = {{.name = "--uses",
                        .value_name = "N",
-                       .help = "For so many people (default 1)",
+                       .help = "Allow N accounts to be created with the link (default 1)",
                        .parse = count_up_to(args->uses, base::kMaxLinkUses)},
                       {.name = "--days",
                        .value_name = "N",
-                       .help = "Good for so long (default 7)",
+                       .help = "Expire the link after N days (default 7)",
                        .parse = count_up_to(args->days, base::kMaxLinkDays)}};
   inviting.run = with_rpc_helper(args, invite);
 
   Command& resetting =
-      add_command(admin, "reset", "A link with which to choose a new password, good once within a day",
+      add_command(admin, "reset", "Create a password reset link, which can be used once within a day",
                   "parley admin reset bob");
   resetting.arguments = {account_argument(args)};
   resetting.run = with_rpc_helper(args, create_reset_link);
 
-  add_command(admin, "links", "List the links that are still good", "parley admin links").run =
-      with_rpc_helper(args, list_links);
+  add_command(admin, "links", "List the invitation and reset links that are still valid",
+              "parley admin links")
+      .run = with_rpc_helper(args, list_links);
 
-  Command& revoking = add_command(admin, "revoke", "Make a link useless", "parley admin revoke 42");
-  revoking.arguments = {
-      {.name = "ID", .help = "As parley admin links shows it", .parse = count_into(args->link_id)}};
+  Command& revoking =
+      add_command(admin, "revoke", "Revoke an invitation or reset link", "parley admin revoke 42");
+  revoking.arguments = {{.name = "ID",
+                         .help = "The link's id, as shown by parley admin links",
+                         .parse = count_into(args->link_id)}};
   add_request_id_option(revoking, args->request_id);
   revoking.run = with_rpc_helper(args, revoke_link);
 }
@@ -255,18 +259,18 @@ struct StandingCommand {
   const char* success_text;  // Printed after the account's name on success.
 };
 constexpr auto kStandingCommands = std::to_array<StandingCommand>(
-    {{"make-admin", v1::STANDING_ADMIN, "Let an account do all of this", " is an admin"},
-     {"make-member", v1::STANDING_MEMBER, "Enable a disabled account, or take an admin's rights",
+    {{"make-admin", v1::STANDING_ADMIN, "Make an account an admin", " is an admin"},
+     {"make-member", v1::STANDING_MEMBER, "Enable a disabled account, or remove an account's admin rights",
       " is an ordinary member"},
-     {"disable", v1::STANDING_DISABLED, "End an account's sessions and keep it out; its messages stay",
-      " is disabled; parley admin make-member undoes it"}});
+     {"disable", v1::STANDING_DISABLED, "Disable an account and end its sessions; its messages are kept",
+      " is disabled; to undo this, run parley admin make-member"}});
 
 void add_account_admin_commands(Command& admin, const AdminArgsPtr& args) {
-  Command& people = add_command(admin, "people", "List accounts: who is an admin, who is disabled",
+  Command& people = add_command(admin, "people", "List accounts with their status: admin, member or disabled",
                                 "parley admin people 'a*'");
   people.arguments = {{.name = "PATTERN",
                        .arity = Arity::optional,
-                       .help = "A glob (default: all)",
+                       .help = "A glob to match names against (default: all accounts)",
                        .parse = text_into(args->pattern)}};
   people.run = with_rpc_helper(args, list_people);
 
@@ -289,15 +293,15 @@ void add_account_admin_commands(Command& admin, const AdminArgsPtr& args) {
   sessions_command.arguments = {account_argument(args)};
   configure_sessions_command(sessions_command, args);
 
-  Command& audit = add_command(admin, "audit", "Who did what, when and from where; newest first",
-                               "parley admin audit --admins");
+  Command& audit =
+      add_command(admin, "audit", "Show the audit log, newest first", "parley admin audit --admins");
   audit.options = {{.name = "--admins",
                     .value_name = {},
-                    .help = "Only what admins and the operator did",
+                    .help = "Show only the actions of admins and the operator",
                     .parse = flag_into(args->admins_only)},
                    {.name = "--limit",
                     .value_name = "N",
-                    .help = "At most so many (default 50)",
+                    .help = "Show at most N entries (default 50)",
                     .parse = count_into(args->limit)}};
   audit.run = with_rpc_helper(args, list_audit);
 }
@@ -336,19 +340,19 @@ ExitCode show_or_set_file_limits(RpcHelper& rpc, const AdminArgs& args) {
 }
 
 void add_limits_command(Command& admin, const AdminArgsPtr& args) {
-  Command& limits =
-      add_command(admin, "limits", "Show or set the space for files", "parley admin limits --file 200MB");
+  Command& limits = add_command(admin, "limits", "Show or set the storage limits for files",
+                                "parley admin limits --file 200MB");
   limits.options = {{.name = "--file",
                      .value_name = "SIZE",
-                     .help = "Of one, up to 1GiB",
+                     .help = "The maximum size of one file, up to 1GiB",
                      .parse = size_into(args->file_bytes)},
                     {.name = "--account",
                      .value_name = "SIZE",
-                     .help = "Of each person's together",
+                     .help = "The maximum total size of one account's files",
                      .parse = size_into(args->account_bytes)},
                     {.name = "--cluster",
                      .value_name = "SIZE",
-                     .help = "Of all; every node keeps them all",
+                     .help = "The maximum total size of all files; every node stores all of them",
                      .parse = size_into(args->cluster_bytes)}};
   add_request_id_option(limits, args->request_id);
   limits.run = with_rpc_helper(args, show_or_set_file_limits);
@@ -389,7 +393,7 @@ ExitCode delete_account_files(RpcHelper& rpc, const AdminArgs& args) {
   request.set_include_sent(args.deletes_all);
   request.set_request_id(args.request_id);
   return rpc.write<v1::DeleteAccountFilesResponse>(
-      request, args.file_id != 0 ? fmt::format("file {} is deleted", args.file_id)
+      request, args.file_id != 0 ? fmt::format("deleted file {}", args.file_id)
                                  : fmt::format("{} files of {} are being deleted",
                                                args.deletes_all ? "all" : "the unsent", args.name));
 }
@@ -432,15 +436,14 @@ void add_account_file_commands(Command& admin, const AdminArgsPtr& args) {
 
 void add_admin_commands(Command& program) {
   const auto args = std::make_shared<AdminArgs>();
-  configure_sessions_command(add_command(program, "sessions", "List or end the sessions on your devices",
-                                         "parley sessions --end all"),
-                             args);
-  Command& admin =
-      add_command(program, "admin", "Who may come in: invitations, forgotten passwords, the audit log",
-                  "parley admin invite");
+  configure_sessions_command(
+      add_command(program, "sessions", "List or end your sessions", "parley sessions --end all"), args);
+  Command& admin = add_command(program, "admin",
+                               "Manage accounts, invitations, password resets, file limits and the audit log",
+                               "parley admin invite");
   admin.options = {{.name = "--data",
                     .value_name = "DIR",
-                    .help = "As the operator of the node with this data folder, who needs no log-in",
+                    .help = "Act as the operator of the local node with this data folder; no login is needed",
                     .parse = path_into(args->data)}};
   add_registration_and_link_commands(admin, args);
   add_account_admin_commands(admin, args);

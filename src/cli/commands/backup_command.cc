@@ -46,7 +46,7 @@ void print_if_terminal(std::string_view line) {
 
 void warn_of_stale_backup(const CliContext& context) {
   const std::string warning =
-      "this node does not reach a majority, so the backup may lack the newest messages and files; "
+      "this node cannot reach a majority, so the backup may lack the newest messages and files; "
       "--require-majority makes this an error";
   if (context.json()) {
     print_stderr(
@@ -61,16 +61,16 @@ void warn_of_stale_backup(const CliContext& context) {
 ExitCode report_backup(const CliContext& context, const std::string& file, const backup::Contents& contents,
                        const std::string& extra_json, void (*print)(std::string_view) = print_line) {
   if (contents.missing_blobs > 0) {
-    return context.fail(base::refused(
-        base::Code::data_loss, "FILES_LACKING",
-        fmt::format("{} can be restored, with all messages; but no node in reach had all files: {}", file,
-                    backup::describe(contents))));
+    return context.fail(base::refused(base::Code::data_loss, "FILES_LACKING",
+                                      fmt::format("{} can be restored and contains all messages, but some "
+                                                  "files are missing because no reachable node had them: {}",
+                                                  file, backup::describe(contents))));
   }
   print(context.json()
             ? fmt::format(R"({{"file":{},"clusterId":"{}","position":"{}","stateHash":"{:016x}"{}}})",
                           json_string(file), base::to_string(contents.cluster_id), contents.position.value(),
                           contents.hash, extra_json)
-            : fmt::format("{} is whole: {}", escape_line(file), backup::describe(contents)));
+            : fmt::format("{} is complete: {}", escape_line(file), backup::describe(contents)));
   return ExitCode::done;
 }
 
@@ -101,7 +101,7 @@ ExitCode make_backup(CliContext& context, const BackupArgs& args) {
   if (!target) {
     return context.fail_usage(target.error());
   }
-  Progress progress("the node copies its data, and checks them");
+  Progress progress("waiting for the node to copy and check its data");
   auto admin = connect_to_local_node(context, args.data);
   if (!admin) {
     return admin.error();
@@ -115,7 +115,7 @@ ExitCode make_backup(CliContext& context, const BackupArgs& args) {
     is_stale = piece.stale();
     if (is_stale && args.require_majority) {
       return std::unexpected(base::refused(base::Code::unavailable, "STALE_BACKUP",
-                                           "this node does not reach a majority, so no backup was made"));
+                                           "this node cannot reach a majority, so no backup was made"));
     }
     if (const auto written = write_piece(*target, progress, piece.data()); !written) {
       return std::unexpected(usage_error(written.error()));
@@ -157,15 +157,16 @@ ExitCode make_backup(CliContext& context, const BackupArgs& args) {
 void add_backup_command(Command& cluster) {
   const auto args = std::make_shared<BackupArgs>();
   Command& command = add_command(
-      cluster, "backup", "Writes all of the chat into a file, while people go on; for parleyd --restore",
+      cluster, "backup", "Back up a running cluster to a file, which parleyd --restore can restore",
       "parley cluster backup monday.backup\n  parley cluster backup - | ssh vault 'cat > monday.backup'\n  "
       "parley cluster backup --verify monday.backup");
   command.arguments = {
       {.name = "FILE",
-       .help = "A new file, a FIFO, or - for standard output (with --verify: input); it is not encrypted",
+       .help =
+           "A new file, a FIFO, or - for standard output (input with --verify); backups are not encrypted",
        .parse = path_into(args->file)}};
   command.options = {{.name = "--verify",
-                      .help = "Check that FILE is whole instead, which needs no node",
+                      .help = "Check an existing backup instead of making one; no node is needed",
                       .parse = flag_into(args->verify)},
                      {.name = "--require-majority",
                       .help = "Fail with exit code 3 if the node cannot confirm that it has the newest data",

@@ -82,7 +82,7 @@ class InteractiveChat final : public client::WatchHandler {
             std::make_unique<ChatWorker>(context.client(), transcript_.parties(), mailbox_, callbacks())) {}
 
   ExitCode run(const SignalFd& signals) {
-    editor_.print_above(fmt::format("-- you are talking to {}; /help helps, /quit leaves",
+    editor_.print_above(fmt::format("-- chatting with {}; /help for help, /quit to leave",
                                     escape_line(transcript_.parties().peer)));
     auto watch =
         std::make_unique<client::Watch>(context_.client(), client::WatchOptions{.all_events = true}, *this);
@@ -119,7 +119,7 @@ class InteractiveChat final : public client::WatchHandler {
         request_history();
       }
       if (is_disconnected_) {
-        show(fmt::format("-- connected again, to {}", server));
+        show(fmt::format("-- reconnected to {}", server));
       }
       is_disconnected_ = false;
     });
@@ -142,14 +142,14 @@ class InteractiveChat final : public client::WatchHandler {
   void on_stream_error(const std::string& server, const base::Error& error) override {
     mailbox_.post([this, server, error] {
       if (!is_disconnected_) {
-        show(fmt::format("-- {}: {}; asking another node", server, describe(error)));
+        show(fmt::format("-- {}: {}; trying another node", server, describe(error)));
       }
       is_disconnected_ = true;
     });
   }
   void on_end(const base::Error& error) override {
     mailbox_.post([this, error] {
-      show("-- the conversation ends: " + describe(error));
+      show("-- the chat has ended: " + describe(error));
       exit_code_ = exit_code_of(error);
       is_quitting_ = true;
     });
@@ -162,7 +162,7 @@ class InteractiveChat final : public client::WatchHandler {
                           const SendOutcome& outcome) { on_send_outcome(body, outcome); },
         .on_retry =
             [this](const std::string& body, const client::RetryInfo& retry) {
-              show(fmt::format("-- {}, asking again: {}",
+              show(fmt::format("-- {}, retrying: {}",
                                retry.error.outcome == base::Outcome::unknown ? "unknown whether it was sent"
                                                                              : "not sent yet",
                                quoted_excerpt(body)));
@@ -181,7 +181,7 @@ class InteractiveChat final : public client::WatchHandler {
 
   void show_history(const base::Result<std::vector<v1::Message>>& history) {
     if (!history) {
-      show("-- the history could not be read: " + describe(history.error()));
+      show("-- cannot load the history: " + describe(history.error()));
     } else {
       for (const v1::Message& message : *history) {
         if (const auto line = transcript_.line_for_message(message)) {
@@ -217,7 +217,7 @@ class InteractiveChat final : public client::WatchHandler {
       show(fmt::format("!! UNKNOWN whether it was sent: {}: {}", quoted_excerpt(body),
                        describe(unknown.error)));
       show(fmt::format(
-          "   this with the same text asks again, and never sends it twice:\n"
+          "   to retry without a duplicate, run this with the same text:\n"
           "   {} send {} --request-id {} -- TEXT",
           context_.command_prefix(), recipient_arguments(transcript_.parties()), unknown.request_id));
       exit_code_ = ExitCode::unknown;
@@ -233,14 +233,14 @@ class InteractiveChat final : public client::WatchHandler {
       is_quitting_ = true;
     } else if (is_command_named(command, "/help") || command == "/?") {
       show(
-          "-- Enter sends the line. Arrow keys move in it and bring back earlier ones.\n"
-          "-- /help   this\n"
-          "-- /quit   leave (so does Ctrl-D)\n"
-          "-- //text  sends \"/text\"");
+          "-- Enter sends. Arrow keys move the cursor and recall earlier lines.\n"
+          "-- /help   show this help\n"
+          "-- /quit   leave (or press Ctrl-D)\n"
+          "-- //text  send \"/text\"");
     } else if (line->starts_with("//") && parse_slash_command(std::string_view(*line).substr(1))) {
       send(line->substr(1));
     } else if (command) {
-      show(fmt::format("-- there is no command {}; /help tells which there are, /{} sends it as text",
+      show(fmt::format("-- unknown command {}; type /help for a list, or /{} to send it as text",
                        escape_line(*command), escape_line(*command)));
     } else if (!is_blank(*line)) {
       send(*std::move(line));
@@ -270,7 +270,8 @@ class InteractiveChat final : public client::WatchHandler {
 
 ExitCode run_chat(CliContext& context, const std::string& name) {
   if (context.json()) {
-    return context.fail_usage("chat is a conversation on a terminal, not JSON; scripts use send and watch");
+    return context.fail_usage(
+        "chat is interactive and does not support --json; in scripts, use send and watch");
   }
   if (!context.require_login()) {
     return ExitCode::refused;
@@ -279,7 +280,7 @@ ExitCode run_chat(CliContext& context, const std::string& name) {
     return context.fail(valid.error());
   }
   if (::isatty(STDIN_FILENO) != 1 || ::isatty(STDOUT_FILENO) != 1) {
-    return context.fail_usage("chat needs a terminal; scripts use send and watch");
+    return context.fail_usage("chat needs a terminal; in scripts, use send and watch");
   }
   // Block the signals before the client starts its threads, which inherit the signal mask.
   std::optional<SignalFd> signals(std::in_place,
@@ -288,7 +289,7 @@ ExitCode run_chat(CliContext& context, const std::string& name) {
     const auto room = RpcHelper(context).find_room(name);
     if (!room || !room->has_seat()) {
       return room ? context.fail(base::refused(base::Code::permission_denied, "NOT_IN_ROOM",
-                                               "you are not in this room; parley join lets you in"))
+                                               "you are not a member of this room; join it with parley join"))
                   : room.error();
     }
     return InteractiveChat(
@@ -300,7 +301,7 @@ ExitCode run_chat(CliContext& context, const std::string& name) {
   request.set_name(name);
   base::Result<v1::GetAccountResponse> peer;
   {
-    Progress progress("looking for " + escape_line(name));
+    Progress progress("looking up " + escape_line(name));
     client::CallOptions call = context.call_options(progress);
     peer = context.client().get_account(request, call);
   }
@@ -323,8 +324,8 @@ ExitCode run_chat(CliContext& context, const std::string& name) {
 void add_chat_command(Command& program) {
   const auto name = std::make_shared<std::string>();
   Command& command =
-      add_command(program, "chat", "An open conversation: type, and see what comes in", "parley chat bob");
-  command.arguments = {{.name = "NAME", .help = "With whom: a name, or '#room'", .parse = name_into(*name)}};
+      add_command(program, "chat", "Chat interactively with a user or in a room", "parley chat bob");
+  command.arguments = {{.name = "NAME", .help = "An account name or '#room'", .parse = name_into(*name)}};
   command.run = [name](CliContext& context) { return run_chat(context, *name); };
 }
 

@@ -53,16 +53,15 @@ ExitCode add_node(CliContext& context, const ClusterArgs& args) {
   request.set_peer_addr(args.address);
   return run_admin_operation<v1::AddNodeResponse>(
       context, args, fmt::format("adding node {}", args.id), request, [&args](const v1::AddNodeResponse&) {
-        return fmt::format("node {} is a member now, and votes as soon as it has caught up", args.id);
+        return fmt::format("added node {}; it becomes a voter once it has caught up", args.id);
       });
 }
 
 std::string describe_remaining_voters(const v1::RemoveNodeResponse& response) {
-  const std::string voters = response.voters() == 1
-                                 ? "1 node that votes is left"
-                                 : fmt::format("{} nodes that vote are left", response.voters());
-  return response.may_fail() == 0 ? voters + ", and none of them may fail"
-                                  : fmt::format("{}, and {} of them may fail", voters, response.may_fail());
+  const std::string voters =
+      response.voters() == 1 ? "1 voter remains" : fmt::format("{} voters remain", response.voters());
+  return response.may_fail() == 0 ? voters + ", so the cluster cannot tolerate a failure"
+                                  : fmt::format("{}, of which {} can fail", voters, response.may_fail());
 }
 
 ExitCode remove_node(CliContext& context, const ClusterArgs& args) {
@@ -72,7 +71,7 @@ ExitCode remove_node(CliContext& context, const ClusterArgs& args) {
   return run_admin_operation<v1::RemoveNodeResponse>(
       context, args, fmt::format("removing node {}", args.id), request,
       [&args](const v1::RemoveNodeResponse& response) {
-        return fmt::format("node {} is removed; {}", args.id, describe_remaining_voters(response));
+        return fmt::format("removed node {}; {}", args.id, describe_remaining_voters(response));
       });
 }
 
@@ -93,8 +92,8 @@ ExitCode transfer_leadership(CliContext& context, const ClusterArgs& args) {
   v1::TransferLeadershipRequest request;
   request.set_node_id(static_cast<std::uint32_t>(args.id));
   return run_admin_operation<v1::TransferLeadershipResponse>(
-      context, args, "handing leadership over", request, [](const v1::TransferLeadershipResponse& response) {
-        return fmt::format("node {} leads now", response.leader_id());
+      context, args, "transferring leadership", request, [](const v1::TransferLeadershipResponse& response) {
+        return fmt::format("node {} is now the leader", response.leader_id());
       });
 }
 
@@ -133,11 +132,13 @@ base::Result<v1::VerifyFilesResponse> verify_files(client::AdminClient& admin,
       last_progress_at = Clock::now();
       // The node's disk hangs, or the node cannot read its state.
     } else if (Clock::now() - last_progress_at > 3 * call.timeout) {
-      return std::unexpected(
-          base::refused(base::Code::unavailable, "FILES_NOT_READ",
-                        fmt::format("node {} gets no further with its files", busy->node_id())));
+      return std::unexpected(base::refused(
+          base::Code::unavailable, "FILES_NOT_READ",
+          fmt::format("node {} has stopped making progress in checking its files; check its disk and its log",
+                      busy->node_id())));
     }
-    progress.set_text(fmt::format("node {} reads its files: {} chunks", busy->node_id(), busy->chunks()));
+    progress.set_text(
+        fmt::format("node {} is checking its files: {} chunks", busy->node_id(), busy->chunks()));
   }
 }
 
@@ -146,7 +147,7 @@ ExitCode verify_cluster(CliContext& context, const ClusterArgs& args) {
   if (!admin) {
     return admin.error();
   }
-  Progress progress("comparing");
+  Progress progress("comparing the nodes' states");
   const client::AdminCallOptions call{.timeout = context.timeout(),
                                       .stop = context.call_options(progress).stop};
   const auto outcome = admin->write<v1::VerifyNodesResponse>(v1::VerifyNodesRequest(), call);
@@ -186,7 +187,7 @@ ExitCode show_status_via_admin_socket(CliContext& context, const ClusterArgs& ar
   }
   const client::ClientOptions options = context.client_options();
   const bool queries_others = !context.json() && !options.token.empty();
-  Progress progress("asking");
+  Progress progress("waiting for a response");
   const auto response =
       admin->status({.timeout = context.timeout(), .stop = context.call_options(progress).stop});
   if (!response) {
@@ -195,7 +196,7 @@ ExitCode show_status_via_admin_socket(CliContext& context, const ClusterArgs& ar
   }
   StatusByNode statuses{{response->node_id(), *response}};
   if (queries_others) {
-    progress.set_text("asking the other nodes");
+    progress.set_text("querying the other nodes");
     statuses =
         query_all_nodes(*response, options, kNodeStatusTimeout, progress.interrupt_handler().stop_token());
   }
@@ -220,14 +221,14 @@ ExitCode show_status(CliContext& context) {
   v1::GetStatusResponse first;
   StatusByNode statuses;
   {
-    Progress progress("asking");
+    Progress progress("waiting for a response");
     const auto response = context.client().get_status({}, context.call_options(progress));
     if (!response) {
       return context.fail(response.error());
     }
     first = *response;
     if (!context.json()) {
-      progress.set_text("asking the other nodes");
+      progress.set_text("querying the other nodes");
       statuses = query_all_nodes(first, context.client_options(), kNodeStatusTimeout,
                                  progress.interrupt_handler().stop_token());
     }
@@ -253,7 +254,7 @@ Argument node_id_argument(const ClusterArgsPtr& args, Arity arity, const std::st
         }
         return args->id <= kMaxNodeId
                    ? ParseStatus()
-                   : std::unexpected(fmt::format("{} is more than {}", args->id, kMaxNodeId));
+                   : std::unexpected(fmt::format("{} exceeds the maximum of {}", args->id, kMaxNodeId));
       }};
 }
 
@@ -267,29 +268,28 @@ std::function<ExitCode(CliContext&)> bind_args(ExitCode (*command)(CliContext&, 
 void add_cluster_commands(Command& program) {
   const auto args = std::make_shared<ClusterArgs>();
   Command& cluster =
-      add_command(program, "cluster", "The nodes: who they are, and who leads", "parley cluster status");
+      add_command(program, "cluster", "Inspect, change and back up the cluster", "parley cluster status");
   const Option data = data_option(args->data);
-  Command& status_command =
-      add_command(cluster, "status", "What each node says: who leads, how far it is, whether it takes writes",
-                  "parley cluster status --json");
-  status_command.options = {
-      {.name = data.name,
-       .value_name = data.value_name,
-       .help = "Asks the node with this data folder on this machine, which needs no log-in",
-       .parse = data.parse}};
+  Command& status_command = add_command(
+      cluster, "status", "Show each node's role, its position in the log, and whether it accepts writes",
+      "parley cluster status --json");
+  status_command.options = {{.name = data.name,
+                             .value_name = data.value_name,
+                             .help = "Query the local node with this data folder; no login is needed",
+                             .parse = data.parse}};
   status_command.run = [args](CliContext& context) {
     return args->data.empty() ? show_status(context) : show_status_via_admin_socket(context, *args);
   };
   Command& verifying = add_command(
-      cluster, "verify", "Has all nodes compare their data, and names who differs", "parley cluster verify");
+      cluster, "verify", "Check that all nodes have the same state and all files", "parley cluster verify");
   verifying.options = {data};
   verifying.run = bind_args(verify_cluster, args);
-  Command& adding = add_command(cluster, "add", "Takes in a new node that runs and has no data yet",
+  Command& adding = add_command(cluster, "add", "Add a new node, which must be running and have no data yet",
                                 "parley cluster add 4 192.0.2.4:7701");
-  adding.arguments = {node_id_argument(args, Arity::one, "Its --id"),
+  adding.arguments = {node_id_argument(args, Arity::one, "The new node's --id"),
                       {.name = "HOST:PORT",
                        .arity = Arity::one,
-                       .help = "Where the other nodes reach it: its --peer",
+                       .help = "The new node's --peer address, at which the other nodes reach it",
                        .parse = [args](const std::string& value) -> ParseStatus {
                          std::vector<std::string> addresses;
                          if (const ParseStatus parsed = addresses_into(addresses)(value); !parsed) {
@@ -297,35 +297,36 @@ void add_cluster_commands(Command& program) {
                          }
                          args->address = value;
                          return addresses.size() == 1 ? ParseStatus()
-                                                      : std::unexpected("one node has one address");
+                                                      : std::unexpected("expected exactly one address");
                        }}};
   adding.options = {data};
   adding.run = bind_args(add_node, args);
   Command& removing =
-      add_command(cluster, "remove", "Takes a node out for good, and says what the rest can lose",
+      add_command(cluster, "remove",
+                  "Permanently remove a node, and show how many failures the cluster can still tolerate",
                   "parley cluster remove 3");
-  removing.arguments = {node_id_argument(args, Arity::one, "Which node")};
+  removing.arguments = {node_id_argument(args, Arity::one, "The id of the node to remove")};
   removing.options = {
       {.name = "--force",
        .value_name = {},
-       .help = "Removes it even if the next failure would stop the cluster, or files could be lost",
+       .help = "Remove the node even if one more failure would then stop the cluster, or files could be lost",
        .parse = flag_into(args->force)},
       data};
   removing.run = bind_args(remove_node, args);
   Command& replacing =
-      add_command(cluster, "replace", "Gives up a node whose data is lost; a new one may take its id",
+      add_command(cluster, "replace", "Let a new node take over the id of a node whose data is lost",
                   "parley cluster replace 3");
-  replacing.arguments = {node_id_argument(args, Arity::one, "Which node")};
+  replacing.arguments = {node_id_argument(args, Arity::one, "The id of the node to replace")};
   replacing.options = {{.name = "--force",
                         .value_name = {},
-                        .help = "Replaces it even if no other node has all files",
+                        .help = "Replace the node even if no other node has all files",
                         .parse = flag_into(args->force)},
                        data};
   replacing.run = bind_args(replace_node, args);
   Command& handing_over =
-      add_command(cluster, "transfer", "Has another node lead", "parley cluster transfer 2");
+      add_command(cluster, "transfer", "Transfer leadership to another node", "parley cluster transfer 2");
   handing_over.arguments = {
-      node_id_argument(args, Arity::optional, "Which node; without it, whichever is best")};
+      node_id_argument(args, Arity::optional, "The id of the new leader (default: the most suitable node)")};
   handing_over.options = {data};
   handing_over.run = bind_args(transfer_leadership, args);
   add_doctor_command(cluster);

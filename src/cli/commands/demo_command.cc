@@ -23,7 +23,7 @@ ExitCode run_demo(const CliContext& context, demo::DemoOptions options) {
   options.program = parleyd_path();
   options.json = context.json();
   if (!std::filesystem::exists(options.program)) {
-    return context.fail_usage("there is no " + options.program.string() + " to start nodes with");
+    return context.fail_usage("cannot start the nodes: " + options.program.string() + " does not exist");
   }
   return demo::run_demo(options);
 }
@@ -34,18 +34,18 @@ void add_demo_command(Command& program) {
   const auto options = std::make_shared<demo::DemoOptions>();
   options->script = demo::kDefaultScript;
   const auto data = std::make_shared<std::string>();
-  Command& command =
-      add_command(program, "demo",
-                  "Five nodes on this machine, two who talk, and keys to break things: nothing gets lost",
-                  "parley demo\n  parley demo --auto");
+  Command& command = add_command(
+      program, "demo",
+      "Run five local nodes with two simulated users, inject faults, and check that nothing is lost",
+      "parley demo\n  parley demo --auto");
   command.options = {
       {.name = "--data",
        .value_name = "DIR",
-       .help = "Keep the nodes' data here (default: a temporary folder)",
+       .help = "Keep the nodes' data in DIR (default: a temporary folder)",
        .parse = text_into(*data)},
       {.name = "--auto",
        .value_name = {},
-       .help = "Press the keys by itself, through everything, and quit",
+       .help = "Inject the faults of --script automatically, then verify and quit",
        .parse = flag_into(options->is_auto)},
       {.name = "--script",
        .value_name = "KEYS",
@@ -54,15 +54,15 @@ void add_demo_command(Command& program) {
        .parse = text_into(options->script)},
       {.name = "--pause",
        .value_name = "SECONDS",
-       .help = fmt::format("Seconds of calm between two of them (default {})", options->pause_s),
+       .help = fmt::format("The pause between two keys of the script (default {})", options->pause_s),
        .parse = number_into(options->pause_s, 0.1, 3'600)},
       {.name = "--rate",
        .value_name = "N",
-       .help = fmt::format("Messages a second, of both together (default {})", options->rate_per_s),
+       .help = fmt::format("Send N messages per second in total (default {})", options->rate_per_s),
        .parse = number_into(options->rate_per_s, 1, 2'000)},
       {.name = "--namespaces",
        .value_name = {},
-       .help = "Each node in a network namespace with its own address, as on several machines (root)",
+       .help = "Run each node in its own network namespace, as if on separate machines (requires root)",
        .parse = flag_into(options->namespaces)}};
   command.run = [options, data](CliContext& context) {
     options->data = *data;

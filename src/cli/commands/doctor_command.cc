@@ -183,10 +183,10 @@ ExitCode run_doctor(CliContext& context, const std::string& data) {
 
 void add_doctor_command(Command& cluster) {
   const auto data = std::make_shared<std::string>();
-  Command& command = add_command(cluster, "doctor",
-                                 "Looks at majority, ports, disks, files, clocks, certificates, versions and "
-                                 "admins, and says what to do",
-                                 "parley cluster doctor --data /var/lib/parley");
+  Command& command = add_command(
+      cluster, "doctor",
+      "Check majority, ports, disks, files, clocks, certificates, versions and admins, and suggest fixes",
+      "parley cluster doctor --data /var/lib/parley");
   command.options = {data_option(*data)};
   command.run = [data](CliContext& context) { return run_doctor(context, *data); };
 }

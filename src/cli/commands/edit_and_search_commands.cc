@@ -45,7 +45,7 @@ ExitCode edit_message(RpcHelper& rpc, const EditAndSearchArgs& args) {
 
 ExitCode retract_message(RpcHelper& rpc, const EditAndSearchArgs& args) {
   return change_message<v1::RetractMessageResponse>(rpc, args, v1::RetractMessageRequest(),
-                                                    "deleted for all:");
+                                                    "deleted for everyone:");
 }
 
 ExitCode react_to_message(RpcHelper& rpc, const EditAndSearchArgs& args) {
@@ -53,7 +53,7 @@ ExitCode react_to_message(RpcHelper& rpc, const EditAndSearchArgs& args) {
   request.set_emoji(args.emoji.value_or("👍"));
   request.set_remove(args.removes);
   return change_message<v1::ReactResponse>(rpc, args, request,
-                                           args.removes ? "took back the reaction to" : "reacted to");
+                                           args.removes ? "removed the reaction to" : "reacted to");
 }
 
 ExitCode pin_message(RpcHelper& rpc, const EditAndSearchArgs& args) {
@@ -105,7 +105,7 @@ ExitCode search_messages(RpcHelper& rpc, const EditAndSearchArgs& args) {
     *request.mutable_query() += restore_quotes(word) + " ";
   }
   if (!is_utf8(request.query())) {
-    return rpc.context().fail_usage("the words are not UTF-8");
+    return rpc.context().fail_usage("the search terms are not UTF-8");
   }
   const std::time_t now = std::time(nullptr);
   std::tm local_now{};
@@ -134,45 +134,51 @@ void add_edit_and_search_commands(Command& program) {
                                        auto handler) -> Command& {
     Command& command = add_command(program, name, help, "parley " + name + " 1204" + example_suffix);
     command.arguments = {
-        {.name = "ID", .help = "A message, as history shows it", .parse = id_into(args->id)}};
+        {.name = "ID", .help = "The message's id, as shown by parley history", .parse = id_into(args->id)}};
     if (handler != show_message) {
       add_request_id_option(command, args->request_id);
     }
     command.run = with_rpc_helper(args, handler);
     return command;
   };
-  const Option remove_option{
-      .name = "--remove", .value_name = {}, .help = "Take it back", .parse = flag_into(args->removes)};
-  add_message_command("show", "A message with its earlier texts, reactions and readers", "", show_message);
-  add_message_command("edit", "Give your message another text, within 24 hours", " see you at seven",
+  const Option remove_option{.name = "--remove",
+                             .value_name = {},
+                             .help = "Remove the reaction or pin instead",
+                             .parse = flag_into(args->removes)};
+  add_message_command("show", "Show a message with its edit history, reactions and readers", "",
+                      show_message);
+  add_message_command("edit", "Edit one of your messages, within 24 hours of sending it", " see you at seven",
                       edit_message)
-      .arguments.push_back(
-          {.name = "TEXT", .arity = Arity::text, .help = "As for send", .parse = words_into(args->words)});
-  add_message_command("retract", "Delete your message for all, within 24 hours", "", retract_message);
+      .arguments.push_back({.name = "TEXT",
+                            .arity = Arity::text,
+                            .help = "The new text; - reads it from standard input",
+                            .parse = words_into(args->words)});
+  add_message_command("retract", "Delete one of your messages for everyone, within 24 hours of sending it",
+                      "", retract_message);
   Command& reacting = add_message_command("react", "React to a message", " 🎉", react_to_message);
   reacting.arguments.push_back({.name = "EMOJI",
                                 .arity = Arity::optional,
-                                .help = "Default: thumbs up",
+                                .help = "The reaction (default: thumbs up)",
                                 .parse = line_into(args->emoji)});
   reacting.options.push_back(remove_option);
-  add_message_command("pin", "Pin a message for all in its conversation", "", pin_message)
+  add_message_command("pin", "Pin a message for everyone in its conversation", "", pin_message)
       .options.push_back(remove_option);
 
   Command& searching =
-      add_command(program, "search", "Find messages, newest first",
+      add_command(program, "search", "Search messages, newest first",
                   "parley search budget \"next year\" from:ann in:general before:2026-12-24");
   searching.arguments = {
       {.name = "WORD",
        .arity = Arity::many,
-       .help = "A word, a beginning*, a \"phrase\", from:NAME, in:ROOM, in:@NAME, before:DAY, after:DAY",
+       .help = "A word, a prefix*, a \"phrase\", from:NAME, in:ROOM, in:@NAME, before:DAY or after:DAY",
        .parse = words_into(args->words)}};
   searching.options = {{.name = "--limit",
                         .value_name = "N",
-                        .help = "At most so many (default 20)",
+                        .help = "Show at most N results (default 20)",
                         .parse = count_into(args->limit)},
                        {.name = "--context",
                         .value_name = {},
-                        .help = "With the message before and after",
+                        .help = "Also show the messages before and after each result",
                         .parse = flag_into(args->shows_neighbors)}};
   searching.run = with_rpc_helper(args, search_messages);
 }

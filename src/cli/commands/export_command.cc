@@ -70,8 +70,8 @@ class Exporter {
     done = done ? to_usage_result(html_.commit()) : done;
     if (done && has_lost_files_) {
       return std::unexpected(base::refused(base::Code::data_loss, "FILES_LACKING",
-                                           "the export is written, but lacks files of which no node has a "
-                                           "good copy: it says \"file lost\" there"));
+                                           "the export was written, but lacks some files because no node has "
+                                           "an intact copy; they are marked \"file lost\""));
     }
     return done ? base::Result<std::uint64_t>(message_count_) : std::unexpected(done.error());
   }
@@ -229,11 +229,11 @@ ExitCode run_export(CliContext& context, const ExportArgs& args) {
   }
   for (const std::string& path : {folder + kJsonFile, folder + kHtmlFile}) {
     if (::access(path.c_str(), F_OK) == 0) {
-      return context.fail_usage(path + " is there already, and stays as it is; name another folder");
+      return context.fail_usage(path + " already exists and was not overwritten; choose another folder");
     }
   }
   if (::mkdir(folder.c_str(), S_IRWXU) != 0 && errno != EEXIST) {
-    return context.fail_usage(base::file_error("make", folder).error());
+    return context.fail_usage(base::file_error("create", folder).error());
   }
   auto json = base::AtomicFileWriter::create(folder + kJsonFile);
   auto html = base::AtomicFileWriter::create(folder + kHtmlFile);
@@ -256,13 +256,14 @@ ExitCode run_export(CliContext& context, const ExportArgs& args) {
 void add_export_command(Command& program) {
   const auto args = std::make_shared<ExportArgs>();
   Command& command =
-      add_command(program, "export", "All your conversations, as a page to read and as JSON lines",
+      add_command(program, "export", "Export all your conversations as an HTML page and as JSON lines",
                   "parley export my-messages");
-  command.arguments = {
-      {.name = "DIR", .help = "Gets messages.html and messages.jsonl", .parse = path_into(args->folder)}};
+  command.arguments = {{.name = "DIR",
+                        .help = "The folder in which to write messages.html and messages.jsonl",
+                        .parse = path_into(args->folder)}};
   command.options = {{.name = "--files",
                       .value_name = {},
-                      .help = "Their files too, into DIR/files",
+                      .help = "Also download the attached files into DIR/files",
                       .parse = flag_into(args->includes_files)}};
   command.run = [args](CliContext& context) { return run_export(context, *args); };
 }

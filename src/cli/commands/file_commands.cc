@@ -68,7 +68,7 @@ ExitCode list_uploads(RpcHelper& rpc, const FileArgs& args) {
 ExitCode list_files(RpcHelper& rpc, const FileArgs& args) {
   if (args.lists_own_uploads) {
     return args.conversation.empty() ? list_uploads(rpc, args)
-                                     : rpc.context().fail_usage("--mine takes no NAME");
+                                     : rpc.context().fail_usage("--mine cannot be combined with NAME");
   }
   const auto room =
       args.conversation.starts_with('#') ? rpc.find_room(args.conversation, args.stale) : v1::Room();
@@ -86,7 +86,7 @@ ExitCode delete_file(RpcHelper& rpc, const FileArgs& args) {
   v1::DeleteFileRequest request;
   request.set_file_id(args.id);
   request.set_request_id(args.request_id);
-  return rpc.write<v1::DeleteFileResponse>(request, fmt::format("file {} is deleted", args.id));
+  return rpc.write<v1::DeleteFileResponse>(request, fmt::format("deleted file {}", args.id));
 }
 
 // Returns `output` if it names a file. If it is empty or a folder, appends the file's sanitized name.
@@ -127,7 +127,8 @@ ExitCode fetch_file(CliContext& context, const v1::File& file, bool stale,
 ExitCode save_file(CliContext& context, const v1::File& file, const FileArgs& args) {
   const std::string path = download_path(file, args.output);
   if (struct stat file_status{}; !args.overwrites && ::lstat(path.c_str(), &file_status) == 0) {
-    return context.fail_usage(path + " is there already; name another with -o, or say --force");
+    return context.fail_usage(path +
+                              " already exists; choose another path with -o, or overwrite it with --force");
   }
   const mode_t mask = ::umask(077);
   ::umask(mask);
@@ -149,7 +150,9 @@ ExitCode save_file(CliContext& context, const v1::File& file, const FileArgs& ar
 ExitCode get_file(RpcHelper& rpc, const FileArgs& args) {
   CliContext& context = rpc.context();
   if (args.output == "-" && !args.overwrites && ::isatty(STDOUT_FILENO) == 1) {
-    return context.fail_usage("a terminal would obey what is in the file; pipe it, or say --force");
+    return context.fail_usage(
+        "refusing to write a file to the terminal, which would interpret its control characters; use a pipe, "
+        "or --force");
   }
   v1::GetFileRequest request;
   request.set_file_id(args.id);
@@ -166,42 +169,44 @@ ExitCode get_file(RpcHelper& rpc, const FileArgs& args) {
 
 void add_file_commands(Command& program) {
   const auto args = std::make_shared<FileArgs>();
-  Command& listing = add_command(program, "files", "List the files of your conversations, newest first",
+  Command& listing = add_command(program, "files", "List the files in your conversations, newest first",
                                  "parley files '#general'");
   listing.arguments = {{.name = "NAME",
                         .arity = Arity::optional,
-                        .help = "Only with this person, or in this '#room'",
+                        .help = "List only the conversation with this account, or this '#room'",
                         .parse = name_into(args->conversation)}};
   listing.options = {{.name = "--mine",
                       .value_name = {},
-                      .help = "All that take your space instead",
+                      .help = "List your own uploads, which count towards your storage limit",
                       .parse = flag_into(args->lists_own_uploads)},
                      {.name = "--limit",
                       .value_name = "N",
-                      .help = "Of so many messages (default: all)",
+                      .help = "List the files of at most N messages (default: all)",
                       .parse = count_into(args->limit)},
                      stale_option(args->stale)};
   listing.run = with_rpc_helper(args, list_files);
 
-  const Argument id{.name = "ID", .help = "The file's, not its message's", .parse = count_into(args->id)};
+  const Argument id{.name = "ID",
+                    .help = "The file's id, as shown by parley files (not the message's id)",
+                    .parse = count_into(args->id)};
   Command& getting =
-      add_command(program, "get", "Save a file", "parley get 17\n  parley get 17 -o - | tar x");
+      add_command(program, "get", "Download a file", "parley get 17\n  parley get 17 -o - | tar x");
   getting.arguments = {id};
   getting.options = {
       {.name = "--output",
        .value_name = "PATH",
-       .help = "Or -o: a file, a folder, or - for standard output (default: here, by its name)",
+       .help = "A file, a folder, or - for standard output (default: the current folder); short form: -o",
        .parse = path_into(args->output),
        .short_name = "-o"},
       {.name = "--force",
        .value_name = {},
-       .help = "Overwrite what is there",
+       .help = "Overwrite an existing file, or write to a terminal",
        .parse = flag_into(args->overwrites)},
       stale_option(args->stale)};
   getting.run = with_rpc_helper(args, get_file);
 
   Command& deleting =
-      add_command(program, "delete-file", "Delete a file of yours, for everybody", "parley delete-file 17");
+      add_command(program, "delete-file", "Delete one of your files for everyone", "parley delete-file 17");
   deleting.arguments = {id};
   add_request_id_option(deleting, args->request_id);
   deleting.run = with_rpc_helper(args, delete_file);

@@ -15,11 +15,11 @@ void group_commands(Command& program) {
                  {"register", "login", "logout", "me", "sessions", "passwd", "reset-password",
                   "delete-account", "export"}},
                 {"Chatting", {"chat", "open", "send", "inbox", "history", "unread", "search", "watch"}},
-                {"Single messages", {"show", "edit", "react", "pin", "read", "retract", "delete"}},
-                {"Rooms and people", {"rooms", "join", "leave", "room", "people", "users"}},
+                {"Working with messages", {"show", "edit", "react", "pin", "read", "retract", "delete"}},
+                {"Rooms and users", {"rooms", "join", "leave", "room", "people", "users"}},
                 {"Files", {"files", "get", "delete-file"}},
-                {"Running a chat", {"admin", "cluster"}},
-                {"Trying and measuring", {"demo", "bench"}}};
+                {"Administration", {"admin", "cluster"}},
+                {"Demo and benchmarks", {"demo", "bench"}}};
   std::list<Command> ungrouped;
   ungrouped.swap(program.subcommands);
   for (const auto& group : groups) {

@@ -65,7 +65,8 @@ ExitCode send_request(CliContext& context, const SendOptions& options,
   if (auto* const refused = std::get_if<client::Refused>(&outcome);
       refused != nullptr && refused->error.reason == "REQUEST_ID_REUSED") {
     refused->error.message =
-        "this request_id is that of another message; to send this one, too, leave --request-id out";
+        "this request id was already used for a different message; to send this one as a new message, omit "
+        "--request-id";
   }
   if (auto* const refused = std::get_if<client::Refused>(&outcome);
       refused != nullptr && refused->error.reason == "RECIPIENT_NOT_FOUND") {
@@ -76,7 +77,8 @@ ExitCode send_request(CliContext& context, const SendOptions& options,
         "sent [{}] to {}", response.message().id(),
         escape_line(request.room_id() == 0 ? response.message().recipient() : options.recipient)));
     if (options.files.empty() && options.words.size() > 2 && options.words.rbegin()[1] == "--file") {
-      print_diagnostic("no file was sent: behind the text, --file is text; write it before");
+      print_diagnostic(
+          "no file was sent, because --file after the text is part of the text; put --file before the text");
     }
   });
 }
@@ -84,7 +86,7 @@ ExitCode send_request(CliContext& context, const SendOptions& options,
 // Returns the usage error in the --file and --name options, or an empty string if there is none.
 std::string check_file_options(const SendOptions& options) {
   if (options.files.size() > base::kMaxFilesPerMessage) {
-    return fmt::format("a message takes {} files", base::kMaxFilesPerMessage);
+    return fmt::format("a message can have at most {} files", base::kMaxFilesPerMessage);
   }
   if (options.file_name && options.files.size() != 1) {
     return "--name needs exactly one --file";
@@ -95,7 +97,7 @@ std::string check_file_options(const SendOptions& options) {
     return std::filesystem::is_regular_file(word, ignored) && std::ranges::count(options.files, word) == 0;
   };
   if (!options.files.empty() && !options.words.empty() && std::ranges::all_of(options.words, is_other_file)) {
-    return "the text is only names of files; write --file before each";
+    return "the text consists only of file names; put --file before each one";
   }
   const bool is_text_piped = options.words.size() == 1 && options.words.front() == "-";
   return std::ranges::count(options.files, "-") > (is_text_piped ? 0 : 1)
@@ -268,7 +270,7 @@ ExitCode mark_read(CliContext& context, const MessageIdsOptions& options) {
   call.previously_unknown = !options.request_id.empty();
   auto outcome = context.client().mark_read(make_ids_request<v1::MarkReadRequest>(options), call);
   progress.end();
-  const char* const not_found_text = "You received none of these messages";
+  const char* const not_found_text = "No such messages in your inbox";
   add_ids_to_error(outcome, options, not_found_text);
   return context.finish_write(
       outcome, [&](const auto& response) { print_affected_ids(response, options, "read", not_found_text); });
@@ -283,7 +285,7 @@ ExitCode delete_messages(CliContext& context, const MessageIdsOptions& options) 
   call.previously_unknown = !options.request_id.empty();
   auto outcome = context.client().delete_messages(make_ids_request<v1::DeleteMessagesRequest>(options), call);
   progress.end();
-  const char* const not_found_text = "You have none of these messages";
+  const char* const not_found_text = "No such messages in your conversations";
   add_ids_to_error(outcome, options, not_found_text);
   return context.finish_write(outcome, [&](const auto& response) {
     print_affected_ids(response, options, "deleted", not_found_text);
@@ -317,7 +319,7 @@ ExitCode show_unread_counts(CliContext& context, bool stale) {
   for (const v1::UnreadCount& count : all.counts()) {
     print_line(fmt::format("{:>6}  {}", count.unread_count(), escape_line(count.peer())));
   }
-  print_line(fmt::format("{:>6}  in all", all.total()));
+  print_line(fmt::format("{:>6}  total", all.total()));
   if (stale) {
     print_staleness(all.as_of(), context.json());
   }
@@ -327,53 +329,56 @@ ExitCode show_unread_counts(CliContext& context, bool stale) {
 void add_list_options(Command& command, ListOptions& options) {
   command.options = {{.name = "--limit",
                       .value_name = "N",
-                      .help = "The newest so many (default: all)",
+                      .help = "Show only the newest N messages (default: all)",
                       .parse = count_into(options.limit)},
                      {.name = "--unread",
                       .value_name = {},
-                      .help = "Only what was received and not read",
+                      .help = "Show only unread messages",
                       .parse = flag_into(options.unread_only)},
                      {.name = "--newest-first",
                       .value_name = {},
-                      .help = "Newest first instead of oldest first",
+                      .help = "Show the newest message first",
                       .parse = flag_into(options.newest_first)},
                      stale_option(options.stale)};
 }
 
 void add_send_command(Command& program) {
   const auto sending = std::make_shared<SendOptions>();
-  Command& command = add_command(program, "send", "Send a message; - reads it from standard input",
+  Command& command = add_command(program, "send", "Send a message to a user or a room",
                                  "parley send bob see you at six\n"
                                  "  parley send bob - < letter.txt\n"
                                  "  parley send bob --file report.pdf as promised\n"
                                  "  parley send bob -- --json is an option, and here it is text");
   command.arguments = {
-      {.name = "NAME", .help = "To whom: a name, or '#room'", .parse = name_into(sending->recipient)},
+      {.name = "NAME",
+       .help = "The recipient: an account name or '#room'",
+       .parse = name_into(sending->recipient)},
       {.name = "TEXT",
        .arity = Arity::text,
-       .help = "The message, 1 to 16384 bytes; - reads it from standard input; after -- nothing is an option",
+       .help = "The message, 1 to 16384 bytes; - reads it from standard input; all words after -- are text",
        .parse = words_into(sending->words),
        .optional_with = "--file"}};
-  command.options = {{.name = "--recipient-id",
-                      .value_name = "ID",
-                      .help = "Only if the name still belongs to the account with this id",
-                      .parse = count_into(sending->recipient_id)},
-                     {.name = "--reply-to",
-                      .value_name = "ID",
-                      .help = "Quote this message, if it is of the same conversation; before the text",
-                      .parse = id_into(sending->reply_to),
-                      .may_follow_text = false},
-                     {.name = "--file",
-                      .value_name = "PATH",
-                      .help = "Send this along, or alone; - is standard input; up to 10, before the text",
-                      .parse = words_into(sending->files),
-                      .is_repeatable = true,
-                      .may_follow_text = false},
-                     {.name = "--name",
-                      .value_name = "NAME",
-                      .help = "What that file is called",
-                      .parse = line_into(sending->file_name),
-                      .may_follow_text = false}};
+  command.options = {
+      {.name = "--recipient-id",
+       .value_name = "ID",
+       .help = "Send only if NAME still belongs to the account with this id",
+       .parse = count_into(sending->recipient_id)},
+      {.name = "--reply-to",
+       .value_name = "ID",
+       .help = "Reply to this message of the same conversation; must come before the text",
+       .parse = id_into(sending->reply_to),
+       .may_follow_text = false},
+      {.name = "--file",
+       .value_name = "PATH",
+       .help = "Attach a file, or - for standard input; can be given up to 10 times, before the text",
+       .parse = words_into(sending->files),
+       .is_repeatable = true,
+       .may_follow_text = false},
+      {.name = "--name",
+       .value_name = "NAME",
+       .help = "The name to give the attached file",
+       .parse = line_into(sending->file_name),
+       .may_follow_text = false}};
   add_request_id_option(command, sending->request_id);
   command.run = [sending](CliContext& context) { return send(context, *sending); };
 }
@@ -395,18 +400,18 @@ void add_message_ids_command(Command& program, const std::string& name, const st
 void add_message_commands(Command& program) {
   add_send_command(program);
   const auto listing = std::make_shared<ListOptions>();
-  Command& inbox =
-      add_command(program, "inbox", "Everything received, oldest first", "parley inbox --unread");
+  Command& inbox = add_command(program, "inbox", "List the messages that you received, oldest first",
+                               "parley inbox --unread");
   add_list_options(inbox, *listing);
   inbox.run = [listing](CliContext& context) { return list_messages(context, *listing); };
   const auto peer = std::make_shared<std::string>();
-  Command& history = add_command(program, "history", "One conversation, both directions, oldest first",
+  Command& history = add_command(program, "history", "List the messages of one conversation, oldest first",
                                  "parley history bob --limit 20");
-  history.arguments = {{.name = "NAME", .help = "With whom: a name, or '#room'", .parse = name_into(*peer)}};
+  history.arguments = {{.name = "NAME", .help = "An account name or '#room'", .parse = name_into(*peer)}};
   add_list_options(history, *listing);
   history.options.push_back({.name = "--pinned",
                              .value_name = {},
-                             .help = "Only what is pinned",
+                             .help = "Show only pinned messages",
                              .parse = flag_into(listing->pinned)});
   history.run = [listing, peer](CliContext& context) {
     listing->peer = *peer;
@@ -414,13 +419,14 @@ void add_message_commands(Command& program) {
   };
 
   add_message_ids_command(program, "read", "Mark messages as read",
-                          "Messages, by the ids that inbox shows, at most 1000", mark_read);
-  add_message_ids_command(program, "delete", "Delete messages from your own view",
-                          "Messages, by the ids that inbox and history show, at most 1000", delete_messages);
+                          "Up to 1000 message ids, as shown by parley inbox", mark_read);
+  add_message_ids_command(program, "delete", "Delete messages for yourself only",
+                          "Up to 1000 message ids, as shown by parley inbox and parley history",
+                          delete_messages);
 
   const auto stale = std::make_shared<bool>(false);
-  Command& count =
-      add_command(program, "unread", "How many unread direct messages, by conversation", "parley unread");
+  Command& count = add_command(program, "unread", "Count the unread direct messages in each conversation",
+                               "parley unread");
   count.options = {stale_option(*stale)};
   count.run = [stale](CliContext& context) { return show_unread_counts(context, *stale); };
 }

@@ -47,7 +47,7 @@ std::vector<base::WebAddress> advertised_web_addresses(CliContext& context) {
   if (context.profile().token.empty()) {
     return addresses;
   }
-  Progress progress("asking");
+  Progress progress("waiting for a response");
   client::CallOptions call = context.call_options(progress);
   call.timeout = std::min(context.timeout(), kOpenStatusTimeout);
   const auto status = context.client().get_status({}, call);
@@ -144,8 +144,9 @@ ExitCode open_web_app(CliContext& context, const OpenOptions& options) {
     for (const base::WebAddress& candidate : candidates) {
       tried += (tried.empty() ? "" : ", ") + base::to_string(candidate);
     }
-    const std::string message = "no node serves its page at " + tried;
-    const std::string hint = "start one (parleyd, or parley demo), or say where it is with --http HOST:PORT";
+    const std::string message = "no node serves the web app at " + tried;
+    const std::string hint =
+        "start a node (parleyd, or parley demo), or specify its address with --http HOST:PORT";
     if (context.json()) {
       print_error(base::refused(base::Code::unavailable, "NO_PAGE", message + "; " + hint), true);
     } else {
@@ -157,7 +158,7 @@ ExitCode open_web_app(CliContext& context, const OpenOptions& options) {
   const std::string url = base::url_of(candidates[*found]);
   print_line(context.json() ? fmt::format(R"({{"url":{}}})", json_string(url)) : url);
   if (!options.print_only && !context.json() && !open_in_browser(url)) {
-    print_diagnostic("there is no display or no xdg-open here: open it in a browser yourself");
+    print_diagnostic("cannot start a browser (no display, or xdg-open failed); open the address yourself");
   }
   return ExitCode::done;
 }
@@ -166,18 +167,17 @@ ExitCode open_web_app(CliContext& context, const OpenOptions& options) {
 
 void add_open_command(Command& program) {
   const auto options = std::make_shared<OpenOptions>();
-  Command& command =
-      add_command(program, "open", "The page of a living node, in the browser; no login is needed",
-                  "parley open\n  parley open --print");
+  Command& command = add_command(program, "open", "Open the web app in a browser; no login is needed",
+                                 "parley open\n  parley open --print");
   command.options = {{.name = "--http",
                       .value_name = "HOST:PORT|URL,...",
-                      .help = "Where nodes serve their pages (default: what the cluster says, "
-                              "or ports 8080 to 8088 of the servers' machines)",
+                      .help = "The web app addresses to try (default: those that the cluster reports, or "
+                              "ports 8080 to 8088 on the servers' hosts)",
                       .parse = web_addresses_into(options->http),
                       .is_repeatable = true},
                      {.name = "--print",
                       .value_name = {},
-                      .help = "Print its address, and open nothing",
+                      .help = "Print the address instead of opening it",
                       .parse = flag_into(options->print_only)}};
   command.run = [options](CliContext& context) { return open_web_app(context, *options); };
 }

@@ -30,8 +30,9 @@ ExitCode find_people(RpcHelper& rpc, const PeopleArgs& args) {
 
 ExitCode show_or_set_own_profile(RpcHelper& rpc, const PeopleArgs& args) {
   if (args.picture) {
-    return args.name || args.about ? rpc.context().fail_usage("--picture takes a command of its own")
-                                   : set_picture(rpc, 0, *args.picture, args.request_id);
+    return args.name || args.about
+               ? rpc.context().fail_usage("--picture cannot be combined with --name or --about")
+               : set_picture(rpc, 0, *args.picture, args.request_id);
   }
   if (!args.name && !args.about) {
     v1::GetProfilesRequest request;
@@ -53,24 +54,28 @@ ExitCode show_or_set_own_profile(RpcHelper& rpc, const PeopleArgs& args) {
 
 void add_people_commands(Command& program) {
   const auto args = std::make_shared<PeopleArgs>();
-  Command& finding = add_command(program, "people", "Find people by either name, and see who is online",
-                                 "parley people 'anna sch'");
+  Command& finding =
+      add_command(program, "people", "Find users by account name or display name, and show who is online",
+                  "parley people 'anna sch'");
   finding.arguments = {{.name = "PART",
                         .arity = Arity::optional,
-                        .help = "Of a name (default: everybody)",
+                        .help = "A part of the name (default: all users)",
                         .parse = line_into(args->name)}};
   finding.run = with_rpc_helper(args, find_people);
-  Command& me_command = add_command(program, "me", "Show or set how others see you",
+  Command& me_command = add_command(program, "me", "Show or edit your public profile",
                                     "parley me --name 'Anna Schmidt' --about Accounting");
   me_command.options = {
       {.name = "--name",
        .value_name = "TEXT",
-       .help = "Shown beside your account's name",
+       .help = "Your display name, shown beside your account name",
        .parse = line_into(args->name)},
-      {.name = "--about", .value_name = "TEXT", .help = "A line about you", .parse = line_into(args->about)},
+      {.name = "--about",
+       .value_name = "TEXT",
+       .help = "A one-line description of yourself",
+       .parse = line_into(args->about)},
       {.name = "--picture",
        .value_name = "PATH",
-       .help = "Of up to 262 KB; '' removes it",
+       .help = "A profile picture of up to 262 KB; '' removes it",
        .parse = [args](const std::string& path) { return text_into(args->picture.emplace())(path); }}};
   add_request_id_option(me_command, args->request_id);
   me_command.run = with_rpc_helper(args, show_or_set_own_profile);

@@ -20,7 +20,8 @@ namespace {
 
 ParseStatus parse_profile_name(std::string& into, const std::string& name) {
   if (!is_profile_name(name)) {
-    return std::unexpected("a profile's name has 1 to 32 of a-z A-Z 0-9 . _ -");
+    return std::unexpected(
+        "a profile name must be 1 to 32 characters from a-z A-Z 0-9 . _ - and must not start with a dot");
   }
   into = name;
   return {};
@@ -30,34 +31,34 @@ void add_global_options(Command& program, Settings& settings) {
   program.options = {
       {.name = "--servers",
        .value_name = "HOST:PORT,...",
-       .help = "The nodes to talk to: any of them will do; kept at login (default 127.0.0.1:7700)",
+       .help = "The nodes to connect to; any one is enough; saved at login (default 127.0.0.1:7700)",
        .parse = addresses_into(settings.servers),
        .is_repeatable = true},
       {.name = "--tls",
        .value_name = {},
-       .help = "The nodes speak TLS, and this system believes their certificate; kept at login",
+       .help = "Connect with TLS and trust the system's CAs; saved at login",
        .parse = [&settings](const std::string& value) { return flag_into(settings.tls.emplace())(value); },
        .may_follow_text = false},
       {.name = "--authority",
        .value_name = "FILE",
-       .help = "The nodes speak TLS, with a certificate of this authority; kept at login",
+       .help = "Connect with TLS and trust the CA certificate in FILE; saved at login",
        .parse = path_into(settings.ca_file),
        .may_follow_text = false},
       {.name = "--profile",
        .value_name = "NAME",
-       .help = "Whose session: for several accounts side by side",
+       .help = "The profile to use; each profile stores its own servers and session",
        .parse = [&settings](const std::string& name) { return parse_profile_name(settings.profile, name); }},
       {.name = "--timeout",
        .value_name = "SECONDS",
-       .help = "When to give up, and say so (default 10)",
+       .help = "Give up after this many seconds (default 10)",
        .parse = number_into(settings.timeout_s, 0.001, 86'400)},
       {.name = "--json",
        .value_name = {},
-       .help = "Print the API's messages as JSON, errors too; lists as one object a line",
+       .help = "Print results and errors as JSON, one object per line",
        .parse = flag_into(settings.json)},
       {.name = "--password-stdin",
        .value_name = {},
-       .help = "Read passwords from standard input, one a line",
+       .help = "Read passwords from standard input, one per line",
        .parse = flag_into(settings.password_stdin),
        .may_follow_text = false}};
 }
@@ -78,9 +79,8 @@ bool wants_json(const std::vector<std::string>& words) {
 ExitCode report_usage_error(const ParsedCommandLine& parsed, bool as_json) {
   const std::string program = parsed.path.front()->name;
   const std::string hint =
-      program + (parsed.path.size() == 1
-                     ? " --help tells more"
-                     : " --help and " + full_command_name(parsed.path) + " --help tell more");
+      "see " + program + " --help" +
+      (parsed.path.size() == 1 ? "" : " and " + full_command_name(parsed.path) + " --help");
   if (as_json) {
     print_error(usage_error(parsed.error + "; " + hint), true);
   } else {
@@ -113,7 +113,7 @@ ExitCode final_exit_code(const CliContext& context, ExitCode code) {
   if (std::ferror(stdout) == 0) {
     return code;
   }
-  const base::Error error = usage_error("standard output cannot be written");
+  const base::Error error = usage_error("cannot write to standard output");
   if (context.has_written()) {
     print_error_after_write(error, context.json());
     return code;
@@ -131,16 +131,17 @@ Command& add_command(Command& parent, const std::string& name, const std::string
 }
 
 Option stale_option(bool& into) {
-  return {.name = "--stale",
-          .value_name = {},
-          .help = "From what the node has, without asking the others; says how old it is",
-          .parse = flag_into(into)};
+  return {
+      .name = "--stale",
+      .value_name = {},
+      .help = "Read the node's local state without contacting the other nodes; the result may be out of date",
+      .parse = flag_into(into)};
 }
 
 void add_request_id_option(Command& command, std::string& request_id) {
   command.options.push_back({.name = "--request-id",
                              .value_name = "UUID",
-                             .help = "Ask again for a write whose outcome was unknown: never done twice",
+                             .help = "Retry a write whose outcome was unknown; it is never applied twice",
                              .parse = request_id_into(request_id)});
 }
 
@@ -149,11 +150,11 @@ ExitCode run(int argc, char** argv) {
   silence_libraries();
   Settings settings;
   Command program{.name = "parley",
-                  .help = "Chat that survives: talks to any living node of a Parley cluster.",
+                  .help = "The command-line client for Parley, a replicated team chat.",
                   .footer =
-                      "Results go to standard output, trouble to standard error.\n"
+                      "Results go to standard output, and errors to standard error.\n"
                       "Exit codes: 0 done, 1 refused, 2 usage, 3 unavailable, 4 outcome unknown.\n"
-                      "`parley COMMAND --help` or `parley help COMMAND` tells more about one command."};
+                      "Run `parley COMMAND --help` or `parley help COMMAND` for help on a command."};
   add_global_options(program, settings);
   add_account_commands(program);
   add_message_commands(program);

@@ -58,7 +58,7 @@ ExitCode create_room(RpcHelper& rpc, const RoomArgs& args) {
   request.set_by_invitation(args.by_invitation);
   request.set_hides_past(args.hides_past);
   request.set_request_id(args.request_id);
-  return rpc.write<v1::CreateRoomResponse>(request, "created; you are its owner");
+  return rpc.write<v1::CreateRoomResponse>(request, "created the room; you are its owner");
 }
 
 ExitCode list_members(RpcHelper& rpc, const RoomArgs& args) {
@@ -83,9 +83,9 @@ ExitCode write_in_room(RpcHelper& rpc, const RoomArgs& args, auto request, const
   }
   if (std::is_same_v<Response, v1::LeaveRoomResponse> && room->by_invitation() && room->member_count() == 1 &&
       !args.is_forced) {
-    return rpc.context().fail(base::refused(
-        base::Code::failed_precondition, "LAST_MEMBER",
-        "you are the last in this private room, and nobody could read it again; archive it, or say --force"));
+    return rpc.context().fail(base::refused(base::Code::failed_precondition, "LAST_MEMBER",
+                                            "you are the last member of this private room, so nobody could "
+                                            "read it again; archive it instead, or use --force"));
   }
   request.set_room_id(room->id());
   request.set_request_id(args.request_id);
@@ -126,23 +126,27 @@ Command& add_room_command(Command& parent, const RoomArgsPtr& args, const std::s
   Command& command = add_command(
       parent, name, help,
       fmt::format("parley {}{} general{}", parent.name == "room" ? "room " : "", name, example_suffix));
-  command.arguments = {
-      {.name = "ROOM", .help = "Its name; with the # it needs quotes", .parse = line_into(args->room)}};
+  command.arguments = {{.name = "ROOM",
+                        .help = "The room's name; quote it if you include the #",
+                        .parse = line_into(args->room)}};
   add_request_id_option(command, args->request_id);
   command.run = with_rpc_helper(args, run);
   return command;
 }
 
 Option undo_option(const RoomArgsPtr& args) {
-  return {.name = "--undo", .value_name = {}, .help = "The opposite", .parse = flag_into(args->undoes)};
+  return {.name = "--undo",
+          .value_name = {},
+          .help = "Reverse the effect of this command",
+          .parse = flag_into(args->undoes)};
 }
 
 void add_member_commands(Command& room, const RoomArgsPtr& args) {
-  add_room_command(room, args, "members", "Who is in it", "", list_members).options.clear();
+  add_room_command(room, args, "members", "List a room's members", "", list_members).options.clear();
   const Argument names{
       .name = "NAME",
       .arity = Arity::many,
-      .help = "Accounts, at most 200",
+      .help = "Up to 200 account names",
       .parse = [args](const std::string& value) -> ParseStatus {
         for (const std::string_view name : base::split_list(value)) {
           if (ParseStatus parsed = checked_name_into(args->names.emplace_back())(std::string(name));
@@ -152,14 +156,14 @@ void add_member_commands(Command& room, const RoomArgsPtr& args) {
         }
         return {};
       }};
-  add_room_command(room, args, "add", "Bring people in", " bob cy",
+  add_room_command(room, args, "add", "Add users to a room", " bob cy",
                    change_members_command(v1::MEMBER_CHANGE_ADD, "added to"))
       .arguments.push_back(names);
-  add_room_command(room, args, "remove", "Take people out", " bob",
+  add_room_command(room, args, "remove", "Remove members from a room", " bob",
                    change_members_command(v1::MEMBER_CHANGE_REMOVE, "removed from"))
       .arguments.push_back(names);
   Command& make_owner_command =
-      add_room_command(room, args, "make-owner", "Let members run it", " bob",
+      add_room_command(room, args, "make-owner", "Make members owners of a room", " bob",
                        change_members_command(v1::MEMBER_CHANGE_MAKE_OWNER, "changed the owners of"));
   make_owner_command.arguments.push_back(names);
   make_owner_command.options.push_back(undo_option(args));
@@ -167,7 +171,7 @@ void add_member_commands(Command& room, const RoomArgsPtr& args) {
 
 void add_update_commands(Command& room, const RoomArgsPtr& args) {
   const Argument text{
-      .name = "TEXT", .arity = Arity::text, .help = "The new one", .parse = line_into(args->text)};
+      .name = "TEXT", .arity = Arity::text, .help = "The new name or topic", .parse = line_into(args->text)};
   const auto rename =
       update_room_command([](v1::UpdateRoomRequest& request, const RoomArgs& command_args) -> std::string {
         request.set_name(*command_args.text);
@@ -181,28 +185,30 @@ void add_update_commands(Command& room, const RoomArgsPtr& args) {
   const auto make_private =
       update_room_command([](v1::UpdateRoomRequest& request, const RoomArgs& command_args) -> std::string {
         request.set_by_invitation(!command_args.undoes);
-        return command_args.undoes ? "everybody may join" : "only owners let people into";
+        return command_args.undoes ? "anyone can now join" : "only owners can now add members to";
       });
   const auto archive =
       update_room_command([](v1::UpdateRoomRequest& request, const RoomArgs& command_args) -> std::string {
         request.set_archived(!command_args.undoes);
-        return command_args.undoes ? "brought back" : "archived";
+        return command_args.undoes ? "unarchived" : "archived";
       });
-  add_room_command(room, args, "rename", "Give it another name", " lobby", rename).arguments.push_back(text);
-  add_room_command(room, args, "topic", "Say what it is about", " News for all", topic)
+  add_room_command(room, args, "rename", "Rename a room", " lobby", rename).arguments.push_back(text);
+  add_room_command(room, args, "topic", "Set a room's topic", " News for all", topic)
       .arguments.push_back(text);
-  add_room_command(room, args, "picture", "Give it a picture", " logo.png",
+  add_room_command(room, args, "picture", "Set a room's picture", " logo.png",
                    [](RpcHelper& rpc, const RoomArgs& command_args) {
                      const auto found = rpc.find_room(*command_args.room);
                      return found
                                 ? set_picture(rpc, found->id(), command_args.picture, command_args.request_id)
                                 : found.error();
                    })
-      .arguments.push_back(
-          {.name = "PATH", .help = "Of up to 262 KB; '' removes it", .parse = text_into(args->picture)});
-  add_room_command(room, args, "make-private", "Hide it from all but its members", "", make_private)
+      .arguments.push_back({.name = "PATH",
+                            .help = "An image of up to 262 KB; '' removes the picture",
+                            .parse = text_into(args->picture)});
+  add_room_command(room, args, "make-private", "Hide a room from everyone except its members", "",
+                   make_private)
       .options.push_back(undo_option(args));
-  add_room_command(room, args, "archive", "Keep it for reading only", "", archive)
+  add_room_command(room, args, "archive", "Make a room read-only", "", archive)
       .options.push_back(undo_option(args));
 }
 
@@ -213,7 +219,8 @@ ExitCode leave_room(RpcHelper& rpc, const RoomArgs& args) {
   return write_in_room<v1::LeaveRoomResponse>(rpc, args, v1::LeaveRoomRequest(), "left");
 }
 ExitCode read_room(RpcHelper& rpc, const RoomArgs& args) {
-  return write_in_room<v1::MarkRoomReadResponse>(rpc, args, v1::MarkRoomReadRequest(), "all is read in");
+  return write_in_room<v1::MarkRoomReadResponse>(rpc, args, v1::MarkRoomReadRequest(),
+                                                 "marked all messages as read in");
 }
 ExitCode mute_room(RpcHelper& rpc, const RoomArgs& args) {
   v1::MuteRoomRequest request;
@@ -226,36 +233,42 @@ ExitCode mute_room(RpcHelper& rpc, const RoomArgs& args) {
 void add_room_commands(Command& program) {
   const auto args = std::make_shared<RoomArgs>();
   Command& listing =
-      add_command(program, "rooms", "List rooms, with what is unread in yours", "parley rooms --joined");
-  listing.options = {
-      {.name = "--joined", .value_name = {}, .help = "Only yours", .parse = flag_into(args->joined_only)}};
+      add_command(program, "rooms", "List rooms, with unread counts for those that you have joined",
+                  "parley rooms --joined");
+  listing.options = {{.name = "--joined",
+                      .value_name = {},
+                      .help = "List only the rooms that you have joined",
+                      .parse = flag_into(args->joined_only)}};
   listing.run = with_rpc_helper(args, list_rooms);
-  add_room_command(program, args, "join", "Join an open room", "", join_room);
+  add_room_command(program, args, "join", "Join a public room", "", join_room);
   add_room_command(program, args, "leave", "Leave a room", "", leave_room)
-      .options.push_back({.name = "--force",
-                          .value_name = {},
-                          .help = "Also as the last in a private one, which is lost by that",
-                          .parse = flag_into(args->is_forced)});
+      .options.push_back(
+          {.name = "--force",
+           .value_name = {},
+           .help = "Leave even as the last member of a private room, which nobody can then read again",
+           .parse = flag_into(args->is_forced)});
 
-  Command& room = add_command(program, "room", "Make a room and run it; send, history and chat take '#room'",
+  Command& room = add_command(program, "room",
+                              "Create and manage rooms; to use one, pass '#room' to send, history or chat",
                               "parley room create general");
   Command& creating =
-      add_room_command(room, args, "create", "Make a room", " --topic 'News for all'", create_room);
+      add_room_command(room, args, "create", "Create a room", " --topic 'News for all'", create_room);
   creating.options.insert(
       creating.options.begin(),
-      {{.name = "--topic", .value_name = "TEXT", .help = "What it is about", .parse = line_into(args->text)},
+      {{.name = "--topic", .value_name = "TEXT", .help = "The room's topic", .parse = line_into(args->text)},
        {.name = "--private",
         .value_name = {},
-        .help = "Only for those whom its owners add",
+        .help = "Admit only the users that an owner adds",
         .parse = flag_into(args->by_invitation)},
        {.name = "--hide-past",
         .value_name = {},
-        .help = "Members read from their joining on",
+        .help = "Hide the messages that were sent before a member joined",
         .parse = flag_into(args->hides_past)}});
   add_member_commands(room, args);
   add_update_commands(room, args);
-  add_room_command(room, args, "read", "Mark all of it as read", "", read_room);
-  add_room_command(room, args, "mute", "Be notified only where you are named", "", mute_room)
+  add_room_command(room, args, "read", "Mark all messages in a room as read", "", read_room);
+  add_room_command(room, args, "mute", "Mute a room, except for messages that mention you by name", "",
+                   mute_room)
       .options.push_back(undo_option(args));
 }
 

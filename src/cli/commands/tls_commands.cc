@@ -36,9 +36,10 @@ ExitCode report_ca(const CliContext& context, const std::string& folder, const t
   if (context.json()) {
     print_line(fmt::format(R"({{"certificate":{},"sha256":"{}"}})", json_string(file), fingerprint));
   } else {
-    print_line(escape_line(fmt::format("the cluster's authority is in {0}; start the node with --tls {0}{1}",
-                                       folder, extra_hint)));
-    print_line(escape_line(fmt::format("for browsers and clients: {}, SHA-256 {}", file, fingerprint)));
+    print_line(escape_line(
+        fmt::format("the cluster's CA is in {0}; start the node with --tls {0}{1}", folder, extra_hint)));
+    print_line(escape_line(
+        fmt::format("CA certificate for browsers and clients: {}, SHA-256 {}", file, fingerprint)));
   }
   return ExitCode::done;
 }
@@ -48,8 +49,8 @@ ExitCode init_tls(const CliContext& context, const TlsArgs& args) {
   constexpr std::time_t kStartOf2025_s = 1'735'689'600;
   if (std::time(nullptr) < kStartOf2025_s) {
     return fail_tls(context,
-                    "this machine's clock shows a date before 2025, so the authority would get wrong dates; "
-                    "set the clock first (timedatectl set-ntp true)");
+                    "this machine's clock shows a date before 2025, so the CA would get wrong dates; set the "
+                    "clock first (timedatectl set-ntp true)");
   }
   const auto created = tls::CertificateAuthority::create(args.domains, std::time(nullptr));
   if (!created) {
@@ -69,8 +70,9 @@ ExitCode print_join_token(const CliContext& context, const TlsArgs& args) {
   } else {
     print_line(tls::to_string(*join_token));
     print_stderr(
-        "This code is good once, for an hour, while the node here runs. On the new machine:\n"
-        "  parley cluster join-tls DIR HOST:PORT CODE\nHOST:PORT is the --peer of the node here.");
+        "This code can be used once within an hour, while this node is running. On the new machine, run:\n"
+        "  parley cluster join-tls DIR HOST:PORT CODE\n"
+        "HOST:PORT is this node's --peer address.");
   }
   return ExitCode::done;
 }
@@ -95,9 +97,10 @@ ExitCode join_tls(const CliContext& context, const TlsArgs& args) {
   const auto recorded = base::write_membership_record(base::membership_record_path(args.folder),
                                                       {{.id = {}, .peer_address = args.peer}});
   if (!recorded) {
-    print_stderr(recorded.error() + "; without --join, a new node here would start a chat of its own");
+    print_stderr(recorded.error() +
+                 "; without --join, a new node on this machine would start a separate cluster");
   }
-  const std::string extra_hint = ", and a new one also with --join " + base::to_string(args.peer);
+  const std::string extra_hint = "; a new node also needs --join " + base::to_string(args.peer);
   return report_ca(context, args.folder, *stored, extra_hint);
 }
 
@@ -111,40 +114,42 @@ ParseStatus store_parsed(T& into, const std::expected<T, std::string>& parsed) {
 
 void add_tls_commands(Command& cluster) {
   const auto args = std::make_shared<TlsArgs>();
-  const Argument folder{
-      .name = "DIR", .help = "The folder that parleyd --tls names", .parse = path_into(args->folder)};
-  Command& init_command =
-      add_command(cluster, "init-tls", "Makes a cluster's own authority, on its first machine",
-                  "parley cluster init-tls /etc/parley/tls --domain chat.example.org");
+  const Argument folder{.name = "DIR",
+                        .help = "The folder that holds the CA, as given to parleyd --tls",
+                        .parse = path_into(args->folder)};
+  Command& init_command = add_command(
+      cluster, "init-tls", "Create the cluster's private certificate authority (CA) on its first machine",
+      "parley cluster init-tls /etc/parley/tls --domain chat.example.org");
   init_command.arguments = {folder};
-  init_command.options = {
-      {.name = "--domain",
-       .value_name = "NAME,...",
-       .help = "Browsers believe it only for these names, those below them, and IP addresses",
-       .parse =
-           [args](const std::string& value) {
-             const auto names = base::split_list(value);
-             args->domains.insert(args->domains.end(), names.begin(), names.end());
-             return names.empty() ? std::unexpected("it names no domain") : ParseStatus();
-           },
-       .is_repeatable = true}};
+  init_command.options = {{.name = "--domain",
+                           .value_name = "NAME,...",
+                           .help = "Restrict the CA to these domains, their subdomains and IP addresses",
+                           .parse =
+                               [args](const std::string& value) {
+                                 const auto names = base::split_list(value);
+                                 args->domains.insert(args->domains.end(), names.begin(), names.end());
+                                 return names.empty() ? std::unexpected("expected at least one domain")
+                                                      : ParseStatus();
+                               },
+                           .is_repeatable = true}};
   init_command.run = [args](CliContext& context) { return init_tls(context, *args); };
-  Command& token_command =
-      add_command(cluster, "code", "Prints a one-time code by which a new machine gets the authority",
-                  "parley cluster code /etc/parley/tls");
+  Command& token_command = add_command(
+      cluster, "code", "Print a one-time code (join token) with which a new machine can fetch the CA",
+      "parley cluster code /etc/parley/tls");
   token_command.arguments = {folder};
   token_command.run = [args](CliContext& context) { return print_join_token(context, *args); };
-  Command& join_command = add_command(cluster, "join-tls", "Gets the authority for a code, on a new machine",
-                                      "parley cluster join-tls /etc/parley/tls 192.0.2.1:7701 CODE");
+  Command& join_command =
+      add_command(cluster, "join-tls", "Fetch the cluster's CA on a new machine, using a one-time code",
+                  "parley cluster join-tls /etc/parley/tls 192.0.2.1:7701 CODE");
   join_command.arguments = {folder,
                             {.name = "HOST:PORT",
-                             .help = "The --peer of the node where the code was made",
+                             .help = "The --peer address of the node on which the code was created",
                              .parse =
                                  [args](const std::string& value) {
                                    return store_parsed(args->peer, base::parse_address(base::trimmed(value)));
                                  }},
                             {.name = "CODE",
-                             .help = "What parley cluster code has printed",
+                             .help = "The code that parley cluster code printed",
                              .parse = [args](const std::string& value) {
                                return store_parsed(args->join_token, tls::parse_join_token(value));
                              }}};

@@ -92,14 +92,14 @@ class WatchPrinter final : public client::WatchHandler {
   }
   void on_resync() override {
     mailbox_.post([this] {
-      print_status("events were missed, the position was too old; read inbox and history again",
+      print_status("events were missed because the position was too old; run inbox and history to catch up",
                    R"({"resync":{}})");
     });
   }
   void on_stream_error(const std::string& server, const base::Error& error) override {
     mailbox_.post([this, server, error] {
       if (!is_disconnected_) {
-        print_status(fmt::format("{}: {}; asking another node", server, describe(error)),
+        print_status(fmt::format("{}: {}; trying another node", server, describe(error)),
                      retry_json(server, error));
       }
       is_disconnected_ = true;
@@ -134,7 +134,7 @@ class WatchPrinter final : public client::WatchHandler {
   bool is_disconnected_ = false;
   std::optional<base::Error> fatal_error_;
   base::Error last_error_ =
-      base::refused(base::Code::unavailable, "NO_CONNECTION", "no node answered in time");
+      base::refused(base::Code::unavailable, "NO_CONNECTION", "no node responded in time");
 };
 
 // Prints events until --count is reached or a signal arrives, and then returns nullopt. Returns an error if
@@ -180,24 +180,26 @@ ExitCode run_watch(CliContext& context, const WatchOptions& options) {
 void add_watch_command(Command& program) {
   const auto options = std::make_shared<WatchOptions>();
   Command& command =
-      add_command(program, "watch", "Show events as they happen, until Ctrl-C; --timeout bounds the start",
+      add_command(program, "watch",
+                  "Print events as they happen, until Ctrl-C; --timeout applies only to the first connection",
                   "parley watch --json --after 1204");
-  command.options = {{.name = "--after",
-                      .value_name = "POSITION",
-                      .help = "Begin after this position (default: from now on)",
-                      .parse = position_into(options->after)},
-                     {.name = "--count",
-                      .value_name = "N",
-                      .help = "End after so many events, heartbeats not counted (default: never)",
-                      .parse = count_into(options->count)},
-                     {.name = "--all",
-                      .value_name = {},
-                      .help = "Also rooms, edits, reactions and profiles (default: direct messages)",
-                      .parse = flag_into(options->all)},
-                     {.name = "--notify",
-                      .value_name = {},
-                      .help = "As --all, with bell and notification for direct messages and mentions",
-                      .parse = flag_into(options->notifies)}};
+  command.options = {
+      {.name = "--after",
+       .value_name = "POSITION",
+       .help = "Start after this log position (default: now)",
+       .parse = position_into(options->after)},
+      {.name = "--count",
+       .value_name = "N",
+       .help = "Exit after N events, not counting heartbeats (default: never)",
+       .parse = count_into(options->count)},
+      {.name = "--all",
+       .value_name = {},
+       .help = "Include rooms, edits, reactions and profiles (default: only direct messages)",
+       .parse = flag_into(options->all)},
+      {.name = "--notify",
+       .value_name = {},
+       .help = "Like --all, with a bell and a desktop notification for direct messages and mentions",
+       .parse = flag_into(options->notifies)}};
   command.run = [options](CliContext& context) { return run_watch(context, *options); };
 }
 

@@ -16,19 +16,21 @@ ExitCode report_connect_error(const CliContext& context, const std::string& fold
   switch (error) {
     case ENOENT:
     case ENOTDIR:
-      return context.fail_usage(fmt::format(
-          "no node runs with its data in {}; run this on a node's machine, and name its folder with --data",
-          folder));
+      return context.fail_usage(
+          fmt::format("no node is running with its data in {}; run this command on a node's machine, and "
+                      "specify the node's data folder with --data",
+                      folder));
     case ECONNREFUSED:
-      return context.fail(base::refused(
-          base::Code::unavailable, "NO_NODE",
-          fmt::format(
-              "the node with its data in {} does not run; start it, or run this on another node's machine",
-              folder)));
+      return context.fail(base::refused(base::Code::unavailable, "NO_NODE",
+                                        fmt::format("the node with its data in {} is not running; start it, "
+                                                    "or run this command on another node's machine",
+                                                    folder)));
     case EACCES:
     case EPERM:
-      return context.fail_usage(fmt::format(
-          "the node with its data in {} is another user's; run this as that user, as with sudo -u", folder));
+      return context.fail_usage(
+          fmt::format("the node with its data in {} belongs to another user; run this command as that user, "
+                      "for example with sudo -u",
+                      folder));
     default:
       return context.fail_usage(fmt::format("cannot open {}/{}: {}", folder, base::kAdminSocketName,
                                             std::generic_category().message(error)));

@@ -31,7 +31,7 @@ base::Error profile_error(std::string message) {
 base::Result<std::optional<tls::Trust>> select_tls_trust(const Settings& settings, const Profile& profile) {
   if (!settings.ca_file.empty()) {
     if (settings.tls == false) {
-      return std::unexpected(usage_error("--authority does not go with --tls=false"));
+      return std::unexpected(usage_error("--authority cannot be combined with --tls=false"));
     }
     const auto trust = tls::load_trust(settings.ca_file);
     if (!trust) {
@@ -110,7 +110,7 @@ client::ClientOptions CliContext::client_options() const {
   client::ClientOptions options;
   for (const std::string& server : servers()) {
     const auto address = base::parse_address(server);
-    base::ensure(address.has_value(), "addresses were checked where they came from");
+    base::ensure(address.has_value(), "server addresses were validated when they were read");
     options.servers.push_back(*address);
   }
   if (can_be_sent_as_token(profile_.token)) {
@@ -151,7 +151,7 @@ bool CliContext::require_login() const {
   const bool is_default = settings_.profile == Settings().profile;
   const std::string profile_note = is_default ? "" : fmt::format(" with profile \"{}\"", settings_.profile);
   const std::string message = profile_.token.empty()
-                                  ? fmt::format("nobody is logged in{}; try: {} login NAME, or register NAME",
+                                  ? fmt::format("not logged in{}; run: {} login NAME, or register NAME",
                                                 profile_note, command_prefix())
                                   : fmt::format("the session in {} is not valid; log in again: {} login NAME",
                                                 store_.file().string(), command_prefix());
@@ -191,8 +191,9 @@ base::Result<void> CliContext::save_login(ReservedProfileFile& profile_file, con
   profile_.tls = tls_.has_value();
   profile_.ca_pem = tls_ ? tls_->authorities_pem : "";
   if (const auto saved = profile_file.commit(profile_); !saved) {
-    return std::unexpected(profile_error(fmt::format(
-        "the session could not be kept: {}; parley login {} opens another", saved.error(), account.name())));
+    return std::unexpected(profile_error(
+        fmt::format("the session could not be saved: {}; run parley login {} to start a new one",
+                    saved.error(), account.name())));
   }
   return {};
 }
@@ -203,7 +204,7 @@ base::Result<void> CliContext::clear_login(ReservedProfileFile& profile_file) {
   profile_.token.clear();
   if (const auto saved = profile_file.commit(profile_); !saved) {
     return std::unexpected(
-        profile_error("the session that is over is still in the profile: " + saved.error()));
+        profile_error("the ended session could not be removed from the profile: " + saved.error()));
   }
   return {};
 }
@@ -224,7 +225,7 @@ client::CallOptions CliContext::call_options(Progress& progress) {
   options.on_retry = [&progress, as_json = json(),
                       was_reported = std::make_shared<bool>(false)](const client::RetryInfo& retry) {
     const bool is_unknown = retry.error.outcome == base::Outcome::unknown;
-    const std::string line = fmt::format("{}: {}; {}asking again", escape_line(retry.server),
+    const std::string line = fmt::format("{}: {}; {}retrying", escape_line(retry.server),
                                          describe(retry.error), is_unknown ? "outcome unknown, " : "");
     if (is_unknown && !std::exchange(*was_reported, true)) {
       progress.print_notice(as_json ? retry_json(retry.server, retry.error) : "parley: " + line);
@@ -252,7 +253,8 @@ ExitCode CliContext::fail(const base::Error& failure) const {
   } else if (exit_code_of(error) == ExitCode::unavailable) {
     print_diagnostic("unavailable: " + describe(error));
     if (is_unreachable && settings_.servers.empty() && profile_.servers.empty()) {
-      print_diagnostic("if your nodes are elsewhere, say where: --servers HOST:PORT,HOST:PORT,...");
+      print_diagnostic(
+          "if your nodes are at other addresses, specify them with --servers HOST:PORT,HOST:PORT,...");
     }
   } else {
     print_error(error, false);
@@ -268,12 +270,13 @@ ExitCode CliContext::report_unknown_outcome(const client::Unknown& unknown) cons
     print_stderr(to_json(error, unknown.request_id));
     return ExitCode::unknown;
   }
-  print_diagnostic("outcome unknown: it may have happened, or may still happen: " + describe(error));
+  print_diagnostic("outcome unknown: the write may have been applied, or may still be applied: " +
+                   describe(error));
   if (!unknown.request_id.empty()) {
-    print_diagnostic("the same command with --request-id " + unknown.request_id +
-                     " asks again, and never does it twice");
+    print_diagnostic("to retry safely, run the same command with --request-id " + unknown.request_id +
+                     " (the write is never applied twice)");
   } else {
-    print_diagnostic("the same command again does no harm");
+    print_diagnostic("it is safe to run the same command again");
   }
   return ExitCode::unknown;
 }

@@ -27,19 +27,18 @@ std::string diagnose_tls(const base::Address& server, const std::optional<tls::T
       connection ? connection->start_tls(context, server.host) : std::unexpected(connection.error());
   const std::string name = base::to_string(server);
   if (!trust || secured) {
-    return !trust && secured
-               ? name + " speaks TLS: add --tls, or --authority with the cluster's authority.crt"
-               : "";
+    return !trust && secured ? name + " uses TLS: add --tls, or --authority with the cluster's authority.crt"
+                             : "";
   }
   switch (secured.error().kind) {
     case tls::Failure::Kind::disconnected:
       return {};
     case tls::Failure::Kind::not_tls:
-      return name + " does not speak TLS; --tls=false talks to it in clear";
+      return name + " does not use TLS; add --tls=false to connect without encryption";
     case tls::Failure::Kind::unknown_ca:
       return name + ": " + secured.error().message +
-             "; log in with --authority and that authority's file (the cluster's is authority.crt), or for a "
-             "public one with --servers and --tls";
+             "; log in with --authority and the CA's certificate (authority.crt for the cluster's own CA), "
+             "or with --servers and --tls for a public CA";
     default:
       return name + ": " + secured.error().message;
   }
@@ -77,7 +76,7 @@ std::string explain_connection_failure(const std::string& message, const std::ve
   }
   if (const auto web_app_index =
           trust ? std::nullopt : find_web_app(web_addresses, kDiagnosisTimeout, kDiagnosisConnectTimeout)) {
-    found.push_back(fmt::format("{} serves the page; clients use another port (default 7700)",
+    found.push_back(fmt::format("{} serves the web app; clients use another port (default 7700)",
                                 base::to_string(resolved[*web_app_index])));
   }
   for (auto& handshake : handshakes) {

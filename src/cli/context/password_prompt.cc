@@ -157,13 +157,14 @@ base::Result<Password> read_password(PasswordSource source, const std::string& p
   if (source == PasswordSource::standard_input) {
     auto line = read_stdin_line();
     if (!line) {
-      return std::unexpected(usage_error("standard input holds no line with a password"));
+      return std::unexpected(usage_error("expected a line with a password on standard input"));
     }
     return parse_password(*std::move(line));
   }
   const int terminal = ::open("/dev/tty", O_RDWR | O_CLOEXEC | O_NOCTTY);
   if (terminal < 0) {
-    return std::unexpected(usage_error("there is no terminal to ask for the password; use --password-stdin"));
+    return std::unexpected(
+        usage_error("cannot prompt for the password without a terminal; use --password-stdin"));
   }
   auto line = prompt_without_echo(terminal, prompt);
   ::close(terminal);
@@ -184,12 +185,12 @@ base::Result<std::string> read_new_password(PasswordSource source, const std::st
   if (source == PasswordSource::standard_input) {
     return password->text;
   }
-  const auto confirmation = read_password(source, "The same again: ");
+  const auto confirmation = read_password(source, "Repeat the password: ");
   if (!confirmation) {
     return std::unexpected(confirmation.error());
   }
   if (confirmation->text != password->text) {
-    return std::unexpected(usage_error("the two passwords differ"));
+    return std::unexpected(usage_error("the passwords do not match"));
   }
   return password->text;
 }

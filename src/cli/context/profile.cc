@@ -21,12 +21,12 @@ namespace {
 std::unexpected<std::string> errno_error(const std::string& verb, const std::filesystem::path& path) {
   const int number = errno;
   return std::unexpected("cannot " + verb + " " + path.string() + ": " + std::strerror(number) +
-                         (number == EACCES || number == EPERM ? "; is it another user's?" : ""));
+                         (number == EACCES || number == EPERM ? "; does it belong to another user?" : ""));
 }
 
 std::unexpected<std::string> invalid_profile_error(const std::filesystem::path& path,
                                                    const std::string& problem) {
-  return std::unexpected(path.string() + ": " + problem + "; mend it, or remove it and log in again");
+  return std::unexpected(path.string() + ": " + problem + "; fix the file, or remove it and log in again");
 }
 
 // Writes `bytes` at offset zero. On failure, returns false with errno set.
@@ -82,9 +82,10 @@ std::string find_type_error(const toml::table& table) {
   const auto is_boolean = [](const toml::node& node) { return node.is_boolean(); };
   const auto is_number = [](const toml::node& node) { return node.is_integer(); };
   for (const std::string& type_error :
-       {check_key("servers", is_string_array, "list of texts"), check_key("account", is_string, "text"),
-        check_key("account_id", is_number, "whole number"), check_key("token", is_string, "text"),
-        check_key("tls", is_boolean, "true or a false"), check_key("authority", is_string, "text")}) {
+       {check_key("servers", is_string_array, "list of strings"), check_key("account", is_string, "string"),
+        check_key("account_id", is_number, "whole number"), check_key("token", is_string, "string"),
+        check_key("tls", is_boolean, "boolean (true or false)"),
+        check_key("authority", is_string, "string")}) {
     if (!type_error.empty()) {
       return type_error;
     }
@@ -101,7 +102,7 @@ std::expected<std::filesystem::path, std::string> profile_folder() {
   if (const char* const home = std::getenv("HOME"); home != nullptr && *home != '\0') {
     return std::filesystem::path(home) / ".config" / "parley";
   }
-  return std::unexpected("neither XDG_CONFIG_HOME nor HOME says where to keep the session");
+  return std::unexpected("cannot find a folder for the profile; set XDG_CONFIG_HOME or HOME");
 }
 
 bool is_profile_name(std::string_view name) {
@@ -125,9 +126,9 @@ std::expected<Profile, std::string> ProfileStore::load() const {
     return std::unexpected(file_.string() + ": " + error.message());
   }
   if (!std::filesystem::is_regular_file(status)) {
-    return std::unexpected(file_.string() +
-                           (std::filesystem::is_directory(status) ? " is a folder" : " is no regular file") +
-                           "; move it away, and log in again");
+    return std::unexpected(
+        file_.string() + (std::filesystem::is_directory(status) ? " is a folder" : " is not a regular file") +
+        "; move it away, and log in again");
   }
   std::ifstream file(file_, std::ios::binary);
   if (!file) {
@@ -166,13 +167,13 @@ std::expected<void, std::string> ProfileStore::prepare() const {
   std::error_code error;
   std::filesystem::create_directories(folder_.parent_path(), error);
   if (error) {
-    return std::unexpected("cannot make " + folder_.parent_path().string() + ": " + error.message());
+    return std::unexpected("cannot create " + folder_.parent_path().string() + ": " + error.message());
   }
   if (::mkdir(folder_.c_str(), S_IRWXU) != 0 && errno != EEXIST) {
-    return errno_error("make", folder_);
+    return errno_error("create", folder_);
   }
   if (::chmod(folder_.c_str(), S_IRWXU) != 0 || ::access(folder_.c_str(), W_OK | X_OK) != 0) {
-    return errno_error("write in", folder_);
+    return errno_error("write to", folder_);
   }
   return {};
 }

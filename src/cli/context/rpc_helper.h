@@ -34,7 +34,7 @@ class RpcHelper {
   template <class Response>
   std::expected<Response, ExitCode> read(const google::protobuf::Message& request,
                                          const std::string& error_prefix = {}) {
-    Progress progress("asking");
+    Progress progress("waiting for a response");
     const auto call = context_.call_options(progress);
     auto response = admin_ ? admin_->read<Response>(request, {context_.timeout(), call.stop})
                            : context_.client().read<Response>(request, call);
@@ -52,7 +52,7 @@ class RpcHelper {
   // --json, the response is printed instead.
   template <class Response>
   ExitCode write(const auto& request, const std::function<void(const Response&)>& on_done) {
-    Progress progress("asking");
+    Progress progress("waiting for a response");
     auto call = context_.call_options(progress);
     if constexpr (requires { request.request_id(); }) {
       call.previously_unknown = !request.request_id().empty();
@@ -87,8 +87,9 @@ class RpcHelper {
       }
       if constexpr (requires { page->incomplete(); }) {
         if (page->incomplete() && request.page_token().empty()) {
-          context_.json() ? print_stderr(R"({"incomplete":{}})")
-                          : print_diagnostic("the index is being built: newer messages may be missing");
+          context_.json()
+              ? print_stderr(R"({"incomplete":{}})")
+              : print_diagnostic("the search index is still being built, so newer messages may be missing");
         }
       }
       has_more = false;

@@ -45,21 +45,21 @@ std::string name_of(Action action) {
     case Action::kill_another:
       return "kill another";
     case Action::freeze:
-      return "freeze one";
+      return "freeze a node";
     case Action::cut_off:
-      return "cut one off";
+      return "cut a node off";
     case Action::bring_back:
       return "bring one back";
     case Action::wipe:
-      return "wipe one's disk";
+      return "wipe a disk";
     case Action::add:
-      return "add a machine";
+      return "add a node";
     case Action::restart_all:
       return "restart all";
     case Action::quit:
-      return "count and quit";
+      return "check and quit";
   }
-  base::stop_process("an act is one of its enumerators");
+  base::stop_process("unknown Action value");
 }
 
 // Returns the node to act on. If the user has selected none, kill_another and wipe take a node that is not
@@ -70,7 +70,7 @@ std::expected<int, std::string> ActionRunner::choose_target(Action action, const
   if (selected != 0 && action != Action::kill_leader) {
     if (!cluster_.is_up(selected) && action != Action::wipe) {
       return std::unexpected(
-          fmt::format("node {} is {} already", selected, to_string(cluster_.state_of(selected))));
+          fmt::format("node {} is already {}", selected, to_string(cluster_.state_of(selected))));
     }
     return selected;
   }
@@ -80,10 +80,10 @@ std::expected<int, std::string> ActionRunner::choose_target(Action action, const
         return node;
       }
     }
-    return std::unexpected("no other node runs");
+    return std::unexpected("no other node is running");
   }
   if (leader == 0 || !cluster_.is_up(leader)) {
-    return std::unexpected("nobody leads right now");
+    return std::unexpected("there is no leader");
   }
   return leader;
 }
@@ -91,7 +91,7 @@ std::expected<int, std::string> ActionRunner::choose_target(Action action, const
 std::expected<TimelineEvent, std::string> ActionRunner::perform(Action action, const Statuses& statuses,
                                                                 int selected, Time now) {
   if (is_restarting()) {
-    return std::unexpected("all nodes are being started again");
+    return std::unexpected("all nodes are restarting");
   }
   if (action == Action::restart_all) {
     return restart_all(now);
@@ -129,7 +129,7 @@ std::expected<TimelineEvent, std::string> ActionRunner::perform(Action action, c
 
 std::expected<TimelineEvent, std::string> ActionRunner::bring_back(int selected, Time now) {
   if (failed_nodes_.empty() || (selected != 0 && std::ranges::count(failed_nodes_, selected) == 0)) {
-    return std::unexpected(selected != 0 ? fmt::format("node {} is here", selected) : "all nodes are here");
+    return std::unexpected(selected != 0 ? fmt::format("node {} is up", selected) : "all nodes are up");
   }
   const int node = selected != 0 ? selected : failed_nodes_.front();
   const ProcessState before = cluster_.state_of(node);
@@ -138,7 +138,7 @@ std::expected<TimelineEvent, std::string> ActionRunner::bring_back(int selected,
   }
   std::erase(failed_nodes_, node);
   const char* const text = before == ProcessState::frozen    ? "thawed"
-                           : before == ProcessState::cut_off ? "plugged in"
+                           : before == ProcessState::cut_off ? "connected"
                                                              : "started";
   return TimelineEvent{
       .time = now, .text = fmt::format("{} node {} again", text, node), .mark = fmt::format("back {}", node)};
@@ -149,7 +149,7 @@ std::expected<TimelineEvent, std::string> ActionRunner::bring_back(int selected,
 std::expected<TimelineEvent, std::string> ActionRunner::wipe(const Statuses& statuses, int selected,
                                                              Time now) {
   if (const auto newcomer = voter_tracker_.joining_node()) {
-    return std::unexpected(fmt::format("node {} has no vote yet; one disk after the other", *newcomer));
+    return std::unexpected(fmt::format("wait until node {} is a voter before another wipe", *newcomer));
   }
   const auto node = choose_target(Action::wipe, statuses, selected);
   if (!node) {

@@ -17,7 +17,7 @@ std::expected<Script, std::string> Script::parse(const std::string& keys, std::c
   for (const char key : keys) {
     const auto action = action_for_key(key);
     if (!action || *action == Action::quit) {
-      return std::unexpected(fmt::format("'{}' is no key of a script; there are l k f c b w a s", key));
+      return std::unexpected(fmt::format("'{}' is not a valid script key; use l k f c b w a s", key));
     }
     actions.push_back(*action);
   }

@@ -130,7 +130,7 @@ int ChildProcess::wait() {
 std::expected<void, std::string> run_command(const std::vector<std::string>& command) {
   std::array<int, 2> pipe_fds{};
   if (::pipe2(pipe_fds.data(), O_CLOEXEC) != 0) {
-    return std::unexpected(std::string("no pipe: ") + std::strerror(errno));
+    return std::unexpected(std::string("cannot create a pipe: ") + std::strerror(errno));
   }
   const auto id = spawn(command, pipe_fds[1]);
   ::close(pipe_fds[1]);

@@ -74,7 +74,7 @@ std::string justify(std::size_t width, const std::string& left, const std::strin
 
 void add_table(const Dashboard& dashboard, std::vector<StyledLine>& lines) {
   lines.push_back({{fmt::format("  {:<5}{:<9}{:<10}{:>5}{:>11}{:>11}   {}", "node", "state", "role", "term",
-                                "commit", "applied", "page"),
+                                "commit", "applied", "web app"),
                     Style::dim}});
   for (const NodeRow& row : dashboard.rows) {
     lines.push_back(node_line(row));
@@ -125,7 +125,7 @@ void add_chart(const Dashboard& dashboard, std::size_t width, std::size_t rows, 
 void add_counts(const Dashboard& dashboard, std::vector<StyledLine>& lines) {
   const WriteCounts& counts = dashboard.counts;
   lines.push_back(
-      {{fmt::format("  sent {}   acknowledged {}   shown to the other {}", format_thousands(counts.sent),
+      {{fmt::format("  sent {}   acknowledged {}   delivered {}", format_thousands(counts.sent),
                     format_thousands(counts.acknowledged), format_thousands(counts.delivered)),
         Style::bold},
        {fmt::format("   waiting {}", counts.pending), counts.pending > 4 ? Style::warn : Style::plain}});
@@ -144,7 +144,7 @@ void add_keys(const Dashboard& dashboard, std::size_t width, std::vector<StyledL
   for (const char key : std::string_view("lkfcbwas")) {
     keys.emplace_back(std::string(1, key), name_of(*action_for_key(key)));
   }
-  keys.emplace_back(fmt::format("1-{}", dashboard.rows.size()), "choose a node");
+  keys.emplace_back(fmt::format("1-{}", dashboard.rows.size()), "select a node");
   keys.emplace_back("q", name_of(Action::quit));
   const std::size_t keys_per_line = std::max<std::size_t>(width / kCell, 1);
   for (std::size_t i = 0; i < keys.size(); ++i) {
@@ -226,7 +226,7 @@ std::vector<StyledLine> lay_out(const Dashboard& dashboard, const ScreenSize& si
 }
 
 std::string format_summary_line(const Dashboard& dashboard) {
-  std::string line = fmt::format("{}  {:>4}/s acknowledged, {} in all, waiting {};",
+  std::string line = fmt::format("{}  {:>4}/s acknowledged, {} total, waiting {};",
                                  format_minutes_seconds(dashboard.elapsed), dashboard.acks_last_second,
                                  dashboard.counts.acknowledged, dashboard.counts.pending);
   for (const NodeRow& row : dashboard.rows) {

@@ -31,20 +31,20 @@ std::expected<DataFolder, std::string> DataFolder::open(const fs::path& named) {
     std::string name = (fs::temp_directory_path(error) / "parley-demo-XXXXXX").string();
     if (error || ::mkdtemp(name.data()) == nullptr) {
       return std::unexpected(
-          fmt::format("cannot make the temporary folder {}: {}", name, std::strerror(errno)));
+          fmt::format("cannot create the temporary folder {}: {}", name, std::strerror(errno)));
     }
     return DataFolder(name, 0, true);
   }
   fs::create_directories(named, error);
   const fs::path path = error ? named : fs::canonical(named, error);
   if (error) {
-    return std::unexpected(fmt::format("cannot make the folder {}: {}", named.string(), error.message()));
+    return std::unexpected(fmt::format("cannot create the folder {}: {}", named.string(), error.message()));
   }
   const int count = count_node_folders(path);
   if (count != 0 && (count < kInitialNodes || count > kMaxNodes)) {
-    return std::unexpected(fmt::format("{} holds {} node{}, and the demo has {} to {}; take another --data",
-                                       path.string(), count, count == 1 ? "" : "s", kInitialNodes,
-                                       kMaxNodes));
+    return std::unexpected(
+        fmt::format("{} contains {} node{}, but the demo needs {} to {}; use another --data folder",
+                    path.string(), count, count == 1 ? "" : "s", kInitialNodes, kMaxNodes));
   }
   return DataFolder(path, count, false);
 }

@@ -153,7 +153,7 @@ void Demo::wait(Time until) {
   const auto left = std::chrono::ceil<milliseconds>(until - steady_clock::now());
   ::poll(fds.data(), fds.size(), static_cast<int>(std::max<milliseconds::rep>(left.count(), 0)));
   if ((fds[1].revents & (POLLHUP | POLLERR)) != 0) {
-    abort_demo("the terminal is gone");
+    abort_demo("the terminal was closed");
   }
 }
 
@@ -166,7 +166,7 @@ void Demo::handle_signals() {
     if (is_graceful) {
       begin_shutdown();
     } else {
-      abort_demo("it was interrupted");
+      abort_demo("the demo was interrupted");
     }
   }
 }
@@ -250,7 +250,7 @@ void Demo::abort_demo(const std::string& reason) {
   }
   stop_.request_stop();
   if (!verdict_) {
-    failure_ = reason + "; nothing was counted";
+    failure_ = reason + "; the messages were not checked";
   }
   phase_ = Phase::finished;
 }
@@ -322,13 +322,13 @@ void Demo::show_notice(std::string text) {
 std::pair<std::string, bool> Demo::banner() const {
   switch (phase_) {
     case Phase::starting:
-      return {fmt::format("{} nodes start, and find each other ...", cluster_.size_in_words()), false};
+      return {fmt::format("starting {} nodes ...", cluster_.size_in_words()), false};
     case Phase::recovering:
     case Phase::verifying:
-      return {"all come back; every message is counted at every node (Ctrl-C: leave at once)", false};
+      return {"restoring all nodes and checking every message (Ctrl-C: quit at once)", false};
     case Phase::stopping:
     case Phase::finished:
-      return {"counted; all nodes stop ...", false};
+      return {"stopping all nodes ...", false};
     case Phase::running:
       break;
   }
@@ -336,7 +336,7 @@ std::pair<std::string, bool> Demo::banner() const {
     return {notice_, true};
   }
   if (actions_.is_restarting()) {
-    return {fmt::format("all {} nodes stop, and are started again ...", cluster_.size_in_words()), false};
+    return {fmt::format("restarting all {} nodes ...", cluster_.size_in_words()), false};
   }
   if (selected_node_ != 0) {
     return {fmt::format("node {}: k kills it, f freezes it, c cuts it off, w wipes it, b brings it back",
@@ -349,17 +349,17 @@ std::pair<std::string, bool> Demo::banner() const {
            actions_.voter_tracker().membership(node) == Membership::joining;
   });
   if (2 * static_cast<std::size_t>(unavailable_voters) >= voters.size() && unavailable_voters != 0) {
-    return {fmt::format("{} of {} voters are away: no majority, so writes wait until enough are back",
+    return {fmt::format("{} of {} voters are down: no majority, so writes wait until enough are back",
                         unavailable_voters, voters.size()),
             true};
   }
   if (const auto newcomer = actions_.voter_tracker().joining_node()) {
     const char* const description = actions_.voter_tracker().membership(*newcomer) == Membership::learner
-                                        ? "is sent all that was written, and votes once it keeps up"
-                                        : "has no data; the others take it in within seconds";
+                                        ? "is catching up, and will then become a voter"
+                                        : "has no data and is joining the cluster";
     return {fmt::format("node {} {}", *newcomer, description), false};
   }
-  return {fmt::format("look in: open the page, log in as ann or bob, password: {}", kPassword), false};
+  return {fmt::format("open the web app and log in as ann or bob, password: {}", kPassword), false};
 }
 
 // Returns the text that replaces the list of keys. An empty string shows the list, and a space hides it.
@@ -368,7 +368,7 @@ std::string Demo::hint() const {
     return phase_ == Phase::running ? "" : " ";
   }
   const auto next = script_->next();
-  return fmt::format("--auto: next, {}   (q: count and quit now)", next ? name_of(*next) : "nothing");
+  return fmt::format("--auto: next, {}   (q: check and quit now)", next ? name_of(*next) : "nothing");
 }
 
 Dashboard Demo::build_dashboard(std::size_t columns) const {
@@ -430,21 +430,21 @@ void print_verdict(const DemoOptions& options, const Demo& demo, const LocalClus
   }
   cli::print_line(fmt::format("\nsent          {:>9}", format_thousands(counts.sent)));
   cli::print_line(fmt::format("acknowledged  {:>9}", format_thousands(counts.acknowledged)));
-  cli::print_line(fmt::format("refused       {:>9}   nothing happened, and nothing of it is there",
+  cli::print_line(fmt::format("refused       {:>9}   rejected, and not stored at any node",
                               format_thousands(counts.refused)));
-  cli::print_line(fmt::format("unknown       {:>9}   asked again with the same request_id, and told",
+  cli::print_line(fmt::format("unknown       {:>9}   resolved by retrying with the same request id",
                               format_thousands(counts.resolved)));
   cli::print_line(fmt::format("lost          {:>9}", format_thousands(verdict.lost)));
-  cli::print_line(fmt::format("doubled       {:>9}", format_thousands(verdict.duplicated)));
+  cli::print_line(fmt::format("duplicated    {:>9}", format_thousands(verdict.duplicated)));
   if (verdict.resurrected + verdict.misordered != 0) {
     cli::print_line(
-        fmt::format("refused, and yet there {}; out of order {}", verdict.resurrected, verdict.misordered));
+        fmt::format("refused but stored {}; out of order {}", verdict.resurrected, verdict.misordered));
   }
   for (const std::string& violation : verdict.violations) {
     cli::print_line("  " + violation);
   }
-  cli::print_line(fmt::format("\nCounted at all {} nodes, and in what the other one was shown live.",
-                              cluster.size_in_words()));
+  cli::print_line(
+      fmt::format("\nChecked at all {} nodes, and against the live deliveries.", cluster.size_in_words()));
 }
 
 }  // namespace
@@ -490,7 +490,7 @@ ExitCode run_demo(const DemoOptions& options) {
     folder->keep();
   }
   if (folder->is_kept()) {
-    cli::print_diagnostic("data and logs of the nodes are in " + folder->path().string());
+    cli::print_diagnostic("the nodes' data and logs are in " + folder->path().string());
   }
   return code;
 }

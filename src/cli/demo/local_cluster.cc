@@ -54,7 +54,7 @@ int find_port_offset() {
       return offset;
     }
   }
-  base::stop_process("there are free ports");
+  base::stop_process("no block of free ports was found for the demo");
 }
 
 base::Address on_loopback(int port) { return {"127.0.0.1", static_cast<std::uint16_t>(port)}; }
@@ -87,7 +87,7 @@ std::expected<std::unique_ptr<PeerNetwork>, std::string> as_network(
 std::string to_string(ProcessState state) {
   switch (state) {
     case ProcessState::running:
-      return "runs";
+      return "running";
     case ProcessState::stopping:
       return "stopping";
     case ProcessState::stopped:
@@ -101,7 +101,7 @@ std::string to_string(ProcessState state) {
     case ProcessState::crashed:
       return "DIED";
   }
-  base::stop_process("a condition is one of its enumerators");
+  base::stop_process("unknown ProcessState value");
 }
 
 std::expected<std::unique_ptr<LocalCluster>, std::string> LocalCluster::open(LocalClusterOptions options) {
@@ -257,7 +257,7 @@ std::expected<void, std::string> LocalCluster::wipe(int node) {
 
 std::expected<int, std::string> LocalCluster::add() {
   if (size() == kMaxNodes) {
-    return std::unexpected("seven nodes are the most that this demo has");
+    return std::unexpected("the demo supports at most seven nodes");
   }
   allocate_node();
   if (auto started = start(size()); !started) {
@@ -313,7 +313,7 @@ std::vector<std::string> LocalCluster::reap_exited() {
     }
     entry.state = ProcessState::crashed;
     crashes.push_back(fmt::format(
-        "node {} ended by itself ({} {}): {}", node, WIFSIGNALED(*status) ? "signal" : "exit code",
+        "node {} exited unexpectedly ({} {}): {}", node, WIFSIGNALED(*status) ? "signal" : "exit code",
         WIFSIGNALED(*status) ? WTERMSIG(*status) : WEXITSTATUS(*status), last_log_line(node)));
   }
   return crashes;

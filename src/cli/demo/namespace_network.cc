@@ -37,7 +37,8 @@ std::expected<void, std::string> run_ip_commands(const std::vector<std::string>&
 
 std::expected<std::unique_ptr<NamespaceNetwork>, std::string> NamespaceNetwork::open(int nodes) {
   if (::geteuid() != 0) {
-    return std::unexpected("--namespaces needs root; without it the nodes share this machine's loopback");
+    return std::unexpected(
+        "--namespaces requires root; without this option, the nodes use the loopback interface");
   }
   // Derive names and addresses from the process id, so that two demos get separate networks.
   const auto number = static_cast<unsigned>(::getpid()) % 12'000;

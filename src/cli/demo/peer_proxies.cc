@@ -42,7 +42,7 @@ std::expected<int, std::string> open_listener(base::Address& bound_address) {
       ::getsockname(listener, generic, &size) != 0) {
     std::string reason = std::strerror(errno);
     ::close(listener);
-    return std::unexpected("no port between the nodes: " + reason);
+    return std::unexpected("cannot open a port for the peer proxy: " + reason);
   }
   bound_address = {"127.0.0.1", ntohs(address.sin_port)};
   return listener;

@@ -25,7 +25,7 @@ const char* escape_sequence(Style style) {
     case Style::key:
       return "\x1b[7m";
   }
-  base::stop_process("a style is one of its enumerators");
+  base::stop_process("unknown Style value");
 }
 
 }  // namespace

@@ -38,11 +38,11 @@ std::vector<VoterTracker::Change> VoterTracker::update(const Members& members) {
                (node.membership == Membership::joining && !node.was_listed_before)) {
       node = {};
       changes.push_back(
-          {.text = fmt::format("node {} has caught up: it votes", id), .mark = fmt::format("{} votes", id)});
+          {.text = fmt::format("node {} is now a voter", id), .mark = fmt::format("{} votes", id)});
     }
   }
   if (!demoted.empty()) {
-    changes.push_back({.text = fmt::format("node{} {} stayed away: the majority is counted without {}",
+    changes.push_back({.text = fmt::format("node{} {} stayed down: the majority is counted without {}",
                                            demoted.size() == 1 ? "" : "s", fmt::join(demoted, " and "),
                                            demoted.size() == 1 ? "it" : "them"),
                        .mark = {}});

@@ -30,12 +30,12 @@ constexpr std::array<const char*, 12> kDialogue = {
     "Somebody pulled a plug.",
     "Which one?",
     "The leader's, I think.",
-    "And yet we talk.",
+    "And we can still talk.",
     "A majority has every word on disk.",
     "What if another one goes?",
     "Then three are left. That is enough.",
     "And a third?",
-    "Then we wait. We do not lie.",
+    "Then we wait. Nothing is lost.",
 };
 
 std::string error_text(const base::Error& error) {
@@ -131,14 +131,15 @@ std::expected<void, std::string> Workload::register_or_log_in(User& user, const 
     const auto* const refused = std::get_if<client::Refused>(&created);
     if (refused == nullptr || refused->error.code != base::Code::already_exists) {
       return std::unexpected(
-          "the cluster did not come up: " +
+          "the cluster did not start: " +
           error_text(refused != nullptr ? refused->error : std::get<client::Unknown>(created).error));
     }
     const auto outcome = user.client->log_in(log_in, call);
     const auto* const logged_in = std::get_if<client::Done<v1::LogInResponse>>(&outcome);
     if (logged_in == nullptr) {
-      return std::unexpected(
-          fmt::format("this folder has an account {} with another password; take another --data", user.name));
+      return std::unexpected(fmt::format(
+          "the account {} already exists in this folder with a different password; use another --data folder",
+          user.name));
     }
     user.id = logged_in->response.account().id();
     user.token = logged_in->response.token();
@@ -275,8 +276,8 @@ std::expected<std::vector<StoredMessage>, std::string> Workload::list_messages_a
   while (true) {
     const auto page = client.list_messages(request, {.timeout = kListTimeout, .stop = stop});
     if (!page) {
-      return std::unexpected(fmt::format("the messages cannot be listed at {}: {}", base::to_string(node),
-                                         error_text(page.error())));
+      return std::unexpected(
+          fmt::format("cannot list the messages at {}: {}", base::to_string(node), error_text(page.error())));
     }
     for (const v1::Message& message : page->messages()) {
       if (message.id() <= first_position_) {

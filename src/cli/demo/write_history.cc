@@ -40,7 +40,7 @@ std::size_t WriteHistory::begin(Speaker sender) {
 
 void WriteHistory::on_acknowledged(std::size_t number, std::uint64_t message_id) {
   Write& write = writes_.at(number);
-  base::ensure(write.state == State::pending, "a write ends once");
+  base::ensure(write.state == State::pending, "a write is completed only once");
   write.state = State::acknowledged;
   write.id = message_id;
   highest_id_ = std::max(highest_id_, message_id);
@@ -51,7 +51,7 @@ void WriteHistory::on_acknowledged(std::size_t number, std::uint64_t message_id)
 
 void WriteHistory::on_refused(std::size_t number) {
   Write& write = writes_.at(number);
-  base::ensure(write.state == State::pending, "a write ends once");
+  base::ensure(write.state == State::pending, "a write is completed only once");
   write.state = State::refused;
   --counts_.pending;
   ++counts_.refused;
@@ -97,21 +97,21 @@ void WriteHistory::check_node(std::size_t node, const std::vector<StoredMessage>
     }
     if (copies[number] > 1) {
       flag_violation(flags, duplicated, verdict,
-                     fmt::format("doubled: #{} is there {} times", number, copies[number]));
+                     fmt::format("duplicated: #{} is stored {} times", number, copies[number]));
     }
     if (write.state == State::acknowledged && copies[number] == 1 && ids[number] != write.id) {
       flag_violation(flags, lost, verdict,
-                     fmt::format("lost: #{} was acknowledged as message {}, and is message {}", number,
-                                 write.id, ids[number]));
+                     fmt::format("lost: #{} was acknowledged as message {}, but is stored as message {}",
+                                 number, write.id, ids[number]));
     }
     if (write.state == State::refused && copies[number] > 0) {
       flag_violation(flags, resurrected, verdict,
-                     fmt::format("refused, and yet there: #{} is message {}", number, ids[number]));
+                     fmt::format("refused but stored: #{} is message {}", number, ids[number]));
     }
     if (copies[number] > 0 && ids[number] <= write.highest_id_at_start) {
       flag_violation(
           flags, misordered, verdict,
-          fmt::format("out of order: #{} is message {}, but was begun after {} had been acknowledged", number,
+          fmt::format("out of order: #{} is message {}, but was sent after {} had been acknowledged", number,
                       ids[number], write.highest_id_at_start));
     }
   }
@@ -122,12 +122,12 @@ void WriteHistory::check_delivery(std::vector<std::uint8_t>& violation_flags, Ve
     const Write& write = writes_[number];
     if (write.deliveries > 1) {
       flag_violation(violation_flags[number], duplicated, verdict,
-                     fmt::format("doubled: #{} was shown {} times", number, write.deliveries));
+                     fmt::format("duplicated: #{} was delivered {} times", number, write.deliveries));
     }
     if (delivery_is_checked_ && write.state == State::acknowledged && write.deliveries == 0) {
       flag_violation(
           violation_flags[number], lost, verdict,
-          fmt::format("lost: #{}, message {}, was never shown to whom it was sent", number, write.id));
+          fmt::format("lost: #{}, message {}, was never delivered to its recipient", number, write.id));
     }
   }
 }

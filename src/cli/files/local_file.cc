@@ -26,7 +26,7 @@ base::Result<LocalFile> spool_to_temp_file(const LocalFile& from, std::uint64_t 
   std::string temp_path = folder + "/parley-XXXXXX";
   LocalFile copy{from.path, base::FileDescriptor(::mkostemp(temp_path.data(), O_CLOEXEC))};
   if (copy.descriptor.fd() < 0 || ::unlink(temp_path.c_str()) != 0) {
-    return local_file_error("keep a copy in", folder);
+    return local_file_error("create a temporary copy in", folder);
   }
   std::string buffer(base::kChunkBytes, '\0');
   for (ssize_t read_bytes = 1; read_bytes > 0 && copy.size_bytes <= max_bytes;
@@ -37,7 +37,7 @@ base::Result<LocalFile> spool_to_temp_file(const LocalFile& from, std::uint64_t 
     }
     errno = ENOSPC;  // A short write does not set errno, so report it as a full disk.
     if (::write(copy.descriptor.fd(), buffer.data(), static_cast<std::size_t>(read_bytes)) != read_bytes) {
-      return local_file_error("keep a copy in", folder);
+      return local_file_error("write a temporary copy in", folder);
     }
   }
   return copy;
@@ -55,7 +55,8 @@ base::Result<LocalFile> LocalFile::open(const std::string& path, std::uint64_t m
     return local_file_error("read", file->path);
   }
   if (S_ISDIR(file_status.st_mode)) {
-    return std::unexpected(usage_error(path + " is a folder; pack it first, or name the files in it"));
+    return std::unexpected(
+        usage_error(path + " is a folder; send an archive of it, or specify the files in it"));
   }
   file->size_bytes = static_cast<std::uint64_t>(file_status.st_size);
   // Files in /proc report a size of zero although they have content.
@@ -65,7 +66,7 @@ base::Result<LocalFile> LocalFile::open(const std::string& path, std::uint64_t m
   if (file && file->size_bytes > max_bytes) {
     auto error = base::refused(
         base::Code::failed_precondition, "FILE_TOO_LARGE",
-        file->path + " is larger than " + base::format_size(max_bytes) + ", which is the limit here");
+        file->path + " is larger than " + base::format_size(max_bytes) + ", which is the size limit");
     error.limit = std::to_string(max_bytes);
     return std::unexpected(error);
   }
@@ -78,7 +79,7 @@ base::Result<std::string> LocalFile::read(std::uint64_t offset_bytes, std::size_
       ::pread(descriptor.fd(), bytes.data(), length_bytes, static_cast<off_t>(offset_bytes));
   if (read_bytes != std::ssize(bytes)) {
     return read_bytes < 0 ? local_file_error("read", path)
-                          : std::unexpected(usage_error(path + " became shorter while it was sent"));
+                          : std::unexpected(usage_error(path + " became shorter during the upload"));
   }
   return bytes;
 }

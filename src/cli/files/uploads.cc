@@ -103,7 +103,7 @@ ExitCode with_uploads(RpcHelper& rpc, const UploadArgs& args,
   // This retry failed before its write, so the outcome of the first attempt is still unknown.
   if (code == ExitCode::unavailable && !args.request_id.empty()) {
     return context.report_unknown_outcome(
-        {base::outcome_unknown(base::Code::unavailable, "UPLOAD_UNFINISHED", "the upload has not ended"),
+        {base::outcome_unknown(base::Code::unavailable, "UPLOAD_UNFINISHED", "the upload did not finish"),
          args.request_id});
   }
   code = code == ExitCode::done ? write(uploaded) : code;
@@ -128,8 +128,7 @@ ExitCode set_picture(RpcHelper& rpc, std::uint64_t room_id, const std::string& p
     request.set_room_id(room_id);
     request.set_file_id(uploaded.ids.empty() ? 0 : uploaded.ids.front());
     request.set_request_id(uploaded.request_id);
-    return rpc.write<v1::SetPictureResponse>(request,
-                                             path.empty() ? "the picture is removed" : "the picture is set");
+    return rpc.write<v1::SetPictureResponse>(request, path.empty() ? "picture removed" : "picture set");
   };
   return path.empty() ? write({{}, request_id}) : with_uploads(rpc, {{path}, {}, request_id, true}, write);
 }

@@ -11,7 +11,7 @@
 namespace parley::cli {
 
 Mailbox::Mailbox() : fd_(::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)) {
-  base::ensure(fd_ >= 0, "an event can be made");
+  base::ensure(fd_ >= 0, "eventfd() succeeds");
 }
 
 Mailbox::~Mailbox() { ::close(fd_); }
@@ -24,7 +24,7 @@ void Mailbox::post(Work work) {
   work_.push_back(std::move(work));
   const std::uint64_t one = 1;
   const bool woken = ::write(fd_, &one, sizeof(one)) == static_cast<ssize_t>(sizeof(one));
-  base::ensure(woken, "an event can be counted");
+  base::ensure(woken, "writing to the eventfd succeeds");
 }
 
 void Mailbox::run_all() {

@@ -29,7 +29,7 @@ SignalFd::SignalFd(std::initializer_list<int> wanted) {
   const sigset_t set = without_ignored_signals(wanted);
   ::pthread_sigmask(SIG_BLOCK, &set, &previous_mask_);
   fd_ = ::signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC);
-  base::ensure(fd_ >= 0, "signals can be read");
+  base::ensure(fd_ >= 0, "signalfd() succeeds");
 }
 
 SignalFd::~SignalFd() {

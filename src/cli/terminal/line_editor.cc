@@ -77,7 +77,7 @@ void bind_enter() {
 
 LineEditor::LineEditor(std::string prompt, OnLine on_line)
     : prompt_(std::move(prompt)), on_line_(std::move(on_line)) {
-  base::ensure(current_editor() == nullptr, "there is one terminal and one line editor");
+  base::ensure(current_editor() == nullptr, "only one LineEditor exists at a time");
   current_editor() = this;
   rl_catch_signals = 0;
   rl_catch_sigwinch = 0;

@@ -21,9 +21,14 @@ const char* verb_for_change(int change, const std::array<const char*, Count>& ve
 }
 
 std::string format_change(const v1::MessageChanged& changed) {
-  constexpr std::array kVerbs = {
-      "changed", "edited",   "deleted",          "reacted to", "took back a reaction to",
-      "pinned",  "unpinned", "deleted a file of"};
+  constexpr std::array kVerbs = {"changed",
+                                 "edited",
+                                 "deleted",
+                                 "reacted to",
+                                 "removed a reaction to",
+                                 "pinned",
+                                 "unpinned",
+                                 "deleted a file from"};
   const std::string& detail =
       changed.change() == v1::MESSAGE_CHANGE_EDITED ? changed.message().body() : changed.emoji();
   return fmt::format("{} {} [{}]{}{}",
@@ -38,12 +43,12 @@ std::string format_change(const v1::RoomChanged& changed) {
     return fmt::format("you are no longer in room {}", room.id());
   }
   if (changed.change() == v1::MEMBER_CHANGE_UNSPECIFIED) {
-    return escape_line(fmt::format("{} changed a room; it is #{}{}{}{}{}", changed.actor(), room.name(),
+    return escape_line(fmt::format("{} updated the room #{}{}{}{}{}", changed.actor(), room.name(),
                                    room.by_invitation() ? ", private" : "",
                                    room.archived() ? ", archived" : "", room.topic().empty() ? "" : ": ",
                                    room.topic()));
   }
-  constexpr std::array kVerbs = {"changed", "came in", "left", "became owner", "ceased to be owner"};
+  constexpr std::array kVerbs = {"changed", "joined", "left", "became owner", "stopped being owner"};
   return escape_line(fmt::format("#{}: {} {} (by {}); members: {}", room.name(), changed.account_ids_size(),
                                  verb_for_change(changed.change(), kVerbs), changed.actor(),
                                  room.member_count()));
@@ -92,7 +97,7 @@ std::string format_event(const v1::WatchResponse& event) {
     case v1::WatchResponse::kDeleted:
       return fmt::format("deleted {}", id_list(event.deleted().message_ids()));
     case v1::WatchResponse::kAccountGone:
-      return fmt::format("{} has deleted the account", escape_line(event.account_gone().name()));
+      return fmt::format("{} deleted their account", escape_line(event.account_gone().name()));
     case v1::WatchResponse::kMessageChanged:
       return format_change(event.message_changed());
     case v1::WatchResponse::kRoomChanged:
@@ -102,9 +107,9 @@ std::string format_event(const v1::WatchResponse& event) {
                          event.seat_changed().read_up_to(),
                          event.seat_changed().muted() ? ", and muted" : "");
     case v1::WatchResponse::kProfileChanged:
-      return fmt::format("{} has a new profile", escape_line(event.profile_changed().name()));
+      return fmt::format("{} updated their profile", escape_line(event.profile_changed().name()));
     default:
-      return fmt::format("event at {} of a kind that this version does not know", event.position());
+      return fmt::format("unknown event at position {}; upgrade parley to display it", event.position());
   }
 }
 

@@ -47,7 +47,7 @@ void print_error(const base::Error& error, bool as_json) {
 }
 
 void print_error_after_write(const base::Error& error, bool as_json) {
-  const std::string message = "it is done, but " + error.message;
+  const std::string message = "the command succeeded, but " + error.message;
   if (!as_json) {
     print_diagnostic(message);
     return;
@@ -63,7 +63,7 @@ std::string to_json(const google::protobuf::Message& message) {
   options.preserve_proto_field_names = false;
   std::string json;
   const auto status = google::protobuf::util::MessageToJsonString(message, &json, options);
-  base::ensure(status.ok(), "every message of the API can be printed");
+  base::ensure(status.ok(), "every API message can be converted to JSON");
   return escape_json(json);
 }
 
@@ -101,11 +101,11 @@ void print_staleness(const v1::AsOf& as_of, bool as_json) {
   if (as_json) {
     print_stderr(fmt::format(R"({{"asOf":{}}})", to_json(as_of)));
   } else if (as_of.has_age_ms()) {
-    print_diagnostic(fmt::format("stale answer: position {}, {} ms old", as_of.position(), as_of.age_ms()));
+    print_diagnostic(fmt::format("stale read: position {}, {} ms old", as_of.position(), as_of.age_ms()));
   } else {
-    print_diagnostic(
-        fmt::format("stale answer: position {}, of unknown age: this node has not heard from a majority",
-                    as_of.position()));
+    print_diagnostic(fmt::format(
+        "stale read: position {}, of unknown age because this node has had no contact with a majority",
+        as_of.position()));
   }
 }
 
@@ -119,7 +119,7 @@ std::string local_hour_minute(const google::protobuf::Timestamp& time) {
 std::string describe(const base::Error& error) {
   std::string text = escape_line(error.message.empty() ? base::to_string(error.code) : error.message);
   if (error.code == base::Code::deadline_exceeded) {
-    text = "time ran out: " + text;
+    text = "timed out: " + text;
   }
   return text + (error.reason == "NO_SUCH_METHOD" ? " The node runs an older release; upgrade it." : "");
 }
