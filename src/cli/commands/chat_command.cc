@@ -21,10 +21,12 @@
 #include "cli/chat/chat_transcript.h"
 #include "cli/chat/chat_worker.h"
 #include "cli/commands/program.h"
-#include "cli/context/rpc_helper.h"
+#include "cli/context/cli_context.h"
 #include "cli/process/mailbox.h"
 #include "cli/process/signal_fd.h"
 #include "cli/terminal/line_editor.h"
+#include "cli/terminal/output.h"
+#include "cli/terminal/progress.h"
 #include "cli/terminal/terminal_escaping.h"
 #include "client/watch.h"
 
@@ -268,6 +270,38 @@ class InteractiveChat final : public client::WatchHandler {
   ExitCode exit_code_ = ExitCode::done;
 };
 
+base::Result<ChatParties> look_up_room_parties(CliContext& context, const std::string& name) {
+  if (!is_utf8(name)) {
+    return std::unexpected(usage_error("the room's name is not UTF-8"));
+  }
+  v1::GetRoomRequest request;
+  request.set_name(name);
+  Progress progress("looking up " + escape_line(name));
+  const auto response = context.client().read<v1::GetRoomResponse>(request, context.call_options(progress));
+  if (!response) {
+    return std::unexpected(response.error());
+  }
+  const v1::Room& room = response->room();
+  if (!room.has_seat()) {
+    return std::unexpected(base::refused(base::Code::permission_denied, "NOT_IN_ROOM",
+                                         "you are not a member of this room; join it with parley join"));
+  }
+  return ChatParties{.own_id = context.profile().account_id, .peer = "#" + room.name(), .room_id = room.id()};
+}
+
+base::Result<ChatParties> look_up_direct_parties(CliContext& context, const std::string& name) {
+  v1::GetAccountRequest request;
+  request.set_name(name);
+  Progress progress("looking up " + escape_line(name));
+  const auto response = context.client().get_account(request, context.call_options(progress));
+  if (!response) {
+    return std::unexpected(response.error());
+  }
+  return ChatParties{.own_id = context.profile().account_id,
+                     .peer_id = response->account().id(),
+                     .peer = response->account().name()};
+}
+
 ExitCode run_chat(CliContext& context, const std::string& name) {
   if (context.json()) {
     return context.fail_usage(
@@ -285,37 +319,17 @@ ExitCode run_chat(CliContext& context, const std::string& name) {
   // Block the signals before the client starts its threads, which inherit the signal mask.
   std::optional<SignalFd> signals(std::in_place,
                                   std::initializer_list<int>{SIGINT, SIGTERM, SIGHUP, SIGWINCH, SIGCONT});
-  if (name.starts_with('#')) {
-    const auto room = RpcHelper(context).find_room(name);
-    if (!room || !room->has_seat()) {
-      return room ? context.fail(base::refused(base::Code::permission_denied, "NOT_IN_ROOM",
-                                               "you are not a member of this room; join it with parley join"))
-                  : room.error();
-    }
-    return InteractiveChat(
-               context,
-               {.own_id = context.profile().account_id, .peer = "#" + room->name(), .room_id = room->id()})
-        .run(*signals);
-  }
-  v1::GetAccountRequest request;
-  request.set_name(name);
-  base::Result<v1::GetAccountResponse> peer;
-  {
-    Progress progress("looking up " + escape_line(name));
-    client::CallOptions call = context.call_options(progress);
-    peer = context.client().get_account(request, call);
-  }
-  if (!peer) {
+  auto parties =
+      name.starts_with('#') ? look_up_room_parties(context, name) : look_up_direct_parties(context, name);
+  if (!parties) {
     // fail() may spend seconds on diagnosing the connection, so let signals end the process.
     signals.reset();
-    return context.fail(peer.error());
+    return context.fail(parties.error());
   }
   if (context.interrupt_signal() != 0) {
     return ExitCode::unavailable;
   }
-  InteractiveChat interactive(context, {.own_id = context.profile().account_id,
-                                        .peer_id = peer->account().id(),
-                                        .peer = peer->account().name()});
+  InteractiveChat interactive(context, *std::move(parties));
   return interactive.run(*signals);
 }
 
