@@ -452,7 +452,8 @@ void print_verdict(const DemoOptions& options, const Demo& demo, const LocalClus
 ExitCode run_demo(const DemoOptions& options) {
   const cli::SignalFd signals;  // Block the signals before any thread starts.
   std::optional<Script> script;
-  const bool is_auto = options.is_auto || !Screen::is_supported();
+  // Keys are read only while the dashboard is shown. Without the dashboard, the script must drive the demo.
+  const bool is_auto = options.is_auto || options.json || !Screen::is_supported();
   if (is_auto) {
     auto parsed = Script::parse(options.script, milliseconds(static_cast<int>(options.pause_s * 1000)));
     if (!parsed) {

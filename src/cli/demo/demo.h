@@ -23,7 +23,7 @@ struct DemoOptions {
   double pause_s = 4;  // The pause between two actions of the script.
   double rate_per_s = 100;
   bool namespaces = false;
-  bool json = false;  // Print only the final counts, as one JSON object.
+  bool json = false;  // Print only the final counts, as one JSON object. Implies `is_auto`.
 };
 
 // Returns `done` if all checks pass, and `refused` if a check fails or a node exited unexpectedly. Returns
