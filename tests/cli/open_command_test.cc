@@ -54,6 +54,7 @@ class FakeHttpServer {
   }
   FakeHttpServer(const FakeHttpServer&) = delete;
   FakeHttpServer& operator=(const FakeHttpServer&) = delete;
+  [[nodiscard]] std::uint16_t port() const { return port_; }
   [[nodiscard]] std::string address() const { return fmt::format("127.0.0.1:{}", port_); }
   [[nodiscard]] std::string url() const { return fmt::format("http://{}/", address()); }
 
@@ -117,6 +118,15 @@ TEST_F(Open, PrefersReadyNodeAndSkipsOtherHttpServers) {
   result = cli_.run({"open", "--print", "--http", fmt::format("{},{}", dead, other_server.address())});
   EXPECT_EQ(result.exit_code, 3);
   EXPECT_THAT(result.err, AllOf(HasSubstr("no node serves the web app at " + dead), HasSubstr("--http")));
+}
+
+// The server listens only on 127.0.0.1, and many systems resolve localhost to ::1 first.
+TEST_F(Open, TriesEveryAddressOfAHostName) {
+  const FakeHttpServer ready(kReady);
+  const std::string address = fmt::format("localhost:{}", ready.port());
+  const auto result = cli_.run({"open", "--print", "--http", address});
+  EXPECT_EQ(result.exit_code, 0) << result.err;
+  EXPECT_EQ(result.out, fmt::format("http://{}/\n", address));
 }
 
 TEST_F(Open, UsesAddressesFromClusterStatusWhenLoggedIn) {

@@ -56,12 +56,16 @@ std::string explain_connection_failure(const std::string& message, const std::ve
   std::set<std::string> unresolved;
   std::vector<base::Address> resolved;
   std::vector<base::WebAddress> web_addresses;
+  std::vector<base::Address> server_of_web_address;
   const auto deadline = std::chrono::steady_clock::now() + kResolveTimeout;
   for (const base::Address& server : servers) {
     if (const auto found = hosts.resolve(server.host, deadline)) {
       resolved.push_back(server);
-      web_addresses.push_back(
-          {.scheme = base::WebScheme::http, .host_port = {.host = found->front(), .port = server.port}});
+      for (const std::string& ip : *found) {
+        web_addresses.push_back(
+            {.scheme = base::WebScheme::http, .host_port = {.host = ip, .port = server.port}});
+        server_of_web_address.push_back(server);
+      }
     } else {
       unresolved.insert(server.host);
     }
@@ -77,7 +81,7 @@ std::string explain_connection_failure(const std::string& message, const std::ve
   if (const auto web_app_index =
           trust ? std::nullopt : find_web_app(web_addresses, kDiagnosisTimeout, kDiagnosisConnectTimeout)) {
     found.push_back(fmt::format("{} serves the web app; clients use another port (default 7700)",
-                                base::to_string(resolved[*web_app_index])));
+                                base::to_string(server_of_web_address[*web_app_index])));
   }
   for (auto& handshake : handshakes) {
     if (std::string problem = handshake.get(); !problem.empty()) {

@@ -23,26 +23,18 @@ constexpr std::size_t kMaxResponse_bytes = 16'384;
 
 enum class ProbeState : std::uint8_t { pending, failed, running, ready };
 
-// One non-blocking GET /readyz request.
+// One non-blocking GET /readyz request to one of the IP addresses of a candidate.
 class Probe {
  public:
-  explicit Probe(const base::WebAddress& candidate)
-      : is_tls_(candidate.scheme == base::WebScheme::https),
+  Probe(std::size_t candidate_index, const base::WebAddress& candidate, const addrinfo& address)
+      : candidate_index_(candidate_index),
+        is_tls_(candidate.scheme == base::WebScheme::https),
         request_(fmt::format("GET {}readyz HTTP/1.1\r\nHost: {}\r\nConnection: close\r\n\r\n", candidate.path,
-                             base::to_string(candidate.host_port))) {
-    const base::Address& address = candidate.host_port;
-    addrinfo hints{};
-    hints.ai_socktype = SOCK_STREAM;
-    addrinfo* found = nullptr;
-    if (::getaddrinfo(address.host.c_str(), std::to_string(address.port).c_str(), &hints, &found) != 0) {
-      state_ = ProbeState::failed;
-      return;
-    }
-    fd_ = ::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (::connect(fd_, found->ai_addr, found->ai_addrlen) != 0 && errno != EINPROGRESS) {
+                             base::to_string(candidate.host_port))),
+        fd_(::socket(address.ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)) {
+    if (::connect(fd_, address.ai_addr, address.ai_addrlen) != 0 && errno != EINPROGRESS) {
       state_ = ProbeState::failed;
     }
-    ::freeaddrinfo(found);
   }
   ~Probe() {
     if (fd_ >= 0) {
@@ -52,6 +44,7 @@ class Probe {
   Probe(const Probe&) = delete;
   Probe& operator=(const Probe&) = delete;
 
+  [[nodiscard]] std::size_t candidate_index() const { return candidate_index_; }
   [[nodiscard]] ProbeState state() const { return state_; }
   [[nodiscard]] pollfd poll_entry() const {
     return {.fd = state_ == ProbeState::pending ? fd_ : -1,
@@ -103,13 +96,34 @@ class Probe {
                                                                      : ProbeState::failed;
   }
 
+  const std::size_t candidate_index_;
   const bool is_tls_;
-  int fd_ = -1;
-  bool is_connected_ = false;
   std::string request_;  // The part of the request that is not sent yet.
+  const int fd_;
+  bool is_connected_ = false;
   std::string response_;
   ProbeState state_ = ProbeState::pending;
 };
+
+// Starts a probe for every IP address of every candidate, in the order of the candidates. A node may listen
+// on only one of its host's addresses: `localhost` often resolves to ::1 before 127.0.0.1.
+std::vector<std::unique_ptr<Probe>> start_probes(const std::vector<base::WebAddress>& candidates) {
+  std::vector<std::unique_ptr<Probe>> probes;
+  for (std::size_t index = 0; index < candidates.size(); ++index) {
+    const base::Address& server = candidates[index].host_port;
+    addrinfo hints{};
+    hints.ai_socktype = SOCK_STREAM;
+    addrinfo* found = nullptr;
+    if (::getaddrinfo(server.host.c_str(), std::to_string(server.port).c_str(), &hints, &found) != 0) {
+      continue;
+    }
+    for (const addrinfo* address = found; address != nullptr; address = address->ai_next) {
+      probes.push_back(std::make_unique<Probe>(index, candidates[index], *address));
+    }
+    ::freeaddrinfo(found);
+  }
+  return probes;
+}
 
 // True if waiting longer cannot change the result: either all probes have finished, or one is ready and all
 // probes before it have finished.
@@ -131,10 +145,7 @@ std::optional<std::size_t> find_web_app(const std::vector<base::WebAddress>& can
                                         std::chrono::milliseconds timeout,
                                         std::chrono::milliseconds connect_timeout) {
   const auto deadline = steady_clock::now() + timeout;
-  std::vector<std::unique_ptr<Probe>> probes;
-  for (const base::WebAddress& candidate : candidates) {
-    probes.push_back(std::make_unique<Probe>(candidate));
-  }
+  const auto probes = start_probes(candidates);
   const auto connect_deadline = std::min(deadline, steady_clock::now() + connect_timeout);
   while (!is_decided(probes) && steady_clock::now() < deadline) {
     std::vector<pollfd> fds;
@@ -160,7 +171,7 @@ std::optional<std::size_t> find_web_app(const std::vector<base::WebAddress>& can
     const auto found =
         std::ranges::find_if(probes, [wanted](const auto& probe) { return probe->state() == wanted; });
     if (found != probes.end()) {
-      return static_cast<std::size_t>(found - probes.begin());
+      return (*found)->candidate_index();
     }
   }
   return std::nullopt;
