@@ -177,6 +177,12 @@ TEST(Cli, SuggestsLoginIfNotLoggedIn) {
   EXPECT_THAT(result.err, HasSubstr("parley --servers 127.0.0.1:1 login NAME"));
 }
 
+TEST(Cli, SuggestedCommandKeepsTlsTurnedOff) {
+  const CliRunner cli("127.0.0.1:1");
+  EXPECT_THAT(cli.run({"--tls=false", "inbox"}).err,
+              HasSubstr("parley --servers 127.0.0.1:1 --tls=false login NAME"));
+}
+
 TEST(Cli, UnreachableServerIsReportedAsUnavailable) {
   LoggedInUser ann({});
   ann.cli().set_servers(to_string(dead_address()));

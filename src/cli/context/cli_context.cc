@@ -138,8 +138,8 @@ std::string CliContext::command_prefix() const {
   }
   if (!settings_.ca_file.empty()) {
     prefix += " --authority " + settings_.ca_file;
-  } else if (settings_.tls == true) {
-    prefix += " --tls";
+  } else if (settings_.tls.has_value()) {
+    prefix += *settings_.tls ? " --tls" : " --tls=false";
   }
   return prefix;
 }
