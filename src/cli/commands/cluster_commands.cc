@@ -224,6 +224,7 @@ ExitCode show_status(CliContext& context) {
     Progress progress("waiting for a response");
     const auto response = context.client().get_status({}, context.call_options(progress));
     if (!response) {
+      progress.end();
       return context.fail(response.error());
     }
     first = *response;
