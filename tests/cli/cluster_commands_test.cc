@@ -75,7 +75,8 @@ TEST_F(CliCluster, SendsEachAdminOperationAndPrintsItsResult) {
   EXPECT_EQ(removed.out, "removed node 4; 3 voters remain, of which 1 can fail\n");
   const auto replaced = run({"replace", "3"});
   EXPECT_EQ(replaced.out,
-            "the old node 3 is out; start the new one with --id 3, --join and an empty --data folder\n");
+            "node 3 can now be replaced: start the new node with --id 3, --join and an empty --data folder\n"
+            "keep the old node stopped, because it can rejoin until the new node has joined\n");
   set_outcome(node::LeaderChanged{base::NodeId(2), 5});
   EXPECT_EQ(run({"transfer"}).out, "node 2 is now the leader\n");
   EXPECT_EQ(run({"transfer", "2"}).exit_code, 0);

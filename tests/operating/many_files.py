@@ -76,7 +76,7 @@ class ManyFiles(Ground):
 
     def replace(self, node: int) -> None:
         """The leader takes a moment to notice that the node has stopped."""
-        wait_until(lambda: "is out" in self.operate("replace", node, code=None), f"node {node} is replaced")
+        wait_until(lambda: "can now be replaced" in self.operate("replace", node, code=None), f"node {node} is replaced")
 
     def assert_all_files_open(self) -> None:
         def read_share(node: int, first: int) -> None:

@@ -83,7 +83,9 @@ ExitCode replace_node(CliContext& context, const ClusterArgs& args) {
       context, args, fmt::format("replacing node {}", args.id), request,
       [&args](const v1::ReplaceNodeResponse&) {
         return fmt::format(
-            "the old node {0} is out; start the new one with --id {0}, --join and an empty --data folder",
+            "node {0} can now be replaced: start the new node with --id {0}, --join and an empty --data "
+            "folder\n"
+            "keep the old node stopped, because it can rejoin until the new node has joined",
             args.id);
       });
 }
