@@ -124,8 +124,8 @@ TEST_F(ProfileTest, SyntaxErrorNamesFileAndLine) {
 TEST_F(ProfileTest, InvalidProfileErrorStatesTheCause) {
   const ProfileStore store(root_, "p");
   for (const auto& [text, expected_error] : std::vector<std::pair<std::string, std::string>>{
-           {"token = 5", "line 2: token must be a text"},
-           {"account = ['ann']", "line 2: account must be a text"},
+           {"token = 5", "line 2: token must be a string"},
+           {"account = ['ann']", "line 2: account must be a string"},
            {"account_id = '1'", "line 2: account_id must be a whole"},
            {"servers = 'a:1'", "line 2: servers must be a list"},
            {"servers = ['a:1', 2]", "line 2: servers must be a list"}}) {

@@ -107,7 +107,7 @@ class Rooms(Team):
         self.move_in()
         watch, chat = self.terminal("watch", "--notify"), self.terminal("chat", "#große runde")
         self.shows(watch, "watching at")
-        self.shows(chat, "talking to #Große Runde")
+        self.shows(chat, "chatting with #Große Runde")
         self.by("ann", "send", "#große runde", "quietly")
         self.by("ann", "send", "#große runde", "@bob \a\x1b]0;title")
         self.assertEqual(self.shows(watch, "\a\a").count("\x1b"), 1)
