@@ -65,6 +65,13 @@ TEST(Address, RecognizesLoopbackHosts) {
   EXPECT_TRUE((Address{"0:0:0:0:0:0:0:1", 1}).is_loopback());
   EXPECT_FALSE((Address{"::", 1}).is_loopback());
   EXPECT_FALSE((Address{"192.0.2.1", 1}).is_loopback());
+  EXPECT_TRUE((Address{"127.1", 1}).is_loopback());
+}
+
+TEST(Address, HostNameThatBeginsWith127IsNotLoopback) {
+  for (const char* const host : {"127.example.org", "127.0.0.1.example.org", "127.0.0.256", "127."}) {
+    EXPECT_FALSE((Address{host, 1}).is_loopback()) << host;
+  }
 }
 
 }  // namespace

@@ -22,8 +22,10 @@ std::unexpected<std::string> address_error(std::string_view text, std::string_vi
 
 bool Address::is_loopback() const {
   constexpr std::string_view kName = "localhost";
+  in_addr v4{};
   in6_addr v6{};
-  return host.starts_with("127.") ||
+  // Unlike inet_pton(), inet_aton() accepts short forms such as "127.1", as the resolver does.
+  return (::inet_aton(host.c_str(), &v4) == 1 && ntohl(v4.s_addr) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET) ||
          std::ranges::equal(host, kName,
                             [](char c, char letter) { return c == letter || (c | ' ') == letter; }) ||
          (::inet_pton(AF_INET6, host.c_str(), &v6) == 1 && IN6_IS_ADDR_LOOPBACK(&v6));
