@@ -20,6 +20,35 @@ std::string parent_folder(const std::string& path) {
   return slash == std::string::npos ? "." : path.substr(0, slash + 1);
 }
 
+// Renames `from` to `to` unless `to` exists. Returns false and sets errno on failure.
+bool rename_if_absent(const char* from, const char* to) {
+  if (::renameat2(AT_FDCWD, from, AT_FDCWD, to, RENAME_NOREPLACE) == 0) {
+    return true;
+  }
+  if (errno != EINVAL) {
+    return false;
+  }
+  // The file system does not support the flag (NFS, for example). link() never replaces a file either.
+  if (::link(from, to) == 0) {
+    ::unlink(from);
+    return true;
+  }
+  if (errno == EEXIST) {
+    return false;
+  }
+  // Some file systems have no hard links either. Claim the name with an empty file, and replace that file.
+  if (FileDescriptor(::open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)).fd() < 0) {
+    return false;
+  }
+  if (::rename(from, to) == 0) {
+    return true;
+  }
+  const int rename_error = errno;
+  ::unlink(to);
+  errno = rename_error;
+  return false;
+}
+
 }  // namespace
 
 std::unexpected<std::string> file_error(std::string_view verb, const std::string& path) {
@@ -93,16 +122,12 @@ std::expected<void, std::string> AtomicFileWriter::write(std::string_view bytes)
   return {};
 }
 
-std::expected<void, std::string> AtomicFileWriter::commit_if_absent() {
-  return commit_with_flags(RENAME_NOREPLACE);
-}
-
-std::expected<void, std::string> AtomicFileWriter::commit_with_flags(unsigned rename_flags) {
-  const auto try_rename = [this](unsigned flags) {
-    return ::renameat2(AT_FDCWD, temporary_path_.c_str(), AT_FDCWD, path_.c_str(), flags) == 0;
+std::expected<void, std::string> AtomicFileWriter::publish(IfExists if_exists) {
+  const auto move_into_place = [&] {
+    return if_exists == IfExists::replace ? ::rename(temporary_path_.c_str(), path_.c_str()) == 0
+                                          : rename_if_absent(temporary_path_.c_str(), path_.c_str());
   };
-  // NFS rejects rename flags with EINVAL. In that case, fall back to a plain rename.
-  if (::fsync(file_.fd()) != 0 || (!try_rename(rename_flags) && (errno != EINVAL || !try_rename(0)))) {
+  if (::fsync(file_.fd()) != 0 || !move_into_place()) {
     return file_error("write", path_);
   }
   file_ = FileDescriptor(-1);

@@ -35,15 +35,16 @@ class AtomicFileWriter {
   [[nodiscard]] std::expected<void, std::string> chown_to_folder_owner();
   [[nodiscard]] std::expected<void, std::string> write(std::string_view bytes);
   // Publishes the file, and replaces any existing file at the path. A writer can commit only once.
-  [[nodiscard]] std::expected<void, std::string> commit() { return commit_with_flags(0); }
-  // Like commit(), but fails if the path exists. On a file system without RENAME_NOREPLACE, such as NFS, it
-  // behaves like commit().
-  [[nodiscard]] std::expected<void, std::string> commit_if_absent();
+  [[nodiscard]] std::expected<void, std::string> commit() { return publish(IfExists::replace); }
+  // Like commit(), but fails if the path exists.
+  [[nodiscard]] std::expected<void, std::string> commit_if_absent() { return publish(IfExists::fail); }
 
  private:
+  enum class IfExists { replace, fail };
+
   AtomicFileWriter(std::string path, std::string temporary_path, FileDescriptor file)
       : path_(std::move(path)), temporary_path_(std::move(temporary_path)), file_(std::move(file)) {}
-  [[nodiscard]] std::expected<void, std::string> commit_with_flags(unsigned rename_flags);
+  [[nodiscard]] std::expected<void, std::string> publish(IfExists if_exists);
 
   std::string path_;
   std::string temporary_path_;
