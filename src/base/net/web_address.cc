@@ -70,7 +70,8 @@ std::expected<WebAddress, std::string> parse_web_address(std::string_view text) 
     return std::unexpected(std::move(host_port).error());
   }
   if (!is_valid_host(host_port->host)) {
-    const bool is_ascii = std::ranges::all_of(host_port->host, [](char c) { return c >= 0; });
+    const bool is_ascii =
+        std::ranges::all_of(host_port->host, [](char c) { return static_cast<unsigned char>(c) < 0x80; });
     return web_address_error(
         text, is_ascii ? "the host has a character that no host has"
                        : "write the host as the network has it, with xn--; browsers show that as well");
