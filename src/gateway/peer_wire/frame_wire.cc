@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/little_endian.h"
+#include "gateway/net/free_buffer.h"
 #include "node/peer/peer_codec.h"
 
 namespace parley::gateway {
@@ -14,6 +15,9 @@ namespace {
 constexpr std::size_t kFrameHeaderBytes = 5;  // Four bytes of content length and one byte for the kind.
 constexpr std::size_t kFullWireBytes =
     1024UL * 1024;  // Unsent bytes at which the wire reports that it is full.
+// The largest input buffer that is kept once it is empty. Under load, frames often span several reads, so a
+// buffer of ordinary size is worth reusing.
+constexpr std::size_t kMaxRetainedInputBytes = 1024UL * 1024;
 constexpr std::size_t kMaxRefusalBytes = 2'000;
 constexpr std::size_t kMaxHelloBytes = 64UL * 1024;
 constexpr std::size_t kPingAndPongBytes = 10;               // The size of one ping and one pong.
@@ -193,8 +197,8 @@ void FrameWire::process_input(std::string_view bytes) {
   }
   if (!has_buffered_input) {
     in_.assign(bytes.substr(consumed_bytes));
-  } else if (consumed_bytes == in_.size()) {
-    in_ = std::string();  // The buffer may have grown large.
+  } else if (consumed_bytes == in_.size() && in_.capacity() > kMaxRetainedInputBytes) {
+    free_buffer(in_);
   } else {
     in_.erase(0, consumed_bytes);
   }

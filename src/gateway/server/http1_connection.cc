@@ -6,6 +6,7 @@
 
 #include "base/request_too_large.h"
 #include "gateway/http/request_errors.h"
+#include "gateway/net/free_buffer.h"
 #include "gateway/peer_wire/frame_wire.h"
 #include "gateway/rpc/connect_protocol.h"
 
@@ -245,7 +246,7 @@ bool Http1Connection::count_body(const Reading& reading) {
 
 void Http1Connection::reject(const Http1Parser::Rejection& rejection) {
   context_.release_body(counted_body_bytes_);
-  unparsed_input_ = {};
+  free_buffer(unparsed_input_);
   Response response = error_response(parse_failure_error(rejection));
   response.status = rejection.status;
   response.close = true;
@@ -434,7 +435,7 @@ void Http1Connection::on_all_written() {
 // response. So this method shuts down only the sending side, and further input is discarded for a while.
 void Http1Connection::linger() {
   state_ = Lingering{Clock::now() + context_.limits.linger};
-  unparsed_input_ = {};
+  free_buffer(unparsed_input_);
   if (accepted_.socket->shutdown_send()) {
     wait_readable();
   } else {

@@ -6,14 +6,16 @@
 #include <span>
 #include <utility>
 
+#include "gateway/net/free_buffer.h"
+
 namespace parley::gateway {
 namespace {
 
 using Clock = std::chrono::steady_clock;
 
 constexpr std::size_t kMaxOutputBatchBytes = 64UL * 1024;  // Output that is collected for one write.
-constexpr std::size_t kMaxRetainedBufferBytes =
-    16UL * 1024;  // The largest output buffer that is kept between writes.
+// The largest output buffer that a connection keeps while it has nothing to send.
+constexpr std::size_t kMaxRetainedBufferBytes = 16UL * 1024;
 // A request can be as short as ten bytes, so even one read may hold more work than fits into a task.
 constexpr std::size_t kInputPieceBytes = 256;
 constexpr std::int32_t kConnectionWindowBytes = 8 * 1024 * 1024;
@@ -164,7 +166,7 @@ void Http2Connection::close() {
     stream->on_closed();
   }
   session_.reset();
-  out_ = {};
+  free_buffer(out_);
   out_charge_ = {};
   accepted_.socket->close();
   context_.remove_connection(accepted_.id);
@@ -310,6 +312,9 @@ void Http2Connection::flush(TaskKind task_kind) {
     if (!serialize_frames()) {
       close();
     } else if (out_.empty()) {
+      if (out_.capacity() > kMaxRetainedBufferBytes) {
+        free_buffer(out_);
+      }
       linger_if_finished();
       return;
     } else if (!write_output()) {
@@ -359,9 +364,6 @@ bool Http2Connection::write_output() {
     }
     context_.bytes_written += written.bytes;
     written_bytes_ += written.bytes;
-  }
-  if (out_.capacity() > kMaxRetainedBufferBytes) {
-    out_ = {};
   }
   out_.clear();
   written_bytes_ = 0;

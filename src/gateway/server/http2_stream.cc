@@ -7,6 +7,7 @@
 #include "base/request_too_large.h"
 #include "gateway/http/http2_field.h"
 #include "gateway/http/request_errors.h"
+#include "gateway/net/free_buffer.h"
 #include "gateway/rpc/connect_protocol.h"
 #include "gateway/rpc/dialect.h"
 #include "gateway/rpc/message_codec.h"
@@ -149,7 +150,7 @@ void Http2Stream::receive_messages(std::string_view bytes) {
   if (receiver_ && !receiver_->is_finished()) {
     partial_message_.erase(0, partial_message_.size() - rest.size());
   } else {
-    partial_message_ = {};
+    free_buffer(partial_message_);
   }
 }
 
@@ -167,7 +168,7 @@ void Http2Stream::on_request_complete() {
 
 void Http2Stream::reject(unsigned status, const base::Error& error) {
   context_.release_body(counted_body_bytes_);
-  request_.body = {};
+  free_buffer(request_.body);
   is_head_request_ = request_.verb == Verb::head;
   respond(context_.handler.make_rejection(request_, status, error));
 }
