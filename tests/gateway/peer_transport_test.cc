@@ -631,6 +631,50 @@ TEST(PeerTransport, AcceptsOlderNodeThatUsesGrpc) {
   EXPECT_EQ(end.error_message(), "node 3 is not of this cluster");
 }
 
+// A gRPC peer that answers a Hello with a frame above the size limit, and keeps the stream open.
+class OversizedFramePeer : public grpc::CallbackGenericService {
+ public:
+  grpc::ServerGenericBidiReactor* CreateReactor(grpc::GenericCallbackServerContext* /*call*/) override {
+    calls_ += 1;
+    return new Reactor;  // Deletes itself in OnDone().
+  }
+  [[nodiscard]] int calls() const { return calls_; }
+
+ private:
+  class Reactor : public grpc::ServerGenericBidiReactor {
+   public:
+    Reactor() { StartRead(&request_); }
+    void OnReadDone(bool ok) override { ok ? StartWrite(&frame_) : Finish(grpc::Status::CANCELLED); }
+    void OnWriteDone(bool /*ok*/) override { StartRead(&request_); }
+    void OnDone() override { delete this; }
+
+   private:
+    grpc::ByteBuffer request_;
+    grpc::Slice bytes_{std::string(node::kMaxFrame_bytes + 1, 'x')};
+    grpc::ByteBuffer frame_{&bytes_, 1};
+  };
+
+  std::atomic<int> calls_ = 0;
+};
+
+TEST(PeerTransport, DisconnectsGrpcPeerThatSendsOversizedFrame) {
+  OversizedFramePeer service;
+  int port = 0;
+  grpc::ServerBuilder builder;
+  builder.AddListeningPort("127.0.0.1:0", grpc::InsecureServerCredentials(), &port);
+  builder.RegisterCallbackGenericService(&service);
+  // Otherwise the server would end the connection by itself, because of the keepalive pings.
+  builder.AddChannelArgument(GRPC_ARG_HTTP2_MAX_PING_STRIKES, 0);
+  const auto server = builder.BuildAndStart();
+  ASSERT_NE(server, nullptr);
+  {
+    const Peer a(member(1), 0, {.handshake_timeout = 1h});
+    a.dial(2, {"127.0.0.1:" + std::to_string(port)});
+    EXPECT_TRUE(wait_until([&] { return service.calls() >= 2; })) << "the first connection never ended";
+  }
+  server->Shutdown(std::chrono::system_clock::now());
+}
+
 TEST(PeerTransport, TriesNextAddressAfterHandshakeTimeout) {
   Peer a(member(1), 0, {.handshake_timeout = 100ms});
   const FrozenPort frozen;

@@ -105,7 +105,8 @@ class OutboundGrpcWire final : public PeerWire, public std::enable_shared_from_t
   bool is_blocked_ = false;
   bool is_deferred_ = false;
   bool was_full_ = false;
-  bool is_stream_closed_ = false;  // True once the HTTP/2 stream has closed.
+  bool is_stream_closed_ = false;     // True once the HTTP/2 stream has closed.
+  bool has_oversized_frame_ = false;  // Makes on_readable() end the connection.
 };
 
 void OutboundGrpcWire::start(const std::string& host) {
@@ -243,7 +244,7 @@ void OutboundGrpcWire::on_readable() {
     keepalive_.on_input();
     const auto consumed = nghttp2_session_mem_recv(
         session_.get(), reinterpret_cast<const std::uint8_t*>(scratch_.data()), got.bytes);
-    if (consumed < 0 || is_stream_closed_) {
+    if (consumed < 0 || is_stream_closed_ || has_oversized_frame_) {
       const bool is_refused = status_ == kFailedPrecondition;
       end({.refusal = is_refused ? percent_decoded(message_) : std::string(),
            .is_client_port = status_ == kUnimplemented});
@@ -264,10 +265,13 @@ void OutboundGrpcWire::on_header(std::string_view name, std::string_view value) 
 
 void OutboundGrpcWire::on_data(std::string_view bytes) {
   in_.append(bytes);
-  while (in_.size() >= kEnvelopeHeaderBytes &&
-         in_.size() >= kEnvelopeHeaderBytes + envelope_message_bytes(in_) &&
-         envelope_message_bytes(in_) <= node::kMaxFrame_bytes && owner_ != nullptr) {
-    const std::string frame = in_.substr(kEnvelopeHeaderBytes, envelope_message_bytes(in_));
+  while (in_.size() >= kEnvelopeHeaderBytes && owner_ != nullptr) {
+    const std::size_t size_bytes = envelope_message_bytes(in_);
+    has_oversized_frame_ = size_bytes > node::kMaxFrame_bytes;
+    if (has_oversized_frame_ || in_.size() < kEnvelopeHeaderBytes + size_bytes) {
+      return;
+    }
+    const std::string frame = in_.substr(kEnvelopeHeaderBytes, size_bytes);
     in_.erase(0, kEnvelopeHeaderBytes + frame.size());
     owner_->on_frame(frame);
   }
