@@ -1,9 +1,10 @@
 // The gateway's size limits and timeouts, which bound the resources that clients can use on a node.
-// docs/api.md lists them for API users. The limit on concurrent HTTP/2 streams is in http2_connection.cc.
+// docs/api.md lists them for API users.
 #pragma once
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 
 #include "base/limits.h"
 
@@ -33,7 +34,8 @@ struct GatewayLimits {
   // still sends nothing within `ping_timeout`.
   std::chrono::milliseconds ping_after{20'000};
   std::chrono::milliseconds ping_timeout{10'000};
-  std::size_t max_connections = 20'000;  // Lowered automatically if RLIMIT_NOFILE is too small.
+  std::size_t max_connections = 20'000;      // Lowered automatically if RLIMIT_NOFILE is too small.
+  std::uint32_t max_http2_streams = 10'000;  // Concurrent streams on one HTTP/2 connection.
   // How many connections beyond `max_connections` get an error response before they are closed.
   std::size_t max_refused_connections = 64;
   // Limits for the outbox of one stream. A stream that exceeds them ends with RESOURCE_EXHAUSTED.

@@ -144,7 +144,7 @@ void Http2Connection::begin_session() {
   nghttp2_option_del(options);
   nghttp2_session_callbacks_del(callbacks);
   const std::array<nghttp2_settings_entry, 4> settings = {
-      {{NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, 10'000},
+      {{NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, context_.limits.max_http2_streams},
        // Requests are limited to about this size, so flow control practically never delays one.
        {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, 1024 * 1024},
        {NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, static_cast<std::uint32_t>(context_.limits.max_header_bytes)},
