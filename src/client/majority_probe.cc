@@ -75,7 +75,7 @@ void MajorityProbe::send_probe() {
     probed_server_ = (probed_server_ + 1) % server_count_;
   } while (probed_server_ == watched_server_);
   call_ = std::make_unique<Call>(probed_server_);
-  call_->context.set_deadline(std::chrono::system_clock::now() + kProbeTimeout);
+  call_->context.set_deadline(to_grpc_deadline(std::chrono::steady_clock::now() + kProbeTimeout));
   client_.authorize(call_->context);
   call_->reader = client_.connection(probed_server_)
                       .cluster()
