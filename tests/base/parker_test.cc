@@ -17,9 +17,9 @@ TEST(Parker, WakeBeforeWaitIsRemembered) {
   parker.wake();
   parker.wait();  // Returns at once, because of the earlier wake().
   const auto until = steady_clock::now() + std::chrono::milliseconds(20);
-  while (steady_clock::now() < until) {  // No wake-up is left, so this waits.
-    parker.wait_until(until);
-  }
+  // The two wake-ups counted as one, which is now consumed. Only a signal could end this wait early.
+  parker.wait_until(until);
+  EXPECT_GE(steady_clock::now(), until);
 }
 
 TEST(Parker, DoesNotWaitForPastDeadline) {

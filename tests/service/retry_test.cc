@@ -117,13 +117,12 @@ TEST(Retry, J5_CreateAccountWithAnotherPasswordRevealsNothingAboutTheFirst) {
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, base::Code::invalid_argument);
   EXPECT_TRUE(refused.error().position.is_none());
-  // If reusing the request id with another name is refused, the error code is the same.
+  // The request id of a CreateAccount is scoped to the name, so with another name it is a new request.
   v1::CreateAccountRequest other = request;
   other.set_name("bob");
   const auto reused = api.call<v1::CreateAccountResponse>(other);
-  if (!reused) {
-    EXPECT_EQ(reused.error().code, base::Code::invalid_argument);
-  }
+  ASSERT_TRUE(reused) << reused.error().message;
+  EXPECT_EQ(reused->account().name(), "bob");
 }
 
 TEST(Retry, RepeatedSendIsAppliedOnce) {
