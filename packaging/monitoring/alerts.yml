@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. They take the nodes of one cluster for the job "parley".
+# Alert rules for Prometheus. They assume that the job "parley" scrapes the nodes of one cluster.
 groups:
   - name: parley
     rules:
@@ -6,27 +6,27 @@ groups:
         expr: up{job="parley"} == 0
         for: 2m
         labels: {severity: warning}
-        annotations: {summary: "{{ $labels.instance }} does not answer. Start it, or replace it."}
+        annotations: {summary: "{{ $labels.instance }} is not responding. Start the node, or replace it."}
       - alert: ParleyTakesNoWrites
         expr: (max(parley_writable) or vector(0)) == 0
         for: 30s
         labels: {severity: critical}
-        annotations: {summary: "Nobody can send. Start a majority of the nodes, or free their disks."}
+        annotations: {summary: "The cluster is not accepting writes. Start a majority of the nodes, or free up space on their disks."}
       - alert: ParleyNodeInTrouble
         expr: parley_trouble == 1 or parley_writable == 0
         for: 2m
         labels: {severity: warning}
-        annotations: {summary: "{{ $labels.instance }} is unwell. parley cluster doctor says why."}
+        annotations: {summary: "{{ $labels.instance }} reports a problem or is not accepting writes. Run parley cluster doctor for details."}
       - alert: ParleyDataDiffer
         expr: parley_differing_nodes > 0
         for: 10m
         labels: {severity: critical}
-        annotations: {summary: "Nodes have different data. Run parley cluster verify."}
+        annotations: {summary: "The nodes' data has diverged. Run parley cluster verify."}
       - alert: ParleyLacksFiles
         expr: parley_lacking_chunks > 0
         for: 10m
         labels: {severity: warning}
-        annotations: {summary: "{{ $labels.instance }} lacks files. Unless it is still fetching them, free its disk, or start the nodes that have them."}
+        annotations: {summary: "{{ $labels.instance }} is missing files. Unless it is still fetching them, free up space on its disk, or start the nodes that have them."}
       - alert: ParleyFileDiskIsFull
         expr: parley_file_disk_full == 1
         for: 5m
@@ -36,17 +36,17 @@ groups:
         expr: parley_disk_full == 1 or parley_disk_free_bytes < 2^30
         for: 5m
         labels: {severity: warning}
-        annotations: {summary: "{{ $labels.instance }} has less than 1 GiB free."}
+        annotations: {summary: "{{ $labels.instance }} has less than 1 GiB of free disk space, or too little to accept writes."}
       - alert: ParleyDiskIsSlow
         expr: rate(parley_log_write_seconds_total[5m]) / rate(parley_log_writes_total[5m]) > 0.05
         for: 10m
         labels: {severity: warning}
-        annotations: {summary: "{{ $labels.instance }} takes more than 50 ms for a write."}
+        annotations: {summary: "{{ $labels.instance }} takes more than 50 ms on average to write and sync its log. Check its disk."}
       - alert: ParleyElectsOften
         expr: max(changes(parley_term[15m])) > 5
         for: 5m
         labels: {severity: warning}
-        annotations: {summary: "The leader keeps changing. Look at disks, load and network."}
+        annotations: {summary: "The leader keeps changing. Check the nodes' disks, load and network."}
       - alert: ParleyLoopStalls
         expr: parley_loop_longest_stall_seconds > 0.1
         for: 10m
@@ -56,19 +56,19 @@ groups:
         expr: abs(parley_clock_seconds - timestamp(parley_clock_seconds)) > 15
         for: 10m
         labels: {severity: warning}
-        annotations: {summary: "{{ $labels.instance }} has a wrong clock. Turn NTP on."}
+        annotations: {summary: "The clock of {{ $labels.instance }} is off by more than 15 s. Enable NTP."}
       - alert: ParleyCertificateExpires
         expr: parley_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         for: 1h
         labels: {severity: warning}
-        annotations: {summary: "{{ $labels.instance }} needs a new certificate within 14 days."}
+        annotations: {summary: "The certificate of {{ $labels.instance }} expires within 14 days. Renew it."}
       - alert: ParleyCertificateRefused
         expr: parley_certificate_refused == 1
         for: 10m
         labels: {severity: warning}
-        annotations: {summary: "{{ $labels.instance }} cannot use its new certificate, and may not start again. Its log says why."}
+        annotations: {summary: "{{ $labels.instance }} cannot use its new certificate, and may fail to restart. See its log for the reason."}
       - alert: ParleyTwoClusters
         expr: count(count by (id) (parley_cluster_info{id!=""})) > 1
         for: 1m
         labels: {severity: critical}
-        annotations: {summary: "The nodes are of different clusters. parley cluster doctor says which."}
+        annotations: {summary: "The nodes belong to different clusters. Run parley cluster doctor for details."}

@@ -48,7 +48,7 @@ void write_to_stderr(std::string_view text) {
 
 void stop_process(std::string_view reason, std::source_location where) {
   schedule_abort();
-  write_to_stderr("parley: stopped, a broken invariant: " + std::string(reason) + " (" + where.file_name() +
+  write_to_stderr("parley: stopped by a broken invariant: " + std::string(reason) + " (" + where.file_name() +
                   ":" + std::to_string(where.line()) + ")\n");
   std::abort();
 }

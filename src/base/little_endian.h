@@ -10,7 +10,8 @@
 
 namespace parley::base {
 
-static_assert(std::endian::native == std::endian::little, "formats are written as the machine has them");
+static_assert(std::endian::native == std::endian::little,
+              "the disk and wire formats assume a little-endian machine");
 
 template <std::unsigned_integral T>
 void append_le(std::string& out, T value) {

@@ -47,7 +47,7 @@ std::expected<MembershipRecord, std::string> read_membership_record(const std::s
     }
     auto node = parse_recorded_node(content);
     if (!node) {
-      return std::unexpected(path + " has a line that is not ID=HOST:PORT");
+      return std::unexpected(path + " contains a line that is not of the form ID=HOST:PORT");
     }
     record.push_back(*std::move(node));
   }

@@ -36,13 +36,14 @@ RequestId make_request_id(std::int64_t unix_ms, const std::array<std::uint8_t, 1
 
 std::expected<RequestId, std::string> parse_request_id(std::string_view text) {
   if (text.size() != kTextChars) {
-    return std::unexpected("a request_id is a UUIDv7 of 36 characters, not " + std::to_string(text.size()));
+    return std::unexpected("request_id must be a UUIDv7 of 36 characters, not " +
+                           std::to_string(text.size()));
   }
   std::string digits;
   digits.reserve(kTextChars);
   for (std::size_t i = 0; i < text.size(); ++i) {
     if (is_dash_offset(i) != (text[i] == '-')) {
-      return std::unexpected("a request_id is a UUIDv7 written 8-4-4-4-12");
+      return std::unexpected("request_id must be a UUIDv7 with its digits grouped 8-4-4-4-12");
     }
     if (text[i] != '-') {
       digits.push_back(text[i]);
@@ -50,14 +51,14 @@ std::expected<RequestId, std::string> parse_request_id(std::string_view text) {
   }
   const auto raw = from_hex(digits);
   if (!raw || raw->size() != 16) {
-    return std::unexpected("a request_id is a UUIDv7 in hexadecimal digits");
+    return std::unexpected("request_id must be a UUIDv7 in hexadecimal digits");
   }
   RequestId id;
   for (std::size_t i = 0; i < id.bytes.size(); ++i) {
     id.bytes[i] = static_cast<std::uint8_t>((*raw)[i]);
   }
   if ((id.bytes[6] >> 4) != 7 || (id.bytes[8] >> 6) != 2) {
-    return std::unexpected("a request_id is a UUID of version 7 (RFC 9562)");
+    return std::unexpected("request_id must be a version 7 UUID (RFC 9562)");
   }
   return id;
 }

@@ -161,7 +161,7 @@ std::optional<base::Error> Client::Impl::unreachable_error(const RetryState& ret
     const std::string& name = connections_[server]->name();
     tried += (tried.empty() ? "" : ", ") + name;
     if (const base::Error* const foreign_error = retry_state.foreign_servers().find_error(server)) {
-      foreign_errors += "; " + (foreign_error->reason == kNoClientPortReason ? "" : name + " says: ") +
+      foreign_errors += "; " + (foreign_error->reason == kNoClientPortReason ? "" : name + " responded: ") +
                         foreign_error->message;
     }
   }

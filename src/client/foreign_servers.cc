@@ -20,7 +20,7 @@ const base::Error* ForeignServers::find_error(std::size_t server) const {
 }
 
 AttemptError ForeignServers::final_error() const {
-  base::ensure(!errors_.empty(), "strangers that answer");
+  base::ensure(!errors_.empty(), "final_error() requires at least one foreign server");
   const auto node = std::ranges::find_if(
       errors_, [](const auto& entry) { return entry.second.reason != kNoClientPortReason; });
   return {.error = (node == errors_.end() ? errors_.begin() : node)->second, .delivery = Delivery::answered};

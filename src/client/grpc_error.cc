@@ -45,10 +45,9 @@ bool is_unknown_method(const grpc::Status& status) {
 
 AttemptError to_attempt_error(const grpc::Status& status, const std::string& server) {
   if (is_unknown_method(status)) {
-    return {.error = base::refused(
-                base::Code::unimplemented, kNoClientPortReason,
-                server + " does not take clients' calls; if it is the port for other nodes, clients use "
-                         "another one (default 7700)"),
+    return {.error = base::refused(base::Code::unimplemented, kNoClientPortReason,
+                                   server + " does not serve clients; if this is a node's peer port, use its "
+                                            "client port instead (default 7700)"),
             .delivery = Delivery::answered,
             .is_foreign = true};
   }
@@ -60,9 +59,10 @@ AttemptError to_attempt_error(const grpc::Status& status, const std::string& ser
   if (!info) {
     error.outcome = base::Outcome::unknown;
     if (error.code == base::Code::deadline_exceeded) {
-      error.message = "no answer came";  // gRPC's message only repeats the name of the code.
+      error.message =
+          "timed out waiting for a response";  // gRPC's message only repeats the name of the code.
     } else if (error.message.empty()) {
-      error.message = base::to_string(error.code) + " without an explanation";
+      error.message = base::to_string(error.code) + " (no details given)";
     }
     return attempt;
   }

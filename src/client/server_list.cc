@@ -8,7 +8,7 @@ namespace parley::client {
 
 ServerList::ServerList(std::size_t count, std::size_t start, SkipTimes skip)
     : servers_(count), next_(count == 0 ? 0 : start % count), skip_(skip) {
-  base::ensure(count > 0, "a client has at least one server");
+  base::ensure(count > 0, "a client needs at least one server");
   for (Server& server : servers_) {
     server.next_skip = skip_.initial;
   }

@@ -20,7 +20,7 @@ std::string method_path(const google::protobuf::Descriptor& request,
       return "/" + method->service()->full_name() + "/" + name;
     }
   }
-  base::stop_process("request and response are those of one method");
+  base::stop_process("the request and response types must belong to the same method");
 }
 
 }  // namespace

@@ -68,11 +68,11 @@ class Stream {
   [[nodiscard]] AttemptError finish() {
     if (better_server_) {
       return {.error = base::refused(base::Code::unavailable, "CUT_OFF",
-                                     "it is cut off from the majority, or far behind")};
+                                     "the node is cut off from the majority, or far behind")};
     }
     if (timed_out_) {
-      return {.error =
-                  base::refused(base::Code::unavailable, "NO_HEARTBEAT", "it sent nothing for too long")};
+      return {.error = base::refused(base::Code::unavailable, "NO_HEARTBEAT",
+                                     "the node stopped sending heartbeats")};
     }
     grpc::Status status;
     reader_->Finish(&status, this);
@@ -81,7 +81,7 @@ class Stream {
     while (queue_.Next(&tag, &ok) && tag != this) {  // The probe's response may arrive first.
     }
     if (status.ok()) {
-      return {.error = base::refused(base::Code::unavailable, "STREAM_ENDED", "it ended the stream")};
+      return {.error = base::refused(base::Code::unavailable, "STREAM_ENDED", "the node ended the stream")};
     }
     return to_attempt_error(status, connection_.name());
   }
@@ -224,7 +224,8 @@ class Watch::Impl {
           // that no event is lost between the handler's reload and that stream.
           start_.after_position.reset();
           resync_pending_ = true;
-          return {.error = base::refused(base::Code::out_of_range, kResyncReason, "the position is too old")};
+          return {.error = base::refused(base::Code::out_of_range, kResyncReason,
+                                         "the position is too old to resume from")};
         }
         if (is_first) {
           is_first = false;

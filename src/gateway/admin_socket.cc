@@ -16,7 +16,7 @@ std::expected<std::unique_ptr<AdminSocket>, std::string> AdminSocket::listen(con
   if (!listening) {
     const int error = listening.error();
     return std::unexpected("cannot listen on " + path + ": " +
-                           (error == EEXIST ? "there is another file with this name; move it away"
+                           (error == EEXIST ? "a file that is not a socket has this name; move or delete it"
                                             : std::generic_category().message(error)));
   }
   gateway.open_admin(*listening);

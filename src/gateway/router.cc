@@ -57,8 +57,9 @@ Response error_with_status(unsigned status, const base::Error& error) {
 }
 
 Response method_not_allowed(std::string_view allowed) {
-  Response response = error_with_status(405, base::refused(base::Code::unimplemented, "METHOD_NOT_ALLOWED",
-                                                           fmt::format("This is asked for by {}.", allowed)));
+  Response response = error_with_status(
+      405, base::refused(base::Code::unimplemented, "METHOD_NOT_ALLOWED",
+                         fmt::format("This HTTP method is not allowed here. Allowed: {}.", allowed)));
   response.add("Allow", std::string(allowed));
   return response;
 }
@@ -109,9 +110,9 @@ Response foreign_host_response(const Request& request) {
   const auto host = request.header("host");
   const char* const scheme = request.header("x-forwarded-proto") == "https" ? "https://" : "http://";
   const std::string address = suggested_advertise_address(fmt::format("{}{}", scheme, host));
-  std::string message = fmt::format("This node is not known as {}.", host);
+  std::string message = fmt::format("This node is not configured for the host name {}.", host);
   if (!address.empty()) {
-    message += fmt::format(" Start it with --advertise-http {} if browsers call it so.", address);
+    message += fmt::format(" If browsers use that name, start the node with --advertise-http {}", address);
   }
   return error_with_status(421, base::refused(base::Code::permission_denied, "FOREIGN_HOST", message));
 }
@@ -119,9 +120,10 @@ Response foreign_host_response(const Request& request) {
 Response foreign_origin_response(const Request& request) {
   const auto origin = request.header("origin");
   const std::string address = suggested_advertise_address(origin);
-  std::string message = fmt::format("Pages of {} may not call this chat.", origin);
+  std::string message = fmt::format("Web pages from {} are not allowed to call this server.", origin);
   if (!address.empty()) {
-    message += fmt::format(" If they are its own, start the nodes with --advertise-http {}", address);
+    message +=
+        fmt::format(" If that is this chat's own address, start the nodes with --advertise-http {}", address);
   }
   return error_with_status(403, base::refused(base::Code::permission_denied, "FOREIGN_ORIGIN", message));
 }
@@ -236,10 +238,10 @@ void Router::handle_rpc(const std::shared_ptr<Exchange>& exchange, Request reque
   const auto dialect = Dialect::detect(request, rpc_method->kind);
   if (!dialect) {
     const auto accepted = Dialect::accepted_types(rpc_method->kind);
-    Response response =
-        error_with_status(415, base::refused(base::Code::invalid_argument, "CONTENT_TYPE",
-                                             fmt::format("{} takes {}, not \"{}\".", rpc_method->name,
-                                                         accepted, request.header("content-type"))));
+    Response response = error_with_status(
+        415, base::refused(base::Code::invalid_argument, "CONTENT_TYPE",
+                           fmt::format("{} accepts the content types {}, not \"{}\".", rpc_method->name,
+                                       accepted, request.header("content-type"))));
     response.add("Accept-Post", accepted);
     send_response(std::move(response));
   } else if (rpc_method->kind == service::MethodKind::unary) {
@@ -314,8 +316,8 @@ service::CallContext Router::make_call_context(const Exchange& exchange, const R
     if (options_.proxies.empty() && request.has_header("x-forwarded-for") &&
         !std::exchange(has_warned_about_proxy_, true)) {
       spdlog::warn(
-          "{0} seems to be a proxy. If it is yours, say --proxies {0}: until then, all behind it share one "
-          "budget of wrong passwords",
+          "{0} appears to be a proxy. If it is yours, start the node with --proxies {0}; until then, all "
+          "clients behind it share one limit on failed logins",
           context.address);
     }
     context.user_agent = request.header("user-agent").substr(0, node::kMaxUserAgentBytes);
@@ -429,11 +431,11 @@ Response Router::serve_health_or_web_app(const Request& request) {
     }
     return *std::move(file);
   }
-  return text_response(
-      404, "text/plain; charset=utf-8",
-      "There is nothing here; the page is at /.\n"
-      "A proxy that has the chat under a path must take that path off. In nginx both end in a slash:\n"
-      "location /chat/ { proxy_pass http://HOST:PORT/; }\n");
+  return text_response(404, "text/plain; charset=utf-8",
+                       "Not found. The web app is at /.\n"
+                       "A proxy that serves Parley under a path must strip that path. In nginx, end both the "
+                       "location and the proxy_pass URL with a slash:\n"
+                       "location /chat/ { proxy_pass http://HOST:PORT/; }\n");
 }
 
 Response Router::readyz_response() const {

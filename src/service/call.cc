@@ -74,9 +74,9 @@ base::Result<void> parse_request(std::string_view bytes, google::protobuf::Messa
   const auto& type = *parsed_request.GetDescriptor();
   const std::string field = find_invalid_utf8_field(bytes, type);
   auto error = field.empty() ? base::refused(base::Code::invalid_argument, "MALFORMED_REQUEST",
-                                             "The request does not parse as " + type.full_name() + ".")
+                                             "The request cannot be parsed as " + type.full_name() + ".")
                              : base::refused(base::Code::invalid_argument, "INVALID_UTF8",
-                                             "The text of " + field + " is not UTF-8; send it as UTF-8.");
+                                             "The field " + field + " is not valid UTF-8.");
   error.field = field;
   return std::unexpected(std::move(error));
 }
@@ -100,7 +100,8 @@ CallBase::~CallBase() {
   if (!done_) {
     return;
   }
-  const std::string message = "This node gave up " + std::string(method_.name) + " without an answer.";
+  const std::string message =
+      "This node abandoned the " + std::string(method_.name) + " call before it had a response.";
   complete(std::unexpected(method_.is_write
                                ? base::outcome_unknown(base::Code::unavailable, "GIVEN_UP", message)
                                : base::refused(base::Code::unavailable, "GIVEN_UP", message)));

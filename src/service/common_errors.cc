@@ -14,12 +14,13 @@ base::Error overloaded() {
 
 base::Error admin_only(std::string_view method) {
   return base::refused(base::Code::permission_denied, "ADMIN_ONLY",
-                       std::string(method) + " is served on the node's admin socket only.");
+                       std::string(method) + " is only available on the node's admin socket.");
 }
 
 base::Error stream_too_slow() {
-  auto error = base::refused(base::Code::resource_exhausted, "STREAM_TOO_SLOW",
-                             "The events were not read fast enough; watch again from the last position.");
+  auto error =
+      base::refused(base::Code::resource_exhausted, "STREAM_TOO_SLOW",
+                    "The client did not read events fast enough; resume the watch from the last position.");
   error.limit = "a bounded queue of events";
   return error;
 }

@@ -12,10 +12,9 @@ void ForwardedCallHandler::on_call(node::ApiCall call, node::Deadline deadline, 
                           ? std::nullopt
                           : find_method(path.substr(0, slash), path.substr(slash + 1));
   if (!method || info(*method).kind != MethodKind::unary || info(*method).is_node_local) {
-    done(std::unexpected(base::refused(base::Code::unimplemented, "UNKNOWN_METHOD",
-                                       "The leader does not know " + call.method +
-                                           ", or answers it for "
-                                           "itself alone.")));
+    done(std::unexpected(
+        base::refused(base::Code::unimplemented, "UNKNOWN_METHOD",
+                      "The leader does not support " + call.method + " as a forwarded call.")));
     return;
   }
   // An admin operation counts as the operator's, because the forwarding node accepts it only on its admin

@@ -83,18 +83,18 @@ base::Error out_of_memory_error() {
 }
 
 base::Error pool_stopped_error() {
-  return base::refused(base::NodeProblem::shutting_down, "This node is shutting down; try another one.");
+  return base::refused(base::NodeProblem::shutting_down, "This node is shutting down; try another node.");
 }
 
 }  // namespace
 
 PasswordPool::PasswordPool(const PasswordCost& cost, std::size_t threads, std::size_t max_waiting)
     : cost_(cost), max_waiting_(max_waiting) {
-  base::ensure(sodium_init() >= 0, "libsodium starts");
+  base::ensure(sodium_init() >= 0, "libsodium failed to initialize");
   std::array<char, 32> random{};
   randombytes_buf(random.data(), random.size());
   dummy_hash_ = argon2id({random.data(), random.size()}, cost_);
-  base::ensure(!dummy_hash_.empty(), "one password fits into memory at start");
+  base::ensure(!dummy_hash_.empty(), "not enough memory to hash a password at startup");
   for (std::size_t i = 0; i < std::max<std::size_t>(threads, 1); ++i) {
     threads_.emplace_back([this] { run(); });
   }
@@ -137,7 +137,7 @@ void PasswordPool::submit(Job job) {
   base::Error error = pool_stopped_error();
   if (!stopping_) {
     error = base::refused(base::Code::resource_exhausted, "TOO_MANY_PASSWORDS",
-                          "Too many people are logging in at this node; try again.");
+                          "This node is handling too many logins; try again.");
     const auto wait_ms =
         last_job_ms_ * static_cast<std::int64_t>(max_waiting_) / static_cast<std::int64_t>(threads_.size());
     error.retry_after_ms = static_cast<std::uint32_t>(std::clamp<std::int64_t>(wait_ms / 2, 50, 10'000));

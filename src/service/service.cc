@@ -186,7 +186,8 @@ constexpr auto kMethodInfos = [] {
 }();
 
 const MethodEntry& entry(MethodId method) {
-  base::ensure(!method.is_none() && method.value() <= kMethodTable.size(), "a method that exists");
+  base::ensure(!method.is_none() && method.value() <= kMethodTable.size(),
+               "the method id must be in the method table");
   return kMethodTable.at(method.value() - 1);
 }
 
@@ -214,12 +215,12 @@ void register_stream(Service::State& state, const std::shared_ptr<Stream>& strea
 }  // namespace
 
 base::Error shutting_down() {
-  return base::refused(base::NodeProblem::shutting_down, "This node is shutting down; try another one.");
+  return base::refused(base::NodeProblem::shutting_down, "This node is shutting down; try another node.");
 }
 
 base::Error not_bootstrapped() {
   return base::refused(base::Code::unavailable, "NOT_FOUNDED",
-                       "This node has no cluster yet; it is waiting for the other nodes.");
+                       "This node is not part of a cluster yet; it is waiting for the other nodes.");
 }
 
 std::span<const MethodInfo> methods() { return kMethodInfos; }
@@ -261,7 +262,7 @@ Service::~Service() {
 void dispatch_call(const StatePtr& state, MethodId method, std::string_view request, CallContext context,
                    ReplyCallback done) {
   const MethodEntry& target = entry(method);
-  base::ensure(target.unary != nullptr, "a unary method");
+  base::ensure(target.unary != nullptr, "the method must be unary");
   const auto refuse = [&](base::Error error) {
     if (state->options.on_response && !context.is_forwarded) {
       state->options.on_response(target.info, error.code, std::chrono::nanoseconds(0));
@@ -288,7 +289,7 @@ void Service::call(MethodId method, std::string_view request, CallContext contex
 std::unique_ptr<StreamHandle> Service::open(MethodId method, std::string_view request, CallContext context,
                                             std::shared_ptr<ReplyStream> out) {
   const MethodEntry& target = entry(method);
-  base::ensure(target.stream != nullptr, "a server stream");
+  base::ensure(target.stream != nullptr, "the method must be a server stream");
   out->use_budget(state_->response_budget);
   auto stream = std::make_shared<Stream>(state_, std::move(out), std::move(context));
   auto handle = std::make_unique<OpenStream>(stream);

@@ -14,7 +14,7 @@ namespace {
 std::unexpected<Failure> unreachable_failure(std::string message) {
   return std::unexpected(Failure{Failure::Kind::disconnected, std::move(message)});
 }
-std::unexpected<Failure> timeout_failure() { return unreachable_failure("it does not answer in time"); }
+std::unexpected<Failure> timeout_failure() { return unreachable_failure("the connection timed out"); }
 
 bool wait_for(const base::FileDescriptor& socket, short events, BlockingConnection::Time deadline) {
   for (auto now = std::chrono::steady_clock::now(); now < deadline; now = std::chrono::steady_clock::now()) {
@@ -42,7 +42,7 @@ std::expected<BlockingConnection, Failure> BlockingConnection::connect(
       return BlockingConnection(std::move(socket), deadline);
     }
   }
-  return unreachable_failure("nobody answers there");
+  return unreachable_failure("cannot connect");
 }
 
 std::expected<void, Failure> BlockingConnection::start_tls(const Context& context, const std::string& host) {

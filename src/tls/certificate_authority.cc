@@ -80,7 +80,7 @@ Result<CertificateAuthority> CertificateAuthority::create(const std::vector<std:
   std::string permitted = "critical,permitted;DNS:localhost";
   for (const std::string& domain : domains) {
     if (!is_host_name(domain) || is_ip_address(domain)) {
-      return std::unexpected("\"" + domain + "\" is not a domain in ASCII, as example.org");
+      return std::unexpected("\"" + domain + "\" is not an ASCII domain name such as example.org");
     }
     permitted += ",permitted;DNS:" + domain;
   }
@@ -103,7 +103,7 @@ Result<CertificateAuthority> CertificateAuthority::from_pem(const Credential& cr
   X509* const certificate = parsed->chain.front().get();
   if (X509_check_ca(certificate) != 1 || X509_self_signed(certificate, 1) != 1 ||
       EVP_PKEY_is_a(parsed->key.get(), "EC") != 1) {
-    return std::unexpected("this is not an authority as `parley cluster init-tls` makes it");
+    return std::unexpected("this is not a CA created by `parley cluster init-tls`");
   }
   return CertificateAuthority(to_pem(*certificate, *parsed->key));
 }

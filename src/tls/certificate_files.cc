@@ -33,9 +33,10 @@ Result<Credential> load_credential(const std::string& chain_file, const std::str
 
 Result<CertificateAuthority> load_ca(const std::string& folder) {
   if (::access(ca_certificate_file(folder).c_str(), F_OK) != 0 && errno == ENOENT) {
-    return std::unexpected("there is no authority in " + folder +
-                           "; on a cluster's first machine `parley cluster init-tls " + folder +
-                           "` makes one, and there `parley cluster code` says how another one gets it");
+    return std::unexpected(
+        "there is no cluster CA in " + folder +
+        "; on the cluster's first machine, create one with `parley cluster init-tls " + folder +
+        "`; to add another machine, run `parley cluster code` on the first and follow its instructions");
   }
   const auto credential = load_credential(ca_certificate_file(folder), ca_key_file(folder));
   if (!credential) {
@@ -49,11 +50,11 @@ Result<CertificateAuthority> store_ca(const std::string& folder,
                                       const std::function<Result<CertificateAuthority>()>& obtain_ca) {
   for (const std::string& path : {ca_certificate_file(folder), ca_key_file(folder)}) {
     if (::access(path.c_str(), F_OK) == 0) {
-      return std::unexpected(path + " is there already, and stays as it is");
+      return std::unexpected(path + " already exists and was left unchanged");
     }
   }
   if (::mkdir(folder.c_str(), 0755) != 0 && errno != EEXIST) {
-    return base::file_error("make", folder);
+    return base::file_error("create", folder);
   }
   auto key = base::AtomicFileWriter::create(ca_key_file(folder));
   auto certificate = base::AtomicFileWriter::create(ca_certificate_file(folder), 0644);

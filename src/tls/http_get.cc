@@ -20,7 +20,7 @@ std::expected<std::string, std::string> http_get(const base::Address& node, cons
   constexpr std::string_view kEndOfHeaders = "\r\n\r\n";
   const auto end = response->find(kEndOfHeaders);
   if (!response->starts_with("HTTP/1.") || end == std::string::npos) {
-    return std::unexpected("what answers there is no node's port for clients");
+    return std::unexpected("the response is not HTTP, so this is not a node's client port");
   }
   return response->substr(end + kEndOfHeaders.size());
 }

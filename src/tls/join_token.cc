@@ -37,7 +37,7 @@ Result<JoinToken> parse_join_token(std::string_view text) {
   std::erase_if(digits, [](char c) { return std::string_view("- \t\r\n").contains(c); });
   const auto bytes = base::from_hex(digits);
   if (!bytes || bytes->size() != 2 * kJoinTokenHalfBytes) {
-    return std::unexpected("a code has 64 of 0-9 and a-f, as `parley cluster code` prints it");
+    return std::unexpected("a join token must be 64 hexadecimal digits, as printed by `parley cluster code`");
   }
   return JoinToken{bytes->substr(0, kJoinTokenHalfBytes), bytes->substr(kJoinTokenHalfBytes)};
 }
@@ -64,10 +64,11 @@ Result<JoinToken> create_join_token(const std::string& folder, std::int64_t now_
 Result<void> consume_join_token(const std::string& folder, std::string_view secret, std::int64_t now_unix_s) {
   const std::string file = token_file(folder, secret);
   if (!is_unexpired(file, now_unix_s)) {
-    return std::unexpected("its code is not one of this node's, is used, or is older than an hour");
+    return std::unexpected(
+        "its join token was not issued by this node, has already been used, or is more than an hour old");
   }
   if (::unlink(file.c_str()) != 0) {
-    return base::file_error("remove a used code from", folder);
+    return base::file_error("remove a used join token from", folder);
   }
   return {};
 }
@@ -82,7 +83,8 @@ std::expected<CertificateAuthority, Failure> fetch_ca(const base::Address& peer,
     return std::unexpected(secured.error());
   }
   if (!connection->stream().peer_is_signed_by(token.fingerprint)) {
-    return fetch_failure("it is not of the cluster that has made this code, and was not told the code");
+    return fetch_failure(
+        "the node does not belong to the cluster that issued this join token, so the token was not sent");
   }
   const auto response = connection->round_trip(token.secret);
   if (!response) {
@@ -91,7 +93,8 @@ std::expected<CertificateAuthority, Failure> fetch_ca(const base::Address& peer,
   auto ca = CertificateAuthority::from_pem({*response, *response});
   if (!ca || !ca->fingerprint().starts_with(token.fingerprint)) {
     return fetch_failure(
-        "it does not take this code; a code is good once, for an hour, at the node where it was made");
+        "the node rejected this join token; a token is valid once, for one hour, and only at the node that "
+        "issued it");
   }
   return *std::move(ca);
 }

@@ -42,7 +42,7 @@ CertificateProblem Keyring::check_files(const Credential& files, const Context& 
       ca_.credential().chain_pem + (file_credential_ ? file_credential_->chain_pem : "");
   CertificateProblem found = verify_chain(files, roots, now_unix_s);
   if (found.kind < ProblemKind::wrong_name && !serving.is_valid_for_host(options_.web_app_host)) {
-    found = {ProblemKind::wrong_name, "is not for " + options_.web_app_host + " (--advertise-http)"};
+    found = {ProblemKind::wrong_name, "is not valid for " + options_.web_app_host + " (--advertise-http)"};
   }
   if (found.kind != ProblemKind::none) {
     found.text.insert(0, "the certificate in " + options_.chain_file + " ");
@@ -53,17 +53,17 @@ CertificateProblem Keyring::check_files(const Credential& files, const Context& 
 CertificateProblem Keyring::check_in_use(std::int64_t now_unix_s) const {
   if (const std::string dates = check_dates(ca_.credential().chain_pem, now_unix_s); !dates.empty()) {
     return {ProblemKind::invalid_cluster_ca,
-            "the cluster's authority in " + ca_certificate_file(options_.folder) + " " + dates +
+            "the cluster's CA in " + ca_certificate_file(options_.folder) + " " + dates +
                 ", so nodes and clients reject its certificates; correct this machine's clock, or create a "
-                "new authority with `parley cluster init-tls`"};
+                "new CA with `parley cluster init-tls`"};
   }
   if (file_credential_) {
     return check_files(*file_credential_, for_clients(), now_unix_s);
   }
   if (!for_clients().is_valid_for_host(options_.web_app_host)) {
     return {ProblemKind::wrong_name, options_.web_app_host +
-                                         " (--advertise-http) is outside the domain of the cluster's "
-                                         "authority, so browsers refuse it"};
+                                         " (--advertise-http) is outside the domains that the cluster's CA "
+                                         "may certify, so browsers reject the certificate"};
   }
   return {};
 }

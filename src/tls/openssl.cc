@@ -50,10 +50,12 @@ int no_passphrase(char* /*into*/, int /*size*/, int /*writes*/, void* /*user_dat
 std::string last_error() {
   const char* const reason = ERR_reason_error_string(ERR_peek_error());
   ERR_clear_error();
-  return reason != nullptr ? reason : "no reason is given";
+  return reason != nullptr ? reason : "unknown error";
 }
 
-void ensure_openssl(bool succeeded) { base::ensure(succeeded, "OpenSSL has memory and random numbers"); }
+void ensure_openssl(bool succeeded) {
+  base::ensure(succeeded, "OpenSSL ran out of memory or random numbers");
+}
 
 Result<std::vector<Certificate>> read_certificates(std::string_view pem) {
   const Bio bio = open_pem(pem);
@@ -65,10 +67,10 @@ Result<std::vector<Certificate>> read_certificates(std::string_view pem) {
   const bool is_at_end = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
   ERR_clear_error();
   if (!is_at_end) {
-    return std::unexpected("a certificate is damaged or cut short");
+    return std::unexpected("a certificate is damaged or truncated");
   }
   if (all.empty()) {
-    return std::unexpected("there is no certificate in PEM, which begins with -----BEGIN CERTIFICATE-----");
+    return std::unexpected("no PEM certificate found (expected -----BEGIN CERTIFICATE-----)");
   }
   return all;
 }
@@ -84,13 +86,12 @@ Result<ParsedCredential> read_credential(const Credential& credential) {
   });
   ERR_clear_error();
   if (!key) {
-    return std::unexpected(
-        credential.key_pem.contains("ENCRYPTED")
-            ? "the key has a passphrase; `openssl pkey` takes it off"
-            : "there is no whole key in PEM, which begins with -----BEGIN PRIVATE KEY-----");
+    return std::unexpected(credential.key_pem.contains("ENCRYPTED")
+                               ? "the key is protected by a passphrase; remove it with `openssl pkey`"
+                               : "no complete PEM key found (expected -----BEGIN PRIVATE KEY-----)");
   }
   if (leaf == chain->end()) {
-    return std::unexpected("the key is not that of the certificate");
+    return std::unexpected("the key does not match the certificate");
   }
   std::rotate(chain->begin(), leaf, leaf + 1);
   return ParsedCredential{*std::move(chain), std::move(key)};

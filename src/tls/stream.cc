@@ -52,18 +52,18 @@ Failure failure_of_certificate(long verify_result) {
     case X509_V_ERR_CERT_HAS_EXPIRED:
       return {other, "its certificate has expired, or a clock is wrong"};
     case X509_V_ERR_CERT_NOT_YET_VALID:
-      return {other, "its certificate is not valid yet: a clock is wrong"};
+      return {other, "its certificate is not valid yet; check the clocks of both machines"};
     case X509_V_ERR_HOSTNAME_MISMATCH:
     case X509_V_ERR_IP_ADDRESS_MISMATCH:
-      return {other, "its certificate is for another name"};
+      return {other, "its certificate is for a different host name"};
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
     case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
-      return {unknown_ca, "its certificate is of an authority that is not known here"};
+      return {unknown_ca, "its certificate is signed by an unknown CA"};
     default:
       return {other,
-              std::string("its certificate is wrong: ") + X509_verify_cert_error_string(verify_result)};
+              std::string("its certificate is invalid: ") + X509_verify_cert_error_string(verify_result)};
   }
 }
 
@@ -75,16 +75,16 @@ Failure failure_of(const SSL& ssl) {
     case SSL_R_CERTIFICATE_VERIFY_FAILED:
       return failure_of_certificate(SSL_get_verify_result(&ssl));
     case SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE:
-      return {other, "it has no certificate"};
+      return {other, "it presented no certificate"};
     case SSL_R_WRONG_VERSION_NUMBER:
-      return {not_tls, "it does not speak TLS"};
+      return {not_tls, "it does not use TLS"};
     case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
     case SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN:
-      return {other, "it does not believe the certificate that it was shown"};
+      return {other, "it does not trust this machine's certificate"};
     case SSL_R_TLSV1_ALERT_NO_APPLICATION_PROTOCOL:
-      return {other, "clients are served there; name the address of its --peer, usually port 7701"};
+      return {other, "that is a client port; use the node's --peer address, usually port 7701"};
     default:
-      return {other, "TLS has failed: " + description};
+      return {other, "the TLS handshake failed: " + description};
   }
 }
 
@@ -127,7 +127,7 @@ Handshake Stream::classify_error(int result) {
       failure_ = failure_of(*ssl_);
       return Handshake::failed;
     default:
-      failure_ = {Failure::Kind::disconnected, "it has closed the connection"};
+      failure_ = {Failure::Kind::disconnected, "it closed the connection"};
       return Handshake::failed;
   }
 }

@@ -25,7 +25,7 @@ TEST(Address, RequiresBracketsAroundIpv6Host) {
   EXPECT_EQ(address->host, "::1");
   EXPECT_TRUE(address->is_loopback());
   EXPECT_EQ(to_string(*address), "[::1]:7700");
-  EXPECT_THAT(parse_address("::1:7700").error(), HasSubstr("an IPv6 host stands in brackets"));
+  EXPECT_THAT(parse_address("::1:7700").error(), HasSubstr("an IPv6 host must be in brackets"));
   for (const char* const text : {"[::1]", "[::1]7700", "[fe80::1]"}) {
     EXPECT_THAT(parse_address(text).error(), HasSubstr("the port is missing")) << text;
   }
@@ -47,15 +47,18 @@ TEST(Address, RejectsMalformedAddresses) {
 }
 
 TEST(Address, ErrorNamesTheWrongSeparator) {
-  EXPECT_THAT(parse_address("127.0.0.1:1;127.0.0.1:2").error(), HasSubstr("by commas, not by ;"));
-  EXPECT_THAT(parse_address("127.0.0.1:7700:").error(), HasSubstr("one : too many"));
+  EXPECT_THAT(parse_address("127.0.0.1:1;127.0.0.1:2").error(), HasSubstr("with commas, not semicolons"));
+  EXPECT_THAT(parse_address("127.0.0.1:7700:").error(), HasSubstr("too many colons"));
 }
 
 TEST(Address, ErrorNamesStraySpaceOrEqualsSign) {
-  EXPECT_EQ(parse_address(" 127.0.0.1:7700").error(), "there is a space in \" 127.0.0.1:7700\"");
-  EXPECT_EQ(parse_address("127.0.0.1 :7700").error(), "there is a space in \"127.0.0.1 :7700\"");
-  EXPECT_EQ(parse_address("127.0.0.1: 7700").error(), "there is a space in \"127.0.0.1: 7700\"");
-  EXPECT_THAT(parse_address("1=127.0.0.1:7700").error(), HasSubstr("no host has a \"=\""));
+  EXPECT_EQ(parse_address(" 127.0.0.1:7700").error(),
+            "an address must not contain spaces: \" 127.0.0.1:7700\"");
+  EXPECT_EQ(parse_address("127.0.0.1 :7700").error(),
+            "an address must not contain spaces: \"127.0.0.1 :7700\"");
+  EXPECT_EQ(parse_address("127.0.0.1: 7700").error(),
+            "an address must not contain spaces: \"127.0.0.1: 7700\"");
+  EXPECT_THAT(parse_address("1=127.0.0.1:7700").error(), HasSubstr("a host must not contain \"=\""));
 }
 
 TEST(Address, RecognizesLoopbackHosts) {

@@ -12,7 +12,7 @@ namespace {
 using ::testing::HasSubstr;
 
 TEST(ListenAddress, DescribesBindErrorsInPlainLanguage) {
-  EXPECT_THAT(describe_bind_error(EACCES), HasSubstr("ports below 1024 need root"));
+  EXPECT_THAT(describe_bind_error(EACCES), HasSubstr("ports below 1024 require root"));
   EXPECT_EQ(describe_bind_error(EADDRINUSE), "the address is in use");
   EXPECT_EQ(describe_bind_error(EADDRNOTAVAIL), "this machine has no such address");
 }

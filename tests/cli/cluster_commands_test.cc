@@ -119,7 +119,7 @@ TEST_F(CliCluster, ExitCodeDistinguishesRefusedUnavailableAndUnknown) {
   set_outcome(node::AdminRefused{node::AdminRefusal::loses_fault_tolerance});
   const auto refused = run({"remove", "3"});
   EXPECT_EQ(refused.exit_code, 1);
-  EXPECT_THAT(refused.err, AllOf(HasSubstr("the next failure stops the cluster"), HasSubstr("--force")));
+  EXPECT_THAT(refused.err, AllOf(HasSubstr("the next failure would stop the cluster"), HasSubstr("--force")));
   EXPECT_THAT(refused.out, IsEmpty());
   set_outcome(node::AdminRefused{node::AdminRefusal::change_in_progress});
   EXPECT_EQ(run({"remove", "3"}).exit_code, 3);

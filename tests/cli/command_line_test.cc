@@ -155,7 +155,8 @@ TEST_F(CommandLine, AcceptsIdsWithBracketsAndCommas) {
 TEST_F(CommandLine, ServerListMayContainSpaces) {
   EXPECT_EQ(parse_words({"--servers", "a:1, b:2", "users", "--servers", " [::1]:3 "}).error, "");
   EXPECT_THAT(servers_, ElementsAre("a:1", "b:2", "[::1]:3"));
-  EXPECT_THAT(parse_words({"--servers", "a b:1", "users"}).error, HasSubstr("there is a space in \"a b:1\""));
+  EXPECT_THAT(parse_words({"--servers", "a b:1", "users"}).error,
+              HasSubstr("an address must not contain spaces: \"a b:1\""));
   EXPECT_THAT(parse_words({"--servers", " ", "users"}).error, HasSubstr("an address is missing"));
 }
 

@@ -181,7 +181,7 @@ TEST(ForeignServers, RefusesCallIfAllServersArePeerPorts) {
   const base::Error error = expect_refused(client.send_message(request_to_bob()));
   EXPECT_EQ(error.reason, kNoClientPortReason);
   EXPECT_EQ(error.outcome, base::Outcome::refused);
-  EXPECT_THAT(error.message, HasSubstr(base::to_string(first.address()) + " does not take clients' calls"));
+  EXPECT_THAT(error.message, HasSubstr(base::to_string(first.address()) + " does not serve clients"));
   const auto result = client.get_account({});
   ASSERT_FALSE(result.has_value());
   EXPECT_EQ(result.error().reason, kNoClientPortReason);
@@ -267,8 +267,9 @@ TEST(ForeignServers, ReportsNoConnectionIfOnlyOwnNodeIsDead) {
   EXPECT_EQ(error.code, base::Code::unavailable);
   EXPECT_EQ(error.reason, "NO_CONNECTION");
   EXPECT_THAT(error.message, HasSubstr(base::to_string(dead)));
-  EXPECT_THAT(error.message, HasSubstr(base::to_string(first.address()) + " says: The token is not one"));
-  EXPECT_THAT(error.message, HasSubstr(base::to_string(peer.address()) + " does not take clients' calls"));
+  EXPECT_THAT(error.message,
+              HasSubstr(base::to_string(first.address()) + " responded: The token is not one"));
+  EXPECT_THAT(error.message, HasSubstr(base::to_string(peer.address()) + " does not serve clients"));
 }
 
 TEST(ForeignServers, ReportsOwnNodeErrorWhicheverServerWasTriedLast) {

@@ -94,7 +94,7 @@ TEST_F(AdminSocket, ReplacesStaleSocketButNoOtherFile) {
   std::ofstream(file) << "somebody's";
   const auto socket = gateway::AdminSocket::listen(folder.path(), *server_);
   ASSERT_FALSE(socket);
-  EXPECT_THAT(socket.error(), HasSubstr("move it away"));
+  EXPECT_THAT(socket.error(), HasSubstr("move or delete it"));
   EXPECT_TRUE(std::filesystem::exists(file));
 }
 

@@ -184,7 +184,7 @@ TEST_F(Connect, MalformedJsonGetsDescriptiveError) {
     EXPECT_THAT(reply.body, HasSubstr("\"code\":\"invalid_argument\"")) << body;
   }
   const auto broken = post_json(kAccounts + "LogIn", "{");
-  EXPECT_THAT(broken.body, HasSubstr("The JSON does not parse as parley.v1.LogInRequest"));
+  EXPECT_THAT(broken.body, HasSubstr("The JSON cannot be parsed as parley.v1.LogInRequest"));
   const std::string deep(2'000, '[');
   EXPECT_EQ(post_json(kAccounts + "LogIn", R"({"x":)" + deep).status, 400);
 }

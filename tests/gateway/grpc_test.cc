@@ -195,10 +195,10 @@ TEST_F(GrpcApi, ReflectionReturnsDescriptorsWithTheirImports) {
   EXPECT_THAT(*by_name, HasSubstr("nanos"));
   const auto absent = reflection.round_trip(reflection_request(4, "parley.v1.Nothing"));
   ASSERT_TRUE(absent);
-  EXPECT_THAT(*absent, HasSubstr("There is no parley.v1.Nothing here."));
+  EXPECT_THAT(*absent, HasSubstr("Unknown file or symbol: parley.v1.Nothing."));
   const auto empty_request_reply = reflection.round_trip("");
   ASSERT_TRUE(empty_request_reply);
-  EXPECT_THAT(*empty_request_reply, HasSubstr("asks nothing"));
+  EXPECT_THAT(*empty_request_reply, HasSubstr("request is empty"));
 }
 
 TEST_F(GrpcApi, ReflectionRejectsMalformedRequest) {

@@ -11,7 +11,7 @@ namespace {
 using base::find_metric;
 
 constexpr const char* kMetrics =
-    "# HELP process_cpu_seconds_total Time on a processor.\n"
+    "# HELP process_cpu_seconds_total Total user and system CPU time, in seconds.\n"
     "# TYPE process_cpu_seconds_total counter\n"
     "process_cpu_seconds_total_of_another 7\n"
     "parley_role{role=\"leader\"} 1\n"

@@ -105,7 +105,7 @@ class Membership(Ground):
         for node in machines.ids:
             # A busy test machine can really stall a disk.
             self.assertEqual([line for line in machines.log_file(node).read_text().splitlines()
-                              if ("warning" in line or "is refused" in line) and "disk is stalled" not in line], [])
+                              if ("warning" in line or "was refused" in line) and "disk is stalled" not in line], [])
 
     def test_a_single_server_without_its_disk_starts_over_only_when_told_to(self) -> None:
         machines = self.machines(1, "config")

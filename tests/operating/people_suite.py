@@ -24,7 +24,7 @@ class People(Team):
 
     def test_a_team_comes_in_forgets_and_leaves(self) -> None:
         for common in ("password", "Password1!", "qwerty123", "12345678", "iloveyou1"):
-            self.assertIn("anybody would guess", self.by("ann", "register", "ann", code=1, password=common))
+            self.assertIn("too common", self.by("ann", "register", "ann", code=1, password=common))
         self.by("ann", "register", "ann")
         self.by("ann", "admin", "registration", "Invitation")
         self.assertIn("need an invitation", self.by("bob", "register", "bob", code=1))

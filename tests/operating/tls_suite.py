@@ -77,17 +77,17 @@ class Tls(Ground):
         cluster = self.cluster(1, tls=True)
         self.parley("cluster", "init-tls", "foreign")
         strangers = {
-            "it has no certificate": self.showing(None),
-            "of an authority that is not known here": self.showing(self.certify("other", "foreign", "node 2")),
+            "it presented no certificate": self.showing(None),
+            "signed by an unknown CA": self.showing(self.certify("other", "foreign", "node 2")),
             "its certificate has expired": self.showing(self.certify("old", "tls", "node 2", days=-1)),
-            "its code is not one of this node's": self.showing(None, "parley-code/1"),
-            "it does not speak TLS": None}
+            "its join token was not issued by this node": self.showing(None, "parley-code/1"),
+            "it does not use TLS": None}
         for why, context in strangers.items():
             with self.subTest(why):
                 cluster.start()
                 for _ in range(5):
                     heard = exchange(cluster.peer[1], hello(2), context)
-                    self.assertTrue(heard == b"" if context else b"speaks only TLS" in heard, heard)
+                    self.assertTrue(heard == b"" if context else b"accepts only TLS" in heard, heard)
                 self.assertEqual(len(json.loads(self.parley("--json", "cluster", "status", "--data", "n1"))["nodes"]), 1)
                 cluster.stop()
                 log = cluster.log_file(1).read_text()
@@ -95,7 +95,7 @@ class Tls(Ground):
                 self.assertNotIn("node 2", log)
         cluster.start()
         second = self.showing(self.certify("good", "tls", "node 2"))
-        self.assertIn(b"the certificate is not that of node 3", exchange(cluster.peer[1], hello(3), second))
+        self.assertIn(b"the certificate does not belong to node 3", exchange(cluster.peer[1], hello(3), second))
         self.assertIn(b"forwarding the request to the leader", exchange(cluster.peer[1], hello(2), second))
 
     def test_plain_text_on_a_port_of_clients_is_refused(self) -> None:
@@ -108,7 +108,7 @@ class Tls(Ground):
         cluster.tls = tls
         register(cluster)  # the name is still free
         cluster.stop()
-        self.assertEqual(cluster.log_file(1).read_text().count("is refused"), 1)
+        self.assertEqual(cluster.log_file(1).read_text().count("refused a connection"), 1)
 
     def test_a_browser_is_redirected_to_https_and_programs_are_refused(self) -> None:
         cluster = self.cluster(1, tls=True)
@@ -127,7 +127,7 @@ class Tls(Ground):
         for path, headers in refused:
             status, answer_headers, body = cluster.request(1, "GET", path, headers=headers)
             self.assertEqual((status, answer_headers["Location"]), (400, None), (path, headers))
-            self.assertIn(b"speaks only TLS", body)
+            self.assertIn(b"accepts only TLS", body)
         page = b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\n"
         self.assertEqual(exchange(cluster.http[1], page * 2, None).count(b"HTTP/1.1 "), 1, "the connection ends after one answer")
         self.assertTrue(exchange(cluster.peer[1], page, None).startswith(b"HTTP/1.1 400"))
@@ -145,12 +145,12 @@ class Tls(Ground):
         cluster.flags[2] = ["--tls", self.folder / "foreign"]
         for node in cluster.ids:
             cluster.launch(node)
-        logged(cluster, 1, "is listed as node 2, but its certificate is of an authority that is not known here")
+        logged(cluster, 1, "is listed as node 2, but its certificate is signed by an unknown CA")
         end(cluster, 2)
         cluster.flags[2] = []
         cluster.launch(2)
-        logged(cluster, 1, "is listed as node 2, but it does not speak TLS")
-        logged(cluster, 2, "this node needs --tls")
+        logged(cluster, 1, "is listed as node 2, but it does not use TLS")
+        logged(cluster, 2, "start this node with --tls")
         self.assertFalse(cluster.is_ready(1))
 
     def test_a_code_is_good_once_for_an_hour_and_told_to_its_cluster_alone(self) -> None:
@@ -162,12 +162,12 @@ class Tls(Ground):
             return self.parley("cluster", "join-tls", folder, f"127.0.0.1:{port}", secret.upper(), code=code)
 
         secret = self.parley("cluster", "code", "tls")
-        self.assertIn("was not told the code", join("second", foreign.peer[1], 1))
-        self.assertIn("clients are served there", join("second", cluster.client[1], 1))
-        self.assertIn("is there already", join("foreign/tls", cluster.peer[1], 1))
+        self.assertIn("the token was not sent", join("second", foreign.peer[1], 1))
+        self.assertIn("that is a client port", join("second", cluster.client[1], 1))
+        self.assertIn("already exists", join("foreign/tls", cluster.peer[1], 1))
         self.assertIn(f"--join 127.0.0.1:{cluster.peer[1]}", join("second", cluster.peer[1], 0))
         self.assertEqual((self.folder / "second/authority.key").stat().st_mode & 0o777, 0o600)
-        self.assertIn("good once", join("third", cluster.peer[1], 1))
+        self.assertIn("valid once", join("third", cluster.peer[1], 1))
         secret = self.parley("cluster", "code", "tls")
         file, = self.folder.glob("tls/code-*")
         os.utime(file, (0, file.stat().st_mtime - 3_602))
@@ -191,16 +191,16 @@ class Tls(Ground):
         renewed, new_key = self.certify("renewed", "public", "second", hosts="DNS:localhost")
         # As Notepad saves it, and with the authority in front.
         chain.write_text((self.folder / "public/authority.crt").read_text() + renewed.read_text(), "utf-16", newline="\r\n")
-        logged(cluster, 1, "the key is not that of the certificate")
+        logged(cluster, 1, "the key does not match the certificate")
         self.assertEqual(shown(), first)
-        self.assertIn("not that of the certificate", self.command(BUILD / "parleyd", "check-config", *cluster.flags[1], code=1))
+        self.assertIn("does not match the certificate", self.command(BUILD / "parleyd", "check-config", *cluster.flags[1], code=1))
         shutil.copy(new_key, key)
         wait_until(lambda: shown() == renewed.read_text(), "the renewed one is shown")
         self.certify("own", "public", "third", hosts="DNS:other.example.org")
-        logged(cluster, 1, "is not for localhost")
+        logged(cluster, 1, "is not valid for localhost")
         self.assertEqual(shown(), renewed.read_text())
         registering = ("--authority", "public/authority.crt", "register", "ann", "--servers")
-        self.assertIn("for another name", self.parley(*registering, f"127.0.0.1:{cluster.client[1]}", code=3))
+        self.assertIn("for a different host name", self.parley(*registering, f"127.0.0.1:{cluster.client[1]}", code=3))
         self.parley(*registering, f"localhost:{cluster.client[1]}")
 
     def test_openssl_outlasts_the_exit_handlers(self) -> None:
@@ -236,7 +236,7 @@ class Tls(Ground):
             cluster.tls.load_verify_locations(self.folder / "tls/authority.crt")
             end(cluster, 1)
             cluster.launch(1)
-            logged(cluster, 1, "not known here")
+            logged(cluster, 1, "signed by an unknown CA")
             for node in (2, 3):
                 restart(node, "--tls", self.fetch_authority(cluster, node))
         for node in cluster.ids:

@@ -96,7 +96,7 @@ TEST(LoggingDeathTest, ProcessExitsEvenIfStderrIsBlocked) {
 
 TEST(LoggingDeathTest, LinesAreWrittenBeforeABrokenInvariantAborts) {
   EXPECT_EXIT(stop_with_stderr_at(STDERR_FILENO), KilledBySignal(SIGABRT),
-              "info    before\n.*critical broken\nparley: stopped, a broken invariant: broken");
+              "info    before\n.*critical broken\nparley: stopped by a broken invariant: broken");
 }
 
 TEST(LoggingDeathTest, BrokenInvariantAbortsEvenIfStderrIsBlocked) {

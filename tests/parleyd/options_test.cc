@@ -230,7 +230,7 @@ TEST(Options, RecognizesEverySpellingOfTheWildcardAddress) {
   }
   EXPECT_THAT(usage_error_of({"--peer", "*:7701", "--insecure"}), HasSubstr("--advertise-peer"));
   EXPECT_THAT(usage_error_of({"--peer", "::1:7701"}),
-              HasSubstr("\"::1:7701\" is not an address: an IPv6 host"));
+              HasSubstr("\"::1:7701\" is not a valid address: an IPv6 host"));
 }
 
 TEST(Options, AdvertiseHttpAcceptsAUrl) {

@@ -268,8 +268,8 @@ TEST_F(CliSuite, SkipsPeerPortInServerListAndReportsItIfAlone) {
   }
   EXPECT_THAT(lines_of(bob_.run({"inbox"}).out), SizeIs(6));
   ann_.set_servers(peer_port);
-  expect_refused(ann_.run({"send", "bob", "hello"}), peer_port + " does not take clients' calls");
-  expect_refused(ann_.run({"inbox"}), peer_port + " does not take clients' calls");
+  expect_refused(ann_.run({"send", "bob", "hello"}), peer_port + " does not serve clients");
+  expect_refused(ann_.run({"inbox"}), peer_port + " does not serve clients");
 }
 
 TEST_F(CliSuite, SkipsNodeOfAnotherClusterAndReportsInvalidSessionIfAlone) {

@@ -92,7 +92,7 @@ TEST(SafetySuite, J01_MismatchedClusterListsAreRefused) {
         "the --cluster lists differ: node 3 has \"{}\", node {} has \"{}\"", other_list, node, list);
     EXPECT_TRUE(wait_until([&] { return log_contains(node, "node 3 refused the connection: " + refused); }))
         << cluster.log(node);
-    EXPECT_TRUE(wait_until([&] { return log_contains(3, "is refused: " + refused); })) << cluster.log(3);
+    EXPECT_TRUE(wait_until([&] { return log_contains(3, "was refused: " + refused); })) << cluster.log(3);
   }
   // If several nodes refuse a node, its log names only one of them.
   const auto logs_refusal_by = [&](int by) {

@@ -137,8 +137,8 @@ TEST(StartUp, LogsPeerAddressThatIsClientPortOrUnresolvable) {
        "--cluster", "5=" + own + ",6=" + client + ",7=" + http + ",8=nosuch.invalid:7701"},
       output);
   for (const std::string& expected_line :
-       {client + " is listed as node 6, but clients are served there",
-        http + " is listed as node 7, but clients are served there",
+       {client + " is listed as node 6, but that is a client port",
+        http + " is listed as node 7, but that is a client port",
         std::string("nosuch.invalid:7701 is listed as node 8, but the host name cannot be resolved")}) {
     EXPECT_TRUE(wait_until([&] { return text_of(output).contains(expected_line); })) << expected_line << "\n"
                                                                                      << text_of(output);

@@ -170,8 +170,8 @@ TEST_F(AdminOperations, RefusalExplainsTheCauseAndTheRemedy) {
   EXPECT_EQ(refused.error().outcome, base::Outcome::refused);
   EXPECT_EQ(
       refused.error().message,
-      "Without node 1 the cluster has no majority: nodes 2, 3 are not in touch or behind. Bring back who "
-      "is missing first.");
+      "Without node 1, the cluster would have no majority: nodes 2, 3 are unreachable or lagging. Bring the "
+      "missing nodes back first.");
   outcome_ = node::AdminOutcomeUnknown{};
   const auto unknown =
       call_cluster_method<v1::RemoveNodeResponse>(*api_.service, request_for<v1::RemoveNodeRequest>(1));

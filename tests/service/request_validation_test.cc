@@ -277,7 +277,7 @@ TEST(Limits, EveryMethodRejectsInvalidProtobuf) {
       error = *end;
     }
     EXPECT_EQ(error.code, base::Code::invalid_argument) << method.name;
-    EXPECT_THAT(error.message, HasSubstr("does not parse")) << method.name;
+    EXPECT_THAT(error.message, HasSubstr("cannot be parsed")) << method.name;
   }
 }
 

@@ -12,9 +12,9 @@ namespace {
 std::unexpected<std::string> address_error(std::string_view text, std::string_view reason) {
   std::string message = "\"";
   message.append(text)
-      .append("\" is not an address: ")
+      .append("\" is not a valid address: ")
       .append(reason)
-      .append("; write HOST:PORT, as 192.0.2.7:7700");
+      .append("; use HOST:PORT, such as 192.0.2.7:7700");
   return std::unexpected(std::move(message));
 }
 
@@ -33,7 +33,7 @@ bool Address::is_loopback() const {
 
 std::expected<Address, std::string> parse_address(std::string_view text, bool allow_port_0) {
   if (text.find_first_of(" \t\r\n") != std::string_view::npos) {
-    return std::unexpected("there is a space in \"" + std::string(text) + "\"");
+    return std::unexpected("an address must not contain spaces: \"" + std::string(text) + "\"");
   }
   if (const auto scheme = text.find("://"); scheme != std::string_view::npos) {
     std::string without_scheme(text.substr(scheme + 3));
@@ -41,14 +41,14 @@ std::expected<Address, std::string> parse_address(std::string_view text, bool al
       without_scheme.pop_back();
     }
     const bool has_port = without_scheme.rfind(':') != std::string::npos && !without_scheme.ends_with(']');
-    return address_error(text, "it begins with a scheme; leave \"" + std::string(text.substr(0, scheme + 3)) +
-                                   "\" out and write \"" + without_scheme + (has_port ? "" : ":PORT") + "\"");
+    return address_error(text, "it begins with a scheme; omit \"" + std::string(text.substr(0, scheme + 3)) +
+                                   "\" and write \"" + without_scheme + (has_port ? "" : ":PORT") + "\"");
   }
   if (text.empty()) {
-    return std::unexpected("an address is missing; write HOST:PORT, as 192.0.2.7:7700");
+    return std::unexpected("an address is missing; use HOST:PORT, such as 192.0.2.7:7700");
   }
   if (text.contains(';')) {
-    return std::unexpected("addresses are separated by commas, not by ;");
+    return std::unexpected("separate addresses with commas, not semicolons");
   }
   const auto colon = text.rfind(':');
   const auto bracket = text.rfind(']');
@@ -60,15 +60,15 @@ std::expected<Address, std::string> parse_address(std::string_view text, bool al
   if (host.starts_with('[') && host.ends_with(']')) {
     host = host.substr(1, host.size() - 2);
   } else if (std::ranges::count(host, ':') == 1) {
-    return address_error(text, "there is one : too many");
+    return address_error(text, "it has too many colons");
   } else if (host.contains(':')) {
-    return address_error(text, "an IPv6 host stands in brackets");
+    return address_error(text, "an IPv6 host must be in brackets");
   }
   if (host.empty()) {
     return address_error(text, "the host is missing");
   }
   if (const auto at = host.find_first_of("/@,="); at != std::string_view::npos) {
-    return address_error(text, std::string("no host has a \"") + host[at] + "\" in it");
+    return address_error(text, std::string("a host must not contain \"") + host[at] + "\"");
   }
   unsigned port = 0;
   const auto [end, errc] = std::from_chars(port_text.data(), port_text.data() + port_text.size(), port);

@@ -22,7 +22,7 @@ std::string describe_bind_error(int error_number) {
     case EADDRNOTAVAIL:
       return "this machine has no such address";
     case EACCES:
-      return "permission denied: ports below 1024 need root";
+      return "permission denied: ports below 1024 require root";
     default:
       return ::strerrordesc_np(error_number);
   }

@@ -42,7 +42,7 @@ std::expected<WebAddress, std::string> parse_web_address(std::string_view text) 
     std::string scheme(text.substr(0, scheme_end));
     std::ranges::transform(scheme, scheme.begin(), ascii_lower);
     if (scheme != "http" && scheme != "https") {
-      return web_address_error(text, "browsers use http:// or https://");
+      return web_address_error(text, "the scheme must be http:// or https://");
     }
     address.scheme = scheme == "https" ? WebScheme::https : WebScheme::http;
     authority.remove_prefix(scheme_end + 3);
@@ -60,8 +60,8 @@ std::expected<WebAddress, std::string> parse_web_address(std::string_view text) 
   const bool has_port = authority.rfind(':') != std::string_view::npos && !authority.ends_with(']');
   if (!has_port && scheme_end == std::string_view::npos) {
     return web_address_error(
-        text, "write it as browsers do, https://" + std::string(text) + " or http://" + std::string(text) +
-                  (text.contains('/') ? "" : ", or with its port, " + std::string(text) + ":8080"));
+        text, "write it as a URL, such as https://" + std::string(text) + " or http://" + std::string(text) +
+                  (text.contains('/') ? "" : ", or add a port, such as " + std::string(text) + ":8080"));
   }
   auto host_port =
       parse_address(has_port ? std::string(authority)
@@ -73,12 +73,12 @@ std::expected<WebAddress, std::string> parse_web_address(std::string_view text) 
     const bool is_ascii =
         std::ranges::all_of(host_port->host, [](char c) { return static_cast<unsigned char>(c) < 0x80; });
     return web_address_error(
-        text, is_ascii ? "the host has a character that no host has"
-                       : "write the host as the network has it, with xn--; browsers show that as well");
+        text, is_ascii ? "the host contains an invalid character"
+                       : "write an internationalized host name in its ASCII (Punycode) form, with xn--");
   }
   if (text.size() > kMaxWebAddressBytes) {
     return web_address_error(text,
-                             "an address has at most " + std::to_string(kMaxWebAddressBytes) + " bytes");
+                             "an address must be at most " + std::to_string(kMaxWebAddressBytes) + " bytes");
   }
   address.host_port = *std::move(host_port);
   if (scheme_end == std::string_view::npos) {

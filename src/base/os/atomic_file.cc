@@ -65,7 +65,7 @@ std::expected<std::string, std::string> read_text_file(const std::string& path) 
   }
   if (!S_ISREG(file_status.st_mode)) {
     return std::unexpected(
-        path + (S_ISDIR(file_status.st_mode) ? " is a folder; name the file in it" : " is not a file"));
+        path + (S_ISDIR(file_status.st_mode) ? " is a folder; specify a file" : " is not a file"));
   }
   if (file_status.st_size > kMaxTextBytes) {
     return std::unexpected(path + " is larger than 1 MiB");
@@ -82,7 +82,7 @@ std::expected<std::string, std::string> read_text_file(const std::string& path) 
 std::expected<AtomicFileWriter, std::string> AtomicFileWriter::create(std::string path, mode_t mode) {
   if (struct stat file_status{}; ::stat(path.c_str(), &file_status) == 0 && !S_ISREG(file_status.st_mode)) {
     return std::unexpected(
-        path + (S_ISDIR(file_status.st_mode) ? " is a folder; name a file in it" : " is not a file"));
+        path + (S_ISDIR(file_status.st_mode) ? " is a folder; specify a file" : " is not a file"));
   }
   const bool is_long = path.size() - (path.rfind('/') + 1) > kLongNameBytes;
   std::string temporary_path = (is_long ? parent_folder(path) + "/" : path) + ".part-XXXXXX";
@@ -105,7 +105,7 @@ std::expected<void, std::string> AtomicFileWriter::chown_to_folder_owner() {
   struct stat folder{};
   if (::geteuid() == 0 && (::stat(parent_folder(path_).c_str(), &folder) != 0 ||
                            ::fchown(file_.fd(), folder.st_uid, folder.st_gid) != 0)) {
-    return file_error("give away", path_);
+    return file_error("change the owner of", path_);
   }
   return {};
 }

@@ -14,7 +14,7 @@ std::expected<std::string, GunzipError> gunzip(std::string_view compressed, std:
   constexpr int kGzipWindowBits = 16 + MAX_WBITS;  // Adding 16 selects the gzip header and trailer.
   constexpr std::size_t kFirstBufferBytes = 4'096;
   z_stream stream{};
-  base::ensure(inflateInit2(&stream, kGzipWindowBits) == Z_OK, "zlib can allocate its state");
+  base::ensure(inflateInit2(&stream, kGzipWindowBits) == Z_OK, "zlib could not allocate its state");
   const std::unique_ptr<z_stream, int (*)(z_stream*)> end_stream(&stream, inflateEnd);
   stream.next_in = reinterpret_cast<const Bytef*>(compressed.data());
   stream.avail_in = static_cast<uInt>(compressed.size());

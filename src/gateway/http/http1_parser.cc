@@ -65,16 +65,16 @@ Rejection rejection_for(const boost::system::error_code& error, const RequestLim
                         std::string_view content_length) {
   if (error == http::error::header_limit) {
     return {431,
-            "The header of the request is larger than " + std::to_string(limits.max_header_bytes) + " bytes.",
+            "The request headers are larger than " + std::to_string(limits.max_header_bytes) + " bytes.",
             {}};
   }
   if (error == http::error::body_limit) {
-    return {413, "The body of the request is too large.", parse_content_length(content_length)};
+    return {413, "The request body is too large.", parse_content_length(content_length)};
   }
   if (error == http::error::bad_version) {
-    return {505, "Only HTTP/1.1 and HTTP/1.0 are spoken here.", {}};
+    return {505, "Unsupported HTTP version; use HTTP/1.1 or HTTP/1.0.", {}};
   }
-  return {400, "This is no HTTP request: " + error.message() + ".", {}};
+  return {400, "Malformed HTTP request: " + error.message() + ".", {}};
 }
 
 // Splits the request target into path and query. For an absolute target such as "http://host:port/path", also
@@ -128,7 +128,7 @@ Http1Parser::Progress Http1Parser::feed(std::string_view bytes) {
   if (!progress.is_done && has_header() &&
       bytes.size() - progress.consumed_bytes > limits_.max_header_bytes) {
     progress.rejection = {431,
-                          "A chunk's header, or what follows the last chunk, is larger than " +
+                          "A chunk header or the trailer section is larger than " +
                               std::to_string(limits_.max_header_bytes) + " bytes.",
                           {}};
   }
@@ -159,12 +159,12 @@ std::expected<Request, Http1Parser::Rejection> Http1Parser::take_request() {
   request.keep_alive = message.keep_alive();
   request.body = std::move(message.body());
   if (message.version() != 10 && message.version() != 11) {
-    return std::unexpected(Rejection{505, "Only HTTP/1.1 and HTTP/1.0 are spoken here.", {}});
+    return std::unexpected(Rejection{505, "Unsupported HTTP version; use HTTP/1.1 or HTTP/1.0.", {}});
   }
   std::string host;
   split_target(message.target(), request, host);
   if (!request.path.starts_with('/') && request.path != "*") {
-    return std::unexpected(Rejection{400, "The target of the request is no path.", {}});
+    return std::unexpected(Rejection{400, "The request target is not a path.", {}});
   }
   for (const auto& field : message) {
     auto name = to_lower_ascii(field.name_string());
@@ -172,7 +172,7 @@ std::expected<Request, Http1Parser::Rejection> Http1Parser::take_request() {
       continue;  // The host in an absolute target overrides the Host header.
     }
     if ((name == "host" || name == "authorization" || name == "content-type") && request.has_header(name)) {
-      return std::unexpected(Rejection{400, "The header " + name + " is there twice.", {}});
+      return std::unexpected(Rejection{400, "The header " + name + " appears more than once.", {}});
     }
     request.headers.emplace_back(std::move(name), field.value());
   }
@@ -180,7 +180,7 @@ std::expected<Request, Http1Parser::Rejection> Http1Parser::take_request() {
     request.headers.emplace_back("host", std::move(host));
   }
   if (request.version != HttpVersion::http_1_0 && !request.has_header("host")) {
-    return std::unexpected(Rejection{400, "An HTTP/1.1 request needs a Host.", {}});
+    return std::unexpected(Rejection{400, "An HTTP/1.1 request must have a Host header.", {}});
   }
   return request;
 }

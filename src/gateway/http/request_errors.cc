@@ -42,7 +42,7 @@ base::Error inflated_too_large() {
 
 base::Error request_too_slow() {
   return base::refused(base::Code::deadline_exceeded, "REQUEST_TOO_SLOW",
-                       "The request did not come in time.");
+                       "The request was not received in time.");
 }
 
 base::Error too_many_uploads() {
@@ -56,11 +56,11 @@ base::Error too_many_connections() {
 
 base::Error tls_only() {
   return base::refused(base::Code::failed_precondition, "TLS_ONLY",
-                       "This node speaks only TLS: its address begins with https://");
+                       "This node accepts only TLS connections; use an https:// address.");
 }
 
 base::Error too_many_streams(const std::string& stream_kind) {
-  return retry_later_error("TOO_MANY_STREAMS", "This node serves too many " + stream_kind + ".");
+  return retry_later_error("TOO_MANY_STREAMS", "This node is serving too many " + stream_kind + ".");
 }
 
 }  // namespace parley::gateway

@@ -96,7 +96,7 @@ bool StreamFeed::is_client_too_slow(Time now) const {
 void StreamFeed::on_deadline() {
   start_.deadline.reset();
   start_.outbox->finish(
-      base::refused(base::Code::deadline_exceeded, "DEADLINE_EXCEEDED", "The stream's deadline has come."));
+      base::refused(base::Code::deadline_exceeded, "DEADLINE_EXCEEDED", "The stream's deadline has passed."));
 }
 
 }  // namespace parley::gateway

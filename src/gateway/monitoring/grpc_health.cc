@@ -59,7 +59,7 @@ void GrpcHealth::notify_watchers() {
     if (watcher.is_known && std::exchange(watcher.last_sent, current) != current &&
         !watcher.stream->send(current)) {
       watcher.stream->finish(base::refused(base::Code::resource_exhausted, "WATCHER_TOO_SLOW",
-                                           "This watcher reads more slowly than changes come."));
+                                           "The client did not read health changes fast enough."));
     }
   }
 }
@@ -76,7 +76,7 @@ void GrpcHealth::shut_down() {
 base::Result<bool> GrpcHealth::names_known_service(std::string_view request) {
   HealthCheckRequest parsed;
   if (!parsed.ParseFromArray(request.data(), static_cast<int>(request.size()))) {
-    return std::unexpected(malformed_request("The request does not parse."));
+    return std::unexpected(malformed_request("The request cannot be parsed."));
   }
   // An empty name refers to the server as a whole.
   const std::string_view name = parsed.service();
@@ -90,8 +90,8 @@ base::Result<std::string> GrpcHealth::check(const base::Result<bool>& is_known) 
     return std::unexpected(is_known.error());
   }
   if (!*is_known) {
-    return std::unexpected(
-        base::refused(base::Code::not_found, "UNKNOWN_SERVICE", "This server has no service of this name."));
+    return std::unexpected(base::refused(base::Code::not_found, "UNKNOWN_SERVICE",
+                                         "This server has no service with that name."));
   }
   return current_response();
 }
@@ -104,7 +104,7 @@ std::unique_ptr<service::StreamHandle> GrpcHealth::watch(const base::Result<bool
     return watch;
   }
   if (watchers_.size() >= max_watches_) {
-    stream->finish(too_many_streams("watches of its health"));
+    stream->finish(too_many_streams("health watches"));
     return watch;
   }
   const bool known = *is_known;

@@ -64,108 +64,120 @@ class MetricSamples {
 
 void add_node_metrics(MetricSamples& out, const node::NodeStatus& status) {
   const bool is_follower = !status.is_leader && !status.is_candidate;
-  const char* role_help = "1 for the role that this node has in consensus.";
+  const char* role_help = "1 for this node's current Raft role, 0 for the other roles.";
   out.gauge("parley_role", role_help, status.is_leader ? 1 : 0, "role", "leader");
   out.gauge("parley_role", role_help, status.is_candidate ? 1 : 0, "role", "candidate");
   out.gauge("parley_role", role_help, is_follower ? 1 : 0, "role", "follower");
-  out.gauge("parley_cluster_info", "Always 1.", 1, "id", base::to_string(status.cluster_id));
-  out.gauge("parley_term", "The term: each election raises it.", static_cast<double>(status.term));
-  out.gauge("parley_leader_id", "The node that leads; 0: none is known.",
+  out.gauge("parley_cluster_info", "Always 1. The label holds the cluster id.", 1, "id",
+            base::to_string(status.cluster_id));
+  out.gauge("parley_term", "Current Raft term. Each election increases it.",
+            static_cast<double>(status.term));
+  out.gauge("parley_leader_id", "Node id of the leader, or 0 if no leader is known.",
             static_cast<double>(status.leader.value()));
-  out.gauge("parley_commit_index", "The last entry known to be on the disks of a majority.",
+  out.gauge("parley_commit_index", "Index of the last log entry known to be stored by a majority.",
             static_cast<double>(status.commit_index));
-  out.gauge("parley_applied_index", "The last entry that is in this node's state.",
+  out.gauge("parley_applied_index", "Index of the last log entry applied to this node's state.",
             static_cast<double>(status.applied_index));
-  out.gauge("parley_log_entries", "Entries in this node's log.", static_cast<double>(status.log_entries));
-  out.gauge("parley_writable", "1: a write sent here now would be committed, as far as this node knows.",
+  out.gauge("parley_log_entries", "Number of entries in this node's log.",
+            static_cast<double>(status.log_entries));
+  out.gauge("parley_writable", "1 if, as far as this node knows, a write sent to it now would be committed.",
             status.writable ? 1 : 0);
-  out.gauge("parley_trouble", "1: this node says that something is wrong (/readyz says what).",
+  out.gauge("parley_trouble", "1 if this node reports a problem or an alarm. See /readyz for details.",
             status.trouble.empty() && status.alarm.empty() ? 0 : 1);
-  out.gauge("parley_differing_nodes", "Nodes that had other data than the rest when all compared them last.",
+  out.gauge("parley_differing_nodes",
+            "Number of nodes whose state differed from the rest at the last comparison.",
             status.differing_nodes);
-  out.gauge("parley_disk_full", "1: too little is free on this node's disk for new writes.",
+  out.gauge("parley_disk_full", "1 if this node's disk has too little free space to accept new writes.",
             status.is_disk_full ? 1 : 0);
   out.gauge("parley_file_disk_full", "1 if this node's disk has too little free space to store more files.",
             status.is_blob_disk_full ? 1 : 0);
-  out.gauge("parley_lacking_chunks",
-            "Chunks of files that this node should have, and has not; about so many.",
+  out.gauge("parley_lacking_chunks", "Approximate number of file chunks that are missing from this node.",
             static_cast<double>(status.missing_blobs));
   if (status.disk_free_bytes) {
     out.gauge("parley_disk_free_bytes",
-              "Free where this node writes; the less of the two, if log and state lie on two disks.",
+              "Free disk space in bytes. If the log and the state are on different disks, the smaller value.",
               static_cast<double>(*status.disk_free_bytes));
   }
   if (status.as_of.age_ms) {
-    out.gauge("parley_majority_contact_age_seconds", "How long ago a majority was last heard of.",
-              *status.as_of.age_ms / 1000.0);
+    out.gauge("parley_majority_contact_age_seconds",
+              "Seconds since this node was last in contact with a majority.", *status.as_of.age_ms / 1000.0);
   }
-  out.counter("parley_acknowledged_writes_total", "Writes answered by this node since it started.",
+  out.counter("parley_acknowledged_writes_total",
+              "Number of writes that this node has acknowledged since it started.",
               static_cast<double>(status.acknowledged_writes));
-  out.counter("parley_log_writes_total", "Writes to the log, each with its fdatasync.",
+  out.counter("parley_log_writes_total", "Number of writes to the log, each followed by an fdatasync.",
               static_cast<double>(status.log_writes));
-  out.counter("parley_log_write_seconds_total", "Time that they took together.",
+  out.counter("parley_log_write_seconds_total", "Total time spent writing and syncing the log, in seconds.",
               static_cast<double>(status.log_write_us) / 1e6);
+}
+
+void add_peer_and_leader_metrics(MetricSamples& out, const node::NodeStatus& status) {
   for (const auto& peer : status.nodes) {
-    out.gauge("parley_peer_healthy", "1: this node hears of that one.", peer.healthy ? 1 : 0, "node",
-              std::to_string(peer.id.value()));
+    out.gauge("parley_peer_healthy", "1 if this node is in contact with the node in the label.",
+              peer.healthy ? 1 : 0, "node", std::to_string(peer.id.value()));
   }
   for (const auto& peer : status.nodes) {
     if (peer.last_contact_ms) {
-      out.gauge("parley_peer_contact_age_seconds", "How long ago this node heard of that one.",
+      out.gauge("parley_peer_contact_age_seconds",
+                "Seconds since this node was last in contact with the node in the label.",
                 *peer.last_contact_ms / 1000.0, "node", std::to_string(peer.id.value()));
     }
   }
   for (const auto& peer : status.nodes) {
     if (status.is_leader) {
-      out.gauge("parley_peer_match_index", "The last entry that the leader knows to be stored there.",
+      out.gauge("parley_peer_match_index",
+                "Index of the last log entry that the leader knows the node has stored.",
                 static_cast<double>(peer.match_index), "node", std::to_string(peer.id.value()));
     }
   }
   if (!status.leader_changes.empty()) {
     const auto& last = status.leader_changes.back();
-    out.gauge("parley_last_leader_change_timestamp_seconds", "When the leader changed last.",
+    out.gauge("parley_last_leader_change_timestamp_seconds", "Unix time of the last leader change.",
               static_cast<double>(last.at_unix_ms) / 1000.0);
     if (last.gap_ms) {
-      out.gauge("parley_last_leader_change_gap_seconds", "How long there was none then.",
-                *last.gap_ms / 1000.0);
+      out.gauge("parley_last_leader_change_gap_seconds",
+                "Seconds without a leader during the last leader change.", *last.gap_ms / 1000.0);
     }
   }
 }
 
 void add_load_metrics(MetricSamples& out, const service::ServiceLoad& load, const GatewayStats& http) {
-  out.gauge("parley_calls_in_flight", "Unary calls, over gRPC and HTTP.",
+  out.gauge("parley_calls_in_flight", "Number of unary calls in progress, over gRPC and HTTP.",
             static_cast<double>(load.calls_in_flight));
-  out.gauge("parley_request_bytes_in_flight", "Their requests' bytes.",
+  out.gauge("parley_request_bytes_in_flight", "Total request size of the unary calls in progress, in bytes.",
             static_cast<double>(load.request_bytes_in_flight));
-  out.gauge("parley_answer_bytes_in_flight", "Bytes of answers that their clients have not taken yet.",
+  out.gauge("parley_answer_bytes_in_flight", "Bytes of responses that clients have not read yet.",
             static_cast<double>(load.response_bytes_in_flight));
-  out.gauge("parley_open_streams", "Streams, over gRPC and HTTP.", static_cast<double>(load.open_streams));
-  out.gauge("parley_http_connections", "Open connections over HTTP.", static_cast<double>(http.connections));
-  out.gauge("parley_http_streams", "Streams over HTTP.", static_cast<double>(http.streams));
-  out.counter("parley_http_connections_total", "Connections that were accepted.",
+  out.gauge("parley_open_streams", "Number of open streams, over gRPC and HTTP.",
+            static_cast<double>(load.open_streams));
+  out.gauge("parley_http_connections", "Number of open HTTP connections.",
+            static_cast<double>(http.connections));
+  out.gauge("parley_http_streams", "Number of open HTTP streams.", static_cast<double>(http.streams));
+  out.counter("parley_http_connections_total", "Number of HTTP connections accepted.",
               static_cast<double>(http.accepted));
-  out.counter("parley_http_received_bytes_total", "Bytes read from them.",
+  out.counter("parley_http_received_bytes_total", "Bytes received on HTTP connections.",
               static_cast<double>(http.bytes_read));
-  out.counter("parley_http_sent_bytes_total", "Bytes written to them.",
+  out.counter("parley_http_sent_bytes_total", "Bytes sent on HTTP connections.",
               static_cast<double>(http.bytes_written));
   out.gauge("parley_loop_longest_stall_seconds",
-            "The longest time for which consensus could not run, in the last one to two minutes.",
+            "Longest time that consensus could not run in the last one to two minutes, in seconds.",
             seconds(http.longest_loop_stall));
-  out.gauge("parley_tls_only", "1: nothing is taken or sent in clear.", http.is_tls_only ? 1 : 0);
+  out.gauge("parley_tls_only", "1 if this node neither accepts nor sends unencrypted traffic.",
+            http.is_tls_only ? 1 : 0);
   if (http.certificate_expires_unix_s) {
     out.gauge("parley_certificate_expiry_timestamp_seconds",
-              "When the certificate that clients are shown expires.",
+              "Unix time at which the certificate presented to clients expires.",
               static_cast<double>(*http.certificate_expires_unix_s));
     out.gauge("parley_certificate_refused",
-              "1: the files of --certificate are of no use; the one before is shown.",
+              "1 if the --certificate files are unusable, so that the previous certificate is still in use.",
               http.is_certificate_refused ? 1 : 0);
     out.gauge("parley_certificate_problem",
               "Always 1. The label says why clients may reject the certificate in use.", 1, "kind",
               http.certificate_problem);
   }
   for (const auto& [status, count] : http.responses_by_status) {
-    out.counter("parley_http_answers_total", "Answers over HTTP, by status.", static_cast<double>(count),
-                "status", std::to_string(status));
+    out.counter("parley_http_answers_total", "Number of HTTP responses, by status code.",
+                static_cast<double>(count), "status", std::to_string(status));
   }
 }
 
@@ -198,13 +210,16 @@ void add_process_metrics(MetricSamples& out) {
   const auto to_seconds = [](const timeval& time) {
     return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_usec) / 1e6;
   };
-  out.counter("process_cpu_seconds_total", "Time on a processor.",
+  out.counter("process_cpu_seconds_total", "Total user and system CPU time, in seconds.",
               to_seconds(used.ru_utime) + to_seconds(used.ru_stime));
-  out.gauge("process_resident_memory_bytes", "Memory in use.", static_cast<double>(resident_bytes()));
-  out.gauge("process_open_fds", "Open files and sockets.", static_cast<double>(count_open_descriptors()));
+  out.gauge("process_resident_memory_bytes", "Resident memory size in bytes.",
+            static_cast<double>(resident_bytes()));
+  out.gauge("process_open_fds", "Number of open file descriptors.",
+            static_cast<double>(count_open_descriptors()));
   rlimit files{};
   if (getrlimit(RLIMIT_NOFILE, &files) == 0) {
-    out.gauge("process_max_fds", "How many there may be.", static_cast<double>(files.rlim_cur));
+    out.gauge("process_max_fds", "Maximum number of open file descriptors.",
+              static_cast<double>(files.rlim_cur));
   }
 }
 
@@ -215,12 +230,12 @@ struct Metrics::Families {
   prometheus::Family<prometheus::Counter>& requests =
       prometheus::BuildCounter()
           .Name("parley_requests_total")
-          .Help("Unary calls that were answered, over gRPC and HTTP, by method and code.")
+          .Help("Number of completed unary calls, over gRPC and HTTP, by method and code.")
           .Register(registry);
   prometheus::Family<prometheus::Histogram>& durations =
       prometheus::BuildHistogram()
           .Name("parley_request_duration_seconds")
-          .Help("From the call's bytes to its answer's, by method.")
+          .Help("Time from receiving a unary call to producing its response, in seconds, by method.")
           .Register(registry);
   // Caches the metrics of one method, so that recording a call needs no label lookup.
   struct Method {
@@ -253,10 +268,11 @@ void Metrics::record_call(const service::MethodInfo& method, base::Code code,
 std::string Metrics::render(const node::NodeStatus& status, const service::ServiceLoad& load,
                             const GatewayStats& http) {
   MetricSamples samples;
-  samples.gauge("parley_build_info", "Always 1.", 1, "version", version_);
-  samples.gauge("parley_clock_seconds", "This machine's clock.",
+  samples.gauge("parley_build_info", "Always 1. The label holds the version.", 1, "version", version_);
+  samples.gauge("parley_clock_seconds", "Unix time according to this machine's clock.",
                 seconds(std::chrono::system_clock::now().time_since_epoch()));
   add_node_metrics(samples, status);
+  add_peer_and_leader_metrics(samples, status);
   add_load_metrics(samples, load, http);
   add_process_metrics(samples);
   auto families = families_->registry.Collect();

@@ -34,7 +34,7 @@ struct EventLoop::Wakeup {
 // The concurrency hint of 1 tells Asio that only one thread runs the context, so Asio takes fewer locks.
 EventLoop::EventLoop() : context_(std::make_unique<boost::asio::io_context>(1)) {
   const int event = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-  base::ensure(event >= 0, "a process that begins can open a file");
+  base::ensure(event >= 0, "cannot create the event loop's eventfd");
   wakeup_ = std::make_unique<Wakeup>(Wakeup{.event = {*context_, event}});
   wait_for_wakeup();
 }
@@ -81,7 +81,7 @@ void EventLoop::post_for(ClientId client, TaskKind kind, Task task) {
 void EventLoop::wait_for_wakeup() {
   wakeup_->event.async_read_some(boost::asio::buffer(&wakeup_->counter, sizeof wakeup_->counter),
                                  [this](const boost::system::error_code& error, std::size_t) {
-                                   base::ensure(!error, "an eventfd can be read");
+                                   base::ensure(!error, "cannot read the event loop's eventfd");
                                    wait_for_wakeup();
                                    run_posted_tasks();
                                  });

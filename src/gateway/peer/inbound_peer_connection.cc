@@ -65,8 +65,8 @@ void InboundPeerConnection::on_end(const WireEndReason& /*end*/) {
 std::optional<std::string> InboundPeerConnection::process_frame(std::string_view frame) {
   auto messages = node::decode_frame(frame);
   if (!messages) {
-    log_.report(context_, {.text = "a frame on the peer port cannot be read: " + messages.error()});
-    return "the frame cannot be read: " + messages.error();
+    log_.report(context_, {.text = "cannot decode a frame on the peer port: " + messages.error()});
+    return "cannot decode the frame: " + messages.error();
   }
   std::vector<node::PeerMessage> received;
   received.reserve(messages->size());
@@ -78,7 +78,7 @@ std::optional<std::string> InboundPeerConnection::process_frame(std::string_view
     } else if (sender_) {
       received.push_back(std::move(message));
     } else {
-      return "a connection begins with a Hello";
+      return "a connection must begin with a Hello";
     }
   }
   if (!received.empty()) {
@@ -89,10 +89,10 @@ std::optional<std::string> InboundPeerConnection::process_frame(std::string_view
 
 std::optional<std::string> InboundPeerConnection::process_hello(const node::Hello& hello) {
   if (sender_ && sender_->member != hello.self) {
-    return "a connection belongs to one life of one node";
+    return "the node id and incarnation must not change during a connection";
   }
   if (!wire_->certificate_allows(hello.self.id)) {
-    return "the certificate is not that of node " + std::to_string(hello.self.id.value());
+    return "the certificate does not belong to node " + std::to_string(hello.self.id.value());
   }
   if (const auto admitted = context_.handler->on_hello(hello); !admitted) {
     log_.report(context_, context_.describe_rejection(hello, hello.peer_address, admitted.error()));

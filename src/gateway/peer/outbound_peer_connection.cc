@@ -130,7 +130,7 @@ void OutboundPeerConnection::on_frame(std::string_view frame) {
   const auto messages = node::decode_frame(frame);
   if (!messages) {
     context_.warn_once(link_->describe_address(address_) +
-                       "what it says cannot be read: " + messages.error());
+                       "its response cannot be decoded: " + messages.error());
     end({});
     return;
   }
@@ -167,8 +167,8 @@ void OutboundPeerConnection::on_handshake_timeout() {
 }
 
 void OutboundPeerConnection::log_client_port_mistake(const PeerLink& link) {
-  context_.warn_once(link.describe_address(address_) + "clients are served there; " +
-                     std::string(link.flag()) + " needs the address of its --peer, usually port 7701");
+  context_.warn_once(link.describe_address(address_) + "that is a client port; " + std::string(link.flag()) +
+                     " needs the node's --peer address, usually port 7701");
 }
 
 void OutboundPeerConnection::end(const WireEndReason& end) {

@@ -155,7 +155,7 @@ void PeerLink::dial() {
 }
 
 std::string PeerLink::describe_address(const std::string& address) const {
-  return id_.is_none() ? fmt::format("{} is to be joined, but ", address)
+  return id_.is_none() ? fmt::format("{} is a --join address, but ", address)
                        : fmt::format("{} is listed as node {}, but ", address, id_.value());
 }
 
@@ -183,8 +183,8 @@ bool PeerLink::on_peer_hello(const node::Hello& hello) {
   const base::NodeId peer = hello.self.id;
   if (id_.is_none() ? hello.self == context_.hello.self : peer != id_) {
     context_.warn_once(describe_address(connection_->address()) +
-                       (id_.is_none() ? "this node itself answers there"
-                                      : fmt::format("node {} answers there", peer.value())));
+                       (id_.is_none() ? "it is this node's own address"
+                                      : fmt::format("node {} is running there", peer.value())));
     return false;
   }
   // Rule 10: if a reconnect reaches a different process, report the link as lost. The new process has not
@@ -231,7 +231,7 @@ void PeerLink::on_connection_ended(bool was_established, bool timed_out, const s
       // show the rejection.
       const std::string& address = addresses_[address_index_ % addresses_.size()];
       if (context_.hello.has_cluster_id()) {
-        context_.warn_once(fmt::format("{} does not take this node in: {}", address, refusal));
+        context_.warn_once(fmt::format("{} refused to admit this node: {}", address, refusal));
       } else {
         // The first attempt of every join is rejected. The node's status warns if the wait goes on.
         context_.log_once({.text = fmt::format("waiting to join the cluster at {}: {}", address, refusal),

@@ -19,8 +19,8 @@ constexpr std::size_t kMaxQueuedHellos = 1'024;  // Hellos that may wait unread 
 
 base::Error peer_port_error() {
   return base::refused(base::Code::unimplemented, "PEER_PORT",
-                       "Only nodes speak at this address, which is that of --peer; clients take that of "
-                       "--client or --http.");
+                       "This is the node's --peer address, which is only for other nodes. Clients must use "
+                       "its --client or --http address.");
 }
 
 }  // namespace

@@ -31,7 +31,7 @@ PeerLogLine PeerContext::describe_rejection(const node::Hello& peer, const std::
                                             const std::string& reason) const {
   const bool is_join = hello.has_cluster_id() && !peer.has_cluster_id() && peer.self.id != hello.self.id;
   return {.text = fmt::format("node {} at {} {}: {}", peer.self.id.value(), address,
-                              is_join ? "asked to join" : "is refused", reason),
+                              is_join ? "asked to join" : "was refused", reason),
           .level = is_join ? PeerLogLine::Level::info : PeerLogLine::Level::warning};
 }
 
@@ -100,7 +100,7 @@ PeerTransport::~PeerTransport() {
 std::uint16_t PeerTransport::port() const { return state_->port; }
 
 void PeerTransport::start(node::Hello hello, node::PeerHandler& handler) {
-  base::ensure(!state_->started, "a transport is started once");
+  base::ensure(!state_->started, "a transport must be started only once");
   state_->started = true;
   state_->context.hello = std::move(hello);
   state_->context.handler = &handler;

@@ -31,7 +31,7 @@ constexpr std::uint8_t kPongFrame = 3;
 constexpr std::uint8_t kClientPortFrame = 4;   // The dialled address is a client port, not a peer port.
 constexpr std::uint8_t kTlsRequiredFrame = 5;  // The dialled port requires TLS.
 
-constexpr std::string_view kTlsRequiredReason = "it speaks only TLS, for which this node needs --tls";
+constexpr std::string_view kTlsRequiredReason = "it accepts only TLS connections; start this node with --tls";
 
 void append_frame(std::string& out, std::uint8_t kind, std::string_view content) {
   base::append_le(out, static_cast<std::uint32_t>(content.size()));

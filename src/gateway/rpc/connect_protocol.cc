@@ -82,8 +82,7 @@ Response error_response(const base::Error& error) {
 
 base::Result<std::optional<node::Deadline>> check_connect_headers(const Request& request) {
   if (const auto version = request.header("connect-protocol-version"); !version.empty() && version != "1") {
-    return std::unexpected(
-        invalid_header_error("PROTOCOL_VERSION", "Connect-Protocol-Version: only 1 is spoken here."));
+    return std::unexpected(invalid_header_error("PROTOCOL_VERSION", "Connect-Protocol-Version must be 1."));
   }
   if (!request.has_header("connect-timeout-ms")) {
     return std::nullopt;

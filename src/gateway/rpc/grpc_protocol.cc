@@ -101,8 +101,9 @@ base::Result<std::optional<node::Deadline>> check_grpc_headers(const Request& re
   }
   const auto timeout = parse_grpc_timeout(text);
   if (!timeout) {
-    return std::unexpected(base::refused(base::Code::invalid_argument, "INVALID_TIMEOUT",
-                                         "grpc-timeout must be 1 to 8 digits and one of H, M, S, m, u, n."));
+    return std::unexpected(
+        base::refused(base::Code::invalid_argument, "INVALID_TIMEOUT",
+                      "grpc-timeout must be 1 to 8 digits followed by one of H, M, S, m, u, n."));
   }
   return std::chrono::steady_clock::now() + *timeout;
 }

@@ -28,7 +28,7 @@ using DescriptorCache = std::map<std::string, std::string>;
 base::Error reflection_request_too_large() {
   const std::string limit = std::to_string(kMaxReflectionRequestBytes) + " bytes";
   auto error = base::refused(base::Code::invalid_argument, "REQUEST_TOO_LARGE",
-                             "A reflection request may have at most " + limit + ".");
+                             "A reflection request must be at most " + limit + ".");
   error.limit = limit;
   return error;
 }
@@ -68,7 +68,7 @@ void add_files(const FileDescriptor& file, std::set<const FileDescriptor*>& adde
 void set_file(v1alpha::ServerReflectionResponse& response, const FileDescriptor* file,
               const std::string& name, DescriptorCache& cache) {
   if (file == nullptr) {
-    set_error(response, base::Code::not_found, "There is no " + name + " here.");
+    set_error(response, base::Code::not_found, "Unknown file or symbol: " + name + ".");
     return;
   }
   std::set<const FileDescriptor*> added;
@@ -102,10 +102,10 @@ std::optional<std::string> GrpcReflection::respond(std::string_view request) {
       break;
     case Request::kFileContainingExtension:
     case Request::kAllExtensionNumbersOfType:
-      set_error(response, base::Code::not_found, "Nothing here has extensions.");
+      set_error(response, base::Code::not_found, "This server defines no extensions.");
       break;
     case Request::MESSAGE_REQUEST_NOT_SET:
-      set_error(response, base::Code::invalid_argument, "The request asks nothing.");
+      set_error(response, base::Code::invalid_argument, "The reflection request is empty.");
       break;
   }
   return response.SerializeAsString();
@@ -130,7 +130,7 @@ class GrpcReflection::Session : public MessageReceiver {
     }
     auto response = reflection_.respond(message);
     if (!response) {
-      on_rejected(malformed_request("The request does not parse."));
+      on_rejected(malformed_request("The request cannot be parsed."));
     } else if (!out_->send(*std::move(response))) {
       on_rejected(service::stream_too_slow());
     }
@@ -156,7 +156,7 @@ class GrpcReflection::Session : public MessageReceiver {
 std::shared_ptr<MessageReceiver> GrpcReflection::open_stream(std::shared_ptr<service::Outbox> out) {
   auto session = std::make_shared<Session>(*this, std::move(out));
   if (streams_ > max_streams_) {
-    session->on_rejected(too_many_streams("streams of reflection"));
+    session->on_rejected(too_many_streams("reflection streams"));
   }
   return session;
 }

@@ -37,10 +37,10 @@ base::Result<std::string> to_proto(const RpcMethod& method, Codec codec, std::st
   }
   const auto malformed = [&method](std::string_view reason) {
     return std::unexpected(malformed_request(
-        fmt::format("The JSON does not parse as {}: {}.", method.request->GetTypeName(), reason)));
+        fmt::format("The JSON cannot be parsed as {}: {}.", method.request->GetTypeName(), reason)));
   };
   if (message.empty()) {
-    return malformed("it is empty; a message without fields is {}");
+    return malformed("the body is empty; send {} for a message without fields");
   }
   if (!google::protobuf::internal::IsStructurallyValidUTF8(message.data(),
                                                            static_cast<int>(message.size()))) {
@@ -69,7 +69,7 @@ std::string from_proto(const RpcMethod& method, Codec codec, std::string respons
   std::string json;
   const bool is_converted = message.ParseFromString(response) &&
                             google::protobuf::util::MessageToJsonString(message, &json, options).ok();
-  base::ensure(is_converted, "what the service answers can be written as JSON");
+  base::ensure(is_converted, "a response of the service must be convertible to JSON");
   return json;
 }
 
@@ -94,21 +94,21 @@ std::size_t envelope_message_bytes(std::string_view envelope) {
 
 base::Result<RequestMessage> open_envelope(std::string body, Codec codec, bool has_gzip_header) {
   if (body.size() < kEnvelopeHeaderBytes) {
-    return std::unexpected(
-        malformed_request("The request is one envelope: a flag byte, a length of four bytes, the message."));
+    return std::unexpected(malformed_request(
+        "The request must be one envelope: a flag byte, a four-byte length and the message."));
   }
   const bool is_compressed = body[0] == kCompressedFlag;
   if (is_compressed && !has_gzip_header) {
     return std::unexpected(unsupported_compression());
   }
   if (body[0] != 0 && !is_compressed) {
-    return std::unexpected(malformed_request("The request's envelope has flags that mean nothing there."));
+    return std::unexpected(malformed_request("The request's envelope has invalid flags."));
   }
   const std::size_t size_bytes = envelope_message_bytes(body);
   if (size_bytes != body.size() - kEnvelopeHeaderBytes) {
     return std::unexpected(
-        malformed_request(fmt::format("The request's envelope tells {} bytes, and {} are there; one message "
-                                      "is what this is asked with.",
+        malformed_request(fmt::format("The request's envelope declares {} bytes, but {} follow. The request "
+                                      "must contain exactly one message.",
                                       size_bytes, body.size() - kEnvelopeHeaderBytes)));
   }
   body.erase(0, kEnvelopeHeaderBytes);

@@ -18,7 +18,7 @@ using google::protobuf::Message;
 const Message* find_prototype(std::string_view method, std::string_view suffix) {
   const std::string name = fmt::format("parley.v1.{}{}", method, suffix);
   const auto* type = google::protobuf::DescriptorPool::generated_pool()->FindMessageTypeByName(name);
-  base::ensure(type != nullptr, "every method has a request and a response of its name");
+  base::ensure(type != nullptr, "every method must have request and response types that are named after it");
   return google::protobuf::MessageFactory::generated_factory()->GetPrototype(type);
 }
 

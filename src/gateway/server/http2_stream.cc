@@ -89,10 +89,10 @@ void Http2Stream::on_headers_complete() {
     return;
   }
   if (header_bytes_ > context_.limits.max_header_bytes) {
-    reject(431, malformed_http("The header of the request is larger than " +
+    reject(431, malformed_http("The request headers are larger than " +
                                std::to_string(context_.limits.max_header_bytes) + " bytes."));
   } else if (has_duplicate_header_) {
-    reject(400, malformed_http("A header of the request is there twice."));
+    reject(400, malformed_http("A request header appears more than once."));
   } else if (!count_buffered_bytes(0)) {
     reject(503, too_many_uploads());
   } else {

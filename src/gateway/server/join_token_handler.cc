@@ -55,7 +55,7 @@ class JoinTokenHandler final : public ClientConnection,
       tls_acceptor_.log_rejection(host, ca_pem.error());
       return;
     }
-    spdlog::info("{} has brought a code, and gets the cluster's authority", host);
+    spdlog::info("{} presented a valid join token; sending it the cluster's CA", host);
     const std::array<std::string_view, 1> pieces = {*ca_pem};
     // One small TLS record always fits into the send buffer of a new socket.
     (void)accepted_.socket->write(pieces);

@@ -72,7 +72,7 @@ std::size_t effective_connection_limit(std::size_t wanted) {
       allowed > 2 * kReservedDescriptors ? allowed - kReservedDescriptors : allowed / 2;
   if (allowed < kLowDescriptorLimit) {
     spdlog::warn(
-        "only {} files may be open (RLIMIT_NOFILE): at most {} connections of clients; raise it with "
+        "the limit of {} open files (RLIMIT_NOFILE) allows at most {} client connections; raise it with "
         "ulimit -n or LimitNOFILE=",
         allowed, std::min(available, wanted));
   }
@@ -263,7 +263,7 @@ void Listener::State::on_plaintext(AcceptedSocket accepted, std::string_view fir
 }
 
 void Listener::State::log_plaintext_client(const std::string& host) const {
-  tls_acceptor->log_rejection(host, "it does not speak TLS");
+  tls_acceptor->log_rejection(host, "it does not use TLS");
 }
 
 // Errors that affect only one connection, such as a client that has already left, are ignored. If
@@ -276,7 +276,8 @@ void Listener::State::on_accept_error(int error) {
   accept_again_at = Clock::now() + kAcceptPause;
   if (Clock::now() >= next_warning_at) {
     next_warning_at = Clock::now() + kAcceptWarningInterval;
-    spdlog::warn("cannot accept connections of clients now: {}", std::generic_category().message(error));
+    spdlog::warn("temporarily unable to accept client connections: {}",
+                 std::generic_category().message(error));
   }
 }
 

@@ -126,8 +126,8 @@ void TlsAcceptor::log_rejection(const std::string& host, std::string_view reason
   }
   next_log_at_ = now + std::chrono::minutes(1);
   const std::size_t suppressed = std::exchange(suppressed_lines_, 0);
-  spdlog::warn("a connection from {} is refused: {}{}", host, reason,
-               suppressed > 0 ? fmt::format(" ({} more since the last such line)", suppressed) : "");
+  spdlog::warn("refused a connection from {}: {}{}", host, reason,
+               suppressed > 0 ? fmt::format(" ({} similar messages suppressed)", suppressed) : "");
 }
 
 }  // namespace parley::gateway

@@ -46,7 +46,8 @@ class Download : public std::enable_shared_from_this<Download> {
                     on_reply](const base::Result<service::EncodedResponse>& result) {
       if (const auto exchange = params_.exchange.lock()) {
         Reply reply;
-        base::ensure(!result || reply.ParseFromString(result->bytes), "the service's answers parse");
+        base::ensure(!result || reply.ParseFromString(result->bytes),
+                     "a response of the service must be parsable");
         result ? (this->*on_reply)(exchange, reply) : on_error(*exchange, result.error());
       }
     };
@@ -142,7 +143,7 @@ void Downloads::start(const std::shared_ptr<Exchange>& exchange, const Request& 
   if (!authorization) {
     exchange->respond(download_error_response(
         base::refused(base::Code::unauthenticated, "LINK_EXPIRED",
-                      "This link is no longer good. Open the file from its message again.")));
+                      "This link is no longer valid. Open the file from its message again.")));
   } else if (auto permit = node::Permit::try_acquire(permits_)) {
     std::make_shared<Download>(service_, loop_,
                                Download::Params{exchange, std::move(file), *authorization,

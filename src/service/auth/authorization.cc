@@ -169,11 +169,13 @@ void respond_from_stored_result(const CallBasePtr& call, chat::Reader& reader, c
 base::Result<chat::SessionHash> session_from_token(const node::ChatNode& node,
                                                    const std::string& authorization) {
   if (authorization.empty()) {
-    return std::unexpected(unauthenticated("TOKEN_MISSING", "This call needs a token; log in first."));
+    return std::unexpected(
+        unauthenticated("TOKEN_MISSING", "This call requires a session token; log in first."));
   }
   const auto text = parse_bearer_token(authorization);
   if (!text) {
-    return std::unexpected(unauthenticated("TOKEN_MALFORMED", "The authorization must be \"Bearer TOKEN\"."));
+    return std::unexpected(
+        unauthenticated("TOKEN_MALFORMED", "The Authorization header must have the form \"Bearer TOKEN\"."));
   }
   const auto key = node.token_key();
   if (!key) {

@@ -33,9 +33,8 @@ base::Result<void> check_new_password(const std::string& password, std::string_v
   if (auto checked = chat::check_password(password, field); !checked || !is_common_password(password)) {
     return checked;
   }
-  auto error =
-      base::refused(base::Code::invalid_argument, "COMMON_PASSWORD",
-                    "This password is among the first that anybody would guess. Try a few unrelated words.");
+  auto error = base::refused(base::Code::invalid_argument, "COMMON_PASSWORD",
+                             "This password is too common and easy to guess. Try a few unrelated words.");
   error.field = field;
   return std::unexpected(std::move(error));
 }

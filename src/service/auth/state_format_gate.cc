@@ -28,9 +28,9 @@ void require_format(const std::shared_ptr<CallBase>& call, chat::StateFormat for
         if (is_format_usable(*call, format)) {
           then();
         } else {
-          call->fail(base::refused(
-              base::Code::failed_precondition, "UPGRADE_UNFINISHED",
-              "This works once every node runs this release. Upgrade, start or remove the others."));
+          call->fail(base::refused(base::Code::failed_precondition, "UPGRADE_UNFINISHED",
+                                   "This feature becomes available once every node runs this release. "
+                                   "Upgrade, start or remove the remaining nodes."));
         }
       });
 }

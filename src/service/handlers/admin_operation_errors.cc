@@ -47,7 +47,7 @@ std::string format_nodes_with_verb(const std::vector<base::NodeId>& nodes) {
 
 // Returns a clause that lists the unreachable or lagging nodes, or an empty string if there are none.
 std::string describe_unreachable(const std::vector<base::NodeId>& nodes) {
-  return nodes.empty() ? "" : fmt::format(": {} not in touch or behind", format_nodes_with_verb(nodes));
+  return nodes.empty() ? "" : fmt::format(": {} unreachable or lagging", format_nodes_with_verb(nodes));
 }
 
 struct ErrorTemplate {
@@ -61,44 +61,42 @@ struct ErrorTemplate {
 ErrorTemplate template_for_add(AdminRefusal refusal) {
   switch (refusal) {
     case AdminRefusal::already_member:
-      return {
-          Code::already_exists, "ALREADY_MEMBER",
-          "Node {0} is a member already. Give a new node another id; if node {0} has lost its data, replace "
-          "it."};
+      return {Code::already_exists, "ALREADY_MEMBER",
+              "Node {0} is already a member. Give the new node a different id, or replace node {0} if it has "
+              "lost its data."};
     case AdminRefusal::address_taken:
       return {Code::already_exists, "ADDRESS_TAKEN",
-              "Another member is reached at {1}. Name the address of the new node."};
+              "Another member already uses the address {1}. Specify the address of the new node."};
     case AdminRefusal::too_many_members:
       return {Code::failed_precondition, "TOO_MANY_MEMBERS",
-              "The cluster has as many nodes as it can have. Remove one first."};
+              "The cluster already has the maximum number of nodes. Remove a node first."};
     case AdminRefusal::wrong_node:
-      return {
-          Code::failed_precondition, "WRONG_NODE",
-          "Who answers at {1} is no new node {0}: it has another id, or data of its own. Start it with --id "
-          "{0} and an empty --data."};
+      return {Code::failed_precondition, "WRONG_NODE",
+              "The node at {1} is not a new node {0}: it has a different id, or already has data. Start it "
+              "with --id {0} and an empty --data folder."};
     default:
       return {Code::unavailable, "NOT_REACHED",
-              "No new node {0} answers at {1}. Start it there first, with --join and the peer address of a "
-              "member."};
+              "Cannot reach a new node {0} at {1}. Start it there first, with --join and the peer address of "
+              "a member."};
   }
 }
 
 ErrorTemplate template_for_removal(AdminRefusal refusal) {
   switch (refusal) {
     case AdminRefusal::still_alive:
-      return {Code::failed_precondition, "STILL_ALIVE",
-              "Node {0} is alive and has its data. Stop it before it is replaced, or remove it."};
+      return {
+          Code::failed_precondition, "STILL_ALIVE",
+          "Node {0} is still running and has its data. Stop it before replacing it, or remove it instead."};
     case AdminRefusal::only_voter:
       return {Code::failed_precondition, "ONLY_VOTER",
-              "Node {0} is the only one that votes, and nothing would be left without it. Add another node "
-              "first."};
+              "Node {0} is the only voter, so the cluster cannot run without it. Add another node first."};
     case AdminRefusal::loses_majority:
       return {Code::failed_precondition, "LOSES_MAJORITY",
-              "Without node {0} the cluster has no majority{2}. Bring back who is missing first."};
+              "Without node {0}, the cluster would have no majority{2}. Bring the missing nodes back first."};
     default:
       return {Code::failed_precondition, "LOSES_SPARE",
-              "Without node {0} the next failure stops the cluster{2}. Add a node or bring one back first; "
-              "--force removes it all the same."};
+              "Without node {0}, the next failure would stop the cluster{2}. Add a node or bring one back "
+              "first, or use --force to remove it anyway."};
   }
 }
 
@@ -106,37 +104,40 @@ ErrorTemplate template_for_transfer(AdminRefusal refusal) {
   switch (refusal) {
     case AdminRefusal::not_reached:
       return {Code::unavailable, "NOT_REACHED",
-              "Node {0} is not in touch with the leader. Bring it back first, or choose another."};
+              "The leader cannot reach node {0}. Bring it back first, or choose another node."};
     case AdminRefusal::not_a_voter:
       return {Code::failed_precondition, "NOT_A_VOTER",
-              "Node {0} does not vote, so it cannot lead. It votes by itself once it has caught up."};
+              "Node {0} is not a voter, so it cannot lead. It becomes a voter automatically once it has "
+              "caught up."};
     case AdminRefusal::behind:
       return {Code::unavailable, "BEHIND", "Node {0} has not caught up yet. Try again in a moment."};
     case AdminRefusal::not_eligible:
       return {Code::unavailable, "NOT_FIT",
-              "Node {0} says that it cannot lead; its log tells why. Choose another."};
+              "Node {0} reports that it is not eligible to lead; see its log for the reason. Choose another "
+              "node."};
     default:
       return {Code::unavailable, "NOBODY_FIT",
-              "No other node can lead now. The status of the cluster shows who is in touch."};
+              "No other node can lead right now. Check the cluster status to see which nodes are reachable."};
   }
 }
 
 ErrorTemplate template_for(const node::AdminOperation& operation, AdminRefusal refusal) {
   switch (refusal) {
     case AdminRefusal::not_leader:
-      return {Code::unavailable, "NO_LEADER", "This node does not lead. Try again."};
+      return {Code::unavailable, "NO_LEADER", "This node is not the leader. Try again."};
     case AdminRefusal::not_member:
       return {Code::not_found, "NOT_A_MEMBER",
-              "Node {0} is no member of this cluster. The status of the cluster shows who is."};
+              "Node {0} is not a member of this cluster. Check the cluster status for the list of members."};
     case AdminRefusal::change_in_progress:
       return {Code::unavailable, "CHANGE_IN_PROGRESS",
-              "Another change of the members is under way. Try again in a moment."};
+              "Another membership change is in progress. Try again in a moment."};
     case AdminRefusal::cannot_commit:
       return {Code::unavailable, "NO_MAJORITY",
-              "The leader is not in touch with a majority of the nodes{2}. Bring them back first."};
+              "The leader cannot reach a majority of the nodes{2}. Bring the missing nodes back first."};
     case AdminRefusal::older_release:
-      return {Code::unavailable, "OLDER_RELEASE",
-              "Not every node has said that it knows how{2}. Start it, or upgrade it."};
+      return {
+          Code::unavailable, "OLDER_RELEASE",
+          "Not every node has confirmed that it supports this operation{2}. Start or upgrade those nodes."};
     default:
       break;
   }

@@ -22,8 +22,8 @@ constexpr std::uint32_t kMaxNodeId = 1'000'000;  // The same limit as for parley
 
 base::Error outcome_not_seen_error() {
   return base::outcome_unknown(base::Code::unavailable, "END_NOT_SEEN",
-                               "It was begun, and this node has not seen its end. The status of the cluster "
-                               "shows whether it is done.");
+                               "The operation was started, but this node did not see it finish. Check the "
+                               "cluster status to see whether it completed.");
 }
 
 // Rewrites an error from forwarding. The node's call router words its errors for a node whose state is
@@ -34,11 +34,12 @@ base::Error translate_forwarding_error(base::Error error) {
   }
   if (error.node_problem == base::NodeProblem::no_leader || error.reason == "DEADLINE_EXCEEDED") {
     return base::refused(base::Code::unavailable, "NO_LEADER",
-                         "No node leads: a majority of the nodes cannot be reached. Bring them back first.");
+                         "The cluster has no leader, because a majority of the nodes cannot be reached. "
+                         "Bring them back first.");
   }
   if (node::is_state_broken(error)) {
     return base::refused(base::Code::unavailable, "NO_LEADER",
-                         "Leadership is changing just now. Try again in a moment.");
+                         "A leader change is in progress. Try again in a moment.");
   }
   return error;
 }
@@ -127,7 +128,7 @@ class AdminOperationCall : public std::enable_shared_from_this<AdminOperationCal
   void forward_to_leader() {
     if (call_->is_forwarded()) {
       // A call is forwarded only once. The forwarding node retries with the current leader.
-      call_->fail(base::refused(base::NodeProblem::no_leader, "This node does not lead."));
+      call_->fail(base::refused(base::NodeProblem::no_leader, "This node is not the leader."));
       return;
     }
     node::CallToLeader call = call_->make_leader_call();
@@ -240,9 +241,11 @@ void add_node(const CallPtr<v1::AddNodeRequest, v1::AddNodeResponse>& call) {
   }
   const auto address = base::parse_address(request.peer_addr());
   if (!address || base::is_wildcard_address(*address)) {
-    auto error = base::refused(base::Code::invalid_argument, "INVALID_ADDRESS",
-                               "peer_addr: " + (address ? "name the one address at which the node is found."
-                                                        : address.error() + "."));
+    auto error = base::refused(
+        base::Code::invalid_argument, "INVALID_ADDRESS",
+        "peer_addr: " + (address
+                             ? "specify the address at which the node can be reached, not a wildcard address."
+                             : address.error() + "."));
     error.field = "peer_addr";
     call->fail(std::move(error));
     return;

@@ -182,7 +182,7 @@ base::Result<void> check_message_count(int count) {
   }
   base::Error error =
       base::refused(base::Code::invalid_argument, "INVALID_ARGUMENT",
-                    "One call sends 1 to " + std::to_string(base::kMaxIdsPerRequest) + " messages.");
+                    "A call must contain 1 to " + std::to_string(base::kMaxIdsPerRequest) + " messages.");
   error.field = "messages";
   error.limit = std::to_string(base::kMaxIdsPerRequest);
   return std::unexpected(std::move(error));

@@ -55,7 +55,7 @@ base::Result<void> check_content(const v1::SendMessageRequest& request, const st
     };
     auto checked =
         check_field(span_of(ids).size() <= base::kMaxFilesPerMessage && std::ranges::all_of(ids, is_valid_id),
-                    prefix + "file_ids", "at most 10 ids of files, each once");
+                    prefix + "file_ids", "at most 10 distinct file ids");
     if (!checked || request.body().empty()) {
       return checked;
     }
@@ -71,7 +71,7 @@ base::Result<chat::SendMessage> check_send_request(const v1::SendMessageRequest&
   auto recipient = is_direct ? chat::check_name(request.recipient(), prefix + "recipient") : std::string();
   const bool has_both = !is_direct && (!request.recipient().empty() || request.recipient_id() != 0);
   if (auto error = first_error(recipient, check_content(request, prefix),
-                               check_field(!has_both, prefix + "recipient", "empty where there is a room_id"),
+                               check_field(!has_both, prefix + "recipient", "empty when room_id is set"),
                                check_id(prefix + "recipient_id", request.recipient_id()),
                                check_id(prefix + "room_id", request.room_id()),
                                check_id(prefix + "reply_to", request.reply_to()))) {
@@ -109,7 +109,8 @@ void list_messages(const CallPtr<v1::ListMessagesRequest, v1::ListMessagesRespon
                            .pinned_only = request.pinned_only()};
   const bool is_inbox = request.peer().empty() && request.conversation_id() == 0;
   if (fail_if_error(*call, check_id("beyond_id", request.beyond_id()),
-                    check_field(!is_inbox || !query.pinned_only, "pinned_only", "of one conversation"),
+                    check_field(!is_inbox || !query.pinned_only, "pinned_only",
+                                "false unless a conversation is specified"),
                     check_page_size(request.page_size()),
                     check_id("conversation_id", request.conversation_id()))) {
     return;

@@ -53,9 +53,9 @@ void update_room(const CallPtr<v1::UpdateRoomRequest, v1::UpdateRoomResponse>& c
 void get_room(const CallPtr<v1::GetRoomRequest, v1::GetRoomResponse>& call) {
   const chat::RoomId id(call->request().room_id());
   const auto name = id.is_none() ? chat::check_room_name(call->request().name()) : chat::NormalizedName();
-  if (fail_if_error(*call, name,
-                    check_field(id.is_none() || call->request().name().empty(), "name",
-                                "empty where there is a room_id"))) {
+  if (fail_if_error(
+          *call, name,
+          check_field(id.is_none() || call->request().name().empty(), "name", "empty when room_id is set"))) {
     return;
   }
   read_as_session(
@@ -105,7 +105,7 @@ void change_members(const CallPtr<v1::ChangeMembersRequest, v1::ChangeMembersRes
   if (!fail_if_error(*call,
                      check_field(change != 0 && v1::MemberChange_IsValid(change), "change",
                                  "MEMBER_CHANGE_ADD, _REMOVE, _MAKE_OWNER or _MAKE_MEMBER"),
-                     check_field(are_ids, "account_ids", "1 to 200 ids of accounts"))) {
+                     check_field(are_ids, "account_ids", "1 to 200 account ids"))) {
     write_to_room(call,
                   chat::ChangeMembers{.change = static_cast<chat::MemberChange>(change),
                                       .accounts = std::vector<chat::AccountId>(ids.begin(), ids.end())});

@@ -169,7 +169,7 @@ void verify_files(const CallPtr<v1::VerifyFilesRequest, v1::VerifyFilesResponse>
       call->succeed();
     } else if (!fail_if_error(*call, space,
                               check_field(call->request().position() <= as_of.position.value(), "position",
-                                          "one that the log has reached"))) {
+                                          "a position that the log has reached"))) {
       survey_files(call);
     }
   });

@@ -15,7 +15,7 @@ constexpr auto kMaxBatchTime = std::chrono::seconds(1);
 
 base::Error read_deadline_error() {
   return base::refused(base::Code::deadline_exceeded, "DEADLINE_EXCEEDED",
-                       "The read was not answered in time.");
+                       "The read did not complete before its deadline.");
 }
 
 }  // namespace

@@ -52,7 +52,7 @@ void run_admin_operation(const Cluster& cluster, int node, std::vector<std::stri
   CliResult result;
   bool may_have_succeeded = false;
   const auto is_already_removed = [&] {
-    return may_have_succeeded && result.err.contains("is no member of this cluster");
+    return may_have_succeeded && result.err.contains("is not a member of this cluster");
   };
   EXPECT_TRUE(wait_until(
       [&] {
