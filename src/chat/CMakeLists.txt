@@ -6,7 +6,7 @@ parley_library(parley_chat
     apply/apply_file_deletion.cc apply/apply_messages.cc apply/apply_rooms.cc apply/apply_sweep.cc
     apply/apply_uploads.cc apply/command_executor.cc apply/emit_events.cc apply/file_name_list.cc
     apply/sweep_tasks.cc
-    commands/command.cc commands/command_codec.cc commands/request_digest.cc
+    commands/command.cc commands/command_codec.cc commands/command_validator.cc commands/request_digest.cc
     integrity/row_hash_scan.cc integrity/state_hasher.cc integrity/state_inspection.cc
     model/access_types.cc model/account_names.cc model/command_result.cc model/errors.cc model/glob.cc
     model/request_validation.cc model/session_token.cc model/text_normalization.cc

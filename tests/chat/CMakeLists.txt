@@ -4,10 +4,10 @@ target_include_directories(chat_world PUBLIC ${PROJECT_SOURCE_DIR})
 
 parley_test(chat_test
   SOURCES
-    access_control_and_login_limit_test.cc accounts_and_sessions_test.cc direct_messages_model_test.cc
-    direct_messages_test.cc durability_test.cc events_test.cc file_deletion_test.cc files_test.cc
-    membership_test.cc retry_test.cc rooms_model_test.cc rooms_test.cc search_index_test.cc
-    session_model_test.cc sql_cost_test.cc sweep_test.cc unread_counter_test.cc
+    access_control_and_login_limit_test.cc accounts_and_sessions_test.cc command_schema_test.cc
+    direct_messages_model_test.cc direct_messages_test.cc durability_test.cc events_test.cc
+    file_deletion_test.cc files_test.cc membership_test.cc retry_test.cc rooms_model_test.cc rooms_test.cc
+    search_index_test.cc session_model_test.cc sql_cost_test.cc sweep_test.cc unread_counter_test.cc
     validation_and_encoding_test.cc
   DEPENDS chat_world rapidcheck)
 parley_test(chat_state_test

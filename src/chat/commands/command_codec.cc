@@ -10,7 +10,8 @@
 
 #include "base/ensure.h"
 #include "base/limits.h"
-#include "chat/commands/command_fields.h"
+#include "chat/commands/command.h"
+#include "chat/commands/for_each_field.h"
 #include "parley/internal/v1/command.pb.h"
 
 namespace parley::chat {
@@ -22,8 +23,9 @@ using ProtoField = google::protobuf::FieldDescriptor;
 
 constexpr std::size_t kArenaBytes = 2048;  // Enough for a decoded command, apart from its strings.
 
-static_assert(RenewSession::kNumber == pb::Command::kRenewSessionFieldNumber);
-static_assert(CompareStates::kNumber == pb::Command::kCompareStatesFieldNumber);
+static_assert(CheckedFields<SendMessage>::kCount == 8 && CheckedFields<RequestKey>::kCount == 2 &&
+                  CheckedFields<Principal>::kCount == 2,
+              "add the new field to encode_send_message() and decode_send_message()");
 
 std::string to_byte_string(const IsBytes auto& value) { return {value.bytes.begin(), value.bytes.end()}; }
 
@@ -39,7 +41,8 @@ void encode_field(ProtoMessage& out, int number, const T& value) {
     }
   } else if constexpr (HasFields<T>) {
     ProtoMessage& inner = *reflection.MutableMessage(&out, field);
-    for_each_field(value, [&inner, at = 0](const auto& part) mutable { encode_field(inner, ++at, part); });
+    for_each_field(value,
+                   [&inner](int inner_number, const auto& part) { encode_field(inner, inner_number, part); });
   } else if constexpr (IsList<T>) {
     for (const auto id : value) {
       reflection.AddUInt64(&out, field, id.value());
@@ -82,7 +85,7 @@ class CommandDecoder {
     reject_unknown_fields(from);
     Command command;
     if (const int number = from.command_case(); number == pb::Command::COMMAND_NOT_SET) {
-      fail("no command that this version knows");
+      fail("the entry contains no command that this version supports");
     } else if (from.has_send_message()) {
       decode_send_message(from.send_message(), command.emplace<SendMessage>());
     } else {
@@ -106,7 +109,7 @@ class CommandDecoder {
     } else if constexpr (HasFields<T>) {
       const ProtoMessage& inner = reflection.GetMessage(from, field);
       reject_unknown_fields(inner);
-      for_each_field(value, [&, at = 0](auto& part) mutable { decode_field(inner, ++at, part); });
+      for_each_field(value, [&](int inner_number, auto& part) { decode_field(inner, inner_number, part); });
     } else if constexpr (IsList<T>) {
       for (int at = 0, size = reflection.FieldSize(from, field); at < size; ++at) {
         value.emplace_back(reflection.GetRepeatedUInt64(from, field, at));
@@ -126,7 +129,7 @@ class CommandDecoder {
     } else {
       value = static_cast<T>(reflection.GetUInt32(from, field));
       if (static_cast<std::uint32_t>(value) != reflection.GetUInt32(from, field)) {
-        fail("a choice that this version does not know");
+        fail("the command has an enum value that this version does not support");
       }
     }
   }
@@ -149,7 +152,8 @@ class CommandDecoder {
   }
   void decode_bytes(const std::string& from, IsBytes auto& to) {
     if (from.size() != to.bytes.size()) {
-      fail("an id or a hash has " + std::to_string(from.size()) + " bytes");
+      fail("an id or hash has " + std::to_string(from.size()) + " bytes instead of " +
+           std::to_string(to.bytes.size()));
       return;
     }
     std::memcpy(to.bytes.data(), from.data(), from.size());
@@ -158,7 +162,7 @@ class CommandDecoder {
   // meaning.
   void reject_unknown_fields(const ProtoMessage& from) {
     if (!from.GetReflection()->GetUnknownFields(from).empty()) {
-      fail("a field that this version does not know");
+      fail("the command has a field that this version does not support");
     }
   }
   void fail(std::string reason) {
@@ -179,7 +183,7 @@ std::string encode(const Command& command) {
   if (const auto* const send = std::get_if<SendMessage>(&command)) {
     encode_send_message(*out.mutable_send_message(), *send);
   } else {
-    std::visit([&](const auto& c) { encode_field(out, static_cast<int>(command.index()) + 1, c); }, command);
+    std::visit([&out]<class T>(const T& c) { encode_field(out, static_cast<int>(T::kNumber), c); }, command);
   }
   return out.SerializeAsString();
 }
@@ -193,7 +197,7 @@ std::expected<Command, std::string> decode_command(std::string_view bytes) {
   auto& from = *google::protobuf::Arena::CreateMessage<pb::Command>(&arena);
   if (bytes.size() > base::kMaxRequestBytes ||
       !from.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
-    return std::unexpected("not a command of this version");
+    return std::unexpected("this version cannot parse the command");
   }
   CommandDecoder decoder;
   Command command = decoder.decode(from);

@@ -8,7 +8,7 @@
 
 #include "base/ensure.h"
 #include "base/little_endian.h"
-#include "chat/commands/command_fields.h"
+#include "chat/commands/for_each_field.h"
 #include "chat/model/byte_encoding.h"
 
 namespace parley::chat {
@@ -29,7 +29,7 @@ struct CanonicalEncoding {
         add(*value);
       }
     } else if constexpr (HasFields<T>) {
-      for_each_field(value, [&](const auto& field) { add(field); });
+      for_each_field(value, [&](int, const auto& field) { add(field); });
     } else if constexpr (IsList<T>) {
       append_ids(encoded, value);
     } else if constexpr (IsId<T>) {
@@ -55,11 +55,11 @@ struct CanonicalEncoding {
     add(c.recipient);
     add(c.recipient_id);
     add(c.body);
-    if (c.format() >= StateFormat::teams) {
+    if (c.required_format() >= StateFormat::teams) {
       add(c.room);
       add(c.reply_to);
     }
-    if (c.format() >= StateFormat::files) {
+    if (c.required_format() >= StateFormat::files) {
       add(c.files);
     }
   }
@@ -77,7 +77,7 @@ std::uint64_t content_digest(const Command& command) {
   const int failed = crypto_generichash(reinterpret_cast<unsigned char*>(digest.data()), digest.size(),
                                         reinterpret_cast<const unsigned char*>(canonical.encoded.data()),
                                         canonical.encoded.size(), nullptr, 0);
-  base::ensure(failed == 0, "BLAKE2b takes any input");
+  base::ensure(failed == 0, "BLAKE2b hashing must not fail");
   return base::read_le<std::uint64_t>({digest.data(), digest.size()}, 0);
 }
 

@@ -12,7 +12,7 @@ namespace parley::chat {
 // Returns 0 for a command without a request key.
 //
 // The canonical encoding is the command's number in command.proto (1 byte), followed by its fields in the
-// order of chat/commands/command_fields.h. Numbers are little-endian, and strings and lists are preceded by
+// order of their field numbers. Numbers are little-endian, and strings and lists are preceded by
 // their length in 4 bytes. The request key, the principal, the origin and all values derived from a password
 // are omitted.
 [[nodiscard]] std::uint64_t content_digest(const Command& command);

@@ -1,0 +1,89 @@
+// The commands that nodes propose to run the cluster, and not on behalf of a user. chat/commands/command.h
+// explains the parts of a command.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+#include "base/ids.h"
+#include "chat/commands/command_validator.h"
+#include "chat/commands/field_list.h"
+#include "chat/model/types.h"
+
+namespace parley::chat {
+
+// Does a bounded amount of clean-up, such as deleting expired sessions, old stored results and the rows of
+// deleted accounts (rule 9). The leader proposes one Sweep at a time while StateMachine::has_sweep_work() is
+// true, and gives priority to clients' writes.
+struct Sweep {
+  static constexpr std::uint32_t kNumber = 9;
+  static constexpr StateFormat kSinceFormat = StateFormat::first;
+
+  using Fields = FieldList<>;
+  bool operator==(const Sweep&) const = default;
+};
+
+// Advances cluster time. The leader proposes a Tick when something is due to expire and no client is writing.
+struct Tick {
+  static constexpr std::uint32_t kNumber = 10;
+  static constexpr StateFormat kSinceFormat = StateFormat::first;
+
+  using Fields = FieldList<>;
+  bool operator==(const Tick&) const = default;
+};
+
+// Stores a node's addresses in the state, so that other nodes and clients can look them up.
+struct AnnounceNode {
+  static constexpr std::uint32_t kNumber = 11;
+  static constexpr StateFormat kSinceFormat = StateFormat::first;
+
+  base::NodeId node;
+  base::Incarnation incarnation;
+  std::string peer_address;
+  std::string client_address;
+  std::string http_address;
+
+  using Fields = FieldList<Field<1, &AnnounceNode::node>, Field<2, &AnnounceNode::incarnation>,
+                           Field<3, &AnnounceNode::peer_address>, Field<4, &AnnounceNode::client_address>,
+                           Field<5, &AnnounceNode::http_address>>;
+  bool operator==(const AnnounceNode&) const = default;
+
+  void validate(CommandValidator& validator) const {
+    constexpr std::size_t kMaxAddressBytes = 512;
+    validator.require(!node.is_none() && !incarnation.is_none(), "the node id or incarnation is missing");
+    validator.require(
+        std::max({peer_address.size(), client_address.size(), http_address.size()}) <= kMaxAddressBytes,
+        "a node address is too long");
+  }
+};
+
+// Makes all nodes compare their state hashes as of this entry (rule 13). Changes no rows.
+struct CompareStates {
+  static constexpr std::uint32_t kNumber = 13;
+  static constexpr StateFormat kSinceFormat = StateFormat::first;
+
+  using Fields = FieldList<>;
+  bool operator==(const CompareStates&) const = default;
+};
+
+// Raises the state to `format` and does nothing else. The leader proposes this command once all members know
+// the format, so that an upgraded chat gets the format's rules without any user's action.
+struct RaiseFormat {
+  static constexpr std::uint32_t kNumber = 33;
+  static constexpr StateFormat kSinceFormat = StateFormat::fourth;
+
+  StateFormat format = kNewestStateFormat;
+
+  using Fields = FieldList<Field<1, &RaiseFormat::format>>;
+  bool operator==(const RaiseFormat&) const = default;
+
+  [[nodiscard]] StateFormat required_format() const { return format; }
+
+  void validate(CommandValidator& validator) const {
+    validator.require(format >= StateFormat::fourth, "RaiseFormat requires state format 4 or newer");
+  }
+};
+
+}  // namespace parley::chat

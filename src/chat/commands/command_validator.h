@@ -1,0 +1,32 @@
+// The checks that a command's validate() function uses. See check_well_formed() in chat/commands/command.h.
+#pragma once
+
+#include <cstddef>
+#include <string>
+
+namespace parley::chat {
+
+// Whether `text` is UTF-8 of at most `max_bytes`.
+[[nodiscard]] bool is_valid_text(const std::string& text, std::size_t max_bytes);
+
+// Keeps the first requirement that a command violates.
+class CommandValidator {
+ public:
+  // `problem` must be a string literal. It says what is wrong if `condition` is false.
+  void require(bool condition, const char* problem) {
+    if (!condition && problem_ == nullptr) {
+      problem_ = problem;
+    }
+  }
+  void require_password_hash(const std::string& hash);
+  // For a short text, such as a room's topic.
+  void require_line(const std::string& text);
+
+  // Returns nullptr if all requirements were met.
+  [[nodiscard]] const char* problem() const { return problem_; }
+
+ private:
+  const char* problem_ = nullptr;
+};
+
+}  // namespace parley::chat

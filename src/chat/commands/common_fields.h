@@ -1,0 +1,56 @@
+// The structs that occur as fields of commands, with their field lists.
+#pragma once
+
+#include <cstdint>
+
+#include "base/request_id.h"
+#include "chat/commands/field_list.h"
+#include "chat/model/access_types.h"
+#include "chat/model/room_types.h"
+#include "chat/model/types.h"
+
+namespace parley::chat {
+
+// Identifies a write, so that a retry can be recognized (docs/api.md, Retries). The digest covers the
+// request's content without passwords (chat/commands/request_digest.h). Reusing an id with a different digest
+// is refused with INVALID_ARGUMENT.
+struct RequestKey {
+  base::RequestId id;
+  std::uint64_t content_digest = 0;
+
+  using Fields = FieldList<Field<1, &RequestKey::id>, Field<2, &RequestKey::content_digest>>;
+  bool operator==(const RequestKey&) const = default;
+};
+
+// The account and session on whose behalf a command runs. The state machine checks the session again when it
+// applies the command (rule 4).
+struct Principal {
+  AccountId account;
+  SessionHash session;
+
+  using Fields = FieldList<Field<1, &Principal::account>, Field<2, &Principal::session>>;
+  bool operator==(const Principal&) const = default;
+};
+
+// The field lists of the structs from chat/model that commands contain.
+template <>
+struct FieldsOf<Origin> {
+  using Fields = FieldList<Field<1, &Origin::address>, Field<2, &Origin::network>, Field<3, &Origin::device>,
+                           Field<4, &Origin::format>>;
+};
+template <>
+struct FieldsOf<AccountRef> {
+  using Fields = FieldList<Field<1, &AccountRef::name>, Field<2, &AccountRef::id>>;
+};
+template <>
+struct FieldsOf<NormalizedName> {
+  using Fields = FieldList<Field<1, &NormalizedName::shown>, Field<2, &NormalizedName::key>>;
+};
+template <>
+struct FieldsOf<FileMetadata> {
+  using Fields = FieldList<Field<1, &FileMetadata::name>, Field<2, &FileMetadata::media_type>,
+                           Field<3, &FileMetadata::size_bytes>, Field<4, &FileMetadata::width>,
+                           Field<5, &FileMetadata::height>, Field<6, &FileMetadata::preview_bytes>>;
+};
+
+}  // namespace parley::chat

@@ -1,0 +1,110 @@
+// The commands that send, read, change and delete messages. chat/commands/command.h explains the parts of a
+// command.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/limits.h"
+#include "chat/commands/command_validator.h"
+#include "chat/commands/common_fields.h"
+#include "chat/commands/field_list.h"
+#include "chat/model/account_names.h"
+#include "chat/model/room_types.h"
+#include "chat/model/types.h"
+
+namespace parley::chat {
+
+// Sends a direct message, or a message to a room.
+struct SendMessage {
+  static constexpr std::uint32_t kNumber = 6;
+  static constexpr StateFormat kSinceFormat = StateFormat::first;
+
+  RequestKey request;
+  Principal principal;
+  std::string recipient;   // In lower case.
+  AccountId recipient_id;  // If set, the name must still belong to this account (rule 17).
+  std::string body;
+  RoomId room;  // Set instead of `recipient` for a message to a room.
+  MessageId reply_to;
+  std::vector<FileId> files;  // The body may be empty if there are files.
+
+  using Fields = FieldList<Field<1, &SendMessage::request>, Field<2, &SendMessage::principal>,
+                           Field<3, &SendMessage::recipient>, Field<4, &SendMessage::recipient_id>,
+                           Field<5, &SendMessage::body>, Field<6, &SendMessage::room>,
+                           Field<7, &SendMessage::reply_to>, Field<8, &SendMessage::files>>;
+  bool operator==(const SendMessage&) const = default;
+
+  // Returns the oldest state format that supports all the fields in use.
+  [[nodiscard]] StateFormat required_format() const {
+    if (!files.empty()) {
+      return StateFormat::files;
+    }
+    return room.is_none() && reply_to.is_none() ? StateFormat::first : StateFormat::teams;
+  }
+
+  void validate(CommandValidator& validator) const {
+    validator.require(room.is_none() ? is_valid_name(recipient) : recipient.empty(),
+                      "a message needs either a valid recipient or a room, but not both");
+    validator.require((!body.empty() || !files.empty()) && is_valid_text(body, base::kMaxBodyBytes),
+                      "the message body is empty, too long or not UTF-8");
+  }
+};
+
+// Marks direct messages that the caller has received as read.
+struct MarkRead {
+  static constexpr std::uint32_t kNumber = 7;
+  static constexpr StateFormat kSinceFormat = StateFormat::first;
+
+  RequestKey request;
+  Principal principal;
+  std::vector<MessageId> message_ids;  // Between 1 and base::kMaxIdsPerRequest distinct ids.
+
+  using Fields = FieldList<Field<1, &MarkRead::request>, Field<2, &MarkRead::principal>,
+                           Field<3, &MarkRead::message_ids>>;
+  bool operator==(const MarkRead&) const = default;
+};
+
+// Deletes direct messages from the caller's own view. The other account still sees them.
+struct DeleteMessages {
+  static constexpr std::uint32_t kNumber = 8;
+  static constexpr StateFormat kSinceFormat = StateFormat::first;
+
+  RequestKey request;
+  Principal principal;
+  std::vector<MessageId> message_ids;
+
+  using Fields = FieldList<Field<1, &DeleteMessages::request>, Field<2, &DeleteMessages::principal>,
+                           Field<3, &DeleteMessages::message_ids>>;
+  bool operator==(const DeleteMessages&) const = default;
+};
+
+// Edits or retracts a message, or changes its reactions or its pin.
+struct ChangeMessage {
+  static constexpr std::uint32_t kNumber = 26;
+  static constexpr StateFormat kSinceFormat = StateFormat::teams;
+
+  RequestKey request;
+  Principal principal;
+  MessageId message;
+  MessageChange change{};
+  std::string text;  // The new body for an edit, or the emoji for a reaction.
+
+  using Fields = FieldList<Field<1, &ChangeMessage::request>, Field<2, &ChangeMessage::principal>,
+                           Field<3, &ChangeMessage::message>, Field<4, &ChangeMessage::change>,
+                           Field<5, &ChangeMessage::text>>;
+  bool operator==(const ChangeMessage&) const = default;
+
+  void validate(CommandValidator& validator) const {
+    validator.require(change >= MessageChange::edit && change <= MessageChange::unpin,
+                      "the kind of message change is unknown");
+    const bool is_edit = change == MessageChange::edit;
+    const bool has_text = is_edit || change == MessageChange::react || change == MessageChange::unreact;
+    validator.require(
+        text.empty() != has_text && is_valid_text(text, is_edit ? base::kMaxBodyBytes : base::kMaxEmojiBytes),
+        "the text is invalid for this kind of message change");
+  }
+};
+
+}  // namespace parley::chat
