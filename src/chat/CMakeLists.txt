@@ -16,8 +16,9 @@ parley_library(parley_chat
     search/search_index.cc search/search_query.cc search/search_shards.cc search/search_words.cc
     sqlite/background_checkpoint.cc sqlite/checksum_vfs.cc sqlite/page_checksums.cc sqlite/sqlite.cc
     sqlite/state_copy.cc sqlite/vfs_file.cc sqlite/wal_rewrite.cc
-    tables/access_and_login_limit_tables.cc tables/account_table.cc tables/event_table.cc tables/file_table.cc
-    tables/message_table.cc tables/room_tables.cc tables/schema.cc tables/session_table.cc tables/state_row.cc
+    tables/access_table.cc tables/account_table.cc tables/audit_table.cc tables/event_table.cc
+    tables/file_table.cc tables/login_rate_limit_table.cc tables/message_detail_table.cc tables/message_table.cc
+    tables/profile_table.cc tables/room_table.cc tables/schema.cc tables/session_table.cc tables/state_row.cc
     tables/store.cc tables/stored_result_table.cc tables/task_table.cc tables/visibility_and_views.cc
   DEPENDS parley_base parley_proto Boost::headers SQLiteCpp SQLite::SQLite3 PkgConfig::sodium PkgConfig::utf8proc)
 # sqlite3.h declares the preupdate hook only if this macro is defined. Debian's SQLite is built with the hook.

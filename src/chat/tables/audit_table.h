@@ -1,0 +1,29 @@
+// AuditTable holds the audit log, which records logins, changes to accounts and what admins did.
+//
+// The table exists from state format 2 on. Private to chat, and used only on the thread that owns the Store.
+#pragma once
+
+#include <vector>
+
+#include "chat/model/access_types.h"
+#include "chat/sqlite/statements.h"
+
+namespace parley::chat {
+
+class AuditTable {
+ public:
+  AuditTable(SQLite::Database& db, const StateFormat& format) : sql_(db, format, StateFormat::teams) {}
+
+  // Appends the entry. If the entry's category then has more than `max_entries` entries, deletes the oldest
+  // of them.
+  void append(const AuditEntry& entry, std::int64_t max_entries);
+  // Returns the entries before `position`, newest first.
+  [[nodiscard]] std::vector<AuditEntry> before(Position position, bool admins_only, std::size_t limit);
+  // Returns the accounts to which `action` was done at a position in (after, until].
+  [[nodiscard]] std::vector<AccountId> subjects_between(AuditAction action, Position after, Position until);
+
+ private:
+  Statements sql_;
+};
+
+}  // namespace parley::chat

@@ -1,0 +1,69 @@
+// MessageDetailTable holds the optional parts of messages: replies, pins, edit history and reactions.
+//
+// The tables exist from state format 2 on. Private to chat, and used only on the thread that owns the Store.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "chat/model/room_types.h"
+#include "chat/sqlite/statements.h"
+
+namespace parley::chat {
+
+struct MessageDetailRow {
+  MessageId message;
+  Position version;  // The position of the last change to the message.
+  MessageId reply_to;
+  std::int64_t edited_at_unix_ms = 0;
+  bool is_retracted = false;
+  ConversationId pinned_in;  // None if not pinned. The value -1 marks an orphaned row.
+  std::string mentioned;     // Account ids, encoded by append_ids().
+};
+
+struct ReactionRow {
+  Position position;
+  AccountId account;
+  std::string emoji;
+};
+
+struct OriginalText {
+  Position replaced_at;
+  std::string body;
+};
+
+class MessageDetailTable {
+ public:
+  MessageDetailTable(SQLite::Database& db, const StateFormat& format)
+      : sql_(db, format, StateFormat::teams) {}
+
+  // Returns nullopt if the message has no details. It then has no edit history or reactions either.
+  [[nodiscard]] std::optional<MessageDetailRow> find(MessageId message);
+  void put(const MessageDetailRow& row);
+  // Erases the details with the edit history and the reactions. Returns the number of rows deleted.
+  std::size_t erase(MessageId message);
+  // Marks the details of an erased message as orphaned. A message can have hundreds of reactions, so a later
+  // Sweep erases the details (rule 9). Returns the number of rows changed.
+  std::size_t mark_orphaned(MessageId message);
+  // Returns a message whose details are orphaned, or none if there is no such message. The result is cached.
+  [[nodiscard]] MessageId first_orphaned();
+  void clear_cache() { first_orphaned_.reset(); }
+  [[nodiscard]] std::vector<MessageId> pinned_in(ConversationId conversation);
+
+  // Both functions return the oldest row first.
+  [[nodiscard]] std::vector<EarlierText> earlier_texts(MessageId message);
+  [[nodiscard]] std::vector<ReactionRow> reactions(MessageId message);
+  void insert_earlier_text(MessageId message, Position replaced_at, const EarlierText& text);
+  // Returns the text that an edited message was first sent with.
+  [[nodiscard]] std::optional<OriginalText> original_text(MessageId message);
+  void set_original_text(const OriginalText& text);
+  void insert_reaction(MessageId message, const ReactionRow& reaction);
+  void erase_reaction(MessageId message, Position position);
+
+ private:
+  Statements sql_;
+  std::optional<MessageId> first_orphaned_;
+};
+
+}  // namespace parley::chat

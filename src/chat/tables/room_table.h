@@ -1,0 +1,73 @@
+// RoomTable holds the rooms, their memberships and mentions.
+//
+// The tables exist from state format 2 on. Private to chat, and used only on the thread that owns the Store.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "chat/model/event.h"
+#include "chat/model/room_types.h"
+#include "chat/sqlite/statements.h"
+#include "chat/tables/bounded_cache.h"
+
+namespace parley::chat {
+
+class RoomTable {
+ public:
+  RoomTable(SQLite::Database& db, const StateFormat& format, std::size_t cache_limit)
+      : sql_(db, format, StateFormat::teams),
+        additions_(db, format, StateFormat::fourth),
+        rooms_(cache_limit),
+        member_lists_(cache_limit) {}
+  void clear_cache();
+
+  // The results of both functions are cached, so that sending to a room normally needs no query. find()
+  // returns nullptr if the room does not exist.
+  [[nodiscard]] std::shared_ptr<const Room> find(RoomId id);
+  [[nodiscard]] RoomMemberList member_list(RoomId id);
+  // Returns the room whose normalized name is `key`, or none if there is no such room.
+  [[nodiscard]] RoomId find_by_key(const std::string& key);
+  // Returns, in id order, the open rooms and the private rooms of which `account` is a member.
+  [[nodiscard]] std::vector<RoomId> visible_to(AccountId account, RoomId after, std::size_t limit);
+  void insert(const Room& room, const std::string& key);
+  // Writes the name, the topic, `by_invitation` and `is_archived`, and the key if one is given.
+  void update(const Room& room, const std::optional<std::string>& key);
+
+  [[nodiscard]] std::optional<RoomMembership> find_membership(RoomId room, AccountId account);
+  [[nodiscard]] std::vector<RoomMembership> memberships_in(RoomId room, AccountId after, std::size_t limit);
+  [[nodiscard]] std::vector<RoomMembership> memberships_of(AccountId account, RoomId after,
+                                                           std::size_t limit);
+  [[nodiscard]] std::size_t count_memberships_of(AccountId account);
+  // Returns the room's owners first and then its other members, each in the order in which they joined.
+  [[nodiscard]] std::vector<RoomMembership> first_by_rank(RoomId room, std::size_t limit);
+  // Like first_by_rank(), but skips the members whose accounts are disabled or deleted.
+  [[nodiscard]] std::vector<RoomMembership> first_active_by_rank(RoomId room, std::size_t limit);
+  // Inserting and erasing update the cached member list, so that a large room is not read again (rule 9).
+  void insert_memberships(RoomId room, const std::vector<RoomMembership>& memberships);
+  void erase_memberships(RoomId room, std::vector<AccountId> accounts);
+  void update_membership(const RoomMembership& membership);
+
+  // An addition records that another member put `account` into a room. The record is kept until the account
+  // reads, mutes or leaves that room.
+  void insert_addition(AccountId account, RoomId room, AccountId added_by);
+  void erase_addition(AccountId account, RoomId room);
+  [[nodiscard]] std::size_t count_additions(AccountId account, AccountId added_by);
+
+  // Pass none as `account` for a mention of @all.
+  void insert_mention(RoomId room, AccountId account, MessageId message, AccountId sender);
+  // Counts the member's unread mentions by other accounts, up to base::kMaxUnreadCounted.
+  [[nodiscard]] std::uint32_t count_mentions(const RoomMembership& membership);
+
+ private:
+  void add_to_member_count(RoomId room, std::int64_t delta);
+
+  Statements sql_;
+  Statements additions_;
+  BoundedCache<RoomId, std::shared_ptr<const Room>> rooms_;
+  BoundedCache<RoomId, RoomMemberList> member_lists_;
+};
+
+}  // namespace parley::chat
