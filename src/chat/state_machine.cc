@@ -166,7 +166,8 @@ struct StateMachine::State {
   }
 
   void advance(Position position, const Timestamp* timestamp) {
-    base::ensure(position == store.state_row.applied.next(), "entries are applied without a gap");
+    base::ensure(position == store.state_row.applied.next(),
+                 "entries must be applied in order, without a gap");
     begin_transaction();
     store.state_row.applied = position;
     if (timestamp != nullptr) {
@@ -217,7 +218,7 @@ struct StateMachine::State {
   // only while frames remain to be copied, and no other checkpoint runs at the same time.
   bool start_background_checkpoint() {
     base::ensure(!background_checkpoint && wal_frames > checkpointed_frames,
-                 "a WAL cannot begin anew under a move");
+                 "a background checkpoint needs frames to copy, and must be the only checkpoint in progress");
     try {
       background_checkpoint = BackgroundCheckpoint{.position = store.state_row.applied,
                                                    .frames = wal_frames,
@@ -342,7 +343,8 @@ std::string StateMachine::seed() const { return state_->store.state_row.seed; }
 
 StateResult<void> StateMachine::apply_bootstrap(Position position, const base::ClusterId& cluster_id,
                                                 std::string_view state_seed) {
-  base::ensure(!cluster_id.is_none() && !state_seed.empty(), "a founding entry has cluster id and seed");
+  base::ensure(!cluster_id.is_none() && !state_seed.empty(),
+               "the bootstrap entry must have a cluster id and a seed");
   return state_->run_or_roll_back([&] {
     state_->advance(position, nullptr);
     state_->store.state_row.cluster_id = cluster_id;
@@ -355,7 +357,7 @@ StateResult<void> StateMachine::apply_no_op(Position position) {
 }
 
 StateResult<void> StateMachine::reassign_to_cluster(const base::ClusterId& cluster_id, Position position) {
-  base::ensure(position > applied(), "positions only go on");
+  base::ensure(position > applied(), "the new position must be after the applied position");
   return state_->run_or_roll_back([&] {
     state_->store.state_row.applied = Position(position.value() - 1);
     state_->advance(position, nullptr);
@@ -417,7 +419,7 @@ StateResult<bool> StateMachine::checkpoint_if_due() {
 }
 
 StateResult<void> StateMachine::begin_copy(const std::string& path) {
-  base::ensure(!state_->copy, "one copy at a time");
+  base::ensure(!state_->copy, "only one copy of the state can be in progress at a time");
   return state_->run_copy_step([&] {
     StateOptions to = state_->options;
     to.path = path;
@@ -426,7 +428,7 @@ StateResult<void> StateMachine::begin_copy(const std::string& path) {
 }
 
 StateResult<std::optional<Position>> StateMachine::copy_some(int max_pages) {
-  base::ensure(state_->copy.has_value(), "a copy was begun, and has not ended");
+  base::ensure(state_->copy.has_value(), "copy_some() requires a copy in progress");
   return state_->run_copy_step([&]() -> std::optional<Position> {
     if (state_->in_transaction || !state_->copy->step(max_pages)) {
       return std::nullopt;

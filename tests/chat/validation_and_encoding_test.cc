@@ -62,7 +62,7 @@ TEST(Limits, ErrorMessagesExplainWhatIsWrongWithTheText) {
   EXPECT_EQ(check_body("").error().message, "the message is empty");
   EXPECT_EQ(check_body("\xc3(").error().message, "the text is not UTF-8; save it as UTF-8 and send it again");
   EXPECT_EQ(check_password("short", "new_password").error().message,
-            "the new password must have 8 to 128 bytes, not 5");
+            "the new password must be 8 to 128 bytes long, not 5");
   EXPECT_EQ(check_name("max mustermann").error().message,
             "\"max mustermann\" is not a name; a name has 1 to 32 of a-z 0-9 . _ -");
   EXPECT_EQ(check_name("", "recipient").error().message,

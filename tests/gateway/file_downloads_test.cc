@@ -49,7 +49,7 @@ class Downloads : public GatewayFixture {
 TEST_F(Downloads, FileIsIncompleteUntilMajorityStoresEveryChunk) {
   api_.node.blobs().put_result = std::unexpected(base::Error{.code = base::Code::unavailable});
   EXPECT_FALSE(write_chunk(1));
-  EXPECT_EQ(connect().round_trip("GET", path_).body, "This file is not uploaded to its end.\n");
+  EXPECT_EQ(connect().round_trip("GET", path_).body, "This file has not been uploaded completely.\n");
 }
 
 TEST_F(Downloads, DownloadLinkExpiresAfterAnHour) {

@@ -85,10 +85,10 @@ class Files(Team):
         for line, code, words in (
                 ("ann send bob --file nothing", 2, "No such file"), ("ann send bob --file .", 2, "folder"), ("ann send bob", 2, "TEXT is required"),
                 ("ann send cy --file a.png", 1, "cy: "), ("ann send bob --file - -", 2, "only once"), ("yes | ann send bob --file -", 1, "1.5 MB"),
-                ("seq 200000 | ann send bob --file a.png --file -", 1, "Your space"), ("ann me --picture a.png", 1, "PNG"),
+                ("seq 200000 | ann send bob --file a.png --file -", 1, "your storage limit"), ("ann me --picture a.png", 1, "PNG"),
                 ("ann send bob --file a.png face", 2, "before each"), ("bob search stdin", 0, "both"),
                 ("bob admin limits --file 1", 1, "admin"), ("ann admin limits --file 2GB", 1, "1 GiB"), ("ann admin limits --file -1", 2, "not a size"),
-                (f"bob delete-file {file}", 1, "no such file"), ("ann send bob try --file a.png 2>&1", 0, "no file was sent")):
+                (f"bob delete-file {file}", 1, "file was not found"), ("ann send bob try --file a.png 2>&1", 0, "no file was sent")):
             self.assertIn(words, self.shell(line, code), line)
         self.assertEqual(self.by("ann", "files", "--mine"), before)
 

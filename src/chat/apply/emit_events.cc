@@ -33,7 +33,7 @@ void CommandExecutor::record_event(EventRecord event) {
        ++i) {
     const auto dropped = store_.events.drop_oldest();
     if (!dropped) {
-      throw_damaged("fewer events than counted");
+      throw_damaged("table `event` has fewer rows than the state's event count");
     }
     --row.event_count;
     row.events_bytes -= dropped->size_bytes;

@@ -55,7 +55,7 @@ bool CommandExecutor::advance_task(Task& task, std::size_t& budget) {
     case TaskKind::review_accounts:
       return review_accounts(task, budget);
   }
-  throw_damaged("a task of an unknown kind");
+  throw_damaged("a stored task has an unknown kind");
 }
 
 bool CommandExecutor::ensure_owners(Task& task, std::size_t& budget) {
@@ -84,7 +84,7 @@ bool CommandExecutor::delete_files(Task& task, std::size_t& budget) {
     const bool is_kept = row.uses > 0 && task.kind == TaskKind::delete_unsent_files;
     const std::size_t cost = is_kept ? 1 : kRowsPerDeletedFile + row.uses * kRowsPerFileUse;
     static_assert(kRowsPerDeletedFile + base::kMaxFileUses * kRowsPerFileUse < base::kMaxRowsPerCommand,
-                  "any file fits into a sweep that has no other work");
+                  "deleting one file must fit into the row budget of one Sweep");
     if (cost > budget) {
       return false;
     }

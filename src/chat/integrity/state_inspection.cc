@@ -15,7 +15,8 @@ namespace {
 
 void throw_if_stopped(const std::stop_token& stop) {
   if (stop.stop_requested()) {
-    throw StateException{{.what = "not looked at to its end: this process is ending"}};
+    throw StateException{
+        {.what = "the check of the state was interrupted because the process is shutting down"}};
   }
 }
 
@@ -46,7 +47,7 @@ StateResult<StateSummary> inspect_state(const StateOptions& options, const std::
     if (has_hash_columns(*db)) {
       const StoredHash stored = rows.load_hash();
       if (stored.position == row.applied && stored.hash.version == hash.version && stored.hash != hash) {
-        throw_damaged("its rows are not those that it was stored with");
+        throw_damaged("the rows do not match the stored state hash");
       }
     }
     return StateSummary{.cluster_id = row.cluster_id, .applied = row.applied, .hash = hash};

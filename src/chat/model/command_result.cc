@@ -13,15 +13,13 @@ using base::Error;
 
 Error request_id_window_error(bool is_forgotten) {
   if (is_forgotten) {
-    return base::outcome_unknown(
-        Code::failed_precondition, "REQUEST_ID_FORGOTTEN",
-        "This request is too old: nobody knows any more whether it was done. Look, then send it again with a "
-        "new request_id.");
+    return base::outcome_unknown(Code::failed_precondition, "REQUEST_ID_FORGOTTEN",
+                                 "This request is too old, so its outcome is no longer known. Check whether "
+                                 "it took effect before you send it again with a new request_id.");
   }
-  Error error =
-      base::refused(Code::failed_precondition, "REQUEST_ID_AHEAD",
-                    "This request_id is more than 60 s ahead of the cluster's time. Set the clock, or make "
-                    "the id from server_time.");
+  Error error = base::refused(Code::failed_precondition, "REQUEST_ID_AHEAD",
+                              "This request_id is more than 60 s ahead of the cluster's time. Correct your "
+                              "clock, or generate the id from server_time.");
   error.limit = "60 s";
   return error;
 }
@@ -42,61 +40,63 @@ constexpr auto kVerdictErrors = std::to_array<VerdictError>({
     {Verdict::invitation_needed, Code::permission_denied, "INVITATION_NEEDED", "invitation",
      "New accounts need an invitation. Ask an admin for a link."},
     {Verdict::registration_closed, Code::permission_denied, "REGISTRATION_CLOSED", "",
-     "Registration is closed: this chat takes no new accounts until an admin changes that."},
+     "Registration is closed. New accounts cannot be created until an admin reopens it."},
     {Verdict::no_such_link, Code::not_found, "LINK_NOT_FOUND", "",
-     "This link is used up, expired, revoked or incomplete. An admin can make a new one."},
+     "This link is used up, expired, revoked or incomplete. Ask an admin for a new one."},
     {Verdict::account_disabled, Code::permission_denied, "ACCOUNT_DISABLED", "",
      "This account is disabled. An admin can enable it again."},
     {Verdict::not_admin, Code::permission_denied, "NOT_ADMIN", "", "Only an admin may do this."},
     {Verdict::no_such_session, Code::not_found, "SESSION_NOT_FOUND", "session_id",
      "There is no such session; it may have ended."},
     {Verdict::targets_own_account, Code::failed_precondition, "OWN_STANDING", "name",
-     "You cannot do this to your own account. Another admin can."},
+     "You cannot do this to your own account. Ask another admin."},
     {Verdict::too_many_links, Code::failed_precondition, "TOO_MANY_LINKS", "",
-     "200 links are open, which is the limit. Revoke some."},
+     "The limit of 200 active links has been reached. Revoke a link first."},
     {Verdict::no_such_room, Code::not_found, "ROOM_NOT_FOUND", "room_id", "Room does not exist."},
     {Verdict::room_name_taken, Code::already_exists, "ROOM_NAME_TAKEN", "name",
-     "There is a room of this name already."},
+     "A room with this name already exists."},
     {Verdict::not_in_room, Code::permission_denied, "NOT_IN_ROOM", "",
      "You are not in this room. Join it first."},
     {Verdict::not_owner, Code::permission_denied, "NOT_OWNER", "", "Only an owner of the room may do this."},
     {Verdict::no_such_member, Code::not_found, "MEMBER_NOT_FOUND", "account_ids",
-     "Somebody whom you named is not in this room."},
+     "One of these people is not in this room."},
     {Verdict::room_archived, Code::failed_precondition, "ROOM_ARCHIVED", "",
-     "This room is archived. An owner can bring it back."},
+     "This room is archived. An owner can unarchive it."},
     {Verdict::too_many_memberships, Code::failed_precondition, "TOO_MANY_MEMBERS", "",
-     "A room has at most 10,000 members, and a person at most 1,000 rooms."},
+     "A room can have at most 10,000 members, and a person can be in at most 1,000 rooms."},
     {Verdict::last_owner, Code::failed_precondition, "LAST_OWNER", "",
-     "A room needs an owner. Make somebody else one first."},
+     "A room needs an owner. Make another member an owner first."},
     {Verdict::no_such_message, Code::not_found, "MESSAGE_NOT_FOUND", "message_id",
-     "You have no such message, or it was deleted."},
-    {Verdict::not_author, Code::permission_denied, "NOT_AUTHOR", "", "Only its author may change a message."},
+     "This message was not found. It may have been deleted."},
+    {Verdict::not_author, Code::permission_denied, "NOT_AUTHOR", "",
+     "Only the author can change this message."},
     {Verdict::edit_window_expired, Code::failed_precondition, "TOO_LATE", "",
-     "A message can be changed for 24 hours."},
+     "A message can only be changed within 24 hours of being sent."},
     {Verdict::too_many_edits, Code::failed_precondition, "TOO_MANY_EDITS", "",
-     "A message can be edited 20 times."},
+     "A message can be edited at most 20 times."},
     {Verdict::too_many_reactions, Code::failed_precondition, "TOO_MANY_REACTIONS", "",
-     "A message takes 400 reactions, of 20 kinds."},
+     "A message can have at most 400 reactions, with at most 20 different emoji."},
     {Verdict::too_many_pins, Code::failed_precondition, "TOO_MANY_PINS", "",
-     "50 messages are pinned here, which is the limit."},
+     "This conversation has reached its limit of 50 pins. Unpin a message first."},
     {Verdict::no_such_file, Code::not_found, "FILE_NOT_FOUND", "file_id",
-     "You have no such file, or it was deleted."},
+     "This file was not found. It may have been deleted."},
     {Verdict::file_too_large, Code::failed_precondition, "FILE_TOO_LARGE", "size_bytes",
      "This file is larger than this chat allows."},
     {Verdict::account_quota_exceeded, Code::failed_precondition, "ACCOUNT_FULL", "",
-     "Your space for files has no room for this one. Delete some, or ask an admin for more."},
+     "This file would exceed your storage limit. Delete some files, or ask an admin to raise the limit."},
     {Verdict::cluster_quota_exceeded, Code::failed_precondition, "CLUSTER_FULL", "",
-     "This chat's space for files has no room for this one. An admin can allow more."},
+     "This file would exceed the chat's storage limit. Ask an admin to raise the limit."},
     {Verdict::file_incomplete, Code::failed_precondition, "FILE_INCOMPLETE", "file_id",
-     "This file is not uploaded to its end."},
+     "This file has not been uploaded completely."},
     {Verdict::no_such_chunk, Code::invalid_argument, "INVALID_CHUNK", "data",
-     "A chunk is 262,144 bytes at a multiple of that, the file's rest, or its whole preview."},
+     "A chunk must start at a multiple of 262,144 bytes and have that size, unless it ends the file. A "
+     "preview must be sent as one chunk."},
     {Verdict::chunk_differs, Code::failed_precondition, "CHUNK_DIFFERS", "data",
-     "Other bytes were written to this place of the file. Upload it anew."},
+     "Different data was already uploaded for this part of the file. Start a new upload."},
     {Verdict::too_many_uses, Code::failed_precondition, "TOO_MANY_USES", "file_id",
-     "A file can be sent 100 times. Upload it anew."},
+     "A file can be sent at most 100 times. Upload it again."},
     {Verdict::not_a_picture, Code::invalid_argument, "NOT_A_PICTURE", "file_id",
-     "A picture is a PNG, JPEG, GIF, WebP or AVIF of up to 262 KB."},
+     "A picture must be a PNG, JPEG, GIF, WebP or AVIF file of up to 262 KB."},
     {Verdict::last_admin, Code::failed_precondition, "LAST_ADMIN", "",
      "This account is the chat's only admin. Make another account an admin first."},
     {Verdict::too_many_additions, Code::failed_precondition, "TOO_MANY_ADDITIONS", "account_ids",
@@ -132,7 +132,7 @@ Error error_of(Verdict verdict) {
       break;
   }
   const auto* const entry = std::ranges::find(kVerdictErrors, verdict, &VerdictError::verdict);
-  base::ensure(entry != kVerdictErrors.end(), "every verdict but done has its words");
+  base::ensure(entry != kVerdictErrors.end(), "every verdict except `done` must have an error message");
   Error error = base::refused(entry->code, entry->reason, entry->message);
   error.field = entry->field;
   return error;

@@ -33,15 +33,15 @@ Error conversation_not_found() {
 }
 
 Error both_peer_and_conversation() {
-  Error error =
-      refused(Code::invalid_argument, "PEER_AND_CONVERSATION", "Name a peer or a conversation_id, not both.");
+  Error error = refused(Code::invalid_argument, "PEER_AND_CONVERSATION",
+                        "Specify either a peer or a conversation_id, not both.");
   error.field = "conversation_id";
   return error;
 }
 
 Error request_id_reused() {
   Error error = refused(Code::invalid_argument, "REQUEST_ID_REUSED",
-                        "This request_id was used for another request. Make a new one for each write.");
+                        "This request_id was used for another request. Generate a new one for each write.");
   error.field = "request_id";
   return error;
 }

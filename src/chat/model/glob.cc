@@ -28,7 +28,7 @@ std::expected<std::size_t, std::string> parse_set(std::string_view text, std::si
   while (at < text.size() && (text[at] != ']' || at == first)) {
     if (at + 2 < text.size() && text[at + 1] == '-' && text[at + 2] != ']') {
       if (byte_of(text[at]) > byte_of(text[at + 2])) {
-        return std::unexpected("the pattern has a range that runs backwards");
+        return std::unexpected("the pattern has a character range that ends before it starts");
       }
       for (std::size_t c = byte_of(text[at]); c <= byte_of(text[at + 2]); ++c) {
         allowed_bytes.set(c);
@@ -40,7 +40,7 @@ std::expected<std::size_t, std::string> parse_set(std::string_view text, std::si
     }
   }
   if (at == text.size()) {
-    return std::unexpected("the pattern has a \"[\" without its \"]\"");
+    return std::unexpected("the pattern has a \"[\" without a closing \"]\"");
   }
   if (negated) {
     allowed_bytes.flip();
@@ -52,7 +52,8 @@ std::expected<std::size_t, std::string> parse_set(std::string_view text, std::si
 
 std::expected<Glob, std::string> Glob::parse(std::string_view pattern) {
   if (count_chars(pattern) > base::kMaxGlobChars) {
-    return std::unexpected("a pattern has at most " + std::to_string(base::kMaxGlobChars) + " characters");
+    return std::unexpected("a pattern can have at most " + std::to_string(base::kMaxGlobChars) +
+                           " characters");
   }
   const std::string text = fold_name(pattern);
   Glob glob;

@@ -52,7 +52,7 @@ base::Result<void> check_password(std::string_view text, std::string_view field)
   if (text.size() < base::kMinPasswordBytes || text.size() > base::kMaxPasswordBytes) {
     return std::unexpected(invalid_field(
         "INVALID_PASSWORD", field, "8 to 128 bytes",
-        field_in_words(field) + " must have 8 to 128 bytes, not " + std::to_string(text.size())));
+        field_in_words(field) + " must be 8 to 128 bytes long, not " + std::to_string(text.size())));
   }
   return {};
 }
@@ -63,7 +63,7 @@ base::Result<void> check_body(std::string_view text, std::string_view field) {
                                          text.empty() ? "the message is empty"
                                                       : "the message is too long: it has " +
                                                             std::to_string(text.size()) +
-                                                            " bytes, allowed are 1 to 16384 bytes"));
+                                                            " bytes, but must have 1 to 16384 bytes"));
   }
   if (!is_utf8(text)) {
     return std::unexpected(invalid_field("INVALID_UTF8", field, "valid UTF-8",
@@ -83,8 +83,9 @@ base::Result<base::RequestId> check_request_id(std::string_view text, std::strin
 base::Result<std::vector<MessageId>> check_message_ids(std::span<const std::uint64_t> ids,
                                                        std::string_view field) {
   if (ids.empty() || ids.size() > base::kMaxIdsPerRequest) {
-    return std::unexpected(invalid_field("INVALID_MESSAGE_IDS", field, "1 to 1000 ids",
-                                         "a request takes 1 to 1000 ids, not " + std::to_string(ids.size())));
+    return std::unexpected(
+        invalid_field("INVALID_MESSAGE_IDS", field, "1 to 1000 ids",
+                      "a request must have 1 to 1000 ids, not " + std::to_string(ids.size())));
   }
   std::vector<MessageId> checked;
   checked.reserve(ids.size());
@@ -112,8 +113,9 @@ base::Result<Glob> check_glob(std::string_view pattern, std::string_view field) 
 
 base::Result<std::int32_t> check_page_size(std::int32_t page_size, std::string_view field) {
   if (page_size < 0) {
-    return std::unexpected(invalid_field("INVALID_PAGE_SIZE", field, "1 to 500",
-                                         std::string(field) + ": a page has 1 to 500 rows"));
+    return std::unexpected(
+        invalid_field("INVALID_PAGE_SIZE", field, "1 to 500",
+                      std::string(field) + " must not be negative; a page has 1 to 500 rows"));
   }
   if (page_size == 0) {
     return base::kDefaultPageSize;

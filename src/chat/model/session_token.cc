@@ -23,7 +23,7 @@ std::array<std::uint8_t, kTagBytes> compute_token_tag(const TokenKey& key, const
   std::array<std::uint8_t, crypto_generichash_BYTES_MIN> full{};
   const int failed =
       crypto_generichash(full.data(), full.size(), secret, kSecretBytes, key.bytes.data(), key.bytes.size());
-  base::ensure(failed == 0, "BLAKE2b takes a key of 32 bytes");
+  base::ensure(failed == 0, "BLAKE2b must accept a 32-byte key");
   std::array<std::uint8_t, kTagBytes> tag{};
   std::copy_n(full.begin(), tag.size(), tag.begin());
   return tag;
@@ -47,7 +47,7 @@ TokenKey derive_token_key(std::string_view state_seed) {
                     crypto_generichash_update(&state, purpose, kKeyPurpose.size()) == 0 &&
                     crypto_generichash_update(&state, seed, state_seed.size()) == 0 &&
                     crypto_generichash_final(&state, key.bytes.data(), key.bytes.size()) == 0;
-  base::ensure(done, "BLAKE2b takes any input");
+  base::ensure(done, "BLAKE2b hashing must not fail");
   return key;
 }
 

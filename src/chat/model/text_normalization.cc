@@ -107,7 +107,7 @@ base::Result<NormalizedName> check_room_name(std::string_view text) {
     return std::unexpected(shown.error());
   }
   const NormalizedName name{*shown, normalized_name_key(*shown)};
-  return name.key.empty() ? invalid_text("name", "1 to 64 characters that can be seen")
+  return name.key.empty() ? invalid_text("name", "1 to 64 visible characters")
                           : base::Result<NormalizedName>(name);
 }
 
@@ -123,7 +123,7 @@ base::Result<NormalizedName> check_display_name(std::string_view text) {
 base::Result<std::string> check_file_name(std::string_view text) {
   text = strip_prefix_and_trim(text.substr(text.find_last_of("/\\") + 1), base::kByteOrderMark);
   if (text.find_first_not_of('.') == std::string_view::npos || text.size() > base::kMaxFileNameBytes) {
-    return invalid_text("name", "a file's, of 1 to 255 bytes");
+    return invalid_text("name", "a file name of 1 to 255 bytes");
   }
   std::string name;
   for (const CodePoint c : decode_utf8(text)) {
@@ -147,7 +147,7 @@ base::Result<std::string> check_emoji(std::string_view text) {
        (chars.back() == kEmojiVariationSelector && is_in_ranges(chars.front(), {{0x203c, 0x303d}})));
   if (!is_emoji ||
       std::ranges::adjacent_find(chars, is_break, replace_unassigned_pictograph) != chars.end()) {
-    return invalid_text("emoji", "one emoji, as 👍");
+    return invalid_text("emoji", "one emoji, such as 👍");
   }
   if (!is_single) {
     return std::string(text);

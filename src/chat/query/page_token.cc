@@ -22,7 +22,7 @@ std::string compute_tag(const PageScope& scope, std::string_view cursor) {
   const int failed = crypto_generichash(reinterpret_cast<unsigned char*>(tag.data()), tag.size(),
                                         reinterpret_cast<const unsigned char*>(input.data()), input.size(),
                                         scope.key.bytes.data(), scope.key.bytes.size());
-  base::ensure(failed == 0, "BLAKE2b takes a key of 32 bytes");
+  base::ensure(failed == 0, "BLAKE2b must accept a 32-byte key");
   tag.resize(kPageTokenTagBytes);
   return tag;
 }

@@ -28,7 +28,7 @@ StateResult<std::unique_ptr<Reader>> Reader::open_for_test(const StateOptions& o
 }
 
 StateResult<void> Reader::begin() {
-  base::ensure(!state_->in_snapshot, "one snapshot at a time");
+  base::ensure(!state_->in_snapshot, "a reader can have only one read snapshot open at a time");
   StateError error;
   try {
     state_->db->exec("BEGIN");

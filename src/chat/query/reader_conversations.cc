@@ -83,7 +83,7 @@ ConversationSummary summarize_conversation(Store& store, AccountId caller,
   const auto last = last_visible_message(store, caller, member, kMaxMessageId);
   const auto message = last ? store.messages.find(*last) : std::nullopt;
   if (!message) {
-    throw_damaged("an index entry without its message");
+    throw_damaged("an index entry refers to a missing message");
   }
   row.last_message = to_message(store, *message, caller);
   row.unread_count = count_unread(store, caller, member);

@@ -142,7 +142,7 @@ base::Result<std::optional<std::vector<SharedEvent>>> Reader::account_events_aft
       if (!messages.empty() && (!record || Position(messages.peek().value()) < record->position)) {
         const auto row = store.messages.find(messages.take());
         if (!row) {
-          throw_damaged("an index entry without its message");
+          throw_damaged("an index entry refers to a missing message");
         }
         if (auto event = make_sent_event(store, *row); event && event->is_for(account)) {
           found.push_back(std::move(event));

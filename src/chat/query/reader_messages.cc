@@ -92,7 +92,7 @@ Page<Message> take_page(Store& store, LaneMerge& merge, AccountId caller, std::s
     }
     auto row = store.messages.find(merge.take());
     if (!row) {
-      throw_damaged("an index entry without its message");
+      throw_damaged("an index entry refers to a missing message");
     }
     page.items.push_back(to_message(store, *std::move(row), caller));
     size_bytes += page.items.back().size_bytes();

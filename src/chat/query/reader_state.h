@@ -30,7 +30,7 @@ struct Reader::State {
   // Runs `run` in the current read snapshot, and converts its exceptions to a STATE_UNREADABLE error.
   template <class Query>
   auto query(Query run) -> decltype(run()) {
-    base::ensure(in_snapshot, "a query runs between begin() and end()");
+    base::ensure(in_snapshot, "a query must run between begin() and end()");
     try {
       return run();
     } catch (const SQLite::Exception& exception) {

@@ -119,7 +119,8 @@ base::Result<std::string> conversation_filter(Store& store, AccountId caller, co
   if (const auto peer = find_account_by_name(store, in)) {
     return make_tag('c', store.conversations.find(pair_of(caller, peer->id)).value_or(ConversationId()));
   }
-  return std::unexpected(invalid_search("in:" + in + " is none of your rooms, and nobody's name."));
+  return std::unexpected(
+      invalid_search("in:" + in + " matches neither one of your rooms nor an account name."));
 }
 
 // The two FTS5 queries for one search.
@@ -139,7 +140,7 @@ base::Result<FtsQueries> to_fts_query(Store& store, AccountId caller, const Sear
   if (!query.from.empty()) {
     const auto sender = find_account_by_name(store, query.from);
     if (!sender && fold_name(query.from) != "me") {
-      return std::unexpected(invalid_search("from:" + query.from + " is no account's name."));
+      return std::unexpected(invalid_search("from:" + query.from + " does not match any account name."));
     }
     match += make_tag('s', sender ? sender->id : caller);
   }
@@ -435,8 +436,8 @@ base::Result<T> SearchIndex::catching_errors(auto work) {
     error = to_failure(exception).error;
     const int code = exception.getErrorCode() & 0xff;
     if (code == SQLITE_INTERRUPT) {
-      return std::unexpected(
-          invalid_search("This search takes too long. Use rarer words, or in: and after:."));
+      return std::unexpected(invalid_search(
+          "This search takes too long. Use more specific words, or narrow it with in: and after:."));
     }
     code == SQLITE_FULL || code == SQLITE_IOERR || code == SQLITE_NOMEM || code == SQLITE_BUSY ? file_.reset()
                                                                                                : discard();

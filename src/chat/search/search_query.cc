@@ -94,11 +94,11 @@ base::Result<SearchQuery> parse_search(std::string_view input, std::int32_t utc_
                                            std::chrono::minutes(utc_offset_minutes);
       (is_after ? query.since_unix_ms : query.before_unix_ms) = at.count();
     } else {
-      return std::unexpected(invalid_search("Write a day as " + keyword + "2026-12-24."));
+      return std::unexpected(invalid_search("Write the date in the form " + keyword + "2026-12-24."));
     }
   }
   if (query == SearchQuery()) {
-    return std::unexpected(invalid_search("There is no word to search for."));
+    return std::unexpected(invalid_search("Enter at least one word to search for."));
   }
   return query;
 }

@@ -103,7 +103,7 @@ void SearchShards::append(const SearchEntry& entry) { append_to(shard_of(entry.i
 
 void SearchShards::replace(const SearchEntry& entry) {
   Shard* const shard = shard_of(entry.id);
-  base::ensure(shard != nullptr, "a replaced entry is in the index");
+  base::ensure(shard != nullptr, "the entry to replace must be in the search index");
   erase(entry.id);
   shard->insert(entry);
 }

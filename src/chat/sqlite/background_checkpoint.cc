@@ -59,7 +59,7 @@ CheckpointResult checkpoint_on_new_connection(const StateOptions& options) {
     // With a custom VFS, the path may not be a real file.
     if (const int error = options.vfs.empty() ? flush_in_parts(options.path + "-wal") : 0; error != 0) {
       result.failure = SqliteFailure{
-          .error = {.what = "the state's WAL cannot be written: " + std::generic_category().message(error)},
+          .error = {.what = "cannot write SQLite's WAL: " + std::generic_category().message(error)},
           .sync_failed = true};
       return result;
     }

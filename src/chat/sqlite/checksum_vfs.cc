@@ -301,7 +301,7 @@ struct ChecksumVfs::State::Callbacks {
 ChecksumVfs::State::State(const std::string& real_name)
     : real(sqlite3_vfs_find(real_name.empty() ? nullptr : real_name.c_str())),
       name("parley-checked-" + std::to_string(std::bit_cast<std::uintptr_t>(this))) {
-  base::ensure(real != nullptr, "the VFS below is registered");
+  base::ensure(real != nullptr, "the underlying SQLite VFS must be registered");
   methods.iVersion = 2;  // Version 3 adds memory-mapped reads, which would bypass the checksums.
   methods.xClose = Callbacks::close;
   methods.xRead = Callbacks::read;
@@ -337,7 +337,8 @@ ChecksumVfs::State::State(const std::string& real_name)
     sqlite3_vfs* const wrapped = Callbacks::state(self).real;
     return wrapped->xFullPathname(wrapped, path, size, out);
   };
-  base::ensure(sqlite3_vfs_register(&vfs, 0) == SQLITE_OK, "SQLite takes another VFS");
+  base::ensure(sqlite3_vfs_register(&vfs, 0) == SQLITE_OK,
+               "registering the checksum VFS with SQLite must succeed");
 }
 
 std::shared_ptr<DatabaseChecksums> ChecksumVfs::State::find(const std::string& path) {

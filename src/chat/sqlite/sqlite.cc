@@ -49,7 +49,7 @@ class FileDescriptor {
 void create_owner_only(const std::string& path) {
   const FileDescriptor created(::open(path.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
   if (created.get() < 0 && (errno != EEXIST || ::chmod(path.c_str(), 0600) != 0)) {
-    throw_errno("cannot make", path);
+    throw_errno("cannot create", path);
   }
 }
 
@@ -95,8 +95,8 @@ SqliteFailure to_failure(const SQLite::Exception& exception) {
   const int extended = exception.getExtendedErrorCode();
   const int code = exception.getErrorCode() & 0xff;
   SqliteFailure failure;
-  failure.error.what =
-      extended == SQLITE_IOERR_DATA ? "a page of the state is not what was written there" : exception.what();
+  failure.error.what = extended == SQLITE_IOERR_DATA ? "a page of the state file does not match its checksum"
+                                                     : exception.what();
   failure.error.is_disk_full = code == SQLITE_FULL;
   failure.error.is_damaged = code == SQLITE_CORRUPT || code == SQLITE_NOTADB || extended == SQLITE_IOERR_DATA;
   failure.sync_failed = extended == SQLITE_IOERR_FSYNC || extended == SQLITE_IOERR_DIR_FSYNC;
@@ -114,7 +114,8 @@ std::unique_ptr<SQLite::Database> open_for_writing(const StateOptions& options) 
   configure(*db);
   const std::string mode = db->execAndGet("PRAGMA journal_mode = WAL").getString();
   if (mode != "wal") {
-    throw StateException{{.what = "SQLite cannot use a WAL here, but " + mode}};
+    throw StateException{
+        {.what = "cannot enable SQLite's WAL on this file system; the journal mode is " + mode}};
   }
   if (options.disk) {  // Must happen before the first query.
     options.disk->reset_wal_index(sqlite3_db_filename(db->getHandle(), nullptr));
@@ -142,7 +143,8 @@ std::unique_ptr<SQLite::Database> open_for_reading(const StateOptions& options) 
 
 std::unique_ptr<SQLite::Database> open_immutable(const StateOptions& options) {
   if (exists(options.path + "-wal", options)) {
-    throw StateException{{.what = options.path + " is in use, or was not closed: it has a WAL"}};
+    throw StateException{
+        {.what = options.path + " has a -wal file, so it is in use or was not closed cleanly"}};
   }
   std::string uri = "file:";
   for (const char c : options.path) {
@@ -163,10 +165,10 @@ std::unique_ptr<SQLite::Database> create_copy_destination(const StateOptions& op
   if (options.vfs.empty()) {
     const FileDescriptor created(::open(options.path.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
     if (created.get() < 0) {
-      throw_errno("cannot make", options.path);
+      throw_errno("cannot create", options.path);
     }
   } else if (exists(options.path, options)) {
-    throw StateException{{.what = "cannot make " + options.path + ": it is there already"}};
+    throw StateException{{.what = "cannot create " + options.path + ": the file already exists"}};
   }
   auto db = std::make_unique<SQLite::Database>(
       options.path, kNoMutex | SQLite::OPEN_READWRITE | SQLite::OPEN_CREATE, kBusyTimeout_ms, options.vfs);

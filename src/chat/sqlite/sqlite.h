@@ -117,7 +117,7 @@ class StatementRun {
     const auto value = statement_.getColumn(column);
     Array out{};
     if (value.getBytes() != static_cast<int>(out.size())) {
-      throw_damaged("a column of " + std::to_string(value.getBytes()) + " bytes");
+      throw_damaged("a column has an unexpected size of " + std::to_string(value.getBytes()) + " bytes");
     }
     const auto* from = static_cast<const char*>(value.getBlob());
     std::copy_n(from, out.size(), reinterpret_cast<char*>(out.data()));

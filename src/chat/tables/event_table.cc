@@ -95,10 +95,10 @@ void decode_payload(EventRecord& record, std::string_view details) {
       record.payload = EventRecord::ProfilePayload{};
       break;
     default:
-      throw_damaged("an event of an unknown kind");
+      throw_damaged("a stored event has an unknown kind");
   }
   if (in.failed() || !in.rest().empty()) {
-    throw_damaged("an event with wrong details");
+    throw_damaged("a stored event has invalid details");
   }
 }
 

@@ -310,14 +310,15 @@ int query_int(SQLite::Database& db, const char* pragma) { return db.execAndGet(p
 void check_format(int format) {
   if (format > kNewestFormatNumber) {
     throw StateException{{.what = "the state file has format " + std::to_string(format) +
-                                  ", this version knows formats up to " + std::to_string(kNewestFormatNumber),
+                                  ", but this version supports only formats up to " +
+                                  std::to_string(kNewestFormatNumber),
                           .is_newer_format = true}};
   }
 }
 
 void check_application_id(SQLite::Database& db) {
   if (query_int(db, "PRAGMA application_id") != kApplicationId) {
-    throw_damaged("this is an SQLite file, but not a state of Parley");
+    throw_damaged("the file is an SQLite database, but not a Parley state file");
   }
 }
 
@@ -341,7 +342,7 @@ void prepare_schema(SQLite::Database& db) {
     return;
   }
   if (query_int(db, "SELECT count(*) FROM sqlite_schema") != 0) {
-    throw_damaged("tables without a format version");
+    throw_damaged("the file has tables but no format version");
   }
   SQLite::Transaction transaction(db, SQLite::TransactionBehavior::IMMEDIATE);
   db.exec(kFormat1Tables);

@@ -8,7 +8,8 @@ namespace parley::chat {
 void require_not_diverged(SQLite::Database& db) {
   if (has_hash_columns(db) &&
       db.execAndGet("SELECT hash_version FROM state WHERE id = 0").getInt64() == kDivergedHashVersion) {
-    throw StateException{{.what = "its rows are not those that most nodes have", .is_diverged = true}};
+    throw StateException{
+        {.what = "the state has diverged from that of the majority of nodes", .is_diverged = true}};
   }
 }
 
@@ -34,7 +35,7 @@ std::uint64_t hash_of(const StateRow& row) {
 StateRow StateRowTable::load() {
   StatementRun run(load_);
   if (!run.step()) {
-    throw_damaged("no row in table state");
+    throw_damaged("table `state` is empty");
   }
   StateRow row;
   row.applied = run.id<Position>(0);
@@ -59,7 +60,7 @@ StateFormat StateRowTable::load_format() {
 StoredHash StateRowTable::load_hash() {
   StatementRun run(load_hash_);
   if (!run.step()) {
-    throw_damaged("no row in table state");
+    throw_damaged("table `state` is empty");
   }
   return {.hash = {.version = run.integer(0), .value = run.unsigned_integer(1)},
           .position = run.id<Position>(2)};

@@ -17,7 +17,7 @@ std::int64_t hash_of_name(const std::string& name) {
   const int failed =
       crypto_generichash(reinterpret_cast<unsigned char*>(hash.data()), hash.size(),
                          reinterpret_cast<const unsigned char*>(name.data()), name.size(), nullptr, 0);
-  base::ensure(failed == 0, "BLAKE2b takes any input");
+  base::ensure(failed == 0, "BLAKE2b hashing must not fail");
   const auto value = base::read_le<std::uint64_t>({hash.data(), hash.size()}, 0);
   return static_cast<std::int64_t>(value | (std::uint64_t{1} << 63));
 }
