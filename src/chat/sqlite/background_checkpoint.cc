@@ -59,7 +59,8 @@ CheckpointResult checkpoint_on_new_connection(const StateOptions& options) {
     // With a custom VFS, the path may not be a real file.
     if (const int error = options.vfs.empty() ? flush_in_parts(options.path + "-wal") : 0; error != 0) {
       result.failure = SqliteFailure{
-          .error = {.what = "cannot write SQLite's WAL: " + std::generic_category().message(error)},
+          .error = {.what = "cannot write SQLite's WAL: " + std::generic_category().message(error),
+                    .is_disk_full = error == ENOSPC || error == EDQUOT},
           .sync_failed = true};
       return result;
     }
