@@ -9,10 +9,15 @@ namespace {
 // SQLite's default VFS only supports writes under 128 KiB.
 constexpr std::size_t kMaxTransferBytes = 1 << 16;
 
+// Returns how many elements of std::max_align_t are needed to hold `size_bytes`.
+std::size_t aligned_elements_for(int size_bytes) {
+  return (static_cast<std::size_t>(size_bytes) + sizeof(std::max_align_t) - 1) / sizeof(std::max_align_t);
+}
+
 }  // namespace
 
 VfsFile::VfsFile(const sqlite3_vfs& vfs, std::string path)
-    : path_(std::move(path)), file_storage_(static_cast<std::size_t>(vfs.szOsFile)) {
+    : path_(std::move(path)), file_storage_(aligned_elements_for(vfs.szOsFile)) {
   path_.push_back('\0');  // A VFS may look for URI parameters after the name's terminating NUL.
 }
 

@@ -37,8 +37,7 @@ class VfsFile {
   [[nodiscard]] const sqlite3_io_methods& methods() { return *file()->pMethods; }
 
   std::string path_;  // The VFS keeps a pointer to this string.
-  // Storage for the VFS's sqlite3_file. It is larger than needed: it has szOsFile elements, not szOsFile
-  // bytes.
+  // Storage for the VFS's sqlite3_file. It has at least szOsFile bytes, aligned for any type.
   std::vector<std::max_align_t> file_storage_;
 };
 
