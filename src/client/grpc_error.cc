@@ -59,8 +59,7 @@ AttemptError to_attempt_error(const grpc::Status& status, const std::string& ser
   if (!info) {
     error.outcome = base::Outcome::unknown;
     if (error.code == base::Code::deadline_exceeded) {
-      error.message =
-          "timed out waiting for a response";  // gRPC's message only repeats the name of the code.
+      error.message = "no response arrived";  // gRPC's message only repeats the name of the code.
     } else if (error.message.empty()) {
       error.message = base::to_string(error.code) + " (no details given)";
     }
