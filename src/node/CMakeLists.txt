@@ -4,7 +4,10 @@ parley_library(parley_node
     api/readiness.cc api/status_board.cc
     apply/applier.cc apply/apply_entry.cc apply/reader_pool.cc apply/searcher.cc apply/state_comparison.cc
     apply/state_verdict.cc
-    core/core_inbox.cc core/core_loop.cc core/core_loop_status.cc core/core_thread.cc core/leader_history.cc
+    core/address_announcer.cc core/apply_batcher.cc core/bootstrap_driver.cc core/core_inbox.cc
+    core/core_loop.cc core/core_thread.cc core/heartbeat_reports.cc core/leader_history.cc
+    core/maintenance_proposer.cc core/peer_directory.cc core/removal_tracker.cc core/status_reporter.cc
+    core/write_batcher.cc
     files/blob_membership.cc files/blob_readiness.cc files/blob_thread.cc
     log/cluster_clock.cc log/raft_log.cc log/timestamped_entry.cc
     membership/address_book.cc membership/bootstrapper.cc membership/duplicate_process_guard.cc

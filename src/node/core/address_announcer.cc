@@ -1,0 +1,62 @@
+#include "node/core/address_announcer.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+namespace parley::node {
+namespace {
+
+constexpr std::chrono::milliseconds kAnnounceCheckInterval{1000};
+// Applies until all voters have announced themselves.
+constexpr std::chrono::milliseconds kFastAnnounceCheckInterval{250};
+// The deadline is short, so that an announcement that found no leader is retried soon. The web app cannot
+// fail over to a node whose addresses are unknown. A duplicate announcement is harmless.
+constexpr std::chrono::seconds kAnnounceDeadline{2};
+
+}  // namespace
+
+AddressAnnouncer::AddressAnnouncer(chat::AnnounceNode own, const PeerDirectory& peers, WriteRouter& writes,
+                                   CorePorts& ports, std::shared_ptr<Permits> write_permits, SteadyTime now)
+    : own_(std::move(own)),
+      peers_(peers),
+      writes_(writes),
+      ports_(ports),
+      write_permits_(std::move(write_permits)),
+      next_check_(now) {}
+
+void AddressAnnouncer::tick(SteadyTime now) {
+  if (now < next_check_) {
+    return;
+  }
+  const bool are_all_announced = std::ranges::all_of(
+      peers_.members().voters,
+      [this](const raft::Member& member) { return peers_.addresses().find_announced(member.id) != nullptr; });
+  next_check_ = now + (are_all_announced ? kAnnounceCheckInterval : kFastAnnounceCheckInterval);
+  ports_.read_announced_addresses();
+}
+
+void AddressAnnouncer::announce_if_outdated(SteadyTime now) {
+  const chat::NodeAddresses* known = peers_.addresses().find_announced(own_.node);
+  const bool is_known = known != nullptr && known->incarnation == own_.incarnation &&
+                        known->peer_address == own_.peer_address &&
+                        known->client_address == own_.client_address &&
+                        known->http_address == own_.http_address;
+  if (is_known || now < announce_deadline_) {
+    return;
+  }
+  auto permit = Permit::try_acquire(write_permits_);
+  if (!permit) {
+    return;
+  }
+  auto write = std::make_unique<PendingWrite>();
+  write->command = base::Payload(chat::encode(own_));
+  write->deadline = now + kAnnounceDeadline;
+  write->permit = std::move(*permit);
+  // The result is ignored. The next check reads the state again, and retries if the deadline has passed.
+  write->done = [](const base::Result<chat::CommandResult>&) {};
+  announce_deadline_ = write->deadline;
+  writes_.submit(std::move(write), now);
+}
+
+}  // namespace parley::node

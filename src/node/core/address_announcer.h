@@ -1,0 +1,38 @@
+// AddressAnnouncer keeps this node's addresses in the replicated state, where peers and clients look them up.
+// It periodically has the announced addresses read from the state. If this node's are missing or outdated, it
+// submits an AnnounceNode command like any client's write.
+//
+// Passive. Used only on the core thread.
+#pragma once
+
+#include <memory>
+
+#include "chat/commands/command.h"
+#include "node/core/core_ports.h"
+#include "node/core/peer_directory.h"
+#include "node/requests/pending_requests.h"
+#include "node/requests/write_forwarding.h"
+
+namespace parley::node {
+
+class AddressAnnouncer {
+ public:
+  AddressAnnouncer(chat::AnnounceNode own, const PeerDirectory& peers, WriteRouter& writes, CorePorts& ports,
+                   std::shared_ptr<Permits> write_permits, SteadyTime now);
+
+  // Starts reading the announced addresses, if a check is due.
+  void tick(SteadyTime now);
+  // Call this once the PeerDirectory has the result of that read.
+  void announce_if_outdated(SteadyTime now);
+
+ private:
+  const chat::AnnounceNode own_;
+  const PeerDirectory& peers_;
+  WriteRouter& writes_;
+  CorePorts& ports_;
+  const std::shared_ptr<Permits> write_permits_;
+  SteadyTime next_check_;
+  SteadyTime announce_deadline_;  // No new announcement is submitted before this time.
+};
+
+}  // namespace parley::node

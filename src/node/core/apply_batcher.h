@@ -1,0 +1,40 @@
+// ApplyBatcher collects committed entries, and reads that have passed their read barrier, and passes them to
+// the apply thread in batches. It keeps them while the apply queue is full or a snapshot is being installed.
+//
+// Passive. Used only on the core thread.
+#pragma once
+
+#include <vector>
+
+#include "node/core/apply_work.h"
+#include "node/core/core_events.h"
+#include "node/core/core_ports.h"
+#include "node/log/ordered_log.h"
+#include "node/snapshot/snapshot_manager.h"
+
+namespace parley::node {
+
+class ApplyBatcher {
+ public:
+  ApplyBatcher(CorePorts& ports, SnapshotManager& snapshots) : ports_(ports), snapshots_(snapshots) {}
+
+  void add_entries(std::vector<ApplyItem> items);
+  void add_reads(std::vector<ReadyReads> reads);
+  // Drops the waiting entries, and returns the writes that were waiting for their results.
+  [[nodiscard]] ReturnedWrites discard_entries();
+  // Passes the batch to the apply thread, unless the batch is empty, must wait or may be deferred.
+  void maybe_submit(const LogStatus& status, SteadyTime now);
+  // Fails the reads and the local writes in the batch.
+  void stop();
+
+ private:
+  [[nodiscard]] bool may_defer(const LogStatus& status, SteadyTime now) const;
+
+  CorePorts& ports_;
+  SnapshotManager& snapshots_;
+  ApplyBatch batch_;
+  bool has_writer_ = false;  // A writer is waiting for an entry in batch_.
+  SteadyTime submitted_at_;
+};
+
+}  // namespace parley::node

@@ -1,0 +1,38 @@
+// Defines the settings of the core loop, and the values that it needs from the recovered log.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "chat/commands/command.h"
+#include "node/peer/peer_message.h"
+#include "node/requests/call_forwarding.h"
+#include "node/requests/read_barrier.h"
+#include "node/requests/write_forwarding.h"
+#include "node/snapshot/log_compactor.h"
+#include "raft/policy/membership_policy.h"
+
+namespace parley::node {
+
+struct CoreLoopOptions {
+  std::vector<ListedNode> cluster_list;        // The `--cluster` list.
+  std::vector<std::string> join;               // Addresses of nodes to ask for admission.
+  bool must_join = false;                      // If true, this node never bootstraps a cluster.
+  std::vector<base::NodeId> former_members{};  // See BootstrapGuard::must_be_empty.
+  chat::AnnounceNode addresses;                // This node's addresses, to be announced in the log.
+  std::chrono::milliseconds tick{20};
+  WriteLimits writes;
+  ReadLimits reads;
+  CallLimits calls;
+  std::uint32_t priority = 0;
+  std::chrono::milliseconds solo_bootstrap_delay{0};
+  raft::MembershipPolicyLimits membership_policy;
+  LogRetention retention;
+  std::string state_file;  // The name of the state file, as recorded in the log.
+  std::vector<raft::DurablePosition> durable_positions;  // Recovered from the log (rule 14).
+  std::uint64_t first_forward_id = 1;  // For forwarded writes and calls. Random in each process run.
+};
+
+}  // namespace parley::node

@@ -1,0 +1,70 @@
+#include "node/core/maintenance_proposer.h"
+
+#include <atomic>
+#include <cstdint>
+
+#include "chat/commands/command.h"
+
+namespace parley::node {
+namespace {
+
+constexpr std::int64_t kMaxUnloggedClusterTime_ms = std::int64_t{60} * 60 * 1000;
+
+}  // namespace
+
+void MaintenanceProposer::tick(const LogStatus& status, bool has_batched_writes, SteadyTime now) {
+  const bool is_done = !in_flight_ || in_flight_->term != status.term ||
+                       progress_.applied.load(std::memory_order_acquire) >= in_flight_->position.value();
+  if (!status.is_leader || !is_done) {
+    return;
+  }
+  in_flight_.reset();
+  const bool is_idle = writes_.is_idle() && !has_batched_writes;
+  if (!log_.status().can_commit || !health_.can_apply() || !throttle_.may_propose(is_idle, now)) {
+    return;
+  }
+  in_flight_ = propose_next(now);
+  if (in_flight_) {
+    throttle_.on_proposed(now);
+  }
+}
+
+std::optional<EntryId> MaintenanceProposer::propose_next(SteadyTime now) {
+  if (can_raise_format()) {
+    return writes_.propose_maintenance(chat::encode(chat::RaiseFormat{}), now);
+  }
+  if (progress_.has_sweep_work.load(std::memory_order_relaxed)) {
+    return writes_.propose_maintenance(chat::encode(chat::Sweep{}), now);
+  }
+  if (is_tick_due(now)) {
+    return writes_.propose_maintenance(chat::encode(chat::Tick{}), now);
+  }
+  if (!comparison_.is_due(now)) {
+    return std::nullopt;
+  }
+  const auto entry = writes_.propose_maintenance(chat::encode(chat::CompareStates{}), now);
+  if (entry) {
+    comparison_.on_proposed(*entry);
+  }
+  return entry;
+}
+
+// The state format is raised once all members support the newest one (rule 19). A state in the first format
+// is skipped, because it has no rooms or files, and its next account command raises it.
+bool MaintenanceProposer::can_raise_format() const {
+  const chat::StateFormat format = progress_.format.load(std::memory_order_relaxed);
+  return format > chat::StateFormat::first && format < chat::kNewestStateFormat &&
+         formats_.newest_common_command(log_.core().configuration(), log_.core().config().self, 0) >=
+             chat::newest_command_of(chat::kNewestStateFormat);
+}
+
+// A Tick is due when something has expired. It is also due when something will expire and much cluster time
+// has passed since the last entry. A change of leader loses that time, so in an idle cluster with occasional
+// elections nothing would ever expire.
+bool MaintenanceProposer::is_tick_due(SteadyTime now) const {
+  const std::int64_t next_expiry_ms = progress_.next_expiry_ms.load(std::memory_order_relaxed);
+  return next_expiry_ms <= clock_.cluster_time_ms(now) ||
+         (next_expiry_ms != INT64_MAX && clock_.unlogged_cluster_time_ms(now) >= kMaxUnloggedClusterTime_ms);
+}
+
+}  // namespace parley::node

@@ -1,0 +1,64 @@
+#include "node/core/removal_tracker.h"
+
+#include <chrono>
+#include <utility>
+
+#include "raft/membership.h"
+
+namespace parley::node {
+namespace {
+
+constexpr std::chrono::milliseconds kRollbackReportInterval{500};
+
+}  // namespace
+
+bool RemovalTracker::check_own_log() {
+  const raft::Core& core = log_.core();
+  const bool is_member = raft::is_member(core.configuration_at(core.commit_index()), core.config().self);
+  const bool was_member = std::exchange(is_member_, is_member);
+  return was_member && !is_member && mark_removed();
+}
+
+bool RemovalTracker::on_message(const raft::Member& from, const RemovalMessage& message, bool has_cluster,
+                                SteadyTime now) {
+  // This node's own log may have committed the removal in this loop iteration.
+  if (check_own_log()) {
+    return true;
+  }
+  if (!has_cluster || is_removed_) {
+    return false;
+  }
+  const MembershipNews news = membership_.on_removal_message(from, message, now);
+  if (news == MembershipNews::removed) {
+    return mark_removed();
+  }
+  if (news != MembershipNews::may_wipe || !rollback_detector_.is_rolled_back() || must_wipe_and_rejoin_) {
+    return false;
+  }
+  must_wipe_and_rejoin_ = true;
+  ports_.request_wipe_and_rejoin();
+  return true;
+}
+
+void RemovalTracker::report_log_rollback(SteadyTime now) {
+  if (!rollback_detector_.is_rolled_back() || must_wipe_and_rejoin_ || now < next_rollback_report_) {
+    return;
+  }
+  next_rollback_report_ = now + kRollbackReportInterval;
+  for (const auto& [id, member] : peers_.links()) {
+    // The next report replaces a lost message.
+    [[maybe_unused]] const bool sent =
+        ports_.send(id, RemovalMessage{.kind = RemovalMessage::Kind::log_rolled_back});
+  }
+}
+
+bool RemovalTracker::mark_removed() {
+  if (std::exchange(is_removed_, true)) {
+    return false;
+  }
+  ports_.on_removed();
+  log_.set_may_lead(false);
+  return true;
+}
+
+}  // namespace parley::node

@@ -1,0 +1,65 @@
+// StatusReporter builds the NodeStatus from the core loop's components, and publishes it to the other
+// threads. It only reads those components.
+//
+// Passive. Used only on the core thread.
+#pragma once
+
+#include <string>
+
+#include "node/api/chat_node.h"
+#include "node/apply/state_comparison.h"
+#include "node/core/bootstrap_driver.h"
+#include "node/core/core_ports.h"
+#include "node/core/leader_history.h"
+#include "node/core/local_health.h"
+#include "node/core/peer_directory.h"
+#include "node/core/removal_tracker.h"
+#include "node/log/cluster_clock.h"
+#include "node/log/raft_log.h"
+#include "node/membership/rollback_detector.h"
+#include "node/peer/format_negotiation.h"
+#include "node/requests/write_forwarding.h"
+#include "node/storage/disk_quota.h"
+
+namespace parley::node {
+
+class StatusReporter {
+ public:
+  struct Sources {
+    const chat::AnnounceNode& own_addresses;
+    const RaftLog& log;
+    const LogStatus& log_status;  // As of the last change of leader, term or role.
+    const LocalHealth& health;
+    const ClusterClock& clock;
+    const WriteRouter& writes;
+    const BootstrapDriver& bootstrap;
+    const PeerDirectory& peers;
+    const RollbackDetector& rollback_detector;
+    const RemovalTracker& removal;
+    const DiskQuota& disk_quota;
+    const FormatNegotiation& formats;
+    const StateComparison& comparison;
+    const LeaderHistory& leader_history;
+  };
+
+  StatusReporter(const Sources& sources, CorePorts& ports, SteadyTime now)
+      : sources_(sources), self_(sources.log.core().config().self), ports_(ports), next_publish_(now) {}
+
+  void publish(SteadyTime now);
+  // Publishes the status if the last one is older than the regular interval, or if mark_due() was called.
+  void publish_if_due(SteadyTime now);
+  void mark_due(SteadyTime now) { next_publish_ = now; }
+
+ private:
+  [[nodiscard]] NodeStatus make_status(SteadyTime now) const;
+  [[nodiscard]] MemberStatus member_status(const raft::Member& member, bool is_voter,
+                                           const raft::Status& status, SteadyTime now) const;
+  [[nodiscard]] std::string trouble(SteadyTime now) const;
+
+  const Sources sources_;
+  const raft::Member self_;
+  CorePorts& ports_;
+  SteadyTime next_publish_;
+};
+
+}  // namespace parley::node
