@@ -1,6 +1,7 @@
 parley_library(parley_node
   SOURCES
-    apply_thread.cc replica.cc request_intake.cc
+    apply_thread.cc marker_writer.cc peer_dispatcher.cc replica.cc replica_applier_ports.cc
+    replica_components.cc replica_core_ports.cc replica_watch_ports.cc request_intake.cc
     api/readiness.cc api/status_board.cc
     apply/applier.cc apply/apply_entry.cc apply/reader_pool.cc apply/searcher.cc apply/state_comparison.cc
     apply/state_verdict.cc

@@ -8,7 +8,7 @@
 
 #include "base/threads/bounded_queue.h"
 #include "node/apply/applier.h"
-#include "node/core/core_loop.h"
+#include "node/core/apply_work.h"
 
 namespace parley::node {
 

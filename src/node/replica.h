@@ -1,98 +1,19 @@
 // Replica is the implementation of ChatNode. It combines the log on disk, Raft, the state machine and the
-// threads that run them (see docs/architecture.md). This file also defines its options and limits.
+// threads that run them (see docs/architecture.md).
 //
 // Call open(), stop() and kill() from a single thread. The methods of ChatNode are thread-safe.
 #pragma once
 
-#include <cstdint>
 #include <expected>
-#include <functional>
 #include <memory>
 #include <string>
-#include <vector>
 
-#include "base/limits.h"
 #include "node/api/chat_node.h"
-#include "node/apply/applier.h"
-#include "node/core/core_thread.h"
 #include "node/peer/transport.h"
-#include "node/requests/write_forwarding.h"
-#include "node/snapshot/log_compactor.h"
-#include "node/watch/watch_hub.h"
-#include "raft/config.h"
-#include "raft/policy/membership_policy.h"
-#include "wal/log.h"
+#include "node/replica_options.h"
+#include "wal/file_system.h"
 
 namespace parley::node {
-
-struct ReplicaLimits {
-  std::size_t max_writes = 16'384;         // Local writes in flight. More fail with RESOURCE_EXHAUSTED.
-  std::size_t max_reads = 16'384;          // Local reads in flight. More fail with RESOURCE_EXHAUSTED.
-  std::size_t max_peer_messages = 16'384;  // Messages queued for the core thread. More are dropped.
-  // These two limits apply to the calls that this node forwards because its state is unusable. On the leader,
-  // they apply separately to the calls that all other nodes together have forwarded.
-  std::size_t max_calls = 1024;
-  std::size_t max_call_bytes = 32UL * 1024 * 1024;
-  std::size_t reader_threads = 2;
-  std::chrono::milliseconds no_leader_timeout{base::kNoLeaderTimeout_ms};
-  raft::MembershipPolicyLimits membership_policy;
-  LogRetention log;
-  // The size of SQLite's WAL that triggers a checkpoint. Log entries cannot be compacted until a checkpoint
-  // includes them.
-  std::uint64_t checkpoint_wal_size_bytes = 32UL * 1024 * 1024;
-  ApplyLimits apply;
-  WatchLimits watch;
-  // A follower that lags by more than the cached bytes gets its entries from the disk.
-  raft::FlowConfig flow{.max_cached_bytes = 8UL * 1024 * 1024};
-};
-
-// Keeps a machine that has belonged to a cluster from bootstrapping another one (docs/protocol.md, rule 1).
-// Has no effect on a node whose log has entries.
-struct BootstrapGuard {
-  // If not empty, the node never bootstraps, and joins the cluster at these peer addresses instead.
-  std::vector<std::string> rejoin{};
-  // The node bootstraps only after each of these nodes has reported an empty log.
-  std::vector<base::NodeId> must_be_empty{};
-  // If not empty, the node does not start, and this is the error message.
-  std::string refusal{};
-};
-
-struct ReplicaOptions {
-  base::NodeId id;
-  std::string data_folder;  // Created with mode 0700 if it does not exist.
-  // The `--cluster` list. If it is empty, the node never bootstraps, and waits to be added to a cluster.
-  std::vector<ListedNode> cluster_list;
-  // The addresses (HOST:PORT) of any nodes of a running cluster that this node asks to join. A node that
-  // already belongs to a cluster does not ask again.
-  std::vector<std::string> join;
-  // This address and the next two are the advertised ones, which others connect to.
-  std::string peer_address;
-  std::string client_address;
-  std::string http_address;
-  std::uint32_t priority = 0;
-  // A node with an empty log that is alone in its `--cluster` list waits this long before it bootstraps. It
-  // may have lost its disk after other nodes joined it, and those nodes would still be dialling it.
-  std::chrono::milliseconds solo_bootstrap_delay{0};
-  BootstrapGuard bootstrap_guard;
-  // The newest command that this node's Hello claims to support. Tests lower it to imitate an older release.
-  std::uint32_t newest_command = chat::kNewestCommand;
-  std::chrono::milliseconds tick{20};
-  raft::TimingConfig timing;  // Measured in ticks.
-  ReplicaLimits limits;
-  wal::Options log{.recovered_tail_bytes = limits.flow.max_cached_bytes,
-                   .min_free_bytes = 16ULL * 1024 * 1024};
-  std::string sqlite_vfs;                   // If empty, SQLite's default VFS is used.
-  bool has_search = false;                  // The search index ignores `sqlite_vfs` and uses the real disk.
-  std::shared_ptr<CoreThread> core_thread;  // If null, the replica starts a dedicated thread.
-  // Returns Unix time in milliseconds. If empty, the system clock is used. Tests set it to control the time.
-  std::function<std::int64_t()> wall_clock;
-  // If empty, boot_now() is used. Tests set it to control the time. It may be called on any thread.
-  std::function<BootTime()> boot_clock;
-  // Called when the log on disk can no longer be written or read. If empty, the process exits, which is the
-  // only safe reaction in production. A test that runs several nodes in one process stops just the affected
-  // node.
-  std::function<void(const std::string& message)> on_fatal;
-};
 
 class Replica : public ChatNode {
  public:

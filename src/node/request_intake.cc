@@ -5,6 +5,9 @@
 #include <variant>
 
 #include "chat/commands/command.h"
+#include "node/requests/call_forwarding.h"
+#include "node/requests/read_barrier.h"
+#include "node/requests/write_forwarding.h"
 
 namespace parley::node {
 namespace {

@@ -11,7 +11,7 @@
 #include "node/api/status_board.h"
 #include "node/apply_thread.h"
 #include "node/core/core_inbox.h"
-#include "node/replica.h"
+#include "node/replica_options.h"
 #include "node/requests/pending_requests.h"
 
 namespace parley::node {

@@ -34,6 +34,12 @@ bool CoreInbox::push_blocking(CoreEvent&& event) {
   return add(std::move(event), std::move(lock));
 }
 
+void CoreInbox::post(CoreEvent event) {
+  if (!push_blocking(std::move(event))) {
+    cancel_event(event);
+  }
+}
+
 std::deque<CoreEvent> CoreInbox::take_all() {
   std::deque<CoreEvent> taken;
   {

@@ -24,6 +24,9 @@ class CoreInbox {
   // Blocks while the inbox is full. The core thread would deadlock if it waited, so it may exceed the
   // capacity instead. Returns false, and leaves `event` unchanged, if the inbox is closed.
   [[nodiscard]] bool push_blocking(CoreEvent&& event);
+  // Like push_blocking(), but calls cancel_event() if the inbox is closed. Blocking cannot deadlock, because
+  // the core thread never waits for the threads that post events.
+  void post(CoreEvent event);
 
   [[nodiscard]] std::deque<CoreEvent> take_all();
 

@@ -1,5 +1,5 @@
 // SimulatedNode::ProcessRun is one run of a simulated node's process, from start to exit. It is the
-// counterpart of RunningReplica in node/replica.cc, with scheduler events and random delays in place of
+// counterpart of node::ReplicaComponents and its ports, with scheduler events and random delays in place of
 // threads. Private to SimulatedNode. Not thread-safe.
 #pragma once
 

@@ -1,6 +1,7 @@
 // SimulatedNode is one machine in the simulator. It runs Parley's production code (core loop, applier, state
-// machine, log) in virtual time, wired together as in node/replica.cc but without threads. The node owns the
-// disk, whose synced data survives crashes, and at most one running process (ProcessRun). Not thread-safe.
+// machine, log) in virtual time, wired together as in ReplicaComponents but without threads. The node owns
+// the disk, whose synced data survives crashes, and at most one running process (ProcessRun). Not
+// thread-safe.
 #pragma once
 
 #include <chrono>

@@ -1,0 +1,16 @@
+#include "node/marker_writer.h"
+
+#include <spdlog/spdlog.h>
+
+namespace parley::node {
+
+void MarkerWriter::start(Update update) {
+  thread_ = std::jthread([this, update, previous_thread = std::move(thread_)]() mutable {
+    previous_thread = {};
+    if (auto written = update(files_, data_folder_); !written) {
+      spdlog::warn("node {}: {}", self_.value(), written.error().describe());
+    }
+  });
+}
+
+}  // namespace parley::node

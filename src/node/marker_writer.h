@@ -1,0 +1,36 @@
+// MarkerWriter updates the marker files in the data folder. That needs a sync, so each update runs on a
+// separate thread, to avoid blocking the core loop and the connections. Updates run in the order of the
+// calls, which must not overlap.
+#pragma once
+
+#include <string>
+#include <thread>
+#include <utility>
+
+#include "base/ids.h"
+#include "node/storage/data_folder.h"
+#include "wal/file_system.h"
+
+namespace parley::node {
+
+class MarkerWriter {
+ public:
+  // One of the functions for marker files in node/storage/data_folder.h.
+  using Update = wal::DiskResult<void> (*)(wal::FileSystem& files, const std::string& data_folder);
+
+  MarkerWriter(base::NodeId self, wal::FileSystem& files, std::string data_folder)
+      : self_(self), files_(files), data_folder_(std::move(data_folder)) {}
+
+  // Returns at once. A failure of the update is logged.
+  void start(Update update);
+  // Waits until all updates have finished.
+  void join() { thread_ = {}; }
+
+ private:
+  const base::NodeId self_;
+  wal::FileSystem& files_;
+  const std::string data_folder_;
+  std::jthread thread_;  // Runs the newest update. Each thread first joins the previous one.
+};
+
+}  // namespace parley::node

@@ -1,0 +1,53 @@
+#include "node/peer_dispatcher.h"
+
+#include <chrono>
+#include <utility>
+#include <variant>
+
+namespace parley::node {
+
+std::expected<void, std::string> PeerDispatcher::on_hello(const Hello& hello) {
+  auto admitted = parts_.admission.check(hello);
+  if (admitted) {
+    parts_.formats.on_hello(hello);
+  }
+  // Pass on a rejected Hello too, because the core loop needs to know the peer's address and whether it has
+  // data.
+  if (hello.self.id != self_) {
+    parts_.inbox.post(HelloReceived{hello, admitted.has_value()});
+  }
+  return admitted;
+}
+
+void PeerDispatcher::on_messages(const PeerIdentity& from, std::vector<PeerMessage> messages) {
+  if (!parts_.admission.is_accepted_process(from)) {
+    return;
+  }
+  for (PeerMessage& message : messages) {
+    // Presence and blob messages are handled here. The core loop receives them too, but ignores them.
+    if (auto* const presence = std::get_if<Presence>(&message)) {
+      parts_.presence.update(from.member.id, std::move(*presence), std::chrono::steady_clock::now());
+    } else if (auto* const blob = std::get_if<blobs::Message>(&message)) {
+      parts_.blobs.on_message(from.member.id, std::move(*blob));
+    }
+  }
+  parts_.intake.deliver_messages(from.member, std::move(messages));
+}
+
+void PeerDispatcher::on_link_up(const PeerIdentity& peer) {
+  parts_.admission.on_link_up(peer);
+  parts_.blobs.on_link_changed();
+  parts_.inbox.post(LinkUp{peer.member});
+}
+
+void PeerDispatcher::on_link_down(const raft::Member& peer, LinkLoss cause) {
+  parts_.admission.on_link_down(peer);
+  parts_.blobs.on_link_changed();
+  parts_.inbox.post(LinkDown{peer, cause});
+}
+
+void PeerDispatcher::on_refused(base::NodeId peer, const std::string& reason) {
+  parts_.inbox.post(HelloRefused{peer, reason});
+}
+
+}  // namespace parley::node
