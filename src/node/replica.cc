@@ -79,7 +79,7 @@ std::expected<std::unique_ptr<Replica>, std::string> Replica::open(ReplicaOption
                                                                    wal::FileSystem& files,
                                                                    Transport& transport) {
   if (sodium_init() < 0) {
-    return std::unexpected("libsodium cannot be used: no random numbers");
+    return std::unexpected("cannot initialize libsodium, which is needed for random numbers");
   }
   if (!options.wall_clock) {
     options.wall_clock = system_unix_ms;

@@ -273,9 +273,8 @@ void ReplicaComponents::send_call_reply(const raft::Member& origin, CallReply re
   const bool is_bulk = response != nullptr && response->size_bytes() > kBulkMessageBytes;
   bool sent = transport_.send(origin.id, std::move(reply));
   if (!sent && is_bulk) {
-    base::Error error =
-        base::refused(base::Code::resource_exhausted, "OVERLOADED",
-                      "The leader has too many answers for this node on their way. Try again.");
+    base::Error error = base::refused(base::Code::resource_exhausted, "OVERLOADED",
+                                      "The leader has too many responses queued for this node. Try again.");
     error.retry_after_ms = 100;
     sent = transport_.send(origin.id, CallReply{.forward_id = forward_id, .answer = std::move(error)});
   }
@@ -285,7 +284,7 @@ void ReplicaComponents::send_call_reply(const raft::Member& origin, CallReply re
 }
 
 void ReplicaComponents::fatal(const std::string& message) {
-  spdlog::critical("node {}: {}; it stops here", self_.id.value(), message);
+  spdlog::critical("node {}: {}; stopping the node", self_.id.value(), message);
   if (!options_.on_fatal) {
     // Exit without any clean-up. Everything acknowledged is on disk, and nothing more may be acknowledged.
     std::_Exit(EXIT_FAILURE);

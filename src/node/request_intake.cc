@@ -49,7 +49,7 @@ void RequestIntake::write(const chat::Command& command, Deadline deadline, Write
   };
   if (!permit) {
     fail(*pending, base::Code::resource_exhausted, "OVERLOADED",
-         "This node is busy: too many writes wait for their turn. Try again.");
+         "This node is busy: too many writes are in progress. Try again.");
     return;
   }
   if (const auto validation = chat::check_well_formed(command); !validation) {
@@ -73,7 +73,7 @@ void RequestIntake::read(ReadMode mode, Deadline deadline, ReadCallback done) {
   auto permit = Permit::try_acquire(read_permits_);
   if (!permit) {
     fail(pending, base::Code::resource_exhausted, "OVERLOADED",
-         "This node is busy: too many reads wait for their turn. Try again.");
+         "This node is busy: too many reads are in progress. Try again.");
     return;
   }
   pending.permit = std::move(*permit);
@@ -108,12 +108,13 @@ void RequestIntake::call_leader(CallToLeader call, ApiCallback done) {
   pending->done = std::move(done);
   if (!is_within_limits(pending->details.call)) {
     fail(*pending, base::Code::invalid_argument, "REQUEST_TOO_LARGE",
-         "The request or its authorization is too large to be taken to the leader.");
+         "The request or its authorization is too large to forward to the leader.");
     return;
   }
   if (!permit || !byte_permit) {
-    fail(*pending, base::Code::resource_exhausted, "OVERLOADED",
-         "This node's state cannot be used, and too many calls wait for the leader. Try another node.");
+    fail(
+        *pending, base::Code::resource_exhausted, "OVERLOADED",
+        "This node's state cannot be used, and too many calls are waiting for the leader. Try another node.");
     return;
   }
   pending->permit = std::move(*permit);

@@ -261,7 +261,8 @@ TEST_F(DamagedSnapshot, IsRejectedByReceiver) {
   for (int flip = 0; flip < kSnapshotFlips; ++flip) {
     flip_bit(incoming, random_);
   }
-  EXPECT_TRUE(wait_until([&] { return cluster_.log(victim).contains("was not taken"); }, kLongTimeout));
+  EXPECT_TRUE(wait_until([&] { return cluster_.log(victim).contains("could not receive a snapshot"); },
+                         kLongTimeout));
   wait_until_voter(cluster_, victim, kLongTimeout);
   finish_and_report("snapshot with flipped bits", "the whole stream deleted");
 }

@@ -13,7 +13,7 @@ namespace parley::node {
 namespace {
 
 constexpr const char* kLogRolledBackMessage =
-    "This node has lost a part of its log, and begins anew; try another one.";
+    "This node has lost part of its log and must rejoin the cluster. Try another node.";
 constexpr std::chrono::hours kAssumeUpgradedAfter{1};
 
 // Returns the function through which a component sends peer messages.
@@ -144,7 +144,7 @@ void CoreLoop::handle(PendingWritePtr& write) {
 void CoreLoop::handle(PendingRead& read) {
   if (!health_.can_apply()) {
     fail(read, base::NodeProblem::state_failed,
-         "This node cannot apply what is committed: " + health_.apply.reason);
+         "This node cannot apply committed entries: " + health_.apply.reason);
     return;
   }
   if (rollback_detector_.is_rolled_back()) {
@@ -318,7 +318,7 @@ void CoreLoop::handle(PendingAdminOperation& pending) {
 
 void CoreLoop::handle(StateCopied& copied) {
   if (!copied.error.empty()) {
-    spdlog::warn("node {}: its state was not copied for another node: {}", self_.id.value(), copied.error);
+    spdlog::warn("node {}: could not copy the state for a snapshot: {}", self_.id.value(), copied.error);
   }
   if (bootstrap_.record()) {
     snapshot_manager_.on_copied(copied, *bootstrap_.record(), now_);
@@ -336,7 +336,7 @@ void CoreLoop::handle(SnapshotFinalized& finalized) {
 }
 
 void CoreLoop::handle(SnapshotReceiveFailed& failed) {
-  spdlog::warn("node {}: the state of another node was not taken: {}", self_.id.value(), failed.error);
+  spdlog::warn("node {}: could not receive a snapshot: {}", self_.id.value(), failed.error);
   snapshot_manager_.on_receive_failed(now_);
 }
 

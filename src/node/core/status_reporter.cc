@@ -44,14 +44,14 @@ std::string StatusReporter::trouble(SteadyTime now) const {
     return "this node was removed from its cluster";
   }
   if (sources_.rollback_detector.is_rolled_back()) {
-    return "the log has lost entries that it had (an older copy of the data, or a disk that lied): this node "
-           "waits until the others can do without it, and begins anew";
+    return "the log has lost entries (the data was replaced by an older copy, or the disk lost synced "
+           "writes); this node will wipe its data and rejoin once the cluster no longer depends on it";
   }
   if (!sources_.health.can_apply()) {
-    return "this node cannot apply what is committed: " + sources_.health.apply.reason;
+    return "this node cannot apply committed entries: " + sources_.health.apply.reason;
   }
   if (sources_.health.apply.needs_snapshot) {
-    return "this node's state is damaged: another node's is to take its place";
+    return "this node's state is damaged and will be replaced by a snapshot from another node";
   }
   if (const std::string bootstrap_trouble = sources_.bootstrap.bootstrapper().problem();
       !bootstrap_trouble.empty()) {
