@@ -61,7 +61,7 @@ std::string replay_command(const RunOptions& options) {
 void print_total(const RunTotals& total, double spent_s) {
   using Hours = std::chrono::duration<double, std::ratio<3600>>;
   fmt::print(
-      "{} seeds in {:.1f} s, {:.1f} a second; {:.2f} simulated hours, {} elections, {} messages "
+      "{} seeds in {:.1f} s ({:.1f} per second); {:.2f} simulated hours, {} elections, {} messages "
       "acknowledged, {} reads, {} faults, {} states compared\n",
       total.seeds, spent_s, static_cast<double>(total.seeds) / spent_s, Hours(total.virtual_time).count(),
       total.elections, total.writes, total.reads, total.fault_count, total.states_compared);
@@ -81,8 +81,8 @@ void minimize_and_print_trace(const RunOptions& failing) {
                                              tail.pop_front();
                                            }
                                          });
-  fmt::print("It takes the first {} faults: {}\nThe last {} of {} lines:\n", minimal.max_faults,
-             again.failure ? again.failure->description : "not again", tail.size(), lines);
+  fmt::print("Minimized to the first {} faults: {}\nThe last {} of {} trace lines:\n", minimal.max_faults,
+             again.failure ? again.failure->description : "the failure did not recur", tail.size(), lines);
   for (const std::string& line : tail) {
     fmt::print("{}\n", line);
   }
@@ -129,25 +129,26 @@ int run_program(int argc, char** argv) {
   std::string plant = "none";
   bool prints_faults = false;
   CLI::App app(
-      "Runs clusters of the node that ships in virtual time, among seeded faults, and checks what it "
-      "promises. "
-      "Stops at the first failure.");
-  auto* nodes = app.add_option("--nodes", options.nodes, "in each cluster; without it 3 or 5, by the seed")
+      "Runs Parley clusters in virtual time, injects faults chosen by a seed, and checks that every "
+      "guarantee holds. Stops at the first failure.");
+  auto* nodes = app.add_option("--nodes", options.nodes, "Nodes per cluster (default: 3 or 5, by seed)")
                     ->check(CLI::Range(1, 9));
-  auto* seed = app.add_option("--seed", options.seed, "run this one seed");
-  app.add_option("--seeds", seeds, "run these: FROM..TO, or how many")->capture_default_str()->excludes(seed);
-  app.add_option("--first-faults", options.max_faults, "nothing breaks after so many faults");
-  app.add_flag("--trace", arguments.prints_trace, "with --seed: tell what happens")->needs(seed);
-  app.add_option("--plant", plant, "with this bug: " + planted_bug_names());
-  app.add_option("--processes", arguments.seeds.processes, "run so many at once")
+  auto* seed = app.add_option("--seed", options.seed, "Run only this seed");
+  app.add_option("--seeds", seeds, "Seeds to run: FROM..TO, or a count")
+      ->capture_default_str()
+      ->excludes(seed);
+  app.add_option("--first-faults", options.max_faults, "Stop injecting faults after this many");
+  app.add_flag("--trace", arguments.prints_trace, "Print a trace of the run")->needs(seed);
+  app.add_option("--plant", plant, "Plant one of these bugs: " + planted_bug_names());
+  app.add_option("--processes", arguments.seeds.processes, "Number of processes to run in parallel")
       ->check(CLI::Range(1, 64))
       ->capture_default_str();
-  app.add_flag("--faults", prints_faults, "print how often each fault fired, as is always done");
+  app.add_flag("--faults", prints_faults, "No effect: fault counts are always printed");
   CLI11_PARSE(app, argc, argv);
 
   const auto planted = planted_bug_named(plant);
   if (!planted) {
-    fmt::print(stderr, "no plant is called {}\n", plant);
+    fmt::print(stderr, "unknown planted bug '{}'; see --help for the names\n", plant);
     return 2;
   }
   options.planted_bug = *planted;
@@ -156,7 +157,7 @@ int run_program(int argc, char** argv) {
     arguments.seeds.first = options.seed;
     arguments.seeds.last = options.seed;
   } else if (!parse_seeds(seeds, arguments.seeds)) {
-    fmt::print(stderr, "--seeds wants FROM..TO, such as 1..1000, or a number\n");
+    fmt::print(stderr, "--seeds must be a count or a range FROM..TO, such as 1..1000\n");
     return 2;
   }
   return run(arguments);

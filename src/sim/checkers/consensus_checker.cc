@@ -32,7 +32,8 @@ void ConsensusChecker::check_invariants(const raft::Member& member, Observation&
     observed.before = *observed.core;
   }
   if (!broken.empty()) {
-    history_.report_violation(fmt::format("node {} breaks invariant {}", member.id.value(), broken.front()));
+    history_.report_violation(
+        fmt::format("node {} violates invariant {}", member.id.value(), broken.front()));
   }
 }
 
@@ -44,8 +45,8 @@ void ConsensusChecker::check_leader(const raft::Member& member, const Observatio
   }
   const auto [leader, is_new] = leaders_.try_emplace(term, member);
   if (leader->second != member) {
-    history_.report_violation(fmt::format("nodes {} and {} both lead term {}", leader->second.id.value(),
-                                          member.id.value(), term.value()));
+    history_.report_violation(fmt::format("nodes {} and {} are both leader in term {}",
+                                          leader->second.id.value(), member.id.value(), term.value()));
   }
   // By the log matching property, a leader that has the newest committed entry also has all earlier ones.
   if (const auto newest = log_checker_.newest_committed_before(term)) {
@@ -69,8 +70,8 @@ void ConsensusChecker::check_membership_change(const raft::Member& member, const
   if ((committed != observed.configuration && committed != next) ||
       (changed.size() > 1 && !raft::is_joint(observed.configuration) && !raft::is_joint(next))) {
     history_.report_violation(
-        fmt::format("node {} changes the members before the last change is committed, or more of "
-                    "them at once than it may",
+        fmt::format("node {} changed the configuration before the previous change was committed, or changed "
+                    "several voters without joint consensus",
                     member.id.value()));
   }
 }
@@ -78,7 +79,7 @@ void ConsensusChecker::check_membership_change(const raft::Member& member, const
 void ConsensusChecker::check_leader_has_entry(const raft::Member& leader, const raft::Core& core,
                                               raft::Index index, raft::Term term) {
   if (index > core.compaction().index && core.term_at(index) != term) {
-    history_.report_violation(fmt::format("node {} leads term {} without the committed entry {}",
+    history_.report_violation(fmt::format("node {} is leader in term {} but lacks committed entry {}",
                                           leader.id.value(), core.term().value(), index.value()));
   }
 }
@@ -93,20 +94,21 @@ void ConsensusChecker::check_commit(const raft::Member& member, const Observatio
   }
   const bool leads = core.role() == raft::Role::leader;
   if (!leads && observed.role != raft::Role::leader) {
-    history_.report_violation(fmt::format("node {} takes entry {} for committed, and no leader does",
-                                          member.id.value(), commit.value()));
+    history_.report_violation(
+        fmt::format("node {} considers entry {} committed, but no leader has committed it", member.id.value(),
+                    commit.value()));
     return;
   }
   const raft::Term committed_in = leads ? core.term() : observed.term;
   const raft::Term term = core.term_at(commit).value_or(raft::Term());
   if (term != committed_in) {
-    history_.report_violation(fmt::format("node {} leads term {} and commits entry {} of term {} by counting",
-                                          member.id.value(), committed_in.value(), commit.value(),
-                                          term.value()));
+    history_.report_violation(fmt::format(
+        "node {}, leader in term {}, committed entry {} of the older term {} by counting replicas",
+        member.id.value(), committed_in.value(), commit.value(), term.value()));
   }
   if (!log_checker_.is_on_majority(observed.configuration, commit, term) &&
       !log_checker_.is_on_majority(core.configuration(), commit, term)) {
-    history_.report_violation(fmt::format("node {} commits entry {}, which is not on the disks of a majority",
+    history_.report_violation(fmt::format("node {} committed entry {}, which a majority has not stored",
                                           member.id.value(), commit.value()));
   }
   for (raft::Index index = log_checker_.committed().next(); index <= commit; index = index.next()) {

@@ -14,7 +14,8 @@ namespace parley::sim {
 namespace {
 
 std::uint64_t key(raft::Index index, raft::Term term) {
-  base::ensure(index.value() < (1ULL << 32U) && term.value() < (1ULL << 32U), "a run is short");
+  base::ensure(index.value() < (1ULL << 32U) && term.value() < (1ULL << 32U),
+               "indexes and terms fit in 32 bits");
   return (index.value() << 32U) | term.value();
 }
 
@@ -81,7 +82,7 @@ void LogChecker::on_opened(const raft::Member& member, const raft::RecoveredLog&
     if (!is_expected) {
       const DiskModel& recorded = disks_[before->second];
       history_.report_violation(
-          fmt::format("node {} had stored {} entries and term {}, and restarts with {} and term {}",
+          fmt::format("node {} had stored {} entries and term {}, but restarted with {} entries and term {}",
                       member.id.value(), recorded.last().value(), recorded.hard_state.term.value(),
                       disk.last().value(), disk.hard_state.term.value()));
     }
@@ -100,7 +101,7 @@ void LogChecker::on_stored(const raft::Member& member, std::span<const raft::Sto
   DiskModel& disk = disks_.at(member);
   for (const raft::StorageBatch& batch : batches) {
     if (batch.hard_state && (batch.hard_state->term < disk.hard_state.term)) {
-      history_.report_violation(fmt::format("node {} goes back from term {} to {}", member.id.value(),
+      history_.report_violation(fmt::format("node {} lowered its term from {} to {}", member.id.value(),
                                             disk.hard_state.term.value(), batch.hard_state->term.value()));
     }
     check_entries(member, disk, batch);
@@ -183,15 +184,15 @@ void LogChecker::check_entries(const raft::Member& member, const DiskModel& disk
     const Content content{base::crc32c(entry.data.view()), previous};
     const auto [known, is_new] = contents_.try_emplace(key(entry.index, entry.term), content);
     if (known->second.hash != content.hash || known->second.previous_term != content.previous_term) {
-      history_.report_violation(
-          fmt::format("node {} stores entry {} of term {}, which is another one elsewhere", member.id.value(),
-                      entry.index.value(), entry.term.value()));
+      history_.report_violation(fmt::format(
+          "node {} stored entry {} of term {}, which differs from another entry with that index and term",
+          member.id.value(), entry.index.value(), entry.term.value()));
     }
     const raft::Term committed = committed_term_at(entry.index);
     if (entry.index <= this->committed() && committed != entry.term &&
         disk.term_at(entry.index) == committed) {
       history_.report_violation(
-          fmt::format("node {} overrides the committed entry {}", member.id.value(), entry.index.value()));
+          fmt::format("node {} overwrote committed entry {}", member.id.value(), entry.index.value()));
     }
     previous = entry.term;
   }
@@ -211,8 +212,9 @@ void LogChecker::on_send(const raft::Message& message) {
     const raft::Term term = disk.hard_state.term;
     if (term < message.term || (term == message.term && disk.last() < append->match_index)) {
       history_.report_violation(fmt::format(
-          "node {} acknowledges entry {} in term {}, and its disk has {} in term {}", message.from.id.value(),
-          append->match_index.value(), message.term.value(), disk.last().value(), term.value()));
+          "node {} acknowledged entry {} in term {}, but its disk has only {} entries and term {}",
+          message.from.id.value(), append->match_index.value(), message.term.value(), disk.last().value(),
+          term.value()));
     }
   } else if (const auto* request = std::get_if<raft::AppendRequest>(&message.body)) {
     std::size_t size_bytes = 0;
@@ -221,8 +223,9 @@ void LogChecker::on_send(const raft::Message& message) {
     }
     if (request->entries.size() > flow_.max_append_entries ||
         (request->entries.size() > 1 && size_bytes > flow_.max_append_size_bytes)) {
-      history_.report_violation(fmt::format("node {} sends {} entries of {} bytes at once",
-                                            message.from.id.value(), request->entries.size(), size_bytes));
+      history_.report_violation(
+          fmt::format("node {} sent {} entries ({} bytes) in one message, which exceeds the limit",
+                      message.from.id.value(), request->entries.size(), size_bytes));
     }
   }
 }
@@ -239,12 +242,12 @@ void LogChecker::check_vote(const raft::Message& message, const DiskModel& disk)
   const raft::HardState& stored_state = disk.hard_state;
   if (stored_state.term < message.term ||
       (stored_state.term == message.term && stored_state.voted_for != chosen)) {
-    history_.report_violation(fmt::format("node {} votes for {} in term {}, and its disk does not know",
+    history_.report_violation(fmt::format("node {} voted for node {} in term {} before storing the vote",
                                           message.from.id.value(), chosen.id.value(), message.term.value()));
   }
   const auto [given, is_new] = votes_.try_emplace({message.from, message.term}, chosen);
   if (given->second != chosen) {
-    history_.report_violation(fmt::format("node {} votes for {} and for {} in term {}",
+    history_.report_violation(fmt::format("node {} voted for both node {} and node {} in term {}",
                                           message.from.id.value(), given->second.id.value(),
                                           chosen.id.value(), message.term.value()));
   }
@@ -258,16 +261,16 @@ void LogChecker::on_snapshot_installed(const raft::Member& member, raft::Index p
 void LogChecker::on_apply(const raft::Member& member, const raft::Entry& entry) {
   DiskModel& disk = disks_.at(member);
   if (entry.index != disk.applied.next()) {
-    history_.report_violation(fmt::format("node {} applies entry {} after {}", member.id.value(),
-                                          entry.index.value(), disk.applied.value()));
+    history_.report_violation(fmt::format("node {} applied entry {} out of order, after entry {}",
+                                          member.id.value(), entry.index.value(), disk.applied.value()));
   }
   disk.applied = entry.index;
   if (disk.term_at(entry.index) != entry.term) {
-    history_.report_violation(fmt::format("node {} applies entry {}, which is not on its disk",
+    history_.report_violation(fmt::format("node {} applied entry {}, which it has not stored",
                                           member.id.value(), entry.index.value()));
   }
   if (committed_term_at(entry.index) != entry.term) {
-    history_.report_violation(fmt::format("node {} applies entry {} of term {}, which is not committed",
+    history_.report_violation(fmt::format("node {} applied entry {} of term {}, which is not committed",
                                           member.id.value(), entry.index.value(), entry.term.value()));
   }
   newest_applied_term_ = std::max(newest_applied_term_, entry.term);
@@ -277,7 +280,8 @@ void LogChecker::on_apply_queued(const raft::Member& member, std::size_t size_by
                                  std::size_t newest_bytes) {
   if (size_bytes > flow_.max_unapplied_bytes + newest_bytes) {
     history_.report_violation(
-        fmt::format("{} bytes wait to be applied on node {}", size_bytes, member.id.value()));
+        fmt::format("{} bytes are waiting to be applied on node {}, which exceeds the limit", size_bytes,
+                    member.id.value()));
   }
 }
 

@@ -75,7 +75,7 @@ void FileChecker::check_ready_node(const SimulatedNode& node, const Arrival& arr
     for (const SimulatedNode* const holder : holders) {
       if (holder != &node && could_copy(*holder, node, arrival.at)) {
         cluster_.history.report_violation(
-            fmt::format("node {} reports ready without \"{}\", which node {} could give it",
+            fmt::format("node {} reports ready without \"{}\", which it could fetch from node {}",
                         node.id().value(), chunk->second.data.view(), holder->id().value()));
       }
     }

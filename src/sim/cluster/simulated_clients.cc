@@ -168,7 +168,8 @@ void SimulatedClients::on_extra_result(Client& client, const chat::CommandResult
   const std::pair answer(result.verdict, result.position);
   if (chat::is_final(result.verdict) && chat::request_key(client.command) != nullptr &&
       std::exchange(client.previous_result, answer).value_or(answer) != answer) {
-    context_.history.report_violation(fmt::format("a chore of {} is decided twice", name_of(client.number)));
+    context_.history.report_violation(
+        fmt::format("a background command of {} was executed twice", name_of(client.number)));
   }
   if (rng_.chance(kExtraCommandsPercent)) {
     retry(client);
@@ -239,16 +240,16 @@ void SimulatedClients::on_result(Client& client, const chat::CommandResult& resu
   const bool is_new_account = client.account.is_none();
   const bool already_exists = is_new_account && result.verdict == chat::Verdict::created_by_earlier_attempt;
   if (result.verdict != chat::Verdict::done && !already_exists) {
-    context_.history.report_violation(
-        fmt::format("person {} is refused with verdict {}", client.number, static_cast<int>(result.verdict)));
+    context_.history.report_violation(fmt::format("a request of client {} was refused with verdict {}",
+                                                  client.number, static_cast<int>(result.verdict)));
     return;
   }
   if (is_new_account) {
     client.account = result.account;
-    context_.trace.record("{} has an account", name_of(client.number));
+    context_.trace.record("{} created an account", name_of(client.number));
   } else {
-    context_.trace.record("{}'s message {} is acknowledged at {}", name_of(client.number), client.messages,
-                          result.position.value());
+    context_.trace.record("{}'s message {} is acknowledged at position {}", name_of(client.number),
+                          client.messages, result.position.value());
     client.newest_sent = result.position;
     context_.history.on_message_acknowledged(client.observed_at_start, client.body, result.position);
     ++writes_;
@@ -290,7 +291,7 @@ void SimulatedClients::search(const Client& client, chat::SearchIndex& index, ch
     const bool is_retracted = message.details && message.details->is_retracted;
     if (hits &&
         std::ranges::count(hits->items, message, &chat::SearchHit::message) != (is_retracted ? 0 : 1)) {
-      context_.history.report_violation(fmt::format("{}'s search is wrong about the message {}",
+      context_.history.report_violation(fmt::format("{}'s search returned a wrong result for message {}",
                                                     name_of(client.number), message.id.value()));
     }
   }
@@ -303,12 +304,12 @@ void SimulatedClients::on_read(Client& client, chat::Reader& reader) {
     const auto page = reader.messages(
         client.account, {.peer = name_of(client.recipient), .newest_first = true, .page = {.page_size = 1}});
     if (page && (page->items.empty() || page->items.front().id.value() < client.newest_sent.value())) {
-      context_.history.report_violation(fmt::format("{} reads at {} and does not find the message {}",
+      context_.history.report_violation(fmt::format("{}'s read at position {} did not return message {}",
                                                     name_of(client.number), reader.applied().value(),
                                                     client.newest_sent.value()));
     }
   }
-  context_.trace.record("{} reads what is there up to {}", name_of(client.number), reader.applied().value());
+  context_.trace.record("{} reads at position {}", name_of(client.number), reader.applied().value());
   ++reads_;
   finish(client);
 }

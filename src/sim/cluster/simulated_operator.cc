@@ -24,7 +24,7 @@ const char* outcome_of(const node::AdminOutcome& outcome) {
   if (std::holds_alternative<node::AdminRefused>(outcome)) {
     return "refused";
   }
-  return std::holds_alternative<node::AdminOutcomeUnknown>(outcome) ? "begun, and nobody knows more" : "done";
+  return std::holds_alternative<node::AdminOutcomeUnknown>(outcome) ? "outcome unknown" : "done";
 }
 
 }  // namespace
@@ -36,7 +36,7 @@ void SimulatedOperator::submit(const node::AdminOperation& operation) {
   }
   operation_pending_until_ = cluster_.scheduler.now() + kMaxOperationTime;
   leader->change_cluster(operation, kOperationTimeout, [this](const node::AdminOutcome& outcome) {
-    cluster_.trace.record("the order is {}", outcome_of(outcome));
+    cluster_.trace.record("admin operation: {}", outcome_of(outcome));
   });
 }
 
@@ -100,11 +100,11 @@ bool SimulatedOperator::replace_disk(SimulatedNode& node) {
   }
   node.crash(CrashKind::power_failed);
   node.wipe();
-  cluster_.trace.record_for(node.id(), "has a new disk");
+  cluster_.trace.record_for(node.id(), "gets a new, empty disk");
   if (rng_.coin()) {
     cluster_.scheduler.after(kReplaceDelay, [this, id = node.id()] {
       if (!has_lost_voter(id)) {
-        cluster_.trace.record_for(id, "is to be replaced");
+        cluster_.trace.record_for(id, "is being replaced by the operator");
         submit_departure(node::ReplaceNode{id}, id, node::NodeDeparture::replacement);
       }
     });
@@ -117,7 +117,7 @@ bool SimulatedOperator::add_node() {
     return false;
   }
   SimulatedNode& node = cluster_.add_node();
-  cluster_.trace.record_for(node.id(), "is new, and is to join");
+  cluster_.trace.record_for(node.id(), "starts as a new node and asks to join");
   node.start();
   if (rng_.coin()) {
     submit(node::AddNode{node.id(), peer_address_of(node.id())});
@@ -132,14 +132,14 @@ bool SimulatedOperator::remove_node() {
   }
   const base::NodeId id = rng_.pick(candidates)->id();
   removal_requested_.insert(id);
-  cluster_.trace.record_for(id, "is to be removed");
+  cluster_.trace.record_for(id, "is being removed by the operator");
   submit_departure(node::RemoveNode{.id = id, .force = rng_.coin()}, id, node::NodeDeparture::removal);
   return true;
 }
 
 bool SimulatedOperator::transfer_leadership() {
   const base::NodeId to = rng_.chance(30) ? base::NodeId() : rng_.pick(cluster_.nodes)->id();
-  cluster_.trace.record("{} is to lead", to.value());
+  cluster_.trace.record("the operator transfers leadership to node {}", to.value());
   submit(node::TransferLeadership{to});
   return true;
 }
@@ -154,7 +154,7 @@ void SimulatedOperator::verify_states() {
     if (compared != nullptr && std::ranges::any_of(compared->nodes, [](const node::ComparedNode& node) {
           return node.match == node::StateMatch::differs || node.match == node::StateMatch::disputed;
         })) {
-      cluster_.history.report_violation("nodes find that their states differ");
+      cluster_.history.report_violation("verification found that the states of the nodes differ");
     }
   });
 }

@@ -30,7 +30,7 @@ class Rng {
 
   // Returns a number in [0, bound). `bound` must be positive.
   std::uint64_t below(std::uint64_t bound) {
-    base::ensure(bound > 0, "a draw needs something to draw from");
+    base::ensure(bound > 0, "the bound of a random number is positive");
     return next() % bound;
   }
   // Returns a value in [low, high].

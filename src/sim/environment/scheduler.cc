@@ -6,7 +6,7 @@
 namespace parley::sim {
 
 void Scheduler::at(Time when, Action action) {
-  base::ensure(when >= now_, "nothing is scheduled into the past");
+  base::ensure(when >= now_, "no event is scheduled in the past");
   if (free_slots_.empty()) {
     free_slots_.push_back(actions_.size());
     actions_.emplace_back();

@@ -29,7 +29,7 @@ constexpr std::string_view kHost = "node";
 
 base::NodeId node_at(std::string_view address) {
   std::uint32_t id = 0;
-  base::ensure(address.starts_with(kHost), "all addresses are of nodes");
+  base::ensure(address.starts_with(kHost), "every address belongs to a simulated node");
   address.remove_prefix(kHost.size());
   std::from_chars(address.data(), address.data() + address.size(), id);
   return base::NodeId(id);

@@ -316,7 +316,7 @@ SqliteDisk::State::State(FaultyFileSystem& disk)
   vfs.xAccess = Calls::access;
   vfs.xFullPathname = Calls::full_path;
   vfs.xSleep = Calls::sleep;
-  base::ensure(sqlite3_vfs_register(&vfs, 0) == SQLITE_OK, "SQLite takes another disk");
+  base::ensure(sqlite3_vfs_register(&vfs, 0) == SQLITE_OK, "SQLite registers the simulated VFS");
 }
 
 SqliteDisk::SqliteDisk(FaultyFileSystem& files) : state_(std::make_unique<State>(files)) {}

@@ -139,7 +139,7 @@ bool Nemesis::crash_and_restart(SimulatedNode* node, CrashKind kind) {
   if (node == nullptr || !node->is_running()) {
     return false;
   }
-  context_.trace.record_for(node->id(), "{}", kind == CrashKind::killed ? "is killed" : "has no power");
+  context_.trace.record_for(node->id(), "{}", kind == CrashKind::killed ? "is killed" : "loses power");
   node->crash(kind);
   restart_later(*node);
   return true;
@@ -214,11 +214,11 @@ bool Nemesis::crash_during_restart() {
   if (node->is_running()) {
     node->crash(CrashKind::killed);
   }
-  context_.trace.record_for(node->id(), "is killed, and will be again while it starts");
+  context_.trace.record_for(node->id(), "is killed, and will be killed again during start-up");
   after_fault_duration([this, node] {
     if (!node->is_running()) {
       node->crash_during_start(rng_.coin() ? CrashKind::killed : CrashKind::power_failed);
-      context_.trace.record_for(node->id(), "died while it started");
+      context_.trace.record_for(node->id(), "crashed during start-up");
     }
     restart_later(*node);
   });
@@ -258,7 +258,7 @@ bool Nemesis::request_stop() {
   if (!node.is_running()) {
     return false;
   }
-  context_.trace.record_for(node.id(), "is asked to stop");
+  context_.trace.record_for(node.id(), "is shut down gracefully");
   node.prepare_stop();
   restorer_.expect_crash(context_.scheduler.now() + kStopGracePeriod);
   // A graceful shutdown cannot be cancelled, so the process must end even if the nemesis has stopped by then.
@@ -296,7 +296,7 @@ bool Nemesis::freeze_node(SimulatedNode* node) {
     return false;
   }
   const Duration time = random_duration();
-  context_.trace.record_for(node->id(), "hangs for {} ms", time.count() / 1'000);
+  context_.trace.record_for(node->id(), "is frozen for {} ms", time.count() / 1'000);
   node->freeze(time);
   return true;
 }
@@ -317,13 +317,13 @@ void Nemesis::partition(const Allowed& allowed, const SimulatedNode* first) {
     for (std::size_t to = 0; to < order.size(); ++to) {
       if (from != to && !allowed(from, to)) {
         context_.network.cut(order[from]->id(), order[to]->id());
-        context_.trace.record_for(order[from]->id(), "is not heard by {}", order[to]->id().value());
+        context_.trace.record_for(order[from]->id(), "cannot send to node {}", order[to]->id().value());
       }
     }
   }
   after_fault_duration([this, number = ++network_fault_count_] {
     if (number == network_fault_count_) {
-      context_.trace.record("links are whole again");
+      context_.trace.record("all links are restored");
       context_.network.heal_all();
     }
   });
@@ -393,7 +393,7 @@ bool Nemesis::degrade_links(std::uint64_t loss_percent) {
       context_.network.degrade(other->id(), node.id(), delay_max, loss_percent);
     }
   }
-  context_.trace.record_for(node.id(), "has links that take {} ms more and lose {} %",
+  context_.trace.record_for(node.id(), "has links with up to {} ms of extra delay and {}% loss",
                             delay_max.count() / 1'000, loss_percent);
   after_fault_duration([this, number = ++network_fault_count_] {
     if (number == network_fault_count_) {
@@ -412,7 +412,7 @@ bool Nemesis::limit_send_queues() {
       context_.network.limit_send_queue(node.id(), other->id(), max_unsent);
     }
   }
-  context_.trace.record_for(node.id(), "has links that take {} messages at once", max_unsent);
+  context_.trace.record_for(node.id(), "has links that queue at most {} messages", max_unsent);
   after_fault_duration([this, number = ++network_fault_count_] {
     if (number == network_fault_count_) {
       context_.network.heal_all();
@@ -427,7 +427,7 @@ bool Nemesis::reset_connections() {
   if (other == &node) {
     return false;
   }
-  context_.trace.record_for(node.id(), "loses its connections with {}", other->id().value());
+  context_.trace.record_for(node.id(), "loses its connections to node {}", other->id().value());
   context_.network.reset(node.id(), other->id());
   return true;
 }
@@ -443,8 +443,7 @@ bool Nemesis::duplicate_messages() {
       context_.network.delay_and_duplicate(other->id(), node.id(), percent);
     }
   }
-  context_.trace.record_for(node.id(), "has links that bring {} % of what the cores say late, or twice",
-                            percent);
+  context_.trace.record_for(node.id(), "has links that delay or duplicate {}% of Raft messages", percent);
   after_fault_duration([this, number = ++network_fault_count_] {
     if (number == network_fault_count_) {
       context_.network.heal_all();
@@ -467,10 +466,10 @@ bool Nemesis::stall_disk_for_long() {
 
 bool Nemesis::fill_state_disk() {
   SimulatedNode& node = leader_or_any();
-  context_.trace.record_for(node.id(), "has no space left for its state");
+  context_.trace.record_for(node.id(), "has no free space for its state");
   node.fill_state_disk(true);
   after_fault_duration([this, &node] {
-    context_.trace.record_for(node.id(), "has space again");
+    context_.trace.record_for(node.id(), "has free space again");
     node.fill_state_disk(false);
   });
   return true;
@@ -480,7 +479,7 @@ bool Nemesis::fill_state_disk() {
 // data again by then.
 bool Nemesis::fail_state_sync() {
   SimulatedNode& node = leader_or_any();
-  context_.trace.record_for(node.id(), "has a state whose next sync fails");
+  context_.trace.record_for(node.id(), "will fail the next sync of its state");
   node.fail_state_sync();
   after_fault_duration([this, &node] { crash_and_restart(&node, CrashKind::power_failed); });
   return true;
@@ -488,7 +487,7 @@ bool Nemesis::fail_state_sync() {
 
 bool Nemesis::change_speed(std::uint64_t percent) {
   SimulatedNode* const node = random_node();
-  context_.trace.record_for(node->id(), "has a clock that runs at {} %", percent);
+  context_.trace.record_for(node->id(), "has a clock that runs at {}% speed", percent);
   node->set_speed(static_cast<std::int64_t>(percent));
   after_fault_duration([node] { node->set_speed(100); });
   return true;
@@ -514,7 +513,7 @@ void Nemesis::heal(SimulatedNode& node) {
 // Leaves armed crashes in place, because most snapshots are transferred after healing. Each such crash fires
 // once, and the node restarts soon.
 void Nemesis::heal_all() {
-  context_.trace.record("== healed");
+  context_.trace.record("== all faults are healed");
   context_.network.heal_all();
   for (const auto& node : nodes_) {
     heal(*node);
@@ -529,9 +528,9 @@ void Nemesis::cancel_pending_crashes() {
 
 std::vector<SimulatedNode*> Nemesis::heal_only_majority() {
   std::vector<SimulatedNode*> healthy = operator_.draw_majority();
-  context_.trace.record("== {} of {} nodes are well", healthy.size(), nodes_.size());
+  context_.trace.record("== {} of {} nodes are healed", healthy.size(), nodes_.size());
   for (const SimulatedNode* const node : healthy) {
-    context_.trace.record_for(node->id(), "is well");
+    context_.trace.record_for(node->id(), "is healed");
   }
   context_.network.heal_all();
   for (SimulatedNode* const node : healthy) {

@@ -29,7 +29,8 @@ bool OldCopyRestorer::begin(SimulatedNode& node) {
   ++round_;
   const auto copy = std::make_shared<const Copy>(
       Copy{.node = &node, .member = node.member(), .end = node.log_end(), .disk = node.copy_disk()});
-  cluster_.trace.record_for(node.id(), "is copied, its log ends at {}", copy->end.value());
+  cluster_.trace.record_for(node.id(), "has its data folder copied; its log ends at entry {}",
+                            copy->end.value());
   after(rng_.between(kMinCopyAge, kMaxCopyAge), copy,
         [this](const auto& same_copy) { stall_followers(same_copy); });
   return true;
@@ -80,7 +81,7 @@ void OldCopyRestorer::restore_during_outage(const std::shared_ptr<const Copy>& c
   for (SimulatedNode* const node : cluster_.all_nodes()) {
     if (node != copy->node && node->is_running() &&
         std::ranges::find(stalled_followers_, node) == stalled_followers_.end()) {
-      cluster_.trace.record_for(node->id(), "has no power");
+      cluster_.trace.record_for(node->id(), "loses power");
       node->crash(CrashKind::power_failed);
       after(kOutageTime, copy, [node](const auto&) {
         if (!node->is_running()) {
@@ -106,7 +107,8 @@ void OldCopyRestorer::restore_without_outage(const Copy& copy) {
 }
 
 void OldCopyRestorer::restore(const Copy& copy) {
-  cluster_.trace.record_for(copy.node->id(), "is put back to entry {}", copy.end.value());
+  cluster_.trace.record_for(copy.node->id(), "is restored from an old copy whose log ends at entry {}",
+                            copy.end.value());
   copy.node->crash(CrashKind::power_failed);
   copy.node->restore_disk(copy.member, copy.disk);
   copy.node->start();

@@ -162,9 +162,10 @@ void SimulatedNode::Life::run_iteration() {
 
 void SimulatedNode::Life::publish_status(node::NodeStatus status, std::int64_t, node::SteadyTime) {
   if (status.is_leader && (!status_.is_leader || status_.term != status.term)) {
-    context_.trace.record_for(self_.id, "leads term {}, its log ends at {}", status.term, status.log_entries);
+    context_.trace.record_for(self_.id, "became leader in term {}; its log ends at entry {}", status.term,
+                              status.log_entries);
   } else if (status_.is_leader && !status.is_leader) {
-    context_.trace.record_for(self_.id, "leads no more, now in term {}", status.term);
+    context_.trace.record_for(self_.id, "is no longer leader; its term is {}", status.term);
   }
   blobs_.on_status(status, freshness_.age_ms(freshness_.current_as_of()));
   status_ = std::move(status);
@@ -241,7 +242,7 @@ bool SimulatedNode::Life::send(base::NodeId to, node::PeerMessage message) {
   if (const auto* raft_message = std::get_if<node::RaftMessage>(&message)) {
     context_.log_checker.on_send(raft_message->message);
     if (is_election_message(raft_message->message)) {
-      context_.trace.record_for(self_.id, "says {}", raft::describe(raft_message->message));
+      context_.trace.record_for(self_.id, "sends {}", raft::describe(raft_message->message));
     }
   }
   return context_.network.send(self_.id, to, std::move(message));
@@ -256,8 +257,8 @@ bool SimulatedNode::Life::store(raft::StorageBatch& batch) {
   context_.log_checker.on_batch_submitted(batch);
   for (const raft::Entry& entry : batch.entries) {
     if (const auto configuration = raft::configuration_of(entry); configuration && *configuration) {
-      context_.trace.record_for(self_.id, "has the members {} as of {}", raft::describe(**configuration),
-                                entry.index.value());
+      context_.trace.record_for(self_.id, "has configuration {} as of entry {}",
+                                raft::describe(**configuration), entry.index.value());
       if (raft::is_joint(**configuration)) {
         context_.history.count_event("members_joint");
       }
@@ -406,9 +407,9 @@ void SimulatedNode::Life::check_committed_state() {
     // Compaction relies on the position that the node reports as committed, so the file must have at least
     // that. It may have more, if a sync failed after a commit.
     if (seen->applied.value() < committed) {
-      context_.history.report_violation(
-          fmt::format("node {} says that its state is committed up to {}, and it is up to {}",
-                      self_.id.value(), committed, seen->applied.value()));
+      context_.history.report_violation(fmt::format(
+          "node {} reports its state as committed up to position {}, but the file is at position {}",
+          self_.id.value(), committed, seen->applied.value()));
     }
   }
 }
@@ -466,7 +467,8 @@ void SimulatedNode::Life::answer(node::PendingRead read) {
     return;
   }
   if (reader_->applied() < read.min_position) {
-    context_.history.report_violation("a read is handed over before the state has what it needs");
+    context_.history.report_violation(
+        "a read was dispatched before the state had reached the required position");
   }
   read.done(reader_.get(), {.position = reader_->applied(),
                             .age_ms = freshness_.age_ms(asked_at),

@@ -77,7 +77,7 @@ class SimulatedNode::Life final : public node::CorePorts,
   template <class Result>
   [[nodiscard]] bool succeeded(const Result& result) const {
     base::ensure(result.has_value() || owner_.is_crashing(),
-                 "the disk works as long as no fault is injected");
+                 "disk operations succeed unless a fault is injected");
     return result.has_value();
   }
   void run_applier();
@@ -126,7 +126,8 @@ class SimulatedNode::Life final : public node::CorePorts,
   [[nodiscard]] bool copy_state(std::uint64_t id, const std::string& file) override;
   [[nodiscard]] bool quarantine_state(base::Position counted_at) override {
     context_.history.report_violation(
-        fmt::format("node {} has other rows than most as of {}", self_.id.value(), counted_at.value()));
+        fmt::format("the state of node {} differs from the majority's at position {}", self_.id.value(),
+                    counted_at.value()));
     return true;
   }
   [[nodiscard]] bool fetch(raft::FetchRequest& request) override;

@@ -63,7 +63,7 @@ SimulatedNode::SimulatedNode(NodeContext context, base::NodeId id, Rng rng)
 SimulatedNode::~SimulatedNode() = default;
 
 void SimulatedNode::wipe() {
-  base::ensure(!process_, "a node is wiped while it is dead");
+  base::ensure(!process_, "a node is wiped only while it is down");
   is_removed_ = false;
   sqlite_disk_.reset();
   state_file_ = node::kInitialStateFile;
@@ -90,7 +90,7 @@ void SimulatedNode::restore_disk(const raft::Member& owner, const DiskImage& dis
 }
 
 std::expected<node::DataFolder, std::string> SimulatedNode::open() {
-  base::ensure(!process_, "a process is started once");
+  base::ensure(!process_, "a running node is not started again");
   return node::open_data_folder(
       *disk_, folder_,
       {.segment_size_bytes = kSegmentBytes, .seed = rng_.next() | 1U, .preallocates_in_thread = false},
@@ -100,11 +100,12 @@ std::expected<node::DataFolder, std::string> SimulatedNode::open() {
 
 void SimulatedNode::on_removed() {
   const raft::Member& self = process_->member();
-  context_.trace.record_for(id_, "was removed, and ends");
+  context_.trace.record_for(id_, "exits because it was removed from the cluster");
   const std::vector<raft::Configuration> configurations = context_.log_checker.possible_configurations();
   if (std::ranges::all_of(configurations,
                           [&](const auto& members) { return raft::is_member(members, self); })) {
-    context_.history.report_violation(fmt::format("node {} ends as if it were removed", id_.value()));
+    context_.history.report_violation(
+        fmt::format("node {} exited as removed, but was not removed from the cluster", id_.value()));
   }
   is_removed_ = true;
   context_.scheduler.after(kExitDelay, [this] {
@@ -115,7 +116,7 @@ void SimulatedNode::on_removed() {
 }
 
 void SimulatedNode::on_rollback_detected() {
-  context_.trace.record_for(id_, "begins anew: its log had lost some");
+  context_.trace.record_for(id_, "discards its log, because the log had lost entries");
   if (!node::write_wipe_marker(*disk_, folder_)) {
     return;  // The node is crashing. It detects the rollback again after its restart.
   }
@@ -135,11 +136,12 @@ void SimulatedNode::start() {
   auto folder = open();
   if (!folder) {
     context_.history.report_violation("node " + std::to_string(id_.value()) +
-                                      " does not start: " + folder.error());
+                                      " failed to start: " + folder.error());
     return;
   }
   const raft::RecoveredLog& log = folder->recovered.log;
-  context_.trace.record_for(id_, "starts: term {}, its log ends at {}, its state at {}{}",
+  context_.trace.record_for(id_,
+                            "starts in term {}; its log ends at entry {} and its state is at position {}{}",
                             log.hard_state.term.value(), log.last.value(), folder->applied().value(),
                             folder->state ? "" : " and is unusable");
   context_.log_checker.on_opened({id_, folder->recovered.incarnation}, log, folder->applied());
@@ -188,7 +190,7 @@ void SimulatedNode::crash_during_start(CrashKind kind) {
   auto folder = open();
   disk_->clear_faults();
   disk_->kill();
-  folder = std::unexpected("it died");
+  folder = std::unexpected("the process crashed during start-up");
   if (power_fails) {
     disk_->crash();
   }
@@ -202,7 +204,7 @@ void SimulatedNode::crash(CrashKind kind) {
   const bool power_fails =
       kind == CrashKind::power_failed || (is_crashing() && pending_crash_->kind == CrashKind::power_failed);
   if (is_crashing()) {
-    context_.trace.record_for(id_, "died in the middle of a disk operation");
+    context_.trace.record_for(id_, "crashed during a disk operation");
     context_.history.count_event(name_of(pending_crash_->work));
   } else if (process_->is_writing() && rng_.chance(80)) {
     disk_->clear_faults();  // Removes the fault of an armed crash that has not fired.

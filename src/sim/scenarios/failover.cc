@@ -29,10 +29,10 @@ class SteadyCluster {
     cluster_.start();
     const bool works =
         cluster_.run_until([this] { return cluster_.clients->have_all_progressed(); }, kScenarioTimeout);
-    base::ensure(works, "a quiet cluster takes writes");
+    base::ensure(works, "a cluster without faults accepts writes");
     cluster_.run_for(cluster_.rng.between(Duration(500'000), Duration(1'000'000)));
     leader_ = cluster_.leader();
-    base::ensure(leader_ != nullptr, "a quiet cluster has a leader");
+    base::ensure(leader_ != nullptr, "a cluster without faults has a leader");
   }
 
   [[nodiscard]] SimulatedCluster& cluster() { return cluster_; }
@@ -162,7 +162,7 @@ std::optional<Duration> time_until_leader_resigns(const FailoverOptions& options
   const Time since = cluster.scheduler.now();
   const bool has_resigned = cluster.run_until(
       [&] { return !leader.status().is_leader || leader.status().term != term; }, end + kSettleTime);
-  base::ensure(!cluster.history.violation(), "stalled disks break no promise");
+  base::ensure(!cluster.history.violation(), "stalled disks cause no violation");
   return has_resigned ? std::optional(cluster.scheduler.now() - since) : std::nullopt;
 }
 

@@ -47,7 +47,7 @@ void run_planned_maintenance(SimulatedCluster& cluster, SimulatedOperator& clust
                              FileChecker& files, Rng rng) {
   for (int step = 0; step < kMaintenanceSteps; ++step) {
     if (!wait_until_all_ready(cluster, cluster_operator, files)) {
-      cluster.history.report_violation("during maintenance, a member does not become ready with all files");
+      cluster.history.report_violation("a member did not become ready with all files during maintenance");
       return;
     }
     files.check_copies();

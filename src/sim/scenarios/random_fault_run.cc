@@ -161,15 +161,15 @@ void RandomFaultRun::check_messages(const SimulatedNode& node) {
   while (rows.executeStep()) {
     const std::string body = rows.getColumn(1);
     if (!stored.try_emplace(body, static_cast<std::uint64_t>(rows.getColumn(0).getInt64())).second) {
-      cluster_.history.report_violation(fmt::format("\"{}\" is there twice", body));
+      cluster_.history.report_violation(fmt::format("message \"{}\" is stored twice", body));
     }
   }
   for (const auto& [body, position] : cluster_.history.acknowledged()) {
     const auto found = stored.find(body);
     if (found == stored.end() || found->second != position.value()) {
       cluster_.history.report_violation(
-          fmt::format("\"{}\" was acknowledged at {}, and is {}", body, position.value(),
-                      found == stored.end() ? "lost" : fmt::format("at {}", found->second)));
+          fmt::format("message \"{}\" was acknowledged at position {}, but is {}", body, position.value(),
+                      found == stored.end() ? "lost" : fmt::format("at position {}", found->second)));
     }
   }
 }
@@ -196,8 +196,8 @@ void RandomFaultRun::require_equal_states() {
   };
   if (!cluster_.run_until(are_equal, kProgressTimeout)) {
     cluster_.history.report_violation(operator_.is_membership_settled()
-                                          ? "the states of a healed cluster differ"
-                                          : "not everybody votes in a healed cluster");
+                                          ? "the states of the nodes differ after all faults were healed"
+                                          : "not all members became voters after all faults were healed");
   }
 }
 
@@ -214,7 +214,7 @@ void RandomFaultRun::require_all_files() {
   };
   if (!cluster_.run_until(have_all, kProgressTimeout)) {
     cluster_.history.report_violation(
-        "in a healed cluster, a member is not ready or lacks an acknowledged chunk");
+        "a member is not ready or lacks an acknowledged chunk after all faults were healed");
   }
 }
 
@@ -222,7 +222,7 @@ void RandomFaultRun::run_fault_phase() {
   cluster_.start();
   // Faults begin only after the cluster works. Bootstrap waits for all listed nodes, and a disk that was
   // wiped before then would just be a new node.
-  require_progress("a new cluster takes no writes");
+  require_progress("the new cluster did not accept writes");
   if (uploads_files(options_.seed)) {
     cluster_.observe_status([this](const SimulatedNode& node) { files_.on_status(node); });
     uploader_.start();
@@ -243,14 +243,14 @@ void RandomFaultRun::run_recovery_phases() {
   // phase.
   if (!changes_members(options_.seed)) {
     cluster_.clients->use_only(nemesis_.heal_only_majority());
-    require_progress("a healthy majority does not go on");
+    require_progress("the cluster made no progress although a majority was healthy");
   }
   if (cluster_.history.violation()) {
     return;
   }
   nemesis_.heal_all();
   cluster_.clients->use_only(operator_.members());
-  require_progress("a healed cluster does not go on");
+  require_progress("the cluster made no progress after all faults were healed");
   if (uploads_files(options_.seed) && changes_members(options_.seed) && options_.nodes >= 3) {
     nemesis_.cancel_pending_crashes();
     cluster_.clients->stop();  // Only the uploader continues, which halves the time of this phase.
@@ -270,7 +270,7 @@ void RandomFaultRun::trace_states() {
       SQLite::Statement row(db,
                             "SELECT applied, cluster_time_ms, wall_unix_ms, results, events, events_bytes, "
                             "last_dropped_event, hash FROM state");
-      std::string text = "has a state of";
+      std::string text = "has the state row";
       row.executeStep();
       for (int column = 0; column < row.getColumnCount(); ++column) {
         text += " " + row.getColumn(column).getString();
@@ -280,7 +280,7 @@ void RandomFaultRun::trace_states() {
       }
       cluster_.trace.record_for(node->id(), "{}", text);
     } catch (const SQLite::Exception& thrown) {
-      cluster_.trace.record_for(node->id(), "has no state to look at: {}", thrown.what());
+      cluster_.trace.record_for(node->id(), "has no readable state: {}", thrown.what());
     }
   }
 }

@@ -43,7 +43,7 @@ void send_line(int pipe_fd, std::string line) {
   std::string_view left = line;
   while (!left.empty()) {
     const ssize_t count = ::write(pipe_fd, left.data(), left.size());
-    base::ensure(count > 0 || errno == EINTR, "the parent listens");
+    base::ensure(count > 0 || errno == EINTR, "the pipe to the parent process is writable");
     left.remove_prefix(static_cast<std::size_t>(std::max<ssize_t>(count, 0)));
   }
 }
@@ -131,10 +131,10 @@ class SeedRunner {
     const std::uint64_t first = next_;
     const std::uint64_t last = std::min(seeds_.last, first + kSeedsPerChild - 1);
     int ends[2];
-    base::ensure(::pipe(ends) == 0, "a pipe can be made");
+    base::ensure(::pipe(ends) == 0, "pipe() succeeds");
     std::fflush(nullptr);  // Otherwise the child would print the buffered output again.
     const pid_t pid = ::fork();
-    base::ensure(pid >= 0, "a process can be made");
+    base::ensure(pid >= 0, "fork() succeeds");
     if (pid == 0) {
       ::close(ends[0]);
       run_child(seeds_, first, last, static_cast<bool>(listener_), ends[1]);

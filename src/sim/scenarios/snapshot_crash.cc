@@ -14,7 +14,7 @@ SnapshotCrashOutcome crash_while_catching_up(const SnapshotCrashOptions& options
   SimulatedCluster cluster({.seed = options.seed}, {});
   cluster.start();
   const auto all_write = [&] { return cluster.clients->have_all_progressed(); };
-  base::ensure(cluster.run_until(all_write, kCaughtUpWithin), "a quiet cluster takes writes");
+  base::ensure(cluster.run_until(all_write, kCaughtUpWithin), "a cluster without faults accepts writes");
   SimulatedNode* late = cluster.all_nodes().front();
   if (late == cluster.leader()) {
     late = cluster.all_nodes().back();

@@ -66,7 +66,7 @@ def run(seeds):
     done = subprocess.run([str(SCRATCH / "build/release/parley_sim"), "--seeds", str(seeds), "--processes",
                            str(os.cpu_count())], capture_output=True, text=True)
     failed = re.search(r"^FAILED (.*)$", done.stdout, re.MULTILINE)
-    faults = re.search(r"^It takes the first (\d+) faults", done.stdout, re.MULTILINE)
+    faults = re.search(r"^Minimized to the first (\d+) faults", done.stdout, re.MULTILINE)
     if failed:
         ended = re.findall(r"^(?!terminate|\s).+$", done.stderr, re.MULTILINE)
         why = f" ({ended[0]})" if ended and "the process ended" in failed[1] else ""
