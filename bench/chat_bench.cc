@@ -29,7 +29,7 @@ class Bench {
  public:
   explicit Bench(std::size_t accounts) {
     std::string folder = (std::filesystem::temp_directory_path() / "parley-bench-XXXXXX").string();
-    base::ensure(mkdtemp(folder.data()) != nullptr, "a temporary folder can be made");
+    base::ensure(mkdtemp(folder.data()) != nullptr, "a temporary folder can be created");
     folder_ = folder;
     options_.path = folder_ + "/state.db";
     options_.disk = std::make_shared<ChecksumVfs>(options_.vfs);  // A real node uses this too.
@@ -90,7 +90,7 @@ class Bench {
     auto applied =
         machine_->apply(next_position(), {.cluster_time_ms = 1, .wall_unix_ms = kWallUnixMs}, bytes);
     base::ensure(applied.has_value(), "the command applies");
-    base::ensure(applied->result.verdict == Verdict::done, "the command is done");
+    base::ensure(applied->result.verdict == Verdict::done, "the command succeeds");
     return applied->result;
   }
   CommandResult apply(Command command) { return apply_bytes(encode_with_digest(std::move(command))); }
@@ -183,7 +183,7 @@ void BM_CopyStep(benchmark::State& state) {
     }
     bench.commit();
     state.ResumeTiming();
-    base::ensure(bench.machine().copy_some(kPages).has_value(), "the copy goes on");
+    base::ensure(bench.machine().copy_some(kPages).has_value(), "the copy continues");
   }
   state.SetBytesProcessed(static_cast<std::int64_t>(state.iterations()) * kPages * 4'096);
 }
@@ -196,7 +196,7 @@ void BM_SendWhileCopying(benchmark::State& state) {
   bench.make_conversations();
   if (state.range(0) != 0) {
     base::ensure(bench.machine().begin_copy(bench.options().path + ".copy").has_value(), "a copy begins");
-    base::ensure(*bench.machine().copy_some(15'000) == std::nullopt, "it is not done");
+    base::ensure(*bench.machine().copy_some(15'000) == std::nullopt, "the copy is still incomplete");
   }
   std::size_t sent = 0;
   for (auto _ : state) {
@@ -226,7 +226,7 @@ class Mailbox {
   template <class Query>
   void run(benchmark::State& state, Query query) {
     for (auto _ : state) {
-      base::ensure(reader_->begin().has_value(), "a snapshot");
+      base::ensure(reader_->begin().has_value(), "a read snapshot begins");
       query(*reader_, bench_.user(0).account);
       reader_->end();
     }

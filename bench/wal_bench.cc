@@ -93,7 +93,7 @@ void BM_raw_file(benchmark::State& state) {
   const Folder folder;
   const auto files = parley::wal::make_posix_file_system();
   auto file = files->create(folder.path("raw"));
-  parley::base::ensure(file.has_value(), "the file is made");
+  parley::base::ensure(file.has_value(), "the file is created");
   constexpr std::uint64_t kFileBytes = 64ULL * 1024 * 1024;
   const std::string zeros(kFileBytes, '\0');
   parley::base::ensure((*file)->write_at(0, zeros) && (*file)->sync_data(), "the file is filled");
@@ -123,7 +123,7 @@ void BM_open(benchmark::State& state) {
   }
   for (auto _ : state) {
     const auto [log, recovered] = open_log(*files, folder.path("log"));
-    parley::base::ensure(recovered.log.last == Index(entries), "all is there");
+    parley::base::ensure(recovered.log.last == Index(entries), "recovery finds all entries");
   }
 }
 BENCHMARK(BM_open)->Arg(1000)->Arg(100'000)->Arg(500'000)->UseRealTime()->Unit(benchmark::kMillisecond);

@@ -64,7 +64,7 @@ void measure_remaining_sweep(client::Client& client, load::LoadGenerator& load) 
       last_progress = Clock::now();
     }
   }
-  fmt::print("{:32} {} commands in {:.1f} s\n", "the rest, with nobody writing", last - first,
+  fmt::print("{:32} {} commands in {:.1f} s\n", "remaining clean-up, without load", last - first,
              std::chrono::duration<double>(last_progress - start).count());
 }
 
@@ -83,13 +83,13 @@ bool measure_deletion(const DeletionOptions& options, client::Client& client, lo
   const auto leftovers = victim.remove({.timeout = std::chrono::seconds(30)});
   client.set_token(token);
   if (!leftovers.empty()) {
-    fmt::print(stderr, "the account {} (password {}) may be left\n", leftovers.front().name,
-               leftovers.front().password);
+    fmt::print(stderr, "could not confirm that the test account {} (password {}) was deleted\n",
+               leftovers.front().name, leftovers.front().password);
   }
   if (error || !leftovers.empty()) {
     return false;
   }
-  measure_sends("sends while it is cleared up", load, options.phase_length);
+  measure_sends("sends during the clean-up", load, options.phase_length);
   measure_remaining_sweep(client, load);
   return true;
 }

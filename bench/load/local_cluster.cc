@@ -89,7 +89,8 @@ pid_t spawn(const std::vector<std::string>& command, const std::string& log_path
 std::expected<LocalCluster, std::string> LocalCluster::start(const std::string& program,
                                                              const std::string& folder, std::size_t nodes) {
   if (!std::filesystem::exists(program)) {
-    return std::unexpected(fmt::format("there is no program {}", program));
+    return std::unexpected(
+        fmt::format("cannot find the program {}; build it, or pass its path with --parleyd", program));
   }
   const std::vector<std::uint16_t> ports = free_ports(nodes * 3);
   if (ports.size() != nodes * 3) {

@@ -90,8 +90,8 @@ void measure_throughput(const Flags& flags, std::size_t clients, const TestBed& 
                per_send_us(cluster->cpu_time() - nodes_cpu), per_send_us(own_cpu_time() - own_cpu));
   }
   const auto after = load::query_leader(test_bed.client).value_or(before);
-  fmt::print("  elections {}  attempts made again {}{}{}\n", after.term - before.term, stats.retries,
-             stats.last_error.empty() ? "" : ", last: ", cli::escape_line(stats.last_error));
+  fmt::print("  elections {}  retries {}{}{}\n", after.term - before.term, stats.retries,
+             stats.last_error.empty() ? "" : ", last error: ", cli::escape_line(stats.last_error));
   std::fflush(stdout);
 }
 
@@ -145,7 +145,7 @@ int measure_failover(const Flags& flags, const TestBed& test_bed) {
     (void)run_for(test_bed.load, std::chrono::milliseconds(500));
     flags.freeze_leader ? cluster.freeze(*leader) : cluster.send_kill(*leader);
     gaps_ms.push_back(ms(measure_gap(test_bed.load)));
-    fmt::print("{:3}: node {} led term {}, gap {:5.0f} ms\n", i + 1, *leader + 1, leader_info.term,
+    fmt::print("{:3}: node {} was leader in term {}, gap {:5.0f} ms\n", i + 1, *leader + 1, leader_info.term,
                gaps_ms.back());
     std::fflush(stdout);
     cluster.kill_and_wait(*leader);
@@ -156,7 +156,7 @@ int measure_failover(const Flags& flags, const TestBed& test_bed) {
     }
   }
   std::ranges::sort(gaps_ms);
-  fmt::print("leader {} {} times: gap median {:.0f} ms, least {:.0f}, most {:.0f}\n",
+  fmt::print("leader {} {} times: gap median {:.0f} ms, min {:.0f} ms, max {:.0f} ms\n",
              flags.freeze_leader ? "frozen" : "killed", gaps_ms.size(), gaps_ms[gaps_ms.size() / 2],
              gaps_ms.front(), gaps_ms.back());
   return EXIT_SUCCESS;
@@ -192,14 +192,15 @@ int measure(const Flags& flags, std::size_t clients, const std::vector<base::Add
   load::TemporaryAccounts accounts(client, "load");
   int code = EXIT_FAILURE;
   if (const auto error = accounts.create(clients, {})) {
-    fmt::print(stderr, "not all accounts could be made within {} s: {}\n", kTimeout.count(),
+    fmt::print(stderr, "could not create all accounts within {} s: {}\n", kTimeout.count(),
                cli::escape_line(error->message));
   } else {
     code = measure_with(accounts.all(), flags, servers, client, cluster);
   }
   if (cluster == nullptr) {  // A local cluster is deleted together with its accounts.
     for (const load::LeftoverAccount& leftover : accounts.remove({.timeout = kTimeout})) {
-      fmt::print(stderr, "the account {} (password {}) may be left\n", leftover.name, leftover.password);
+      fmt::print(stderr, "could not confirm that the test account {} (password {}) was deleted\n",
+                 leftover.name, leftover.password);
     }
   }
   return code;
@@ -224,7 +225,7 @@ int run(const Flags& flags) {
     }
     std::string folder = (std::filesystem::temp_directory_path() / "parley-load-XXXXXX").string();
     if (::mkdtemp(folder.data()) == nullptr) {
-      fmt::print(stderr, "no temporary folder {}\n", folder);
+      fmt::print(stderr, "cannot create the temporary folder {}\n", folder);
       return EXIT_FAILURE;
     }
     int code = EXIT_FAILURE;
@@ -247,21 +248,23 @@ int run(const Flags& flags) {
 int main(int argc, char** argv) {
   parley::bench::Flags flags;
   flags.program = (std::filesystem::path(argv[0]).parent_path() / "parleyd").string();
-  CLI::App app("Measures a Parley cluster under load. Without --servers it starts one, and ends it.");
-  app.add_option("--servers", flags.servers, "HOST:PORT,… of a running cluster")->delimiter(',');
-  app.add_option("--parleyd", flags.program, "the program to start (default: beside this one)");
-  app.add_option("--nodes", flags.nodes, "how many nodes to start")->check(CLI::Range(1, 7));
-  app.add_option("--clients", flags.clients, "closed-loop unary clients; several: one run each")
+  CLI::App app("Measures a Parley cluster under load. Without --servers, starts a temporary local cluster.");
+  app.add_option("--servers", flags.servers, "Addresses of a running cluster, as HOST:PORT,…")
       ->delimiter(',');
-  app.add_option("--seconds", flags.seconds, "of each measured run");
-  app.add_option("--warmup-seconds", flags.warmup_seconds, "before it, not counted");
-  app.add_option("--repeats", flags.repeats, "measured runs by the same clients, one after the other");
-  app.add_option("--body-bytes", flags.body_size_bytes, "of each message")->check(CLI::Range(1, 16384));
-  app.add_option("--kills", flags.kills, "kill the leader this many times under load and print the gaps");
+  app.add_option("--parleyd", flags.program, "Path of parleyd (default: next to this program)");
+  app.add_option("--nodes", flags.nodes, "Number of nodes to start")->check(CLI::Range(1, 7));
+  app.add_option("--clients", flags.clients,
+                 "Number of clients, each with one send in flight; a list gives one run per value")
+      ->delimiter(',');
+  app.add_option("--seconds", flags.seconds, "Length of each measured run");
+  app.add_option("--warmup-seconds", flags.warmup_seconds, "Warm-up time, which is not measured");
+  app.add_option("--repeats", flags.repeats, "Number of consecutive runs with the same clients");
+  app.add_option("--body-bytes", flags.body_size_bytes, "Size of each message")->check(CLI::Range(1, 16384));
+  app.add_option("--kills", flags.kills, "Kill the leader this many times under load, and print the gaps");
   app.add_flag("--freeze", flags.freeze_leader,
-               "with --kills: the leader hangs (SIGSTOP) until another has taken over");
+               "With --kills: freeze the leader (SIGSTOP) until another node has taken over");
   app.add_option("--delete", flags.deleted_messages,
-                 "send this many messages to one account, delete it, and print what others' sends take");
+                 "Send this many messages to one account, delete it, and measure the effect on other sends");
   CLI11_PARSE(app, argc, argv);
   return parley::bench::run(flags);
 }

@@ -120,10 +120,10 @@ std::optional<std::string> measure_load(const Flags& flags, const LoadSpec& load
   const double after_us = cpu_us(flags.processes);
   const double own_us = cpu_us({::getpid()}) - own_before_us;
   if (before_us < 0 || after_us < 0) {
-    return "a node has ended under load";
+    return "a node exited under load";
   }
   const std::string failures =
-      fmt::format("{} attempts failed, the last with: {}", result.failed, result.last_error);
+      fmt::format("{} attempts failed; last error: {}", result.failed, result.last_error);
   if (result.latencies.empty()) {
     return fmt::format("nothing was acknowledged within {} s; {}", flags.seconds, failures);
   }
@@ -165,8 +165,9 @@ std::optional<std::string> run(const Flags& flags) {
   while (std::getline(std::cin, line)) {
     const auto load = parse_load(line, flags);
     if (!load) {
-      return fmt::format("'{}' is no load for {} servers and at most {} clients", line, flags.servers.size(),
-                         kMaxClients);
+      return fmt::format(
+          "invalid load '{}': expected CLIENTS SERVERS WRITES, with at most {} servers and {} clients", line,
+          flags.servers.size(), kMaxClients);
     }
     if (auto error = measure_load(flags, *load, *make_target)) {
       return error;
@@ -181,20 +182,22 @@ std::optional<std::string> run(const Flags& flags) {
 int main(int argc, char** argv) {
   parley::bench::Flags flags;
   CLI::App app(
-      "Loads a running cluster of Parley or of a peer; see peers.py. Each line of the input is a load,\n"
-      "CLIENTS SERVERS WRITES: so many clients, on the first so many servers, with so many writes in a "
-      "call.");
-  app.add_option("--product", flags.product, "what runs there")
+      "Generates load on a running cluster of Parley or a comparable product; see peers.py.\nEach input line "
+      "describes one load as CLIENTS SERVERS WRITES: the number of clients,\nthe number of servers that they "
+      "use, and the number of writes per call.");
+  app.add_option("--product", flags.product, "The product that the servers run")
       ->required()
       ->check(CLI::IsMember({"parley", "etcd", "rabbitmq"}));
-  app.add_option("--servers", flags.servers, "HOST:PORT,… of the nodes")->delimiter(',')->required();
-  app.add_option("--processes", flags.processes, "ids of the nodes' processes, for their CPU time")
+  app.add_option("--servers", flags.servers, "Node addresses, as HOST:PORT,…")->delimiter(',')->required();
+  app.add_option("--processes", flags.processes, "Process ids of the nodes, to measure their CPU time")
       ->delimiter(',');
-  app.add_option("--accounts", flags.accounts, "of Parley, which the clients share")
+  app.add_option("--accounts", flags.accounts, "Number of Parley accounts that the clients share")
       ->check(CLI::Range(1, 10'000));
-  app.add_option("--body-bytes", flags.body_size_bytes, "of each operation")->check(CLI::Range(1, 16'384));
-  app.add_option("--seconds", flags.seconds, "of each load that are measured")->check(CLI::Range(1, 86'400));
-  app.add_option("--warmup-seconds", flags.warmup_seconds, "before them")->check(CLI::Range(0, 86'400));
+  app.add_option("--body-bytes", flags.body_size_bytes, "Payload size of each operation")
+      ->check(CLI::Range(1, 16'384));
+  app.add_option("--seconds", flags.seconds, "Time to measure each load")->check(CLI::Range(1, 86'400));
+  app.add_option("--warmup-seconds", flags.warmup_seconds, "Warm-up time per load")
+      ->check(CLI::Range(0, 86'400));
   CLI11_PARSE(app, argc, argv);
   if (const auto error = parley::bench::run(flags)) {
     fmt::print(stderr, "{}\n", *error);

@@ -105,7 +105,7 @@ class ParleyTarget final : public GrpcTarget<Request, Response> {
     if constexpr (kIsBatch) {
       for (const api::SendResult& result : response.results()) {
         if (result.has_failure()) {
-          return "one of its messages: " + result.failure().message();
+          return "a message in the batch failed: " + result.failure().message();
         }
       }
     }

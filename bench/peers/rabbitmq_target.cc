@@ -221,8 +221,8 @@ namespace parley::bench {
 namespace {
 
 constexpr const char* kNotBuiltMessage =
-    "built without RabbitMQ: apt-get install librabbitmq-dev, cmake --preset release, ninja -C build/release "
-    "peer_load";
+    "built without RabbitMQ support; to add it, run: apt-get install librabbitmq-dev && cmake --preset "
+    "release && ninja -C build/release peer_load";
 
 }  // namespace
 

@@ -76,11 +76,11 @@ double ms(Clock::duration duration) { return std::chrono::duration<double, std::
 void print_latencies(const load::DeliveryTracker& deliveries) {
   const load::Histogram& from_ack = deliveries.from_ack_to_last();
   const load::Histogram& from_send = deliveries.from_send_to_last();
-  print_line(fmt::format(
-      "to the last watcher's event, {} messages: since its commit was acknowledged p50 {:.2f} ms, p99 "
-      "{:.2f} ms; since the send began p50 {:.2f} ms, p99 {:.2f} ms",
-      from_send.count(), from_ack.quantile_ms(0.5), from_ack.quantile_ms(0.99), from_send.quantile_ms(0.5),
-      from_send.quantile_ms(0.99)));
+  print_line(
+      fmt::format("latency to the last watcher, over {} messages: from the acknowledgement p50 {:.2f} ms, "
+                  "p99 {:.2f} ms; from the start of the send p50 {:.2f} ms, p99 {:.2f} ms",
+                  from_send.count(), from_ack.quantile_ms(0.5), from_ack.quantile_ms(0.99),
+                  from_send.quantile_ms(0.5), from_send.quantile_ms(0.99)));
 }
 
 // Prints the event counts. Returns true if every stream received exactly the events that it should have.
@@ -132,29 +132,29 @@ int send_and_await_delivery(const Flags& flags, LocalCluster& cluster, std::size
   if (flags.kill) {
     const load::Histogram& resumed = watcher_stats.resume_times;
     print_line(fmt::format(
-        "node {} was killed under {} streams: {} went on elsewhere, p50 {:.0f} ms, p99 {:.0f} ms, last "
-        "{:.0f} ms after they lost it; the last message was sent {:.0f} ms after the kill, and everything "
-        "had "
-        "been delivered {:.0f} ms later",
+        "node {} was killed while serving {} streams: {} resumed on other nodes after p50 {:.0f} ms, p99 "
+        "{:.0f} ms, max {:.0f} ms; the last message was sent {:.0f} ms after the kill, and all events were "
+        "delivered {:.0f} ms later",
         watched + 1, flags.streams, resumed.count(), resumed.quantile_ms(0.5), resumed.quantile_ms(0.99),
         resumed.quantile_ms(1), ms(all_sent_at - killed_at), ms(all_delivered_at - all_sent_at)));
   }
-  return all_served ? EXIT_SUCCESS
-                    : fail(fmt::format("{} events are missing, {} of {} streams are served; last loss: {}",
-                                       watchers.deliveries().missing(), watcher_stats.served, flags.streams,
-                                       watcher_stats.last_loss_reason));
+  return all_served
+             ? EXIT_SUCCESS
+             : fail(fmt::format("{} events are missing, {} of {} streams are served; last disconnect: {}",
+                                watchers.deliveries().missing(), watcher_stats.served, flags.streams,
+                                watcher_stats.last_loss_reason));
 }
 
 void print_streams(const Flags& flags, std::size_t watched, double opened_ms, std::size_t before_bytes,
                    std::size_t after_bytes) {
-  print_line(fmt::format(
-      "{} streams of {} accounts on node {} ({}) of {}: open after {:.0f} ms; its memory {:.1f} MiB to "
-      "{:.1f} MiB, {:.1f} KiB a stream",
-      flags.streams, flags.accounts, watched + 1, flags.watch_leader ? "the leader" : "a follower",
-      flags.nodes, opened_ms, static_cast<double>(before_bytes) / 1048576,
-      static_cast<double>(after_bytes) / 1048576,
-      (static_cast<double>(after_bytes) - static_cast<double>(before_bytes)) / 1024 /
-          static_cast<double>(flags.streams)));
+  print_line(
+      fmt::format("{} streams of {} accounts on node {} ({}) of {}: opened in {:.0f} ms; the node's memory "
+                  "grew from {:.1f} MiB to {:.1f} MiB, {:.1f} KiB per stream",
+                  flags.streams, flags.accounts, watched + 1,
+                  flags.watch_leader ? "the leader" : "a follower", flags.nodes, opened_ms,
+                  static_cast<double>(before_bytes) / 1048576, static_cast<double>(after_bytes) / 1048576,
+                  (static_cast<double>(after_bytes) - static_cast<double>(before_bytes)) / 1024 /
+                      static_cast<double>(flags.streams)));
 }
 
 int measure(const Flags& flags, LocalCluster& cluster) {
@@ -167,7 +167,7 @@ int measure(const Flags& flags, LocalCluster& cluster) {
   client.set_token(accounts.all().front().token);
   const auto leader = find_leader(client, cluster);
   if (!leader) {
-    return fail("nobody says who leads");
+    return fail("no node reports a leader");
   }
   const std::size_t watched = flags.watch_leader ? *leader : (*leader + 1) % flags.nodes;
   const std::size_t before_bytes = cluster.resident_size_bytes(watched);
@@ -175,8 +175,9 @@ int measure(const Flags& flags, LocalCluster& cluster) {
   load::WatcherPool watchers(
       {.servers = servers, .accounts = accounts.all(), .streams = flags.streams, .server = watched});
   if (!watchers.wait_served(kTimeout)) {
-    return fail(fmt::format("{} of {} streams are served after {} s; last loss: {}", watchers.stats().served,
-                            flags.streams, kTimeout.count(), watchers.stats().last_loss_reason));
+    return fail(fmt::format("only {} of {} streams are served after {} s; last disconnect: {}",
+                            watchers.stats().served, flags.streams, kTimeout.count(),
+                            watchers.stats().last_loss_reason));
   }
   const double opened_ms = ms(Clock::now() - start);
   ::poll(nullptr, 0, kSettle_ms);
@@ -201,12 +202,14 @@ int measure(const Flags& flags, LocalCluster& cluster) {
 
 int run(const Flags& flags) {
   if (!load::WatcherPool::raise_file_limit_for(flags.streams)) {
-    return fail(fmt::format("{} open files are not allowed here (ulimit -Hn)",
-                            flags.streams + load::WatcherPool::kReservedDescriptors));
+    return fail(fmt::format(
+        "{} open files are needed, which exceeds the limit; raise it (ulimit -Hn) or lower --streams",
+        flags.streams + load::WatcherPool::kReservedDescriptors));
   }
   const TemporaryFolder folder;
-  auto cluster = folder.was_created() ? LocalCluster::start(flags.program, folder.path(), flags.nodes)
-                                      : std::unexpected("no temporary folder " + folder.path());
+  auto cluster = folder.was_created()
+                     ? LocalCluster::start(flags.program, folder.path(), flags.nodes)
+                     : std::unexpected("cannot create the temporary folder " + folder.path());
   return cluster ? measure(flags, *cluster) : fail(cluster.error());
 }
 
@@ -216,16 +219,18 @@ int run(const Flags& flags) {
 int main(int argc, char** argv) {
   parley::bench::Flags flags;
   flags.program = (std::filesystem::path(argv[0]).parent_path() / "parleyd").string();
-  CLI::App app("Measures watch streams over HTTP on one node of a local cluster, and counts every event.");
-  app.add_option("--parleyd", flags.program, "the program to start (default: beside this one)");
-  app.add_option("--nodes", flags.nodes, "how many nodes to start")->check(CLI::Range(2, 7));
-  app.add_option("--streams", flags.streams, "watch streams, all on one node")->check(CLI::Range(1, 50'000));
-  app.add_option("--accounts", flags.accounts, "that the streams belong to, in turn")
+  CLI::App app("Measures HTTP watch streams on one node of a local cluster, and checks every event.");
+  app.add_option("--parleyd", flags.program, "Path of parleyd (default: next to this program)");
+  app.add_option("--nodes", flags.nodes, "Number of nodes to start")->check(CLI::Range(2, 7));
+  app.add_option("--streams", flags.streams, "Number of watch streams, all on one node")
+      ->check(CLI::Range(1, 50'000));
+  app.add_option("--accounts", flags.accounts, "Number of accounts to spread the streams over")
       ->check(CLI::Range(2, 10'000));
-  app.add_option("--messages", flags.messages, "to send while they watch");
-  app.add_option("--interval-ms", flags.interval_ms, "between two messages")->check(CLI::Range(1, 10'000));
-  app.add_flag("--leader", flags.watch_leader, "watch at the leader (default: at a follower)");
-  app.add_flag("--kill", flags.kill, "kill the watched node half way: all streams go on elsewhere");
+  app.add_option("--messages", flags.messages, "Number of messages to send");
+  app.add_option("--interval-ms", flags.interval_ms, "Interval between messages")
+      ->check(CLI::Range(1, 10'000));
+  app.add_flag("--leader", flags.watch_leader, "Watch on the leader (default: on a follower)");
+  app.add_flag("--kill", flags.kill, "Kill the watched node halfway, so that all streams resume elsewhere");
   CLI11_PARSE(app, argc, argv);
   return parley::bench::run(flags);
 }
