@@ -249,8 +249,9 @@ int main(int argc, char** argv) {
   parley::bench::Flags flags;
   flags.program = (std::filesystem::path(argv[0]).parent_path() / "parleyd").string();
   CLI::App app("Measures a Parley cluster under load. Without --servers, starts a temporary local cluster.");
-  app.add_option("--servers", flags.servers, "Addresses of a running cluster, as HOST:PORT,…")
-      ->delimiter(',');
+  auto* const servers =
+      app.add_option("--servers", flags.servers, "Addresses of a running cluster, as HOST:PORT,…")
+          ->delimiter(',');
   app.add_option("--parleyd", flags.program, "Path of parleyd (default: next to this program)");
   app.add_option("--nodes", flags.nodes, "Number of nodes to start")->check(CLI::Range(1, 7));
   app.add_option("--clients", flags.clients,
@@ -260,7 +261,8 @@ int main(int argc, char** argv) {
   app.add_option("--warmup-seconds", flags.warmup_seconds, "Warm-up time, which is not measured");
   app.add_option("--repeats", flags.repeats, "Number of consecutive runs with the same clients");
   app.add_option("--body-bytes", flags.body_size_bytes, "Size of each message")->check(CLI::Range(1, 16384));
-  app.add_option("--kills", flags.kills, "Kill the leader this many times under load, and print the gaps");
+  app.add_option("--kills", flags.kills, "Kill the leader this many times under load, and print the gaps")
+      ->excludes(servers);
   app.add_flag("--freeze", flags.freeze_leader,
                "With --kills: freeze the leader (SIGSTOP) until another node has taken over");
   app.add_option("--delete", flags.deleted_messages,
