@@ -81,10 +81,13 @@ void measure_throughput(const Flags& flags, std::size_t clients, const TestBed& 
   const auto per_send_us = [acknowledged](std::chrono::milliseconds time) {
     return static_cast<double>(time.count()) * 1000.0 / acknowledged;
   };
-  fmt::print(
-      "{} nodes, {:4} clients: {:7.0f} sends/s  p50 {:6.2f} ms  p99 {:6.2f} ms  longest gap {:5.0f} ms",
-      flags.nodes, clients, static_cast<double>(sends.acknowledged) / seconds,
-      sends.latencies.quantile_ms(0.5), sends.latencies.quantile_ms(0.99), ms(stats.gaps.longest(ended)));
+  // The size of a cluster given by --servers is unknown, because the list need not name every node.
+  const std::string target = cluster != nullptr ? fmt::format("{} nodes", flags.nodes)
+                                                : fmt::format("{} servers", flags.servers.size());
+  fmt::print("{}, {:4} clients: {:7.0f} sends/s  p50 {:6.2f} ms  p99 {:6.2f} ms  longest gap {:5.0f} ms",
+             target, clients, static_cast<double>(sends.acknowledged) / seconds,
+             sends.latencies.quantile_ms(0.5), sends.latencies.quantile_ms(0.99),
+             ms(stats.gaps.longest(ended)));
   if (cluster != nullptr) {
     fmt::print("  CPU per send: nodes {:4.0f} us, load {:3.0f} us",
                per_send_us(cluster->cpu_time() - nodes_cpu), per_send_us(own_cpu_time() - own_cpu));
