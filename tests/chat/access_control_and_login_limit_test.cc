@@ -93,7 +93,8 @@ TEST_F(AccessControl, RejectsAdminCommandsFromOrdinaryAccountsOrWithInvalidTarge
 
 TEST_F(AccessControl, InvitationHasLimitedUsesAndExpires) {
   apply_twice_as<SetRegistration>(ann_, Registration::by_invitation);
-  EXPECT_EQ(register_account("bob"), Verdict::invitation_needed) << "and nothing about the name";
+  EXPECT_EQ(register_account("bob"), Verdict::invitation_needed)
+      << "the verdict must not reveal whether the name is taken";
   EXPECT_EQ(apply_twice(CreateAccount{harness_.new_request_key(), "old", "hash", harness_.new_session()}),
             Verdict::invitation_needed);
   apply_twice_as<MakeLink>(ann_, link_, std::nullopt, 2U);
@@ -146,15 +147,16 @@ TEST_F(AccessControl, LimitsFailedLoginsPerNameWhetherOrNotTheAccountExists) {
     EXPECT_EQ(fail_logins_until_limited({.name = "nobody"}, network), allowed_for_bob);
     allowed += allowed_for_bob;
     if (network == 50) {
-      EXPECT_EQ(log_in(bob_, 200), Verdict::done) << "from a new place, at the first try";
+      EXPECT_EQ(log_in(bob_, 200), Verdict::done) << "a first attempt from a new address succeeds";
     }
   }
   EXPECT_EQ(allowed, 100U);
-  EXPECT_EQ(log_in(bob_, 1), Verdict::too_many_failed_logins) << "the right one tells nothing";
+  EXPECT_EQ(log_in(bob_, 1), Verdict::too_many_failed_logins)
+      << "the verdict must not reveal that the password is correct";
   EXPECT_EQ(
       apply_twice(DeleteAccount{harness_.new_request_key(), bob_.principal(), bob_.version, origin_in(1)}),
       Verdict::too_many_failed_logins);
-  EXPECT_EQ(log_in(bob_, 0), Verdict::done) << "at home";
+  EXPECT_EQ(log_in(bob_, 0), Verdict::done) << "a login from a known address succeeds";
   EXPECT_EQ(fail_logins_until_limited(bob_, 0), 10U);
   harness_.timestamp().cluster_time_ms += kFailedLoginLifetime_ms;
   EXPECT_EQ(harness_.machine().next_expiry_cluster_time_ms(), harness_.timestamp().cluster_time_ms);
@@ -184,7 +186,7 @@ TEST_F(AccessControl, ManyLoginsDoNotEvictAdminActionsFromTheAuditLog) {
   harness_.log_in(bob_);
   harness_.delete_account(bob_);
   EXPECT_THAT(harness_.dump_state(), ::testing::ContainsRegex("\ndevice\n[a-z]"))
-      << "devices go with their sessions";
+      << "device rows are deleted with their sessions";
 }
 
 }  // namespace

@@ -106,7 +106,8 @@ TEST(Accounts, J4_RejectsCommandsThatVerifiedTheOldPassword) {
   // surviving session it fails too, because it verified the old password.
   EXPECT_EQ(change(second_login, "second").verdict, Verdict::session_ended);
   EXPECT_EQ(change(ada, "second").verdict, Verdict::password_rejected);
-  EXPECT_EQ(to_error(change(ada, "third")), wrong_name_or_password()) << "not final: this attempt alone";
+  EXPECT_EQ(to_error(change(ada, "third")), wrong_name_or_password())
+      << "the refusal applies only to this attempt";
   // A login that verified the old password is refused as well.
   EXPECT_EQ(harness.log_in(second_login).verdict, Verdict::password_rejected);
   EXPECT_EQ(harness.read().credentials("ada")->value().password_hash, "first");
@@ -191,7 +192,7 @@ TEST(Accounts, RenewalExtendsASession) {
   harness.timestamp().cluster_time_ms += kSessionRenewalInterval_ms;
   (void)renew(harness, used);
   (void)harness.log_in(ada);
-  EXPECT_TRUE(harness.read().session(used.session)->has_value()) << "another one went";
+  EXPECT_TRUE(harness.read().session(used.session)->has_value()) << "a different session was evicted";
 }
 
 TEST(Accounts, SessionIsRenewedAtMostOnceADay) {
@@ -200,7 +201,7 @@ TEST(Accounts, SessionIsRenewedAtMostOnceADay) {
   const std::string before = harness.dump_state({"state"});
   harness.timestamp().cluster_time_ms += kSessionRenewalInterval_ms - 1;
   EXPECT_EQ(renew(harness, ada).verdict, Verdict::done);
-  EXPECT_EQ(harness.dump_state({"state"}), before) << "too soon: nothing changes";
+  EXPECT_EQ(harness.dump_state({"state"}), before) << "a renewal that comes too soon changes nothing";
   EXPECT_FALSE(harness.read().session(ada.session)->value().is_renewable);
   harness.timestamp().cluster_time_ms += 1;
   (void)harness.apply(Tick{});

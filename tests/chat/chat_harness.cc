@@ -94,7 +94,7 @@ void ChatHarness::replay() {
     } else {
       const auto applied = machine_->apply(next, entry.timestamp, entry.command);
       ASSERT_TRUE(applied.has_value()) << applied.error().what;
-      EXPECT_EQ(applied->result, results_[next.value() - 1]) << "what was decided once is decided for ever";
+      EXPECT_EQ(applied->result, results_[next.value() - 1]) << "a replayed entry must give the same result";
     }
   }
 }
@@ -210,7 +210,7 @@ std::size_t ChatHarness::sweep_all() {
     EXPECT_EQ(apply(Sweep{}).verdict, Verdict::done);
     ++sweeps;
     if (sweeps > 100'000) {
-      ADD_FAILURE() << "sweeping does not end";
+      ADD_FAILURE() << "the sweep does not finish";
       break;
     }
   }

@@ -78,7 +78,7 @@ TEST_F(ChecksumVfsTest, FlippedBitFailsTheReadAndMarksTheStateDamaged) {
   flip_bits();
   EXPECT_FALSE(machine_->is_damaged());
   EXPECT_FALSE(can_read_all());
-  EXPECT_TRUE(machine_->is_damaged()) << "and who writes hears of it";
+  EXPECT_TRUE(machine_->is_damaged()) << "the writer also learns of the damage";
 }
 
 TEST_F(ChecksumVfsTest, DetectsFlippedBitAfterRestart) {
@@ -115,7 +115,7 @@ TEST_F(ChecksumVfsTest, WritesByAnOlderReleaseAreNotDamage) {
   apply(10);
   EXPECT_TRUE(can_read_all());
   flip_bits();
-  EXPECT_FALSE(can_read_all()) << "from then on it is checked again";
+  EXPECT_FALSE(can_read_all()) << "checksums are verified again from then on";
 }
 
 TEST_F(ChecksumVfsTest, RestoredOlderCopyIsNotDamage) {

@@ -78,7 +78,7 @@ TEST_F(Messages, OnlyParticipantsCanAccessAConversation) {
   EXPECT_EQ(harness.mark_read(eve, {sent.message.id}).verdict, Verdict::no_such_messages);
   EXPECT_EQ(harness.delete_messages(eve, {sent.message.id}).verdict, Verdict::no_such_messages);
   EXPECT_EQ(to_error(harness.mark_read(ada, {sent.message.id})).code, base::Code::not_found)
-      << "only the recipient marks it read";
+      << "only the recipient can mark a message as read";
   EXPECT_FALSE(harness.messages(ada, conversation_with("bob"))[0].read);
   EXPECT_EQ(harness.read().messages(eve.id, conversation_with("nobody")).error(), account_not_found("peer"));
   EXPECT_THAT(harness.message_ids(eve, conversation_with("ada")), IsEmpty());
@@ -100,7 +100,7 @@ TEST_F(Messages, ReadMarkIsVisibleToSenderAndRecipient) {
   EXPECT_THAT(harness.message_ids(bob, {.unread_only = true}), IsEmpty());
   EXPECT_THAT(harness.message_ids(ada, {.unread_only = true}), ElementsAre(other));
   EXPECT_THAT(harness.mark_read(bob, {one}).message_ids, ElementsAre(one))
-      << "again: it applies, nothing changes";
+      << "repeating the command succeeds and changes nothing";
 }
 
 TEST_F(Messages, MessageToSelfIsAlreadyRead) {
@@ -131,7 +131,8 @@ TEST_F(Messages, DeletionHidesAMessageOnlyFromTheCaller) {
       << "the recipient still has what the sender deleted";
   EXPECT_EQ(harness.mark_read(bob, {two}).verdict, Verdict::done);
   EXPECT_THAT(harness.delete_messages(bob, {two}).message_ids, ElementsAre(two));
-  EXPECT_EQ(harness.dump_state().find("hello"), std::string::npos) << "the last viewer takes the row";
+  EXPECT_EQ(harness.dump_state().find("hello"), std::string::npos)
+      << "the row is removed when its last viewer deletes it";
 }
 
 TEST_F(Messages, PagingContinuesWhileMessagesAreSentAndDeleted) {

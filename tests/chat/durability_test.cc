@@ -51,7 +51,7 @@ void fail_commit_and_recover(int code, bool reopen) {
   harness.replay();
   EXPECT_GT(harness.send(ada, bob, "after"), second);
   const auto ids = harness.message_ids(bob);
-  EXPECT_EQ(ids.front(), first) << "no id twice, none lost";
+  EXPECT_EQ(ids.front(), first) << "no id is duplicated or lost";
   ChatHarness twin;
   for (std::size_t i = 2; i <= harness.position().value(); ++i) {
     const auto& entry = harness.log()[i - 1];
@@ -127,7 +127,8 @@ TEST(Durability, FailedSyncMakesTheStateMachineUnusable) {
   ASSERT_FALSE((*machine)->checkpoint_if_due().has_value());
   EXPECT_EQ((*machine)->checkpointed(), before);
   vfs.heal();
-  EXPECT_FALSE((*machine)->apply_no_op(Position(2)).has_value()) << "never retried as if nothing happened";
+  EXPECT_FALSE((*machine)->apply_no_op(Position(2)).has_value())
+      << "the failure must not be hidden by a retry";
   EXPECT_FALSE((*machine)->commit().has_value());
 }
 
@@ -140,7 +141,8 @@ TEST(Durability, CheckpointPositionAdvancesOnlyAfterACompleteCheckpoint) {
   StateMachine& machine = **opened;
   EXPECT_EQ(machine.checkpointed(), Position(0));
   ASSERT_TRUE(machine.apply_no_op(Position(1)).has_value());
-  EXPECT_EQ(machine.checkpoint_if_due(), StateResult<bool>(false)) << "not inside a transaction";
+  EXPECT_EQ(machine.checkpoint_if_due(), StateResult<bool>(false))
+      << "no checkpoint runs inside a transaction";
   ASSERT_TRUE(machine.commit().has_value());
   EXPECT_EQ(machine.checkpoint_if_due(), StateResult<bool>(true));
   EXPECT_EQ(machine.checkpointed(), Position(1));
@@ -221,7 +223,7 @@ TEST(Durability, BackgroundCheckpointRunsWhileEntriesAreApplied) {
     EXPECT_TRUE(!*is_complete || machine.checkpointed() == Position(position));
     largest = std::max(largest, std::filesystem::file_size(options.path + "-wal"));
   }
-  EXPECT_EQ(complete_checkpoints, 3) << "all of it was in the file, and the WAL could begin anew";
+  EXPECT_EQ(complete_checkpoints, 3) << "all frames reached the database, so SQLite's WAL could restart";
   EXPECT_LT(largest, 8 * options.checkpoint_wal_size_bytes);
 }
 
@@ -241,7 +243,7 @@ TEST(Durability, FailedSyncInBackgroundCheckpointMakesTheStateMachineUnusable) {
   }
   ASSERT_TRUE(machine.commit().has_value());
   vfs.fail_syncs(true);
-  ASSERT_EQ(machine.checkpoint_if_due(), StateResult<bool>(false)) << "it has begun";
+  ASSERT_EQ(machine.checkpoint_if_due(), StateResult<bool>(false)) << "the checkpoint has started";
   while (!machine.is_background_checkpoint_done()) {
     std::this_thread::yield();
   }
@@ -341,7 +343,7 @@ TEST(Durability, UndecodableCommandStopsApplyingInsteadOfBeingSkipped) {
   const auto applied = harness.machine().apply(Position(2), {}, "\xff\xff");
   ASSERT_FALSE(applied.has_value());
   EXPECT_TRUE(applied.error().is_newer_format);
-  EXPECT_EQ(harness.machine().applied(), Position(1)) << "it is not left out";
+  EXPECT_EQ(harness.machine().applied(), Position(1)) << "the entry must not be skipped";
 }
 
 // Overwrites the start of the pages after the first one. SQLite detects the damage, and the state machine

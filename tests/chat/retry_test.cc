@@ -100,7 +100,7 @@ TEST_F(Retry, J5_FindsStoredResultAfterTheSessionEnded) {
   EXPECT_EQ((*found)->position, first.position);
   EXPECT_EQ((*found)->account, ada.id);
   log_out.principal.session = bob.session;
-  EXPECT_FALSE(harness.read().stored_result(log_out)->has_value()) << "somebody else's";
+  EXPECT_FALSE(harness.read().stored_result(log_out)->has_value()) << "the result belongs to another account";
 }
 
 TEST_F(Retry, J5_FindsStoredResultAfterThePasswordBecameInvalid) {
@@ -202,8 +202,8 @@ TEST_F(Retry, RejectsRequestIdTooFarInTheFuture) {
   EXPECT_EQ(error.code, base::Code::failed_precondition);
   EXPECT_EQ(error.outcome, base::Outcome::refused);
   EXPECT_EQ(error.server_time_unix_ms, wall_ms);
-  EXPECT_TRUE(error.position.is_none()) << "a minute later the same id is good";
-  EXPECT_EQ(send_at(1).verdict, Verdict::done) << "nothing was forgotten yet, so an old id is new";
+  EXPECT_TRUE(error.position.is_none()) << "the same id is valid a minute later";
+  EXPECT_EQ(send_at(1).verdict, Verdict::done) << "no id has been forgotten yet, so an old id counts as new";
 }
 
 TEST_F(Retry, J16_ForgottenRequestIdIsNeverExecutedAgain) {
@@ -233,7 +233,8 @@ TEST_F(Retry, J16_ClientsRecoverAfterLeaderClockWasAYearAhead) {
   harness.timestamp().wall_unix_ms = wall_ms + kYear_ms;
   EXPECT_EQ(harness.try_send(ada, "bob").verdict, Verdict::done);
   harness.timestamp().wall_unix_ms = wall_ms;
-  EXPECT_EQ(harness.try_send(ada, "bob").verdict, Verdict::done) << "honest clients go on";
+  EXPECT_EQ(harness.try_send(ada, "bob").verdict, Verdict::done)
+      << "clients with correct clocks are unaffected";
   EXPECT_TRUE(harness.read().session(ada.session)->has_value());
   // After an idle day, all stored results are forgotten, including the one whose id is a year ahead. Ids with
   // the correct time are now below the highest forgotten id.
@@ -248,7 +249,7 @@ TEST_F(Retry, J16_ClientsRecoverAfterLeaderClockWasAYearAhead) {
                                                 .principal = ada.principal(),
                                                 .recipient = "bob",
                                                 .body = "by server_time"});
-    EXPECT_EQ(sent.verdict, Verdict::done) << "an id made from server_time is good";
+    EXPECT_EQ(sent.verdict, Verdict::done) << "an id based on server_time is valid";
   }
   EXPECT_TRUE(harness.read().session(ada.session)->has_value()) << "no session expired early";
 }
@@ -273,7 +274,8 @@ TEST(RetryLimit, ForgetsTheLowestRequestIdsBeyondTheLimit) {
   EXPECT_EQ(harness.apply_again(first).verdict, Verdict::done) << "ten are kept";
   harness.timestamp().wall_unix_ms += 1;
   (void)harness.send(ada, bob);
-  EXPECT_EQ(harness.apply_again(2).verdict, Verdict::request_id_forgotten) << "the lowest went";
+  EXPECT_EQ(harness.apply_again(2).verdict, Verdict::request_id_forgotten)
+      << "the result with the lowest id was dropped";
   EXPECT_EQ(harness.apply_again(first).verdict, Verdict::done);
   EXPECT_FALSE(harness.machine().has_sweep_work());
 }

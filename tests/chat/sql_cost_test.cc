@@ -96,7 +96,8 @@ TEST(SqlCost, SendWritesThreeBTrees) {
     return count_btree_writes(harness, tracer.statements);
   };
   EXPECT_EQ(writes_of_send(bob, ada), 3) << "message, its index, result";
-  EXPECT_EQ(writes_of_send(ada, ada), 3 + 2) << "the first: conversation and member, too";
+  EXPECT_EQ(writes_of_send(ada, ada), 3 + 2)
+      << "the first message also writes the conversation and the member";
 }
 
 TEST(SqlCost, RoomSendRunsTheSameStatementsAsADirectSend) {
@@ -146,7 +147,8 @@ TEST(SqlCost, RenewalMovesOneRowAndEarlyRenewalWritesNothing) {
   tracer.start();
   (void)harness.apply(RenewSession{.principal = ada.principal()});
   tracer.stop();
-  EXPECT_EQ(count_btree_writes(harness, tracer.statements), 2 * 3) << "row and two indexes, out and in";
+  EXPECT_EQ(count_btree_writes(harness, tracer.statements), 2 * 3)
+      << "the row and two indexes are each deleted and inserted";
 }
 
 // The calling user and the other arguments that the queries in kQueries need.
@@ -528,9 +530,9 @@ TEST(SqlCost, QueryCostDependsOnlyOnConversationCountAndPageSize) {
   const auto extra_cost = [&](const char* name) { return wide.at(name) - small.at(name); };
   EXPECT_LE(extra_cost("inbox"), kMorePeers * 5 * kPerSeek);
   EXPECT_LE(extra_cost("conversations"), kMorePeers * 10 * kPerSeek);
-  EXPECT_LE(extra_cost("history"), kPerSeek) << "one conversation, whatever else there is";
+  EXPECT_LE(extra_cost("history"), kPerSeek) << "the cost must not depend on other conversations";
   for (const char* name : {"session", "credentials by name", "credentials by id", "account", "remembered"}) {
-    EXPECT_LE(extra_cost(name), kPerSeek) << name << ": one row, whoever else there is";
+    EXPECT_LE(extra_cost(name), kPerSeek) << name << ": the cost must not depend on other accounts";
   }
 }
 
@@ -544,7 +546,7 @@ TEST(SqlCost, ListAccountsScansALimitedNumberOfNamesPerPage) {
   }
   (void)harness.create_account("yes");
   const auto first = harness.read().accounts(AccountId(2), "*yes", {});
-  EXPECT_TRUE(first->items.empty()) << "short, but with a token";
+  EXPECT_TRUE(first->items.empty()) << "the page is short, but has a page token";
   ASSERT_NE(first->next_page_token, "");
   const auto second = harness.read().accounts(AccountId(2), "*yes", {.page_token = first->next_page_token});
   EXPECT_EQ(second->items.size(), 1U);

@@ -134,7 +134,7 @@ void spill_while_copying(bool roll_back) {
   }
   ASSERT_GT(wal_bytes(), before + 1'000'000) << "pages were written before the commit";
   EXPECT_EQ(harness.machine().copy_some(kAllPages), StateResult<std::optional<Position>>(std::nullopt))
-      << "not while something is not committed";
+      << "the copy must not finish while changes are uncommitted";
   if (roll_back) {
     vfs.fail_writes_after(0, SQLITE_IOERR_WRITE);
     ASSERT_FALSE(harness.machine().commit().has_value());
@@ -224,7 +224,7 @@ void fail_copy_with_full_disk(bool during_commit) {
   vfs.fail_writes_after(0, SQLITE_FULL);
   (void)large.harness.mark_read(large.bob, large.sent);
   (void)large.harness.delete_messages(large.bob, large.sent);
-  ASSERT_TRUE(machine.commit().has_value()) << "the state has nothing to do with it";
+  ASSERT_TRUE(machine.commit().has_value()) << "a failed copy does not affect the state";
   EXPECT_EQ(vfs.failures() > 0, during_commit);
   const auto failed = machine.copy_some(kAllPages);
   ASSERT_FALSE(failed.has_value());
@@ -244,7 +244,8 @@ TEST(StateCopy, FullDiskDuringACommitFailsOnlyTheCopy) { fail_copy_with_full_dis
 TEST(StateCopy, LeavesNoPartialFileAndOverwritesNoExistingFile) {
   LargeState large;
   StateMachine& machine = large.harness.machine();
-  EXPECT_FALSE(machine.begin_copy(large.harness.path()).has_value()) << "its own file, above all";
+  EXPECT_FALSE(machine.begin_copy(large.harness.path()).has_value())
+      << "the state must not be copied onto its own file";
   EXPECT_FALSE(machine.begin_copy(large.harness.path() + "/nowhere").has_value());
   ASSERT_TRUE(machine.begin_copy(large.copy_path()).has_value());
   ASSERT_TRUE(machine.copy_some(500).has_value());

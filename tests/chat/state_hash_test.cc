@@ -142,7 +142,8 @@ TEST(StateHash, RehashDetectsAChangeInAnyTable) {
     run_sql(harness.path(), sql);
     EXPECT_EQ(harness.machine().rehash_some(kAllRows), RehashStatus::differs);
     harness.crash_and_reopen();
-    EXPECT_EQ(harness.machine().rehash_some(kAllRows), RehashStatus::differs) << "the next day, too";
+    EXPECT_EQ(harness.machine().rehash_some(kAllRows), RehashStatus::differs)
+        << "the difference is found again the next day";
   }
 }
 
@@ -172,7 +173,7 @@ void rehash_after_older_release(const std::string& sql) {
     ASSERT_NE(harness.machine().rehash_some(7), RehashStatus::differs);
     run_until(++end);
   }
-  EXPECT_GT(end, 210U) << "in steps, while entries go on being applied";
+  EXPECT_GT(end, 210U) << "the rehash runs in steps while entries are applied";
   ASSERT_LT(end, twin.position().value());
   run_until(twin.position().value());
   EXPECT_EQ(harness.machine().hash(), twin.machine().hash());

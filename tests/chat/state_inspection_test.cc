@@ -54,7 +54,8 @@ TEST_F(StateInspection, ReturnsPositionAndClusterIdWithoutChangingTheFile) {
   EXPECT_EQ(found->applied, harness_.position());
   EXPECT_EQ(found->cluster_id, *harness_.machine().cluster_id());
   EXPECT_EQ(bytes(), before);
-  EXPECT_EQ(std::distance(std::filesystem::directory_iterator(folder_), {}), 1) << "nothing beside it";
+  EXPECT_EQ(std::distance(std::filesystem::directory_iterator(folder_), {}), 1)
+      << "the inspection creates no other files";
 }
 
 TEST_F(StateInspection, StopsWhenAStopIsRequested) {
@@ -76,7 +77,7 @@ TEST_F(StateInspection, FindsDamageInAnyPage) {
   }
   EXPECT_TRUE(inspect_state({.path = path_}).has_value());
   std::filesystem::resize_file(path_, original.size() - kPage);
-  EXPECT_FALSE(inspect_state({.path = path_}).has_value()) << "cut off";
+  EXPECT_FALSE(inspect_state({.path = path_}).has_value()) << "the file is truncated";
 }
 
 TEST_F(StateInspection, RejectsMissingForeignOpenAndNewerFiles) {
@@ -85,7 +86,8 @@ TEST_F(StateInspection, RejectsMissingForeignOpenAndNewerFiles) {
   SQLite::Database(path_ + ".other", SQLite::OPEN_READWRITE | SQLite::OPEN_CREATE)
       .exec("CREATE TABLE t (x); PRAGMA user_version = 1");
   EXPECT_TRUE(inspect_state({.path = path_ + ".other"}).error().is_damaged);
-  EXPECT_FALSE(inspect_state(harness_.options()).has_value()) << "in use: what its WAL has would be missed";
+  EXPECT_FALSE(inspect_state(harness_.options()).has_value())
+      << "the state is in use, so data in SQLite's WAL would be missed";
   write(60, std::string("\0\0\0\x63", 4));  // Sets user_version in SQLite's file header to 99.
   EXPECT_TRUE(inspect_state({.path = path_}).error().is_newer_format);
 }

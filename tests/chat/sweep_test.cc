@@ -50,7 +50,7 @@ std::set<AccountId> notified_of_deletion(const std::vector<SharedEvent>& events,
     const auto* payload = std::get_if<AccountDeleted>(&event->payload);
     if (payload != nullptr && payload->account == deleted) {
       for (const AccountId account : event->audience) {
-        EXPECT_TRUE(notified.insert(account).second) << "told twice";
+        EXPECT_TRUE(notified.insert(account).second) << "an account was notified twice";
       }
     }
   }
@@ -118,7 +118,7 @@ TEST(Sweep, DeletesAConversationOnceBothAccountsAreDeleted) {
     (void)harness.sweep_all();
     EXPECT_THAT(harness.dump_state({"account", "event", "node", "result", "state"}),
                 ::testing::Not(::testing::HasSubstr("\n ")))
-        << "neither messages nor conversations, members, sessions, deletions are left";
+        << "no messages, conversations, members, sessions or deletions remain";
   }
 }
 

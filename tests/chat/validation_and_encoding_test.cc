@@ -53,7 +53,7 @@ TEST(Limits, ErrorsNameTheFieldAndTheLimit) {
   EXPECT_EQ(check_message_ids(ids).error().limit, "1 to 1000 ids");
   EXPECT_EQ(check_message_ids({}).error().limit, "1 to 1000 ids");
   ids.resize(1'000);
-  EXPECT_THAT(*check_message_ids(ids), ElementsAre(MessageId(1))) << "each once";
+  EXPECT_THAT(*check_message_ids(ids), ElementsAre(MessageId(1))) << "duplicates are removed";
   ids[5] = 0;
   EXPECT_FALSE(check_message_ids(ids).has_value());
 }
@@ -67,7 +67,8 @@ TEST(Limits, ErrorMessagesExplainWhatIsWrongWithTheText) {
             "\"max mustermann\" is not a name; a name has 1 to 32 of a-z 0-9 . _ -");
   EXPECT_EQ(check_name("", "recipient").error().message,
             "the recipient is empty; a name has 1 to 32 of a-z 0-9 . _ -");
-  EXPECT_LT(check_name(std::string(100'000, 'a')).error().message.size(), 100U) << "it does not come back";
+  EXPECT_LT(check_name(std::string(100'000, 'a')).error().message.size(), 100U)
+      << "the error does not repeat the long name";
 }
 
 TEST(Limits, RejectsInvalidUtf8) {
@@ -310,7 +311,7 @@ TEST(Codec, MutatedBytesAreRejectedOrRoundTrip) {
       }
     }
   }
-  EXPECT_GT(decoded, 500U) << "some still mean something";
+  EXPECT_GT(decoded, 500U) << "some mutated commands still decode";
 }
 
 TEST(Digests, DependOnlyOnTheRequestContent) {
@@ -323,13 +324,13 @@ TEST(Digests, DependOnlyOnTheRequestContent) {
   auto send = std::get<SendMessage>(commands[5]);
   send.request.id.bytes.fill(9);
   send.principal = {.account = AccountId(77), .session = {}};
-  EXPECT_EQ(content_digest(send), digests[5]) << "neither id nor who asks";
+  EXPECT_EQ(content_digest(send), digests[5]) << "the digest ignores the request id and the principal";
   send.recipient_id = {};
   EXPECT_NE(content_digest(send), digests[5]);
   auto change = std::get<ChangePassword>(commands[3]);
   change.new_password_hash = "another";
   change.checked_version = {};
-  EXPECT_EQ(content_digest(change), digests[3]) << "without passwords";
+  EXPECT_EQ(content_digest(change), digests[3]) << "the digest ignores passwords";
   auto create = std::get<CreateAccount>(commands[0]);
   create.password_hash = "another";
   create.session = {};
@@ -337,7 +338,7 @@ TEST(Digests, DependOnlyOnTheRequestContent) {
   auto mark = std::get<MarkRead>(commands[6]);
   auto erase = std::get<DeleteMessages>(commands[7]);
   erase.message_ids = mark.message_ids;
-  EXPECT_NE(content_digest(erase), digests[6]) << "another kind";
+  EXPECT_NE(content_digest(erase), digests[6]) << "a different command type has a different digest";
   // Moving a character from one field to the next changes the digest, because field lengths are included.
   SendMessage a{.recipient = "ab", .body = "c"};
   SendMessage b{.recipient = "a", .body = "bc"};
