@@ -376,7 +376,8 @@ TEST(Cli, WatchPrintsEventsUntilItIsInterrupted) {
   const auto result = ann.cli().run_until({"watch"}, "good morning", SIGINT);
   EXPECT_EQ(result.exit_code, 0) << result.err;
   EXPECT_THAT(lines_of(result.out), SizeIs(1));
-  EXPECT_THAT(lines_of(ann.run({"watch", "--json", "--count", "1"}).out), SizeIs(2)) << "heartbeats too";
+  EXPECT_THAT(lines_of(ann.run({"watch", "--json", "--count", "1"}).out), SizeIs(2))
+      << "heartbeats are printed too";
 }
 
 }  // namespace

@@ -75,7 +75,8 @@ TEST(CliBench, ListsAccountsThatItCouldNotDelete) {
   EXPECT_THAT(result.err, HasSubstr(program + " delete-account"));
   const CliResult in_json = runner.run({"bench", "send", "--timeout", "0.5", "--json"});
   EXPECT_THAT(in_json.err, HasSubstr("ACCOUNTS_LEFT"));
-  EXPECT_THAT(lines_of(in_json.err).back(), HasSubstr("the leader is lost")) << "what the exit code tells";
+  EXPECT_THAT(lines_of(in_json.err).back(), HasSubstr("the leader is lost"))
+      << "stderr explains the exit code";
 }
 
 }  // namespace

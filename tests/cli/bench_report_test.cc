@@ -143,11 +143,11 @@ TEST_F(OutageDetectorTest, LeaderChangeIsReportedEvenWithShortGap) {
   detector_.add({{at(100), at(106)}, {at(1'000), at(1'026)}, {at(1'030), at(1'036)}});
   EXPECT_THAT(detector_.take_completed(leadership(2, 7, 990), no_gap_), IsEmpty());
   EXPECT_THAT(detector_.take_completed(leadership(1, 8, 1'060), no_gap_), IsEmpty())
-      << "a longer one may follow";
+      << "a longer gap may follow";
   EXPECT_THAT(detector_.take_completed(leadership(1, 8, 1'600), no_gap_),
               ElementsAre(Outage{.gap = {at(1'000), at(1'026)}, .leader_before = 2, .leader_after = 1}));
   EXPECT_THAT(detector_.take_completed(leadership(1, 8, 5'000), no_gap_), IsEmpty())
-      << "the short ones are worth no word";
+      << "short gaps are not reported";
 }
 
 // The new leader is observed before it has acknowledged any write.
@@ -156,7 +156,7 @@ TEST_F(OutageDetectorTest, GapThatOutlastsElectionIsAttributedToIt) {
   detector_.add({{at(980), at(1'000)}});
   EXPECT_THAT(detector_.take_completed(leadership(3, 8, 1'030), {at(1'000), at(1'030)}), IsEmpty());
   EXPECT_THAT(detector_.take_completed(leadership(1, 9, 1'300), {at(1'000), at(1'300)}), IsEmpty())
-      << "and another one";
+      << "a second election follows";
   EXPECT_THAT(detector_.take_completed(leadership(1, 9, 1'900), {at(1'000), at(1'900)}), IsEmpty());
   detector_.add({{at(1'000), at(2'000)}});
   EXPECT_THAT(detector_.take_completed(leadership(1, 9, 2'010), no_gap_),
@@ -168,7 +168,7 @@ TEST_F(OutageDetectorTest, LongGapUnderSameLeaderIsReportedAfterSettling) {
   (void)detector_.take_completed(leadership(2, 7, 0), no_gap_);
   detector_.add({{at(100), at(400)}});
   EXPECT_THAT(detector_.take_completed(leadership(2, 7, 420), no_gap_), IsEmpty())
-      << "a node may not have heard of the next one yet";
+      << "a node may not know the new leader yet";
   EXPECT_THAT(detector_.take_completed(leadership(2, 7, 950), no_gap_),
               ElementsAre(Outage{.gap = {at(100), at(400)}, .leader_before = 2, .leader_after = 2}));
   EXPECT_THAT(detector_.take_completed(leadership(2, 7, 1'500), no_gap_), IsEmpty());

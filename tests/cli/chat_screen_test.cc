@@ -288,7 +288,7 @@ TEST_F(ChatScreen, InputTallerThanScreenIsShownInPart) {
   const int above = terminal.scrollback_rows();
   terminal.type(" of it");
   ASSERT_TRUE(terminal.wait_for("end of it")) << terminal.screen();
-  EXPECT_EQ(terminal.scrollback_rows(), above) << "what is typed pushes nothing up";
+  EXPECT_EQ(terminal.scrollback_rows(), above) << "typing does not scroll the screen";
   terminal.press("Home");
   ASSERT_TRUE(terminal.wait_until([](const std::string& screen) {
     return screen.starts_with("ann> begin\n") && screen.contains("row 16") && !screen.contains("row 17");

@@ -22,7 +22,7 @@ using std::chrono::steady_clock;
 constexpr std::chrono::minutes kRunTimeout{2};
 
 struct Pipe {
-  Pipe() { base::ensure(::pipe2(ends.data(), O_CLOEXEC) == 0, "a pipe"); }
+  Pipe() { base::ensure(::pipe2(ends.data(), O_CLOEXEC) == 0, "a pipe can be created"); }
   std::array<int, 2> ends{-1, -1};
   void close_end(std::size_t end) {
     if (ends[end] >= 0) {
@@ -67,7 +67,7 @@ class Child {
     }
     environment.push_back(nullptr);
     pid_ = ::fork();
-    base::ensure(pid_ >= 0, "a child");
+    base::ensure(pid_ >= 0, "a child process can be started");
     if (pid_ == 0) {
       ::prctl(PR_SET_PDEATHSIG, SIGKILL);
       ::setsid();  // Detaches from the terminal, so that the program cannot prompt.
@@ -165,7 +165,7 @@ CliResult run_program(const std::vector<std::string>& arguments, const CliRunner
 
 TempFolder::TempFolder() {
   std::string name = "/tmp/parley-test-XXXXXX";
-  base::ensure(::mkdtemp(name.data()) != nullptr, "a temporary folder");
+  base::ensure(::mkdtemp(name.data()) != nullptr, "a temporary folder can be created");
   path_ = name;
 }
 
@@ -186,7 +186,7 @@ std::vector<std::string> lines_of(std::string_view text) {
 
 std::filesystem::path program(const std::string& name) {
   const char* const folder = std::getenv("PARLEY_BINARY_DIR");
-  base::ensure(folder != nullptr, "PARLEY_BINARY_DIR says where the programs are (ctest sets it)");
+  base::ensure(folder != nullptr, "PARLEY_BINARY_DIR names the folder of the programs (ctest sets it)");
   return std::filesystem::path(folder) / name;
 }
 

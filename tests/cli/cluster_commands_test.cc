@@ -112,7 +112,7 @@ TEST_F(CliCluster, VerifyListsEachNodeAndFailsOnMismatch) {
   set_outcome(compared({disputed, disputed, unreachable}));
   EXPECT_EQ(run({"verify"}).exit_code, 1);
   set_outcome(compared({not_reported, not_reported, unreachable}));
-  EXPECT_EQ(run({"verify"}).exit_code, 3) << "nobody knows yet";
+  EXPECT_EQ(run({"verify"}).exit_code, 3) << "the result is not known yet";
 }
 
 TEST_F(CliCluster, ExitCodeDistinguishesRefusedUnavailableAndUnknown) {
@@ -146,7 +146,7 @@ TEST_F(CliCluster, StatusNeedsNoLogin) {
   const auto table = lines_of(status.out);
   ASSERT_EQ(table.size(), 4U);
   EXPECT_THAT(table[3], HasSubstr("connected, according to node 1"));
-  EXPECT_EQ(table[3].find("192.0.2.7:7701"), table[1].find("peers")) << "each in its column";
+  EXPECT_EQ(table[3].find("192.0.2.7:7701"), table[1].find("peers")) << "the columns are aligned";
   EXPECT_THAT(run({"status", "--json"}).out, HasSubstr("\"nodeId\":1"));
 }
 

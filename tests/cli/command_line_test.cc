@@ -95,7 +95,7 @@ TEST_F(CommandLine, FreeTextIsPassedUnchanged) {
     EXPECT_FALSE(json_);
     words.insert(words.begin() + 2, "--");
     words.insert(words.end(), {"--json", "-h"});
-    EXPECT_EQ(parse_words(words).error, "") << "after -- nothing is an option";
+    EXPECT_EQ(parse_words(words).error, "") << "words after -- are not options";
     EXPECT_EQ(text_, std::vector<std::string>(words.begin() + 3, words.end()));
     EXPECT_FALSE(json_);
   }

@@ -83,7 +83,7 @@ TEST_F(WriteHistoryTest, DeliveredTwiceIsDuplicateAndNeverDeliveredIsLost) {
   EXPECT_EQ(verdict.duplicated, 1);
   EXPECT_EQ(verdict.lost, 1);
   history_.disable_delivery_check();
-  EXPECT_EQ(history_.check({stored}).lost, 0) << "a watch that said that it left something out";
+  EXPECT_EQ(history_.check({stored}).lost, 0) << "the watch reported that it skipped events";
 }
 
 TEST_F(WriteHistoryTest, ReportsChangedIdStoredRefusalAndWrongOrder) {
@@ -91,9 +91,10 @@ TEST_F(WriteHistoryTest, ReportsChangedIdStoredRefusalAndWrongOrder) {
   moved[0].id = 20;
   moved.push_back({Speaker::bob, 3, 9});
   const Verdict verdict = history_.check({moved});
-  EXPECT_EQ(verdict.lost, 1) << "acknowledged as one message, and is another";
+  EXPECT_EQ(verdict.lost, 1) << "the stored message differs from the acknowledged one";
   EXPECT_EQ(verdict.resurrected, 1);
-  EXPECT_EQ(verdict.misordered, 1) << "begun after message 12 was acknowledged, and is before it";
+  EXPECT_EQ(verdict.misordered, 1)
+      << "the send began after message 12 was acknowledged, but is ordered before it";
 }
 
 TEST_F(WriteHistoryTest, IgnoresMessagesTypedByUsers) {
@@ -126,10 +127,10 @@ TEST(DemoScript, WaitsForStableClusterBetweenActions) {
   EXPECT_EQ(script->due_action(at(1'000), true), Action::kill_leader);
   script->advance(at(1'000));
   EXPECT_FALSE(script->due_action(at(1'500), false));
-  EXPECT_FALSE(script->due_action(at(5'000), true)) << "calm has only begun";
+  EXPECT_FALSE(script->due_action(at(5'000), true)) << "the fault-free period has only just begun";
   EXPECT_EQ(script->due_action(at(6'000), true), Action::bring_back);
   script->advance(at(6'000));
-  EXPECT_EQ(script->due_action(at(70'000), false), Action::quit) << "it does not wait for ever";
+  EXPECT_EQ(script->due_action(at(70'000), false), Action::quit) << "the script does not wait forever";
   EXPECT_FALSE(Script::parse("lx", milliseconds(1)));
 }
 
@@ -155,7 +156,7 @@ TEST(DemoTimeline, MeasuresGapOfEachFaultSeparately) {
   story.update_gaps(begin + milliseconds(1'000),
                     [](Time from, Time to) { return std::chrono::duration_cast<milliseconds>(to - from); });
   const auto lines = story.lines();
-  EXPECT_EQ(lines[0].longest_gap, milliseconds(900)) << "until the next fault";
+  EXPECT_EQ(lines[0].longest_gap, milliseconds(900)) << "the gap is measured up to the next fault";
   EXPECT_FALSE(lines[1].longest_gap);
   EXPECT_EQ(lines[2].longest_gap, milliseconds(100));
 }
@@ -264,8 +265,8 @@ TEST_F(PeerProxiesTest, CutLinkHoldsBytesUntilHealed) {
   late.send_text("late");
   std::size_t polls = 0;
   EXPECT_TRUE(wait_until([&] {
-    EXPECT_EQ(node.receive_available(), "") << "nothing passes, and nothing is closed";
-    EXPECT_FALSE(has_pending_connection()) << "nobody gets through";
+    EXPECT_EQ(node.receive_available(), "") << "no data passes, and the connection stays open";
+    EXPECT_FALSE(has_pending_connection()) << "no connection gets through";
     return ++polls > 30;
   }));
   proxies_->heal(1);
@@ -276,7 +277,7 @@ TEST_F(PeerProxiesTest, CutLinkHoldsBytesUntilHealed) {
 
 TEST_F(PeerProxiesTest, CloseConnectionsToDeadNodeOrFromUnknownProcess) {
   const Socket to_dead = new_socket();
-  ASSERT_TRUE(to_dead.dial(proxy_port(1))) << "nothing listens behind it";
+  ASSERT_TRUE(to_dead.dial(proxy_port(1))) << "nothing listens behind the proxy";
   EXPECT_TRUE(receives(to_dead, "(closed)"));
   proxies_->on_node_started(1, 1);  // Node 1 is now pid 1, so this process is not a node.
   const Socket stranger = new_socket();
@@ -308,7 +309,7 @@ TEST(DemoChildProcess, IsKilledOnDestructionAndReportsExitStatus) {
   {
     const ChildProcess taken = *std::move(child);
   }
-  EXPECT_NE(::kill(second, 0), 0) << "it is gone";
+  EXPECT_NE(::kill(second, 0), 0) << "the process has exited";
   EXPECT_NE(::kill(id, 0), 0);
   EXPECT_FALSE(run_command({"false"}));
   const auto failed_run = run_command({"sh", "-c", "echo why; exit 3"});

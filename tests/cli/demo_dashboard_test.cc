@@ -21,7 +21,7 @@ using ::testing::HasSubstr;
 TEST(StripChart, BarsAreEighthsAndZeroIsBlank) {
   EXPECT_THAT(draw_bars({0, 1, 4, 8, 9}, 8, 1), ElementsAre(" ▁▄██"));
   EXPECT_THAT(draw_bars({0, 1, 8, 9, 16}, 16, 2), ElementsAre("   ▁█", " ▁███"));
-  EXPECT_THAT(draw_bars({1}, 1'000, 1), ElementsAre("▁")) << "what is not zero is seen";
+  EXPECT_THAT(draw_bars({1}, 1'000, 1), ElementsAre("▁")) << "a nonzero value is visible";
   EXPECT_THAT(draw_bars({}, 8, 1), ElementsAre(""));
 }
 
@@ -29,7 +29,7 @@ TEST(StripChart, MarksAppearAtTheirColumn) {
   EXPECT_THAT(draw_marks({{2, "kill 3"}, {12, "back 3"}}, 22, 1), ElementsAre("  ▼ kill 3  ▼ back 3  "));
   EXPECT_THAT(draw_marks({{0, "kill 3"}, {4, "back 3"}}, 12, 2), ElementsAre("▼ kill 3    ", "    ▼ back 3"));
   EXPECT_THAT(draw_marks({{0, "kill 3"}, {4, "back 3"}}, 12, 1), ElementsAre("▼ ki▼ back 3"))
-      << "where there is no other line the later one stands";
+      << "the later mark wins when there is only one line";
   EXPECT_THAT(draw_marks({{10, "kill 3"}, {40, "cut 1"}}, 12, 1), ElementsAre("          ▼ "));
 }
 
@@ -60,7 +60,7 @@ TEST(AckTimes, LongestGapIncludesGapsAtBothEndsOfRange) {
   }
   EXPECT_EQ(times.longest_gap(begin + milliseconds(15), begin + milliseconds(230)), milliseconds(200));
   EXPECT_EQ(times.longest_gap(begin + milliseconds(15), begin + milliseconds(100)), milliseconds(90))
-      << "it goes on";
+      << "the gap is still open";
   EXPECT_EQ(times.longest_gap(begin + milliseconds(215), begin + milliseconds(700)), milliseconds(480));
 }
 
@@ -99,13 +99,14 @@ TEST(DemoDashboard, ShowsNodesGapAndCounts) {
   const std::string text = text_of(lay_out(example_dashboard(), {.columns = 80, .rows = 24}));
   EXPECT_THAT(text, HasSubstr("1    killed   -"));
   EXPECT_THAT(text, HasSubstr("2    running  LEADER        4     12,345     12,344"));
-  EXPECT_THAT(text, HasSubstr("3    cut off  (leader)      3")) << "what it believes is not what is";
-  EXPECT_THAT(text, HasSubstr("──·─────")) << "the gap is on the floor line";
+  EXPECT_THAT(text, HasSubstr("3    cut off  (leader)      3"))
+      << "the isolated node wrongly believes that it is the leader";
+  EXPECT_THAT(text, HasSubstr("──·─────")) << "the gap is drawn on the baseline";
   EXPECT_THAT(text, HasSubstr("▼ kill"));
   EXPECT_THAT(text, HasSubstr("sent 1,234,567   acknowledged 1,234,560"));
   EXPECT_THAT(text, HasSubstr("01:01  killed node 1: no write acknowledged for 38 ms"));
   EXPECT_THAT(text, HasSubstr("kill the leader"));
-  EXPECT_THAT(text, HasSubstr("ann: \\x1b[2Jhello")) << "people's text is shown, not obeyed";
+  EXPECT_THAT(text, HasSubstr("ann: \\x1b[2Jhello")) << "escape sequences in messages are not interpreted";
 }
 
 TEST(DemoDashboard, FitsEveryTerminal) {

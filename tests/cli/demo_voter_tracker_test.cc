@@ -32,7 +32,7 @@ class VoterTrackerTest : public ::testing::Test {
 TEST_F(VoterTrackerTest, WipedNodeIsJoiningThenLearnerThenVoter) {
   tracker_.on_started_empty(3);
   EXPECT_THAT(changes_after({.term = 2, .is_voter = {{1, true}, {2, true}, {3, true}}}), IsEmpty())
-      << "that is what it was before";
+      << "the voters have not changed";
   EXPECT_EQ(tracker_.membership(3), Membership::joining);
   EXPECT_THAT(changes_after({.term = 2, .is_voter = {{1, true}, {2, true}, {3, false}}}), IsEmpty());
   EXPECT_EQ(tracker_.membership(3), Membership::learner);
@@ -50,16 +50,16 @@ TEST_F(VoterTrackerTest, NewNodeIsJoiningUntilLeaderListsIt) {
   EXPECT_EQ(tracker_.membership(4), Membership::joining);
   EXPECT_THAT(changes_after({.term = 2, .is_voter = {{1, true}, {2, true}, {3, true}, {4, true}}}),
               ElementsAre("node 4 is now a voter"))
-      << "nobody was asked while it learned";
+      << "no status was polled while the node was a learner";
 }
 
 TEST_F(VoterTrackerTest, ReportsDemotionAndPromotionOfAbsentNodes) {
   EXPECT_THAT(changes_after({.term = 3, .is_voter = {{1, true}, {2, false}, {3, false}}}),
               ElementsAre("nodes 2 and 3 stayed down: the majority is counted without them"));
-  EXPECT_FALSE(tracker_.joining_node()) << "it has its data";
+  EXPECT_FALSE(tracker_.joining_node()) << "the node already has its data";
   EXPECT_THAT(changes_after({.term = 2, .is_voter = {{1, true}, {2, true}, {3, true}}}), IsEmpty())
       << "an old leader's view";
-  EXPECT_THAT(changes_after({}), IsEmpty()) << "nobody leads";
+  EXPECT_THAT(changes_after({}), IsEmpty()) << "there is no leader";
   EXPECT_EQ(tracker_.membership(2), Membership::learner);
   EXPECT_THAT(changes_after({.term = 3, .is_voter = {{1, true}, {2, true}, {3, false}}}),
               ElementsAre("node 2 is now a voter"));

@@ -71,7 +71,7 @@ void expect_all_refused(const std::vector<BadInput>& cases) {
   }
   EXPECT_EQ(server.calls(), 0) << "nothing was sent";
   EXPECT_EQ(ann.run({"read", "1"}).exit_code, 0) << "the session is still there";
-  EXPECT_EQ(server.calls(), 1) << "what is well is sent";
+  EXPECT_EQ(server.calls(), 1) << "valid input is sent";
 }
 
 TEST(CliInput, RejectsInvalidUtf8AndNamesTheFieldsRule) {

@@ -132,7 +132,7 @@ TEST(CliOutput, ReportsUnwritableStdout) {
     EXPECT_EQ(list.exit_code, 2) << list.err;
     EXPECT_THAT(list.err, HasSubstr("cannot write to standard output"));
     const auto sent = ann.run({"send", "bob", "once"});
-    EXPECT_EQ(sent.exit_code, 0) << "a script that sends again would send twice: " << sent.err;
+    EXPECT_EQ(sent.exit_code, 0) << "a script that retries would send a duplicate: " << sent.err;
     EXPECT_THAT(sent.err, HasSubstr("the command succeeded, but cannot write to standard output"));
   }
 }

@@ -246,7 +246,7 @@ TEST(CliJson, UsageErrorIsOneObject) {
     expect_error_in_json(CliRunner("").run(arguments), 2, "INVALID_ARGUMENT");
   }
   const auto text = CliRunner("").run({"nosuch", "--", "--json"});
-  EXPECT_THAT(text.err, HasSubstr("parley: ")) << "after -- it is no option";
+  EXPECT_THAT(text.err, HasSubstr("parley: ")) << "words after -- are not options";
 }
 
 TEST(CliJson, DamagedProfileErrorIsOneObject) {

@@ -114,7 +114,7 @@ TEST_F(Open, PrefersReadyNodeAndSkipsOtherHttpServers) {
   EXPECT_EQ(result.out, ready.url() + "\n");
   result =
       cli_.run({"open", "--print", "--http", fmt::format("{},{}", other_server.address(), alive.address())});
-  EXPECT_EQ(result.out, alive.url() + "\n") << "its page tells that there is no majority";
+  EXPECT_EQ(result.out, alive.url() + "\n") << "the node's web app reports that there is no majority";
   result = cli_.run({"open", "--print", "--http", fmt::format("{},{}", dead, other_server.address())});
   EXPECT_EQ(result.exit_code, 3);
   EXPECT_THAT(result.err, AllOf(HasSubstr("no node serves the web app at " + dead), HasSubstr("--http")));

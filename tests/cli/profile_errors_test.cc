@@ -136,7 +136,7 @@ TEST(CliProfile, FullDiskIsDetectedBeforeCallingNode) {
     EXPECT_THAT(ann.files(), ElementsAre("default.toml"));
     EXPECT_EQ(ann.text(), before);
     ann.cli().set_wrapper({});
-    EXPECT_EQ(ann.cli().run(change.arguments, change.input).exit_code, 0) << "now there is room";
+    EXPECT_EQ(ann.cli().run(change.arguments, change.input).exit_code, 0) << "there is free space now";
     EXPECT_THAT(ann.files(), ElementsAre("default.toml"));
   }
 }
@@ -193,7 +193,7 @@ TEST(CliProfile, InterruptLeavesNoTemporaryFile) {
         },
         change.input);
     EXPECT_EQ(result.exit_code, 4) << result.err;
-    EXPECT_EQ(files.size(), 2U) << "the room was taken before";
+    EXPECT_EQ(files.size(), 2U) << "the space was reserved beforehand";
     EXPECT_THAT(ann.files(), ElementsAre("default.toml"));
     EXPECT_EQ(ann.text(), before);
   }

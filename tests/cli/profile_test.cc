@@ -57,7 +57,7 @@ TEST_F(ProfileTest, SavesProfileWithOwnerOnlyPermissions) {
   EXPECT_EQ(store.load(), profile);
   EXPECT_EQ(mode(root_ / "config" / "parley"), 0700U);
   EXPECT_EQ(mode(root_ / "config" / "parley" / "work.toml"), 0600U);
-  EXPECT_THAT(files_in(root_ / "config" / "parley"), ElementsAre("work.toml")) << "nothing is left beside it";
+  EXPECT_THAT(files_in(root_ / "config" / "parley"), ElementsAre("work.toml")) << "no temporary file remains";
 }
 
 // The padding of a larger reservation must not remain in the saved file.

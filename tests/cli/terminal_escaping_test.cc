@@ -39,7 +39,7 @@ TEST(TerminalEscaping, IndentsContinuationLinesSoTheyCannotForgeOutput) {
       "\U0001f3f4\U000e0067\U000e0062\U000e0073\U000e0063\U000e0074\U000e007f \u05e9\u05dc\u200f! "
       "Donau\u00adschiff \u200b";
   EXPECT_EQ(escape_multiline(ordinary, ""), ordinary);
-  EXPECT_EQ(escape_multiline("a\u202eb", ""), "a\\u{202e}b") << "what turns the rest of the line around";
+  EXPECT_EQ(escape_multiline("a\u202eb", ""), "a\\u{202e}b") << "a bidirectional override is escaped";
   EXPECT_EQ(escape_multiline("a\r\nb\rc\v\u0085d\u2028e", "  "), "a\n  b\n  c\n  \n  d\n  e");
 }
 
@@ -72,7 +72,7 @@ TEST(TerminalEscaping, ConvertsInvalidUtf8ToValidUtf8) {
     EXPECT_TRUE(is_utf8(escape_invalid_utf8(bad)));
   }
   EXPECT_EQ(escape_invalid_utf8("\u00fc\xff\x1b\xc3"), "\u00fc\\xff\x1b\\xc3") << "nothing else is changed";
-  EXPECT_EQ(escape_json("\"\xff\""), "\"\\ufffd\"") << "JSON stays JSON";
+  EXPECT_EQ(escape_json("\"\xff\""), "\"\\ufffd\"") << "the output is still valid JSON";
 }
 
 }  // namespace

@@ -136,7 +136,7 @@ TEST(CliOutcome, J22_SuccessfulRetryIsReportedAsDone) {
     EXPECT_EQ(result.exit_code, 0) << result.err;
     EXPECT_THAT(result.out, Not(IsEmpty()));
     EXPECT_EQ(count_occurrences(result.err, kRetryNotice), 1U) << result.err;
-    EXPECT_THAT(lines_of(result.err), SizeIs(1)) << "nothing else was wrong in the end";
+    EXPECT_THAT(lines_of(result.err), SizeIs(1)) << "no other error is reported";
     EXPECT_THAT(result.err, AllOf(HasSubstr("the reply was lost"), Not(HasSubstr("failed"))));
     EXPECT_THAT(reply.ids(), AllOf(SizeIs(3), Each(reply.ids().front())));
   }
