@@ -437,7 +437,7 @@ TEST(Client, DoesNotSendOversizedRequest) {
     EXPECT_THAT(refused->error.limit, ::testing::HasSubstr("1048576"));
     const auto again = client.send_message(request, {.previously_unknown = true});
     const auto* const unknown = std::get_if<Unknown>(&again);
-    ASSERT_NE(unknown, nullptr) << "what became of the earlier one is still not known";
+    ASSERT_NE(unknown, nullptr) << "the outcome of the earlier attempt is still unknown";
     EXPECT_EQ(unknown->request_id, request.request_id());
     EXPECT_EQ(unknown->error.outcome, base::Outcome::unknown);
   }
@@ -448,7 +448,8 @@ TEST(Client, DoesNotSendOversizedRequest) {
   EXPECT_EQ(found.error().reason, "REQUEST_TOO_LARGE");
   EXPECT_THAT(sends.ids(), SizeIs(0));
   const auto largest = client.send_message(request_of_size(base::kMaxRequestBytes));
-  EXPECT_TRUE(std::holds_alternative<Done<v1::SendMessageResponse>>(largest)) << "a node may take it";
+  EXPECT_TRUE(std::holds_alternative<Done<v1::SendMessageResponse>>(largest))
+      << "a node may accept a request of this size";
   EXPECT_THAT(sends.ids(), SizeIs(1));
 }
 

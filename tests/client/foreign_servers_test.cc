@@ -168,7 +168,7 @@ TEST(ForeignServers, FailsOverFromPeerPortWithSameRequestId) {
         client.send_message(request, {.on_retry = [&](const RetryInfo& retry) { retries.push_back(retry); }});
     EXPECT_TRUE(std::holds_alternative<Done<v1::SendMessageResponse>>(outcome));
     ASSERT_THAT(retries, SizeIs(1));
-    EXPECT_EQ(retries[0].error.outcome, base::Outcome::refused) << "nothing happened there";
+    EXPECT_EQ(retries[0].error.outcome, base::Outcome::refused) << "the request had no effect on that server";
     EXPECT_TRUE(client.get_account({}).has_value());
   }
   EXPECT_THAT(node.ids(), AllOf(SizeIs(4), Each("01890a5d-ac96-774c-bcce-b302099a8057")));
@@ -248,7 +248,7 @@ TEST(ForeignServers, PrefersNodeErrorToPeerPortErrorIfAllAreForeign) {
   const base::Error error = expect_refused(client.send_message(request_to_bob(), call));
   EXPECT_EQ(error.code, base::Code::unauthenticated);
   EXPECT_EQ(error.reason, "TOKEN_MALFORMED");
-  EXPECT_THAT(other.ids(), SizeIs(2)) << "each was asked once";
+  EXPECT_THAT(other.ids(), SizeIs(2)) << "each server was tried once";
   const auto result = client.get_account({}, call);
   ASSERT_FALSE(result.has_value());
   EXPECT_EQ(result.error().reason, "TOKEN_MALFORMED");

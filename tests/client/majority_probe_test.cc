@@ -54,7 +54,7 @@ TEST(MajorityProbe, DoesNotProbeWhileNodeIsWritableAndUpToDate) {
     EXPECT_EQ(probe.due_after_heartbeat(true, age_ms, now), Time::max()) << age_ms;
   }
   EXPECT_EQ(probe.due_after_heartbeat(true, std::nullopt, now), Time::max())
-      << "one that says nothing of its age";
+      << "the heartbeat does not report its staleness";
 }
 
 TEST(MajorityProbe, ProbesWhileWritableNodeIsFarBehind) {

@@ -41,12 +41,13 @@ TEST_F(RetryStateTest, ClusterIsUnreachableOnceAllServersRefusedForLongEnough) {
   EXPECT_FALSE(retry_state_.is_cluster_unreachable(now_));
   fail(0, no_connection(), true);
   now_ += seconds(5);
-  EXPECT_FALSE(retry_state_.is_cluster_unreachable(now_)) << "the other one was not asked";
+  EXPECT_FALSE(retry_state_.is_cluster_unreachable(now_)) << "the other server has not been tried";
   fail(1, no_connection(), true);
   EXPECT_FALSE(retry_state_.is_cluster_unreachable(now_ + milliseconds(999)));
   EXPECT_TRUE(retry_state_.is_cluster_unreachable(now_ + milliseconds(1'000)));
   fail(0, no_connection());
-  EXPECT_FALSE(retry_state_.is_cluster_unreachable(now_ + seconds(9))) << "one is silent, and not away";
+  EXPECT_FALSE(retry_state_.is_cluster_unreachable(now_ + seconds(9)))
+      << "one server is silent, but not known to be down";
 }
 
 TEST_F(RetryStateTest, TriesOtherServerAtOnceThenBacksOff) {
@@ -55,7 +56,7 @@ TEST_F(RetryStateTest, TriesOtherServerAtOnceThenBacksOff) {
   fail(1, no_connection(), true);
   EXPECT_EQ(retry_state_.next_attempt_time(now_, milliseconds(0)), now_ + milliseconds(50));
   EXPECT_EQ(retry_state_.next_attempt_time(now_, milliseconds(300)), now_ + milliseconds(300))
-      << "the server asked for it";
+      << "the server requested this delay";
   for (std::size_t i = 0; i < 20; ++i) {
     fail(i % 2, node_error(base::Code::unavailable, "no leader"));
   }

@@ -144,7 +144,7 @@ base::Address dead_address() {
   socklen_t size = sizeof(address);
   auto* const generic = reinterpret_cast<sockaddr*>(&address);
   base::ensure(::bind(socket, generic, size) == 0 && ::getsockname(socket, generic, &size) == 0,
-               "a free port");
+               "a free port is available");
   ::close(socket);
   return {"127.0.0.1", ntohs(address.sin_port)};
 }

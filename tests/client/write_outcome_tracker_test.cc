@@ -123,7 +123,7 @@ TEST(WriteOutcomeTracker, ReplacesOwnRequestIdOnceAndOnlyWhileRefused) {
   WriteOutcomeTracker fresh(false, kIdTime_ms);
   EXPECT_EQ(fresh.on_error(wrong_clock_error()), RetryDecision::retry_with_new_id);
   EXPECT_EQ(fresh.on_error(wrong_clock_error()), RetryDecision::stop)
-      << "once: the server's own time must be good";
+      << "only one retry: an id based on the server's time must be valid";
   EXPECT_FALSE(fresh.is_unknown());
 
   WriteOutcomeTracker after_unknown(false, kIdTime_ms);
@@ -148,7 +148,7 @@ TEST(WriteOutcomeTracker, ReplacesRequestIdThatWasTooOldWhenGenerated) {
   EXPECT_EQ(after_refusals.on_error(refused(Code::unavailable)), RetryDecision::retry);
   EXPECT_EQ(after_refusals.on_error(forgotten(kDayAfter_ms + 1)), RetryDecision::retry_with_new_id);
   EXPECT_EQ(after_refusals.on_error(lost_reply()), RetryDecision::retry)
-      << "of the new id, which is asked for again";
+      << "the request is retried with the new id";
   EXPECT_TRUE(after_refusals.is_unknown());
 }
 
