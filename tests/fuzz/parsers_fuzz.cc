@@ -74,14 +74,14 @@ void parse_call(gateway::Request request) {
 // Parses a download request. The request's body doubles as the name and the media type of the file.
 void parse_download(const gateway::Request& request) {
   const auto download = gateway::parse_download_request(request);
-  base::ensure(!service::decrypt_ticket(download.ticket, download.id, {}, 0), "no ticket is made up");
+  base::ensure(!service::decrypt_ticket(download.ticket, download.id, {}, 0), "a ticket cannot be forged");
   const auto head = gateway::make_download_head(
       download, {request.body, service::media_type_of(request.body, request.body), 1'000});
   base::ensure(head.offset_bytes <= 1'000 && head.response.length_bytes() <= 1'000 - head.offset_bytes,
-               "a range lies in its file");
+               "a range lies within its file");
   for (const auto& [name, value] : head.response.headers) {
     base::ensure(std::ranges::all_of(value, [](char c) { return c >= ' ' && c <= '~'; }),
-                 "a name stays in its header");
+                 "a file name cannot break out of its header");
   }
 }
 
@@ -123,7 +123,7 @@ class EchoServer final : public gateway::RequestHandler, public gateway::PeerWir
   void feed(std::string_view bytes, const auto& make_connection) {
     std::array<int, 2> ends{};
     base::ensure(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends.data()) == 0,
-                 "a pair of sockets");
+                 "a socket pair can be created");
     const base::FileDescriptor client_end(ends[1]);
     const std::string_view rest = bytes.substr(bytes.size() / 2);
     std::ignore = ::write(ends[1], rest.data(), rest.size());
@@ -178,7 +178,8 @@ void fuzz_peer_wire(std::string_view bytes) {
 
 void fuzz_peer_frame(std::string_view bytes) {
   if (const auto messages = node::decode_frame(bytes)) {
-    base::ensure(node::decode_frame(node::encode_frame(*messages)) == messages, "a frame comes back");
+    base::ensure(node::decode_frame(node::encode_frame(*messages)) == messages,
+                 "a frame survives a round trip");
   }
 }
 
@@ -203,7 +204,7 @@ void fuzz_log(std::string_view bytes) {
 
 void fuzz_command(std::string_view bytes) {
   if (const auto decoded = chat::decode_command(bytes)) {
-    base::ensure(chat::decode_command(chat::encode(*decoded)) == decoded, "a command comes back");
+    base::ensure(chat::decode_command(chat::encode(*decoded)) == decoded, "a command survives a round trip");
   }
 }
 
@@ -218,7 +219,7 @@ void fuzz_backup(std::string_view bytes) {
       [](std::string_view state, std::uint64_t offset_bytes, const backup::Contents& contents) {
         base::ensure(offset_bytes + state.size() <= contents.state_bytes ||
                          offset_bytes + state.size() - contents.state_bytes <= contents.blob_bytes,
-                     "no more comes than was said");
+                     "the data does not exceed the declared size");
         std::ignore = backup::describe(contents);
         return backup::Status();
       });
@@ -232,10 +233,10 @@ void fuzz_config(std::string_view bytes) {
 }
 
 void fuzz_page_token(std::string_view bytes) {
-  base::ensure(!chat::decode_page_token({.query = "another"}, bytes), "no token is made up");
+  base::ensure(!chat::decode_page_token({.query = "another"}, bytes), "a token cannot be forged");
   const std::string_view cursor = bytes.substr(0, 32);
   base::ensure(chat::decode_page_token({}, chat::make_page_token({}, cursor)) == cursor,
-               "a cursor comes back");
+               "a cursor survives a round trip");
 }
 
 // The input holds the pattern on its first line, followed by the name to match.
@@ -257,11 +258,11 @@ void fuzz_text(std::string_view bytes) {
   const auto file = chat::check_file_name(bytes);
   base::ensure(
       !file || chat::check_well_formed(chat::CreateFile{{.id = {{1}}}, {chat::AccountId(1), {{1}}}, {*file}}),
-      "the log takes every file's name");
+      "the log accepts every file name");
   for (const auto& name : {chat::check_room_name(bytes), chat::check_display_name(bytes)}) {
     base::ensure(
         !name || chat::check_well_formed(chat::SetProfile{{.id = {{1}}}, {chat::AccountId(1), {{1}}}, *name}),
-        "the log takes every name");
+        "the log accepts every name");
   }
 }
 
