@@ -75,7 +75,7 @@ TEST_F(AdminSocket, NeedsNoTokenAndGrantsNothingToNetworkClients) {
             grpc::StatusCode::UNAUTHENTICATED);
   socket->reset();
   EXPECT_FALSE(std::filesystem::exists(file));
-  EXPECT_TRUE(admin->status(kLongTimeoutCall)) << "a connection that is open goes with the server";
+  EXPECT_TRUE(admin->status(kLongTimeoutCall)) << "an open connection lasts as long as the server";
 }
 
 TEST_F(AdminSocket, ReplacesStaleSocketButNoOtherFile) {

@@ -79,7 +79,7 @@ TEST_F(Streams, ErrorIsSentInEndOfStreamEnvelopeWithStatus200) {
     EXPECT_EQ(head.status, 200);
     EXPECT_THAT(read_end_of_stream(connection),
                 StartsWith(R"({"error":{"code":"unauthenticated","message":")"));
-    EXPECT_EQ(connection.round_trip("GET", "/healthz").status, 200) << "the connection goes on";
+    EXPECT_EQ(connection.round_trip("GET", "/healthz").status, 200) << "the connection stays usable";
   }
 }
 
@@ -196,7 +196,7 @@ TEST_F(SlowReaders, AreCutOffWithoutAffectingOtherReaders) {
     EXPECT_EQ(from_json(quick.read_envelope()).message().id(), message.id());
     ++sent;
   }
-  EXPECT_LT(sent, 5'000) << "a reader that does not read is never cut off";
+  EXPECT_LT(sent, 5'000) << "a client that does not read was never disconnected";
   EXPECT_TRUE(wait_until([this] { return api_.service->open_streams() == 1; })) << "its stream is let go";
   EXPECT_TRUE(slow.is_closed_by_peer());
 }

@@ -47,7 +47,7 @@ TEST_F(Connect, CreatesAccountAndSendsMessageInJson) {
       post_json(kAccounts + "CreateAccount", R"({"name":"alice","password":"password one"})");
   ASSERT_EQ(created.status, 200) << created.body;
   EXPECT_EQ(created.header("content-type"), kJson);
-  EXPECT_EQ(created.header("cache-control"), "no-store") << "it holds a token";
+  EXPECT_EQ(created.header("cache-control"), "no-store") << "the response contains a token";
   v1::CreateAccountResponse account;
   ASSERT_TRUE(google::protobuf::util::JsonStringToMessage(created.body, &account).ok());
   const auto sent = post_json(kMessages + "SendMessage", R"({"recipient":"alice","body":"h\u00e9llo"})",
@@ -102,7 +102,7 @@ TEST_F(Connect, ErrorBodyIsJsonForBothCodecs) {
     const auto info = error_info_of(reply);
     EXPECT_EQ(info.outcome(), v1::OUTCOME_REFUSED);
     EXPECT_FALSE(info.reason().empty());
-    EXPECT_NE(info.position(), 0U) << "decided in the log";
+    EXPECT_NE(info.position(), 0U) << "the refusal was decided in the log";
   }
 }
 
@@ -155,7 +155,7 @@ TEST_F(Connect, UnsupportedContentTypeReturns415) {
       round_trip("POST", kAccounts + "LogIn", {{"Content-Type", "Application/JSON; charset=UTF-8"}}, "{}")
           .status,
       400)
-      << "the type is right, the name is not";
+      << "the content type is valid, but the name is not";
 }
 
 TEST_F(Connect, NonPostRequestReturns405AndWritesNothing) {

@@ -516,7 +516,7 @@ TEST_F(SlowWatcher, IsCutOffWithStreamTooSlowError) {
   v1::WatchResponse response;
   std::uint64_t last = 0;
   while (stream->Read(&response)) {
-    EXPECT_GT(response.position(), last) << "what came before the end is in order";
+    EXPECT_GT(response.position(), last) << "events before the end are in order";
     last = response.position();
   }
   const auto status = stream->Finish();
@@ -638,8 +638,8 @@ TEST_F(UnreadResponses, AreLimitedInTotalSize) {
   EXPECT_EQ(error.reason, "OVERLOADED");
   EXPECT_EQ(error.outcome, base::Outcome::refused);
   EXPECT_GT(error.retry_after_ms, 0U);
-  EXPECT_TRUE(send().ok()) << "small answers have their room";
-  EXPECT_TRUE(unread.front()->finish().ok()) << "who reads after all gets all";
+  EXPECT_TRUE(send().ok()) << "small responses have reserved memory";
+  EXPECT_TRUE(unread.front()->finish().ok()) << "a client that resumes reading receives everything";
   EXPECT_GT(unread.front()->response.messages_size(), 50);
   for (const auto& pending : unread) {
     pending->context.TryCancel();
@@ -698,7 +698,7 @@ TEST_F(UnreadResponses, IncludeQueuedStreamEvents) {
       },
       std::chrono::minutes(1), 0ms));
   EXPECT_GT(peak_bytes, 100'000U);
-  EXPECT_LT(peak_bytes, 1'000'000U) << "far below what one stream may have where there is room";
+  EXPECT_LT(peak_bytes, 1'000'000U) << "memory stays far below the normal limit of one stream";
   v1::WatchResponse response;
   while (stream->Read(&response)) {
   }

@@ -129,7 +129,8 @@ TEST_F(Limits, RejectsMalformedHttp) {
 TEST_F(Limits, HostInAbsoluteTargetOverridesHostHeader) {
   auto connection = connect();
   ASSERT_TRUE(connection.send("GET http://evil.example/x HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n"));
-  EXPECT_EQ(connection.read_reply().value_or(HttpReply{}).status, 421) << "the target counts, not the header";
+  EXPECT_EQ(connection.read_reply().value_or(HttpReply{}).status, 421)
+      << "the request target takes precedence over the header";
 }
 
 TEST_F(Limits, PipelinedRequestsAreAnsweredInOrder) {
@@ -222,7 +223,7 @@ TEST_F(ShortTimeouts, DisconnectsClientThatTricklesHeaders) {
   auto connection = connect();
   ASSERT_TRUE(connection.send("GET /healthz HTTP/1.1\r\n"));
   const bool refused = wait_until([&connection] { return !connection.send("X-Drip: x\r\n"); }, 60s, 200ms);
-  EXPECT_TRUE(refused) << "bytes that come one by one do not buy time";
+  EXPECT_TRUE(refused) << "sending one byte at a time does not extend the timeout";
 }
 
 TEST_F(ShortTimeouts, IncompleteRequestGets408) {
@@ -243,7 +244,7 @@ TEST_F(ShortTimeouts, OpenStreamDoesNotCountAsIdle) {
   auto connection = connect();
   begin_stream(connection, kMessages + "Watch", alice, kStreamJson, "{}");
   ASSERT_TRUE(connection.read_envelope());
-  EXPECT_TRUE(connect().is_closed_by_peer()) << "as long as that takes";
+  EXPECT_TRUE(connect().is_closed_by_peer()) << "this waits for one idle timeout";
   EXPECT_TRUE(connect().is_closed_by_peer());
   (void)api_.send(alice, "alice", "later");
   EXPECT_TRUE(connection.read_envelope());
@@ -334,7 +335,7 @@ TEST_F(RequestBodyBudget, LimitsLargeBodiesInTotalButAdmitsSmallBodies) {
     EXPECT_EQ(first.read_reply().value_or(HttpReply{}).status, 100);
     ASSERT_TRUE(first.send(std::string(1'047'999, 'x')));
     EXPECT_TRUE(wait_until([&] { return send_message(alice, 100'000) == 503; }));
-    EXPECT_EQ(send_message(alice, 60'000), 200) << "though all together are more than large ones may be";
+    EXPECT_EQ(send_message(alice, 60'000), 200) << "small requests may exceed the total limit for large ones";
   }
   EXPECT_TRUE(wait_until([&] { return send_message(alice, 100'000) == 200; }));
 }
@@ -350,7 +351,7 @@ TEST_F(RequestBodyBudget, AnnouncedButUnsentBodiesUseNoBudget) {
         i % 2 == 0
             ? head(base::kMaxRequestBytes)
             : "POST /x HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nTransfer-Encoding: chunked\r\n\r\n"));
-    EXPECT_EQ(silent.back()->read_reply().value_or(HttpReply{}).status, 100) << "it is taken";
+    EXPECT_EQ(silent.back()->read_reply().value_or(HttpReply{}).status, 100) << "the request is accepted";
   }
   EXPECT_EQ(send_message(alice, 0), 200);
   EXPECT_EQ(send_message(alice, 1'000'000), 200);
@@ -388,9 +389,9 @@ TEST_F(Limits, GoesOnAfterFilesHaveRunOut) {
   const timeval a_second{.tv_sec = 1, .tv_usec = 0};
   setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &a_second, sizeof a_second);
   char first = 0;
-  EXPECT_EQ(recv(fd, &first, 1, 0), -1) << "nothing could take it";
-  EXPECT_LT(used_cpu_time() - cpu_before, 500ms) << "and nobody tried without end";
-  EXPECT_EQ(accepted.round_trip("GET", "/healthz").status, 200) << "those who are in are served";
+  EXPECT_EQ(recv(fd, &first, 1, 0), -1) << "the server could not accept the connection";
+  EXPECT_LT(used_cpu_time() - cpu_before, 500ms) << "the server must not spin on accept";
+  EXPECT_EQ(accepted.round_trip("GET", "/healthz").status, 200) << "existing connections are still served";
   ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &before), 0);
   const timeval long_timeout{.tv_sec = 60, .tv_usec = 0};
   setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &long_timeout, sizeof long_timeout);

@@ -53,7 +53,7 @@ TEST(OriginPolicy, ConnectSourcesListTheMembers) {
   }
   EXPECT_THAT(sources, Not(HasSubstr("0.0.0.0")));
   EXPECT_THAT(sources, Not(HasSubstr(";")));
-  EXPECT_THAT(sources, Not(HasSubstr("*"))) << "only where nothing else does";
+  EXPECT_THAT(sources, Not(HasSubstr("*"))) << "a wildcard is used only where it is unavoidable";
 }
 
 TEST(OriginPolicy, Ipv6MemberBecomesWildcardHostInConnectSources) {
@@ -90,7 +90,7 @@ TEST_F(Cors, AllowsOriginOfTheCluster) {
   EXPECT_EQ(allowed.header("access-control-allow-private-network"), "true");
   EXPECT_EQ(allowed.header("vary"), "Origin");
   const auto reply = post_json(kAccounts + "LogIn", "{}", {}, {{"Origin", localhost_origin()}});
-  EXPECT_EQ(reply.status, 400) << "carried out, and refused for its content";
+  EXPECT_EQ(reply.status, 400) << "the request was executed, and refused for its content";
   EXPECT_EQ(reply.header("access-control-allow-origin"), localhost_origin());
 }
 
@@ -116,7 +116,8 @@ TEST_F(Cors, RejectsDnsRebindingHost) {
   EXPECT_EQ(api_.node.writes(), 0U);
   EXPECT_EQ(round_trip("GET", "/", {{"Host", "evil.example"}}).status, 421);
   for (const char* page : {"/healthz", "/readyz", "/metrics"}) {
-    EXPECT_EQ(round_trip("GET", page, {{"Host", "evil.example"}}).status, 200) << "a probe knows other names";
+    EXPECT_EQ(round_trip("GET", page, {{"Host", "evil.example"}}).status, 200)
+        << "health probes may use any host name";
   }
 }
 

@@ -141,16 +141,16 @@ TEST(PeerTransport, LargeCallRepliesDoNotFillLink) {
         base::NodeId(2),
         node::CallReply{.forward_id = 1, .answer = base::Payload(std::string(size_bytes, 'p'))});
   };
-  EXPECT_TRUE(answer(3UL * 1024 * 1024)) << "one of any size, where none waits";
+  EXPECT_TRUE(answer(3UL * 1024 * 1024)) << "an empty queue accepts a message of any size";
   for (int i = 0; i < 10; ++i) {
     queued += answer(1024UL * 1024) ? 1 : 0;
   }
-  EXPECT_LE(queued, 4) << "the loop may have taken some meanwhile";
-  EXPECT_TRUE(answer(1024)) << "a small one always";
+  EXPECT_LE(queued, 4) << "the loop may have sent some in the meantime";
+  EXPECT_TRUE(answer(1024)) << "a small message is always accepted";
   EXPECT_TRUE(a.send(2, 7));
   ASSERT_TRUE(wait_until([&] { return b.recorder.received_from(1) == 1; }));
   ASSERT_TRUE(wait_until([&] { return answer(1024UL * 1024); })) << "there is room again";
-  EXPECT_GT(b.recorder.empty_deliveries, 0) << "while a large one came";
+  EXPECT_GT(b.recorder.empty_deliveries, 0) << "progress is reported while a large message arrives";
 }
 
 TEST(PeerTransport, DeliversMessagesInOrder) {
@@ -245,7 +245,7 @@ TEST(PeerTransport, DisconnectsPeerThatIsNoLongerListed) {
   a.dial(2, {b.address()});
   ASSERT_TRUE(wait_until([&] { return a.recorder.is_up(2); }));
   a.dial(2, {"127.0.0.1:1"});
-  EXPECT_TRUE(a.send(2, 1)) << "a link that works stays, whatever its addresses are now";
+  EXPECT_TRUE(a.send(2, 1)) << "a working link is kept when the peer's addresses change";
   a.transport->set_peers({});
   ASSERT_TRUE(wait_until([&] { return !a.recorder.is_up(2); }));
   EXPECT_EQ(a.recorder.losses.at(0), node::LinkLoss::closed_locally);
@@ -259,7 +259,7 @@ TEST(PeerTransport, LearnsIdOfPeerDialledByAddressFromHello) {
   EXPECT_EQ(a.recorder.up.at(2), member(2));
   ASSERT_TRUE(a.send(2, 7));
   EXPECT_TRUE(wait_until([&] { return b.recorder.received_from(4) == 1; }));
-  EXPECT_FALSE(a.send(0, 8)) << "nobody has no id";
+  EXPECT_FALSE(a.send(0, 8)) << "no peer has id 0";
 }
 
 // A node learns a peer's id from its Hello and then lists the peer by id. That must not interrupt the link.
@@ -440,7 +440,7 @@ TEST(PeerTransport, KeepsOneLinkPerPeerDespiteSeveralAddresses) {
   {
     const std::scoped_lock lock(a.recorder.mutex);
     EXPECT_EQ(a.recorder.link_up_count - static_cast<int>(a.recorder.losses.size()), 2)
-        << "each once at a time";
+        << "each link is reported as up only once";
     EXPECT_THAT(a.recorder.losses, ::testing::Each(node::LinkLoss::closed_locally));
   }
   b.reset();
@@ -557,7 +557,7 @@ TEST(PeerTransport, PeerThatClosesAfterHelloIsRedialledOnceThenReportedLost) {
     const std::scoped_lock lock(a.recorder.mutex);
     return !a.recorder.losses.empty();
   })) << "it goes on for ever as if nothing had happened";
-  EXPECT_EQ(closing_peer.calls(), 2) << "once, and again at once";
+  EXPECT_EQ(closing_peer.calls(), 2) << "one attempt and one immediate retry";
   EXPECT_FALSE(a.recorder.is_up(2));
   EXPECT_FALSE(a.send(2, 1));
   const std::scoped_lock lock(a.recorder.mutex);
@@ -578,7 +578,7 @@ TEST(PeerTransport, BackoffGrowsWhilePeerKeepsClosingAfterHello) {
   };
   const auto start = std::chrono::steady_clock::now();
   ASSERT_TRUE(has_lost(7));
-  EXPECT_GE(std::chrono::steady_clock::now() - start, 1s) << "20 ms, 40, ... 640, and not 20 each time";
+  EXPECT_GE(std::chrono::steady_clock::now() - start, 1s) << "the delay doubles from 20 ms to 640 ms";
 }
 
 TEST(PeerTransport, StableConnectionIsAlwaysRedialledImmediately) {
@@ -712,7 +712,7 @@ TEST(PeerTransport, SendQueueOfLinkIsBounded) {
   frozen.unlock();
   EXPECT_TRUE(wait_until([&] { return blocking_handler.received_from(1) == sent; }))
       << "what was taken arrives";
-  EXPECT_TRUE(a.send(2, sent)) << "and there is room again";
+  EXPECT_TRUE(a.send(2, sent)) << "the queue has space again";
   (*listening)->stop();
 }
 

@@ -47,8 +47,9 @@ TEST_F(BehindProxy, StreamOverHttp10EndsByClosingConnection) {
     EXPECT_FALSE(head.headers.contains("transfer-encoding"));
     EXPECT_FALSE(head.headers.contains("content-length"));
     EXPECT_EQ(head.header("connection"), "close");
-    EXPECT_EQ(head.header("x-accel-buffering"), "no") << "nginx would wait until there is more";
-    EXPECT_THAT(head.header("cache-control"), HasSubstr("no-transform")) << "or compress it";
+    EXPECT_EQ(head.header("x-accel-buffering"), "no") << "nginx would otherwise buffer the stream";
+    EXPECT_THAT(head.header("cache-control"), HasSubstr("no-transform"))
+        << "a proxy could otherwise compress the stream";
     EXPECT_THAT(connection.read_envelope().value_or(Envelope{}).message, HasSubstr("heartbeat"));
     const auto sent = api_.send(alice, "alice", "hello");
     EXPECT_THAT(connection.read_envelope().value_or(Envelope{}).message, HasSubstr("hello"));
@@ -92,7 +93,7 @@ TEST_F(BehindProxy, ProxyMaySendAnyHostHeader) {
           .round_trip("POST", kAccounts + "CreateAccount",
                       {{"Host", backend}, {"Origin", "http://chat.example.org"}, {"Content-Type", kJson}},
                       "{}");
-  EXPECT_EQ(reply.status, 400) << "carried out, and refused for its content";
+  EXPECT_EQ(reply.status, 400) << "the request was executed, and refused for its content";
 }
 
 TEST_F(BehindProxy, RejectsForeignHostsAndOrigins) {
@@ -158,7 +159,7 @@ TEST_F(BehindProxy, AddressSuggestedByRejectionFixesTheRequest) {
         HttpConnection("127.0.0.1", gateway->port())
             .round_trip("POST", kAccounts + "CreateAccount",
                         {{"Host", row.host}, {"Origin", row.origin}, {"Content-Type", kJson}}, "{}");
-    EXPECT_EQ(reply.status, 400) << "carried out, and refused for its content";
+    EXPECT_EQ(reply.status, 400) << "the request was executed, and refused for its content";
   }
   EXPECT_EQ(suggested_address(round_trip("GET", "/", {{"Host", "evil.example;reboot"}}).body), "");
 }

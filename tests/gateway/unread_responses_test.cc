@@ -73,7 +73,7 @@ TEST_F(UnreadResponses, AreLimitedInTotalSize) {
   EXPECT_THAT(refused.body, HasSubstr("resource_exhausted"));
   EXPECT_THAT(refused.body, HasSubstr("use another node"));
   EXPECT_EQ(post_json(kAccounts + "GetAccount", R"({"name":"alice"})", alice_.authorization()).status, 200)
-      << "small answers have their room";
+      << "small responses have reserved memory";
   EXPECT_EQ(
       post_json(kMessages + "SendMessage", R"({"recipient":"alice","body":"hello"})", alice_.authorization())
           .status,
@@ -101,12 +101,12 @@ TEST_F(UnreadResponses, EventWhoseJsonExceedsBudgetEndsItsStream) {
   ASSERT_TRUE(connection.read_envelope()) << "the heartbeat";
   (void)api_.send(alice_, "alice", unprintable);
   EXPECT_GT(connection.read_envelope().value_or(Envelope{}).message.size(), 6 * base::kMaxBodyBytes)
-      << "where there is room";
+      << "a large event is sent while memory is available";
   EXPECT_TRUE(wait_until([&] { return unread_bytes() == 0; }));
   const auto held = api_.service->response_budget()->charge(kResponseBudgetBytes);
   (void)api_.send(alice_, "alice", std::string(base::kMaxBodyBytes, 'x'));
   EXPECT_GT(connection.read_envelope().value_or(Envelope{}).message.size(), base::kMaxBodyBytes)
-      << "20 KiB have always room";
+      << "20 KiB always fit";
   (void)api_.send(alice_, "alice", unprintable);
   const auto end = connection.read_envelope();
   ASSERT_TRUE(end);
@@ -115,7 +115,7 @@ TEST_F(UnreadResponses, EventWhoseJsonExceedsBudgetEndsItsStream) {
   EXPECT_TRUE(connection.is_end_of_body());
   EXPECT_TRUE(wait_until([&] { return api_.service->open_streams() == 0; }));
   EXPECT_EQ(unread_bytes(), held.bytes());
-  EXPECT_EQ(connection.round_trip("GET", "/healthz").status, 200) << "the connection goes on";
+  EXPECT_EQ(connection.round_trip("GET", "/healthz").status, 200) << "the connection stays usable";
 }
 
 // The 421 response repeats the request's Host header, so a client can make it large without calling the API.
@@ -133,7 +133,8 @@ TEST_F(UnreadResponses, DoNotBlockHealthAndMetricsEndpoints) {
       metrics_.record_call(method, static_cast<base::Code>(code), 1ms);
     }
   }
-  ASSERT_GT(round_trip("GET", "/metrics").body.size(), 16UL * 1024) << "more than is answered uncharged";
+  ASSERT_GT(round_trip("GET", "/metrics").body.size(), 16UL * 1024)
+      << "the response is large enough to count against the budget";
   const auto held = api_.service->response_budget()->charge(2 * kResponseBudgetBytes);
   EXPECT_EQ(list().status, 429);
   for (const char* page : {"/healthz", "/readyz", "/metrics"}) {
@@ -152,7 +153,7 @@ TEST(SharedResponseCache, ReturnsSameResponseForOneSecond) {
   EXPECT_EQ(page.get_or_store("second", start + 999ms), first);
   EXPECT_EQ(*first, "first");
   EXPECT_EQ(*page.get_or_store("third", start + 1s), "third");
-  EXPECT_EQ(*first, "first") << "whoever still writes it has it";
+  EXPECT_EQ(*first, "first") << "a response that is still being written stays valid";
 }
 
 class UnreadEvents : public GatewayFixture {
@@ -190,7 +191,7 @@ TEST_F(UnreadEvents, AreLimitedAndDoNotBlockWrites) {
     ASSERT_EQ(reply.status, 200) << sent << ": " << reply.body.substr(0, 200);
     peak_bytes = std::max(peak_bytes, api_.service->load().response_bytes_in_flight);
   }
-  EXPECT_EQ(api_.node.watchers(), 0U) << "who does not read is cut off";
+  EXPECT_EQ(api_.node.watchers(), 0U) << "a client that does not read is disconnected";
   EXPECT_LE(peak_bytes, kMaxBytes + kStreams * 40 * 1024);
 }
 

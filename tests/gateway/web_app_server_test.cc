@@ -79,7 +79,7 @@ TEST_F(WebAppFiles, MatchingEtagReturns304) {
     EXPECT_TRUE(response->bytes().empty());
     EXPECT_EQ(header(*response, "ETag"), etag);
   }
-  EXPECT_EQ(get("/", "gzip", etag)->status, 200U) << "another form";
+  EXPECT_EQ(get("/", "gzip", etag)->status, 200U) << "a different encoding has a different ETag";
   EXPECT_EQ(get("/", "br", "\"aa\"")->status, 200U);
 }
 
