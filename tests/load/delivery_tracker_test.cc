@@ -25,7 +25,7 @@ TEST(StreamChecker, DetectsRepeatedOrOutOfOrderMessage) {
   EXPECT_EQ(checker.check(3, "ann", "bob"), ok);
   EXPECT_EQ(checker.check(3, "ann", "bob"), repeated);
   EXPECT_EQ(checker.check(9, "ann", "bob"), ok);
-  EXPECT_EQ(checker.check(5, "ann", "bob"), repeated) << "a resume that went back";
+  EXPECT_EQ(checker.check(5, "ann", "bob"), repeated) << "the watch resumed at an earlier position";
 }
 
 TEST(StreamChecker, DetectsMessageBetweenOtherAccounts) {

@@ -16,11 +16,11 @@ GapTracker::Time moment(int ms) { return GapTracker::Time(std::chrono::seconds(1
 TEST(GapTracker, FindsLongestGapIncludingOngoingOne) {
   GapTracker gaps(moment(0));
   gaps.on_due(moment(0));
-  EXPECT_EQ(gaps.longest(moment(7)), milliseconds(7)) << "nothing yet";
+  EXPECT_EQ(gaps.longest(moment(7)), milliseconds(7)) << "nothing has been acknowledged yet";
   gaps.on_acknowledged(moment(10), true);
   gaps.on_acknowledged(moment(12), true);
   EXPECT_EQ(gaps.longest(moment(12)), milliseconds(10));
-  EXPECT_EQ(gaps.longest(moment(40)), milliseconds(28)) << "it lasts still";
+  EXPECT_EQ(gaps.longest(moment(40)), milliseconds(28)) << "the gap is still open";
   gaps.on_acknowledged(moment(50), true);
   EXPECT_EQ(gaps.longest(moment(51)), milliseconds(38));
 }

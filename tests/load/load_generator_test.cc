@@ -186,7 +186,7 @@ void expect_all_cancelled(LoadOptions options) {
   EXPECT_EQ(stats.sends.latencies.count(), clients);
   EXPECT_GE(stats.sends.latencies.max(), milliseconds(90));
   EXPECT_EQ(stats.sends.acknowledged, 0U);
-  EXPECT_TRUE(load.drain_until(steady_clock::now(), stats)) << "nothing is under way";
+  EXPECT_TRUE(load.drain_until(steady_clock::now(), stats)) << "no call is in flight";
 }
 
 // If cancelled operations were not recorded, the statistics would omit exactly the slowest ones.

@@ -35,7 +35,7 @@ TEST(CpuTimeBetween, IsUnknownIfNodeRestartedOrReadingIsMissing) {
   const CpuTimes before = {seconds(10), seconds(20)};
   EXPECT_EQ(cpu_time_between(before, CpuTimes{seconds(13), seconds(24)}), seconds(7));
   EXPECT_EQ(cpu_time_between(before, CpuTimes{seconds(50), seconds(1)}), std::nullopt)
-      << "also where the others took more than it lost";
+      << "a restart is detected even if the total has grown";
   EXPECT_EQ(cpu_time_between(before, std::nullopt), std::nullopt);
   EXPECT_EQ(cpu_time_between(std::nullopt, before), std::nullopt);
 }

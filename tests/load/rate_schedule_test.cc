@@ -29,13 +29,13 @@ TEST_F(RateScheduleTest, LateOperationIsMeasuredFromItsDueTime) {
   for (; schedule.next_due() <= late; ++started) {
     EXPECT_EQ(schedule.take(late), started < 100 ? start_ + milliseconds(10 * started) : late);
   }
-  EXPECT_EQ(started, 101) << "none was left out";
+  EXPECT_EQ(started, 101) << "no send was skipped";
 }
 
 TEST_F(RateScheduleTest, TimerInaccuracyDoesNotCountAsLatency) {
   RateSchedule schedule(start_, 100);
   EXPECT_EQ(schedule.take(start_ + milliseconds(1)), start_ + milliseconds(1));
-  EXPECT_EQ(schedule.next_due(), start_ + milliseconds(10)) << "nor does it slow the rest down";
+  EXPECT_EQ(schedule.next_due(), start_ + milliseconds(10)) << "later sends are not delayed";
 }
 
 TEST_F(RateScheduleTest, DoesNotDriftOverADay) {

@@ -29,7 +29,8 @@ TEST_F(ServerAffinityTest, FailedServerIsAvoidedAndProbedByOneCall) {
   affinity_.on_failure(1, at(0));
   EXPECT_EQ(affinity_.choose(1, std::nullopt, at(499)), 2U);
   EXPECT_EQ(affinity_.choose(1, std::nullopt, at(500)), 1U);
-  EXPECT_EQ(affinity_.choose(1, std::nullopt, at(501)), 2U) << "nobody else until that one has told";
+  EXPECT_EQ(affinity_.choose(1, std::nullopt, at(501)), 2U)
+      << "no other client tries the server until the first has a result";
   affinity_.on_response(1);
   EXPECT_EQ(affinity_.choose(1, std::nullopt, at(502)), 1U);
   EXPECT_EQ(affinity_.choose(1, std::nullopt, at(502)), 1U);
@@ -48,7 +49,8 @@ TEST_F(ServerAffinityTest, ProbesOfFailedServerBackOff) {
 }
 
 TEST_F(ServerAffinityTest, RetryGoesToAnotherServerEvenIfAllHaveFailed) {
-  EXPECT_EQ(affinity_.choose(1, 1, at(0)), 2U) << "the others do not know yet that it fails";
+  EXPECT_EQ(affinity_.choose(1, 1, at(0)), 2U)
+      << "the other clients do not know yet that the server is failing";
   std::set<std::size_t> chosen;
   for (std::size_t server = 0; server < 3; ++server) {
     affinity_.on_failure(server, at(0));
