@@ -48,14 +48,14 @@ class FakeApplierPorts final : public ApplierPorts {
     EXPECT_GT(applied, published);
     committed_before_published = committed_before_published || progress.committed > published.value();
     for (const chat::SharedEvent& event : events) {
-      EXPECT_GT(event->position, published) << "given out twice";
+      EXPECT_GT(event->position, published) << "an event was published twice";
       EXPECT_LE(event->position, applied);
       event_positions.push_back(event->position.value());
     }
     published = applied;
   }
   void skip_to(base::Position applied) override {
-    EXPECT_GE(applied, published) << "the ring of events never goes back";
+    EXPECT_GE(applied, published) << "the event ring never moves backwards";
     published = applied;
   }
   void submit_read(PendingRead read) override { reads.push_back(std::move(read)); }
@@ -218,14 +218,15 @@ TEST_F(ApplierTest, ReplaysLogInBatchesAndHandlesRequestsInBetween) {
   ASSERT_NO_FATAL_FAILURE(start(false, 60));
   ports_.entries_per_read = 10;
   reopen();
-  EXPECT_EQ(ports_.log_reads, 1) << "and then it is somebody else's turn";
+  EXPECT_EQ(ports_.log_reads, 1) << "the applier then yields to other work";
   EXPECT_THAT(ports_.failure_reason, Not(IsEmpty()));
   const SteadyTime now = std::chrono::steady_clock::now();
-  EXPECT_LE(applier_->next_wakeup(now), now) << "it goes on at once";
+  EXPECT_LE(applier_->next_wakeup(now), now) << "the applier continues immediately";
   EXPECT_EQ(stale_read_min_position(), 10U);
   const auto returned_outcome = std::make_shared<WriteOutcome>();
   apply(61, 61, make_write(returned_outcome));
-  ASSERT_THAT(ports_.returned_writes, SizeIs(1)) << "asked for again where somebody can apply it";
+  ASSERT_THAT(ports_.returned_writes, SizeIs(1))
+      << "the write is returned, to be retried on a node that can apply it";
   EXPECT_TRUE(ports_.returned_writes.front()->attempts.may_have_happened());
   const auto barrier = std::make_shared<ReadOutcome>();
   ReadyReads ready{.position = base::Position(5), .requested_at = {}, .reads = {}};
@@ -239,15 +240,17 @@ TEST_F(ApplierTest, ReplaysLogInBatchesAndHandlesRequestsInBetween) {
     ++batches;
     EXPECT_EQ(ports_.log_reads, batches);
   }
-  EXPECT_EQ(batches, 7) << "61 entries, of which one came meanwhile";
+  EXPECT_EQ(batches, 7) << "61 entries, one of which arrived in the meantime";
   EXPECT_EQ(progress_.applied, 61U);
   EXPECT_EQ(progress_.committed, 61U);
   const auto answer = std::make_shared<WriteOutcome>();
   apply(62, 62, make_write(answer));
-  ASSERT_TRUE(answer->has_value() && (*answer)->has_value()) << "entries are run as they come again";
+  ASSERT_TRUE(answer->has_value() && (*answer)->has_value())
+      << "entries are applied when they are delivered again";
   EXPECT_EQ((**answer)->position, base::Position(62));
   EXPECT_FALSE(returned_outcome->has_value());
-  EXPECT_THAT(ports_.event_positions, ElementsAre(61, 62)) << "those before this life are not told";
+  EXPECT_THAT(ports_.event_positions, ElementsAre(61, 62))
+      << "events from before this process run are not published";
 }
 
 TEST_F(ApplierTest, ShutdownDoesNotWaitForReplayToFinish) {
@@ -259,7 +262,8 @@ TEST_F(ApplierTest, ShutdownDoesNotWaitForReplayToFinish) {
   applier_.reset();
   const auto reopened = chat::StateMachine::open(options_);
   ASSERT_TRUE(reopened.has_value()) << reopened.error().what;
-  EXPECT_EQ((*reopened)->applied(), base::Position(10)) << "the next life goes on from there";
+  EXPECT_EQ((*reopened)->applied(), base::Position(10))
+      << "the next process run continues from this position";
 }
 
 // A transaction writes each changed page only once, so long transactions are cheaper. Only reads need an
@@ -282,7 +286,7 @@ TEST_F(ApplierTest, KeepsTransactionOpenUntilTimeLimitOrRead) {
   applier_->run_pending_work(now + 1s);
   EXPECT_EQ(progress_.committed, 10U);
   apply_one(11);
-  EXPECT_EQ(stale_read_min_position(), 11U) << "somebody reads";
+  EXPECT_EQ(stale_read_min_position(), 11U) << "a stale read requires the applied position";
 }
 
 // The state has reached entry 100, and the age of stale reads refers to that position. The state is then
@@ -294,7 +298,7 @@ TEST_F(ApplierTest, StaleReadOfRebuiltStateRequiresPreviouslyCommittedPosition) 
   commit();
   ASSERT_EQ(progress_.committed, 100U);
   ASSERT_NO_FATAL_FAILURE(fail_commit_of(101, 101));
-  EXPECT_EQ(stale_read_min_position(), 100U) << "the file has that";
+  EXPECT_EQ(stale_read_min_position(), 100U) << "the file has reached this position";
   move_state(path_, path_ + ".away");
   ASSERT_NO_FATAL_FAILURE(rebuild_until_log_fails(60));
   EXPECT_EQ(stale_read_min_position(), 100U);

@@ -76,7 +76,8 @@ class StateComparisonTest : public ::testing::Test {
     EXPECT_TRUE(wait_until([&] { return do_all_states_match(); }));
     EXPECT_THAT(cluster_.inbox(id, ReadMode::stale, anna_), ElementsAre("hello"));
     SQLite::Database quarantined(cluster_.folder(id) + "/state.db.given-up", SQLite::OPEN_READWRITE);
-    EXPECT_EQ(quarantined.execAndGet("SELECT body FROM message").getString(), "Hello") << "kept for people";
+    EXPECT_EQ(quarantined.execAndGet("SELECT body FROM message").getString(), "Hello")
+        << "the quarantined state is kept for inspection";
   }
 
   TestCluster cluster_{3};

@@ -66,7 +66,8 @@ TEST(StateVerdict, MissingReportsDoNotCountTowardsMajority) {
   EXPECT_EQ(verdicts_for({kCorrect, kDiverged}, voters(3)), (Matches{disputed, disputed}));
   EXPECT_EQ(verdicts_for({kCorrect, kCorrect, kDiverged}, voters(5)),
             (Matches{disputed, disputed, disputed}));
-  EXPECT_EQ(verdicts_for({kDiverged}, voters(3)), (Matches{same})) << "nothing to compare it with";
+  EXPECT_EQ(verdicts_for({kDiverged}, voters(3)), (Matches{same}))
+      << "there is no other hash to compare with";
 }
 
 TEST(StateVerdict, AllStatesAreDisputedWithoutMajority) {

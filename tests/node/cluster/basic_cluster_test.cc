@@ -77,7 +77,7 @@ TEST(Cluster, NewCommandIsEnabledOnceLastNodeSupportsIt) {
   EXPECT_EQ(common(2), kOlder);
   cluster.stop(3);
   EXPECT_TRUE(cluster.write_with_retries(1, cluster.message(anna, anna, "while it is away")));
-  EXPECT_EQ(common(1), kOlder) << "it may come back as it was";
+  EXPECT_EQ(common(1), kOlder) << "the node may return with its old release";
   is_upgraded = true;
   cluster.start(3);
   for (const std::uint32_t id : {1U, 2U, 3U}) {
@@ -85,11 +85,12 @@ TEST(Cluster, NewCommandIsEnabledOnceLastNodeSupportsIt) {
         << id;
   }
   cluster.stop(2);
-  EXPECT_EQ(common(1), chat::kNewestCommand) << "what it said holds while it is away";
+  EXPECT_EQ(common(1), chat::kNewestCommand)
+      << "a node's reported format still counts while the node is down";
   cluster.kill(1);
   cluster.start(1);
   EXPECT_TRUE(wait_until([&] { return cluster.node(1).status().writable; }));
-  EXPECT_EQ(common(1), 0U) << "a new process has not heard who is away";
+  EXPECT_EQ(common(1), 0U) << "a new process does not know the format of a node that is down";
   EXPECT_EQ(cluster.node(1).status().newest_common_command_of_seen, chat::kNewestCommand);
 }
 

@@ -216,7 +216,7 @@ TEST_F(BrokenState, AfterLeaderDiesReadIsResentButNonIdempotentWriteIsNot) {
   ASSERT_TRUE(answer) << answer.error().message;
   EXPECT_EQ(*answer, std::to_string(successor) + ": filler acknowledged");
   const auto lost = write.get();
-  ASSERT_FALSE(lost) << "nothing makes a second attempt the same";
+  ASSERT_FALSE(lost) << "the request is not idempotent, so it cannot be retried";
   EXPECT_EQ(lost.error().code, base::Code::unavailable);
   EXPECT_EQ(lost.error().outcome, base::Outcome::unknown);
   EXPECT_EQ(handlers_[successor]->writes(), 0);

@@ -66,7 +66,7 @@ void expect_exactly_once(TestCluster& cluster, const WriteLoad& load, const Test
   EXPECT_THAT(find_violations(inbox, load.histories()), IsEmpty());
   for (std::uint32_t id = 2; id <= cluster.size(); ++id) {
     EXPECT_EQ(cluster.inbox(id, ReadMode::linearizable, user), inbox)
-        << "node " << id << " shows another history";
+        << "node " << id << " shows a different history";
   }
 }
 
@@ -184,7 +184,7 @@ TEST(Failover, IsolatedLeaderAcknowledgesNothingAndRetryAppliesOnce) {
   ASSERT_FALSE(result);
   const auto linearizable =
       cluster.read(leader, ReadMode::linearizable, [](chat::Reader&) {}, std::chrono::seconds(3));
-  EXPECT_FALSE(linearizable) << "a cut off node cannot know what is newest";
+  EXPECT_FALSE(linearizable) << "an isolated node cannot know the latest state";
   const auto stale = cluster.read(leader, ReadMode::stale, [](chat::Reader&) {});
   ASSERT_TRUE(stale);
   EXPECT_GE(stale->age_ms.value_or(0), 2000U);
@@ -411,7 +411,8 @@ TEST(Failover, J16JumpOfLeadersClockDoesNotAffectClients) {
       const auto result = cluster.write_with_retries(leader, cluster.message(anna, anna, sent.back()));
       ASSERT_TRUE(result);
       EXPECT_EQ(result->verdict, chat::Verdict::done) << sent.back();
-      EXPECT_LT(std::abs(result->message.sent_at_unix_ms - unix_ms()), kDay_ms) << "one clock of three";
+      EXPECT_LT(std::abs(result->message.sent_at_unix_ms - unix_ms()), kDay_ms)
+          << "only one of three clocks is wrong";
     }
     chat::SendMessage ahead = cluster.message(anna, anna, "of next year");
     ahead.request.id = base::make_request_id(unix_ms() + 365 * kDay_ms, {1, 2, 3});
@@ -614,7 +615,7 @@ TEST(Failover, J3NothingIsAppliedThatIsNotInTheNodesOwnLog) {
   cluster.stalling_disk(leader).set_stalled(true);
   const std::uint64_t before = cluster.node(leader).status().applied_index;
   const auto sent = cluster.write(leader, cluster.message(anna, anna, "committed by the others"));
-  ASSERT_TRUE(sent) << "the new leader answers it";
+  ASSERT_TRUE(sent) << "the new leader answers the request";
   EXPECT_GT(sent->position.value(), before);
   EXPECT_LT(cluster.node(leader).status().applied_index, sent->position.value());
   cluster.stalling_disk(leader).set_stalled(false);

@@ -164,7 +164,7 @@ TEST_F(FullQueues, RefusesReadsBeyondPermitLimitImmediately) {
       expect_refused(answer.error());
     }
   }
-  EXPECT_GE(answered, kPermits - 1) << "a read from before may have had one of the places";
+  EXPECT_GE(answered, kPermits - 1) << "an earlier read may have held one of the permits";
   // A permit is released shortly after its read completes, so the next read may need a retry.
   EXPECT_TRUE(wait_until(
       [&] { return cluster_.read(isolated, ReadMode::linearizable, [](chat::Reader&) {}).has_value(); }));
@@ -187,7 +187,8 @@ TEST_F(FullQueues, RefusesForwardedCallsBeyondByteLimitImmediately) {
   const auto refused = second.get();
   ASSERT_FALSE(refused);
   expect_refused(refused.error());
-  EXPECT_EQ(first.wait_for(std::chrono::seconds(0)), std::future_status::timeout) << "it waits for a leader";
+  EXPECT_EQ(first.wait_for(std::chrono::seconds(0)), std::future_status::timeout)
+      << "the request waits for a leader";
   cluster_.stop(isolated);
   const auto ended = first.get();
   ASSERT_FALSE(ended);
@@ -279,7 +280,7 @@ TEST(FullDiskQueue, IsBoundedAndStoresAllAcceptedBatchesInOrder) {
     }
     disk.set_stalled(false);
     ASSERT_LT(number, kManyBatches) << "the queue has no bound";
-    EXPECT_EQ(batch, batch_of(number)) << "what was refused is untouched";
+    EXPECT_EQ(batch, batch_of(number)) << "a rejected batch is left unchanged";
     ASSERT_TRUE(wait_until([&] { return stored == number - 1; })) << stored;
     EXPECT_TRUE(writer.store(batch));
     ASSERT_TRUE(wait_until([&] { return stored == number; })) << stored;
@@ -319,7 +320,7 @@ TEST(FullFetchQueue, IsBoundedAndServesAllAcceptedRequests) {
   }
   release.set_value();
   ASSERT_LT(accepted, kManyFetches) << "the queue has no bound";
-  EXPECT_EQ(request.first, raft::Index(1)) << "what was refused is untouched";
+  EXPECT_EQ(request.first, raft::Index(1)) << "a rejected request is left unchanged";
   ASSERT_TRUE(wait_until([&] { return fetched == accepted; })) << fetched;
   EXPECT_TRUE(fetcher.fetch(request));
   EXPECT_TRUE(wait_until([&] { return fetched == accepted + 1; })) << fetched;

@@ -232,7 +232,7 @@ TEST_F(ReplicaTest, DropsPeerMessagesBeyondLimitAndRecovers) {
   auto processed = transport_->replied();
   std::erase(processed, 1'000U);
   EXPECT_LE(processed.size(), kMaxPeerMessages);
-  EXPECT_TRUE(std::ranges::is_sorted(processed)) << "the last were dropped, and nothing changed places";
+  EXPECT_TRUE(std::ranges::is_sorted(processed)) << "the last items were dropped, and none was reordered";
   // The dropped messages are processed when they are sent again.
   for (std::uint64_t id = 1; id <= 10 * kMaxPeerMessages; ++id) {
     EXPECT_TRUE(wait_until([&] {

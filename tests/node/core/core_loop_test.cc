@@ -145,7 +145,7 @@ class CoreLoopTest : public ::testing::Test {
     hellos.push_back(hello_of(2));
     hellos.push_back(hello_of(3));
     run_iteration(std::move(hellos));
-    ASSERT_NE(ports_.last_batch, 0U) << "entry 1 is to be stored";
+    ASSERT_NE(ports_.last_batch, 0U) << "entry 1 must be submitted for storage";
     std::deque<CoreEvent> stored;
     stored.emplace_back(BatchPersisted{ports_.last_batch});
     run_iteration(std::move(stored));
@@ -273,13 +273,13 @@ TEST_F(CoreLoopTest, FollowerDefersApplyingUnlessItHasWatchers) {
     loop_.run_iteration(std::move(events), now_);
   };
   commit_one();
-  ASSERT_THAT(ports_.applied, SizeIs(1)) << "entry 1";
+  ASSERT_THAT(ports_.applied, SizeIs(1)) << "only entry 1 is applied";
   commit_one();
   commit_one();
-  EXPECT_THAT(ports_.applied, SizeIs(1)) << "they wait for others";
+  EXPECT_THAT(ports_.applied, SizeIs(1)) << "the writes wait for others to share their batch";
   run_iteration();
   run_iteration();
-  EXPECT_THAT(ports_.applied, SizeIs(4)) << "but not for long";
+  EXPECT_THAT(ports_.applied, SizeIs(4)) << "the writes are delayed only briefly";
   ports_.is_watch_open = true;
   commit_one();
   EXPECT_THAT(ports_.applied, SizeIs(5));
@@ -347,11 +347,11 @@ class CoreLoopStateComparisonTest : public CoreLoopTest {
 TEST_F(CoreLoopStateComparisonTest, DiscardsStateOnceIfMajorityHasOtherHash) {
   receive_hash(2, 7);
   receive_hash(3, 7);
-  EXPECT_THAT(ports_.quarantined, IsEmpty()) << "it has not come as far yet";
+  EXPECT_THAT(ports_.quarantined, IsEmpty()) << "the node has not reached that position yet";
   compute_own_hash(8);
   run_iteration();
   EXPECT_THAT(ports_.quarantined, ::testing::ElementsAre(base::Position(40)));
-  EXPECT_THAT(ports_.status.alarm, IsEmpty()) << "it is mended";
+  EXPECT_THAT(ports_.status.alarm, IsEmpty()) << "the state has been repaired";
   now_ += std::chrono::seconds(1);
   run_iteration();
   EXPECT_EQ(ports_.status.differing_nodes, 1U);
@@ -370,7 +370,7 @@ TEST_F(CoreLoopStateComparisonTest, OnlyRaisesAlarmWithoutMajority) {
   receive_hash(3, 8);
   now_ += std::chrono::seconds(1);
   run_iteration();
-  EXPECT_THAT(ports_.status.alarm, IsEmpty()) << "now it is known that node 2 is wrong";
+  EXPECT_THAT(ports_.status.alarm, IsEmpty()) << "node 2 is now known to have diverged";
   EXPECT_EQ(ports_.status.differing_nodes, 1U);
 }
 
@@ -380,7 +380,8 @@ TEST_F(CoreLoopStateComparisonTest, ResendsHashToSupportingPeersUntilTheyReport)
   EXPECT_THAT(ports_.reported, ElementsAre(Pair(2U, true))) << "node 3 runs an older release";
   now_ += std::chrono::seconds(2);
   run_iteration();
-  EXPECT_THAT(ports_.reported, ElementsAre(Pair(2U, true), Pair(2U, true))) << "it was lost, maybe";
+  EXPECT_THAT(ports_.reported, ElementsAre(Pair(2U, true), Pair(2U, true)))
+      << "the report is repeated in case it was lost";
   receive_hash(2, 8, true);
   now_ += std::chrono::minutes(5);
   run_iteration();
@@ -417,7 +418,7 @@ TEST(CoreLoopCompaction, WaitsUntilAllNodesAreUpgraded) {
     loop.run_iteration(std::move(events), now);
   };
   receive_hello(2, kPeerProtocol);
-  EXPECT_TRUE(ports.compacted.is_none()) << "node 3 has not said anything yet";
+  EXPECT_TRUE(ports.compacted.is_none()) << "node 3 has not reported yet";
   receive_hello(3, 0);
   EXPECT_TRUE(ports.compacted.is_none());
   receive_hello(3, kPeerProtocol);
@@ -447,7 +448,9 @@ class SingleNodeCoreLoopTest : public ::testing::Test {
     auto write = std::make_unique<PendingWrite>();
     write->command = base::Payload(chat::encode(chat::Tick{}));
     write->deadline = now_ + time;
-    write->done = [](const base::Result<chat::CommandResult>&) { ADD_FAILURE() << "applying answers it"; };
+    write->done = [](const base::Result<chat::CommandResult>&) {
+      ADD_FAILURE() << "the request should be answered when it is applied";
+    };
     std::deque<CoreEvent> events;
     events.emplace_back(std::move(write));
     run_iteration(std::move(events));
@@ -457,7 +460,8 @@ class SingleNodeCoreLoopTest : public ::testing::Test {
     events.emplace_back(PendingRead{
         .mode = ReadMode::linearizable,
         .deadline = now_ + std::chrono::minutes(1),
-        .done = [](base::Result<chat::Reader*>, const AsOf&) { ADD_FAILURE() << "a reader answers it"; },
+        .done = [](base::Result<chat::Reader*>,
+                   const AsOf&) { ADD_FAILURE() << "the request should be answered by a reader"; },
         .permit = {}});
     run_iteration(std::move(events));
   }
@@ -494,14 +498,15 @@ class SingleNodeCoreLoopTest : public ::testing::Test {
 };
 
 TEST_F(SingleNodeCoreLoopTest, ResubmitsBatchesInOrderAfterDiskQueueWasFull) {
-  ASSERT_GT(applied_at_start_, 0U) << "it leads";
+  ASSERT_GT(applied_at_start_, 0U) << "the node is the leader";
   ports_.disk_accepts = false;
   for (std::size_t i = 0; i < kWrites; ++i) {
     write();
   }
   run_iteration();
   EXPECT_GT(ports_.rejected_submissions, 0);
-  EXPECT_EQ(ports_.applied.size(), applied_at_start_) << "applied, and not in this node's own log";
+  EXPECT_EQ(ports_.applied.size(), applied_at_start_)
+      << "an entry was applied before it was in this node's log";
   ports_.disk_accepts = true;
   run_iteration();
   run_iteration();
@@ -510,7 +515,7 @@ TEST_F(SingleNodeCoreLoopTest, ResubmitsBatchesInOrderAfterDiskQueueWasFull) {
   std::uint64_t before = 0;
   std::uint64_t entries = 0;
   for (const raft::StorageBatch& batch : ports_.stored) {
-    EXPECT_EQ(batch.number, before + 1) << "none left out, none twice";
+    EXPECT_EQ(batch.number, before + 1) << "no batch is skipped or repeated";
     before = batch.number;
     entries += batch.entries.size();
   }
@@ -518,7 +523,7 @@ TEST_F(SingleNodeCoreLoopTest, ResubmitsBatchesInOrderAfterDiskQueueWasFull) {
 }
 
 TEST_F(SingleNodeCoreLoopTest, ResubmitsEntriesAndReadsInOrderAfterApplyQueueWasFull) {
-  ASSERT_GT(applied_at_start_, 0U) << "it leads";
+  ASSERT_GT(applied_at_start_, 0U) << "the node is the leader";
   ports_.apply_accepts = false;
   for (std::size_t i = 0; i < kWrites; ++i) {
     write();
@@ -542,12 +547,12 @@ TEST_F(SingleNodeCoreLoopTest, ResubmitsEntriesAndReadsInOrderAfterApplyQueueWas
 // J16: everything that has an expiry must eventually expire. Cluster time that no entry records is lost when
 // the leader changes. An idle cluster has no other entries, so the leader must propose a Tick every hour.
 TEST_F(SingleNodeCoreLoopTest, IdleLeaderLogsClusterTimeHourlyWhileExpiryIsPending) {
-  ASSERT_GT(applied_at_start_, 0U) << "it leads";
+  ASSERT_GT(applied_at_start_, 0U) << "the node is the leader";
   now_ += std::chrono::hours(3);
   for (int i = 0; i < 5; ++i) {
     run_iteration();
   }
-  EXPECT_EQ(ports_.applied.size(), applied_at_start_) << "nothing is ever to expire";
+  EXPECT_EQ(ports_.applied.size(), applied_at_start_) << "nothing is due to expire";
   progress_.next_expiry_ms = std::int64_t{30} * 24 * 3600 * 1000;
   const auto last_timestamp = [this] {
     return parse_timestamped_entry(ports_.applied.back().entry.data.view())->stamp;
@@ -557,19 +562,20 @@ TEST_F(SingleNodeCoreLoopTest, IdleLeaderLogsClusterTimeHourlyWhileExpiryIsPendi
     for (int i = 0; i < 5; ++i) {
       run_iteration();
     }
-    EXPECT_EQ(ports_.applied.size(), applied_at_start_ + hours) << "one, and not one with every turn";
+    EXPECT_EQ(ports_.applied.size(), applied_at_start_ + hours)
+        << "one Tick per hour, not one per loop iteration";
     progress_.applied = ports_.applied.size();
     EXPECT_GE(last_timestamp().cluster_time_ms, logged_ms + std::int64_t{3600} * 1000);
     logged_ms = last_timestamp().cluster_time_ms;
     now_ += std::chrono::minutes(59);
     run_iteration();
-    EXPECT_EQ(ports_.applied.size(), applied_at_start_ + hours) << "less than an hour";
+    EXPECT_EQ(ports_.applied.size(), applied_at_start_ + hours) << "less than an hour has passed";
     now_ += std::chrono::minutes(1);
   }
 }
 
 TEST_F(SingleNodeCoreLoopTest, ProposesStateComparisonOncePerDay) {
-  ASSERT_GT(applied_at_start_, 0U) << "it leads";
+  ASSERT_GT(applied_at_start_, 0U) << "the node is the leader";
   const auto is_comparison = [](const ApplyItem& item) {
     const auto parsed = parse_timestamped_entry(item.entry.data.view());
     return parsed && parsed->command == chat::encode(chat::CompareStates{});
@@ -592,7 +598,7 @@ class OneEntryInFlightCoreLoopTest : public SingleNodeCoreLoopTest {
 
 // J16: a rejected Tick records no cluster time. It must be proposed again soon, and not an hour later.
 TEST_F(OneEntryInFlightCoreLoopTest, ProposesRejectedTickAgain) {
-  ASSERT_GT(applied_at_start_, 0U) << "it leads";
+  ASSERT_GT(applied_at_start_, 0U) << "the node is the leader";
   progress_.next_expiry_ms = std::int64_t{30} * 24 * 3600 * 1000;
   ports_.disk_accepts = false;
   write(std::chrono::hours(10));

@@ -14,7 +14,7 @@ SteadyTime steady_time_at_ms(std::int64_t ms) { return SteadyTime(milliseconds(m
 TEST(MaintenanceThrottle, AllowsStepsImmediatelyWhenIdleAndOncePerSecondUnderLoad) {
   MaintenanceThrottle throttle;
   throttle.on_proposed(steady_time_at_ms(10'000));
-  EXPECT_TRUE(throttle.may_propose(true, steady_time_at_ms(10'001))) << "nobody waits for it";
+  EXPECT_TRUE(throttle.may_propose(true, steady_time_at_ms(10'001))) << "no client is waiting";
   EXPECT_FALSE(throttle.may_propose(false, steady_time_at_ms(10'999)));
   EXPECT_TRUE(throttle.may_propose(false, steady_time_at_ms(11'000)));
   throttle.on_proposed(steady_time_at_ms(11'000));

@@ -95,7 +95,8 @@ TEST(ClusterClock, FollowerUsesLeadersWallTime) {
   EXPECT_EQ(clock.wall_unix_ms(at_ms(0), false), kToday_ms + kYear_ms);
   clock.record_leader_wall_time(kToday_ms, at_ms(0));
   EXPECT_EQ(clock.wall_unix_ms(at_ms(50), false), kToday_ms + 50);
-  EXPECT_EQ(clock.wall_unix_ms(at_ms(50), true), kToday_ms + 50) << "a new leader goes on with it";
+  EXPECT_EQ(clock.wall_unix_ms(at_ms(50), true), kToday_ms + 50)
+      << "a new leader continues from the same time";
 }
 
 TEST(TimestampedEntry, RoundTripsAndRejectsShortInput) {

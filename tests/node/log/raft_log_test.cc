@@ -154,7 +154,7 @@ TEST_F(RaftLogTest, PausedProcessDoesNotCountAsDiskStall) {
   EXPECT_TRUE(log_.propose(base::Payload("y")));
   process_output();
   tick(kStallTicks);
-  EXPECT_NE(log_.ineligibility_reason(), "") << "a disk that really hangs";
+  EXPECT_NE(log_.ineligibility_reason(), "") << "the disk is really hung";
   EXPECT_GT(timeouts_now_, 0);
 }
 
@@ -163,7 +163,7 @@ TEST_F(RaftLogTest, LeaderThatCannotApplyRejectsProposalsWhileHandingOver) {
   log_.set_may_lead(false);
   execute(policy_.abdicate(log_.core(), eligibility()));
   process_output();
-  EXPECT_GT(timeouts_now_, 0) << "the best follower is asked to lead";
+  EXPECT_GT(timeouts_now_, 0) << "the best follower is asked to take over";
   int ticks = 0;
   for (; ticks < 40 && log_.status().is_leader; ++ticks) {
     const auto entry_id = log_.propose(base::Payload("given back by apply, proposed again"));
@@ -172,7 +172,7 @@ TEST_F(RaftLogTest, LeaderThatCannotApplyRejectsProposalsWhileHandingOver) {
     tick();
   }
   EXPECT_FALSE(log_.status().is_leader);
-  EXPECT_GE(ticks, 15) << "an election timeout for the follower";
+  EXPECT_GE(ticks, 15) << "the follower gets one election timeout";
   const auto entry_id = log_.propose(base::Payload("z"));
   ASSERT_FALSE(entry_id);
   EXPECT_EQ(entry_id.error(), ProposeRefusal::not_leader);

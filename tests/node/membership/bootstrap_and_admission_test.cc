@@ -128,7 +128,7 @@ TEST(AddressBook, FloodOfHellosIsBoundedAndDoesNotEvictListedPeers) {
   }
   EXPECT_LE(book.peers_to_dial(configuration, {}, true).size(), 64U);
   EXPECT_EQ(book.peer_address(base::NodeId(2)), "moved:1");
-  EXPECT_EQ(book.peer_address(base::NodeId(1'999)), "x:1") << "the newest is known";
+  EXPECT_EQ(book.peer_address(base::NodeId(1'999)), "x:1") << "the newest address is kept";
 }
 
 TEST(Bootstrap, DifferentClusterListsPreventBootstrap) {
@@ -183,7 +183,7 @@ TEST(Bootstrap, J1AnyNodeWithEntryOneOffersIt) {
   Bootstrapper holder(member(2), list(), bootstrap_record({member(1), member(2), member(3)}));
   holder.on_hello(hello(member(1, 99)));
   holder.on_hello(hello(member(3)));
-  EXPECT_THAT(holder.take_offers(), ElementsAre(member(3))) << "not to the new life of node 1";
+  EXPECT_THAT(holder.take_offers(), ElementsAre(member(3))) << "the new incarnation of node 1 gets no offer";
 }
 
 TEST(Bootstrap, OnlyNamedIncarnationWithEmptyLogAcceptsOffer) {
@@ -191,7 +191,7 @@ TEST(Bootstrap, OnlyNamedIncarnationWithEmptyLogAcceptsOffer) {
   EXPECT_TRUE(Bootstrapper(member(3), list(), std::nullopt).accepts_offer(offer));
   EXPECT_FALSE(Bootstrapper(member(3, 99), list(), std::nullopt).accepts_offer(offer))
       << "another incarnation";
-  EXPECT_FALSE(Bootstrapper(member(3), list(), offer).accepts_offer(offer)) << "it has state";
+  EXPECT_FALSE(Bootstrapper(member(3), list(), offer).accepts_offer(offer)) << "the node already has state";
 }
 
 TEST(Bootstrap, RejectsOfferAfterCreatingOwnRecord) {
@@ -204,7 +204,7 @@ TEST(Bootstrap, RejectsOfferAfterCreatingOwnRecord) {
 
 TEST(Bootstrap, ListOfOneBootstrapsSingleNodeCluster) {
   Bootstrapper bootstrapper(member(1), {{base::NodeId(1), "a:1"}}, std::nullopt);
-  EXPECT_EQ(bootstrapper.problem(), "") << "it waits for nobody";
+  EXPECT_EQ(bootstrapper.problem(), "") << "the node is not waiting for any peer";
   const auto record = bootstrapper.try_bootstrap(secrets());
   ASSERT_TRUE(record);
   EXPECT_THAT(record->configuration.voters, ElementsAre(member(1)));
@@ -223,9 +223,9 @@ raft::Configuration members() {
 TEST(Admission, AdmitsOnlyCurrentIncarnationsOfMembers) {
   const Admission admission(member(1), list(), cluster(7), members());
   EXPECT_TRUE(admission.check(bootstrapped_hello(member(2))));
-  EXPECT_TRUE(admission.check(hello(member(2)))) << "it may be waiting for entry 1";
+  EXPECT_TRUE(admission.check(hello(member(2)))) << "the peer may be waiting for entry 1";
   EXPECT_FALSE(admission.check(bootstrapped_hello(member(2), 8))) << "another cluster";
-  EXPECT_FALSE(admission.check(bootstrapped_hello(member(4)))) << "no member";
+  EXPECT_FALSE(admission.check(bootstrapped_hello(member(4)))) << "not a member";
   const auto wiped = admission.check(hello(member(3, 99)));
   ASSERT_FALSE(wiped);
   EXPECT_THAT(wiped.error(), HasSubstr("already has a node 3"));

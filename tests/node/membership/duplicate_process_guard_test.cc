@@ -28,8 +28,8 @@ TEST(DuplicateProcessGuard, AcceptsOnlyLinkedProcessOfTwo) {
   EXPECT_FALSE(guard.is_accepted_process(process(2)));
   EXPECT_TRUE(
       guard.is_accepted_process({.member = {base::NodeId(2), base::Incarnation(6)}, .process_run_id = 2}))
-      << "another life is another member";
-  EXPECT_TRUE(guard.is_accepted_process(process(0))) << "a release that does not say it";
+      << "a different incarnation is a different member";
+  EXPECT_TRUE(guard.is_accepted_process(process(0))) << "an older release sends no process run id";
 }
 
 // A machine is paused and copied, the copy runs as process 2, and then the original resumes as process 1.

@@ -42,7 +42,7 @@ TEST(AddressBook, JoiningNodeDialsJoinAddressesAndBootstrappedPeers) {
   const raft::Configuration members{.voters = {member_of(3)}, .learners = {member_of(4)}};
   EXPECT_THAT(book.peers_to_dial(members, member_of(3), true),
               ElementsAre(peer_at(3, "node3:7701"), peer_at(0, "one:7701"), peer_at(0, "two:7701")))
-      << "until it has the state it knows nobody else";
+      << "a node without state knows no other addresses";
   book.on_announced({{.node = base::NodeId(3), .peer_address = "node3:7701"}});
   EXPECT_THAT(book.peers_to_dial(members, member_of(3), true), ElementsAre(peer_at(3, "node3:7701")));
 }
@@ -143,7 +143,7 @@ TEST(InMemoryTransport, IdentifiesPeerAtJoinAddressByItsHello) {
   joiner_transport.start(hello_of(4, false), joiner_handler);
   joiner_transport.set_peers({peer_at(0, "two:7701")});
   ASSERT_TRUE(wait_until([&] { return !joiner_handler.refused_by().empty(); }));
-  EXPECT_EQ(joiner_handler.refused_by().front(), 0U) << "nobody has said who it is";
+  EXPECT_EQ(joiner_handler.refused_by().front(), 0U) << "the peer has not identified itself";
   EXPECT_THAT(joiner_handler.links_up(), IsEmpty());
   member_handler.refuse(false);
   ASSERT_TRUE(wait_until([&] { return !joiner_handler.links_up().empty(); }));
@@ -151,7 +151,8 @@ TEST(InMemoryTransport, IdentifiesPeerAtJoinAddressByItsHello) {
   joiner_transport.set_peers({peer_at(2, "elsewhere:7701")});
   EXPECT_TRUE(joiner_transport.send(base::NodeId(2), ForwardReply{.forward_id = 1}));
   EXPECT_TRUE(wait_until([&] { return member_handler.messages_from(4) == 1; }));
-  EXPECT_THAT(joiner_handler.links_up(), ElementsAre(2)) << "it is the same link, by its id";
+  EXPECT_THAT(joiner_handler.links_up(), ElementsAre(2))
+      << "the link is the same, and is now known by its node id";
   joiner_transport.set_peers({});
   EXPECT_FALSE(joiner_transport.send(base::NodeId(2), ForwardReply{.forward_id = 2}));
 }

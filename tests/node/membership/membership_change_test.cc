@@ -106,7 +106,8 @@ TEST_F(Membership, NodeRestoredFromOldCopyWipesItselfAndRejoins) {
   std::filesystem::copy(copy.path(), cluster_.folder(restored), copy_all);
   cluster_.start(restored);
   ASSERT_TRUE(wait_until([&] { return cluster_.node(restored).status().must_wipe_and_rejoin; }));
-  EXPECT_LT(cluster_.node(restored).status().applied_index, 40U) << "it took nothing more with what it had";
+  EXPECT_LT(cluster_.node(restored).status().applied_index, 40U)
+      << "the node applied nothing more to its old data";
   cluster_.stop(restored);
   cluster_.start(restored);
   ASSERT_TRUE(wait_until([&] { return voters().size() == 3; }));

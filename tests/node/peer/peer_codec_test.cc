@@ -265,7 +265,7 @@ TEST(PeerCodec, DamagedFramesNeverCrash) {
   for (std::size_t size = 0; size < frame.size(); ++size) {
     attempt(frame.substr(0, size));
   }
-  EXPECT_GT(decoded, 0U) << "nothing got as far as the decoder of messages";
+  EXPECT_GT(decoded, 0U) << "no input reached the message decoder";
   std::mt19937_64 random(20261120);
   for (int round = 0; round < 2000; ++round) {
     std::string noise(random() % 200, '\0');

@@ -107,7 +107,7 @@ TEST_F(CallRouterTest, ForwardsCallToLeaderAndReturnsItsResponse) {
   const auto refused = submit(write_call());
   reply(1, refusal());
   ASSERT_TRUE(refused->has_value());
-  EXPECT_EQ((*refused)->error(), refusal()) << "an answer as any other";
+  EXPECT_EQ((*refused)->error(), refusal()) << "a refusal is passed on like any other response";
 }
 
 TEST_F(CallRouterTest, IgnoresReplyFromOtherIncarnationOrWithUnknownId) {
@@ -129,7 +129,7 @@ TEST_F(CallRouterTest, RefusesCallAfterTwoSecondsWithoutLeader) {
   EXPECT_EQ((*early)->error().code, base::Code::unavailable);
   EXPECT_EQ((*early)->error().outcome, base::Outcome::refused);
   const auto late = submit(read_call());
-  ASSERT_TRUE(late->has_value()) << "at once";
+  ASSERT_TRUE(late->has_value()) << "the call is answered immediately";
 }
 
 TEST_F(CallRouterTest, RetriesUnservedCallAtCurrentLeader) {
@@ -137,17 +137,17 @@ TEST_F(CallRouterTest, RetriesUnservedCallAtCurrentLeader) {
   const auto answer = submit(write_call());
   reply(0, CallFailure::not_served);
   advance_time(milliseconds(20));
-  EXPECT_THAT(sent_, SizeIs(1)) << "not at every tick";
+  EXPECT_THAT(sent_, SizeIs(1)) << "the call is not resent on every tick";
   advance_time(milliseconds(100));
   ASSERT_THAT(sent_, SizeIs(2));
   EXPECT_NE(forwarded(1).forward_id, forwarded(0).forward_id);
   reply(1, CallFailure::not_served);
   follow(member(3), 6);
-  ASSERT_THAT(sent_, SizeIs(3)) << "a new leader at once";
+  ASSERT_THAT(sent_, SizeIs(3)) << "the call is sent to a new leader immediately";
   EXPECT_EQ(sent_[2].to, base::NodeId(3));
   reply(2, refusal());
   ASSERT_TRUE(answer->has_value());
-  EXPECT_EQ((*answer)->error().outcome, base::Outcome::refused) << "no attempt was begun before";
+  EXPECT_EQ((*answer)->error().outcome, base::Outcome::refused) << "no earlier attempt was started";
 }
 
 TEST_F(CallRouterTest, ResendsReadToNextLeaderAndIgnoresEarlierAttempts) {
@@ -163,10 +163,10 @@ TEST_F(CallRouterTest, ResendsReadToNextLeaderAndIgnoresEarlierAttempts) {
   ASSERT_THAT(sent_, SizeIs(3));
   EXPECT_EQ(sent_[2].to, base::NodeId(3));
   reply(0, base::Payload("late"));
-  EXPECT_FALSE(answer->has_value()) << "that attempt was given up";
+  EXPECT_FALSE(answer->has_value()) << "that attempt was abandoned";
   reply(2, refusal());
   ASSERT_TRUE(answer->has_value());
-  EXPECT_EQ((*answer)->error().outcome, base::Outcome::refused) << "a read leaves nothing behind";
+  EXPECT_EQ((*answer)->error().outcome, base::Outcome::refused) << "a read has no side effects";
 }
 
 // Rule 6: the first attempt may have reached the log, so a refusal of a later attempt leaves the outcome
@@ -178,7 +178,7 @@ TEST_F(CallRouterTest, ResendsWriteAfterLostReplyAndKeepsOutcomeUnknown) {
   follow(member(3), 6);
   ASSERT_FALSE(answer->has_value());
   EXPECT_EQ(sent_.back().to, base::NodeId(3));
-  EXPECT_EQ(forwarded(sent_.size() - 1).call, write_call().call) << "the same bytes";
+  EXPECT_EQ(forwarded(sent_.size() - 1).call, write_call().call) << "the retry sends the same bytes";
   reply(sent_.size() - 1, refusal());
   ASSERT_TRUE(answer->has_value());
   EXPECT_EQ((*answer)->error().code, base::Code::unauthenticated);
@@ -204,7 +204,7 @@ TEST_F(CallRouterTest, NeverResendsWriteWithoutRequestId) {
   const auto answer = submit(log_in_call());
   follow(member(3), 6);
   advance_time(milliseconds(7'000));
-  EXPECT_FALSE(answer->has_value()) << "its answer may still come";
+  EXPECT_FALSE(answer->has_value()) << "the response may still arrive";
   router_.on_link_down(member(2), now_);
   ASSERT_TRUE(answer->has_value());
   EXPECT_EQ((*answer)->error().code, base::Code::unavailable);
@@ -264,7 +264,7 @@ TEST_F(CallRouterTest, DeadlineFailsBothWaitingAndForwardedCalls) {
   advance_time(milliseconds(500));
   ASSERT_TRUE(waiting->has_value());
   EXPECT_EQ((*waiting)->error().code, base::Code::deadline_exceeded);
-  EXPECT_EQ((*waiting)->error().outcome, base::Outcome::refused) << "it reached nobody";
+  EXPECT_EQ((*waiting)->error().outcome, base::Outcome::refused) << "the call reached no node";
   follow(member(2), 5);
   const auto read = submit(read_call(), milliseconds(500));
   const auto write = submit(write_call(), milliseconds(500));
@@ -303,7 +303,7 @@ TEST_F(CallRouterTest, LeaderHoldsCallOnlyWhileItIsHandingOver) {
   EXPECT_THAT(sent_, SizeIs(1));
   router_.set_may_serve(true);
   lead(7);
-  ASSERT_TRUE(answer->has_value()) << "nobody else is there to ask";
+  ASSERT_TRUE(answer->has_value()) << "there is no other node to try";
   EXPECT_EQ((*answer)->error().code, base::Code::unavailable);
 }
 
@@ -335,7 +335,7 @@ TEST_F(CallRouterTest, OnlyLeaderThatCanApplyServesForwardedCall) {
     std::size_t count = 0;
     for (const Sent& sent : sent_) {
       const auto* reply = std::get_if<CallReply>(&sent.message);
-      EXPECT_TRUE(reply != nullptr) << "it goes no further";
+      EXPECT_TRUE(reply != nullptr) << "the call is not forwarded again";
       if (reply != nullptr && sent.to == base::NodeId(3)) {
         EXPECT_EQ(*reply, (CallReply{.forward_id = 4, .answer = CallFailure::not_served}));
         ++count;
@@ -349,7 +349,7 @@ TEST_F(CallRouterTest, OnlyLeaderThatCanApplyServesForwardedCall) {
   lead(6);
   router_.set_may_serve(false);
   router_.on_forward(member(3), forward);
-  EXPECT_EQ(refusals(), 2U) << "its state is broken, too";
+  EXPECT_EQ(refusals(), 2U) << "this node's state is broken too";
   EXPECT_THAT(served_, IsEmpty());
   router_.set_may_serve(true);
   router_.on_forward(member(3), forward);

@@ -110,7 +110,7 @@ TEST_F(ForwardedCallServerTest, HoldsPermitsUntilCallIsAnswered) {
   ASSERT_TRUE(server_.serve(member(3), call));
   ASSERT_TRUE(wait_until([&] { return handler->count() == 1; }));
   call = forward(5);
-  EXPECT_FALSE(server_.serve(member(3), call)) << "so many bytes are under way";
+  EXPECT_FALSE(server_.serve(member(3), call)) << "the limit of bytes in flight is reached";
   handler->answer_all("page");
 }
 

@@ -50,7 +50,7 @@ TEST_F(GroupCommitTest, LastRemainingWriterIsDelayedAtMostOnce) {
   now_ += std::chrono::seconds(1);
   wait_for_max_delay(10, 60);
   now_ += std::chrono::seconds(1);
-  EXPECT_TRUE(try_release(1)) << "an old count says nothing";
+  EXPECT_TRUE(try_release(1)) << "an outdated count is ignored";
 }
 
 }  // namespace

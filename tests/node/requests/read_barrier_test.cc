@@ -53,7 +53,7 @@ TEST_F(ReadRouterTest, ReadsShareBarrierOnlyIfTheyArriveBeforeItIsRequested) {
   ASSERT_THAT(log_.barriers, SizeIs(1));
   static_cast<void>(submit());
   flush();
-  ASSERT_THAT(log_.barriers, SizeIs(2)) << "the first was asked for before the third read came";
+  ASSERT_THAT(log_.barriers, SizeIs(2)) << "the first barrier was requested before the third read arrived";
   const auto ready = router_.on_barrier_results({{log_.barriers[0], base::Position(4)}});
   ASSERT_THAT(ready, SizeIs(1));
   EXPECT_EQ(ready[0].position, base::Position(4));
@@ -125,7 +125,7 @@ TEST_F(ReadRouterTest, FailsReadAtItsDeadline) {
 // A probe is a barrier without reads. It keeps the reported age of stale reads low.
 TEST_F(ReadRouterTest, SendsPeriodicProbesWhileThereAreNoReads) {
   advance_time(milliseconds(20));
-  ASSERT_THAT(log_.barriers, SizeIs(1)) << "a new leader is asked soon";
+  ASSERT_THAT(log_.barriers, SizeIs(1)) << "a new leader is probed soon";
   static_cast<void>(router_.on_barrier_results({{log_.barriers[0], base::Position(4)}}));
   log_.barriers.clear();
   advance_time(milliseconds(499));

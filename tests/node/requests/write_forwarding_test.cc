@@ -139,7 +139,7 @@ TEST_F(WriteRouterTest, RefusesWriteAfterTwoSecondsWithoutLeader) {
   EXPECT_EQ((*early)->error().code, base::Code::unavailable);
   EXPECT_EQ((*early)->error().outcome, base::Outcome::refused);
   const auto late = submit();
-  ASSERT_TRUE(late->has_value()) << "at once";
+  ASSERT_TRUE(late->has_value()) << "the call is answered immediately";
 }
 
 TEST_F(WriteRouterTest, ForwardedWriteFailsAsUnknownWithoutLeader) {
@@ -220,7 +220,7 @@ TEST_F(WriteRouterTest, ResendsUnproposedWriteAndCanStillRefuseIt) {
   const auto answer = submit();
   router_.on_reply(member(2),
                    {.forward_id = forwarded(0).forward_id, .answer = ForwardFailure::not_proposed});
-  EXPECT_THAT(sent_, SizeIs(1)) << "not at once: it would ask the same node again";
+  EXPECT_THAT(sent_, SizeIs(1)) << "an immediate retry would go to the same node";
   advance_time(milliseconds(20));
   ASSERT_THAT(sent_, SizeIs(2));
   router_.on_reply(member(2), {.forward_id = forwarded(1).forward_id, .answer = overloaded()});
@@ -292,11 +292,11 @@ TEST_F(WriteRouterTest, DoesNotProposeResentWriteWhileItsEntryIsPending) {
   router_.on_forward(member(3), write, now_);
   EXPECT_THAT(log_.entries, SizeIs(1));
   router_.on_forward(member(2), write, now_);
-  EXPECT_THAT(log_.entries, SizeIs(2)) << "another node's";
+  EXPECT_THAT(log_.entries, SizeIs(2)) << "the write came from another node";
   EXPECT_THAT(sent_, SizeIs(0));
   EXPECT_THAT(router_.attach_writers(log_.entries), SizeIs(2));
   router_.on_forward(member(3), write, now_);
-  EXPECT_THAT(log_.entries, SizeIs(3)) << "its answer may have been lost";
+  EXPECT_THAT(log_.entries, SizeIs(3)) << "the response may have been lost";
 }
 
 // 1. A node forwards a write and is killed. It restarts before the leader has replied to that write.
@@ -335,7 +335,7 @@ TEST_F(WriteRouterTest, RequestIdAheadIsUnknownIfEarlierAttemptMayHaveHappened) 
   report_status();
   const auto first = submit();
   router_.on_reply(member(2), {.forward_id = forwarded(0).forward_id, .answer = ahead});
-  ASSERT_TRUE(first->has_value() && (*first)->has_value()) << "a result as any other";
+  ASSERT_TRUE(first->has_value() && (*first)->has_value()) << "the result is returned like any other";
   const auto second = submit();
   log_.follow(member(3), 6);
   report_status();
@@ -372,7 +372,7 @@ TEST_F(WriteRouterTest, DoesNotAttachWriterToEntryOfOtherTermAtSameIndex) {
   const auto items = router_.attach_writers({other});
   ASSERT_THAT(items, SizeIs(1));
   EXPECT_TRUE(std::holds_alternative<std::monostate>(items[0].writer));
-  EXPECT_FALSE(answer->has_value()) << "it is proposed again";
+  EXPECT_FALSE(answer->has_value()) << "the write is proposed again";
 }
 
 TEST_F(WriteRouterTest, ReportsForwardedWritesAsLostAfterLosingLeadership) {

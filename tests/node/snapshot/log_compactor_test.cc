@@ -71,7 +71,7 @@ TEST(LogCompactor, KeepsEntriesAfterOutgoingSnapshotUpToLimit) {
   EXPECT_EQ(compaction_index(kLast, SnapshotSender::LogHold{.after = raft::Index(10)}), raft::Index(7'000));
   EXPECT_EQ(compaction_index(kLast, SnapshotSender::LogHold{.after = raft::Index(10), .size_bytes = 2'000}),
             raft::Index(5'000))
-      << "a large one takes longer";
+      << "a large snapshot takes longer to transfer";
 }
 
 }  // namespace

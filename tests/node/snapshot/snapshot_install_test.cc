@@ -72,7 +72,7 @@ TEST_F(Snapshots, NodeBehindCompactedLogReceivesSnapshotAndLaterEntries) {
   cluster_.start(offline);
   expect_messages_at(offline);
   EXPECT_TRUE(has_installed_snapshot(offline));
-  EXPECT_FALSE(fs::exists(cluster_.folder(offline) + "/state.db")) << "the state before it goes";
+  EXPECT_FALSE(fs::exists(cluster_.folder(offline) + "/state.db")) << "the previous state is deleted";
   // The node must keep working with the installed state, also after a restart.
   send(10);
   cluster_.kill(offline);
@@ -91,7 +91,7 @@ TEST_F(Snapshots, AllNodesRestartFromCompactedLogsWithoutSnapshots) {
   cluster_.start_all();
   for (const std::uint32_t id : {1U, 2U, 3U}) {
     expect_messages_at(id);
-    EXPECT_FALSE(has_installed_snapshot(id)) << "nobody is sent what it has";
+    EXPECT_FALSE(has_installed_snapshot(id)) << "no node is sent a snapshot that it does not need";
   }
 }
 

@@ -111,7 +111,7 @@ TEST(SnapshotReceiver, ReceivesCompleteFileOverUnreliableLink) {
     EXPECT_EQ(sender.finalize_job->file, "state-2.db");
     EXPECT_EQ(sender.finalize_job->point.index, raft::Index(100));
     EXPECT_TRUE(sender.file == state) << "seed " << seed;
-    EXPECT_LT(sender.requested_bytes, 5 * state.size()) << "it goes on from where it was";
+    EXPECT_LT(sender.requested_bytes, 5 * state.size()) << "the transfer resumes where it stopped";
   }
 }
 

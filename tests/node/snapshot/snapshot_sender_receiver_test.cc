@@ -81,7 +81,7 @@ TEST_F(SnapshotSenderTest, KeepsLargeSnapshotWhileReceiverMayBeVerifyingIt) {
   create_snapshot(10 * kGigabyte, point());
   now_ += seconds(120);
   sender_.tick(now_);
-  EXPECT_TRUE(sender_.log_hold()) << "or the log that follows it goes";
+  EXPECT_TRUE(sender_.log_hold()) << "the entries after the snapshot would otherwise be compacted";
   now_ += seconds(600);
   sender_.tick(now_);
   EXPECT_FALSE(sender_.log_hold());
@@ -139,7 +139,7 @@ TEST(SnapshotReceiverTest, RetriesDownloadOnlyOnceThereIsEnoughSpace) {
   offer();
   offer();
   EXPECT_TRUE(ports.jobs.empty());
-  EXPECT_EQ(ports.requests.size(), 1U) << "or the giver makes a copy for nothing";
+  EXPECT_EQ(ports.requests.size(), 1U) << "the sender would otherwise make a needless copy";
   ports.free_bytes = 50;
   offer();
   EXPECT_EQ(ports.jobs.size(), 1U);

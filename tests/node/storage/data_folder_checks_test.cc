@@ -53,9 +53,11 @@ TEST(DataFolderChecks, AcceptsLastRemainingMemberWithOriginalList) {
 }
 
 TEST(DataFolderChecks, AcceptsAnyOtherClusterList) {
-  EXPECT_FALSE(check_folder_owner("data", folder_of(1, {1}), started_as(1, {1}))) << "alone, as before";
+  EXPECT_FALSE(check_folder_owner("data", folder_of(1, {1}), started_as(1, {1})))
+      << "a single node, as before";
   EXPECT_FALSE(check_folder_owner("data", folder_of(1, {1}), started_as(1, {})));
-  EXPECT_FALSE(check_folder_owner("data", folder_of(1, {}), started_as(1, {1, 2, 3}))) << "in no cluster yet";
+  EXPECT_FALSE(check_folder_owner("data", folder_of(1, {}), started_as(1, {1, 2, 3})))
+      << "not in a cluster yet";
   FolderOwner last = folder_of(1, {1});
   last.was_bootstrapped_alone = false;
   EXPECT_FALSE(check_folder_owner("data", last, started_as(1, {1, 2, 3}))) << "the others were removed";
@@ -79,7 +81,7 @@ TEST(DataFolderChecks, WarnsAboutListedNodesThatAreNotMembers) {
   EXPECT_THAT(check_listed_non_members(owner, started_as(1, {1, 4, 5})).value_or(""),
               HasSubstr("nodes 4, 5, which are not"));
   EXPECT_FALSE(check_listed_non_members(owner, started_as(1, {1, 2})));
-  EXPECT_FALSE(check_listed_non_members(folder_of(1, {}), started_as(1, {1, 2}))) << "in no cluster yet";
+  EXPECT_FALSE(check_listed_non_members(folder_of(1, {}), started_as(1, {1, 2}))) << "not in a cluster yet";
 }
 
 TEST(DataFolderChecks, WarnsAboutMemberWithOnlyLoopbackAddress) {
@@ -112,7 +114,7 @@ TEST(DataFolderChecks, ExplainsSystemErrors) {
   EXPECT_EQ(error_message("/data", EACCES, "/data"),
             "cannot create the data folder /data: Permission denied; choose a different folder with --data");
   EXPECT_THAT(error_message("data", EACCES, "data"), HasSubstr("/data: Permission denied"))
-      << "wherever that is";
+      << "the message contains the absolute path";
   EXPECT_THAT(error_message("data", ENOTDIR, "data/log"),
               HasSubstr("data: it or one of its parents is not a folder"));
   EXPECT_EQ(error_message("data", EWOULDBLOCK, "data/log"),

@@ -33,7 +33,7 @@ TEST(SpaceGauge, ReservesAnEighthOfSmallDisk) {
   SpaceGauge gauge;
   EXPECT_EQ(gauge.update({.free_bytes = 33 * kMiB, .size_bytes = 256 * kMiB}), SpaceLevel::low);
   EXPECT_EQ(gauge.update({.free_bytes = 31 * kMiB, .size_bytes = 256 * kMiB}), SpaceLevel::critical);
-  EXPECT_EQ(gauge.update({}), SpaceLevel::ample) << "of one without an end nothing";
+  EXPECT_EQ(gauge.update({}), SpaceLevel::ample) << "a disk of unlimited size counts as ample";
 }
 
 // Provides the Raft core of node 1, which has just been elected leader of three voters with the vote of
@@ -71,7 +71,7 @@ TEST_F(DiskQuotaTest, RefusesWritesOnceMajorityLacksSpace) {
   ASSERT_EQ(core_->role(), raft::Role::leader);
   EXPECT_EQ(quota_.rejection_message(*core_), "");
   quota_.set_own_space({.level = SpaceLevel::exhausted, .description = "12 MiB are free"});
-  EXPECT_EQ(quota_.rejection_message(*core_), "") << "the others have some";
+  EXPECT_EQ(quota_.rejection_message(*core_), "") << "the other nodes have free space";
   EXPECT_EQ(quota_.problem(), "12 MiB are free");
   quota_.on_peer_report(member(3), SpaceLevel::critical);
   EXPECT_THAT(quota_.rejection_message(*core_), HasSubstr("The disks of nodes 1, 3 are full"));
@@ -86,7 +86,8 @@ TEST_F(DiskQuotaTest, NewLeaderUsesPreviousLeadersLevelUntilPeersReport) {
   quota_.on_peer_report(member(2), SpaceLevel::ample);
   quota_.set_majority_level(SpaceLevel::critical);
   quota_.on_became_leader();
-  EXPECT_NE(quota_.rejection_message(*core_), "") << "what it heard before it led is old";
+  EXPECT_NE(quota_.rejection_message(*core_), "")
+      << "reports from before this node became leader are outdated";
   quota_.on_peer_report(member(2), SpaceLevel::ample);
   quota_.on_peer_report(member(3), SpaceLevel::ample);
   EXPECT_EQ(quota_.rejection_message(*core_), "");

@@ -80,7 +80,7 @@ TEST_F(LogWriteQueueTest, BlockedBatchesAreStoredOnceSpaceIsFreed) {
   log_.reset();
   const auto reopened = wal::Log::open(disk_, "data/log", options_);
   ASSERT_TRUE(reopened.has_value());
-  EXPECT_EQ(reopened->recovered.log.last, raft::Index(blocked + 1)) << "each once";
+  EXPECT_EQ(reopened->recovered.log.last, raft::Index(blocked + 1)) << "each entry is stored once";
 }
 
 // If a compaction had to wait behind the blocked batches, the log could never free space by itself.

@@ -107,8 +107,8 @@ class WrongState : public ::testing::Test {
   }
   void expect_reads_fail() {
     for (const ReadMode mode : {ReadMode::stale, ReadMode::linearizable}) {
-      const auto read =
-          cluster_.read(1, mode, [](chat::Reader&) { ADD_FAILURE() << "read as if it were ours"; });
+      const auto read = cluster_.read(
+          1, mode, [](chat::Reader&) { ADD_FAILURE() << "a foreign state was read as this node's own"; });
       ASSERT_FALSE(read);
       EXPECT_TRUE(is_state_broken(read.error())) << read.error().reason;
     }

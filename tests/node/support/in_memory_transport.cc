@@ -93,7 +93,7 @@ void InMemoryNetwork::heal() {
 
 void InMemoryNetwork::listen(const std::string& address, EndpointPtr endpoint) {
   const std::scoped_lock lock(mutex_);
-  base::ensure(!endpoints_.contains(address), "one node listens at an address");
+  base::ensure(!endpoints_.contains(address), "only one node listens on an address");
   endpoints_[address] = std::move(endpoint);
 }
 
@@ -324,7 +324,7 @@ void InMemoryTransport::handle_packet(InMemoryPacket& packet) {
         return;
       }
       auto messages = decode_frame(packet.bytes);
-      base::ensure(messages.has_value(), "a frame of our own decodes");
+      base::ensure(messages.has_value(), "a frame that this transport encoded can be decoded");
       handler_->on_messages(from->second, std::move(*messages));
       return;
     }

@@ -25,7 +25,7 @@ std::int64_t unix_ms() {
 
 TemporaryFolder::TemporaryFolder() {
   std::string pattern = (std::filesystem::temp_directory_path() / "parley-node-XXXXXX").string();
-  base::ensure(mkdtemp(pattern.data()) != nullptr, "a temporary folder can be made");
+  base::ensure(mkdtemp(pattern.data()) != nullptr, "a temporary folder can be created");
   path_ = pattern;
 }
 

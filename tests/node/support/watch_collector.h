@@ -21,8 +21,8 @@ class WatchCollector final : public WatchSink {
 
   [[nodiscard]] bool on_event(const chat::SharedEvent& event) override {
     const std::scoped_lock lock(mutex_);
-    EXPECT_TRUE(has_heartbeat_) << "an event before the first heartbeat";
-    EXPECT_GT(event->position, position_) << "a position twice, or out of order";
+    EXPECT_TRUE(has_heartbeat_) << "an event arrived before the first heartbeat";
+    EXPECT_GT(event->position, position_) << "a position is repeated or out of order";
     position_ = event->position;
     events_.push_back(event);
     return events_.size() < capacity_;
@@ -45,7 +45,7 @@ class WatchCollector final : public WatchSink {
   }
   void on_end(const base::Error& error) override {
     const std::scoped_lock lock(mutex_);
-    EXPECT_FALSE(end_error_) << "ended twice";
+    EXPECT_FALSE(end_error_) << "the watch ended twice";
     end_error_ = error;
   }
 

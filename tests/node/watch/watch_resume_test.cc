@@ -35,13 +35,15 @@ base::Position at(std::uint64_t position) { return base::Position(position); }
 TEST(ReplayPlan, SharesScanUnlessIndividualReplaysAreCheaper) {
   const base::Position floor = at(100'000);
   const std::vector<base::Position> near = {at(99'000)};
-  EXPECT_EQ(first_in_shared_scan(near, floor, 2'000), 0U) << "alone, and near";
+  EXPECT_EQ(first_in_shared_scan(near, floor, 2'000), 0U) << "one recent watch";
   const std::vector<base::Position> far = {at(10'000)};
-  EXPECT_EQ(first_in_shared_scan(far, floor, 2'000), 1U) << "alone, and far back: apart";
+  EXPECT_EQ(first_in_shared_scan(far, floor, 2'000), 1U)
+      << "one watch that is far behind is replayed separately";
   const std::vector<base::Position> many(45, at(10'000));
-  EXPECT_EQ(first_in_shared_scan(many, floor, 2'000), 0U) << "far back, but enough of them";
+  EXPECT_EQ(first_in_shared_scan(many, floor, 2'000), 0U) << "enough watches are far behind to share a scan";
   const std::vector<base::Position> one_far = {at(10), at(97'000), at(98'000)};
-  EXPECT_EQ(first_in_shared_scan(one_far, floor, 2'000), 1U) << "one apart, a scan for the others";
+  EXPECT_EQ(first_in_shared_scan(one_far, floor, 2'000), 1U)
+      << "one watch is replayed separately, and the others share a scan";
   const std::vector<base::Position> reached = {at(100'000)};
   EXPECT_EQ(first_in_shared_scan(reached, floor, 0), 0U);
 }

@@ -198,7 +198,7 @@ TEST_F(WatchTest, WaitsUntilLaggingNodeReachesStartPosition) {
   const auto watch = cluster_->node(lagging).watch(make_watch_start(bob_, sent->position), sink);
   ASSERT_TRUE(wait_until([&] { return sink->heartbeats() > 0; }));
   EXPECT_EQ(sink->position(), sent->position);
-  EXPECT_LT(sink->as_of_position(), sent->position) << "the node does not have it";
+  EXPECT_LT(sink->as_of_position(), sent->position) << "the node has not applied the message";
   cluster_->network().heal();
   send(leader, "new");
   EXPECT_TRUE(wait_until([&] { return sink->count() == 1; }));
