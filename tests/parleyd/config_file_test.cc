@@ -150,7 +150,8 @@ TEST_F(ConfigFile, AcceptsBomAndAnyLineEndingButOnlyUtf8) {
   }
   const std::string utf16 = std::string("\xff\xfei\0d\0=\0", 8) + std::string("2\0", 2);
   EXPECT_THAT(read_error(utf16), AllOf(HasSubstr("UTF-16"), HasSubstr("save it as UTF-8")));
-  EXPECT_THAT(read_error(utf16.substr(2)), HasSubstr("save it as UTF-8")) << "without its mark";
+  EXPECT_THAT(read_error(utf16.substr(2)), HasSubstr("save it as UTF-8"))
+      << "UTF-16 without a byte order mark";
   EXPECT_THAT(read_error("data = \"K\xfc"
                          "che\"\n"),
               HasSubstr("not UTF-8; save it as UTF-8"));

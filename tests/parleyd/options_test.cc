@@ -14,7 +14,7 @@ using ::testing::Not;
 
 std::string usage_error_of(const std::vector<std::string>& arguments) {
   const auto options = parse_options(arguments);
-  EXPECT_FALSE(options) << "nothing is wrong with it";
+  EXPECT_FALSE(options) << "the options were unexpectedly accepted";
   if (options) {
     return {};
   }
@@ -48,7 +48,7 @@ TEST(Options, PeerAddressDefaultsToTheClusterListEntry) {
   const auto behind = parse_options(behind_a_proxy);
   ASSERT_TRUE(behind) << behind.error().text;
   EXPECT_EQ(behind->peer.port, 99);
-  EXPECT_EQ(behind->advertise_peer.port, 20) << "the others find it where the list says";
+  EXPECT_EQ(behind->advertise_peer.port, 20) << "peers use the address in the list";
 }
 
 TEST(Options, RejectsInvalidAddresses) {
@@ -147,7 +147,7 @@ TEST(Options, WarnsOfLoopbackAddressesInAMultiMachineList) {
   EXPECT_THAT(warning("1=192.0.2.1:7701,2=localhost:7701"), HasSubstr("node 2"));
   EXPECT_THAT(warning("1=this-host:7701,2=other-host:7701"), HasSubstr("this-host:7701"));
   EXPECT_EQ(warning("1=192.0.2.1:7701,2=192.0.2.2:7701"), "");
-  EXPECT_EQ(warning("1=127.0.0.1:7701,2=127.0.0.1:7711"), "") << "all on one machine";
+  EXPECT_EQ(warning("1=127.0.0.1:7701,2=127.0.0.1:7711"), "") << "all nodes are on one machine";
 }
 
 // An unset variable in a script or a systemd unit must not cause the node to bootstrap a single-node cluster.
@@ -174,7 +174,8 @@ TEST(Options, RejectsRepeatedClusterOrAdvertiseFlagButNotRepeatedData) {
   EXPECT_THAT(
       usage_error_of({"--advertise-http", "https://a.example", "--advertise-http", "https://b.example"}),
       HasSubstr("accepts only one address"));
-  EXPECT_TRUE(parse_options({"--data", "one", "--data", "two"})) << "a script's, and that of who calls it";
+  EXPECT_TRUE(parse_options({"--data", "one", "--data", "two"}))
+      << "a script and its caller may both pass the flag";
 }
 
 TEST(Options, RejectsUnexpandedTildeInPath) {

@@ -20,7 +20,7 @@ namespace parley::testing {
 class Pipe {
  public:
   Pipe() {
-    base::ensure(::pipe2(ends_.data(), O_CLOEXEC) == 0, "a pipe can be made");
+    base::ensure(::pipe2(ends_.data(), O_CLOEXEC) == 0, "a pipe can be created");
     std::signal(SIGPIPE, SIG_IGN);  // A writer thread may still write after the test has closed the pipe.
   }
   ~Pipe() {

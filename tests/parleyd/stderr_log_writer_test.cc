@@ -61,7 +61,7 @@ std::string read_until_drops_reported(Pipe& pipe, std::uint64_t dropped) {
       if (line.ends_with(" lost")) {
         reported += std::stoull(line);
       } else {
-        EXPECT_EQ(reported, 0U) << line << " comes after what was lost behind it";
+        EXPECT_EQ(reported, 0U) << line << " was written after the report of dropped lines";
         before += line + '\n';
       }
     }
