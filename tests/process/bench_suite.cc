@@ -40,11 +40,11 @@ class BenchResult {
   [[nodiscard]] const google::protobuf::Value& at(const std::string& key) const {
     static const google::protobuf::Value kMissing;
     const auto found = object_.fields().find(key);
-    EXPECT_NE(found, object_.fields().end()) << key << " is not there";
+    EXPECT_NE(found, object_.fields().end()) << key << " is missing";
     return found == object_.fields().end() ? kMissing : found->second;
   }
   [[nodiscard]] double number(const std::string& key) const {
-    EXPECT_TRUE(at(key).has_number_value()) << key << " is no number";
+    EXPECT_TRUE(at(key).has_number_value()) << key << " is not a number";
     return at(key).number_value();
   }
 
@@ -59,7 +59,7 @@ class BenchSuite : public ::testing::Test {
     const CliResult result = ann_.run({"register", "ann", "--password-stdin"}, "correct horse\n");
     EXPECT_EQ(result.exit_code, 0) << result.err;
   }
-  void TearDown() override { EXPECT_THAT(accounts(), IsEmpty()) << "left behind"; }
+  void TearDown() override { EXPECT_THAT(accounts(), IsEmpty()) << "accounts were left behind"; }
 
   // Returns the names of the existing accounts that a benchmark created.
   [[nodiscard]] std::vector<std::string> accounts() const {

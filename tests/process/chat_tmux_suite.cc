@@ -49,7 +49,8 @@ TEST_F(ChatTmuxSuite, IncomingMessageKeepsHalfTypedLine) {
   ann.press("Enter");
   ASSERT_TRUE(ann.wait_for("you: half a line, now whole")) << ann.screen();
   EXPECT_THAT(bob_.run({"inbox"}).out, HasSubstr("half a line, now whole"));
-  EXPECT_THAT(ann_.run({"unread"}).out, HasSubstr("0  total")) << "what was shown is read";
+  EXPECT_THAT(ann_.run({"unread"}).out, HasSubstr("0  total"))
+      << "messages that were shown are marked as read";
   ann.type("/quit");
   ann.press("Enter");
   EXPECT_TRUE(ann.wait_for("left with 0")) << ann.screen();

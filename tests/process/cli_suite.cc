@@ -232,7 +232,7 @@ TEST_F(CliSuite, BadInputIsRefusedWithMessageNamingTheLimit) {
     const auto result = anonymous.run({"register", name, "--password-stdin"}, kPassword);
     expect_refused(result, "1 to 32 of a-z 0-9 . _ -");
     expect_refused(ann_.run({"send", name, "hello"}), "1 to 32 of a-z 0-9 . _ -");
-    EXPECT_THAT(lines_of(result.err), SizeIs(1)) << "nothing in it breaks the line";
+    EXPECT_THAT(lines_of(result.err), SizeIs(1)) << "the input cannot add a line break";
   }
   expect_refused(anonymous.run({"register", "carl", "--password-stdin"}, "short\n"), "8 to 128 bytes");
   expect_refused(anonymous.run({"register", "carl", "--password-stdin"}, "\n"), "8 to 128 bytes");

@@ -33,7 +33,7 @@ class CountedNode {
  public:
   CountedNode() {
     const int file = ::open(path().c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-    base::ensure(file >= 0 && ::ftruncate(file, sizeof(CostCounters)) == 0, "a file can be made");
+    base::ensure(file >= 0 && ::ftruncate(file, sizeof(CostCounters)) == 0, "a file can be created");
     void* const memory = ::mmap(nullptr, sizeof(CostCounters), PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
     ::close(file);
     base::ensure(memory != MAP_FAILED, "a file can be mapped");

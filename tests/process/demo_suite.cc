@@ -156,7 +156,7 @@ TEST_F(DemoSuite, ScreenShowsEffectOfEachKey) {
       << terminal.screen();
   ASSERT_TRUE(press_until(terminal, "l", ", the leader: no write acknowledged for")) << terminal.screen();
   ASSERT_TRUE(terminal.wait_for("killed   -")) << terminal.screen();
-  ASSERT_TRUE(terminal.wait_for("LEADER")) << "another one leads";
+  ASSERT_TRUE(terminal.wait_for("LEADER")) << "another node becomes leader";
   terminal.press("b");
   ASSERT_TRUE(terminal.wait_for("again")) << terminal.screen();
   ASSERT_TRUE(press_until(terminal, "c", "cut off  ")) << terminal.screen();
@@ -223,7 +223,7 @@ TEST(OpenSuite, PrintsWebAppUrlOfRunningNode) {
   ASSERT_EQ(after.exit_code, 0) << after.err;
   const std::string address = after.out.substr(7, after.out.rfind('/') - 7);
   EXPECT_EQ(cli.run({"open", "--print", "--http", address}).out, after.out)
-      << "and without asking the cluster";
+      << "--http gives the same address without asking the cluster";
 }
 
 }  // namespace

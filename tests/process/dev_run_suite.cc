@@ -51,7 +51,7 @@ class DevRun {
   DevRun(const TempFolder& folder, const std::string& name, const std::vector<std::string>& flags)
       : log_(folder.path() / name) {
     const char* const source = std::getenv("PARLEY_SOURCE_DIR");  // NOLINT(concurrency-mt-unsafe): one thread
-    base::ensure(source != nullptr, "ctest names the source folder");
+    base::ensure(source != nullptr, "ctest sets the path of the source folder");
     std::vector<std::string> command = {std::string(source) + "/dev", "run", "--data",
                                         (folder.path() / "data").string()};
     command.insert(command.end(), flags.begin(), flags.end());
@@ -135,7 +135,7 @@ class OccupiedPort {
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     // NOLINTNEXTLINE(cppcoreguidelines-pro-type-reinterpret-cast): the socket API requires it
     const bool is_bound = ::bind(file_, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
-    base::ensure(is_bound && ::listen(file_, 64) == 0, "a port that was left is free");
+    base::ensure(is_bound && ::listen(file_, 64) == 0, "a released port is free");
   }
   ~OccupiedPort() { ::close(file_); }
   OccupiedPort(const OccupiedPort&) = delete;
@@ -214,7 +214,7 @@ TEST(DevRunSuite, StartsFiveNodesByDefaultAndReusesPorts) {
       ASSERT_EQ(alice.run({"register", "alice", "--password-stdin"}, "correct horse\n").exit_code, 0);
       ASSERT_EQ(bob.run({"register", "bob", "--password-stdin"}, "correct horse\n").exit_code, 0);
     }
-    EXPECT_EQ(run.nodes(), addresses) << "the same ports";
+    EXPECT_EQ(run.nodes(), addresses) << "the same ports are reused";
     ASSERT_EQ(alice.run({"send", "bob", "In the " + round + " run."}).exit_code, 0);
     if (round == "second") {
       EXPECT_THAT(bob.run({"inbox"}).out,

@@ -90,7 +90,7 @@ void DiskFaultSuite::run_j2(LogSync sync) {
   faults(victim).set_log_sync(LogSync::works);
   cluster_.start(victim);
   sender.join();
-  ASSERT_NE(position, 0U) << "acknowledged by the leader and who came back";
+  ASSERT_NE(position, 0U) << "the leader and the restarted node acknowledge the write";
 
   cluster_.stop(victim, SIGKILL);
   [[maybe_unused]] const int pages = faults(victim).lose_power(cluster_.data_folder(victim));
@@ -225,7 +225,7 @@ TEST(SmallDiskSuite, J19_LeaderWithFullStateDiskHandsOverAndKeepsServing) {
     disk.fill();
     is_verified = serves_while_full(cluster, full, workload);
   }
-  EXPECT_TRUE(is_verified) << "all the while it was full";
+  EXPECT_TRUE(is_verified) << "the disk was full throughout";
 
   disk.remove_filler();
   workload.wait_for_more(20);

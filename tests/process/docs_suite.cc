@@ -30,7 +30,7 @@ constexpr int kFirstHttpPort = 8080;  // Node 1's HTTP port in the docs.
 
 std::vector<fs::path> doc_pages() {
   const char* const source = std::getenv("PARLEY_SOURCE_DIR");  // NOLINT(concurrency-mt-unsafe): one thread
-  base::ensure(source != nullptr, "ctest names the source folder");
+  base::ensure(source != nullptr, "ctest sets the path of the source folder");
   std::vector<fs::path> doc_pages = {fs::path(source) / "README.md", fs::path(source) / "CONTRIBUTING.md"};
   for (const auto& entry : fs::directory_iterator(fs::path(source) / "docs")) {
     // The commands in docs/operating.md need separate machines. tests/operating/manual_soak.py runs them.
@@ -100,7 +100,7 @@ TEST(DocsSuite, EveryCurlExamplePrintsDocumentedOutput) {
     examples += std::ranges::count_if(
         page.commands, [](const DocCommand& command) { return command.text.contains("curl"); });
   }
-  EXPECT_GT(examples, 9) << "of the pages' examples most are gone";
+  EXPECT_GT(examples, 9) << "most examples in the docs were not found";
 }
 
 TEST(DocsSuite, ParsesCommandsAndOutputFromMarkdown) {

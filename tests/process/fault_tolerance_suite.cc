@@ -133,7 +133,7 @@ TEST_P(EveryPairOfFive, FailsAndRecoversTwiceWithoutLosingMessages) {
     }
   }
   finish_and_verify(cluster, workload);
-  EXPECT_GT(term_of(cluster), term) << "the leader was among them";
+  EXPECT_GT(term_of(cluster), term) << "the leader was among the failed nodes";
 }
 
 std::string name_of(const ::testing::TestParamInfo<int>& signal) {

@@ -29,7 +29,7 @@ using ::testing::IsEmpty;
 class NamedPipe {
  public:
   NamedPipe() {
-    base::ensure(::mkfifo(path().c_str(), 0600) == 0, "a named pipe can be made");
+    base::ensure(::mkfifo(path().c_str(), 0600) == 0, "a named pipe can be created");
     file_ = ::open(path().c_str(), O_RDWR | O_NONBLOCK | O_CLOEXEC);
     base::ensure(file_ >= 0, "a named pipe can be opened");
   }
@@ -103,7 +103,7 @@ TEST(LogSinkSuite, FullStderrPipeDoesNotBlockNodes) {
   follower->set_token(ann->token());
   EXPECT_EQ(stale_bodies(*follower), std::vector<std::string>{"before"});
 
-  EXPECT_TRUE(pipe.is_full()) << "somebody read it, and this test tests nothing";
+  EXPECT_TRUE(pipe.is_full()) << "the pipe was drained, so this test proves nothing";
   cluster.stop_all(SIGTERM);
 }
 

@@ -52,7 +52,7 @@ std::string text_of(const fs::path& path) {
 
 fs::path source_folder() {
   const char* const source = std::getenv("PARLEY_SOURCE_DIR");  // NOLINT(concurrency-mt-unsafe): one thread
-  base::ensure(source != nullptr, "ctest names the source folder");
+  base::ensure(source != nullptr, "ctest sets the path of the source folder");
   return source;
 }
 
@@ -66,7 +66,7 @@ std::string find_program(const std::string& name) {
       return folder / name;
     }
   }
-  ADD_FAILURE() << "there is no " << name << "; ./dev test brings it";
+  ADD_FAILURE() << "there is no " << name << "; ./dev test installs it";
   return "false";
 }
 
@@ -129,7 +129,7 @@ const std::vector<Proxy>& proxies() {
 // it.
 std::string replace_first(std::string text, std::string_view what, const std::string& with) {
   const auto at = text.find(what);
-  EXPECT_NE(at, std::string::npos) << "the page's configuration has no " << what;
+  EXPECT_NE(at, std::string::npos) << "the configuration in the docs has no " << what;
   return at == std::string::npos ? text : text.replace(at, what.size(), with);
 }
 

@@ -203,7 +203,7 @@ TEST_P(RandomInputSuite, RefusedRequestsChangeNothing) {
   }
   // Streams are exempt, because a stream without events ends with its timeout, which counts as unknown.
   EXPECT_TRUE(method.server_streaming() || unknown <= kRoundsPerMethod / 4) << unknown << " are unknown";
-  EXPECT_GE(10 * decoded, 3 * kRoundsPerMethod) << "too many of them do not even decode";
+  EXPECT_GE(10 * decoded, 3 * kRoundsPerMethod) << "too many inputs fail to decode";
   for (const int node : shared_cluster->ids()) {
     EXPECT_TRUE(shared_cluster->is_running(node)) << "node " << node;
     EXPECT_EQ(rows_at(node), rows) << "node " << node;

@@ -403,7 +403,7 @@ TEST_F(RetrySuite, ReturnsFirstResultAtAnotherNodeAfterLostReply) {
     // The refused write had no effect to wait for, so its position may be later. expect_first_results() still
     // shows that its result is stored.
     EXPECT_TRUE(position_in(first[write.name]) < sessions.position || write.name == kRefusedWrite)
-        << "the second attempt was not remembered, but executed: " << first[write.name];
+        << "the retry was executed again instead of returning the stored result: " << first[write.name];
   }
   expect_first_results(writes, first);
   expect_nothing_changed(users, sessions, seen);

@@ -240,7 +240,7 @@ TEST(SafetySuite, J04_LoginRacingPasswordChangeLeavesNoValidSession) {
         ++sessions;
         any_node->set_token(old);
         const auto read = any_node->list_messages({});
-        ASSERT_FALSE(read.has_value()) << "a session of the old password lives";
+        ASSERT_FALSE(read.has_value()) << "a session of the old password is still valid";
         EXPECT_EQ(base::to_string(read.error().code), "UNAUTHENTICATED");
       }
     }
@@ -361,7 +361,7 @@ TEST(SafetySuite, J17_FlippedBitInLogStopsNodeAndNamesFile) {
       damaged = entry.path();
     }
   }
-  ASSERT_FALSE(damaged.empty()) << "the log holds the body";
+  ASSERT_FALSE(damaged.empty()) << "the log must contain the body";
   cluster.start(victim);
   ASSERT_TRUE(wait_until([&] { return !cluster.is_running(victim); })) << cluster.log(victim);
   EXPECT_THAT(cluster.log(victim), HasSubstr(damaged.filename().string()));

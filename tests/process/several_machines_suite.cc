@@ -208,7 +208,7 @@ TEST_F(SeveralMachinesSuite, PartitionedLeaderAcknowledgesNothing) {
     EXPECT_EQ(count, 1) << body;
   }
   for (const std::string& body : reported.refused) {
-    EXPECT_FALSE(before.contains(body)) << body << " was refused, and has happened";
+    EXPECT_FALSE(before.contains(body)) << body << " was refused, but took effect";
   }
   ASSERT_THAT(reported.request_ids, Not(IsEmpty()));
   // A retry with the same request id resolves each unknown outcome, and the message then exists exactly once.

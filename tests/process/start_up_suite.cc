@@ -53,7 +53,7 @@ class StartUpSuite : public ::testing::Test {
     command.insert(command.end(), extra_flags.begin(), extra_flags.end());
     const auto file = cluster_.folder() / ("second-" + std::to_string(++starts_) + ".log");
     Process second(command, file);
-    EXPECT_TRUE(second.wait_for_exit(std::chrono::minutes(1))) << "it runs";
+    EXPECT_TRUE(second.wait_for_exit(std::chrono::minutes(1))) << "the second process is still running";
     EXPECT_TRUE(WIFEXITED(second.wait_status())) << second.wait_status();
     EXPECT_EQ(WEXITSTATUS(second.wait_status()), 1);
     return text_of(file);
@@ -156,7 +156,7 @@ TEST(StartUp, RefusesSingleNodeFolderWithLargerClusterList) {
                   base::to_string(single_node.listen_addresses(1).at(0)), "--http",
                   base::to_string(single_node.listen_addresses(1).at(2))},
                  output);
-  EXPECT_TRUE(second.wait_for_exit(std::chrono::minutes(1))) << "it runs";
+  EXPECT_TRUE(second.wait_for_exit(std::chrono::minutes(1))) << "the second process is still running";
   EXPECT_EQ(WEXITSTATUS(second.wait_status()), 1);
   EXPECT_THAT(text_of(output), HasSubstr("belongs to a single-node cluster (node 1)"));
   single_node.start(1);  // The node still starts with its original --cluster list.

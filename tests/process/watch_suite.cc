@@ -180,16 +180,16 @@ class MovingWatch : public ::testing::Test {
       ASSERT_TRUE(move_watch());
       is_at_node = recorder_.connections().back().server == address(node);
     }
-    ASSERT_TRUE(is_at_node) << "the watch has not come to node " << node;
+    ASSERT_TRUE(is_at_node) << "the watch has not connected to node " << node;
     const auto connections = recorder_.connections();
     std::size_t visit = connections.size() - 1;
     while (connections[visit].server != address(node)) {
       --visit;  // The watch has already left the node.
     }
-    ASSERT_LT(applied_at(cluster_, node), connections[visit].position) << "it is behind the watch";
+    ASSERT_LT(applied_at(cluster_, node), connections[visit].position) << "the node is behind the watch";
     EXPECT_TRUE(wait_until(
         [&] { return recorder_.heartbeats() >= 2 || recorder_.connections().size() > connections.size(); }));
-    EXPECT_EQ(recorder_.messages_over(visit), 0U) << "all that this node has, the watch has seen";
+    EXPECT_EQ(recorder_.messages_over(visit), 0U) << "the watch has already seen everything on this node";
     ASSERT_LT(applied_at(cluster_, node), connections[visit].position);
   }
 
@@ -350,7 +350,7 @@ TEST(WatchSuite, LaggingNodeSendsOnlyHeartbeatsUntilItReachesStartPosition) {
   const std::uint64_t after = sent[middle].id;
   const RawWatchStream stream(cluster, lagging, workload.recipient_token(), after);
   ASSERT_TRUE(wait_until([&] { return stream.responses().size() >= 2; }));
-  EXPECT_LT(applied_at(cluster, lagging), after) << "it is behind the position";
+  EXPECT_LT(applied_at(cluster, lagging), after) << "the node is behind the position";
   for (const v1::WatchResponse& response : stream.responses()) {
     EXPECT_TRUE(response.has_heartbeat() && response.position() == after) << response.ShortDebugString();
   }

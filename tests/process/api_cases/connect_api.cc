@@ -113,7 +113,7 @@ class ConnectApi final : public ApiUnderTest {
     std::string bytes;
     base::ensure(is_json_ ? google::protobuf::util::MessageToJsonString(message, &bytes).ok()
                           : message.SerializeToString(&bytes),
-                 "a request can be written");
+                 "a request can be serialized");
     return bytes;
   }
 
@@ -133,10 +133,10 @@ class ConnectApi final : public ApiUnderTest {
       return std::nullopt;  // The node did not respond.
     }
     if (reply.status == 200) {
-      base::ensure(reply.header("content-type") == type, "the answer has the type of the request");
+      base::ensure(reply.header("content-type") == type, "the response has the content type of the request");
       base::ensure(is_json_ ? google::protobuf::util::JsonStringToMessage(reply.body, &response).ok()
                             : response.ParseFromString(reply.body),
-                   "the answer can be read");
+                   "the response can be parsed");
       return base::Result<void>{};
     }
     const auto failure = error_of(reply);

@@ -131,7 +131,7 @@ std::vector<std::string> Cluster::command(int node, const std::vector<int>& memb
 }
 
 void Cluster::start(int node) {
-  base::ensure(!is_running(node), "a node is started once");
+  base::ensure(!is_running(node), "a running node is not started again");
   processes_[index(node)] = std::make_unique<Process>(command(node, initial_node_ids()), log_file(node));
 }
 
@@ -144,7 +144,7 @@ void Cluster::start_with_mismatched_cluster_list(int node) {
 void Cluster::start_with_unreachable_join_address(int node) {
   std::vector<std::string> words = command(node, initial_node_ids());
   const auto join = std::ranges::find(words, "--join");
-  base::ensure(join != words.end(), "it is no founder");
+  base::ensure(join != words.end(), "the node is not an initial member");
   *std::next(join) = to_string(base::Address{"127.0.0.1", free_port()});
   processes_[index(node)] = std::make_unique<Process>(words, log_file(node));
 }
@@ -180,7 +180,7 @@ void wait_until_handles_signals(const Process& process, int signal) {
                                 [](const auto& thread) { return blocks_sigterm(thread.path()); });
   };
   EXPECT_TRUE(signal != SIGTERM || parley::testing::wait_until(handles_signals))
-      << "it does not listen to signals";
+      << "the node has not installed its signal handlers";
 }
 
 }  // namespace
@@ -265,7 +265,7 @@ std::string Cluster::log(int node) const { return read_file_or_empty(log_file(no
 
 void Cluster::change_all_addresses() {
   for (const int node : ids()) {
-    base::ensure(!is_running(node), "addresses change while nothing runs");
+    base::ensure(!is_running(node), "addresses change only while all nodes are stopped");
     options_.addresses[index(node)] = free_loopback_addresses();
   }
 }
@@ -330,7 +330,7 @@ int Cluster::wait_for_leader_among(const std::vector<int>& nodes) {
         return leader != 0 && std::ranges::find(nodes, leader) != nodes.end() && is_running(leader);
       },
       kClusterWaitTimeout);
-  EXPECT_TRUE(found) << "no leader that all running nodes follow";
+  EXPECT_TRUE(found) << "the running nodes do not agree on a leader";
   if (!found) {
     print_diagnostics();  // The ensure() below aborts, so the destructor will not print them.
   }

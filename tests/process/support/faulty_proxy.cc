@@ -23,7 +23,7 @@ sockaddr_in to_sockaddr(const base::Address& from) {
   sockaddr_in address{};
   address.sin_family = AF_INET;
   address.sin_port = htons(from.port);
-  base::ensure(::inet_pton(AF_INET, from.host.c_str(), &address.sin_addr) == 1, "an address in figures");
+  base::ensure(::inet_pton(AF_INET, from.host.c_str(), &address.sin_addr) == 1, "the address is numeric");
   return address;
 }
 
@@ -91,7 +91,7 @@ std::uint16_t FaultyProxy::listen() {
   const bool is_listening = ::bind(listener_, as_generic_sockaddr(address), size) == 0 &&
                             ::listen(listener_, 64) == 0 &&
                             ::getsockname(listener_, reinterpret_cast<sockaddr*>(&address), &size) == 0;
-  base::ensure(is_listening, "a port for the proxy");
+  base::ensure(is_listening, "a port is available for the proxy");
   return ntohs(address.sin_port);
 }
 

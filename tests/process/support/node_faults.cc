@@ -17,7 +17,7 @@ namespace parley::testing {
 NodeFaults::NodeFaults() {
   std::filesystem::create_directory(folder_.path() / "unsynced");
   const int file = ::open((folder_.path() / "page").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-  base::ensure(file >= 0 && ::ftruncate(file, sizeof(FaultControl)) == 0, "a file can be made");
+  base::ensure(file >= 0 && ::ftruncate(file, sizeof(FaultControl)) == 0, "a file can be created");
   void* const memory = ::mmap(nullptr, sizeof(FaultControl), PROT_READ | PROT_WRITE, MAP_SHARED, file, 0);
   ::close(file);
   base::ensure(memory != MAP_FAILED, "a file can be mapped");
@@ -28,7 +28,7 @@ NodeFaults::~NodeFaults() { ::munmap(page_, sizeof(FaultControl)); }
 
 std::vector<std::string> NodeFaults::wrapper() const {
   const auto library = program("tests/libparley_fault_preload.so");
-  base::ensure(std::filesystem::exists(library), "the library of faults is built");
+  base::ensure(std::filesystem::exists(library), "the fault injection library is built");
   return {"env", "LD_PRELOAD=" + library.string(),
           std::string(kFaultControlVariable) + "=" + (folder_.path() / "page").string(),
           std::string(kUnsyncedFolderVariable) + "=" + (folder_.path() / "unsynced").string()};
@@ -38,7 +38,7 @@ int NodeFaults::lose_power(const std::filesystem::path& data_folder) {
   std::map<std::string, std::filesystem::path> files;  // Keyed by inode number.
   for (const auto& entry : std::filesystem::directory_iterator(data_folder / "log")) {
     struct stat status{};
-    base::ensure(::stat(entry.path().c_str(), &status) == 0, "a file of the log is there");
+    base::ensure(::stat(entry.path().c_str(), &status) == 0, "a log segment exists");
     files[std::to_string(status.st_ino)] = entry.path();
   }
   int pages = 0;
@@ -64,7 +64,7 @@ int NodeFaults::lose_power(const std::filesystem::path& data_folder) {
 }
 
 ClusterOptions with_faults(ClusterOptions options, std::vector<NodeFaults>& faults) {
-  base::ensure(std::cmp_equal(faults.size(), options.nodes), "faults for each node");
+  base::ensure(std::cmp_equal(faults.size(), options.nodes), "faults are configured for each node");
   options.wrapper = [&faults](int node) { return faults[static_cast<std::size_t>(node - 1)].wrapper(); };
   return options;
 }

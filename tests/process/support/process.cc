@@ -28,7 +28,7 @@ Process::Process(const std::vector<std::string>& command, const std::filesystem:
   }
   argv.push_back(nullptr);
   const int out = ::open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
-  base::ensure(out >= 0, "a log file can be made");
+  base::ensure(out >= 0, "a log file can be created");
   pid_ = ::fork();
   base::ensure(pid_ >= 0, "a process can be started");
   if (pid_ == 0) {

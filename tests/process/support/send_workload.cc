@@ -24,7 +24,7 @@ std::string sign_up(client::Client& client, const std::string& name) {
   request.set_password("correct horse");
   const auto outcome = client.create_account(request);
   const auto* const done = std::get_if<client::Done<v1::CreateAccountResponse>>(&outcome);
-  base::ensure(done != nullptr, "an account can be made");
+  base::ensure(done != nullptr, "an account can be created");
   return done->response.token();
 }
 

@@ -40,7 +40,7 @@ SmallDisk::~SmallDisk() {
 
 void SmallDisk::fill(std::uint64_t left_bytes) {
   const int file = ::open((data_folder_ / "filler").c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-  base::ensure(file >= 0, "a file can be made");
+  base::ensure(file >= 0, "a file can be created");
   const std::array<char, 4096> page{};
   while (std::filesystem::space(data_folder_).available > left_bytes &&
          ::write(file, page.data(), page.size()) > 0) {
@@ -51,7 +51,7 @@ void SmallDisk::fill(std::uint64_t left_bytes) {
 void SmallDisk::set_read_only(bool is_read_only) {
   const int code =
       ::mount("tmpfs", data_folder_.c_str(), "tmpfs", MS_REMOUNT | (is_read_only ? MS_RDONLY : 0), nullptr);
-  base::ensure(code == 0, "a tmpfs that nobody writes to can be mounted anew");
+  base::ensure(code == 0, "an idle tmpfs can be remounted");
 }
 
 void SmallDisk::remove_filler() { std::filesystem::remove(data_folder_ / "filler"); }
