@@ -39,7 +39,7 @@ TEST(Durability, FinishingBatchAlsoFinishesEarlierBatches) {
   static_cast<void>(durability.start_batch(Index(5)));
   static_cast<void>(durability.start_batch(Index(7)));
   EXPECT_EQ(durability.finish_batch(2), Index(7));
-  EXPECT_EQ(durability.finish_batch(1), std::nullopt) << "old news";
+  EXPECT_EQ(durability.finish_batch(1), std::nullopt) << "the batch was already reported";
   EXPECT_EQ(durability.finished_batch(), 2U);
 }
 

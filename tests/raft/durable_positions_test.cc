@@ -18,14 +18,14 @@ TEST(DurablePositions, DetectsLogBehindRecordedPosition) {
   DurablePositions positions(member(1), {durable_position(1, 2, 7)});
   EXPECT_FALSE(positions.has_lost(member(1), Term(2), Index(7)));
   EXPECT_TRUE(positions.has_lost(member(1), Term(2), Index(6)));
-  EXPECT_TRUE(positions.has_lost(member(1), Term(1), Index(90))) << "its term has gone back";
+  EXPECT_TRUE(positions.has_lost(member(1), Term(1), Index(90))) << "the member's term has decreased";
   // A shorter log in a later term is no rollback. A new leader may have overwritten uncommitted entries.
   EXPECT_FALSE(positions.has_lost(member(1), Term(3), Index(4)));
   positions.hear({durable_position(1, 2, 9), durable_position(2, 1, 1)});
   positions.hear({durable_position(1, 1, 40)});
   EXPECT_TRUE(positions.has_lost(member(1), Term(2), Index(8)));
   EXPECT_FALSE(positions.has_lost(member(1), Term(2), Index(9)));
-  EXPECT_FALSE(positions.has_lost(member(1, 77), Term(1), Index(1))) << "another life";
+  EXPECT_FALSE(positions.has_lost(member(1, 77), Term(1), Index(1))) << "a different incarnation";
 }
 
 TEST(DurablePositions, ForgetsNonMembers) {

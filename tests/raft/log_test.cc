@@ -85,7 +85,7 @@ TEST(Log, EvictsOnlyStoredAndAppliedEntriesFromCache) {
   EXPECT_EQ(log.cached(Index(2)), nullptr);
   EXPECT_NE(log.cached(Index(3)), nullptr) << "not applied yet";
   EXPECT_EQ(log.first_cached(), Index(3));
-  EXPECT_EQ(log.term_at(Index(1)), Term(1)) << "terms stay";
+  EXPECT_EQ(log.term_at(Index(1)), Term(1)) << "terms are kept";
 }
 
 TEST(Log, SliceRespectsCountAndSizeLimits) {
@@ -93,7 +93,7 @@ TEST(Log, SliceRespectsCountAndSizeLimits) {
   for (std::uint64_t i = 1; i <= 5; ++i) log.append(entry(i, 1, std::string(1000, 'x')));
   EXPECT_EQ(log.slice(Index(2), Index(5), 2, 1'000'000).size(), 2U);
   EXPECT_EQ(log.slice(Index(2), Index(5), 9, 2500).size(), 2U);
-  EXPECT_EQ(log.slice(Index(2), Index(5), 9, 1).size(), 1U) << "at least one";
+  EXPECT_EQ(log.slice(Index(2), Index(5), 9, 1).size(), 1U) << "at least one entry is returned";
   EXPECT_EQ(log.slice(Index(4), Index(5), 9, 1'000'000).size(), 2U);
   EXPECT_TRUE(log.slice(Index(6), Index(5), 9, 1'000'000).empty());
 }
@@ -133,7 +133,7 @@ TEST(Log, InstallSkipsUnwrittenEntriesThatSnapshotCovers) {
   EXPECT_TRUE(log.install({.index = Index(3), .term = Term(2)}));
   EXPECT_EQ(log.stored(), Index(3));
   const auto handed = log.hand_over();
-  ASSERT_EQ(handed.size(), 1U) << "what the snapshot holds needs no entry";
+  ASSERT_EQ(handed.size(), 1U) << "entries that the snapshot covers are not needed";
   EXPECT_EQ(handed.front().index, Index(4));
 }
 

@@ -72,7 +72,7 @@ TEST_F(MembershipPolicyTest, SecondNodeStaysLearnerUntilThirdJoins) {
   cluster.tick(100);
   EXPECT_EQ(cluster.members(), "1 + 2");
   cluster.crash("2");
-  EXPECT_TRUE(cluster.can_commit()) << "who came is not needed yet";
+  EXPECT_TRUE(cluster.can_commit()) << "the new node is not needed for a majority yet";
   cluster.restart("2");
   cluster.start_empty("3");
   ASSERT_TRUE(wait_for_members(cluster, "1 2 3"));
@@ -338,12 +338,13 @@ TEST_F(MembershipPolicyTest, LeaderWithFullDiskHandsOverOnceAnotherNodeHasFreeSp
   const std::uint32_t node_with_space = old == "1" ? 2 : 1;
   cluster.candidacies[NodeId(node_with_space)].is_sound.reset();
   cluster.tick(300);
-  EXPECT_EQ(cluster.leader(), old) << "who has not said that it has room may have none";
+  EXPECT_EQ(cluster.leader(), old) << "a node that has not reported free space may have none";
   cluster.candidacies[NodeId(node_with_space)].is_sound = true;
   cluster.tick(10);
   EXPECT_EQ(cluster.leader(), std::to_string(node_with_space));
   cluster.tick(300);
-  EXPECT_EQ(cluster.leader(), std::to_string(node_with_space)) << "whatever the priority of the others";
+  EXPECT_EQ(cluster.leader(), std::to_string(node_with_space))
+      << "the priority of the other nodes does not matter";
 }
 
 TEST_F(MembershipPolicyTest, OperatorsChoiceOfLeaderHoldsUntilThatNodeFails) {

@@ -42,7 +42,7 @@ TEST(Membership, NewIncarnationIsDifferentMember) {
   next.voters.push_back(member(3, 77));
   const auto joint = next_configuration(current, next);
   ASSERT_TRUE(joint);
-  EXPECT_TRUE(is_joint(*joint)) << "one goes, one comes";
+  EXPECT_TRUE(is_joint(*joint)) << "one voter leaves and one joins";
   EXPECT_TRUE(is_voter(*joint, member(3)));
   EXPECT_TRUE(is_voter(*joint, member(3, 77)));
   EXPECT_TRUE(validate(*joint));
@@ -53,7 +53,7 @@ TEST(Membership, NewIncarnationIsDifferentMember) {
 TEST(Membership, JointConfigurationCanOnlyBeLeftForItsTarget) {
   const auto joint = next_configuration({.voters = members({1})}, target({1, 2}, {}, false));
   ASSERT_TRUE(joint);
-  ASSERT_TRUE(is_joint(*joint)) << "not by itself: joint even for one voter";
+  ASSERT_TRUE(is_joint(*joint)) << "without automatic leaving, even a change of one voter is joint";
   EXPECT_FALSE(next_configuration(*joint, target({1, 2, 3}, {}, false)));
   EXPECT_FALSE(next_configuration(*joint, target({1, 2}, {4}, false)));
   const auto out = next_configuration(*joint, target({1, 2}, {}, false));
@@ -67,7 +67,7 @@ TEST(Membership, RejectsInvalidConfigurations) {
   EXPECT_FALSE(next_configuration(current, target({2, 1}, {}, true)));
   EXPECT_FALSE(next_configuration(current, target({1, 2}, {2}, true)));
   EXPECT_FALSE(next_configuration(current, target({0}, {}, true)));
-  EXPECT_FALSE(next_configuration(current, target({1, 2, 3}, {}, true))) << "changes nothing";
+  EXPECT_FALSE(next_configuration(current, target({1, 2, 3}, {}, true))) << "the target changes nothing";
   Configuration joint = target({1, 2}, {}, true);
   joint.outgoing_voters = members({1});
   EXPECT_FALSE(next_configuration(current, joint));
@@ -90,7 +90,8 @@ TEST(Membership, VoterMayVoteUntilItsRemovalIsCommitted) {
   membership.append(Index(1), {.voters = members({2})});
   membership.append(Index(5), {.voters = members({1, 2})});
   membership.append(Index(9), {.voters = members({2})});
-  EXPECT_TRUE(membership.may_vote(member(1), Index(3))) << "neither in the newest nor as of the commit index";
+  EXPECT_TRUE(membership.may_vote(member(1), Index(3)))
+      << "the member is a voter only in a configuration between the committed and the newest";
   EXPECT_TRUE(membership.may_vote(member(1), Index(8)));
   EXPECT_FALSE(membership.may_vote(member(1), Index(9))) << "its removal is committed";
   EXPECT_FALSE(membership.may_vote(member(3), Index(3)));

@@ -109,7 +109,7 @@ std::string PolicyCluster::leader() {
     }
     return !found.empty();
   });
-  EXPECT_TRUE(leads) << "nobody leads";
+  EXPECT_TRUE(leads) << "there is no leader";
   return found;
 }
 

@@ -21,7 +21,7 @@ TEST(Progress, ProbeWaitsForResponse) {
   EXPECT_TRUE(progress.may_send(kFlow));
   progress.sent(Index(6), 10);
   EXPECT_FALSE(progress.may_send(kFlow));
-  EXPECT_EQ(progress.next, Index(5)) << "nothing is taken for granted";
+  EXPECT_EQ(progress.next, Index(5)) << "delivery is not assumed";
   EXPECT_TRUE(progress.reject(Index(4), Index(2)));
   EXPECT_EQ(progress.next, Index(2));
   EXPECT_TRUE(progress.may_send(kFlow));
@@ -34,7 +34,7 @@ TEST(Progress, PipelinesAppendsUntilWindowIsFull) {
   EXPECT_EQ(progress.next, Index(8));
   EXPECT_TRUE(progress.may_send(kFlow));
   progress.sent(Index(8), 10);
-  EXPECT_FALSE(progress.may_send(kFlow)) << "three are on their way";
+  EXPECT_FALSE(progress.may_send(kFlow)) << "three requests are in flight";
   EXPECT_TRUE(progress.acknowledge(Index(6)));
   EXPECT_TRUE(progress.may_send(kFlow)) << "the first has arrived, the second only in part";
   EXPECT_EQ(progress.window.count(), 2U);
@@ -64,15 +64,15 @@ TEST(Progress, IgnoresStaleRejections) {
   EXPECT_FALSE(progress.reject(Index(4), Index(1)));
   EXPECT_TRUE(progress.reject(Index(7), Index(1)));
   EXPECT_EQ(progress.state, ProgressState::probe);
-  EXPECT_EQ(progress.next, Index(5)) << "never below what is acknowledged";
-  EXPECT_FALSE(progress.reject(Index(7), Index(1))) << "not the probe under way";
+  EXPECT_EQ(progress.next, Index(5)) << "next never drops below the acknowledged index";
+  EXPECT_FALSE(progress.reject(Index(7), Index(1))) << "the rejection is not for the probe in flight";
 }
 
 TEST(Progress, HeartbeatResponseTriggersEmptyAppendIfOlderAppendIsUnacknowledged) {
   Progress progress = replicating(4);
   progress.heartbeat_leaves(1);
   progress.heartbeat_answered(1);
-  EXPECT_FALSE(progress.wants_empty_append) << "nothing was on its way";
+  EXPECT_FALSE(progress.wants_empty_append) << "nothing was in flight";
   progress.sent(Index(5), 10);
   progress.heartbeat_answered(1);
   EXPECT_FALSE(progress.wants_empty_append) << "sent after the heartbeat";
@@ -84,9 +84,9 @@ TEST(Progress, HeartbeatResponseTriggersEmptyAppendIfOlderAppendIsUnacknowledged
   progress.heartbeat_leaves(3);
   progress.heartbeat_leaves(4);
   progress.heartbeat_answered(2);
-  EXPECT_FALSE(progress.wants_empty_append) << "the answer to an earlier one";
+  EXPECT_FALSE(progress.wants_empty_append) << "the response is to an earlier heartbeat";
   progress.heartbeat_answered(3);
-  EXPECT_TRUE(progress.wants_empty_append) << "although another has left since";
+  EXPECT_TRUE(progress.wants_empty_append) << "another request has been sent since, which does not matter";
 }
 
 TEST(Progress, SnapshotStateSendsOnlyOffers) {

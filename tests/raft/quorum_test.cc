@@ -61,7 +61,7 @@ TEST(Quorum, TalliesVotes) {
   EXPECT_EQ(majority_vote({.voters = 3, .granted = 1, .refused = 2}), VoteResult::lost);
   EXPECT_EQ(majority_vote({.voters = 4, .granted = 2, .refused = 1}), VoteResult::pending);
   EXPECT_EQ(majority_vote({.voters = 4, .granted = 2, .refused = 2}), VoteResult::lost)
-      << "half is no majority";
+      << "half is not a majority";
   EXPECT_EQ(majority_vote({.voters = 1, .granted = 1, .refused = 0}), VoteResult::won);
   EXPECT_EQ(both(VoteResult::won, VoteResult::pending), VoteResult::pending);
   EXPECT_EQ(both(VoteResult::won, VoteResult::lost), VoteResult::lost);

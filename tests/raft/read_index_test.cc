@@ -41,7 +41,7 @@ TEST(LeaderReads, LaterRoundConfirmsLostRound) {
   reads.add_local(1);
   reads.start_round(1, Index(5));
   reads.add_local(2);
-  EXPECT_FALSE(reads.wants_round()) << "one is under way; the next heartbeat takes it along";
+  EXPECT_FALSE(reads.wants_round()) << "a round is in flight, and the next heartbeat covers the read";
   reads.start_round(2, Index(6));
   const auto confirmed = reads.confirm(2);
   ASSERT_EQ(confirmed.size(), 2U);
@@ -69,7 +69,7 @@ TEST(FollowerReads, SendsOneRequestAtATime) {
   reads.start_request(100, 0);
   reads.add(3);
   EXPECT_FALSE(reads.wants_request());
-  EXPECT_TRUE(reads.answered(99).empty()) << "not the request under way";
+  EXPECT_TRUE(reads.answered(99).empty()) << "the response is not for the request in flight";
   EXPECT_EQ(reads.answered(100), (std::vector<std::uint64_t>{1, 2}));
   EXPECT_TRUE(reads.answered(100).empty()) << "once";
   EXPECT_TRUE(reads.wants_request());
