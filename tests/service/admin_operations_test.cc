@@ -140,12 +140,12 @@ TEST_F(AdminOperations, RemoveNodeReportsTheRemainingFaultTolerance) {
   const auto removed =
       call_cluster_method<v1::RemoveNodeResponse>(*api_.service, request_for<v1::RemoveNodeRequest>(2));
   ASSERT_TRUE(removed);
-  EXPECT_EQ(removed->voters(), 4U) << "1, 3, 4, 5; node 6 only learns";
+  EXPECT_EQ(removed->voters(), 4U) << "nodes 1, 3, 4 and 5 vote; node 6 is a learner";
   EXPECT_EQ(removed->may_fail(), 1U);
   const auto worse =
       call_cluster_method<v1::RemoveNodeResponse>(*api_.service, request_for<v1::RemoveNodeRequest>(1));
   ASSERT_TRUE(worse);
-  EXPECT_EQ(worse->may_fail(), 0U) << "of 2, 3, 4, 5 one is gone already";
+  EXPECT_EQ(worse->may_fail(), 0U) << "one of nodes 2, 3, 4 and 5 is already down";
 }
 
 TEST_F(AdminOperations, InvalidNodeIdOrAddressIsRejectedByTheService) {
@@ -210,7 +210,7 @@ TEST_F(AdminOperations, FollowerForwardsThemToTheLeader) {
   ASSERT_TRUE(added) << added.error().message;
   EXPECT_EQ(added->position(), 77U);
   ASSERT_EQ(node.calls.size(), 1U);
-  EXPECT_FALSE(node.calls.front().is_idempotent) << "the leader does not remember it";
+  EXPECT_FALSE(node.calls.front().is_idempotent) << "the leader stores no result for the operation";
   outcome_ = node::AdminRefused{node::AdminRefusal::already_member};
   const auto refused = call_cluster_method<v1::AddNodeResponse>(service, add_request(4, "192.0.2.4:7701"));
   ASSERT_FALSE(refused);
@@ -231,7 +231,8 @@ TEST_F(AdminOperations, NonLeaderFailsAForwardedOperationSoThatItIsRetriedAtTheL
       [&](base::Result<std::string> result) { promise.set_value(std::move(result)); });
   const auto result = promise.get_future().get();
   ASSERT_FALSE(result);
-  EXPECT_NE(result.error().node_problem, base::NodeProblem::none) << "so that the present leader is asked";
+  EXPECT_NE(result.error().node_problem, base::NodeProblem::none)
+      << "the client must retry with the current leader";
 }
 
 TEST_F(AdminOperations, StatusNeedsNoTokenOnTheAdminSocket) {

@@ -141,7 +141,7 @@ TEST_F(CallForwarding, ForwardsLinearizableReadsToTheLeader) {
   same_as_the_leader("ListMessages", v1::ListMessagesRequest());
   same_as_the_leader("ListConversations", v1::ListConversationsRequest());
   same_as_the_leader("GetUnreadCounts", v1::GetUnreadCountsRequest());
-  EXPECT_EQ(leader_.node.calls_to_leader(), 0U) << "the leader takes nothing any further";
+  EXPECT_EQ(leader_.node.calls_to_leader(), 0U) << "the leader does not forward calls";
 }
 
 TEST_F(CallForwarding, DoesNotForwardCallsThatItCanHandleLocally) {
@@ -178,7 +178,7 @@ TEST_F(CallForwarding, PasswordsAreCheckedAtTheLeader) {
   const auto session = call<v1::LogInResponse>(log_in);
   ASSERT_TRUE(session) << session.error().message;
   EXPECT_TRUE(node_.forwarded_calls.at(0).is_write);
-  EXPECT_FALSE(node_.forwarded_calls.at(0).is_idempotent) << "nothing makes two log-ins one";
+  EXPECT_FALSE(node_.forwarded_calls.at(0).is_idempotent) << "a login is not idempotent";
   v1::ChangePasswordRequest change;
   change.set_password(alice_.password);
   change.set_new_password("password two");
@@ -210,7 +210,7 @@ TEST_F(CallForwarding, ForwardsWriteOfAnUnknownSessionAsACallWithARequestId) {
   ASSERT_THAT(node_.forwarded_calls, SizeIs(2));
   EXPECT_TRUE(node_.forwarded_calls[1].is_idempotent);
   const auto forwarded_send = forwarded_request<v1::SendMessageRequest>(1);
-  EXPECT_FALSE(forwarded_send.request_id().empty()) << "this node made one";
+  EXPECT_FALSE(forwarded_send.request_id().empty()) << "this node generated a request id";
   EXPECT_EQ(forwarded_send.request_id(), sent->message().request_id());
   // Forwarding the call again, as after a change of leader, returns the result of the same write.
   v1::SendMessageResponse again;
@@ -220,7 +220,7 @@ TEST_F(CallForwarding, ForwardsWriteOfAnUnknownSessionAsACallWithARequestId) {
   send.set_request_id(fresh_request_id(leader_.node));
   EXPECT_TRUE(call<v1::SendMessageResponse>(send, authorization));
   EXPECT_EQ(forwarded_request<v1::SendMessageRequest>(2).request_id(), send.request_id())
-      << "the client's own stays";
+      << "the client's request id is kept";
   leader_.node.freeze_stale_reads(false);
 }
 
@@ -236,7 +236,7 @@ TEST_F(CallForwarding, ForwardsRetriedCreateAccountToTheLeader) {
   ASSERT_TRUE(again) << again.error().message;
   EXPECT_EQ(again->position(), first->position());
   ASSERT_THAT(node_.forwarded_calls, SizeIs(1));
-  EXPECT_TRUE(node_.forwarded_calls[0].may_have_happened) << "this node has proposed it";
+  EXPECT_TRUE(node_.forwarded_calls[0].may_have_happened) << "this node has proposed the write";
   // If the receiving node's state is unusable too, the outcome must be unknown rather than refused.
   const auto at_broken_node = deliver_forwarded_call(node_.api_handler.lock(), node_.forwarded_calls[0].call);
   ASSERT_FALSE(at_broken_node);

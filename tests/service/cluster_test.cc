@@ -145,7 +145,7 @@ TEST_F(ServiceCluster, J19_FollowerWithFullDiskServesClientsThroughTheLeader) {
   send(leader, anna, "one");
   expect_full(full);
   EXPECT_THAT(inbox(full, anna), ElementsAre("one"))
-      << "what was acknowledged elsewhere, and not applied here";
+      << "the read includes a write that was acknowledged elsewhere but not applied here";
   const std::string second = log_in(full, "anna");
   send(full, second, "two");
   EXPECT_THAT(inbox(full, second), ElementsAre("one", "two"));
@@ -163,7 +163,7 @@ TEST_F(ServiceCluster, J19_FollowerWithFullDiskServesClientsThroughTheLeader) {
   EXPECT_THAT(inbox(full, second), ElementsAre("one", "two", "three"));
   disks_.at(full)->set_full(false);
   EXPECT_TRUE(wait_until([&] { return cluster_.node(full).status().trouble.empty(); }));
-  EXPECT_THAT(inbox(full, anna), ElementsAre("one", "two", "three")) << "by itself again";
+  EXPECT_THAT(inbox(full, anna), ElementsAre("one", "two", "three")) << "the node recovers by itself";
 }
 
 TEST_F(ServiceCluster, J19_LeaderWhoseDiskFillsUpKeepsServingClients) {

@@ -35,7 +35,7 @@ TEST(Messages, SentMessageIsVisibleToSenderAndRecipient) {
   ASSERT_TRUE(inbox);
   ASSERT_EQ(inbox->messages_size(), 1);
   EXPECT_EQ(inbox->messages(0).id(), sent.id());
-  EXPECT_EQ(inbox->messages(0).request_id(), "") << "only its author's";
+  EXPECT_EQ(inbox->messages(0).request_id(), "") << "only the author sees the request id";
   request.set_peer("bob");
   const auto conversation = api.call<v1::ListMessagesResponse>(request, alice.authorization());
   ASSERT_TRUE(conversation);
@@ -60,7 +60,7 @@ TEST(Messages, MarkReadReturnsTheIdsThatItAppliedTo) {
   request.add_message_ids(first.id());
   request.add_message_ids(999'999);
   const auto not_hers = api.call<v1::MarkReadResponse>(request, alice.authorization());
-  ASSERT_FALSE(not_hers) << "only the recipient marks";
+  ASSERT_FALSE(not_hers) << "only the recipient can mark a message as read";
   EXPECT_EQ(not_hers.error().code, base::Code::not_found);
   const auto marked = api.call<v1::MarkReadResponse>(request, bob.authorization());
   ASSERT_TRUE(marked);

@@ -88,25 +88,25 @@ TEST_F(UnreadResponses, FullBudgetRefusesReadsBeforeWrites) {
   for (int i = 0; i < 5; ++i) {
     (void)api_.send(alice_, "alice", body);
   }
-  EXPECT_EQ(used_bytes(), 0U) << "what was taken no longer counts";
+  EXPECT_EQ(used_bytes(), 0U) << "consumed responses no longer count";
   for (int i = 0; i < 4; ++i) {
     call_without_reading(v1::ListMessagesRequest());
   }
   ASSERT_EQ(held_.size(), 4U);
   EXPECT_TRUE(held_[2]);
-  ASSERT_FALSE(held_[3]) << "four pages of 82 KB are beyond three quarters";
+  ASSERT_FALSE(held_[3]) << "four pages of 82 KB exceed three quarters of the budget";
   EXPECT_EQ(held_[3].error().code, base::Code::resource_exhausted);
   EXPECT_EQ(held_[3].error().reason, "OVERLOADED");
   EXPECT_EQ(held_[3].error().outcome, base::Outcome::refused);
   EXPECT_TRUE(api_.call<v1::GetUnreadCountsResponse>(v1::GetUnreadCountsRequest(), alice_.authorization()))
-      << "small ones have the last quarter";
+      << "the last quarter is reserved for small responses";
   v1::SendMessageRequest send;
   send.set_recipient("alice");
   send.set_body(body);
   const auto read_bytes = used_bytes();
   while (used_bytes() < kMaxBytes) {
     call_without_reading(send);
-    ASSERT_TRUE(held_.back()) << "it was done";
+    ASSERT_TRUE(held_.back()) << "the write was executed";
   }
   const auto no_read =
       api_.call<v1::GetUnreadCountsResponse>(v1::GetUnreadCountsRequest(), alice_.authorization());
@@ -114,14 +114,14 @@ TEST_F(UnreadResponses, FullBudgetRefusesReadsBeforeWrites) {
   EXPECT_EQ(no_read.error().reason, "OVERLOADED");
   while (used_bytes() < read_bytes + kMaxBytes) {
     call_without_reading(send);
-    ASSERT_TRUE(held_.back()) << "what reads have filled keeps no write from being begun";
+    ASSERT_TRUE(held_.back()) << "a budget that reads have filled does not block writes";
   }
   const auto writes = api_.node.writes();
   const auto refused = api_.call<v1::SendMessageResponse>(send, alice_.authorization());
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().reason, "OVERLOADED");
   EXPECT_EQ(refused.error().outcome, base::Outcome::refused);
-  EXPECT_EQ(api_.node.writes(), writes) << "nor was it begun";
+  EXPECT_EQ(api_.node.writes(), writes) << "the write was not started";
   held_.clear();
   EXPECT_EQ(used_bytes(), 0U);
   EXPECT_TRUE(api_.call<v1::SendMessageResponse>(send, alice_.authorization()));
@@ -146,7 +146,7 @@ TEST_F(UnreadResponses, StreamResponsesAreBoundedAndNeverBlockWrites) {
   for (std::size_t i = 0; i < kStreams; ++i) {
     auto& outbox = *unread.emplace_back(std::make_unique<service::Outbox>(100, 100 * kMaxBytes, [] {}));
     outbox.use_budget(api_.service->response_budget());
-    ASSERT_TRUE(outbox.send(event)) << "one has always room";
+    ASSERT_TRUE(outbox.send(event)) << "one event always fits";
     being_written.push_back(outbox.next());
     while (outbox.send(event)) {
     }
@@ -165,7 +165,7 @@ TEST(Outbox, RejectsMessagesAfterFinish) {
   service::Outbox outbox(10, 1'000, [] {});
   ASSERT_TRUE(outbox.send("before"));
   outbox.finish(base::refused(base::Code::deadline_exceeded, "DEADLINE_EXCEEDED", "Over."));
-  EXPECT_FALSE(outbox.send("after")) << "its end would be put off";
+  EXPECT_FALSE(outbox.send("after")) << "another event would delay the end of the stream";
   outbox.finish(reader_too_slow());  // The service does this after a failed send().
   const auto last = outbox.next();
   ASSERT_TRUE(last.message);
@@ -205,13 +205,13 @@ TEST(Outbox, CutsOffSlowReadersButKeepsServingFastOnes) {
     while (unread.back()->send(std::string(1'000, 'x'))) {
     }
     const auto bytes = budget->used_bytes() - before;
-    EXPECT_LE(bytes, last_bytes) << "the fuller it is, the less one may hold";
+    EXPECT_LE(bytes, last_bytes) << "the limit per stream shrinks as the budget fills";
     last_bytes = bytes;
   }
   EXPECT_LT(budget->used_bytes(), kMaxBytes);
   const auto reading = open();
   for (int i = 0; i < 100; ++i) {
-    ASSERT_TRUE(reading->send(std::string(1'000, 'x'))) << "whoever reads is served";
+    ASSERT_TRUE(reading->send(std::string(1'000, 'x'))) << "a client that reads is still served";
     EXPECT_TRUE(reading->next().message);
   }
   unread.front()->finish(reader_too_slow());
@@ -220,7 +220,7 @@ TEST(Outbox, CutsOffSlowReadersButKeepsServingFastOnes) {
   for (const auto& outbox : unread) {
     outbox->close();
   }
-  EXPECT_EQ(budget->used_bytes(), taken->charge.bytes()) << "until it is written";
+  EXPECT_EQ(budget->used_bytes(), taken->charge.bytes()) << "the response counts until it is written";
   taken.reset();
   EXPECT_EQ(budget->used_bytes(), 0U);
 }
@@ -318,7 +318,8 @@ TEST(Overload, CallsWithEndedSessionsShareOneReadBarrierAtATime) {
     ASSERT_FALSE(result);
     EXPECT_EQ(result.error().code, base::Code::unauthenticated);
   }
-  EXPECT_EQ(api.node.linearizable_reads(), before + 2) << "one in flight, the others share the next";
+  EXPECT_EQ(api.node.linearizable_reads(), before + 2)
+      << "one barrier is in flight, and the other reads share the next";
 }
 
 // The service's part of J6 and J22 (tests/scenarios.md): it passes on the node's outcome unchanged.

@@ -128,7 +128,8 @@ TEST_F(Passwords, OutOfMemoryIsAnErrorRatherThanAWrongPassword) {
   ASSERT_FALSE(answer.has_value());
   EXPECT_EQ(answer.error().code, base::Code::resource_exhausted);
   EXPECT_EQ(answer.error().outcome, base::Outcome::refused);
-  EXPECT_EQ(verify(*hashed, "correct horse"), base::Result<bool>(true)) << "with memory it goes on";
+  EXPECT_EQ(verify(*hashed, "correct horse"), base::Result<bool>(true))
+      << "hashing works again once memory is available";
 }
 
 }  // namespace

@@ -128,7 +128,7 @@ TEST_P(RandomInput, RefusedRequestsChangeNothing) {
     }
     rows = all_rows(api.node.state_path());
   }
-  EXPECT_GE(10 * counts.decoded, 3 * counts.sent) << "too many of them do not even decode";
+  EXPECT_GE(10 * counts.decoded, 3 * counts.sent) << "too many inputs fail to decode";
   RecordProperty("decoded", counts.decoded);
   RecordProperty("refused", counts.refused);
 }

@@ -196,7 +196,7 @@ TEST(Limits, DeadlineDefaultsToTenSecondsAndIsCappedAtSixty) {
   for (const node::Deadline beyond : {now + 60'001ms, now + 24h, node::Deadline::max()}) {
     EXPECT_EQ(service::bounded_deadline(beyond, now), now + 60s);
   }
-  EXPECT_EQ(service::bounded_deadline(now - 1ms, now), now - 1ms) << "what has passed is not begun anew";
+  EXPECT_EQ(service::bounded_deadline(now - 1ms, now), now - 1ms) << "an expired deadline is not extended";
 }
 
 // Records the deadline of the most recent write.

@@ -46,7 +46,7 @@ TEST(SessionRenewal, ReadsKeepASessionAlive) {
   const User bob = api.create_account("bob");
   use_for_three_months(api, [&] { EXPECT_TRUE(is_authenticated(api, alice)); });
   EXPECT_TRUE(is_authenticated(api, alice));
-  EXPECT_FALSE(is_authenticated(api, bob)) << "who did not look in for 30 days logs in again";
+  EXPECT_FALSE(is_authenticated(api, bob)) << "a session that was unused for 30 days has expired";
 }
 
 TEST(SessionRenewal, WritesKeepASessionAlive) {
@@ -79,7 +79,7 @@ TEST(SessionRenewal, ProposesOneRenewalADay) {
     }
     return api.node.writes() - before;
   };
-  EXPECT_EQ(writes_of_a_day(), 0U) << "opened today";
+  EXPECT_EQ(writes_of_a_day(), 0U) << "the session was opened today";
   for (int day = 0; day < 3; ++day) {
     advance_cluster_time(api, kDay_ms);
     EXPECT_EQ(writes_of_a_day(), 1U);
@@ -142,17 +142,19 @@ TEST(SessionRenewal, RequiresAWritableFreshStateAndSupportByAllMembers) {
       << "in a state that stands still a session is old at each look, though others renew it";
   EXPECT_EQ(writes_of_a_use([](auto& status) { status.as_of.age_ms.reset(); }), 0U);
   EXPECT_EQ(writes_of_a_use(has_older_member), 0U);
-  EXPECT_EQ(writes_of_a_use(has_unseen_member), 0U) << "who was not heard yet may be of an older release";
+  EXPECT_EQ(writes_of_a_use(has_unseen_member), 0U)
+      << "a member that has not reported yet may run an older release";
   EXPECT_EQ(writes_of_a_use({}), 1U);
   advance_cluster_time(api, kDay_ms);
-  EXPECT_EQ(writes_of_a_use(has_older_member), 0U) << "one went back to an older release";
-  EXPECT_EQ(writes_of_a_use(has_unseen_member), 1U) << "it knew how when this session was renewed before";
+  EXPECT_EQ(writes_of_a_use(has_older_member), 0U) << "one member was downgraded";
+  EXPECT_EQ(writes_of_a_use(has_unseen_member), 1U)
+      << "all members supported renewal when this session was last renewed";
   const User bob = api.create_account("bob");
   advance_cluster_time(api, kDay_ms);
   api.node.adjust_status(has_unseen_member);
   const auto before = api.node.writes();
   EXPECT_TRUE(is_authenticated(api, bob));
-  EXPECT_EQ(api.node.writes() - before, 1U) << "and so it does for every other session";
+  EXPECT_EQ(api.node.writes() - before, 1U) << "the same holds for every other session";
 }
 
 }  // namespace

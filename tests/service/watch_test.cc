@@ -117,7 +117,7 @@ TEST(Watch, ASlowReaderIsCutOff) {
   const auto end = recorder->wait_for_end();
   ASSERT_TRUE(end);
   EXPECT_EQ(end->code, base::Code::resource_exhausted);
-  EXPECT_EQ(api.node.watchers(), 0U) << "the node has let go of it";
+  EXPECT_EQ(api.node.watchers(), 0U) << "the node has released the watch";
 }
 
 TEST(Watch, ClosingTheStreamEndsTheSubscription) {
