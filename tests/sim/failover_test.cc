@@ -129,7 +129,7 @@ TEST(Failover, a_leader_stays_when_its_stall_is_no_worse_than_the_followers_rece
   EXPECT_FALSE(time_until_leader_resigns({}, Traffic::steady, stalls));
   stalls.back().duration = Duration(3'000'000);
   const auto resigned = time_until_leader_resigns({}, Traffic::steady, stalls);
-  ASSERT_TRUE(resigned) << "a disk that hangs is worse";
+  ASSERT_TRUE(resigned) << "a hung disk is worse than the recent stalls";
   EXPECT_LT(*resigned - stalls.back().start, 4 * kElectionTimeout);
 }
 
