@@ -273,7 +273,7 @@ class PowerFails : public FaultsSoakFixture {
  protected:
   void finish_after_power_loss(const std::string& kind, const std::string& jetstream_result) {
     finish_and_report(kind, jetstream_result);
-    EXPECT_GT(lost_pages_, 0) << "the power failed between two writes each time";
+    EXPECT_GT(lost_pages_, 0) << "no power failure lost an unsynced page";
   }
 };
 
