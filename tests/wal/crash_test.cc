@@ -84,7 +84,7 @@ AllowedContents run_workload(FaultyFileSystem& disk, std::uint64_t seed) {
   for (const Step& step : workload()) {
     step.on_model(allowed.with_pending_step);
     if (!step.on_log(opened->log)) {
-      EXPECT_FALSE(step.on_log(opened->log)) << "a log goes on after an error";
+      EXPECT_FALSE(step.on_log(opened->log)) << "the log accepted an operation after an error";
       return allowed;
     }
     allowed.acknowledged = allowed.with_pending_step;

@@ -310,7 +310,7 @@ TEST(LogDamage, J17_entry_data_that_looks_like_a_record_is_ignored) {
     sim::FaultyFileSystem other(3);
     const auto opened = open_image(other, image);
     if (knows_salt) {
-      EXPECT_FALSE(opened) << "this test tests nothing";
+      EXPECT_FALSE(opened) << "the log opened, so this test proves nothing";
       continue;
     }
     ASSERT_TRUE(opened) << opened.error().describe();
@@ -336,7 +336,7 @@ void change_segment_start(Image& image, const std::string& path,
   }
   builder.prepend_segment_start(start);
   const std::string bytes(builder.finish(salt_of(content), kSegmentHeaderBytes, batch->number));
-  ASSERT_EQ(bytes.size(), batch->end_bytes - kSegmentHeaderBytes) << "the change keeps the size";
+  ASSERT_EQ(bytes.size(), batch->end_bytes - kSegmentHeaderBytes) << "the change must keep the size";
   content.replace(kSegmentHeaderBytes, bytes.size(), bytes);
 }
 

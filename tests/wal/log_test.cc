@@ -292,7 +292,8 @@ TEST(Log, F_no_descriptor_for_folder_sync_after_compaction_is_retried) {
     ASSERT_TRUE(log.append(vote(2, 1)));
     ASSERT_TRUE(compact(log, point(36, 1)));
     EXPECT_EQ(files.failure_count(), 2);
-    EXPECT_EQ(disk.files().size(), before - 1) << "none goes before the one before it is gone for sure";
+    EXPECT_EQ(disk.files().size(), before - 1)
+        << "a segment is deleted only after the previous deletion is durable";
     files.set_exhausted(false);
     ASSERT_TRUE(compact(log, point(37, 1)));
     EXPECT_LT(disk.files().size(), before - 1);

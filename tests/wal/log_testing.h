@@ -95,7 +95,7 @@ inline std::vector<raft::Entry> read_all(const Log& log, const raft::RecoveredLo
   for (raft::Index next = recovered.compaction.index.next(); next <= recovered.last;) {
     auto part = log.read(next, 300);
     if (!part || part->empty()) {
-      ADD_FAILURE() << "entry " << next.value() << " is not there"
+      ADD_FAILURE() << "entry " << next.value() << " is missing"
                     << (part ? std::string() : ": " + part.error().describe());
       break;
     }
