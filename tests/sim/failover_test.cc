@@ -34,7 +34,7 @@ std::vector<Duration> kill_leaders(std::uint64_t kills, FailoverOptions options)
   return gaps;
 }
 
-TEST(Failover, killed_leader_with_four_followers_no_split_vote) {
+TEST(Failover, KilledLeaderCausesNoSplitVoteAmongFourFollowers) {
   for (std::uint64_t seed = 1; seed <= kSeeds / 15; ++seed) {
     const auto failover = replace_leader({.seed = seed, .nodes = 5}, LeaderFault::killed);
     ASSERT_TRUE(failover) << "seed " << seed;
@@ -46,7 +46,7 @@ TEST(Failover, killed_leader_with_four_followers_no_split_vote) {
 // reject its campaign, because they still consider the leader alive, and it later rejects theirs. Unless it
 // campaigns again, the cluster has no leader for an election timeout. Only the few runs with a split vote may
 // take that long.
-TEST(Failover, candidate_that_campaigned_too_early_retries_before_election_timeout) {
+TEST(Failover, CandidateThatCampaignedTooEarlyRetriesBeforeElectionTimeout) {
   for (const std::uint32_t nodes : {3U, 5U}) {
     const auto gaps = kill_leaders(kSeeds / 15, {.nodes = nodes, .close_notice_spread = Duration(30'000)});
     EXPECT_LT(gaps[gaps.size() * 9 / 10], kElectionTimeout);
@@ -56,7 +56,7 @@ TEST(Failover, candidate_that_campaigned_too_early_retries_before_election_timeo
 
 // An election needs two syncs, one after the other. On slow disks, the candidate must wait for them, and must
 // not abort the election by starting its next campaign.
-TEST(Failover, an_election_on_slow_disks_is_not_cut_short) {
+TEST(Failover, ElectionOnSlowDisksIsNotCutShort) {
   for (const std::uint32_t nodes : {3U, 5U}) {
     const auto gaps = kill_leaders(30, {.nodes = nodes,
                                         .close_notice_spread = Duration(5'000),
@@ -68,7 +68,7 @@ TEST(Failover, an_election_on_slow_disks_is_not_cut_short) {
 // A leader detects a stalled disk after half an election timeout. It detects a full state disk at the next
 // SQLite commit, and answers clients until then. It then hands over to a follower, so there is no election
 // timeout and no split vote.
-TEST(Failover, leader_with_stalled_or_full_disk_hands_over) {
+TEST(Failover, LeaderWithStalledOrFullDiskHandsOver) {
   for (const std::uint32_t nodes : {3U, 5U}) {
     for (const auto [fault, limit] :
          {std::pair(LeaderFault::disk_hangs, kElectionTimeout),
@@ -89,7 +89,7 @@ TEST(Failover, leader_with_stalled_or_full_disk_hands_over) {
 }
 
 // The nodes share a disk, but each stall starts and ends at a slightly different time for each node.
-TEST(Failover, a_leader_stays_while_all_disks_stall_together) {
+TEST(Failover, LeaderStaysWhileAllDisksStallTogether) {
   for (std::uint64_t seed = 1; seed <= kSeeds / 30; ++seed) {
     Rng rng(seed);
     const std::uint32_t nodes = seed % 3 == 0 ? 5 : 3;
@@ -108,7 +108,7 @@ TEST(Failover, a_leader_stays_while_all_disks_stall_together) {
 }
 
 // The followers store the write while the leader cannot, but only because the stall reaches them 20 ms later.
-TEST(Failover, a_leader_stays_when_a_common_stall_hits_its_write_first) {
+TEST(Failover, LeaderStaysWhenACommonStallHitsItsWriteFirst) {
   const std::vector<DiskStall> stalls = {
       {.node = 0, .duration = Duration(1'000'000)},
       {.node = 1, .start = Duration(20'000), .duration = Duration(950'000)},
@@ -116,13 +116,13 @@ TEST(Failover, a_leader_stays_when_a_common_stall_hits_its_write_first) {
   EXPECT_FALSE(time_until_leader_resigns({}, Traffic::single_write, stalls));
 }
 
-TEST(Failover, a_leader_stays_when_too_few_disks_work_to_elect_another) {
+TEST(Failover, LeaderStaysWhenTooFewDisksWorkToElectAnother) {
   EXPECT_FALSE(time_until_leader_resigns(
       {}, Traffic::steady,
       {{.node = 0, .duration = Duration(1'000'000)}, {.node = 1, .duration = Duration(1'000'000)}}));
 }
 
-TEST(Failover, a_leader_stays_when_its_stall_is_no_worse_than_the_followers_recent_ones) {
+TEST(Failover, LeaderStaysWhenItsStallIsNoWorseThanTheFollowersRecentOnes) {
   std::vector<DiskStall> stalls = {{.node = 1, .duration = Duration(300'000)},
                                    {.node = 2, .start = Duration(500'000), .duration = Duration(300'000)},
                                    {.node = 0, .start = Duration(1'000'000), .duration = Duration(400'000)}};
@@ -133,7 +133,7 @@ TEST(Failover, a_leader_stays_when_its_stall_is_no_worse_than_the_followers_rece
   EXPECT_LT(*resigned - stalls.back().start, 4 * kElectionTimeout);
 }
 
-TEST(Failover, an_idle_leader_whose_disk_hangs_hands_over_as_fast_as_a_busy_one) {
+TEST(Failover, IdleLeaderWhoseDiskHangsHandsOverAsFastAsABusyOne) {
   for (std::uint64_t seed = 1; seed <= kSeeds / 60 + 1; ++seed) {
     const auto resigned = time_until_leader_resigns({.seed = seed}, Traffic::single_write,
                                                     {{.node = 0, .duration = Duration(3'000'000)}});
@@ -142,7 +142,7 @@ TEST(Failover, an_idle_leader_whose_disk_hangs_hands_over_as_fast_as_a_busy_one)
   }
 }
 
-TEST(Failover, a_leader_resigns_when_all_disks_hang_for_long) {
+TEST(Failover, LeaderStepsDownWhenAllDisksHangForLong) {
   constexpr Duration kHang{8'000'000};
   const auto resigned = time_until_leader_resigns(
       {}, Traffic::steady,
@@ -152,7 +152,7 @@ TEST(Failover, a_leader_resigns_when_all_disks_hang_for_long) {
   EXPECT_LT(*resigned, Duration(6'000'000));
 }
 
-TEST(Failover, leader_with_full_disk_stays_until_last_follower_has_caught_up) {
+TEST(Failover, LeaderWithFullDiskStaysUntilLastFollowerHasCaughtUp) {
   for (std::uint64_t seed = 1; seed <= kSeeds / 60 + 1; ++seed) {
     EXPECT_TRUE(last_follower_takes_over(seed)) << "seed " << seed;
   }
@@ -160,7 +160,7 @@ TEST(Failover, leader_with_full_disk_stays_until_last_follower_has_caught_up) {
 
 // No follower can take over. The leader must step down after two rounds of two election timeouts each, so
 // that clients get an error instead of waiting forever.
-TEST(Failover, leader_with_full_disk_steps_down_if_no_follower_makes_progress) {
+TEST(Failover, LeaderWithFullDiskStepsDownIfNoFollowerMakesProgress) {
   for (std::uint64_t seed = 1; seed <= kSeeds / 60 + 1; ++seed) {
     const auto time_as_leader = time_until_step_down_without_successor(seed);
     ASSERT_TRUE(time_as_leader) << "seed " << seed;
@@ -168,7 +168,7 @@ TEST(Failover, leader_with_full_disk_steps_down_if_no_follower_makes_progress) {
   }
 }
 
-TEST(Failover, failing_preferred_leader_backs_off_and_operator_transfer_persists) {
+TEST(Failover, FailingPreferredLeaderBacksOffAndOperatorTransferPersists) {
   const auto preferred = run_flaky_preferred_leader(1, 3);
   ASSERT_TRUE(preferred);
   EXPECT_GT(preferred->waits[1], preferred->waits[0] * 3 / 2);
@@ -176,7 +176,7 @@ TEST(Failover, failing_preferred_leader_backs_off_and_operator_transfer_persists
   EXPECT_TRUE(preferred->operator_choice_stays);
 }
 
-TEST(Failover, node_starved_for_a_second_deposes_nobody) {
+TEST(Failover, NodeStarvedForOneSecondDoesNotDeposeLeader) {
   for (std::uint64_t seed = 1; seed <= kSeeds / 60 + 1; ++seed) {
     EXPECT_TRUE(leader_survives_starved_follower({.seed = seed, .nodes = 3}, Duration(1'000'000)))
         << "seed " << seed;

@@ -8,7 +8,7 @@
 namespace parley::sim {
 namespace {
 
-TEST(Scheduler, runs_events_by_time_then_in_scheduling_order) {
+TEST(Scheduler, RunsEventsByTimeThenInSchedulingOrder) {
   Scheduler scheduler;
   std::vector<int> ran;
   scheduler.at(Time(20), [&] { ran.push_back(3); });
@@ -24,7 +24,7 @@ TEST(Scheduler, runs_events_by_time_then_in_scheduling_order) {
   EXPECT_EQ(scheduler.events_run(), 4U);
 }
 
-TEST(Rng, same_seed_gives_same_numbers) {
+TEST(Rng, SameSeedGivesSameNumbers) {
   Rng one(7);
   Rng two(7);
   Rng other(8);

@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::uint64_t kMaxOperations = 200;
 
-TEST(SnapshotCrash, node_recovers_from_crash_at_every_step_of_snapshot_install) {
+TEST(SnapshotCrash, NodeRecoversFromCrashAtEveryStepOfSnapshotInstall) {
   for (const DiskWork work : {DiskWork::receives_snapshot, DiskWork::installs_snapshot}) {
     for (const CrashKind crash_kind : {CrashKind::killed, CrashKind::power_failed}) {
       std::uint64_t operation = 0;
