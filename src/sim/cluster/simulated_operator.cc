@@ -51,6 +51,10 @@ void SimulatedOperator::submit_departure(const node::AdminOperation& operation, 
   leader->survey_blobs(
       kOperationTimeout, [this, operation, leaving, departure, leader, expires_at = operation_pending_until_](
                              const base::Result<blobs::ScrubReports>& reports) {
+        if (!reports) {
+          cluster_.trace.record("the survey of files failed: {}", reports.error().message);
+          return;
+        }
         const auto survive = node::check_files_survive(*reports, leader->status(), leaving, departure);
         if (!survive) {
           cluster_.trace.record("{}", survive.error().message);
