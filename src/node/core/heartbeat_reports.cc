@@ -22,6 +22,7 @@ void HeartbeatReports::on_message(const raft::Member& from, const RaftMessage& m
     membership_.set_eligible(from.id, !message.is_ineligible);
     if (message.wall_unix_ms != 0) {
       clock_.record_voter_wall_time(from.id, message.wall_unix_ms, now);
+      clock_.retain_voters(log_.core().configuration());
     }
     return;
   }

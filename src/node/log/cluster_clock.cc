@@ -38,6 +38,13 @@ void ClusterClock::record_voter_wall_time(base::NodeId voter, std::int64_t unix_
   voter_offsets_ms_[voter] = unix_ms - steady_ms(now);
 }
 
+void ClusterClock::retain_voters(const raft::Configuration& configuration) {
+  std::erase_if(voter_offsets_ms_, [&configuration](const auto& clock) {
+    return std::ranges::find(configuration.voters, clock.first, &raft::Member::id) ==
+           configuration.voters.end();
+  });
+}
+
 void ClusterClock::record_leader_wall_time(std::int64_t unix_ms, SteadyTime now) {
   leader_offset_ms_ = unix_ms - steady_ms(now);
 }

@@ -19,6 +19,7 @@
 #include "base/ids.h"
 #include "chat/model/types.h"
 #include "node/util/steady_time.h"
+#include "raft/types.h"
 
 namespace parley::node {
 
@@ -33,6 +34,8 @@ class ClusterClock {
   void record_own_wall_time(std::int64_t unix_ms, SteadyTime now);
   // Records a voter's wall clock, taken from its heartbeat response.
   void record_voter_wall_time(base::NodeId voter, std::int64_t unix_ms, SteadyTime now);
+  // Discards the clocks of nodes that are not voters in `configuration`, such as learners and removed nodes.
+  void retain_voters(const raft::Configuration& configuration);
   // Records the median that the leader sent in its heartbeat.
   void record_leader_wall_time(std::int64_t unix_ms, SteadyTime now);
 

@@ -47,6 +47,19 @@ TEST(ClusterClock, TimeCountsAsLoggedOnlyOnceTimestampIsInLog) {
   EXPECT_EQ(clock.unlogged_cluster_time_ms(at_ms(6000)), 0);
 }
 
+TEST(ClusterClock, ClocksOfLearnersAndRemovedNodesDoNotCount) {
+  ClusterClock clock({});
+  clock.record_own_wall_time(kToday_ms, at_ms(0));
+  clock.record_voter_wall_time(base::NodeId(2), kToday_ms, at_ms(0));
+  for (const std::uint32_t id : {3U, 4U, 5U}) {
+    clock.record_voter_wall_time(base::NodeId(id), kToday_ms + kYear_ms, at_ms(0));
+  }
+  ASSERT_EQ(clock.wall_unix_ms(at_ms(0), true), kToday_ms + kYear_ms);
+  clock.retain_voters({.voters = {{.id = base::NodeId(1)}, {.id = base::NodeId(2)}, {.id = base::NodeId(3)}},
+                       .learners = {{.id = base::NodeId(4)}}});
+  EXPECT_EQ(clock.wall_unix_ms(at_ms(0), true), kToday_ms);
+}
+
 TEST(ClusterClock, J16LeaderClockOneYearAheadIsOutvoted) {
   ClusterClock clock({});
   clock.record_own_wall_time(kToday_ms + kYear_ms, at_ms(0));
