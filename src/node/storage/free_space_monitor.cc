@@ -36,7 +36,7 @@ void FreeSpaceMonitor::stop() {
 }
 
 void FreeSpaceMonitor::run(const std::stop_token& stop) {
-  set_thread_name("room");
+  set_thread_name("free-space");
   std::unique_lock lock(mutex_);
   while (!stop.stop_requested()) {
     poll();
