@@ -1,12 +1,15 @@
 #!/usr/bin/env python3
-"""What a cluster costs as it fills: messages of 200 bytes through three nodes, 64 clients at a time.
+"""Measures how a cluster's costs change as it fills, while 64 clients send messages of 200 bytes to three nodes.
 
     growth.py BUILD [--messages N] [--step-seconds S] [--svg FILE]
     growth.py BUILD --minutes M
 
-Prints, for every million, sends a second and p99, and of the largest node its log, its state and its memory. Halfway a
-fourth node joins: how long it takes, what it receives, what others' sends take meanwhile. At the end each node is started
-anew. --svg draws it over the messages. --minutes: only the load, for so long, and a line every five minutes."""
+After every million messages, prints the sends per second, their p99, and the largest log, state and memory of any node.
+Halfway through, a fourth node joins. The output says how long that takes, how much the node receives, and how the sends
+are affected. At the end, each node is restarted. --svg plots the figures against the number of messages.
+
+With --minutes, only the load runs, for that long, and a line is printed every five minutes.
+"""
 import argparse
 import re
 import statistics
@@ -16,47 +19,50 @@ import tempfile
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from typing import Self
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tests/released"))
-from nodes import Cluster, wait_until  # noqa: E402
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tests/support"))
+from local_cluster import Cluster, memory_mib  # noqa: E402
+
+Figures = dict[str, float]  # The measurements of one step, by name.
 
 MIB = 1 << 20
 MILLION = 1_000_000
-NEWCOMER = 4
+JOINING_NODE = 4
 COMPARED_STEPS = 12
-SHOWN = [("log_mib", "log, MiB"), ("state_mib", "state, MiB"), ("memory_mib", "memory, MiB"), ("p99_ms", "p99, ms")]
+CHARTS = [("log_mib", "log, MiB"), ("state_mib", "state, MiB"), ("memory_mib", "memory, MiB"), ("p99_ms", "p99, ms")]
 
 
 class Load:
-    """The load program, which goes on until it is ended."""
+    """Runs parley_load until the end of the `with` block."""
 
-    def __init__(self, cluster, step_s):
-        servers = ",".join(f"127.0.0.1:{cluster.client[node]}" for node in cluster.ids)
+    def __init__(self, cluster: Cluster, step_s: int) -> None:
+        servers = cluster.client_addresses()
         self.step_s = step_s
         self.process = subprocess.Popen(
             [cluster.build / "parley_load", "--servers", servers, "--clients", "64", "--seconds", str(step_s),
              "--repeats", "1000000"], stdout=subprocess.PIPE, text=True)
 
-    def __enter__(self):
+    def __enter__(self) -> Self:
         return self
 
-    def __exit__(self, *_):
+    def __exit__(self, *_: object) -> None:
         self.process.kill()
         self.process.communicate()
 
-    def step(self):
-        """Sends a second, and p99 in ms, of the next so many seconds."""
+    def step(self) -> Figures:
+        """Waits for the next step of the load, and returns its sends per second and its p99."""
         line = self.process.stdout.readline()
         found = re.search(r"(\d+) sends/s.*p99 +([\d.]+)", line)
-        assert found, f"the load program says: {line}"
+        assert found, f"unexpected output of parley_load: {line}"
         return {"rate": int(found[1]), "p99_ms": float(found[2])}
 
 
-def size_mib(folder, but_for="-"):
-    """Files may go while one looks."""
+def size_mib(folder: Path, excluding: str = "-") -> float:
+    """Returns the size of the folder without its sub-folder `excluding`. Files may be deleted during the scan."""
     sizes = []
     for file in folder.rglob("*"):
-        if but_for not in file.relative_to(folder).parts:
+        if excluding not in file.relative_to(folder).parts:
             try:
                 sizes.append(file.stat().st_size if file.is_file() else 0)
             except FileNotFoundError:
@@ -64,48 +70,43 @@ def size_mib(folder, but_for="-"):
     return sum(sizes) / MIB
 
 
-def memory_mib(process):
-    return int(re.search(r"VmRSS:\s+(\d+)", Path(f"/proc/{process.pid}/status").read_text())[1]) / 1024
-
-
-def received_mib(process):
-    """By the connections that it has."""
+def received_mib(process: subprocess.Popen[bytes]) -> float:
+    """Returns how much the process has received on the TCP connections that are still open."""
     lines = subprocess.run(["ss", "-tinpOH"], check=True, capture_output=True, text=True).stdout.splitlines()
     own = [line for line in lines if f"pid={process.pid}," in line]
     return sum(int(count) for line in own for count in re.findall(r"bytes_received:(\d+)", line)) / MIB
 
 
-def look(cluster):
-    folders = [cluster.folder / f"n{node}" for node in cluster.ids]
+def resource_usage(cluster: Cluster) -> Figures:
+    folders = [cluster.data_folder(node) for node in cluster.ids]
     return {"log_mib": max(size_mib(folder / "log") for folder in folders),
-            "state_mib": max(size_mib(folder, but_for="log") for folder in folders),
-            "memory_mib": max(memory_mib(cluster.running[node]) for node in cluster.ids)}
+            "state_mib": max(size_mib(folder, excluding="log") for folder in folders),
+            "memory_mib": max(memory_mib(cluster.running[node].pid, "VmRSS") for node in cluster.ids)}
 
 
-def start(cluster, node):
-    """Seconds until it is ready, which means that it votes and has a leader; and what it received."""
-    began = time.monotonic()
-    cluster.launch(node)
-    wait_until(lambda: cluster.is_ready(node), f"node {node} is ready", patience_s=1_800)
-    return time.monotonic() - began, received_mib(cluster.running[node])
+def start(cluster: Cluster, node: int) -> tuple[float, float]:
+    """Starts a node. Returns the seconds until it is ready (it votes and has a leader), and the MiB that it received."""
+    started = time.monotonic()
+    cluster.start_node(node, timeout_s=1_800)
+    return time.monotonic() - started, received_mib(cluster.running[node])
 
 
-def describe(steps):
+def describe(steps: list[Figures]) -> str:
     return (f"{statistics.median(step['rate'] for step in steps):,.0f} sends/s, "
             f"p99 {statistics.median(step['p99_ms'] for step in steps):.1f} ms")
 
 
-def fill(cluster, messages, step_s):
-    """The steps."""
-    steps = [{"messages": 0, "p99_ms": 0.0} | look(cluster)]
+def fill(cluster: Cluster, messages: int, step_s: int) -> list[Figures]:
+    """Sends at least `messages` messages, and adds a node halfway. Returns the figures of every step."""
+    steps = [{"messages": 0, "p99_ms": 0.0} | resource_usage(cluster)]
     joining, first, last = None, 0, 0
     with Load(cluster, step_s) as load, ThreadPoolExecutor(1) as helper:
         while steps[-1]["messages"] < messages or last == 0 or len(steps) < last + COMPARED_STEPS:
             if joining is None and steps[-1]["messages"] >= messages / 2:
-                joining, first = helper.submit(start, cluster, NEWCOMER), len(steps)
+                joining, first = helper.submit(start, cluster, JOINING_NODE), len(steps)
             step = load.step()
             before = steps[-1]["messages"]
-            steps.append({"messages": before + step["rate"] * step_s} | step | look(cluster))
+            steps.append({"messages": before + step["rate"] * step_s} | step | resource_usage(cluster))
             if steps[-1]["messages"] // MILLION > before // MILLION:
                 print("{messages:>11,} messages  log {log_mib:4.0f}  state {state_mib:5.0f}  memory {memory_mib:4.0f} MiB"
                       "  p99 {p99_ms:5.1f} ms  {rate:6,} sends/s".format(**steps[-1]), flush=True)
@@ -118,40 +119,40 @@ def fill(cluster, messages, step_s):
     return steps
 
 
-def endure(cluster: Cluster, minutes: int, step_s: int) -> None:
+def run_for_minutes(cluster: Cluster, minutes: int, step_s: int) -> None:
     messages = 0
     with Load(cluster, step_s) as load:
         for minute in range(5, minutes + 5, 5):
-            steps = [load.step() | look(cluster) for _ in range(max(1, 5 * 60 // step_s))]
+            steps = [load.step() | resource_usage(cluster) for _ in range(max(1, 5 * 60 // step_s))]
             messages += sum(step["rate"] for step in steps) * step_s
             memory, log = (max(step[key] for step in steps) for key in ("memory_mib", "log_mib"))
             print(f"minute {minute:3}: {messages:>11,} messages; at most: memory {memory:.0f} MiB, log {log:.0f} MiB; "
                   f"{describe(steps)}", flush=True)
 
 
-def draw(steps, file):
-    """Small multiples: each curve has its own scale, from 0."""
+def draw(steps: list[Figures], file: Path) -> None:
+    """Writes an SVG with one small chart per figure. Each chart has its own scale, which starts at 0."""
     width, height, gap = 320, 130, 60
     parts = [f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {2 * (width + gap)} {2 * (height + gap)}" '
              'font-family="sans-serif" font-size="12" fill="#555">',
              '<rect width="100%" height="100%" fill="#fff"/>']
-    most = steps[-1]["messages"]
-    for number, (key, title) in enumerate(SHOWN):
+    total_messages = steps[-1]["messages"]
+    for number, (key, title) in enumerate(CHARTS):
         left, top = 45 + number % 2 * (width + gap), 25 + number // 2 * (height + gap)
         highest = max(step[key] for step in steps) or 1
-        points = " ".join(f"{left + width * step['messages'] / most:.1f},{top + height * (1 - step[key] / highest):.1f}"
+        points = " ".join(f"{left + width * step['messages'] / total_messages:.1f},{top + height * (1 - step[key] / highest):.1f}"
                           for step in steps)
         parts += [f'<text x="{left}" y="{top - 8}" font-weight="bold">{title}</text>',
                   f'<text x="{left - 5}" y="{top + 8}" text-anchor="end">{highest:,.0f}</text>',
                   f'<text x="{left - 5}" y="{top + height}" text-anchor="end">0</text>',
-                  f'<text x="{left + width}" y="{top + height + 15}" text-anchor="end">{most / 1e6:.1f} million messages'
+                  f'<text x="{left + width}" y="{top + height + 15}" text-anchor="end">{total_messages / 1e6:.1f} million messages'
                   '</text>',
                   f'<path d="M{left},{top}v{height}h{width}" fill="none" stroke="#bbb"/>',
                   f'<polyline points="{points}" fill="none" stroke="#2563eb" stroke-width="1.5"/>']
     file.write_text("\n".join([*parts, "</svg>"]) + "\n")
 
 
-def main():
+def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("build", type=Path)
     parser.add_argument("--messages", type=int, default=10 * MILLION)
@@ -163,13 +164,12 @@ def main():
             Cluster(arguments.build.resolve(), folder, 3) as cluster:
         cluster.start()
         if arguments.minutes:
-            endure(cluster, arguments.minutes, arguments.step_seconds)
+            run_for_minutes(cluster, arguments.minutes, arguments.step_seconds)
             return
         steps = fill(cluster, arguments.messages, arguments.step_seconds)
         for node in list(cluster.running):
-            cluster.running[node].terminate()
-            cluster.running[node].wait()
-            print(f"node {node}, started anew: ready after {start(cluster, node)[0]:.2f} s", flush=True)
+            cluster.stop_node(node)
+            print(f"node {node}, restarted: ready after {start(cluster, node)[0]:.2f} s", flush=True)
         if arguments.svg:
             draw(steps, arguments.svg)
 

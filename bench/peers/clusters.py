@@ -1,9 +1,9 @@
-"""Clusters of Parley and of what it is measured beside: a process a node, on free ports of the loopback.
+"""Starts clusters of Parley and of the systems that it is compared with, as one process per node on loopback.
 
-All answer a write when a majority has it on disk, and end with their `with`."""
+Every system acknowledges a write once a majority has it on disk. A cluster stops at the end of its `with` block.
+"""
 import contextlib
 import os
-import re
 import shutil
 import subprocess
 import sys
@@ -14,22 +14,26 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Self
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tests/released"))
-from nodes import free_port, wait_until  # noqa: E402
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tests/support"))
+import local_cluster  # noqa: E402
+from local_cluster import free_port, wait_until  # noqa: E402
 
-LOG_END_BYTES = 2_000
-START_PATIENCE_S = 600
-RABBITMQ = Path("/usr/lib/rabbitmq/bin")  # those in the path want to run as a user of their own
+LOG_TAIL_BYTES = 2_000
+START_TIMEOUT_S = 600
+RABBITMQ = Path("/usr/lib/rabbitmq/bin")  # The wrappers in PATH insist on running as the user rabbitmq.
 
 
 @dataclass(frozen=True)
 class Cluster:
-    """One that takes writes."""
-    servers: list[str]  # HOST:PORT for clients, the leader first
-    processes: list[int]  # in the same order
+    """A running cluster that accepts writes."""
+    servers: list[str]  # The HOST:PORT of each node for clients, the leader first.
+    processes: list[int]  # The process ids, in the same order.
 
     def cpu_by_thread(self) -> Counter[str]:
-        """Ticks so far, by "leader/NAME" and "followers/NAME". Threads that have ended are named "ended"."""
+        """Returns the CPU ticks so far, keyed by "leader/THREAD" and "followers/THREAD".
+
+        Threads that have exited are counted under the name "ended".
+        """
         ticks: Counter[str] = Counter()
         for process in self.processes:
             role = "leader" if process == self.processes[0] else "followers"
@@ -49,7 +53,9 @@ def name_and_ticks(task: Path) -> tuple[str, int]:
 
 
 class Processes:
-    """Ends them all. What they say is in files, whose ends are shown where something failed."""
+    """A group of processes with a log file each. The end of a `with` block kills them, and prints the logs after an
+    error.
+    """
 
     def __init__(self, folder: Path) -> None:
         self.folder = folder
@@ -63,10 +69,10 @@ class Processes:
             process.kill()
         for process in self.running.values():
             process.wait()
-        if failure and issubclass(failure, Exception):  # not where a person ended it
+        if failure and issubclass(failure, Exception):  # Ctrl-C and other signals are not errors.
             for name in self.running:
-                said = self.log_file(name).read_bytes()[-LOG_END_BYTES:].decode(errors="replace")
-                print(f"---- {name}:\n{said}", file=sys.stderr)
+                output = self.log_file(name).read_bytes()[-LOG_TAIL_BYTES:].decode(errors="replace")
+                print(f"---- {name}:\n{output}", file=sys.stderr)
 
     def log_file(self, name: str) -> Path:
         return self.folder / f"{name}.log"
@@ -74,22 +80,22 @@ class Processes:
     def start(self, name: str, command: Sequence[str | Path], environment: Mapping[str, str] | None = None) -> None:
         with self.log_file(name).open("ab") as log:
             self.running[name] = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=environment,
-                                                  cwd=self.folder)  # Erlang leaves crash dumps where it runs
+                                                  cwd=self.folder)  # Erlang writes crash dumps to its working directory.
 
-    def check(self) -> None:
+    def check_running(self) -> None:
         for name, process in self.running.items():
             if process.poll() is not None:
-                raise ChildProcessError(f"{name} has ended with code {process.returncode}")
+                raise ChildProcessError(f"{name} exited with code {process.returncode}")
 
-    def says(self, name: str, words: bytes) -> bool:
-        self.check()
-        return words in self.log_file(name).read_bytes()
+    def has_logged(self, name: str, text: bytes) -> bool:
+        self.check_running()
+        return text in self.log_file(name).read_bytes()
 
     def get(self, port: int, path: str) -> str:
-        """A page of one of them; nothing while it has none."""
-        self.check()
-        with contextlib.suppress(OSError), urllib.request.urlopen(f"http://127.0.0.1:{port}{path}", timeout=5) as answer:
-            return str(answer.read().decode())
+        """Returns the body of an HTTP GET on the port, or "" if the request fails."""
+        self.check_running()
+        with contextlib.suppress(OSError), urllib.request.urlopen(f"http://127.0.0.1:{port}{path}", timeout=5) as response:
+            return str(response.read().decode())
         return ""
 
     def ids(self) -> list[int]:
@@ -102,24 +108,13 @@ def leader_first(ports: Sequence[int], leader: int, processes: Sequence[int]) ->
 
 
 @contextlib.contextmanager
-def parley(program: Path, folder: Path, count: int) -> Iterator[Cluster]:
-    client, peer, http = ([free_port() for _ in range(count)] for _ in range(3))
-    members = ",".join(f"{i + 1}=127.0.0.1:{port}" for i, port in enumerate(peer))
-    with Processes(folder) as nodes:
-        for i in range(count):
-            nodes.start(f"parley-{i + 1}", [
-                program, "--id", str(i + 1), "--data", folder / f"parley-{i + 1}", "--cluster", members,
-                "--client", f"127.0.0.1:{client[i]}", "--peer", f"127.0.0.1:{peer[i]}", "--http", f"127.0.0.1:{http[i]}"])
-
-        def leader() -> int:
-            """Its port, once all are ready and follow it."""
-            if not all(nodes.get(port, "/readyz") for port in http):
-                return 0
-            known = {found[1] for port in http
-                     if (found := re.search(r"^parley_leader_id (\d+)", nodes.get(port, "/metrics"), re.MULTILINE))}
-            return client[int(known.pop()) - 1] if len(known) == 1 and known != {"0"} else 0
-
-        yield leader_first(client, wait_until(leader, "Parley has a leader", START_PATIENCE_S), nodes.ids())
+def parley(build: Path, folder: Path, count: int) -> Iterator[Cluster]:
+    """`build` is the folder that holds parleyd."""
+    with local_cluster.Cluster(build, folder, count) as nodes:
+        for node in nodes.ids:
+            nodes.launch(node)
+        leader = wait_until(lambda: all(map(nodes.is_ready, nodes.ids)) and nodes.leader(), "Parley has a leader", START_TIMEOUT_S)
+        yield leader_first(list(nodes.client.values()), nodes.client[leader], [process.pid for process in nodes.running.values()])
 
 
 @contextlib.contextmanager
@@ -135,17 +130,17 @@ def etcd(folder: Path, count: int) -> Iterator[Cluster]:
                 "--listen-peer-urls", for_peers, "--initial-advertise-peer-urls", for_peers])
 
         def leader() -> int:
-            """Its port, once all are healthy."""
+            """Returns the leader's client port once all nodes are healthy, or else 0."""
             if not all('"true"' in nodes.get(port, "/health") for port in client):
                 return 0
             return next((port for port in client if "\netcd_server_is_leader 1\n" in nodes.get(port, "/metrics")), 0)
 
-        yield leader_first(client, wait_until(leader, "etcd has a leader", START_PATIENCE_S), nodes.ids())
+        yield leader_first(client, wait_until(leader, "etcd has a leader", START_TIMEOUT_S), nodes.ids())
 
 
 @contextlib.contextmanager
 def rabbitmq(folder: Path, count: int) -> Iterator[Cluster]:
-    """Its nodes find each other through a name service, which is a process of its own, and not of the nodes' CPU time."""
+    """RabbitMQ's nodes find each other through the name service epmd, whose CPU time is not counted."""
     names = [f"rabbit-{i + 1}@localhost" for i in range(count)]
     client = [free_port() for _ in names]
     (cookie := folder / ".erlang.cookie").write_text("loopback")
@@ -160,29 +155,31 @@ def rabbitmq(folder: Path, count: int) -> Iterator[Cluster]:
         "RABBITMQ_ENABLED_PLUGINS_FILE": str(folder / "enabled_plugins"), "RABBITMQ_MNESIA_BASE": str(folder),
         "RABBITMQ_LOG_BASE": str(folder), "RABBITMQ_LOGS": "-", "RABBITMQ_NODE_IP_ADDRESS": "127.0.0.1",
         "RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS": on_loopback, "RABBITMQ_CTL_ERL_ARGS": on_loopback,
-        "RUNNING_UNDER_SYSTEMD": "true"}  # the process that was started is the node, with no shell around it
+        # This makes the start script exec the node, so that the process id is the node's and not a shell's.
+        "RUNNING_UNDER_SYSTEMD": "true"}
     with Processes(folder) as others, Processes(folder) as nodes:
         others.start("epmd", ["epmd"], shared)
         for name, port in zip(names, client, strict=True):
             nodes.start(name, [RABBITMQ / "rabbitmq-server"], shared | {
                 "RABBITMQ_NODENAME": name, "RABBITMQ_NODE_PORT": str(port), "RABBITMQ_DIST_PORT": str(free_port())})
 
-        wait_until(lambda: all(nodes.says(name, b"Server startup complete") for name in names), "RabbitMQ runs", START_PATIENCE_S)
-        met = subprocess.run([RABBITMQ / "rabbitmqctl", "--node", names[0], "await_online_nodes", str(count), "--timeout", "60"],
-                             env=shared, cwd=folder, capture_output=True, text=True, check=False)
-        if met.returncode != 0:
-            raise ChildProcessError(f"RabbitMQ's nodes have not met: {met.stdout}{met.stderr}")
-        yield Cluster([f"127.0.0.1:{port}" for port in client], nodes.ids())  # the queue's leader will be the first
+        wait_until(lambda: all(nodes.has_logged(name, b"Server startup complete") for name in names), "RabbitMQ runs", START_TIMEOUT_S)
+        result = subprocess.run([RABBITMQ / "rabbitmqctl", "--node", names[0], "await_online_nodes", str(count), "--timeout", "60"],
+                                env=shared, cwd=folder, capture_output=True, text=True, check=False)
+        if result.returncode != 0:
+            raise ChildProcessError(f"RabbitMQ's nodes did not form a cluster: {result.stdout}{result.stderr}")
+        # The load generator creates the queue on the first node, which makes that node its leader.
+        yield Cluster([f"127.0.0.1:{port}" for port in client], nodes.ids())
 
 
-# What each peer needs: a program, and Debian's package and service of it.
-NEEDED = {"etcd": ("etcd", "etcd-server", "etcd"),
-          "rabbitmq": (str(RABBITMQ / "rabbitmq-server"), "rabbitmq-server librabbitmq-dev", "rabbitmq-server epmd.socket epmd")}
+# For each system: the program that must exist, the Debian packages that provide it, and the services that they start.
+REQUIREMENTS = {"etcd": ("etcd", "etcd-server", "etcd"),
+                "rabbitmq": (str(RABBITMQ / "rabbitmq-server"), "rabbitmq-server librabbitmq-dev", "rabbitmq-server epmd.socket epmd")}
 
 
-def missing(peer: str) -> str:
-    """How to install what it needs; nothing if all is there."""
-    program, packages, services = NEEDED[peer]
+def install_instructions(peer: str) -> str:
+    """Returns instructions for installing the system, or "" if it is installed."""
+    program, packages, services = REQUIREMENTS[peer]
     if shutil.which(program):
         return ""
     return f"{peer} is missing: apt-get install {packages}; it also starts services: systemctl disable --now {services}"

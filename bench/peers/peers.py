@@ -1,16 +1,20 @@
 #!/usr/bin/env python3
-"""Parley beside etcd and RabbitMQ, on this machine: durable writes of 200 bytes, by the same clients.
+"""Compares Parley with etcd and RabbitMQ on this machine, with durable writes of 200 bytes from the same clients.
 
     peers.py [BUILD] [--only etcd] [--parleyd PATH]... [--loads leader,spread,single,many] [--json FILE]
 
-All clusters run all the time, and are loaded in turns. Every second round goes backwards, so that whoever comes first is
-not always the same. Prints the medians of the rounds, and the median, least and most of the ratios within a round: trust
-those on a noisy machine, and let it take more and shorter turns. CPU is that of all nodes for one write, and
-beside it that of the clients, which share the machine. plots.py draws what --json has written.
+All clusters run the whole time, and each round loads one after the other. Every second round uses the reverse order, so
+that no cluster is always first.
 
-Two builds of Parley are compared by naming both; the ratio is the later one's to the first:
+The output has each system's medians over the rounds. It also has the median, minimum and maximum of the ratios between
+systems within a round. On a noisy machine, rely on the ratios, and use more and shorter rounds. "CPU" is the time that
+all nodes spend on one write. The clients' CPU time is shown too, because they share the machine. plots.py draws the
+figures that --json writes.
 
-    peers.py --only parley --parleyd OLD/parleyd --parleyd build/release/parleyd"""
+To compare two builds of Parley, name both. The ratio is that of the later build to the first:
+
+    peers.py --only parley --parleyd OLD/parleyd --parleyd build/release/parleyd
+"""
 import argparse
 import json
 import shutil
@@ -27,15 +31,16 @@ from pathlib import Path
 from typing import Self
 
 import clusters
-import filled
+import prefilled_cluster
 
 ROOT = Path(__file__).resolve().parents[2]
 PEERS = {"etcd": clusters.etcd, "rabbitmq": clusters.rabbitmq}
-SHOWN = {"operations_per_s": "operations/s", "p50_ms": "p50, ms", "p99_ms": "p99, ms", "cpu_us": "CPU, µs",
-         "clients_cpu_us": "clients' CPU, µs"}
+COLUMNS = {"operations_per_s": "operations/s", "p50_ms": "p50, ms", "p99_ms": "p99, ms", "cpu_us": "CPU, µs",
+           "clients_cpu_us": "clients' CPU, µs"}
 DIGITS = {"operations_per_s": 0, "p50_ms": 2, "p99_ms": 1, "cpu_us": 0, "clients_cpu_us": 0}
 
-Figures = dict[str, float]  # by the names of SHOWN; "cpu_us/leader/apply" and so on: by role and thread
+# The keys are those of COLUMNS, and keys such as "cpu_us/leader/apply" for the CPU time by role and thread.
+Figures = dict[str, float]
 
 
 @dataclass(frozen=True)
@@ -50,8 +55,8 @@ class Contestant:
 class Load:
     title: str
     clients: int
-    spread: bool  # over all nodes; else all at the leader
-    writes_per_call: int = 1  # a peer has a client for each of them
+    spread: bool  # Whether the clients are spread over all nodes, or all use the leader.
+    writes_per_call: int = 1  # Only Parley batches writes. The other systems get this many times more clients instead.
 
 
 def loads(clients: int) -> dict[str, Load]:
@@ -63,18 +68,18 @@ def loads(clients: int) -> dict[str, Load]:
 
 
 def contestants(programs: list[Path], peers: list[str], folder: Path) -> list[Contestant]:
-    """Parley's programs are copied: somebody may build anew meanwhile."""
+    """Copies each parleyd into `folder`, so that a rebuild during the benchmark does not affect it."""
     found = []
     for number, program in enumerate(programs, 1):
-        copy = folder / f"parleyd-{number}"
-        shutil.copy(program, copy)
+        (copy := folder / f"build-{number}").mkdir()
+        shutil.copy(program, copy / "parleyd")
         name = "parley" if len(programs) == 1 else f"parley {number}"
         found.append(Contestant(name, "parley", str(program), partial(clusters.parley, copy)))
     return found + [Contestant(peer, peer, peer, PEERS[peer]) for peer in peers]
 
 
-class Loader:
-    """The clients of one cluster. Nothing is in flight between two loads."""
+class LoadGenerator:
+    """The process that runs the clients of one cluster. No request is in flight between two measurements."""
 
     def __init__(self, program: Path, contestant: Contestant, cluster: clusters.Cluster, arguments: argparse.Namespace) -> None:
         self.name = contestant.name
@@ -87,18 +92,18 @@ class Loader:
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
 
     def __enter__(self) -> Self:
-        self.answer()  # it is ready
+        self.read_line()  # The first line means that the clients are ready.
         return self
 
     def __exit__(self, *_: object) -> None:
         self.process.kill()
         self.process.communicate()
 
-    def answer(self) -> str:
+    def read_line(self) -> str:
         assert self.process.stdout
         if line := self.process.stdout.readline():
             return line
-        raise ChildProcessError(f"the load on {self.name} has ended with code {self.process.wait()}")
+        raise ChildProcessError(f"the load on {self.name} exited with code {self.process.wait()}")
 
     def measure(self, load: Load, nodes: int) -> Figures:
         assert self.process.stdin
@@ -106,31 +111,33 @@ class Loader:
         before = self.cluster.cpu_by_thread()
         self.process.stdin.write(f"{load.clients * load.writes_per_call // writes} {nodes if load.spread else 1} {writes}\n")
         self.process.stdin.flush()
-        figures: Figures = json.loads(self.answer())
+        figures: Figures = json.loads(self.read_line())
         spent = self.cluster.cpu_by_thread() - before
         return figures | {f"cpu_us/{part}": figures["cpu_us"] * ticks / spent.total() for part, ticks in spent.items()}
 
 
-def pairs(all_of_them: list[Contestant]) -> list[tuple[str, str]]:
-    """Whose figures are divided by whose: each Parley's by each peer's, and by the first Parley's."""
-    parleys = [one.name for one in all_of_them if one.product == "parley"]
-    peers = [one.name for one in all_of_them if one.product != "parley"]
+def pairs(everyone: list[Contestant]) -> list[tuple[str, str]]:
+    """Returns the numerator and denominator of each ratio: each Parley build to the first one, and to each other
+    system.
+    """
+    parleys = [one.name for one in everyone if one.product == "parley"]
+    peers = [one.name for one in everyone if one.product != "parley"]
     return [(one, parleys[0]) for one in parleys[1:]] + [(one, peer) for peer in peers for one in parleys]
 
 
 def ratios(rounds: dict[str, list[Figures]], one: str, other: str) -> dict[str, list[float]]:
-    """Of each figure, round by round."""
-    return {key: [a[key] / b[key] for a, b in zip(rounds[one], rounds[other], strict=True)] for key in SHOWN}
+    """Returns the ratio of each figure in each round."""
+    return {key: [a[key] / b[key] for a, b in zip(rounds[one], rounds[other], strict=True)] for key in COLUMNS}
 
 
 def describe(values: list[float]) -> str:
     return f"{statistics.median(values):.2f} ({min(values):.2f}-{max(values):.2f})"
 
 
-def conclude(load: Load, rounds: dict[str, list[Figures]], compared: list[tuple[str, str]]) -> dict[str, object]:
-    """Prints what came out of one load, and returns it."""
-    print(f"\n{load.title:34}" + "".join(f"{heading:>20}" for heading in SHOWN.values()))
-    medians = {name: {key: statistics.median(figures[key] for figures in own) for key in SHOWN}
+def report_load(load: Load, rounds: dict[str, list[Figures]], compared: list[tuple[str, str]]) -> dict[str, object]:
+    """Prints the results of one load, and returns them."""
+    print(f"\n{load.title:34}" + "".join(f"{heading:>20}" for heading in COLUMNS.values()))
+    medians = {name: {key: statistics.median(figures[key] for figures in own) for key in COLUMNS}
                for name, own in rounds.items()}
     for name, of_name in medians.items():
         print(f"  {name:32}" + "".join(f"{of_name[key]:20,.{digits}f}" for key, digits in DIGITS.items()))
@@ -140,13 +147,13 @@ def conclude(load: Load, rounds: dict[str, list[Figures]], compared: list[tuple[
     return {"clients": load.clients, "spread": load.spread, "rounds": rounds, "medians": medians, "ratios": quotients}
 
 
-def measure(loaders: list[Loader], chosen: list[Load], arguments: argparse.Namespace) -> list[dict[str, list[Figures]]]:
-    """By load, contestant and round. Who is compared takes turns, so that a noise of the machine meets all."""
-    found: list[dict[str, list[Figures]]] = [{loader.name: [] for loader in loaders} for _ in chosen]
+def measure(generators: list[LoadGenerator], chosen: list[Load], arguments: argparse.Namespace) -> list[dict[str, list[Figures]]]:
+    """Returns the figures by load, contestant and round. The contestants alternate, so that noise affects all alike."""
+    found: list[dict[str, list[Figures]]] = [{generator.name: [] for generator in generators} for _ in chosen]
     for number in range(arguments.rounds):
         for load, rounds in zip(chosen, found, strict=True):
-            for loader in loaders if number % 2 == 0 else reversed(loaders):
-                rounds[loader.name].append(loader.measure(load, arguments.nodes))
+            for generator in generators if number % 2 == 0 else reversed(generators):
+                rounds[generator.name].append(generator.measure(load, arguments.nodes))
             rates = (f"{name} {own[-1]['operations_per_s']:,.0f}/s" for name, own in rounds.items())
             print(f"round {number + 1} of {arguments.rounds}, {load.title}: {', '.join(rates)}", flush=True)
     return found
@@ -157,26 +164,26 @@ def run(arguments: argparse.Namespace, folder: Path) -> dict[str, object]:
     shutil.copy(arguments.build / "peer_load", program)
     everyone = contestants(arguments.parleyd or [arguments.build / "parleyd"], arguments.peers, folder)
     if arguments.filled:
-        everyone.append(Contestant("filled", "parley", everyone[0].program, partial(filled.parley, folder / "parleyd-1")))
+        everyone.append(Contestant("filled", "parley", everyone[0].program, partial(prefilled_cluster.parley, folder / "build-1")))
     chosen = [loads(arguments.clients)[name] for name in arguments.loads]
     with ExitStack() as running:
-        loaders = []
+        generators = []
         for number, one in enumerate(everyone):
             print(f"{one.name}: {one.program}", flush=True)
             (data := folder / f"cluster-{number}").mkdir()
             cluster = running.enter_context(one.start(data, arguments.nodes))
-            loaders.append(running.enter_context(Loader(program, one, cluster, arguments)))
-        found = measure(loaders, chosen, arguments)
+            generators.append(running.enter_context(LoadGenerator(program, one, cluster, arguments)))
+        found = measure(generators, chosen, arguments)
     compared = pairs(everyone)
     return {"nodes": arguments.nodes, "seconds": arguments.seconds, "contestants": {one.name: one.program for one in everyone},
-            "loads": {name: conclude(load, rounds, compared)
+            "loads": {name: report_load(load, rounds, compared)
                       for name, load, rounds in zip(arguments.loads, chosen, found, strict=True)}}
 
 
-def end(number: int, _: object) -> None:
-    """Everything that was started ends, and its folders go. Once is enough."""
-    for ending in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
-        signal.signal(ending, signal.SIG_IGN)
+def exit_on_signal(number: int, _: object) -> None:
+    """Exits through SystemExit, which stops all processes and deletes their folders. Ignores further signals meanwhile."""
+    for signal_number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+        signal.signal(signal_number, signal.SIG_IGN)
     sys.exit(128 + number)
 
 
@@ -186,39 +193,39 @@ def positive(text: str) -> int:
     return number
 
 
-def parse() -> argparse.Namespace:
+def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("build", type=Path, nargs="?", default=ROOT / "build/release",
-                        help="has peer_load, and parleyd unless --parleyd names one (default: build/release)")
-    parser.add_argument("--parleyd", type=Path, action="append", metavar="PATH", help="compare this one; may be given several times")
-    parser.add_argument("--only", choices=[*PEERS, "parley"], help="beside Parley only this one; parley: none")
+                        help="the folder with peer_load and, unless --parleyd is given, parleyd (default: build/release)")
+    parser.add_argument("--parleyd", type=Path, action="append", metavar="PATH", help="a parleyd to measure; may be repeated")
+    parser.add_argument("--only", choices=[*PEERS, "parley"], help="compare Parley only with this system, or with none")
     parser.add_argument("--filled", action="store_true",
-                        help="also a Parley with 100,000 accounts and 10 million messages (ten minutes, 4 GB a node)")
+                        help="also measure a Parley cluster with 100,000 accounts and 10 million messages (4 GB per node)")
     parser.add_argument("--nodes", type=int, choices=[3, 5], default=3)
     parser.add_argument("--clients", type=positive, default=64, metavar="N",
-                        help="each with one operation in flight (default 64)")
+                        help="the number of clients, each with one operation in flight (default 64)")
     parser.add_argument("--loads", type=lambda text: text.split(","), default=list(loads(1))[:4], metavar="LOAD,...",
-                        help=f"of {','.join(loads(1))} (default: the first four)")
-    parser.add_argument("--rounds", type=positive, default=5, metavar="N", help="default 5")
-    parser.add_argument("--seconds", type=positive, default=8, metavar="S", help="of each turn (default 8)")
-    parser.add_argument("--warmup-seconds", type=positive, default=2, metavar="S", help="before them, not counted (default 2)")
-    parser.add_argument("--json", type=Path, metavar="FILE", help="all figures of all rounds")
+                        help=f"the loads to run, out of {','.join(loads(1))} (default: the first four)")
+    parser.add_argument("--rounds", type=positive, default=5, metavar="N", help="the number of rounds (default 5)")
+    parser.add_argument("--seconds", type=positive, default=8, metavar="S", help="the duration of each measurement (default 8)")
+    parser.add_argument("--warmup-seconds", type=positive, default=2, metavar="S", help="the uncounted load before each measurement (default 2)")
+    parser.add_argument("--json", type=Path, metavar="FILE", help="write the figures of all rounds to this file")
     arguments = parser.parse_args()
     if unknown := set(arguments.loads) - set(loads(1)):
-        parser.error(f"no load {', '.join(sorted(unknown))}")
+        parser.error(f"unknown load: {', '.join(sorted(unknown))}")
     arguments.peers = [peer for peer in PEERS if arguments.only in (None, peer)]
-    if wanting := [text for peer in arguments.peers if (text := clusters.missing(peer))]:
-        parser.error("\n".join(wanting))
+    if instructions := [text for peer in arguments.peers if (text := clusters.install_instructions(peer))]:
+        parser.error("\n".join(instructions))
     for file in [arguments.build / "peer_load", *(arguments.parleyd or [arguments.build / "parleyd"])]:
         if not file.is_file():
-            parser.error(f"there is no {file}: ninja -C build/release peer_load parleyd")
+            parser.error(f"{file} does not exist; build it with: ninja -C build/release peer_load parleyd")
     return arguments
 
 
 def main() -> None:
-    arguments = parse()
-    for ending in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
-        signal.signal(ending, end)
+    arguments = parse_arguments()
+    for signal_number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+        signal.signal(signal_number, exit_on_signal)
     try:
         with tempfile.TemporaryDirectory(prefix="parley-peers-") as folder:
             found = run(arguments, Path(folder))

@@ -1,4 +1,4 @@
-"""A cluster of Parley with a past: 100,000 accounts, each with a conversation of 100 messages."""
+"""A Parley cluster that already holds 100,000 accounts, each with a conversation of 100 messages."""
 import contextlib
 import json
 import sqlite3
@@ -10,20 +10,23 @@ from pathlib import Path
 import clusters
 
 ACCOUNTS = 100_000
-MESSAGES_EACH = 100
-ACCOUNTS_IN_A_CALL = 10
-FIRST_ID = 1 << 40  # beyond every position
+MESSAGES_PER_ACCOUNT = 100
+ACCOUNTS_PER_CALL = 10
+FIRST_ID = 1 << 40  # Higher than any log position, so that the ids cannot collide with real ones.
 
 
 def call(cluster: clusters.Cluster, method: str, request: object, token: str = "") -> str:
     headers = {"Content-Type": "application/json"} | ({"Authorization": f"Bearer {token}"} if token else {})
     post = urllib.request.Request(f"http://{cluster.servers[0]}/parley.v1.{method}", json.dumps(request).encode(), headers)
-    with urllib.request.urlopen(post, timeout=60) as answer:
-        return str(answer.read().decode())
+    with urllib.request.urlopen(post, timeout=60) as response:
+        return str(response.read().decode())
 
 
 def add_accounts(state: Path) -> None:
-    """Not through the API, where each costs a hash of a password: an hour for all. The node counts its rows anew."""
+    """Inserts the accounts directly into a node's database, because the API would hash a password for each.
+
+    The state hash is reset, so the node computes it again.
+    """
     with contextlib.closing(sqlite3.connect(state)) as db, db:
         db.executemany("INSERT INTO account VALUES (?, ?, 1, 0, 1, ?)",
                        ((FIRST_ID + number, f"past-{number}", "x" * 97) for number in range(ACCOUNTS)))
@@ -32,23 +35,24 @@ def add_accounts(state: Path) -> None:
 
 def add_messages(cluster: clusters.Cluster, token: str) -> None:
     def send(first: int) -> None:
-        messages = [{"recipient": f"past-{first + i}", "body": "x" * 200} for i in range(ACCOUNTS_IN_A_CALL)] * MESSAGES_EACH
-        answer = call(cluster, "MessageService/SendMessages", {"messages": messages}, token)
-        assert '"failure"' not in answer, "a message of the past was not sent"
+        messages = [{"recipient": f"past-{first + i}", "body": "x" * 200} for i in range(ACCOUNTS_PER_CALL)] * MESSAGES_PER_ACCOUNT
+        response = call(cluster, "MessageService/SendMessages", {"messages": messages}, token)
+        assert '"failure"' not in response, "a message could not be sent"
         if first % (ACCOUNTS // 10) == 0:
-            print(f"{first * MESSAGES_EACH:,} messages", flush=True)
+            print(f"{first * MESSAGES_PER_ACCOUNT:,} messages", flush=True)
 
     with ThreadPoolExecutor(3) as senders:
-        list(senders.map(send, range(0, ACCOUNTS, ACCOUNTS_IN_A_CALL)))
+        list(senders.map(send, range(0, ACCOUNTS, ACCOUNTS_PER_CALL)))
 
 
 @contextlib.contextmanager
-def parley(program: Path, folder: Path, count: int) -> Iterator[clusters.Cluster]:
-    with clusters.parley(program, folder, count) as cluster:
-        made = call(cluster, "AccountService/CreateAccount", {"name": "past", "password": "not a secret, a load test"})
+def parley(build: Path, folder: Path, count: int) -> Iterator[clusters.Cluster]:
+    with clusters.parley(build, folder, count) as cluster:
+        account = call(cluster, "AccountService/CreateAccount", {"name": "past", "password": "not a secret, a load test"})
     for state in folder.glob("*/state.db"):
         add_accounts(state)
-    with clusters.parley(program, folder, count) as cluster:
-        add_messages(cluster, json.loads(made)["token"])
-    with clusters.parley(program, folder, count) as cluster:  # nothing is left of it in memory
+    with clusters.parley(build, folder, count) as cluster:
+        add_messages(cluster, json.loads(account)["token"])
+    # Restart the nodes, so that filling them leaves nothing in their memory.
+    with clusters.parley(build, folder, count) as cluster:
         yield cluster

@@ -1,4 +1,4 @@
-"""What protoc makes for Python's gRPC: of the API, and of gRPC's own services as gRPC publishes them."""
+"""Generates and imports Python's gRPC stubs for Parley's API, and for gRPC's health and reflection services."""
 import shutil
 import subprocess
 import sys
@@ -7,7 +7,8 @@ from importlib import import_module
 from pathlib import Path
 
 API = Path(__file__).resolve().parents[2] / "proto"
-GRPC = Path("/usr/share/grpc-proto/grpc")  # its files lie on top, since a package `grpc` is there already
+# The files in this folder are compiled as top-level modules, because a Python package `grpc` already exists.
+GRPC = Path("/usr/share/grpc-proto/grpc")
 
 with tempfile.TemporaryDirectory() as _folder:
     subprocess.run(

@@ -18,8 +18,8 @@ from selenium.webdriver.common.keys import Keys
 from selenium.webdriver.remote.remote_connection import RemoteConnection
 from selenium.webdriver.support.wait import WebDriverWait
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "released"))
-from nodes import Cluster, free_port, wait_until  # noqa: E402
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+from local_cluster import Cluster, free_port, wait_until  # noqa: E402
 
 PASSWORD = "correct horse battery"
 PATIENCE_S = 60

@@ -1,5 +1,10 @@
 #!/usr/bin/env python3
-"""fuzz.py SECONDS [PARSER…]: each parser for so long. What was learnt, and what failed, stays in build/fuzz/PARSER."""
+"""Runs libFuzzer on each parser for the given time.
+
+    fuzz.py SECONDS [PARSER…]
+
+The corpus, the log and any failing input are kept in build/fuzz/PARSER.
+"""
 import os
 import re
 import subprocess
@@ -23,7 +28,8 @@ def over_http2(content_type: bytes, body: bytes) -> bytes:
     return preface + frame(1, 4, 1, head) + frame(0, 1, 1, body) + frame(1, 4, 3, head) + frame(3, 0, 3, bytes(4))
 
 
-def first_inputs() -> dict[str, list[bytes]]:
+def seed_inputs() -> dict[str, list[bytes]]:
+    """Returns the inputs with which each parser's corpus starts."""
     backups = [path.read_bytes() for path in sorted(ROOT.glob("tests/released/*.backup"))]
     with tarfile.open(ROOT / "tests/released/0.1.1.tar.xz") as released:
         segment = released.extractfile("1/n1/log/00000000000000000001.log")
@@ -54,23 +60,25 @@ def fuzz(parser: str, inputs: list[bytes], seconds: int) -> bool:
     (folder / "corpus").mkdir(parents=True, exist_ok=True)
     for number, content in enumerate(inputs):
         (folder / f"corpus/first-{number}").write_bytes(content)
-    # Both limits go by the clock, which runs on while a busy machine does other things: the processor's time is told too.
+    # Both limits are in wall-clock time, of which a busy machine gives the fuzzer only a part. The result therefore
+    # also reports the CPU time.
+    # -len_control makes libFuzzer try short inputs first. A custom mutator would otherwise turn that off.
     command = [BUILD / "tests/fuzz/parsers_fuzz", f"-max_total_time={seconds}", f"-timeout={max(20, seconds // 10)}",
-               "-len_control=100", "corpus"]  # short inputs first, which a mutator of one's own turns off
+               "-len_control=100", "corpus"]
     with (folder / "log").open("wb") as log:
         fuzzer = subprocess.Popen(command, cwd=folder, env=os.environ | {"PARLEY_PARSER": parser}, stdout=log, stderr=log)
-        _, status, used = os.wait4(fuzzer.pid, 0)
-    said = (folder / "log").read_text(errors="replace")
-    end = re.search(r"#(\d+)\s+DONE\s+cov: (\d+)", said) if status == 0 else None
-    if end is None:
-        print(f"{parser}: FAILED\n{said[-5_000:]}", flush=True)
+        _, status, usage = os.wait4(fuzzer.pid, 0)
+    output = (folder / "log").read_text(errors="replace")
+    summary = re.search(r"#(\d+)\s+DONE\s+cov: (\d+)", output) if status == 0 else None
+    if summary is None:
+        print(f"{parser}: FAILED\n{output[-5_000:]}", flush=True)
         return False
-    print(f"{parser}: clean after {int(end[1]):,} inputs and {used.ru_utime + used.ru_stime:,.0f} s of a processor, {end[2]} edges", flush=True)
+    print(f"{parser}: clean after {int(summary[1]):,} inputs and {usage.ru_utime + usage.ru_stime:,.0f} s of CPU time, {summary[2]} edges", flush=True)
     return True
 
 
 def main() -> int:
-    inputs = first_inputs()
+    inputs = seed_inputs()
     if len(sys.argv) < 2 or not sys.argv[1].isdigit() or not set(sys.argv[2:]) <= set(inputs):
         sys.exit(f"{__doc__}\nParsers: {' '.join(inputs)}")
     with ThreadPoolExecutor(os.cpu_count()) as pool:

@@ -1,42 +1,45 @@
 #!/usr/bin/env python3
-"""backup_soak.py MESSAGES: so many are backed up while somebody talks, and restored; with one flipped bit they are not."""
+"""Backs up a large chat while messages are being sent, and restores it. A backup with one flipped bit must be rejected.
+
+    backup_soak.py MESSAGES
+"""
 import json
 import random
 import sys
 import time
 import unittest
 
-from ground import BUILD, Ground, inbox, register, send, talking
+from fixtures import BUILD, ProgramTest, inbox, register, send, sending_in_background
 
 MESSAGES = int(sys.argv.pop())
 
 
-class LargeBackup(Ground):
-    def test_it_is_restored(self) -> None:
+class LargeBackup(ProgramTest):
+    def test_large_backup_is_restored_unless_damaged(self) -> None:
         old, new = self.cluster(1), self.cluster(1, "new")
         old.start()
         ann, ben = register(old), register(old, "ben")
-        chance = random.Random(1)
+        rng = random.Random(1)
         for _ in range(MESSAGES // 1_000):
-            send(old, ann, [chance.randbytes(100).hex() for _ in range(1_000)], "ben")
-        took_s = []
+            send(old, ann, [rng.randbytes(100).hex() for _ in range(1_000)], "ben")
+        latencies_s = []
 
-        def say(body: str) -> None:
-            asked = time.monotonic()
+        def timed_send(body: str) -> None:
+            sent_at = time.monotonic()
             send(old, ann, [body])
-            took_s.append(time.monotonic() - asked)
+            latencies_s.append(time.monotonic() - sent_at)
 
-        with talking(say):
-            began = time.monotonic()
-            made = json.loads(self.parley("--json", "cluster", "backup", "file", "--data", "n1"))
+        with sending_in_background(timed_send):
+            started = time.monotonic()
+            backup = json.loads(self.parley("--json", "cluster", "backup", "file", "--data", "n1"))
             backed_up = time.monotonic()
-        self.assertIn(made["stateHash"], self.command(BUILD / "parleyd", "--data", "new/n1", "--restore", "file"))
+        self.assertIn(backup["stateHash"], self.command(BUILD / "parleyd", "--data", "new/n1", "--restore", "file"))
         file = bytearray((self.folder / "file").read_bytes())
-        print(f"{MESSAGES:,} messages: {len(file) >> 20} MiB in {backed_up - began:.1f} s, the longest send meanwhile "
-              f"{max(took_s) * 1_000:.0f} ms; restored in {time.monotonic() - backed_up:.1f} s with state hash {made['stateHash']}")
+        print(f"{MESSAGES:,} messages: {len(file) >> 20} MiB in {backed_up - started:.1f} s, the longest send meanwhile "
+              f"{max(latencies_s) * 1_000:.0f} ms; restored in {time.monotonic() - backed_up:.1f} s with state hash {backup['stateHash']}")
         new.start()
         self.assertTrue(inbox(new, ben) == inbox(old, ben))
-        file[chance.randrange(len(file))] ^= 1
+        file[rng.randrange(len(file))] ^= 1
         (self.folder / "file").write_bytes(file)
         self.assertIn("damaged", self.command(BUILD / "parleyd", "--data", "never", "--restore", "file", code=1))
 

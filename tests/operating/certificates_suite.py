@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
-"""check-config, doctor and a running node judge certificates as clients and the service will see them."""
+"""Tests that check-config, doctor and a running node find the certificate problems that clients or the service would
+hit.
+"""
 import json
 import os
 import shutil
@@ -7,24 +9,24 @@ import ssl
 import subprocess
 import unittest
 
-from ground import BUILD, NEW_KEY, NOBODY, PATIENCE_S, Cluster, Ground, logged, needs_root, wait_until
+from fixtures import BUILD, NEW_KEY_OPTIONS, SERVICE_UID, TIMEOUT_S, Cluster, ProgramTest, needs_root, wait_until
 
 CA = "basicConstraints=critical,CA:TRUE"
 SETTINGS = ("--tls", "tls", "--data", "n1", "--certificate", "chain.pem", "--certificate-key", "key.pem")
 
 
-class Certificates(Ground):
+class Certificates(ProgramTest):
     def setUp(self) -> None:
         super().setUp()
         (self.folder / "root").mkdir()
-        self.command("openssl", "req", "-x509", *NEW_KEY, "-keyout", "root/authority.key", "-out", "root/authority.crt", "-subj", "/CN=Root")
+        self.command("openssl", "req", "-x509", *NEW_KEY_OPTIONS, "-keyout", "root/authority.key", "-out", "root/authority.crt", "-subj", "/CN=Root")
         for name, days in (("issuer", 60), ("expired-issuer", -1)):
             (self.folder / name).mkdir()
-            self.certify(f"{name}/authority", "root", name, days, "DNS:ca.example.org", CA)
+            self.issue_certificate(f"{name}/authority", "root", name, days, "DNS:ca.example.org", CA)
 
     def install(self, issuer: str = "issuer", with_issuer: bool = True, starts: str = "-1h", usage: str = "serverAuth") -> str:
         """Writes a new certificate to the files that SETTINGS names, and returns it."""
-        request = self.command("openssl", "req", *NEW_KEY, "-keyout", "new.key", "-subj", "/CN=chat",
+        request = self.command("openssl", "req", *NEW_KEY_OPTIONS, "-keyout", "new.key", "-subj", "/CN=chat",
                                "-addext", "subjectAltName=IP:127.0.0.1", "-addext", f"extendedKeyUsage={usage}")
         leaf = self.command("faketime", "-f", starts, "openssl", "x509", "-req", "-CA", f"{issuer}/authority.crt",
                             "-CAkey", f"{issuer}/authority.key", "-copy_extensions", "copy", "-days", 30, stdin=request)
@@ -34,7 +36,7 @@ class Certificates(Ground):
 
     def check_config(self, code: int, settings: tuple[str, ...] = SETTINGS) -> str:
         """Returns the errors and warnings."""
-        done = subprocess.run([BUILD / "parleyd", "check-config", *settings], cwd=self.folder, capture_output=True, text=True, timeout=PATIENCE_S)
+        done = subprocess.run([BUILD / "parleyd", "check-config", *settings], cwd=self.folder, capture_output=True, text=True, timeout=TIMEOUT_S)
         self.assertEqual(done.returncode, code, done.stderr)
         return done.stderr
 
@@ -42,38 +44,38 @@ class Certificates(Ground):
         cluster = self.cluster(1, tls=True)
         cluster.flags[1] += ["--certificate", self.folder / "chain.pem", "--certificate-key", self.folder / "key.pem"]
         cluster.launch(1)
-        logged(cluster, 1, "ready: ")
+        cluster.wait_for_log(1, "ready: ")
         return cluster
 
-    def expect_doctor(self, health: str, words: str) -> None:
-        def agrees() -> bool:
+    def expect_doctor(self, health: str, message: str) -> None:
+        def is_reported() -> bool:
             findings = map(json.loads, self.parley("--json", "cluster", "doctor", "--data", "n1", code=None).splitlines())
-            return any((each["subject"], each["health"]) == ("certificates", health) and words in each["what"] for each in findings)
-        wait_until(agrees, f"doctor reports {health}: {words}", 30)
+            return any((each["subject"], each["health"]) == ("certificates", health) and message in each["what"] for each in findings)
+        wait_until(is_reported, f"doctor reports {health}: {message}", 30)
 
     def test_check_config_verifies_the_chain(self) -> None:
         self.parley("cluster", "init-tls", "tls")
         self.install()
         self.assertEqual(self.check_config(0), "")
-        for flaw, code, words in (({"starts": "+3d"}, 1, "is not valid yet"), ({"issuer": "expired-issuer"}, 1, 'expired-issuer" has expired'),
-                                  ({"usage": "clientAuth"}, 1, "purpose"), ({"with_issuer": False}, 0, "comes without its issuer")):
+        for flaw, code, message in (({"starts": "+3d"}, 1, "is not valid yet"), ({"issuer": "expired-issuer"}, 1, 'expired-issuer" has expired'),
+                                    ({"usage": "clientAuth"}, 1, "purpose"), ({"with_issuer": False}, 0, "comes without its issuer")):
             with self.subTest(flaw):
                 self.install(**flaw)
-                self.assertIn(words, self.check_config(code))
+                self.assertIn(message, self.check_config(code))
 
-    def test_a_worse_renewal_does_not_replace_the_certificate(self) -> None:
+    def test_invalid_renewal_does_not_replace_the_certificate(self) -> None:
         good = self.install()
         cluster = self.start_node()
 
-        def shown() -> str:
+        def served_certificate() -> str:
             return ssl.get_server_certificate(("127.0.0.1", cluster.client[1]))
 
-        for flaw, words in (({"starts": "+3d"}, "is not valid yet"), ({"with_issuer": False}, "comes without its issuer")):
+        for flaw, message in (({"starts": "+3d"}, "is not valid yet"), ({"with_issuer": False}, "comes without its issuer")):
             self.install(**flaw)
-            logged(cluster, 1, words)
-            self.assertEqual(shown(), good)
+            cluster.wait_for_log(1, message)
+            self.assertEqual(served_certificate(), good)
         renewed = self.install()
-        wait_until(lambda: shown() == renewed, "the good renewal is in use")
+        wait_until(lambda: served_certificate() == renewed, "the good renewal is in use")
 
     def test_doctor_reports_what_clients_reject(self) -> None:
         self.install(issuer="expired-issuer")
@@ -89,23 +91,23 @@ class Certificates(Ground):
         self.folder.chmod(0o755)
         for name in ("n1", "tls"):
             (self.folder / name).mkdir()
-            os.chown(self.folder / name, NOBODY, NOBODY)
+            os.chown(self.folder / name, SERVICE_UID, SERVICE_UID)
         self.parley("cluster", "init-tls", "tls")
         self.install()
         (self.folder / "chain.pem").chmod(0o644)
         self.assertIn("cannot read key.pem", self.check_config(1))
-        os.chown(self.folder / "key.pem", 0, NOBODY)
+        os.chown(self.folder / "key.pem", 0, SERVICE_UID)
         (self.folder / "key.pem").chmod(0o640)
         self.assertEqual(self.check_config(0), "")
 
-    def test_the_dates_of_the_cluster_authority_are_checked(self) -> None:
+    def test_validity_period_of_the_cluster_ca_is_checked(self) -> None:
         self.assertIn("set the clock", self.command("faketime", "1970-01-02", BUILD / "parley", "cluster", "init-tls", "tls", code=1))
         self.command("faketime", "-f", "+1y", BUILD / "parley", "cluster", "init-tls", "tls")
         self.assertIn("tls/authority.crt is not valid yet", self.check_config(1, ("--tls", "tls")))
         cluster = self.cluster(1)
         cluster.flags[1] = ["--tls", self.folder / "tls"]
         cluster.launch(1)
-        logged(cluster, 1, "ready: ")
+        cluster.wait_for_log(1, "ready: ")
         self.expect_doctor("wrong", "cluster authority")
 
 

@@ -1,6 +1,10 @@
 #!/usr/bin/env python3
-"""containers_soak.py [IMAGE]: the five containers of the compose file under podman, in a network namespace that leads
-nowhere. Without IMAGE the Containerfile is built first. Needs root."""
+"""Runs the five containers of the compose file with podman, in an isolated network namespace. Needs root.
+
+    containers_soak.py [IMAGE]
+
+Without IMAGE, the Containerfile is built first.
+"""
 import contextlib
 import json
 import os
@@ -10,46 +14,47 @@ import unittest
 from typing import Any
 from unittest import mock
 
-from ground import PASSWORD, ROOT, Ground, request_id, wait_until
+from fixtures import PASSWORD, ROOT, ProgramTest, request_id, wait_until
 from machines import Namespace
 
 PROJECT = f"parley-test-{os.getpid()}"
 NODES = range(1, 6)
 
 
-class Containers(Ground):
+class Containers(ProgramTest):
     def setUp(self) -> None:
         super().setUp()
-        # Both also where the test itself is in a container: crun wants cgroups of version 2, podman a million descriptors.
+        # These settings let the test itself run in a container. By default, podman uses crun, which needs cgroups
+        # version 2, and asks for a million file descriptors.
         settings = self.folder / "containers.conf"
         settings.write_text('[containers]\ndefault_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]\n[engine]\nruntime = "runc"\n')
         self.enterContext(mock.patch.dict(os.environ, CONTAINERS_CONF=str(settings)))
         image = sys.argv[1] if sys.argv[1:] else "parley-test"
         if not sys.argv[1:]:
             subprocess.run(["podman", "build", "-f", "packaging/Containerfile", "-t", image, "."], cwd=ROOT, check=True)
-        for node in NODES:  # compose builds none that is there
+        for node in NODES:  # podman-compose does not build an image whose tag exists.
             self.command("podman", "tag", image, f"{PROJECT}_node{node}")
             self.addCleanup(self.command, "podman", "untag", image, f"{PROJECT}_node{node}")
         namespace = self.enterContext(Namespace("containers"))
         namespace.ip("link set lo up")
-        self.inside = ["nsenter", f"--net=/run/netns/{namespace.name}"]
-        self.addCleanup(self.command, *self.inside, "podman", "network", "rm", "--force", f"{PROJECT}_default")
+        self.in_namespace = ["nsenter", f"--net=/run/netns/{namespace.name}"]
+        self.addCleanup(self.command, *self.in_namespace, "podman", "network", "rm", "--force", f"{PROJECT}_default")
         self.addCleanup(self.command, "podman", "volume", "rm", "--force", *(f"{PROJECT}_node{node}" for node in NODES))
         self.addCleanup(self.compose, "down")
 
-    def compose(self, *words: str) -> None:
-        self.command(*self.inside, "podman-compose", "-f", ROOT / "packaging/compose.yaml", "-p", PROJECT, *words)
+    def compose(self, *arguments: str) -> None:
+        self.command(*self.in_namespace, "podman-compose", "-f", ROOT / "packaging/compose.yaml", "-p", PROJECT, *arguments)
 
     def call(self, node: int, method: str, token: str = "", **fields: Any) -> Any:
-        """At the port that it publishes, until it is answered."""
+        """Calls the method on the node's published port, and retries until the node responds."""
         def attempt() -> Any:
             with contextlib.suppress(ValueError):
-                return json.loads(self.command(*self.inside, "curl", "-fs", "--noproxy", "*", "--json", json.dumps(fields),
+                return json.loads(self.command(*self.in_namespace, "curl", "-fs", "--noproxy", "*", "--json", json.dumps(fields),
                                                *(["--oauth2-bearer", token] if token else []),
                                                f"http://localhost:{8079 + node}/parley.v1.{method}", code=None))
         return wait_until(attempt, f"node {node} answers {method}")
 
-    def test_they_chat_with_two_killed_and_keep_it_when_made_anew(self) -> None:
+    def test_chat_survives_two_killed_containers_and_recreating_all(self) -> None:
         def send(node: int, body: str) -> None:
             self.call(node, "MessageService/SendMessage", token, recipient="ann", body=body, requestId=request_id())
 
@@ -57,7 +62,7 @@ class Containers(Ground):
         token = self.call(1, "AccountService/CreateAccount", name="ann", password=PASSWORD, requestId=request_id())["token"]
         for node in NODES:
             send(node, f"at {node}")
-        self.command(*self.inside, "podman", "kill", f"{PROJECT}_node1_1", f"{PROJECT}_node2_1")
+        self.command(*self.in_namespace, "podman", "kill", f"{PROJECT}_node1_1", f"{PROJECT}_node2_1")
         send(3, "without two")
         self.compose("down")
         self.compose("up", "-d")

@@ -1,6 +1,6 @@
-"""Clients that compete for one node: loops of expensive requests, crowds of watchers, and a bystander who measures.
+"""Clients that compete for one node: loops of expensive requests, many watchers, and a bystander that measures latency.
 
-The competing clients run in processes of their own, so that they do not share the bystander's interpreter lock.
+The competing clients run in separate processes, so that they do not share the bystander's interpreter lock.
 """
 import contextlib
 import http.client
@@ -15,7 +15,7 @@ from pathlib import Path
 from typing import Any
 
 from expensive_requests import Request, make_request, v1
-from ground import PATIENCE_S, Cluster, wait_until
+from fixtures import TIMEOUT_S, wait_until
 
 PROCESSES = multiprocessing.get_context("fork")
 
@@ -26,7 +26,7 @@ def ordinary_request(method: str, token: str, **fields: Any) -> Request:
 
 
 def connect(port: int) -> http.client.HTTPConnection:
-    return http.client.HTTPConnection("127.0.0.1", port, timeout=PATIENCE_S)
+    return http.client.HTTPConnection("127.0.0.1", port, timeout=TIMEOUT_S)
 
 
 def perform(connection: http.client.HTTPConnection, request: Request) -> int:
@@ -39,11 +39,6 @@ def perform(connection: http.client.HTTPConnection, request: Request) -> int:
     else:
         response.read()
     return response.status
-
-
-def metric(cluster: Cluster, node: int, name: str) -> float:
-    lines = cluster.request(node, "GET", "/metrics")[2].decode().splitlines()
-    return next(float(line.split()[1]) for line in lines if line.startswith(f"{name} "))
 
 
 def cpu_seconds(pid: int, thread_name: str = "") -> float:
@@ -64,7 +59,7 @@ def in_processes(count: int, work: Callable[[Any], None]) -> Iterator[None]:
     finally:
         stop.set()
         for process in processes:
-            process.join(PATIENCE_S)
+            process.join(TIMEOUT_S)
             process.kill()
     assert all(process.exitcode == 0 for process in processes), "a competing client failed"
 
@@ -88,7 +83,7 @@ def looping(port: int, request: Request, connections: int = 4) -> Iterator[Any]:
 
 @contextlib.contextmanager
 def watching(port: int, token: str, count: int, marker: bytes, codec: str = "json") -> Iterator[Any]:
-    """Opens `count` watches. Yields a counter of how often they have received `marker`, all together."""
+    """Opens `count` watches. Yields a counter of how often they have received `marker` in total."""
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     method = v1.DESCRIPTOR.services_by_name["MessageService"].methods_by_name["Watch"]
     message = b'{"allEvents":true}' if codec == "json" else v1.WatchRequest(all_events=True).SerializeToString()
@@ -97,13 +92,14 @@ def watching(port: int, token: str, count: int, marker: bytes, codec: str = "jso
 
     def read_all(stop: Any) -> None:
         selector = selectors.DefaultSelector()
-        tails: dict[socket.socket, bytes] = {}  # a marker may be split between two reads
+        # The end of each socket's last read, because a marker may be split between two reads.
+        tails: dict[socket.socket, bytes] = {}
         responses = []
         for _ in range(count):
             connection = connect(port)
             connection.request("POST", request.path, request.body, request.headers)
             responses.append((connection, connection.getresponse()))
-            responses[-1][1].read(5)  # the first heartbeat shows that the watch is registered
+            responses[-1][1].read(5)  # The first heartbeat shows that the watch is registered.
             selector.register(connection.sock, selectors.EVENT_READ)
             tails[connection.sock] = b""
         opened.set()
@@ -117,7 +113,7 @@ def watching(port: int, token: str, count: int, marker: bytes, codec: str = "jso
             connection.close()
 
     with in_processes(1, read_all):
-        assert opened.wait(PATIENCE_S), "the watches did not open"
+        assert opened.wait(TIMEOUT_S), "the watches did not open"
         yield received
 
 
@@ -126,13 +122,13 @@ def bystander_latencies(port: int, token: str, name: str, is_done: Callable[[], 
     requests = (ordinary_request("SendMessage", token, recipient=name, body="x" * 200),
                 ordinary_request("ListMessages", token, pageSize=20, newestFirst=True))
     latencies: list[float] = []
-    give_up_at = time.monotonic() + PATIENCE_S
+    give_up_at = time.monotonic() + TIMEOUT_S
     with contextlib.closing(connect(port)) as connection:
         while not latencies or not is_done():
             for request in requests:
-                began = time.monotonic()
+                started = time.monotonic()
                 status = perform(connection, request)
-                latencies.append(time.monotonic() - began)
+                latencies.append(time.monotonic() - started)
                 assert status == 200, f"{request.path} was answered with HTTP {status}"
-            assert began < give_up_at, "the competing clients did not finish"
+            assert started < give_up_at, "the competing clients did not finish"
     return latencies

@@ -1,5 +1,5 @@
-// A library that is loaded in front of a program's others, and says after its exit handlers whether a thread
-// that still runs could use OpenSSL.
+// A library for LD_PRELOAD. After the program's exit handlers have run, it prints whether OpenSSL is still
+// usable, as it must be for any thread that is still running.
 #include <openssl/crypto.h>
 
 #include <cstdio>

@@ -14,7 +14,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "clients"))
 from stubs import health, v1  # noqa: E402
 
 MAX_REQUEST_BYTES = 1_048_576
-LONGEST_BODY = "\x01" * 16_384  # each of these characters takes six bytes in JSON
+LONGEST_BODY = "\x01" * 16_384  # Each of these characters takes six bytes in JSON.
 
 
 def public_methods() -> list[MethodDescriptor]:
@@ -69,8 +69,8 @@ def binary_shapes(method: MethodDescriptor, size_bytes: int) -> Iterator[tuple[s
     def delimited(field: FieldDescriptor, content: bytes) -> bytes:
         return varint(field.number << 3 | 2) + varint(len(content)) + content
 
-    yield "unknown fields", filled(b"\x7a\x00")  # field 15, empty
-    yield "deep nesting", filled(b"\x7b" * 90 + b"\x7c" * 90)  # groups in field 15
+    yield "unknown fields", filled(b"\x7a\x00")  # Field 15, empty.
+    yield "deep nesting", filled(b"\x7b" * 90 + b"\x7c" * 90)  # Nested groups in field 15.
     for field in method.input_type.fields:
         if field.label == FieldDescriptor.LABEL_REPEATED:
             yield f"many {field.name}", filled(delimited(field, b"")) if field.message_type else delimited(field, b"\x01" * (size_bytes - 8))

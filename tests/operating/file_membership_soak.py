@@ -1,24 +1,27 @@
 #!/usr/bin/env python3
-"""file_membership_soak.py [FILES]: every node is wiped, then replaced, and the cluster goes from 1 to 3, 5 and 3 nodes.
+"""Checks that no file is lost while each node is wiped, then replaced, and the cluster goes to 1, 3, 5 and 3 nodes.
 
-The operator waits only for /readyz. After each step a minority is killed, and every file must open on the other nodes.
+    file_membership_soak.py [FILES]
+
+Like an operator, the test waits only for /readyz. After each step it kills a minority, and every file must be readable
+on the other nodes.
 """
 import sys
 import time
 import unittest
 
-from many_files import ManyFiles
+from file_membership_fixture import FileMembershipTest
 
 FILES = int(sys.argv.pop(1)) if len(sys.argv) > 1 else 5_000
 
 
-class FileMembershipSoak(ManyFiles):
+class FileMembershipSoak(FileMembershipTest):
     def finish_step(self, step: str, minority: list[int]) -> None:
         self.assert_files_survive_killing(*minority)
         print(f"{time.monotonic() - self.started:4.0f} s  {step}; killed {minority}; all {len(self.files)} files opened", flush=True)
 
     def remove(self, node: int, *flags: str) -> None:
-        self.operate("remove", node, *flags)
+        self.cluster_command("remove", node, *flags)
         process = self.nodes.running.pop(node)
         process.kill()
         process.wait()
@@ -36,7 +39,7 @@ class FileMembershipSoak(ManyFiles):
             self.replace(node)
             self.start_until_ready(node)
             self.finish_step(f"replaced node {node}", [node % 3 + 1])
-        self.remove(3, "--force")  # two nodes survive no failure
+        self.remove(3, "--force")  # --force is needed because the two remaining nodes tolerate no failure.
         self.remove(2)
         self.finish_step("shrank to 1 node", [])
         self.start_until_ready(4, 5)

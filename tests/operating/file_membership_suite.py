@@ -1,22 +1,25 @@
 #!/usr/bin/env python3
-"""Files through changes of membership (docs/protocol.md, rules 22 and 23). file_membership_soak.py is the long form."""
+"""Tests that files survive membership changes (docs/protocol.md, rules 22 and 23).
+
+file_membership_soak.py is the long version.
+"""
 import shutil
 import unittest
 
-from ground import end, wait_until
-from many_files import ManyFiles
+from fixtures import wait_until
+from file_membership_fixture import FileMembershipTest
 
 
-class FileMembership(ManyFiles):
-    def test_new_nodes_are_ready_only_when_the_first_node_may_die(self) -> None:
+class FileMembership(FileMembershipTest):
+    def test_new_nodes_are_ready_only_once_they_hold_all_files(self) -> None:
         self.start_with_files(nodes=1, files=600)
         self.start_until_ready(2, 3)
-        end(self.nodes, 1, kill=True)
+        self.nodes.kill_node(1)
         self.assert_all_files_open()
 
-    def test_a_node_that_was_away_is_ready_only_with_the_files_that_it_missed(self) -> None:
+    def test_returning_node_is_ready_only_once_it_holds_the_files_it_missed(self) -> None:
         self.start_with_files(nodes=3, files=10)
-        end(self.nodes, 3, kill=True)
+        self.nodes.kill_node(3)
         self.send_files(300)
         self.start_until_ready(3)
 
@@ -27,11 +30,11 @@ class FileMembership(ManyFiles):
         for node in (1, 2):
             shutil.rmtree(self.folder / f"n{node}/blobs")
             self.nodes.launch(node)
-        self.wait_until_all_are_ready()  # although neither node can get the files
+        self.wait_until_all_are_ready()  # The nodes become ready although neither can fetch the files.
         for command in ("replace", "remove"):
-            self.assertIn("node 1 lacks 20 of 20 chunks", self.operate(command, 3, code=1))
+            self.assertIn("node 1 lacks 20 of 20 chunks", self.cluster_command(command, 3, code=1))
         self.start_until_ready(3)
-        end(self.nodes, 3, kill=True)
+        self.nodes.kill_node(3)
         self.assert_all_files_open()
         self.replace(3)
 

@@ -1,4 +1,4 @@
-"""What the tests of this folder stand on: a folder, the programs, clusters with and without TLS, people who talk."""
+"""Base classes and helpers for the tests in this folder, which use the built programs as an operator or a user would."""
 import contextlib
 import http.client
 import json
@@ -18,29 +18,30 @@ from pathlib import Path
 from typing import Any
 
 ROOT = Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests/released"))
-from nodes import PATIENCE_S, Cluster, Refused, free_port, wait_until  # noqa: E402, F401
+sys.path.insert(0, str(ROOT / "tests/support"))
+from local_cluster import TIMEOUT_S, Cluster, Refused, free_port, memory_mib, wait_until  # noqa: E402, F401
 
 BUILD = Path(os.environ["PARLEY_BINARY_DIR"])
 PASSWORD = "correct horse battery"
-NEW_KEY = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes")
-NOBODY = 65534  # the id of a user and a group that stand in for the service's
+NEW_KEY_OPTIONS = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes")
+SERVICE_UID = 65534  # The user id and group id that stand in for those of the parley service.
 
 needs_root = unittest.skipUnless(os.geteuid() == 0, "needs root")
 
 
 def request_id() -> str:
+    """Returns a new version 7 UUID."""
     random = uuid.uuid4().hex
     return str(uuid.UUID(f"{time.time_ns() // 1_000_000:012x}7{random[13:]}"))
 
 
-def patiently(action: Callable[[], Any]) -> Any:
-    """Again while nodes are away or elect."""
+def retry_while_unavailable(action: Callable[[], Any]) -> Any:
+    """Calls `action` until it succeeds. Retries only the errors that a stopped node or an election causes."""
     def attempt() -> list[Any]:
         try:
             return [action()]
-        except Refused as refusal:
-            if refusal.code not in ("unavailable", "deadline_exceeded"):
+        except Refused as error:
+            if error.code not in ("unavailable", "deadline_exceeded"):
                 raise
         except ssl.SSLCertVerificationError:
             raise
@@ -51,101 +52,89 @@ def patiently(action: Callable[[], Any]) -> Any:
 
 
 def write(cluster: Cluster, method: str, token: str = "", node: int = 1, **fields: Any) -> Any:
-    once = request_id()
-    return patiently(lambda: cluster.call(method, token, node, requestId=once, **fields))
+    """Calls a method that writes. All retries use the same request id, so the write takes effect once."""
+    write_id = request_id()
+    return retry_while_unavailable(lambda: cluster.call(method, token, node, requestId=write_id, **fields))
 
 
 def register(cluster: Cluster, name: str = "ann") -> str:
+    """Creates an account and returns its token."""
     return str(write(cluster, "AccountService/CreateAccount", name=name, password=PASSWORD)["token"])
 
 
-class Visitor:
-    """One connection to a node, from an address of loopback."""
+class LoginClient:
+    """One HTTP connection to a node, from a chosen loopback address."""
 
     def __init__(self, cluster: Cluster, node: int, address: str, **headers: str) -> None:
-        self.line = http.client.HTTPConnection("127.0.0.1", cluster.http[node], PATIENCE_S, (address, 0))
+        self.connection = http.client.HTTPConnection("127.0.0.1", cluster.http[node], TIMEOUT_S, (address, 0))
         self.headers = {"Content-Type": "application/json"} | {name.replace("_", "-"): value for name, value in headers.items()}
 
     def log_in(self, name: str, password: str) -> Any:
-        self.line.request("POST", "/parley.v1.AccountService/LogIn", json.dumps({"name": name, "password": password}), self.headers)
-        return json.load(self.line.getresponse())
+        self.connection.request("POST", "/parley.v1.AccountService/LogIn", json.dumps({"name": name, "password": password}), self.headers)
+        return json.load(self.connection.getresponse())
 
     def close(self) -> None:
-        self.line.close()
+        self.connection.close()
 
 
 def send(cluster: Cluster, token: str, bodies: list[str], recipient: str = "ann", node: int = 1) -> None:
+    """Sends the messages in one call, and retries until all are acknowledged."""
     messages = [{"recipient": recipient, "body": body, "requestId": request_id()} for body in bodies]
-    wait_until(lambda: all(int(result["position"]) for result in patiently(
+    wait_until(lambda: all(int(result["position"]) for result in retry_while_unavailable(
         lambda: cluster.call("MessageService/SendMessages", token, node, messages=messages))["results"]), "all are sent")
 
 
 def inbox(cluster: Cluster, token: str, node: int = 1) -> list[str]:
-    return list(patiently(lambda: [each["body"] for each in cluster.pages(
+    """Returns the bodies of all messages in the account's inbox."""
+    return list(retry_while_unavailable(lambda: [each["body"] for each in cluster.pages(
         "MessageService/ListMessages", "messages", token, node, pageSize=500)]))
 
 
 @contextlib.contextmanager
-def talking(say: Callable[[str], Any]) -> Iterator[list[str]]:
-    """One message after the other; yields those that are acknowledged."""
-    said: list[str] = []
-    over = threading.Event()
+def sending_in_background(send_one: Callable[[str], Any]) -> Iterator[list[str]]:
+    """Calls `send_one` with a new message body every 20 ms during the block. Yields the growing list of acknowledged
+    bodies.
+    """
+    acknowledged: list[str] = []
+    stop = threading.Event()
 
-    def talk() -> None:
-        while not over.wait(0.02):
-            say(f"talk {len(said)}")
-            said.append(f"talk {len(said)}")
+    def send_until_stopped() -> None:
+        while not stop.wait(0.02):
+            send_one(f"talk {len(acknowledged)}")
+            acknowledged.append(f"talk {len(acknowledged)}")
 
     with ThreadPoolExecutor(1) as pool:
-        talker = pool.submit(talk)
+        sender = pool.submit(send_until_stopped)
         try:
-            wait_until(lambda: said or talker.done(), "the first message")
-            yield said
+            wait_until(lambda: acknowledged or sender.done(), "the first message")
+            yield acknowledged
         finally:
-            over.set()
-        talker.result()
+            stop.set()
+        sender.result()
 
 
-def end(cluster: Cluster, node: int, kill: bool = False) -> None:
-    process = cluster.running.pop(node)
-    (process.kill if kill else process.terminate)()
-    assert process.wait(PATIENCE_S) == (-9 if kill else 0), f"node {node} ended with {process.returncode}"
+class ProgramTest(unittest.TestCase):
+    """A test with a temporary folder, in which it can run programs and create clusters."""
 
-
-def begin(cluster: Cluster, node: int) -> None:
-    cluster.launch(node)
-    wait_until(lambda: cluster.is_ready(node), f"node {node} is ready")
-
-
-def memory_mib(pid: int, kind: str = "VmHWM") -> int:
-    return int(Path(f"/proc/{pid}/status").read_text().split(f"{kind}:")[1].split()[0]) >> 10
-
-
-def logged(cluster: Cluster, node: int, words: str) -> None:
-    try:
-        wait_until(lambda: words in cluster.log_file(node).read_text(), f"node {node} logs: {words}", 30)
-    except AssertionError as failure:
-        failure.add_note(cluster.log_file(node).read_text())
-        raise
-
-
-class Ground(unittest.TestCase):
     def setUp(self) -> None:
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
 
-    def command(self, *words: object, code: int | None = 0, stdin: str = "") -> str:
-        """In the folder. Its output; where it is to fail, its complaints too."""
-        done = subprocess.run([str(word) for word in words], cwd=self.folder, input=stdin, capture_output=True, text=True,
-                              env=os.environ | {"XDG_CONFIG_HOME": str(self.folder), "HOME": str(self.folder)}, timeout=PATIENCE_S)
+    def command(self, *arguments: object, code: int | None = 0, stdin: str = "") -> str:
+        """Runs a program in the test's folder, and checks its exit code unless `code` is None.
+
+        Returns its stdout, followed by its stderr if `code` expects a failure.
+        """
+        done = subprocess.run([str(word) for word in arguments], cwd=self.folder, input=stdin, capture_output=True, text=True,
+                              env=os.environ | {"XDG_CONFIG_HOME": str(self.folder), "HOME": str(self.folder)}, timeout=TIMEOUT_S)
         if code is not None:
-            self.assertEqual(done.returncode, code, f"{words}\n{done.stdout}{done.stderr}")
+            self.assertEqual(done.returncode, code, f"{arguments}\n{done.stdout}{done.stderr}")
         return done.stdout + (done.stderr if code else "")
 
-    def parley(self, *words: object, code: int | None = 0) -> str:
-        return self.command(BUILD / "parley", "--password-stdin", *words, code=code, stdin=PASSWORD + "\n")
+    def parley(self, *arguments: object, code: int | None = 0) -> str:
+        return self.command(BUILD / "parley", "--password-stdin", *arguments, code=code, stdin=PASSWORD + "\n")
 
     def cluster(self, count: int, name: str = ".", tls: bool = False) -> Cluster:
-        """Not started. With TLS all share the folder `tls`."""
+        """Creates a cluster in the sub-folder `name`, without starting it. With TLS, all nodes share one folder `tls`."""
         (self.folder / name).mkdir(exist_ok=True)
         cluster = self.enterContext(Cluster(BUILD, self.folder / name, count))
         if tls:
@@ -155,37 +144,42 @@ class Ground(unittest.TestCase):
             cluster.tls.verify_flags |= ssl.VERIFY_X509_STRICT
         return cluster
 
-    def certify(self, name: str, authority: str, subject: str, days: int = 30, hosts: str = "IP:127.0.0.1",
-                *extensions: str) -> tuple[Path, Path]:
-        """By OpenSSL's own command: the certificate's file and the key's."""
-        request = self.command("openssl", "req", *NEW_KEY, "-keyout", f"{name}.key", "-subj", f"/CN={subject}",
+    def issue_certificate(self, name: str, ca_folder: str, subject: str, days: int = 30, hosts: str = "IP:127.0.0.1",
+                          *extensions: str) -> tuple[Path, Path]:
+        """Issues a certificate with the openssl program, signed by the CA in `ca_folder`. Returns the certificate and
+        key files.
+        """
+        request = self.command("openssl", "req", *NEW_KEY_OPTIONS, "-keyout", f"{name}.key", "-subj", f"/CN={subject}",
                                *(word for each in (f"subjectAltName={hosts}", *extensions) for word in ("-addext", each)))
-        self.command("openssl", "x509", "-req", "-CA", f"{authority}/authority.crt", "-CAkey", f"{authority}/authority.key",
+        self.command("openssl", "x509", "-req", "-CA", f"{ca_folder}/authority.crt", "-CAkey", f"{ca_folder}/authority.key",
                      "-copy_extensions", "copy", "-days", days, "-out", f"{name}.crt", stdin=request)
         return self.folder / f"{name}.crt", self.folder / f"{name}.key"
 
-    def pack(self, *options: str) -> Path:
+    def build_package(self, *options: str) -> Path:
+        """Builds the Debian package and returns its path."""
         folder = Path(tempfile.mkdtemp(dir=self.folder))
         self.command("cpack", "--config", BUILD / "CPackConfig.cmake", "-B", folder, *options)
         return next(folder.glob("parley_*.deb"))
 
 
-class Team(Ground):
-    """Three nodes, not started, and people with a profile each."""
+class CliTest(ProgramTest):
+    """A test that runs the CLI as several users, each with a profile. Its cluster of three nodes is not started yet."""
 
     def setUp(self) -> None:
         super().setUp()
         self.nodes = self.cluster(3)
 
-    def as_person(self, who: str) -> list[str]:
-        servers = ",".join(f"127.0.0.1:{port}" for port in self.nodes.client.values())
-        return [str(BUILD / "parley"), "--password-stdin", "--servers", servers, "--timeout", "60", "--profile", who]
+    def cli_command(self, user: str) -> list[str]:
+        servers = self.nodes.client_addresses()
+        return [str(BUILD / "parley"), "--password-stdin", "--servers", servers, "--timeout", "60", "--profile", user]
 
-    def by(self, who: str, *words: object, code: int = 0, password: str = PASSWORD) -> str:
-        return self.command(*self.as_person(who), *words, code=code, stdin=password + "\n")
+    def run_as(self, user: str, *arguments: object, code: int = 0, password: str = PASSWORD) -> str:
+        """Runs the CLI with the user's profile."""
+        return self.command(*self.cli_command(user), *arguments, code=code, stdin=password + "\n")
 
-    def token(self, who: str) -> str:
-        return str(tomllib.loads((self.folder / f"parley/{who}.toml").read_text())["token"])
+    def token(self, user: str) -> str:
+        return str(tomllib.loads((self.folder / f"parley/{user}.toml").read_text())["token"])
 
-    def rows(self, who: str, *words: object) -> list[Any]:
-        return [json.loads(line) for line in self.by(who, "--json", *words).splitlines()]
+    def json_rows(self, user: str, *arguments: object) -> list[Any]:
+        """Runs the CLI with --json and the user's profile, and returns the parsed lines."""
+        return [json.loads(line) for line in self.run_as(user, "--json", *arguments).splitlines()]

@@ -1,5 +1,8 @@
-"""Bare Debian 12 machines that boot systemd, each with a root and a network namespace of its own, on one switch that leads
-nowhere. Needs root."""
+"""Virtual Debian 12 machines for the test of the manual. Needs root.
+
+Each machine is a container that boots systemd, with its own root file system and network namespace. The machines share
+one switch, which has no route to any other network.
+"""
 import contextlib
 import os
 import re
@@ -8,39 +11,39 @@ import signal
 import subprocess
 from pathlib import Path
 
-from ground import ROOT, wait_until
+from fixtures import ROOT, wait_until
 
-BASE = ROOT / "build/bare-debian"
+BASE_IMAGE = ROOT / "build/bare-debian"
 PATH = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 
-def run(*words: object) -> str:
-    done = subprocess.run([str(word) for word in words], stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=900)
-    assert done.returncode == 0, f"{words}\n{done.stdout[-3_000:]}{done.stderr[-3_000:]}"
+def run(*arguments: object) -> str:
+    done = subprocess.run([str(word) for word in arguments], stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=900)
+    assert done.returncode == 0, f"{arguments}\n{done.stdout[-3_000:]}{done.stderr[-3_000:]}"
     return done.stdout
 
 
-def prepare(package: Path, others: list[str]) -> None:
-    """The machines reach no mirror: what they will install is downloaded for them, from this machine's."""
+def prepare_base_image(package: Path, others: list[str]) -> None:
+    """Creates the base image. It includes the package and its dependencies, because the machines cannot reach a mirror."""
     sources = sorted(set(run("apt-get", "indextargets", "--format", "deb $(REPO_URI) $(RELEASE) $(COMPONENT)",
                              "Created-By: Packages", "Origin: Debian").splitlines()))
     network = [line for line in run("apt-config", "dump", "Acquire").splitlines() if re.search("Proxy|Check-", line)]
-    if not BASE.exists():
+    if not BASE_IMAGE.exists():
         proxy = [f"http_proxy={url}" for url in re.findall(r'::http::Proxy "(.+)"', "\n".join(network))]
         mirror = next(source.split()[1] for source in sources if source.split()[2] == "bookworm")
-        shutil.rmtree(f"{BASE}.new", ignore_errors=True)
+        shutil.rmtree(f"{BASE_IMAGE}.new", ignore_errors=True)
         run("env", *proxy, "unshare", "--mount", "debootstrap", "--variant=minbase", "--include=systemd-sysv,dbus", "bookworm",
-            f"{BASE}.new", mirror)
-        os.rename(f"{BASE}.new", BASE)
-    (BASE / "etc/apt/sources.list").write_text("\n".join(sources))
-    (BASE / "etc/apt/apt.conf.d/99here").write_text("\n".join([*network, 'APT::Install-Recommends "false";']))
-    shutil.copy("/etc/hosts", BASE / "etc")
-    for old in BASE.glob("root/*.deb"):
+            f"{BASE_IMAGE}.new", mirror)
+        os.rename(f"{BASE_IMAGE}.new", BASE_IMAGE)
+    (BASE_IMAGE / "etc/apt/sources.list").write_text("\n".join(sources))
+    (BASE_IMAGE / "etc/apt/apt.conf.d/99here").write_text("\n".join([*network, 'APT::Install-Recommends "false";']))
+    shutil.copy("/etc/hosts", BASE_IMAGE / "etc")
+    for old in BASE_IMAGE.glob("root/*.deb"):
         old.unlink()
-    shutil.copy(package, BASE / "root")
-    run("chroot", BASE, "apt-get", "update")
-    run("chroot", BASE, "apt-get", "install", "-y", "--download-only", f"/root/{package.name}", *others)
-    (BASE / "etc/hosts").write_text("127.0.0.1 localhost\n")
+    shutil.copy(package, BASE_IMAGE / "root")
+    run("chroot", BASE_IMAGE, "apt-get", "update")
+    run("chroot", BASE_IMAGE, "apt-get", "install", "-y", "--download-only", f"/root/{package.name}", *others)
+    (BASE_IMAGE / "etc/hosts").write_text("127.0.0.1 localhost\n")
 
 
 class Namespace(contextlib.ExitStack):
@@ -50,12 +53,12 @@ class Namespace(contextlib.ExitStack):
         run("ip", "netns", "add", self.name)
         self.callback(run, "ip", "netns", "delete", self.name)
 
-    def ip(self, words: str) -> None:
-        run("ip", "-n", self.name, *words.split())
+    def ip(self, arguments: str) -> None:
+        run("ip", "-n", self.name, *arguments.split())
 
 
 class Machine(Namespace):
-    """At 192.0.2.`number`. close() pulls its plug, and its disk is gone."""
+    """A machine with the address 192.0.2.`number`. close() kills it without a shutdown and deletes its disk."""
 
     def __init__(self, number: int) -> None:
         super().__init__(str(number))
@@ -70,24 +73,27 @@ class Machine(Namespace):
         for name in ("root", "own", "work"):
             (folder / name).mkdir(parents=True)
         self.callback(shutil.rmtree, folder)
-        run("mount", "-t", "overlay", "overlay", "-o", f"lowerdir={BASE},upperdir={folder}/own,workdir={folder}/work,volatile", self.root)
+        run("mount", "-t", "overlay", "overlay", "-o", f"lowerdir={BASE_IMAGE},upperdir={folder}/own,workdir={folder}/work,volatile", self.root)
         self.callback(run, "umount", "--lazy", self.root)
-        group = self.make_groups()
-        booted = self.enter_context(subprocess.Popen(
+        group = self.create_cgroups()
+        container = self.enter_context(subprocess.Popen(
             ["systemd-nspawn", "--quiet", "--boot", "--register=no", "--keep-unit", "--console=passive", "--link-journal=no", "--resolv-conf=off",
              "--capability=CAP_NET_ADMIN", f"--machine={self.name}", f"--directory={self.root}", f"--network-namespace-path=/run/netns/{self.name}"],
             stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=self.enter_context((folder / "log").open("w")),
             preexec_fn=lambda: [(each / "cgroup.procs").write_text("0") for each in group]))
 
         def find_init() -> str:
-            assert booted.poll() is None, f"machine {self.number} does not boot: {(folder / 'log').read_text()}"
-            return subprocess.run(["pgrep", "-P", str(booted.pid), "-x", "systemd"], capture_output=True, text=True).stdout
+            assert container.poll() is None, f"machine {self.number} does not boot: {(folder / 'log').read_text()}"
+            return subprocess.run(["pgrep", "-P", str(container.pid), "-x", "systemd"], capture_output=True, text=True).stdout
         self.init = int(wait_until(find_init, "systemd runs"))
         self.callback(os.kill, self.init, signal.SIGKILL)
-        self.until("systemctl is-active multi-user.target")
+        self.retry("systemctl is-active multi-user.target")
 
-    def make_groups(self) -> list[Path]:
-        """Below this process's own control groups: each systemd takes all in its group for its own."""
+    def create_cgroups(self) -> list[Path]:
+        """Creates cgroups for this machine below those of this process.
+
+        Each machine needs its own, because systemd takes over all processes in the cgroup in which it starts.
+        """
         groups = []
         for line in Path("/proc/self/cgroup").read_text().splitlines():
             _, kind, own = line.split(":", 2)
@@ -99,8 +105,10 @@ class Machine(Namespace):
         return groups
 
     def sh(self, script: str, **variables: str) -> str:
+        """Runs a shell script as root on the machine, and returns its output."""
         return run("nsenter", "--all", "--target", self.init, "env", "-i", "--chdir=/root", PATH, "HOME=/root", f"N={self.number}",
                    *(f"{name}={value}" for name, value in variables.items()), "sh", "-ec", script)
 
-    def until(self, script: str) -> str:
+    def retry(self, script: str) -> str:
+        """Repeats a shell script on the machine until it succeeds, for at most two minutes."""
         return self.sh(f'end=$(($(date +%s) + 120)); until {script}; do [ $(date +%s) -lt $end ]; sleep 0.2; done')

@@ -1,36 +1,38 @@
 #!/usr/bin/env python3
-"""docs/operating.md to the letter: each of its blocks of shell runs as it stands, on the machines that its comment names."""
+"""Runs every shell block of docs/operating.md unchanged, on the machines that the block's first comment names."""
 import json
 import re
 import shutil
 import unittest
 
-from ground import PASSWORD, ROOT, Ground, talking
-from machines import Machine, Namespace, prepare
+from fixtures import PASSWORD, ROOT, ProgramTest, sending_in_background
+from machines import Machine, Namespace, prepare_base_image
 
-PAGE = (ROOT / "docs/operating.md").read_text()
-STEPS = dict(re.findall(r"^```sh\n# (.*?)\n(.*?)^```", PAGE, re.MULTILINE | re.DOTALL))
-RECORDS = re.findall(r"^chat\.example\.org\. \d+ IN A (\S+)", PAGE, re.MULTILINE)
+MANUAL = (ROOT / "docs/operating.md").read_text()
+STEPS = dict(re.findall(r"^```sh\n# (.*?)\n(.*?)^```", MANUAL, re.MULTILINE | re.DOTALL))
+DNS_RECORDS = re.findall(r"^chat\.example\.org\. \d+ IN A (\S+)", MANUAL, re.MULTILINE)
 DOCTOR = "parley cluster doctor --data /var/lib/parley"
 LAPTOP, PROXY = 50, 60
 
 
-class Manual(Ground):
+class Manual(ProgramTest):
     def step(self, comment: str, *machines: Machine, **variables: str) -> str:
+        """Runs the manual's shell block that starts with `comment` on each machine, and returns the output."""
         print(f"{[machine.number for machine in machines]}: {comment}", flush=True)
-        self.taken.add(comment)
+        self.steps_run.add_node(comment)
         return "".join(machine.sh(STEPS[comment], **variables) for machine in machines)
 
     def boot(self, number: int) -> Machine:
         machine = self.enterContext(Machine(number))
         machine.boot(self.switch, self.folder / str(number))
-        self.name_leads(machine, *RECORDS)
+        self.point_name_at(machine, *DNS_RECORDS)
         return machine
 
-    def name_leads(self, machine: Machine, *addresses: str) -> None:
+    def point_name_at(self, machine: Machine, *addresses: str) -> None:
+        """Makes chat.example.org resolve to these addresses on the machine."""
         (machine.root / "etc/hosts").write_text("127.0.0.1 localhost\n" + "".join(f"{each} chat.example.org\n" for each in addresses))
 
-    def add(self, number: int) -> None:
+    def add_node(self, number: int) -> None:
         node = self.nodes[number] = self.boot(number)
         self.step("on every machine", node)
         if number == 1:
@@ -40,46 +42,46 @@ class Manual(Ground):
             self.step("on the other one, with that code in CODE", node, CODE=code.strip())
 
     def expect_all_vote(self) -> None:
-        self.nodes[1].until(f"{DOCTOR} && {DOCTOR} | grep 'at work: {len(self.nodes)} of {len(self.nodes)}'")
+        self.nodes[1].retry(f"{DOCTOR} && {DOCTOR} | grep 'at work: {len(self.nodes)} of {len(self.nodes)}'")
 
     def inbox(self) -> list[str]:
         return [json.loads(line)["body"] for line in self.laptop.sh("parley --json --timeout 60 inbox").splitlines()]
 
-    def test_the_life_of_a_cluster(self) -> None:
-        self.taken: set[str] = set()
+    def test_install_upgrade_replace_restore_and_proxy_as_the_manual_says(self) -> None:
+        self.steps_run: set[str] = set()
         self.nodes: dict[int, Machine] = {}
-        prepare(self.pack(), ["caddy", "curl", "keepalived", "nginx"])
+        prepare_base_image(self.build_package(), ["caddy", "curl", "keepalived", "nginx"])
         self.switch = self.enterContext(Namespace("switch"))
         self.switch.ip("link add switch up type bridge")
         for number in range(1, 6):
-            self.add(number)
+            self.add_node(number)
         self.expect_all_vote()
         print(self.nodes[2].sh(f"{DOCTOR}; systemctl status parleyd; systemd-analyze security parleyd | tail -n 1"))
         self.laptop = self.boot(LAPTOP)
         shutil.copytree(self.nodes[1].root / "etc/parley/tls", self.folder / "tls")
         shutil.copy(self.folder / "tls/authority.crt", self.laptop.root / "root")
         link, = re.findall(r"^https://chat.example.org/#/invite/\w+", self.step("on any machine, to let only the invited in", self.nodes[2]), re.MULTILINE)
-        registering, = re.findall("^parley --servers.*", PAGE, re.MULTILINE)
-        self.laptop.sh(f"apt-get install -y ./parley_*.deb curl; echo {PASSWORD} | {registering} --password-stdin", LINK=link)
-        with talking(lambda body: self.laptop.sh(f"parley --timeout 60 send alice {body}; sleep 0.5")) as said:
+        register_command, = re.findall("^parley --servers.*", MANUAL, re.MULTILINE)
+        self.laptop.sh(f"apt-get install -y ./parley_*.deb curl; echo {PASSWORD} | {register_command} --password-stdin", LINK=link)
+        with sending_in_background(lambda body: self.laptop.sh(f"parley --timeout 60 send alice {body}; sleep 0.5")) as acknowledged:
             self.upgrade()
             self.nodes.pop(3).close()
-            self.nodes[1].until("journalctl -u parleyd -n 3 | grep 'connection to node 3 lost'")
+            self.nodes[1].retry("journalctl -u parleyd -n 3 | grep 'connection to node 3 lost'")
             self.step("on any machine, when the third is gone", self.nodes[2])
-            self.add(3)
-            self.add(6)
+            self.add_node(3)
+            self.add_node(6)
             self.expect_all_vote()
-        self.assertEqual(self.inbox(), said)
+        self.assertEqual(self.inbox(), acknowledged)
         self.back_up_and_restore()
-        self.assertEqual(self.inbox(), said)
-        print(f"{len(said)} messages, each once and in order")
+        self.assertEqual(self.inbox(), acknowledged)
+        print(f"{len(acknowledged)} messages, each once and in order")
         self.nodes[1].sh("parley cluster remove 6 --data /var/lib/parley")
         self.assertIn("/var/lib/parley is kept", self.nodes.pop(6).sh("apt-get purge -y parley"))
-        self.try_the_ways_to_one_address()
-        self.assertEqual(self.taken, set(STEPS))
+        self.check_single_address_setups()
+        self.assertEqual(self.steps_run, set(STEPS))
 
     def upgrade(self) -> None:
-        newer = self.pack("-D", "CPACK_DEBIAN_PACKAGE_RELEASE=1")
+        newer = self.build_package("-D", "CPACK_DEBIAN_PACKAGE_RELEASE=1")
         for node in self.nodes.values():
             before = node.sh("rm parley_*.deb; systemctl show -P MainPID parleyd")
             shutil.copy(newer, node.root / "root")
@@ -88,7 +90,7 @@ class Manual(Ground):
 
     def back_up_and_restore(self) -> None:
         self.step("on any machine, while people chat", self.nodes[4])
-        self.nodes[4].sh("sleep 1")  # the file's name has the time in seconds
+        self.nodes[4].sh("sleep 1")  # The name of a backup holds the time in seconds, so the second one must be later.
         self.step("on any machine, while people chat", self.nodes[4])
         self.laptop.sh("parley send alice after the backup")
         _, backup = sorted(self.nodes[4].root.glob("var/backups/parley-*.backup"))
@@ -98,33 +100,33 @@ class Manual(Ground):
         self.step("on every machine, after a restore; all but the first have `join`, and none has `cluster`", *self.nodes.values())
         self.expect_all_vote()
 
-    def expect_way_around(self, *signals: str) -> None:
-        """The node that has answered last is stopped so; then ten calls in a row are answered."""
-        ask = ("curl -fsS --max-time 3 --cacert authority.crt -H 'Origin: https://chat.example.org' --json {} --oauth2-bearer "
-               "$(grep ^token .config/parley/default.toml | cut -d\\' -f2) https://chat.example.org/parley.v1.ClusterService/GetStatus")
+    def expect_failover(self, *signals: str) -> None:
+        """For each signal, sends it to the node that served the last call, and waits until ten calls in a row succeed."""
+        get_status = ("curl -fsS --max-time 3 --cacert authority.crt -H 'Origin: https://chat.example.org' --json {} --oauth2-bearer "
+                      "$(grep ^token .config/parley/default.toml | cut -d\\' -f2) https://chat.example.org/parley.v1.ClusterService/GetStatus")
         for signal in signals:
-            node = self.nodes[json.loads(self.laptop.until(ask))["nodeId"]]
+            node = self.nodes[json.loads(self.laptop.retry(get_status))["nodeId"]]
             node.sh(f"systemctl kill -s {signal} parleyd")
-            self.laptop.until(" && ".join([ask] * 10))
+            self.laptop.retry(" && ".join([get_status] * 10))
             node.sh("systemctl restart parleyd")
             self.expect_all_vote()
 
-    def try_the_ways_to_one_address(self) -> None:
-        self.expect_way_around("TERM")
+    def check_single_address_setups(self) -> None:
+        self.expect_failover("TERM")
         proxy = self.boot(PROXY)
         (proxy.root / "etc/ssl").mkdir(exist_ok=True)
-        for file in (*self.certify("chat", "tls", "chat", hosts="DNS:chat.example.org"), self.folder / "tls/authority.crt"):
+        for file in (*self.issue_certificate("chat", "tls", "chat", hosts="DNS:chat.example.org"), self.folder / "tls/authority.crt"):
             shutil.copy(file, proxy.root / "etc/ssl")
-        self.name_leads(self.laptop, f"192.0.2.{PROXY}")
+        self.point_name_at(self.laptop, f"192.0.2.{PROXY}")
         self.step("on the proxy, for Caddy", proxy)
-        self.expect_way_around("TERM", "STOP")
+        self.expect_failover("TERM", "STOP")
         self.assertTrue(self.inbox())
         proxy.sh("systemctl stop caddy")
         self.step("on the proxy, for nginx, which passes on the page but not gRPC", proxy)
-        self.expect_way_around("TERM", "STOP")
-        self.name_leads(self.laptop, "192.0.2.100")
+        self.expect_failover("TERM", "STOP")
+        self.point_name_at(self.laptop, "192.0.2.100")
         self.step("on every machine, where the name leads to the floating address 192.0.2.100", *self.nodes.values())
-        self.expect_way_around("TERM", "STOP")
+        self.expect_failover("TERM", "STOP")
 
 
 if __name__ == "__main__":

@@ -1,70 +1,70 @@
 #!/usr/bin/env python3
-"""A node with TLS among 10,000 connections that say nothing and 1,000 that read nothing of a large answer."""
+"""Measures sends to a node with TLS, beside 10,000 idle connections and 1,000 that never read their large response."""
 import contextlib
 import http.client
 import json
-import re
 import resource
 import socket
 import statistics
 import time
 import unittest
-from pathlib import Path
 
-from ground import Cluster, Ground, register, send
+from fixtures import Cluster, ProgramTest, memory_mib, register, send
 
-SILENT = 10_000
-SLOW = 1_000
-SIGN_OF_LIFE = "GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n"
-MOST_MEMORY_MIB = 700
+IDLE_CONNECTIONS = 10_000
+SLOW_READERS = 1_000
+HEALTH_REQUEST = "GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n"
+MAX_MEMORY_MIB = 700
 
 
-def ask(cluster: Cluster, request: str) -> socket.socket:
+def connect_and_send(cluster: Cluster, request: str) -> socket.socket:
     plain = socket.socket()
     plain.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4_096)
-    plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 1_400)  # or loopback's buffers take the whole answer
+    # Otherwise the buffers of loopback would hold the whole response.
+    plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 1_400)
     plain.connect(("127.0.0.1", cluster.http[1]))
-    line: socket.socket = cluster.tls.wrap_socket(plain, server_hostname="127.0.0.1")
-    line.sendall(request.encode())
-    return line
+    connection: socket.socket = cluster.tls.wrap_socket(plain, server_hostname="127.0.0.1")
+    connection.sendall(request.encode())
+    return connection
 
 
-def sends_ms(cluster: Cluster, token: str) -> tuple[float, float]:
-    """p50 and p99."""
-    took_ms = []
-    with contextlib.closing(http.client.HTTPSConnection("127.0.0.1", cluster.http[1], context=cluster.tls)) as line:
+def send_latency_ms(cluster: Cluster, token: str) -> tuple[float, float]:
+    """Sends 3,000 messages, and returns the p50 and p99 of their latency."""
+    latencies_ms = []
+    with contextlib.closing(http.client.HTTPSConnection("127.0.0.1", cluster.http[1], context=cluster.tls)) as connection:
         for _ in range(3_000):
-            began = time.monotonic()
-            line.request("POST", "/parley.v1.MessageService/SendMessage", json.dumps({"recipient": "ann", "body": "x" * 200}),
-                         {"Content-Type": "application/json", "Authorization": f"Bearer {token}"})
-            assert b"position" in (answer := line.getresponse()).read() and answer.status == 200
-            took_ms.append((time.monotonic() - began) * 1_000)
-    return statistics.median(took_ms), statistics.quantiles(took_ms, n=100)[98]
+            started = time.monotonic()
+            connection.request("POST", "/parley.v1.MessageService/SendMessage", json.dumps({"recipient": "ann", "body": "x" * 200}),
+                               {"Content-Type": "application/json", "Authorization": f"Bearer {token}"})
+            assert b"position" in (response := connection.getresponse()).read() and response.status == 200
+            latencies_ms.append((time.monotonic() - started) * 1_000)
+    return statistics.median(latencies_ms), statistics.quantiles(latencies_ms, n=100)[98]
 
 
-class Crowd(Ground):
-    def test_others_are_served(self) -> None:
+class ManyConnections(ProgramTest):
+    def test_sends_are_served_beside_idle_and_slow_connections(self) -> None:
         resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
         cluster = self.cluster(1, tls=True)
         cluster.start()
         token = register(cluster)
         send(cluster, token, ["x" * 16_000] * 50)
-        alone = sends_ms(cluster, token)
-        silent: list[socket.socket] = []
-        while len(silent) < SILENT:  # the handshakes take longer than an idle connection is kept
-            silent += [self.enterContext(ask(cluster, SIGN_OF_LIFE)) for _ in range(SILENT // 4)]
-            for line in silent:
-                line.sendall(SIGN_OF_LIFE.encode())
-        for _ in range(SLOW):
-            self.enterContext(ask(cluster, "POST /parley.v1.MessageService/ListMessages HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n"
-                                           f"Content-Type: application/proto\r\nAuthorization: Bearer {token}\r\n\r\n"))
-        crowded = sends_ms(cluster, token)
-        held = int(re.findall(rb"\nparley_http_connections (\d+)", cluster.request(1, "GET", "/metrics")[2])[0])
-        memory_mib = int(re.findall(r"VmHWM:\s+(\d+)", Path(f"/proc/{cluster.running[1].pid}/status").read_text())[0]) >> 10
+        alone = send_latency_ms(cluster, token)
+        idle: list[socket.socket] = []
+        # Opening all connections takes longer than the idle timeout, so the earlier ones are kept alive in between.
+        while len(idle) < IDLE_CONNECTIONS:
+            idle += [self.enterContext(connect_and_send(cluster, HEALTH_REQUEST)) for _ in range(IDLE_CONNECTIONS // 4)]
+            for connection in idle:
+                connection.sendall(HEALTH_REQUEST.encode())
+        for _ in range(SLOW_READERS):
+            self.enterContext(connect_and_send(cluster, "POST /parley.v1.MessageService/ListMessages HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n"
+                                               f"Content-Type: application/proto\r\nAuthorization: Bearer {token}\r\n\r\n"))
+        crowded = send_latency_ms(cluster, token)
+        open_connections = int(cluster.metric(1, "parley_http_connections"))
+        peak_mib = memory_mib(cluster.running[1].pid)
         print("sends alone: p50 {:.2f} ms, p99 {:.2f} ms; in the crowd: {:.2f}, {:.2f}".format(*alone, *crowded),
-              f"among {held:,} connections; memory at most {memory_mib} MiB")
-        self.assertGreaterEqual(held, SILENT + SLOW)
-        self.assertLessEqual(memory_mib, MOST_MEMORY_MIB)
+              f"among {open_connections:,} connections; memory at most {peak_mib} MiB")
+        self.assertGreaterEqual(open_connections, IDLE_CONNECTIONS + SLOW_READERS)
+        self.assertLessEqual(peak_mib, MAX_MEMORY_MIB)
 
 
 if __name__ == "__main__":

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Machines that are set up as the manual says: joining, lost data folders, changed addresses, and status figures."""
+"""Tests nodes that are set up as the manual says: joining, lost data folders, changed addresses, and status figures."""
 import json
 import shutil
 import ssl
@@ -8,22 +8,19 @@ import time
 import unittest
 from pathlib import Path
 
-from ground import BUILD, PATIENCE_S, Cluster, Ground, free_port, inbox, logged, register, send, wait_until
+from fixtures import BUILD, TIMEOUT_S, Cluster, ProgramTest, free_port, inbox, register, send, wait_until
 
 
 class Machines(Cluster):
-    """Only the nodes in `joins` have a join address, and no node has a --cluster list."""
+    """A cluster whose nodes have no --cluster list. Only the nodes in `joins` have a join address."""
 
     def __init__(self, folder: Path, count: int, has_config: bool) -> None:
         super().__init__(BUILD, folder, count)
         self.has_config = has_config
         self.joins = set(self.ids) - {1}
 
-    def data(self, node: int) -> Path:
-        return self.folder / f"n{node}"
-
     def launch(self, node: int, *flags: str) -> None:
-        settings = {"id": node, "data": str(self.data(node)), "client": f"127.0.0.1:{self.client[node]}",
+        settings = {"id": node, "data": str(self.data_folder(node)), "client": f"127.0.0.1:{self.client[node]}",
                     "peer": f"127.0.0.1:{self.peer[node]}", "http": f"127.0.0.1:{self.http[node]}"}
         if node in self.joins:
             settings["join"] = f"127.0.0.1:{self.peer[1]}"
@@ -41,9 +38,9 @@ class Machines(Cluster):
         wait_until(lambda: all(self.is_ready(node) for node in nodes), f"nodes {nodes} are ready", 60)
 
 
-class Membership(Ground):
+class Membership(ProgramTest):
     def machines(self, count: int, kind: str) -> Machines:
-        """Starts only the first machine. `kind` says where the settings are: "tls", "config" or "flags"."""
+        """Starts only the first machine. `kind` selects the set-up: "tls", "config" (a settings file) or "flags"."""
         folder = self.folder / kind
         folder.mkdir()
         machines = self.enterContext(Machines(folder, count, has_config=kind == "config"))
@@ -66,7 +63,7 @@ class Membership(Ground):
                                    == ["SUFFRAGE_VOTER"] * len(machines.ids) for node in machines.ids), "all nodes vote")
 
     def status(self, machines: Machines, node: int) -> dict:
-        return json.loads(self.parley("--json", "cluster", "status", "--data", machines.data(node)))
+        return json.loads(self.parley("--json", "cluster", "status", "--data", machines.data_folder(node)))
 
     def assert_waits_without_a_cluster(self, machines: Machines, node: int) -> None:
         log = machines.log_file(node)
@@ -74,8 +71,8 @@ class Membership(Ground):
         self.assertNotIn("ready: ", log.read_text())
         self.assertIn(b"no cluster yet", machines.request(node, "GET", "/readyz")[2])
 
-    def test_a_wiped_first_machine_that_starts_before_the_others_rejoins_them(self) -> None:
-        # The three kinds run side by side, because each cluster waits five seconds for the old member.
+    def test_wiped_first_machine_that_starts_before_the_others_rejoins_them(self) -> None:
+        # The three kinds run concurrently, because each cluster waits five seconds before it replaces the old member.
         clusters = [self.machines(3, kind) for kind in ("tls", "config", "flags")]
         tokens = []
         for machines in clusters:
@@ -83,7 +80,7 @@ class Membership(Ground):
             tokens.append(register(machines))
             send(machines, tokens[-1], ["before the wipe"])
             machines.stop()
-            shutil.rmtree(machines.data(1))
+            shutil.rmtree(machines.data_folder(1))
             machines.launch(1)
             self.assert_waits_without_a_cluster(machines, 1)
             machines.launch(2)
@@ -92,14 +89,14 @@ class Membership(Ground):
             machines.wait_until_ready(1)
             self.assertEqual(inbox(machines, token, 1), ["before the wipe"])
 
-    def test_an_enrolled_machine_joins_without_a_join_line_and_nobody_logs_a_warning(self) -> None:
+    def test_enrolled_machine_joins_without_join_setting_and_without_warnings(self) -> None:
         machines = self.machines(2, "tls")
         machines.joins.clear()
         self.add_others(machines)
         self.assertEqual(self.status(machines, 2)["clusterId"], self.status(machines, 1)["clusterId"])
         self.assert_no_warning(machines)
         self.assertIn("voters: 1 of 2 nodes, and none of them may fail now",
-                      self.parley("cluster", "status", "--data", machines.data(1)))
+                      self.parley("cluster", "status", "--data", machines.data_folder(1)))
 
     def assert_no_warning(self, machines: Machines) -> None:
         for node in machines.ids:
@@ -107,16 +104,16 @@ class Membership(Ground):
             self.assertEqual([line for line in machines.log_file(node).read_text().splitlines()
                               if ("warning" in line or "is refused" in line) and "disk is stalled" not in line], [])
 
-    def test_a_single_server_without_its_disk_starts_over_only_when_told_to(self) -> None:
+    def test_single_server_with_missing_data_starts_over_only_with_a_flag(self) -> None:
         machines = self.machines(1, "config")
         seen = {self.status(machines, 1)["clusterId"]}
         for flag in ("--bootstrap", "--reset"):
             machines.stop()
-            machines.data(1).rename(machines.folder / f"unmounted{flag}")
+            machines.data_folder(1).rename(machines.folder / f"unmounted{flag}")
             machines.launch(1)
-            logged(machines, 1, "Check that the data disk is mounted")
-            self.assertEqual(machines.running.pop(1).wait(PATIENCE_S), 1)
-            self.assertFalse((machines.data(1) / "log").exists(), "--restore would refuse this folder")
+            machines.wait_for_log(1, "Check that the data disk is mounted")
+            self.assertEqual(machines.running.pop(1).wait(TIMEOUT_S), 1)
+            self.assertFalse((machines.data_folder(1) / "log").exists(), "--restore would refuse this folder")
             machines.launch(1, flag)
             machines.wait_until_ready(1)
             seen.add(self.status(machines, 1)["clusterId"])
@@ -134,7 +131,7 @@ class Membership(Ground):
         machines.wait_until_ready(1, 2)
         self.assertNotEqual(self.status(machines, 2)["clusterId"], old_id)
 
-    def test_a_moved_cluster_meets_through_a_follower_and_followers_see_each_other(self) -> None:
+    def test_nodes_with_new_addresses_find_each_other_through_a_follower(self) -> None:
         machines = self.machines(3, "flags")
         self.add_others(machines)
         machines.stop()
@@ -145,17 +142,17 @@ class Membership(Ground):
         machines.wait_until_ready(1, 3)
 
         def third_leads() -> bool:
-            self.parley("cluster", "transfer", 3, "--data", machines.data(1), code=None)
+            self.parley("cluster", "transfer", 3, "--data", machines.data_folder(1), code=None)
             return self.status(machines, 1)["leaderId"] == 3
         wait_until(third_leads, "node 3 leads")
         machines.launch(2)
         machines.wait_until_ready(2)
 
-        def silence_s() -> float:
+        def seconds_since_contact() -> float:
             return next(each for each in self.status(machines, 1)["nodes"] if each["id"] == 2).get("lastContactMs", 1e9) / 1_000
-        for _ in range(2):  # the first contact may belong to the start of the connection
+        for _ in range(2):  # Wait for two contacts, because the first may be part of opening the connection.
             since = time.monotonic()
-            wait_until(lambda: time.monotonic() - since > silence_s(), "one follower hears the other", 20)
+            wait_until(lambda: time.monotonic() - since > seconds_since_contact(), "one follower receives a message from the other", 20)
 
 
 if __name__ == "__main__":

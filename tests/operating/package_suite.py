@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What is installed: the package's files, settings, man pages and completions, and what systemd is told."""
+"""Tests what gets installed: the package's files, the settings, man pages, completions, and notifications to systemd."""
 import gzip
 import os
 import re
@@ -8,15 +8,15 @@ import unittest
 from unittest import mock
 
 import yaml
-from ground import BUILD, PATIENCE_S, ROOT, Ground, register
+from fixtures import BUILD, ROOT, TIMEOUT_S, ProgramTest, register
 
-# Stand in for zsh's completion system, which needs a terminal.
-ZSH = '_describe() { print -l -- ${offers%%:*} | grep -e "^$PREFIX" }; _files() {}; f() { source $1 }; '
+# Stubs for zsh's completion system, which would need a terminal.
+ZSH_STUBS = '_describe() { print -l -- ${offers%%:*} | grep -e "^$PREFIX" }; _files() {}; f() { source $1 }; '
 
 
-class Package(Ground):
-    def test_the_package_holds_a_node_that_tells_systemd_of_itself(self) -> None:
-        package = self.pack()
+class Package(ProgramTest):
+    def test_package_has_its_files_and_its_node_notifies_systemd(self) -> None:
+        package = self.build_package()
         self.assertRegex(self.command("dpkg-deb", "--field", package, "Depends"), "adduser.*libssl3")
         self.command("dpkg-deb", "--raw-extract", package, "root")
         version = self.command("root/usr/bin/parleyd", "--version").split()[1]
@@ -26,49 +26,49 @@ class Package(Ground):
         for file in ("DEBIAN/conffiles", "DEBIAN/postinst", "etc/parley/parleyd.toml", "lib/systemd/system/parleyd.service",
                      "usr/share/man/man8/parleyd.8.gz", "usr/share/parley/alerts.yml", "usr/share/doc/parley/copyright"):
             self.assertTrue((self.folder / "root" / file).is_file(), file)
-        manager = self.enterContext(socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM))
-        manager.bind(str(self.folder / "notify"))
-        manager.settimeout(PATIENCE_S)
+        notify_socket = self.enterContext(socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM))
+        notify_socket.bind(str(self.folder / "notify"))
+        notify_socket.settimeout(TIMEOUT_S)
         cluster = self.cluster(1)
         cluster.build = self.folder / "root/usr/bin"
         cluster.log_file(1).touch()
         log = cluster.log_file(1).stat()
-        with mock.patch.dict(os.environ, NOTIFY_SOCKET=manager.getsockname(), JOURNAL_STREAM=f"{log.st_dev}:{log.st_ino}"):
+        with mock.patch.dict(os.environ, NOTIFY_SOCKET=notify_socket.getsockname(), JOURNAL_STREAM=f"{log.st_dev}:{log.st_ino}"):
             cluster.launch(1)
-        self.assertIn(b"READY=1", manager.recv(4_096))
+        self.assertIn(b"READY=1", notify_socket.recv(4_096))
         self.assertIn(b"<title>Parley", cluster.request(1, "GET", "/")[2])
-        self.assertIn(b"WATCHDOG=1", manager.recv(4_096))
-        manager.close()
+        self.assertIn(b"WATCHDOG=1", notify_socket.recv(4_096))
+        notify_socket.close()
         register(cluster)
         cluster.stop()
         self.assertIn("\n<6>stopped\n", cluster.log_file(1).read_text())
 
-    def test_the_settings_name_every_key_with_its_default(self) -> None:
+    def test_settings_file_lists_every_key_with_its_default(self) -> None:
         def check(text: str, code: int = 0) -> str:
             (self.folder / "settings").write_text(text)
             return self.command(BUILD / "parleyd", "check-config", "--config", "settings", code=code)
 
-        shipped = (ROOT / "packaging/parleyd.toml").read_text()
+        packaged = (ROOT / "packaging/parleyd.toml").read_text()
         known = check("zzzzzzzzzz = 1", 2).split("there are ")[1].splitlines()[0].split(", ")
-        self.assertCountEqual(re.findall(r"^#?([a-z-]+) = ", shipped, re.MULTILINE), known)
-        defaults = [re.sub(r"^#(?=\w)", "", part, flags=re.MULTILINE) for part in shipped.split("\n\n") if "Default:" not in part]
-        self.assertEqual(check("\n".join(defaults)), check(shipped))
-        self.assertIn("parley cluster init-tls", check(shipped + 'tls = "none"', 1))
+        self.assertCountEqual(re.findall(r"^#?([a-z-]+) = ", packaged, re.MULTILINE), known)
+        defaults = [re.sub(r"^#(?=\w)", "", part, flags=re.MULTILINE) for part in packaged.split("\n\n") if "Default:" not in part]
+        self.assertEqual(check("\n".join(defaults)), check(packaged))
+        self.assertIn("parley cluster init-tls", check(packaged + 'tls = "none"', 1))
 
-    def test_an_address_in_clear_is_warned_of_where_all_is_tls(self) -> None:
+    def test_check_config_warns_of_http_address_when_tls_is_on(self) -> None:
         self.parley("cluster", "init-tls", "tls")
         for scheme in ("http", "https"):
-            said = self.command("bash", "-c", '"$0" "$@" 2>&1', BUILD / "parleyd", "check-config", "--tls", "tls", "--advertise-http", f"{scheme}://localhost")
-            self.assertEqual("links will begin with http://" in said, scheme == "http", said)
+            output = self.command("bash", "-c", '"$0" "$@" 2>&1', BUILD / "parleyd", "check-config", "--tls", "tls", "--advertise-http", f"{scheme}://localhost")
+            self.assertEqual("links will begin with http://" in output, scheme == "http", output)
 
-    def test_the_compose_file_gives_each_node_good_settings(self) -> None:
+    def test_compose_file_gives_each_node_valid_settings(self) -> None:
         services = yaml.safe_load((ROOT / "packaging/compose.yaml").read_text())["services"]
         self.assertEqual(len(services), 5)
         for number, service in enumerate(services.values(), 1):
-            said = self.command(BUILD / "parleyd", "check-config", *service["entrypoint"][1:], *service["command"].split())
-            self.assertIn(f"good: node {number} ", said)
+            output = self.command(BUILD / "parleyd", "check-config", *service["entrypoint"][1:], *service["command"].split())
+            self.assertIn(f"good: node {number} ", output)
 
-    def test_a_prefix_has_man_pages_and_completions(self) -> None:
+    def test_install_has_man_pages_and_completions(self) -> None:
         self.command("cmake", "--install", BUILD, "--prefix", self.folder)
         for words, page in ((["parleyd"], "man8/parleyd.8"), (["parley"], "man1/parley.1"), (["parley", "bench", "watch"], "man1/parley.1")):
             text = gzip.decompress((self.folder / f"share/man/{page}.gz").read_bytes()).decode().replace("\\-", "-")
@@ -81,7 +81,7 @@ class Package(Ground):
             scripts = {
                 "bash": f"source share/bash-completion/completions/{program}; COMP_WORDS=({line}) COMP_CWORD={len(words) - 1}; "
                         f"_{program} {program} {last}; printf '%s\\n' ${{COMPREPLY[@]}}",
-                "zsh": f"{ZSH} words=({line}) CURRENT={len(words)} PREFIX={last}; f share/zsh/vendor-completions/_{program}",
+                "zsh": f"{ZSH_STUBS} words=({line}) CURRENT={len(words)} PREFIX={last}; f share/zsh/vendor-completions/_{program}",
                 "fish": f"source share/fish/vendor_completions.d/{program}.fish; complete -C '{line}' | cut -f1"}
             for shell, script in scripts.items():
                 self.assertEqual(self.command(shell, "-c", script).split(), offered, f"{shell}: {line}")

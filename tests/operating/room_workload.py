@@ -1,4 +1,7 @@
-"""Many people in rooms, each with a watch, who check what they are told against what was acknowledged."""
+"""A random chat workload: many users in many rooms, each with a watch, while leaders are killed.
+
+At the end, the events that each watch received, and the state, are compared with the acknowledged writes.
+"""
 import asyncio
 import base64
 import contextlib
@@ -14,23 +17,27 @@ from collections import defaultdict
 from collections.abc import Callable
 from typing import Any
 
-from ground import PATIENCE_S, Cluster, begin, end, register, request_id, wait_until, write
+from fixtures import TIMEOUT_S, Cluster, register, request_id, wait_until, write
 
-FIRST_ID = 1 << 40  # beyond every position
+FIRST_ID = 1 << 40  # Higher than any log position, so that the ids cannot collide with real ones.
 
 
 @dataclasses.dataclass(eq=False)
-class Person:
+class User:
     id: int
     name: str
     token: str
     node: int
-    position: int = 0
-    read: dict[str, int] = dataclasses.field(default_factory=dict)  # by each of its rooms
+    position: int = 0  # The position of the last event that this user's watch received.
+    read_positions: dict[str, int] = dataclasses.field(default_factory=dict)  # The read position in each of the user's rooms.
 
 
-def settle(cluster: Cluster, count: int) -> list[Person]:
-    """Starts the cluster. Not through the API, where each costs the hash of a password; the nodes count their rows anew."""
+def start_with_users(cluster: Cluster, count: int) -> list[User]:
+    """Starts the cluster with `count` logged-in users.
+
+    The accounts and sessions are inserted directly into each node's database, because the API would hash a password for
+    each. The state hash is reset, so the nodes compute it again.
+    """
     cluster.start()
     admin = register(cluster)
     for node in cluster.ids:
@@ -49,21 +56,21 @@ def settle(cluster: Cluster, count: int) -> list[Person]:
 
     def token(secret: bytes) -> str:
         return base64.urlsafe_b64encode(secret + hashlib.blake2b(secret, digest_size=16, key=key).digest()[:8]).decode().rstrip("=")
-    return [Person(each, f"p{each - FIRST_ID}", token(secret), 1 + each % len(cluster.ids)) for each, secret in secrets.items()]
+    return [User(each, f"p{each - FIRST_ID}", token(secret), 1 + each % len(cluster.ids)) for each, secret in secrets.items()]
 
 
-def make_room(cluster: Cluster, name: str, members: list[Person]) -> str:
+def create_room(cluster: Cluster, name: str, members: list[User]) -> str:
     room = str(write(cluster, "RoomService/CreateRoom", members[0].token, name=name)["roomId"])
     for first in range(1, len(members), 200):
         write(cluster, "RoomService/ChangeMembers", members[0].token, roomId=room, change="MEMBER_CHANGE_ADD",
               accountIds=[each.id for each in members[first:first + 200]])
     for each in members:
-        each.read[room] = 0
+        each.read_positions[room] = 0
     return room
 
 
 def post(method: str, token: str, fields: Any) -> bytes:
-    """As HTTP/1.0, whose answers have no chunks."""
+    """Builds an HTTP/1.0 request. That version keeps the response free of chunked encoding."""
     body, kind = json.dumps(fields).encode(), "json"
     if method.endswith("/Watch"):
         body, kind = len(body).to_bytes(5) + body, "connect+json"
@@ -71,112 +78,117 @@ def post(method: str, token: str, fields: Any) -> bytes:
             f"Content-Type: application/{kind}\r\nContent-Length: {len(body)}\r\n\r\n").encode() + body
 
 
-class Town:
-    def __init__(self, cluster: Cluster, people: int, rooms: int, seed: int) -> None:
+class RoomWorkload:
+    def __init__(self, cluster: Cluster, users: int, rooms: int, seed: int) -> None:
         self.cluster = cluster
         self.random = random.Random(seed)
-        self.people = settle(cluster, people)
+        self.users = start_with_users(cluster, users)
         self.members = {}
         for number in range(rooms):
-            members = self.random.sample(self.people, max(3, people // (number + 1)))
-            self.members[make_room(cluster, f"room {number}", members)] = members
-        self.said: dict[str, list[tuple[int, Person, Person]]] = defaultdict(list)  # by room: id, sender, who is mentioned
-        self.done: dict[str, list[tuple[int, str]]] = defaultdict(list)  # by room: position, kind
-        self.heard: dict[Person, list[tuple[int, str]]] = defaultdict(list)
+            members = self.random.sample(self.users, max(3, users // (number + 1)))
+            self.members[create_room(cluster, f"room {number}", members)] = members
+        # By room: the id, the sender and the mentioned user of each message.
+        self.messages: dict[str, list[tuple[int, User, User]]] = defaultdict(list)
+        # By room: the position and the kind of each event that a watch should receive.
+        self.expected_events: dict[str, list[tuple[int, str]]] = defaultdict(list)
+        # By user: the position and the kind of each event that the watch did receive.
+        self.received_events: dict[User, list[tuple[int, str]]] = defaultdict(list)
         self.bodies: dict[int, str] = {}
-        self.reactions: dict[int, set[Person]] = defaultdict(set)
+        self.reactions: dict[int, set[User]] = defaultdict(set)
         self.kills = 0
 
-    async def talk(self, who: Person, request: Callable[[], bytes], listen: Callable[[asyncio.StreamReader], Any]) -> Any:
-        """At one node after the other, until `listen` has an answer."""
-        for turn in itertools.count(who.node):
+    async def call_any_node(self, user: User, request: Callable[[], bytes], read_response: Callable[[asyncio.StreamReader], Any]) -> Any:
+        """Sends the request to one node after another, until `read_response` returns a result."""
+        for attempt in itertools.count(user.node):
             with contextlib.suppress(OSError, asyncio.IncompleteReadError):
-                reader, writer = await asyncio.open_connection("127.0.0.1", self.cluster.http[1 + turn % len(self.cluster.ids)])
+                reader, writer = await asyncio.open_connection("127.0.0.1", self.cluster.http[1 + attempt % len(self.cluster.ids)])
                 with contextlib.closing(writer):
                     writer.write(request())
                     await reader.readuntil(b"\r\n\r\n")
-                    if answer := await listen(reader):
-                        return answer
+                    if response := await read_response(reader):
+                        return response
             await asyncio.sleep(0.05)
 
-    async def write(self, who: Person, method: str, **fields: Any) -> int:
-        async def listen(reader: asyncio.StreamReader) -> Any:
-            answer = json.loads(await reader.read() or '{"code": "unavailable"}')
-            assert answer.get("code") in (None, "unavailable", "deadline_exceeded"), answer
-            return answer.get("position")
-        request = post(method, who.token, fields | {"requestId": request_id()})
-        return int(await asyncio.wait_for(self.talk(who, lambda: request, listen), PATIENCE_S))
+    async def write(self, user: User, method: str, **fields: Any) -> int:
+        async def read_response(reader: asyncio.StreamReader) -> Any:
+            response = json.loads(await reader.read() or '{"code": "unavailable"}')
+            assert response.get("code") in (None, "unavailable", "deadline_exceeded"), response
+            return response.get("position")
+        request = post(method, user.token, fields | {"requestId": request_id()})
+        return int(await asyncio.wait_for(self.call_any_node(user, lambda: request, read_response), TIMEOUT_S))
 
-    async def watch(self, who: Person) -> None:
-        async def listen(reader: asyncio.StreamReader) -> None:
+    async def watch(self, user: User) -> None:
+        async def read_response(reader: asyncio.StreamReader) -> None:
             while (head := await reader.readexactly(5))[0] == 0:
                 event = json.loads(await reader.readexactly(int.from_bytes(head)))
-                who.position = int(event["position"])
+                user.position = int(event["position"])
                 if "message" in event or "messageChanged" in event or "resync" in event:
-                    self.heard[who].append((who.position, event.get("messageChanged", {}).get("change", "sent")))
-        await self.talk(who, lambda: post("MessageService/Watch", who.token, {"afterPosition": who.position, "allEvents": True}), listen)
+                    self.received_events[user].append((user.position, event.get("messageChanged", {}).get("change", "sent")))
+        await self.call_any_node(user, lambda: post("MessageService/Watch", user.token, {"afterPosition": user.position, "allEvents": True}), read_response)
 
-    async def act(self, who: Person) -> None:
-        room = self.random.choice(list(who.read))
-        named = self.random.choice(self.members[room])
-        body = f"@{named.name} {self.random.random()}"
-        what = self.random.choice(("send", "send", "edit", "react", "read"))
-        recent = [each for each, sender, _ in self.said[room][-20:] if what != "edit" or (sender is who and self.bodies[each][0] == "@")]
-        if what == "send" or not recent:
-            message = await self.write(who, "MessageService/SendMessage", roomId=room, body=body)
+    async def do_random_action(self, user: User) -> None:
+        """Sends, edits, reacts to or reads a message in one of the user's rooms."""
+        room = self.random.choice(list(user.read_positions))
+        mentioned = self.random.choice(self.members[room])
+        body = f"@{mentioned.name} {self.random.random()}"
+        action = self.random.choice(("send", "send", "edit", "react", "read"))
+        recent = [each for each, sender, _ in self.messages[room][-20:] if action != "edit" or (sender is user and self.bodies[each][0] == "@")]
+        if action == "send" or not recent:
+            message = await self.write(user, "MessageService/SendMessage", roomId=room, body=body)
             self.bodies[message] = body
-            self.said[room].append((message, who, named))
-            self.done[room].append((message, "sent"))
+            self.messages[room].append((message, user, mentioned))
+            self.expected_events[room].append((message, "sent"))
             return
         message = self.random.choice(recent)
-        if what == "edit":
+        if action == "edit":
             self.bodies[message] = f"edited {body}"
-            position = await self.write(who, "MessageService/EditMessage", messageId=message, body=self.bodies[message])
-            self.done[room].append((position, "MESSAGE_CHANGE_EDITED"))
-        elif what == "react":
-            removes = who in self.reactions[message]
-            self.reactions[message] ^= {who}
-            position = await self.write(who, "MessageService/React", messageId=message, emoji="👍", remove=removes)
-            self.done[room].append((position, "MESSAGE_CHANGE_UNREACTED" if removes else "MESSAGE_CHANGE_REACTED"))
+            position = await self.write(user, "MessageService/EditMessage", messageId=message, body=self.bodies[message])
+            self.expected_events[room].append((position, "MESSAGE_CHANGE_EDITED"))
+        elif action == "react":
+            removes = user in self.reactions[message]
+            self.reactions[message] ^= {user}
+            position = await self.write(user, "MessageService/React", messageId=message, emoji="👍", remove=removes)
+            self.expected_events[room].append((position, "MESSAGE_CHANGE_UNREACTED" if removes else "MESSAGE_CHANGE_REACTED"))
         else:
-            await self.write(who, "RoomService/MarkRoomRead", roomId=room, upTo=message)
-            who.read[room] = max(who.read[room], message)
+            await self.write(user, "RoomService/MarkRoomRead", roomId=room, upTo=message)
+            user.read_positions[room] = max(user.read_positions[room], message)
 
     def kill_leaders(self, seconds: float, every_s: float) -> None:
         until = time.monotonic() + seconds
         while time.monotonic() < until:
             time.sleep(every_s)
             leader = wait_until(self.cluster.leader, "all follow one leader")
-            end(self.cluster, leader, kill=True)
-            begin(self.cluster, leader)
+            self.cluster.kill_node(leader)
+            self.cluster.start_node(leader)
             self.kills += 1
 
-    async def live(self, seconds: float, kill_every_s: float, pause_s: float) -> None:
-        async def chatter(who: Person) -> None:
+    async def run(self, seconds: float, kill_every_s: float, pause_s: float) -> None:
+        async def keep_acting(user: User) -> None:
             while not killer.done():
                 await asyncio.sleep(self.random.uniform(0, 2 * pause_s))
-                await self.act(who)
-        watches = [asyncio.create_task(self.watch(each)) for each in self.people]
+                await self.do_random_action(user)
+        watches = [asyncio.create_task(self.watch(each)) for each in self.users]
         killer = asyncio.create_task(asyncio.to_thread(self.kill_leaders, seconds, kill_every_s))
-        await asyncio.gather(killer, *map(chatter, self.people))
-        last = await self.write(self.people[0], "AccountService/SetProfile", about="the end")
-        await asyncio.to_thread(wait_until, lambda: all(each.position >= last for each in self.people), "all have heard the end")
+        await asyncio.gather(killer, *map(keep_acting, self.users))
+        last = await self.write(self.users[0], "AccountService/SetProfile", about="the end")
+        await asyncio.to_thread(wait_until, lambda: all(each.position >= last for each in self.users), "every watch has received the last event")
         for watch in watches:
             watch.cancel()
 
     def check(self) -> str:
+        """Checks every room's messages, and every user's events and unread counts. Returns a summary."""
         for room, members in self.members.items():
-            shown = [(int(each["id"]), each["body"], sum(one["count"] for one in each["details"]["reactions"])) for each in self.cluster.pages(
+            listed = [(int(each["id"]), each["body"], sum(one["count"] for one in each["details"]["reactions"])) for each in self.cluster.pages(
                 "MessageService/ListMessages", "messages", members[0].token, members[0].node, conversationId=room, pageSize=500)]
-            self.said[room].sort()
-            assert shown == [(each, self.bodies[each], len(self.reactions[each])) for each, _, _ in self.said[room]], f"room {room}"
-        for who in self.people:
-            assert self.heard[who] == sorted(each for room in who.read for each in self.done[room]), f"{who.name} heard other events"
-            rooms = list(self.cluster.pages("RoomService/ListRooms", "rooms", who.token, who.node, joinedOnly=True))
-            assert [room["id"] for room in rooms] == list(who.read)
+            self.messages[room].sort()
+            assert listed == [(each, self.bodies[each], len(self.reactions[each])) for each, _, _ in self.messages[room]], f"room {room}"
+        for user in self.users:
+            assert self.received_events[user] == sorted(each for room in user.read_positions for each in self.expected_events[room]), f"{user.name} received other events"
+            rooms = list(self.cluster.pages("RoomService/ListRooms", "rooms", user.token, user.node, joinedOnly=True))
+            assert [room["id"] for room in rooms] == list(user.read_positions)
             for room in rooms:
-                new = [(sender is not who, named is who) for each, sender, named in self.said[room["id"]] if each > who.read[room["id"]]]
+                new = [(sender is not user, mentioned is user) for each, sender, mentioned in self.messages[room["id"]] if each > user.read_positions[room["id"]]]
                 counts = (sum(other for other, _ in new[-1_000:]), sum(map(all, new)))
-                assert (room["seat"]["unreadCount"], room["seat"]["mentionCount"]) == counts, (who.name, room, counts)
-        return (f"{sum(map(len, self.done.values())):,} messages, edits and reactions, told {sum(map(len, self.heard.values())):,} times, "
-                f"{self.kills} leaders killed: none missed, doubled or reordered; all counts agree")
+                assert (room["seat"]["unreadCount"], room["seat"]["mentionCount"]) == counts, (user.name, room, counts)
+        return (f"{sum(map(len, self.expected_events.values())):,} messages, edits and reactions, delivered {sum(map(len, self.received_events.values())):,} times, "
+                f"{self.kills} leaders killed: none missed, duplicated or reordered; all counts agree")

@@ -1,5 +1,7 @@
 #!/usr/bin/env python3
-"""An operator's commands do no silent harm: --recover-alone, --reset, backups, and running them as root or from cron."""
+"""Tests that an operator's commands do no unnoticed harm: --recover-alone, --reset, and backups, also as root or from
+cron.
+"""
 import json
 import os
 import pty
@@ -7,13 +9,13 @@ import subprocess
 import unittest
 from pathlib import Path
 
-from ground import (BUILD, NOBODY, PATIENCE_S, Cluster, Ground, begin, end, free_port, inbox, logged, needs_root, register,
-                    send, wait_until)
+from fixtures import (BUILD, SERVICE_UID, TIMEOUT_S, Cluster, ProgramTest, free_port, inbox, needs_root, register, send,
+                      wait_until)
 
 
-class Safeguards(Ground):
-    def chat(self, count: int) -> tuple[Cluster, str]:
-        """A running cluster in which every node has one message. Returns it with the recipient's token."""
+class Safeguards(ProgramTest):
+    def start_cluster_with_message(self, count: int) -> tuple[Cluster, str]:
+        """Starts a cluster in which every node has applied one message. Returns the cluster and the recipient's token."""
         cluster = self.cluster(count)
         cluster.start()
         token = register(cluster)
@@ -23,7 +25,7 @@ class Safeguards(Ground):
         return cluster, token
 
     def shell(self, script: str, code: int = 0) -> str:
-        """Returns both output streams. The script finds the programs in its PATH."""
+        """Runs a bash script with the built programs in its PATH. Returns its stdout and stderr."""
         return self.command("bash", "-eo", "pipefail", "-c", f'exec 2>&1; PATH="$0:$PATH"; {script}', BUILD, code=code)
 
     def mount_disk(self, folder: Path) -> None:
@@ -33,56 +35,56 @@ class Safeguards(Ground):
         self.addCleanup(subprocess.run, ["umount", "--lazy", folder], check=True)
 
     def test_recover_alone_refuses_until_the_majority_is_gone(self) -> None:
-        cluster, token = self.chat(3)
+        cluster, token = self.start_cluster_with_message(3)
         recover = "parleyd --id 3 --data n3 --recover-alone"
-        end(cluster, 3)
-        said = self.shell(recover, code=1)
-        self.assertIn(f"Node 1 at 127.0.0.1:{cluster.peer[1]} is running", said)
-        self.assertIn("still has a majority", said)
+        cluster.stop_node(3)
+        output = self.shell(recover, code=1)
+        self.assertIn(f"Node 1 at 127.0.0.1:{cluster.peer[1]} is running", output)
+        self.assertIn("still has a majority", output)
         self.shell("cp -a n3 copy; parleyd --id 3 --data copy --recover-alone --force")
-        # Node 1 is now a majority only together with node 3, and its client port is no longer the known one.
+        # Node 1 now forms a majority only together with node 3, and listens on a client port that node 3 does not know.
         cluster.stop()
         cluster.client[1] = free_port()
         cluster.launch(1)
         wait_until(lambda: "NO_NODE" not in self.shell("parley --json cluster status --data n1 && echo || echo NO_NODE"), "node 1 runs")
         self.assertIn("answers on its peer port", self.shell(recover, code=1))
-        end(cluster, 1)
-        said = self.shell(recover)
-        self.assertRegex(said, r"(?s)Node 1 .* does not answer.*Node 2 .* does not answer.* are lost.*is a cluster of its own now")
-        begin(cluster, 3)
+        cluster.stop_node(1)
+        output = self.shell(recover)
+        self.assertRegex(output, r"(?s)Node 1 .* does not answer.*Node 2 .* does not answer.* are lost.*is a cluster of its own now")
+        cluster.start_node(3)
         self.assertEqual(inbox(cluster, token, 3), ["kept"])
 
-    def test_doctor_on_a_newcomer_names_the_taken_id(self) -> None:
-        cluster, _ = self.chat(1)
-        begin(cluster, 2)
+    def test_doctor_on_joining_node_reports_duplicate_id(self) -> None:
+        cluster, _ = self.start_cluster_with_message(1)
+        cluster.start_node(2)
         cluster.flags[3] = ["--id", "2"]
         cluster.launch(3)
-        logged(cluster, 3, "listening: ")
-        said = self.parley("cluster", "doctor", "--data", "n3", code=1)
-        self.assertNotIn("--recover-alone", said)
-        self.assertIn("the same --id", said)
+        cluster.wait_for_log(3, "listening: ")
+        output = self.parley("cluster", "doctor", "--data", "n3", code=1)
+        self.assertNotIn("--recover-alone", output)
+        self.assertIn("the same --id", output)
 
-    def test_reset_deletes_only_what_a_running_cluster_has(self) -> None:
-        cluster, token = self.chat(3)
-        end(cluster, 3)
+    def test_reset_deletes_data_only_if_a_running_cluster_has_a_copy(self) -> None:
+        cluster, token = self.start_cluster_with_message(3)
+        cluster.stop_node(3)
         send(cluster, token, ["while it was away"])
         inbox(cluster, token, 2)
         cluster.flags[3] = ["--reset"]
         cluster.launch(3)
-        logged(cluster, 3, "has a complete copy")
+        cluster.wait_for_log(3, "has a complete copy")
         self.assertEqual(list(self.folder.glob("n3/set-aside-*")), [])
-        end(cluster, 3, kill=True)
+        cluster.kill_node(3)
         cluster.stop()
         cluster.flags[1] = ["--reset"]
         cluster.launch(1)
-        logged(cluster, 1, f"the data was moved to {self.folder}/n1/set-aside-")
+        cluster.wait_for_log(1, f"the data was moved to {self.folder}/n1/set-aside-")
 
     def test_the_only_copy_survives_a_reset_and_can_be_started(self) -> None:
-        cluster, token = self.chat(1)
+        cluster, token = self.start_cluster_with_message(1)
         cluster.stop()
         cluster.flags[1] = ["--reset"]
         cluster.start()
-        register(cluster)  # the name is free again
+        register(cluster)  # The name is free again.
         cluster.stop()
         aside, = self.folder.glob("n1/set-aside-*")
         cluster.flags[1] = ["--data", aside]
@@ -90,16 +92,16 @@ class Safeguards(Ground):
         self.assertEqual(inbox(cluster, token), ["kept"])
 
     @needs_root
-    def test_a_restore_as_root_onto_mounted_disks_belongs_to_the_service(self) -> None:
+    def test_files_restored_as_root_onto_mounted_disks_belong_to_the_service(self) -> None:
         data = self.folder / "n1"
         for folder in (data, data / "blobs"):
             self.mount_disk(folder)
-            os.chown(folder, NOBODY, NOBODY)
+            os.chown(folder, SERVICE_UID, SERVICE_UID)
         cluster = self.cluster(1)
         self.shell(f"install -m 600 {Path(__file__).parents[1]}/released/format-2.backup old; parleyd --data n1 --restore old")
         cluster.start()
         cluster.stop()
-        self.assertEqual([path for path in data.rglob("*") if path.lstat().st_uid != NOBODY], [])
+        self.assertEqual([path for path in data.rglob("*") if path.lstat().st_uid != SERVICE_UID], [])
         blob, = data.glob("blobs/??/*")
         self.shell("parleyd --data n1 --set-aside")
         self.assertFalse(blob.exists())
@@ -107,11 +109,11 @@ class Safeguards(Ground):
         self.assertEqual((aside / blob.relative_to(data)).stat().st_dev, (data / "blobs").stat().st_dev)
         self.shell("parleyd --data n1 --restore - <old")
         self.assertTrue(blob.exists())
-        self.assertEqual([path for path in data.rglob("*") if path.lstat().st_uid != NOBODY], [])
+        self.assertEqual([path for path in data.rglob("*") if path.lstat().st_uid != SERVICE_UID], [])
 
-    def test_a_backup_streams(self) -> None:
-        cluster, token = self.chat(1)
-        send(cluster, token, [os.urandom(8_000).hex() for _ in range(40)])  # more than a pipe holds
+    def test_backup_can_be_written_to_pipes_but_not_to_a_terminal(self) -> None:
+        cluster, token = self.start_cluster_with_message(1)
+        send(cluster, token, [os.urandom(8_000).hex() for _ in range(40)])  # More data than a pipe can buffer.
         backup = "parley cluster backup --data n1"
         for script in (f"{backup} - | cat >out", f"{backup} /dev/stdout | cat >out", f"{backup} /dev/stdout >out",
                        f"{backup} /dev/fd/3 3>out", f"mkfifo fifo; timeout 60 cat fifo >out & {backup} fifo; wait"):
@@ -125,21 +127,21 @@ class Safeguards(Ground):
         self.addCleanup(os.close, controller)
         self.addCleanup(os.close, terminal)
         refused = subprocess.run([BUILD / "parley", *backup.split()[1:], "-"], cwd=self.folder, stdout=terminal,
-                                 stderr=subprocess.PIPE, timeout=PATIENCE_S)
+                                 stderr=subprocess.PIPE, timeout=TIMEOUT_S)
         self.assertIn(b"is a terminal", refused.stderr)
 
     def test_a_backup_without_a_majority_warns_or_fails(self) -> None:
-        cluster, _ = self.chat(2)
+        cluster, _ = self.start_cluster_with_message(2)
         self.shell("parley cluster backup fresh --data n1 --require-majority")
-        end(cluster, 2, kill=True)
+        cluster.kill_node(2)
         self.shell("parley cluster backup none --data n1 --require-majority", code=3)
         self.assertEqual(list(self.folder.glob("none*")), [])
         self.assertIn("warning", self.shell("parley cluster backup text --data n1 >/dev/null"))
         warning = json.loads(self.shell("parley cluster backup json --data n1 --json >/dev/null"))["warning"]
         self.assertEqual(warning["reason"], "STALE_BACKUP")
 
-    def test_operators_commands_need_no_profile(self) -> None:
-        self.chat(1)
+    def test_operator_commands_need_no_profile(self) -> None:
+        self.start_cluster_with_message(1)
         (self.folder / "parley").mkdir()
         (self.folder / "parley/default.toml").write_text("not TOML")
         for environment in ("-u HOME -u XDG_CONFIG_HOME", ""):

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Three nodes on one disk under 64 sending clients must keep their leader.
+"""Checks that three nodes on one disk keep their leader while many clients send.
 
-    steady_soak.py [SECONDS [CLIENTS]]
+    stable_leader_soak.py [SECONDS [CLIENTS]]
 """
 import json
 import re
@@ -10,14 +10,13 @@ import sys
 import tempfile
 from pathlib import Path
 
-from ground import BUILD, PATIENCE_S, Cluster, wait_until
+from fixtures import BUILD, TIMEOUT_S, Cluster, wait_until
 
 EVENTS = re.compile(r"warning|error|leads|no leader|lost")
 
 
 def terms(cluster: Cluster) -> list[int]:
-    return [int(re.findall(rb"^parley_term (\d+)", cluster.request(node, "GET", "/metrics")[2], re.MULTILINE)[0])
-            for node in cluster.ids]
+    return [int(cluster.metric(node, "parley_term")) for node in cluster.ids]
 
 
 def main(seconds: int = 600, clients: int = 64) -> int:
@@ -27,11 +26,11 @@ def main(seconds: int = 600, clients: int = 64) -> int:
         wait_until(cluster.leader, "all nodes follow one leader")
         first_term = max(terms(cluster))
         logged_before = {node: cluster.log_file(node).stat().st_size for node in cluster.ids}
-        servers = ",".join(f"127.0.0.1:{port}" for port in cluster.client.values())
+        servers = cluster.client_addresses()
         bench = subprocess.run(
             [BUILD / "parley", "--json", "--servers", servers, "--timeout", "60", "bench", "send", "--clients", str(clients),
              "--seconds", str(seconds)], env={"HOME": folder}, stdout=subprocess.PIPE, text=True, check=True,
-            timeout=seconds + 5 * PATIENCE_S)
+            timeout=seconds + 5 * TIMEOUT_S)
         wait_until(cluster.leader, "all nodes follow one leader")
         elections = max(terms(cluster)) - first_term
         events = sorted(f"{line} [node {node}]" for node in cluster.ids

@@ -1,10 +1,14 @@
 #!/usr/bin/env python3
-"""starvation_soak.py [PATTERN [SECONDS]]: can a client starve consensus, or delay another client?
+"""Checks that a client can neither starve consensus nor delay another client.
 
-For every public method, in JSON and binary, plain and compressed, with and without a token, four connections send the
-most expensive request in a loop to the leader of three nodes. Then come floods of multiplexed requests ("flood"), and
-1,000 messages in one call to 1,000 JSON watchers ("burst"). PATTERN selects among these names. There must be no
-election, and a bystander's p99 must stay within three times its value beside the same amount of ordinary traffic.
+    starvation_soak.py [PATTERN [SECONDS]]
+
+For every public method, four connections send the most expensive request in a loop to the leader of three nodes: in
+JSON and binary, plain and compressed, with and without a token. Two more cases are floods of multiplexed requests
+("flood"), and 1,000 messages in one call to 1,000 JSON watchers ("burst"). PATTERN selects methods and cases by name.
+
+There must be no election, and a bystander's p99 must stay within three times its value beside the same amount of
+ordinary traffic.
 """
 import base64
 import contextlib
@@ -18,9 +22,9 @@ import unittest
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from contention import bystander_latencies, connect, in_processes, looping, metric, ordinary_request, perform, watching
+from contention import bystander_latencies, connect, in_processes, looping, ordinary_request, perform, watching
 from expensive_requests import LONGEST_BODY, Request, largest_valid_message, make_request, oversized_messages, public_methods
-from ground import Ground, patiently, register, wait_until, write
+from fixtures import ProgramTest, register, retry_while_unavailable, wait_until, write
 
 PATTERN = sys.argv[1] if len(sys.argv) > 1 else ""
 SECONDS = float(sys.argv[2]) if len(sys.argv) > 2 else 1.0
@@ -28,36 +32,37 @@ ALLOWED_RATIO = 3
 ATTEMPTS = 3
 CHUNK = bytes(range(256)) * 1_024
 
-Measurement = Callable[[float], list[float]]  # takes a duration, and returns the bystander's latencies
+# A function that takes a duration in seconds and returns the bystander's latencies.
+Measurement = Callable[[float], list[float]]
 
 
 def p99(latencies: list[float]) -> float:
     return sorted(latencies)[math.ceil(len(latencies) * 0.99) - 1]
 
 
-class Starvation(Ground):
+class Starvation(ProgramTest):
     def setUp(self) -> None:
         super().setUp()
         self.nodes = self.cluster(3)
         self.nodes.start()
-        self.admin, self.bystander, self.talker = (register(self.nodes, name) for name in ("admin", "bystander", "talker"))
+        self.admin, self.bystander, self.competitor = (register(self.nodes, name) for name in ("admin", "bystander", "talker"))
         self.room = int(write(self.nodes, "RoomService/CreateRoom", self.admin, name="archive")["roomId"])
         for _ in range(7):
             self.call("MessageService/SendMessages", self.admin, messages=[{"roomId": self.room, "body": LONGEST_BODY}] * 10)
         self.find_leader()
         self.baseline_s = 0.0
-        self.faults: list[str] = []
+        self.failures: list[str] = []
 
     def tearDown(self) -> None:
-        self.assertEqual([], self.faults)
+        self.assertEqual([], self.failures)
 
     def call(self, method: str, token: str, **fields: Any) -> Any:
-        return patiently(lambda: self.nodes.call(method, token, **fields))
+        return retry_while_unavailable(lambda: self.nodes.call(method, token, **fields))
 
     def find_leader(self) -> None:
         self.leader = wait_until(self.nodes.leader, "all nodes follow one leader")
         self.port = self.nodes.http[self.leader]
-        self.term = metric(self.nodes, self.leader, "parley_term")
+        self.term = self.nodes.metric(self.leader, "parley_term")
 
     def measure(self, is_done: Callable[[], bool]) -> list[float]:
         return bystander_latencies(self.port, self.bystander, "bystander", is_done)
@@ -73,7 +78,11 @@ class Starvation(Ground):
         return self.beside(lambda: looping(self.port, request))
 
     def compare(self, name: str, expensive: Measurement, ordinary: Measurement) -> None:
-        """A few slow disk writes can spoil the p99 of a short run, so a miss is measured again, for longer."""
+        """Records a failure if the expensive load causes an election, or raises the bystander's p99 too much.
+
+        A few slow disk writes can spoil the p99 of a short run, so a result over the limit is measured again, for
+        longer.
+        """
         for attempt in range(ATTEMPTS):
             seconds = SECONDS * 2 ** attempt
             if attempt > 0 or not self.baseline_s:
@@ -84,13 +93,16 @@ class Starvation(Ground):
         term = self.term
         self.find_leader()
         line = (f"{name}: p99 {p99_s * 1e3:.1f} ms, {p99_s / self.baseline_s:.2f} of {self.baseline_s * 1e3:.1f} ms; longest recent stall "
-                f"{metric(self.nodes, self.leader, 'parley_loop_longest_stall_seconds') * 1e3:.1f} ms; elections: {self.term - term:.0f}")
+                f"{self.nodes.metric(self.leader, 'parley_loop_longest_stall_seconds') * 1e3:.1f} ms; elections: {self.term - term:.0f}")
         print(line, flush=True)
         if p99_s > ALLOWED_RATIO * self.baseline_s or self.term != term:
-            self.faults.append(line)
+            self.failures.append(line)
 
     def new_caller(self, name: str) -> tuple[str, dict[str, Any]]:
-        """Returns an admin's token and the largest valid field values. Methods like LogOut use up their caller."""
+        """Creates an admin, and returns its token and the largest valid field values.
+
+        Each method needs a new caller, because methods such as LogOut invalidate the token.
+        """
         token = register(self.nodes, name)
         write(self.nodes, "AdminService/SetStanding", self.admin, name=name, standing="STANDING_ADMIN")
         write(self.nodes, "RoomService/JoinRoom", token, roomId=self.room)
@@ -111,13 +123,13 @@ class Starvation(Ground):
 
     def slowest_shape(self, method: Any, codec: str) -> tuple[str, bytes]:
         def seconds(shape: tuple[str, bytes]) -> float:
-            began = time.monotonic()
+            started = time.monotonic()
             self.send_once(make_request(method, codec, shape[1]))
-            return time.monotonic() - began
+            return time.monotonic() - started
         return max(oversized_messages(method, codec).items(), key=seconds)
 
     def test_every_method(self) -> None:
-        ordinary = self.beside_loop(ordinary_request("SendMessage", self.talker, recipient="talker", body="x" * 200))
+        ordinary = self.beside_loop(ordinary_request("SendMessage", self.competitor, recipient="talker", body="x" * 200))
         for number, method in enumerate(public_methods()):
             if not re.search(PATTERN, method.full_name):
                 continue
@@ -136,7 +148,7 @@ class Starvation(Ground):
     def flood(self, path: str, body: bytes = b"", content_type: str = "application/json") -> Iterator[None]:
         """Keeps 100 requests in flight on each of four HTTP/2 connections."""
         (self.folder / "body").write_bytes(body)
-        post = ["-d", self.folder / "body", "-H", f"content-type: {content_type}", "-H", f"authorization: Bearer {self.talker}"]
+        post = ["-d", self.folder / "body", "-H", f"content-type: {content_type}", "-H", f"authorization: Bearer {self.competitor}"]
         with subprocess.Popen(["h2load", "-n", "100000000", "-c", "4", "-m", "100", *(post if body else []),
                                f"http://127.0.0.1:{self.port}{path}"], stdout=subprocess.DEVNULL) as h2load:
             try:
@@ -147,20 +159,20 @@ class Starvation(Ground):
 
     @unittest.skipUnless(re.search(PATTERN, "flood"), "not selected")
     def test_floods_of_multiplexed_requests(self) -> None:
-        write(self.nodes, "RoomService/JoinRoom", self.talker, roomId=self.room)
+        write(self.nodes, "RoomService/JoinRoom", self.competitor, roomId=self.room)
         ordinary = self.beside(lambda: self.flood("/parley.v1.MessageService/SendMessage", b'{"recipient":"talker","body":"hello"}'))
-        question = b"\x22\x18parley.v1.MessageService"  # file_containing_symbol
+        reflection_request = b"\x22\x18parley.v1.MessageService"  # A reflection request with the field file_containing_symbol.
         for route in (("/",), ("/metrics",), ("/readyz",), ("/healthz",),
                       ("/parley.v1.MessageService/ListMessages", b'{"pageSize":500,"conversationId":%d}' % self.room),
-                      ("/grpc.reflection.v1.ServerReflection/ServerReflectionInfo", (bytes([0, 0, 0, 0, len(question)]) + question) * 100,
+                      ("/grpc.reflection.v1.ServerReflection/ServerReflectionInfo", (bytes([0, 0, 0, 0, len(reflection_request)]) + reflection_request) * 100,
                        "application/grpc")):
             self.compare(f"flood of {route[0]}", self.beside(lambda: self.flood(*route)), ordinary)
 
     @unittest.skipUnless(re.search(PATTERN, "burst"), "not selected")
     def test_a_burst_to_many_json_watchers(self) -> None:
         watchers, count, message = 1_000, 1_000, {"roomId": self.room, "body": "a line of an import"}
-        write(self.nodes, "RoomService/JoinRoom", self.talker, roomId=self.room)
-        with watching(self.port, self.talker, watchers, message["body"].encode()) as received:
+        write(self.nodes, "RoomService/JoinRoom", self.competitor, roomId=self.room)
+        with watching(self.port, self.competitor, watchers, message["body"].encode()) as received:
             def sending(requests: list[Request]) -> Measurement:
                 def send_all(_: Any) -> None:
                     with contextlib.closing(connect(self.port)) as connection:

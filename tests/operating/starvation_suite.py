@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""No client can starve consensus or other clients: the short form of `./dev soak starvation`.
+"""Tests that no client can starve consensus or other clients. `./dev soak starvation` is the long version.
 
-These tests compare CPU times and counts of calls, which a busy machine does not change.
+These tests compare CPU times and numbers of calls, which do not depend on how busy the machine is.
 """
 import contextlib
 import signal
@@ -9,14 +9,14 @@ import time
 import unittest
 from collections.abc import Callable
 
-from contention import bystander_latencies, connect, cpu_seconds, looping, metric, perform, watching
+from contention import bystander_latencies, connect, cpu_seconds, looping, perform, watching
 from expensive_requests import LONGEST_BODY, Request, largest_valid_message, make_request, oversized_messages, public_methods
-from ground import Ground, register, send, wait_until, write
+from fixtures import ProgramTest, register, send, wait_until, write
 
 METHODS = {method.name: method for method in public_methods()}
 
 
-class Starvation(Ground):
+class Starvation(ProgramTest):
     def setUp(self) -> None:
         super().setUp()
         self.node = self.cluster(1)
@@ -45,7 +45,7 @@ class Starvation(Ground):
                         make_request(method, codec, oversized_messages(method, codec, size_bytes)["unknown fields"], compressed)
                         for method in public_methods()])
 
-    def test_large_answers_are_not_encoded_on_the_network_thread(self) -> None:
+    def test_large_responses_are_not_encoded_on_the_network_thread(self) -> None:
         for _ in range(6):
             send(self.node, self.token, [LONGEST_BODY] * 10)
         message = largest_valid_message(METHODS["ListMessages"], "json", {"page_size": 500})
@@ -69,12 +69,12 @@ class Starvation(Ground):
         self.assertLess(cpu["json"], 4 * cpu["proto"])
 
     def test_a_stall_shows_in_the_metrics(self) -> None:
-        stall_s = metric(self.node, 1, "parley_loop_longest_stall_seconds") + 0.5
+        stall_s = self.node.metric(1, "parley_loop_longest_stall_seconds") + 0.5
         self.node.running[1].send_signal(signal.SIGSTOP)
-        time.sleep(stall_s + 0.2)  # this is the stall, not a wait for a result
+        time.sleep(stall_s + 0.2)  # This sleep is the stall itself, not a wait for a result.
         self.node.running[1].send_signal(signal.SIGCONT)
         write(self.node, "MessageService/SendMessage", self.token, recipient="ann", body="awake")
-        self.assertGreater(metric(self.node, 1, "parley_loop_longest_stall_seconds"), stall_s)
+        self.assertGreater(self.node.metric(1, "parley_loop_longest_stall_seconds"), stall_s)
 
 
 if __name__ == "__main__":

@@ -1,43 +1,43 @@
 #!/usr/bin/env python3
-"""What testssl.sh says of the page's port: with a certificate as public authorities make them, and with the cluster's."""
+"""Scans the web app's port with testssl.sh, with a certificate like a public CA's and with one from the cluster's CA."""
 import json
 import ssl
 import subprocess
 import unittest
 
-from ground import Cluster, Ground
+from fixtures import Cluster, ProgramTest
 
-NOTES = ("DEBUG", "INFO", "OK", "LOW")
+HARMLESS_SEVERITIES = ("DEBUG", "INFO", "OK", "LOW")
 
 
-class Scan(Ground):
-    def findings(self, cluster: Cluster, authority: str) -> set[str]:
-        """Those that are worse than a note."""
+class Scan(ProgramTest):
+    def findings(self, cluster: Cluster, ca_folder: str) -> set[str]:
+        """Starts the cluster and scans it. Returns the ids of the findings of medium or higher severity."""
         cluster.flags[1] += ["--advertise-http", "https://localhost"]
         cluster.start()
-        subprocess.run(["testssl", "--quiet", "--warnings", "batch", "--nodns", "none", "--ip", "127.0.0.1", "--add-ca", f"{authority}/authority.crt",
+        subprocess.run(["testssl", "--quiet", "--warnings", "batch", "--nodns", "none", "--ip", "127.0.0.1", "--add-ca", f"{ca_folder}/authority.crt",
                         "--jsonfile", "found.json", f"localhost:{cluster.http[1]}"],
                        cwd=self.folder, capture_output=True, timeout=1_800)
-        # That one is about its own OpenSSL.
+        # The finding "engine_problem" is about testssl.sh's own copy of OpenSSL.
         found = [each for each in json.loads((self.folder / "found.json").read_text()) if each["id"] != "engine_problem"]
         self.assertIn(("TLS1_3", "OK"), [(each["id"], each["severity"]) for each in found])
         print(f"\n{len(found)} checks")
         for each in found:
-            if each["severity"] not in NOTES[:-1]:
+            if each["severity"] not in HARMLESS_SEVERITIES[:-1]:
                 print(f"{each['severity']} {each['id']}: {each['finding']}")
-        return {each["id"] for each in found if each["severity"] not in NOTES}
+        return {each["id"] for each in found if each["severity"] not in HARMLESS_SEVERITIES}
 
-    def test_a_certificate_of_ones_own(self) -> None:
+    def test_operators_certificate_has_no_findings(self) -> None:
         cluster = self.cluster(1, tls=True)
         self.parley("cluster", "init-tls", "public")
-        chain, key = self.certify("own", "public", "localhost", 90, "DNS:localhost,IP:127.0.0.1",
-                                  "crlDistributionPoints=URI:http://authority.invalid/crl", "extendedKeyUsage=serverAuth")
+        chain, key = self.issue_certificate("own", "public", "localhost", 90, "DNS:localhost,IP:127.0.0.1",
+                                            "crlDistributionPoints=URI:http://authority.invalid/crl", "extendedKeyUsage=serverAuth")
         cluster.flags[1] += ["--certificate", chain, "--certificate-key", key]
         cluster.tls = ssl.create_default_context(cafile=self.folder / "public/authority.crt")
         self.assertEqual(self.findings(cluster, "public"), set())
 
-    def test_the_certificate_of_the_cluster(self) -> None:
-        # Every node can certify itself, so no list could revoke one (docs/security.md).
+    def test_cluster_certificate_lacks_only_revocation(self) -> None:
+        # Every node can issue its own certificate, so a revocation list would have no effect (docs/security.md).
         self.assertEqual(self.findings(self.cluster(1, tls=True), "tls"), {"cert_revocation"})
 
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""TLS on real nodes: who is served, who is refused, codes, an organisation's certificate, and the way there from clear."""
+"""Tests TLS on real nodes: accepted and rejected connections, join tokens, an operator's certificate, and enabling TLS."""
 import contextlib
 import json
 import os
@@ -10,33 +10,36 @@ import struct
 import unittest
 from pathlib import Path
 
-from ground import (BUILD, PASSWORD, PATIENCE_S, Cluster, Ground, begin, end, free_port, inbox, logged, register, send,
-                    talking, wait_until)
+from fixtures import (BUILD, PASSWORD, TIMEOUT_S, Cluster, ProgramTest, free_port, inbox, register, send,
+                      sending_in_background, wait_until)
 
 GREETING = b"PARLEY NODE 1\r\n"
 
 
 def hello(node: int) -> bytes:
-    """Of a node without data (peer.proto)."""
+    """Builds the Hello of a node that has no data (see peer.proto)."""
     def field(number: int, content: bytes) -> bytes:
         return bytes([number << 3 | 2, len(content)]) + content
     frame = field(1, field(1, field(2, bytes([0x08, node, 0x11]) + b"12345678") + field(3, b"127.0.0.1:%d" % free_port())))
     return GREETING + struct.pack("<IB", len(frame), 0) + frame
 
 
-def exchange(port: int, said: bytes, tls: ssl.SSLContext | None) -> bytes:
-    """All that is heard until the connection ends."""
-    heard = b""
-    with socket.create_connection(("127.0.0.1", port), PATIENCE_S) as plain, contextlib.suppress(ssl.SSLError, ConnectionError):
-        with tls.wrap_socket(plain, server_hostname="127.0.0.1") if tls else plain as line:
-            line.sendall(said)
-            while more := line.recv(65_536):
-                heard += more
-    return heard
+def exchange(port: int, request: bytes, tls: ssl.SSLContext | None) -> bytes:
+    """Sends the bytes, and returns everything that is received until the connection closes."""
+    received = b""
+    with socket.create_connection(("127.0.0.1", port), TIMEOUT_S) as plain, contextlib.suppress(ssl.SSLError, ConnectionError):
+        with tls.wrap_socket(plain, server_hostname="127.0.0.1") if tls else plain as connection:
+            connection.sendall(request)
+            while more := connection.recv(65_536):
+                received += more
+    return received
 
 
-class Tls(Ground):
-    def showing(self, files: tuple[Path, Path] | None, protocol: str = "") -> ssl.SSLContext:
+class Tls(ProgramTest):
+    def client_context(self, files: tuple[Path, Path] | None, protocol: str = "") -> ssl.SSLContext:
+        """Returns a client context that trusts the cluster's CA, and presents the certificate and key in `files`, if
+        any.
+        """
         context = ssl.create_default_context(cafile=self.folder / "tls/authority.crt")
         if files:
             context.load_cert_chain(*files)
@@ -44,7 +47,7 @@ class Tls(Ground):
             context.set_alpn_protocols([protocol])
         return context
 
-    def fetch_authority(self, cluster: Cluster, node: int) -> Path:
+    def enroll(self, cluster: Cluster, node: int) -> Path:
         code = self.parley("cluster", "code", "tls")
         self.parley("cluster", "join-tls", f"tls{node}", f"127.0.0.1:{cluster.peer[1]}", code)
         return self.folder / f"tls{node}"
@@ -66,39 +69,39 @@ class Tls(Ground):
         bench = json.loads(self.parley("--json", "--timeout", 60, "bench", "watch", "--seconds", 1, "--watchers", 8, "--warmup", 0))
         self.assertGreater(bench["acknowledged_per_s"], 0)
         leader = wait_until(cluster.leader, "a leader")
-        end(cluster, leader, kill=True)
+        cluster.kill_node(leader)
         send(cluster, token, bodies[60:], node=leader % 3 + 1)
-        self.assertCountEqual([json.loads(line)["body"] for line in self.parley("--json", "inbox").splitlines()], bodies)
-        begin(cluster, leader)
+        self.assertCountEqual([json.loads(connection)["body"] for connection in self.parley("--json", "inbox").splitlines()], bodies)
+        cluster.start_node(leader)
         self.assertCountEqual(inbox(cluster, token, leader), bodies)
         cluster.stop()
 
-    def test_strangers_on_the_peer_port_are_refused_and_told_once(self) -> None:
+    def test_unauthenticated_peers_are_rejected_and_logged_once(self) -> None:
         cluster = self.cluster(1, tls=True)
         self.parley("cluster", "init-tls", "foreign")
-        strangers = {
-            "it has no certificate": self.showing(None),
-            "of an authority that is not known here": self.showing(self.certify("other", "foreign", "node 2")),
-            "its certificate has expired": self.showing(self.certify("old", "tls", "node 2", days=-1)),
-            "its code is not one of this node's": self.showing(None, "parley-code/1"),
+        rejected_peers = {
+            "it has no certificate": self.client_context(None),
+            "of an authority that is not known here": self.client_context(self.issue_certificate("other", "foreign", "node 2")),
+            "its certificate has expired": self.client_context(self.issue_certificate("old", "tls", "node 2", days=-1)),
+            "its code is not one of this node's": self.client_context(None, "parley-code/1"),
             "it does not speak TLS": None}
-        for why, context in strangers.items():
-            with self.subTest(why):
+        for reason, context in rejected_peers.items():
+            with self.subTest(reason):
                 cluster.start()
                 for _ in range(5):
-                    heard = exchange(cluster.peer[1], hello(2), context)
-                    self.assertTrue(heard == b"" if context else b"speaks only TLS" in heard, heard)
+                    received = exchange(cluster.peer[1], hello(2), context)
+                    self.assertTrue(received == b"" if context else b"speaks only TLS" in received, received)
                 self.assertEqual(len(json.loads(self.parley("--json", "cluster", "status", "--data", "n1"))["nodes"]), 1)
                 cluster.stop()
                 log = cluster.log_file(1).read_text()
-                self.assertEqual(log.count(why), 1, log)
+                self.assertEqual(log.count(reason), 1, log)
                 self.assertNotIn("node 2", log)
         cluster.start()
-        second = self.showing(self.certify("good", "tls", "node 2"))
+        second = self.client_context(self.issue_certificate("good", "tls", "node 2"))
         self.assertIn(b"the certificate is not that of node 3", exchange(cluster.peer[1], hello(3), second))
         self.assertIn(b"the leader is asked to take it in", exchange(cluster.peer[1], hello(2), second))
 
-    def test_plain_text_on_a_port_of_clients_is_refused(self) -> None:
+    def test_plaintext_on_client_port_is_rejected(self) -> None:
         cluster = self.cluster(1, tls=True)
         cluster.start()
         tls, cluster.tls = cluster.tls, None
@@ -106,7 +109,7 @@ class Tls(Ground):
             with self.assertRaisesRegex(Exception, "400.*https://"):
                 register(cluster)
         cluster.tls = tls
-        register(cluster)  # the name is still free
+        register(cluster)  # The name is still free, so none of the rejected calls took effect.
         cluster.stop()
         self.assertEqual(cluster.log_file(1).read_text().count("is refused"), 1)
 
@@ -125,8 +128,8 @@ class Tls(Ground):
         refused += [("/", {"Host": host}) for host in ("other.invalid", ".example.org", f"{own}@other.invalid", "localhost/x",
                                                        "localhost\\x", "localhost:x", "a b", "")]
         for path, headers in refused:
-            status, answer_headers, body = cluster.request(1, "GET", path, headers=headers)
-            self.assertEqual((status, answer_headers["Location"]), (400, None), (path, headers))
+            status, response_headers, body = cluster.request(1, "GET", path, headers=headers)
+            self.assertEqual((status, response_headers["Location"]), (400, None), (path, headers))
             self.assertIn(b"speaks only TLS", body)
         page = b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\n"
         self.assertEqual(exchange(cluster.http[1], page * 2, None).count(b"HTTP/1.1 "), 1, "the connection ends after one answer")
@@ -135,112 +138,112 @@ class Tls(Ground):
     def test_a_client_that_negotiated_http2_must_send_its_preface(self) -> None:
         cluster = self.cluster(1, tls=True)
         cluster.start()
-        said = b"INVALID CONNECTION PREFACE\r\n\r\n"
-        self.assertNotIn(b"HTTP/1.1", exchange(cluster.http[1], said, self.showing(None, "h2")))
-        self.assertIn(b"HTTP/1.1 505", exchange(cluster.http[1], said, self.showing(None, "http/1.1")))
+        preface = b"INVALID CONNECTION PREFACE\r\n\r\n"
+        self.assertNotIn(b"HTTP/1.1", exchange(cluster.http[1], preface, self.client_context(None, "h2")))
+        self.assertIn(b"HTTP/1.1 505", exchange(cluster.http[1], preface, self.client_context(None, "http/1.1")))
 
-    def test_a_node_does_not_join_another_authority_or_clear(self) -> None:
+    def test_node_does_not_join_peer_with_another_ca_or_without_tls(self) -> None:
         cluster = self.cluster(2, tls=True)
         self.parley("cluster", "init-tls", "foreign")
         cluster.flags[2] = ["--tls", self.folder / "foreign"]
         for node in cluster.ids:
             cluster.launch(node)
-        logged(cluster, 1, "is listed as node 2, but its certificate is of an authority that is not known here")
-        end(cluster, 2)
+        cluster.wait_for_log(1, "is listed as node 2, but its certificate is of an authority that is not known here")
+        cluster.stop_node(2)
         cluster.flags[2] = []
         cluster.launch(2)
-        logged(cluster, 1, "is listed as node 2, but it does not speak TLS")
-        logged(cluster, 2, "this node needs --tls")
+        cluster.wait_for_log(1, "is listed as node 2, but it does not speak TLS")
+        cluster.wait_for_log(2, "this node needs --tls")
         self.assertFalse(cluster.is_ready(1))
 
-    def test_a_code_is_good_once_for_an_hour_and_told_to_its_cluster_alone(self) -> None:
+    def test_join_token_is_valid_once_for_an_hour_and_sent_only_to_its_cluster(self) -> None:
         cluster, foreign = self.cluster(1, tls=True), self.cluster(1, "foreign", tls=True)
         cluster.start()
         foreign.start()
 
         def join(folder: str, port: int, code: int) -> str:
-            return self.parley("cluster", "join-tls", folder, f"127.0.0.1:{port}", secret.upper(), code=code)
+            return self.parley("cluster", "join-tls", folder, f"127.0.0.1:{port}", join_token.upper(), code=code)
 
-        secret = self.parley("cluster", "code", "tls")
+        join_token = self.parley("cluster", "code", "tls")
         self.assertIn("was not told the code", join("second", foreign.peer[1], 1))
         self.assertIn("clients are served there", join("second", cluster.client[1], 1))
         self.assertIn("is there already", join("foreign/tls", cluster.peer[1], 1))
         self.assertIn(f"--join 127.0.0.1:{cluster.peer[1]}", join("second", cluster.peer[1], 0))
         self.assertEqual((self.folder / "second/authority.key").stat().st_mode & 0o777, 0o600)
         self.assertIn("good once", join("third", cluster.peer[1], 1))
-        secret = self.parley("cluster", "code", "tls")
+        join_token = self.parley("cluster", "code", "tls")
         file, = self.folder.glob("tls/code-*")
         os.utime(file, (0, file.stat().st_mtime - 3_602))
         join("third", cluster.peer[1], 1)
         self.assertEqual(list(self.folder.glob("third/*")), [])
         cluster.flags[2] = ["--tls", self.folder / "second"]
-        begin(cluster, 2)
+        cluster.start_node(2)
 
-    def test_a_certificate_of_ones_own_follows_its_files(self) -> None:
+    def test_operators_certificate_is_reloaded_when_its_files_change(self) -> None:
         cluster = self.cluster(1, tls=True)
         self.parley("cluster", "init-tls", "public")
-        chain, key = self.certify("own", "public", "first", hosts="DNS:localhost,IP:127.0.0.1")
+        chain, key = self.issue_certificate("own", "public", "first", hosts="DNS:localhost,IP:127.0.0.1")
         cluster.flags[1] += ["--certificate", chain, "--certificate-key", key, "--advertise-http", "https://localhost"]
         cluster.tls = ssl.create_default_context(cafile=self.folder / "public/authority.crt")
         cluster.start()
 
-        def shown() -> str:
+        def served_certificate() -> str:
             return ssl.get_server_certificate(("127.0.0.1", cluster.client[1]))
 
         first = chain.read_text()
-        renewed, new_key = self.certify("renewed", "public", "second", hosts="DNS:localhost")
-        # As Notepad saves it, and with the authority in front.
+        renewed, new_key = self.issue_certificate("renewed", "public", "second", hosts="DNS:localhost")
+        # Write the chain as Notepad would (UTF-16 and CRLF), and with the CA's certificate first.
         chain.write_text((self.folder / "public/authority.crt").read_text() + renewed.read_text(), "utf-16", newline="\r\n")
-        logged(cluster, 1, "the key is not that of the certificate")
-        self.assertEqual(shown(), first)
+        cluster.wait_for_log(1, "the key is not that of the certificate")
+        self.assertEqual(served_certificate(), first)
         self.assertIn("not that of the certificate", self.command(BUILD / "parleyd", "check-config", *cluster.flags[1], code=1))
         shutil.copy(new_key, key)
-        wait_until(lambda: shown() == renewed.read_text(), "the renewed one is shown")
-        self.certify("own", "public", "third", hosts="DNS:other.example.org")
-        logged(cluster, 1, "is not for localhost")
-        self.assertEqual(shown(), renewed.read_text())
-        registering = ("--authority", "public/authority.crt", "register", "ann", "--servers")
-        self.assertIn("for another name", self.parley(*registering, f"127.0.0.1:{cluster.client[1]}", code=3))
-        self.parley(*registering, f"localhost:{cluster.client[1]}")
+        wait_until(lambda: served_certificate() == renewed.read_text(), "the renewed certificate is served")
+        self.issue_certificate("own", "public", "third", hosts="DNS:other.example.org")
+        cluster.wait_for_log(1, "is not for localhost")
+        self.assertEqual(served_certificate(), renewed.read_text())
+        register_arguments = ("--authority", "public/authority.crt", "register", "ann", "--servers")
+        self.assertIn("for another name", self.parley(*register_arguments, f"127.0.0.1:{cluster.client[1]}", code=3))
+        self.parley(*register_arguments, f"localhost:{cluster.client[1]}")
 
-    def test_openssl_outlasts_the_exit_handlers(self) -> None:
-        """gRPC dials again after a refusal, in a thread that runs on while the process ends."""
+    def test_openssl_is_still_usable_after_the_exit_handlers(self) -> None:
+        """After a failed handshake, gRPC reconnects on a thread that keeps running while the process exits."""
         cluster = self.cluster(1, tls=True)
         cluster.start()
-        said = self.command("env", f"LD_PRELOAD={BUILD}/tests/libparley_exit_preload.so", BUILD / "parley", "--password-stdin", "--tls",
-                            "login", "ann", "--servers", f"127.0.0.1:{cluster.client[1]}", code=3, stdin=PASSWORD + "\n")
-        self.assertIn("OpenSSL is whole", said)
+        output = self.command("env", f"LD_PRELOAD={BUILD}/tests/libparley_exit_preload.so", BUILD / "parley", "--password-stdin", "--tls",
+                              "login", "ann", "--servers", f"127.0.0.1:{cluster.client[1]}", code=3, stdin=PASSWORD + "\n")
+        self.assertIn("OpenSSL is whole", output)
 
-    def test_from_clear_to_tls_and_to_another_authority_while_people_talk(self) -> None:
+    def test_enabling_tls_and_changing_the_ca_lose_no_message(self) -> None:
         cluster = self.cluster(3)
         cluster.start()
         token = register(cluster)
 
         def restart(node: int, *flags: object) -> None:
-            end(cluster, node)
+            cluster.stop_node(node)
             cluster.flags[node] = flags
-            begin(cluster, node)
-            before = len(said)
-            wait_until(lambda: len(said) > before + 1, "people go on")
+            cluster.start_node(node)
+            before = len(acknowledged)
+            wait_until(lambda: len(acknowledged) > before + 1, "sends continue")
 
-        with talking(lambda body: send(cluster, token, [body], node=2)) as said:
+        with sending_in_background(lambda body: send(cluster, token, [body], node=2)) as acknowledged:
             self.parley("cluster", "init-tls", "tls")
             for node in cluster.ids:
-                restart(node, "--tls", self.fetch_authority(cluster, node) if node > 1 else self.folder / "tls", "--insecure")
-            cluster.tls = self.showing(None)
+                restart(node, "--tls", self.enroll(cluster, node) if node > 1 else self.folder / "tls", "--insecure")
+            cluster.tls = self.client_context(None)
             for node in cluster.ids:
                 restart(node, *cluster.flags[node][:2])
             for folder in self.folder.glob("tls*"):
                 shutil.rmtree(folder)
             self.parley("cluster", "init-tls", "tls")
             cluster.tls.load_verify_locations(self.folder / "tls/authority.crt")
-            end(cluster, 1)
+            cluster.stop_node(1)
             cluster.launch(1)
-            logged(cluster, 1, "not known here")
+            cluster.wait_for_log(1, "not known here")
             for node in (2, 3):
-                restart(node, "--tls", self.fetch_authority(cluster, node))
+                restart(node, "--tls", self.enroll(cluster, node))
         for node in cluster.ids:
-            self.assertEqual(inbox(cluster, token, node), said)
+            self.assertEqual(inbox(cluster, token, node), acknowledged)
 
 
 if __name__ == "__main__":

@@ -1,17 +1,17 @@
 #!/usr/bin/env python3
-"""Versions rise from commit to commit in apt's order, also without a git history (docs/releases.md)."""
+"""Tests that versions increase from commit to commit in apt's order, also without a git history (docs/releases.md)."""
 import json
 import re
 import shutil
 import unittest
 from pathlib import Path
 
-from ground import BUILD, ROOT, Ground
+from fixtures import BUILD, ROOT, ProgramTest
 
 RELEASES = re.findall(r"^\| (\d[\d.]*\d) \| ([0-9a-f]{7}) \|", (ROOT / "docs/releases.md").read_text(), re.MULTILINE)
 
 
-class Versions(Ground):
+class Versions(ProgramTest):
     def version_of(self, source: str) -> str:
         return self.command(ROOT / "cmake/version.py", "0.2", source).strip()
 
@@ -28,7 +28,8 @@ class Versions(Ground):
         (self.folder / "repo/cmake").mkdir(parents=True)
         for name in (".gitattributes", "cmake/archive_stamp.txt"):
             shutil.copy(ROOT / name, self.folder / "repo" / name)
-        (self.folder / "repo/cmake/archive_stamp.txt").write_text("$Format:%H %ct$\n")  # ROOT may be an archive itself
+        # The checkout may itself be an archive, in which git has already filled in this file.
+        (self.folder / "repo/cmake/archive_stamp.txt").write_text("$Format:%H %ct$\n")
         self.command("git", "init", "repo")
         self.command("git", "-C", "repo", "add", ".")
 
@@ -42,7 +43,7 @@ class Versions(Ground):
         older, newer = self.commit("2026-01-01T00:00:00Z"), self.commit("2026-02-01T00:00:00Z")
         self.command("git", "clone", "--depth", 1, f"file://{self.folder}/repo", "shallow")
         self.assertEqual(self.version_of("shallow"), newer)
-        # The archive lies inside another repository, as in `./dev soak upgrade`.
+        # The archive is inside another repository, as in `./dev soak upgrade`.
         self.command("bash", "-ec", "cd repo; git archive --prefix=archive/ HEAD~ | tar -x")
         self.assertEqual(self.version_of("repo/archive"), older)
         self.command("bash", "-ec", "rm -r shallow/.git; touch -d 2026-03-01T00:00:00Z shallow/cmake/*")

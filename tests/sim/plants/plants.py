@@ -1,11 +1,13 @@
 #!/usr/bin/env python3
-"""Plants known bugs into the code that ships, one at a time, and demands that the simulator finds each.
+"""Plants known bugs in the production code, one at a time, and checks that the simulator finds each.
 
     plants.py [--seeds N] [--check] [NAME…]
 
-Each NAME.patch beside this file is a change of src/ that breaks a promise; its first line says which. It is applied to
-a copy of the source in build/plants, which keeps its build folder, and taken back afterwards. --check only sees whether
-the patches still apply: code that has moved on wants them moved, too.
+Each NAME.patch in this folder changes src/ so that it breaks a promise, which the patch's first line names. The patch
+is applied to a copy of the sources in build/plants and reverted afterwards. The copy keeps its build folder between
+runs.
+
+--check only tests that the patches still apply. A change to the patched code must update the patch too.
 """
 import argparse
 import os
@@ -19,12 +21,12 @@ HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
 SCRATCH = ROOT / "build/plants"
 COPIED = ["CMakeLists.txt", "CMakePresets.json", "cmake", "proto", "src"]
-# The copy is no part of the repository around it.
-OUTSIDE = {**os.environ, "GIT_CEILING_DIRECTORIES": str(SCRATCH.parent)}
+# This environment stops git from treating the copy as part of the repository that surrounds it.
+GIT_ENVIRONMENT = {**os.environ, "GIT_CEILING_DIRECTORIES": str(SCRATCH.parent)}
 
 
-def copy_source(names):
-    """Only what differs is written, and compiled again."""
+def copy_source(names: list[str]) -> None:
+    """Makes the copy of these files and folders equal to the originals. Unchanged files are not touched or recompiled."""
     wanted = set()
     for name in names:
         path = ROOT / name
@@ -42,15 +44,15 @@ def copy_source(names):
                 copy.unlink()
 
 
-def apply(patch, *options):
-    """Nothing, or what is wrong with it."""
+def apply_patch(patch: Path, *options: str) -> str:
+    """Applies the patch to the copy. Returns an error message, or "" on success."""
     done = subprocess.run(["git", "apply", "-C1", "--recount", *options, str(patch)],
-                          cwd=SCRATCH, env=OUTSIDE, capture_output=True, text=True)
+                          cwd=SCRATCH, env=GIT_ENVIRONMENT, capture_output=True, text=True)
     return "" if done.returncode == 0 else "does not apply: " + done.stderr.strip()
 
 
-def build(**environment):
-    """Nothing, or the compiler's complaint."""
+def build(**environment: str) -> str:
+    """Builds the simulator from the copy. Returns an error message, or "" on success."""
     folder = SCRATCH / "build/release"
     if not (folder / "build.ninja").is_file():
         done = subprocess.run(["cmake", "--preset", "release"], cwd=SCRATCH, capture_output=True, text=True)
@@ -61,27 +63,28 @@ def build(**environment):
     return "" if done.returncode == 0 else "does not compile:\n" + done.stdout[-3000:]
 
 
-def run(seeds):
-    """Whether it was found, and what there is to tell."""
+def run_simulator(seeds: int) -> tuple[bool, str]:
+    """Runs the simulator. Returns whether it found a failure, and a line for the report."""
     done = subprocess.run([str(SCRATCH / "build/release/parley_sim"), "--seeds", str(seeds), "--processes",
                            str(os.cpu_count())], capture_output=True, text=True)
     failed = re.search(r"^FAILED (.*)$", done.stdout, re.MULTILINE)
     faults = re.search(r"^It takes the first (\d+) faults", done.stdout, re.MULTILINE)
     if failed:
-        ended = re.findall(r"^(?!terminate|\s).+$", done.stderr, re.MULTILINE)
-        why = f" ({ended[0]})" if ended and "the process ended" in failed[1] else ""
-        return True, f"found {failed[1]}{why}; faults needed: {faults[1] if faults else '?'}"
+        error_lines = re.findall(r"^(?!terminate|\s).+$", done.stderr, re.MULTILINE)
+        cause = f" ({error_lines[0]})" if error_lines and "the process ended" in failed[1] else ""
+        return True, f"found {failed[1]}{cause}; faults needed: {faults[1] if faults else '?'}"
     return False, f"NOT FOUND in {seeds} seeds" if done.returncode == 0 else "the simulator fails: " + done.stderr[-500:]
 
 
-def try_plant(patch, seeds):
+def try_plant(patch: Path, seeds: int) -> tuple[bool, str]:
     copy_source(COPIED)
-    # The compiler cache may give out the sound file for the planted one, which only another file includes.
-    trouble = build() or apply(patch) or build(CCACHE_DISABLE="1")
-    return (False, trouble) if trouble else run(seeds)
+    # The patched build bypasses ccache. In a unity build the patched file is only included by another file, and ccache
+    # may return the object code of the unpatched version.
+    error = build() or apply_patch(patch) or build(CCACHE_DISABLE="1")
+    return (False, error) if error else run_simulator(seeds)
 
 
-def main():
+def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--seeds", type=int, default=1000)
     parser.add_argument("--check", action="store_true")
@@ -90,21 +93,21 @@ def main():
     patches = [HERE / f"{name}.patch" for name in arguments.names] or sorted(HERE.glob("*.patch"))
     missing = [patch.stem for patch in patches if not patch.is_file()]
     if missing:
-        parser.error(f"no plant is called {missing[0]}")
+        parser.error(f"no planted bug is named {missing[0]}")
     SCRATCH.mkdir(parents=True, exist_ok=True)
-    lost = 0
+    failures = 0
     for patch in patches:
         if arguments.check:
             copy_source(["src"])
-            trouble = apply(patch, "--check")
-            is_good, text = not trouble, trouble or "applies"
+            error = apply_patch(patch, "--check")
+            passed, text = not error, error or "applies"
         else:
-            is_good, text = try_plant(patch, arguments.seeds)
-        lost += not is_good
+            passed, text = try_plant(patch, arguments.seeds)
+        failures += not passed
         print(f"{patch.stem:<28} {text}", flush=True)
     copy_source(COPIED if not arguments.check else ["src"])
-    print(f"plants: {len(patches)}, {lost} lost" if lost else f"plants: {len(patches)}, all well")
-    return 1 if lost else 0
+    print(f"plants: {len(patches)}, {failures} failed" if failures else f"plants: {len(patches)}, all passed")
+    return 1 if failures else 0
 
 
 if __name__ == "__main__":
