@@ -1,4 +1,5 @@
-# What was released stays good: data that a release has stored, and what it offered, against the programs of this build.
+# Compatibility tests: the programs of this build must open the data that earlier releases stored, and must still offer
+# those releases' interfaces.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 foreach(suite data_suite interface_suite upgrade_suite)
   parley_register_test(released_${suite}

@@ -1,6 +1,9 @@
 #!/usr/bin/env python3
-"""What a release has stored opens whole in the programs of this build. One case for each archive beside this file,
-named after the version that wrote it (docs/releases.md); make_data.py makes them."""
+"""Tests that the programs of this build can read and extend all data that a release stored.
+
+There is one case for each archive in this folder. make_data.py creates the archives, which are named after the version
+that wrote them (docs/releases.md).
+"""
 import json
 import os
 import subprocess
@@ -68,14 +71,14 @@ class ReleasedData(unittest.TestCase):
                 cluster.call("AccountService/LogIn", name=name, password=password + "!")
 
     def knows_old_requests(self, cluster, expected):
-        """The same request_id and content: the first answer, and no second message."""
+        """Repeats an old request with the same request id and content. It must return the original message."""
         old = expected["views"]["ada"]["with bob"][0]
         again = cluster.call("MessageService/SendMessage", expected["tokens"]["ada"], recipient=old["recipient"],
                              body=old["body"], requestId=old["requestId"])
         self.assertEqual([], list(differences(old, again["message"])))
 
     def watches_from_an_old_position(self, cluster, expected):
-        """With a profile as that release's `parley` left it."""
+        """Resumes a watch from an old position, with a CLI profile in the format that the release wrote."""
         inbox = expected["views"]["bob"]["inbox"]["messages"]
         profile = cluster.folder / "config" / "parley" / "default.toml"
         profile.parent.mkdir(parents=True)

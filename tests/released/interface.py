@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""What scripts, clients and operators rely on, read from the programs of a build, as lists by subject.
+"""Lists the interfaces of a build on which scripts, clients and operators rely, grouped by subject.
 
     interface.py BUILD > tests/released/VERSION.interface.json
 
-Strike out of "error reasons" what no user sees: it has every text in capitals of the sources.
+The list "error reasons" holds every upper-case string in the sources. Delete by hand those that no user can see.
 """
 import itertools
 import json
@@ -25,7 +25,7 @@ PAGES = ("/", "/healthz", "/readyz", "/metrics")
 
 
 def commands(build, words=("parley",)):
-    """Every command by its words, with the flags of its --help."""
+    """Yields the full name of every command, with the flags that its --help lists."""
     text = subprocess.run([build / words[0], *words[1:], "--help"], capture_output=True, text=True, check=True).stdout
     yield " ".join(words), set(FLAG.findall(text))
     for name in SUBCOMMAND.findall(text.partition("\nSubcommands:\n")[2].partition("\n\n")[0]):
@@ -33,7 +33,7 @@ def commands(build, words=("parley",)):
 
 
 def fields_of(wire):
-    """(number, value) of a message of protobuf: numbers and bytes."""
+    """Yields the number and the value of each field of a protobuf message. Handles only varints and bytes."""
     at = 0
 
     def varint():
@@ -65,7 +65,7 @@ def one_of(wire, number):
 
 
 def api():
-    """Methods, fields and enum values of the public API, by the numbers of descriptor.proto."""
+    """Yields the methods, fields and enum values of the public API. The numbers below are fields of descriptor.proto."""
     described = subprocess.run(
         ["protoc", f"-I{SOURCE / 'proto'}", "--descriptor_set_out=/dev/stdout", "parley/v1/api.proto"],
         capture_output=True, check=True).stdout
@@ -83,7 +83,7 @@ def api():
 
 
 def reasons():
-    """Every text of the sources that could be an ErrorInfo.reason."""
+    """Returns every string in the sources that could be an ErrorInfo.reason."""
     return {reason for path in (SOURCE / "src").rglob("*") if path.suffix in (".cc", ".h")
             for reason in REASON.findall(path.read_text(encoding="utf-8"))}
 
@@ -117,7 +117,7 @@ def keys(value, where=""):
 
 
 class Person:
-    """Runs `parley`, and notes the exit codes and the keys of its JSON."""
+    """Runs `parley` as one user, and records the keys of its JSON output in `seen`."""
 
     def __init__(self, cluster, name, seen):
         self.cluster, self.name, self.seen = cluster, name, seen
@@ -173,7 +173,7 @@ def lose_majority(cluster, seen):
 
 
 def interface(build):
-    """By subject: the set of what there is."""
+    """Returns the set of items for each subject."""
     build = Path(build).resolve()
     found = dict(itertools.chain(commands(build, ("parleyd",)), commands(build), api()))
     found["error reasons"] = reasons()

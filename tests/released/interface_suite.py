@@ -1,6 +1,9 @@
 #!/usr/bin/env python3
-"""What a release offered to scripts, clients and operators is still there: flags, commands, exit codes, keys of JSON, the
-API, error reasons, routes, metrics. One list a release, made by interface.py. What is new since then is no matter."""
+"""Tests that every interface of a release still exists: flags, commands, exit codes, JSON keys, the API, error reasons,
+routes and metrics.
+
+interface.py creates one list for each release. Additions since a release are allowed.
+"""
 import json
 import os
 import unittest

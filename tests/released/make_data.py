@@ -1,8 +1,10 @@
 #!/usr/bin/env python3
-"""Makes a fixture of data_suite.py: folders of one node and of three, as the programs of a build leave them when they
-are killed, with what that build's API answered. A backup of the single node is written beside the archive.
+"""Creates a fixture for data_suite.py.
 
     make_data.py BUILD tests/released/VERSION.tar.xz
+
+The archive holds the data folders of a one-node and a three-node cluster after they were killed, and the responses that
+the build's API gave. A backup of the single node is written beside the archive.
 """
 import base64
 import io
@@ -50,7 +52,7 @@ def send_files(cluster, ada):
 
 
 def talk(cluster):
-    """Something of every kind that a node keeps. The tokens and passwords of these people."""
+    """Creates some of every kind of data that a node stores. Returns the tokens and the passwords of the accounts."""
     passwords = {name: f"password of {name}" for name in NAMES}
     tokens = {name: cluster.call("AccountService/CreateAccount", name=name, password=passwords[name])["token"]
               for name in NAMES}

@@ -1,8 +1,10 @@
 #!/usr/bin/env python3
-"""Makes the fixture of upgrade_suite.py: three nodes of a release with state format 3, whose log holds every
-command that format 4 decides differently.
+"""Creates the fixture for upgrade_suite.py.
 
     make_upgrade_data.py BUILD tests/released/state-format-3.txz
+
+The fixture holds three nodes of a release with state format 3. Their log has every command that has a different result
+in format 4.
 """
 import base64
 import json
@@ -79,7 +81,7 @@ def main(build, out):
             cluster.start()
             history = History(cluster)
             (folder / "ids.json").write_text(json.dumps(history.write()), encoding="utf-8")
-            for node in cluster.ids:  # a linearizable read waits until the node has applied everything
+            for node in cluster.ids:  # A linearizable read waits until the node has applied everything.
                 cluster.call("AccountService/GetRegistration", node=node)
             cluster.stop()
         for name in ("ids.json", "n1", "n2", "n3"):

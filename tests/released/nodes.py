@@ -1,4 +1,4 @@
-"""Nodes of a build as processes on loopback, and the API as JSON over HTTP. For the checks of this folder."""
+"""Runs the nodes of a build as processes on loopback, and calls their API as JSON over HTTP."""
 import contextlib
 import fcntl
 import http.client
@@ -16,7 +16,7 @@ PATIENCE_S = 120
 
 
 def wait_until(condition, what, patience_s=PATIENCE_S):
-    """What `condition` returned, once that is something. The deadline is for a busy machine."""
+    """Polls `condition` until it returns a true value, and returns that value. The long default suits a busy machine."""
     end = time.monotonic() + patience_s
     while time.monotonic() < end:
         if found := condition():
@@ -26,7 +26,7 @@ def wait_until(condition, what, patience_s=PATIENCE_S):
 
 
 def _free_ports():
-    """Out of a block that is this process's own, as tests/process/process.cc takes them."""
+    """Yields free ports from a block that this process locks for itself. The C++ suites use the same lock files."""
     first, size, blocks = 12_000, 300, 60
     for attempt in range(blocks):
         block = (os.getpid() + attempt) % blocks
@@ -61,7 +61,7 @@ class Refused(Exception):
 
 
 class Cluster:
-    """Nodes 1 to `count`, with their data in `folder`/n1 and so on. Ends them at the end of a `with`."""
+    """Nodes 1 to `count`, with their data in `folder`/n1 and so on. The end of a `with` block kills them."""
 
     def __init__(self, build, folder, count):
         self.build = Path(build)
@@ -69,8 +69,8 @@ class Cluster:
         self.ids = range(1, count + 1)
         self.client, self.peer, self.http = ({i: free_port() for i in self.ids} for _ in range(3))
         self.running = {}
-        self.flags = {}  # more of them, by node
-        self.tls = None  # an ssl.SSLContext for requests
+        self.flags = {}  # Additional command-line flags, by node.
+        self.tls = None  # The ssl.SSLContext for requests, if the nodes use TLS.
 
     def __enter__(self):
         return self
@@ -93,7 +93,7 @@ class Cluster:
         wait_until(lambda: all(self.is_ready(i) for i in self.ids), "all nodes are ready")
 
     def launch(self, node):
-        """One that is not among the first `count` joins them."""
+        """Starts the node's process without waiting for it. A node with an id above `count` joins the cluster."""
         members = ",".join(f"{i}=127.0.0.1:{self.peer[i]}" for i in self.ids)
         if node not in self.ids:
             for ports in (self.client, self.peer, self.http):
@@ -114,7 +114,7 @@ class Cluster:
         self.running = {}
 
     def without_majority(self, action):
-        """What `action(leader)` returns while only the leader runs, which does not know yet that it is alone."""
+        """Freezes all followers, and returns the result of `action(leader)`. The leader has not noticed the loss yet."""
         leader = wait_until(self.leader, "all follow one leader")
         others = [process for node, process in self.running.items() if node != leader]
         for process in others:
@@ -126,6 +126,7 @@ class Cluster:
                 process.send_signal(signal.SIGCONT)
 
     def leader(self):
+        """Returns the id of the leader, or 0 unless all nodes name the same one."""
         known = {re.search(rb"^parley_leader_id (\d+)", self.request(node, "GET", "/metrics")[2], re.MULTILINE)[1]
                  for node in self.ids}
         return int(known.pop()) if len(known) == 1 else 0
@@ -137,7 +138,7 @@ class Cluster:
         return False
 
     def request(self, node, verb, path, body=None, headers=None):
-        """(status, headers, body)"""
+        """Sends an HTTP request. Returns the status, the headers and the body of the response."""
         connection = http.client.HTTPConnection("127.0.0.1", self.http[node], timeout=PATIENCE_S)
         if self.tls:
             connection = http.client.HTTPSConnection("127.0.0.1", self.http[node], timeout=PATIENCE_S, context=self.tls)
@@ -147,7 +148,7 @@ class Cluster:
             return answer.status, answer.headers, answer.read()
 
     def call(self, method, token="", node=1, **fields):
-        """The answer to `AccountService/LogIn` and its like."""
+        """Calls a method such as `AccountService/LogIn` and returns its response. Raises Refused on an error."""
         headers = {"Content-Type": "application/json"} | ({"Authorization": f"Bearer {token}"} if token else {})
         status, _, body = self.request(node, "POST", f"/parley.v1.{method}", json.dumps(fields), headers)
         if status != 200:
@@ -155,7 +156,7 @@ class Cluster:
         return json.loads(body)
 
     def pages(self, method, items, token, node=1, **fields):
-        """All items of a list, page by page."""
+        """Yields all items of a paginated list."""
         page_token = ""
         while True:
             page = self.call(method, token, node, pageToken=page_token, **fields)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The step from state format 3 to 4, on data that a release wrote with make_upgrade_data.py."""
+"""Tests the upgrade from state format 3 to 4, on data that make_upgrade_data.py created with a release."""
 import json
 import os
 import re

@@ -1,4 +1,4 @@
-"""What the API answers to one account: recorded with the data of a release, and compared by those after it."""
+"""Collects the API's responses for one account. They are recorded with a release's data, and compared by later builds."""
 import hashlib
 
 from nodes import wait_until
@@ -33,7 +33,7 @@ def views(cluster, node, token):
 
 
 def differences(old, new, where="the answer"):
-    """Where `new` lacks something of `old`, or says something else. It may say more."""
+    """Yields each place where `new` lacks a value of `old` or has a different one. Additional keys are allowed."""
     if isinstance(old, dict) and isinstance(new, dict):
         for key, value in old.items():
             yield from differences(value, new.get(key), f"{where}.{key}")
