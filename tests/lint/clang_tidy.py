@@ -1,8 +1,10 @@
 #!/usr/bin/env python3
-"""clang_tidy.py BUILD FILE…: clang-tidy on these files.
+"""Runs clang-tidy on the given files.
 
-Most of its time goes into the headers of libraries. So files of one target are looked at as one text, and one by one
-only where that finds something.
+    clang_tidy.py BUILD FILE…
+
+clang-tidy spends most of its time on library headers. The files of one target are therefore concatenated and checked
+together. Only if that finds a problem are they checked one by one, so that the report names the right file and line.
 """
 import json
 import os
@@ -14,11 +16,14 @@ from collections import defaultdict
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-TOGETHER = 12
+BATCH_SIZE = 12
 
 
-def joined(files: list[Path]) -> str:
-    """Not by #include: some checks see only the main file."""
+def concatenate(files: list[Path]) -> str:
+    """Returns the text of the files, without repeated includes.
+
+    A file of #include lines would not do, because some checks examine only the main file.
+    """
     text = ""
     included: set[str] = set()
     for file in files:
@@ -28,16 +33,17 @@ def joined(files: list[Path]) -> str:
     return text
 
 
-def findings(*words: str | Path) -> str:
-    done = subprocess.run(["clang-tidy-19", "--quiet", *words], capture_output=True, text=True)
-    return f"{done.stdout}{done.stderr}clang-tidy ended with {done.returncode}\n" if done.returncode else ""
+def findings(*arguments: str | Path) -> str:
+    """Runs clang-tidy. Returns its output if it failed, or else ""."""
+    done = subprocess.run(["clang-tidy-19", "--quiet", *arguments], capture_output=True, text=True)
+    return f"{done.stdout}{done.stderr}clang-tidy exited with {done.returncode}\n" if done.returncode else ""
 
 
 def is_clean(build: Path, files: list[Path], flags: tuple[str, ...]) -> bool:
     if len(files) > 1 and flags:
-        with tempfile.NamedTemporaryFile("w", dir=build, suffix=".cc") as whole:
-            print(joined(files), file=whole, flush=True)
-            if not findings(whole.name, "--", *flags):
+        with tempfile.NamedTemporaryFile("w", dir=build, suffix=".cc") as combined:
+            print(concatenate(files), file=combined, flush=True)
+            if not findings(combined.name, "--", *flags):
                 return True
     found = "".join(findings("-p", build, file) for file in files)
     print(found, end="", flush=True)
@@ -45,12 +51,13 @@ def is_clean(build: Path, files: list[Path], flags: tuple[str, ...]) -> bool:
 
 
 def batches(build: Path, files: list[Path]) -> list[tuple[list[Path], tuple[str, ...]]]:
+    """Groups the files by target and compiler flags. Returns each batch with its flags."""
     commands = {Path(each["file"]): each["command"] for each in json.loads((build / "compile_commands.json").read_text())}
     groups = defaultdict(list)
     for file in files:
         flags, _, output = commands.get(file, "").partition(" -o ")
         groups[output.partition(".dir/")[0], tuple(shlex.split(flags)[1:])].append(file)
-    return [(group[at:at + TOGETHER], flags) for (_, flags), group in groups.items() for at in range(0, len(group), TOGETHER)]
+    return [(group[start:start + BATCH_SIZE], flags) for (_, flags), group in groups.items() for start in range(0, len(group), BATCH_SIZE)]
 
 
 def main() -> int:

@@ -1,14 +1,14 @@
 #!/usr/bin/env python3
-"""The docs' own rules: every page, heading and file that a page or a comment refers to exists.
+"""Checks that every page, heading and file to which the docs or a comment refer exists.
 
-    docs.py [--self-check] ROOT
+    doc_references.py [--self-check] ROOT
 
-The check covers links and their headings in every page, files that a page names in backticks, and pages that a comment
-cites. --self-check first demands that each rule catches a planted breach.
+This covers the links in every page, including their headings, the files that a page names in backticks, and the pages
+that code cites. --self-check first verifies that each rule catches a deliberate violation.
 """
 import re
 import sys
-import tempfile
+from collections.abc import Iterator
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "support"))
@@ -16,25 +16,26 @@ import checks  # noqa: E402
 
 LINK = re.compile(r"\]\(([^)\s]+)\)")
 BLOCK = re.compile(r"^```.*?^```", re.MULTILINE | re.DOTALL)
-# `src/raft/core.h`, `raft/core.h`, `tests/sim/seeds.txt`: a path with a folder and an ending that sources have.
+# A path in backticks that has a folder and the extension of a source file.
 NAMED_FILE = re.compile(r"`((?:[\w.-]+/)+[\w-]+\.(?:h|cc|ts|tsx|py|proto|txt|md|mjs|sh))`")
 CITED_PAGE = re.compile(r"(?<![\w/.-])((?:[\w-]+/)*[\w-]+\.md)\b")
 URL = re.compile(r"\w+://\S+")
-CODE = (".h", ".cc", ".ts", ".tsx", ".py", ".proto", ".txt", ".mjs", ".sh", ".css")
-CODE_FOLDERS = ("src", "tests", "bench", "proto", "cmake", "web/src", "web/e2e", "web/test", "web/tools", "web/e2e-node")
+CODE_SUFFIXES = (".h", ".cc", ".ts", ".tsx", ".py", ".proto", ".txt", ".mjs", ".sh", ".css")
+CODE_FOLDERS = ("src", "tests", "bench", "proto", "cmake", "scripts", "web/src", "web/e2e", "web/test", "web/tools", "web/e2e-node")
 
 
-def pages(root):
-    return [root / "README.md", root / "CONTRIBUTING.md", *sorted((root / "docs").glob("*.md")), *sorted((root / "src").rglob("*.md")), *sorted((root / "tests").glob("*.md"))]
+def pages(root: Path) -> list[Path]:
+    return [root / "README.md", root / "CONTRIBUTING.md",
+            *(page for folder in ("docs", "src", "tests") for page in sorted((root / folder).rglob("*.md")))]
 
 
-def anchors(text):
-    """GitHub's names of the headings."""
+def anchors(text: str) -> set[str]:
+    """Returns the anchors that GitHub generates for the headings."""
     headings = re.findall(r"^#+ +(.+)$", BLOCK.sub("", text), re.MULTILINE)
     return {re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in headings}
 
 
-def check_page(root, page):
+def check_page(root: Path, page: Path) -> Iterator[str]:
     text = page.read_text(encoding="utf-8")
     name = page.relative_to(root).as_posix()
     for link in LINK.findall(BLOCK.sub("", text)):
@@ -51,7 +52,7 @@ def check_page(root, page):
             yield f"{name}: names {file}, which does not exist"
 
 
-def check_code(root, file):
+def check_code(root: Path, file: Path) -> Iterator[str]:
     name = file.relative_to(root).as_posix()
     for number, line in enumerate(file.read_text(encoding="utf-8").split("\n"), 1):
         for page in CITED_PAGE.findall(URL.sub("", line)):
@@ -59,41 +60,37 @@ def check_code(root, file):
                 yield f"{name}:{number}: cites {page}, which does not exist"
 
 
-def check_tree(root):
-    root = Path(root)
+def check_tree(tree: str) -> tuple[int, list[str]]:
+    root = Path(tree)
     manual = pages(root)
     problems = [problem for page in manual for problem in check_page(root, page)]
     code = [root / "dev"] if (root / "dev").exists() else []
     for folder in CODE_FOLDERS:
-        code += [path for path in sorted((root / folder).rglob("*")) if path.suffix in CODE and "node_modules" not in path.parts]
-    code = [file for file in code if file != Path(__file__).resolve() and file.name != "docs.py"]
+        code += [path for path in sorted((root / folder).rglob("*")) if path.suffix in CODE_SUFFIXES and "node_modules" not in path.parts]
+    # The self-checks in this folder cite pages that do not exist.
+    code = [file for file in code if file.parent != root / "tests/lint"]
     problems += [problem for file in code for problem in check_code(root, file)]
     return len(manual) + len(code), problems
 
 
-def self_check():
-    """A clean tree has no problem, and each breach gives exactly one."""
+def self_check() -> Iterator[str]:
+    """A clean tree must have no problem, and each violation must cause exactly one."""
     clean = {
         "README.md": "# Name\n[page](docs/a.md#two-words-p1) `src/x/a.cc` `x/a.cc`\n```\n[no](link)\n```\n",
         "CONTRIBUTING.md": "",
         "docs/a.md": "## Two words (P1)\n[up](../README.md) [out](https://example.org/x.md)\n",
         "src/x/a.cc": "// docs/a.md, and https://example.org/doc/b.md\n",
     }
-    breaches = {
+    violations = {
         "a link": {"docs/b.md": "[x](c.md)"},
         "a heading": {"docs/b.md": "[x](a.md#three)"},
         "a file": {"docs/b.md": "`src/x/b.cc`"},
         "a cited page": {"src/x/b.cc": "// b.md, rule 3\n"},
     }
-    for breach, files in {"nothing": {}, **breaches}.items():
-        with tempfile.TemporaryDirectory() as folder:
-            for name, text in {**clean, **files}.items():
-                path = Path(folder) / name
-                path.parent.mkdir(parents=True, exist_ok=True)
-                path.write_text(text, encoding="utf-8")
-            found = check_tree(folder)[1]
+    for violation, files in {"nothing": {}, **violations}.items():
+        found = checks.problems_in(clean | files, check_tree)
         if len(found) != (1 if files else 0):
-            yield f"self-check: {breach} gave {found}"
+            yield f"self-check: {violation} gave {found}"
 
 
 if __name__ == "__main__":

@@ -1,14 +1,16 @@
 #!/usr/bin/env python3
-"""House rules that no compiler knows, over src/, tests/ and bench/.
+"""Checks the rules for C++ files in src/, tests/ and bench/ that the compiler does not enforce.
 
-    tidy.py [--self-check] ROOT
+    source_rules.py [--self-check] ROOT
 
-Functions of at most 70 lines, files of at most 800, `#pragma once` in headers, no sleeping for a result in tests,
-nothing left over (TODO and its like), nothing that names one machine's folders.
---self-check first demands that each rule catches a planted breach.
+A function has at most 70 lines and a file at most 800. Headers have `#pragma once`. Tests do not sleep to wait for a
+result. No line has a marker of unfinished work, a path of one developer's machine, or trailing white space.
+
+--self-check first verifies that each rule catches a deliberate violation.
 """
 import re
 import sys
+from collections.abc import Iterator
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "support"))
@@ -17,16 +19,17 @@ import checks  # noqa: E402
 MAX_FUNCTION_LINES = 70
 MAX_FILE_LINES = 800
 
-LEFTOVERS = re.compile(r"\b(TODO|FIXME|XXX|HACK)\b")
+UNFINISHED_MARKERS = re.compile(r"\b(TODO|FIXME|XXX|HACK)\b")
 MACHINE_PATHS = re.compile(r"(?<![\w.])/(home|root|work)/\w")
 SLEEPS = re.compile(r"\b(sleep_for|sleep_until|usleep|nanosleep|absl::SleepFor)\b|(?<![\w.:>])sleep\(")
-# Waiting in steps for a condition is done in one place, which may sleep between two looks.
+# Tests wait for a condition with wait_until, which may sleep between two polls.
 SLEEPS_ALLOWED = re.compile(r"(^|/)wait_until\.(h|cc)$")
 
-BLANKED = re.compile(
-    r'R"(?P<tag>[^()\s]{0,16})\(.*?\)(?P=tag)"'  # raw string
+# Matches literals and comments, whose braces and semicolons must not be taken for code.
+LITERAL_OR_COMMENT = re.compile(
+    r'R"(?P<tag>[^()\s]{0,16})\(.*?\)(?P=tag)"'  # A raw string.
     r'|"(?:\\.|[^"\\\n])*"'
-    r"|(?<![0-9a-fA-F])'(?:\\.|[^'\\\n])+'"  # a character, not a digit separator
+    r"|(?<![0-9a-fA-F])'(?:\\.|[^'\\\n])+'"  # A character literal, but not a digit separator.
     r"|//[^\n]*"
     r"|/\*.*?\*/",
     re.DOTALL,
@@ -35,13 +38,16 @@ SCOPE = re.compile(r"^\s*(?:export\s+)?(?:inline\s+)?(?:template\s*<.*>\s*)?(?:n
 PREPROCESSOR = re.compile(r"^[ \t]*#(?:[^\n]*\\\n)*[^\n]*", re.MULTILINE)
 
 
-def blank(match):
-    """Same length and same line breaks, so that positions stay."""
+def blank(match: re.Match[str]) -> str:
+    """Replaces the match with spaces but keeps its line breaks, so that all positions stay valid."""
     return re.sub(r"[^\n]", " ", match.group(0))
 
 
-def opens_function(head):
-    """Whether the text between the last `;`, `{` or `}` and a `{` at namespace or class scope begins a function."""
+def opens_function(head: str) -> bool:
+    """Returns whether `head` begins a function.
+
+    `head` is the text before a `{` at namespace or class scope, back to the previous `;`, `{` or `}`.
+    """
     head = re.sub(r"operator\s*[^\s\w(]+", "operator", head)
     parenthesis = head.find("(")
     if parenthesis < 0 or SCOPE.match(head) and ")" not in head:
@@ -49,10 +55,10 @@ def opens_function(head):
     return "=" not in re.sub(r"<[^<>]*>", "", head[:parenthesis])
 
 
-def functions(text):
-    """Yields (first line, last line, head) of each function; what is inside one (lambdas, local types) counts to it."""
-    text = PREPROCESSOR.sub(blank, BLANKED.sub(blank, text))
-    stack = []  # (kind, position of the head)
+def functions(text: str) -> Iterator[tuple[int, int, str]]:
+    """Yields the first line, the last line and the head of each function. Lambdas and local types count as part of it."""
+    text = PREPROCESSOR.sub(blank, LITERAL_OR_COMMENT.sub(blank, text))
+    stack: list[tuple[str, int]] = []  # The kind of each open brace, and the position of its head.
     head_start = 0
     for match in re.finditer(r"[{};]", text):
         at = match.start()
@@ -62,7 +68,8 @@ def functions(text):
             if inside or (stack and stack[-1][0] == "other"):
                 kind = "other"
             elif opens_function(head):
-                # `Name(...) : member_{value} {`: a brace right after a name in the initializer list is no body yet.
+                # In `Name(...) : member_{value} {`, a brace that directly follows a name is an initializer, not the
+                # body.
                 kind = "other" if re.search(r"\)\s*(?:noexcept\s*)?:\s.*\w\s*$|,\s*\w+\s*$", head, re.DOTALL) else "function"
             elif SCOPE.match(head):
                 kind = "scope"
@@ -81,19 +88,19 @@ def functions(text):
             head_start = at + 1
 
 
-def check(name, text):
+def check(name: str, text: str) -> Iterator[str]:
     """Yields the problems of one file; `name` is relative to the root."""
     lines = text.split("\n")
     if len(lines) - 1 > MAX_FILE_LINES:
-        yield f"{name}: {len(lines) - 1} lines, at most {MAX_FILE_LINES}: one subject each"
+        yield f"{name}: {len(lines) - 1} lines, at most {MAX_FILE_LINES}; split the file by subject"
     if name.endswith(".h") and not re.search(r"^#pragma once$", text, re.MULTILINE):
         yield f"{name}: a header without #pragma once"
     for first, last, head in functions(text):
         if last - first + 1 > MAX_FUNCTION_LINES:
             yield f"{name}:{first}: {last - first + 1} lines in one function, at most {MAX_FUNCTION_LINES}: {head[:80]}"
     for number, line in enumerate(lines, 1):
-        if LEFTOVERS.search(line):
-            yield f"{name}:{number}: left over: {line.strip()[:80]}"
+        if UNFINISHED_MARKERS.search(line):
+            yield f"{name}:{number}: unfinished work: {line.strip()[:80]}"
         if MACHINE_PATHS.search(line):
             yield f"{name}:{number}: names a folder of one machine: {line.strip()[:80]}"
         if name.startswith("tests/") and SLEEPS.search(line) and not SLEEPS_ALLOWED.search(name):
@@ -102,8 +109,8 @@ def check(name, text):
             yield f"{name}:{number}: white space at the end of the line"
 
 
-def self_check():
-    """Each breach must be found once, and the clean files must have no problem."""
+def self_check() -> Iterator[str]:
+    """The clean files must have no problem, and each violation must cause exactly one."""
     body = "  step();\n" * (MAX_FUNCTION_LINES + 1)
     short = "  step();\n" * (MAX_FUNCTION_LINES - 2)
     clean = {
@@ -112,7 +119,7 @@ def self_check():
         "src/a/table.cc": "namespace a {\nconst int kTable[] = {\n" + "  1,\n" * 100 + "};\n}\n",
         "tests/a/wait_until.h": "#pragma once\nvoid f() { std::this_thread::sleep_for(step); }\n",
     }
-    breaches = {
+    violations = {
         "src/a/b.cc": f"namespace a {{\nint f() {{\n{body}}}\n}}\n",
         "src/a/c.cc": f"namespace a {{\nstruct S {{\n  bool operator==(const S& o) const {{\n{body}  }}\n}};\n}}\n",
         "src/a/d.cc": f"A::A(int x) : x_{{x}}, y_{{x}} {{\n{body}}}\n",
@@ -126,15 +133,15 @@ def self_check():
     for name, text in clean.items():
         for problem in check(name, text):
             yield f"self-check: clean, but: {problem}"
-    for name, text in breaches.items():
+    for name, text in violations.items():
         if len(list(check(name, text))) != 1:
-            yield f"self-check: the breach in {name} gave {list(check(name, text))}"
+            yield f"self-check: the violation in {name} gave {list(check(name, text))}"
 
 
-def check_tree(root):
+def check_tree(root: str) -> tuple[int, list[str]]:
     files = list(checks.sources(root, "src", "tests", "bench"))
     return len(files), [problem for file in files for problem in check(*file)]
 
 
 if __name__ == "__main__":
-    sys.exit(checks.run("tidy", __doc__, self_check, check_tree))
+    sys.exit(checks.run("source rules", __doc__, self_check, check_tree))
