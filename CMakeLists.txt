@@ -8,13 +8,14 @@ set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_LINK_DEPENDS_NO_SHARED ON)
 
-option(BUILD_TESTING "Tests and benchmarks, too" ON)
+option(BUILD_TESTING "Also build the tests and benchmarks" ON)
 
 find_package(Threads REQUIRED)
 find_package(PkgConfig REQUIRED)
 find_package(fmt REQUIRED)
 find_package(spdlog REQUIRED)
-find_package(Protobuf REQUIRED)  # module mode: Debian ships no protobuf config, and gRPC's config wants the targets
+# Module mode, because Debian has no CMake config for protobuf. gRPC's config needs these targets.
+find_package(Protobuf REQUIRED)
 find_package(gRPC CONFIG REQUIRED)
 find_package(OpenSSL 3 REQUIRED)
 find_package(ZLIB REQUIRED)
@@ -36,7 +37,7 @@ include(cmake/Parley.cmake)
 include(cmake/Version.cmake)
 enable_testing()
 
-# A layer, a test folder or the benchmarks are built as soon as they have a CMakeLists.txt.
+# Adds the folder of every CMakeLists.txt that matches the patterns, so a new layer or test folder needs no entry here.
 function(parley_add_folders)
   file(GLOB parts CONFIGURE_DEPENDS ${ARGN})
   foreach(part IN LISTS parts)
@@ -57,8 +58,8 @@ find_package(GTest REQUIRED)
 find_package(rapidcheck REQUIRED)
 find_package(benchmark REQUIRED)
 parley_add_folders(bench/CMakeLists.txt)
-# Tests are built more often than they run, and wait more than they compute: optimizing them was a third of the build.
+# Tests are not optimized. They mostly wait, and optimizing them took a third of the build time.
 add_compile_options(-O0)
-# Every assertion holds its file's name: without the checkout's path in it, all clones share the compiler's cache.
+# Every assertion contains __FILE__. Removing the checkout's path from it lets all clones share the compiler cache.
 add_compile_options(-fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=)
 parley_add_folders(tests/*/CMakeLists.txt)

@@ -1,22 +1,23 @@
-# How libraries, programs and tests of Parley are declared.
+# The functions that declare Parley's libraries, programs and tests.
 #
 #   parley_library(parley_raft SOURCES core.cc DEPENDS parley_base)   a layer, as a static library
 #   parley_program(parleyd SOURCES main.cc DEPENDS parley_gateway)    a program, at build/<preset>/parleyd
 #   parley_test(raft_quorum_test SOURCES quorum_test.cc DEPENDS parley_raft [LABELS unit] [TIMEOUT 60])
 #
 # DEPENDS may name any target: parley_*, fmt::fmt, SQLiteCpp, PkgConfig::sodium, PkgConfig::readline ...
-# Labels of a test: unit, sim or process (default unit), and by itself the name of its folder, such as raft.
-# The target tests_<label> builds the tests that carry a label.
+# A test has the label unit (the default), sim or process. It also gets the name of its folder as a label, such as raft.
+# The target tests_<label> builds all tests with that label.
 
-set(PARLEY_SANITIZER "" CACHE STRING "address, thread or nothing")
-# Not PROJECT_SOURCE_DIR: src/raft is a project of its own, too.
+set(PARLEY_SANITIZER "" CACHE STRING "The sanitizer: address, thread, or empty for none")
+# This is not PROJECT_SOURCE_DIR, because src/raft can also be built as a project of its own.
 cmake_path(GET CMAKE_CURRENT_LIST_DIR PARENT_PATH parley_root)
 
-# Our own code only: libraries come in as SYSTEM.
+# The compiler options for Parley's own code. Third-party headers are included as SYSTEM, so they cause no warnings.
 add_library(parley_options INTERFACE)
 target_include_directories(parley_options INTERFACE ${parley_root}/src)
 target_compile_definitions(parley_options INTERFACE _GLIBCXX_ASSERTIONS)
-if(PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")  # not on whoever uses src/raft as a library
+# The warnings are not imposed on projects that use src/raft as a library.
+if(PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   target_compile_options(parley_options INTERFACE
     -Werror -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion -Wnon-virtual-dtor -Wold-style-cast
     -Woverloaded-virtual -Wimplicit-fallthrough -Wcast-align -Wcast-qual -Wunused -Wnull-dereference
@@ -26,7 +27,7 @@ if(PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")  # not on wh
 endif()
 target_link_libraries(parley_options INTERFACE Threads::Threads)
 
-# A sanitizer makes code slow, and limits are there to catch what hangs.
+# Timeouts exist to catch hangs, so they are longer under a sanitizer, which slows the code down.
 if(PARLEY_SANITIZER STREQUAL "")
   set(parley_timeout_factor 1)
 else()
@@ -41,16 +42,17 @@ set(parley_test_environment
   "PARLEY_SOURCE_DIR=${parley_root}"
   "PARLEY_BINARY_DIR=${PROJECT_BINARY_DIR}")
 
-# There from the start, so that a stage can name them whatever exists yet.
+# These targets always exist, so that ./dev can name them even in a build that has no test with the label.
 foreach(label unit sim process raft wal node)
   add_custom_target(tests_${label})
 endforeach()
 
-# Under a sanitizer a test run waits for what computes; what waits on sockets is not worth the optimizer's time.
-set(parley_computes base raft wal chat node sim)
+# Sanitized builds optimize only the CPU-bound layers. The other layers mostly wait for sockets, so optimizing them
+# would cost more build time than it saves in the tests.
+set(parley_cpu_bound_layers base raft wal chat node sim)
 function(parley_choose_optimization name)
   cmake_path(GET CMAKE_CURRENT_SOURCE_DIR FILENAME folder)
-  if(NOT PARLEY_SANITIZER STREQUAL "" AND NOT folder IN_LIST parley_computes)
+  if(NOT PARLEY_SANITIZER STREQUAL "" AND NOT folder IN_LIST parley_cpu_bound_layers)
     target_compile_options(${name} PRIVATE -O0)
   endif()
 endfunction()
@@ -75,7 +77,7 @@ function(parley_program name)
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 endfunction()
 
-# Registers any command as a test, with the labels, limits and environment of all of ours.
+# Registers any command as a test, with Parley's labels, timeout and environment.
 function(parley_register_test name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "ALONE" "TIMEOUT" "LABELS;COMMAND")
   if(NOT arg_LABELS)
@@ -91,9 +93,9 @@ function(parley_register_test name)
   add_test(NAME ${name} COMMAND ${arg_COMMAND})
   set_tests_properties(${name} PROPERTIES
     LABELS "${labels}" TIMEOUT ${timeout_s} ENVIRONMENT "${parley_test_environment}"
-    COST ${arg_TIMEOUT}) # what may take longest begins first
-  # Suites of processes run side by side, since they wait most of the time; what tells how long a cluster was away has the
-  # machine for itself.
+    COST ${arg_TIMEOUT})  # CTest starts the tests with the longest timeouts first.
+  # Process suites run in parallel, because they mostly wait. A test that measures how long a cluster is unavailable is
+  # marked ALONE, and runs with no other test.
   if(arg_ALONE)
     set_tests_properties(${name} PROPERTIES RUN_SERIAL TRUE)
   endif()
@@ -111,9 +113,9 @@ function(parley_test name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "ALONE" "TIMEOUT" "SOURCES;DEPENDS;LABELS")
   add_executable(${name} ${arg_SOURCES})
   target_link_libraries(${name} PRIVATE parley_options ${arg_DEPENDS} GTest::gmock GTest::gtest GTest::gtest_main)
-  target_include_directories(${name} PRIVATE ${parley_root})  # "tests/<folder>/<helper>.h"
+  target_include_directories(${name} PRIVATE ${parley_root})  # For includes of the form "tests/<folder>/<helper>.h".
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
-  # A process test drives the programs: whoever builds it builds them.
+  # A process suite runs the programs, so building the suite builds them too.
   if("process" IN_LIST arg_LABELS)
     add_dependencies(${name} parleyd parley)
   endif()
@@ -124,8 +126,8 @@ function(parley_test name)
   parley_register_test(${name} ${alone} COMMAND ${name} LABELS ${arg_LABELS} TIMEOUT ${arg_TIMEOUT})
 endfunction()
 
-# tests/libparley_NAME.so from NAME.cc, for LD_PRELOAD. Without sanitizers of its own: the program's are in the
-# program, and so in front of it.
+# Builds tests/libparley_NAME.so from NAME.cc, for LD_PRELOAD. The library is not sanitized: the sanitizer's runtime is
+# linked into the program, and so already comes before the library.
 function(parley_preload name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "DEPENDS")
   add_library(parley_${name} SHARED ${name}.cc)

@@ -1,5 +1,7 @@
-// embed_page.mjs DIST OUT: makes of the page's files in DIST a C++ source OUT/embedded_page.cc that holds them, each as it is
-// and compressed by brotli and gzip (where that makes it smaller). Writes OUT/embedded_page.cc.d for ninja.
+// Usage: embed_page.mjs DIST OUT
+//
+// Generates OUT/embedded_page.cc, which embeds the web app's files from the folder DIST. Each file is embedded as it is,
+// and also compressed with brotli and with gzip if that makes it smaller.
 import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { extname, join, resolve } from 'node:path';

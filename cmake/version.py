@@ -16,7 +16,7 @@ import time
 from dataclasses import dataclass
 from pathlib import Path
 
-ARCHIVE_STAMP = "cmake/archive_stamp.txt"  # filled in by `git archive`, see .gitattributes
+ARCHIVE_STAMP = "cmake/archive_stamp.txt"  # `git archive` fills this file in (see .gitattributes).
 SOURCE_FOLDERS = ("cmake", "packaging", "proto", "src", "web/src")
 
 
@@ -31,9 +31,12 @@ class Revision:
 
 
 def from_history(source: Path) -> Revision | None:
-    """A commit counts as at least one second later than its parents. The version therefore also rises when commits share
-    a second, as after a rebase, or when a committer's clock was behind."""
-    if not (source / ".git").exists():  # git would use a repository that merely surrounds this tree
+    """Returns the revision of HEAD, or None if the tree has no readable git history.
+
+    A commit counts as at least one second later than its parents. The version therefore also increases when commits
+    share a second, as after a rebase, or when a committer's clock was behind.
+    """
+    if not (source / ".git").exists():  # Otherwise git would use any repository that surrounds this tree.
         return None
     try:
         lines = subprocess.run(["git", "-C", source, "rev-list", "--topo-order", "--reverse", "--timestamp", "--parents", "HEAD"],
@@ -66,7 +69,7 @@ def changelog(version: str, unix_s: int) -> str:
 
 
 def write_if_changed(path: Path, content: bytes) -> None:
-    """An unchanged file keeps its time, so nothing is rebuilt."""
+    """Leaves an unchanged file untouched, so that nothing is rebuilt."""
     if not path.exists() or path.read_bytes() != content:
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_bytes(content)

@@ -1,30 +1,30 @@
-# What `cmake --install` puts into a prefix, and the Debian package of the machine's own architecture.
+# Defines what `cmake --install` installs, and the Debian package for this machine's architecture.
 include(GNUInstallDirs)
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
-set(made ${CMAKE_CURRENT_BINARY_DIR}/share)
+set(generated ${CMAKE_CURRENT_BINARY_DIR}/share)
 add_custom_command(
-  OUTPUT ${made}/man/man1/parley.1.gz
-  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/from_help.py ${PROJECT_BINARY_DIR} ${made}
-  DEPENDS parley parleyd from_help.py
+  OUTPUT ${generated}/man/man1/parley.1.gz
+  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/man_pages_and_completions.py ${PROJECT_BINARY_DIR} ${generated}
+  DEPENDS parley parleyd man_pages_and_completions.py
   COMMENT "Writing man pages and completions"
   VERBATIM)
-add_custom_target(parley_installed ALL DEPENDS ${made}/man/man1/parley.1.gz)
+add_custom_target(parley_installed ALL DEPENDS ${generated}/man/man1/parley.1.gz)
 
 install(TARGETS parley parleyd COMPONENT programs)
-install(DIRECTORY ${made}/ TYPE DATA COMPONENT programs)
+install(DIRECTORY ${generated}/ TYPE DATA COMPONENT programs)
 install(DIRECTORY monitoring/ DESTINATION ${CMAKE_INSTALL_DATADIR}/parley COMPONENT programs)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs TYPE DOC COMPONENT programs)
 install(FILES ${PROJECT_SOURCE_DIR}/README.md debian/copyright ${parley_version_folder}/changelog.gz TYPE DOC COMPONENT programs)
-# Where the manual's links lead.
+# The manual links to these files.
 install(FILES parleyd.toml parleyd.service DESTINATION ${CMAKE_INSTALL_DOCDIR}/packaging COMPONENT programs)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/proto/parley/v1 DESTINATION ${CMAKE_INSTALL_DOCDIR}/proto/parley COMPONENT programs)
-# Outside every prefix, so in the package alone.
+# These files have absolute paths, so only the Debian package installs them.
 install(FILES parleyd.toml DESTINATION /etc/parley COMPONENT service EXCLUDE_FROM_ALL)
 install(FILES parleyd.service DESTINATION /lib/systemd/system COMPONENT service EXCLUDE_FROM_ALL)
 
 set(CPACK_GENERATOR DEB)
-# Read when the package is made, because the version changes without a new run of CMake.
+# CPack reads this file when it builds the package, because the version can change without CMake running again.
 set(CPACK_PROJECT_CONFIG_FILE ${parley_version_folder}/version.cmake)
 set(CPACK_DEB_COMPONENT_INSTALL ON)
 set(CPACK_COMPONENTS_ALL programs service)
@@ -32,8 +32,8 @@ set(CPACK_COMPONENTS_GROUPING ALL_COMPONENTS_IN_ONE)
 set(CPACK_STRIP_FILES ON)
 set(CPACK_PACKAGE_CONTACT "Parley's maintainers <maintainers@parley.invalid>")
 set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "chat that survives the loss of machines")
-set(CPACK_PACKAGE_DESCRIPTION "Three to seven machines each run parleyd. Any minority of them can fail while
-people go on chatting, in a browser or with the command parley.")
+set(CPACK_PACKAGE_DESCRIPTION "A team chat that runs on one to nine machines. Any minority of them can fail while
+users keep chatting, in a browser or with the command parley.")
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)

@@ -1,5 +1,5 @@
-# Five nodes on one machine, to try Parley: docker compose -f packaging/compose.yaml up (or podman-compose)
-# Their pages are http://localhost:8080 to 8084. They speak in clear, on a network of their own.
+# Runs five nodes on one machine, for trying Parley: docker compose -f packaging/compose.yaml up (or podman-compose).
+# The web app is at http://localhost:8080 to 8084. The nodes do not use TLS; they talk over a private network.
 name: parley
 
 x-node: &node

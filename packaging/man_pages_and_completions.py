@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""Writes man pages and completions for bash, zsh and fish from what the programs say to --help, so none is ever behind.
+"""Generates man pages, and completions for bash, zsh and fish, from the programs' --help, so that they stay up to date.
 
-    from_help.py BUILD SHARE"""
+    man_pages_and_completions.py BUILD SHARE
+"""
 import gzip
 import re
 import shlex
@@ -11,16 +12,16 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-Rows = list[tuple[str, str]]  # what is typed, and what that does
+Rows = list[tuple[str, str]]  # The rows of a section of --help: what the user types, and its description.
 PATHS = ("FILE", "DIR", "PATH")
-FILES = [("/etc/parley/parleyd.toml", "The settings of the service parleyd"), ("/etc/parley/tls", "The cluster's authority"),
-         ("/var/lib/parley", "The node's data"), ("$XDG_CONFIG_HOME/parley, ~/.config/parley", "A person's profiles")]
-CHECK_CONFIG = ("check-config", "Say whether settings and certificates are good")
+FILES = [("/etc/parley/parleyd.toml", "The settings of the service parleyd"), ("/etc/parley/tls", "The cluster's certificate authority"),
+         ("/var/lib/parley", "The node's data"), ("$XDG_CONFIG_HOME/parley, ~/.config/parley", "A user's profiles")]
+CHECK_CONFIG = ("check-config", "Check the settings and the certificates")
 
 
 @dataclass
 class Command:
-    name: str  # "parley cluster add"
+    name: str  # The full name, such as "parley cluster add".
     about: str
     usage: str
     arguments: Rows
@@ -34,8 +35,8 @@ def rows(text: str, title: str) -> Rows:
     return re.findall(r"^  (\S+(?: \S+)??)(?:\s{2,}|(?<=.{27}) )(\S.*)$", section[1], re.MULTILINE) if section else []
 
 
-def read(build: Path, name: str) -> Iterator[Command]:
-    """This command, and all below it."""
+def read_commands(build: Path, name: str) -> Iterator[Command]:
+    """Parses the --help of a command. Yields the command and then all its subcommands."""
     program, *words = name.split()
     text = subprocess.run([build / program, *words, "--help"], capture_output=True, text=True, check=True).stdout
     about, usage = text.splitlines()[:2]
@@ -44,7 +45,7 @@ def read(build: Path, name: str) -> Iterator[Command]:
                       rows(text, "Subcommands"), footer)
     yield command
     for below, _ in command.commands:
-        yield from read(build, f"{name} {below}")
+        yield from read_commands(build, f"{name} {below}")
 
 
 def roff(text: str) -> str:
@@ -66,28 +67,34 @@ def man_page(commands: list[Command], section: int, summary: str, other: str) ->
     return page + f".SH FILES\n{listed(FILES)}.SH SEE ALSO\n{other}, /usr/share/doc/parley/docs/operating.md\n"
 
 
-def flag_of(typed: str) -> tuple[str, str]:
-    """("--data", "DIR")"""
+def split_flag(typed: str) -> tuple[str, str]:
+    """Splits a row's "-d, --data DIR" into ("--data", "DIR")."""
     flag, _, value = typed[typed.index("--"):].partition(" ")
     return flag, value
 
 
-def offers(command: Command, commands: list[Command]) -> dict[str, str]:
-    """What may follow it, with the options of the commands above."""
-    above = [each for each in commands if f"{command.name} ".startswith(f"{each.name} ")]
-    return dict(command.commands) | {flag_of(typed)[0]: about for each in above for typed, about in each.options}
+def completions(command: Command, commands: list[Command]) -> dict[str, str]:
+    """Returns the words that may follow the command, with their descriptions. They include its parent commands'
+    options.
+    """
+    ancestors = [each for each in commands if f"{command.name} ".startswith(f"{each.name} ")]
+    return dict(command.commands) | {split_flag(typed)[0]: about for each in ancestors for typed, about in each.options}
 
 
-def with_values(commands: list[Command]) -> list[str]:
-    return sorted({flag for each in commands for flag, value in (flag_of(typed) for typed, _ in each.options) if value})
+def flags_with_values(commands: list[Command]) -> list[str]:
+    """Returns the flags that take a value."""
+    return sorted({flag for each in commands for flag, value in (split_flag(typed) for typed, _ in each.options) if value})
 
 
 def find_command(commands: list[Command], words: str) -> str:
-    """For bash and zsh: `at` is the command so far, `value` is set where that of an option comes next."""
+    """Returns code for bash and zsh that scans the words typed so far.
+
+    The code sets `at` to the current command, and `value` to 1 if the next word is the value of an option.
+    """
     return f"""  local at={commands[0].name} word value=''
   for word in {words}; do
     if [[ -n $value ]]; then [[ $word == '=' ]] || value=''; continue; fi
-    case $word in {'|'.join(with_values(commands))}) value=1 ;; esac
+    case $word in {'|'.join(flags_with_values(commands))}) value=1 ;; esac
     case "$at $word" in {'|'.join(shlex.quote(each.name) for each in commands)}) at="$at $word" ;; esac
   done
 """
@@ -95,7 +102,7 @@ def find_command(commands: list[Command], words: str) -> str:
 
 def bash(commands: list[Command]) -> str:
     name = commands[0].name
-    cases = "".join(f"    '{each.name}') offers='{' '.join(offers(each, commands))}' ;;\n" for each in commands)
+    cases = "".join(f"    '{each.name}') offers='{' '.join(completions(each, commands))}' ;;\n" for each in commands)
     return f"""_{name}() {{
 {find_command(commands, '"${COMP_WORDS[@]:1:COMP_CWORD-1}"')}  [[ -z $value ]] || return 0
   local offers
@@ -110,7 +117,7 @@ complete -o default -F _{name} {name}
 
 def zsh(commands: list[Command]) -> str:
     cases = "".join(
-        f"    '{each.name}') offers=({shlex.join(f'{word}:{about}' for word, about in offers(each, commands).items())}) ;;\n"
+        f"    '{each.name}') offers=({shlex.join(f'{word}:{about}' for word, about in completions(each, commands).items())}) ;;\n"
         for each in commands)
     return f"""#compdef {commands[0].name}
 {find_command(commands, '"${(@)words[2,CURRENT-1]}"')}  local -a offers
@@ -127,7 +134,7 @@ def fish(commands: list[Command]) -> str:
   set -l at {name}
   set -l before ''
   for word in (commandline -opc)[2..]
-    if not contains -- $before {' '.join(with_values(commands))}
+    if not contains -- $before {' '.join(flags_with_values(commands))}
       contains -- "$at $word" {shlex.join(each.name for each in commands)}; and set at "$at $word"
     end
     set before $word
@@ -140,7 +147,7 @@ complete -c {name} -f
         here, below = (f"complete -c {name} -n \"__{name}_at '{command.name} {more}'\"" for more in ("", "*"))
         text += "".join(f"{here} -a {word} -d {shlex.quote(about)}\n" for word, about in command.commands)
         for typed, about in command.options:
-            flag, value = flag_of(typed)
+            flag, value = split_flag(typed)
             text += f"{below} -l {flag[2:]} {'-rF' if value in PATHS else '-x' if value else ''} -d {shlex.quote(about)}\n"
         if any(typed in PATHS for typed, _ in command.arguments):
             text += f"{here} -F\n"
@@ -152,7 +159,7 @@ def main(build: Path, share: Path) -> None:
         (share / name).parent.mkdir(parents=True, exist_ok=True)
         (share / name).write_bytes(gzip.compress(text.encode(), mtime=0) if name.endswith(".gz") else text.encode())
 
-    node, client = list(read(build, "parleyd")), list(read(build, "parley"))
+    node, client = list(read_commands(build, "parleyd")), list(read_commands(build, "parley"))
     node[0].commands.append(CHECK_CONFIG)
     for commands in (node, client):
         name = commands[0].name
@@ -160,7 +167,7 @@ def main(build: Path, share: Path) -> None:
         write(f"zsh/vendor-completions/_{name}", zsh(commands))
         write(f"fish/vendor_completions.d/{name}.fish", fish(commands))
     write("man/man8/parleyd.8.gz", man_page(node, 8, "one node of a replicated chat", "parley(1)"))
-    write("man/man1/parley.1.gz", man_page(client, 1, "chat, and look after a Parley cluster", "parleyd(8)"))
+    write("man/man1/parley.1.gz", man_page(client, 1, "chat in a Parley cluster and administer it", "parleyd(8)"))
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. They take the nodes of one cluster for the job "parley".
+# Alert rules for Prometheus. They assume that the job "parley" scrapes the nodes of exactly one cluster.
 groups:
   - name: parley
     rules:
@@ -6,17 +6,17 @@ groups:
         expr: up{job="parley"} == 0
         for: 2m
         labels: {severity: warning}
-        annotations: {summary: "{{ $labels.instance }} does not answer. Start it, or replace it."}
+        annotations: {summary: "{{ $labels.instance }} does not respond. Start it or replace it."}
       - alert: ParleyTakesNoWrites
         expr: (max(parley_writable) or vector(0)) == 0
         for: 30s
         labels: {severity: critical}
-        annotations: {summary: "Nobody can send. Start a majority of the nodes, or free their disks."}
+        annotations: {summary: "The cluster accepts no messages. Start a majority of the nodes, or free space on their disks."}
       - alert: ParleyNodeInTrouble
         expr: parley_trouble == 1 or parley_writable == 0
         for: 2m
         labels: {severity: warning}
-        annotations: {summary: "{{ $labels.instance }} is unwell. parley cluster doctor says why."}
+        annotations: {summary: "{{ $labels.instance }} has a problem. Run parley cluster doctor for details."}
       - alert: ParleyDataDiffer
         expr: parley_differing_nodes > 0
         for: 10m
@@ -26,7 +26,7 @@ groups:
         expr: parley_lacking_chunks > 0
         for: 10m
         labels: {severity: warning}
-        annotations: {summary: "{{ $labels.instance }} lacks files. Unless it is still fetching them, free its disk, or start the nodes that have them."}
+        annotations: {summary: "{{ $labels.instance }} is missing files. Unless it is still fetching them, free space on its disk, or start the nodes that have them."}
       - alert: ParleyFileDiskIsFull
         expr: parley_file_disk_full == 1
         for: 5m
@@ -46,7 +46,7 @@ groups:
         expr: max(changes(parley_term[15m])) > 5
         for: 5m
         labels: {severity: warning}
-        annotations: {summary: "The leader keeps changing. Look at disks, load and network."}
+        annotations: {summary: "The leader keeps changing. Check the disks, the load and the network."}
       - alert: ParleyLoopStalls
         expr: parley_loop_longest_stall_seconds > 0.1
         for: 10m
@@ -66,9 +66,9 @@ groups:
         expr: parley_certificate_refused == 1
         for: 10m
         labels: {severity: warning}
-        annotations: {summary: "{{ $labels.instance }} cannot use its new certificate, and may not start again. Its log says why."}
+        annotations: {summary: "{{ $labels.instance }} cannot use its new certificate, and may not start again. See its log for the reason."}
       - alert: ParleyTwoClusters
         expr: count(count by (id) (parley_cluster_info{id!=""})) > 1
         for: 1m
         labels: {severity: critical}
-        annotations: {summary: "The nodes are of different clusters. parley cluster doctor says which."}
+        annotations: {summary: "The nodes belong to different clusters. Run parley cluster doctor for details."}
