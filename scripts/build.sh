@@ -1,0 +1,86 @@
+# shellcheck shell=bash
+# ./dev build, package, screenshots and clean: the commands that produce or delete build outputs.
+
+# build_targets PRESET [TARGET…]: builds the targets (default: all), and configures the preset first if necessary.
+build_targets() (
+  local preset=$1
+  shift
+  mkdir -p "build/$preset"
+  # Only one build may use a folder at a time, and .ci/run builds in the background while the tests run.
+  exec 9>"build/$preset/lock" && flock 9
+  if [[ ! -f build/$preset/build.ninja ]]; then
+    echo "configuring build/$preset"
+    cmake --preset "$preset" >"build/$preset/configure.log" 2>&1 || { cat "build/$preset/configure.log"; return 1; }
+  fi
+  NINJA_STATUS='[%f/%t %p %es] ' ninja -C "build/$preset" -j "$CPU_COUNT" "$@"
+)
+
+help_build() {
+  cat <<'END'
+Usage: ./dev build [PRESET… | --ahead]
+
+Builds all programs and tests. The presets are release (the default), debug, asan and tsan.
+The programs are build/PRESET/parleyd and build/PRESET/parley.
+
+  --ahead  build only the sanitized tests that ./dev test --all will run
+END
+}
+
+dev_build() {
+  local preset
+  if [[ $* == --ahead ]]; then
+    build_asan_tests
+    return
+  fi
+  [[ $# != 0 ]] || set -- release
+  for preset; do
+    [[ $preset =~ ^(release|debug|asan|tsan)$ ]] || die "unknown preset '$preset'; use release, debug, asan or tsan"
+  done
+  require_packages build
+  [[ $* != *san* ]] || require_packages test # for the sanitizers' runtime libraries
+  for preset; do build_targets "$preset"; done
+}
+
+help_package() {
+  cat <<'END'
+Usage: ./dev package
+
+Builds the Debian package for this machine's architecture, in build/package.
+END
+}
+
+dev_package() {
+  [[ $# == 0 ]] || die './dev package takes no arguments'
+  require_packages build package
+  build_targets release parley_installed
+  rm -rf build/package
+  (umask 022 && cpack --config build/release/CPackConfig.cmake -B build/package)
+}
+
+help_screenshots() {
+  cat <<'END'
+Usage: ./dev screenshots
+
+Regenerates the pictures in docs/images, with Chromium and a real cluster.
+END
+}
+
+dev_screenshots() {
+  [[ $# == 0 ]] || die './dev screenshots takes no arguments'
+  require_packages build test screenshots
+  build_targets release parleyd
+  npm_run screenshots
+}
+
+help_clean() {
+  cat <<'END'
+Usage: ./dev clean
+
+Deletes build/. The data of ./dev run (parley-data) and the compiler cache are kept.
+END
+}
+
+dev_clean() {
+  [[ $# == 0 ]] || die './dev clean takes no arguments'
+  rm -rf build
+}

@@ -1,0 +1,105 @@
+# shellcheck shell=bash disable=SC2034  # require_packages looks the lists up by name
+# The Debian 12 packages that each command needs, and the code that installs them.
+#
+# An entry PACKAGE=PROGRAM counts as present if the program is found, wherever it came from. A plain entry is looked up
+# with dpkg-query.
+
+packages_build=(
+  git=git python3=python3 cmake=cmake ninja-build=ninja ccache=ccache mold=mold pkg-config=pkg-config
+  clang-19=clang++-19 libstdc++-12-dev libc6-dev nodejs=node npm=npm
+  libgrpc++-dev libprotobuf-dev protobuf-compiler=protoc protobuf-compiler-grpc=grpc_cpp_plugin
+  libboost1.81-dev libnghttp2-dev prometheus-cpp-dev libsqlite3-dev libsqlitecpp-dev libsodium-dev libspdlog-dev
+  libfmt-dev libtomlplusplus-dev libcli11-dev libreadline-dev libutf8proc-dev
+  libssl-dev zlib1g-dev libzstd-dev libsystemd-dev libgoogle-perftools-dev libzxcvbn-dev
+  libgtest-dev libgmock-dev librapidcheck-dev libbenchmark-dev
+)
+packages_package=(dpkg-dev=dpkg-shlibdeps file=file)
+packages_test=(
+  libclang-rt-19-dev llvm-19=llvm-symbolizer-19
+  curl=curl iproute2=ip iptables=iptables tmux=tmux faketime=faketime procps=pgrep chromium=chromium
+  apache2-bin=apache2 python3-grpcio python3-yaml grpc-proto nghttp2-client=h2load openssl=openssl
+  libnss3-tools=certutil zstd=zstd zsh=zsh fish=fish
+  "${packages_package[@]}"
+)
+packages_lint=(
+  clang-format-19=clang-format-19 clang-tidy-19=clang-tidy-19 codespell=codespell shellcheck=shellcheck flake8=flake8
+  python3-protobuf
+)
+packages_screenshots=(fonts-noto-color-emoji)
+packages_webkit=(webkit2gtk-driver=WebKitWebDriver xvfb=xvfb-run xauth=xauth python3-selenium)
+packages_testssl=(testssl.sh=testssl)
+packages_manual=(debootstrap=debootstrap systemd-container=systemd-nspawn)
+packages_containers=(
+  podman=podman podman-compose=podman-compose runc=runc golang-github-containernetworking-plugin-dnsname dnsmasq-base
+)
+
+# Installing these packages would start a service. They are only unpacked into build/unpacked, where the tests find them.
+unpacked_test=(nginx=nginx caddy=caddy prometheus=prometheus)
+
+# apt_get ARGUMENT…: runs apt-get without prompts, as root or through sudo.
+apt_get() {
+  local as_root=()
+  if [[ $EUID != 0 ]]; then
+    command -v sudo >/dev/null || die "apt-get $* needs root; run it as root, or install sudo"
+    as_root=(sudo)
+  fi
+  "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive NEEDRESTART_MODE=a apt-get -qq \
+    -o DPkg::Lock::Timeout=600 -o Acquire::Retries=3 -o Dpkg::Use-Pty=0 -o Dpkg::Options::=--force-confold "$@" </dev/null
+}
+
+install_packages() {
+  command -v apt-get >/dev/null || die "these packages are missing, and there is no apt-get to install them: $*"
+  heading "installing $*"
+  mkdir -p build
+  apt_get update
+  if ! apt_get install -y --no-install-recommends "$@" >build/apt.log 2>&1; then
+    tail -n 40 build/apt.log
+    die "apt-get could not install $*"
+  fi
+}
+
+# unpack_packages PACKAGE…: extracts the packages into build/unpacked without installing them.
+unpack_packages() {
+  local folder=$REPO_ROOT/build/unpacked package
+  heading "unpacking $*"
+  mkdir -p "$folder/packages"
+  rm -f "$folder"/packages/*
+  (
+    cd "$folder/packages" || exit
+    download=(apt-get -qq -o Acquire::Retries=3 -o APT::Sandbox::User="$(id -un)" download "$@")
+    # The first attempt fails if apt's package lists are missing or out of date.
+    "${download[@]}" 2>/dev/null || { apt_get update && "${download[@]}"; }
+  ) || die "apt-get could not download $*"
+  for package in "$folder"/packages/*.deb; do dpkg-deb -x "$package" "$folder"; done
+}
+
+has_program() { command -v "$1" >/dev/null || [[ -x /usr/sbin/$1 ]]; }
+
+# is_installed ENTRY: succeeds if an entry of a packages_… list is present.
+is_installed() {
+  if [[ $1 == *=* ]]; then
+    has_program "${1#*=}"
+  else
+    command -v dpkg-query >/dev/null ||
+      die 'this system is not Debian; install the equivalents of the packages in scripts/packages.sh by hand'
+    [[ $(dpkg-query -W -f '${db:Status-Status}' "$1" 2>/dev/null) == installed ]]
+  fi
+}
+
+# is_unpacked ENTRY: succeeds if an entry of an unpacked_… list is unpacked or installed.
+is_unpacked() {
+  local program=${1#*=}
+  [[ -x build/unpacked/usr/sbin/$program || -x build/unpacked/usr/bin/$program ]] || has_program "$program"
+}
+
+# require_packages GROUP…: installs or unpacks the missing packages of these groups, such as `build` or `test`.
+require_packages() {
+  local group entry to_install=() to_unpack=()
+  for group; do
+    local -n installed=packages_$group unpacked=unpacked_$group
+    for entry in "${installed[@]}"; do is_installed "$entry" || to_install+=("${entry%%=*}"); done
+    for entry in "${unpacked[@]}"; do is_unpacked "$entry" || to_unpack+=("${entry%%=*}"); done
+  done
+  [[ ${#to_install[@]} == 0 ]] || install_packages "${to_install[@]}"
+  [[ ${#to_unpack[@]} == 0 ]] || unpack_packages "${to_unpack[@]}"
+}

@@ -1,0 +1,196 @@
+# shellcheck shell=bash
+# ./dev soak: tests and measurements that take too long to run on every change.
+#
+# `./dev soak NAME` calls the function soak_NAME, so no helper may have that prefix. tests/lint/scenarios.py reads the
+# names from this file.
+
+help_soak() {
+  cat <<'END'
+Usage: ./dev soak NAME [ARGUMENT…]
+
+Runs a test or a measurement that takes too long to run on every change.
+
+Randomized tests
+  sim [SEEDS]               run the simulator from a random first seed (default 100,000 seeds); `nodes` is an alias
+  plants [NAME…]            plant known bugs one at a time, and check that the simulator finds each (default: all)
+  raft [FACTOR]             run FACTOR times the usual number of randomized tests of the Raft core (default 50)
+  wal [N]                   run N randomized tests of the log on a faulty disk (default 100,000)
+  blobs [N]                 run N randomized tests of blob replication (default 10,000)
+  fuzz [SECONDS [NAME…]]    run libFuzzer on each parser of untrusted input (default 60 seconds each)
+
+Repeated and sanitized test runs
+  process [N]               run the process suites N times, or until one fails (default 10)
+  asan                      run the simulator's tests and all process suites under AddressSanitizer and UBSan
+  tsan                      run the tests of the log and the node under ThreadSanitizer; do so after changing threads
+
+Faults on real processes
+  faults [N]                damage files on a minority and cut the power, N times each; report any loss (default 3)
+  history [N]               check linearizability through N rounds of faults and membership changes (default 200)
+  members [N]               replace all members N times under load; report the gaps between sends (default 10)
+  file_membership [N]       check N files while nodes are wiped, replaced, added and removed (default 5,000)
+  steady [SECONDS [N]]      send from N clients to three nodes on one disk; fail on any election (default 600 and 64)
+
+Operations
+  upgrade [VERSION|COMMIT]  upgrade node by node under load (default: from the last release in docs/releases.md)
+  backup [N]                back up N messages under load, and restore them (default 1,000,000)
+  manual                    run the commands of the operator's manual on bare Debian 12 machines (needs root)
+  containers [IMAGE]        run the compose file with podman, with IMAGE or a newly built image (needs root)
+
+Hostile clients
+  crowd                     measure sends beside 10,000 idle connections and 1,000 slow readers, over TLS
+  starvation [PATTERN [S]]  send each method's most expensive requests, floods and a burst, for S seconds each;
+                            check for elections, and measure another client's p99
+  guesses                   try 100,000 wrong passwords from 50 addresses; measure how long the account's owner waits
+  testssl                   scan the web app's port with testssl.sh
+
+Measurements
+  bench                     run the microbenchmarks of the log and the state machine
+  load [ARGUMENT…]          measure sends per second with 1, 16, 64 and 256 clients, on 3 and on 5 local nodes
+  gap [N]                   kill the leader N times under load, then freeze it N times; measure each outage (default 100)
+  delete [N]                measure other clients' sends while an account with N messages is deleted (default 1,000,000)
+  watchers [ARGUMENT…]      measure memory and delivery time of 5,000 watches on one node, then kill that node
+  rooms [PART]              town: 300 users chat in 40 rooms while leaders are killed; large: a room with 5,000 members;
+                            search: a million messages (default: all three parts)
+  files [N [GB]]            compare start-up, memory and latency with and without N files (default 100,000 and 20 GB)
+END
+}
+
+dev_soak() {
+  local name=${1:-}
+  [[ -n $name ]] || die "$(help_soak)"
+  shift
+  declare -F "soak_$name" >/dev/null || die "unknown soak test '$name'; see ./dev soak --help"
+  require_packages build test
+  "soak_$name" "$@"
+}
+
+# run_cxx_soak NAME ROUNDS: runs a program of tests/soak. Set PARLEY_SEED to repeat the faults of an earlier run.
+run_cxx_soak() {
+  build_targets release "$1_soak"
+  PARLEY_ROUNDS=$2 PARLEY_SOURCE_DIR=$REPO_ROOT PARLEY_BINARY_DIR=$REPO_ROOT/build/release \
+    "build/release/tests/$1_soak" --gtest_brief=1
+}
+
+# run_python_soak NAME [ARGUMENT…]: runs tests/operating/NAME_soak.py.
+run_python_soak() {
+  build_targets release parley_installed
+  PARLEY_BINARY_DIR=$REPO_ROOT/build/release /usr/bin/python3 -B "tests/operating/$1_soak.py" "${@:2}"
+}
+
+# ---- Randomized tests
+
+soak_sim() {
+  local first=$((RANDOM * 1000000 + 1))
+  dev_sim --seeds "$first..$((first + ${1:-100000} - 1))"
+}
+soak_nodes() { soak_sim "$@"; }
+soak_plants() { python3 tests/sim/plants/plants.py "$@"; }
+soak_raft() {
+  build_targets release raft_random_lives_test
+  PARLEY_LIVES=${1:-50} build/release/tests/raft_random_lives_test
+}
+soak_wal() {
+  local iterations=${1:-100000} seed=$((RANDOM * 1000000))
+  build_targets release wal_model_test
+  heading "$iterations randomized tests of the log, from seed $seed"
+  PARLEY_WAL_LIVES=$iterations PARLEY_WAL_SEED=$seed build/release/tests/wal_model_test
+}
+soak_blobs() {
+  build_targets release blobs_test
+  PARLEY_LIVES=${1:-10000} PARLEY_SEED=$((RANDOM * 1000000)) build/release/tests/blobs_test
+}
+soak_fuzz() {
+  build_targets fuzz parsers_fuzz
+  python3 tests/fuzz/fuzz.py "${1:-60}" "${@:2}"
+}
+
+# ---- Repeated and sanitized test runs
+
+soak_process() {
+  build_targets release tests_process
+  ctest --test-dir build/release --output-on-failure -L '^process$' --repeat "until-fail:${1:-10}" --stop-on-failure
+}
+soak_asan() {
+  build_targets asan tests_sim tests_process
+  ctest --test-dir build/asan --output-on-failure --no-tests=error -L '^(sim|process)$'
+}
+# The Raft core and the simulator are left out because they are single-threaded.
+soak_tsan() {
+  build_targets tsan tests_wal tests_node
+  test_labels tsan wal node
+}
+
+# ---- Faults on real processes
+
+soak_faults() { run_cxx_soak faults "${1:-3}"; }
+soak_history() { run_cxx_soak history "${1:-200}"; }
+soak_members() { run_cxx_soak members "${1:-10}"; }
+soak_file_membership() { run_python_soak file_membership "$@"; }
+soak_steady() { run_python_soak stable_leader "$@"; }
+
+# ---- Operations
+
+# release_commit [VERSION|COMMIT]: prints the commit of a release in docs/releases.md (default: the last one), or the
+# commit that a full version names after its "+g". Any other argument is treated as a commit.
+release_commit() {
+  local listed
+  listed=$(awk -v version="${1:-}" '$2 ~ /^[0-9]/ && $4 ~ /^[0-9a-f]+$/ && (version == "" || $2 == version) { commit = $4 }
+    END { print commit }' docs/releases.md)
+  git rev-parse -q --verify --short "${listed:-${1##*+g}}^{commit}" ||
+    die "unknown release or commit '${listed:-$1}'; see docs/releases.md"
+}
+# The old release is built from its commit on first use, and kept in build/released.
+soak_upgrade() {
+  local commit folder
+  commit=$(release_commit "${1:-}")
+  folder=$REPO_ROOT/build/released/$commit
+  if [[ ! -x $folder/build/release/parleyd ]]; then
+    heading "building the release $commit"
+    mkdir -p "$folder"
+    git archive "$commit" | tar -x -C "$folder"
+    (cd "$folder" && cmake --preset release >/dev/null && ninja -C build/release -j "$CPU_COUNT" parleyd)
+  fi
+  PARLEY_RELEASED=$folder/build/release/parleyd run_cxx_soak upgrade 1
+}
+soak_backup() { run_python_soak backup "${1:-1000000}"; }
+soak_manual() { require_packages manual && run_python_soak manual; }
+soak_containers() { require_packages containers && run_python_soak containers "$@"; }
+
+# ---- Hostile clients
+
+soak_crowd() { run_python_soak many_connections; }
+soak_starvation() { run_python_soak starvation "$@"; }
+soak_guesses() { run_python_soak failed_logins; }
+soak_testssl() { require_packages testssl && run_python_soak testssl; }
+
+# ---- Measurements
+
+soak_bench() {
+  local name
+  build_targets release wal_bench chat_bench
+  for name in wal chat; do
+    heading "$name"
+    "build/release/${name}_bench" "$@"
+  done
+}
+soak_load() {
+  local nodes
+  build_targets release parleyd parley_load
+  for nodes in 3 5; do build/release/parley_load --nodes "$nodes" --clients 1 16 64 256 "$@"; done
+}
+soak_gap() {
+  build_targets release parleyd parley_load
+  build/release/parley_load --nodes 3 --clients 64 --kills "${1:-100}"
+  build/release/parley_load --nodes 3 --clients 64 --kills "${1:-100}" --freeze
+}
+soak_delete() {
+  build_targets release parleyd parley_load
+  build/release/parley_load --nodes 3 --clients 64 --delete "${1:-1000000}" --seconds 30
+}
+soak_watchers() {
+  build_targets release parleyd watch_load
+  build/release/watch_load "$@"
+  build/release/watch_load --kill "$@"
+}
+soak_rooms() { run_python_soak rooms "$@"; }
+soak_files() { run_python_soak files "$@"; }

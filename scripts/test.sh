@@ -1,0 +1,126 @@
+# shellcheck shell=bash
+# ./dev test and ./dev sim. scripts/stages.sh explains the format of the stage lists.
+#
+# The stages run one after the other, because many process suites and browser tests depend on timing and fail if they
+# are short of CPU.
+
+# The process suites and the browser tests that plain `./dev test` runs. --all adds the others.
+core_suites=(main_suite persistence_suite fault_tolerance_suite)
+core_browser_spec='talking\.spec\.ts'
+
+# The process suites that --all repeats under AddressSanitizer, chosen because they send the most varied input.
+# `./dev soak asan` runs all suites that way.
+asan_suites=(main_suite bad_input_suite random_input_suite)
+
+# .ci/run starts its background work when the log of the stage "unit and simulation" appears.
+quick_stages=(
+  'install              | 2 | require_packages build test'
+  'build release        | 7 | build_targets release'
+  'unit and simulation  | 3 | test_labels release unit sim'
+  'core process suites  | 2 | test_core_suites'
+  'web app unit tests   | 1 | npm_run test'
+  'browser journey      | 2 | test_core_browser_spec'
+  'all since the build  | 8 |'
+)
+remaining_stages=(
+  'other process suites | 5 | test_other_suites'
+  'npm clients          | 1 | npm_run test:connect'
+  'other browser tests  | 7 | test_other_browser_specs'
+  'simulator seeds      | 3 | test_simulator_seeds'
+  'long process tests   | 3 | test_long_cases'
+  'long browser tests   | 3 | test_views_and_long_browser_specs'
+  'webkit               | 2 | test_webkit'
+  'build asan           | 8 | build_asan_tests'
+  'asan unit tests      | 3 | test_labels asan unit'
+  'asan process suites  | 2 | test_asan_suites'
+)
+
+# run_ctest PRESET [ARGUMENT…]
+run_ctest() { ctest --test-dir "build/$1" --output-on-failure --no-tests=error -j "$CPU_COUNT" "${@:2}"; }
+
+# Like run_ctest, but skips the GoogleTest cases whose names begin with "Long". test_long_cases runs those.
+run_ctest_without_long_cases() { GTEST_FILTER='-Long*' run_ctest "$@"; }
+
+# test_labels PRESET LABEL…: runs the tests that have one of the labels.
+test_labels() { run_ctest_without_long_cases "$1" -L "$(any_of "${@:2}")"; }
+
+test_core_suites() { run_ctest_without_long_cases release -R "$(any_of "${core_suites[@]}")"; }
+test_other_suites() { run_ctest_without_long_cases release -L '^process$' -E "$(any_of "${core_suites[@]}")"; }
+test_long_cases() { GTEST_FILTER='Long*' run_ctest release -L '^long$'; }
+test_simulator_seeds() { build/release/parley_sim --processes "$CPU_COUNT" --seeds 1..2000; }
+
+build_asan_tests() { build_targets asan tests_unit "${asan_suites[@]}"; }
+test_asan_suites() { run_ctest_without_long_cases asan -R "$(any_of "${asan_suites[@]}")"; }
+
+# These three functions together run each test in web/e2e once, in Chromium against real clusters. The last one also
+# runs the tests of single views, which use a scripted model instead of a cluster.
+test_core_browser_spec() { npm_run e2e "$core_browser_spec" --grep-invert @long; }
+test_other_browser_specs() { npm_run e2e --grep-invert "@long|$core_browser_spec"; }
+test_views_and_long_browser_specs() { npm_run test:look && npm_run e2e --grep @long; }
+
+# Runs one journey through the web app in WebKit, Safari's engine. Only Debian's own Python finds Debian's Selenium.
+test_webkit() {
+  require_packages webkit && xvfb-run -a /usr/bin/python3 -B tests/clients/webkit_journey.py build/release
+}
+
+test_selection() {
+  local preset=release regex='' labels=() filters=()
+  while [[ $# != 0 ]]; do
+    case $1 in
+      --preset) preset=${2:?--preset needs a name}; shift 2 ;;
+      -R) regex=${2:?-R needs a regular expression}; shift 2 ;;
+      -*) die "unknown option '$1'; see ./dev test --help" ;;
+      *) labels+=("$1"); shift ;;
+    esac
+  done
+  require_packages build test
+  build_targets "$preset" "${labels[@]/#/tests_}"
+  [[ -z $regex ]] || filters+=(-R "$regex")
+  [[ ${#labels[@]} == 0 ]] || filters+=(-L "$(any_of "${labels[@]}")")
+  run_ctest "$preset" "${filters[@]}"
+}
+
+help_test() {
+  cat <<'END'
+Usage: ./dev test [--all]
+       ./dev test [--preset PRESET] [-R REGEX] [LABEL…]
+
+Without arguments, builds the release preset and runs the quick tests: the unit tests, a short simulation, the main,
+persistence and fault tolerance suites on real processes, the web app's unit tests, and one journey in Chromium.
+A table at the end shows the time and the result of each stage.
+
+  --all            also run all other tests: the other process suites and browser tests, 2,000 simulator seeds, a
+                   journey in WebKit, and the unit tests and three process suites under AddressSanitizer and
+                   UndefinedBehaviorSanitizer
+
+The other arguments select CTest tests, which then run with their long cases:
+
+  LABEL            run the tests with this label: unit, sim, process, or the name of a folder in tests/
+  -R REGEX         run the tests whose names match
+  --preset PRESET  use this build (default: release)
+END
+}
+
+dev_test() {
+  case "$*" in
+    '') run_stages test "${quick_stages[@]}" ;;
+    --all) run_stages test "${quick_stages[@]}" "${remaining_stages[@]}" ;;
+    *) test_selection "$@" ;;
+  esac
+}
+
+help_sim() {
+  cat <<'END'
+Usage: ./dev sim [--seeds N | --seeds A..B | --seed N --trace] [--nodes N]
+
+Runs clusters of the production code in virtual time, with faults that each seed determines. At the first failure, the
+simulator stops and prints how to replay it, the fewest faults that cause it, and the last events before it.
+For all options, see build/release/parley_sim --help.
+END
+}
+
+dev_sim() {
+  require_packages build
+  build_targets release parley_sim
+  build/release/parley_sim --processes "$CPU_COUNT" "$@"
+}
