@@ -160,7 +160,7 @@ class Safeguards(ProgramTest):
         self.assertIn("there is no command", self.parley("help", "zzzzzz", code=2))
         listed = self.parley("help")
         self.assertIn("Subcommands:\n    --- Your account ---\n  register", listed)
-        self.assertNotIn("--- Other ---", listed, "add the new command to command_groups.cc")
+        self.assertNotIn("--- Other ---", listed, "add the new command to help_groups.cc")
 
 
 if __name__ == "__main__":
