@@ -1,5 +1,6 @@
-// CPU per command of the chat state machine: sends between random accounts in lazy transactions, and the
-// queries of one account. Run: build/release/chat_bench
+// Microbenchmarks of the chat state machine: the CPU time of sends between random accounts at various
+// transaction sizes, the cost of copying the state, and the queries of one account. Run
+// build/release/chat_bench.
 #include <benchmark/benchmark.h>
 
 #include <cstdint>
@@ -11,11 +12,11 @@
 #include <vector>
 
 #include "base/ensure.h"
-#include "base/uuid7.h"
-#include "chat/checked_disk.h"
-#include "chat/command.h"
-#include "chat/reader.h"
-#include "chat/request_digest.h"
+#include "base/request_id.h"
+#include "chat/commands/command.h"
+#include "chat/commands/request_digest.h"
+#include "chat/query/reader.h"
+#include "chat/sqlite/checksum_vfs.h"
 #include "chat/state_machine.h"
 
 namespace parley::chat {
@@ -23,6 +24,7 @@ namespace {
 
 constexpr std::int64_t kWallUnixMs = 1'800'000'000'000;
 
+// A bootstrapped state machine in a temporary folder, with the given number of accounts.
 class Bench {
  public:
   explicit Bench(std::size_t accounts) {
@@ -30,22 +32,23 @@ class Bench {
     base::ensure(mkdtemp(folder.data()) != nullptr, "a temporary folder can be made");
     folder_ = folder;
     options_.path = folder_ + "/state.db";
-    options_.disk = std::make_shared<CheckedDisk>(options_.vfs);  // as a node has it
+    options_.disk = std::make_shared<ChecksumVfs>(options_.vfs);  // A real node uses this too.
     auto opened = StateMachine::open(options_);
     base::ensure(opened.has_value(), "the state opens");
     machine_ = *std::move(opened);
     const base::ClusterId cluster{{1}};
-    base::ensure(machine_->apply_founding(next(), cluster, std::string(32, 's')).has_value(), "founded");
+    base::ensure(machine_->apply_bootstrap(next_position(), cluster, std::string(32, 's')).has_value(),
+                 "founded");
     for (std::size_t i = 0; i < accounts; ++i) {
-      Authority who;
-      std::memcpy(who.session.bytes.data(), &i, sizeof(i));
-      who.session.bytes[31] = 1;
-      const auto result = apply(CreateAccount{.request = key(),
+      Principal principal;
+      std::memcpy(principal.session.bytes.data(), &i, sizeof(i));
+      principal.session.bytes[31] = 1;
+      const auto result = apply(CreateAccount{.request = new_request_key(),
                                               .name = name_of(i),
                                               .password_hash = "$argon2id$v=19$m=19456,t=2,p=1$c2FsdA$aGFzaA",
-                                              .session = who.session});
-      who.account = result.account;
-      users_.push_back(who);
+                                              .session = principal.session});
+      principal.account = result.account;
+      users_.push_back(principal);
       if (i % 1'000 == 0) {
         commit();
       }
@@ -61,7 +64,8 @@ class Bench {
   }
 
   static std::string name_of(std::size_t user) { return "user" + std::to_string(user); }
-  // Everybody talks to the next two accounts, and has done so before.
+  // Returns an encoded send from a random account to one of the next two accounts. make_conversations()
+  // creates these conversations in advance.
   std::string random_send() {
     const std::size_t from = random_() % users_.size();
     return encoded_send(from, (from + 1 + random_() % 2) % users_.size(), 200);
@@ -77,35 +81,36 @@ class Bench {
     commit();
   }
   std::string encoded_send(std::size_t from, std::size_t to, std::size_t body_bytes) {
-    return finish(SendMessage{.request = key(),
-                              .authority = users_[from],
-                              .recipient = name_of(to),
-                              .body = std::string(body_bytes, 'x')});
+    return encode_with_digest(SendMessage{.request = new_request_key(),
+                                          .principal = users_[from],
+                                          .recipient = name_of(to),
+                                          .body = std::string(body_bytes, 'x')});
   }
   CommandResult apply_bytes(const std::string& bytes) {
-    auto applied = machine_->apply(next(), {.cluster_time_ms = 1, .wall_unix_ms = kWallUnixMs}, bytes);
+    auto applied =
+        machine_->apply(next_position(), {.cluster_time_ms = 1, .wall_unix_ms = kWallUnixMs}, bytes);
     base::ensure(applied.has_value(), "the command applies");
     base::ensure(applied->result.verdict == Verdict::done, "the command is done");
     return applied->result;
   }
-  CommandResult apply(Command command) { return apply_bytes(finish(std::move(command))); }
+  CommandResult apply(Command command) { return apply_bytes(encode_with_digest(std::move(command))); }
   void commit() {
     base::ensure(machine_->commit().has_value(), "commits");
     base::ensure(machine_->checkpoint_if_due().has_value(), "checkpoints");
   }
   StateMachine& machine() { return *machine_; }
-  [[nodiscard]] const Authority& user(std::size_t i) const { return users_[i]; }
+  [[nodiscard]] const Principal& user(std::size_t i) const { return users_[i]; }
   [[nodiscard]] const StateOptions& options() const { return options_; }
 
  private:
-  Position next() { return machine_->applied().next(); }
-  RequestKey key() {
+  Position next_position() { return machine_->applied().next(); }
+  RequestKey new_request_key() {
     std::array<std::uint8_t, 10> random{};
     const std::uint64_t bits = random_();
     std::memcpy(random.data() + 2, &bits, sizeof(bits));
     return {.id = base::make_request_id(kWallUnixMs + static_cast<std::int64_t>(++keys_ / 50), random)};
   }
-  static std::string finish(Command command) {
+  static std::string encode_with_digest(Command command) {
     const std::uint64_t digest = content_digest(command);
     std::visit(
         [digest](auto& c) {
@@ -120,12 +125,12 @@ class Bench {
   std::string folder_;
   StateOptions options_;
   std::unique_ptr<StateMachine> machine_;
-  std::vector<Authority> users_;
+  std::vector<Principal> users_;
   std::mt19937_64 random_{1};
   std::uint64_t keys_ = 0;
 };
 
-// Arguments: accounts, entries in a transaction.
+// The arguments are the number of accounts and the number of entries per transaction.
 void BM_Send(benchmark::State& state) {
   Bench bench(static_cast<std::size_t>(state.range(0)));
   bench.make_conversations();
@@ -160,7 +165,8 @@ BENCHMARK(BM_Send)
     ->Args({100'000, 10'000})
     ->Iterations(200'000);
 
-// A step of a copy of the state, sends in between (1) or none (0); and how much a second it copies.
+// Measures the time and throughput of one step of copying the state. The argument is 1 to apply sends between
+// the steps, or 0 not to.
 void BM_CopyStep(benchmark::State& state) {
   Bench bench(100'000);
   bench.make_conversations();
@@ -183,7 +189,8 @@ void BM_CopyStep(benchmark::State& state) {
 }
 BENCHMARK(BM_CopyStep)->ArgName("sends")->Arg(0)->Arg(1)->Iterations(300)->Unit(benchmark::kMicrosecond);
 
-// Sends while a copy is under way, and never done: what its carrying over costs. 0: no copy.
+// Measures how much an unfinished copy of the state slows sends down, given that their changes must also be
+// carried over to the copy. The argument is 1 with a copy, or 0 for the baseline.
 void BM_SendWhileCopying(benchmark::State& state) {
   Bench bench(100'000);
   bench.make_conversations();
@@ -201,7 +208,7 @@ void BM_SendWhileCopying(benchmark::State& state) {
 }
 BENCHMARK(BM_SendWhileCopying)->ArgName("copying")->Arg(0)->Arg(1)->Iterations(100'000);
 
-// One account with conversations of ten messages each way.
+// A state in which account 0 has the given number of conversations, each with ten messages in each direction.
 class Mailbox {
  public:
   explicit Mailbox(std::size_t conversations) : bench_(conversations + 1) {

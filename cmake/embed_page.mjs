@@ -58,7 +58,7 @@ names.forEach((name, index) => {
 writeFileSync(
   join(out, 'embedded_page.cc'),
   `// Made by cmake/embed_page.mjs.
-#include "gateway/embedded_page.h"
+#include "gateway/web/embedded_files.h"
 
 #include <array>
 
@@ -79,7 +79,7 @@ ${rows.join('\n')}
 }};
 }  // namespace
 
-std::span<const EmbeddedFile> embedded_page() { return kFiles; }
+std::span<const EmbeddedFile> embedded_web_app_files() { return kFiles; }
 
 }  // namespace parley::gateway
 `,

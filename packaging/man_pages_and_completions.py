@@ -13,10 +13,11 @@ from dataclasses import dataclass
 from pathlib import Path
 
 Rows = list[tuple[str, str]]  # The rows of a section of --help: what the user types, and its description.
+OPTION_TITLES = r"Options|\w+ options"  # parleyd groups its options by task, as in "TLS options".
 PATHS = ("FILE", "DIR", "PATH")
 FILES = [("/etc/parley/parleyd.toml", "The settings of the service parleyd"), ("/etc/parley/tls", "The cluster's certificate authority"),
          ("/var/lib/parley", "The node's data"), ("$XDG_CONFIG_HOME/parley, ~/.config/parley", "A user's profiles")]
-CHECK_CONFIG = ("check-config", "Check the settings and the certificates")
+CHECK_CONFIG = ("check-config", "Check the settings and certificates without starting the node")
 
 
 @dataclass
@@ -31,8 +32,8 @@ class Command:
 
 
 def rows(text: str, title: str) -> Rows:
-    section = re.search(rf"^{title}:\n((?:  .*\n)+)", text, re.MULTILINE)
-    return re.findall(r"^  (\S+(?: \S+)??)(?:\s{2,}|(?<=.{27}) )(\S.*)$", section[1], re.MULTILINE) if section else []
+    sections = "".join(re.findall(rf"^(?:{title}):\n((?:  .*\n)+)", text, re.MULTILINE))
+    return re.findall(r"^  (\S+(?: \S+)??)(?:\s{2,}|(?<=.{27}) )(\S.*)$", sections, re.MULTILINE)
 
 
 def read_commands(build: Path, name: str) -> Iterator[Command]:
@@ -40,8 +41,8 @@ def read_commands(build: Path, name: str) -> Iterator[Command]:
     program, *words = name.split()
     text = subprocess.run([build / program, *words, "--help"], capture_output=True, text=True, check=True).stdout
     about, usage = text.splitlines()[:2]
-    footer = re.split(r"^(?:Options|Subcommands):\n(?:  .*\n)+", text, flags=re.MULTILINE)[-1].strip()
-    command = Command(name, about, usage.removeprefix("Usage: "), rows(text, "Arguments"), rows(text, "Options"),
+    footer = re.split(rf"^(?:{OPTION_TITLES}|Subcommands):\n(?:  .*\n)+", text, flags=re.MULTILINE)[-1].strip()
+    command = Command(name, about, usage.removeprefix("Usage: "), rows(text, "Arguments"), rows(text, OPTION_TITLES),
                       rows(text, "Subcommands"), footer)
     yield command
     for below, _ in command.commands:
@@ -167,7 +168,7 @@ def main(build: Path, share: Path) -> None:
         write(f"zsh/vendor-completions/_{name}", zsh(commands))
         write(f"fish/vendor_completions.d/{name}.fish", fish(commands))
     write("man/man8/parleyd.8.gz", man_page(node, 8, "one node of a replicated chat", "parley(1)"))
-    write("man/man1/parley.1.gz", man_page(client, 1, "chat in a Parley cluster and administer it", "parleyd(8)"))
+    write("man/man1/parley.1.gz", man_page(client, 1, "command-line client and administration tool for Parley", "parleyd(8)"))
 
 
 if __name__ == "__main__":

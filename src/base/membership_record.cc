@@ -7,8 +7,8 @@
 #include <string_view>
 #include <utility>
 
-#include "base/text_list.h"
-#include "base/whole_file.h"
+#include "base/os/atomic_file.h"
+#include "base/text/trim_and_split.h"
 
 namespace parley::base {
 namespace {
@@ -47,7 +47,7 @@ std::expected<MembershipRecord, std::string> read_membership_record(const std::s
     }
     auto node = parse_recorded_node(content);
     if (!node) {
-      return std::unexpected(path + " has a line that is not ID=HOST:PORT");
+      return std::unexpected(path + " contains a line that is not of the form ID=HOST:PORT");
     }
     record.push_back(*std::move(node));
   }
@@ -62,12 +62,12 @@ std::expected<void, std::string> write_membership_record(const std::string& path
     text += to_string(node.peer_address) + "\n";
   }
   // World-readable, so that the service can read a record that root has written.
-  auto file = NewFile::begin(path, 0644);
+  auto file = AtomicFileWriter::create(path, 0644);
   if (!file) {
     return std::unexpected(file.error());
   }
   const auto written = file->write(text);
-  return written ? file->keep() : written;
+  return written ? file->commit() : written;
 }
 
 }  // namespace parley::base

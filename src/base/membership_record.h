@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "base/address.h"
 #include "base/ids.h"
+#include "base/net/address.h"
 
 namespace parley::base {
 
@@ -23,7 +23,7 @@ struct RecordedNode {
 using MembershipRecord = std::vector<RecordedNode>;
 
 // Returns the record's path within the folder that is given to `parleyd --tls`.
-[[nodiscard]] inline std::string membership_record_in(const std::string& tls_folder) {
+[[nodiscard]] inline std::string membership_record_path(const std::string& tls_folder) {
   return tls_folder + "/cluster-members";
 }
 

@@ -29,13 +29,14 @@ base::Code to_code(grpc::StatusCode code) {
   return number >= 0 && number <= 16 ? static_cast<base::Code>(number) : base::Code::unknown;
 }
 
-// Another cluster's nodes say this of our token, before they look at anything else.
-constexpr const char* kTokenOfAnotherCluster = "TOKEN_MALFORMED";
+// A node of another cluster rejects our token with this reason, before it looks at the rest of the request.
+constexpr const char* kForeignTokenReason = "TOKEN_MALFORMED";
 
-// A server of gRPC that has no such method says so in no words, before anybody sees the request: on a peer
-// port, say. Nodes give their own errors ErrorInfo. The library on this side uses the same code, with words
-// of its own, for an answer that it cannot read: that write may have been done.
-bool knows_no_such_call(const grpc::Status& status) {
+// Returns true if the server has no such method, as on a peer port. gRPC then returns UNIMPLEMENTED with no
+// message and no details, and no handler has seen the request. Two other errors have the same code and must
+// not match. A node's own error has an ErrorInfo. The local gRPC library's error for a response that it
+// cannot parse has a message, and in that case the write may have been done.
+bool is_unknown_method(const grpc::Status& status) {
   return status.error_code() == grpc::StatusCode::UNIMPLEMENTED && status.error_message().empty() &&
          status.error_details().empty();
 }
@@ -43,13 +44,12 @@ bool knows_no_such_call(const grpc::Status& status) {
 }  // namespace
 
 AttemptError to_attempt_error(const grpc::Status& status, const std::string& server) {
-  if (knows_no_such_call(status)) {
-    return {.error = base::refused(
-                base::Code::unimplemented, kNoClientPort,
-                server + " does not take clients' calls; if it is the port for other nodes, clients use "
-                         "another one (default 7700)"),
-            .reached = Reached::answered,
-            .is_stranger = true};
+  if (is_unknown_method(status)) {
+    return {.error = base::refused(base::Code::unimplemented, kNoClientPortReason,
+                                   server + " does not serve clients; if this is a node's peer port, use its "
+                                            "client port instead (default 7700)"),
+            .delivery = Delivery::answered,
+            .is_foreign = true};
   }
   AttemptError attempt;
   base::Error& error = attempt.error;
@@ -59,14 +59,14 @@ AttemptError to_attempt_error(const grpc::Status& status, const std::string& ser
   if (!info) {
     error.outcome = base::Outcome::unknown;
     if (error.code == base::Code::deadline_exceeded) {
-      error.message = "no answer came";  // the library's words are its code's name
+      error.message = "no response arrived";  // gRPC's message only repeats the name of the code.
     } else if (error.message.empty()) {
-      error.message = base::to_string(error.code) + " without an explanation";
+      error.message = base::to_string(error.code) + " (no details given)";
     }
     return attempt;
   }
-  attempt.reached = Reached::answered;
-  attempt.is_stranger = info->reason() == kTokenOfAnotherCluster;
+  attempt.delivery = Delivery::answered;
+  attempt.is_foreign = info->reason() == kForeignTokenReason;
   error.outcome = info->outcome() == v1::OUTCOME_REFUSED ? base::Outcome::refused : base::Outcome::unknown;
   error.reason = info->reason();
   error.field = info->field();

@@ -1,4 +1,4 @@
-# The page: built by npm in web/, and then made part of the program.
+# npm builds the web app in web/, and the resulting files are embedded in the program.
 file(GLOB_RECURSE parley_page_sources CONFIGURE_DEPENDS
   ${PROJECT_SOURCE_DIR}/web/src/*.ts ${PROJECT_SOURCE_DIR}/web/src/*.tsx ${PROJECT_SOURCE_DIR}/web/src/*.css
   ${PROJECT_SOURCE_DIR}/web/public/* ${PROJECT_SOURCE_DIR}/web/tools/*)
@@ -22,16 +22,26 @@ add_custom_command(
   VERBATIM)
 
 parley_library(parley_gateway
-  SOURCES accepted_peer.cc admin_socket.cc callee.cc client_connection.cc codec.cc connect.cc code_desk.cc dial.cc
-    dialect.cc doorway.cc early_resets.cc event_encoder.cc exchange.cc frame_wire.cc gateway.cc grpc.cc grpc_wire.cc health.cc http.cc
-    http1_connection.cc http2_connection.cc http2_stream.cc listen.cc loop.cc metrics.cc origins.cc page.cc
-    peer_link.cc peer_links.cc peer_port.cc peer_transport.cc reflection.cc refusals.cc request_reader.cc router.cc
-    socket.cc stream_feed.cc core_on_loop.cc tls_gate.cc client_address.cc downloads.cc file_headers.cc
-    gzip.cc request_decoder.cc unary_call.cc worker_pool.cc https_redirect.cc
+  SOURCES
+    admin_socket.cc core_on_event_loop.cc gateway.cc router.cc
+    http/client_address.cc http/exchange.cc http/gzip.cc http/http1_parser.cc http/http_message.cc
+    http/idle_stream_reset_filter.cc http/origin_policy.cc http/request_errors.cc http/stream_feed.cc
+    legacy_grpc_peer/grpc_peer_wire.cc
+    monitoring/grpc_health.cc monitoring/metrics.cc
+    net/event_loop.cc net/listening_sockets.cc net/socket.cc net/worker_pool.cc
+    peer/inbound_peer_connection.cc peer/outbound_peer_connection.cc peer/peer_link.cc peer/peer_links.cc
+    peer/peer_port.cc peer/peer_transport.cc
+    peer_wire/frame_wire.cc
+    rpc/connect_protocol.cc rpc/dialect.cc rpc/event_encoder.cc rpc/grpc_protocol.cc rpc/grpc_reflection.cc
+    rpc/message_codec.cc rpc/request_decoder.cc rpc/rpc_method.cc rpc/unary_call.cc
+    server/client_connection.cc server/http1_connection.cc server/http2_connection.cc server/http2_stream.cc
+    server/https_redirect.cc server/join_token_handler.cc server/listener.cc server/tls_acceptor.cc
+    web/download_headers.cc web/file_downloads.cc web/web_app_server.cc
     ${CMAKE_CURRENT_BINARY_DIR}/page/embedded_page.cc
   DEPENDS parley_service parley_node parley_tls parley_proto Boost::headers PkgConfig::nghttp2 prometheus-cpp::core PkgConfig::sodium
     spdlog::spdlog fmt::fmt ZLIB::ZLIB)
-# By itself: it is made anew whenever the page is. (The compiler cache sees the names of the embedded files, not what is in
-# them: a change of the table, which holds their hashes, is a change of the source.)
+# The generated source changes with every change to the web app, so it is kept out of the unity build. The
+# compiler cache sees only the names of the embedded files, not their contents. That is safe, because the
+# source also contains a table of their hashes.
 set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/page/embedded_page.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 target_compile_definitions(parley_gateway PUBLIC BOOST_ASIO_NO_DEPRECATED BOOST_BEAST_USE_STD_STRING_VIEW)

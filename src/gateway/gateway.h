@@ -15,17 +15,17 @@
 #include <string>
 #include <vector>
 
-#include "base/address.h"
-#include "base/ip_network.h"
-#include "base/web_address.h"
-#include "gateway/encryption.h"
-#include "gateway/limits.h"
-#include "node/chat_node.h"
+#include "base/net/address.h"
+#include "base/net/ip_network.h"
+#include "base/net/web_address.h"
+#include "gateway/net/encryption.h"
+#include "gateway/net/gateway_limits.h"
+#include "node/api/chat_node.h"
 #include "service/service.h"
 
 namespace parley::gateway {
 
-class Loop;
+class EventLoop;
 class Metrics;
 
 struct GatewayOptions {
@@ -43,7 +43,7 @@ class Gateway {
   // the node is not ready, and all other requests wait. `loop` must be running and must outlive the gateway.
   // If `loop` is null, the gateway creates its own. The error says why binding failed.
   [[nodiscard]] static std::expected<std::unique_ptr<Gateway>, std::string> listen(
-      GatewayOptions options, std::shared_ptr<Loop> loop = nullptr);
+      GatewayOptions options, std::shared_ptr<EventLoop> loop = nullptr);
   ~Gateway();
   Gateway(const Gateway&) = delete;
   Gateway& operator=(const Gateway&) = delete;

@@ -11,14 +11,14 @@ namespace {
 constexpr unsigned kBucketBits = 7;
 constexpr std::size_t kBucketsPerDoubling = std::size_t{1} << kBucketBits;
 
-// Below 256 ns a bucket is one nanosecond wide; then its width doubles with the duration.
+// Below 256 ns, each bucket is 1 ns wide. Above that, the width doubles with each power of two.
 std::size_t bucket_of(std::uint64_t duration_ns) {
   const auto bits = static_cast<unsigned>(std::bit_width(duration_ns));
   const unsigned width_bits = bits > kBucketBits + 1 ? bits - kBucketBits - 1 : 0;
   return width_bits * kBucketsPerDoubling + (duration_ns >> width_bits);
 }
 
-std::uint64_t middle_of(std::size_t bucket) {
+std::uint64_t bucket_midpoint(std::size_t bucket) {
   if (bucket < 2 * kBucketsPerDoubling) {
     return bucket;
   }
@@ -53,7 +53,8 @@ std::chrono::nanoseconds Histogram::quantile(double q) const {
   if (count_ == 0) {
     return {};
   }
-  // The least duration that so many of all do not exceed.
+  // Use the nearest-rank method: find the smallest sample that is at least as large as a fraction `q` of all
+  // samples.
   const double share = std::ceil(q * static_cast<double>(count_));
   const std::uint64_t rank = std::clamp<std::uint64_t>(static_cast<std::uint64_t>(share), 1, count_) - 1;
   if (rank + 1 == count_) {
@@ -63,7 +64,7 @@ std::chrono::nanoseconds Histogram::quantile(double q) const {
   for (std::uint64_t before = counts_[0]; before <= rank; before += counts_[bucket]) {
     ++bucket;
   }
-  return std::min(max_, std::chrono::nanoseconds(middle_of(bucket)));
+  return std::min(max_, std::chrono::nanoseconds(bucket_midpoint(bucket)));
 }
 
 double Histogram::quantile_ms(double q) const {

@@ -1,46 +1,4 @@
-// The information that nodes report about their own suitability as leader. MembershipPolicy and
-// RankedCampaign use it to choose a leader. The caller is responsible for exchanging it between nodes.
+// Deprecated: this header keeps an include path of the 0.1 releases working.
 #pragma once
 
-#include <cstdint>
-#include <map>
-#include <optional>
-
-#include "raft/types.h"
-
-namespace parley::raft {
-
-// One node's report about itself. A node that has not reported counts as suitable, with priority 0.
-struct Candidacy {
-  std::uint32_t priority = 0;  // Config::priority. The highest priority should lead.
-  bool is_fit = true;          // The result of LeaderEligibility::is_fit().
-  // True if the node has enough free disk space and an intact state. A node that is not sound leads only if
-  // no node is sound. Empty if the current leader has not received this value yet.
-  std::optional<bool> is_sound{};
-  bool operator==(const Candidacy&) const = default;
-};
-using Candidacies = std::map<NodeId, Candidacy>;
-
-[[nodiscard]] inline std::uint32_t priority_of(const Candidacies& candidacies, NodeId id) {
-  const auto candidacy = candidacies.find(id);
-  return candidacy == candidacies.end() ? 0 : candidacy->second.priority;
-}
-
-[[nodiscard]] inline bool is_fit(const Candidacies& candidacies, NodeId id) {
-  const auto candidacy = candidacies.find(id);
-  return candidacy == candidacies.end() || candidacy->second.is_fit;
-}
-
-// Returns true unless the node has reported that it is not sound.
-[[nodiscard]] inline bool is_sound(const Candidacies& candidacies, NodeId id) {
-  const auto candidacy = candidacies.find(id);
-  return candidacy == candidacies.end() || candidacy->second.is_sound.value_or(true);
-}
-
-// Returns true only if the node has reported that it is sound.
-[[nodiscard]] inline bool says_it_is_sound(const Candidacies& candidacies, NodeId id) {
-  const auto candidacy = candidacies.find(id);
-  return candidacy != candidacies.end() && candidacy->second.is_sound.value_or(false);
-}
-
-}  // namespace parley::raft
+#include "raft/policy/candidacy.h"

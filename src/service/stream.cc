@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "service/call.h"
-#include "service/refusals.h"
+#include "service/common_errors.h"
 
 namespace parley::service {
 
@@ -17,6 +17,9 @@ Stream::~Stream() { state_->open_streams -= 1; }
 node::Deadline Stream::deadline() const { return bounded_deadline(context_.deadline); }
 
 bool Stream::send(std::string message) {
+  if (is_closed_) {
+    return false;
+  }
   const std::scoped_lock lock(mutex_);
   if (!out_) {
     return false;
@@ -33,27 +36,27 @@ std::size_t Stream::waiting_messages() {
   return out_ ? out_->waiting_messages() : 0;
 }
 
-void Stream::finish(const base::Error& why) {
+void Stream::finish(const base::Error& status) {
   const std::scoped_lock lock(mutex_);
-  if (out_) {
-    std::exchange(out_, nullptr)->finish(why);
+  if (out_ && !is_closed_) {
+    std::exchange(out_, nullptr)->finish(status);
   }
 }
 
-void Stream::keep(std::unique_ptr<node::Subscription> subscription) {
+void Stream::hold_subscription(std::unique_ptr<node::Subscription> subscription) {
   {
     const std::scoped_lock lock(mutex_);
-    if (!closed_) {
+    if (!is_closed_) {
       subscription_ = std::move(subscription);
     }
   }
 }
 
 void Stream::close() {
+  is_closed_ = true;
   std::unique_ptr<node::Subscription> ending;
   {
     const std::scoped_lock lock(mutex_);
-    closed_ = true;
     out_ = nullptr;
     ending = std::move(subscription_);
   }

@@ -8,8 +8,8 @@
 #include <mutex>
 #include <string>
 
-#include "node/chat_node.h"
-#include "service/state.h"
+#include "node/api/chat_node.h"
+#include "service/service_state.h"
 
 namespace parley::service {
 
@@ -29,11 +29,11 @@ class Stream {
   // response, ends the stream with RESOURCE_EXHAUSTED and returns false.
   [[nodiscard]] bool send(std::string message);
   [[nodiscard]] std::size_t waiting_messages();
-  void finish(const base::Error& why);
+  void finish(const base::Error& status);
 
   // Keeps the subscription that feeds this stream until close(). If the stream is already closed, the
   // subscription is cancelled at once.
-  void keep(std::unique_ptr<node::Subscription> subscription);
+  void hold_subscription(std::unique_ptr<node::Subscription> subscription);
 
   // Stops all output and cancels the subscription, because the client is gone. Must not be called from inside
   // send().
@@ -45,7 +45,9 @@ class Stream {
   std::mutex mutex_;  // Held during calls to out_, but never while a subscription is destroyed.
   std::shared_ptr<ReplyStream> out_;  // Null once the stream is finished or closed.
   std::unique_ptr<node::Subscription> subscription_;
-  bool closed_ = false;
+  // close() sets this before it waits for mutex_. The mutex is not fair, so a thread that replays many events
+  // could otherwise keep it from the network thread, and with that stall consensus, until the replay ends.
+  std::atomic<bool> is_closed_ = false;
 };
 
 }  // namespace parley::service

@@ -1,11 +1,12 @@
-#include "base/closest_name.h"
+// Tests the "did you mean" suggestions for mistyped commands and flags.
+#include "base/text/closest_name.h"
 
 #include <gtest/gtest.h>
 
 namespace parley::base {
 namespace {
 
-TEST(ClosestName, IsOneThatWasProbablyMeant) {
+TEST(ClosestName, SuggestsNameOnlyForLikelyTypos) {
   const std::vector<std::string_view> names = {"inbox", "send", "--client", "--json"};
   for (const auto& [typed, meant] :
        {std::pair("inbxo", "inbox"), std::pair("sned", "send"), std::pair("sendd", "send"),

@@ -1,4 +1,5 @@
-#include "base/parker.h"
+// Tests Parker, with which one thread sleeps until another wakes it.
+#include "base/threads/parker.h"
 
 #include <gtest/gtest.h>
 
@@ -10,48 +11,48 @@ namespace {
 
 using std::chrono::steady_clock;
 
-TEST(Parker, AWakeBeforeTheWaitIsKeptOnce) {
+TEST(Parker, WakeBeforeWaitIsRemembered) {
   Parker parker;
   parker.wake();
   parker.wake();
-  parker.wait();  // returns: it was woken
+  parker.wait();  // Returns at once, because of the earlier wake().
   const auto until = steady_clock::now() + std::chrono::milliseconds(20);
-  while (steady_clock::now() < until) {  // and that is used up
-    parker.wait_until(until);
-  }
+  // The two wake-ups counted as one, which is now consumed. Only a signal could end this wait early.
+  parker.wait_until(until);
+  EXPECT_GE(steady_clock::now(), until);
 }
 
-TEST(Parker, APastDeadlineDoesNotWait) {
+TEST(Parker, DoesNotWaitForPastDeadline) {
   Parker parker;
   parker.wait_until(steady_clock::time_point::min());
   parker.wait_until(steady_clock::now());
 }
 
-// Every number is seen, however wake and sleep fall together.
-TEST(Parker, NoWakeIsLost) {
+// Two threads wake each other in turn. A single lost wake-up would hang the test.
+TEST(Parker, NeverLosesWakeUp) {
   constexpr int kRounds = 20'000;
-  Parker sleeper;
-  Parker answer;
-  std::atomic<int> asked{0};
-  std::atomic<int> answered{0};
+  Parker worker_parker;
+  Parker main_parker;
+  std::atomic<int> requested{0};
+  std::atomic<int> completed{0};
   std::thread thread([&] {
     for (int round = 1; round <= kRounds; ++round) {
-      while (asked.load() < round) {
-        sleeper.wait();
+      while (requested.load() < round) {
+        worker_parker.wait();
       }
-      answered.store(round);
-      answer.wake();
+      completed.store(round);
+      main_parker.wake();
     }
   });
   for (int round = 1; round <= kRounds; ++round) {
-    asked.store(round);
-    sleeper.wake();
-    while (answered.load() < round) {
-      answer.wait();
+    requested.store(round);
+    worker_parker.wake();
+    while (completed.load() < round) {
+      main_parker.wait();
     }
   }
   thread.join();
-  EXPECT_EQ(answered.load(), kRounds);
+  EXPECT_EQ(completed.load(), kRounds);
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
-// FaultVfs: SQLite's own disk access, which fails when a test says so. Owned by: a test; outlives every
-// connection that was opened through it. Its thread.
+// FaultVfs is a SQLite VFS that wraps the default VFS and makes writes or syncs fail on demand. It must
+// outlive every connection that was opened through it. Not thread-safe.
 #pragma once
 
 #include <sqlite3.h>
@@ -18,10 +18,12 @@ class FaultVfs {
   ~FaultVfs();
   [[nodiscard]] const std::string& name() const { return name_; }
 
-  // After so many more writes all fail with this SQLite code, until heal(). Negative: never.
+  // Lets the next `writes` writes succeed. All later writes fail with the SQLite error `code` until heal() is
+  // called. A negative count disables the failures.
   void fail_writes_after(std::int64_t writes, int code);
-  // Only files opened from now on whose path ends like this fail; the others' writes do not count.
-  void fail_only(std::string path_end) { path_end_ = std::move(path_end); }
+  // Restricts write failures to files whose path ends with `path_suffix`. Writes to other files are not
+  // counted. This affects only files that are opened after the call.
+  void fail_only_paths_ending_in(std::string path_suffix) { path_suffix_ = std::move(path_suffix); }
   void fail_syncs(bool fail) { syncs_fail_ = fail; }
   void heal();
   [[nodiscard]] std::uint64_t failures() const { return failures_; }
@@ -42,7 +44,7 @@ class FaultVfs {
   bool syncs_fail_ = false;
   std::uint64_t failures_ = 0;
   std::uint64_t writes_ = 0;
-  std::string path_end_;
+  std::string path_suffix_;
   std::uint64_t syncs_ = 0;
 };
 

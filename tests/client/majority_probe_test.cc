@@ -1,4 +1,4 @@
-// When the other servers are asked whether they serve a watch better.
+// Tests when MajorityProbe schedules a probe, depending on the watched node's heartbeats.
 #include "client/majority_probe.h"
 
 #include <grpcpp/completion_queue.h>
@@ -18,13 +18,13 @@ namespace {
 using std::chrono::milliseconds;
 using Time = MajorityProbe::Time;
 
-// At the first of `servers` servers, none of which is asked.
-class Probe {
+// A probe for a watch at the first of `servers` servers. No request is ever sent.
+class ProbeHarness {
  public:
-  explicit Probe(std::size_t servers) : client_(options(servers)), probe_(client_.impl(), 0, queue_) {}
+  explicit ProbeHarness(std::size_t servers) : client_(options(servers)), probe_(client_.impl(), 0, queue_) {}
 
-  // When the next one is to be asked, by what its node says.
-  [[nodiscard]] Time due(bool writable, std::optional<std::uint32_t> age_ms, Time now) {
+  // Passes a heartbeat with these values to the probe, and returns when the next probe is due.
+  [[nodiscard]] Time due_after_heartbeat(bool writable, std::optional<std::uint32_t> age_ms, Time now) {
     v1::Heartbeat heartbeat;
     heartbeat.set_writable(writable);
     if (age_ms) {
@@ -47,35 +47,36 @@ class Probe {
   MajorityProbe probe_;
 };
 
-TEST(MajorityProbe, ANodeThatTakesWritesAndKeepsUpIsNotCompared) {
-  Probe probe(3);
+TEST(MajorityProbe, DoesNotProbeWhileNodeIsWritableAndUpToDate) {
+  ProbeHarness probe(3);
   const auto now = std::chrono::steady_clock::now();
   for (const auto age_ms : {0U, 1'000U, 3'000U, 5'999U}) {
-    EXPECT_EQ(probe.due(true, age_ms, now), Time::max()) << age_ms;
+    EXPECT_EQ(probe.due_after_heartbeat(true, age_ms, now), Time::max()) << age_ms;
   }
-  EXPECT_EQ(probe.due(true, std::nullopt, now), Time::max()) << "one that says nothing of its age";
+  EXPECT_EQ(probe.due_after_heartbeat(true, std::nullopt, now), Time::max())
+      << "one that says nothing of its age";
 }
 
-TEST(MajorityProbe, OneThatTakesWritesAndIsFarBehindIsComparedUntilItHasCaughtUp) {
-  Probe probe(3);
+TEST(MajorityProbe, ProbesWhileWritableNodeIsFarBehind) {
+  ProbeHarness probe(3);
   const auto now = std::chrono::steady_clock::now();
-  EXPECT_EQ(probe.due(true, 6'000, now), now);
-  EXPECT_EQ(probe.due(true, 1'000, now), Time::max());
-  EXPECT_EQ(probe.due(true, 7'000, now), now);
+  EXPECT_EQ(probe.due_after_heartbeat(true, 6'000, now), now);
+  EXPECT_EQ(probe.due_after_heartbeat(true, 1'000, now), Time::max());
+  EXPECT_EQ(probe.due_after_heartbeat(true, 7'000, now), now);
 }
 
-TEST(MajorityProbe, OneThatTakesNoWritesIsGivenTheTimeOfAnElection) {
+TEST(MajorityProbe, AllowsTimeForElectionBeforeProbing) {
   const auto now = std::chrono::steady_clock::now();
-  EXPECT_EQ(Probe(3).due(false, 1'000, now), now + milliseconds(2'000));
-  EXPECT_EQ(Probe(3).due(false, 5'000, now), now);
-  EXPECT_EQ(Probe(3).due(false, std::nullopt, now), now);
+  EXPECT_EQ(ProbeHarness(3).due_after_heartbeat(false, 1'000, now), now + milliseconds(2'000));
+  EXPECT_EQ(ProbeHarness(3).due_after_heartbeat(false, 5'000, now), now);
+  EXPECT_EQ(ProbeHarness(3).due_after_heartbeat(false, std::nullopt, now), now);
 }
 
-TEST(MajorityProbe, TheOnlyServerIsComparedWithNobody) {
-  Probe probe(1);
+TEST(MajorityProbe, NeverProbesWithSingleServer) {
+  ProbeHarness probe(1);
   const auto now = std::chrono::steady_clock::now();
-  EXPECT_EQ(probe.due(true, 7'000, now), Time::max());
-  EXPECT_EQ(probe.due(false, 7'000, now), Time::max());
+  EXPECT_EQ(probe.due_after_heartbeat(true, 7'000, now), Time::max());
+  EXPECT_EQ(probe.due_after_heartbeat(false, 7'000, now), Time::max());
 }
 
 }  // namespace

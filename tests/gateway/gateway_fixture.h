@@ -1,4 +1,5 @@
-// GatewayFixture: a Gateway on loopback before a Service on a LocalNode. Owned by: a test. One thread.
+// GatewayFixture runs a Gateway on a loopback port, in front of a Service on a LocalNode, and provides
+// helpers for HTTP/1.1 requests. Used only on the test's thread.
 #pragma once
 
 #include <gmock/gmock.h>
@@ -9,7 +10,7 @@
 #include <string_view>
 
 #include "gateway/gateway.h"
-#include "gateway/metrics.h"
+#include "gateway/monitoring/metrics.h"
 #include "tests/gateway/http_connection.h"
 #include "tests/service/api.h"
 #include "tests/support/wait_until.h"
@@ -27,8 +28,8 @@ inline const std::string kStreamProto = "application/connect+proto";
 class GatewayFixture : public ::testing::Test {
  protected:
   explicit GatewayFixture(gateway::GatewayLimits limits = {},
-                          service::ServiceOptions service = quick_options())
-      : api_(counted(std::move(service))) {
+                          service::ServiceOptions service = fast_service_options())
+      : api_(with_metrics(std::move(service))) {
     auto listening =
         gateway::Gateway::listen({.listen = {"127.0.0.1", 0}, .advertise = {}, .limits = limits});
     EXPECT_TRUE(listening) << (listening ? "" : listening.error());
@@ -41,10 +42,10 @@ class GatewayFixture : public ::testing::Test {
     return HttpConnection("127.0.0.1", port(), receive_buffer_bytes);
   }
 
-  // On a connection of its own.
-  [[nodiscard]] HttpReply ask(std::string_view verb, std::string_view target, const Headers& headers = {},
-                              std::string_view body = {}) const {
-    return connect().ask(verb, target, headers, body);
+  // Sends one request on a new connection and returns the response.
+  [[nodiscard]] HttpReply round_trip(std::string_view verb, std::string_view target,
+                                     const Headers& headers = {}, std::string_view body = {}) const {
+    return connect().round_trip(verb, target, headers, body);
   }
   [[nodiscard]] HttpReply post_json(std::string_view target, std::string_view body,
                                     const std::string& authorization = {}, Headers headers = {}) const {
@@ -52,23 +53,24 @@ class GatewayFixture : public ::testing::Test {
     if (!authorization.empty()) {
       headers.emplace_back("Authorization", authorization);
     }
-    return ask("POST", target, headers, body);
+    return round_trip("POST", target, headers, body);
   }
 
-  // Begins a stream, and takes its head.
+  // Starts a streaming call on `connection` and returns the response's status and headers.
   static HttpReply begin_stream(HttpConnection& connection, const std::string& method, const User& user,
                                 const std::string& type, std::string_view message, Headers headers = {}) {
     headers.emplace_back("Content-Type", type);
     headers.emplace_back("Authorization", user.authorization());
     EXPECT_TRUE(connection.request("POST", method, headers, as_envelope(message)));
-    const auto head = connection.reply_head();
+    const auto head = connection.read_reply_head();
     EXPECT_TRUE(head);
     return head.value_or(HttpReply{});
   }
 
-  service::ServiceOptions counted(service::ServiceOptions options) {
-    options.on_answer = [this](const auto& method, base::Code code, auto took) {
-      metrics_.on_answer(method, code, took);
+  // Returns `options` with a callback that records every call in `metrics_`.
+  service::ServiceOptions with_metrics(service::ServiceOptions options) {
+    options.on_response = [this](const auto& method, base::Code code, auto duration) {
+      metrics_.record_call(method, code, duration);
     };
     return options;
   }

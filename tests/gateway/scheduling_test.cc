@@ -8,12 +8,12 @@
 #include <future>
 #include <string>
 
-#include "gateway/callee.h"
-#include "gateway/event_encoder.h"
-#include "gateway/fair_queue.h"
-#include "gateway/loop.h"
-#include "gateway/recent_maximum.h"
-#include "gateway/worker_pool.h"
+#include "gateway/net/event_loop.h"
+#include "gateway/net/fair_queue.h"
+#include "gateway/net/recent_maximum.h"
+#include "gateway/net/worker_pool.h"
+#include "gateway/rpc/event_encoder.h"
+#include "gateway/rpc/rpc_method.h"
 #include "parley/v1/api.pb.h"
 #include "tests/support/wait_until.h"
 
@@ -27,7 +27,8 @@ constexpr ClientId kGreedy{1};
 constexpr ClientId kModest{2};
 constexpr std::size_t kLargeJobBytes = 1024UL * 1024;
 
-// Runs up to `count` jobs. A capital letter takes ten times as long as a small one.
+// Runs up to `count` jobs and returns them in the order in which they ran. Each job is a letter. An
+// upper-case job takes 10 ms, and a lower-case job takes 1 ms.
 std::string run_jobs(FairQueue<char>& queue, int count) {
   std::string order;
   for (int i = 0; i < count && !queue.empty(); ++i) {
@@ -48,7 +49,7 @@ TEST(FairQueue, CheapJobsOvertakeAnotherClientsBacklog) {
   EXPECT_EQ(run_jobs(queue, 100), "AabcdefghijBklC");
 }
 
-TEST(FairQueue, NewClientsDoNotStarveAnOldOne) {
+TEST(FairQueue, NewClientsDoNotStarveExistingClient) {
   FairQueue<char> queue;
   queue.push(kGreedy, 'A');
   queue.push(kGreedy, 'B');
@@ -60,19 +61,19 @@ TEST(FairQueue, NewClientsDoNotStarveAnOldOne) {
   EXPECT_LT(order.find('B'), 50U);
 }
 
-TEST(Loop, OtherWorkRunsWhileAClientAlwaysHasMore) {
-  Loop loop;
+TEST(EventLoop, BusyClientDoesNotStarveOtherWork) {
+  EventLoop loop;
   loop.start();
-  std::function<void(Lane)> forever = [&](Lane lane) {
+  std::function<void(TaskKind)> forever = [&](TaskKind lane) {
     loop.post_for(kGreedy, lane, [&forever, lane] { forever(lane); });
   };
-  forever(Lane::requests);
-  forever(Lane::streams);
+  forever(TaskKind::requests);
+  forever(TaskKind::streams);
   std::atomic<int> done = 0;
-  loop.post_for(kModest, Lane::requests, [&] { ++done; });
-  loop.post_for(kModest, Lane::streams, [&] { ++done; });
-  loop.run([&] {
-    loop.at_end_of_turn([&] { ++done; });
+  loop.post_for(kModest, TaskKind::requests, [&] { ++done; });
+  loop.post_for(kModest, TaskKind::streams, [&] { ++done; });
+  loop.run_and_wait([&] {
+    loop.defer([&] { ++done; });
     loop.post_after(1ms, [&] { ++done; });
   });
   EXPECT_TRUE(wait_until([&] { return done == 4; }));
@@ -118,7 +119,7 @@ TEST_F(BusyWorkerPool, SmallerJobsDoNotWait) {
   EXPECT_TRUE(wait_until([this] { return done_ == 2; }));
 }
 
-TEST_F(BusyWorkerPool, BacklogsAreRefusedBeforeNewClientsAre) {
+TEST_F(BusyWorkerPool, RejectsClientsWithBacklogBeforeNewClients) {
   EXPECT_TRUE(submit_large(kGreedy));
   EXPECT_TRUE(submit_large(kGreedy));
   EXPECT_FALSE(submit_large(kGreedy)) << "the limit of one connection";
@@ -130,9 +131,9 @@ TEST_F(BusyWorkerPool, BacklogsAreRefusedBeforeNewClientsAre) {
   EXPECT_FALSE(submit_large(ClientId(13))) << "the total limit";
 }
 
-TEST(EventEncoder, StreamsShareAnEventAndItsCharge) {
-  const Callee& watch = *find_callee("/parley.v1.MessageService/Watch");
-  const auto budget = std::make_shared<service::AnswerBudget>(1'000'000);
+TEST(EventEncoder, StreamsShareEncodedEventAndItsBudgetCharge) {
+  const RpcMethod& watch = *find_rpc_method("/parley.v1.MessageService/Watch");
+  const auto budget = std::make_shared<service::ResponseBudget>(1'000'000);
   v1::WatchResponse event;
   event.mutable_message()->set_body(std::string(10'000, 'x'));
   EventEncoder encoder;

@@ -1,9 +1,9 @@
-// One figure out of what /metrics says.
+// Tests reading a value from /metrics text, and computing the nodes' CPU time between two readings.
 #include "load/node_cpu.h"
 
 #include <gtest/gtest.h>
 
-#include "base/metric_text.h"
+#include "base/text/prometheus_text.h"
 
 namespace parley::load {
 namespace {
@@ -11,14 +11,14 @@ namespace {
 using base::find_metric;
 
 constexpr const char* kMetrics =
-    "# HELP process_cpu_seconds_total Time on a processor.\n"
+    "# HELP process_cpu_seconds_total Total user and system CPU time, in seconds.\n"
     "# TYPE process_cpu_seconds_total counter\n"
     "process_cpu_seconds_total_of_another 7\n"
     "parley_role{role=\"leader\"} 1\n"
     "process_cpu_seconds_total 12.5\n"
     "parley_term nonsense";
 
-TEST(FindMetric, ByItsWholeName) {
+TEST(FindMetric, MatchesOnlyTheWholeName) {
   EXPECT_EQ(find_metric(kMetrics, "process_cpu_seconds_total"), 12.5);
   EXPECT_EQ(find_metric(kMetrics, "process_cpu"), std::nullopt);
   EXPECT_EQ(find_metric(kMetrics, "parley_term"), std::nullopt);
@@ -30,7 +30,7 @@ TEST(FindMetric, ReturnsTheFirstLabel) {
   EXPECT_EQ(base::find_metric_label(kMetrics, "parley_term"), "");
 }
 
-TEST(CpuTimeBetween, ANodeThatBeganAnewMakesItUnknown) {
+TEST(CpuTimeBetween, IsUnknownIfNodeRestartedOrReadingIsMissing) {
   using std::chrono::seconds;
   const CpuTimes before = {seconds(10), seconds(20)};
   EXPECT_EQ(cpu_time_between(before, CpuTimes{seconds(13), seconds(24)}), seconds(7));

@@ -61,16 +61,16 @@ class Backup(ProgramTest):
         token = register(cluster)
         self.assertFalse(json.loads(self.parley("--json", "cluster", "backup", "file", "--data", "n1"))["stale"])
         send(cluster, token, ["later"])
-        self.assertIn("is there already", self.parley("cluster", "backup", "file", "--data", "n1", code=2))
+        self.assertIn("already exists", self.parley("cluster", "backup", "file", "--data", "n1", code=2))
         intact = (self.folder / "file").read_bytes()
-        for bad, error in ((intact[:300] + bytes([intact[300] ^ 4]) + intact[301:], "damaged"), (intact[:-1], "cut short"),
-                           (b"", "empty"), (b"SQLite format 3", "not a backup")):
+        for bad, error in ((intact[:300] + bytes([intact[300] ^ 4]) + intact[301:], "damaged"), (intact[:-1], "truncated"),
+                           (b"", "empty"), (b"SQLite format 3", "not a Parley backup")):
             (self.folder / "bad").write_bytes(bad)
             self.assertIn(error, self.parley("cluster", "backup", "--verify", "bad", code=1))
             self.assertIn(error, self.restore("bad", "fresh", code=1))
             self.assertEqual(list(self.folder.glob("fresh/*")), [])
         cluster.stop()
-        self.assertIn("holds a node's data", self.restore("file", "n1", code=1))
+        self.assertIn("already contains node data", self.restore("file", "n1", code=1))
         cluster.start()
         self.assertEqual(inbox(cluster, token), ["later"])
 
@@ -117,7 +117,7 @@ class Backup(ProgramTest):
         paragraphs = re.findall(r'<p dir="auto">([^<]*)</p></article>', (self.folder / "out/messages.html").read_text())
         self.assertEqual([html.unescape(text) for text in paragraphs], bodies)
         self.assertEqual(json.loads(self.parley("--json", "export", "again")), {"folder": "again", "messages": 603})
-        self.assertIn("is there already", self.parley("export", "out", code=2))
+        self.assertIn("already exists", self.parley("export", "out", code=2))
 
 
 if __name__ == "__main__":

@@ -108,7 +108,7 @@ class Certificates(ProgramTest):
         cluster.flags[1] = ["--tls", self.folder / "tls"]
         cluster.launch(1)
         cluster.wait_for_log(1, "ready: ")
-        self.expect_doctor("wrong", "cluster authority")
+        self.expect_doctor("wrong", "cluster CA")
 
 
 if __name__ == "__main__":

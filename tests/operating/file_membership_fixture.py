@@ -80,7 +80,7 @@ class FileMembershipTest(ProgramTest):
         """Runs `parley cluster replace`. It retries because the leader takes a moment to notice that the node has
         stopped.
         """
-        wait_until(lambda: "is out" in self.cluster_command("replace", node, code=None), f"node {node} is replaced")
+        wait_until(lambda: "can now be replaced" in self.cluster_command("replace", node, code=None), f"node {node} is replaced")
 
     def assert_all_files_open(self) -> None:
         def read_share(node: int, first: int) -> None:

@@ -72,7 +72,7 @@ class Files(CliTest):
         file = self.send(b"x" * 1_500, ".Über\x1b sicht.txt")
         self.assertIn(f"(file {file}, 1.5 KB): .Über_ sicht.txt", self.run_as("bob", "inbox"))
         self.assertEqual(self.run_as("bob", "get", file), "saved _Über_ sicht.txt (1.5 KB)\n")
-        self.assertIn("there already", self.run_as("bob", "get", file, code=2))
+        self.assertIn("already exists", self.run_as("bob", "get", file, code=2))
         self.assertEqual((self.folder / self.json_rows("bob", "get", self.send(b"", "e" * 255))[0]["path"]).read_bytes(), b"")
         self.shell("ann room create general && bob join general")
         send_command = f"seq 200000 | ann send '#general' --request-id {request_id()} --file - --file <(echo two) both"
@@ -87,10 +87,10 @@ class Files(CliTest):
         for line, code, message in (
                 ("ann send bob --file nothing", 2, "No such file"), ("ann send bob --file .", 2, "folder"), ("ann send bob", 2, "TEXT is required"),
                 ("ann send cy --file a.png", 1, "cy: "), ("ann send bob --file - -", 2, "only once"), ("yes | ann send bob --file -", 1, "1.5 MB"),
-                ("seq 200000 | ann send bob --file a.png --file -", 1, "Your space"), ("ann me --picture a.png", 1, "PNG"),
+                ("seq 200000 | ann send bob --file a.png --file -", 1, "your storage limit"), ("ann me --picture a.png", 1, "PNG"),
                 ("ann send bob --file a.png face", 2, "before each"), ("bob search stdin", 0, "both"),
-                ("bob admin limits --file 1", 1, "admin"), ("ann admin limits --file 2GB", 1, "1 GiB"), ("ann admin limits --file -1", 2, "no size"),
-                (f"bob delete-file {file}", 1, "no such file"), ("ann send bob try --file a.png 2>&1", 0, "no file was sent")):
+                ("bob admin limits --file 1", 1, "admin"), ("ann admin limits --file 2GB", 1, "1 GiB"), ("ann admin limits --file -1", 2, "not a size"),
+                (f"bob delete-file {file}", 1, "file was not found"), ("ann send bob try --file a.png 2>&1", 0, "no file was sent")):
             self.assertIn(message, self.shell(line, code), line)
         self.assertEqual(self.run_as("ann", "files", "--mine"), before)
 
@@ -108,7 +108,7 @@ class Files(CliTest):
         self.send(b"lost" * 99)
         flip_bit(self.blobs(1)[hashes_of(b"lost" * 99).pop()])
         file = self.send(content := random.randbytes(CHUNK_BYTES + 1), '."<ä>#.bin')
-        self.assertIn("lacks files", self.run_as("bob", "export", "out", "--files", code=1))
+        self.assertIn("lacks some files", self.run_as("bob", "export", "out", "--files", code=1))
         self.assertTrue((self.folder / f'out/files/{file}/_"<ä>#.bin').read_bytes() == content)
         self.assertRegex((self.folder / "out/messages.html").read_text(),
                          f'file deleted.*\n.*file lost.*\n.*href="files/{file}/_%22%3C%C3%A4%3E%23.bin" dir="auto">."&lt;ä&gt;#.bin</a>')
@@ -194,13 +194,13 @@ class Files(CliTest):
         flip_bit(self.blobs(1)[last])
         self.assertTrue(self.get(full_file)[2] == content)
         flip_bit(self.blobs(2)[last])
-        self.assertRegex(self.parley("cluster", "verify", "--data", "n1"), r"1 +3  whole\n +2 +3  whole; 1 mended")
+        self.assertRegex(self.parley("cluster", "verify", "--data", "n1"), r"1 +3  complete\n +2 +3  complete; 1 repaired")
         self.assertTrue(self.blobs(2)[last].read_bytes() == content[-CHUNK_BYTES:])
         for node in self.nodes.ids:
             flip_bit(self.blobs(node)[last])
         self.assertRegex(self.parley("cluster", "verify", "--data", "n1", code=1),
-                         f"(?s)1 LACKING.*No node has a good copy[^\n]*\n  file {full_file} of ann: a.bin\n(?! )")
-        self.assertIn("lacks about 1 chunks", self.parley("cluster", "doctor", "--data", "n1", code=1))
+                         f"(?s)1 MISSING.*No node has an intact copy[^\n]*\n  file {full_file} of ann: a.bin\n(?! )")
+        self.assertIn("is missing about 1 file chunks", self.parley("cluster", "doctor", "--data", "n1", code=1))
         self.assertIn("1 of their 3 chunks missing", self.parley("cluster", "backup", "b", "--data", "n1", code=1))
         self.assertIn("No node has a good copy", self.run_as("bob", "get", full_file, code=1))
         self.assertEqual(list(self.folder.glob("a.bin*")), [])
@@ -225,7 +225,7 @@ class Files(CliTest):
                 return fcntl.fcntl(blob_file, fcntl.F_SETLEASE, fcntl.F_WRLCK) == 0
             return False
         wait_until(take_lease, "the node has closed the blob")
-        self.assertIn("node 2 gets no further", self.parley("--timeout", 2, "cluster", "verify", "--data", "n1", code=3))
+        self.assertIn("node 2 has stopped making progress", self.parley("--timeout", 2, "cluster", "verify", "--data", "n1", code=3))
 
     def test_backup_includes_blobs_that_its_node_lacks(self) -> None:
         self.start_with_users()
@@ -253,8 +253,8 @@ class Files(CliTest):
         self.start_with_users(1)
         file = self.send(b"early")
         self.run_as("ann", "admin", "limits", "--file", "1GB")
-        self.assertIn("no room", self.shell(f"head -c 130M /dev/urandom | ann send bob --request-id {request_id()} --file -", 1))
-        self.assertIn("no room", self.shell("echo late | ann send bob --file -", 1))
+        self.assertIn("no disk space", self.shell(f"head -c 130M /dev/urandom | ann send bob --request-id {request_id()} --file -", 1))
+        self.assertIn("no disk space", self.shell("echo late | ann send bob --file -", 1))
         self.run_as("ann", "send", "bob", "still here")
         self.assertEqual((self.get(file)[2], self.nodes.is_ready(1)), (b"early", True))
         wait_until(lambda: "no free space for more files" in self.command(

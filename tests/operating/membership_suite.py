@@ -95,14 +95,14 @@ class Membership(ProgramTest):
         self.add_others(machines)
         self.assertEqual(self.status(machines, 2)["clusterId"], self.status(machines, 1)["clusterId"])
         self.assert_no_warning(machines)
-        self.assertIn("voters: 1 of 2 nodes, and none of them may fail now",
+        self.assertIn("voters: 1 of 2 nodes, and none of them can fail now",
                       self.parley("cluster", "status", "--data", machines.data_folder(1)))
 
     def assert_no_warning(self, machines: Machines) -> None:
         for node in machines.ids:
             # A busy test machine can really stall a disk.
             self.assertEqual([line for line in machines.log_file(node).read_text().splitlines()
-                              if ("warning" in line or "is refused" in line) and "disk is stalled" not in line], [])
+                              if ("warning" in line or "was refused" in line) and "disk is stalled" not in line], [])
 
     def test_single_server_with_missing_data_starts_over_only_with_a_flag(self) -> None:
         machines = self.machines(1, "config")

@@ -24,7 +24,7 @@ class Accounts(CliTest):
 
     def test_invitation_password_reset_and_disabling_an_account(self) -> None:
         for common in ("password", "Password1!", "qwerty123", "12345678", "iloveyou1"):
-            self.assertIn("anybody would guess", self.run_as("ann", "register", "ann", code=1, password=common))
+            self.assertIn("too common", self.run_as("ann", "register", "ann", code=1, password=common))
         self.run_as("ann", "register", "ann")
         self.run_as("ann", "admin", "registration", "Invitation")
         self.assertIn("need an invitation", self.run_as("bob", "register", "bob", code=1))

@@ -110,7 +110,7 @@ class Rooms(CliTest):
         self.start_with_room()
         watch, chat = self.terminal("watch", "--notify"), self.terminal("chat", "#große runde")
         self.wait_for_text(watch, "watching at")
-        self.wait_for_text(chat, "talking to #Große Runde")
+        self.wait_for_text(chat, "chatting with #Große Runde")
         self.run_as("ann", "send", "#große runde", "quietly")
         self.run_as("ann", "send", "#große runde", "@bob \a\x1b]0;title")
         self.assertEqual(self.wait_for_text(watch, "\a\a").count("\x1b"), 1)

@@ -47,10 +47,10 @@ class Safeguards(ProgramTest):
         cluster.client[1] = free_port()
         cluster.launch(1)
         wait_until(lambda: "NO_NODE" not in self.shell("parley --json cluster status --data n1 && echo || echo NO_NODE"), "node 1 runs")
-        self.assertIn("answers on its peer port", self.shell(recover, code=1))
+        self.assertIn("responds on its peer port", self.shell(recover, code=1))
         cluster.stop_node(1)
         output = self.shell(recover)
-        self.assertRegex(output, r"(?s)Node 1 .* does not answer.*Node 2 .* does not answer.* are lost.*is a cluster of its own now")
+        self.assertRegex(output, r"(?s)Node 1 .* does not respond.*Node 2 .* does not respond.* are lost.*is now a single-node cluster")
         cluster.start_node(3)
         self.assertEqual(inbox(cluster, token, 3), ["kept"])
 
@@ -157,7 +157,7 @@ class Safeguards(ProgramTest):
             self.assertRegex(self.parley(*typed.split(), code=2), f"did you mean .*parley {meant}")
         for typed in ("help cluster backup", "cluster help backup", "help backup", "backup --help"):
             self.assertIn("Usage: parley cluster backup", self.parley(*typed.split()))
-        self.assertIn("there is no command", self.parley("help", "zzzzzz", code=2))
+        self.assertIn("unknown command", self.parley("help", "zzzzzz", code=2))
         listed = self.parley("help")
         self.assertIn("Subcommands:\n    --- Your account ---\n  register", listed)
         self.assertNotIn("--- Other ---", listed, "add the new command to help_groups.cc")

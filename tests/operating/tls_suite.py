@@ -59,7 +59,7 @@ class Tls(ProgramTest):
         bodies = [os.urandom(8_000).hex() for _ in range(120)]
         send(cluster, token, bodies[:60], node=2)
         servers = ("--servers", ",".join(f"localhost:{port}" for port in cluster.client.values()))
-        self.assertIn("speaks TLS: add --tls", self.parley(*servers, "login", "ann", code=3))
+        self.assertIn("uses TLS: add --tls", self.parley(*servers, "login", "ann", code=3))
         self.assertIn("with --authority", self.parley(*servers, "--tls", "login", "ann", code=3))
         self.parley(*servers, "--authority", "tls/authority.crt", "login", "ann")
         for options, version in ((["--tlsv1.3"], "2"), (["--tls-max", "1.2"], "2"), (["--http1.1"], "1.1")):
@@ -80,17 +80,17 @@ class Tls(ProgramTest):
         cluster = self.cluster(1, tls=True)
         self.parley("cluster", "init-tls", "foreign")
         rejected_peers = {
-            "it has no certificate": self.client_context(None),
-            "of an authority that is not known here": self.client_context(self.issue_certificate("other", "foreign", "node 2")),
+            "it presented no certificate": self.client_context(None),
+            "signed by an unknown CA": self.client_context(self.issue_certificate("other", "foreign", "node 2")),
             "its certificate has expired": self.client_context(self.issue_certificate("old", "tls", "node 2", days=-1)),
-            "its code is not one of this node's": self.client_context(None, "parley-code/1"),
-            "it does not speak TLS": None}
+            "its join token was not issued by this node": self.client_context(None, "parley-code/1"),
+            "it does not use TLS": None}
         for reason, context in rejected_peers.items():
             with self.subTest(reason):
                 cluster.start()
                 for _ in range(5):
                     received = exchange(cluster.peer[1], hello(2), context)
-                    self.assertTrue(received == b"" if context else b"speaks only TLS" in received, received)
+                    self.assertTrue(received == b"" if context else b"accepts only TLS" in received, received)
                 self.assertEqual(len(json.loads(self.parley("--json", "cluster", "status", "--data", "n1"))["nodes"]), 1)
                 cluster.stop()
                 log = cluster.log_file(1).read_text()
@@ -98,8 +98,8 @@ class Tls(ProgramTest):
                 self.assertNotIn("node 2", log)
         cluster.start()
         second = self.client_context(self.issue_certificate("good", "tls", "node 2"))
-        self.assertIn(b"the certificate is not that of node 3", exchange(cluster.peer[1], hello(3), second))
-        self.assertIn(b"the leader is asked to take it in", exchange(cluster.peer[1], hello(2), second))
+        self.assertIn(b"the certificate does not belong to node 3", exchange(cluster.peer[1], hello(3), second))
+        self.assertIn(b"forwarding the request to the leader", exchange(cluster.peer[1], hello(2), second))
 
     def test_plaintext_on_client_port_is_rejected(self) -> None:
         cluster = self.cluster(1, tls=True)
@@ -111,7 +111,7 @@ class Tls(ProgramTest):
         cluster.tls = tls
         register(cluster)  # The name is still free, so none of the rejected calls took effect.
         cluster.stop()
-        self.assertEqual(cluster.log_file(1).read_text().count("is refused"), 1)
+        self.assertEqual(cluster.log_file(1).read_text().count("refused a connection"), 1)
 
     def test_a_browser_is_redirected_to_https_and_programs_are_refused(self) -> None:
         cluster = self.cluster(1, tls=True)
@@ -130,7 +130,7 @@ class Tls(ProgramTest):
         for path, headers in refused:
             status, response_headers, body = cluster.request(1, "GET", path, headers=headers)
             self.assertEqual((status, response_headers["Location"]), (400, None), (path, headers))
-            self.assertIn(b"speaks only TLS", body)
+            self.assertIn(b"accepts only TLS", body)
         page = b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\n"
         self.assertEqual(exchange(cluster.http[1], page * 2, None).count(b"HTTP/1.1 "), 1, "the connection ends after one answer")
         self.assertTrue(exchange(cluster.peer[1], page, None).startswith(b"HTTP/1.1 400"))
@@ -148,12 +148,12 @@ class Tls(ProgramTest):
         cluster.flags[2] = ["--tls", self.folder / "foreign"]
         for node in cluster.ids:
             cluster.launch(node)
-        cluster.wait_for_log(1, "is listed as node 2, but its certificate is of an authority that is not known here")
+        cluster.wait_for_log(1, "is listed as node 2, but its certificate is signed by an unknown CA")
         cluster.stop_node(2)
         cluster.flags[2] = []
         cluster.launch(2)
-        cluster.wait_for_log(1, "is listed as node 2, but it does not speak TLS")
-        cluster.wait_for_log(2, "this node needs --tls")
+        cluster.wait_for_log(1, "is listed as node 2, but it does not use TLS")
+        cluster.wait_for_log(2, "start this node with --tls")
         self.assertFalse(cluster.is_ready(1))
 
     def test_join_token_is_valid_once_for_an_hour_and_sent_only_to_its_cluster(self) -> None:
@@ -165,12 +165,12 @@ class Tls(ProgramTest):
             return self.parley("cluster", "join-tls", folder, f"127.0.0.1:{port}", join_token.upper(), code=code)
 
         join_token = self.parley("cluster", "code", "tls")
-        self.assertIn("was not told the code", join("second", foreign.peer[1], 1))
-        self.assertIn("clients are served there", join("second", cluster.client[1], 1))
-        self.assertIn("is there already", join("foreign/tls", cluster.peer[1], 1))
+        self.assertIn("the token was not sent", join("second", foreign.peer[1], 1))
+        self.assertIn("that is a client port", join("second", cluster.client[1], 1))
+        self.assertIn("already exists", join("foreign/tls", cluster.peer[1], 1))
         self.assertIn(f"--join 127.0.0.1:{cluster.peer[1]}", join("second", cluster.peer[1], 0))
         self.assertEqual((self.folder / "second/authority.key").stat().st_mode & 0o777, 0o600)
-        self.assertIn("good once", join("third", cluster.peer[1], 1))
+        self.assertIn("valid once", join("third", cluster.peer[1], 1))
         join_token = self.parley("cluster", "code", "tls")
         file, = self.folder.glob("tls/code-*")
         os.utime(file, (0, file.stat().st_mtime - 3_602))
@@ -194,16 +194,16 @@ class Tls(ProgramTest):
         renewed, new_key = self.issue_certificate("renewed", "public", "second", hosts="DNS:localhost")
         # Write the chain as Notepad would (UTF-16 and CRLF), and with the CA's certificate first.
         chain.write_text((self.folder / "public/authority.crt").read_text() + renewed.read_text(), "utf-16", newline="\r\n")
-        cluster.wait_for_log(1, "the key is not that of the certificate")
+        cluster.wait_for_log(1, "the key does not match the certificate")
         self.assertEqual(served_certificate(), first)
-        self.assertIn("not that of the certificate", self.command(BUILD / "parleyd", "check-config", *cluster.flags[1], code=1))
+        self.assertIn("does not match the certificate", self.command(BUILD / "parleyd", "check-config", *cluster.flags[1], code=1))
         shutil.copy(new_key, key)
         wait_until(lambda: served_certificate() == renewed.read_text(), "the renewed certificate is served")
         self.issue_certificate("own", "public", "third", hosts="DNS:other.example.org")
-        cluster.wait_for_log(1, "is not for localhost")
+        cluster.wait_for_log(1, "is not valid for localhost")
         self.assertEqual(served_certificate(), renewed.read_text())
         register_arguments = ("--authority", "public/authority.crt", "register", "ann", "--servers")
-        self.assertIn("for another name", self.parley(*register_arguments, f"127.0.0.1:{cluster.client[1]}", code=3))
+        self.assertIn("for a different host name", self.parley(*register_arguments, f"127.0.0.1:{cluster.client[1]}", code=3))
         self.parley(*register_arguments, f"localhost:{cluster.client[1]}")
 
     def test_openssl_is_still_usable_after_the_exit_handlers(self) -> None:
@@ -239,7 +239,7 @@ class Tls(ProgramTest):
             cluster.tls.load_verify_locations(self.folder / "tls/authority.crt")
             cluster.stop_node(1)
             cluster.launch(1)
-            cluster.wait_for_log(1, "not known here")
+            cluster.wait_for_log(1, "signed by an unknown CA")
             for node in (2, 3):
                 restart(node, "--tls", self.enroll(cluster, node))
         for node in cluster.ids:

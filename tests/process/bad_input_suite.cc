@@ -1,6 +1,6 @@
-// Bad input over gRPC is refused with a message that names the limit; garbage on every port does no harm.
-// After each test all that two people can see is compared with what they saw before, at every node: nothing
-// of it has changed.
+// Checks that bad input over gRPC is refused with a message that names the limit, and that garbage on any
+// port does no harm. After each test, the fixture checks at every node that everything two users can see is
+// unchanged.
 #include <arpa/inet.h>
 #include <fmt/format.h>
 #include <gmock/gmock.h>
@@ -19,64 +19,67 @@
 
 #include "base/limits.h"
 #include "client/grpc_error.h"
-#include "tests/process/cluster.h"
-#include "tests/process/talk.h"
+#include "tests/process/support/cluster.h"
+#include "tests/process/support/send_workload.h"
 
 namespace parley::testing {
 namespace {
 
 using ::testing::HasSubstr;
 
-// A line for each item of each page. Without page tokens and positions, which move while nodes keep house.
+// Fetches all pages of a list and appends one line for each item. Page tokens and read positions are left
+// out, because maintenance commands change them.
 template <class Request, class Call, class Items>
-void tell_pages(std::vector<std::string>& lines, const std::string& what, Request request, const Call& call,
-                const Items& items) {
+void append_pages(std::vector<std::string>& lines, const std::string& label, Request request,
+                  const Call& call, const Items& items) {
   request.set_page_size(2);
   do {
     const auto page = call(request);
     if (!page) {
-      ADD_FAILURE() << what << ": " << page.error().message;
+      ADD_FAILURE() << label << ": " << page.error().message;
       return;
     }
     for (const auto& item : items(*page)) {
-      lines.push_back(what + ": " + item.ShortDebugString());
+      lines.push_back(label + ": " + item.ShortDebugString());
     }
     request.set_page_token(page->next_page_token());
   } while (!request.page_token().empty());
 }
 
-void tell_messages(std::vector<std::string>& lines, const std::string& what, client::Client& client,
-                   const v1::ListMessagesRequest& request) {
-  tell_pages(
-      lines, what, request, [&](const auto& asked) { return client.list_messages(asked); },
+void append_messages(std::vector<std::string>& lines, const std::string& label, client::Client& client,
+                     const v1::ListMessagesRequest& request) {
+  append_pages(
+      lines, label, request, [&](const auto& page_request) { return client.list_messages(page_request); },
       [](const auto& page) { return page.messages(); });
 }
 
-// All that the owner of this session can see.
-void tell_all(std::vector<std::string>& lines, client::Client& client) {
-  v1::ListAccountsRequest everybody;
-  everybody.set_pattern("*");
-  tell_pages(
-      lines, "account", everybody, [&](const auto& asked) { return client.list_accounts(asked); },
+// Appends lines for everything that the client's account can see.
+void append_visible_state(std::vector<std::string>& lines, client::Client& client) {
+  v1::ListAccountsRequest all_accounts;
+  all_accounts.set_pattern("*");
+  append_pages(
+      lines, "account", all_accounts,
+      [&](const auto& page_request) { return client.list_accounts(page_request); },
       [](const auto& page) { return page.accounts(); });
-  tell_pages(
+  append_pages(
       lines, "unread", v1::GetUnreadCountsRequest(),
-      [&](const auto& asked) { return client.get_unread_counts(asked); },
+      [&](const auto& page_request) { return client.get_unread_counts(page_request); },
       [](const auto& page) { return page.counts(); });
-  tell_messages(lines, "inbox", client, {});
+  append_messages(lines, "inbox", client, {});
   const auto conversations = client.list_conversations({});
   ASSERT_TRUE(conversations.has_value()) << conversations.error().message;
   for (const v1::Conversation& conversation : conversations->conversations()) {
     lines.push_back("conversation: " + conversation.ShortDebugString());
     v1::ListMessagesRequest both_directions;
     both_directions.set_conversation_id(conversation.id());
-    tell_messages(lines, "said", client, both_directions);
+    append_messages(lines, "said", client, both_directions);
   }
 }
 
 class BadInputSuite : public ::testing::Test {
  protected:
-  // Something of each kind is there to be changed: sent, received, read, unread, deleted.
+  // Creates sent, received, read, unread and deleted messages, so that each kind of unwanted change is
+  // detectable.
   BadInputSuite() {
     cluster_.wait_for_leader();
     client_ = cluster_.client();
@@ -84,12 +87,12 @@ class BadInputSuite : public ::testing::Test {
     bob_ = sign_up(*client_, "bob");
     client_->set_token(bob_);
     v1::MarkReadRequest read;
-    read.add_message_ids(send_note(*client_, "ann", "one"));
+    read.add_message_ids(send_text(*client_, "ann", "one"));
     v1::DeleteMessagesRequest remove;
-    remove.add_message_ids(send_note(*client_, "ann", "two"));
-    EXPECT_NE(send_note(*client_, "ann", "three"), 0U);
+    remove.add_message_ids(send_text(*client_, "ann", "two"));
+    EXPECT_NE(send_text(*client_, "ann", "three"), 0U);
     client_->set_token(ann_);
-    EXPECT_NE(send_note(*client_, "bob", "four"), 0U);
+    EXPECT_NE(send_text(*client_, "bob", "four"), 0U);
     expect_done(client_->mark_read(read));
     expect_done(client_->delete_messages(remove));
     before_ = visible_at(1);
@@ -106,13 +109,13 @@ class BadInputSuite : public ::testing::Test {
     }
   }
 
-  // As ann and bob see it through this node.
+  // Returns everything that ann and bob can see through `node`.
   [[nodiscard]] std::vector<std::string> visible_at(int node) const {
     std::vector<std::string> lines;
-    const auto here = cluster_.client({node});
+    const auto node_client = cluster_.client({node});
     for (const std::string& token : {ann_, bob_}) {
-      here->set_token(token);
-      tell_all(lines, *here);
+      node_client->set_token(token);
+      append_visible_state(lines, *node_client);
     }
     return lines;
   }
@@ -129,19 +132,19 @@ class BadInputSuite : public ::testing::Test {
   }
 
   template <class Outcome>
-  static void expect_refused(const Outcome& outcome, const std::string& names, base::Code code) {
+  static void expect_refused(const Outcome& outcome, const std::string& expected_text, base::Code code) {
     const auto* const refused = std::get_if<client::Refused>(&outcome);
-    ASSERT_NE(refused, nullptr) << names;
+    ASSERT_NE(refused, nullptr) << expected_text;
     EXPECT_EQ(base::to_string(refused->error.code), base::to_string(code)) << refused->error.message;
-    EXPECT_THAT(refused->error.message, HasSubstr(names));
+    EXPECT_THAT(refused->error.message, HasSubstr(expected_text));
     EXPECT_NE(refused->error.reason, "");
   }
   template <class Outcome>
-  static void expect_invalid(const Outcome& outcome, const std::string& names) {
-    expect_refused(outcome, names, base::Code::invalid_argument);
+  static void expect_invalid(const Outcome& outcome, const std::string& expected_text) {
+    expect_refused(outcome, expected_text, base::Code::invalid_argument);
   }
 
-  // Bytes as they are, to one method of one node. The status that comes back.
+  // Sends `bytes` unchanged as the request of `method` to node 1, and returns the call's status.
   [[nodiscard]] grpc::Status call_raw(const std::string& method, const std::string& bytes,
                                       const std::string& authorization) const {
     const auto channel =
@@ -167,13 +170,14 @@ class BadInputSuite : public ::testing::Test {
     return status;
   }
 
-  // And nothing has changed so far: from here on this test's own messages are there.
+  // Checks that nothing has changed so far, and that every node still accepts a write. Those writes become
+  // part of the expected state.
   void expect_alive() {
     expect_nothing_changed();
     for (const int node : cluster_.ids()) {
-      const auto here = cluster_.client({node});
-      here->set_token(ann_);
-      EXPECT_NE(send_note(*here, "ann", "still here"), 0U) << "node " << node;
+      const auto node_client = cluster_.client({node});
+      node_client->set_token(ann_);
+      EXPECT_NE(send_text(*node_client, "ann", "still here"), 0U) << "node " << node;
       EXPECT_TRUE(cluster_.is_running(node));
     }
     before_ = visible_at(1);
@@ -186,36 +190,36 @@ class BadInputSuite : public ::testing::Test {
   std::vector<std::string> before_;
 };
 
-// If it happened. Otherwise that nothing has changed would tell nothing.
-TEST_F(BadInputSuite, EveryKindOfChangeWouldBeSeen) {
-  const auto expect_seen = [this](const std::string& what) {
+// Tests the fixture itself. Its check that nothing changed would be worthless if it could miss a change.
+TEST_F(BadInputSuite, FixtureDetectsEveryKindOfChange) {
+  const auto expect_seen = [this](const std::string& label) {
     for (const int node : cluster_.ids()) {
-      EXPECT_NE(visible_at(node), before_) << what << ", node " << node;
+      EXPECT_NE(visible_at(node), before_) << label << ", node " << node;
     }
     before_ = visible_at(1);
   };
   const std::string carl = sign_up(*client_, "carl");
   expect_seen("an account");
-  const std::uint64_t note = send_note(*client_, "bob", "five");
-  ASSERT_NE(note, 0U);
+  const std::uint64_t position = send_text(*client_, "bob", "five");
+  ASSERT_NE(position, 0U);
   expect_seen("a message");
   client_->set_token(bob_);
   v1::MarkReadRequest read;
-  read.add_message_ids(note);
+  read.add_message_ids(position);
   expect_done(client_->mark_read(read));
   expect_seen("a message that was read");
   v1::DeleteMessagesRequest remove;
-  remove.add_message_ids(note);
+  remove.add_message_ids(position);
   expect_done(client_->delete_messages(remove));
   expect_seen("a message that was deleted");
   client_->set_token(carl);
-  v1::DeleteAccountRequest leave;
-  leave.set_password("correct horse");
-  expect_done(client_->delete_account(leave));
+  v1::DeleteAccountRequest delete_request;
+  delete_request.set_password("correct horse");
+  expect_done(client_->delete_account(delete_request));
   expect_seen("an account that is gone");
 }
 
-TEST_F(BadInputSuite, NamesAndPasswords) {
+TEST_F(BadInputSuite, RejectsInvalidNamesAndPasswords) {
   const auto create = [this](const std::string& name, const std::string& password) {
     v1::CreateAccountRequest request;
     request.set_name(name);
@@ -239,13 +243,13 @@ TEST_F(BadInputSuite, NamesAndPasswords) {
     change.set_password("correct horse");
     change.set_new_password(password);
     expect_invalid(client_->change_password(change), "8 to 128");
-    v1::DeleteAccountRequest leave;
-    leave.set_password(password);
-    expect_invalid(client_->delete_account(leave), "8 to 128");
+    v1::DeleteAccountRequest delete_request;
+    delete_request.set_password(password);
+    expect_invalid(client_->delete_account(delete_request), "8 to 128");
   }
 }
 
-TEST_F(BadInputSuite, BodiesSetsAndPages) {
+TEST_F(BadInputSuite, RejectsInvalidBodiesIdSetsAndPageParameters) {
   v1::SendMessageRequest send;
   send.set_recipient("ann");
   expect_invalid(client_->send_message(send), "is empty");
@@ -275,8 +279,9 @@ TEST_F(BadInputSuite, BodiesSetsAndPages) {
   EXPECT_THAT(listed.error().message, HasSubstr("64"));
 }
 
-// By the node itself, whatever sends them; our own client does not even send them.
-TEST_F(BadInputSuite, RequestsThatAreTooLarge) {
+// Parley's client library refuses oversized requests before sending them, so raw calls are needed to test the
+// node's own check.
+TEST_F(BadInputSuite, RejectsOversizedRequests) {
   v1::SendMessageRequest send;
   send.set_recipient("ann");
   for (const std::size_t size_bytes :
@@ -287,18 +292,19 @@ TEST_F(BadInputSuite, RequestsThatAreTooLarge) {
           call_raw("/parley.v1.MessageService/" + method, send.SerializeAsString(), "Bearer " + ann_);
       EXPECT_EQ(status.error_code(), grpc::StatusCode::INVALID_ARGUMENT) << status.error_message();
       EXPECT_THAT(status.error_message(), HasSubstr("at most 1048576"));
-      const auto told = client::to_attempt_error(status);
-      EXPECT_EQ(told.reached, client::Reached::answered) << "without ErrorInfo: " << status.error_message();
-      EXPECT_EQ(told.error.outcome, base::Outcome::refused);
-      EXPECT_EQ(told.error.reason, "REQUEST_TOO_LARGE");
-      EXPECT_THAT(told.error.limit, HasSubstr("1048576"));
+      const auto decoded = client::to_attempt_error(status);
+      EXPECT_EQ(decoded.delivery, client::Delivery::answered)
+          << "without ErrorInfo: " << status.error_message();
+      EXPECT_EQ(decoded.error.outcome, base::Outcome::refused);
+      EXPECT_EQ(decoded.error.reason, "REQUEST_TOO_LARGE");
+      EXPECT_THAT(decoded.error.limit, HasSubstr("1048576"));
     }
     expect_invalid(client_->send_message(send), "1048576");
   }
   expect_alive();
 }
 
-TEST_F(BadInputSuite, RequestIds) {
+TEST_F(BadInputSuite, RejectsMalformedRequestIds) {
   v1::SendMessageRequest send;
   send.set_recipient("ann");
   send.set_body("hello");
@@ -309,7 +315,7 @@ TEST_F(BadInputSuite, RequestIds) {
   }
 }
 
-TEST_F(BadInputSuite, Tokens) {
+TEST_F(BadInputSuite, RejectsInvalidTokens) {
   const std::string forged = ann_.substr(0, ann_.size() - 2) + (ann_.ends_with("AA") ? "BB" : "AA");
   for (const std::string& token :
        {std::string("garbage"), forged, std::string(1'000, 'A'), std::string("a b")}) {
@@ -322,10 +328,10 @@ TEST_F(BadInputSuite, Tokens) {
   EXPECT_EQ(base::to_string(client_->list_messages({}).error().code), "UNAUTHENTICATED");
 }
 
-TEST_F(BadInputSuite, WhatDoesNotParseSaysSo) {
+TEST_F(BadInputSuite, RejectsUnparsableRequestsAndUnknownMethods) {
   const std::string send = "/parley.v1.MessageService/SendMessage";
   const std::string bearer = "Bearer " + ann_;
-  // Field 2, a string, with a byte that is no UTF-8.
+  // Field 2 is a string whose bytes are not valid UTF-8.
   const auto bad_text = call_raw(send,
                                  "\x0a\x03"
                                  "ann\x12\x02\xff\xfe",
@@ -340,7 +346,7 @@ TEST_F(BadInputSuite, WhatDoesNotParseSaysSo) {
   expect_alive();
 }
 
-TEST_F(BadInputSuite, WhatChangesTheClusterIsNotServedHere) {
+TEST_F(BadInputSuite, ClientPortRefusesAdminOperations) {
   for (const std::string method :
        {"AddNode", "RemoveNode", "ReplaceNode", "TransferLeadership", "Backup", "VerifyNodes"}) {
     const auto status = call_raw("/parley.v1.ClusterService/" + method, "", "Bearer " + ann_);
@@ -351,10 +357,10 @@ TEST_F(BadInputSuite, WhatChangesTheClusterIsNotServedHere) {
   }
 }
 
-TEST_F(BadInputSuite, GarbageOnEveryPort) {
+TEST_F(BadInputSuite, SurvivesGarbageOnEveryPort) {
   std::minstd_rand random(7);
   for (const int node : cluster_.ids()) {
-    for (const base::Address& address : cluster_.listening(node)) {
+    for (const base::Address& address : cluster_.listen_addresses(node)) {
       for (int round = 0; round < 20; ++round) {
         const int socket = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
         sockaddr_in to{};
@@ -362,7 +368,7 @@ TEST_F(BadInputSuite, GarbageOnEveryPort) {
         to.sin_port = htons(address.port);
         to.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
         ASSERT_EQ(::connect(socket, reinterpret_cast<sockaddr*>(&to), sizeof(to)), 0) << to_string(address);
-        // After the beginning of either protocol, and after none.
+        // The random bytes follow an HTTP/2 preface, an HTTP/1.1 request head, or nothing.
         std::string bytes = round % 4 == 0 ? "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
                             : round % 4 == 1
                                 ? "POST /parley.v1.MessageService/SendMessage HTTP/1.1\r\n"

@@ -1,5 +1,5 @@
-// `parley chat` on terminals, against real nodes: two people talk, one with a half-typed line, through a
-// failover.
+// Tests `parley chat` in tmux terminals against real nodes: a message arrives while a line is half typed, and
+// two users chat through a failover.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -7,9 +7,9 @@
 #include <csignal>
 #include <string>
 
-#include "tests/parley/cli_runner.h"
-#include "tests/parley/tmux.h"
-#include "tests/process/cluster.h"
+#include "tests/cli/cli_runner.h"
+#include "tests/cli/tmux.h"
+#include "tests/process/support/cluster.h"
 
 namespace parley::testing {
 namespace {
@@ -23,18 +23,18 @@ class ChatTmuxSuite : public ::testing::Test {
     EXPECT_EQ(ann_.run({"register", "ann", "--password-stdin"}, "correct horse\n").exit_code, 0);
     EXPECT_EQ(bob_.run({"register", "bob", "--password-stdin"}, "correct horse\n").exit_code, 0);
   }
-  [[nodiscard]] static std::string chat(const CliRunner& who, const std::string& with) {
+  [[nodiscard]] static std::string chat_command(const CliRunner& user, const std::string& peer) {
     return fmt::format("XDG_CONFIG_HOME={} LC_ALL=C.UTF-8 {} chat {}; echo left with $?",
-                       who.config_home().string(), program("parley").string(), with);
+                       user.config_home().string(), program("parley").string(), peer);
   }
   Cluster cluster_{3};
   CliRunner ann_;
   CliRunner bob_;
 };
 
-TEST_F(ChatTmuxSuite, AHalfTypedLineStaysWhileAMessageComesIn) {
+TEST_F(ChatTmuxSuite, IncomingMessageKeepsHalfTypedLine) {
   EXPECT_EQ(bob_.run({"send", "ann", "from", "before"}).exit_code, 0);
-  const Tmux ann(chat(ann_, "bob"), 80, 24);
+  const Tmux ann(chat_command(ann_, "bob"), 80, 24);
   ASSERT_TRUE(ann.wait_for("bob: from before")) << ann.screen();
   ann.type("half a line");
   ASSERT_TRUE(ann.wait_for("ann> half a line")) << ann.screen();
@@ -49,17 +49,17 @@ TEST_F(ChatTmuxSuite, AHalfTypedLineStaysWhileAMessageComesIn) {
   ann.press("Enter");
   ASSERT_TRUE(ann.wait_for("you: half a line, now whole")) << ann.screen();
   EXPECT_THAT(bob_.run({"inbox"}).out, HasSubstr("half a line, now whole"));
-  EXPECT_THAT(ann_.run({"unread"}).out, HasSubstr("0  in all")) << "what was shown is read";
+  EXPECT_THAT(ann_.run({"unread"}).out, HasSubstr("0  total")) << "what was shown is read";
   ann.type("/quit");
   ann.press("Enter");
   EXPECT_TRUE(ann.wait_for("left with 0")) << ann.screen();
 }
 
-TEST_F(ChatTmuxSuite, TwoPeopleTalkThroughAFailover) {
-  const Tmux ann(chat(ann_, "bob"), 80, 24);
-  const Tmux bob(chat(bob_, "ann"), 80, 24);
-  ASSERT_TRUE(ann.wait_for("you are talking to bob"));
-  ASSERT_TRUE(bob.wait_for("you are talking to ann"));
+TEST_F(ChatTmuxSuite, TwoUsersChatThroughFailover) {
+  const Tmux ann(chat_command(ann_, "bob"), 80, 24);
+  const Tmux bob(chat_command(bob_, "ann"), 80, 24);
+  ASSERT_TRUE(ann.wait_for("chatting with bob"));
+  ASSERT_TRUE(bob.wait_for("chatting with ann"));
   ann.type("one");
   ann.press("Enter");
   ASSERT_TRUE(bob.wait_for("ann: one")) << bob.screen();

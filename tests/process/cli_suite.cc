@@ -1,4 +1,5 @@
-// `parley` against real nodes: every command, exit codes, --json, failover, an unknown outcome.
+// Tests the `parley` CLI against real nodes: its basic commands, exit codes, --json output, failover, unknown
+// outcomes and bad input.
 #include <gmock/gmock.h>
 #include <google/protobuf/util/json_util.h>
 #include <gtest/gtest.h>
@@ -11,9 +12,9 @@
 #include <vector>
 
 #include "parley/v1/api.pb.h"
-#include "tests/parley/cli_runner.h"
-#include "tests/process/cluster.h"
-#include "tests/process/faulty_proxy.h"
+#include "tests/cli/cli_runner.h"
+#include "tests/process/support/cluster.h"
+#include "tests/process/support/faulty_proxy.h"
 #include "tests/support/wait_until.h"
 
 namespace parley::testing {
@@ -28,7 +29,7 @@ using ::testing::SizeIs;
 constexpr const char* kPassword = "correct horse\n";
 
 template <class Message>
-Message parsed(const std::string& json) {
+Message parse_json(const std::string& json) {
   Message message;
   const auto status = google::protobuf::util::JsonStringToMessage(json, &message);
   EXPECT_TRUE(status.ok()) << json;
@@ -47,12 +48,12 @@ class CliSuite : public ::testing::Test {
     EXPECT_EQ(result.exit_code, 0) << result.err;
     EXPECT_THAT(result.out, out);
   }
-  static void expect_refused(const CliResult& result, const std::string& why, int exit_code = 1) {
+  static void expect_refused(const CliResult& result, const std::string& message, int exit_code = 1) {
     EXPECT_EQ(result.exit_code, exit_code) << result.out << result.err;
     EXPECT_THAT(result.out, IsEmpty());
-    EXPECT_THAT(result.err, HasSubstr(why));
+    EXPECT_THAT(result.err, HasSubstr(message));
   }
-  // The id in "sent [12] to bob".
+  // Extracts the message id from output such as "sent [12] to bob".
   static std::string id_of(const CliResult& sent) {
     std::smatch match;
     EXPECT_TRUE(std::regex_search(sent.out, match, std::regex(R"(\[(\d+)\])"))) << sent.out << sent.err;
@@ -64,7 +65,7 @@ class CliSuite : public ::testing::Test {
   CliRunner bob_;
 };
 
-TEST_F(CliSuite, EveryCommand) {
+TEST_F(CliSuite, BasicAccountAndMessageCommandsWork) {
   expect_done(ann_.run({"users"}), HasSubstr("ann\nbob\n"));
   expect_done(ann_.run({"users", "b*", "--limit", "1"}), "bob\n");
   const auto sent = ann_.run({"send", "bob", "see", "you"});
@@ -89,41 +90,41 @@ TEST_F(CliSuite, EveryCommand) {
   expect_refused(bob_.run({"send", "ann", "hello?"}), "Recipient does not exist.");
 }
 
-TEST_F(CliSuite, WhoMayOpenANodesFolderNeedsNoLogInForTheCluster) {
-  const CliRunner nobody("");
+TEST_F(CliSuite, ClusterCommandsNeedNoLoginWithAccessToDataFolder) {
+  const CliRunner anonymous("");
   for (const int node : cluster_.ids()) {
     const std::string folder = cluster_.data_folder(node).string();
-    expect_done(nobody.run({"cluster", "status", "--data", folder}), HasSubstr("leader"));
-    // There is no such node.
-    expect_refused(nobody.run({"cluster", "remove", "99", "--data", folder}), "");
+    expect_done(anonymous.run({"cluster", "status", "--data", folder}), HasSubstr("leader"));
+    // Node 99 does not exist, so the removal is refused.
+    expect_refused(anonymous.run({"cluster", "remove", "99", "--data", folder}), "");
   }
 }
 
-TEST_F(CliSuite, JsonIsTheApisMessages) {
-  const auto sent = parsed<v1::SendMessageResponse>(ann_.run({"--json", "send", "bob", "hi"}).out);
+TEST_F(CliSuite, JsonOutputParsesAsApiMessages) {
+  const auto sent = parse_json<v1::SendMessageResponse>(ann_.run({"--json", "send", "bob", "hi"}).out);
   EXPECT_EQ(sent.message().body(), "hi");
   const auto inbox = lines_of(bob_.run({"inbox", "--json"}).out);
   ASSERT_THAT(inbox, SizeIs(1));
-  EXPECT_EQ(parsed<v1::Message>(inbox[0]).id(), sent.message().id());
+  EXPECT_EQ(parse_json<v1::Message>(inbox[0]).id(), sent.message().id());
   EXPECT_THAT(lines_of(ann_.run({"users", "--json", "[ab]*"}).out), SizeIs(2));
-  EXPECT_EQ(parsed<v1::GetUnreadCountsResponse>(bob_.run({"unread", "--json"}).out).total(), 1U);
-  const auto status = parsed<v1::GetStatusResponse>(bob_.run({"cluster", "status", "--json"}).out);
+  EXPECT_EQ(parse_json<v1::GetUnreadCountsResponse>(bob_.run({"unread", "--json"}).out).total(), 1U);
+  const auto status = parse_json<v1::GetStatusResponse>(bob_.run({"cluster", "status", "--json"}).out);
   EXPECT_EQ(status.nodes_size(), 3);
   EXPECT_TRUE(status.writable());
   const auto watched = lines_of(
       bob_.run({"watch", "--json", "--after", std::to_string(sent.position() - 1), "--count", "1"}).out);
   ASSERT_THAT(watched, Not(IsEmpty()));
-  EXPECT_EQ(parsed<v1::WatchResponse>(watched.back()).message().body(), "hi");
+  EXPECT_EQ(parse_json<v1::WatchResponse>(watched.back()).message().body(), "hi");
 }
 
-TEST_F(CliSuite, ProfilesAreSessionsSideBySide) {
+TEST_F(CliSuite, ProfilesHoldSeparateSessions) {
   expect_done(ann_.run({"--profile", "second", "login", "bob", "--password-stdin"}, kPassword),
               HasSubstr("bob"));
   expect_done(ann_.run({"--profile", "second", "send", "ann", "from", "bob"}), HasSubstr("to ann"));
   EXPECT_THAT(ann_.run({"inbox"}).out, HasSubstr("from bob"));
 }
 
-TEST_F(CliSuite, GoesOnThroughAFailover) {
+TEST_F(CliSuite, KeepsWorkingThroughFailover) {
   const int leader = cluster_.wait_for_leader();
   cluster_.stop(leader, SIGKILL);
   for (int i = 0; i < 4; ++i) {
@@ -132,7 +133,7 @@ TEST_F(CliSuite, GoesOnThroughAFailover) {
   EXPECT_THAT(lines_of(bob_.run({"inbox"}).out), SizeIs(4));
 }
 
-TEST_F(CliSuite, UnavailableSaysSoAndStaleReadsSayHowOldTheyAre) {
+TEST_F(CliSuite, ReportsUnavailableWithoutMajorityAndAgeOfStaleReads) {
   expect_done(ann_.run({"send", "ann", "a", "note"}), HasSubstr("sent"));
   const int leader = cluster_.wait_for_leader();
   const int last = cluster_.any_follower(leader);
@@ -142,12 +143,13 @@ TEST_F(CliSuite, UnavailableSaysSoAndStaleReadsSayHowOldTheyAre) {
       cluster_.stop(node, SIGKILL);
     }
   }
-  // Once the last node knows that it is alone.
+  // Wait until the last node has noticed that it has no majority.
   ASSERT_TRUE(wait_until([&] {
     const auto status = cluster_.status(last);
     return status && !status->writable();
   }));
-  // Where the time ends within an attempt nobody knows why: then it is asked anew.
+  // If the timeout expires in the middle of an attempt, the outcome is unknown (exit code 4). The command is
+  // then repeated.
   const auto expect_unavailable = [&](const std::vector<std::string>& arguments) {
     CliResult result = ann_.run(arguments);
     for (int again = 0; again < 2 && result.exit_code == 4; ++again) {
@@ -162,12 +164,12 @@ TEST_F(CliSuite, UnavailableSaysSoAndStaleReadsSayHowOldTheyAre) {
   EXPECT_THAT(stale.err, HasSubstr("ms old"));
 }
 
-TEST_F(CliSuite, AnUnknownOutcomeIsAskedAgainAndNeverDoneTwice) {
+TEST_F(CliSuite, RetryWithPrintedRequestIdSendsOnlyOnce) {
   FaultyProxy proxy(cluster_.client_address(cluster_.wait_for_leader()));
   CliRunner through_proxy(to_string(proxy.address()));
   expect_done(through_proxy.run({"login", "ann", "--password-stdin"}, kPassword), HasSubstr("ann"));
-  // gRPC connects and sends before it hears anything, but the program waits for the connection: let that
-  // through.
+  // The CLI waits for the connection's handshake before it sends a request, so let the handshake through and
+  // drop only the responses.
   proxy.drop_data_replies();
   const auto result = through_proxy.run({"send", "bob", "once", "--timeout", "8"});
   EXPECT_EQ(result.exit_code, 4) << result.out << result.err;
@@ -182,34 +184,35 @@ TEST_F(CliSuite, AnUnknownOutcomeIsAskedAgainAndNeverDoneTwice) {
   EXPECT_THAT(lines_of(bob_.run({"inbox"}).out), SizeIs(1));
 }
 
-// The first attempt reaches a node and its reply is lost; while it is asked again, the way back opens.
-TEST_F(CliSuite, J22_ALostReplyIsToldAsUnknownWhileItIsAskedAgainAndThenAsSent) {
+// The first attempt reaches the node, but its reply is lost. The proxy passes replies again once the CLI
+// reports that it is retrying.
+TEST_F(CliSuite, J22_LostReplyIsReportedAsUnknownUntilRetrySucceeds) {
   FaultyProxy proxy(cluster_.client_address(cluster_.wait_for_leader()));
   const CliRunner through_proxy(to_string(proxy.address()));
   expect_done(through_proxy.run({"login", "ann", "--password-stdin"}, kPassword), HasSubstr("ann"));
   proxy.drop_data_replies();
-  bool was_told = false;
+  bool saw_retry_notice = false;
   const auto result =
       through_proxy.run_watched({"send", "bob", "once", "--timeout", "60"}, "", [&](const std::string& err) {
-        if (err.contains("outcome unknown, asking again")) {
-          was_told = true;
+        if (err.contains("outcome unknown, retrying")) {
+          saw_retry_notice = true;
           proxy.pass_replies();
         }
       });
-  EXPECT_TRUE(was_told) << result.err;
+  EXPECT_TRUE(saw_retry_notice) << result.err;
   expect_done(result, HasSubstr("to bob"));
   EXPECT_THAT(lines_of(result.err), SizeIs(1)) << result.err;
   EXPECT_THAT(lines_of(bob_.run({"inbox"}).out), ElementsAre(HasSubstr("once")));
 }
 
-// What nothing that is refused may change.
-class SeenByAnn {
+// Records what ann can see through the CLI, to check later that refused commands changed nothing.
+class VisibleStateCheck {
  public:
-  explicit SeenByAnn(const CliRunner& ann) : ann_(ann), before_(rows()) {}
-  void expect_nothing_changed() const { EXPECT_EQ(rows(), before_); }
+  explicit VisibleStateCheck(const CliRunner& ann) : ann_(ann), before_(visible_state()) {}
+  void expect_nothing_changed() const { EXPECT_EQ(visible_state(), before_); }
 
  private:
-  [[nodiscard]] std::string rows() const {
+  [[nodiscard]] std::string visible_state() const {
     return ann_.run({"users"}).out + ann_.run({"inbox"}).out + ann_.run({"history", "bob"}).out +
            ann_.run({"unread"}).out;
   }
@@ -217,27 +220,27 @@ class SeenByAnn {
   std::string before_;
 };
 
-// Bad input is refused with a message that names the limit.
-TEST_F(CliSuite, BadInputNamesItsLimit) {
+TEST_F(CliSuite, BadInputIsRefusedWithMessageNamingTheLimit) {
   const std::string id = id_of(ann_.run({"send", "ann", "a", "note"}));
   expect_done(bob_.run({"send", "ann", "hello"}), HasSubstr("sent"));
-  const SeenByAnn unchanged(ann_);
-  const CliRunner nobody(cluster_.servers());
-  expect_refused(nobody.run({"register", "", "--password-stdin"}, kPassword), "32");
-  expect_refused(nobody.run({"register", std::string(33, 'a'), "--password-stdin"}, kPassword), "32");
-  expect_refused(nobody.run({"register", "a b", "--password-stdin"}, kPassword), "a-z");
+  const VisibleStateCheck unchanged(ann_);
+  const CliRunner anonymous(cluster_.servers());
+  expect_refused(anonymous.run({"register", "", "--password-stdin"}, kPassword), "32");
+  expect_refused(anonymous.run({"register", std::string(33, 'a'), "--password-stdin"}, kPassword), "32");
+  expect_refused(anonymous.run({"register", "a b", "--password-stdin"}, kPassword), "a-z");
   for (const char* const name : {"a\x1b[2J", "a\nb", "a\x7f", "a\xc2\x9b", "a\xe2\x80\xae", "b\xff"}) {
-    const auto result = nobody.run({"register", name, "--password-stdin"}, kPassword);
+    const auto result = anonymous.run({"register", name, "--password-stdin"}, kPassword);
     expect_refused(result, "1 to 32 of a-z 0-9 . _ -");
     expect_refused(ann_.run({"send", name, "hello"}), "1 to 32 of a-z 0-9 . _ -");
     EXPECT_THAT(lines_of(result.err), SizeIs(1)) << "nothing in it breaks the line";
   }
-  expect_refused(nobody.run({"register", "carl", "--password-stdin"}, "short\n"), "8 to 128 bytes");
-  expect_refused(nobody.run({"register", "carl", "--password-stdin"}, "\n"), "8 to 128 bytes");
-  expect_refused(nobody.run({"register", "carl", "--password-stdin"}, "no text: \xff\n"),
+  expect_refused(anonymous.run({"register", "carl", "--password-stdin"}, "short\n"), "8 to 128 bytes");
+  expect_refused(anonymous.run({"register", "carl", "--password-stdin"}, "\n"), "8 to 128 bytes");
+  expect_refused(anonymous.run({"register", "carl", "--password-stdin"}, "no text: \xff\n"),
                  "the password is not UTF-8");
   expect_refused(ann_.run({"passwd", "--password-stdin"}, "correct horse\nshort\n"), "8 to 128 bytes");
-  expect_refused(nobody.run({"register", "carl", "--password-stdin"}, std::string(129, 'p') + "\n"), "128");
+  expect_refused(anonymous.run({"register", "carl", "--password-stdin"}, std::string(129, 'p') + "\n"),
+                 "128");
   expect_refused(ann_.run({"send", "bob", ""}), "the message is empty");
   expect_refused(ann_.run({"send", "bob", "-"}, std::string(16'385, 'x')), "16");
   expect_refused(ann_.run({"send", "bob", "no text: \xff"}), "UTF-8");
@@ -255,20 +258,21 @@ TEST_F(CliSuite, BadInputNamesItsLimit) {
   expect_done(ann_.run({"send", "bob", "-"}, std::string(16'384, 'x')), HasSubstr("sent"));
 }
 
-// 7701 for 7700, say. Which server is asked first is chance.
-TEST_F(CliSuite, APeerPortInTheListIsNoHarmAndAloneItIsNamed) {
-  const std::string peer_port = to_string(cluster_.listening(1).at(1));
+// A user may list a peer port by mistake, such as 7701 instead of 7700. The CLI picks its first server at
+// random, so the test sends several messages.
+TEST_F(CliSuite, SkipsPeerPortInServerListAndReportsItIfAlone) {
+  const std::string peer_port = to_string(cluster_.listen_addresses(1).at(1));
   ann_.set_servers(peer_port + "," + cluster_.servers({2}));
   for (int i = 0; i < 6; ++i) {
     expect_done(ann_.run({"send", "bob", "hello"}), HasSubstr("to bob"));
   }
   EXPECT_THAT(lines_of(bob_.run({"inbox"}).out), SizeIs(6));
   ann_.set_servers(peer_port);
-  expect_refused(ann_.run({"send", "bob", "hello"}), peer_port + " does not take clients' calls");
-  expect_refused(ann_.run({"inbox"}), peer_port + " does not take clients' calls");
+  expect_refused(ann_.run({"send", "bob", "hello"}), peer_port + " does not serve clients");
+  expect_refused(ann_.run({"inbox"}), peer_port + " does not serve clients");
 }
 
-TEST_F(CliSuite, ANodeOfAnotherClusterInTheListIsNoHarmAndAloneItSaysSo) {
+TEST_F(CliSuite, SkipsNodeOfAnotherClusterAndReportsInvalidSessionIfAlone) {
   Cluster other(1);
   other.wait_for_leader();
   ann_.set_servers(other.servers() + "," + cluster_.servers({1}));
@@ -280,8 +284,8 @@ TEST_F(CliSuite, ANodeOfAnotherClusterInTheListIsNoHarmAndAloneItSaysSo) {
   expect_refused(ann_.run({"send", "bob", "hello"}), "The session is not valid; log in again");
 }
 
-// Of a form that no node ever gave, of another cluster, and such as cannot even be sent.
-TEST_F(CliSuite, TokensThatAreNoneAreRefused) {
+// Covers a malformed token, a token of another cluster, and tokens that cannot be sent in a header.
+TEST_F(CliSuite, InvalidTokensAreRefusedWithAdviceToLogIn) {
   const auto file = ann_.config_home() / "parley" / "default.toml";
   const std::string of_another_cluster(54, 'A');
   for (const auto& [token, advice] : std::vector<std::pair<std::string, std::string>>{

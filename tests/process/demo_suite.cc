@@ -1,5 +1,5 @@
-// `parley demo`: by itself through every fault, and on a terminal with a person at the keys. Whatever ends
-// it, no node is left behind.
+// Tests `parley demo`, both in automatic mode and interactively on a terminal, and checks that no node keeps
+// running after the demo exits. Also tests `parley open`.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -14,10 +14,10 @@
 #include <string>
 #include <vector>
 
-#include "tests/parley/cli_runner.h"
-#include "tests/parley/tmux.h"
-#include "tests/process/cluster.h"
-#include "tests/process/process.h"
+#include "tests/cli/cli_runner.h"
+#include "tests/cli/tmux.h"
+#include "tests/process/support/cluster.h"
+#include "tests/process/support/process.h"
 #include "tests/support/wait_until.h"
 
 namespace parley::testing {
@@ -32,29 +32,30 @@ class DemoSuite : public ::testing::Test {
  protected:
   [[nodiscard]] std::string folder() const { return folder_.path().string(); }
 
-  // Command lines of all processes that were started with this test's folder, but for the demo's own.
-  [[nodiscard]] std::vector<std::string> nodes_left() const {
-    std::vector<std::string> left;
+  // Returns the command lines of all parleyd processes that use this test's folder.
+  [[nodiscard]] std::vector<std::string> running_nodes() const {
+    std::vector<std::string> commands;
     std::error_code error;
     for (const auto& process : std::filesystem::directory_iterator("/proc", error)) {
       std::ifstream file(process.path() / "cmdline");
       const std::string command{std::istreambuf_iterator<char>(file), {}};
       if (command.contains(folder()) && command.contains("parleyd")) {
-        left.push_back(command);
+        commands.push_back(command);
       }
     }
-    return left;
+    return commands;
   }
-  [[nodiscard]] bool all_nodes_end() const {
-    return wait_until([this] { return nodes_left().empty(); });
+  [[nodiscard]] bool wait_until_nodes_exit() const {
+    return wait_until([this] { return running_nodes().empty(); });
   }
-  [[nodiscard]] std::string on_a_terminal() const {
+  [[nodiscard]] std::string interactive_command() const {
     return fmt::format("XDG_CONFIG_HOME={0} LC_ALL=C.UTF-8 {1} demo --data {0}; echo left with $?", folder(),
                        program("parley").string());
   }
 
-  // On a slow and busy machine it takes longer than a CliRunner waits. `keys` empty: the whole script.
-  [[nodiscard]] std::string output_of_the_script(const std::string& keys = {}) const {
+  // Runs the demo in automatic mode with the script `keys`, or its full script if `keys` is empty, and
+  // returns the output. This does not use CliRunner, whose timeout is too short on a slow or busy machine.
+  [[nodiscard]] std::string run_auto_demo(const std::string& keys = {}) const {
     const TempFolder home;
     const auto output = home.path() / "output";
     std::vector<std::string> command = {"env",
@@ -70,30 +71,31 @@ class DemoSuite : public ::testing::Test {
       command.insert(command.end(), {"--script", keys});
     }
     Process demo(command, output);
-    const bool is_over = demo.wait_for_end(std::chrono::minutes(5));
+    const bool has_exited = demo.wait_for_exit(std::chrono::minutes(5));
     std::ostringstream text;
     text << std::ifstream(output).rdbuf();
-    EXPECT_TRUE(is_over && WIFEXITED(demo.status()) && WEXITSTATUS(demo.status()) == 0)
-        << (is_over ? "" : "it still runs\n") << text.str();
+    EXPECT_TRUE(has_exited && WIFEXITED(demo.wait_status()) && WEXITSTATUS(demo.wait_status()) == 0)
+        << (has_exited ? "" : "it still runs\n") << text.str();
     return text.str();
   }
 
-  // Whether `seen` comes of this key. Where nobody leads at that moment it does nothing and says so: then it
-  // is pressed again, once those words are gone.
+  // Presses `key` and returns whether the text `expected` then appears. While there is no leader, the demo
+  // ignores the key and shows a notice. In that case the key is pressed again after the notice disappears.
   [[nodiscard]] static bool press_until(const Tmux& terminal, const std::string& key,
-                                        const std::string& seen) {
-    const std::string nobody = "nobody leads right now";
+                                        const std::string& expected) {
+    const std::string no_leader_notice = "there is no leader";
     return wait_until([&] {
-      if (!terminal.wait_until([&](const std::string& screen) { return !screen.contains(nobody); })) {
+      if (!terminal.wait_until(
+              [&](const std::string& screen) { return !screen.contains(no_leader_notice); })) {
         return false;
       }
       terminal.press(key);
-      bool is_seen = false;
-      const bool is_answered = terminal.wait_until([&](const std::string& screen) {
-        is_seen = screen.contains(seen);
-        return is_seen || screen.contains(nobody);
+      bool has_appeared = false;
+      const bool has_reacted = terminal.wait_until([&](const std::string& screen) {
+        has_appeared = screen.contains(expected);
+        return has_appeared || screen.contains(no_leader_notice);
       });
-      return is_answered && is_seen;
+      return has_reacted && has_appeared;
     });
   }
 
@@ -101,19 +103,19 @@ class DemoSuite : public ::testing::Test {
   CliRunner cli_{""};
 };
 
-TEST_F(DemoSuite, ByItselfThroughEverythingNothingIsLostOrDoubled) {
-  const std::string out = output_of_the_script();
-  EXPECT_THAT(out, AllOf(ContainsRegex("lost +0\n"), ContainsRegex("doubled +0\n")));
+TEST_F(DemoSuite, FullAutoScriptLosesAndDuplicatesNothing) {
+  const std::string out = run_auto_demo();
+  EXPECT_THAT(out, AllOf(ContainsRegex("lost +0\n"), ContainsRegex("duplicated +0\n")));
   EXPECT_THAT(out, ContainsRegex("acknowledged +[0-9,]*[1-9]"));
-  for (const char* const told :
+  for (const char* const pattern :
        {"killed node [1-5], the leader", "started node [1-5] again", "froze node [1-5]",
-        "thawed node [1-5] again", "cut off node [1-5]", "plugged in node [1-5] again",
+        "thawed node [1-5] again", "cut off node [1-5]", "connected node [1-5] again",
         "stopped all five nodes", "started all five nodes again"}) {
-    EXPECT_THAT(out, ContainsRegex(told));
+    EXPECT_THAT(out, ContainsRegex(pattern));
   }
-  EXPECT_THAT(nodes_left(), IsEmpty());
+  EXPECT_THAT(running_nodes(), IsEmpty());
 
-  // The same folder again: the accounts are there, and only the new messages are counted.
+  // Run again on the same folder. The accounts already exist, and only the new messages are counted.
   const auto again =
       cli_.run({"--json", "demo", "--auto", "--script", "l", "--pause", "0.3", "--data", folder()});
   EXPECT_EQ(again.exit_code, 0) << again.out << again.err;
@@ -121,34 +123,34 @@ TEST_F(DemoSuite, ByItselfThroughEverythingNothingIsLostOrDoubled) {
               AllOf(HasSubstr("\"lost\":0,\"doubled\":0"), ContainsRegex("\"acknowledged\":[1-9]")));
 }
 
-TEST_F(DemoSuite, AWipedNodeAndANewOneLearnAndAreCounted) {
-  const std::string out = output_of_the_script("wa");
-  EXPECT_THAT(out, AllOf(ContainsRegex("lost +0\n"), ContainsRegex("doubled +0\n")));
+TEST_F(DemoSuite, WipedAndAddedNodesCatchUpAndBecomeVoters) {
+  const std::string out = run_auto_demo("wa");
+  EXPECT_THAT(out, AllOf(ContainsRegex("lost +0\n"), ContainsRegex("duplicated +0\n")));
   EXPECT_THAT(out, ContainsRegex("wiped the disk of node [1-5]: no write"));
-  EXPECT_THAT(out, ContainsRegex("node [1-5] has caught up: it votes"));
-  EXPECT_THAT(out, AllOf(HasSubstr("added node 6"), HasSubstr("node 6 has caught up: it votes")));
-  EXPECT_THAT(out, HasSubstr("Counted at all six nodes"));
+  EXPECT_THAT(out, ContainsRegex("node [1-5] is now a voter"));
+  EXPECT_THAT(out, AllOf(HasSubstr("added node 6"), HasSubstr("node 6 is now a voter")));
+  EXPECT_THAT(out, HasSubstr("Checked at all six nodes"));
 
-  // The same folder again: the sixth is there from the start, and there is room for one more.
-  const Tmux terminal(on_a_terminal(), 80, 24);
+  // Run again on the same folder. Node 6 is a member from the start, and one more node can be added.
+  const Tmux terminal(interactive_command(), 80, 24);
   ASSERT_TRUE(terminal.wait_for("LEADER")) << terminal.screen();
-  ASSERT_TRUE(terminal.wait_for("6    runs     follower")) << terminal.screen();
+  ASSERT_TRUE(terminal.wait_for("6    running  follower")) << terminal.screen();
   terminal.press("a");
   ASSERT_TRUE(terminal.wait_for("added node 7")) << terminal.screen();
   terminal.press("a");
-  ASSERT_TRUE(terminal.wait_for("seven nodes are the most")) << terminal.screen();
+  ASSERT_TRUE(terminal.wait_for("supports at most seven nodes")) << terminal.screen();
   terminal.press("7");
   ASSERT_TRUE(terminal.wait_for("node 7: k kills it")) << terminal.screen();
   terminal.press("k");
   ASSERT_TRUE(terminal.wait_for("7    killed")) << terminal.screen();
   terminal.press("q");
   ASSERT_TRUE(terminal.wait_for("left with 0")) << terminal.screen();
-  EXPECT_THAT(terminal.screen(), AllOf(ContainsRegex("lost +0\n"), HasSubstr("Counted at all seven nodes")));
-  EXPECT_THAT(nodes_left(), IsEmpty());
+  EXPECT_THAT(terminal.screen(), AllOf(ContainsRegex("lost +0\n"), HasSubstr("Checked at all seven nodes")));
+  EXPECT_THAT(running_nodes(), IsEmpty());
 }
 
-TEST_F(DemoSuite, APersonAtTheKeysSeesWhatHappens) {
-  const Tmux terminal(on_a_terminal(), 90, 30);
+TEST_F(DemoSuite, ScreenShowsEffectOfEachKey) {
+  const Tmux terminal(interactive_command(), 90, 30);
   ASSERT_TRUE(terminal.wait_for("LEADER")) << terminal.screen();
   ASSERT_TRUE(terminal.wait_until([](const std::string& screen) { return screen.contains("█"); }))
       << terminal.screen();
@@ -159,21 +161,22 @@ TEST_F(DemoSuite, APersonAtTheKeysSeesWhatHappens) {
   ASSERT_TRUE(terminal.wait_for("again")) << terminal.screen();
   ASSERT_TRUE(press_until(terminal, "c", "cut off  ")) << terminal.screen();
   terminal.press("b");
-  ASSERT_TRUE(terminal.wait_for("plugged in node")) << terminal.screen();
+  ASSERT_TRUE(terminal.wait_for("connected node")) << terminal.screen();
   terminal.press("1");
   ASSERT_TRUE(terminal.wait_for("node 1: k kills it")) << terminal.screen();
   terminal.press("f");
   ASSERT_TRUE(terminal.wait_for("1    frozen")) << terminal.screen();
   terminal.press("q");
   ASSERT_TRUE(terminal.wait_for("left with 0")) << terminal.screen();
-  EXPECT_THAT(terminal.screen(), AllOf(ContainsRegex("lost +0\n"), ContainsRegex("doubled +0\n")));
-  EXPECT_THAT(nodes_left(), IsEmpty());
+  EXPECT_THAT(terminal.screen(), AllOf(ContainsRegex("lost +0\n"), ContainsRegex("duplicated +0\n")));
+  EXPECT_THAT(running_nodes(), IsEmpty());
 }
 
-TEST_F(DemoSuite, WithoutAMajorityItSaysSoAndCtrlCStillCounts) {
-  const Tmux terminal(on_a_terminal() + "; read -p 'echo? ' word; echo \"[$word]\"", 90, 30);
+TEST_F(DemoSuite, ReportsLostMajorityAndStillCountsMessagesAfterCtrlC) {
+  const Tmux terminal(interactive_command() + "; read -p 'echo? ' word; echo \"[$word]\"", 90, 30);
   ASSERT_TRUE(terminal.wait_for("LEADER")) << terminal.screen();
-  // Four, not three: where that takes long, the first two do not count any more.
+  // Kill four nodes rather than three. If the kills are slow, the first two nodes are demoted meanwhile, and
+  // a third kill would leave a majority.
   for (const char* const node : {"1", "2", "3", "4"}) {
     terminal.press(node);
     ASSERT_TRUE(terminal.wait_for(fmt::format("node {}: k kills it", node))) << terminal.screen();
@@ -186,29 +189,29 @@ TEST_F(DemoSuite, WithoutAMajorityItSaysSoAndCtrlCStillCounts) {
   EXPECT_THAT(terminal.screen(), ContainsRegex("lost +0\n"));
   terminal.type("typed");
   ASSERT_TRUE(terminal.wait_for("echo? typed")) << "the terminal echoes again: " << terminal.screen();
-  EXPECT_THAT(nodes_left(), IsEmpty());
+  EXPECT_THAT(running_nodes(), IsEmpty());
 }
 
-TEST_F(DemoSuite, WhateverEndsItNoNodeIsLeft) {
+TEST_F(DemoSuite, NodesExitWhenDemoIsTerminatedOrKilled) {
   for (const int signal : {SIGTERM, SIGKILL}) {
     const auto result =
         cli_.run_until({"demo", "--auto", "--pause", "100", "--data", folder()}, "(leader)", signal);
     EXPECT_EQ(result.exit_code, signal == SIGTERM ? 3 : -1) << result.out << result.err;
-    EXPECT_TRUE(all_nodes_end()) << "signal " << signal;
+    EXPECT_TRUE(wait_until_nodes_exit()) << "signal " << signal;
   }
 }
 
-TEST_F(DemoSuite, WrongWordsAreToldPlainly) {
+TEST_F(DemoSuite, ReportsInvalidScriptAndDataFolder) {
   const auto script = cli_.run({"demo", "--auto", "--script", "lx"});
   EXPECT_EQ(script.exit_code, 2);
-  EXPECT_THAT(script.err, HasSubstr("'x' is no key of a script"));
+  EXPECT_THAT(script.err, HasSubstr("'x' is not a valid script key"));
   std::filesystem::create_directory(folder_.path() / "node-1");
   const auto data = cli_.run({"demo", "--auto", "--data", folder()});
   EXPECT_EQ(data.exit_code, 2);
-  EXPECT_THAT(data.err, HasSubstr("holds 1 node, and the demo has 5"));
+  EXPECT_THAT(data.err, HasSubstr("contains 1 node, but the demo needs 5"));
 }
 
-TEST(OpenSuite, FindsThePageOfANodeThatIsAlive) {
+TEST(OpenSuite, PrintsWebAppUrlOfRunningNode) {
   Cluster cluster(3);
   const int leader = cluster.wait_for_leader();
   const CliRunner cli(cluster.servers());

@@ -1,5 +1,6 @@
-// Any two of five nodes are killed, frozen or stopped, come back and go again while dependent requests go on;
-// all five are restarted one after the other; and what is left when three are dead.
+// Tests a cluster of five under node failures while clients send messages. Any two nodes are killed, frozen
+// or stopped, repeatedly; all nodes are restarted one by one; and three nodes fail, which leaves only stale
+// reads.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -13,8 +14,8 @@
 #include <utility>
 #include <vector>
 
-#include "tests/process/cluster.h"
-#include "tests/process/talk.h"
+#include "tests/process/support/cluster.h"
+#include "tests/process/support/send_workload.h"
 #include "tests/support/wait_until.h"
 
 namespace parley::testing {
@@ -25,9 +26,9 @@ using std::chrono::steady_clock;
 using ::testing::ElementsAreArray;
 using ::testing::IsEmpty;
 
-constexpr std::chrono::seconds kMostGap{15};
+constexpr std::chrono::seconds kMaxGap{15};
 
-void go_both(Cluster& cluster, std::pair<int, int> pair, int signal) {
+void fail_pair(Cluster& cluster, std::pair<int, int> pair, int signal) {
   if (signal == SIGSTOP) {
     cluster.freeze(pair.first);
     cluster.freeze(pair.second);
@@ -36,7 +37,7 @@ void go_both(Cluster& cluster, std::pair<int, int> pair, int signal) {
   }
 }
 
-void come_back_both(Cluster& cluster, std::pair<int, int> pair, int signal) {
+void recover_pair(Cluster& cluster, std::pair<int, int> pair, int signal) {
   if (signal == SIGSTOP) {
     cluster.thaw(pair.first);
     cluster.thaw(pair.second);
@@ -52,7 +53,7 @@ std::vector<int> leader_first(const Cluster& cluster, int leader) {
   return nodes;
 }
 
-// Each two of these, those of the first one first.
+// Returns all pairs of `nodes`, starting with the pairs that contain the first node.
 std::vector<std::pair<int, int>> pairs_of(const std::vector<int>& nodes) {
   std::vector<std::pair<int, int>> pairs;
   for (std::size_t first = 0; first < nodes.size(); ++first) {
@@ -72,62 +73,66 @@ std::uint64_t term_of(Cluster& cluster) {
   return term;
 }
 
-// Nothing that was acknowledged is missing, nothing is there twice, and every node tells the same order.
-void check(Cluster& cluster, Talk& talk) {
-  talk.finish();
+// Stops the workload and checks that every node has each acknowledged message exactly once, in the same
+// order.
+void finish_and_verify(Cluster& cluster, SendWorkload& workload) {
+  workload.finish();
   cluster.wait_for_leader();
-  EXPECT_THAT(talk.complaints(), IsEmpty());
-  ASSERT_GT(talk.acknowledged().size(), 0U);
+  EXPECT_THAT(workload.errors(), IsEmpty());
+  ASSERT_GT(workload.acknowledged().size(), 0U);
   for (const int node : cluster.ids()) {
-    EXPECT_EQ(inbox_of(cluster, {node}, talk.recipient_token()), talk.acknowledged()) << "node " << node;
+    EXPECT_EQ(inbox_of(cluster, {node}, workload.recipient_token()), workload.acknowledged())
+        << "node " << node;
   }
-  fmt::print("{} messages acknowledged; longest gap {} ms\n", talk.acknowledged().size(),
-             talk.longest_gap().count());
-  EXPECT_LT(talk.longest_gap(), kMostGap);
+  fmt::print("{} messages acknowledged; longest gap {} ms\n", workload.acknowledged().size(),
+             workload.longest_gap().count());
+  EXPECT_LT(workload.longest_gap(), kMaxGap);
 }
 
-// Whoever has come back knows what was acknowledged meanwhile, a leader of before too.
-void expect_up_to_date(const Cluster& cluster, std::pair<int, int> pair, const Talk& talk) {
+// Checks that a read at each returned node sees all acknowledged messages, even if that node was the leader
+// before.
+void expect_up_to_date(const Cluster& cluster, std::pair<int, int> pair, const SendWorkload& workload) {
   for (const int node : {pair.first, pair.second}) {
-    const std::uint64_t acknowledged = talk.count();
-    EXPECT_GE(inbox_of(cluster, {node}, talk.recipient_token()).size(), acknowledged) << "node " << node;
+    const std::uint64_t acknowledged = workload.count();
+    EXPECT_GE(inbox_of(cluster, {node}, workload.recipient_token()).size(), acknowledged) << "node " << node;
   }
 }
 
-// A frozen node costs each client that asks it a whole attempt. With forty of them these are cut short, and
-// the node is left alone for longer; how long people wait is measured where fewer are frozen.
+// A request to a frozen node blocks the client for a whole attempt timeout. The SIGSTOP test freezes nodes
+// forty times, so its clients use a shorter timeout and skip an unresponsive node for longer. The test with
+// fewer freezes measures the wait with the default settings.
 std::unique_ptr<client::Client> client_for(const Cluster& cluster, int signal) {
   client::ClientOptions options = cluster.client_options();
   if (signal == SIGSTOP) {
     options.attempt_timeout = milliseconds(500);
-    options.skip.first = milliseconds(3'000);
+    options.skip_times.initial = milliseconds(3'000);
   }
   return std::make_unique<client::Client>(std::move(options));
 }
 
 class EveryPairOfFive : public ::testing::TestWithParam<int> {};
 
-TEST_P(EveryPairOfFive, GoesComesBackAndGoesAgain) {
+TEST_P(EveryPairOfFive, FailsAndRecoversTwiceWithoutLosingMessages) {
   const int signal = GetParam();
   Cluster cluster(5);
   const std::uint64_t term = term_of(cluster);
-  Talk talk(client_for(cluster, signal), client_for(cluster, signal), "ann", "bob");
-  talk.wait_for_more(10);
-  // The leader is one of the first to go.
+  SendWorkload workload(client_for(cluster, signal), client_for(cluster, signal), "ann", "bob");
+  workload.wait_for_more(10);
+  // The first pair includes the leader.
   for (const auto& pair : pairs_of(leader_first(cluster, cluster.wait_for_leader()))) {
     SCOPED_TRACE(fmt::format("nodes {} and {}", pair.first, pair.second));
     for (const bool is_first_time : {true, false}) {
-      go_both(cluster, pair, signal);
-      talk.wait_for_more(10);
-      come_back_both(cluster, pair, signal);
-      talk.wait_for_more(10);
-      // After the second time the next pair goes at once, whether or not this one has caught up.
+      fail_pair(cluster, pair, signal);
+      workload.wait_for_more(10);
+      recover_pair(cluster, pair, signal);
+      workload.wait_for_more(10);
+      // After the second failure, the next pair fails at once, whether or not this pair has caught up.
       if (is_first_time) {
-        expect_up_to_date(cluster, pair, talk);
+        expect_up_to_date(cluster, pair, workload);
       }
     }
   }
-  check(cluster, talk);
+  finish_and_verify(cluster, workload);
   EXPECT_GT(term_of(cluster), term) << "the leader was among them";
 }
 
@@ -137,47 +142,47 @@ std::string name_of(const ::testing::TestParamInfo<int>& signal) {
 
 INSTANTIATE_TEST_SUITE_P(Long, EveryPairOfFive, ::testing::Values(SIGKILL, SIGSTOP, SIGTERM), name_of);
 
-TEST(FaultToleranceSuite, TheLeaderAndOneMoreAreKilledAgainAndAgain) {
+TEST(FaultToleranceSuite, SurvivesRepeatedKillsOfLeaderAndFollower) {
   Cluster cluster(5);
-  Talk talk(cluster, "ann", "bob");
+  SendWorkload workload(cluster, "ann", "bob");
   for (int round = 0; round < 5; ++round) {
     const int leader = cluster.wait_for_leader();
     const std::pair pair{leader, cluster.any_follower(leader)};
-    go_both(cluster, pair, SIGKILL);
-    talk.wait_for_more(10);
-    come_back_both(cluster, pair, SIGKILL);
-    talk.wait_for_more(10);
+    fail_pair(cluster, pair, SIGKILL);
+    workload.wait_for_more(10);
+    recover_pair(cluster, pair, SIGKILL);
+    workload.wait_for_more(10);
   }
-  check(cluster, talk);
+  finish_and_verify(cluster, workload);
 }
 
-TEST(LongFaultToleranceSuite, TwoFrozenNodesAreSurvivedAndComeBack) {
+TEST(LongFaultToleranceSuite, SurvivesFreezeOfLeaderAndFollower) {
   Cluster cluster(5);
-  Talk talk(cluster, "ann", "bob");
+  SendWorkload workload(cluster, "ann", "bob");
   for (int round = 0; round < 2; ++round) {
     const int leader = cluster.wait_for_leader();
     const std::pair pair{leader, cluster.any_follower(leader)};
-    go_both(cluster, pair, SIGSTOP);
-    talk.wait_for_more(10);
-    come_back_both(cluster, pair, SIGSTOP);
-    talk.wait_for_more(10);
+    fail_pair(cluster, pair, SIGSTOP);
+    workload.wait_for_more(10);
+    recover_pair(cluster, pair, SIGSTOP);
+    workload.wait_for_more(10);
   }
-  check(cluster, talk);
+  finish_and_verify(cluster, workload);
 }
 
-// As for a new version of the program: each node is stopped and started, then the next one, while people
-// talk.
-TEST(FaultToleranceSuite, ARollingRestartWhilePeopleTalkLosesNothing) {
-  constexpr int kTalks = 6;
+// Restarts the nodes one after another, as an upgrade does, while clients send messages.
+TEST(FaultToleranceSuite, RollingRestartUnderLoadLosesNothing) {
+  constexpr int kWorkloads = 6;
   Cluster cluster(5);
   const int leader = cluster.wait_for_leader();
-  std::vector<std::unique_ptr<Talk>> talks;
-  for (int i = 1; i <= kTalks; ++i) {
-    talks.push_back(std::make_unique<Talk>(cluster, fmt::format("ann.{}", i), fmt::format("bob.{}", i)));
+  std::vector<std::unique_ptr<SendWorkload>> workloads;
+  for (int i = 1; i <= kWorkloads; ++i) {
+    workloads.push_back(
+        std::make_unique<SendWorkload>(cluster, fmt::format("ann.{}", i), fmt::format("bob.{}", i)));
   }
   const auto wait_for_all = [&] {
-    for (const auto& talk : talks) {
-      talk->wait_for_more(10);
+    for (const auto& workload : workloads) {
+      workload->wait_for_more(10);
     }
   };
   wait_for_all();
@@ -185,7 +190,7 @@ TEST(FaultToleranceSuite, ARollingRestartWhilePeopleTalkLosesNothing) {
   for (const int node : leader_first(cluster, leader)) {
     SCOPED_TRACE(fmt::format("node {}", node));
     const auto began = steady_clock::now();
-    cluster.stop(node, SIGTERM);  // which has to end it, with exit code 0
+    cluster.stop(node, SIGTERM);  // Also expects exit code 0.
     longest_stop =
         std::max(longest_stop, std::chrono::duration_cast<milliseconds>(steady_clock::now() - began));
     wait_for_all();
@@ -193,69 +198,72 @@ TEST(FaultToleranceSuite, ARollingRestartWhilePeopleTalkLosesNothing) {
     cluster.wait_for_leader();
     wait_for_all();
   }
-  for (const auto& talk : talks) {
-    check(cluster, *talk);
+  for (const auto& workload : workloads) {
+    finish_and_verify(cluster, *workload);
   }
   fmt::print("a node took {} ms to stop at most\n", longest_stop.count());
 }
 
-// One attempt, which the client itself neither gives up nor makes again: what is told is the node's own word.
-void expect_refusal_of_a_write(const Cluster& cluster, int node, const std::string& bob) {
+// Expects the node to refuse a write with NO_LEADER. The client makes one attempt with long timeouts, so the
+// error comes from the node and not from the client library.
+void expect_write_refused(const Cluster& cluster, int node, const std::string& bob) {
   auto options = cluster.client_options({node});
   options.token = bob;
   options.attempt_timeout = options.timeout;
   options.connect_timeout = options.timeout;
   options.keepalive_interval = options.timeout;
-  client::Client patient(std::move(options));
-  v1::SendMessageRequest note;
-  note.set_recipient("bob");
-  note.set_body("while three are dead");
+  client::Client one_shot_client(std::move(options));
+  v1::SendMessageRequest request;
+  request.set_recipient("bob");
+  request.set_body("while three are dead");
   std::stop_source first;
   const auto began = steady_clock::now();
-  const auto outcome = patient.send_message(
-      note, {.timeout = {}, .stop = first.get_token(), .on_retry = [&](const client::Retry&) {
-               first.request_stop();
-             }});
+  const auto outcome = one_shot_client.send_message(
+      request, {.timeout = {}, .stop = first.get_token(), .on_retry = [&](const client::RetryInfo&) {
+                  first.request_stop();
+                }});
   ASSERT_TRUE(std::holds_alternative<client::Refused>(outcome));
   EXPECT_EQ(std::get<client::Refused>(outcome).error.reason, "NO_LEADER");
-  // It does not wait for as long as the call may take, a minute.
+  // The node must refuse the write well before the call's one-minute deadline.
   EXPECT_LT(steady_clock::now() - began, std::chrono::seconds(45));
 }
 
-// Whoever lives without a majority refuses writes, and answers stale reads that say how old they are.
+// Expects a node without a majority to refuse writes and linearizable reads, but to answer stale reads with
+// their age.
 void expect_stale_reads_only(const Cluster& cluster, int node, const std::string& bob) {
   SCOPED_TRACE(fmt::format("node {}", node));
-  expect_refusal_of_a_write(cluster, node, bob);
-  const auto here = cluster.client({node});
-  here->set_token(bob);
+  expect_write_refused(cluster, node, bob);
+  const auto node_client = cluster.client({node});
+  node_client->set_token(bob);
   v1::ListMessagesRequest list;
-  const auto linearizable = here->list_messages(list, {.timeout = std::chrono::seconds(3)});
+  const auto linearizable = node_client->list_messages(list, {.timeout = std::chrono::seconds(3)});
   ASSERT_FALSE(linearizable.has_value());
   list.set_stale(true);
-  const auto stale = here->list_messages(list);
+  const auto stale = node_client->list_messages(list);
   ASSERT_TRUE(stale.has_value()) << stale.error().message;
   ASSERT_EQ(stale->messages_size(), 1);
   EXPECT_EQ(stale->messages(0).body(), "before");
   ASSERT_TRUE(stale->as_of().has_age_ms());
   const auto age_ms = stale->as_of().age_ms();
   EXPECT_TRUE(wait_until([&] {
-    const auto later = here->list_messages(list);
+    const auto later = node_client->list_messages(list);
     return later && later->as_of().age_ms() > age_ms;
   })) << "a stale answer gets older";
 }
 
-// Writes and linearizable reads, through each of these nodes; and what was refused has not happened.
-void expect_all_is_back(const Cluster& cluster, const std::vector<int>& nodes, const std::string& bob) {
+// Expects writes and linearizable reads to work through each of `nodes`, and the refused writes to have had
+// no effect.
+void expect_service_restored(const Cluster& cluster, const std::vector<int>& nodes, const std::string& bob) {
   std::vector<std::string> sent = {"before"};
   for (const int node : nodes) {
-    const auto here = cluster.client({node});
-    here->set_token(bob);
+    const auto node_client = cluster.client({node});
+    node_client->set_token(bob);
     sent.push_back(fmt::format("after, through node {}", node));
-    EXPECT_NE(send_note(*here, "bob", sent.back()), 0U) << "node " << node;
+    EXPECT_NE(send_text(*node_client, "bob", sent.back()), 0U) << "node " << node;
   }
   for (const int node : nodes) {
     std::vector<std::string> bodies;
-    for (const Acknowledged& message : inbox_of(cluster, {node}, bob)) {
+    for (const MessageRecord& message : inbox_of(cluster, {node}, bob)) {
       bodies.push_back(message.body);
     }
     EXPECT_THAT(bodies, ElementsAreArray(sent)) << "node " << node;
@@ -264,14 +272,14 @@ void expect_all_is_back(const Cluster& cluster, const std::vector<int>& nodes, c
 
 class ThreeOfFiveDead : public ::testing::TestWithParam<bool> {};
 
-TEST_P(ThreeOfFiveDead, WritesAreRefusedStaleReadsWorkAndAllIsBackWithOneMore) {
+TEST_P(ThreeOfFiveDead, ServesOnlyStaleReadsUntilThirdNodeReturns) {
   const bool with_leader = GetParam();
   Cluster cluster(5);
-  const auto everywhere = cluster.client();
+  const auto any_node = cluster.client();
   const int leader = cluster.wait_for_leader();
-  const std::string bob = sign_up(*everywhere, "bob");
-  everywhere->set_token(bob);
-  const std::uint64_t before = send_note(*everywhere, "bob", "before");
+  const std::string bob = sign_up(*any_node, "bob");
+  any_node->set_token(bob);
+  const std::uint64_t before = send_text(*any_node, "bob", "before");
   ASSERT_NE(before, 0U);
   cluster.wait_until_applied(cluster.ids(), before);
 
@@ -281,21 +289,22 @@ TEST_P(ThreeOfFiveDead, WritesAreRefusedStaleReadsWorkAndAllIsBackWithOneMore) {
     dead.push_back(leader);
   }
   cluster.stop(dead, SIGKILL);
-  std::vector<int> living = cluster.ids();
-  std::erase_if(living, [&](int node) { return std::ranges::find(dead, node) != dead.end(); });
-  // None of them sends a write to one that still takes itself for the leader.
+  std::vector<int> survivors = cluster.ids();
+  std::erase_if(survivors, [&](int node) { return std::ranges::find(dead, node) != dead.end(); });
+  // Wait until all survivors report that they cannot write, so that none forwards a write to a node that
+  // still considers itself the leader.
   ASSERT_TRUE(wait_until([&] {
-    return std::ranges::all_of(living, [&](int node) {
+    return std::ranges::all_of(survivors, [&](int node) {
       const auto status = cluster.status(node);
       return status && !status->writable();
     });
   }));
-  for (const int node : living) {
+  for (const int node : survivors) {
     expect_stale_reads_only(cluster, node, bob);
   }
   cluster.start(dead.front());
-  living.push_back(dead.front());
-  expect_all_is_back(cluster, living, bob);
+  survivors.push_back(dead.front());
+  expect_service_restored(cluster, survivors, bob);
 }
 
 INSTANTIATE_TEST_SUITE_P(TheLeaderAmongThem, ThreeOfFiveDead, ::testing::Values(true));

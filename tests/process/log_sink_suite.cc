@@ -1,5 +1,5 @@
-// Nodes whose stderr nobody reads: one full pipe for all of them, as behind a terminal that is stopped or a
-// collector that hangs. They do all they should, and end when they are told to.
+// Tests nodes whose stderr is closed or is a full pipe, as with a paused terminal or a hung log collector.
+// The nodes must keep working and must exit on SIGTERM.
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <gmock/gmock.h>
@@ -15,8 +15,8 @@
 #include <vector>
 
 #include "base/ensure.h"
-#include "tests/process/cluster.h"
-#include "tests/process/talk.h"
+#include "tests/process/support/cluster.h"
+#include "tests/process/support/send_workload.h"
 #include "tests/support/wait_until.h"
 
 namespace parley::testing {
@@ -24,7 +24,8 @@ namespace {
 
 using ::testing::IsEmpty;
 
-// Open for both: it stays what it is, whoever else comes and goes.
+// A FIFO that the test holds open for both reading and writing, so that it keeps its content while nodes open
+// and close it.
 class NamedPipe {
  public:
   NamedPipe() {
@@ -47,7 +48,7 @@ class NamedPipe {
   }
   [[nodiscard]] bool is_full() const { return ::write(file_, ".", 1) < 0; }
 
-  // What can be read now.
+  // Reads all bytes that are available now, without blocking.
   [[nodiscard]] std::string read() const {
     std::string text;
     std::array<char, 4096> part{};
@@ -63,7 +64,7 @@ class NamedPipe {
   int file_ = -1;
 };
 
-// Runs what follows with these redirections.
+// Returns a command prefix that runs the rest of the command with these shell redirections.
 std::vector<std::string> redirected(const std::string& redirections) {
   return {"/bin/sh", "-c", "exec \"$@\" " + redirections, "sh"};
 }
@@ -71,16 +72,16 @@ std::vector<std::string> redirected(const std::string& redirections) {
 std::vector<std::string> stale_bodies(client::Client& client) {
   v1::ListMessagesRequest list;
   list.set_stale(true);
-  const auto answer = client.list_messages(list);
-  EXPECT_TRUE(answer.has_value()) << answer.error().message;
+  const auto response = client.list_messages(list);
+  EXPECT_TRUE(response.has_value()) << response.error().message;
   std::vector<std::string> bodies;
-  for (const v1::Message& message : answer.value_or(v1::ListMessagesResponse()).messages()) {
+  for (const v1::Message& message : response.value_or(v1::ListMessagesResponse()).messages()) {
     bodies.push_back(message.body());
   }
   return bodies;
 }
 
-TEST(LogSinkSuite, OneFullPipeForAllNodesHoldsUpNothing) {
+TEST(LogSinkSuite, FullStderrPipeDoesNotBlockNodes) {
   const NamedPipe pipe;
   pipe.fill();
   Cluster cluster(
@@ -88,16 +89,16 @@ TEST(LogSinkSuite, OneFullPipeForAllNodesHoldsUpNothing) {
   const int first_leader = cluster.wait_for_leader();
   const auto ann = cluster.client();
   ann->set_token(sign_up(*ann, "ann"));
-  const std::uint64_t position = send_note(*ann, "ann", "before");
+  const std::uint64_t position = send_text(*ann, "ann", "before");
   ASSERT_NE(position, 0U);
   cluster.wait_until_applied(cluster.ids(), position);
 
-  Talk talk(cluster, "bob", "carl");
-  cluster.stop(first_leader, SIGTERM);  // within 30 s, with exit code 0
+  SendWorkload workload(cluster, "bob", "carl");
+  cluster.stop(first_leader, SIGTERM);  // Also expects exit code 0 within 30 s.
   const int leader = cluster.wait_for_leader();
-  talk.wait_for_more(20);  // with a majority whose stderr is full
-  talk.finish();
-  EXPECT_THAT(talk.complaints(), IsEmpty());
+  workload.wait_for_more(20);  // The remaining nodes commit writes although their stderr is full.
+  workload.finish();
+  EXPECT_THAT(workload.errors(), IsEmpty());
   const auto follower = cluster.client({cluster.any_follower(leader)});
   follower->set_token(ann->token());
   EXPECT_EQ(stale_bodies(*follower), std::vector<std::string>{"before"});
@@ -106,28 +107,29 @@ TEST(LogSinkSuite, OneFullPipeForAllNodesHoldsUpNothing) {
   cluster.stop_all(SIGTERM);
 }
 
-TEST(LogSinkSuite, WhatWaitedComesOutOnceSomebodyReads) {
+TEST(LogSinkSuite, QueuedLogLinesAreWrittenOncePipeIsRead) {
   const NamedPipe pipe;
   pipe.fill();
   Cluster cluster(
       {.nodes = 1, .wrapper = [&pipe](int) { return redirected("2>'" + pipe.path().string() + "'"); }});
   cluster.wait_for_leader();
   std::string text;
-  const auto comes = [&](const std::string& what) {
+  const auto wait_for_output = [&](const std::string& expected) {
     return wait_until([&] {
       text += pipe.read();
-      return text.contains(what);
+      return text.contains(expected);
     });
   };
-  EXPECT_TRUE(comes("ready: node 1")) << text;
-  EXPECT_TRUE(comes(" leads")) << text;
+  EXPECT_TRUE(wait_for_output("ready: node 1")) << text;
+  EXPECT_TRUE(wait_for_output(" leads")) << text;
   cluster.stop_all(SIGTERM);
-  EXPECT_TRUE(comes("stopped\n")) << text;
-  EXPECT_FALSE(text.contains("lost: nobody took")) << text;
+  EXPECT_TRUE(wait_for_output("stopped\n")) << text;
+  EXPECT_FALSE(text.contains("dropped because standard error")) << text;
 }
 
-// What is logged would go to whatever got the number: a connection, or the log on the disk.
-TEST(LogSinkSuite, AClosedStderrIsNoOtherFile) {
+// If the node left descriptor 2 closed, the next socket or WAL file would get that number and receive the log
+// lines.
+TEST(LogSinkSuite, ClosedStandardStreamsAreReopenedAsDevNull) {
   const TempFolder folder;
   const std::filesystem::path pid_file = folder.path() / "pid";
   Cluster cluster({.nodes = 1, .wrapper = [&pid_file](int) {
@@ -138,7 +140,7 @@ TEST(LogSinkSuite, AClosedStderrIsNoOtherFile) {
   cluster.wait_for_leader();
   const auto ann = cluster.client();
   ann->set_token(sign_up(*ann, "ann"));
-  EXPECT_NE(send_note(*ann, "ann", "hello"), 0U);
+  EXPECT_NE(send_text(*ann, "ann", "hello"), 0U);
   int pid = 0;
   std::ifstream(pid_file) >> pid;
   for (const int file : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {

@@ -1,5 +1,5 @@
-// The same cases with all nodes stopped and started between any two steps: all cases in lock-step, so that
-// one restart serves them all. Once by SIGTERM, once by SIGKILL.
+// Runs the API test cases with all nodes restarted between steps, once with SIGTERM and once with SIGKILL.
+// The cases advance in lock-step, so that they all share each restart.
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
@@ -8,31 +8,31 @@
 #include <memory>
 #include <string>
 
-#include "tests/process/cases.h"
-#include "tests/process/cluster.h"
+#include "tests/process/api_cases/api_cases.h"
+#include "tests/process/support/cluster.h"
 
 namespace parley::testing {
 namespace {
 
 class PersistenceSuite : public ::testing::TestWithParam<int> {};
 
-TEST_P(PersistenceSuite, EveryCaseWithARestartOfAllNodesBetweenAnyTwoSteps) {
+TEST_P(PersistenceSuite, AllCasesPassWithFullRestartBetweenSteps) {
   Cluster cluster(5);
-  World world;
-  const auto cases = all_cases(world, "p.");
+  CaseContext context;
+  const auto cases = all_cases(context, "p.");
   std::size_t rounds = 0;
-  for (const Case& one : cases) {
-    rounds = std::max(rounds, one.steps.size());
+  for (const Case& test_case : cases) {
+    rounds = std::max(rounds, test_case.steps.size());
   }
   for (std::size_t round = 0; round < rounds; ++round) {
     const int leader = cluster.wait_for_leader();
-    // In turn through the leader and through one that is not.
+    // Alternate between the leader and a follower.
     const auto api = grpc_api(cluster, {round % 2 == 0 ? leader : cluster.any_follower(leader)});
-    world.api = api.get();
-    for (const Case& one : cases) {
-      if (round < one.steps.size()) {
-        SCOPED_TRACE(one.name + ": " + one.steps[round].name);
-        one.steps[round].run();
+    context.api = api.get();
+    for (const Case& test_case : cases) {
+      if (round < test_case.steps.size()) {
+        SCOPED_TRACE(test_case.name + ": " + test_case.steps[round].name);
+        test_case.steps[round].run();
         ASSERT_FALSE(HasFatalFailure());
       }
     }

@@ -1,3 +1,4 @@
+// Tests the binary encoding of configurations and bootstrap records.
 #include "raft/codec.h"
 
 #include <gtest/gtest.h>
@@ -20,23 +21,23 @@ Configuration joint_configuration() {
           .removed = {member(9, 9), member(2, 21), member(2, 20)}};
 }
 
-Founding founding() {
-  Founding value{.configuration = joint_configuration(), .state_seed = std::string(32, '\x5a')};
+BootstrapRecord example_bootstrap_record() {
+  BootstrapRecord value{.configuration = joint_configuration(), .state_seed = std::string(32, '\x5a')};
   for (std::size_t i = 0; i < value.cluster_id.bytes.size(); ++i) {
     value.cluster_id.bytes[i] = static_cast<std::uint8_t>(i + 1);
   }
   return value;
 }
 
-TEST(Codec, brings_back_what_was_encoded) {
+TEST(Codec, RoundTripsConfigurationAndBootstrapRecord) {
   EXPECT_EQ(decode_configuration(encode(Configuration{})), Configuration{});
   EXPECT_EQ(decode_configuration(encode(joint_configuration())), joint_configuration());
-  EXPECT_EQ(decode_founding(encode(founding())), founding());
-  EXPECT_EQ(decode_founding(encode(Founding{})), Founding{});
+  EXPECT_EQ(decode_founding(encode(example_bootstrap_record())), example_bootstrap_record());
+  EXPECT_EQ(decode_founding(encode(BootstrapRecord{})), BootstrapRecord{});
 }
 
-// The layout is on disks: this is what docs/log-format.md says, byte by byte.
-TEST(Codec, layout_does_not_change) {
+// This layout is stored on disk, so it must match docs/log-format.md byte for byte.
+TEST(Codec, LayoutIsStable) {
   const Configuration configuration{.voters = {member(2, 3)}, .learners = {member(5, 0x0102)}};
   const std::string expected(
       "\x01\x00"
@@ -47,7 +48,7 @@ TEST(Codec, layout_does_not_change) {
   EXPECT_EQ(encode(configuration), expected);
 }
 
-TEST(Codec, layout_of_removed_members_does_not_change) {
+TEST(Codec, LayoutOfRemovedMembersIsStable) {
   const Configuration configuration{.voters = {member(2, 3)}, .removed = {member(2, 1)}};
   const std::string expected(
       "\x01\x02"
@@ -59,33 +60,33 @@ TEST(Codec, layout_of_removed_members_does_not_change) {
   EXPECT_EQ(encode(configuration), expected);
 }
 
-TEST(Codec, refuses_every_shorter_and_longer_form) {
+TEST(Codec, RejectsTruncatedAndExtendedInput) {
   const std::string configuration = encode(joint_configuration());
   for (std::size_t size = 0; size < configuration.size(); ++size) {
     EXPECT_FALSE(decode_configuration(configuration.substr(0, size))) << size;
   }
   EXPECT_FALSE(decode_configuration(configuration + '\0'));
-  const std::string whole = encode(founding());
-  for (std::size_t size = 0; size < whole.size(); ++size) {
-    EXPECT_FALSE(decode_founding(whole.substr(0, size))) << size;
+  const std::string encoded = encode(example_bootstrap_record());
+  for (std::size_t size = 0; size < encoded.size(); ++size) {
+    EXPECT_FALSE(decode_founding(encoded.substr(0, size))) << size;
   }
-  EXPECT_FALSE(decode_founding(whole + '\0'));
+  EXPECT_FALSE(decode_founding(encoded + '\0'));
 }
 
-TEST(Codec, refuses_lists_that_are_unsorted_or_name_nobody) {
+TEST(Codec, RejectsUnsortedListsAndZeroIds) {
   EXPECT_FALSE(decode_configuration(encode(Configuration{.voters = {member(2, 1), member(1, 1)}})));
   EXPECT_FALSE(decode_configuration(encode(Configuration{.voters = {member(1, 1), member(1, 2)}})));
   EXPECT_FALSE(decode_configuration(encode(Configuration{.learners = {member(0, 1)}})));
   EXPECT_FALSE(decode_configuration(encode(Configuration{.next_learners = {member(1, 0)}})));
 }
 
-// Whatever foreign bytes decode to has exactly one form.
-TEST(Codec, mutated_bytes_are_refused_or_are_the_form_of_what_they_say) {
+// The encoding is canonical: any bytes that decode successfully must encode back to the same bytes.
+TEST(Codec, MutatedBytesAreRejectedOrEncodeBackUnchanged) {
   std::mt19937_64 random(20261120);
-  const std::string whole = encode(founding());
+  const std::string encoded = encode(example_bootstrap_record());
   int decoded = 0;
   for (int round = 0; round < 20'000; ++round) {
-    std::string bytes = whole;
+    std::string bytes = encoded;
     for (std::uint64_t flips = 1 + random() % 3; flips > 0; --flips) {
       bytes[random() % bytes.size()] = static_cast<char>(random());
     }

@@ -1,3 +1,4 @@
+// Tests the quorum arithmetic for simple and joint configurations.
 #include "raft/quorum.h"
 
 #include <gtest/gtest.h>
@@ -21,14 +22,14 @@ std::uint64_t value(const Configuration& configuration,
   });
 }
 
-struct Golden {
+struct QuorumCase {
   Configuration configuration;
   std::map<std::uint32_t, std::uint64_t> reached;
   std::uint64_t expected;
 };
 
-TEST(Quorum, value_of_a_majority) {
-  const std::vector<Golden> table = {
+TEST(Quorum, ValueIsHighestReachedByMajority) {
+  const std::vector<QuorumCase> table = {
       {{.voters = members({1})}, {{1, 12}}, 12},
       {{.voters = members({1})}, {}, 0},
       {{.voters = members({1, 2})}, {{1, 12}, {2, 5}}, 5},
@@ -37,13 +38,14 @@ TEST(Quorum, value_of_a_majority) {
       {{.voters = members({1, 2, 3})}, {{1, 12}, {2, 5}, {3, 6}}, 6},
       {{.voters = members({1, 2, 3, 4})}, {{1, 9}, {2, 8}, {3, 7}, {4, 6}}, 7},
       {{.voters = members({1, 2, 3, 4, 5})}, {{1, 101}, {2, 101}, {3, 103}, {4, 103}, {5, 104}}, 103},
-      // Learners count for nothing.
+      // Learners do not count.
       {{.voters = members({1, 2, 3}), .learners = members({4, 5})}, {{1, 9}, {4, 9}, {5, 9}}, 0},
   };
-  for (const Golden& golden : table) EXPECT_EQ(value(golden.configuration, golden.reached), golden.expected);
+  for (const QuorumCase& test_case : table)
+    EXPECT_EQ(value(test_case.configuration, test_case.reached), test_case.expected);
 }
 
-TEST(Quorum, value_of_both_halves) {
+TEST(Quorum, JointValueNeedsBothMajorities) {
   const Configuration joint{.voters = members({1, 2, 3}), .outgoing_voters = members({3, 4, 5})};
   EXPECT_EQ(value(joint, {{1, 9}, {2, 9}, {3, 9}}), 0U) << "the outgoing half has no majority";
   EXPECT_EQ(value(joint, {{1, 9}, {2, 9}, {3, 9}, {4, 4}}), 4U);
@@ -53,7 +55,7 @@ TEST(Quorum, value_of_both_halves) {
   EXPECT_EQ(value(same, {{1, 5}, {2, 6}, {3, 7}}), 6U);
 }
 
-TEST(Quorum, votes) {
+TEST(Quorum, TalliesVotes) {
   EXPECT_EQ(majority_vote({.voters = 3, .granted = 1, .refused = 0}), VoteResult::pending);
   EXPECT_EQ(majority_vote({.voters = 3, .granted = 2, .refused = 1}), VoteResult::won);
   EXPECT_EQ(majority_vote({.voters = 3, .granted = 1, .refused = 2}), VoteResult::lost);
@@ -66,27 +68,27 @@ TEST(Quorum, votes) {
   EXPECT_EQ(both(VoteResult::won, VoteResult::won), VoteResult::won);
 }
 
-// What "a majority has reached v" means, said another way: count.
-RC_GTEST_PROP(QuorumProperty, is_the_largest_value_that_a_majority_has, ()) {
+// Checks majority_value() against its definition, by counting the voters that have reached the value.
+RC_GTEST_PROP(QuorumProperty, ValueIsLargestThatMajorityHasReached, ()) {
   const auto reached = *rc::gen::nonEmpty(
       rc::gen::container<std::vector<std::uint64_t>>(rc::gen::inRange<std::uint64_t>(0, 20)));
   auto sorted = reached;
   const std::uint64_t found = majority_value(sorted);
-  const auto have = [&](std::uint64_t v) {
+  const auto count_at_least = [&](std::uint64_t v) {
     return static_cast<std::size_t>(
         std::ranges::count_if(reached, [&](std::uint64_t one) { return one >= v; }));
   };
-  RC_ASSERT(have(found) * 2 > reached.size());
-  RC_ASSERT(have(found + 1) * 2 <= reached.size());
+  RC_ASSERT(count_at_least(found) * 2 > reached.size());
+  RC_ASSERT(count_at_least(found + 1) * 2 <= reached.size());
 }
 
-// Sets of the nodes 1 to 7, as bits.
+// Converts a bit mask to a set of the nodes 1 to 7.
 std::vector<Member> set_of(std::uint32_t bits) {
-  std::vector<Member> made;
+  std::vector<Member> result;
   for (std::uint32_t id = 1; id <= 7; ++id) {
-    if ((bits & (1U << (id - 1))) != 0) made.push_back(testing::member(id));
+    if ((bits & (1U << (id - 1))) != 0) result.push_back(testing::member(id));
   }
-  return made;
+  return result;
 }
 
 bool is_quorum(const Configuration& configuration, std::uint32_t bits) {
@@ -95,20 +97,20 @@ bool is_quorum(const Configuration& configuration, std::uint32_t bits) {
          }) == 1;
 }
 
-// Two quorums of one configuration, or of a configuration and the joint one that follows or leads it, share a
-// voter: what the one has decided the other has heard of.
-RC_GTEST_PROP(QuorumProperty, any_two_quorums_meet, ()) {
+// Any two quorums share a voter, whether they belong to the same configuration, or to a joint configuration
+// and the configuration before or after it. So neither quorum can miss a decision of the other.
+RC_GTEST_PROP(QuorumProperty, AnyTwoQuorumsIntersect, ()) {
   const auto set = [] { return *rc::gen::inRange<std::uint32_t>(1, 128); };
   const Configuration old{.voters = set_of(set())};
   const Configuration joint{.voters = set_of(set()), .outgoing_voters = old.voters};
   const Configuration last{.voters = joint.voters};
   const std::uint32_t first = set();
   const std::uint32_t second = set();
-  const bool meet = (first & second) != 0;
-  if (is_quorum(old, first) && is_quorum(joint, second)) RC_ASSERT(meet);
-  if (is_quorum(joint, first) && is_quorum(joint, second)) RC_ASSERT(meet);
-  if (is_quorum(last, first) && is_quorum(joint, second)) RC_ASSERT(meet);
-  if (is_quorum(old, first) && is_quorum(old, second)) RC_ASSERT(meet);
+  const bool do_intersect = (first & second) != 0;
+  if (is_quorum(old, first) && is_quorum(joint, second)) RC_ASSERT(do_intersect);
+  if (is_quorum(joint, first) && is_quorum(joint, second)) RC_ASSERT(do_intersect);
+  if (is_quorum(last, first) && is_quorum(joint, second)) RC_ASSERT(do_intersect);
+  if (is_quorum(old, first) && is_quorum(old, second)) RC_ASSERT(do_intersect);
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// Accounts and sessions through the service: outcomes, errors and what they tell.
+// Tests the service's methods for accounts and sessions, including what their errors reveal.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -18,13 +18,13 @@ v1::LogInRequest log_in_request(const std::string& name, const std::string& pass
   return request;
 }
 
-v1::GetAccountRequest look_up(const std::string& name) {
+v1::GetAccountRequest get_account_request(const std::string& name) {
   v1::GetAccountRequest request;
   request.set_name(name);
   return request;
 }
 
-TEST(Accounts, CreateGivesAnAccountAndASession) {
+TEST(Accounts, CreateAccountReturnsAnAccountAndASession) {
   Api api;
   v1::CreateAccountRequest request;
   request.set_name("Alice");
@@ -35,16 +35,17 @@ TEST(Accounts, CreateGivesAnAccountAndASession) {
   EXPECT_EQ(created->account().id(), created->position());
   EXPECT_GT(created->account().created_at().seconds(), 0);
   EXPECT_GT(created->expires_at().seconds(), created->account().created_at().seconds());
-  const auto found = api.call<v1::GetAccountResponse>(look_up("ALICE"), "Bearer " + created->token());
+  const auto found =
+      api.call<v1::GetAccountResponse>(get_account_request("ALICE"), "Bearer " + created->token());
   ASSERT_TRUE(found);
   EXPECT_EQ(found->account().id(), created->account().id());
   EXPECT_GE(found->as_of().position(), created->position());
   EXPECT_EQ(found->as_of().cluster_id().size(), 32U);
 }
 
-TEST(Accounts, ATakenNameIsRefusedForGood) {
+TEST(Accounts, TakenNameIsAFinalRefusal) {
   Api api;
-  (void)api.create("alice");
+  (void)api.create_account("alice");
   v1::CreateAccountRequest request;
   request.set_name("ALICE");
   request.set_password("password two");
@@ -55,9 +56,9 @@ TEST(Accounts, ATakenNameIsRefusedForGood) {
   EXPECT_TRUE(again.error().is_final());
 }
 
-TEST(Accounts, AnUnknownNameAndAWrongPasswordGetOneAndTheSameError) {
+TEST(Accounts, UnknownNameAndWrongPasswordGetTheSameError) {
   Api api;
-  (void)api.create("alice");
+  (void)api.create_account("alice");
   const auto unknown = api.call<v1::LogInResponse>(log_in_request("bob", "password one"));
   const auto wrong = api.call<v1::LogInResponse>(log_in_request("alice", "password two"));
   ASSERT_FALSE(unknown);
@@ -66,23 +67,23 @@ TEST(Accounts, AnUnknownNameAndAWrongPasswordGetOneAndTheSameError) {
   EXPECT_EQ(wrong.error().code, base::Code::unauthenticated);
 }
 
-TEST(Accounts, LogInOpensASessionOfItsOwn) {
+TEST(Accounts, LogInOpensASeparateSession) {
   Api api;
-  const User alice = api.create("alice");
+  const User alice = api.create_account("alice");
   const auto second = api.call<v1::LogInResponse>(log_in_request("Alice", alice.password));
   ASSERT_TRUE(second);
   EXPECT_NE(second->token(), alice.token);
   EXPECT_EQ(second->account().id(), alice.id);
   EXPECT_TRUE(api.call<v1::LogOutResponse>(v1::LogOutRequest(), alice.authorization()));
-  const auto ended = api.call<v1::GetAccountResponse>(look_up("alice"), alice.authorization());
+  const auto ended = api.call<v1::GetAccountResponse>(get_account_request("alice"), alice.authorization());
   ASSERT_FALSE(ended);
   EXPECT_EQ(ended.error().code, base::Code::unauthenticated);
-  EXPECT_TRUE(api.call<v1::GetAccountResponse>(look_up("alice"), "Bearer " + second->token()));
+  EXPECT_TRUE(api.call<v1::GetAccountResponse>(get_account_request("alice"), "Bearer " + second->token()));
 }
 
-TEST(Accounts, ALoggedOutSessionWritesNothingEvenWhereItIsKnown) {
+TEST(Accounts, LoggedOutSessionCannotWriteEvenIfItWasCached) {
   Api api;
-  const User alice = api.create("alice");
+  const User alice = api.create_account("alice");
   (void)api.send(alice, "alice", "known here now");
   ASSERT_TRUE(api.call<v1::LogOutResponse>(v1::LogOutRequest(), alice.authorization()));
   v1::SendMessageRequest request;
@@ -95,22 +96,22 @@ TEST(Accounts, ALoggedOutSessionWritesNothingEvenWhereItIsKnown) {
 
 TEST(Accounts, ChangingThePasswordEndsTheOtherSessions) {
   Api api;
-  const User alice = api.create("alice");
+  const User alice = api.create_account("alice");
   const auto other = api.call<v1::LogInResponse>(log_in_request("alice", alice.password));
   ASSERT_TRUE(other);
   v1::ChangePasswordRequest change;
   change.set_password(alice.password);
   change.set_new_password("password two");
   ASSERT_TRUE(api.call<v1::ChangePasswordResponse>(change, alice.authorization()));
-  EXPECT_TRUE(api.call<v1::GetAccountResponse>(look_up("alice"), alice.authorization()));
-  EXPECT_FALSE(api.call<v1::GetAccountResponse>(look_up("alice"), "Bearer " + other->token()));
+  EXPECT_TRUE(api.call<v1::GetAccountResponse>(get_account_request("alice"), alice.authorization()));
+  EXPECT_FALSE(api.call<v1::GetAccountResponse>(get_account_request("alice"), "Bearer " + other->token()));
   EXPECT_FALSE(api.call<v1::LogInResponse>(log_in_request("alice", alice.password)));
   EXPECT_TRUE(api.call<v1::LogInResponse>(log_in_request("alice", "password two")));
 }
 
-TEST(Accounts, AWrongPasswordChangesAndDeletesNothing) {
+TEST(Accounts, WrongPasswordCannotChangeThePasswordOrDeleteTheAccount) {
   Api api;
-  const User alice = api.create("alice");
+  const User alice = api.create_account("alice");
   v1::ChangePasswordRequest change;
   change.set_password("not the password");
   change.set_new_password("password two");
@@ -124,23 +125,23 @@ TEST(Accounts, AWrongPasswordChangesAndDeletesNothing) {
   EXPECT_TRUE(api.call<v1::LogInResponse>(log_in_request("alice", alice.password)));
 }
 
-TEST(Accounts, ADeletedNameIsAnotherAccountWhenItComesBack) {
+TEST(Accounts, ReusedNameBelongsToANewAccount) {
   Api api;
-  const User bob = api.create("bob");  // the admin
-  const User alice = api.create("alice");
+  const User bob = api.create_account("bob");  // The first account becomes the admin.
+  const User alice = api.create_account("alice");
   (void)api.send(bob, "alice", "for the first alice");
   v1::DeleteAccountRequest remove;
   remove.set_password(alice.password);
   ASSERT_TRUE(api.call<v1::DeleteAccountResponse>(remove, alice.authorization()));
-  const auto gone = api.call<v1::GetAccountResponse>(look_up("alice"), bob.authorization());
-  ASSERT_FALSE(gone);
-  EXPECT_EQ(gone.error().code, base::Code::not_found);
-  const User second = api.create("alice");
+  const auto deleted = api.call<v1::GetAccountResponse>(get_account_request("alice"), bob.authorization());
+  ASSERT_FALSE(deleted);
+  EXPECT_EQ(deleted.error().code, base::Code::not_found);
+  const User second = api.create_account("alice");
   EXPECT_NE(second.id, alice.id);
   const auto inbox = api.call<v1::ListMessagesResponse>(v1::ListMessagesRequest(), second.authorization());
   ASSERT_TRUE(inbox);
   EXPECT_EQ(inbox->messages_size(), 0);
-  // docs/testing.md, J21
+  // J21 in tests/scenarios.md: a reply to the deleted account must not reach the new account.
   v1::SendMessageRequest reply;
   reply.set_recipient("alice");
   reply.set_recipient_id(alice.id);
@@ -152,9 +153,9 @@ TEST(Accounts, ADeletedNameIsAnotherAccountWhenItComesBack) {
 
 TEST(Accounts, ListsByGlobInPages) {
   Api api;
-  const User alice = api.create("alice");
+  const User alice = api.create_account("alice");
   for (const char* name : {"bob", "bert", "carol"}) {
-    (void)api.create(name);
+    (void)api.create_account(name);
   }
   v1::ListAccountsRequest request;
   request.set_pattern("b*");
@@ -175,9 +176,9 @@ TEST(Accounts, ListsByGlobInPages) {
   EXPECT_EQ(other_query.error().field, "page_token");
 }
 
-TEST(Accounts, EveryCallButThoseThatLetInNeedsAToken) {
+TEST(Accounts, EveryUnaryMethodExceptLoginAndRegistrationNeedsAToken) {
   Api api;
-  (void)api.create("alice");
+  (void)api.create_account("alice");
   for (const auto& method : service::methods()) {
     if (method.name == "CreateAccount" || method.name == "LogIn" || method.name == "GetRegistration" ||
         method.name == "GetLink" || method.kind != service::MethodKind::unary) {
@@ -185,11 +186,11 @@ TEST(Accounts, EveryCallButThoseThatLetInNeedsAToken) {
     }
     for (const char* authorization :
          {"", "Bearer", "Bearer ", "Basic abc", "Bearer not-a-token", "Bearer \x01\x02\xff"}) {
-      const auto refused = api.raw(method.service, method.name, "", authorization);
+      const auto refused = api.call_raw(method.service, method.name, "", authorization);
       ASSERT_FALSE(refused) << method.name;
       if (refused.error().code == base::Code::invalid_argument ||
-          (method.is_order && refused.error().code == base::Code::permission_denied)) {
-        continue;  // an empty request is none of its own; no token is good for changing the cluster
+          (method.is_admin_operation && refused.error().code == base::Code::permission_denied)) {
+        continue;  // The empty request is invalid for this method, or the method is only for operators.
       }
       EXPECT_EQ(refused.error().code, base::Code::unauthenticated)
           << method.name << " with " << authorization;
@@ -198,65 +199,67 @@ TEST(Accounts, EveryCallButThoseThatLetInNeedsAToken) {
   }
 }
 
-TEST(Accounts, ATokenWithOneOtherCharacterIsNoneOfThisCluster) {
+TEST(Accounts, RejectsTokenWithOneChangedCharacter) {
   Api api;
-  const User alice = api.create("alice");
+  const User alice = api.create_account("alice");
   for (std::size_t i = 0; i < alice.token.size(); ++i) {
     std::string token = alice.token;
     token[i] = token[i] == 'A' ? 'B' : 'A';
-    const auto refused = api.call<v1::GetAccountResponse>(look_up("alice"), "Bearer " + token);
+    const auto refused = api.call<v1::GetAccountResponse>(get_account_request("alice"), "Bearer " + token);
     ASSERT_FALSE(refused) << i;
     EXPECT_EQ(refused.error().code, base::Code::unauthenticated);
   }
-  EXPECT_TRUE(api.call<v1::GetAccountResponse>(look_up("alice"), "bEaReR " + alice.token));
+  EXPECT_TRUE(api.call<v1::GetAccountResponse>(get_account_request("alice"), "bEaReR " + alice.token));
 }
 
-// J4: log-in with the old password racing a change of password. A second node's service changes it
-// between the check of the old password and the apply of the log-in.
-TEST(Accounts, J4_LogInRacingAChangeOfPasswordIsRefusedAtApply) {
+// J4: a login with the old password races a password change. A second Service, which stands for another node,
+// makes the change.
+TEST(Accounts, J4_LogInRacingAPasswordChangeLeavesNoValidSession) {
   Api api;
-  service::Service other(api.node, quick_options());
-  const User alice = api.create("alice");
+  service::Service other(api.node, fast_service_options());
+  const User alice = api.create_account("alice");
   v1::ChangePasswordRequest change;
   change.set_password(alice.password);
   change.set_new_password("password two");
-  api.node.hold_answers(true);
+  api.node.hold_requests(true);
   std::promise<bool> changed;
   other.call(*service::find_method("parley.v1.AccountService", "ChangePassword"), change.SerializeAsString(),
              {.authorization = alice.authorization()},
              [&](const base::Result<std::string>& result) { changed.set_value(result.has_value()); });
-  auto logged_in = api.begin("parley.v1.AccountService", "LogIn",
-                             log_in_request("alice", alice.password).SerializeAsString());
-  // Both have read the old password's hash before either writes; the change's write was begun first or last.
-  api.node.hold_answers(false);
+  auto logged_in = api.start_call("parley.v1.AccountService", "LogIn",
+                                  log_in_request("alice", alice.password).SerializeAsString());
+  // Both calls are now waiting. Once they are released, either write can be applied first.
+  api.node.hold_requests(false);
   const auto session = logged_in.get();
   EXPECT_TRUE(changed.get_future().get());
-  // Whichever came first: no session that the old password opened lives on.
+  // In either order, no session that was opened with the old password remains valid.
   if (session) {
     v1::LogInResponse response;
     ASSERT_TRUE(response.ParseFromString(*session));
-    EXPECT_FALSE(api.call<v1::GetAccountResponse>(look_up("alice"), "Bearer " + response.token()));
+    EXPECT_FALSE(
+        api.call<v1::GetAccountResponse>(get_account_request("alice"), "Bearer " + response.token()));
   } else {
     EXPECT_EQ(session.error().code, base::Code::unauthenticated);
   }
 }
 
-TEST(Accounts, J4_OfTwoRacingChangesOfPasswordOneWins) {
+TEST(Accounts, J4_ExactlyOneOfTwoRacingPasswordChangesSucceeds) {
   Api api;
-  service::Service other(api.node, quick_options());
-  const User alice = api.create("alice");
+  service::Service other(api.node, fast_service_options());
+  const User alice = api.create_account("alice");
   std::promise<base::Result<std::string>> second;
   v1::ChangePasswordRequest change;
   change.set_password(alice.password);
   change.set_new_password("password two");
   const auto first_bytes = change.SerializeAsString();
   change.set_new_password("password three");
-  api.node.hold_answers(true);
-  auto first = api.begin("parley.v1.AccountService", "ChangePassword", first_bytes, alice.authorization());
+  api.node.hold_requests(true);
+  auto first =
+      api.start_call("parley.v1.AccountService", "ChangePassword", first_bytes, alice.authorization());
   other.call(*service::find_method("parley.v1.AccountService", "ChangePassword"), change.SerializeAsString(),
              {.authorization = alice.authorization()},
              [&](base::Result<std::string> result) { second.set_value(std::move(result)); });
-  api.node.hold_answers(false);
+  api.node.hold_requests(false);
   const bool first_won = first.get().has_value();
   const bool second_won = second.get_future().get().has_value();
   EXPECT_NE(first_won, second_won);
@@ -264,9 +267,9 @@ TEST(Accounts, J4_OfTwoRacingChangesOfPasswordOneWins) {
   EXPECT_EQ(second_won, api.call<v1::LogInResponse>(log_in_request("alice", "password three")).has_value());
 }
 
-TEST(Accounts, StatusIsForAnyAccount) {
+TEST(Accounts, AnyAccountCanGetTheStatus) {
   Api api;
-  const User alice = api.create("alice");
+  const User alice = api.create_account("alice");
   const auto status = api.call<v1::GetStatusResponse>(v1::GetStatusRequest(), alice.authorization());
   ASSERT_TRUE(status);
   EXPECT_EQ(status->version(), "test");
@@ -277,8 +280,8 @@ TEST(Accounts, StatusIsForAnyAccount) {
   EXPECT_TRUE(status->writable());
 }
 
-TEST(Accounts, ANodeWithoutAClusterSaysSo) {
-  Api api(quick_options(), false);
+TEST(Accounts, NodeIsUnavailableBeforeBootstrap) {
+  Api api(fast_service_options(), false);
   const auto refused = api.call<v1::LogInResponse>(log_in_request("alice", "password one"));
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, base::Code::unavailable) << refused.error().message;

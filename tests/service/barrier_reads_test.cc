@@ -1,6 +1,7 @@
-// BarrierReads against a node that answers when told: whoever shares a read with callers in a hurry is served
-// all the same, and nobody is forgotten.
-#include "service/barrier_reads.h"
+// Tests BarrierReads against a node that completes reads only on demand. Every caller must get a response,
+// and a caller with a long deadline must succeed even if it shares a read with callers whose deadlines
+// expire.
+#include "service/limits/barrier_reads.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -21,14 +22,15 @@ using std::chrono::seconds;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
-// Reads wait until step(), which answers the oldest; as a real node it fails one whose deadline has passed.
+// Queues reads. Each step() advances the clock and completes the oldest read. Like a real node, it fails the
+// read if the deadline has passed.
 class SteppedNode final : public node::ChatNode {
  public:
   [[nodiscard]] node::Deadline now() const { return now_; }
-  [[nodiscard]] std::size_t under_way() const { return reads_.size(); }
+  [[nodiscard]] std::size_t reads_in_flight() const { return reads_.size(); }
 
-  void step(milliseconds takes) {
-    now_ += takes;
+  void step(milliseconds elapsed) {
+    now_ += elapsed;
     ASSERT_FALSE(reads_.empty());
     Read read = std::move(reads_.front());
     reads_.pop_front();
@@ -36,7 +38,7 @@ class SteppedNode final : public node::ChatNode {
       read.done(std::unexpected(base::refused(base::Code::deadline_exceeded, "DEADLINE_EXCEEDED", "late")),
                 {});
     } else {
-      read.done(nullptr, {});  // nobody here looks at the state
+      read.done(nullptr, {});  // These tests never use the reader.
     }
   }
 
@@ -50,9 +52,9 @@ class SteppedNode final : public node::ChatNode {
   }
   void call_leader(node::CallToLeader, node::ApiCallback) override {}
   void set_api_handler(std::weak_ptr<node::ApiHandler>) override {}
-  void change_cluster(node::ClusterOrder, node::Deadline, node::OrderCallback) override {}
+  void run_admin_operation(node::AdminOperation, node::Deadline, node::AdminCallback) override {}
   void back_up(std::shared_ptr<node::BackupSink>) override {}
-  [[nodiscard]] node::BlobDesk& blobs() override { std::abort(); }
+  [[nodiscard]] node::BlobAccess& blobs() override { std::abort(); }
   [[nodiscard]] node::NodeStatus status() const override { return {}; }
   [[nodiscard]] std::optional<chat::TokenKey> token_key() const override { return std::nullopt; }
   [[nodiscard]] std::int64_t server_time_unix_ms() const override { return 0; }
@@ -68,68 +70,69 @@ class SteppedNode final : public node::ChatNode {
 
 class BarrierReadsTest : public ::testing::Test {
  protected:
-  // What each caller heard, in the order in which they were answered.
-  void ask(const std::string& name, milliseconds patience) {
+  // Starts a read. When the read completes, its name and outcome are appended to outcomes_.
+  void start_read(const std::string& name, milliseconds timeout) {
     reads_->read(
-        node_.now() + patience, [this, name](const base::Result<chat::Reader*>& reader, const node::AsOf&) {
-          answers_.push_back(name + (reader ? ": served" : ": " + base::to_string(reader.error().code)));
+        node_.now() + timeout, [this, name](const base::Result<chat::Reader*>& reader, const node::AsOf&) {
+          outcomes_.push_back(name + (reader ? ": served" : ": " + base::to_string(reader.error().code)));
         });
   }
-  [[nodiscard]] std::vector<std::string> take_answers() { return std::exchange(answers_, {}); }
+  [[nodiscard]] std::vector<std::string> take_outcomes() { return std::exchange(outcomes_, {}); }
 
   SteppedNode node_;
   std::shared_ptr<BarrierReads> reads_ =
       std::make_shared<BarrierReads>(node_, [this] { return node_.now(); });
-  std::vector<std::string> answers_;
+  std::vector<std::string> outcomes_;
 };
 
-TEST_F(BarrierReadsTest, CallersInAHurryDoNotKeepAPatientOneWaiting) {
-  ask("first", seconds(10));
-  ask("patient", seconds(10));
+TEST_F(BarrierReadsTest, ShortDeadlinesDoNotDelayACallerWithALongDeadline) {
+  start_read("first", seconds(10));
+  start_read("patient", seconds(10));
   for (int round = 0; round < 2; ++round) {
-    ask("hasty", milliseconds(1));
+    start_read("hasty", milliseconds(1));
     node_.step(milliseconds(5));
   }
-  EXPECT_THAT(take_answers(), ElementsAre("first: served", "hasty: DEADLINE_EXCEEDED", "patient: served",
-                                          "hasty: DEADLINE_EXCEEDED"));
-  EXPECT_EQ(node_.under_way(), 0U);
+  EXPECT_THAT(take_outcomes(), ElementsAre("first: served", "hasty: DEADLINE_EXCEEDED", "patient: served",
+                                           "hasty: DEADLINE_EXCEEDED"));
+  EXPECT_EQ(node_.reads_in_flight(), 0U);
 }
 
-// Both have time left when the next read begins; it ends after the deadline of one.
-TEST_F(BarrierReadsTest, EachIsJudgedByItsOwnDeadline) {
-  ask("first", seconds(10));
-  ask("patient", seconds(10));
-  ask("hasty", milliseconds(8));
+// "patient" and "hasty" both have time left when their shared read starts, but it ends after the deadline of
+// "hasty".
+TEST_F(BarrierReadsTest, EachCallerInABatchKeepsItsOwnDeadline) {
+  start_read("first", seconds(10));
+  start_read("patient", seconds(10));
+  start_read("hasty", milliseconds(8));
   node_.step(milliseconds(5));
-  EXPECT_THAT(take_answers(), ElementsAre("first: served"));
+  EXPECT_THAT(take_outcomes(), ElementsAre("first: served"));
   node_.step(milliseconds(5));
-  EXPECT_THAT(take_answers(), ElementsAre("patient: served", "hasty: DEADLINE_EXCEEDED"));
+  EXPECT_THAT(take_outcomes(), ElementsAre("patient: served", "hasty: DEADLINE_EXCEEDED"));
 }
 
-// A read that hangs is begun again for who can still wait; who cannot is told so, and is not taken along.
-TEST_F(BarrierReadsTest, ABatchThatRunsOutIsBegunAgainForWhoCanStillWait) {
-  ask("patient", seconds(10));
-  ask("waits", seconds(10));
-  ask("late", milliseconds(500));
+// When a read times out, it is restarted for the callers that still have time. The other callers fail.
+TEST_F(BarrierReadsTest, TimedOutBatchIsRetriedForCallersWithTimeLeft) {
+  start_read("patient", seconds(10));
+  start_read("waits", seconds(10));
+  start_read("late", milliseconds(500));
   node_.step(seconds(2));
-  EXPECT_THAT(take_answers(), ElementsAre("late: DEADLINE_EXCEEDED"));
-  ASSERT_EQ(node_.under_way(), 1U);
+  EXPECT_THAT(take_outcomes(), ElementsAre("late: DEADLINE_EXCEEDED"));
+  ASSERT_EQ(node_.reads_in_flight(), 1U);
   node_.step(milliseconds(5));
-  EXPECT_THAT(take_answers(), ElementsAre("patient: served", "waits: served"));
-  EXPECT_EQ(node_.under_way(), 0U);
+  EXPECT_THAT(take_outcomes(), ElementsAre("patient: served", "waits: served"));
+  EXPECT_EQ(node_.reads_in_flight(), 0U);
 }
 
-TEST_F(BarrierReadsTest, WhenAllAreTooLateNothingIsBegun) {
-  ask("one", milliseconds(1));
-  ask("two", milliseconds(1));
-  EXPECT_THAT(take_answers(), IsEmpty());
+TEST_F(BarrierReadsTest, StartsNoReadWhenAllDeadlinesHaveExpired) {
+  start_read("one", milliseconds(1));
+  start_read("two", milliseconds(1));
+  EXPECT_THAT(take_outcomes(), IsEmpty());
   node_.step(milliseconds(5));
-  EXPECT_THAT(take_answers(), ElementsAre("one: DEADLINE_EXCEEDED", "two: DEADLINE_EXCEEDED"));
-  ASSERT_EQ(node_.under_way(), 0U);
-  ask("three", seconds(1));
-  ASSERT_EQ(node_.under_way(), 1U) << "nothing is in flight any more";
+  EXPECT_THAT(take_outcomes(), ElementsAre("one: DEADLINE_EXCEEDED", "two: DEADLINE_EXCEEDED"));
+  ASSERT_EQ(node_.reads_in_flight(), 0U);
+  start_read("three", seconds(1));
+  ASSERT_EQ(node_.reads_in_flight(), 1U) << "nothing is in flight any more";
   node_.step(milliseconds(5));
-  EXPECT_THAT(take_answers(), ElementsAre("three: served"));
+  EXPECT_THAT(take_outcomes(), ElementsAre("three: served"));
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
-// Services on the nodes of one cluster, in one process: through a node whose state is full, people log in,
-// read and send as through any other, while leaders come and go (rule 16, J19).
+// Tests services on a three-node cluster inside one process. A node whose disk is too full for its state must
+// still let clients log in, read and send, even across a change of leader (rule 16, scenario J19). Also tests
+// session renewal during an upgrade.
 #include <SQLiteCpp/SQLiteCpp.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -9,10 +10,10 @@
 #include <string>
 #include <utility>
 
-#include "chat/format_limits.h"
-#include "chat/token.h"
-#include "tests/node/cluster.h"
-#include "tests/node/failing_vfs.h"
+#include "chat/model/format_limits.h"
+#include "chat/model/session_token.h"
+#include "tests/node/support/failing_vfs.h"
+#include "tests/node/support/test_cluster.h"
 #include "tests/service/api.h"
 #include "tests/support/wait_until.h"
 
@@ -24,19 +25,19 @@ using node::testing::TestCluster;
 using parley::testing::wait_until;
 using ::testing::ElementsAre;
 
-class ServicesOfACluster : public ::testing::Test {
+class ServiceCluster : public ::testing::Test {
  protected:
   void SetUp() override {
     cluster_.start_all();
     static_cast<void>(cluster_.wait_for_leader());
-    cluster_.wait_until_equal();
+    cluster_.wait_until_caught_up();
     for (std::uint32_t id = 1; id <= 3; ++id) {
-      serve(id);
+      start_service(id);
     }
   }
-  void serve(std::uint32_t id) {
-    auto options = quick_options();
-    options.look_at_session_every = std::chrono::milliseconds(0);
+  void start_service(std::uint32_t id) {
+    auto options = fast_service_options();
+    options.session_check_interval = std::chrono::milliseconds(0);
     services_[id] = std::make_unique<service::Service>(cluster_.node(id), std::move(options));
   }
   void stop(std::uint32_t id) {
@@ -98,10 +99,10 @@ class ServicesOfACluster : public ::testing::Test {
     }
     return bodies;
   }
-  // As if they had been opened a day earlier. While it is stopped.
-  void age_sessions(std::uint32_t id) const {
+  // Backdates the node's only session by one day, so that it is due for renewal. The node must be stopped.
+  void backdate_sessions(std::uint32_t id) const {
     SQLite::Database state(cluster_.folder(id) + "/state.db", SQLite::OPEN_READWRITE);
-    const std::string day = std::to_string(chat::kSessionRenewal_ms);
+    const std::string day = std::to_string(chat::kSessionRenewalInterval_ms);
     EXPECT_EQ(state.exec("UPDATE session SET created_ms = created_ms - " + day +
                          ", expires_ms = expires_ms - " + day),
               1);
@@ -136,7 +137,7 @@ class ServicesOfACluster : public ::testing::Test {
   std::map<std::uint32_t, std::unique_ptr<service::Service>> services_;
 };
 
-TEST_F(ServicesOfACluster, J19_AFullNodeServesPeopleThroughTheLeader) {
+TEST_F(ServiceCluster, J19_FollowerWithFullDiskServesClientsThroughTheLeader) {
   const std::uint32_t leader = cluster_.wait_for_leader();
   const std::uint32_t full = cluster_.other_than(leader);
   const std::string anna = sign_up(full, "anna");
@@ -157,20 +158,20 @@ TEST_F(ServicesOfACluster, J19_AFullNodeServesPeopleThroughTheLeader) {
   kill(leader);
   EXPECT_THAT(inbox(full, second), ElementsAre("one", "two"));
   send(full, second, "three");
-  const std::uint32_t heir = 6 - leader - full;
-  EXPECT_EQ(cluster_.wait_for_leader(), heir);
+  const std::uint32_t new_leader = 6 - leader - full;
+  EXPECT_EQ(cluster_.wait_for_leader(), new_leader);
   EXPECT_THAT(inbox(full, second), ElementsAre("one", "two", "three"));
   disks_.at(full)->set_full(false);
   EXPECT_TRUE(wait_until([&] { return cluster_.node(full).status().trouble.empty(); }));
   EXPECT_THAT(inbox(full, anna), ElementsAre("one", "two", "three")) << "by itself again";
 }
 
-TEST_F(ServicesOfACluster, J19_ALeaderThatRunsFullInTheMiddleAnswersAllTheSame) {
+TEST_F(ServiceCluster, J19_LeaderWhoseDiskFillsUpKeepsServingClients) {
   const std::uint32_t full = cluster_.wait_for_leader();
   const std::string anna = sign_up(full, "anna");
   send(full, anna, "one");
   disks_.at(full)->set_full(true);
-  // Whether these come before or after the hand-over: they are answered.
+  // These calls must succeed whether they run before or after the leader hands over.
   send(full, anna, "two");
   EXPECT_THAT(inbox(full, anna), ElementsAre("one", "two"));
   expect_full(full);
@@ -178,23 +179,23 @@ TEST_F(ServicesOfACluster, J19_ALeaderThatRunsFullInTheMiddleAnswersAllTheSame) 
   EXPECT_NE(cluster_.wait_for_leader(), full);
 }
 
-// A node of a release that does not know RenewSession would stop applying at the first one.
-TEST_F(ServicesOfACluster, SessionsAreRenewedOnceTheLastNodeIsUpgraded) {
+// A node whose release does not support RenewSession would stop applying at the first such command.
+TEST_F(ServiceCluster, SessionsAreRenewedOnceTheLastNodeIsUpgraded) {
   const std::string anna = sign_up(1, "anna");
-  cluster_.wait_until_equal();
+  cluster_.wait_until_caught_up();
   for (const std::uint32_t id : {1U, 2U, 3U}) {
     stop(id);
-    age_sessions(id);
+    backdate_sessions(id);
   }
   newest_commands_[3] = 0;
   cluster_.start_all();
-  serve(1);
-  serve(2);
+  start_service(1);
+  start_service(2);
   static_cast<void>(cluster_.wait_for_leader());
   for (const std::uint32_t id : {1U, 2U}) {
-    ASSERT_TRUE(wait_until([&] { return cluster_.node(id).status().newest_common_of_heard == 0; }));
+    ASSERT_TRUE(wait_until([&] { return cluster_.node(id).status().newest_common_command_of_seen == 0; }));
     static_cast<void>(inbox(id, anna));
-    // What that use would have proposed comes before this in the log.
+    // If the read had proposed a renewal, the renewal would precede this send in the log.
     send(id, anna, "one");
     EXPECT_FALSE(is_renewed(3, anna));
   }

@@ -1,28 +1,29 @@
-// MemoryBlobs: the blobs of a node that has no disk and no peers. Owned by: that node. One thread at a time.
+// MemoryBlobs is the blob storage of LocalNode. It keeps blobs in a map instead of on disks and peers. Only
+// one thread at a time may use it.
 #pragma once
 
 #include <map>
 
-#include "node/chat_node.h"
+#include "node/api/chat_node.h"
 
 namespace parley::test {
 
-struct MemoryBlobs final : node::BlobDesk {
+struct MemoryBlobs final : node::BlobAccess {
   void put(blobs::Blob blob, node::Deadline, blobs::PutDone done) override {
-    if (puts_end) {
-      kept[blob.hash] = blob.data;
+    if (put_result) {
+      stored[blob.hash] = blob.data;
     }
-    done(puts_end);
+    done(put_result);
   }
   void get(const base::BlobHash& hash, node::Deadline, blobs::GetDone done) override {
-    done(kept.contains(hash) ? base::Result<base::Payload>(kept[hash])
-                             : std::unexpected(base::Error{.code = base::Code::data_loss}));
+    done(stored.contains(hash) ? base::Result<base::Payload>(stored[hash])
+                               : std::unexpected(base::Error{.code = base::Code::data_loss}));
   }
   void survey(base::Position, node::Deadline, blobs::SurveyDone done) override { done(reports); }
 
-  std::map<base::BlobHash, base::Payload> kept;
-  base::Result<void> puts_end;
-  blobs::Reports reports;
+  std::map<base::BlobHash, base::Payload> stored;
+  base::Result<void> put_result;  // The result of every put(). If it is an error, nothing is stored.
+  blobs::ScrubReports reports;    // The result of every survey().
 };
 
 }  // namespace parley::test

@@ -1,4 +1,5 @@
-// Messages through the service: sending, listing, marking, deleting, and whose eyes see what.
+// Tests the service's methods for sending, listing, marking and deleting direct messages, including which
+// accounts can see a message.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -19,10 +20,10 @@ using testing::ElementsAre;
 using testing::EndsWith;
 using testing::IsEmpty;
 
-TEST(Messages, ASentMessageIsInBothViews) {
+TEST(Messages, SentMessageIsVisibleToSenderAndRecipient) {
   Api api;
-  const User alice = api.create("alice");
-  const User bob = api.create("bob");
+  const User alice = api.create_account("alice");
+  const User bob = api.create_account("bob");
   const auto sent = api.send(alice, "BOB", "hello");
   EXPECT_EQ(sent.sender(), "alice");
   EXPECT_EQ(sent.recipient(), "bob");
@@ -42,16 +43,16 @@ TEST(Messages, ASentMessageIsInBothViews) {
   EXPECT_EQ(conversation->messages(0).request_id(), sent.request_id());
 }
 
-TEST(Messages, AMessageToOneselfIsBornRead) {
+TEST(Messages, MessageToSelfIsAlreadyRead) {
   Api api;
-  const User alice = api.create("alice");
+  const User alice = api.create_account("alice");
   EXPECT_TRUE(api.send(alice, "alice", "note").read());
 }
 
-TEST(Messages, MarkReadAnswersWithTheIdsItAppliedTo) {
+TEST(Messages, MarkReadReturnsTheIdsThatItAppliedTo) {
   Api api;
-  const User alice = api.create("alice");
-  const User bob = api.create("bob");
+  const User alice = api.create_account("alice");
+  const User bob = api.create_account("bob");
   const auto first = api.send(alice, "bob", "one");
   const auto second = api.send(alice, "bob", "two");
   v1::MarkReadRequest request;
@@ -66,16 +67,16 @@ TEST(Messages, MarkReadAnswersWithTheIdsItAppliedTo) {
   EXPECT_THAT(marked->message_ids(), testing::UnorderedElementsAre(first.id(), second.id()));
   v1::ListMessagesRequest unread;
   unread.set_unread_only(true);
-  const auto left = api.call<v1::ListMessagesResponse>(unread, bob.authorization());
-  ASSERT_TRUE(left);
-  EXPECT_THAT(bodies(*left), IsEmpty());
+  const auto still_unread = api.call<v1::ListMessagesResponse>(unread, bob.authorization());
+  ASSERT_TRUE(still_unread);
+  EXPECT_THAT(bodies(*still_unread), IsEmpty());
 }
 
-TEST(Messages, UnreadCountsAndConversations) {
+TEST(Messages, ListsUnreadCountsAndConversations) {
   Api api;
-  const User alice = api.create("alice");
-  const User bob = api.create("bob");
-  const User carol = api.create("carol");
+  const User alice = api.create_account("alice");
+  const User bob = api.create_account("bob");
+  const User carol = api.create_account("carol");
   (void)api.send(alice, "carol", "one");
   (void)api.send(alice, "carol", "two");
   (void)api.send(bob, "carol", "three");
@@ -93,10 +94,10 @@ TEST(Messages, UnreadCountsAndConversations) {
   EXPECT_EQ(conversations->conversations(1).unread_count(), 2U);
 }
 
-TEST(Messages, ADeletedMessageLeavesOneViewOnly) {
+TEST(Messages, DeletionHidesAMessageOnlyFromTheCaller) {
   Api api;
-  const User alice = api.create("alice");
-  const User bob = api.create("bob");
+  const User alice = api.create_account("alice");
+  const User bob = api.create_account("bob");
   const auto sent = api.send(alice, "bob", "hello");
   v1::DeleteMessagesRequest request;
   request.add_message_ids(sent.id());
@@ -111,9 +112,9 @@ TEST(Messages, ADeletedMessageLeavesOneViewOnly) {
   EXPECT_THAT(bodies(*hers), ElementsAre("hello"));
 }
 
-TEST(Messages, PagesOfTheInboxInBothOrders) {
+TEST(Messages, PagesThroughTheInboxInBothOrders) {
   Api api;
-  const User alice = api.create("alice");
+  const User alice = api.create_account("alice");
   for (const char* body : {"1", "2", "3"}) {
     (void)api.send(alice, "alice", body);
   }
@@ -135,15 +136,15 @@ TEST(Messages, PagesOfTheInboxInBothOrders) {
   EXPECT_THAT(bodies(*last), ElementsAre("4"));
 }
 
-TEST(Messages, NobodyElseSeesOrTouchesThem) {
+TEST(Messages, OtherAccountsCannotReadMarkOrDeleteAMessage) {
   Api api;
-  const User alice = api.create("alice");
-  (void)api.create("bob");
-  const User eve = api.create("eve");
+  const User alice = api.create_account("alice");
+  (void)api.create_account("bob");
+  const User eve = api.create_account("eve");
   const auto sent = api.send(alice, "bob", "for bob alone");
-  v1::ListMessagesRequest look;
-  look.set_conversation_id(sent.conversation_id());
-  const auto seen = api.call<v1::ListMessagesResponse>(look, eve.authorization());
+  v1::ListMessagesRequest list_request;
+  list_request.set_conversation_id(sent.conversation_id());
+  const auto seen = api.call<v1::ListMessagesResponse>(list_request, eve.authorization());
   EXPECT_TRUE(!seen || seen->messages_size() == 0);
   v1::DeleteMessagesRequest remove;
   remove.add_message_ids(sent.id());
@@ -165,9 +166,9 @@ TEST(Messages, NobodyElseSeesOrTouchesThem) {
   EXPECT_THAT(many.error().message, EndsWith(", 100008 and 3 more"));
 }
 
-TEST(Messages, AStaleReadSaysHowOldItIs) {
+TEST(Messages, StaleReadReportsItsAgeAndNeedsNoReadBarrier) {
   Api api;
-  const User alice = api.create("alice");
+  const User alice = api.create_account("alice");
   v1::ListMessagesRequest request;
   request.set_stale(true);
   const auto barriers = api.node.linearizable_reads();

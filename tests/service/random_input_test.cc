@@ -1,5 +1,5 @@
-// Seeded random input: valid requests of every method with one field or one byte changed. Nothing crashes,
-// and whatever is refused has changed no row of any table but the results.
+// Fuzzes every API method with valid requests in which one field or one byte is mutated. The service must not
+// crash, and a refused request must change nothing except stored results and the records of failed logins.
 #include <SQLiteCpp/SQLiteCpp.h>
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/dynamic_message.h>
@@ -23,17 +23,18 @@ using google::protobuf::Message;
 constexpr std::uint32_t kSeed = 20'261'120;
 constexpr int kRoundsPerMethod = 60;
 
-// Columns that move with every entry of the log, also with one that was refused.
-constexpr std::array<std::string_view, 6> kMovesWithTheLog = {
-    "state.applied",          // its position
-    "state.cluster_time_ms",  // its stamp
-    "state.wall_unix_ms",     // the same
-    "state.results",          // the rows of `result`, which remembers refusals
-    "state.hash",             // of them, too
-    "state.hash_position",    // its position
+// Columns that change with every log entry, even if its command is refused.
+constexpr std::array<std::string_view, 6> kAlwaysChangingColumns = {
+    "state.applied",          // The applied position.
+    "state.cluster_time_ms",  // The entry's timestamp.
+    "state.wall_unix_ms",     // The entry's timestamp.
+    "state.results",          // The number of stored results, which include refusals.
+    "state.hash",             // The state hash, which covers the stored results.
+    "state.hash_position",    // The position that the hash refers to.
 };
 
-// Every row of every table, in text; but `result`, and those that count wrong passwords.
+// Returns all rows as sorted text, except for stored results, failed logins (table `guess`) and the audit
+// entries for wrong passwords (action 7).
 std::vector<std::string> all_rows(const std::string& path) {
   const SQLite::Database db(path, SQLite::OPEN_READONLY);
   std::vector<std::string> tables;
@@ -49,7 +50,7 @@ std::vector<std::string> all_rows(const std::string& path) {
       std::string row = table;
       for (int i = 0; i < query.getColumnCount(); ++i) {
         const std::string column = table + "." + query.getColumnName(i);
-        if (std::ranges::find(kMovesWithTheLog, column) == kMovesWithTheLog.end()) {
+        if (std::ranges::find(kAlwaysChangingColumns, column) == kAlwaysChangingColumns.end()) {
           row += "|" + query.getColumn(i).getString();
         }
       }
@@ -63,9 +64,9 @@ std::vector<std::string> all_rows(const std::string& path) {
 base::Result<std::string> call_any(Api& api, const service::MethodInfo& method, const std::string& bytes,
                                    const User& user) {
   if (method.kind == service::MethodKind::unary) {
-    return api.raw(method.service, method.name, bytes, user.authorization());
+    return api.call_raw(method.service, method.name, bytes, user.authorization());
   }
-  const auto recorder = std::make_shared<Recorder>();
+  const auto recorder = std::make_shared<StreamRecorder>();
   const auto handle = api.service->open(*service::find_method(method.service, method.name), bytes,
                                         {.authorization = user.authorization()}, recorder);
   const auto first = recorder->next_bytes();
@@ -80,7 +81,7 @@ struct Counts {
 
 class RandomInput : public ::testing::TestWithParam<std::size_t> {};
 
-TEST_P(RandomInput, ChangesNothingThatIsRefused) {
+TEST_P(RandomInput, RefusedRequestsChangeNothing) {
   google::protobuf::SetLogHandler(nullptr);
   const auto& method = service::methods()[GetParam()];
   const auto* type = google::protobuf::DescriptorPool::generated_pool()->FindMessageTypeByName(
@@ -88,7 +89,7 @@ TEST_P(RandomInput, ChangesNothingThatIsRefused) {
   ASSERT_NE(type, nullptr);
   Api api;
   testing::Mutator mutator(kSeed + static_cast<std::uint32_t>(GetParam()));
-  User user = api.create("mallory0");
+  User user = api.create_account("mallory0");
   auto message_id = api.send(user, user.name, "before").id();
   auto rows = all_rows(api.node.state_path());
   google::protobuf::DynamicMessageFactory factory;
@@ -119,9 +120,10 @@ TEST_P(RandomInput, ChangesNothingThatIsRefused) {
       EXPECT_EQ(all_rows(api.node.state_path()), rows) << method.name << " round " << round;
       continue;
     }
-    // Still a valid request: what it changed is its right.
+    // The mutated request was still valid, so it may have changed the state. If it ended the user's session,
+    // continue with a new account.
     if (!api.call<v1::GetStatusResponse>(v1::GetStatusRequest(), user.authorization())) {
-      user = api.create("mallory" + std::to_string(round + 1));
+      user = api.create_account("mallory" + std::to_string(round + 1));
       message_id = api.send(user, user.name, "before").id();
     }
     rows = all_rows(api.node.state_path());

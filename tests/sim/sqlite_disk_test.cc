@@ -1,6 +1,6 @@
-// What a simulated disk does to SQLite: a killed process loses nothing that was committed, a power failure no
-// more than what was not checkpointed, and a full disk takes nothing.
-#include "sim/shipped/sqlite_disk.h"
+// Tests SQLite on the simulator's disk. Killing the process loses no committed transaction, a power failure
+// loses no checkpointed transaction, and a full disk rejects writes.
+#include "sim/environment/sqlite_disk.h"
 
 #include <SQLiteCpp/Database.h>
 #include <gtest/gtest.h>
@@ -8,7 +8,7 @@
 #include <memory>
 #include <string>
 
-#include "chat/sqlite.h"
+#include "chat/sqlite/sqlite.h"
 
 namespace parley::sim {
 namespace {
@@ -30,61 +30,62 @@ class SqliteDiskTest : public testing::Test {
     db_ = std::make_unique<SQLite::Database>(kPath, SQLite::OPEN_READWRITE | SQLite::OPEN_CREATE, 0,
                                              disk_.vfs());
   }
-  void say(const std::string& word) { db_->exec("INSERT INTO word VALUES ('" + word + "')"); }
-  [[nodiscard]] int words() const { return db_->execAndGet("SELECT count(*) FROM word").getInt(); }
+  void insert_word(const std::string& word) { db_->exec("INSERT INTO word VALUES ('" + word + "')"); }
+  [[nodiscard]] int word_count() const { return db_->execAndGet("SELECT count(*) FROM word").getInt(); }
 
   FaultyFileSystem files_{7};
   SqliteDisk disk_{files_};
   std::unique_ptr<SQLite::Database> db_;
 };
 
-TEST_F(SqliteDiskTest, AKilledProcessLosesWhatItHadNotCommitted) {
-  say("kept");
+TEST_F(SqliteDiskTest, KillLosesOnlyUncommittedData) {
+  insert_word("kept");
   db_->exec("BEGIN");
-  say("lost");
+  insert_word("lost");
   files_.kill();
   db_.reset();
   open();
-  EXPECT_EQ(words(), 1);
+  EXPECT_EQ(word_count(), 1);
 }
 
-TEST_F(SqliteDiskTest, APowerFailureLeavesWhatWasCheckpointed) {
-  say("kept");
+TEST_F(SqliteDiskTest, PowerFailureKeepsCheckpointedData) {
+  insert_word("kept");
   db_->exec("PRAGMA wal_checkpoint(TRUNCATE)");
   for (int i = 0; i < 50; ++i) {
-    say("unsynced");
+    insert_word("unsynced");
   }
   files_.kill();
   db_.reset();
   files_.crash();
   open();
   EXPECT_EQ(db_->execAndGet("PRAGMA integrity_check").getString(), "ok");
-  EXPECT_GE(words(), 1);
-  EXPECT_LT(words(), 51);
+  EXPECT_GE(word_count(), 1);
+  EXPECT_LT(word_count(), 51);
 }
 
-TEST_F(SqliteDiskTest, AFullDiskTakesNothing) {
+TEST_F(SqliteDiskTest, FullDiskRejectsWrites) {
   disk_.set_full(true);
-  EXPECT_THROW(say("much"), SQLite::Exception);
+  EXPECT_THROW(insert_word("much"), SQLite::Exception);
   disk_.set_full(false);
-  say("more");
-  EXPECT_EQ(words(), 1);
+  insert_word("more");
+  EXPECT_EQ(word_count(), 1);
 }
 
-TEST_F(SqliteDiskTest, AReaderKeepsItsSnapshotWhileAnotherWrites) {
-  say("one");
+TEST_F(SqliteDiskTest, ReaderKeepsItsSnapshotDuringWrites) {
+  insert_word("one");
   SQLite::Database reader(kPath, SQLite::OPEN_READONLY, 0, disk_.vfs());
   const auto count = [&reader] { return reader.execAndGet("SELECT count(*) FROM word").getInt(); };
   reader.exec("BEGIN");
   EXPECT_EQ(count(), 1);
-  say("two");
+  insert_word("two");
   EXPECT_EQ(count(), 1);
   reader.exec("COMMIT");
   EXPECT_EQ(count(), 2);
 }
 
-// The kernel takes for written what a failed sync left behind, and the next sync succeeds without it.
-TEST(StateOnSimulatedDisk, WhatAFailedSyncLeftIsWrittenAgain) {
+// After a failed sync, the kernel treats the unwritten pages as clean, and the next sync succeeds without
+// writing them. The state must therefore write those pages again.
+TEST(StateOnSimulatedDisk, DataIsRewrittenAfterFailedSync) {
   for (std::uint64_t seed = 1; seed <= 50; ++seed) {
     FaultyFileSystem files(seed);
     SqliteDisk disk(files);

@@ -1,4 +1,5 @@
-// The log when nothing goes wrong, on the real file system and on the one in memory.
+// Tests the normal operation of the write-ahead log, and its handling of temporary shortages, on the real
+// file system and on a simulated one. Crashes and damage are covered by crash_test.cc and damage_test.cc.
 #include "wal/log.h"
 
 #include <fcntl.h>
@@ -16,7 +17,7 @@
 #include <utility>
 
 #include "log_testing.h"
-#include "wal/record.h"
+#include "wal/record_format.h"
 
 namespace parley::wal {
 namespace {
@@ -39,7 +40,7 @@ class LogOnDisk : public testing::Test {
   const std::unique_ptr<FileSystem> files_ = make_posix_file_system();
 };
 
-TEST_F(LogOnDisk, brings_back_what_was_stored) {
+TEST_F(LogOnDisk, recovers_everything_that_was_stored) {
   raft::Incarnation incarnation;
   std::vector<raft::Entry> stored;
   {
@@ -56,7 +57,7 @@ TEST_F(LogOnDisk, brings_back_what_was_stored) {
         ASSERT_TRUE(log.append(batch({first, stored.end()})));
       }
     }
-    EXPECT_EQ(log.sync_count(), 1 + 1 + 20);  // the first batch, the vote, the entries
+    EXPECT_EQ(log.sync_count(), 1 + 1 + 20);  // The initial batch, the vote, and 20 batches of entries.
   }
   auto [log, recovered] = open();
   EXPECT_FALSE(recovered.is_new);
@@ -72,9 +73,9 @@ TEST_F(LogOnDisk, brings_back_what_was_stored) {
   EXPECT_EQ(*whole, stored);
 }
 
-// As a server's locks are seen from the second machine that has the folder mounted: the folder's own lock is
-// free there, that of the file is held.
-TEST_F(LogOnDisk, is_not_open_on_two_machines) {
+// Imitates a folder on a network file system that another machine is using. On this machine, the flock() on
+// the folder is then free, but the fcntl() lock on the file "lock" is held.
+TEST_F(LogOnDisk, cannot_be_opened_while_another_machine_holds_the_lock) {
   static_cast<void>(open());
   const int file = ::open((folder() + "/lock").c_str(), O_RDWR | O_CLOEXEC);
   ASSERT_GE(file, 0);
@@ -83,20 +84,20 @@ TEST_F(LogOnDisk, is_not_open_on_two_machines) {
   ASSERT_EQ(::fcntl(file, F_OFD_SETLK, &whole_file), 0);
   const auto second = Log::open(*files_, folder(), {});
   ASSERT_FALSE(second);
-  EXPECT_THAT(second.error().describe(), testing::HasSubstr("another machine works on this folder"));
+  EXPECT_THAT(second.error().describe(), testing::HasSubstr("another machine is using this folder"));
   ::close(file);
   static_cast<void>(open());
 }
 
-TEST_F(LogOnDisk, is_unreadable_for_other_users_and_open_once) {
+TEST_F(LogOnDisk, is_private_to_its_owner_and_cannot_be_opened_twice) {
   ::umask(0);
   const auto opened = open();
-  struct ::stat about{};
-  ASSERT_EQ(::stat(folder().c_str(), &about), 0);
-  EXPECT_EQ(about.st_mode & 0777, 0700);
+  struct ::stat file_status{};
+  ASSERT_EQ(::stat(folder().c_str(), &file_status), 0);
+  EXPECT_EQ(file_status.st_mode & 0777, 0700);
   for (const auto& file : std::filesystem::directory_iterator(folder())) {
-    ASSERT_EQ(::stat(file.path().c_str(), &about), 0);
-    EXPECT_EQ(about.st_mode & 0777, 0600) << file.path();
+    ASSERT_EQ(::stat(file.path().c_str(), &file_status), 0);
+    EXPECT_EQ(file_status.st_mode & 0777, 0600) << file.path();
   }
   const auto second = Log::open(*files_, folder(), {});
   ASSERT_FALSE(second);
@@ -104,7 +105,7 @@ TEST_F(LogOnDisk, is_unreadable_for_other_users_and_open_once) {
   EXPECT_EQ(second.error().disk->errno_value, EWOULDBLOCK);
 }
 
-TEST_F(LogOnDisk, a_batch_larger_than_a_segment_is_one_batch) {
+TEST_F(LogOnDisk, stores_batch_larger_than_a_segment) {
   const std::string large(700'000, 'L');
   {
     auto [log, recovered] = open();
@@ -119,7 +120,7 @@ TEST_F(LogOnDisk, a_batch_larger_than_a_segment_is_one_batch) {
   EXPECT_EQ(entries[4].data.view(), "c");
 }
 
-TEST_F(LogOnDisk, recovery_hands_back_no_more_than_its_budget) {
+TEST_F(LogOnDisk, recovery_limits_the_entries_that_it_returns_in_memory) {
   {
     auto [log, recovered] = open();
     for (std::uint64_t index = 1; index <= 100; ++index) {
@@ -134,15 +135,16 @@ TEST_F(LogOnDisk, recovery_hands_back_no_more_than_its_budget) {
   EXPECT_EQ(read_all(log, recovered.log).size(), 100);
 }
 
-// Entries that are read while others are appended, overridden and compacted: always a piece of one log.
-TEST_F(LogOnDisk, reads_beside_the_disk_thread) {
+// One thread reads while another appends, overwrites and compacts. Each read must return consecutive entries
+// from a single version of the log.
+TEST_F(LogOnDisk, reads_are_consistent_during_concurrent_writes) {
   auto [log, recovered] = open({.segment_size_bytes = 16 * 1024, .seed = 9});
-  std::atomic<bool> stops = false;
+  std::atomic<bool> is_stopping = false;
   std::atomic<std::uint64_t> newest = 0;
   std::atomic<std::uint64_t> reads = 0;
   const Log& shared = log;
   std::thread reader([&] {
-    while (!stops || reads < 10) {
+    while (!is_stopping || reads < 10) {
       const std::uint64_t from = newest > 20 ? newest - 20 : 1;
       const auto entries = shared.read(raft::Index(from), 2000);
       ASSERT_TRUE(entries) << entries.error().describe();
@@ -156,7 +158,8 @@ TEST_F(LogOnDisk, reads_beside_the_disk_thread) {
   });
   std::uint64_t term = 1;
   std::uint64_t last = 0;
-  // It ends well after a compaction: else 20 entries back there would be nothing left for a late reader.
+  // The last round must come well after the last compaction. Otherwise the entry 20 before the end would be
+  // compacted, and a reader that starts late would never complete its 10 reads.
   for (int round = 0; round < 620; ++round) {
     if (round % 7 == 6) {
       ++term;
@@ -172,12 +175,12 @@ TEST_F(LogOnDisk, reads_beside_the_disk_thread) {
       ASSERT_TRUE(compact(log, point(last - 10, at->front().term.value())));
     }
   }
-  stops = true;
+  is_stopping = true;
   reader.join();
   EXPECT_GE(reads, 10);
 }
 
-TEST(Log, one_sync_for_many_batches_and_none_for_nothing) {
+TEST(Log, syncs_once_per_append_and_never_for_an_empty_one) {
   sim::FaultyFileSystem disk(1);
   make_data_folder(disk);
   auto [log, recovered] = must_open(disk);
@@ -199,13 +202,14 @@ TEST(Log, one_sync_for_many_batches_and_none_for_nothing) {
   EXPECT_EQ(disk.sync_count() - disk_before, 7);
 }
 
-// Making a segment ahead finds no space; by the time it is needed there is some.
-TEST(Log, F_no_space_for_a_segment_ahead_is_tried_again) {
+// Preallocating the next segment fails for lack of space. Space is available again by the time that the
+// segment is needed.
+TEST(Log, F_no_space_for_preallocated_segment_is_retried) {
   sim::FaultyFileSystem disk(1);
   make_data_folder(disk);
-  disk.set_capacity_bytes(2ULL * 4096);  // the first two segments
+  disk.set_capacity_bytes(2ULL * 4096);  // Enough for the first two segments.
   auto [log, recovered] =
-      must_open(disk, {.segment_size_bytes = 4096, .seed = 1, .prepares_in_thread = true});
+      must_open(disk, {.segment_size_bytes = 4096, .seed = 1, .preallocates_in_thread = true});
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::minutes(1);
   while (disk.times_full() == 0 && std::chrono::steady_clock::now() < deadline) std::this_thread::yield();
   ASSERT_GT(disk.times_full(), 0);
@@ -215,20 +219,21 @@ TEST(Log, F_no_space_for_a_segment_ahead_is_tried_again) {
   }
 }
 
-// A process that has no file descriptor left, now and then.
-class FewDescriptors final : public FileSystem {
+// A file system wrapper that fails selected operations with EMFILE, as if the process had run out of file
+// descriptors.
+class DescriptorLimitedFileSystem final : public FileSystem {
  public:
-  // The first `creates` find one, the next does not, later ones do.
-  FewDescriptors(FileSystem& files, int creates) : files_(files), creates_left_(creates) {}
-  // Folders cannot be opened until told otherwise.
-  void use_up(bool used_up) { used_up_ = used_up; }
-  [[nodiscard]] int times_none() const { return times_none_; }
+  // The first `creates` calls of create() succeed, the next one fails, and all later ones succeed.
+  DescriptorLimitedFileSystem(FileSystem& files, int creates) : files_(files), creates_left_(creates) {}
+  // While `is_exhausted` is true, every sync of a folder fails.
+  void set_exhausted(bool is_exhausted) { is_exhausted_ = is_exhausted; }
+  [[nodiscard]] int failure_count() const { return failure_count_; }
 
   DiskResult<std::unique_ptr<FolderLock>> lock_folder(const std::string& path) override {
     return files_.lock_folder(path);
   }
   DiskResult<std::unique_ptr<File>> create(const std::string& path) override {
-    if (creates_left_-- == 0) return none("create", path);
+    if (creates_left_-- == 0) return fail("create", path);
     return files_.create(path);
   }
   DiskResult<std::unique_ptr<File>> open(const std::string& path) override { return files_.open(path); }
@@ -238,55 +243,57 @@ class FewDescriptors final : public FileSystem {
   DiskResult<void> remove(const std::string& path) override { return files_.remove(path); }
   DiskResult<void> make_folder(const std::string& path) override { return files_.make_folder(path); }
   DiskResult<void> sync_folder(const std::string& path) override {
-    if (used_up_) return none("open folder", path);
+    if (is_exhausted_) return fail("open folder", path);
     return files_.sync_folder(path);
   }
   DiskResult<std::vector<std::string>> list(const std::string& path) override { return files_.list(path); }
-  DiskResult<DiskRoom> room(const std::string& path) override { return files_.room(path); }
+  DiskResult<DiskSpace> disk_space(const std::string& path) override { return files_.disk_space(path); }
 
  private:
-  std::unexpected<DiskError> none(std::string operation, const std::string& path) {
-    ++times_none_;
+  std::unexpected<DiskError> fail(std::string operation, const std::string& path) {
+    ++failure_count_;
     return std::unexpected(DiskError{.operation = std::move(operation), .path = path, .errno_value = EMFILE});
   }
 
   FileSystem& files_;
   std::atomic<int> creates_left_;
-  std::atomic<bool> used_up_ = false;
-  std::atomic<int> times_none_ = 0;
+  std::atomic<bool> is_exhausted_ = false;
+  std::atomic<int> failure_count_ = 0;
 };
 
-// Making a segment ahead finds no file descriptor; by the time it is needed there is one.
-TEST(Log, F_no_descriptor_for_a_segment_ahead_is_tried_again) {
+// Preallocating the next segment fails for lack of a file descriptor. A descriptor is available again by the
+// time that the segment is needed.
+TEST(Log, F_no_descriptor_for_preallocated_segment_is_retried) {
   sim::FaultyFileSystem disk(1);
   make_data_folder(disk);
-  FewDescriptors files(disk, 2);  // the first two segments
+  DescriptorLimitedFileSystem files(disk, 2);  // Only the first two segments are created without a failure.
   auto [log, recovered] =
-      must_open(files, {.segment_size_bytes = 4096, .seed = 1, .prepares_in_thread = true});
+      must_open(files, {.segment_size_bytes = 4096, .seed = 1, .preallocates_in_thread = true});
   for (std::uint64_t index = 1; index <= 50; ++index) {
     ASSERT_TRUE(log.append(batch({entry(index, 1, std::string(500, 'f'))}))) << index;
   }
-  EXPECT_EQ(files.times_none(), 1);
+  EXPECT_EQ(files.failure_count(), 1);
 }
 
-// The name of a deleted segment cannot be synced: a later compaction does that, and goes on.
-TEST(Log, F_no_descriptor_for_a_compaction_is_tried_again) {
+// Syncing the folder fails after a segment was deleted. A later compaction must repeat that sync before it
+// deletes more segments.
+TEST(Log, F_no_descriptor_for_folder_sync_after_compaction_is_retried) {
   sim::FaultyFileSystem disk(1);
   make_data_folder(disk);
-  FewDescriptors files(disk, INT_MAX);
+  DescriptorLimitedFileSystem files(disk, INT_MAX);
   {
     auto [log, recovered] = must_open(files);
     for (std::uint64_t index = 1; index <= 40; ++index) {
       ASSERT_TRUE(log.append(batch({entry(index, 1, std::string(1000, 'y'))})));
     }
     const std::size_t before = disk.files().size();
-    files.use_up(true);
+    files.set_exhausted(true);
     ASSERT_TRUE(compact(log, point(35, 1)));
     ASSERT_TRUE(log.append(vote(2, 1)));
     ASSERT_TRUE(compact(log, point(36, 1)));
-    EXPECT_EQ(files.times_none(), 2);
+    EXPECT_EQ(files.failure_count(), 2);
     EXPECT_EQ(disk.files().size(), before - 1) << "none goes before the one before it is gone for sure";
-    files.use_up(false);
+    files.set_exhausted(false);
     ASSERT_TRUE(compact(log, point(37, 1)));
     EXPECT_LT(disk.files().size(), before - 1);
   }
@@ -296,7 +303,7 @@ TEST(Log, F_no_descriptor_for_a_compaction_is_tried_again) {
   EXPECT_EQ(recovered.log.last, raft::Index(40));
 }
 
-TEST(Log, overridden_entries_are_gone) {
+TEST(Log, overwritten_entries_are_gone) {
   sim::FaultyFileSystem disk(1);
   make_data_folder(disk);
   const std::vector<raft::Entry> expected = {entry(1, 1, "1"), entry(2, 1, "2"), entry(3, 2, "new 3"),
@@ -316,14 +323,14 @@ TEST(Log, overridden_entries_are_gone) {
   EXPECT_EQ(*log.read(raft::Index(1), SIZE_MAX), expected);
 }
 
-TEST(Log, J18_what_must_survive_outlives_the_segments_that_held_it) {
+TEST(Log, J18_metadata_survives_deletion_of_its_segments) {
   sim::FaultyFileSystem disk(1);
   make_data_folder(disk);
-  const std::vector<PeerStored> peers = {
+  const std::vector<PeerPosition> peers = {
       {.member = member(2), .term = raft::Term(5), .index = raft::Index(7)}};
   {
     auto [log, recovered] = must_open(disk);
-    log.remember(peers);
+    log.set_peer_positions(peers);
     ASSERT_TRUE(log.append(vote(5, 2)));
     ASSERT_TRUE(log.append(batch({configuration_entry(1, 5, 3), entry(2, 5, "x")})));
     for (std::uint64_t index = 3; index <= 40; ++index) {
@@ -334,13 +341,13 @@ TEST(Log, J18_what_must_survive_outlives_the_segments_that_held_it) {
     EXPECT_TRUE(log.read(raft::Index(38), 1)->empty());
     EXPECT_EQ(log.read(raft::Index(39), 1)->size(), 1);
   }
-  const std::vector<std::string> left = disk.files();
-  EXPECT_THAT(left, testing::Not(testing::Contains(kFolder + "/00000000000000000001.log")));
-  EXPECT_LE(left.size(), 4);
+  const std::vector<std::string> remaining = disk.files();
+  EXPECT_THAT(remaining, testing::Not(testing::Contains(kFolder + "/00000000000000000001.log")));
+  EXPECT_LE(remaining.size(), 4);
   auto [log, recovered] = must_open(disk);
   EXPECT_EQ(recovered.log.hard_state, *vote(5, 2).hard_state);
   EXPECT_EQ(recovered.log.compaction, point(38, 5, 3, "state-7.db"));
-  EXPECT_EQ(recovered.peers_stored, peers);
+  EXPECT_EQ(recovered.peer_positions, peers);
   EXPECT_EQ(recovered.log.last, raft::Index(41));
   EXPECT_EQ(recovered.log.entries.front().index, raft::Index(39));
   EXPECT_THAT(recovered.log.terms,
@@ -350,8 +357,9 @@ TEST(Log, J18_what_must_survive_outlives_the_segments_that_held_it) {
                   raft::ConfigurationAt{.index = raft::Index(41), .configuration = configuration(5)}));
 }
 
-// Of format 1 until it is compacted: so long an older program opens it.
-TEST(Log, a_segment_has_the_oldest_format_that_says_it_all) {
+// Segments have format version 1 until the first compaction, so that an older release can open the log until
+// then.
+TEST(Log, segments_use_format_1_until_first_compaction) {
   sim::FaultyFileSystem disk(1);
   make_data_folder(disk);
   const auto versions = [&disk] {
@@ -370,7 +378,7 @@ TEST(Log, a_segment_has_the_oldest_format_that_says_it_all) {
     ASSERT_TRUE(compact(log, point(39, 1)));
   }
   auto [log, recovered] = must_open(disk);
-  EXPECT_EQ(recovered.log.compaction.founding, founding());
+  EXPECT_EQ(recovered.log.compaction.founding, bootstrap_record());
   for (std::uint64_t index = 41; index <= 80; ++index) {
     ASSERT_TRUE(log.append(batch({entry(index, 1, std::string(1000, 'y'))})));
   }
@@ -378,8 +386,9 @@ TEST(Log, a_segment_has_the_oldest_format_that_says_it_all) {
   EXPECT_THAT(versions(), testing::ElementsAre(2));
 }
 
-// A snapshot was installed: a suffix that conflicts with it goes, one that continues it stays.
-TEST(Log, an_installed_snapshot_drops_what_does_not_continue_it) {
+// When a snapshot is installed, the entries after it are kept only if the log has the snapshot's last entry
+// with the same term.
+TEST(Log, installed_snapshot_drops_conflicting_entries) {
   for (const std::uint64_t term_of_point : {1U, 2U}) {
     sim::FaultyFileSystem disk(1);
     make_data_folder(disk);

@@ -1,4 +1,5 @@
-// What the tests of the log share: short ways to make entries and batches, and to read a log whole.
+// Helpers shared by the tests of the write-ahead log. They build entries and batches, and open, compact and
+// read a log.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -10,7 +11,7 @@
 #include <vector>
 
 #include "raft/codec.h"
-#include "sim/faulty_file_system.h"
+#include "sim/environment/faulty_file_system.h"
 #include "wal/log.h"
 
 namespace parley::wal {
@@ -22,9 +23,9 @@ inline raft::Member member(std::uint32_t id) {
 }
 
 inline raft::Configuration configuration(std::uint32_t members) {
-  raft::Configuration made;
-  for (std::uint32_t id = 1; id <= members; ++id) made.voters.push_back(member(id));
-  return made;
+  raft::Configuration result;
+  for (std::uint32_t id = 1; id <= members; ++id) result.voters.push_back(member(id));
+  return result;
 }
 
 inline raft::Entry entry(std::uint64_t index, std::uint64_t term, std::string data) {
@@ -44,7 +45,7 @@ inline raft::StorageBatch vote(std::uint64_t term, std::uint32_t member_id) {
   return {.hard_state = raft::HardState{.term = raft::Term(term), .voted_for = member(member_id)}};
 }
 
-inline raft::Founding founding() {
+inline raft::BootstrapRecord bootstrap_record() {
   return {.configuration = configuration(3), .cluster_id = {{7, 7}}, .state_seed = "seed"};
 }
 
@@ -53,27 +54,27 @@ inline raft::CompactionPoint point(std::uint64_t index, std::uint64_t term, std:
   return {.index = raft::Index(index),
           .term = raft::Term(term),
           .configuration = configuration(members),
-          .founding = founding(),
+          .founding = bootstrap_record(),
           .state_file = std::move(state_file)};
 }
 
-// With all the segments that it frees.
+// Compacts the log up to `at`, and deletes all segments that this makes obsolete.
 inline DiskResult<void> compact(Log& log, const raft::CompactionPoint& at) {
   if (auto recorded = log.compact(at); !recorded) return recorded;
   while (true) {
-    const auto deleted = log.delete_covered();
+    const auto deleted = log.delete_compacted_segment();
     if (!deleted) return std::unexpected(deleted.error());
     if (!*deleted) return {};
   }
 }
 
 inline Options small_options(std::uint64_t seed = 1) {
-  return {.segment_size_bytes = kSmallSegmentBytes, .seed = seed, .prepares_in_thread = false};
+  return {.segment_size_bytes = kSmallSegmentBytes, .seed = seed, .preallocates_in_thread = false};
 }
 
 inline const std::string kFolder = "data/log";
 
-// A folder that is durable, as the node's data folder is.
+// Creates the folder "data" and syncs its parent, as a node does for its data folder.
 inline void make_data_folder(FileSystem& files) {
   ASSERT_TRUE(files.make_folder("data"));
   ASSERT_TRUE(files.sync_folder("."));
@@ -88,7 +89,7 @@ inline Log::Opened must_open(FileSystem& files, const Options& options = small_o
   return std::move(*opened);
 }
 
-// Every entry after the compaction point, read in small pieces.
+// Returns all entries after the compaction point. It reads them with many small reads.
 inline std::vector<raft::Entry> read_all(const Log& log, const raft::RecoveredLog& recovered) {
   std::vector<raft::Entry> all;
   for (raft::Index next = recovered.compaction.index.next(); next <= recovered.last;) {

@@ -1,0 +1,54 @@
+// Reads small text files and writes files atomically. The log and the state do not use these functions. All
+// calls block. Error messages are meant for people, and include the file's path.
+#pragma once
+
+#include <sys/types.h>
+
+#include <expected>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "base/os/file_descriptor.h"
+
+namespace parley::base {
+
+// Reads a regular file of at most 1 MiB, and passes its contents through normalize_text().
+[[nodiscard]] std::expected<std::string, std::string> read_text_file(const std::string& path);
+
+// Returns the error "cannot <verb> <path>: <description of errno>".
+[[nodiscard]] std::unexpected<std::string> file_error(std::string_view verb, const std::string& path);
+
+// AtomicFileWriter writes to a temporary file, then syncs it and renames it to the final path. The file
+// therefore appears complete or not at all. Destroying the writer without a commit deletes the temporary
+// file. Not thread-safe.
+class AtomicFileWriter {
+ public:
+  [[nodiscard]] static std::expected<AtomicFileWriter, std::string> create(std::string path,
+                                                                           mode_t mode = 0600);
+  AtomicFileWriter(AtomicFileWriter&&) noexcept = default;
+  AtomicFileWriter& operator=(AtomicFileWriter&&) = delete;
+  ~AtomicFileWriter();
+
+  // If the process runs as root, gives the file the same owner as its folder, so that a service that runs as
+  // that user can use the file.
+  [[nodiscard]] std::expected<void, std::string> chown_to_folder_owner();
+  [[nodiscard]] std::expected<void, std::string> write(std::string_view bytes);
+  // Publishes the file, and replaces any existing file at the path. A writer can commit only once.
+  [[nodiscard]] std::expected<void, std::string> commit() { return publish(IfExists::replace); }
+  // Like commit(), but fails if the path exists.
+  [[nodiscard]] std::expected<void, std::string> commit_if_absent() { return publish(IfExists::fail); }
+
+ private:
+  enum class IfExists { replace, fail };
+
+  AtomicFileWriter(std::string path, std::string temporary_path, FileDescriptor file)
+      : path_(std::move(path)), temporary_path_(std::move(temporary_path)), file_(std::move(file)) {}
+  [[nodiscard]] std::expected<void, std::string> publish(IfExists if_exists);
+
+  std::string path_;
+  std::string temporary_path_;
+  FileDescriptor file_;  // Holds -1 after a commit or a move.
+};
+
+}  // namespace parley::base

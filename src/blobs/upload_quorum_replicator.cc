@@ -1,0 +1,112 @@
+#include "blobs/upload_quorum_replicator.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/limits.h"
+
+namespace parley::blobs {
+namespace {
+
+// The limit for unacknowledged blob data per peer. The log's messages use the same connection, and so never
+// wait behind more than this.
+constexpr std::size_t kWindowBytes = 2 * base::kChunkBytes;
+constexpr std::chrono::seconds kProbeAfter{1};
+// For how long, and for how many blobs, sending continues after a quorum is reached. A node that is slower
+// than this fetches the blob in its next scrubber round.
+constexpr std::chrono::seconds kSendAfterQuorumTime{2};
+constexpr std::size_t kMaxSendsAfterQuorum = 64;
+
+}  // namespace
+
+void Replicator::put(const Blob& blob, Time deadline, PutDone done) {
+  Upload& upload = uploads_[env_.next_correlation_id()] = {blob, deadline, std::move(done), {}};
+  for (const base::NodeId other : env_.members().others) {
+    send_pending(other);
+  }
+  upload.results[env_.members().self] = store_.put_if_space(blob);  // Overlaps with the other nodes' writes.
+}
+
+void Replicator::on_put_result(base::NodeId from, CorrelationId correlation_id, PutResult put_result) {
+  in_flight_[from].erase(correlation_id);
+  if (const auto upload = uploads_.find(correlation_id); upload != uploads_.end()) {
+    upload->second.results[from] = put_result;
+  }
+}
+
+void Replicator::send_pending(base::NodeId to) {
+  const Time now = env_.now();
+  auto& in_flight = in_flight_[to];
+  std::size_t sent_bytes = 0;
+  for (auto& [correlation_id, sent] : in_flight) {
+    // The blob may be lost, or the connection may just be slow. To find out, send a small probe on the same
+    // connection. If the probe is answered first, the blob or its response was lost.
+    if (sent.next_probe_at <= now && env_.send(to, {correlation_id, ScrubRequest{}})) {
+      sent.next_probe_at = now + kProbeAfter;
+    }
+    sent_bytes += sent.size_bytes;
+  }
+  for (const bool is_awaited : {true, false}) {
+    for (const auto& [correlation_id, upload] : uploads_) {
+      if ((upload.done != nullptr) != is_awaited || upload.results.contains(to) ||
+          in_flight.contains(correlation_id)) {
+        continue;
+      }
+      const std::size_t size_bytes = std::max(base::kMinChargedBytes, upload.blob.data.size_bytes());
+      sent_bytes += size_bytes;
+      if (sent_bytes > kWindowBytes || !env_.send(to, {correlation_id, PutRequest{upload.blob}})) {
+        return;
+      }
+      in_flight[correlation_id] = {size_bytes, now + kProbeAfter};
+    }
+  }
+}
+
+std::optional<base::Result<void>> Replicator::quorum_result(const Upload& upload) {
+  const auto& voters = env_.members().voters;
+  const auto count = [&](PutResult put_result) {
+    return std::ranges::count_if(upload.results, [&](const auto& entry) {
+      return entry.second == put_result && voters.contains(entry.first);
+    });
+  };
+  const auto majority = std::ssize(voters) / 2 + 1;
+  if (count(PutResult::on_disk) >= majority) {
+    return base::Result<void>();
+  }
+  if (!voters.empty() && std::ssize(voters) - count(PutResult::no_space) < majority) {
+    return std::unexpected(
+        base::refused(base::Code::failed_precondition, "NO_ROOM_FOR_FILES",
+                      "The servers have no disk space for more files. You can still send messages."));
+  }
+  if (std::ssize(voters) - count(PutResult::no_space) - count(PutResult::failed) < majority ||
+      upload.deadline <= env_.now()) {
+    return std::unexpected(base::refused(base::Code::unavailable, "TOO_FEW_COPIES",
+                                         "Too few nodes could store this part of the file, because some are "
+                                         "offline, slow or full. Try again."));
+  }
+  return std::nullopt;
+}
+
+void Replicator::step() {
+  if (uploads_.empty()) {
+    return;
+  }
+  const auto& others = env_.members().others;
+  std::size_t sends_after_quorum = 0;
+  for (auto at = uploads_.begin(); at != uploads_.end();) {
+    Upload& upload = at->second;
+    if (auto result = upload.done ? quorum_result(upload) : std::nullopt) {
+      upload.deadline = *result ? env_.now() + kSendAfterQuorumTime : Time();
+      std::exchange(upload.done, nullptr)(*std::move(result));
+    }
+    const bool is_over =
+        !upload.done && (upload.results.size() > others.size() || upload.deadline <= env_.now() ||
+                         ++sends_after_quorum > kMaxSendsAfterQuorum);
+    at = is_over ? uploads_.erase(at) : std::next(at);
+  }
+  for (const base::NodeId other : others) {
+    send_pending(other);
+  }
+}
+
+}  // namespace parley::blobs

@@ -1,0 +1,50 @@
+// Replicator sends a newly uploaded blob to all nodes, and reports success once a quorum, which is a majority
+// of the voters, has synced it (rule 20). It then keeps sending the blob to slower nodes for a short time.
+// Passive. Used only on the blob thread.
+#pragma once
+
+#include <map>
+
+#include "blobs/environment.h"
+#include "blobs/store.h"
+
+namespace parley::blobs {
+
+class Replicator {
+ public:
+  Replicator(Store& store, Environment& env) : store_(store), env_(env) {}
+
+  void put(const Blob& blob, Time deadline, PutDone done);
+  void on_put_result(base::NodeId from, CorrelationId correlation_id, PutResult put_result);
+  // Handles the response to a probe. If the PutRequest that was sent before the probe is still unanswered, it
+  // was lost, and the next step() sends it again.
+  void on_probe_response(base::NodeId from, CorrelationId correlation_id) {
+    in_flight_[from].erase(correlation_id);
+  }
+  void step();
+  [[nodiscard]] bool is_idle() const { return uploads_.empty(); }
+
+ private:
+  struct Upload {
+    Blob blob;
+    Time deadline;
+    PutDone done;  // Null once the result is reported; slower nodes may still be sent the blob.
+    std::map<base::NodeId, PutResult> results;
+  };
+  struct InFlight {
+    std::size_t size_bytes = 0;
+    Time next_probe_at;  // When to send the next probe.
+  };
+
+  // Sends the node as many pending blobs as its window allows, starting with those that still lack a quorum.
+  void send_pending(base::NodeId to);
+  // Returns the result of the upload, or nullopt if it is not decided yet.
+  [[nodiscard]] std::optional<base::Result<void>> quorum_result(const Upload& upload);
+
+  Store& store_;
+  Environment& env_;
+  std::map<CorrelationId, Upload> uploads_;  // Oldest first.
+  std::map<base::NodeId, std::map<CorrelationId, InFlight>> in_flight_;
+};
+
+}  // namespace parley::blobs

@@ -1,0 +1,172 @@
+#include "chat/integrity/state_hasher.h"
+
+#include <sqlite3.h>
+
+#include <string_view>
+#include <utility>
+
+namespace parley::chat {
+namespace {
+
+// More requests can arrive while a long recount is running. Beyond this limit, the oldest one is dropped.
+constexpr std::size_t kMaxRecountRequests = 8;
+
+std::string_view bytes_of(sqlite3_value* value) {
+  const void* const bytes = sqlite3_value_blob(value);
+  return {static_cast<const char*>(bytes),
+          bytes == nullptr ? 0 : static_cast<std::size_t>(sqlite3_value_bytes(value))};
+}
+
+// Gives access to the old or the new values of the row that the preupdate hook is reporting.
+class ChangingRow {
+ public:
+  ChangingRow(sqlite3* db, bool is_new) : db_(db), is_new_(is_new) {}
+
+  // Returns null if the column cannot be read.
+  [[nodiscard]] sqlite3_value* column(int at) const {
+    sqlite3_value* value = nullptr;
+    const int code =
+        is_new_ ? sqlite3_preupdate_new(db_, at, &value) : sqlite3_preupdate_old(db_, at, &value);
+    return code == SQLITE_OK ? value : nullptr;
+  }
+  [[nodiscard]] std::optional<std::uint64_t> hash(ReplicatedTable table) const {
+    RowHash hash(table);
+    const int columns = sqlite3_preupdate_count(db_);
+    for (int at = 0; at < columns; ++at) {
+      sqlite3_value* const value = column(at);
+      if (value == nullptr) {
+        return std::nullopt;
+      }
+      if (sqlite3_value_type(value) == SQLITE_INTEGER) {
+        hash.add(std::int64_t{sqlite3_value_int64(value)});
+      } else {
+        hash.add(bytes_of(value));
+      }
+    }
+    return hash.value();
+  }
+  [[nodiscard]] std::optional<RowKey> key(ReplicatedTable table) const {
+    RowKey key;
+    for (int at = 0; at < key_columns(table); ++at) {
+      sqlite3_value* const value = column(at);
+      if (value == nullptr) {
+        return std::nullopt;
+      }
+      if (sqlite3_value_type(value) == SQLITE_INTEGER) {
+        key.emplace_back(std::int64_t{sqlite3_value_int64(value)});
+      } else {
+        key.emplace_back(std::string(bytes_of(value)));
+      }
+    }
+    return key;
+  }
+
+ private:
+  sqlite3* db_;
+  bool is_new_;
+};
+
+}  // namespace
+
+StateHasher::StateHasher(SQLite::Database& db, RowHashHints& hints) : db_(db), hints_(hints) {
+  sqlite3_preupdate_hook(
+      db_.getHandle(),
+      [](void* self, sqlite3*, int operation, const char*, const char* table, sqlite3_int64, sqlite3_int64) {
+        static_cast<StateHasher*>(self)->on_change(operation, table);
+      },
+      this);
+}
+
+StateHasher::~StateHasher() { sqlite3_preupdate_hook(db_.getHandle(), nullptr, nullptr); }
+
+void StateHasher::reset(const StateRow& row, const StoredHash& stored) {
+  hints_ = {};
+  scan_.reset();
+  requests_.clear();  // The rolled-back entries will be applied again and repeat their requests.
+  // An older release advances the applied position without updating the stored hash or its position.
+  is_known_ =
+      row.applied.is_none() || (stored.hash.version == kStateHashVersion && stored.position == row.applied);
+  sum_ = row.applied.is_none() ? 0 : stored.hash.value - hash_of(row);
+}
+
+std::optional<StateHash> StateHasher::state_hash(const StateRow& row) const {
+  if (!is_known_) {
+    return std::nullopt;
+  }
+  return StateHash{.version = kStateHashVersion, .value = sum_ + hash_of(row)};
+}
+
+RehashStatus StateHasher::recount(int max_rows) {
+  if (!scan_) {
+    scan_.emplace(db_);
+  }
+  if (!scan_->step(max_rows)) {
+    return RehashStatus::in_progress;
+  }
+  const std::uint64_t recounted_sum = scan_->sum();
+  scan_.reset();
+  // Applying an entry changes the running sum and the true sum by the same amount. So the difference between
+  // the two sums was the same at each requested position as it is now.
+  const std::uint64_t difference = recounted_sum - sum_;
+  const bool was_known = std::exchange(is_known_, true);
+  for (const RecountRequest& request : std::exchange(requests_, {})) {
+    const StateHash recounted_hash{.version = kStateHashVersion, .value = request.value + difference};
+    results_.push_back(
+        {.position = request.position,
+         .incremental = was_known ? StateHash{recounted_hash.version, request.value} : recounted_hash,
+         .recomputed = recounted_hash});
+  }
+  if (!was_known) {
+    sum_ = recounted_sum;
+  }
+  return recounted_sum == sum_ ? RehashStatus::agrees : RehashStatus::differs;
+}
+
+void StateHasher::request_recount(const StateRow& row) {
+  if (requests_.size() == kMaxRecountRequests) {
+    requests_.erase(requests_.begin());
+  }
+  requests_.push_back({.position = row.applied, .value = sum_ + hash_of(row)});
+}
+
+void StateHasher::on_change(int operation, const char* name) {
+  const auto table = scanned_table_named(name);
+  if (!table) {
+    return;
+  }
+  if (hints_.table == *table && !hints_.deltas.empty()) {
+    apply_delta(*table, true, hints_.deltas.front());
+    hints_.deltas = hints_.deltas.subspan(1);
+    return;
+  }
+  if (operation != SQLITE_INSERT) {
+    const auto old_hash = ChangingRow(db_.getHandle(), false).hash(*table);
+    apply_delta(*table, false, old_hash ? std::optional(0 - *old_hash) : std::nullopt);
+  }
+  if (operation != SQLITE_DELETE) {
+    apply_delta(*table, true, ChangingRow(db_.getHandle(), true).hash(*table));
+  }
+}
+
+void StateHasher::apply_delta(ReplicatedTable table, bool is_new, std::optional<std::uint64_t> delta) {
+  bool is_readable = delta.has_value();
+  bool was_scanned = scan_ && scan_->has_passed(table);
+  if (scan_ && scan_->is_at(table)) {
+    const auto key = ChangingRow(db_.getHandle(), is_new).key(table);
+    is_readable = is_readable && key;
+    was_scanned = key && scan_->has_passed_key(*key);
+  }
+  if (!is_readable) {
+    // The statement will most likely fail too. If it does not, a new recount restores the hash.
+    is_known_ = false;
+    scan_.reset();
+    requests_.clear();
+    return;
+  }
+  sum_ += *delta;
+  if (was_scanned) {
+    scan_->add(*delta);
+  }
+}
+
+}  // namespace parley::chat

@@ -1,0 +1,32 @@
+// Functions that read a complete state file that no connection has open, such as a snapshot received from
+// another node. They write nothing and create no auxiliary files. Any thread that may block can call them:
+// inspect_state() reads the whole file, which takes about 5 seconds per GB.
+#pragma once
+
+#include <functional>
+#include <stop_token>
+
+#include "base/blob_hash.h"
+#include "base/ids.h"
+#include "chat/model/state_types.h"
+
+namespace parley::chat {
+
+struct StateSummary {
+  base::ClusterId cluster_id;  // None if the state has not applied the bootstrap entry.
+  Position applied;
+  StateHash hash;  // Computed from the rows in the file.
+  bool operator==(const StateSummary&) const = default;
+};
+
+// Verifies the file and returns its cluster, position and state hash. Returns an error if the file has an
+// unsupported format, is not a Parley state, has a damaged structure, or has rows that do not match its
+// stored state hash. Also returns an error if `stop` is requested.
+[[nodiscard]] StateResult<StateSummary> inspect_state(const StateOptions& options,
+                                                      const std::stop_token& stop = {});
+
+// Calls `visit` for each blob that the state records as stored on a majority, until `visit` returns false.
+[[nodiscard]] StateResult<void> visit_blobs(const StateOptions& options,
+                                            const std::function<bool(const base::ReferencedBlob&)>& visit);
+
+}  // namespace parley::chat

@@ -1,0 +1,167 @@
+#include "chat/model/command_result.h"
+
+#include <algorithm>
+#include <array>
+#include "base/ensure.h"
+#include "chat/model/errors.h"
+
+namespace parley::chat {
+namespace {
+
+using base::Code;
+using base::Error;
+
+Error request_id_window_error(bool is_forgotten) {
+  if (is_forgotten) {
+    return base::outcome_unknown(Code::failed_precondition, "REQUEST_ID_FORGOTTEN",
+                                 "This request is too old, so its outcome is no longer known. Check whether "
+                                 "it took effect before you send it again with a new request_id.");
+  }
+  Error error = base::refused(Code::failed_precondition, "REQUEST_ID_AHEAD",
+                              "This request_id is more than 60 s ahead of the cluster's time. Correct your "
+                              "clock, or generate the id from server_time.");
+  error.limit = "60 s";
+  return error;
+}
+
+struct VerdictError {
+  Verdict verdict;
+  Code code;
+  const char* reason;
+  const char* field;
+  const char* message;
+};
+constexpr auto kVerdictErrors = std::to_array<VerdictError>({
+    {Verdict::name_taken, Code::already_exists, "NAME_TAKEN", "name", "This name is taken."},
+    {Verdict::no_such_messages, Code::not_found, "MESSAGES_NOT_FOUND", "message_ids",
+     "You have none of these messages."},
+    {Verdict::too_many_failed_logins, Code::resource_exhausted, "TOO_MANY_GUESSES", "password",
+     "Too many wrong passwords. Try again in 15 minutes."},
+    {Verdict::invitation_needed, Code::permission_denied, "INVITATION_NEEDED", "invitation",
+     "New accounts need an invitation. Ask an admin for a link."},
+    {Verdict::registration_closed, Code::permission_denied, "REGISTRATION_CLOSED", "",
+     "Registration is closed. New accounts cannot be created until an admin reopens it."},
+    {Verdict::no_such_link, Code::not_found, "LINK_NOT_FOUND", "",
+     "This link is used up, expired, revoked or incomplete. Ask an admin for a new one."},
+    {Verdict::account_disabled, Code::permission_denied, "ACCOUNT_DISABLED", "",
+     "This account is disabled. An admin can enable it again."},
+    {Verdict::not_admin, Code::permission_denied, "NOT_ADMIN", "", "Only an admin may do this."},
+    {Verdict::no_such_session, Code::not_found, "SESSION_NOT_FOUND", "session_id",
+     "There is no such session; it may have ended."},
+    {Verdict::targets_own_account, Code::failed_precondition, "OWN_STANDING", "name",
+     "You cannot do this to your own account. Ask another admin."},
+    {Verdict::too_many_links, Code::failed_precondition, "TOO_MANY_LINKS", "",
+     "The limit of 200 active links has been reached. Revoke a link first."},
+    {Verdict::no_such_room, Code::not_found, "ROOM_NOT_FOUND", "room_id", "Room does not exist."},
+    {Verdict::room_name_taken, Code::already_exists, "ROOM_NAME_TAKEN", "name",
+     "A room with this name already exists."},
+    {Verdict::not_in_room, Code::permission_denied, "NOT_IN_ROOM", "",
+     "You are not in this room. Join it first."},
+    {Verdict::not_owner, Code::permission_denied, "NOT_OWNER", "", "Only an owner of the room may do this."},
+    {Verdict::no_such_member, Code::not_found, "MEMBER_NOT_FOUND", "account_ids",
+     "One of these people is not in this room."},
+    {Verdict::room_archived, Code::failed_precondition, "ROOM_ARCHIVED", "",
+     "This room is archived. An owner can unarchive it."},
+    {Verdict::too_many_memberships, Code::failed_precondition, "TOO_MANY_MEMBERS", "",
+     "A room can have at most 10,000 members, and a person can be in at most 1,000 rooms."},
+    {Verdict::last_owner, Code::failed_precondition, "LAST_OWNER", "",
+     "A room needs an owner. Make another member an owner first."},
+    {Verdict::no_such_message, Code::not_found, "MESSAGE_NOT_FOUND", "message_id",
+     "This message was not found. It may have been deleted."},
+    {Verdict::not_author, Code::permission_denied, "NOT_AUTHOR", "",
+     "Only the author can change this message."},
+    {Verdict::edit_window_expired, Code::failed_precondition, "TOO_LATE", "",
+     "A message can only be changed within 24 hours of being sent."},
+    {Verdict::too_many_edits, Code::failed_precondition, "TOO_MANY_EDITS", "",
+     "A message can be edited at most 20 times."},
+    {Verdict::too_many_reactions, Code::failed_precondition, "TOO_MANY_REACTIONS", "",
+     "A message can have at most 400 reactions, with at most 20 different emoji."},
+    {Verdict::too_many_pins, Code::failed_precondition, "TOO_MANY_PINS", "",
+     "This conversation has reached its limit of 50 pins. Unpin a message first."},
+    {Verdict::no_such_file, Code::not_found, "FILE_NOT_FOUND", "file_id",
+     "This file was not found. It may have been deleted."},
+    {Verdict::file_too_large, Code::failed_precondition, "FILE_TOO_LARGE", "size_bytes",
+     "This file is larger than this chat allows."},
+    {Verdict::account_quota_exceeded, Code::failed_precondition, "ACCOUNT_FULL", "",
+     "This file would exceed your storage limit. Delete some files, or ask an admin to raise the limit."},
+    {Verdict::cluster_quota_exceeded, Code::failed_precondition, "CLUSTER_FULL", "",
+     "This file would exceed the chat's storage limit. Ask an admin to raise the limit."},
+    {Verdict::file_incomplete, Code::failed_precondition, "FILE_INCOMPLETE", "file_id",
+     "This file has not been uploaded completely."},
+    {Verdict::no_such_chunk, Code::invalid_argument, "INVALID_CHUNK", "data",
+     "A chunk must start at a multiple of 262,144 bytes and have that size, unless it ends the file. A "
+     "preview must be sent as one chunk."},
+    {Verdict::chunk_differs, Code::failed_precondition, "CHUNK_DIFFERS", "data",
+     "Different data was already uploaded for this part of the file. Start a new upload."},
+    {Verdict::too_many_uses, Code::failed_precondition, "TOO_MANY_USES", "file_id",
+     "A file can be sent at most 100 times. Upload it again."},
+    {Verdict::not_a_picture, Code::invalid_argument, "NOT_A_PICTURE", "file_id",
+     "A picture must be a PNG, JPEG, GIF, WebP or AVIF file of up to 262 KB."},
+    {Verdict::last_admin, Code::failed_precondition, "LAST_ADMIN", "",
+     "This account is the chat's only admin. Make another account an admin first."},
+    {Verdict::too_many_additions, Code::failed_precondition, "TOO_MANY_ADDITIONS", "account_ids",
+     "One of these people is already in 900 rooms, or has not yet read 200 rooms that you added them to. "
+     "Ask them to read or leave some rooms, or ask an admin to add them."},
+    {Verdict::too_many_hidden_pins, Code::failed_precondition, "TOO_MANY_PINS", "",
+     "This conversation has reached its limit of 250 pins, most of them on messages that you cannot see. Ask "
+     "a member who can see those messages to unpin some."},
+});
+
+}  // namespace
+
+Error error_of(Verdict verdict) {
+  switch (verdict) {
+    case Verdict::no_such_account:
+      return account_not_found();
+    case Verdict::no_such_recipient:
+      return recipient_not_found();
+    case Verdict::session_ended:
+      return session_ended();
+    case Verdict::password_rejected:
+      return wrong_name_or_password();
+    case Verdict::request_id_reused:
+    // The caller sees this verdict only if the password is wrong, and must learn nothing about the first
+    // request.
+    case Verdict::created_by_earlier_attempt:
+      return request_id_reused();
+    case Verdict::request_id_forgotten:
+      return request_id_window_error(true);
+    case Verdict::request_id_ahead:
+      return request_id_window_error(false);
+    default:
+      break;
+  }
+  const auto* const entry = std::ranges::find(kVerdictErrors, verdict, &VerdictError::verdict);
+  base::ensure(entry != kVerdictErrors.end(), "every verdict except `done` must have an error message");
+  Error error = base::refused(entry->code, entry->reason, entry->message);
+  error.field = entry->field;
+  return error;
+}
+
+bool is_final(Verdict verdict) {
+  switch (verdict) {
+    case Verdict::session_ended:
+    case Verdict::password_rejected:
+    case Verdict::request_id_reused:
+    case Verdict::request_id_ahead:
+    case Verdict::created_by_earlier_attempt:
+    case Verdict::too_many_failed_logins:
+      return false;
+    default:
+      return true;
+  }
+}
+
+Error to_error(const CommandResult& result) {
+  Error error = error_of(result.verdict);
+  if (is_final(result.verdict)) {
+    error.position = result.position;
+  }
+  if (result.verdict == Verdict::request_id_forgotten || result.verdict == Verdict::request_id_ahead) {
+    error.field = "request_id";
+    error.server_time_unix_ms = result.server_time_unix_ms;
+  }
+  return error;
+}
+
+}  // namespace parley::chat

@@ -1,0 +1,44 @@
+// ChecksumVfs is a SQLite VFS that wraps another VFS and keeps a checksum of every page of the state and of
+// SQLite's WAL. Without it, SQLite would return a wrong row, or no row, after a bit flip on the disk. Reading
+// a page that does not match its checksum fails with SQLITE_IOERR_DATA and marks the state as damaged.
+//
+// The database's checksums are stored in a separate file, "state.db-sums". That file is updated by each
+// checkpoint, before SQLite restarts its WAL, so every page whose stored checksum is outdated is still in the
+// WAL. If the file is missing or belongs to a different WAL, each page's checksum is recorded when the page
+// is first read.
+//
+// Thread-safe. The object must outlive every connection that uses it.
+#pragma once
+
+#include <memory>
+#include <string>
+
+namespace parley::chat {
+
+class ChecksumVfs {
+ public:
+  // `vfs` is the name of the VFS to wrap. An empty name selects SQLite's default VFS.
+  explicit ChecksumVfs(const std::string& vfs_name);
+  ChecksumVfs(const ChecksumVfs&) = delete;
+  ChecksumVfs& operator=(const ChecksumVfs&) = delete;
+  ~ChecksumVfs();
+
+  // The name under which this VFS is registered with SQLite.
+  [[nodiscard]] const std::string& vfs_name() const;
+
+  // Starts verifying the pages of the open database at `path`. Pass false for `are_checksums_current` if a
+  // release without checksums may have written to the file. The stored checksums are then discarded.
+  void begin_checking(const std::string& path, bool are_checksums_current);
+  // Makes SQLite reread its WAL, so that the next checkpoint copies all frames to the database again. After a
+  // failed sync, frames that SQLite counts as checkpointed may be missing from the disk. The database at
+  // `path` must be open, and no connection may be writing to it.
+  void reset_wal_index(const std::string& path);
+  // Whether any connection has read a page of this database that did not match its checksum.
+  [[nodiscard]] bool is_damaged(const std::string& path) const;
+
+ private:
+  struct State;
+  std::unique_ptr<State> state_;
+};
+
+}  // namespace parley::chat

@@ -1,0 +1,48 @@
+// PageChecksums holds a CRC-32C for each page of one file, for use by ChecksumVfs. A page's checksum is
+// recorded when the page is written or, if it is still unknown, when the page is first read. The checksums
+// are saved in blocks, so that a change to a few pages rewrites little. Thread-safe.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <mutex>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace parley::chat {
+
+class PageChecksums {
+ public:
+  static constexpr std::size_t kPageBytes = 4096;   // SQLite's default page size, which every state uses.
+  static constexpr std::size_t kBlockBytes = 4096;  // 1,023 page checksums and a CRC of the block.
+
+  void record(std::size_t page, std::string_view bytes);
+  // Returns false if `bytes` do not match the page's checksum. If the checksum is unknown, records it and
+  // returns true.
+  [[nodiscard]] bool verify(std::size_t page, std::string_view bytes);
+  void invalidate(std::size_t first, std::size_t count);
+  // Whether the checksum of `bytes` equals that of any page.
+  [[nodiscard]] bool matches_any_page(std::string_view bytes);
+
+  // Replaces all checksums with those in `blocks`, the concatenated blocks from take_dirty_blocks(). The
+  // checksums in a damaged block become unknown.
+  void load(std::string_view blocks);
+  struct Block {
+    std::size_t offset_bytes = 0;
+    std::string bytes;
+  };
+  // Returns the encoded blocks that have changed since the last call.
+  [[nodiscard]] std::vector<Block> take_dirty_blocks();
+  // Makes the next take_dirty_blocks() return all blocks. Call it if the blocks could not be stored.
+  void mark_all_dirty();
+
+ private:
+  void set(std::size_t page, std::uint32_t checksum);
+
+  std::mutex mutex_;
+  std::vector<std::uint32_t> checksums_;  // By page; zero if unknown; guarded by mutex_.
+  std::vector<bool> is_dirty_;            // By block; guarded by mutex_.
+};
+
+}  // namespace parley::chat

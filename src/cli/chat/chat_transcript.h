@@ -1,0 +1,50 @@
+// ChatTranscript turns messages and events into the lines that `parley chat` displays. A message can arrive
+// through the history, the watch and the response to a send, but it is displayed only once. The class does no
+// I/O.
+//
+// Used only on the main thread.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "parley/v1/api.pb.h"
+
+namespace parley::cli {
+
+// Identifies the open conversation, which is either a direct conversation or a room.
+struct ChatParties {
+  std::uint64_t own_id = 0;
+  std::uint64_t peer_id = 0;
+  std::string peer;           // The other account's name, or "#room".
+  std::uint64_t room_id = 0;  // Zero for a direct conversation.
+};
+
+class ChatTranscript {
+ public:
+  explicit ChatTranscript(ChatParties parties) : parties_(std::move(parties)) {}
+
+  // Returns the line to display, or nullopt if the message was already displayed. A message of another
+  // conversation yields a short notice if it is addressed to this account or mentions it, and otherwise
+  // nullopt.
+  [[nodiscard]] std::optional<std::string> line_for_message(const v1::Message& message);
+  // Returns the line to display, or nullopt if the event is irrelevant to this conversation.
+  [[nodiscard]] std::optional<std::string> line_for_event(const v1::WatchResponse& event);
+
+  // Returns the ids of displayed incoming messages that must be marked as read. Each id is returned once.
+  [[nodiscard]] std::vector<std::uint64_t> take_unread();
+
+  [[nodiscard]] const ChatParties& parties() const { return parties_; }
+
+ private:
+  [[nodiscard]] bool is_in_this_conversation(const v1::Message& message) const;
+
+  ChatParties parties_;
+  std::set<std::uint64_t> shown_ids_;
+  std::vector<std::uint64_t> unread_ids_;
+};
+
+}  // namespace parley::cli

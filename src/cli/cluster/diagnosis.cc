@@ -1,0 +1,268 @@
+#include "cli/cluster/diagnosis.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+#include <cstring>
+#include <map>
+
+namespace parley::cli {
+namespace {
+
+constexpr double kMiB = 1024 * 1024;
+constexpr double kLowFreeSpace_bytes = 1024 * kMiB;
+constexpr double kSlowSync_s = 0.05;
+constexpr double kMaxClockSkew_s = 5;
+constexpr double kOneDay_s = 86'400;
+constexpr double kRenewWithin_s = 14 * kOneDay_s;
+
+// The result of one check of one node, or nullopt if the check passed. diagnose() fills in the subject and
+// puts "node N" before the description.
+using CheckResult = std::optional<Finding>;
+
+CheckResult make_finding(Health health, std::string description, std::string remedy) {
+  return Finding{{}, health, std::move(description), std::move(remedy)};
+}
+
+// Recovery from one survivor would split a cluster that is still running, so it is suggested only if no
+// majority of the voters responds.
+std::string remedy_for_no_writes(const std::vector<NodeObservation>& nodes) {
+  const auto is_running = [](const NodeObservation& node) {
+    return node.report ? !node.report->is_in_other_cluster : node.is_in_contact;
+  };
+  if (std::ranges::any_of(nodes, [&](const NodeObservation& node) {
+        return is_running(node) && node.report && node.report->is_writable;
+      })) {
+    return "other nodes accept writes; check this node's log and its connection to their peer ports";
+  }
+  const auto running_voters = std::ranges::count_if(
+      nodes, [&](const NodeObservation& node) { return node.is_voter && is_running(node); });
+  return 2 * running_voters > std::ranges::count_if(nodes, &NodeObservation::is_voter)
+             ? "a majority is running; see the findings below, and the nodes' logs"
+             : "start the missing nodes; if a majority is permanently lost, see --recover-alone in the "
+               "manual";
+}
+
+Finding check_majority(const std::vector<NodeObservation>& nodes, bool is_writable) {
+  const auto voters = std::ranges::count_if(nodes, &NodeObservation::is_voter);
+  const auto working = std::ranges::count_if(nodes, [](const NodeObservation& node) {
+    return node.is_voter &&
+           (node.report ? node.report->is_writable && !node.report->is_in_other_cluster : node.is_in_contact);
+  });
+  const auto spare = working - (voters / 2 + 1);
+  if (!is_writable) {
+    return {"majority", Health::wrong, "the node on this machine does not accept writes",
+            remedy_for_no_writes(nodes)};
+  }
+  if (spare <= 0) {
+    return {"majority", Health::warning,
+            fmt::format("working voters: {} of {}; one more failure will stop the chat", working, voters),
+            working < voters ? "start the missing nodes"
+                             : "add nodes with parleyd --join; three nodes tolerate one failure"};
+  }
+  return {"majority",
+          Health::ok,
+          fmt::format("working voters: {} of {}; {} can fail", working, voters, spare),
+          {}};
+}
+
+CheckResult check_readiness(const NodeReport& node) {
+  if (node.is_in_other_cluster) {
+    return make_finding(
+        Health::wrong,
+        "belongs to another cluster, so its users and this cluster's users cannot see each other",
+        "back up the cluster that you want to give up, then start its nodes with --join and an empty --data "
+        "folder");
+  }
+  return node.problems.empty()
+             ? CheckResult()
+             : make_finding(Health::wrong, fmt::format("reports: {}", fmt::join(node.problems, "; ")),
+                            "see that node's log for details");
+}
+
+CheckResult check_disk(const NodeReport& node) {
+  if (node.is_disk_full || node.free_bytes.value_or(kLowFreeSpace_bytes) < kLowFreeSpace_bytes) {
+    return make_finding(node.is_disk_full ? Health::wrong : Health::warning,
+                        fmt::format("has {:.0f} MiB free", node.free_bytes.value_or(0) / kMiB),
+                        "free up space, or move the node to a larger disk");
+  }
+  if (node.mean_sync_s > kSlowSync_s) {
+    return make_finding(Health::warning,
+                        fmt::format("takes {:.0f} ms per disk write", *node.mean_sync_s * 1'000),
+                        "move its data to a local disk that no other program keeps busy");
+  }
+  return {};
+}
+
+CheckResult check_files(const NodeReport& node) {
+  if (node.is_file_disk_full) {
+    return make_finding(
+        Health::wrong, "has no free space for more files",
+        "free up space on the disk of its blobs folder, and do not wipe or remove any other node until then");
+  }
+  return node.missing_chunks == 0
+             ? CheckResult()
+             : make_finding(Health::wrong,
+                            fmt::format("is missing about {:.0f} file chunks", node.missing_chunks),
+                            "do not wipe or remove any node now; run parley cluster verify to copy the "
+                            "chunks or list the lost files");
+}
+
+CheckResult check_clock(const NodeReport& node) {
+  const double ahead_s = node.clock_ahead_s.value_or(0);
+  if (std::abs(ahead_s) <= kMaxClockSkew_s) {
+    return {};
+  }
+  return make_finding(
+      Health::warning,
+      fmt::format("is {:.0f} s {} this machine", std::abs(ahead_s), ahead_s > 0 ? "ahead of" : "behind"),
+      "run timedatectl set-ntp true on both machines");
+}
+
+CheckResult check_certificate(const NodeReport& node) {
+  constexpr const char* kRenew =
+      "replace the --certificate files with a new certificate; no restart is needed";
+  const double left_s = node.certificate_left_s.value_or(kRenewWithin_s);
+  if (node.certificate_problem == "invalid_cluster_ca") {
+    return make_finding(Health::wrong, "has a cluster CA that has expired or is not valid yet",
+                        "correct its clock, or replace the CA as docs/security.md describes");
+  }
+  if (node.is_certificate_refused) {
+    return make_finding(Health::wrong, "cannot use the current --certificate files, and may fail to restart",
+                        "see its log for the reason, and fix the files before you restart it");
+  }
+  if (left_s < 0) {
+    return make_finding(Health::wrong, "has an expired certificate", kRenew);
+  }
+  if (node.certificate_problem == "invalid") {
+    return make_finding(Health::wrong, "has a certificate chain that clients reject",
+                        "run parleyd check-config on that machine to see why");
+  }
+  if (node.certificate_problem == "missing_issuer") {
+    return make_finding(Health::warning, "has a certificate without its issuer, which most clients reject",
+                        "give --certificate a file with the full chain, such as certbot's fullchain.pem");
+  }
+  if (!node.uncovered_host_name.empty()) {
+    return make_finding(Health::warning,
+                        "has a certificate that is not valid for " + node.uncovered_host_name,
+                        "correct --certificate or --advertise-http, unless the node is behind a proxy");
+  }
+  if (left_s < kRenewWithin_s) {
+    return make_finding(Health::warning,
+                        fmt::format("has a certificate that expires in {:.1f} days", left_s / kOneDay_s),
+                        kRenew);
+  }
+  if (node.accepts_plaintext) {
+    return make_finding(Health::warning, "accepts unencrypted connections from other machines",
+                        node.certificate_left_s
+                            ? "remove --insecure once all nodes use --tls"
+                            : "run parley cluster init-tls, then start parleyd with --tls");
+  }
+  return {};
+}
+
+Finding check_versions(const std::vector<NodeObservation>& nodes) {
+  const auto is_older = [](const std::string& one, const std::string& other) {
+    return ::strverscmp(one.c_str(), other.c_str()) < 0;
+  };
+  std::map<std::string, std::vector<std::uint32_t>, decltype(is_older)> by_version;
+  for (const NodeObservation& node : nodes) {
+    if (node.report) {
+      by_version[node.report->version].push_back(node.id);
+    }
+  }
+  std::vector<std::string> lines;
+  for (const auto& [version, ids] : by_version) {
+    lines.push_back(
+        fmt::format("{} on node{} {}", version, ids.size() == 1 ? "" : "s", fmt::join(ids, ", ")));
+  }
+  const bool differ = lines.size() > 1;
+  return {"versions", differ ? Health::warning : Health::ok, fmt::to_string(fmt::join(lines, "; ")),
+          differ ? "upgrade the other nodes to " + by_version.rbegin()->first + ", one at a time" : ""};
+}
+
+// If the local node cannot write, it may itself be cut off. In that case the remedy does not suggest
+// replacing the other node, which may well be running.
+std::string remedy_for_closed_ports(const NodeObservation& node, bool is_writable) {
+  if (node.report || node.is_in_contact) {
+    return "the node is running; check its addresses, DNS and the firewall";
+  }
+  if (!is_writable) {
+    return "start it if it is stopped; if it has moved, put the current address of any member in this node's "
+           "join setting";
+  }
+  return fmt::format(
+      "start it; if its machine is lost, run parley cluster replace {} and start a new node with the same "
+      "--id",
+      node.id);
+}
+
+struct NodeCheck {
+  const char* subject;
+  CheckResult (*run)(const NodeReport&);
+  const char* ok_text;
+};
+
+constexpr NodeCheck kNodeChecks[] = {
+    {"nodes", check_readiness, "no node reports a problem"},
+    {"disk", check_disk, "free space and speed are sufficient"},
+    {"files", check_files, "no node is missing any"},
+    {"clock", check_clock, "within 5 s of this machine's"},
+    {"certificates", check_certificate,
+     "none expires within 14 days; all traffic between machines is encrypted"}};
+
+}  // namespace
+
+std::vector<Finding> diagnose(const std::vector<NodeObservation>& nodes, bool is_writable) {
+  std::vector<Finding> findings = {check_majority(nodes, is_writable)};
+  const auto add_ok_if_none = [&findings](const char* subject, const char* description) {
+    if (findings.back().subject != subject) {
+      findings.push_back({subject, Health::ok, description, {}});
+    }
+  };
+  for (const NodeObservation& node : nodes) {
+    if (!node.closed_ports.empty()) {
+      findings.push_back(
+          {"ports", Health::wrong,
+           fmt::format("node {} does not respond at {}", node.id, fmt::join(node.closed_ports, ", ")),
+           remedy_for_closed_ports(node, is_writable)});
+    }
+  }
+  add_ok_if_none("ports", "all are reachable from this machine");
+  if (std::ranges::none_of(nodes, [](const NodeObservation& node) { return node.report.has_value(); })) {
+    return findings;
+  }
+  for (const NodeCheck& check : kNodeChecks) {
+    for (const NodeObservation& node : nodes) {
+      if (const CheckResult found = node.report ? check.run(*node.report) : CheckResult()) {
+        findings.push_back({check.subject, found->health,
+                            fmt::format("node {} {}", node.id, found->description), found->remedy});
+      }
+    }
+    add_ok_if_none(check.subject, check.ok_text);
+  }
+  findings.push_back(check_versions(nodes));
+  return findings;
+}
+
+Finding diagnose_non_member(const std::string& trouble) {
+  std::string description = "the node on this machine is not a member of a cluster yet";
+  if (!description.ends_with(trouble)) {
+    description += ": " + trouble;
+  }
+  return {"majority", Health::wrong, std::move(description),
+          "start the other nodes; check that no running node has the same --id, and that --join or --cluster "
+          "names "
+          "the peer ports of running nodes; run doctor on a member to check the cluster itself"};
+}
+
+Finding diagnose_admins(bool has_admin) {
+  if (has_admin) {
+    return {"admins", Health::ok, "at least one account is an admin", {}};
+  }
+  return {"admins", Health::warning, "no account is an admin",
+          "run parley admin make-admin NAME with the same --data as this command"};
+}
+
+}  // namespace parley::cli

@@ -1,0 +1,366 @@
+// The account commands: register, login, logout, passwd, reset-password, delete-account and users.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <memory>
+
+#include "cli/args/input_validation.h"
+#include "cli/args/value_parsers.h"
+#include "cli/commands/program.h"
+#include "cli/terminal/terminal_escaping.h"
+
+namespace parley::cli {
+namespace {
+
+// Each command that changes the profile declares its Progress before its ReservedProfileFile. Signals are
+// therefore still handled while the temporary file exists, and a late signal cannot leave that file behind.
+// The command also saves the profile before it prints anything, because printing can block or fail if the
+// output has no reader.
+
+// Saves the new session in the profile if the write succeeded. Otherwise does nothing.
+template <class Response>
+base::Result<void> save_login_if_done(CliContext& context, ReservedProfileFile& profile_file,
+                                      const client::WriteOutcome<Response>& outcome) {
+  const auto* const done = std::get_if<client::Done<Response>>(&outcome);
+  return done == nullptr ? base::Result<void>()
+                         : context.save_login(profile_file, done->response.account(), done->response.token());
+}
+
+// Call after finish_write(). If the new session could not be saved, reports the error and returns a failure
+// code, because a script cannot continue without the session. Otherwise returns `code`.
+ExitCode report_if_not_saved(const CliContext& context, const base::Result<void>& saved, ExitCode code) {
+  if (saved) {
+    return code;
+  }
+  context.report_profile_error(saved.error());
+  return ExitCode::usage;
+}
+
+template <class Response>
+bool is_wrong_password(const client::WriteOutcome<Response>& outcome) {
+  const auto* const refused = std::get_if<client::Refused>(&outcome);
+  return refused != nullptr && refused->error.code == base::Code::unauthenticated;
+}
+
+// Calls `write` with the password. If the cluster rejects the password, tries once more with the unstripped
+// input line (see Password::raw_line). There is no second attempt if the user gave a request id, because one
+// request id must not be used for two different requests.
+template <class Write>
+auto with_password_fallback(const Password& password, const std::string& request_id, const Write& write) {
+  auto outcome = write(password.text);
+  if (password.raw_line && request_id.empty() && is_wrong_password(outcome)) {
+    auto second = write(*password.raw_line);
+    if (!is_wrong_password(second)) {
+      return second;
+    }
+  }
+  return outcome;
+}
+
+ExitCode register_account(CliContext& context, const std::string& name, const std::string& invitation,
+                          const std::string& request_id) {
+  if (const auto valid = check_name(name); !valid) {
+    return context.fail(valid.error());
+  }
+  if (const auto writable = context.check_profile_writable(); !writable) {
+    return context.fail(writable.error());
+  }
+  const auto password = read_new_password(context.password_source(), "New password: ");
+  if (!password) {
+    return context.fail(password.error());
+  }
+  v1::CreateAccountRequest request;
+  request.set_name(name);
+  request.set_invitation(invitation);
+  request.set_password(*password);
+  request.set_request_id(request_id);
+  client::WriteOutcome<v1::CreateAccountResponse> outcome;
+  base::Result<void> saved;
+  {
+    Progress progress("registering");
+    auto profile_file = context.reserve_profile_file();
+    if (!profile_file) {
+      progress.end();
+      return context.fail(profile_file.error());
+    }
+    auto call = context.call_options(progress);
+    call.previously_unknown = !request_id.empty();
+    outcome = context.client().create_account(request, call);
+    saved = save_login_if_done(context, *profile_file, outcome);
+  }
+  const ExitCode code = context.finish_write(outcome, [](const v1::CreateAccountResponse& response) {
+    print_line(fmt::format("registered {}", escape_line(response.account().name())));
+  });
+  return report_if_not_saved(context, saved, code);
+}
+
+ExitCode log_in(CliContext& context, const std::string& name) {
+  if (const auto valid = check_name(name); !valid) {
+    return context.fail(valid.error());
+  }
+  if (const auto writable = context.check_profile_writable(); !writable) {
+    return context.fail(writable.error());
+  }
+  const auto password = read_password(context.password_source(), "Password: ");
+  if (!password) {
+    return context.fail(password.error());
+  }
+  v1::LogInRequest request;
+  request.set_name(name);
+  client::WriteOutcome<v1::LogInResponse> outcome;
+  base::Result<void> saved;
+  {
+    Progress progress("logging in");
+    auto profile_file = context.reserve_profile_file();
+    if (!profile_file) {
+      progress.end();
+      return context.fail(profile_file.error());
+    }
+    outcome = with_password_fallback(*password, {}, [&](const std::string& text) {
+      request.set_password(text);
+      return context.client().log_in(request, context.call_options(progress));
+    });
+    saved = save_login_if_done(context, *profile_file, outcome);
+  }
+  const ExitCode code = context.finish_write(outcome, [](const v1::LogInResponse& response) {
+    print_line(fmt::format("logged in as {} until {}", escape_line(response.account().name()),
+                           local_time(response.expires_at())));
+  });
+  return report_if_not_saved(context, saved, code);
+}
+
+// True if the logout succeeded or the session had already ended. In both cases the saved token is useless.
+bool has_session_ended(const client::WriteOutcome<v1::LogOutResponse>& outcome) {
+  const auto* const refused = std::get_if<client::Refused>(&outcome);
+  return refused == nullptr ? std::holds_alternative<client::Done<v1::LogOutResponse>>(outcome)
+                            : refused->error.code == base::Code::unauthenticated;
+}
+
+ExitCode log_out(CliContext& context, const std::string& request_id) {
+  if (!context.require_login()) {
+    return ExitCode::refused;
+  }
+  v1::LogOutRequest request;
+  request.set_request_id(request_id);
+  client::WriteOutcome<v1::LogOutResponse> outcome;
+  base::Result<void> saved;
+  {
+    Progress progress("logging out");
+    auto profile_file = context.reserve_profile_file();
+    if (!profile_file) {
+      progress.end();
+      return context.fail(profile_file.error());
+    }
+    auto call = context.call_options(progress);
+    call.previously_unknown = !request_id.empty();
+    outcome = context.client().log_out(request, call);
+    if (has_session_ended(outcome)) {
+      saved = context.clear_login(*profile_file);
+    }
+  }
+  const ExitCode code =
+      context.finish_write(outcome, [](const v1::LogOutResponse&) { print_line("logged out"); });
+  if (!saved) {
+    context.report_profile_error(
+        saved.error());  // The leftover token is harmless, so the exit code does not change.
+  }
+  return code;
+}
+
+ExitCode change_password(CliContext& context, const std::string& request_id) {
+  if (!context.require_login()) {
+    return ExitCode::refused;
+  }
+  const auto old_password = read_password(context.password_source(), "Current password: ");
+  if (!old_password) {
+    return context.fail(old_password.error());
+  }
+  const auto new_password = read_new_password(context.password_source(), "New password: ");
+  if (!new_password) {
+    return context.fail(new_password.error());
+  }
+  v1::ChangePasswordRequest request;
+  request.set_new_password(*new_password);
+  request.set_request_id(request_id);
+  Progress progress("changing the password");
+  auto call = context.call_options(progress);
+  call.previously_unknown = !request_id.empty();
+  const auto outcome = with_password_fallback(*old_password, request_id, [&](const std::string& text) {
+    request.set_password(text);
+    return context.client().change_password(request, call);
+  });
+  progress.end();
+  return context.finish_write(outcome, [](const v1::ChangePasswordResponse&) {
+    print_line("password changed; other sessions of this account have ended");
+  });
+}
+
+ExitCode reset_password(CliContext& context, const std::string& code, const std::string& request_id) {
+  const auto password = read_new_password(context.password_source(), "New password: ");
+  if (!password) {
+    return context.fail(password.error());
+  }
+  v1::ResetPasswordRequest request;
+  request.set_code(code);
+  request.set_new_password(*password);
+  request.set_request_id(request_id);
+  Progress progress("setting the password");
+  auto call = context.call_options(progress);
+  call.previously_unknown = !request_id.empty();
+  const auto outcome = context.client().write<v1::ResetPasswordResponse>(request, call);
+  progress.end();
+  return context.finish_write(outcome, [&context](const v1::ResetPasswordResponse&) {
+    print_line(fmt::format("password set, and all sessions have ended; to log in, run: {} login NAME",
+                           context.command_prefix()));
+  });
+}
+
+ExitCode delete_account(CliContext& context, const std::string& request_id) {
+  if (!context.require_login()) {
+    return ExitCode::refused;
+  }
+  const auto password = read_password(context.password_source(),
+                                      fmt::format("Password for {} (this permanently deletes the account): ",
+                                                  escape_line(context.profile().account)));
+  if (!password) {
+    return context.fail(password.error());
+  }
+  v1::DeleteAccountRequest request;
+  request.set_request_id(request_id);
+  client::WriteOutcome<v1::DeleteAccountResponse> outcome;
+  base::Result<void> saved;
+  {
+    Progress progress("deleting the account");
+    auto profile_file = context.reserve_profile_file();
+    if (!profile_file) {
+      progress.end();
+      return context.fail(profile_file.error());
+    }
+    auto call = context.call_options(progress);
+    call.previously_unknown = !request_id.empty();
+    outcome = with_password_fallback(*password, request_id, [&](const std::string& text) {
+      request.set_password(text);
+      return context.client().delete_account(request, call);
+    });
+    if (std::holds_alternative<client::Done<v1::DeleteAccountResponse>>(outcome)) {
+      saved = context.clear_login(*profile_file);
+    }
+  }
+  const ExitCode code =
+      context.finish_write(outcome, [](const v1::DeleteAccountResponse&) { print_line("account deleted"); });
+  if (!saved) {
+    context.report_profile_error(
+        saved.error());  // The leftover token is harmless, so the exit code does not change.
+  }
+  return code;
+}
+
+struct UsersOptions {
+  std::string pattern = "*";
+  std::uint64_t limit = 0;  // Zero means no limit.
+  bool stale = false;
+};
+
+ExitCode list_users(CliContext& context, const UsersOptions& options) {
+  if (!context.require_login()) {
+    return ExitCode::refused;
+  }
+  if (const auto valid = check_pattern(options.pattern); !valid) {
+    return context.fail(valid.error());
+  }
+  std::uint64_t shown = 0;
+  v1::ListAccountsRequest request;
+  request.set_pattern(options.pattern);
+  request.set_stale(options.stale);
+  Progress progress("listing accounts");
+  do {
+    const std::uint64_t page_size =
+        options.limit == 0 ? 500 : std::min<std::uint64_t>(options.limit - shown, 500);
+    request.set_page_size(static_cast<std::int32_t>(page_size));
+    const auto page = context.client().list_accounts(request, context.call_options(progress));
+    if (!page) {
+      progress.end();
+      return context.fail(page.error());
+    }
+    progress.print_above([&] {
+      for (const v1::Account& account : page->accounts()) {
+        print_line(context.json() ? to_json(account) : escape_line(account.name()));
+        ++shown;
+      }
+      if (options.stale && request.page_token().empty()) {
+        print_staleness(page->as_of(), context.json());
+      }
+    });
+    if (context.interrupt_signal() != 0) {
+      return ExitCode::unavailable;
+    }
+    progress.set_text(fmt::format("listing accounts: {}", shown));
+    request.set_page_token(page->next_page_token());
+  } while (!request.page_token().empty() && (options.limit == 0 || shown < options.limit));
+  return ExitCode::done;
+}
+
+}  // namespace
+
+void add_account_commands(Command& program) {
+  const auto name = std::make_shared<std::string>();
+  const auto code = std::make_shared<std::string>();
+  const auto request_id = std::make_shared<std::string>();
+
+  Command& create = add_command(program, "register", "Create an account and log in", "parley register ann");
+  create.arguments = {{.name = "NAME",
+                       .help = "The account name: 1 to 32 characters from a-z 0-9 . _ -",
+                       .parse = name_into(*name)}};
+  create.options = {{.name = "--invitation",
+                     .value_name = "LINK",
+                     .help = "The invitation link from an admin, if the chat requires one",
+                     .parse = link_code_into(*code, LinkKind::invitation)}};
+  add_request_id_option(create, *request_id);
+  create.run = [name, code, request_id](CliContext& context) {
+    return register_account(context, *name, *code, *request_id);
+  };
+
+  Command& login = add_command(program, "login", "Log in and save the session in the profile",
+                               "parley --servers 127.0.0.1:7700,127.0.0.1:7710 login ann");
+  login.arguments = {{.name = "NAME", .help = "The account name", .parse = name_into(*name)}};
+  login.run = [name](CliContext& context) { return log_in(context, *name); };
+
+  Command& logout = add_command(program, "logout", "Log out of this profile's session", "parley logout");
+  add_request_id_option(logout, *request_id);
+  logout.run = [request_id](CliContext& context) { return log_out(context, *request_id); };
+
+  Command& passwd = add_command(program, "passwd", "Change your password and end your other sessions",
+                                "printf '%s\\n' \"$old\" \"$new\" | parley passwd --password-stdin");
+  add_request_id_option(passwd, *request_id);
+  passwd.run = [request_id](CliContext& context) { return change_password(context, *request_id); };
+
+  Command& reset =
+      add_command(program, "reset-password", "Set a new password with a reset link from an admin",
+                  "parley reset-password 'https://chat.example.org/#/reset/CODE'");
+  reset.arguments = {{.name = "LINK",
+                      .help = "The link that parley admin reset printed",
+                      .parse = link_code_into(*code, LinkKind::reset)}};
+  add_request_id_option(reset, *request_id);
+  reset.run = [code, request_id](CliContext& context) { return reset_password(context, *code, *request_id); };
+
+  Command& remove = add_command(program, "delete-account",
+                                "Permanently delete your account and all messages that it received",
+                                "parley delete-account");
+  add_request_id_option(remove, *request_id);
+  remove.run = [request_id](CliContext& context) { return delete_account(context, *request_id); };
+
+  const auto users = std::make_shared<UsersOptions>();
+  Command& list = add_command(program, "users", "List accounts by name", "parley users 'a*' --limit 20");
+  list.arguments = {{.name = "PATTERN",
+                     .arity = Arity::optional,
+                     .help = "A glob (* ? [...]) of at most 64 characters (default: all accounts)",
+                     .parse = text_into(users->pattern)}};
+  list.options = {{.name = "--limit",
+                   .value_name = "N",
+                   .help = "Show at most N accounts (default: all)",
+                   .parse = count_into(users->limit)},
+                  stale_option(users->stale)};
+  list.run = [users](CliContext& context) { return list_users(context, *users); };
+}
+
+}  // namespace parley::cli

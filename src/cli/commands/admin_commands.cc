@@ -1,0 +1,454 @@
+// The `sessions` command and all subcommands of `admin`: registration, links, accounts, the audit log and
+// file limits.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <memory>
+
+#include "base/net/web_address.h"
+#include "base/text/format_size.h"
+#include "base/text/trim_and_split.h"
+#include "cli/args/input_validation.h"
+#include "cli/args/value_parsers.h"
+#include "cli/commands/program.h"
+#include "cli/context/rpc_helper.h"
+#include "cli/terminal/terminal_escaping.h"
+
+namespace parley::cli {
+namespace {
+
+// The parsed arguments of all commands in this file. The commands share ownership of one instance.
+struct AdminArgs {
+  std::string data;  // The --data folder. If set, calls go to its admin socket.
+  std::string request_id;
+  std::string name;
+  std::string pattern;
+  std::optional<std::string> session_to_end;  // An empty string means all sessions.
+  v1::Registration registration_mode{};
+  std::uint64_t uses = 0;
+  std::uint64_t days = 0;
+  std::uint64_t link_id = 0;
+  std::uint64_t limit = 50;
+  bool admins_only = false;
+  std::optional<std::uint64_t> file_bytes;
+  std::optional<std::uint64_t> account_bytes;
+  std::optional<std::uint64_t> cluster_bytes;
+  std::uint64_t account_id = 0;
+  std::uint64_t file_id = 0;
+  bool deletes_unsent = false;
+  bool deletes_all = false;
+};
+using AdminArgsPtr = std::shared_ptr<AdminArgs>;
+
+// Converts the name of a protobuf enumerator to lowercase words: "ACTION_LOGGED_IN" becomes "logged in".
+std::string enumerator_to_words(const std::string& enumerator) {
+  std::string words = enumerator.substr(enumerator.find('_') + 1);
+  std::ranges::transform(words, words.begin(),
+                         [](unsigned char c) { return c == '_' ? ' ' : static_cast<char>(std::tolower(c)); });
+  return words;
+}
+
+std::string escaped_or(const std::string& text, const char* fallback) {
+  return text.empty() ? fallback : escape_line(text);
+}
+
+std::string registration_line(v1::Registration mode) {
+  return "registration is " + (mode == v1::REGISTRATION_INVITATION
+                                   ? "by invitation"
+                                   : enumerator_to_words(v1::Registration_Name(mode)));
+}
+
+ExitCode show_or_set_registration(RpcHelper& rpc, const AdminArgs& args) {
+  if (args.registration_mode != v1::REGISTRATION_UNSPECIFIED) {
+    v1::SetRegistrationRequest request;
+    request.set_registration(args.registration_mode);
+    request.set_request_id(args.request_id);
+    return rpc.write<v1::SetRegistrationResponse>(request, registration_line(args.registration_mode));
+  }
+  const auto response = rpc.read<v1::GetRegistrationResponse>(v1::GetRegistrationRequest());
+  if (!response) {
+    return response.error();
+  }
+  print_line(rpc.context().json() ? to_json(*response) : registration_line(response->registration()));
+  return ExitCode::done;
+}
+
+// Creates an invitation or reset link, and prints it as a URL of the responding node's web app. Only the URL
+// goes to standard output, so that a script can capture it. `kind` is "invite" or "reset".
+template <class Response>
+ExitCode create_link(RpcHelper& rpc, const auto& request, std::string_view kind) {
+  const auto status = rpc.read<v1::GetStatusResponse>(v1::GetStatusRequest());
+  if (!status) {
+    return status.error();
+  }
+  std::string web_app_url;
+  for (const v1::Node& node : status->nodes()) {
+    if (const auto address = base::parse_web_address(node.http_addr());
+        address && node.id() == status->node_id()) {
+      web_app_url = base::url_of(*address);
+    }
+  }
+  return rpc.write<Response>(request, [&](const Response& response) {
+    print_line(escape_line(fmt::format("{}#/{}/{}", web_app_url, kind, response.code())));
+    const std::uint32_t uses = response.link().uses_left();
+    print_stderr(fmt::format("this link can be used {} until {}; it will not be shown again",
+                             uses == 1 ? "once" : fmt::format("{} times", uses),
+                             local_time(response.link().expires_at())));
+  });
+}
+
+ExitCode invite(RpcHelper& rpc, const AdminArgs& args) {
+  v1::CreateInvitationRequest request;
+  request.set_uses(static_cast<std::uint32_t>(args.uses));
+  request.set_days(static_cast<std::uint32_t>(args.days));
+  return create_link<v1::CreateInvitationResponse>(rpc, request, "invite");
+}
+
+ExitCode create_reset_link(RpcHelper& rpc, const AdminArgs& args) {
+  v1::CreateResetLinkRequest request;
+  request.set_name(args.name);
+  return create_link<v1::CreateResetLinkResponse>(rpc, request, "reset");
+}
+
+ExitCode list_links(RpcHelper& rpc, const AdminArgs&) {
+  return rpc.list(v1::ListLinksRequest(), &v1::ListLinksResponse::links, [](const v1::Link& link) {
+    const std::string purpose = link.resets().empty() ? fmt::format("invitation for {}", link.uses_left())
+                                                      : "password reset for " + escape_line(link.resets());
+    return fmt::format("{}  {}, created by {}, expires {}", link.id(), purpose,
+                       escaped_or(link.created_by(), "the operator"), local_time(link.expires_at()));
+  });
+}
+
+ExitCode revoke_link(RpcHelper& rpc, const AdminArgs& args) {
+  v1::RevokeLinkRequest request;
+  request.set_link_id(args.link_id);
+  request.set_request_id(args.request_id);
+  return rpc.write<v1::RevokeLinkResponse>(request, fmt::format("revoked link {}", args.link_id));
+}
+
+ExitCode list_people(RpcHelper& rpc, const AdminArgs& args) {
+  if (const auto valid = check_pattern(args.pattern); !valid) {
+    return rpc.context().fail(valid.error());
+  }
+  v1::ListPeopleRequest request;
+  request.set_pattern(args.pattern);
+  return rpc.list(request, &v1::ListPeopleResponse::people, [](const v1::Person& person) {
+    return fmt::format("{:<16}  {:<8}  since {}", escape_line(person.account().name()),
+                       enumerator_to_words(v1::Standing_Name(person.standing())),
+                       local_time(person.account().created_at()));
+  });
+}
+
+ExitCode list_or_end_sessions(RpcHelper& rpc, const AdminArgs& args) {
+  if (args.session_to_end) {
+    v1::EndSessionsRequest request;
+    request.set_name(args.name);
+    request.set_session_id(*args.session_to_end);
+    request.set_request_id(args.request_id);
+    const std::string all =
+        args.name.empty() ? "all other sessions" : "the sessions of " + escape_line(args.name);
+    return rpc.write<v1::EndSessionsResponse>(
+        request, request.session_id().empty() ? all + " have ended" : "the session has ended");
+  }
+  v1::ListSessionsRequest request;
+  request.set_name(args.name);
+  return rpc.list(request, &v1::ListSessionsResponse::sessions, [](const v1::Session& session_info) {
+    return fmt::format("{}  since {}  {:<15}  {}{}", escape_line(session_info.id()),
+                       local_time(session_info.created_at()), escaped_or(session_info.address(), "-"),
+                       escaped_or(session_info.device(), "an unknown device"),
+                       session_info.current() ? " (this one)" : "");
+  });
+}
+
+std::string audit_line(const v1::AuditEntry& entry) {
+  const bool is_failed_login = entry.action() == v1::ACTION_WRONG_PASSWORD;
+  std::string action = enumerator_to_words(v1::Action_Name(entry.action()));
+  if (is_failed_login || (entry.subject_id() != 0 && entry.subject_id() != entry.actor_id())) {
+    action += ": " + escaped_or(entry.subject(), "an unknown name");
+  }
+  if (entry.link_id() != 0) {
+    action += fmt::format(" (link {})", entry.link_id());
+  }
+  return fmt::format("{}  {:<12}  {:<36}  {:<15}  {}", local_time(entry.at()),
+                     escaped_or(entry.actor(), is_failed_login ? "(somebody)" : "(operator)"), action,
+                     escaped_or(entry.address(), "-"), escaped_or(entry.device(), "-"));
+}
+
+ExitCode list_audit(RpcHelper& rpc, const AdminArgs& args) {
+  v1::ListAuditLogRequest request;
+  request.set_admins_only(args.admins_only);
+  return rpc.list(request, &v1::ListAuditLogResponse::entries, audit_line, args.limit);
+}
+
+Argument account_argument(const AdminArgsPtr& args) {
+  return {.name = "NAME", .help = "The account name", .parse = checked_name_into(args->name)};
+}
+
+void configure_sessions_command(Command& command, const AdminArgsPtr& args) {
+  command.options = {{.name = "--end",
+                      .value_name = "ID|all",
+                      .help = "End the session with this id, or all sessions except the current one",
+                      .parse = [args](const std::string& value) -> ParseStatus {
+                        if (base::trimmed(value).empty()) {
+                          return std::unexpected("expected a session id or \"all\"");
+                        }
+                        args->session_to_end = value == "all" ? "" : escape_invalid_utf8(value);
+                        return {};
+                      }}};
+  add_request_id_option(command, args->request_id);
+  command.run = with_rpc_helper(args, list_or_end_sessions);
+}
+
+void add_registration_and_link_commands(Command& admin, const AdminArgsPtr& args) {
+  Command& registration_command = add_command(admin, "registration", "Show or set who can create an account",
+                                              "parley admin registration invitation");
+  registration_command.arguments = {
+      {.name = "MODE",
+       .arity = Arity::optional,
+       .help = "The new mode: open, invitation or closed",
+       .parse = [args](std::string value) -> ParseStatus {
+         std::ranges::transform(value, value.begin(),
+                                [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
+         const bool is_known = v1::Registration_Parse("REGISTRATION_" + std::string(base::trimmed(value)),
+                                                      &args->registration_mode);
+         return is_known && args->registration_mode != 0
+                    ? ParseStatus()
+                    : std::unexpected("expected open, invitation or closed");
+       }}};
+  add_request_id_option(registration_command, args->request_id);
+  registration_command.run = with_rpc_helper(args, show_or_set_registration);
+
+  Command& inviting =
+      add_command(admin, "invite", "Create an invitation link", "parley admin invite --uses 12");
+  inviting.options = {{.name = "--uses",
+                       .value_name = "N",
+                       .help = "Allow N accounts to be created with the link (default 1)",
+                       .parse = count_up_to(args->uses, base::kMaxLinkUses)},
+                      {.name = "--days",
+                       .value_name = "N",
+                       .help = "Expire the link after N days (default 7)",
+                       .parse = count_up_to(args->days, base::kMaxLinkDays)}};
+  inviting.run = with_rpc_helper(args, invite);
+
+  Command& resetting =
+      add_command(admin, "reset", "Create a password reset link, which can be used once within a day",
+                  "parley admin reset bob");
+  resetting.arguments = {account_argument(args)};
+  resetting.run = with_rpc_helper(args, create_reset_link);
+
+  add_command(admin, "links", "List the invitation and reset links that are still valid",
+              "parley admin links")
+      .run = with_rpc_helper(args, list_links);
+
+  Command& revoking =
+      add_command(admin, "revoke", "Revoke an invitation or reset link", "parley admin revoke 42");
+  revoking.arguments = {{.name = "ID",
+                         .help = "The link's id, as shown by parley admin links",
+                         .parse = count_into(args->link_id)}};
+  add_request_id_option(revoking, args->request_id);
+  revoking.run = with_rpc_helper(args, revoke_link);
+}
+
+// A subcommand that sets an account's standing (ordinary, admin or disabled).
+struct StandingCommand {
+  const char* name;
+  v1::Standing standing;
+  const char* help;
+  const char* success_text;  // Printed after the account's name on success.
+};
+constexpr auto kStandingCommands = std::to_array<StandingCommand>(
+    {{"make-admin", v1::STANDING_ADMIN, "Make an account an admin", " is an admin"},
+     {"make-member", v1::STANDING_MEMBER, "Enable a disabled account, or remove an account's admin rights",
+      " is an ordinary member"},
+     {"disable", v1::STANDING_DISABLED, "Disable an account and end its sessions; its messages are kept",
+      " is disabled; to undo this, run parley admin make-member"}});
+
+void add_account_admin_commands(Command& admin, const AdminArgsPtr& args) {
+  Command& people = add_command(admin, "people", "List accounts with their status: admin, member or disabled",
+                                "parley admin people 'a*'");
+  people.arguments = {{.name = "PATTERN",
+                       .arity = Arity::optional,
+                       .help = "A glob to match names against (default: all accounts)",
+                       .parse = text_into(args->pattern)}};
+  people.run = with_rpc_helper(args, list_people);
+
+  for (const StandingCommand& entry : kStandingCommands) {
+    Command& command =
+        add_command(admin, entry.name, entry.help, fmt::format("parley admin {} bob", entry.name));
+    command.arguments = {account_argument(args)};
+    add_request_id_option(command, args->request_id);
+    command.run = with_rpc_helper(args, [&entry](RpcHelper& rpc, const AdminArgs& command_args) {
+      v1::SetStandingRequest request;
+      request.set_name(command_args.name);
+      request.set_standing(entry.standing);
+      request.set_request_id(command_args.request_id);
+      return rpc.write<v1::SetStandingResponse>(request, command_args.name + entry.success_text);
+    });
+  }
+
+  Command& sessions_command = add_command(admin, "sessions", "List or end an account's sessions",
+                                          "parley admin sessions bob --end all");
+  sessions_command.arguments = {account_argument(args)};
+  configure_sessions_command(sessions_command, args);
+
+  Command& audit =
+      add_command(admin, "audit", "Show the audit log, newest first", "parley admin audit --admins");
+  audit.options = {{.name = "--admins",
+                    .value_name = {},
+                    .help = "Show only the actions of admins and the operator",
+                    .parse = flag_into(args->admins_only)},
+                   {.name = "--limit",
+                    .value_name = "N",
+                    .help = "Show at most N entries (default 50)",
+                    .parse = count_into(args->limit)}};
+  audit.run = with_rpc_helper(args, list_audit);
+}
+
+ExitCode show_or_set_file_limits(RpcHelper& rpc, const AdminArgs& args) {
+  v1::SetFileLimitsRequest request;
+  if (args.file_bytes) {
+    request.set_file_bytes(*args.file_bytes);
+  }
+  if (args.account_bytes) {
+    request.set_account_bytes(*args.account_bytes);
+  }
+  if (args.cluster_bytes) {
+    request.set_cluster_bytes(*args.cluster_bytes);
+  }
+  if (request.ByteSizeLong() > 0) {
+    const auto format_limit = [](const char* label, const std::optional<std::uint64_t>& bytes) {
+      return bytes ? fmt::format("; {}: {}", label, base::format_size(*bytes)) : "";
+    };
+    request.set_request_id(args.request_id);
+    return rpc.write<v1::SetFileLimitsResponse>(request, "saved" + format_limit("file", args.file_bytes) +
+                                                             format_limit("account", args.account_bytes) +
+                                                             format_limit("cluster", args.cluster_bytes));
+  }
+  const auto current = rpc.read<v1::GetFileLimitsResponse>(v1::GetFileLimitsRequest());
+  if (!current) {
+    return current.error();
+  }
+  print_line(rpc.context().json() ? to_json(*current)
+                                  : fmt::format("file     {}\naccount  {}\ncluster  {}, of which {} are used",
+                                                base::format_size(current->file_bytes()),
+                                                base::format_size(current->account_bytes()),
+                                                base::format_size(current->cluster_bytes()),
+                                                base::format_size(current->cluster_used_bytes())));
+  return ExitCode::done;
+}
+
+void add_limits_command(Command& admin, const AdminArgsPtr& args) {
+  Command& limits = add_command(admin, "limits", "Show or set the storage limits for files",
+                                "parley admin limits --file 200MB");
+  limits.options = {{.name = "--file",
+                     .value_name = "SIZE",
+                     .help = "The maximum size of one file, up to 1GiB",
+                     .parse = size_into(args->file_bytes)},
+                    {.name = "--account",
+                     .value_name = "SIZE",
+                     .help = "The maximum total size of one account's files",
+                     .parse = size_into(args->account_bytes)},
+                    {.name = "--cluster",
+                     .value_name = "SIZE",
+                     .help = "The maximum total size of all files; every node stores all of them",
+                     .parse = size_into(args->cluster_bytes)}};
+  add_request_id_option(limits, args->request_id);
+  limits.run = with_rpc_helper(args, show_or_set_file_limits);
+}
+
+std::string file_usage_line(const v1::FileUsage& usage) {
+  return fmt::format("{:>7}  {}{}", base::format_size(usage.used_bytes()), escape_line(usage.name()),
+                     usage.deleted() ? fmt::format(" (deleted; --account-id {})", usage.account_id()) : "");
+}
+
+std::string account_file_line(const v1::AccountFile& entry) {
+  const char* const unused_state = entry.complete() ? "unsent" : "incomplete";
+  return fmt::format("{:>6}  {:>7}  {:<10}  {}", entry.file().id(),
+                     base::format_size(entry.file().size_bytes()), entry.uses() > 0 ? "sent" : unused_state,
+                     escape_line(entry.file().name()));
+}
+
+ExitCode list_account_files(RpcHelper& rpc, const AdminArgs& args) {
+  if (args.name.empty()) {
+    return args.account_id != 0
+               ? rpc.context().fail_usage("--account-id needs the account's NAME")
+               : rpc.list(v1::ListFileUsageRequest(), &v1::ListFileUsageResponse::accounts, file_usage_line);
+  }
+  v1::ListAccountFilesRequest request;
+  request.set_name(args.name);
+  request.set_account_id(args.account_id);
+  return rpc.list(request, &v1::ListAccountFilesResponse::files, account_file_line);
+}
+
+ExitCode delete_account_files(RpcHelper& rpc, const AdminArgs& args) {
+  if (std::ranges::count(std::array{args.file_id != 0, args.deletes_unsent, args.deletes_all}, true) != 1) {
+    return rpc.context().fail_usage("choose the files with exactly one of --file ID, --unsent and --all");
+  }
+  v1::DeleteAccountFilesRequest request;
+  request.set_name(args.name);
+  request.set_account_id(args.account_id);
+  request.set_file_id(args.file_id);
+  request.set_include_sent(args.deletes_all);
+  request.set_request_id(args.request_id);
+  return rpc.write<v1::DeleteAccountFilesResponse>(
+      request, args.file_id != 0 ? fmt::format("deleted file {}", args.file_id)
+                                 : fmt::format("{} files of {} are being deleted",
+                                               args.deletes_all ? "all" : "the unsent", args.name));
+}
+
+void add_account_file_commands(Command& admin, const AdminArgsPtr& args) {
+  const Option account_id{.name = "--account-id",
+                          .value_name = "ID",
+                          .help = "Select a deleted account, as parley admin files shows it",
+                          .parse = count_into(args->account_id)};
+  Command& files =
+      add_command(admin, "files", "List the file space that each account uses, or one account's files",
+                  "parley admin files bob");
+  files.arguments = {{.name = "NAME",
+                      .arity = Arity::optional,
+                      .help = "The account whose files to list",
+                      .parse = checked_name_into(args->name)}};
+  files.options = {account_id};
+  files.run = with_rpc_helper(args, list_account_files);
+
+  Command& deleting =
+      add_command(admin, "delete-files", "Delete an account's files for everyone, permanently",
+                  "parley admin delete-files bob --unsent");
+  deleting.arguments = {account_argument(args)};
+  deleting.options = {
+      {.name = "--file", .value_name = "ID", .help = "Delete this file", .parse = count_into(args->file_id)},
+      {.name = "--unsent",
+       .value_name = {},
+       .help = "Delete the files that no message or picture uses",
+       .parse = flag_into(args->deletes_unsent)},
+      {.name = "--all",
+       .value_name = {},
+       .help = "Delete all files, including sent ones",
+       .parse = flag_into(args->deletes_all)},
+      account_id};
+  add_request_id_option(deleting, args->request_id);
+  deleting.run = with_rpc_helper(args, delete_account_files);
+}
+
+}  // namespace
+
+void add_admin_commands(Command& program) {
+  const auto args = std::make_shared<AdminArgs>();
+  configure_sessions_command(
+      add_command(program, "sessions", "List or end your sessions", "parley sessions --end all"), args);
+  Command& admin = add_command(program, "admin",
+                               "Manage accounts, invitations, password resets, file limits and the audit log",
+                               "parley admin invite");
+  admin.options = {{.name = "--data",
+                    .value_name = "DIR",
+                    .help = "Act as the operator of the local node with this data folder; no login is needed",
+                    .parse = path_into(args->data)}};
+  add_registration_and_link_commands(admin, args);
+  add_account_admin_commands(admin, args);
+  add_limits_command(admin, args);
+  add_account_file_commands(admin, args);
+}
+
+}  // namespace parley::cli

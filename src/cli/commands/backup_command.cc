@@ -1,0 +1,180 @@
+// The `cluster backup` command: streams a backup from the local node to a file or pipe, or verifies a backup.
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <memory>
+
+#include "backup/backup_format.h"
+#include "base/hex.h"
+#include "cli/args/value_parsers.h"
+#include "cli/cluster/backup_target.h"
+#include "cli/commands/program.h"
+#include "cli/context/admin_socket.h"
+#include "cli/terminal/terminal_escaping.h"
+
+namespace parley::cli {
+namespace {
+
+struct BackupArgs {
+  std::string data;
+  std::string file;
+  bool verify = false;
+  bool require_majority = false;
+};
+
+base::Error bad_backup(const std::string& message) {
+  return base::refused(base::Code::data_loss, "BAD_BACKUP", message);
+}
+
+// Returns a sink that discards the unpacked bytes, updates the progress line and aborts on an interrupt.
+backup::Unpacker::Sink progress_sink(Progress& progress, std::string_view activity) {
+  return [&progress, activity](std::string_view, std::uint64_t offset_bytes,
+                               const backup::Contents& contents) {
+    const std::uint64_t size_bytes = std::max<std::uint64_t>(1, contents.state_bytes + contents.blob_bytes);
+    progress.set_text(
+        fmt::format("{}: {}% of {} MiB", activity, 100 * offset_bytes / size_bytes, size_bytes >> 20U));
+    return progress.interrupt_handler().stop_token().stop_requested() ? std::unexpected("interrupted")
+                                                                      : backup::Status();
+  };
+}
+
+void print_if_terminal(std::string_view line) {
+  if (::isatty(STDERR_FILENO) == 1) {
+    print_stderr(line);
+  }
+}
+
+void warn_of_stale_backup(const CliContext& context) {
+  const std::string warning =
+      "this node cannot reach a majority, so the backup may lack the newest messages and files; "
+      "--require-majority makes this an error";
+  if (context.json()) {
+    print_stderr(
+        fmt::format(R"({{"warning":{{"reason":"STALE_BACKUP","message":{}}}}})", json_string(warning)));
+  } else {
+    print_diagnostic("warning: " + warning);
+  }
+}
+
+// Prints the summary of a backup, or fails if the backup lacks blobs. `extra_json` holds additional fields
+// for the JSON output, each with a leading comma.
+ExitCode report_backup(const CliContext& context, const std::string& file, const backup::Contents& contents,
+                       const std::string& extra_json, void (*print)(std::string_view) = print_line) {
+  if (contents.missing_blobs > 0) {
+    return context.fail(base::refused(base::Code::data_loss, "FILES_LACKING",
+                                      fmt::format("{} can be restored and contains all messages, but some "
+                                                  "files are missing because no reachable node had them: {}",
+                                                  file, backup::describe(contents))));
+  }
+  print(context.json()
+            ? fmt::format(R"({{"file":{},"clusterId":"{}","position":"{}","stateHash":"{:016x}"{}}})",
+                          json_string(file), base::to_string(contents.cluster_id), contents.position.value(),
+                          contents.hash, extra_json)
+            : fmt::format("{} is complete: {}", escape_line(file), backup::describe(contents)));
+  return ExitCode::done;
+}
+
+ExitCode verify_backup(CliContext& context, const BackupArgs& args) {
+  Progress progress("checking");
+  const std::stop_token stop = context.call_options(progress).stop;
+  const auto contents = backup::unpack_file(args.file, progress_sink(progress, "checking"));
+  progress.end();
+  if (stop.stop_requested()) {
+    return ExitCode::unavailable;
+  }
+  return contents ? report_backup(context, args.file, *contents, {})
+                  : context.fail(bad_backup(contents.error()));
+}
+
+backup::Status write_piece(BackupTarget& target, Progress& progress, std::string_view bytes) {
+  if (!target.is_stream()) {
+    return target.write(bytes);
+  }
+  // A stream can block indefinitely and leaves nothing to clean up, so a signal may end the process at once.
+  backup::Status written;
+  progress.print_above([&] { written = target.write(bytes); });
+  return written;
+}
+
+ExitCode make_backup(CliContext& context, const BackupArgs& args) {
+  auto target = BackupTarget::open(args.file);
+  if (!target) {
+    return context.fail_usage(target.error());
+  }
+  Progress progress("waiting for the node to copy and check its data");
+  auto admin = connect_to_local_node(context, args.data);
+  if (!admin) {
+    return admin.error();
+  }
+  if (const auto begun = target->begin(); !begun) {
+    return context.fail_usage(begun.error());
+  }
+  backup::Unpacker verifier(progress_sink(progress, "writing"));
+  bool is_stale = false;
+  const auto on_piece = [&](const v1::BackupResponse& piece) -> base::Result<void> {
+    is_stale = piece.stale();
+    if (is_stale && args.require_majority) {
+      return std::unexpected(base::refused(base::Code::unavailable, "STALE_BACKUP",
+                                           "this node cannot reach a majority, so no backup was made"));
+    }
+    if (const auto written = write_piece(*target, progress, piece.data()); !written) {
+      return std::unexpected(usage_error(written.error()));
+    }
+    const auto checked = verifier.feed(piece.data());
+    return checked ? base::Result<void>() : std::unexpected(bad_backup(checked.error()));
+  };
+  auto received =
+      admin->back_up({.timeout = context.timeout(), .stop = context.call_options(progress).stop}, on_piece);
+  progress.end();
+  if (!received) {
+    if (target->is_stream() && received.error().reason != "STALE_BACKUP" &&
+        exit_code_of(received.error()) == ExitCode::unavailable) {
+      received.error().message +=
+          "; the stream is incomplete (a node also ends a backup whose reader pauses for 30 seconds)";
+    }
+    return context.interrupt_signal() != 0 ? ExitCode::unavailable : context.fail(received.error());
+  }
+  const auto contents = verifier.finish();
+  if (!contents) {
+    return context.fail(bad_backup(contents.error()));
+  }
+  if (const auto finished = target->finish(); !finished) {
+    return context.fail_usage(finished.error());
+  }
+  if (is_stale) {
+    warn_of_stale_backup(context);
+  }
+  // Cron mails whatever appears on standard error, so a streamed backup reports success only on request or to
+  // a terminal.
+  const auto print_summary = context.json() ? print_stderr : print_if_terminal;
+  return report_backup(context, target->is_standard_output() ? "-" : args.file, *contents,
+                       fmt::format(R"(,"stale":{})", is_stale),
+                       target->is_standard_output() ? print_summary : print_line);
+}
+
+}  // namespace
+
+void add_backup_command(Command& cluster) {
+  const auto args = std::make_shared<BackupArgs>();
+  Command& command = add_command(
+      cluster, "backup", "Back up a running cluster to a file, which parleyd --restore can restore",
+      "parley cluster backup monday.backup\n  parley cluster backup - | ssh vault 'cat > monday.backup'\n  "
+      "parley cluster backup --verify monday.backup");
+  command.arguments = {
+      {.name = "FILE",
+       .help =
+           "A new file, a FIFO, or - for standard output (input with --verify); backups are not encrypted",
+       .parse = path_into(args->file)}};
+  command.options = {{.name = "--verify",
+                      .help = "Check an existing backup instead of making one; no node is needed",
+                      .parse = flag_into(args->verify)},
+                     {.name = "--require-majority",
+                      .help = "Fail with exit code 3 if the node cannot confirm that it has the newest data",
+                      .parse = flag_into(args->require_majority)},
+                     data_option(args->data)};
+  command.run = [args](CliContext& context) {
+    return (args->verify ? verify_backup : make_backup)(context, *args);
+  };
+}
+
+}  // namespace parley::cli

@@ -1,0 +1,186 @@
+// The commands that show or change one message (show, edit, retract, react and pin), and the search command.
+#include <fmt/format.h>
+
+#include <cstring>
+#include <ctime>
+#include <memory>
+
+#include "cli/args/input_validation.h"
+#include "cli/args/value_parsers.h"
+#include "cli/commands/program.h"
+#include "cli/context/rpc_helper.h"
+#include "cli/terminal/message_format.h"
+#include "cli/terminal/terminal_escaping.h"
+
+namespace parley::cli {
+namespace {
+
+struct EditAndSearchArgs {
+  std::uint64_t id = 0;
+  std::vector<std::string> words;
+  std::optional<std::string> emoji;
+  bool removes = false;
+  std::string request_id;
+  std::uint64_t limit = 20;
+  bool shows_neighbors = false;
+};
+
+template <class Response>
+ExitCode change_message(RpcHelper& rpc, const EditAndSearchArgs& args, auto request,
+                        std::string_view success_text) {
+  request.set_message_id(args.id);
+  request.set_request_id(args.request_id);
+  return rpc.write<Response>(request, fmt::format("{} [{}]", success_text, args.id));
+}
+
+ExitCode edit_message(RpcHelper& rpc, const EditAndSearchArgs& args) {
+  const auto body = body_from_arguments(args.words);
+  if (const auto valid = body ? check_body(*body) : std::unexpected(body.error()); !valid) {
+    return rpc.context().fail(valid.error());
+  }
+  v1::EditMessageRequest request;
+  request.set_body(*body);
+  return change_message<v1::EditMessageResponse>(rpc, args, request, "edited");
+}
+
+ExitCode retract_message(RpcHelper& rpc, const EditAndSearchArgs& args) {
+  return change_message<v1::RetractMessageResponse>(rpc, args, v1::RetractMessageRequest(),
+                                                    "deleted for everyone:");
+}
+
+ExitCode react_to_message(RpcHelper& rpc, const EditAndSearchArgs& args) {
+  v1::ReactRequest request;
+  request.set_emoji(args.emoji.value_or("👍"));
+  request.set_remove(args.removes);
+  return change_message<v1::ReactResponse>(rpc, args, request,
+                                           args.removes ? "removed the reaction to" : "reacted to");
+}
+
+ExitCode pin_message(RpcHelper& rpc, const EditAndSearchArgs& args) {
+  v1::PinMessageRequest request;
+  request.set_remove(args.removes);
+  return change_message<v1::PinMessageResponse>(rpc, args, request, args.removes ? "unpinned" : "pinned");
+}
+
+ExitCode show_message(RpcHelper& rpc, const EditAndSearchArgs& args) {
+  v1::GetMessageRequest request;
+  request.set_message_id(args.id);
+  const auto response = rpc.read<v1::GetMessageResponse>(request);
+  if (!response) {
+    return response.error();
+  }
+  std::string text = format_message(response->message());
+  for (const v1::EarlierText& earlier : response->earlier()) {
+    text += fmt::format("\nas of {}: {}", local_time(earlier.written_at()),
+                        escape_multiline(earlier.body(), "        "));
+  }
+  for (const v1::Reaction& reaction : response->message().details().reactions()) {
+    text += "\n" + escape_line(fmt::format("{} {}", reaction.emoji(), fmt::join(reaction.names(), ", ")));
+  }
+  if (response->read_by_count() != 0) {
+    text += "\n" + escape_line(fmt::format("read by {}: {}", response->read_by_count(),
+                                           fmt::join(response->read_by(), ", ")));
+  }
+  print_line(rpc.context().json() ? to_json(*response) : text);
+  return ExitCode::done;
+}
+
+// Restores the quotes that the shell removed from search terms such as "a phrase" and in:"a room". An
+// argument that contains a space gets quotes, unless it also contains quotes or search operators. Such an
+// argument is taken to be a complete query, and is returned unchanged.
+std::string restore_quotes(const std::string& word) {
+  const bool is_room_filter = word.starts_with("in:");
+  const std::string text = word.substr(is_room_filter ? 3 : 0);
+  const auto has = [&text](const char* part) { return ::strcasestr(text.c_str(), part) != nullptr; };
+  if (!has(" ") ||
+      std::ranges::any_of(std::array{"\"", "*", "“", "from:", "in:", "before:", "after:"}, has)) {
+    return word;
+  }
+  return fmt::format("{}\"{}\"", is_room_filter ? "in:" : "", text);
+}
+
+ExitCode search_messages(RpcHelper& rpc, const EditAndSearchArgs& args) {
+  v1::SearchMessagesRequest request;
+  for (const std::string& word : args.words) {
+    *request.mutable_query() += restore_quotes(word) + " ";
+  }
+  if (!is_utf8(request.query())) {
+    return rpc.context().fail_usage("the search terms are not UTF-8");
+  }
+  const std::time_t now = std::time(nullptr);
+  std::tm local_now{};
+  request.set_utc_offset_minutes(static_cast<std::int32_t>(::localtime_r(&now, &local_now)->tm_gmtoff / 60));
+  const auto format_neighbor = [](const v1::Quote& quote) {
+    return quote.message_id() == 0 ? ""
+                                   : escape_line(fmt::format("    [{}] {}: {}", quote.message_id(),
+                                                             quote.sender(), quote.text())) +
+                                         "\n";
+  };
+  return rpc.list(
+      request, &v1::SearchMessagesResponse::hits,
+      [&](const v1::Hit& hit) {
+        return args.shows_neighbors ? format_neighbor(hit.before()) + format_message(hit.message()) + "\n" +
+                                          format_neighbor(hit.after())
+                                    : format_message(hit.message());
+      },
+      args.limit);
+}
+
+}  // namespace
+
+void add_edit_and_search_commands(Command& program) {
+  const auto args = std::make_shared<EditAndSearchArgs>();
+  const auto add_message_command = [&](const std::string& name, const char* help, const char* example_suffix,
+                                       auto handler) -> Command& {
+    Command& command = add_command(program, name, help, "parley " + name + " 1204" + example_suffix);
+    command.arguments = {
+        {.name = "ID", .help = "The message's id, as shown by parley history", .parse = id_into(args->id)}};
+    if (handler != show_message) {
+      add_request_id_option(command, args->request_id);
+    }
+    command.run = with_rpc_helper(args, handler);
+    return command;
+  };
+  const Option remove_option{.name = "--remove",
+                             .value_name = {},
+                             .help = "Remove the reaction or pin instead",
+                             .parse = flag_into(args->removes)};
+  add_message_command("show", "Show a message with its edit history, reactions and readers", "",
+                      show_message);
+  add_message_command("edit", "Edit one of your messages, within 24 hours of sending it", " see you at seven",
+                      edit_message)
+      .arguments.push_back({.name = "TEXT",
+                            .arity = Arity::text,
+                            .help = "The new text; - reads it from standard input",
+                            .parse = words_into(args->words)});
+  add_message_command("retract", "Delete one of your messages for everyone, within 24 hours of sending it",
+                      "", retract_message);
+  Command& reacting = add_message_command("react", "React to a message", " 🎉", react_to_message);
+  reacting.arguments.push_back({.name = "EMOJI",
+                                .arity = Arity::optional,
+                                .help = "The reaction (default: thumbs up)",
+                                .parse = line_into(args->emoji)});
+  reacting.options.push_back(remove_option);
+  add_message_command("pin", "Pin a message for everyone in its conversation", "", pin_message)
+      .options.push_back(remove_option);
+
+  Command& searching =
+      add_command(program, "search", "Search messages, newest first",
+                  "parley search budget \"next year\" from:ann in:general before:2026-12-24");
+  searching.arguments = {
+      {.name = "WORD",
+       .arity = Arity::many,
+       .help = "A word, a prefix*, a \"phrase\", from:NAME, in:ROOM, in:@NAME, before:DAY or after:DAY",
+       .parse = words_into(args->words)}};
+  searching.options = {{.name = "--limit",
+                        .value_name = "N",
+                        .help = "Show at most N results (default 20)",
+                        .parse = count_into(args->limit)},
+                       {.name = "--context",
+                        .value_name = {},
+                        .help = "Also show the messages before and after each result",
+                        .parse = flag_into(args->shows_neighbors)}};
+  searching.run = with_rpc_helper(args, search_messages);
+}
+
+}  // namespace parley::cli

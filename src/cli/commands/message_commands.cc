@@ -1,0 +1,434 @@
+// The commands that send, list, mark and count messages: send, inbox, history, read, delete and unread.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <iterator>
+#include <memory>
+#include <optional>
+#include <ranges>
+#include <vector>
+
+#include "base/limits.h"
+#include "cli/args/input_validation.h"
+#include "cli/args/value_parsers.h"
+#include "cli/commands/program.h"
+#include "cli/context/rpc_helper.h"
+#include "cli/files/uploads.h"
+#include "cli/terminal/message_format.h"
+#include "cli/terminal/terminal_escaping.h"
+
+namespace parley::cli {
+namespace {
+
+struct SendOptions {
+  std::string recipient;
+  std::vector<std::string> words;
+  std::uint64_t recipient_id = 0;
+  std::uint64_t reply_to = 0;
+  std::vector<std::string> files;
+  std::optional<std::string> file_name;
+  std::string request_id;
+};
+
+// Returns the room's id if `name` starts with '#', or zero if it is a valid account name. Otherwise, or if
+// the lookup fails, prints the error and returns the exit code.
+std::expected<std::uint64_t, ExitCode> resolve_room_id(CliContext& context, const std::string& name,
+                                                       bool stale) {
+  if (name.starts_with('#')) {
+    const auto room = RpcHelper(context).find_room(name, stale);
+    return room ? std::expected<std::uint64_t, ExitCode>(room->id()) : std::unexpected(room.error());
+  }
+  if (const auto valid = check_name(name); !valid) {
+    return std::unexpected(context.fail(valid.error()));
+  }
+  return 0;
+}
+
+// If a room is called `name`, returns a hint that the user may have forgotten the '#'. Otherwise returns an
+// empty string.
+std::string room_name_hint(CliContext& context, const std::string& name) {
+  v1::GetRoomRequest request;
+  request.set_name(name);
+  const bool is_room =
+      context.client().read<v1::GetRoomResponse>(request, {.timeout = std::chrono::seconds(1)}).has_value();
+  return is_room ? fmt::format(" For the room, write '#{}' with the quotes.", name) : "";
+}
+
+ExitCode send_request(CliContext& context, const SendOptions& options,
+                      const v1::SendMessageRequest& request) {
+  Progress progress("sending");
+  auto call = context.call_options(progress);
+  call.previously_unknown = !options.request_id.empty();
+  auto outcome = context.client().send_message(request, call);
+  progress.end();
+  if (auto* const refused = std::get_if<client::Refused>(&outcome);
+      refused != nullptr && refused->error.reason == "REQUEST_ID_REUSED") {
+    refused->error.message =
+        "this request id was already used for a different message; to send this one as a new message, omit "
+        "--request-id";
+  }
+  if (auto* const refused = std::get_if<client::Refused>(&outcome);
+      refused != nullptr && refused->error.reason == "RECIPIENT_NOT_FOUND") {
+    refused->error.message += room_name_hint(context, options.recipient);
+  }
+  return context.finish_write(outcome, [&](const v1::SendMessageResponse& response) {
+    print_line(fmt::format(
+        "sent [{}] to {}", response.message().id(),
+        escape_line(request.room_id() == 0 ? response.message().recipient() : options.recipient)));
+    if (options.files.empty() && options.words.size() > 2 && options.words.rbegin()[1] == "--file") {
+      print_diagnostic(
+          "no file was sent, because --file after the text is part of the text; put --file before the text");
+    }
+  });
+}
+
+// Returns the usage error in the --file and --name options, or an empty string if there is none.
+std::string check_file_options(const SendOptions& options) {
+  if (options.files.size() > base::kMaxFilesPerMessage) {
+    return fmt::format("a message can have at most {} files", base::kMaxFilesPerMessage);
+  }
+  if (options.file_name && options.files.size() != 1) {
+    return "--name needs exactly one --file";
+  }
+  // The shell expands `--file *.pdf` so that all names but the first become the message's text.
+  const auto is_other_file = [&options](const std::string& word) {
+    std::error_code ignored;
+    return std::filesystem::is_regular_file(word, ignored) && std::ranges::count(options.files, word) == 0;
+  };
+  if (!options.files.empty() && !options.words.empty() && std::ranges::all_of(options.words, is_other_file)) {
+    return "the text consists only of file names; put --file before each one";
+  }
+  const bool is_text_piped = options.words.size() == 1 && options.words.front() == "-";
+  return std::ranges::count(options.files, "-") > (is_text_piped ? 0 : 1)
+             ? "standard input can be read only once"
+             : "";
+}
+
+ExitCode send_with_files(CliContext& context, const SendOptions& options, v1::SendMessageRequest& request) {
+  RpcHelper rpc(context);
+  // Check the recipient with a cheap read, so that a wrong name fails before the upload.
+  if (options.request_id.empty()) {
+    v1::ListFilesRequest probe;
+    probe.set_peer(request.recipient());
+    probe.set_conversation_id(request.room_id());
+    probe.set_page_size(1);
+    if (const auto known = rpc.read<v1::ListFilesResponse>(probe, options.recipient + ": "); !known) {
+      return known.error();
+    }
+  }
+  return with_uploads(rpc, {options.files, options.file_name, options.request_id},
+                      [&](const UploadedFiles& uploaded) {
+                        request.mutable_file_ids()->Add(uploaded.ids.begin(), uploaded.ids.end());
+                        request.set_request_id(uploaded.request_id);
+                        return send_request(context, options, request);
+                      });
+}
+
+ExitCode send(CliContext& context, const SendOptions& options) {
+  if (const std::string error = check_file_options(options); !error.empty()) {
+    return context.fail_usage(error);
+  }
+  if (!context.require_login()) {
+    return ExitCode::refused;
+  }
+  const auto room = resolve_room_id(context, options.recipient, false);
+  if (!room) {
+    return room.error();
+  }
+  auto body = body_from_arguments(options.words);
+  if (!body) {
+    return context.fail(body.error());
+  }
+  if (const auto valid = check_body(*body); !valid && (options.files.empty() || !body->empty())) {
+    return context.fail(valid.error());
+  }
+  v1::SendMessageRequest request;
+  request.set_recipient(*room == 0 ? options.recipient : "");
+  request.set_room_id(*room);
+  request.set_reply_to(options.reply_to);
+  request.set_recipient_id(options.recipient_id);
+  request.set_body(*std::move(body));
+  request.set_request_id(options.request_id);
+  return options.files.empty() ? send_request(context, options, request)
+                               : send_with_files(context, options, request);
+}
+
+struct ListOptions {
+  std::optional<std::string> peer;  // Empty for the inbox.
+  std::uint64_t limit = 0;
+  bool unread_only = false;
+  bool newest_first = false;
+  bool stale = false;
+  bool pinned = false;
+};
+
+void print_message(const CliContext& context, const v1::Message& message) {
+  print_line(context.json() ? to_json(message) : format_message(message));
+}
+
+// Implements `inbox` and `history`. A limit selects the newest messages. They are fetched newest first, and
+// reversed for printing unless --newest-first was given.
+ExitCode list_messages(CliContext& context, const ListOptions& options) {
+  if (!context.require_login()) {
+    return ExitCode::refused;
+  }
+  const auto room = options.peer ? resolve_room_id(context, *options.peer, options.stale) : 0U;
+  if (!room) {
+    return room.error();
+  }
+  const bool is_reversed = options.limit != 0 && !options.newest_first;
+  v1::ListMessagesRequest request;
+  request.set_peer(*room == 0 ? options.peer.value_or("") : "");
+  request.set_conversation_id(*room);
+  request.set_pinned_only(options.pinned);
+  request.set_unread_only(options.unread_only);
+  request.set_newest_first(options.newest_first || options.limit != 0);
+  request.set_stale(options.stale);
+  std::vector<v1::Message> buffered;
+  std::uint64_t count = 0;
+  Progress progress("listing messages");
+  do {
+    const std::uint64_t page_size =
+        options.limit == 0 ? 500 : std::min<std::uint64_t>(options.limit - count, 500);
+    request.set_page_size(static_cast<std::int32_t>(page_size));
+    const auto page = context.client().list_messages(request, context.call_options(progress));
+    if (!page) {
+      progress.end();
+      return context.fail(page.error());
+    }
+    progress.print_above([&] {
+      for (const v1::Message& message : page->messages()) {
+        if (is_reversed) {
+          buffered.push_back(message);
+        } else {
+          print_message(context, message);
+        }
+        ++count;
+      }
+      if (options.stale && request.page_token().empty()) {
+        print_staleness(page->as_of(), context.json());
+      }
+    });
+    if (context.interrupt_signal() != 0) {
+      return ExitCode::unavailable;
+    }
+    progress.set_text(fmt::format("listing messages: {}", count));
+    request.set_page_token(page->next_page_token());
+  } while (!request.page_token().empty() && (options.limit == 0 || count < options.limit));
+  progress.end();
+  for (const v1::Message& message : std::views::reverse(buffered)) {
+    print_message(context, message);
+  }
+  return ExitCode::done;
+}
+
+struct MessageIdsOptions {
+  std::vector<std::uint64_t> ids;
+  std::string request_id;
+};
+
+// If none of the messages was found, replaces the node's error message with one that lists the ids.
+template <class Response>
+void add_ids_to_error(client::WriteOutcome<Response>& outcome, const MessageIdsOptions& options,
+                      const char* not_found_text) {
+  auto* const refused = std::get_if<client::Refused>(&outcome);
+  if (refused != nullptr && refused->error.reason == "MESSAGES_NOT_FOUND") {
+    refused->error.message = fmt::format("{}: {}", not_found_text, id_list(options.ids));
+  }
+}
+
+// Prints the ids that the write affected. If it skipped some of the requested ids, lists those on standard
+// error.
+template <class Response>
+void print_affected_ids(const Response& response, const MessageIdsOptions& options, const char* label,
+                        const char* not_found_text) {
+  print_line(fmt::format("{}: {}", label, id_list(response.message_ids())));
+  std::vector<std::uint64_t> skipped = options.ids;
+  std::erase_if(skipped, [&response](std::uint64_t id) {
+    return std::ranges::find(response.message_ids(), id) != response.message_ids().end();
+  });
+  if (!skipped.empty() && !response.message_ids().empty()) {
+    print_diagnostic(fmt::format("{}: {}", not_found_text, id_list(skipped)));
+  }
+}
+
+template <class Request>
+Request make_ids_request(const MessageIdsOptions& options) {
+  Request request;
+  request.mutable_message_ids()->Add(options.ids.begin(), options.ids.end());
+  request.set_request_id(options.request_id);
+  return request;
+}
+
+ExitCode mark_read(CliContext& context, const MessageIdsOptions& options) {
+  if (!context.require_login()) {
+    return ExitCode::refused;
+  }
+  Progress progress("marking as read");
+  auto call = context.call_options(progress);
+  call.previously_unknown = !options.request_id.empty();
+  auto outcome = context.client().mark_read(make_ids_request<v1::MarkReadRequest>(options), call);
+  progress.end();
+  const char* const not_found_text = "No such messages in your inbox";
+  add_ids_to_error(outcome, options, not_found_text);
+  return context.finish_write(
+      outcome, [&](const auto& response) { print_affected_ids(response, options, "read", not_found_text); });
+}
+
+ExitCode delete_messages(CliContext& context, const MessageIdsOptions& options) {
+  if (!context.require_login()) {
+    return ExitCode::refused;
+  }
+  Progress progress("deleting");
+  auto call = context.call_options(progress);
+  call.previously_unknown = !options.request_id.empty();
+  auto outcome = context.client().delete_messages(make_ids_request<v1::DeleteMessagesRequest>(options), call);
+  progress.end();
+  const char* const not_found_text = "No such messages in your conversations";
+  add_ids_to_error(outcome, options, not_found_text);
+  return context.finish_write(outcome, [&](const auto& response) {
+    print_affected_ids(response, options, "deleted", not_found_text);
+  });
+}
+
+ExitCode show_unread_counts(CliContext& context, bool stale) {
+  if (!context.require_login()) {
+    return ExitCode::refused;
+  }
+  v1::GetUnreadCountsRequest request;
+  request.set_stale(stale);
+  request.set_page_size(500);
+  v1::GetUnreadCountsResponse all;
+  Progress progress("counting");
+  do {
+    const auto page = context.client().get_unread_counts(request, context.call_options(progress));
+    if (!page) {
+      progress.end();
+      return context.fail(page.error());
+    }
+    all.MergeFrom(*page);  // Appends the page's counts. Other fields that the page sets are overwritten.
+    request.set_page_token(page->next_page_token());
+    all.clear_next_page_token();
+  } while (!request.page_token().empty());
+  progress.end();
+  if (context.json()) {
+    print_line(to_json(all));
+    return ExitCode::done;
+  }
+  for (const v1::UnreadCount& count : all.counts()) {
+    print_line(fmt::format("{:>6}  {}", count.unread_count(), escape_line(count.peer())));
+  }
+  print_line(fmt::format("{:>6}  total", all.total()));
+  if (stale) {
+    print_staleness(all.as_of(), context.json());
+  }
+  return ExitCode::done;
+}
+
+void add_list_options(Command& command, ListOptions& options) {
+  command.options = {{.name = "--limit",
+                      .value_name = "N",
+                      .help = "Show only the newest N messages (default: all)",
+                      .parse = count_into(options.limit)},
+                     {.name = "--unread",
+                      .value_name = {},
+                      .help = "Show only unread messages",
+                      .parse = flag_into(options.unread_only)},
+                     {.name = "--newest-first",
+                      .value_name = {},
+                      .help = "Show the newest message first",
+                      .parse = flag_into(options.newest_first)},
+                     stale_option(options.stale)};
+}
+
+void add_send_command(Command& program) {
+  const auto sending = std::make_shared<SendOptions>();
+  Command& command = add_command(program, "send", "Send a message to a user or a room",
+                                 "parley send bob see you at six\n"
+                                 "  parley send bob - < letter.txt\n"
+                                 "  parley send bob --file report.pdf as promised\n"
+                                 "  parley send bob -- --json is an option, and here it is text");
+  command.arguments = {
+      {.name = "NAME",
+       .help = "The recipient: an account name or '#room'",
+       .parse = name_into(sending->recipient)},
+      {.name = "TEXT",
+       .arity = Arity::text,
+       .help = "The message, 1 to 16384 bytes; - reads it from standard input; all words after -- are text",
+       .parse = words_into(sending->words),
+       .optional_with = "--file"}};
+  command.options = {
+      {.name = "--recipient-id",
+       .value_name = "ID",
+       .help = "Send only if NAME still belongs to the account with this id",
+       .parse = count_into(sending->recipient_id)},
+      {.name = "--reply-to",
+       .value_name = "ID",
+       .help = "Reply to this message of the same conversation; must come before the text",
+       .parse = id_into(sending->reply_to),
+       .may_follow_text = false},
+      {.name = "--file",
+       .value_name = "PATH",
+       .help = "Attach a file, or - for standard input; can be given up to 10 times, before the text",
+       .parse = words_into(sending->files),
+       .is_repeatable = true,
+       .may_follow_text = false},
+      {.name = "--name",
+       .value_name = "NAME",
+       .help = "The name to give the attached file",
+       .parse = line_into(sending->file_name),
+       .may_follow_text = false}};
+  add_request_id_option(command, sending->request_id);
+  command.run = [sending](CliContext& context) { return send(context, *sending); };
+}
+
+// Adds a command whose arguments are message ids.
+template <class Run>
+void add_message_ids_command(Command& program, const std::string& name, const std::string& help,
+                             const std::string& ids_help, const Run& run) {
+  const auto options = std::make_shared<MessageIdsOptions>();
+  Command& command = add_command(program, name, help, "parley " + name + " 1204 1207");
+  command.arguments = {
+      {.name = "ID", .arity = Arity::many, .help = ids_help, .parse = ids_into(options->ids)}};
+  add_request_id_option(command, options->request_id);
+  command.run = [options, run](CliContext& context) { return run(context, *options); };
+}
+
+}  // namespace
+
+void add_message_commands(Command& program) {
+  add_send_command(program);
+  const auto listing = std::make_shared<ListOptions>();
+  Command& inbox = add_command(program, "inbox", "List the messages that you received, oldest first",
+                               "parley inbox --unread");
+  add_list_options(inbox, *listing);
+  inbox.run = [listing](CliContext& context) { return list_messages(context, *listing); };
+  const auto peer = std::make_shared<std::string>();
+  Command& history = add_command(program, "history", "List the messages of one conversation, oldest first",
+                                 "parley history bob --limit 20");
+  history.arguments = {{.name = "NAME", .help = "An account name or '#room'", .parse = name_into(*peer)}};
+  add_list_options(history, *listing);
+  history.options.push_back({.name = "--pinned",
+                             .value_name = {},
+                             .help = "Show only pinned messages",
+                             .parse = flag_into(listing->pinned)});
+  history.run = [listing, peer](CliContext& context) {
+    listing->peer = *peer;
+    return list_messages(context, *listing);
+  };
+
+  add_message_ids_command(program, "read", "Mark messages as read",
+                          "Up to 1000 message ids, as shown by parley inbox", mark_read);
+  add_message_ids_command(program, "delete", "Delete messages for yourself only",
+                          "Up to 1000 message ids, as shown by parley inbox and parley history",
+                          delete_messages);
+
+  const auto stale = std::make_shared<bool>(false);
+  Command& count = add_command(program, "unread", "Count the unread direct messages in each conversation",
+                               "parley unread");
+  count.options = {stale_option(*stale)};
+  count.run = [stale](CliContext& context) { return show_unread_counts(context, *stale); };
+}
+
+}  // namespace parley::cli

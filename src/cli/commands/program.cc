@@ -1,0 +1,196 @@
+#include "cli/commands/program.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <csignal>
+#include <cstdio>
+#include <string_view>
+#include <vector>
+
+#include "base/os/standard_descriptors.h"
+#include "base/version.h"
+#include "cli/args/value_parsers.h"
+#include "cli/commands/help_groups.h"
+#include "cli/process/library_logs.h"
+#include "cli/terminal/output.h"
+
+namespace parley::cli {
+namespace {
+
+ParseStatus parse_profile_name(std::string& into, const std::string& name) {
+  if (!is_profile_name(name)) {
+    return std::unexpected(
+        "a profile name must be 1 to 32 characters from a-z A-Z 0-9 . _ - and must not start with a dot");
+  }
+  into = name;
+  return {};
+}
+
+void add_global_options(Command& program, Settings& settings) {
+  program.options = {
+      {.name = "--servers",
+       .value_name = "HOST:PORT,...",
+       .help = "The nodes to connect to; any one is enough; saved at login (default 127.0.0.1:7700)",
+       .parse = addresses_into(settings.servers),
+       .is_repeatable = true},
+      {.name = "--tls",
+       .value_name = {},
+       .help = "Connect with TLS and trust the system's CAs; saved at login",
+       .parse = [&settings](const std::string& value) { return flag_into(settings.tls.emplace())(value); },
+       .may_follow_text = false},
+      {.name = "--authority",
+       .value_name = "FILE",
+       .help = "Connect with TLS and trust the CA certificate in FILE; saved at login",
+       .parse = path_into(settings.ca_file),
+       .may_follow_text = false},
+      {.name = "--profile",
+       .value_name = "NAME",
+       .help = "The profile to use; each profile stores its own servers and session",
+       .parse = [&settings](const std::string& name) { return parse_profile_name(settings.profile, name); }},
+      {.name = "--timeout",
+       .value_name = "SECONDS",
+       .help = "Give up after this many seconds (default 10)",
+       .parse = number_into(settings.timeout_s, 0.001, 86'400)},
+      {.name = "--json",
+       .value_name = {},
+       .help = "Print results and errors as JSON, one object per line",
+       .parse = flag_into(settings.json)},
+      {.name = "--password-stdin",
+       .value_name = {},
+       .help = "Read passwords from standard input, one per line",
+       .parse = flag_into(settings.password_stdin),
+       .may_follow_text = false}};
+}
+
+// Looks for --json without the parser, so that an invalid command line can also be reported as JSON.
+bool wants_json(const std::vector<std::string>& words) {
+  for (const std::string_view word : words) {
+    if (word == "--") {
+      return false;
+    }
+    if (word == "--json" || word == "--json=true") {
+      return true;
+    }
+  }
+  return false;
+}
+
+ExitCode report_usage_error(const ParsedCommandLine& parsed, bool as_json) {
+  const std::string program = parsed.path.front()->name;
+  const std::string hint =
+      "see " + program + " --help" +
+      (parsed.path.size() == 1 ? "" : " and " + full_command_name(parsed.path) + " --help");
+  if (as_json) {
+    print_error(usage_error(parsed.error + "; " + hint), true);
+  } else {
+    print_diagnostic(parsed.error);
+    print_stderr(hint);
+  }
+  return ExitCode::usage;
+}
+
+// An operator's commands talk to the node's local socket and need no login. They must also work from cron or
+// as the service's user, where there is no readable HOME.
+ProfileUse profile_use(const ParsedCommandLine& parsed) {
+  const auto data = parsed.option_values.find("--data");
+  const bool has_data = data != parsed.option_values.end() && !data->second.empty();
+  const std::string command = full_command_name(parsed.path);
+  if (command == "parley cluster status") {
+    // With a login, `cluster status --data` also queries the other nodes.
+    return has_data ? ProfileUse::optional : ProfileUse::required;
+  }
+  return has_data || command.starts_with("parley cluster ") ? ProfileUse::none : ProfileUse::required;
+}
+
+// Determines how the process exits after the command has returned `code`. If a signal interrupted a command
+// that changed nothing, the process terminates by that signal, so that a surrounding shell loop stops too. A
+// failure to write standard output turns success into a usage error, unless a write to the cluster succeeded.
+ExitCode final_exit_code(const CliContext& context, ExitCode code) {
+  if (code == ExitCode::unavailable && context.interrupt_signal() != 0) {
+    terminate_by_signal(context.interrupt_signal());
+  }
+  if (std::ferror(stdout) == 0) {
+    return code;
+  }
+  const base::Error error = usage_error("cannot write to standard output");
+  if (context.has_written()) {
+    print_error_after_write(error, context.json());
+    return code;
+  }
+  print_error(error, context.json());
+  return code == ExitCode::done ? ExitCode::usage : code;
+}
+
+}  // namespace
+
+Command& add_command(Command& parent, const std::string& name, const std::string& help,
+                     const std::string& example) {
+  return parent.subcommands.emplace_back(
+      Command{.name = name, .help = help, .footer = "Example:\n  " + example});
+}
+
+Option stale_option(bool& into) {
+  return {
+      .name = "--stale",
+      .value_name = {},
+      .help = "Read the node's local state without contacting the other nodes; the result may be out of date",
+      .parse = flag_into(into)};
+}
+
+void add_request_id_option(Command& command, std::string& request_id) {
+  command.options.push_back({.name = "--request-id",
+                             .value_name = "UUID",
+                             .help = "Retry a write whose outcome was unknown; it is never applied twice",
+                             .parse = request_id_into(request_id)});
+}
+
+ExitCode run(int argc, char** argv) {
+  base::reserve_standard_descriptors();
+  silence_libraries();
+  Settings settings;
+  Command program{.name = "parley",
+                  .help = "The command-line client for Parley, a replicated team chat.",
+                  .footer =
+                      "Results go to standard output, and errors to standard error.\n"
+                      "Exit codes: 0 done, 1 refused, 2 usage, 3 unavailable, 4 outcome unknown.\n"
+                      "Run `parley COMMAND --help` or `parley help COMMAND` for help on a command."};
+  add_global_options(program, settings);
+  add_account_commands(program);
+  add_message_commands(program);
+  add_edit_and_search_commands(program);
+  add_file_commands(program);
+  add_room_commands(program);
+  add_people_commands(program);
+  add_watch_command(program);
+  add_chat_command(program);
+  add_export_command(program);
+  add_admin_commands(program);
+  add_cluster_commands(program);
+  add_open_command(program);
+  add_bench_command(program);
+  add_demo_command(program);
+  group_commands(program);
+  const std::vector<std::string> words(argv + 1, argv + std::max(argc, 1));
+  const ParsedCommandLine parsed = parse_command_line(program, words);
+  switch (parsed.action) {
+    case ParseAction::help:
+      fmt::print("{}", format_help(parsed.path));
+      return ExitCode::done;
+    case ParseAction::version:
+      print_line(fmt::format("parley {}", base::version()));
+      return ExitCode::done;
+    case ParseAction::error:
+      return report_usage_error(parsed, wants_json(words));
+    case ParseAction::run:
+      break;
+  }
+  auto context = CliContext::open(settings, profile_use(parsed));
+  if (!context) {
+    print_error(context.error(), settings.json);
+    return exit_code_of(context.error());
+  }
+  return final_exit_code(*context, parsed.path.back()->run(*context));
+}
+
+}  // namespace parley::cli

@@ -1,0 +1,206 @@
+// The `watch` command: prints the account's events as they happen.
+#include <fmt/format.h>
+#include <poll.h>
+
+#include <unistd.h>
+#include <array>
+#include <chrono>
+#include <csignal>
+#include <cstdio>
+#include <memory>
+#include <string_view>
+
+#include "cli/args/value_parsers.h"
+#include "cli/commands/program.h"
+#include "cli/process/mailbox.h"
+#include "cli/process/signal_fd.h"
+#include "cli/terminal/message_format.h"
+#include "cli/terminal/terminal_escaping.h"
+#include "client/watch.h"
+
+namespace parley::cli {
+namespace {
+
+using std::chrono::steady_clock;
+
+struct WatchOptions {
+  std::optional<std::uint64_t> after;
+  std::uint64_t count = 0;  // Exit after this many events. Zero means never.
+  bool all = false;
+  bool notifies = false;
+};
+
+// Rings the terminal's bell for a direct message or a mention, and requests a desktop notification with the
+// escape sequence OSC 9 or OSC 777. Both also work over ssh. A mention of everyone in a muted room is
+// skipped.
+void notify(CliContext& context, const v1::Message& message) {
+  constexpr std::size_t kShownChars = 120;
+  if (!is_addressed_to(message, context.profile().account_id)) {
+    return;
+  }
+  if (message.details().mentions_all()) {
+    v1::GetRoomRequest request;
+    request.set_room_id(message.room_id());
+    request.set_stale(true);
+    const auto response =
+        context.client().read<v1::GetRoomResponse>(request, {.timeout = std::chrono::seconds(1)});
+    if (response && response->room().seat().muted()) {
+      return;
+    }
+  }
+  const std::string text =
+      escape_line(fmt::format("{}: {}", message.sender(), utf8_prefix(message.body(), kShownChars)));
+  const bool supports_osc_9 =
+      std::getenv("TERM_PROGRAM") != nullptr || std::getenv("KITTY_WINDOW_ID") != nullptr;
+  std::fputs(fmt::format("\x1b]{}{}\a\a", supports_osc_9 ? "9;Parley, " : "777;notify;Parley;", text).c_str(),
+             stderr);
+}
+
+// Receives the watch's callbacks on the watch's thread, and posts them to the main thread, which does all
+// printing.
+class WatchPrinter final : public client::WatchHandler {
+ public:
+  WatchPrinter(CliContext& context, Mailbox& mailbox, const WatchOptions& options)
+      : context_(context), mailbox_(mailbox), count_(options.count), notifies_(options.notifies) {}
+
+  void on_connected(const std::string& server, std::uint64_t position) override {
+    mailbox_.post([this, server, position] {
+      if (is_disconnected_ || !has_connected_) {
+        print_status(
+            fmt::format("watching at {}, from position {}", server, position),
+            fmt::format(R"({{"watching":{{"server":{},"position":"{}"}}}})", json_string(server), position));
+      }
+      has_connected_ = true;
+      is_disconnected_ = false;
+    });
+  }
+  void on_event(const v1::WatchResponse& event) override {
+    mailbox_.post([this, event] {
+      if (is_done()) {
+        return;
+      }
+      if (context_.json()) {
+        print_line(to_json(event));
+      } else if (!event.has_heartbeat()) {
+        print_line(format_event(event));
+      }
+      if (notifies_ && event.has_message()) {
+        notify(context_, event.message());
+      }
+      shown_count_ += event.has_heartbeat() ? 0 : 1;
+    });
+  }
+  void on_resync() override {
+    mailbox_.post([this] {
+      print_status("events were missed because the position was too old; run inbox and history to catch up",
+                   R"({"resync":{}})");
+    });
+  }
+  void on_stream_error(const std::string& server, const base::Error& error) override {
+    mailbox_.post([this, server, error] {
+      if (!is_disconnected_) {
+        print_status(fmt::format("{}: {}; trying another node", server, describe(error)),
+                     retry_json(server, error));
+      }
+      is_disconnected_ = true;
+      last_error_ = error;
+    });
+  }
+  void on_end(const base::Error& error) override {
+    mailbox_.post([this, error] { fatal_error_ = error; });
+  }
+
+  [[nodiscard]] bool has_connected() const { return has_connected_; }
+  [[nodiscard]] bool is_done() const { return count_ != 0 && shown_count_ >= count_; }
+  [[nodiscard]] const std::optional<base::Error>& fatal_error() const { return fatal_error_; }
+  [[nodiscard]] const base::Error& last_error() const { return last_error_; }
+
+ private:
+  // Prints a status message. It goes to standard error, because standard output carries only events.
+  void print_status(std::string_view text, std::string_view json) const {
+    if (context_.json()) {
+      print_stderr(json);
+    } else {
+      print_diagnostic(text);
+    }
+  }
+
+  CliContext& context_;
+  Mailbox& mailbox_;
+  const std::uint64_t count_;
+  const bool notifies_;
+  std::uint64_t shown_count_ = 0;
+  bool has_connected_ = false;
+  bool is_disconnected_ = false;
+  std::optional<base::Error> fatal_error_;
+  base::Error last_error_ =
+      base::refused(base::Code::unavailable, "NO_CONNECTION", "no node responded in time");
+};
+
+// Prints events until --count is reached or a signal arrives, and then returns nullopt. Returns an error if
+// the watch fails or does not connect within the timeout.
+std::optional<base::Error> print_events(CliContext& context, const WatchOptions& options) {
+  const SignalFd signals;  // Block the signals before the client starts its threads.
+  Mailbox mailbox;
+  WatchPrinter printer(context, mailbox, options);
+  const client::Watch stream(context.client(),
+                             {.after_position = options.after, .all_events = options.all || options.notifies},
+                             printer);
+  const auto deadline = steady_clock::now() + context.timeout();
+  while (!printer.fatal_error() && !printer.is_done()) {
+    std::array<pollfd, 2> fds = {pollfd{.fd = signals.fd(), .events = POLLIN, .revents = 0},
+                                 pollfd{.fd = mailbox.fd(), .events = POLLIN, .revents = 0}};
+    const auto left =
+        std::chrono::duration_cast<std::chrono::milliseconds>(deadline - steady_clock::now()).count();
+    if (!printer.has_connected() && left <= 0) {
+      return printer.last_error();
+    }
+    ::poll(fds.data(), fds.size(), printer.has_connected() ? -1 : static_cast<int>(left) + 1);
+    mailbox.run_all();
+    if (const auto signal = signals.take(); signal && *signal != SIGWINCH) {
+      return std::nullopt;
+    }
+  }
+  return printer.fatal_error();
+}
+
+ExitCode run_watch(CliContext& context, const WatchOptions& options) {
+  if (!context.require_login()) {
+    return ExitCode::refused;
+  }
+  if (options.notifies && ::isatty(STDERR_FILENO) != 1) {
+    return context.fail_usage("--notify needs a terminal on standard error");
+  }
+  const auto error = print_events(context, options);
+  return error ? context.fail(*error) : ExitCode::done;
+}
+
+}  // namespace
+
+void add_watch_command(Command& program) {
+  const auto options = std::make_shared<WatchOptions>();
+  Command& command =
+      add_command(program, "watch",
+                  "Print events as they happen, until Ctrl-C; --timeout applies only to the first connection",
+                  "parley watch --json --after 1204");
+  command.options = {
+      {.name = "--after",
+       .value_name = "POSITION",
+       .help = "Start after this log position (default: now)",
+       .parse = position_into(options->after)},
+      {.name = "--count",
+       .value_name = "N",
+       .help = "Exit after N events, not counting heartbeats (default: never)",
+       .parse = count_into(options->count)},
+      {.name = "--all",
+       .value_name = {},
+       .help = "Include rooms, edits, reactions and profiles (default: only direct messages)",
+       .parse = flag_into(options->all)},
+      {.name = "--notify",
+       .value_name = {},
+       .help = "Like --all, with a bell and a desktop notification for direct messages and mentions",
+       .parse = flag_into(options->notifies)}};
+  command.run = [options](CliContext& context) { return run_watch(context, *options); };
+}
+
+}  // namespace parley::cli

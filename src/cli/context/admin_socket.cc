@@ -1,0 +1,59 @@
+#include "cli/context/admin_socket.h"
+
+#include <fmt/format.h>
+
+#include <cerrno>
+#include <system_error>
+
+#include "base/net/unix_socket.h"
+#include "cli/args/value_parsers.h"
+
+namespace parley::cli {
+namespace {
+
+// Explains why the admin socket in `folder` could not be opened. `error` is the errno value.
+ExitCode report_connect_error(const CliContext& context, const std::string& folder, int error) {
+  switch (error) {
+    case ENOENT:
+    case ENOTDIR:
+      return context.fail_usage(
+          fmt::format("no node is running with its data in {}; run this command on a node's machine, and "
+                      "specify the node's data folder with --data",
+                      folder));
+    case ECONNREFUSED:
+      return context.fail(base::refused(base::Code::unavailable, "NO_NODE",
+                                        fmt::format("the node with its data in {} is not running; start it, "
+                                                    "or run this command on another node's machine",
+                                                    folder)));
+    case EACCES:
+    case EPERM:
+      return context.fail_usage(
+          fmt::format("the node with its data in {} belongs to another user; run this command as that user, "
+                      "for example with sudo -u",
+                      folder));
+    default:
+      return context.fail_usage(fmt::format("cannot open {}/{}: {}", folder, base::kAdminSocketName,
+                                            std::generic_category().message(error)));
+  }
+}
+
+}  // namespace
+
+Option data_option(std::string& into) {
+  return {.name = "--data",
+          .value_name = "DIR",
+          .help = "The data folder of the node on this machine (default ./parley-data)",
+          .parse = text_into(into)};
+}
+
+std::expected<client::AdminClient, ExitCode> connect_to_local_node(const CliContext& context,
+                                                                   const std::string& data) {
+  const std::string folder = data.empty() ? "parley-data" : data;
+  auto admin = client::AdminClient::connect(folder);
+  if (!admin) {
+    return std::unexpected(report_connect_error(context, folder, admin.error()));
+  }
+  return *std::move(admin);
+}
+
+}  // namespace parley::cli

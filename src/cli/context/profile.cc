@@ -1,0 +1,224 @@
+#include "cli/context/profile.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <toml++/toml.h>
+#include <algorithm>
+#include <cerrno>
+#include <cstdlib>
+#include <cstring>
+#include <fstream>
+#include <sstream>
+
+#include "base/text/normalize_text.h"
+#include "cli/terminal/terminal_escaping.h"
+
+namespace parley::cli {
+namespace {
+
+std::unexpected<std::string> errno_error(const std::string& verb, const std::filesystem::path& path) {
+  const int number = errno;
+  return std::unexpected("cannot " + verb + " " + path.string() + ": " + std::strerror(number) +
+                         (number == EACCES || number == EPERM ? "; does it belong to another user?" : ""));
+}
+
+std::unexpected<std::string> invalid_profile_error(const std::filesystem::path& path,
+                                                   const std::string& problem) {
+  return std::unexpected(path.string() + ": " + problem + "; fix the file, or remove it and log in again");
+}
+
+// Writes `bytes` at offset zero. On failure, returns false with errno set.
+bool write_at_start(int file, std::string_view bytes) {
+  for (off_t at = 0; !bytes.empty();) {
+    const ssize_t written = ::pwrite(file, bytes.data(), bytes.size(), at);
+    if (written < 0 && errno == EINTR) {
+      continue;
+    }
+    if (written <= 0) {
+      return false;
+    }
+    at += written;
+    bytes.remove_prefix(static_cast<std::size_t>(written));
+  }
+  return true;
+}
+
+std::string to_toml(const Profile& profile) {
+  toml::array servers;
+  for (const std::string& server : profile.servers) {
+    servers.push_back(server);
+  }
+  toml::table table{{"servers", servers},
+                    {"account", profile.account},
+                    {"account_id", static_cast<std::int64_t>(profile.account_id)},
+                    {"token", profile.token}};
+  if (profile.tls) {
+    table.insert("tls", true);
+    table.insert("authority", profile.ca_pem);
+  }
+  std::ostringstream text;
+  text << "# Kept by parley. The token is as good as the password.\n" << table << '\n';
+  return text.str();
+}
+
+bool is_string_array(const toml::node& node) {
+  const toml::array* const list = node.as_array();
+  return list != nullptr && std::ranges::all_of(*list, [](const toml::node& it) { return it.is_string(); });
+}
+
+// Describes the first key whose value has the wrong type, with its line number. Returns an empty string if
+// there is no such key.
+std::string find_type_error(const toml::table& table) {
+  const auto check_key = [&table](const char* name, bool (*has_right_type)(const toml::node&),
+                                  const char* kind) {
+    const toml::node* const node = table.get(name);
+    return node == nullptr || has_right_type(*node)
+               ? std::string()
+               : "line " + std::to_string(node->source().begin.line) + ": " + name + " must be a " + kind;
+  };
+  const auto is_string = [](const toml::node& node) { return node.is_string(); };
+  const auto is_boolean = [](const toml::node& node) { return node.is_boolean(); };
+  const auto is_number = [](const toml::node& node) { return node.is_integer(); };
+  for (const std::string& type_error :
+       {check_key("servers", is_string_array, "list of strings"), check_key("account", is_string, "string"),
+        check_key("account_id", is_number, "whole number"), check_key("token", is_string, "string"),
+        check_key("tls", is_boolean, "boolean (true or false)"),
+        check_key("authority", is_string, "string")}) {
+    if (!type_error.empty()) {
+      return type_error;
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+std::expected<std::filesystem::path, std::string> profile_folder() {
+  if (const char* const config = std::getenv("XDG_CONFIG_HOME"); config != nullptr && *config == '/') {
+    return std::filesystem::path(config) / "parley";
+  }
+  if (const char* const home = std::getenv("HOME"); home != nullptr && *home != '\0') {
+    return std::filesystem::path(home) / ".config" / "parley";
+  }
+  return std::unexpected("cannot find a folder for the profile; set XDG_CONFIG_HOME or HOME");
+}
+
+bool is_profile_name(std::string_view name) {
+  const auto allowed = [](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' ||
+           c == '-' || c == '.';
+  };
+  return !name.empty() && name.size() <= 32 && name.front() != '.' && std::ranges::all_of(name, allowed);
+}
+
+ProfileStore::ProfileStore(std::filesystem::path folder, const std::string& name)
+    : folder_(std::move(folder)), file_(folder_ / (name + ".toml")) {}
+
+std::expected<Profile, std::string> ProfileStore::load() const {
+  std::error_code error;
+  const auto status = std::filesystem::status(file_, error);
+  if (status.type() == std::filesystem::file_type::not_found) {
+    return Profile{};
+  }
+  if (error) {
+    return std::unexpected(file_.string() + ": " + error.message());
+  }
+  if (!std::filesystem::is_regular_file(status)) {
+    return std::unexpected(
+        file_.string() + (std::filesystem::is_directory(status) ? " is a folder" : " is not a regular file") +
+        "; move it away, and log in again");
+  }
+  std::ifstream file(file_, std::ios::binary);
+  if (!file) {
+    return errno_error("read", file_);
+  }
+  std::ostringstream bytes;
+  bytes << file.rdbuf();
+  const std::string text = base::normalize_text(bytes.view());
+  if (!is_utf8(text)) {
+    return invalid_profile_error(file_, "the file is not UTF-8");
+  }
+  try {
+    const toml::table table = toml::parse(text);
+    if (const std::string type_error = find_type_error(table); !type_error.empty()) {
+      return invalid_profile_error(file_, type_error);
+    }
+    Profile profile;
+    profile.account = table["account"].value_or(std::string());
+    profile.account_id = static_cast<std::uint64_t>(table["account_id"].value_or(std::int64_t{0}));
+    profile.token = table["token"].value_or(std::string());
+    profile.tls = table["tls"].value_or(false);
+    profile.ca_pem = table["authority"].value_or(std::string());
+    if (const toml::array* const servers = table["servers"].as_array()) {
+      for (const toml::node& server : *servers) {
+        profile.servers.push_back(server.value_or(std::string()));
+      }
+    }
+    return profile;
+  } catch (const toml::parse_error& syntax_error) {
+    return invalid_profile_error(file_, "line " + std::to_string(syntax_error.source().begin.line) + ": " +
+                                            std::string(syntax_error.description()));
+  }
+}
+
+std::expected<void, std::string> ProfileStore::prepare() const {
+  std::error_code error;
+  std::filesystem::create_directories(folder_.parent_path(), error);
+  if (error) {
+    return std::unexpected("cannot create " + folder_.parent_path().string() + ": " + error.message());
+  }
+  if (::mkdir(folder_.c_str(), S_IRWXU) != 0 && errno != EEXIST) {
+    return errno_error("create", folder_);
+  }
+  if (::chmod(folder_.c_str(), S_IRWXU) != 0 || ::access(folder_.c_str(), W_OK | X_OK) != 0) {
+    return errno_error("write to", folder_);
+  }
+  return {};
+}
+
+std::expected<ReservedProfileFile, std::string> ProfileStore::reserve_file(const Profile& largest) const {
+  if (auto prepared = prepare(); !prepared) {
+    return std::unexpected(std::move(prepared).error());
+  }
+  const std::filesystem::path temp_path = file_.string() + "." + std::to_string(::getpid());
+  const int file =
+      ::open(temp_path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, S_IRUSR | S_IWUSR);
+  if (file < 0) {
+    return errno_error("write", file_);
+  }
+  ReservedProfileFile reserved(file_, temp_path, file);
+  const std::string padding(to_toml(largest).size(), '\n');
+  // Sync the file, because some file systems allocate the space only then.
+  if (::fchmod(file, S_IRUSR | S_IWUSR) != 0 || !write_at_start(file, padding) || ::fsync(file) != 0) {
+    return errno_error("write", file_);
+  }
+  return reserved;
+}
+
+ReservedProfileFile::ReservedProfileFile(ReservedProfileFile&& other) noexcept
+    : final_path_(std::move(other.final_path_)),
+      temp_path_(std::move(other.temp_path_)),
+      fd_(std::exchange(other.fd_, -1)) {}
+
+ReservedProfileFile::~ReservedProfileFile() {
+  if (fd_ >= 0) {
+    ::close(fd_);
+    if (!is_committed_) {
+      ::unlink(temp_path_.c_str());
+    }
+  }
+}
+
+std::expected<void, std::string> ReservedProfileFile::commit(const Profile& profile) {
+  const std::string text = to_toml(profile);
+  if (!write_at_start(fd_, text) || ::ftruncate(fd_, static_cast<off_t>(text.size())) != 0 ||
+      ::fsync(fd_) != 0 || ::rename(temp_path_.c_str(), final_path_.c_str()) != 0) {
+    return errno_error("write", final_path_);
+  }
+  is_committed_ = true;
+  return {};
+}
+
+}  // namespace parley::cli

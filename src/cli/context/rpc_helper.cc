@@ -1,0 +1,36 @@
+#include "cli/context/rpc_helper.h"
+
+#include "cli/context/admin_socket.h"
+#include "cli/terminal/terminal_escaping.h"
+
+namespace parley::cli {
+
+ExitCode RpcHelper::run(CliContext& context, const std::string& data,
+                        const std::function<ExitCode(RpcHelper&)>& command) {
+  RpcHelper rpc(context);
+  if (data.empty()) {
+    return context.require_login() ? command(rpc) : ExitCode::refused;
+  }
+  auto admin = connect_to_local_node(context, data);
+  if (!admin) {
+    return admin.error();
+  }
+  rpc.admin_ = *std::move(admin);
+  return command(rpc);
+}
+
+std::expected<v1::Room, ExitCode> RpcHelper::find_room(const std::string& name, bool stale) {
+  if (!is_utf8(name)) {
+    return std::unexpected(context_.fail_usage("the room's name is not UTF-8"));
+  }
+  v1::GetRoomRequest request;
+  request.set_name(name);
+  request.set_stale(stale);
+  const auto response = read<v1::GetRoomResponse>(request);
+  if (!response) {
+    return std::unexpected(response.error());
+  }
+  return response->room();
+}
+
+}  // namespace parley::cli

@@ -1,0 +1,125 @@
+// RpcHelper makes the calls of a simple command. It shows progress, prints errors and turns outcomes into
+// exit codes. The calls run either as the profile's account, or as the operator through the local node's
+// admin socket.
+//
+// Used only on the main thread.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <expected>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "base/limits.h"
+#include "cli/context/cli_context.h"
+#include "client/admin_client.h"
+
+namespace parley::cli {
+
+class RpcHelper {
+ public:
+  // Creates a helper that makes calls as the profile's account.
+  explicit RpcHelper(CliContext& context) : context_(context) {}
+  // Runs `command` as the operator of the node whose data folder is `data`, or as the profile's account if
+  // `data` is empty. If the node is unreachable or there is no login, prints an error instead of running
+  // `command`.
+  static ExitCode run(CliContext& context, const std::string& data,
+                      const std::function<ExitCode(RpcHelper&)>& command);
+
+  [[nodiscard]] CliContext& context() const { return context_; }
+
+  // Makes a read call. On failure, prints the error with `error_prefix` before it and returns the exit code.
+  template <class Response>
+  std::expected<Response, ExitCode> read(const google::protobuf::Message& request,
+                                         const std::string& error_prefix = {}) {
+    Progress progress("waiting for a response");
+    const auto call = context_.call_options(progress);
+    auto response = admin_ ? admin_->read<Response>(request, {context_.timeout(), call.stop})
+                           : context_.client().read<Response>(request, call);
+    progress.end();
+    if (!response) {
+      response.error().message.insert(0, error_prefix);
+    }
+    if (!response || context_.interrupt_signal() != 0) {
+      return std::unexpected(response ? ExitCode::unavailable : context_.fail(response.error()));
+    }
+    return *std::move(response);
+  }
+
+  // Makes a write call and reports its outcome. On success, `on_done(response)` prints the result. With
+  // --json, the response is printed instead.
+  template <class Response>
+  ExitCode write(const auto& request, const std::function<void(const Response&)>& on_done) {
+    Progress progress("waiting for a response");
+    auto call = context_.call_options(progress);
+    if constexpr (requires { request.request_id(); }) {
+      call.previously_unknown = !request.request_id().empty();
+    }
+    const auto outcome = admin_ ? admin_->write<Response>(request, {context_.timeout(), call.stop})
+                                : context_.client().write<Response>(request, call);
+    progress.end();
+    return context_.finish_write(outcome, on_done);
+  }
+  template <class Response>
+  ExitCode write(const auto& request, const std::string& success_text) {
+    return write<Response>(request, [&success_text](const Response&) { print_line(success_text); });
+  }
+
+  // Fetches all pages of a list, up to `limit` items, and prints each item as `format_item(item)` or as JSON.
+  // `items` is the response's accessor for the repeated field.
+  template <class Response, class Item>
+  ExitCode list(auto&& request, const google::protobuf::RepeatedPtrField<Item>& (Response::*items)() const,
+                const auto& format_item, std::uint64_t limit = UINT64_MAX) {
+    constexpr bool kHasPages = requires { request.page_token(); };
+    for (bool has_more = true; has_more;) {
+      if constexpr (kHasPages) {
+        request.set_page_size(static_cast<std::int32_t>(std::min<std::uint64_t>(limit, base::kMaxPageSize)));
+      }
+      const auto page = read<Response>(request);
+      if (!page) {
+        return page.error();
+      }
+      for (const Item& item : ((*page).*items)()) {
+        print_line(context_.json() ? to_json(item) : format_item(item));
+        --limit;
+      }
+      if constexpr (requires { page->incomplete(); }) {
+        if (page->incomplete() && request.page_token().empty()) {
+          context_.json()
+              ? print_stderr(R"({"incomplete":{}})")
+              : print_diagnostic("the search index is still being built, so newer messages may be missing");
+        }
+      }
+      has_more = false;
+      if constexpr (kHasPages) {
+        request.set_page_token(page->next_page_token());
+        has_more = limit > 0 && !request.page_token().empty();
+      }
+    }
+    return ExitCode::done;
+  }
+
+  // Looks up a room by its name, with or without the leading #. On failure, prints the error and returns the
+  // exit code.
+  [[nodiscard]] std::expected<v1::Room, ExitCode> find_room(const std::string& name, bool stale = false);
+
+ private:
+  CliContext& context_;
+  std::optional<client::AdminClient> admin_;
+};
+
+// Returns a function for Command::run that calls `command(rpc, *args)`. If `args` has a non-empty `data`
+// field, the calls go to the admin socket in that folder.
+auto with_rpc_helper(auto args, auto command) {
+  return [args, command](CliContext& context) {
+    std::string data;
+    if constexpr (requires { args->data; }) {
+      data = args->data;
+    }
+    return RpcHelper::run(context, data, [&](RpcHelper& rpc) { return command(rpc, *args); });
+  };
+}
+
+}  // namespace parley::cli

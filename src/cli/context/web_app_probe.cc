@@ -1,0 +1,180 @@
+#include "cli/context/web_app_probe.h"
+
+#include <fmt/format.h>
+#include <netdb.h>
+#include <poll.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+
+namespace parley::cli {
+namespace {
+
+using std::chrono::steady_clock;
+
+constexpr std::size_t kMaxResponse_bytes = 16'384;
+
+enum class ProbeState : std::uint8_t { pending, failed, running, ready };
+
+// One non-blocking GET /readyz request to one of the IP addresses of a candidate.
+class Probe {
+ public:
+  Probe(std::size_t candidate_index, const base::WebAddress& candidate, const addrinfo& address)
+      : candidate_index_(candidate_index),
+        is_tls_(candidate.scheme == base::WebScheme::https),
+        request_(fmt::format("GET {}readyz HTTP/1.1\r\nHost: {}\r\nConnection: close\r\n\r\n", candidate.path,
+                             base::to_string(candidate.host_port))),
+        fd_(::socket(address.ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)) {
+    if (::connect(fd_, address.ai_addr, address.ai_addrlen) != 0 && errno != EINPROGRESS) {
+      state_ = ProbeState::failed;
+    }
+  }
+  ~Probe() {
+    if (fd_ >= 0) {
+      ::close(fd_);
+    }
+  }
+  Probe(const Probe&) = delete;
+  Probe& operator=(const Probe&) = delete;
+
+  [[nodiscard]] std::size_t candidate_index() const { return candidate_index_; }
+  [[nodiscard]] ProbeState state() const { return state_; }
+  [[nodiscard]] pollfd poll_entry() const {
+    return {.fd = state_ == ProbeState::pending ? fd_ : -1,
+            .events = static_cast<short>(request_.empty() ? POLLIN : POLLOUT),
+            .revents = 0};
+  }
+  // Gives up if the connection is not established yet, as happens when a firewall drops the packets.
+  void fail_if_not_connected() {
+    state_ = state_ == ProbeState::pending && !is_connected_ ? ProbeState::failed : state_;
+  }
+  // Takes the next step of the request. Call when poll() reports an event for the socket.
+  void advance() {
+    is_connected_ = true;
+    if (is_tls_) {
+      int error = 0;
+      socklen_t size = sizeof error;
+      ::getsockopt(fd_, SOL_SOCKET, SO_ERROR, &error, &size);
+      state_ = error == 0 ? ProbeState::running : ProbeState::failed;
+      return;
+    }
+    if (!request_.empty()) {
+      const ssize_t sent = ::send(fd_, request_.data(), request_.size(), MSG_NOSIGNAL);
+      if (sent < 0 && errno != EAGAIN && errno != EINTR) {
+        state_ = ProbeState::failed;
+      }
+      request_.erase(0, sent > 0 ? static_cast<std::size_t>(sent) : 0);
+      return;
+    }
+    std::array<char, 4096> buffer{};
+    const ssize_t received = ::recv(fd_, buffer.data(), buffer.size(), 0);
+    if (received < 0 && (errno == EAGAIN || errno == EINTR)) {
+      return;
+    }
+    response_.append(buffer.data(), received > 0 ? static_cast<std::size_t>(received) : 0);
+    if (received <= 0 || response_.size() > kMaxResponse_bytes) {
+      state_ = classify_response();
+    }
+  }
+
+ private:
+  // Recognizes a Parley node by the start of the response body, which other servers are unlikely to send.
+  [[nodiscard]] ProbeState classify_response() const {
+    const std::string_view response = response_;
+    const bool is_http = response.starts_with("HTTP/1.1 200 ") || response.starts_with("HTTP/1.1 503 ");
+    if (is_http && response.contains("\r\n\r\n{\"ready\":true,")) {
+      return ProbeState::ready;
+    }
+    return is_http && response.contains("\r\n\r\n{\"ready\":false,") ? ProbeState::running
+                                                                     : ProbeState::failed;
+  }
+
+  const std::size_t candidate_index_;
+  const bool is_tls_;
+  std::string request_;  // The part of the request that is not sent yet.
+  const int fd_;
+  bool is_connected_ = false;
+  std::string response_;
+  ProbeState state_ = ProbeState::pending;
+};
+
+// Starts a probe for every IP address of every candidate, in the order of the candidates. A node may listen
+// on only one of its host's addresses: `localhost` often resolves to ::1 before 127.0.0.1.
+std::vector<std::unique_ptr<Probe>> start_probes(const std::vector<base::WebAddress>& candidates) {
+  std::vector<std::unique_ptr<Probe>> probes;
+  for (std::size_t index = 0; index < candidates.size(); ++index) {
+    const base::Address& server = candidates[index].host_port;
+    addrinfo hints{};
+    hints.ai_socktype = SOCK_STREAM;
+    addrinfo* found = nullptr;
+    if (::getaddrinfo(server.host.c_str(), std::to_string(server.port).c_str(), &hints, &found) != 0) {
+      continue;
+    }
+    for (const addrinfo* address = found; address != nullptr; address = address->ai_next) {
+      probes.push_back(std::make_unique<Probe>(index, candidates[index], *address));
+    }
+    ::freeaddrinfo(found);
+  }
+  return probes;
+}
+
+// True if waiting longer cannot change the result: either all probes have finished, or one is ready and all
+// probes before it have finished.
+bool is_decided(const std::vector<std::unique_ptr<Probe>>& probes) {
+  for (const auto& probe : probes) {
+    if (probe->state() == ProbeState::ready) {
+      return true;
+    }
+    if (probe->state() == ProbeState::pending) {
+      return false;
+    }
+  }
+  return true;
+}
+
+}  // namespace
+
+std::optional<std::size_t> find_web_app(const std::vector<base::WebAddress>& candidates,
+                                        std::chrono::milliseconds timeout,
+                                        std::chrono::milliseconds connect_timeout) {
+  const auto deadline = steady_clock::now() + timeout;
+  const auto probes = start_probes(candidates);
+  const auto connect_deadline = std::min(deadline, steady_clock::now() + connect_timeout);
+  while (!is_decided(probes) && steady_clock::now() < deadline) {
+    std::vector<pollfd> fds;
+    for (const auto& probe : probes) {
+      fds.push_back(probe->poll_entry());
+    }
+    const auto now = steady_clock::now();
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(
+        (now < connect_deadline ? connect_deadline : deadline) - now);
+    ::poll(fds.data(), fds.size(), std::max(0, static_cast<int>(left.count())));
+    for (std::size_t i = 0; i < fds.size(); ++i) {
+      if (fds[i].revents != 0) {
+        probes[i]->advance();
+      }
+    }
+    if (steady_clock::now() >= connect_deadline) {
+      for (const auto& probe : probes) {
+        probe->fail_if_not_connected();
+      }
+    }
+  }
+  for (const ProbeState wanted : {ProbeState::ready, ProbeState::running}) {
+    const auto found =
+        std::ranges::find_if(probes, [wanted](const auto& probe) { return probe->state() == wanted; });
+    if (found != probes.end()) {
+      return (*found)->candidate_index();
+    }
+  }
+  return std::nullopt;
+}
+
+}  // namespace parley::cli

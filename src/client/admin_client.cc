@@ -1,0 +1,94 @@
+#include "client/admin_client.h"
+
+#include <grpcpp/channel.h>
+#include <grpcpp/client_context.h>
+#include <grpcpp/create_channel_posix.h>
+
+#include <condition_variable>
+#include <optional>
+#include <thread>
+#include <utility>
+
+#include "base/net/unix_socket.h"
+#include "client/connection.h"
+#include "client/grpc_error.h"
+#include "client/unary_call.h"
+#include "parley/v1/api.grpc.pb.h"
+
+namespace parley::client {
+
+struct AdminClient::Transport {
+  std::shared_ptr<grpc::Channel> channel;
+  std::unique_ptr<v1::ClusterService::Stub> cluster;
+};
+
+std::expected<AdminClient, int> AdminClient::connect(const std::string& data_folder) {
+  const auto socket = base::connect_to_unix_socket(data_folder, base::kAdminSocketName);
+  if (!socket) {
+    return std::unexpected(socket.error());
+  }
+  auto transport = std::make_unique<Transport>();
+  grpc::ChannelArguments arguments;
+  arguments.SetUserAgentPrefix("parley");
+  transport->channel = grpc::CreateCustomInsecureChannelFromFd("parley.admin", *socket, arguments);
+  transport->cluster = v1::ClusterService::NewStub(transport->channel);
+  return AdminClient(std::move(transport));
+}
+
+AdminClient::AdminClient(std::unique_ptr<Transport> transport) : transport_(std::move(transport)) {}
+AdminClient::~AdminClient() = default;
+AdminClient::AdminClient(AdminClient&&) noexcept = default;
+AdminClient& AdminClient::operator=(AdminClient&&) noexcept = default;
+
+std::optional<base::Error> AdminClient::invoke(const google::protobuf::Message& request,
+                                               google::protobuf::Message& response,
+                                               const AdminCallOptions& call) {
+  grpc::ClientContext context;
+  context.set_deadline(to_grpc_deadline(std::chrono::steady_clock::now() + call.timeout));
+  const std::stop_callback cancel_on_stop(call.stop, [&context] { context.TryCancel(); });
+  const grpc::Status status = call_unary(transport_->channel, context, request, response);
+  return status.ok() ? std::nullopt : std::optional(to_attempt_error(status, "the node").error);
+}
+
+base::Result<v1::GetStatusResponse> AdminClient::status(const AdminCallOptions& call) {
+  return read<v1::GetStatusResponse>(v1::GetStatusRequest(), call);
+}
+
+base::Result<void> AdminClient::back_up(
+    const AdminCallOptions& call,
+    const std::function<base::Result<void>(const v1::BackupResponse&)>& on_piece) {
+  grpc::ClientContext context;
+  const std::stop_callback cancel_on_stop(call.stop, [&context] { context.TryCancel(); });
+  std::optional<base::Error> watchdog_error;
+  // The watchdog cancels the backup if the node stops responding to status requests.
+  std::jthread watchdog([&](const std::stop_token& watchdog_stop) {
+    std::mutex mutex;
+    std::unique_lock lock(mutex);
+    std::condition_variable_any sleeper;
+    while (!watchdog_error &&
+           !sleeper.wait_for(lock, watchdog_stop, std::chrono::seconds(1),
+                             [&watchdog_stop] { return watchdog_stop.stop_requested(); })) {
+      if (const auto probe_result = status({.timeout = call.timeout, .stop = watchdog_stop});
+          !probe_result && probe_result.error().code == base::Code::deadline_exceeded) {
+        watchdog_error = probe_result.error();
+        context.TryCancel();
+      }
+    }
+  });
+  const auto pieces = transport_->cluster->Backup(&context, {});
+  base::Result<void> sink_result;
+  for (v1::BackupResponse piece; sink_result && pieces->Read(&piece);) {
+    sink_result = on_piece(piece);
+  }
+  if (!sink_result) {
+    context.TryCancel();
+  }
+  const grpc::Status final_status = pieces->Finish();
+  watchdog = {};  // Stops and joins the thread.
+  if (!sink_result || final_status.ok()) {
+    return sink_result;
+  }
+  return std::unexpected(watchdog_error.value_or(to_attempt_error(final_status, "the node").error));
+}
+
+}  // namespace parley::client

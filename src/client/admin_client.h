@@ -1,0 +1,70 @@
+// AdminClient sends an operator's requests to the node on this machine, over the admin socket in the node's
+// data folder. No token is needed, because any process that can open the socket may call every method. Unlike
+// Client, it never retries. Each call blocks. Use an AdminClient from one thread.
+#pragma once
+
+#include <chrono>
+#include <expected>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <stop_token>
+#include <string>
+
+#include "base/error.h"
+#include "client/write_outcome.h"
+#include "parley/v1/api.pb.h"
+
+namespace parley::client {
+
+struct AdminCallOptions {
+  std::chrono::milliseconds timeout{10'000};
+  std::stop_token stop;  // Cancels the call.
+};
+
+class AdminClient {
+ public:
+  // Connects to the admin socket in `data_folder`. Returns errno on failure.
+  [[nodiscard]] static std::expected<AdminClient, int> connect(const std::string& data_folder);
+  ~AdminClient();
+  AdminClient(AdminClient&&) noexcept;
+  AdminClient& operator=(AdminClient&&) noexcept;
+
+  // write() and read() call any unary method of the API. The type of `request` selects the method.
+  template <class Response>
+  WriteOutcome<Response> write(const google::protobuf::Message& request, const AdminCallOptions& call) {
+    auto result = read<Response>(request, call);
+    if (result) {
+      return Done<Response>{*std::move(result)};
+    }
+    if (result.error().outcome == base::Outcome::refused) {
+      return Refused{result.error()};
+    }
+    return Unknown{.error = result.error(), .request_id = {}};
+  }
+  template <class Response>
+  base::Result<Response> read(const google::protobuf::Message& request, const AdminCallOptions& call) {
+    Response response;
+    if (auto error = invoke(request, response, call)) {
+      return std::unexpected(*std::move(error));
+    }
+    return response;
+  }
+  base::Result<v1::GetStatusResponse> status(const AdminCallOptions& call);
+  // Streams a backup and passes each piece to `on_piece`. The stream has no deadline. Instead, the node's
+  // status is requested every second, and the backup fails if such a request gets no response within
+  // `call.timeout`. An error from `on_piece` cancels the backup and is returned.
+  base::Result<void> back_up(const AdminCallOptions& call,
+                             const std::function<base::Result<void>(const v1::BackupResponse&)>& on_piece);
+
+ private:
+  // Makes one unary call. Returns nullopt on success.
+  std::optional<base::Error> invoke(const google::protobuf::Message& request,
+                                    google::protobuf::Message& response, const AdminCallOptions& call);
+
+  struct Transport;
+  explicit AdminClient(std::unique_ptr<Transport> transport);
+  std::unique_ptr<Transport> transport_;
+};
+
+}  // namespace parley::client

@@ -1,0 +1,81 @@
+#include "client/file_transfer.h"
+
+#include <algorithm>
+#include <deque>
+#include <future>
+
+#include "base/limits.h"
+
+namespace parley::client {
+namespace {
+
+constexpr std::size_t kMaxChunksInFlight = 4;
+// If a chunk keeps the transfer waiting for longer than this, only one chunk is sent at a time. On a slow
+// connection, parallel chunks would only compete for the bandwidth.
+constexpr std::chrono::milliseconds kSlowChunkTime{500};
+
+// Makes one call for each chunk of `file`. `fill` completes each request, and `on_response` receives the
+// responses in order. Stops at the first error.
+template <class Request, class Response>
+base::Result<void> for_each_chunk(Client& client, const v1::File& file, const CallOptions& call, auto fill,
+                                  auto on_response) {
+  std::deque<std::future<base::Result<Response>>> in_flight;
+  std::size_t max_in_flight = 1;
+  base::Result<void> result;
+  for (std::uint64_t offset_bytes = 0; result && (offset_bytes < file.size_bytes() || !in_flight.empty());) {
+    if (offset_bytes < file.size_bytes() && in_flight.size() < max_in_flight) {
+      Request request;
+      request.set_file_id(file.id());
+      request.set_offset_bytes(std::exchange(offset_bytes, offset_bytes + base::kChunkBytes));
+      if (result = fill(request); result) {
+        // Uploads use read() too. Writing a chunk is idempotent, so there is no unknown outcome to track.
+        in_flight.push_back(std::async(std::launch::async, [&, request = std::move(request)] {
+          return client.read<Response>(request, call);
+        }));
+      }
+    } else {
+      max_in_flight =
+          in_flight.front().wait_for(kSlowChunkTime) == std::future_status::ready ? kMaxChunksInFlight : 1;
+      const auto response = in_flight.front().get();
+      in_flight.pop_front();
+      result = response ? on_response(*response) : std::unexpected(response.error());
+    }
+  }
+  return result;
+}
+
+}  // namespace
+
+ClientOptions with_transfer_timeouts(ClientOptions options) {
+  options.attempt_timeout = options.timeout;
+  options.keepalive_timeout = options.timeout;
+  options.timeout *= 3;
+  return options;
+}
+
+base::Result<void> upload(Client& client, const v1::File& file, const CallOptions& call,
+                          const UploadSource& source) {
+  const auto fill = [&](v1::WriteFileRequest& request) -> base::Result<void> {
+    auto bytes = source(request.offset_bytes(),
+                        std::min(base::kChunkBytes, file.size_bytes() - request.offset_bytes()));
+    if (!bytes) {
+      return std::unexpected(bytes.error());
+    }
+    request.set_data(*std::move(bytes));
+    return {};
+  };
+  return for_each_chunk<v1::WriteFileRequest, v1::WriteFileResponse>(
+      client, file, call, fill, [](const auto&) { return base::Result<void>(); });
+}
+
+base::Result<void> download(Client& client, const v1::File& file, bool stale, const CallOptions& call,
+                            const DownloadSink& sink) {
+  const auto fill = [stale](v1::ReadFileRequest& request) {
+    request.set_stale(stale);
+    return base::Result<void>();
+  };
+  return for_each_chunk<v1::ReadFileRequest, v1::ReadFileResponse>(
+      client, file, call, fill, [&sink](const auto& response) { return sink(response.data()); });
+}
+
+}  // namespace parley::client

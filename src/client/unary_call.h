@@ -1,0 +1,19 @@
+// Makes a blocking call to any unary method of the API, without a generated stub. Thread-safe. Internal to
+// src/client.
+#pragma once
+
+#include <google/protobuf/message.h>
+#include <grpcpp/channel.h>
+#include <grpcpp/client_context.h>
+
+#include <memory>
+
+namespace parley::client {
+
+// The type of `request` selects the method. Aborts the process if `response` is not that method's response
+// type.
+[[nodiscard]] grpc::Status call_unary(const std::shared_ptr<grpc::Channel>& channel,
+                                      grpc::ClientContext& context, const google::protobuf::Message& request,
+                                      google::protobuf::Message& response);
+
+}  // namespace parley::client

@@ -1,0 +1,31 @@
+// IdleStreamResetFilter removes from a client's HTTP/2 input every RST_STREAM frame for a stream that the
+// client never opened. gRPC's core library sends such a frame when a call is cancelled before its headers
+// were sent. RFC 9113 (section 6.4) makes that a connection error, which would end all other calls on the
+// connection. The connection disables the filter for other clients. Used only on the network thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+
+namespace parley::gateway {
+
+class IdleStreamResetFilter {
+ public:
+  // Passes `bytes` to `emit` in order, without the filtered frames. The start of an incomplete frame may be
+  // held back until the next call.
+  void filter(std::string_view bytes, const std::function<void(std::string_view)>& emit);
+  // Passes all further frames through. `emit` may call this.
+  void disable() { is_enabled_ = false; }
+
+ private:
+  std::string partial_frame_;  // The start of a frame that is still too short to classify.
+  std::size_t frame_remaining_bytes_ =
+      24;                                // The rest of the current frame, or initially the 24-byte preface.
+  std::uint32_t highest_stream_id_ = 0;  // The highest stream id that the client has opened.
+  bool is_enabled_ = true;
+};
+
+}  // namespace parley::gateway

@@ -1,0 +1,17 @@
+// Encryption describes whether a node's ports use TLS, and whether they still accept plaintext.
+#pragma once
+
+#include <memory>
+
+#include "tls/keyring.h"
+
+namespace parley::gateway {
+
+struct Encryption {
+  std::shared_ptr<const tls::Keyring> keyring;  // Null if TLS is not configured.
+  bool allows_plaintext = false;                // True while a cluster migrates to TLS.
+
+  [[nodiscard]] bool requires_tls() const { return keyring && !allows_plaintext; }
+};
+
+}  // namespace parley::gateway

@@ -1,0 +1,65 @@
+// OutboundPeerConnection is one attempt to connect to a peer at one address and, if the attempt succeeds, the
+// resulting connection. It connects, performs the TLS handshake if needed, exchanges Hellos, and then sends
+// the messages from its PeerLink's queue.
+//
+// Unless this node requires TLS, the first try uses plaintext frames. Depending on the peer's response, a
+// second try uses TLS, or the gRPC wire of releases 0.1.1 and 0.1.2. Used only on the network thread.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "gateway/peer/peer_context.h"
+#include "gateway/peer/peer_link.h"
+#include "gateway/peer_wire/peer_wire.h"
+
+namespace parley::gateway {
+
+class OutboundPeerConnection final : public PeerWire::Owner,
+                                     public std::enable_shared_from_this<OutboundPeerConnection> {
+ public:
+  // `address` is the HOST:PORT text as configured. `host` is the numeric IP address that it resolved to.
+  OutboundPeerConnection(PeerContext& context, std::shared_ptr<PeerLink> link, std::string address,
+                         std::string host, std::uint16_t port);
+  ~OutboundPeerConnection() override;
+  OutboundPeerConnection(const OutboundPeerConnection&) = delete;
+  OutboundPeerConnection& operator=(const OutboundPeerConnection&) = delete;
+
+  [[nodiscard]] const std::string& address() const { return address_; }
+  void start();
+  // Sends the messages in the link's queue until the wire is full. Does nothing before the peer's Hello has
+  // arrived.
+  void send_queued();
+  void send_hello();
+  // Closes the connection without notifying the link.
+  void cancel();
+
+  // PeerWire::Owner
+  void on_frame(std::string_view frame) override;
+  void on_writable() override { send_queued(); }
+  void on_end(const WireEndReason& end) override;
+
+ private:
+  void connect();
+  void on_connected();
+  void continue_tls_handshake();
+  void open_wire();
+  void on_handshake_timeout();
+  // Logs that a --cluster or --join address leads to a client port instead of a peer port.
+  void log_client_port_mistake(const PeerLink& link);
+  void end(const WireEndReason& end);
+
+  PeerContext& context_;
+  std::shared_ptr<PeerLink> link_;  // Null once the attempt has ended or was cancelled.
+  const std::string address_;
+  const std::string host_;
+  const std::uint16_t port_;
+  std::unique_ptr<Socket> connecting_;  // Held here until the wire takes it over.
+  std::shared_ptr<PeerWire> wire_;
+  bool uses_grpc_ = false;  // True if the peer turned out to run release 0.1.1 or 0.1.2.
+  bool uses_tls_;           // A node that also allows plaintext uses TLS only if the peer requires TLS.
+  bool is_established_ = false;
+};
+
+}  // namespace parley::gateway

@@ -1,0 +1,26 @@
+#include "gateway/server/client_connection.h"
+
+#include <utility>
+
+#include "gateway/rpc/connect_protocol.h"
+#include "service/common_errors.h"
+
+namespace parley::gateway {
+
+// The service has already charged the API's responses. Other responses can be large too, because they may
+// echo the client's request or describe the node.
+void charge_response_body(Response& response, service::ResponseBudget& response_budget) {
+  constexpr std::size_t kMaxUnchargedBytes = 8'192;
+  if (response.charge.bytes() > 0 || response.body.size() <= kMaxUnchargedBytes) {
+    return;
+  }
+  if (auto charge = response_budget.try_charge_read(response.body.size())) {
+    response.charge = *std::move(charge);
+  } else {
+    const bool should_close = response.close;
+    response = error_response(service::overloaded());
+    response.close = should_close;
+  }
+}
+
+}  // namespace parley::gateway

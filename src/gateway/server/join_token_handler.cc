@@ -1,0 +1,84 @@
+#include "gateway/server/join_token_handler.h"
+
+#include <spdlog/spdlog.h>
+
+#include <array>
+#include <ctime>
+#include <utility>
+
+#include "tls/join_token.h"
+
+namespace parley::gateway {
+namespace {
+
+class JoinTokenHandler final : public ClientConnection,
+                               public std::enable_shared_from_this<JoinTokenHandler> {
+ public:
+  JoinTokenHandler(ConnectionContext& context, TlsAcceptor& tls_acceptor, const tls::Keyring& keyring,
+                   AcceptedSocket accepted)
+      : context_(context), tls_acceptor_(tls_acceptor), keyring_(keyring), accepted_(std::move(accepted)) {}
+
+  void close() override {
+    if (std::exchange(accepted_.socket, nullptr)) {
+      context_.remove_connection(accepted_.id);
+    }
+  }
+  void drain() override { close(); }
+  [[nodiscard]] bool is_timer_due(Time now) const override { return deadline_ <= now; }
+  void on_timer(Time /*now*/) override { close(); }
+
+  void wait_for_secret() {
+    accepted_.socket->when_readable([weak = weak_from_this()] {
+      if (const auto self = weak.lock()) {
+        self->read_secret();
+      }
+    });
+  }
+
+ private:
+  void read_secret() {
+    const auto got = accepted_.socket->read(std::span(secret_).subspan(received_bytes_));
+    received_bytes_ += got.bytes;
+    if (received_bytes_ == secret_.size()) {
+      redeem_token();
+    } else if (!got.has_ended) {
+      wait_for_secret();
+      return;
+    }
+    close();
+  }
+
+  void redeem_token() {
+    const std::string host = accepted_.socket->remote_host();
+    const auto ca_pem = keyring_.redeem_join_token({secret_.data(), secret_.size()}, std::time(nullptr));
+    if (!ca_pem) {
+      tls_acceptor_.log_rejection(host, ca_pem.error());
+      return;
+    }
+    spdlog::info("{} presented a valid join token; sending it the cluster's CA", host);
+    const std::array<std::string_view, 1> pieces = {*ca_pem};
+    // One small TLS record always fits into the send buffer of a new socket.
+    (void)accepted_.socket->write(pieces);
+  }
+
+  ConnectionContext& context_;
+  TlsAcceptor& tls_acceptor_;
+  const tls::Keyring& keyring_;
+  AcceptedSocket accepted_;
+  const Time deadline_ = std::chrono::steady_clock::now() + context_.limits.header_timeout;
+  std::array<char, tls::kJoinTokenHalfBytes> secret_{};
+  std::size_t received_bytes_ = 0;
+};
+
+}  // namespace
+
+std::shared_ptr<ClientConnection> start_join_token_handler(ConnectionContext& context,
+                                                           TlsAcceptor& tls_acceptor,
+                                                           const tls::Keyring& keyring,
+                                                           AcceptedSocket accepted) {
+  auto handler = std::make_shared<JoinTokenHandler>(context, tls_acceptor, keyring, std::move(accepted));
+  handler->wait_for_secret();
+  return handler;
+}
+
+}  // namespace parley::gateway

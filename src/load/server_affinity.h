@@ -1,0 +1,41 @@
+// ServerAffinity chooses the server for each call of a load test. Each simulated client has a preferred
+// server, just as a user's web app stays with one node, and uses another only while that server is failing.
+// From time to time, a single call probes whether a failed server is back.
+//
+// Passive. Used only on the LoadGenerator's thread.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <optional>
+#include <vector>
+
+#include "client/server_list.h"
+
+namespace parley::load {
+
+class ServerAffinity {
+ public:
+  using Time = std::chrono::steady_clock::time_point;
+
+  explicit ServerAffinity(std::size_t servers, client::SkipTimes skip = {});
+
+  // Returns the server for a client that prefers the server `preferred`, modulo the number of servers.
+  // `avoid` is the server at which this operation has just failed.
+  [[nodiscard]] std::size_t choose(std::size_t preferred, std::optional<std::size_t> avoid, Time now);
+  void on_response(std::size_t server);
+  void on_failure(std::size_t server, Time now);
+
+ private:
+  struct Server {
+    bool is_healthy = true;
+    bool is_being_probed = false;  // True while a call that probes this server is in flight.
+    Time next_probe_at{};
+    std::chrono::milliseconds backoff{};
+  };
+
+  std::vector<Server> servers_;
+  client::SkipTimes skip_;
+};
+
+}  // namespace parley::load

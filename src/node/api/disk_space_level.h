@@ -1,0 +1,59 @@
+// Classifies the free space of a node's disks into four levels. The less space is free, the more the node
+// restricts what it writes.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+
+#include "wal/file_system.h"
+
+namespace parley::node {
+
+// The levels are ordered from most to least free space. Peers exchange their numeric values.
+enum class SpaceLevel : std::uint8_t {
+  ample,
+  low,        // The node compacts its log more aggressively.
+  critical,   // Client writes are refused, except deletions. A node with more space should lead.
+  exhausted,  // The remaining space is reserved for votes and for entries in flight.
+};
+
+// Returns the amount of free space below which client writes are refused. Up to 64 MiB of entries may still
+// be in flight at that point. Half of that fits into the log's preallocated segments. The reserve holds the
+// other half, SQLite's WAL and the resulting growth of the state. A small disk reserves an eighth of its
+// size.
+[[nodiscard]] constexpr std::uint64_t reserve_bytes(const wal::DiskSpace& disk) {
+  return std::min<std::uint64_t>(64ULL * 1024 * 1024, disk.size_bytes / 8);
+}
+
+// Tracks the level of one disk, with hysteresis. The level improves only when the free space is 1.5 times the
+// threshold. Otherwise the writes that the better level allows would at once push the disk back to the worse
+// level. Not thread-safe.
+class SpaceGauge {
+ public:
+  SpaceLevel update(const wal::DiskSpace& disk) {
+    const SpaceLevel without_margin = level_for(disk.free_bytes, reserve_bytes(disk));
+    level_ =
+        std::max(without_margin, std::min(level_, level_for(disk.free_bytes / 3 * 2, reserve_bytes(disk))));
+    return level_;
+  }
+  [[nodiscard]] SpaceLevel level() const { return level_; }
+
+ private:
+  static SpaceLevel level_for(std::uint64_t free_bytes, std::uint64_t reserve_bytes) {
+    return free_bytes < reserve_bytes / 4   ? SpaceLevel::exhausted
+           : free_bytes < reserve_bytes     ? SpaceLevel::critical
+           : free_bytes < 4 * reserve_bytes ? SpaceLevel::low
+                                            : SpaceLevel::ample;
+  }
+
+  SpaceLevel level_ = SpaceLevel::ample;
+};
+
+// The event that reports a node's free space to the core loop.
+struct SpaceReport {
+  SpaceLevel level = SpaceLevel::ample;
+  std::string description;  // Describes the fuller disk for the operator.
+};
+
+}  // namespace parley::node

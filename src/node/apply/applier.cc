@@ -1,0 +1,583 @@
+#include "node/apply/applier.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/ensure.h"
+#include "node/apply/apply_entry.h"
+#include "node/requests/read_barrier.h"
+#include "node/requests/write_forwarding.h"
+#include "node/storage/foreign_state_check.h"
+#include "raft/codec.h"
+
+namespace parley::node {
+namespace {
+
+// Results and events are flushed after this many entries. A smaller batch shortens the wait of its first
+// write, and a larger batch wakes the watch thread less often.
+constexpr std::size_t kEntriesPerFlush = 128;
+constexpr std::chrono::milliseconds kMaxReopenDelay{30'000};
+constexpr std::chrono::milliseconds kCopyStepInterval{4};
+constexpr std::chrono::seconds kStateFileCheckInterval{1};
+constexpr int kPagesPerCopyStep = 512;  // 2 MiB, which takes about a millisecond to copy.
+// Hashing this many rows takes 0.25 ms, or a few ms if they are read from disk.
+constexpr int kRowsPerHashStep = 500;
+constexpr std::chrono::milliseconds kHashStepInterval{2};
+constexpr std::chrono::milliseconds kHashStepIntervalUnderLoad{20};
+
+chat::StateError diverged_state_error() {
+  return {.what = "this node's state differs from the majority's and will be replaced by a snapshot",
+          .is_diverged = true};
+}
+
+// A probe is an answered read barrier without any reads, either because it never had any or because they have
+// expired. Its only use is to update the age that stale reads report.
+bool is_probe(const ReadyReads& group) { return group.reads.empty(); }
+
+}  // namespace
+
+Applier::Applier(std::unique_ptr<chat::StateMachine> state, const std::string& reason, LiveStateFile& file,
+                 ApplyLimits limits, base::Position received, ApplierPorts& ports, ApplyProgress& progress,
+                 Freshness& freshness, SteadyTime now)
+    : file_(file),
+      limits_(limits),
+      ports_(ports),
+      progress_(progress),
+      freshness_(freshness),
+      now_(now),
+      state_(std::move(state)),
+      received_(received),
+      executed_(received),
+      published_(received),
+      reopen_delay_(limits.first_reopen_delay) {
+  if (!state_) {
+    ports_.report_apply_health({.reason = reason});
+    reopen_at_ = now_ + reopen_delay_;
+  }
+  publish_progress();
+}
+
+bool Applier::apply_one(ApplyItem& item) {
+  base::ensure(item.entry.index == received_.next(),
+               "committed entries must arrive in order and without gaps");
+  received_ = item.entry.index;
+  // A state that could not be opened at startup may already contain this entry.
+  if (item.entry.index <= state_->applied()) {
+    executed_ = std::max(executed_, item.entry.index);
+    // The entry's result is not available here, so a waiting writer has to retry to get the stored result.
+    return std::holds_alternative<std::monostate>(item.writer);
+  }
+  auto applied = apply_entry(*state_, item.entry);
+  if (!applied) {
+    fail_state(applied.error());
+    return false;
+  }
+  executed_ = item.entry.index;
+  if (!transaction_started_at_) {
+    transaction_started_at_ = now_;
+  }
+  std::ranges::move(applied->events, std::back_inserter(events_));
+  if (!std::holds_alternative<std::monostate>(item.writer)) {
+    results_.emplace_back(std::move(item.writer), std::move(applied->result));
+  }
+  if (++executed_since_flush_ >= kEntriesPerFlush) {
+    flush_results();
+  }
+  return true;
+}
+
+// Events are published before results are sent. Otherwise a watch that a client starts "from now", after its
+// write was acknowledged, could still show that write.
+void Applier::flush_results() {
+  executed_since_flush_ = 0;
+  publish_events();
+  bool has_replied = false;
+  WriteResults local_results;
+  local_results.reserve(results_.size());
+  for (auto& [writer, result] : results_) {
+    if (auto* write = std::get_if<PendingWritePtr>(&writer)) {
+      local_results.emplace_back(std::move(*write), std::move(result));
+    } else if (const auto* remote = std::get_if<RemoteWriter>(&writer)) {
+      ports_.send_forward_reply(*remote, std::move(result));
+      has_replied = true;
+    }
+  }
+  results_.clear();
+  if (has_replied) {
+    ports_.flush_forward_replies();
+  }
+  if (!local_results.empty()) {
+    ports_.deliver_results(std::move(local_results));
+  }
+}
+
+void Applier::apply(std::vector<ApplyItem> items, SteadyTime now) {
+  now_ = now;
+  std::vector<PendingWritePtr> writes;
+  std::vector<RemoteWriter> remote;
+  for (ApplyItem& item : items) {
+    if (state_ && !is_replaying_ && apply_one(item)) {
+      // The entry's result stays valid even if the following SQLite commit fails.
+      if (state_->uncommitted_entries() >= limits_.max_transaction_entries) {
+        // Events must be published before readers can see their rows. Otherwise a watch could replay events
+        // from after the end of its session, before it is notified of that end.
+        flush_results();
+        static_cast<void>(commit());
+      }
+      continue;
+    }
+    // This node has no result for the entry now. The entry is in the log, and is replayed from there if the
+    // state lacks it. Its writer retries to get the result from a node that can apply it.
+    received_ = std::max(received_, item.entry.index);
+    if (auto* write = std::get_if<PendingWritePtr>(&item.writer)) {
+      writes.push_back(std::move(*write));
+    } else if (const auto* origin = std::get_if<RemoteWriter>(&item.writer)) {
+      remote.push_back(*origin);
+    }
+  }
+  flush_results();
+  publish_progress();
+  if (!writes.empty() || !remote.empty()) {
+    ports_.return_writes(std::move(writes), std::move(remote));
+  }
+}
+
+// No event is published twice, even if its entry is rolled back and applied again (rule 3). The first copy
+// remains correct, because applying a committed entry always produces the same events.
+void Applier::publish_events() {
+  std::vector<chat::SharedEvent> events = std::exchange(events_, {});
+  if (executed_ <= published_) {
+    return;
+  }
+  std::erase_if(events, [this](const chat::SharedEvent& event) { return event->position <= published_; });
+  published_ = executed_;
+  ports_.publish(published_, std::move(events));
+}
+
+void Applier::fail_state(const chat::StateError& error, bool needs_snapshot) {
+  // The entries applied so far are committed in Raft and stored in the log, so their results are valid even
+  // if SQLite has rolled them back.
+  flush_results();
+  state_.reset();
+  progress_.synced.store(0, std::memory_order_release);  // The file may be replaced before it is reopened.
+  is_replaying_ = false;
+  transaction_started_at_.reset();
+  reopen_at_ = now_ + reopen_delay_;
+  reopen_delay_ = std::min(2 * reopen_delay_, kMaxReopenDelay);
+  fail_copy(error.what);
+  is_damaged_ = is_damaged_ || error.is_damaged;
+  report_health({.reason = error.what,
+                 .needs_snapshot = needs_snapshot || error.is_diverged,
+                 .is_diverged = error.is_diverged});
+  // This node cannot answer linearizable reads without its state (rule 16).
+  fail_waiting_reads(base::NodeProblem::state_failed,
+                     "This node cannot apply committed entries: " + error.what);
+}
+
+void Applier::report_health(ApplyHealth health) {
+  health.needs_snapshot = health.needs_snapshot || is_damaged_;
+  ports_.report_apply_health(health);
+}
+
+// A state with a corrupt page stays in use until a snapshot arrives, because its other pages are still valid.
+void Applier::check_file() {
+  next_file_check_ = now_ + kStateFileCheckInterval;
+  progress_.reusable_bytes.store(state_->reusable_bytes(), std::memory_order_relaxed);
+  if (!is_damaged_ && !is_replaying_ && state_->is_damaged()) {
+    is_damaged_ = true;
+    report_health({});
+  }
+}
+
+bool Applier::commit() {
+  transaction_started_at_.reset();
+  if (auto done = state_->commit(); !done) {
+    fail_state(done.error());
+    return false;
+  }
+  if (auto done = state_->checkpoint_if_due(); !done) {
+    fail_state(done.error());
+    return false;
+  }
+  reopen_delay_ = limits_.first_reopen_delay;
+  publish_progress();
+  return true;
+}
+
+void Applier::enqueue_reads(ReadyReads reads, SteadyTime now) {
+  now_ = now;
+  if (!state_ || is_replaying_) {
+    for (PendingRead& read : reads.reads) {
+      fail(read, base::NodeProblem::state_failed, "This node cannot apply committed entries.");
+    }
+    return;
+  }
+  waiting_reads_.push_back(std::move(reads));
+  prune_probes();
+}
+
+void Applier::serve_stale_read(PendingRead read, SteadyTime now) {
+  now_ = now;
+  if (read.deadline <= now) {
+    fail(read, base::Code::deadline_exceeded, "DEADLINE_EXCEEDED", "The read timed out.");
+    return;
+  }
+  // If the commit fails, the read still runs. It then sees older data, and its response reports that age.
+  if (state_ && state_->uncommitted_entries() > 0 && commit()) {
+    serve_ready_reads();
+  }
+  read.min_position = base::Position(progress_.committed.load(std::memory_order_relaxed));
+  ports_.submit_read(std::move(read));
+}
+
+void Applier::serve_ready_reads() {
+  if (!state_ || waiting_reads_.empty()) {
+    return;
+  }
+  const base::Position applied = state_->applied();
+  const bool needs_commit = std::ranges::any_of(waiting_reads_, [&](const ReadyReads& group) {
+    return group.position <= applied && !group.reads.empty();
+  });
+  if (needs_commit && state_->uncommitted_entries() > 0 && !commit()) {
+    return;
+  }
+  const base::Position readable = state_->uncommitted_entries() == 0
+                                      ? applied
+                                      : base::Position(progress_.committed.load(std::memory_order_relaxed));
+  std::vector<ReadyReads> still_waiting;
+  for (ReadyReads& group : waiting_reads_) {
+    if (group.position > readable) {
+      still_waiting.push_back(std::move(group));
+      continue;
+    }
+    freshness_.advance_to(group.requested_at);
+    for (PendingRead& read : group.reads) {
+      read.min_position = group.position;
+      ports_.submit_read(std::move(read));
+    }
+  }
+  waiting_reads_ = std::move(still_waiting);
+}
+
+SteadyTime Applier::next_wakeup(SteadyTime now) const {
+  if (is_replaying_) {
+    return now;
+  }
+  SteadyTime next = now + std::chrono::seconds(1);
+  if (transaction_started_at_) {
+    next = std::min(next, *transaction_started_at_ + transaction_age_limit());
+  }
+  if (reopen_at_) {
+    next = std::min(next, *reopen_at_);
+  }
+  if (copy_ && !transaction_started_at_) {
+    next = std::min(next, copy_->next_step);
+  }
+  if (state_ && state_->needs_rehash()) {
+    next = std::min(next, next_hash_step_);
+  }
+  return next;
+}
+
+void Applier::run_pending_work(SteadyTime now) {
+  now_ = now;
+  serve_ready_reads();
+  const bool is_due = transaction_started_at_ && now - *transaction_started_at_ >= transaction_age_limit();
+  if (state_ && (is_due || state_->is_background_checkpoint_done()) && commit()) {
+    serve_ready_reads();
+  }
+  if (!state_ && reopen_at_ && now >= *reopen_at_) {
+    try_reopen(now);
+  } else if (is_replaying_) {
+    continue_replay();
+  }
+  continue_copy();
+  if (state_ && now >= next_file_check_) {
+    check_file();
+  }
+  continue_hashing();
+  const auto is_expired = [now](const PendingRead& read) { return read.deadline <= now; };
+  for (ReadyReads& group : waiting_reads_) {
+    for (PendingRead& read : group.reads) {
+      if (is_expired(read)) {
+        fail(read, base::Code::deadline_exceeded, "DEADLINE_EXCEEDED", "The read timed out.");
+      }
+    }
+    std::erase_if(group.reads, is_expired);
+  }
+  prune_probes();
+}
+
+// A probe arrives every half second, so probes pile up while the state lags. This keeps only two: the oldest,
+// which the state will satisfy first, and the newest, which gives the lowest age.
+void Applier::prune_probes() {
+  const auto oldest = std::ranges::find_if(waiting_reads_, is_probe);
+  const auto newest = std::ranges::find_if(waiting_reads_.rbegin(), waiting_reads_.rend(), is_probe);
+  if (oldest != waiting_reads_.end() && oldest != std::prev(newest.base())) {
+    const auto between = std::remove_if(std::next(oldest), std::prev(newest.base()), is_probe);
+    waiting_reads_.erase(between, std::prev(newest.base()));
+  }
+}
+
+// An operator who repaired the disk may have put a different file in the state's place. Such a file is
+// rejected here. It is not moved aside, because readers may have it open.
+chat::StateResult<std::unique_ptr<chat::StateMachine>> Applier::open_checked_state() const {
+  if (is_diverged_) {
+    return std::unexpected(diverged_state_error());
+  }
+  auto opened = chat::StateMachine::open(file_.options());
+  if (!opened) {
+    return opened;
+  }
+  const base::Position applied = (*opened)->applied();
+  if (is_of_another_cluster(applied, (*opened)->cluster_id().value_or(base::ClusterId{}),
+                            ports_.cluster_id())) {
+    return std::unexpected(chat::StateError{.what = file_.options().path +
+                                                    " belongs to another cluster; move it out of the data "
+                                                    "folder, and this node rebuilds its state from the log"});
+  }
+  // A state must never be ahead of its log (rule 3). Entries up to `received_` are known to be stored, so the
+  // log needs checking only beyond that position.
+  if (applied > received_) {
+    const auto entries = ports_.read_log(applied);
+    if (!entries || entries->empty()) {
+      return std::unexpected(chat::StateError{
+          .what = entries ? fmt::format(
+                                "{} has applied entry {}, which is beyond the end of this node's log; check "
+                                "whether the file belongs to another node or the log is an old copy",
+                                file_.options().path, applied.value())
+                          : entries.error()});
+    }
+  }
+  return opened;
+}
+
+void Applier::try_reopen(SteadyTime now) {
+  auto opened = open_checked_state();
+  if (!opened) {
+    reopen_at_ = now + reopen_delay_;
+    reopen_delay_ = std::min(2 * reopen_delay_, kMaxReopenDelay);
+    is_damaged_ = is_damaged_ || opened.error().is_damaged;
+    report_health({.reason = opened.error().what,
+                   .needs_snapshot = opened.error().is_diverged,
+                   .is_diverged = opened.error().is_diverged});
+    return;
+  }
+  state_ = std::move(*opened);
+  is_replaying_ = true;
+  reopen_at_.reset();
+  file_.advance_generation();
+  // A state that could not be opened at startup may be ahead of the entries received since. The events of the
+  // entries in between can then only be replayed from its tables.
+  if (state_->applied() > executed_) {
+    executed_ = state_->applied();
+    published_ = executed_;
+    ports_.skip_to(executed_);
+  }
+  continue_replay();
+  if (is_replaying_) {
+    report_health({.reason = "the state was reopened and is catching up from the log"});
+  }
+}
+
+// Replays only one batch of entries per call. Rebuilding a state can take minutes, and neither stale reads
+// nor a shutdown should wait that long.
+void Applier::continue_replay() {
+  if (state_->applied() < received_ && !replay_batch()) {
+    return;
+  }
+  if (state_->applied() < received_) {
+    return;
+  }
+  is_replaying_ = false;
+  publish_progress();
+  report_health({});
+}
+
+bool Applier::replay_batch() {
+  auto entries = ports_.read_log(state_->applied().next());
+  if (!entries) {
+    fail_state({.what = entries.error()});
+    return false;
+  }
+  if (entries->empty()) {
+    fail_state({.what = "the entries that the state needs were compacted from the log; a snapshot from "
+                        "another node is required"},
+               true);
+    return false;
+  }
+  for (const raft::Entry& entry : *entries) {
+    if (entry.index > received_) {
+      break;
+    }
+    auto applied = apply_entry(*state_, entry);
+    if (!applied) {
+      fail_state(applied.error());
+      return false;
+    }
+    // Entries that were applied before the failure still count as applied, so `executed_` never decreases.
+    executed_ = std::max(executed_, entry.index);
+    std::ranges::move(applied->events, std::back_inserter(events_));
+  }
+  publish_events();
+  return commit();
+}
+
+// Every entry that was applied to the old state is either in the new state or replayed from the log. No
+// result or event is delivered twice.
+void Applier::switch_state(const StateSwitch& change, SteadyTime now) {
+  now_ = now;
+  flush_results();
+  fail_copy("the state is being replaced by a snapshot");
+  state_.reset();
+  progress_.synced.store(0, std::memory_order_release);
+  is_replaying_ = false;
+  transaction_started_at_.reset();
+  last_hashed_ = {};
+  is_diverged_ = false;
+  is_damaged_ = false;
+  received_ = std::max(received_, change.position);
+  file_.switch_to(change.file);
+  try_reopen(now);
+}
+
+// ---- Hashing the rows, for comparison with other nodes ----
+
+// Hashes the rows in small steps, so that no write waits long. Under load the steps are less frequent, but
+// they continue so that the hash is eventually finished.
+void Applier::continue_hashing() {
+  if (!state_ || is_replaying_ || now_ < next_hash_step_ || !state_->needs_rehash()) {
+    return;
+  }
+  next_hash_step_ = now_ + (transaction_started_at_ ? kHashStepIntervalUnderLoad : kHashStepInterval);
+  if (const auto step = state_->rehash_some(kRowsPerHashStep); !step) {
+    fail_state(step.error());
+    return;
+  }
+  for (const chat::RecomputedHash& state : state_->take_recomputed_hashes()) {
+    last_hashed_ = state.position;
+    ports_.on_state_hashed(state);
+  }
+}
+
+void Applier::discard_state(base::Position compared_at, SteadyTime now) {
+  now_ = now;
+  // The hash may belong to a file that a snapshot has replaced since.
+  if (compared_at > last_hashed_) {
+    return;
+  }
+  is_diverged_ = true;
+  if (state_) {
+    // If the mark cannot be written, for example to a full disk, only this process run knows that the state
+    // has diverged.
+    [[maybe_unused]] const auto marked = state_->mark_diverged();
+    fail_state(diverged_state_error());
+  }
+  file_.advance_generation();  // Makes readers reopen the file and see the mark.
+}
+
+// ---- Copying the state, for a snapshot or a backup ----
+
+void Applier::copy_state(std::uint64_t id, const std::string& file, SteadyTime now) {
+  now_ = now;
+  constexpr const char* kBusyWithSnapshot = "the state is being copied for another node";
+  if (copy_ && id == kBackupCopyId) {
+    ports_.on_state_copied({.id = id, .position = {}, .size_bytes = 0, .error = kBusyWithSnapshot});
+    return;
+  }
+  fail_copy(kBusyWithSnapshot);
+  copy_ = CopyInProgress{.id = id, .path = file_.path_of(file), .next_step = now};
+  if (!state_ || is_replaying_) {
+    fail_copy("this node cannot apply committed entries");
+  } else if (auto space_error = ports_.check_free_space(state_->size_bytes())) {
+    fail_copy(*std::move(space_error), state_->size_bytes());
+  } else if (const auto begun = state_->begin_copy(copy_->path); !begun) {
+    fail_copy(begun.error().what);
+  }
+}
+
+// The copy advances only while no transaction is open, so it waits for the next commit.
+void Applier::continue_copy() {
+  if (!copy_ || !state_ || transaction_started_at_ || now_ < copy_->next_step) {
+    return;
+  }
+  copy_->next_step = now_ + kCopyStepInterval;
+  if (auto space_error = ports_.check_free_space(0)) {
+    fail_copy(*std::move(space_error), state_->size_bytes());
+  } else if (const auto copied = state_->copy_some(kPagesPerCopyStep); !copied) {
+    fail_copy(copied.error().what);
+  } else if (*copied) {
+    finish_copy(**copied);
+  }
+}
+
+void Applier::finish_copy(base::Position position) {
+  const CopyInProgress done = *std::exchange(copy_, std::nullopt);
+  ports_.on_state_copied(
+      {.id = done.id, .position = position, .size_bytes = state_->size_bytes(), .error = {}});
+}
+
+void Applier::fail_copy(std::string reason, std::uint64_t needed_bytes) {
+  if (!copy_) {
+    return;
+  }
+  const CopyInProgress failed = *std::exchange(copy_, std::nullopt);
+  if (state_) {
+    state_->cancel_copy();
+  }
+  ports_.on_state_copied(
+      {.id = failed.id, .position = {}, .size_bytes = needed_bytes, .error = std::move(reason)});
+}
+
+void Applier::publish_progress() {
+  if (!state_) {
+    return;
+  }
+  // A reopened state may be ahead of the received entries, but the core loop must not see a position that it
+  // has not delivered. The state may also be behind results that were already sent, but the published
+  // position must not decrease.
+  const std::uint64_t applied = std::min(state_->applied(), received_).value();
+  progress_.applied.store(std::max(progress_.applied.load(std::memory_order_relaxed), applied),
+                          std::memory_order_release);
+  progress_.synced.store(std::min(state_->checkpointed(), received_).value(), std::memory_order_release);
+  if (state_->uncommitted_entries() == 0) {
+    progress_.committed.store(
+        std::max(progress_.committed.load(std::memory_order_relaxed), state_->applied().value()),
+        std::memory_order_release);
+  }
+  const chat::Timestamp stamp = state_->last_timestamp();
+  progress_.cluster_time_ms.store(stamp.cluster_time_ms, std::memory_order_relaxed);
+  progress_.wall_unix_ms.store(stamp.wall_unix_ms, std::memory_order_relaxed);
+  if (state_->take_blobs_changed()) {
+    ports_.on_blobs_changed(state_->applied());
+  }
+  progress_.format.store(state_->format(), std::memory_order_relaxed);
+  progress_.has_sweep_work.store(state_->has_sweep_work(), std::memory_order_relaxed);
+  progress_.next_expiry_ms.store(state_->next_expiry_cluster_time_ms().value_or(INT64_MAX),
+                                 std::memory_order_relaxed);
+}
+
+void Applier::stop() {
+  if (state_ && commit()) {
+    serve_ready_reads();
+  }
+  abandon();
+}
+
+void Applier::abandon() {
+  fail_waiting_reads(base::NodeProblem::shutting_down, "This node is shutting down.");
+  state_.reset();
+  is_replaying_ = false;
+}
+
+void Applier::fail_waiting_reads(base::NodeProblem trouble, const std::string& message) {
+  for (ReadyReads& group : std::exchange(waiting_reads_, {})) {
+    for (PendingRead& read : group.reads) {
+      fail(read, trouble, message);
+    }
+  }
+}
+
+}  // namespace parley::node

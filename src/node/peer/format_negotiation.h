@@ -1,0 +1,73 @@
+// FormatNegotiation finds the newest chat command and peer protocol that all members support, from the
+// versions in their Hellos. During a rolling upgrade or downgrade, a newer command in the log would stop the
+// nodes that run the older release. A member's last Hello still counts while the member is offline.
+//
+// Passive. Used only on the core thread.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+
+#include "chat/commands/command.h"
+#include "node/peer/peer_message.h"
+#include "raft/membership.h"
+#include "raft/types.h"
+
+namespace parley::node {
+
+class FormatNegotiation {
+ public:
+  void on_hello(const Hello& hello) {
+    // Limit the size of the map, because before bootstrap a Hello with any id is accepted.
+    if (versions_.size() < kMaxTrackedPeers || versions_.contains(hello.self.id)) {
+      versions_.insert_or_assign(hello.self.id, PeerVersions{hello.newest_command, hello.peer_protocol});
+    }
+  }
+
+  // Returns the newest command that all members support. `default_if_unseen` is assumed for members that have
+  // not sent a Hello.
+  [[nodiscard]] std::uint32_t newest_common_command(const raft::Configuration& members,
+                                                    const raft::Member& self,
+                                                    std::uint32_t default_if_unseen) const {
+    std::uint32_t newest = chat::kNewestCommand;
+    for (const auto* group : {&members.voters, &members.outgoing_voters, &members.learners}) {
+      for (const raft::Member& member : *group) {
+        const auto found = versions_.find(member.id);
+        if (member.id != self.id) {
+          newest =
+              std::min(newest, found == versions_.end() ? default_if_unseen : found->second.newest_command);
+        }
+      }
+    }
+    return newest;
+  }
+
+  // `default_if_unseen` is assumed to be the member's newest command if the member has not sent a Hello.
+  [[nodiscard]] bool supports_command(const raft::Member& member, std::uint32_t command,
+                                      std::uint32_t default_if_unseen) const {
+    const auto found = versions_.find(member.id);
+    return (found == versions_.end() ? default_if_unseen : found->second.newest_command) >= command;
+  }
+
+  // `default_if_unseen` says whether a member that has not sent a Hello counts as supporting `protocol`.
+  [[nodiscard]] bool all_support_protocol(std::uint32_t protocol, const raft::Configuration& members,
+                                          const raft::Member& self, bool default_if_unseen) const {
+    return std::ranges::all_of(raft::all_members(members), [&](const raft::Member& member) {
+      const auto found = versions_.find(member.id);
+      return member.id == self.id ||
+             (found == versions_.end() ? default_if_unseen : found->second.protocol >= protocol);
+    });
+  }
+
+ private:
+  static constexpr std::size_t kMaxTrackedPeers = 64;
+  struct PeerVersions {
+    std::uint32_t newest_command = 0;
+    std::uint32_t protocol = 0;
+  };
+  std::map<base::NodeId, PeerVersions> versions_;
+};
+
+}  // namespace parley::node

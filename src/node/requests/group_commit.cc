@@ -1,0 +1,57 @@
+#include "node/requests/group_commit.h"
+
+#include <algorithm>
+
+namespace parley::node {
+namespace {
+
+constexpr std::size_t kMaxWaitingWrites = 1024;   // This many writes are released without further delay.
+constexpr std::size_t kMinWritersToEstimate = 8;  // With fewer writers, a batch has no target size.
+constexpr std::size_t kWriterEstimateCap = 128;   // Larger batches would save little more.
+constexpr std::chrono::milliseconds kEstimateLifetime{1000};
+// A sharply lower estimate expires sooner, because it may have been taken during a brief stall.
+constexpr std::chrono::milliseconds kLoweredEstimateLifetime{50};
+
+// The target is a little less than half of the writers, because some of their writes are always in transit.
+std::size_t batch_size_for(std::size_t writers) {
+  return writers < kMinWritersToEstimate ? 1 : std::min(writers, kWriterEstimateCap) * 2 / 5;
+}
+
+}  // namespace
+
+std::size_t GroupCommit::target_batch_size(const Waiting& waiting, SteadyTime now) const {
+  if (!waiting.is_leader) {
+    return 1;  // Otherwise a forwarded write would wait twice: here and at the leader.
+  }
+  if (now < estimate_expires_at_) {
+    return batch_size_for(estimated_writers_);
+  }
+  // The estimate has expired. If there seem to be many writers, wait for as many as possible to count them.
+  return waiting.writes < kMinWritersToEstimate ? 1 : kWriterEstimateCap;
+}
+
+bool GroupCommit::try_release_batch(const Waiting& waiting, SteadyTime now) {
+  if (waiting.writes == 0) {
+    return false;
+  }
+  waiting_since_ = waiting_since_.value_or(now);
+  const auto waited = now - *waiting_since_;
+  const std::size_t target = target_batch_size(waiting, now);
+  if (waited < kMaxBatchDelay && waiting.writes < kMaxWaitingWrites &&
+      (waiting.is_batch_in_flight || waiting.writes < target)) {
+    return false;
+  }
+  if (target == kWriterEstimateCap || waiting.writes < target) {
+    estimate_expires_at_ =
+        now + (waiting.writes < estimated_writers_ * 3 / 4 ? kLoweredEstimateLifetime : kEstimateLifetime);
+    estimated_writers_ = waiting.writes;
+  }
+  waiting_since_.reset();
+  return true;
+}
+
+std::optional<SteadyTime> GroupCommit::deadline() const {
+  return waiting_since_ ? std::optional(*waiting_since_ + kMaxBatchDelay) : std::nullopt;
+}
+
+}  // namespace parley::node

@@ -1,0 +1,74 @@
+// SnapshotReceiver downloads a peer's state when this node cannot bring its own state up to date from the
+// log.
+//
+// It requests the snapshot piece by piece, with a few requests in flight. If a piece is lost, it resumes from
+// that piece. The complete file is then verified, synced and given its final name, after which the
+// SnapshotManager installs it.
+//
+// Passive. Used only by the core loop, on the network thread.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "node/snapshot/snapshot_ports.h"
+#include "node/util/steady_time.h"
+#include "raft/types.h"
+
+namespace parley::node {
+
+class SnapshotReceiver {
+ public:
+  // `next_file` returns the file name for the next received snapshot.
+  SnapshotReceiver(SnapshotPorts& ports, std::function<std::string()> next_file)
+      : ports_(ports), next_file_(std::move(next_file)) {}
+
+  // Starts downloading a snapshot from `from` that has applied at least `min_index`. The caller repeats this
+  // call for as long as it needs a snapshot. A running download switches to a different peer only after it
+  // has stalled.
+  void request_snapshot(const raft::Member& from, raft::Index min_index, SteadyTime now);
+  void on_piece(const raft::Member& from, SnapshotPiece piece, SteadyTime now);
+  void on_piece_written(const SnapshotPieceWritten& written, SteadyTime now);
+  // Ends the transfer after the snapshot was finalized, so that another transfer can start.
+  void on_finalized() { transfer_ = std::monostate(); }
+  // Abandons the transfer. The next one starts from the beginning and only after a pause, because the disk
+  // may be full.
+  void on_failed(SteadyTime now);
+  void tick(SteadyTime now);
+
+ private:
+  struct Download {
+    raft::Member from;
+    raft::Index min_index;
+    std::uint64_t id = 0;  // The snapshot's id. Zero until the first piece arrives.
+    raft::CompactionPoint point;
+    std::uint64_t size_bytes = 0;
+    std::uint64_t requested_bytes = 0;
+    std::uint64_t received_bytes = 0;
+    std::uint64_t written_bytes = 0;
+    SteadyTime last_request_at;
+    SteadyTime last_progress_at;
+  };
+  struct Finalizing {
+    raft::Member from;
+    SnapshotRequest rejection;  // Sent to `from` if the snapshot turns out to be unusable.
+  };
+
+  void send_requests(Download& download, SteadyTime now);
+  void resend_requests(Download& download, SteadyTime now);
+  void finalize(const Download& download);
+  void abort_for_lack_of_space(std::uint64_t size_bytes, const std::string& reason, SteadyTime now);
+
+  SnapshotPorts& ports_;
+  const std::function<std::string()> next_file_;
+  SteadyTime retry_at_;  // After a failure, no transfer starts before this time.
+  // The size of the last snapshot for which there was not enough free space.
+  std::uint64_t needed_bytes_ = 0;
+  std::variant<std::monostate, Download, Finalizing> transfer_;
+};
+
+}  // namespace parley::node

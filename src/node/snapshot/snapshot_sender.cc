@@ -1,0 +1,112 @@
+#include "node/snapshot/snapshot_sender.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+namespace parley::node {
+namespace {
+
+constexpr std::chrono::seconds kSnapshotIdleTimeout{15};
+constexpr std::chrono::seconds kSnapshotCreateRetryDelay{5};
+// The assumed speed at which a receiver verifies a complete snapshot. The receiver sends no requests during
+// that time but needs the following log entries afterwards, so a large snapshot is kept longer.
+constexpr std::uint64_t kVerifiedBytesPerSecond = 50ULL * 1000 * 1000;
+
+std::chrono::seconds snapshot_idle_timeout(std::uint64_t size_bytes) {
+  return kSnapshotIdleTimeout + std::chrono::seconds(size_bytes / kVerifiedBytesPerSecond);
+}
+
+}  // namespace
+
+std::optional<SnapshotSender::LogHold> SnapshotSender::log_hold() const {
+  if (const auto* creating = std::get_if<Creating>(&snapshot_)) {
+    return LogHold{.after = creating->after};
+  }
+  if (const auto* ready = std::get_if<Ready>(&snapshot_)) {
+    return LogHold{.after = ready->point.index, .size_bytes = ready->size_bytes};
+  }
+  return std::nullopt;
+}
+
+// If the job queue is full, the file stays until the next start deletes it.
+void SnapshotSender::delete_file(std::uint64_t id) {
+  SnapshotJob job = DeleteStateFile{file_name(id)};
+  [[maybe_unused]] const bool queued = ports_.submit_snapshot_job(job);
+}
+
+void SnapshotSender::drop_snapshot() {
+  if (const auto* ready = std::get_if<Ready>(&snapshot_)) {
+    delete_file(ready->id);
+  }
+  snapshot_ = std::monostate();
+}
+
+void SnapshotSender::create_snapshot(const raft::Core& core, SteadyTime now) {
+  // Avoid attempts that are likely to fail again. Each one would use disk bandwidth and log another warning.
+  if (now < retry_at_ || (needed_bytes_ > 0 && ports_.check_free_space(needed_bytes_))) {
+    return;
+  }
+  const std::uint64_t id = next_id_++;
+  if (ports_.copy_state(id, file_name(id))) {
+    // The snapshot's position is not known yet, but it cannot be before the log's current compaction point.
+    snapshot_ = Creating{.id = id, .after = core.compaction().index};
+  }
+}
+
+void SnapshotSender::on_request(const raft::Member& from, const SnapshotRequest& request,
+                                const raft::Core& core, SteadyTime now) {
+  if (std::holds_alternative<Creating>(snapshot_)) {
+    return;
+  }
+  auto* ready = std::get_if<Ready>(&snapshot_);
+  // A request for the offset at the end of the file means that the receiver got the whole snapshot and could
+  // not use it.
+  const bool was_rejected =
+      ready != nullptr && request.snapshot_id == ready->id && request.offset_bytes >= ready->size_bytes;
+  if (ready != nullptr && (was_rejected || ready->point.index < request.min_index ||
+                           ready->point.index < core.compaction().index)) {
+    drop_snapshot();
+    ready = nullptr;
+  }
+  if (ready == nullptr) {
+    create_snapshot(core, now);
+    return;
+  }
+  ready->last_requested_at = now;
+  const std::uint64_t offset_bytes = request.snapshot_id == ready->id ? request.offset_bytes : 0;
+  SnapshotJob job = ReadSnapshotPiece{.to = from,
+                                      .file = file_name(ready->id),
+                                      .piece = {.snapshot_id = ready->id,
+                                                .point = ready->point,
+                                                .size_bytes = ready->size_bytes,
+                                                .offset_bytes = std::min(offset_bytes, ready->size_bytes)}};
+  // If the job queue is full, the receiver repeats its request.
+  [[maybe_unused]] const bool queued = ports_.submit_snapshot_job(job);
+}
+
+void SnapshotSender::on_copied(const StateCopied& copied, std::optional<raft::CompactionPoint> point,
+                               SteadyTime now) {
+  const auto* creating = std::get_if<Creating>(&snapshot_);
+  if (creating == nullptr || creating->id != copied.id) {
+    return;
+  }
+  if (!point || copied.size_bytes == 0) {
+    delete_file(copied.id);
+    needed_bytes_ = copied.position.is_none() ? copied.size_bytes : 0;
+    snapshot_ = std::monostate();
+    retry_at_ = now + kSnapshotCreateRetryDelay;
+    return;
+  }
+  snapshot_ = Ready{
+      .id = copied.id, .point = std::move(*point), .size_bytes = copied.size_bytes, .last_requested_at = now};
+}
+
+void SnapshotSender::tick(SteadyTime now) {
+  const auto* ready = std::get_if<Ready>(&snapshot_);
+  if (ready != nullptr && now - ready->last_requested_at >= snapshot_idle_timeout(ready->size_bytes)) {
+    drop_snapshot();
+  }
+}
+
+}  // namespace parley::node

@@ -1,0 +1,41 @@
+#include "node/snapshot/snapshot_thread.h"
+
+#include <utility>
+
+#include "node/util/thread_name.h"
+
+namespace parley::node {
+namespace {
+
+constexpr std::size_t kMaxQueuedSnapshotJobs = 256;
+
+}  // namespace
+
+SnapshotThread::SnapshotThread(SnapshotFiles files, OnDone on_done)
+    : files_(std::move(files)),
+      on_done_(std::move(on_done)),
+      queue_("snapshot", kMaxQueuedSnapshotJobs),
+      thread_([this](const std::stop_token& stop) { run(stop); }) {}
+
+void SnapshotThread::stop() {
+  thread_.request_stop();
+  queue_.close();
+  if (thread_.joinable()) {
+    thread_.join();
+  }
+}
+
+void SnapshotThread::run(const std::stop_token& stop) {
+  set_thread_name("snapshot");
+  while (true) {
+    auto jobs = queue_.pop_all();
+    if (jobs.empty()) {
+      return;
+    }
+    for (SnapshotJob& job : jobs) {
+      on_done_(files_.run(std::move(job), stop));
+    }
+  }
+}
+
+}  // namespace parley::node

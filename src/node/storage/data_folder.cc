@@ -1,0 +1,361 @@
+#include "node/storage/data_folder.h"
+
+#include <fmt/format.h>
+#include <spdlog/spdlog.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "chat/sqlite/checksum_vfs.h"
+#include "node/log/timestamped_entry.h"
+#include "node/storage/foreign_state_check.h"
+#include "node/storage/snapshot_files.h"
+#include "raft/codec.h"
+#include "raft/membership.h"
+
+namespace parley::node {
+namespace {
+
+// SQLite's WAL is checkpointed at the latest when it fills 1/64 of the disk.
+constexpr std::uint64_t kSqliteWalDiskDivisor = 64;
+
+// Describes a state file to be renamed, so that it is kept but never used again.
+struct SetAsideRequest {
+  std::string state_file;
+  const char* suffix;  // Appended to the file's name, followed by a number.
+  const char* reason;
+};
+
+std::expected<void, std::string> set_state_aside(wal::FileSystem& files, const std::string& path,
+                                                 const SetAsideRequest& request) {
+  const auto names = files.list(path);
+  if (!names) {
+    return std::unexpected(names.error().describe());
+  }
+  std::size_t attempt = 0;
+  const auto exists = [&](const std::string& name) {
+    return std::ranges::find(*names, name) != names->end();
+  };
+  const auto target_name = [&] {
+    return fmt::format("{}.{}-{}", request.state_file, request.suffix, attempt);
+  };
+  while (exists(target_name())) {
+    ++attempt;
+  }
+  for (const char* suffix : {"", "-wal", "-shm", "-sums"}) {
+    const std::string name = request.state_file + suffix;
+    if (!exists(name)) {
+      continue;
+    }
+    const std::string new_name = target_name() + suffix;
+    if (auto done = files.rename(path + "/" + name, path + "/" + new_name); !done) {
+      return std::unexpected(done.error().describe());
+    }
+    spdlog::warn("{}/{} {}; renamed it to {}", path, name, request.reason, new_name);
+  }
+  if (auto done = files.sync_folder(path); !done) {
+    return std::unexpected(done.error().describe());
+  }
+  return {};
+}
+
+// Deletes the files that an earlier process run left behind when it ended during a snapshot transfer.
+wal::DiskResult<void> remove_leftover_files(wal::FileSystem& files, const std::string& path,
+                                            const std::string& live_state) {
+  const auto names = files.list(path);
+  if (!names) {
+    return std::unexpected(names.error());
+  }
+  for (const std::string& name : *names) {
+    if (is_leftover_file(name, live_state)) {
+      if (auto removed = files.remove(path + "/" + name); !removed) {
+        return removed;
+      }
+    }
+  }
+  return {};
+}
+
+std::expected<std::optional<raft::BootstrapRecord>, std::string> read_bootstrap_record(
+    const wal::Log& log, const raft::RecoveredLog& recovered) {
+  if (recovered.last.is_none()) {
+    return std::nullopt;
+  }
+  if (!recovered.compaction.index.is_none()) {
+    if (recovered.compaction.founding.cluster_id.is_none()) {
+      return std::unexpected("the log has no cluster id");
+    }
+    return recovered.compaction.founding;
+  }
+  const auto entries = log.read(raft::Index(1), 1);
+  if (!entries) {
+    return std::unexpected(entries.error().describe());
+  }
+  if (entries->empty() || entries->front().index != raft::Index(1)) {
+    return std::unexpected("the log does not begin with entry 1");
+  }
+  auto bootstrap = raft::decode_founding(entries->front().data.view());
+  if (!bootstrap) {
+    return std::unexpected("cannot decode entry 1 of the log: " + bootstrap.error());
+  }
+  return std::move(*bootstrap);
+}
+
+chat::Timestamp newest_timestamp(const raft::RecoveredLog& log, chat::Timestamp state_timestamp) {
+  for (auto entry = log.entries.rbegin(); entry != log.entries.rend(); ++entry) {
+    if (entry->kind != raft::EntryKind::command) {
+      continue;
+    }
+    const auto stamped = parse_timestamped_entry(entry->data.view());
+    return stamped && stamped->stamp > state_timestamp ? stamped->stamp : state_timestamp;
+  }
+  return state_timestamp;
+}
+
+FolderOwner owner_of(const wal::Recovered& recovered, const std::optional<raft::BootstrapRecord>& bootstrap) {
+  const raft::RecoveredLog& log = recovered.log;
+  return {.incarnation = recovered.incarnation,
+          .members = log.configurations.empty() ? log.compaction.configuration
+                                                : log.configurations.back().configuration,
+          .was_bootstrapped_alone = bootstrap && bootstrap->configuration.voters.size() == 1};
+}
+
+// Returns true if the state has applied no entry. A start before the bootstrap creates such a file.
+bool is_empty_state(const chat::StateOptions& options) {
+  const auto opened = chat::StateMachine::open(options);
+  return opened && (*opened)->applied().is_none();
+}
+
+// A state must not be used after its log was lost, because the entries of the new log may belong to a
+// different history. Only the log recorded which state file was current, so all of them are kept.
+std::expected<void, std::string> set_states_of_lost_log_aside(wal::FileSystem& files, const std::string& path,
+                                                              chat::StateOptions state) {
+  const auto names = files.list(path);
+  if (!names) {
+    return std::unexpected(describe_folder_error(path, names.error()));
+  }
+  for (const std::string& name : *names) {
+    state.path = path + "/" + name;
+    if (!is_state_file(name) || is_empty_state(state)) {
+      continue;
+    }
+    if (auto done = set_state_aside(
+            files, path,
+            {.state_file = name, .suffix = "of-lost-log", .reason = "belongs to a log that was lost"});
+        !done) {
+      return done;
+    }
+  }
+  return {};
+}
+
+bool has_other_members(const DataFolder& folder) {
+  const raft::RecoveredLog& log = folder.recovered.log;
+  const raft::Configuration& members =
+      log.configurations.empty() ? log.compaction.configuration : log.configurations.back().configuration;
+  return raft::all_members(members).size() > 1;
+}
+
+chat::StateResult<std::unique_ptr<chat::StateMachine>> open_state_of_this_log(wal::FileSystem& files,
+                                                                              const std::string& path,
+                                                                              const std::string& state_file,
+                                                                              const DataFolder& folder) {
+  auto opened = chat::StateMachine::open(folder.state_options);
+  // A damaged state is moved aside only if it can be rebuilt from the complete log or from a peer's snapshot.
+  // Otherwise it is the only copy of the data, and stays in place.
+  const bool can_be_rebuilt = folder.recovered.log.compaction.index.is_none() || has_other_members(folder);
+  if (!opened && (opened.error().is_diverged || (opened.error().is_damaged && can_be_rebuilt))) {
+    spdlog::warn("{}/{}: {}; renaming it to {}", path, state_file, opened.error().what, kQuarantinedFile);
+    if (auto done = quarantine_state_file(files, path, state_file); !done) {
+      return std::unexpected(chat::StateError{.what = done.error().describe()});
+    }
+    return chat::StateMachine::open(folder.state_options);
+  }
+  if (!opened ||
+      !is_of_another_cluster((*opened)->applied(), (*opened)->cluster_id().value_or(base::ClusterId{}),
+                             folder.cluster_id())) {
+    return opened;
+  }
+  opened->reset();  // An open database must never be renamed.
+  if (auto done = set_state_aside(files, path,
+                                  {.state_file = state_file,
+                                   .suffix = "of-another-cluster",
+                                   .reason = "belongs to a different cluster than the log"});
+      !done) {
+    return std::unexpected(
+        chat::StateError{.what = "it belongs to another cluster and cannot be moved aside: " + done.error()});
+  }
+  return chat::StateMachine::open(folder.state_options);
+}
+
+// An unusable state does not prevent the start, because the node can still store entries, vote and forward
+// calls (rule 16). A state of another cluster is moved aside, and a new state is rebuilt from the log.
+void open_state(DataFolder& folder, wal::FileSystem& files, const std::string& path,
+                const std::string& state_file) {
+  auto opened = open_state_of_this_log(files, path, state_file, folder);
+  if (!opened) {
+    folder.state_error = "cannot open the state: " + opened.error().what;
+    return;
+  }
+  const base::Position applied = (*opened)->applied();
+  if (applied < folder.recovered.log.compaction.index) {
+    folder.state_error =
+        fmt::format("the state is older than the log: it ends at entry {}, but the log begins after entry {}",
+                    applied.value(), folder.recovered.log.compaction.index.value());
+    return;
+  }
+  folder.state = std::move(*opened);
+}
+
+wal::DiskResult<void> create_marker_file(wal::FileSystem& files, const std::string& path, const char* name) {
+  if (auto made = files.create(path + "/" + name); !made) {
+    return std::unexpected(made.error());
+  }
+  return files.sync_folder(path);
+}
+
+// Deletes the log first and the state second, and replaces the wipe marker last. After a power failure at any
+// point, the next start therefore repeats the wipe and uses none of the old data.
+wal::DiskResult<void> wipe_data_folder(wal::FileSystem& files, const std::string& path) {
+  const std::string log = path + "/log";
+  const auto lock = files.lock_folder(log);  // The process that wrote the marker may still be running.
+  if (!lock) {
+    return std::unexpected(lock.error());
+  }
+  for (const std::string& folder : {log, path}) {
+    const auto names = files.list(folder);
+    if (!names) {
+      return std::unexpected(names.error());
+    }
+    for (const std::string& name : *names) {
+      if (folder == log ? name != "lock" : is_state_or_companion_file(name)) {
+        if (auto removed = files.remove(folder + "/" + name); !removed) {
+          return removed;
+        }
+      }
+    }
+    if (auto synced = files.sync_folder(folder); !synced) {
+      return synced;
+    }
+  }
+  if (auto renamed = files.rename(path + "/" + kWipeMarkerFile, path + "/" + kJoinMarkerFile); !renamed) {
+    return renamed;
+  }
+  return files.sync_folder(path);
+}
+
+}  // namespace
+
+wal::DiskResult<void> write_removed_marker(wal::FileSystem& files, const std::string& path) {
+  return create_marker_file(files, path, kRemovedMarkerFile);
+}
+
+wal::DiskResult<void> clear_join_marker(wal::FileSystem& files, const std::string& path) {
+  if (auto removed = files.remove(path + "/" + kJoinMarkerFile); !removed) {
+    return removed;
+  }
+  return files.sync_folder(path);
+}
+
+wal::DiskResult<void> write_wipe_marker(wal::FileSystem& files, const std::string& path) {
+  return create_marker_file(files, path, kWipeMarkerFile);
+}
+
+namespace {
+
+std::optional<std::string> check_marker_files(const std::string& path,
+                                              const std::vector<std::string>& names) {
+  const auto has = [&names](const char* name) { return std::ranges::find(names, name) != names.end(); };
+  if (has(kRemovedMarkerFile)) {
+    return fmt::format(
+        "this node was removed from its cluster, and {} still contains its old data. To join again, start it "
+        "with --join and either use a different --data or add --reset once to empty that folder",
+        path);
+  }
+  if (has(kRestoringFolder) && !has("log")) {
+    return fmt::format("a restore into {} did not finish; run --restore again, or abandon it with --reset",
+                       path);
+  }
+  return std::nullopt;
+}
+
+void limit_sqlite_wal(wal::FileSystem& files, const std::string& path, chat::StateOptions& state) {
+  if (const auto usage = files.disk_space(path)) {
+    state.checkpoint_wal_size_bytes =
+        std::min(state.checkpoint_wal_size_bytes, usage->size_bytes / kSqliteWalDiskDivisor);
+  }
+}
+
+}  // namespace
+
+std::expected<DataFolder, std::string> open_data_folder(wal::FileSystem& files, const std::string& path,
+                                                        wal::Options log_options, chat::StateOptions state,
+                                                        const StartupIdentity& identity,
+                                                        PendingWipe pending_wipe) {
+  if (auto made = wal::make_durable_folder(files, path); !made) {
+    return std::unexpected(describe_folder_error(path, made.error()));
+  }
+  limit_sqlite_wal(files, path, state);
+  const auto names = files.list(path);
+  if (auto refused = names ? check_marker_files(path, *names) : std::nullopt) {
+    return std::unexpected(*std::move(refused));
+  }
+  bool has_join_marker = names && std::ranges::find(*names, kJoinMarkerFile) != names->end();
+  if (pending_wipe == PendingWipe::perform && names &&
+      std::ranges::find(*names, kWipeMarkerFile) != names->end()) {
+    has_join_marker = true;
+    spdlog::warn(
+        "{} has lost log entries that the other nodes have; emptying it so that this node can rejoin", path);
+    if (auto emptied = wipe_data_folder(files, path); !emptied) {
+      return std::unexpected(describe_folder_error(path, emptied.error()));
+    }
+  }
+  auto opened = wal::Log::open(files, path + "/log", log_options);
+  if (!opened) {
+    return std::unexpected(opened.error().disk ? describe_folder_error(path, *opened.error().disk)
+                                               : opened.error().describe());
+  }
+  DataFolder folder{
+      .log = std::move(opened->log), .recovered = std::move(opened->recovered), .must_join = has_join_marker};
+  auto bootstrap = read_bootstrap_record(folder.log, folder.recovered.log);
+  if (!bootstrap) {
+    return std::unexpected(bootstrap.error());
+  }
+  folder.bootstrap = std::move(*bootstrap);
+  const FolderOwner owner = owner_of(folder.recovered, folder.bootstrap);
+  if (auto refused = check_folder_owner(path, owner, identity)) {
+    return std::unexpected(*std::move(refused));
+  }
+  if (const auto non_member_warning = check_listed_non_members(owner, identity)) {
+    spdlog::warn("{}", *non_member_warning);
+  }
+  if (const auto loopback_warning = check_loopback_peer_address(owner, identity)) {
+    spdlog::warn("{}", *loopback_warning);
+  }
+  if (folder.recovered.log.last.is_none()) {
+    if (auto done = set_states_of_lost_log_aside(files, path, state); !done) {
+      return std::unexpected(done.error());
+    }
+  }
+  const std::string& live = folder.state_file = folder.recovered.log.compaction.state_file;
+  const std::string state_file = live.empty() ? kInitialStateFile : live;
+  if (auto done = remove_leftover_files(files, path, state_file); !done) {
+    return std::unexpected(describe_folder_error(path, done.error()));
+  }
+  folder.state_options = std::move(state);
+  folder.state_options.disk = std::make_shared<chat::ChecksumVfs>(folder.state_options.vfs);
+  folder.state_options.path = path + "/" + state_file;
+  open_state(folder, files, path, state_file);
+  if (folder.state && folder.state->applied() > folder.recovered.log.last) {
+    return std::unexpected(fmt::format(
+        "{} has applied entry {}, but the log ends at entry {}; they do not belong together, so check "
+        "whether one of them is an old copy",
+        folder.state_options.path, folder.state->applied().value(), folder.recovered.log.last.value()));
+  }
+  folder.applied_at_start = folder.state ? folder.state->applied() : folder.recovered.log.compaction.index;
+  folder.last_timestamp = newest_timestamp(folder.recovered.log,
+                                           folder.state ? folder.state->last_timestamp() : chat::Timestamp{});
+  return folder;
+}
+
+}  // namespace parley::node

@@ -1,0 +1,141 @@
+#include "node/storage/data_folder_checks.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <filesystem>
+#include <system_error>
+
+#include "base/net/address.h"
+
+namespace parley::node {
+namespace {
+
+std::vector<raft::Member> distinct_members(const raft::Configuration& members) {
+  std::vector<raft::Member> result;
+  for (const auto* group : {&members.voters, &members.outgoing_voters, &members.learners}) {
+    for (const raft::Member& member : *group) {
+      if (std::ranges::find(result, member) == result.end()) {
+        result.push_back(member);
+      }
+    }
+  }
+  return result;
+}
+
+std::vector<std::uint32_t> listed_non_member_ids(const std::vector<raft::Member>& members,
+                                                 const StartupIdentity& identity) {
+  std::vector<std::uint32_t> ids;
+  for (const ListedNode& node : identity.cluster_list) {
+    if (std::ranges::find(members, node.id, &raft::Member::id) == members.end()) {
+      ids.push_back(node.id.value());
+    }
+  }
+  return ids;
+}
+
+}  // namespace
+
+std::optional<std::string> check_folder_owner(const std::string& path, const FolderOwner& owner,
+                                              const StartupIdentity& identity) {
+  const std::vector<raft::Member> members = distinct_members(owner.members);
+  const bool lists_other_nodes = std::ranges::any_of(
+      identity.cluster_list, [&](const ListedNode& node) { return node.id != identity.id; });
+  if (members.size() == 1 && owner.was_bootstrapped_alone && lists_other_nodes) {
+    return fmt::format(
+        "{} belongs to a single-node cluster (node {}), and --cluster cannot add nodes to an existing "
+        "cluster. To keep its accounts and messages, omit --cluster and start the other nodes with --join "
+        "and an empty --data. To start a new cluster instead, use a different --data, or add --reset once to "
+        "set the existing data aside",
+        path, members.front().id.value());
+  }
+  // An incarnation is chosen at random when a log is created, so it identifies the member that owns this log.
+  const auto log_owner = std::ranges::find(members, owner.incarnation, &raft::Member::incarnation);
+  const bool is_own =
+      std::ranges::find(members, raft::Member{identity.id, owner.incarnation}) != members.end();
+  if (log_owner == members.end() || is_own) {
+    return std::nullopt;
+  }
+  return fmt::format("{} belongs to node {}, but this process was started as node {}; check --id and --data",
+                     path, log_owner->id.value(), identity.id.value());
+}
+
+std::optional<std::string> check_listed_non_members(const FolderOwner& owner,
+                                                    const StartupIdentity& identity) {
+  const std::vector<raft::Member> members = distinct_members(owner.members);
+  const std::vector<std::uint32_t> ids = listed_non_member_ids(members, identity);
+  if (members.empty() || ids.empty()) {
+    return std::nullopt;
+  }
+  return fmt::format("--cluster lists {} {}, which {} not in this cluster; start new nodes with --join",
+                     ids.size() == 1 ? "node" : "nodes", fmt::join(ids, ", "),
+                     ids.size() == 1 ? "is" : "are");
+}
+
+std::optional<std::string> check_loopback_peer_address(const FolderOwner& owner,
+                                                       const StartupIdentity& identity) {
+  const auto members = distinct_members(owner.members).size();
+  const bool is_listed_alone =
+      identity.cluster_list.size() == 1 && identity.cluster_list.front().id == identity.id;
+  const auto address = is_listed_alone ? base::parse_address(identity.cluster_list.front().peer_address)
+                                       : std::unexpected(std::string());
+  if (members < 2 || !address || !address->is_loopback()) {
+    return std::nullopt;
+  }
+  return fmt::format(
+      "this node is one of {} members, but listens for peers on {}, which other machines cannot reach; start "
+      "it with the cluster's --cluster list or with --peer",
+      members, identity.cluster_list.front().peer_address);
+}
+
+std::string describe_folder_error(const std::string& path, const wal::DiskError& error) {
+  switch (error.errno_value) {
+    case EWOULDBLOCK:
+      return (error.path.ends_with("/lock") ? "a process on another machine is using this data folder: "
+                                            : "another process is using this data folder: ") +
+             path;
+    case ENOLCK:
+      return fmt::format(
+          "cannot lock the data folder {}: its file system does not support locks; use a different folder, "
+          "or mount the file system with locking enabled",
+          path);
+    case ENOENT: {
+      // Creating the data folder reported that it exists, but creating `log` inside it failed. So the data
+      // folder is a dangling symbolic link.
+      if (error.path == path + "/log") {
+        return fmt::format(
+            "cannot use the data folder {}: it is a symbolic link to a folder that does not exist", path);
+      }
+      if (error.path != path) {
+        return error.describe();
+      }
+      const auto parent = std::filesystem::path(path + "/").parent_path().parent_path();
+      return fmt::format("cannot create the data folder {}: {} does not exist", path, parent.string());
+    }
+    case ENOTDIR:
+      return fmt::format("cannot use the data folder {}: it or one of its parents is not a folder", path);
+    case EACCES:
+    case EPERM: {
+      const std::string reason = std::generic_category().message(error.errno_value);
+      // The message shows the absolute path, because a system service starts in the root folder, where it may
+      // not write.
+      const std::string absolute_path = std::filesystem::absolute(path).lexically_normal().string();
+      return error.path == path
+                 ? fmt::format("cannot create the data folder {}: {}; choose a different folder with --data",
+                               absolute_path, reason)
+                 : fmt::format(
+                       "cannot use the data folder {}: {} ({}); check whether it belongs to another user",
+                       path, reason, error.path);
+    }
+    case EROFS:
+      return fmt::format("cannot write to the data folder {}: its file system is read-only", path);
+    default:
+      return error.path == path ? fmt::format("cannot create the data folder {}: {}", path,
+                                              std::generic_category().message(error.errno_value))
+                                : error.describe();
+  }
+}
+
+}  // namespace parley::node

@@ -1,0 +1,54 @@
+// DiskQuota decides whether the cluster has enough free space to accept clients' writes.
+//
+// Each node reports its free space level in its heartbeat responses. If the voters with enough space are not
+// a majority, the leader rejects writes at once, because they could not be committed. The leader's heartbeats
+// carry the majority's level to the followers.
+//
+// Passive. Used only by the core loop, on the network thread.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "node/api/disk_space_level.h"
+#include "raft/core.h"
+
+namespace parley::node {
+
+class DiskQuota {
+ public:
+  void set_own_space(SpaceReport report) { own_ = std::move(report); }
+  // Records the level that a peer reported for its own disks.
+  void on_peer_report(const raft::Member& from, SpaceLevel level) { peer_levels_[from] = level; }
+  // Records the majority's level, as determined by the leader.
+  void set_majority_level(SpaceLevel level) { last_majority_level_ = level; }
+  // Forgets the peers' old reports. Until a peer reports again, the new leader assumes that the peer is at
+  // the last known level of the majority.
+  void on_became_leader() { peer_levels_.clear(); }
+
+  [[nodiscard]] SpaceLevel own_level() const { return own_.level; }
+  // Returns the best level that a majority of the voters has. A leader computes it, and a follower returns
+  // the value that it last received from a leader.
+  [[nodiscard]] SpaceLevel majority_level(const raft::Core& core) const;
+  // On a leader that must reject clients' writes, returns the message for them. Otherwise returns an empty
+  // string.
+  [[nodiscard]] std::string rejection_message(const raft::Core& core) const;
+  // Only a leader knows about other members' disks. On a follower, this is false for every other member.
+  [[nodiscard]] bool is_full(const raft::Core& core, const raft::Member& member) const;
+  // Returns a message for the operator if one of this node's disks is full, or else an empty string.
+  [[nodiscard]] std::string problem() const {
+    return own_.level >= SpaceLevel::critical ? own_.description : "";
+  }
+
+ private:
+  [[nodiscard]] SpaceLevel level_of(const raft::Status& status, const raft::Member& member) const;
+  // Returns true if the majority's disks were last known to be full, but this leader is still missing the
+  // report of a reachable peer.
+  [[nodiscard]] bool is_full_unconfirmed(const raft::Core& core) const;
+
+  SpaceReport own_;
+  std::map<raft::Member, SpaceLevel> peer_levels_;
+  SpaceLevel last_majority_level_ = SpaceLevel::ample;
+};
+
+}  // namespace parley::node

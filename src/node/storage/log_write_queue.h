@@ -1,0 +1,56 @@
+// LogWriteQueue executes writes to the log in the order in which they were queued. Consecutive batches
+// share one write and one sync (group commit). The other jobs compact the log, and record the members'
+// durable log positions.
+//
+// If a job fails for lack of disk space, it blocks the queue until a retry succeeds. Only compaction may
+// overtake blocked jobs, because it frees space.
+//
+// Passive. Used only on the disk thread, or directly by a simulated node.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <variant>
+#include <vector>
+
+#include "raft/policy/durable_positions.h"
+#include "raft/types.h"
+#include "wal/log.h"
+
+namespace parley::node {
+
+using LogJob = std::variant<raft::StorageBatch, raft::CompactionPoint, std::vector<raft::DurablePosition>>;
+
+class LogWriteQueue {
+ public:
+  explicit LogWriteQueue(wal::Log& log) : log_(log) {}
+
+  // Appends `jobs` to the queue and executes as many jobs as possible. Returns the number of the last batch
+  // that this call stored, or nullopt if it stored none. After an error, the log must not be used again.
+  [[nodiscard]] wal::DiskResult<std::optional<std::uint64_t>> run(std::vector<LogJob> jobs);
+
+  // Returns the error that blocks the queue, if any. Calling run() with an empty list retries the blocked
+  // jobs.
+  [[nodiscard]] const std::optional<wal::DiskError>& blocked_by() const { return blocked_by_; }
+
+  // Returns true if compacted segments may be waiting to be deleted.
+  [[nodiscard]] bool has_obsolete_segments() const { return has_obsolete_segments_; }
+  // Deletes at most one segment, because each deletion needs a sync during which batches wait. The first
+  // compaction of a long log can free thousands of segments.
+  [[nodiscard]] wal::DiskResult<void> delete_obsolete_segment();
+
+ private:
+  // The functions that return a bool return false if the job is blocked and must be retried.
+  [[nodiscard]] wal::DiskResult<bool> run_next(std::optional<std::uint64_t>& stored);
+  [[nodiscard]] wal::DiskResult<bool> compact(const raft::CompactionPoint& point);
+  [[nodiscard]] wal::DiskResult<void> compact_ahead_of_queue();
+  [[nodiscard]] wal::DiskResult<bool> block_if_transient(wal::DiskResult<void> done);
+
+  wal::Log& log_;
+  std::deque<LogJob> jobs_;
+  std::optional<wal::DiskError> blocked_by_;
+  bool has_obsolete_segments_ = false;
+};
+
+}  // namespace parley::node

@@ -1,0 +1,17 @@
+// Integration with systemd. The functions have no effect unless systemd started this process. Used only on
+// the main thread.
+#pragma once
+
+#include <string>
+
+namespace parley::parleyd {
+
+// Reports the service as started, feeds the watchdog, and shows the first line of `status` in systemctl.
+// "Started" does not mean that the cluster has a majority, because starting the first node must not wait for
+// the others.
+void notify_systemd_alive(const std::string& status);
+
+// Returns true if the descriptor `file` is connected to the systemd journal, which adds its own timestamps.
+[[nodiscard]] bool is_journal(int file);
+
+}  // namespace parley::parleyd

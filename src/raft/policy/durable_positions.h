@@ -1,0 +1,57 @@
+// DurablePositions detects that a member's log has been rolled back (docs/protocol.md, rule 14). It records
+// the highest (term, index) that each member is known to have stored, and the members exchange these records.
+// If a member later has an older term, or a shorter log in the same term, it has lost data that it
+// acknowledged: its data folder was restored from an old copy, or its disk ignored a sync. Such a member must
+// not vote.
+//
+// The class is a passive, optional companion of a Core. Used only on the core's thread.
+#pragma once
+
+#include <map>
+#include <vector>
+
+#include "raft/core.h"
+
+namespace parley::raft {
+
+// States that `member` had stored `term`, and its log up to `index`, either as the leader of that term or in
+// an acknowledgement to that leader. Within `term`, the member's log never ends before `index`. In a later
+// term it may, because a new leader can overwrite uncommitted entries, even with entries of earlier terms.
+struct DurablePosition {
+  Member member;
+  Term term;
+  Index index;
+  bool operator==(const DurablePosition&) const = default;
+};
+
+class DurablePositions {
+ public:
+  // `remembered` is the result of all() that was last saved to disk.
+  DurablePositions(const Member& self, const std::vector<DurablePosition>& saved);
+
+  // Call this periodically. On a leader, records how far each member has stored the log. In every role,
+  // forgets nodes that are no longer members.
+  void look(const Core& core);
+  // Merges in the records that a peer has sent.
+  void hear(const std::vector<DurablePosition>& known);
+
+  // Returns true if `member`, whose current term is `term` and whose log ends at `last`, is known to have
+  // stored more than that.
+  [[nodiscard]] bool has_lost(const Member& member, Term term, Index last) const;
+  [[nodiscard]] std::vector<DurablePosition> all() const;
+  // Returns the recorded index of `member`, or 0 if there is no record.
+  [[nodiscard]] Index index_of(const Member& member) const;
+
+ private:
+  struct TermAndIndex {
+    Term term;
+    Index index;
+    auto operator<=>(const TermAndIndex&) const = default;
+  };
+  void raise(const Member& member, const TermAndIndex& position);
+
+  Member self_;
+  std::map<Member, TermAndIndex> positions_;
+};
+
+}  // namespace parley::raft

@@ -1,0 +1,82 @@
+#include "service/auth/state_format_gate.h"
+
+#include <utility>
+
+#include "service/auth/authorization.h"
+#include "service/request_validation.h"
+
+namespace parley::service {
+namespace {
+
+// If the state is already in this format, all members have supported it. That includes members that are
+// unreachable now and may never return.
+bool is_format_usable(const CallBase& call, chat::StateFormat format) {
+  return call.service().format >= format ||
+         call.node().status().newest_common_command >= chat::newest_command_of(format);
+}
+
+}  // namespace
+
+void require_format(const std::shared_ptr<CallBase>& call, chat::StateFormat format,
+                    std::move_only_function<void()> then) {
+  if (call->service().format >= format) {
+    then();
+    return;
+  }
+  read_unauthenticated(
+      call, false, [call, format, then = std::move(then)](chat::Reader&, const node::AsOf&) mutable {
+        if (is_format_usable(*call, format)) {
+          then();
+        } else {
+          call->fail(base::refused(base::Code::failed_precondition, "UPGRADE_UNFINISHED",
+                                   "This feature becomes available once every node runs this release. "
+                                   "Upgrade, start or remove the remaining nodes."));
+        }
+      });
+}
+
+void write_session_command(const CallBasePtr& call, const std::string& request_id, chat::Command command,
+                           WriteCallback on_success) {
+  const auto id = parse_or_generate_request_id(*call, request_id);
+  if (fail_if_error(*call, id)) {
+    return;
+  }
+  const chat::StateFormat format = chat::required_format(command);
+  const chat::RequestKey key{*id, chat::content_digest(command)};
+  MakeCommand make_command = [key, command = std::move(command)](const chat::Principal& principal) mutable {
+    std::visit(
+        [&](auto& c) {
+          if constexpr (requires {
+                          c.request;
+                          c.principal;
+                        }) {
+            c.request = key;
+            c.principal = principal;
+          }
+        },
+        command);
+    return std::move(command);
+  };
+  if (call->service().format >= format) {  // Fast path for most writes, which avoids another closure.
+    write_as_session(call, std::move(make_command), std::move(on_success));
+    return;
+  }
+  require_format(
+      call, format,
+      [call, make_command = std::move(make_command), on_success = std::move(on_success)]() mutable {
+        write_as_session(call, std::move(make_command), std::move(on_success));
+      });
+}
+
+std::optional<chat::Origin> origin_if_supported(const CallBase& call) {
+  chat::Origin origin = call.origin();
+  for (const chat::StateFormat format : {chat::StateFormat::fourth, chat::StateFormat::files}) {
+    if (is_format_usable(call, format)) {
+      origin.format = format;
+      return origin;
+    }
+  }
+  return optional_if(is_format_usable(call, chat::StateFormat::teams), std::move(origin));
+}
+
+}  // namespace parley::service

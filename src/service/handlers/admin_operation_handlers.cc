@@ -1,0 +1,306 @@
+// The handlers of the admin operations: AddNode, RemoveNode, ReplaceNode, TransferLeadership and VerifyNodes.
+// An operator sends them over the admin socket of any node. The leader executes them, and other nodes forward
+// them to the leader.
+#include <algorithm>
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "base/net/address.h"
+#include "base/net/listen_address.h"
+#include "node/files/blob_membership.h"
+#include "service/handlers.h"
+#include "service/handlers/admin_operation_errors.h"
+
+namespace parley::service {
+namespace {
+
+constexpr std::uint32_t kMaxNodeId = 1'000'000;  // The same limit as for parleyd's --id.
+
+base::Error outcome_not_seen_error() {
+  return base::outcome_unknown(base::Code::unavailable, "END_NOT_SEEN",
+                               "The operation was started, but this node did not see it finish. Check the "
+                               "cluster status to see whether it completed.");
+}
+
+// Rewrites an error from forwarding. The node's call router words its errors for a node whose state is
+// unusable, which is not why an admin operation is forwarded.
+base::Error translate_forwarding_error(base::Error error) {
+  if (error.outcome == base::Outcome::unknown) {
+    return outcome_not_seen_error();
+  }
+  if (error.node_problem == base::NodeProblem::no_leader || error.reason == "DEADLINE_EXCEEDED") {
+    return base::refused(base::Code::unavailable, "NO_LEADER",
+                         "The cluster has no leader, because a majority of the nodes cannot be reached. "
+                         "Bring them back first.");
+  }
+  if (node::is_state_broken(error)) {
+    return base::refused(base::Code::unavailable, "NO_LEADER",
+                         "A leader change is in progress. Try again in a moment.");
+  }
+  return error;
+}
+
+// A node whose data the cluster loses through an admin operation.
+struct DepartingNode {
+  base::NodeId id;
+  node::NodeDeparture departure = node::NodeDeparture::removal;
+};
+
+// Runs one admin operation, and forwards it if this node is not the leader. Before a node is removed or
+// replaced, the leader checks that the other nodes have copies of all files (rule 23).
+template <class Request, class Response>
+class AdminOperationCall : public std::enable_shared_from_this<AdminOperationCall<Request, Response>> {
+ public:
+  using FillResponse = std::function<void(const node::AdminOutcome&, Response&)>;
+
+  AdminOperationCall(CallPtr<Request, Response> call, node::AdminOperation operation, FillResponse fill,
+                     std::optional<DepartingNode> departing)
+      : call_(std::move(call)),
+        operation_(std::move(operation)),
+        fill_(std::move(fill)),
+        departing_(departing) {}
+
+  void begin() {
+    if (!departing_) {
+      submit();
+      return;
+    }
+    const node::NodeStatus status = call_->node().status();
+    if (!status.is_leader) {
+      forward_to_leader();
+    } else if (std::ranges::count(status.nodes, departing_->id, &node::MemberStatus::id) == 0) {
+      submit();  // This fails with the usual error for an unknown member.
+    } else {
+      check_files();
+    }
+  }
+
+ private:
+  void check_files() {
+    const auto now = std::chrono::steady_clock::now();
+    call_->node().blobs().survey(
+        {}, now + (call_->deadline() - now) / 3,
+        [self = this->shared_from_this()](base::Result<blobs::ScrubReports> reports) {
+          self->call_->post([self, reports = std::move(reports)] { self->on_file_reports(reports); });
+        });
+  }
+
+  void on_file_reports(const base::Result<blobs::ScrubReports>& reports) {
+    const auto file_check = reports ? node::check_files_survive(*reports, call_->node().status(),
+                                                                departing_->id, departing_->departure)
+                                    : std::unexpected(reports.error());
+    if (file_check) {
+      submit();
+    } else {
+      call_->fail(file_check.error());
+    }
+  }
+
+  void submit() {
+    // Use an earlier deadline than the call's, so that the client receives the outcome before it times out.
+    const auto now = std::chrono::steady_clock::now();
+    const node::Deadline operation_deadline = now + (call_->deadline() - now) * 3 / 4;
+    call_->node().run_admin_operation(
+        operation_, operation_deadline, [self = this->shared_from_this()](node::AdminOutcome outcome) {
+          self->call_->post([self, outcome = std::move(outcome)] { self->on_outcome(outcome); });
+        });
+  }
+
+  void on_outcome(const node::AdminOutcome& outcome) {
+    if (const auto* refused = std::get_if<node::AdminRefused>(&outcome)) {
+      if (refused->reason == node::AdminRefusal::not_leader) {
+        forward_to_leader();
+      } else {
+        call_->fail(to_error(operation_, *refused));
+      }
+    } else if (std::holds_alternative<node::AdminOutcomeUnknown>(outcome)) {
+      call_->fail(outcome_not_seen_error());
+    } else {
+      fill_(outcome, call_->response());
+      call_->succeed();
+    }
+  }
+
+  void forward_to_leader() {
+    if (call_->is_forwarded()) {
+      // A call is forwarded only once. The forwarding node retries with the current leader.
+      call_->fail(base::refused(base::NodeProblem::no_leader, "This node is not the leader."));
+      return;
+    }
+    node::CallToLeader call = call_->make_leader_call();
+    call.is_idempotent = false;  // Admin operations have no stored results, so a retry could run twice.
+    call_->node().call_leader(std::move(call),
+                              [self = this->shared_from_this()](base::Result<std::string> leader_response) {
+                                self->call_->post([self, leader_response = std::move(leader_response)] {
+                                  self->on_leader_response(leader_response);
+                                });
+                              });
+  }
+
+  void on_leader_response(const base::Result<std::string>& leader_response) {
+    if (leader_response) {
+      if (call_->response().ParseFromString(*leader_response)) {
+        call_->succeed();
+      } else {
+        call_->fail(outcome_not_seen_error());
+      }
+    } else if (node::is_state_broken(leader_response.error()) &&
+               leader_response.error().outcome == base::Outcome::refused &&
+               !std::exchange(has_retried_as_leader_, true)) {
+      begin();  // This node has become the leader in the meantime.
+    } else {
+      call_->fail(translate_forwarding_error(leader_response.error()));
+    }
+  }
+
+  const CallPtr<Request, Response> call_;
+  const node::AdminOperation operation_;
+  const FillResponse fill_;
+  const std::optional<DepartingNode>
+      departing_;  // Set if the operation needs the check that no files are lost.
+  bool has_retried_as_leader_ = false;
+};
+
+template <class Request, class Response>
+void run_admin_operation(const CallPtr<Request, Response>& call, node::AdminOperation operation,
+                         typename AdminOperationCall<Request, Response>::FillResponse fill,
+                         std::optional<DepartingNode> departing = std::nullopt) {
+  std::make_shared<AdminOperationCall<Request, Response>>(call, std::move(operation), std::move(fill),
+                                                          departing)
+      ->begin();
+}
+
+std::optional<DepartingNode> departing_unless_forced(const auto& request, node::NodeDeparture departure) {
+  return request.force() ? std::nullopt
+                         : std::optional(DepartingNode{base::NodeId(request.node_id()), departure});
+}
+
+template <class Response>
+void fill_position(const node::AdminOutcome& outcome, Response& response) {
+  if (const auto* changed = std::get_if<node::MembersChanged>(&outcome)) {
+    response.set_position(changed->position.value());
+  }
+}
+
+// Fails the call and returns false if `id` is out of range.
+bool check_node_id(CallBase& call, std::uint32_t id) {
+  if (id != 0 && id <= kMaxNodeId) {
+    return true;
+  }
+  auto error = base::refused(base::Code::invalid_argument, "INVALID_NODE_ID",
+                             "node_id must be a number from 1 to " + std::to_string(kMaxNodeId) + ".");
+  error.field = "node_id";
+  error.limit = "1 to " + std::to_string(kMaxNodeId);
+  call.fail(std::move(error));
+  return false;
+}
+
+v1::Likeness to_api(node::StateMatch likeness) {
+  switch (likeness) {
+    case node::StateMatch::same:
+      return v1::LIKENESS_SAME;
+    case node::StateMatch::differs:
+      return v1::LIKENESS_DIFFERS;
+    case node::StateMatch::disputed:
+      return v1::LIKENESS_DISPUTED;
+    case node::StateMatch::not_reported:
+      return v1::LIKENESS_NOT_COUNTED;
+    case node::StateMatch::unreachable:
+      return v1::LIKENESS_SILENT;
+  }
+  return v1::LIKENESS_UNSPECIFIED;
+}
+
+// Reports how many voters remain and how many more of them may fail, in the leader's view. `status` may be
+// slightly older than the removal, so the removed node is excluded explicitly.
+void fill_remaining_voters(const node::NodeStatus& status, std::uint32_t removed,
+                           v1::RemoveNodeResponse& response) {
+  std::uint32_t voters = 0;
+  std::uint32_t alive = 0;
+  for (const node::MemberStatus& node : status.nodes) {
+    if (node.is_voter && node.id.value() != removed) {
+      ++voters;
+      alive += node.healthy ? 1 : 0;
+    }
+  }
+  const std::uint32_t majority = voters / 2 + 1;
+  response.set_voters(voters);
+  response.set_may_fail(alive > majority ? alive - majority : 0);
+}
+
+}  // namespace
+
+void add_node(const CallPtr<v1::AddNodeRequest, v1::AddNodeResponse>& call) {
+  const v1::AddNodeRequest& request = call->request();
+  if (!check_node_id(*call, request.node_id())) {
+    return;
+  }
+  const auto address = base::parse_address(request.peer_addr());
+  if (!address || base::is_wildcard_address(*address)) {
+    auto error = base::refused(
+        base::Code::invalid_argument, "INVALID_ADDRESS",
+        "peer_addr: " + (address
+                             ? "specify the address at which the node can be reached, not a wildcard address."
+                             : address.error() + "."));
+    error.field = "peer_addr";
+    call->fail(std::move(error));
+    return;
+  }
+  run_admin_operation(call, node::AddNode{base::NodeId(request.node_id()), base::to_string(*address)},
+                      fill_position<v1::AddNodeResponse>);
+}
+
+void remove_node(const CallPtr<v1::RemoveNodeRequest, v1::RemoveNodeResponse>& call) {
+  const std::uint32_t id = call->request().node_id();
+  if (!check_node_id(*call, id)) {
+    return;
+  }
+  run_admin_operation(
+      call, node::RemoveNode{base::NodeId(id), call->request().force()},
+      [call, id](const node::AdminOutcome& outcome, v1::RemoveNodeResponse& response) {
+        fill_position(outcome, response);
+        fill_remaining_voters(call->node().status(), id, response);
+      },
+      departing_unless_forced(call->request(), node::NodeDeparture::removal));
+}
+
+void replace_node(const CallPtr<v1::ReplaceNodeRequest, v1::ReplaceNodeResponse>& call) {
+  if (check_node_id(*call, call->request().node_id())) {
+    run_admin_operation(call, node::ReplaceNode{base::NodeId(call->request().node_id())},
+                        fill_position<v1::ReplaceNodeResponse>,
+                        departing_unless_forced(call->request(), node::NodeDeparture::replacement));
+  }
+}
+
+void transfer_leadership(const CallPtr<v1::TransferLeadershipRequest, v1::TransferLeadershipResponse>& call) {
+  const std::uint32_t id = call->request().node_id();
+  if (id == 0 || check_node_id(*call, id)) {
+    run_admin_operation(call, node::TransferLeadership{base::NodeId(id)},
+                        [](const node::AdminOutcome& outcome, v1::TransferLeadershipResponse& response) {
+                          if (const auto* changed = std::get_if<node::LeaderChanged>(&outcome)) {
+                            response.set_leader_id(changed->leader.value());
+                            response.set_term(changed->term);
+                          }
+                        });
+  }
+}
+
+void verify_nodes(const CallPtr<v1::VerifyNodesRequest, v1::VerifyNodesResponse>& call) {
+  run_admin_operation(call, node::VerifyStates{},
+                      [](const node::AdminOutcome& outcome, v1::VerifyNodesResponse& response) {
+                        if (const auto* compared = std::get_if<node::StatesCompared>(&outcome)) {
+                          response.set_position(compared->position.value());
+                          for (const node::ComparedNode& node : compared->nodes) {
+                            v1::ComparedNode& item = *response.add_nodes();
+                            item.set_node_id(node.id.value());
+                            item.set_likeness(to_api(node.match));
+                          }
+                        }
+                      });
+}
+
+}  // namespace parley::service

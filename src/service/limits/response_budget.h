@@ -1,0 +1,183 @@
+// ResponseBudget limits the memory held by responses that clients have not read yet, in both unary calls and
+// streams. A client that sends requests and never reads must not exhaust the node's memory. It must not block
+// other clients' writes either, so responses to writes are also counted separately, and only that count can
+// cause a write to be refused.
+//
+// The total never exceeds the sum of these three amounts:
+//
+// - The budget. A response to a read that does not fit is discarded.
+// - 40 KiB for each stream: 20 KiB in its queue and 20 KiB that are being written.
+// - A second budget for writes, plus the responses to writes that were in progress when it ran out.
+//
+// A ResponseCharge travels with the bytes that it accounts for, and releases them when they have been written
+// or discarded. ResponseBudget is thread-safe, and its charges keep it alive.
+#pragma once
+
+#include <algorithm>
+#include <atomic>
+#include <cstddef>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+namespace parley::service {
+
+class ResponseBudget;
+
+// Counts a number of bytes against the budget until this object is destroyed.
+class ResponseCharge {
+ public:
+  ResponseCharge() = default;
+  ~ResponseCharge() { release(); }
+  ResponseCharge(const ResponseCharge&) = delete;
+  ResponseCharge& operator=(const ResponseCharge&) = delete;
+  ResponseCharge(ResponseCharge&& other) noexcept
+      : budget_(std::move(other.budget_)),
+        bytes_(std::exchange(other.bytes_, 0)),
+        is_write_(other.is_write_) {}
+  ResponseCharge& operator=(ResponseCharge&& other) noexcept {
+    if (this != &other) {
+      release();
+      budget_ = std::move(other.budget_);
+      bytes_ = std::exchange(other.bytes_, 0);
+      is_write_ = other.is_write_;
+    }
+    return *this;
+  }
+
+  [[nodiscard]] std::size_t bytes() const { return bytes_; }
+  // Raises the charge to `bytes`, for a response that grew when it was re-encoded. Returns false if the
+  // increase leaves the budget exhausted. The charge is raised in either case.
+  [[nodiscard]] inline bool raise_to(std::size_t bytes);
+  // Raises the charge to `bytes`, for data that a stream is about to write. Returns false, and leaves the
+  // charge unchanged, if one stream may not hold that much.
+  [[nodiscard]] inline bool raise_queued_to(std::size_t bytes);
+
+ private:
+  friend class ResponseBudget;
+  ResponseCharge(std::shared_ptr<ResponseBudget> budget, std::size_t bytes, bool is_write)
+      : budget_(std::move(budget)), bytes_(bytes), is_write_(is_write) {}
+  inline void raise(std::size_t bytes);
+  inline void release();
+
+  std::shared_ptr<ResponseBudget> budget_;
+  std::size_t bytes_ = 0;
+  bool is_write_ = false;
+};
+
+class ResponseBudget : public std::enable_shared_from_this<ResponseBudget> {
+ public:
+  explicit ResponseBudget(std::size_t max_bytes) : max_bytes_(max_bytes) {}
+
+  // Returns the total for reads, streams and writes.
+  [[nodiscard]] std::size_t used_bytes() const { return used_bytes_.load(std::memory_order_relaxed); }
+  // Returns true if a new write (or a new read, if `for_write` is false) must be refused.
+  [[nodiscard]] bool is_exhausted(bool for_write) const {
+    return (for_write ? write_bytes_.load(std::memory_order_relaxed) : used_bytes()) >= max_bytes_;
+  }
+
+  // These two functions always succeed, even beyond the budget. They are for responses that must be sent.
+  [[nodiscard]] ResponseCharge charge(std::size_t size_bytes) { return charge(size_bytes, false); }
+  [[nodiscard]] ResponseCharge charge_write(std::size_t size_bytes) { return charge(size_bytes, true); }
+
+  // Charges the response to a read, or returns nullopt if it does not fit. The last quarter of the budget is
+  // reserved for small responses.
+  [[nodiscard]] std::optional<ResponseCharge> try_charge_read(std::size_t size_bytes) {
+    auto charged = charge(size_bytes);
+    const std::size_t limit = size_bytes <= kSmallResponseBytes ? max_bytes_ : max_bytes_ - max_bytes_ / 4;
+    if (used_bytes() > limit) {
+      return std::nullopt;
+    }
+    return charged;
+  }
+
+  // Charges a message for a stream that already holds `held_bytes`, or returns nullopt if it does not fit.
+  // Beyond a small guaranteed amount, a stream may hold only a sixteenth of the free budget. As the budget
+  // fills, the streams that hold the most are therefore cut off first, and memory remains for the others.
+  [[nodiscard]] std::optional<ResponseCharge> try_charge_queued(std::size_t size_bytes,
+                                                                std::size_t held_bytes) {
+    if (!may_stream_hold(held_bytes + size_bytes + kOverheadBytes)) {
+      return std::nullopt;
+    }
+    return charge(size_bytes);
+  }
+
+ private:
+  friend class ResponseCharge;
+  static constexpr std::size_t kOverheadBytes = 128;  // Bookkeeping memory per response.
+  static constexpr std::size_t kSmallResponseBytes = 16UL * 1024;
+  static constexpr std::size_t kGuaranteedStreamBytes =
+      20UL * 1024;  // Enough for one message of the maximum size.
+
+  [[nodiscard]] ResponseCharge charge(std::size_t size_bytes, bool is_write) {
+    const std::size_t bytes = size_bytes + kOverheadBytes;
+    add(bytes, is_write);
+    return {shared_from_this(), bytes, is_write};
+  }
+  [[nodiscard]] bool may_stream_hold(std::size_t bytes) const {
+    const std::size_t free_bytes = max_bytes_ - std::min(max_bytes_, used_bytes());
+    return bytes <= kGuaranteedStreamBytes || bytes <= free_bytes / 16;
+  }
+  void add(std::size_t bytes, bool is_write) {
+    used_bytes_.fetch_add(bytes, std::memory_order_relaxed);
+    if (is_write) {
+      write_bytes_.fetch_add(bytes, std::memory_order_relaxed);
+    }
+  }
+  void subtract(std::size_t bytes, bool is_write) {
+    used_bytes_.fetch_sub(bytes, std::memory_order_relaxed);
+    if (is_write) {
+      write_bytes_.fetch_sub(bytes, std::memory_order_relaxed);
+    }
+  }
+
+  const std::size_t max_bytes_;
+  std::atomic<std::size_t> used_bytes_{0};
+  std::atomic<std::size_t> write_bytes_{0};  // The part of used_bytes_ that belongs to writes.
+};
+
+bool ResponseCharge::raise_to(std::size_t bytes) {
+  if (!budget_ || bytes <= bytes_) {
+    return true;
+  }
+  raise(bytes);
+  return !budget_->is_exhausted(false);
+}
+
+bool ResponseCharge::raise_queued_to(std::size_t bytes) {
+  if (!budget_ || bytes <= bytes_) {
+    return true;
+  }
+  if (!budget_->may_stream_hold(bytes)) {
+    return false;
+  }
+  raise(bytes);
+  return true;
+}
+
+void ResponseCharge::raise(std::size_t bytes) {
+  budget_->add(bytes - bytes_, is_write_);
+  bytes_ = bytes;
+}
+
+void ResponseCharge::release() {
+  if (budget_) {
+    budget_->subtract(bytes_, is_write_);
+  }
+}
+
+// A serialized response with its charge. It converts implicitly to and from a plain string, which has no
+// charge.
+struct EncodedResponse {
+  // NOLINTNEXTLINE(google-explicit-constructor)
+  EncodedResponse(std::string initial_bytes, ResponseCharge initial_charge = {})
+      : bytes(std::move(initial_bytes)), charge(std::move(initial_charge)) {}
+  // NOLINTNEXTLINE(google-explicit-constructor)
+  operator std::string() && { return std::move(bytes); }
+
+  std::string bytes;
+  ResponseCharge charge;
+};
+
+}  // namespace parley::service

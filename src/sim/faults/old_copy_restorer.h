@@ -1,0 +1,56 @@
+// OldCopyRestorer injects the fault that tests rollback detection (docs/protocol.md, rule 14). It copies a
+// node's data folder and later restores the outdated copy, as an operator might after a disk failure. If
+// possible, it picks the worst moment: while all nodes that have the newer entries are down. Part of the
+// Nemesis. Not thread-safe.
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "sim/cluster/simulated_cluster.h"
+#include "sim/cluster/simulated_operator.h"
+#include "sim/node/simulated_node.h"
+
+namespace parley::sim {
+
+class OldCopyRestorer {
+ public:
+  OldCopyRestorer(SimulatedCluster& cluster, SimulatedOperator& cluster_operator, Rng rng)
+      : cluster_(cluster), operator_(cluster_operator), rng_(rng) {}
+
+  // Copies the node's folder now and schedules the restore, which replaces any earlier plan. Returns false if
+  // the node is down, has an empty log, or a quiet period is in progress.
+  bool begin(SimulatedNode& node);
+  // Returns true while the nemesis must not inject other faults. A node saves the durable positions of its
+  // peers only after a delay, so a crash in this period could erase the evidence of the rollback.
+  [[nodiscard]] bool needs_quiet_period() const { return cluster_.scheduler.now() < quiet_until_; }
+  // Reports that another fault may crash a node at any time before `until`. No restore begins before then.
+  void expect_crash(Time until) { crash_possible_until_ = std::max(crash_possible_until_, until); }
+  void stop() { ++round_; }
+
+ private:
+  struct Copy {
+    SimulatedNode* node;
+    raft::Member member;
+    raft::Index end;
+    SimulatedNode::DiskImage disk;
+  };
+  using Step = std::function<void(const std::shared_ptr<const Copy>&)>;
+
+  void after(Duration wait, const std::shared_ptr<const Copy>& copy, Step next);
+  void stall_followers(const std::shared_ptr<const Copy>& copy);
+  void restore_during_outage(const std::shared_ptr<const Copy>& copy);
+  void restore_without_outage(const Copy& copy);
+  void restore(const Copy& copy);
+  [[nodiscard]] bool is_same_member_running(const Copy& copy) const;
+
+  SimulatedCluster& cluster_;
+  SimulatedOperator& operator_;
+  Rng rng_;
+  std::vector<SimulatedNode*> stalled_followers_;
+  Time quiet_until_{0};
+  Time crash_possible_until_{0};
+  std::uint64_t round_ = 0;
+};
+
+}  // namespace parley::sim

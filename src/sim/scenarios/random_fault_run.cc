@@ -1,0 +1,315 @@
+#include "sim/scenarios/random_fault_run.h"
+
+#include <SQLiteCpp/Database.h>
+#include <SQLiteCpp/Statement.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <functional>
+#include <iterator>
+#include <map>
+#include <memory>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "base/crc32c.h"
+#include "base/ensure.h"
+#include "sim/cluster/file_checker.h"
+#include "sim/cluster/simulated_cluster.h"
+#include "sim/cluster/simulated_operator.h"
+#include "sim/cluster/uploader.h"
+#include "sim/scenarios/planned_maintenance.h"
+
+namespace parley::sim {
+namespace {
+
+// An election takes only a few hundred milliseconds, but a node whose state could not be written retries with
+// a backoff of 1, 2, 4 … seconds.
+constexpr Duration kProgressTimeout{40'000'000};
+constexpr Duration kVerifyInterval{3'000'000};
+// These limits are much shorter than the defaults, because a run lasts only seconds.
+constexpr raft::MembershipPolicyLimits kQuickPolicy{
+    .lives_ticks = 25, .settled_ticks = 10, .gone_ticks = 60, .patience_ticks = 75, .forgiven_ticks = 500};
+constexpr raft::MembershipPolicyLimits kPatientPolicy{.lives_ticks = 25, .settled_ticks = 10};
+constexpr std::uint64_t kLongSettledTicks = 75;
+
+SQLite::Database open_state(const SimulatedNode& node) {
+  const chat::StateOptions state = node.state_options();
+  return {state.path, SQLite::OPEN_READONLY, 0, state.vfs};
+}
+
+// Returns a checksum over all rows of each table, keyed by table name.
+std::map<std::string, std::uint32_t> table_hashes(SQLite::Database& db) {
+  SQLite::Statement tables(db, "SELECT name FROM sqlite_schema WHERE type = 'table' ORDER BY name");
+  std::map<std::string, std::uint32_t> hashes;
+  while (tables.executeStep()) {
+    const std::string table = tables.getColumn(0);
+    // NOT INDEXED yields the rows in primary key order.
+    SQLite::Statement rows(db, "SELECT * FROM \"" + table + "\" NOT INDEXED");
+    std::uint32_t hash = 0;
+    while (rows.executeStep()) {
+      for (int column = 0; column < rows.getColumnCount(); ++column) {
+        hash = base::crc32c(rows.getColumn(column).getString() + '\n', hash);
+      }
+    }
+    hashes[table] = hash;
+  }
+  return hashes;
+}
+
+class RandomFaultRun {
+ public:
+  RandomFaultRun(const RunOptions& options, TraceListener listener);
+  RunResult run();
+
+ private:
+  // Each phase ends early at the first violation.
+  void run_fault_phase();
+  void run_recovery_phases();
+  // Reports `failure_message` as a violation unless every client completes an operation in time.
+  void require_progress(const std::string& failure_message);
+  void require_equal_states();
+  void require_all_files();
+  [[nodiscard]] bool are_states_equal() const;
+  void check_messages(const SimulatedNode& node);
+  // Writes a summary of each node's state to the trace, to help find where the states differ.
+  void trace_states();
+
+  const RunOptions options_;
+  SimulatedCluster cluster_;
+  FileChecker files_{cluster_};
+  SimulatedOperator operator_;
+  Nemesis nemesis_;
+  Uploader uploader_{cluster_, files_, Rng(~options_.seed)};
+};
+
+// Some seeds get tiny flow limits, to exercise paths that the defaults rarely reach: waiting, splitting
+// appends, rejecting proposals and fetching entries from disk.
+raft::FlowConfig draw_flow(Rng rng) {
+  raft::FlowConfig flow;
+  if (rng.chance(40)) {
+    flow.max_append_size_bytes = rng.between(64, 4'000);
+    flow.max_append_entries = rng.between(1, 8);
+    flow.max_inflight_appends = rng.between(1, 8);
+    flow.max_inflight_bytes = rng.between(2'000, 16'000);
+    flow.max_uncommitted_bytes = rng.between(4'000, 32'000);
+    flow.max_cached_bytes = rng.between(64, 4'000);
+    flow.max_unapplied_bytes = rng.between(64, 4'000);
+    flow.max_pending_reads = rng.between(5, 20);
+  }
+  return flow;
+}
+
+// Only half of the seeds change the membership, because runs with a fixed membership find different bugs.
+bool changes_members(std::uint64_t seed) { return seed % 2 == 0; }
+
+// With uploads the operator wipes a disk only while all nodes are ready, so most runs go without them.
+bool uploads_files(std::uint64_t seed) { return seed % 3 == 0; }
+
+// Half of the seeds keep new nodes as learners for longer. Several are then promoted at once, which requires
+// a joint configuration.
+raft::MembershipPolicyLimits draw_policy_limits(std::uint64_t seed) {
+  raft::MembershipPolicyLimits limits = changes_members(seed) ? kQuickPolicy : kPatientPolicy;
+  if (changes_members(seed / 2)) {
+    limits.settled_ticks = kLongSettledTicks;
+  }
+  return limits;
+}
+
+RandomFaultRun::RandomFaultRun(const RunOptions& options, TraceListener listener)
+    : options_(options),
+      cluster_({.seed = options.seed,
+                .nodes = options.nodes,
+                .planted_bug = options.planted_bug,
+                .flow = draw_flow(Rng(options.seed)),
+                .log_write = {},
+                .membership_policy = draw_policy_limits(options.seed)},
+               std::move(listener)),
+      operator_(cluster_, cluster_.rng.fork(), uploads_files(options.seed) ? &files_ : nullptr),
+      nemesis_(cluster_, operator_, cluster_.rng.fork(),
+               {.max_faults = options.max_faults, .changes_members = changes_members(options.seed)}) {}
+
+// Returns true if all voters have committed identical states that include every position that a client has
+// seen. A node responds before it commits its state, so this can be false for a moment.
+bool RandomFaultRun::are_states_equal() const {
+  std::vector<SQLite::Database> states;
+  std::set<std::int64_t> positions;
+  try {
+    for (const SimulatedNode* const node : operator_.voters()) {
+      states.push_back(open_state(*node));
+      positions.insert(states.back().execAndGet("SELECT applied FROM state").getInt64());
+    }
+  } catch (const SQLite::Exception&) {
+    return false;  // A snapshot is replacing a node's state right now.
+  }
+  if (positions.size() != 1 ||
+      *positions.begin() < static_cast<std::int64_t>(cluster_.history.highest_observed().value())) {
+    return false;
+  }
+  std::set<std::map<std::string, std::uint32_t>> hashes;
+  std::ranges::transform(states, std::inserter(hashes, hashes.end()), table_hashes);
+  return hashes.size() == 1;
+}
+
+// Checks that each acknowledged message is at its acknowledged position, and that no message occurs twice.
+// The query skips retracted messages.
+void RandomFaultRun::check_messages(const SimulatedNode& node) {
+  SQLite::Database db = open_state(node);
+  SQLite::Statement rows(db, "SELECT id, body FROM message WHERE body NOT LIKE '(%' ORDER BY id");
+  std::map<std::string, std::uint64_t> stored;
+  while (rows.executeStep()) {
+    const std::string body = rows.getColumn(1);
+    if (!stored.try_emplace(body, static_cast<std::uint64_t>(rows.getColumn(0).getInt64())).second) {
+      cluster_.history.report_violation(fmt::format("\"{}\" is there twice", body));
+    }
+  }
+  for (const auto& [body, position] : cluster_.history.acknowledged()) {
+    const auto found = stored.find(body);
+    if (found == stored.end() || found->second != position.value()) {
+      cluster_.history.report_violation(
+          fmt::format("\"{}\" was acknowledged at {}, and is {}", body, position.value(),
+                      found == stored.end() ? "lost" : fmt::format("at {}", found->second)));
+    }
+  }
+}
+
+void RandomFaultRun::require_progress(const std::string& failure_message) {
+  static_cast<void>(cluster_.clients->have_all_progressed());
+  if (!cluster_.run_until([this] { return cluster_.clients->have_all_progressed(); }, kProgressTimeout)) {
+    cluster_.history.report_violation(failure_message);
+  }
+}
+
+void RandomFaultRun::require_equal_states() {
+  cluster_.clients->stop();
+  uploader_.stop();
+  nemesis_.cancel_pending_crashes();
+  // Nodes commit their open transactions within 50 ms, so it is enough to compare the states every 100 ms.
+  Time next_check{0};
+  const auto are_equal = [this, &next_check] {
+    if (!cluster_.clients->are_idle() || cluster_.scheduler.now() < next_check) {
+      return false;
+    }
+    next_check = cluster_.scheduler.now() + Duration(100'000);
+    return operator_.is_membership_settled() && are_states_equal();
+  };
+  if (!cluster_.run_until(are_equal, kProgressTimeout)) {
+    cluster_.history.report_violation(operator_.is_membership_settled()
+                                          ? "the states of a healed cluster differ"
+                                          : "not everybody votes in a healed cluster");
+  }
+}
+
+// In runs with extra commands, one chunk exists on no disk (see SimulatedClients::draw_file_command). That
+// must not keep any node from becoming ready.
+void RandomFaultRun::require_all_files() {
+  Time next_check{0};
+  const auto have_all = [this, &next_check] {
+    if (cluster_.scheduler.now() < next_check) {
+      return false;
+    }
+    next_check = cluster_.scheduler.now() + Duration(100'000);
+    return files_.do_all_members_hold_all_chunks();
+  };
+  if (!cluster_.run_until(have_all, kProgressTimeout)) {
+    cluster_.history.report_violation(
+        "in a healed cluster, a member is not ready or lacks an acknowledged chunk");
+  }
+}
+
+void RandomFaultRun::run_fault_phase() {
+  cluster_.start();
+  // Faults begin only after the cluster works. Bootstrap waits for all listed nodes, and a disk that was
+  // wiped before then would just be a new node.
+  require_progress("a new cluster takes no writes");
+  if (uploads_files(options_.seed)) {
+    cluster_.observe_status([this](const SimulatedNode& node) { files_.on_status(node); });
+    uploader_.start();
+  }
+  nemesis_.start();
+  if (options_.seed % 4 == 1) {  // The extra commands raise the state format during the faults.
+    cluster_.scheduler.after(options_.fault_phase / 4, [this] { cluster_.clients->enable_extra_commands(); });
+  }
+  for (Duration left = options_.fault_phase; left > Duration(0); left -= kVerifyInterval) {
+    cluster_.run_for(std::min(left, kVerifyInterval));
+    operator_.verify_states();
+  }
+  nemesis_.stop();
+}
+
+void RandomFaultRun::run_recovery_phases() {
+  // In runs that change the membership, the chosen nodes might stop being a majority, so those runs skip this
+  // phase.
+  if (!changes_members(options_.seed)) {
+    cluster_.clients->use_only(nemesis_.heal_only_majority());
+    require_progress("a healthy majority does not go on");
+  }
+  if (cluster_.history.violation()) {
+    return;
+  }
+  nemesis_.heal_all();
+  cluster_.clients->use_only(operator_.members());
+  require_progress("a healed cluster does not go on");
+  if (uploads_files(options_.seed) && changes_members(options_.seed) && options_.nodes >= 3) {
+    nemesis_.cancel_pending_crashes();
+    cluster_.clients->stop();  // Only the uploader continues, which halves the time of this phase.
+    run_planned_maintenance(cluster_, operator_, files_, cluster_.rng.fork());
+  }
+  require_equal_states();
+  if (!cluster_.history.violation()) {
+    check_messages(*operator_.voters().front());
+    require_all_files();
+  }
+}
+
+void RandomFaultRun::trace_states() {
+  for (const SimulatedNode* const node : cluster_.all_nodes()) {
+    try {
+      SQLite::Database db = open_state(*node);
+      SQLite::Statement row(db,
+                            "SELECT applied, cluster_time_ms, wall_unix_ms, results, events, events_bytes, "
+                            "last_dropped_event, hash FROM state");
+      std::string text = "has a state of";
+      row.executeStep();
+      for (int column = 0; column < row.getColumnCount(); ++column) {
+        text += " " + row.getColumn(column).getString();
+      }
+      for (const auto& [table, hash] : table_hashes(db)) {
+        text += fmt::format(", {} {:08x}", table, hash);
+      }
+      cluster_.trace.record_for(node->id(), "{}", text);
+    } catch (const SQLite::Exception& thrown) {
+      cluster_.trace.record_for(node->id(), "has no state to look at: {}", thrown.what());
+    }
+  }
+}
+
+RunResult RandomFaultRun::run() {
+  run_fault_phase();
+  if (!cluster_.history.violation()) {
+    run_recovery_phases();
+  }
+  if (cluster_.history.violation()) {
+    trace_states();
+  }
+  Counts counts = nemesis_.counts();
+  counts.insert(cluster_.history.event_counts().begin(), cluster_.history.event_counts().end());
+  return {.violation = cluster_.history.violation(),
+          .hash = cluster_.history.hash(),
+          .writes = cluster_.clients->writes(),
+          .reads = cluster_.clients->reads(),
+          .elections = cluster_.consensus_checker.elections(),
+          .states_compared = cluster_.history.states_compared(),
+          .fault_count = nemesis_.fault_count(),
+          .faults = std::move(counts),
+          .virtual_time = cluster_.scheduler.now()};
+}
+
+}  // namespace
+
+RunResult run_seed(const RunOptions& options, TraceListener listener) {
+  return RandomFaultRun(options, std::move(listener)).run();
+}
+
+}  // namespace parley::sim

@@ -1,0 +1,37 @@
+// CertificateAuthority is the cluster's private CA (docs/security.md). A machine belongs to the cluster if it
+// holds a certificate from this CA. Every node has the CA's private key and issues its own certificate, so no
+// machine is special and the operator never has to renew a certificate. The object is immutable.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "tls/types.h"
+
+namespace parley::tls {
+
+class CertificateAuthority {
+ public:
+  // Creates a CA with a new key. If `domains` is not empty, name constraints restrict the CA to those
+  // domains, their subdomains and localhost.
+  [[nodiscard]] static Result<CertificateAuthority> create(const std::vector<std::string>& domains,
+                                                           std::int64_t now_unix_s);
+  // Loads a CA from PEM. Fails unless it is a self-signed CA certificate with a matching EC key.
+  [[nodiscard]] static Result<CertificateAuthority> from_pem(const Credential& credential);
+
+  [[nodiscard]] const Credential& credential() const { return credential_; }
+  // Returns the SHA-256 hash of the CA's certificate, as raw bytes.
+  [[nodiscard]] std::string fingerprint() const;
+  // Returns true if `host` is an IP address, or a valid host name that the name constraints permit.
+  [[nodiscard]] bool may_certify(const std::string& host) const;
+  // Issues a certificate with a new key for `node`. Hosts that may_certify() rejects are left out.
+  [[nodiscard]] Credential issue_certificate(base::NodeId node, const std::vector<std::string>& hosts,
+                                             std::int64_t now_unix_s) const;
+
+ private:
+  explicit CertificateAuthority(Credential credential) : credential_(std::move(credential)) {}
+  Credential credential_;
+};
+
+}  // namespace parley::tls

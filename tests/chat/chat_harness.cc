@@ -1,0 +1,258 @@
+#include "tests/chat/chat_harness.h"
+
+#include <SQLiteCpp/Database.h>
+#include <SQLiteCpp/Statement.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <cstring>
+#include <filesystem>
+#include <utility>
+
+#include "base/hex.h"
+
+namespace parley::chat::testing {
+
+TempFolder::TempFolder() {
+  std::string name = (std::filesystem::temp_directory_path() / "parley-chat-XXXXXX").string();
+  if (mkdtemp(name.data()) == nullptr) {
+    std::abort();
+  }
+  path_ = name;
+}
+
+TempFolder::~TempFolder() {
+  std::error_code ignored;
+  std::filesystem::remove_all(path_, ignored);
+}
+
+std::string dump(const std::string& path, const std::vector<std::string>& excluded_tables) {
+  const SQLite::Database db(path, SQLite::OPEN_READONLY);
+  std::vector<std::string> tables;
+  SQLite::Statement names(db, "SELECT name FROM sqlite_schema WHERE type = 'table' ORDER BY name");
+  while (names.executeStep()) {
+    tables.push_back(names.getColumn(0).getString());
+  }
+  std::string text;
+  for (const std::string& table : tables) {
+    if (std::ranges::find(excluded_tables, table) != excluded_tables.end()) {
+      continue;
+    }
+    text += table + "\n";
+    std::vector<std::string> rows;
+    SQLite::Statement select(db, "SELECT * FROM " + table);
+    while (select.executeStep()) {
+      std::string row;
+      for (int column = 0; column < select.getColumnCount(); ++column) {
+        const auto value = select.getColumn(column);
+        row += " " + (value.isBlob() ? base::to_hex(value.getString()) : value.getString());
+      }
+      rows.push_back(std::move(row));
+    }
+    std::ranges::sort(rows);
+    for (const std::string& row : rows) {
+      text += row + "\n";
+    }
+  }
+  return text;
+}
+
+ChatHarness::ChatHarness(FormatLimits limits, std::string vfs)
+    : options_{.path = folder_.path() + "/state.db", .vfs = std::move(vfs)}, limits_(limits) {
+  open();
+  const base::ClusterId cluster{{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16}};
+  log_.push_back({});
+  results_.push_back({});
+  const auto bootstrapped = machine_->apply_bootstrap(Position(1), cluster, std::string(32, 's'));
+  EXPECT_TRUE(bootstrapped.has_value());
+}
+
+void ChatHarness::open() {
+  auto opened = StateMachine::open_for_test(options_, limits_);
+  if (!opened) {
+    ADD_FAILURE() << opened.error().what;
+    std::abort();
+  }
+  machine_ = *std::move(opened);
+}
+
+void ChatHarness::crash_and_reopen() {
+  reader_.reset();
+  machine_.reset();
+  open();
+}
+
+void ChatHarness::replay() {
+  while (machine_->applied() < position()) {
+    const Position next = machine_->applied().next();
+    const Entry& entry = log_[next.value() - 1];
+    if (next == Position(1)) {
+      const base::ClusterId cluster{{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16}};
+      ASSERT_TRUE(machine_->apply_bootstrap(next, cluster, std::string(32, 's')).has_value());
+    } else if (entry.command.empty()) {
+      ASSERT_TRUE(machine_->apply_no_op(next).has_value());
+    } else {
+      const auto applied = machine_->apply(next, entry.timestamp, entry.command);
+      ASSERT_TRUE(applied.has_value()) << applied.error().what;
+      EXPECT_EQ(applied->result, results_[next.value() - 1]) << "what was decided once is decided for ever";
+    }
+  }
+}
+
+base::RequestId ChatHarness::request_id_at(std::int64_t unix_ms) {
+  std::array<std::uint8_t, 10> random{};
+  ++counter_;
+  std::memcpy(random.data() + 2, &counter_, sizeof(counter_));
+  std::reverse(random.begin() + 2, random.end());
+  random[2] &= 0x3f;
+  return base::make_request_id(unix_ms, random);
+}
+
+RequestKey ChatHarness::new_request_key() { return {.id = request_id_at(timestamp_.wall_unix_ms)}; }
+
+SessionHash ChatHarness::new_session() {
+  SessionHash hash;
+  ++counter_;
+  std::memcpy(hash.bytes.data(), &counter_, sizeof(counter_));
+  hash.bytes.back() = 7;
+  return hash;
+}
+
+StateResult<AppliedCommand> ChatHarness::try_apply(const Command& command) {
+  Command filled = command;
+  const std::uint64_t digest = content_digest(filled);
+  std::visit(
+      [digest](auto& c) {
+        if constexpr (requires { c.request; }) {
+          c.request.content_digest = digest;
+        }
+      },
+      filled);
+  log_.push_back({.timestamp = timestamp_, .command = encode(filled)});
+  auto applied = machine_->apply(position(), timestamp_, log_.back().command);
+  results_.push_back(applied ? applied->result : CommandResult());
+  if (applied) {
+    events.insert(events.end(), applied->events.begin(), applied->events.end());
+  }
+  return applied;
+}
+
+CommandResult ChatHarness::apply(const Command& command) {
+  auto applied = try_apply(command);
+  if (!applied) {
+    ADD_FAILURE() << applied.error().what;
+    std::abort();
+  }
+  return applied->result;
+}
+
+CommandResult ChatHarness::apply_again(std::size_t entry) {
+  const std::string bytes = log_[entry - 1].command;
+  log_.push_back({.timestamp = timestamp_, .command = bytes});
+  auto applied = machine_->apply(position(), timestamp_, bytes);
+  if (!applied) {
+    ADD_FAILURE() << applied.error().what;
+    std::abort();
+  }
+  events.insert(events.end(), applied->events.begin(), applied->events.end());
+  results_.push_back(applied->result);
+  return applied->result;
+}
+
+User ChatHarness::create_account(const std::string& name) {
+  User user{.name = name, .session = new_session()};
+  const auto result = apply(CreateAccount{.request = new_request_key(),
+                                          .name = name,
+                                          .password_hash = "hash of " + name,
+                                          .session = user.session});
+  EXPECT_EQ(result.verdict, Verdict::done);
+  user.id = result.account;
+  return user;
+}
+
+CommandResult ChatHarness::try_send(const User& from, const std::string& to, const std::string& body) {
+  return apply(SendMessage{
+      .request = new_request_key(), .principal = from.principal(), .recipient = to, .body = body});
+}
+
+MessageId ChatHarness::send(const User& from, const User& to, const std::string& body) {
+  const auto result = try_send(from, to.name, body);
+  EXPECT_EQ(result.verdict, Verdict::done);
+  return result.message.id;
+}
+
+CommandResult ChatHarness::mark_read(const User& reader, const std::vector<MessageId>& message_ids) {
+  return apply(
+      MarkRead{.request = new_request_key(), .principal = reader.principal(), .message_ids = message_ids});
+}
+
+CommandResult ChatHarness::delete_messages(const User& user, const std::vector<MessageId>& message_ids) {
+  return apply(DeleteMessages{
+      .request = new_request_key(), .principal = user.principal(), .message_ids = message_ids});
+}
+
+CommandResult ChatHarness::delete_account(const User& user) {
+  return apply(DeleteAccount{
+      .request = new_request_key(), .principal = user.principal(), .checked_version = user.version});
+}
+
+CommandResult ChatHarness::log_in(User& user) {
+  user.session = new_session();
+  return apply(LogIn{.request = new_request_key(),
+                     .account = user.id,
+                     .checked_version = user.version,
+                     .session = user.session});
+}
+
+std::size_t ChatHarness::sweep_all() {
+  std::size_t sweeps = 0;
+  while (machine_->has_sweep_work()) {
+    EXPECT_EQ(apply(Sweep{}).verdict, Verdict::done);
+    ++sweeps;
+    if (sweeps > 100'000) {
+      ADD_FAILURE() << "sweeping does not end";
+      break;
+    }
+  }
+  return sweeps;
+}
+
+std::string ChatHarness::dump_state(const std::vector<std::string>& excluded_tables) {
+  EXPECT_TRUE(machine_->commit().has_value());
+  return dump(path(), excluded_tables);
+}
+
+Reader& ChatHarness::read() {
+  EXPECT_TRUE(machine_->commit().has_value());
+  if (!reader_) {
+    auto opened = Reader::open_for_test(options_, limits_);
+    if (!opened) {
+      ADD_FAILURE() << opened.error().what;
+      std::abort();
+    }
+    reader_ = *std::move(opened);
+  }
+  reader_->end();
+  EXPECT_TRUE(reader_->begin().has_value());
+  EXPECT_EQ(reader_->applied(), machine_->applied());
+  return *reader_;
+}
+
+std::vector<Message> ChatHarness::messages(const User& user, MessageQuery query) {
+  query.page.page_size = query.page.page_size == 0 ? 500 : query.page.page_size;
+  const auto page = read().messages(user.id, query);
+  EXPECT_TRUE(page.has_value()) << page.error().message;
+  return page ? page->items : std::vector<Message>();
+}
+
+std::vector<MessageId> ChatHarness::message_ids(const User& user, MessageQuery query) {
+  std::vector<MessageId> message_ids;
+  for (const Message& message : messages(user, std::move(query))) {
+    message_ids.push_back(message.id);
+  }
+  return message_ids;
+}
+
+MessageQuery conversation_with(const std::string& peer) { return {.peer = peer}; }
+
+}  // namespace parley::chat::testing

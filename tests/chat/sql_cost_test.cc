@@ -1,0 +1,555 @@
+// Tests that sends and queries cost no more than docs/state-machine.md states. The tests trace the statements
+// that SQLite executes, and inspect their query plans.
+#include <gmock/gmock.h>
+#include <sqlite3.h>
+
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "chat/search/search_index.h"
+#include "tests/chat/chat_harness.h"
+#include "tests/chat/statement_tracer.h"
+
+namespace parley::chat {
+namespace {
+
+using testing::ChatHarness;
+using testing::StatementTracer;
+using testing::User;
+
+// Runs EXPLAIN on statements, through a separate read-only connection.
+class StatementExplainer {
+ public:
+  explicit StatementExplainer(const std::string& path) {
+    sqlite3_open_v2(path.c_str(), &db_, SQLITE_OPEN_READONLY, nullptr);
+  }
+  StatementExplainer(const StatementExplainer&) = delete;
+  StatementExplainer& operator=(const StatementExplainer&) = delete;
+  ~StatementExplainer() { sqlite3_close(db_); }
+
+  // Returns how many instructions in the statement's bytecode write to a B-tree.
+  int writes(const std::string& sql) {
+    // OPFLAG_ISNOOP: the instruction only calls the preupdate hook of a WITHOUT ROWID table.
+    constexpr int kIsNoop = 0x40;
+    const auto opcodes = column("EXPLAIN " + sql, 1);
+    const auto flags = column("EXPLAIN " + sql, 6);
+    int count = 0;
+    for (std::size_t i = 0; i < opcodes.size(); ++i) {
+      const bool writes = opcodes[i] == "Insert" || opcodes[i] == "IdxInsert" || opcodes[i] == "Delete" ||
+                          opcodes[i] == "IdxDelete";
+      count += writes && (std::stoi(flags[i]) & kIsNoop) == 0 ? 1 : 0;
+    }
+    return count;
+  }
+  std::string plan(const std::string& sql) {
+    std::string text;
+    for (const std::string& line : column("EXPLAIN QUERY PLAN " + sql, 3)) {
+      text += line + "\n";
+    }
+    return text;
+  }
+
+ private:
+  std::vector<std::string> column(const std::string& sql, int at) {
+    std::vector<std::string> values;
+    sqlite3_stmt* statement = nullptr;
+    EXPECT_EQ(sqlite3_prepare_v2(db_, sql.c_str(), -1, &statement, nullptr), SQLITE_OK) << sql;
+    while (sqlite3_step(statement) == SQLITE_ROW) {
+      values.emplace_back(reinterpret_cast<const char*>(sqlite3_column_text(statement, at)));
+    }
+    sqlite3_finalize(statement);
+    return values;
+  }
+  sqlite3* db_ = nullptr;
+};
+
+int count_btree_writes(ChatHarness& harness, const std::vector<std::string>& statements) {
+  EXPECT_TRUE(harness.machine().commit().has_value());
+  StatementExplainer explainer(harness.path());
+  int writes = 0;
+  for (const std::string& sql : statements) {
+    if (!sql.starts_with("BEGIN") && !sql.starts_with("COMMIT")) {
+      writes += explainer.writes(sql);
+    }
+  }
+  return writes;
+}
+
+TEST(SqlCost, SendWritesThreeBTrees) {
+  StatementTracer tracer;
+  ChatHarness harness;
+  const User ada = harness.create_account("ada");
+  const User bob = harness.create_account("bob");
+  (void)harness.send(ada, bob);
+  ASSERT_TRUE(harness.machine().commit());
+  const auto writes_of_send = [&](const User& from, const User& to) {
+    tracer.start();
+    (void)harness.send(from, to);
+    EXPECT_TRUE(harness.machine().commit());
+    tracer.stop();
+    std::erase_if(tracer.statements, [](const std::string& sql) { return sql.starts_with("UPDATE state"); });
+    return count_btree_writes(harness, tracer.statements);
+  };
+  EXPECT_EQ(writes_of_send(bob, ada), 3) << "message, its index, result";
+  EXPECT_EQ(writes_of_send(ada, ada), 3 + 2) << "the first: conversation and member, too";
+}
+
+TEST(SqlCost, RoomSendRunsTheSameStatementsAsADirectSend) {
+  StatementTracer tracer;
+  ChatHarness harness;
+  const User ada = harness.create_account("ada");
+  const RoomId room(harness.apply_as<CreateRoom>(ada, NormalizedName{"a", "a"}).position.value());
+  for (int i = 0; i < 50; ++i) {
+    harness.apply_as<JoinOrLeave>(harness.create_account("x" + std::to_string(i)), room, true);
+  }
+  const auto statements_of = [&](const auto& send) {
+    for (int again = 0; again < 2; ++again) {
+      tracer.start();
+      EXPECT_EQ(send().verdict, Verdict::done);
+      EXPECT_TRUE(harness.machine().commit());
+    }
+    return tracer.statements;
+  };
+  EXPECT_EQ(statements_of([&] { return harness.send_to_room(ada, room, "hello"); }),
+            statements_of([&] { return harness.try_send(ada, "x1"); }));
+}
+
+TEST(SqlCost, SendsReadNoRowsAndAreInsertedInBatches) {
+  StatementTracer tracer;
+  ChatHarness harness;
+  const User ada = harness.create_account("ada");
+  (void)harness.send(ada, ada);
+  ASSERT_TRUE(harness.machine().commit());
+  tracer.start();
+  for (int i = 0; i < 512; ++i) {
+    ++harness.timestamp().wall_unix_ms;
+    (void)harness.send(ada, ada);
+  }
+  tracer.stop();
+  EXPECT_EQ(tracer.statements.size(), 1 + 2 * 512 / 32) << "BEGIN; messages and results";
+}
+
+TEST(SqlCost, RenewalMovesOneRowAndEarlyRenewalWritesNothing) {
+  StatementTracer tracer;
+  ChatHarness harness;
+  const User ada = harness.create_account("ada");
+  tracer.start();
+  (void)harness.apply(RenewSession{.principal = ada.principal()});
+  tracer.stop();
+  EXPECT_EQ(count_btree_writes(harness, tracer.statements), 0);
+  harness.timestamp().cluster_time_ms += kSessionRenewalInterval_ms;
+  tracer.start();
+  (void)harness.apply(RenewSession{.principal = ada.principal()});
+  tracer.stop();
+  EXPECT_EQ(count_btree_writes(harness, tracer.statements), 2 * 3) << "row and two indexes, out and in";
+}
+
+// The calling user and the other arguments that the queries in kQueries need.
+struct QueryArguments {
+  User user;
+  std::string peer;
+  Position since;
+  RequestKey request;
+};
+
+struct Query {
+  const char* name;
+  bool (*run)(Reader&, const QueryArguments&);
+};
+
+constexpr std::int32_t kPageSize = 5;
+const PageRequest kPage{.page_size = kPageSize};
+
+// The Reader queries for accounts, sessions, direct messages, replays and nodes.
+const std::vector<Query> kQueries = {
+    {"inbox",
+     [](Reader& reader, const QueryArguments& arguments) {
+       return reader.messages(arguments.user.id, {.newest_first = true, .page = kPage}).has_value();
+     }},
+    {"unread",
+     [](Reader& reader, const QueryArguments& arguments) {
+       return reader.messages(arguments.user.id, {.unread_only = true, .page = kPage}).has_value();
+     }},
+    {"history",
+     [](Reader& reader, const QueryArguments& arguments) {
+       return reader
+           .messages(arguments.user.id, {.peer = arguments.peer, .newest_first = true, .page = kPage})
+           .has_value();
+     }},
+    {"conversations",
+     [](Reader& reader, const QueryArguments& arguments) {
+       return reader.conversations(arguments.user.id, kPage).has_value();
+     }},
+    {"counts",
+     [](Reader& reader, const QueryArguments& arguments) {
+       return reader.unread_counts(arguments.user.id, kPage).has_value();
+     }},
+    {"replay",
+     [](Reader& reader, const QueryArguments& arguments) {
+       return reader.account_events_after(arguments.user.id, arguments.since, kPageSize).has_value();
+     }},
+    {"replay for all",
+     [](Reader& reader, const QueryArguments& arguments) {
+       return reader.events_between(arguments.since, reader.applied(), kPageSize).has_value();
+     }},
+    {"how far back",
+     [](Reader& reader, const QueryArguments&) { return reader.oldest_replayable().has_value(); }},
+    {"session",
+     [](Reader& reader, const QueryArguments& arguments) {
+       return reader.session(arguments.user.session).has_value();
+     }},
+    {"credentials by name",
+     [](Reader& reader, const QueryArguments& arguments) {
+       return reader.credentials(arguments.peer).has_value();
+     }},
+    {"credentials by id",
+     [](Reader& reader, const QueryArguments& arguments) {
+       return reader.credentials(arguments.user.id).has_value();
+     }},
+    {"account", [](Reader& reader,
+                   const QueryArguments& arguments) { return reader.account(arguments.peer).has_value(); }},
+    {"accounts",
+     [](Reader& reader, const QueryArguments& arguments) {
+       return reader.accounts(arguments.user.id, "peer*", kPage).has_value();
+     }},
+    {"nodes", [](Reader& reader, const QueryArguments&) { return reader.nodes().has_value(); }},
+    {"remembered",
+     [](Reader& reader, const QueryArguments& arguments) {
+       return reader
+           .stored_result(LogOut{.request = arguments.request, .principal = arguments.user.principal()})
+           .has_value();
+     }},
+};
+
+// Adds the SQL statements in the C++ source `text` to `statements`. A statement is a string literal that
+// starts with an SQL verb, joined with the literals that directly follow it.
+void add_statements(const std::string& text, std::set<std::string>& statements) {
+  for (const char* verb : {"\"SELECT ", "\"INSERT ", "\"UPDATE ", "\"DELETE "}) {
+    for (std::size_t at = text.find(verb); at != std::string::npos; at = text.find(verb, at)) {
+      std::string sql;
+      while (at < text.size() && text[at] == '"') {
+        const std::size_t end = text.find('"', at + 1);
+        ASSERT_NE(end, std::string::npos);
+        sql += text.substr(at + 1, end - at - 1);
+        at = text.find_first_not_of(" \n", end + 1);
+      }
+      statements.insert(sql);
+    }
+  }
+}
+
+// Returns the SQL statements of all files in src, with three exceptions: the schema, the search index (which
+// is not part of the state), and the simulator (which reads whole states to compare them).
+std::set<std::string> statements_in_source() {
+  std::set<std::string> statements;
+  for (const auto& file : std::filesystem::recursive_directory_iterator(PARLEY_SOURCES)) {
+    const std::string extension = file.path().extension();
+    const bool is_included = file.path().filename() != "schema.cc" &&
+                             !file.path().filename().string().starts_with("search_") &&
+                             !file.path().string().starts_with(PARLEY_SOURCES "/sim/");
+    if ((extension == ".cc" || extension == ".h") && is_included) {
+      std::ifstream in(file.path());
+      add_statements({std::istreambuf_iterator<char>(in), {}}, statements);
+    }
+  }
+  return statements;
+}
+
+void exercise_access_control(ChatHarness& harness, const User& admin, const User& other) {
+  const Origin from;
+  const LinkHash link = hash_link_code("a");
+  EXPECT_TRUE(harness.read().standing(admin.id));
+  harness.apply_as<SetRegistration>(admin, from, Registration::by_invitation);
+  harness.apply_as<SetStanding>(admin, from, AccountRef{other.name}, Standing::admin);
+  harness.apply_as<MakeLink>(admin, from, link, std::nullopt, 2U);
+  for (const char* name : {"guest1", "guest2"}) {
+    harness.apply(CreateAccount{harness.new_request_key(), name, "hash", harness.new_session(), from, link});
+  }
+  harness.apply_as<WrongPassword>(admin, from, LoginNameKey(1));
+  harness.apply_as<MakeLink>(admin, from, link, AccountRef{"guest1"});
+  harness.apply(ResetPassword{harness.new_request_key(), from, link, "hash"});
+  Reader& reader = harness.read();
+  EXPECT_TRUE(reader.sessions(admin.id) && reader.audit_log(true, {}));
+}
+
+void exercise_rooms(ChatHarness& harness, const User& owner, const User& other) {
+  SearchIndex index(harness.path() + ".search");
+  EXPECT_TRUE(index.advance(harness.read()));
+  const RoomId room(harness.apply_as<CreateRoom>(owner, NormalizedName{"a", "a"}).position.value());
+  harness.apply_as<UpdateRoom>(owner, room, NormalizedName{"b", "b"});
+  for (const bool joins : {true, false, true}) {
+    harness.apply_as<JoinOrLeave>(other, room, joins);
+  }
+  const MessageId id = harness.send_to_room(owner, room, "@all").message.id;
+  for (const MessageChange change : {MessageChange::edit, MessageChange::react, MessageChange::unreact}) {
+    harness.apply_as<ChangeMessage>(owner, id, change, "text");
+  }
+  harness.apply_as<ChangeMessage>(owner, id, MessageChange::pin);
+  harness.apply_as<ChangeMessage>(owner, id, MessageChange::retract);
+  harness.apply_as<SetMemberState>(owner, room, id);
+  harness.apply_as<SetProfile>(other, NormalizedName{"c", "c"});
+  Reader& reader = harness.read();
+  EXPECT_TRUE(reader.rooms(other.id, false, {}) && reader.members(other.id, room, {}) &&
+              reader.search_profiles("c", {}) && index.advance(reader));
+}
+
+void exercise_files(ChatHarness& harness, const User& admin, const User& other) {
+  harness.apply_as<SetFileLimits>(admin, Origin{}, 9U);
+  const FileId file(harness.apply_as<CreateFile>(admin, FileMetadata{"a", "", 1}).position.value());
+  for (const bool is_stored : {false, true}) {
+    EXPECT_TRUE(harness.read().file(admin.id, file));
+    harness.apply(NoteChunk{admin.principal(), file, ChunkNumber(1), 1, {}, is_stored});
+  }
+  harness.apply_as<SendMessage>(admin, other.name, other.id, "", RoomId(), MessageId(), std::vector{file});
+  EXPECT_TRUE(harness.machine().take_blobs_changed());
+  EXPECT_FALSE(harness.machine().take_blobs_changed());
+  Reader& reader = harness.read();
+  EXPECT_TRUE(reader.file(other.id, file) && reader.messages_with_files(admin.id, {}) &&
+              reader.messages_with_files(admin.id, {other.name}) && reader.uploads(admin.id, {}) &&
+              reader.referenced_blobs(0));
+  EXPECT_EQ(reader.files_with_blobs({base::BlobHash()}, 10)->size(), 1U);
+  harness.apply_as<DeleteFile>(admin, file);
+}
+
+void exercise_format_4(ChatHarness& harness, const User& admin, const User& member, const User& other) {
+  harness.apply(RaiseFormat{});
+  const RoomId room(harness.apply_as<CreateRoom>(member, NormalizedName{"d", "d"}).position.value());
+  harness.apply_as<ChangeMembers>(member, room, MemberChange::add, std::vector{other.id});
+  const FileId file(harness.apply_as<CreateFile>(member, FileMetadata{"a"}).position.value());
+  const CommandResult sent =
+      harness.apply_as<SendMessage>(member, "", AccountId(), "", room, MessageId(), std::vector{file});
+  harness.apply_as<ChangeMessage>(member, sent.message.id, MessageChange::edit, "text");
+  Reader& reader = harness.read();
+  EXPECT_TRUE(reader.file_usage({}) && reader.account_files({member.name}, {}));
+  harness.apply_as<DeleteAccountFiles>(admin, Origin{}, AccountRef{member.name}, FileId(), true);
+  harness.sweep_all();
+}
+
+// Applies enough kinds of commands to execute every SQL statement that kQueries does not. The harness must
+// have small limits, so that the statements that enforce the limits run too.
+QueryArguments exercise_all_commands(ChatHarness& harness) {
+  const User ada = harness.create_account("ada");
+  User bob = harness.create_account("bob");
+  const User eve = harness.create_account("eve");
+  const User zoe = harness.create_account("zoe");
+  exercise_access_control(harness, ada, eve);
+  exercise_rooms(harness, ada, eve);
+  exercise_files(harness, ada, eve);
+  exercise_format_4(harness, ada, zoe, eve);
+  for (int i = 0; i < 20; ++i) {
+    const MessageId id = harness.send(ada, bob);
+    (void)harness.mark_read(bob, {id});
+    (void)harness.delete_messages(bob, {id});
+    (void)harness.send(bob, ada);
+  }
+  (void)harness.apply(ChangePassword{.request = harness.new_request_key(),
+                                     .principal = bob.principal(),
+                                     .checked_version = bob.version,
+                                     .new_password_hash = "new"});
+  bob.version = bob.version.next();
+  for (int i = 0; i < 25; ++i) {  // Exceeds the session limit, which ends the oldest sessions.
+    (void)harness.log_in(bob);
+  }
+  (void)harness.apply(LogOut{.request = harness.new_request_key(), .principal = bob.principal()});
+  (void)harness.log_in(bob);
+  (void)harness.apply(AnnounceNode{.node = base::NodeId(1),
+                                   .incarnation = base::Incarnation(7),
+                                   .peer_address = "a:1",
+                                   .client_address = "a:2",
+                                   .http_address = "a:3"});
+  // Deleting both accounts of a direct conversation deletes the conversation.
+  (void)harness.send(eve, zoe);
+  (void)harness.send(zoe, eve);
+  (void)harness.delete_account(eve);
+  (void)harness.sweep_all();
+  (void)harness.delete_account(zoe);
+  (void)harness.sweep_all();
+  EXPECT_TRUE(harness.machine().commit().has_value());
+  harness.crash_and_reopen();
+  (void)harness.send(ada, bob);
+  (void)harness.apply_again(2);
+  while (harness.machine().rehash_some(10) == RehashStatus::in_progress) {
+  }
+  return {.user = ada,
+          .peer = "bob",
+          .since = Position(harness.position().value() - 1),
+          .request = harness.new_request_key()};
+}
+
+// The statements whose query plan may contain SCAN, each with a note on why it reads only a few rows. SCAN in
+// the plan of any other statement fails the test.
+const std::map<std::string, const char*> kAllowedScans = {
+    {"SELECT account, told_all, after_peer FROM deletion ORDER BY account LIMIT 1", "the next one"},
+    {"SELECT position, length(details) FROM event ORDER BY position LIMIT 1", "the oldest"},
+    {"SELECT position, hash, account, created_ms, expires_ms FROM session ORDER BY position LIMIT ?",
+     "as many as one sweep may end"},
+    {"SELECT request_id, owner, cluster_time_ms FROM result ORDER BY request_id, owner LIMIT ?",
+     "as many as one command may forget"},
+    {"SELECT request_id FROM result ORDER BY request_id DESC LIMIT 1", "the highest"},
+    {"SELECT id, incarnation, peer_address, client_address, http_address FROM node ORDER BY id",
+     "a row for each node"},
+    {"SELECT id FROM account WHERE alive = 1 ORDER BY id LIMIT 1", "the oldest"},
+    {"SELECT expires_ms FROM file WHERE uses = 0 ORDER BY expires_ms", "the next to go"},
+    {"SELECT * FROM file WHERE uses = 0 ORDER BY expires_ms, id", "the same"},
+    {"SELECT * FROM task ORDER BY kind, subject", "the next one"},
+    {"SELECT expires_ms FROM guess ORDER BY position", "the oldest"},
+    {"DELETE FROM guess WHERE expires_ms <= ? AND position IN (SELECT position FROM guess ORDER BY position "
+     "LIMIT ?)",
+     "as many as one sweep may forget"},
+    {"SELECT sum(sender != ?1) FROM (SELECT sender FROM mention WHERE room = ?2 AND account IN (0, ?1) AND "
+     "message > ?3 LIMIT ?4)",
+     "what it has found"},
+};
+constexpr const char* kAllowedSortSuffix = "ORDER BY owner = ?2 DESC, owner LIMIT 1";
+
+// The statements are extracted from the source code, so that a new statement cannot be overlooked. The test
+// checks that its workload executes each statement, and then inspects each query plan.
+TEST(SqlCost, EveryStatementIsCoveredAndUsesAnIndex) {
+  // InsertBuffer builds its statements at run time, and they search for no rows.
+  const auto is_buffered_insert = [](const std::string& sql) { return sql.starts_with("INSERT OR FAIL"); };
+  std::set<std::string> in_source = statements_in_source();
+  std::erase_if(in_source, is_buffered_insert);
+  ASSERT_GE(in_source.size(), 40U) << "the source was not found in " PARLEY_SOURCES;
+  StatementTracer tracer;
+  ChatHarness harness({.max_results = 20, .max_events = 15, .max_audit_entries = 2});
+  tracer.start();
+  const QueryArguments arguments = exercise_all_commands(harness);
+  Reader& reader = harness.read();
+  for (const Query& query : kQueries) {
+    EXPECT_TRUE(query.run(reader, arguments)) << query.name;
+  }
+  tracer.stop();
+  std::set<std::string> run;
+  for (const std::string& sql : tracer.statements) {
+    if (sql.starts_with("SELECT ") || sql.starts_with("INSERT ") || sql.starts_with("UPDATE ") ||
+        sql.starts_with("DELETE ")) {
+      run.insert(sql);
+    }
+  }
+  std::erase_if(run, is_buffered_insert);
+  std::erase_if(run, [](const std::string& sql) {
+    return sql.contains("shard") || sql.contains(" progress") || sql.contains(" deleted_account") ||
+           sql.contains("sqlite_master") || sql.ends_with(';');  // The search index and the schema.
+  });
+  EXPECT_THAT(run, ::testing::ContainerEq(in_source));
+  StatementExplainer explainer(harness.path());
+  for (const std::string& sql : in_source) {
+    const std::string plan = explainer.plan(sql);
+    if (sql.contains(" link ")) {
+      continue;  // The link table has at most 200 rows, so scanning it is acceptable.
+    }
+    EXPECT_EQ(plan.contains("SCAN"), kAllowedScans.contains(sql)) << sql << "\n" << plan;
+    EXPECT_EQ(plan.contains("TEMP B-TREE"), sql.ends_with(kAllowedSortSuffix)) << sql << "\n" << plan;
+  }
+  for (const auto& [sql, note] : kAllowedScans) {
+    EXPECT_TRUE(in_source.contains(sql)) << "no longer there: " << sql;
+  }
+}
+
+// Checks SQLite's run-time counter of scanned rows, independently of the query plans.
+TEST(SqlCost, NoQueryScansATable) {
+  StatementTracer tracer;
+  ChatHarness harness;
+  const User ada = harness.create_account("ada");
+  const User bob = harness.create_account("bob");
+  const User eve = harness.create_account("eve");
+  for (int i = 0; i < 20; ++i) {
+    (void)harness.send(ada, bob);
+    (void)harness.send(eve, ada);
+  }
+  const QueryArguments arguments{
+      .user = ada, .peer = "bob", .since = Position(9), .request = harness.new_request_key()};
+  Reader& reader = harness.read();
+  tracer.start();
+  for (const Query& query : kQueries) {
+    EXPECT_TRUE(query.run(reader, arguments)) << query.name;
+    EXPECT_EQ(tracer.scanned_rows, 0) << query.name;
+  }
+  tracer.stop();
+}
+
+using Cost = std::map<std::string, std::int64_t>;
+
+// Returns the number of SQLite instructions that each query costs for an account with five unread messages
+// from each of `peers` accounts. Each conversation also holds `noise` messages of each of three kinds: sent,
+// read, and deleted by that account. The peers also send `noise` messages to each other.
+Cost measure_query_costs(std::size_t peers, std::size_t noise) {
+  StatementTracer tracer;
+  ChatHarness harness;
+  const User ada = harness.create_account("ada");
+  std::vector<User> others;
+  for (std::size_t i = 0; i < peers; ++i) {
+    const User peer = harness.create_account("peer" + std::to_string(i));
+    std::vector<MessageId> read{harness.send(peer, ada)};
+    std::vector<MessageId> deleted{harness.send(peer, ada)};
+    for (std::size_t n = 0; n < noise; ++n) {
+      (void)harness.send(ada, peer);
+      read.push_back(harness.send(peer, ada));
+      deleted.push_back(harness.send(peer, ada));
+      (void)harness.send(peer, others.empty() ? peer : others.back());
+    }
+    (void)harness.mark_read(ada, read);
+    for (int n = 0; n < 5; ++n) {
+      (void)harness.send(peer, ada);
+    }
+    (void)harness.delete_messages(ada, deleted);
+    others.push_back(peer);
+  }
+  const QueryArguments arguments{.user = ada,
+                                 .peer = "peer0",
+                                 .since = Position(harness.position().value() - 1),
+                                 .request = harness.new_request_key()};
+  Reader& reader = harness.read();
+  Cost cost;
+  for (const Query& query : kQueries) {
+    tracer.start();
+    EXPECT_TRUE(query.run(reader, arguments)) << query.name;
+    tracer.stop();
+    cost[query.name] = tracer.steps;
+  }
+  return cost;
+}
+
+TEST(SqlCost, QueryCostDependsOnlyOnConversationCountAndPageSize) {
+  const Cost small = measure_query_costs(4, 1);
+  const Cost noisy = measure_query_costs(4, 40);
+  for (const Query& query : kQueries) {
+    EXPECT_EQ(noisy.at(query.name), small.at(query.name)) << query.name;
+  }
+  // One B-tree seek takes well under 20 instructions.
+  const Cost wide = measure_query_costs(24, 1);
+  constexpr std::int64_t kPerSeek = 20;
+  constexpr std::int64_t kMorePeers = 20;
+  const auto extra_cost = [&](const char* name) { return wide.at(name) - small.at(name); };
+  EXPECT_LE(extra_cost("inbox"), kMorePeers * 5 * kPerSeek);
+  EXPECT_LE(extra_cost("conversations"), kMorePeers * 10 * kPerSeek);
+  EXPECT_LE(extra_cost("history"), kPerSeek) << "one conversation, whatever else there is";
+  for (const char* name : {"session", "credentials by name", "credentials by id", "account", "remembered"}) {
+    EXPECT_LE(extra_cost(name), kPerSeek) << name << ": one row, whoever else there is";
+  }
+}
+
+TEST(SqlCost, ListAccountsScansALimitedNumberOfNamesPerPage) {
+  ChatHarness harness;
+  for (int i = 0; i < 10'050; ++i) {
+    (void)harness.create_account("x" + std::to_string(i));
+    if (i % 2'000 == 0) {
+      ASSERT_TRUE(harness.machine().commit().has_value());
+    }
+  }
+  (void)harness.create_account("yes");
+  const auto first = harness.read().accounts(AccountId(2), "*yes", {});
+  EXPECT_TRUE(first->items.empty()) << "short, but with a token";
+  ASSERT_NE(first->next_page_token, "");
+  const auto second = harness.read().accounts(AccountId(2), "*yes", {.page_token = first->next_page_token});
+  EXPECT_EQ(second->items.size(), 1U);
+  EXPECT_EQ(second->next_page_token, "");
+}
+
+}  // namespace
+}  // namespace parley::chat

@@ -1,0 +1,131 @@
+// Runs the simulator with random faults. No acknowledged write may be lost, duplicated or reordered. Further
+// tests check the simulator itself: runs are repeatable, failures can be minimized, and planted bugs are
+// found.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <gtest/gtest.h>
+
+#include <cstdlib>
+#include <fstream>
+#include <sstream>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "seed_count.h"
+#include "sim/scenarios/seed_runner.h"
+
+namespace parley::sim {
+namespace {
+
+void expect_no_failure(const RunTotals& total, const SeedRange& seeds) {
+  if (total.failure) {
+    ADD_FAILURE() << "seed " << total.failure->seed << ": " << total.failure->description
+                  << "\nreplay: parley_sim --nodes " << seeds.options_for(total.failure->seed).nodes
+                  << " --seed " << total.failure->seed << " --trace";
+  }
+}
+
+// Returns those of `kinds` that do not occur in `faults`.
+std::vector<std::string_view> kinds_not_seen(std::vector<std::string_view> kinds, const Counts& faults) {
+  std::erase_if(kinds, [&](std::string_view kind) { return faults.contains(kind); });
+  return kinds;
+}
+
+// Every kind of fault must occur at least once, or it was not tested. The test runs extra seeds until the
+// rare kinds have occurred.
+TEST(Simulation, KeepsPromisesUnderRandomFaults) {
+  for (const std::uint32_t nodes : {3U, 5U}) {
+    SeedRange seeds{.options = {.nodes = nodes}, .last = kSeeds / 4};
+    const RunTotals total = run_seed_range(seeds);
+    expect_no_failure(total, seeds);
+    EXPECT_GT(total.writes, 40 * total.seeds);
+    EXPECT_GT(total.reads, 20 * total.seeds);
+    EXPECT_GT(total.elections, 2 * total.seeds);
+    EXPECT_GT(total.states_compared, 10 * total.seeds);
+    std::vector<std::string_view> kinds = Nemesis::kinds(nodes);
+    kinds.insert(kinds.end(), {"log_compacted", "snapshot_taken", "members_joint", "died_writing_log",
+                               "died_compacting_log", "died_committing_state", "died_taking_snapshot",
+                               "died_installing_snapshot", "chunk_acknowledged", "chunk_copied_before_ready",
+                               "wiped_with_files"});
+    kinds = kinds_not_seen(kinds, total.faults);
+    while (kRequiresEveryFault && !kinds.empty() && seeds.last < 4 * kSeeds && !HasFailure()) {
+      seeds.first = std::exchange(seeds.last, seeds.last + kSeeds / 12) + 1;
+      const RunTotals more = run_seed_range(seeds);
+      expect_no_failure(more, seeds);
+      kinds = kinds_not_seen(kinds, more.faults);
+    }
+    EXPECT_TRUE(kinds.empty() || !kRequiresEveryFault)
+        << fmt::format("never happened to {} nodes: {}", nodes, fmt::join(kinds, ", "));
+  }
+}
+
+TEST(Simulation, KeepsPromisesWithOtherClusterSizes) {
+  for (const std::uint32_t nodes : {1U, 2U, 4U, 7U}) {
+    const SeedRange seeds{.options = {.nodes = nodes}, .last = kSeeds / 60 + 1};
+    expect_no_failure(run_seed_range(seeds), seeds);
+  }
+}
+
+TEST(Simulation, SameSeedGivesSameRun) {
+  std::vector<std::string> lines;
+  const auto once = run_seed({.seed = 7});
+  const auto again = run_seed({.seed = 7}, [&lines](const std::string& line) { lines.push_back(line); });
+  EXPECT_EQ(once.hash, again.hash);
+  EXPECT_EQ(once.virtual_time, again.virtual_time);
+  EXPECT_FALSE(lines.empty());
+  EXPECT_NE(once.hash, run_seed({.seed = 8}).hash);
+}
+
+// Runs the seeds in seeds.txt, each of which once failed, as regression tests.
+TEST(Simulation, RegressionSeedsPass) {
+  const char* const source = std::getenv("PARLEY_SOURCE_DIR");
+  ASSERT_NE(source, nullptr);
+  std::ifstream file(std::string(source) + "/tests/sim/seeds.txt");
+  ASSERT_TRUE(file);
+  for (std::string line; std::getline(file, line);) {
+    std::istringstream words(line);
+    SeedRange seeds;
+    if (line.empty() || line.starts_with('#')) {
+      continue;
+    }
+    ASSERT_TRUE(words >> seeds.options.nodes >> seeds.first) << line;
+    seeds.last = seeds.first;
+    expect_no_failure(run_seed_range(seeds), seeds);
+  }
+}
+
+TEST(Simulation, MinimizesFailureToFewestFaults) {
+  RunOptions failing{.seed = 1, .planted_bug = PlantedBug::lying_disk};
+  const auto fails = [&failing] {
+    return run_seed_range({.options = failing, .first = failing.seed, .last = failing.seed})
+        .failure.has_value();
+  };
+  while (!fails()) {
+    ++failing.seed;
+  }
+  failing.max_faults = min_faults_to_fail(failing);
+  EXPECT_LT(failing.max_faults, 200U);
+  EXPECT_TRUE(fails());
+  ASSERT_GT(failing.max_faults, 0U);
+  --failing.max_faults;
+  EXPECT_FALSE(fails());
+}
+
+class PlantedBugTest : public testing::TestWithParam<PlantedBug> {};
+
+TEST_P(PlantedBugTest, IsFound) {
+  EXPECT_TRUE(
+      run_seed_range({.options = {.planted_bug = GetParam()}, .mixes_sizes = true, .last = 200}).failure);
+}
+
+INSTANTIATE_TEST_SUITE_P(Bugs, PlantedBugTest,
+                         testing::Values(PlantedBug::lying_disk, PlantedBug::persisted_early,
+                                         PlantedBug::stale_read, PlantedBug::retry_as_new,
+                                         PlantedBug::skip_entry, PlantedBug::deaf_after_restart,
+                                         PlantedBug::endless_queue, PlantedBug::ready_without_files),
+                         [](const auto& plant) { return std::string(name(plant.param)); });
+
+}  // namespace
+}  // namespace parley::sim

@@ -1,0 +1,20 @@
+// Functions that corrupt a node's files as a failing disk would. The node may be running meanwhile.
+#pragma once
+
+#include <filesystem>
+#include <random>
+#include <vector>
+
+namespace parley::testing {
+
+// These return the log segments, or the state's database and SQLite WAL files, in a node's data folder.
+[[nodiscard]] std::vector<std::filesystem::path> log_files(const std::filesystem::path& data_folder);
+[[nodiscard]] std::vector<std::filesystem::path> state_files(const std::filesystem::path& data_folder);
+
+// Flips one bit of a random nonzero byte. Zero bytes are skipped because they are probably unused. Returns
+// false if no such byte was found or the write failed.
+bool flip_bit(const std::filesystem::path& file, std::mt19937_64& random);
+// Truncates the file at a random nonzero byte, or to zero length if none is found.
+void truncate_randomly(const std::filesystem::path& file, std::mt19937_64& random);
+
+}  // namespace parley::testing
