@@ -68,7 +68,7 @@ def run_simulator(seeds: int) -> tuple[bool, str]:
     done = subprocess.run([str(SCRATCH / "build/release/parley_sim"), "--seeds", str(seeds), "--processes",
                            str(os.cpu_count())], capture_output=True, text=True)
     failed = re.search(r"^FAILED (.*)$", done.stdout, re.MULTILINE)
-    faults = re.search(r"^It takes the first (\d+) faults", done.stdout, re.MULTILINE)
+    faults = re.search(r"^Minimized to the first (\d+) faults", done.stdout, re.MULTILINE)
     if failed:
         error_lines = re.findall(r"^(?!terminate|\s).+$", done.stderr, re.MULTILINE)
         cause = f" ({error_lines[0]})" if error_lines and "the process ended" in failed[1] else ""
