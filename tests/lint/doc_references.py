@@ -83,6 +83,7 @@ def self_check() -> Iterator[str]:
     }
     violations = {
         "a link": {"docs/b.md": "[x](c.md)"},
+        "a link in a sub-folder": {"docs/operate/b.md": "[x](a.md)"},
         "a heading": {"docs/b.md": "[x](a.md#three)"},
         "a file": {"docs/b.md": "`src/x/b.cc`"},
         "a cited page": {"src/x/b.cc": "// b.md, rule 3\n"},

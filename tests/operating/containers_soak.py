@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs the five containers of the compose file with podman, in an isolated network namespace. Needs root.
+"""Runs the commands of docs/operate/containers.md with podman, in an isolated network namespace. Needs root.
 
     containers_soak.py [IMAGE]
 
@@ -16,9 +16,12 @@ from unittest import mock
 
 from fixtures import PASSWORD, ROOT, ProgramTest, request_id, wait_until
 from machines import Namespace
+from manual import shell_blocks
 
 PROJECT = f"parley-test-{os.getpid()}"
 NODES = range(1, 6)
+# The page's commands in their order, as lists of words. A further block on the page makes this line fail.
+COMPOSE_UP, COMPOSE_DOWN, BUILD_IMAGE = (script.split() for script in shell_blocks(["containers"]).values())
 
 
 class Containers(ProgramTest):
@@ -31,7 +34,7 @@ class Containers(ProgramTest):
         self.enterContext(mock.patch.dict(os.environ, CONTAINERS_CONF=str(settings)))
         image = sys.argv[1] if sys.argv[1:] else "parley-test"
         if not sys.argv[1:]:
-            subprocess.run(["podman", "build", "-f", "packaging/Containerfile", "-t", image, "."], cwd=ROOT, check=True)
+            subprocess.run([image if word == "parley" else word for word in BUILD_IMAGE], cwd=ROOT, check=True)
         for node in NODES:  # podman-compose does not build an image whose tag exists.
             self.command("podman", "tag", image, f"{PROJECT}_node{node}")
             self.addCleanup(self.command, "podman", "untag", image, f"{PROJECT}_node{node}")
@@ -40,10 +43,12 @@ class Containers(ProgramTest):
         self.in_namespace = ["nsenter", f"--net=/run/netns/{namespace.name}"]
         self.addCleanup(self.command, *self.in_namespace, "podman", "network", "rm", "--force", f"{PROJECT}_default")
         self.addCleanup(self.command, "podman", "volume", "rm", "--force", *(f"{PROJECT}_node{node}" for node in NODES))
-        self.addCleanup(self.compose, "down")
+        self.addCleanup(self.compose, COMPOSE_DOWN)
 
-    def compose(self, *arguments: str) -> None:
-        self.command(*self.in_namespace, "podman-compose", "-f", ROOT / "packaging/compose.yaml", "-p", PROJECT, *arguments)
+    def compose(self, documented: list[str]) -> None:
+        """Runs a documented compose command under this test's own project name."""
+        program, *arguments = (ROOT / word if word.startswith("packaging/") else word for word in documented)
+        self.command(*self.in_namespace, program, "-p", PROJECT, *arguments)
 
     def call(self, node: int, method: str, token: str = "", **fields: Any) -> Any:
         """Calls the method on the node's published port, and retries until the node responds."""
@@ -58,14 +63,14 @@ class Containers(ProgramTest):
         def send(node: int, body: str) -> None:
             self.call(node, "MessageService/SendMessage", token, recipient="ann", body=body, requestId=request_id())
 
-        self.compose("up", "-d")
+        self.compose(COMPOSE_UP)
         token = self.call(1, "AccountService/CreateAccount", name="ann", password=PASSWORD, requestId=request_id())["token"]
         for node in NODES:
             send(node, f"at {node}")
         self.command(*self.in_namespace, "podman", "kill", f"{PROJECT}_node1_1", f"{PROJECT}_node2_1")
         send(3, "without two")
-        self.compose("down")
-        self.compose("up", "-d")
+        self.compose(COMPOSE_DOWN)
+        self.compose(COMPOSE_UP)
         for node in NODES:
             self.assertEqual([each["body"] for each in self.call(node, "MessageService/ListMessages", token)["messages"]],
                              [*(f"at {number}" for number in NODES), "without two"])

@@ -10,18 +10,22 @@ import urllib.parse
 import urllib.request
 from typing import Any
 
+import yaml
 from fixtures import BUILD, ROOT, TIMEOUT_S, Cluster, ProgramTest, free_port, register, wait_until
+from manual import PAGES
 
 MONITORING_FOLDER = ROOT / "packaging/monitoring"
 
 
 class Monitoring(ProgramTest):
     def start_prometheus(self, cluster: Cluster) -> None:
-        (self.folder / "prometheus.yml").write_text(json.dumps({
-            "global": {"scrape_interval": "1s", "evaluation_interval": "1s"},
-            "rule_files": [str(MONITORING_FOLDER / "alerts.yml")],
-            "scrape_configs": [{"job_name": "parley", "scheme": "https", "tls_config": {"ca_file": "tls/authority.crt"},
-                                "static_configs": [{"targets": [f"127.0.0.1:{port}" for port in cluster.client.values()]}]}]}))
+        """Sets Prometheus up as docs/operate/monitor.md describes, but with the cluster's addresses and short intervals."""
+        documented, = re.findall(r"^```yaml\n(.*?)^```", PAGES["monitor"], re.MULTILINE | re.DOTALL)
+        config = yaml.safe_load(documented) | {"global": {"scrape_interval": "1s", "evaluation_interval": "1s"}}
+        config["scrape_configs"][0]["static_configs"][0]["targets"] = [f"127.0.0.1:{port}" for port in cluster.client.values()]
+        (self.folder / "prometheus.yml").write_text(json.dumps(config))
+        for file in (MONITORING_FOLDER / "alerts.yml", self.folder / "tls/authority.crt"):
+            shutil.copy(file, self.folder)
         self.address = f"127.0.0.1:{free_port()}"
         prometheus = self.enterContext(subprocess.Popen(
             [shutil.which("prometheus") or ROOT / "build/unpacked/usr/bin/prometheus", "--config.file=prometheus.yml",

@@ -32,9 +32,10 @@ std::vector<fs::path> doc_pages() {
   const char* const source = std::getenv("PARLEY_SOURCE_DIR");  // NOLINT(concurrency-mt-unsafe): one thread
   base::ensure(source != nullptr, "ctest sets the path of the source folder");
   std::vector<fs::path> doc_pages = {fs::path(source) / "README.md", fs::path(source) / "CONTRIBUTING.md"};
-  for (const auto& entry : fs::directory_iterator(fs::path(source) / "docs")) {
-    // The commands in docs/operating.md need separate machines. tests/operating/manual_soak.py runs them.
-    if (entry.path().extension() == ".md" && entry.path().stem() != "operating") {
+  for (const auto& entry : fs::recursive_directory_iterator(fs::path(source) / "docs")) {
+    // The curl command in docs/operate/one-address.md is part of a setup that needs separate machines.
+    // tests/operating/manual_soak.py runs it.
+    if (entry.path().extension() == ".md" && entry.path().stem() != "one-address") {
       doc_pages.push_back(entry.path());
     }
   }

@@ -1,5 +1,6 @@
-// Runs nginx, Caddy and Apache in front of a node, each with the configuration from docs/proxies.md. The web
-// app's calls must pass through the proxy, and watch events must arrive without being buffered.
+// Runs nginx, Caddy and Apache in front of a node, each with the configuration from
+// docs/operate/reverse-proxy.md. The web app's calls must pass through the proxy, and watch events must
+// arrive without being buffered.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -27,7 +28,7 @@ using ::testing::HasSubstr;
 
 constexpr std::string_view kHostName = "chat.example.org";
 constexpr std::string_view kDocumentedNodeAddress =
-    "127.0.0.1:8080";  // The node's address in docs/proxies.md.
+    "127.0.0.1:8080";  // The node's address in docs/operate/reverse-proxy.md.
 
 // The folder and the port that one proxy process uses.
 struct ProxyEnvironment {
@@ -135,12 +136,13 @@ std::string replace_first(std::string text, std::string_view what, const std::st
 
 class ProxySuite : public ::testing::TestWithParam<Proxy> {
  protected:
-  // Returns the fenced block of docs/proxies.md whose language tag is the proxy's name.
+  // Returns the fenced block of docs/operate/reverse-proxy.md whose language tag is the proxy's name.
   static std::string documented_block() {
-    const std::string page = text_of(source_folder() / "docs/proxies.md");
+    const std::string page = text_of(source_folder() / "docs/operate/reverse-proxy.md");
     const std::string fence = "\n```" + GetParam().name + "\n";
     const auto begin = page.find(fence);
-    EXPECT_NE(begin, std::string::npos) << "docs/proxies.md has no block of " << GetParam().name;
+    EXPECT_NE(begin, std::string::npos)
+        << "docs/operate/reverse-proxy.md has no block of " << GetParam().name;
     return begin == std::string::npos
                ? ""
                : page.substr(begin + fence.size(), page.find("\n```", begin + 1) + 1 - begin - fence.size());

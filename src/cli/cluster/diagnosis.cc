@@ -126,7 +126,7 @@ CheckResult check_certificate(const NodeReport& node) {
   const double left_s = node.certificate_left_s.value_or(kRenewWithin_s);
   if (node.certificate_problem == "invalid_cluster_ca") {
     return make_finding(Health::wrong, "has a cluster CA that has expired or is not valid yet",
-                        "correct its clock, or replace the CA as docs/security.md describes");
+                        "correct its clock, or replace the CA as docs/operate/certificates.md describes");
   }
   if (node.is_certificate_refused) {
     return make_finding(Health::wrong, "cannot use the current --certificate files, and may fail to restart",
