@@ -14,10 +14,13 @@ add_custom_target(parley_installed ALL DEPENDS ${generated}/man/man1/parley.1.gz
 install(TARGETS parley parleyd COMPONENT programs)
 install(DIRECTORY ${generated}/ TYPE DATA COMPONENT programs)
 install(DIRECTORY monitoring/ DESTINATION ${CMAKE_INSTALL_DATADIR}/parley COMPONENT programs)
-install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs TYPE DOC COMPONENT programs)
+# The manual with all its sub-folders, except for the scripts that generate pages.
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs TYPE DOC COMPONENT programs PATTERN tools EXCLUDE)
 install(FILES ${PROJECT_SOURCE_DIR}/README.md debian/copyright ${parley_version_folder}/changelog.gz TYPE DOC COMPONENT programs)
 # The manual links to these files.
-install(FILES parleyd.toml parleyd.service DESTINATION ${CMAKE_INSTALL_DOCDIR}/packaging COMPONENT programs)
+install(FILES parleyd.toml parleyd.service Containerfile compose.yaml
+  DESTINATION ${CMAKE_INSTALL_DOCDIR}/packaging COMPONENT programs)
+install(DIRECTORY monitoring DESTINATION ${CMAKE_INSTALL_DOCDIR}/packaging COMPONENT programs)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/proto/parley/v1 DESTINATION ${CMAKE_INSTALL_DOCDIR}/proto/parley COMPONENT programs)
 # These files have absolute paths, so only the Debian package installs them.
 install(FILES parleyd.toml DESTINATION /etc/parley COMPONENT service EXCLUDE_FROM_ALL)

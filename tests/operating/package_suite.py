@@ -26,6 +26,8 @@ class Package(ProgramTest):
         for file in ("DEBIAN/conffiles", "DEBIAN/postinst", "etc/parley/parleyd.toml", "lib/systemd/system/parleyd.service",
                      "usr/share/man/man8/parleyd.8.gz", "usr/share/parley/alerts.yml", "usr/share/doc/parley/copyright"):
             self.assertTrue((self.folder / "root" / file).is_file(), file)
+        for page in (ROOT / "docs").rglob("*.md"):
+            self.assertTrue((self.folder / "root/usr/share/doc/parley" / page.relative_to(ROOT)).is_file(), page)
         notify_socket = self.enterContext(socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM))
         notify_socket.bind(str(self.folder / "notify"))
         notify_socket.settimeout(TIMEOUT_S)
