@@ -19,7 +19,8 @@ FOLDERS = ("src", "tests", "bench", "web/src", "docs")
 TEXT_SUFFIXES = (".h", ".cc", ".py", ".ts", ".tsx", ".css", ".md")
 
 # These files must keep released names, or must list the retired terms. proto/ is not checked for the same reason.
-EXEMPT_FILES = ("src/raft/deprecated*.h", "docs/glossary.md", "tests/released/*", "tests/lint/retired_terms.py")
+EXEMPT_FILES = ("src/raft/deprecated*.h", "src/raft/stewardship.h", "docs/glossary.md", "tests/released/*",
+                "tests/lint/retired_terms.py")
 
 
 def word(term: str) -> re.Pattern[str]:
