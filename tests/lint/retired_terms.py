@@ -19,8 +19,14 @@ FOLDERS = ("src", "tests", "bench", "web/src", "docs")
 TEXT_SUFFIXES = (".h", ".cc", ".py", ".ts", ".tsx", ".css", ".md")
 
 # These files must keep released names, or must list the retired terms. proto/ is not checked for the same reason.
-EXEMPT_FILES = ("src/raft/deprecated*.h", "src/raft/stewardship.h", "docs/glossary.md", "tests/released/*",
-                "tests/lint/retired_terms.py")
+EXEMPT_FILES = (
+    "src/raft/deprecated*.h",
+    "src/raft/stewardship.h",  # An include path of the released library.
+    "src/node/peer/peer_codec.cc",  # Uses the field `founders` of peer.proto.
+    "docs/glossary.md",
+    "tests/released/*",
+    "tests/lint/retired_terms.py",
+)
 
 
 def word(term: str) -> re.Pattern[str]:
