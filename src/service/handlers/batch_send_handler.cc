@@ -209,7 +209,7 @@ void send_messages(const SendMessagesCall& call) {
     return;
   }
   const chat::StateFormat format =
-      std::ranges::max_element(messages, {}, &chat::SendMessage::format)->format();
+      std::ranges::max_element(messages, {}, &chat::SendMessage::required_format)->required_format();
   const auto batch = std::make_shared<BatchSend>(call, std::move(messages));
   require_format(call, format, [call, batch] {
     authenticate_writer(
