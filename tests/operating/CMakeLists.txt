@@ -3,7 +3,7 @@ set(suites backup_suite file_membership_suite files_suite membership_suite monit
 if(TARGET parley_installed)
   list(APPEND suites package_suite)
 endif()
-list(APPEND suites certificates_suite safeguards_suite version_suite)
+list(APPEND suites certificates_suite safeguards_suite tutorial_suite version_suite)
 foreach(suite IN LISTS suites)
   add_custom_target(${suite})
   add_dependencies(${suite} parley parleyd)
