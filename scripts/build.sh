@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# ./dev build, package, screenshots and clean: the commands that produce or delete build outputs.
+# ./dev build, package, docs, screenshots and clean: the commands that produce or delete build outputs.
 
 # build_targets PRESET [TARGET…]: builds the targets (default: all), and configures the preset first if necessary.
 build_targets() (
@@ -55,6 +55,23 @@ dev_package() {
   build_targets release parley_installed
   rm -rf build/package
   (umask 022 && cpack --config build/release/CPackConfig.cmake -B build/package)
+}
+
+help_docs() {
+  cat <<'END'
+Usage: ./dev docs [--serve]
+
+Builds the documentation into a searchable site in build/docs, with MkDocs. A broken link fails the build.
+
+  --serve  also serve the site at http://localhost:8000 until Ctrl-C; its search does not work without a web server
+END
+}
+
+dev_docs() {
+  [[ $# == 0 || $* == --serve ]] || die 'usage: ./dev docs [--serve]'
+  require_packages docs
+  PYTHONDONTWRITEBYTECODE=1 mkdocs build --strict
+  [[ $# == 0 ]] || python3 -m http.server --bind 127.0.0.1 --directory build/docs 8000
 }
 
 help_screenshots() {

@@ -25,6 +25,7 @@ packages_lint=(
   clang-format-19=clang-format-19 clang-tidy-19=clang-tidy-19 codespell=codespell shellcheck=shellcheck flake8=flake8
   python3-protobuf
 )
+packages_docs=(mkdocs=mkdocs)
 packages_screenshots=(fonts-noto-color-emoji)
 packages_webkit=(webkit2gtk-driver=WebKitWebDriver xvfb=xvfb-run xauth=xauth python3-selenium)
 packages_testssl=(testssl.sh=testssl)

@@ -1,0 +1,62 @@
+# The settings with which `./dev docs` builds the pages in docs/ into a site, using Debian 12's MkDocs.
+site_name: Parley
+site_dir: build/docs
+use_directory_urls: false  # The pages' links then also work without a web server.
+theme:
+  name: readthedocs
+  highlightjs: false
+extra_css: [tools/site.css]
+hooks: [docs/tools/mkdocs_hooks.py]
+
+# The hooks add the pages below repository/, which are files outside docs/.
+nav:
+  - Contents: index.md
+  - Getting started:
+      - Overview: repository/README.md
+      - tutorial.md
+      - failover-demo.md
+      - glossary.md
+  - Using Parley:
+      - user-guide.md
+      - rooms.md
+      - files.md
+      - people.md
+  - Operating Parley:
+      - Overview: operating.md
+      - operate/one-server.md
+      - operate/cluster.md
+      - operate/containers.md
+      - operate/certificates.md
+      - operate/one-address.md
+      - operate/reverse-proxy.md
+      - operate/monitor.md
+      - operate/backup.md
+      - operate/upgrade.md
+      - operate/machines.md
+      - operate/data-folder.md
+      - operate/troubleshooting.md
+      - operate/disaster-recovery.md
+      - settings.md
+      - monitoring.md
+      - security.md
+      - releases.md
+      - performance.md
+  - Programming:
+      - cli.md
+      - api.md
+      - protocol.md
+  - Reference:
+      - reference/cli.md
+      - reference/settings.md
+      - reference/metrics.md
+      - reference/api.md
+  - Contributing:
+      - repository/CONTRIBUTING.md
+      - architecture.md
+      - consensus.md
+      - log-format.md
+      - state-machine.md
+      - web.md
+      - design-decisions.md
+      - testing.md
+      - repository/tests/scenarios.md
