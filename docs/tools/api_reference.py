@@ -3,13 +3,10 @@
 
 Needs Debian's packages protobuf-compiler, libprotobuf-dev and python3-protobuf.
 """
-import argparse
 import re
 import subprocess
 import sys
-import textwrap
 from collections.abc import Iterator
-from pathlib import Path
 
 from google.protobuf.descriptor_pb2 import (
     DescriptorProto,
@@ -21,7 +18,8 @@ from google.protobuf.descriptor_pb2 import (
     ServiceDescriptorProto,
 )
 
-ROOT = Path(__file__).resolve().parents[2]
+from reference_page import ROOT, parse_arguments, table, wrap, write_or_check
+
 SCRIPT = "docs/tools/api_reference.py"
 PAGE = "docs/reference/api.md"
 PROTO = "parley/v1/api.proto"
@@ -43,16 +41,6 @@ def parse_proto() -> FileDescriptorProto:
 
 def short_name(type_name: str) -> str:
     return type_name.rpartition(".")[2]
-
-
-def wrap(paragraph: str) -> str:
-    return textwrap.fill(paragraph, 120, break_long_words=False, break_on_hyphens=False)
-
-
-def table(header: list[str], rows: list[list[str]]) -> str:
-    lines = ["| " + " | ".join(cell.replace("|", r"\|") for cell in row) + " |" for row in [header, *rows]]
-    lines.insert(1, "|---" * len(header) + "|")
-    return "\n".join(lines)
 
 
 class Reference:
@@ -182,22 +170,6 @@ class Reference:
             yield from self.enum(name)
 
 
-def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--check", action="store_true", help="write nothing, and fail if the page is out of date")
-    arguments = parser.parse_args()
-
-    text = "\n\n".join(Reference(parse_proto()).page()) + "\n"
-    headings = re.findall(r"^#+ (.+)$", text.lower(), re.MULTILINE)
-    if repeated := sorted({heading for heading in headings if headings.count(heading) > 1}):
-        sys.exit(f"Links would be ambiguous, because these headings occur twice: {', '.join(repeated)}")
-
-    page = ROOT / PAGE
-    if not arguments.check:
-        page.write_text(text, encoding="utf-8")
-    elif not page.exists() or page.read_text(encoding="utf-8") != text:
-        sys.exit(f"{PAGE} is out of date. To update it, run {SCRIPT}.")
-
-
 if __name__ == "__main__":
-    main()
+    arguments = parse_arguments(__doc__)
+    write_or_check(PAGE, SCRIPT, Reference(parse_proto()).page(), arguments.check)

@@ -1,4 +1,4 @@
-# Checks of the source tree that need no build. `./dev lint` runs most of them too.
+# Checks of the source tree and the docs. `./dev lint` runs most of those that need no build too.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 function(parley_lint_test name script)
   parley_register_test(${name}
@@ -10,3 +10,15 @@ parley_lint_test(docs_test doc_references.py)
 parley_lint_test(scenarios_test scenarios.py)
 parley_lint_test(folder_sizes_test folder_sizes.py)
 parley_lint_test(retired_terms_test retired_terms.py)
+
+# These tests fail if a generated page in docs/reference is out of date.
+function(parley_reference_test name)
+  add_custom_target(${name}_reference_test)
+  add_dependencies(${name}_reference_test parley parleyd)
+  parley_register_test(${name}_reference_test LABELS process
+    COMMAND Python3::Interpreter -B ${PROJECT_SOURCE_DIR}/docs/tools/${name}_reference.py --check ${ARGN})
+endfunction()
+
+parley_reference_test(cli ${PROJECT_BINARY_DIR})
+parley_reference_test(settings ${PROJECT_BINARY_DIR})
+parley_reference_test(metrics)
