@@ -46,6 +46,12 @@ def github_anchor(heading: str, separator: str) -> str:
     return re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", separator)
 
 
+def add_file(site: Files, path: str, source: Path, config: Any) -> None:
+    file = File(path, config["docs_dir"], config["site_dir"], config["use_directory_urls"])
+    file.abs_src_path = str(source)
+    site.append(file)
+
+
 def on_config(config: Any) -> None:
     config["mdx_configs"].setdefault("toc", {})["slugify"] = github_anchor
 
@@ -58,11 +64,12 @@ def on_files(files: Files, config: Any) -> Files:
         for target in link_targets(unread.pop()):
             if not target.is_file() or site_path(target) in site:
                 continue  # MkDocs itself reports a link to a missing file.
-            file = File(site_path(target), config["docs_dir"], config["site_dir"], config["use_directory_urls"])
-            file.abs_src_path = str(target)
-            site.append(file)
+            add_file(site, site_path(target), target, config)
             if target.suffix == ".md":
                 unread.append(target)
+    # Debian 12's copy of the theme has jQuery under another name than the one that its pages load.
+    if "js/jquery-3.6.0.min.js" not in site:
+        add_file(site, "js/jquery-3.6.0.min.js", Path("/usr/share/javascript/jquery/jquery.min.js"), config)
     return site
 
 
@@ -72,5 +79,12 @@ def on_page_markdown(markdown: str, page: Page, **_: Any) -> str:
         page.title = source.relative_to(ROOT).as_posix()
         return f"# `{page.title}`\n\n``````\n{source.read_text(encoding='utf-8')}``````\n"
     markdown = redirect_links(markdown, source)
+    # In a table, GitHub needs a backslash before a "|" in code, which MkDocs would show.
+    markdown = re.sub(r"^\|.*", lambda row: re.sub("`[^`]*`", lambda code: code[0].replace("\\|", "|"), row[0]), markdown, flags=re.MULTILINE)
     # Unlike GitHub, MkDocs recognizes a list only after a blank line.
     return BLOCK_OR_LINE_BEFORE_LIST.sub(lambda match: match[0] + "\n" if match["line"] else match[0], markdown)
+
+
+def on_page_content(html: str, **_: Any) -> str:
+    """Gives tables the theme's style. The theme's own script for this is missing in Debian 12."""
+    return html.replace("<table>", '<table class="docutils">')
