@@ -128,6 +128,11 @@ void handle(CoreState& state, const Message& message, const PreVoteRequest& requ
   const bool granted =
       request.next_term > state.term() && state.log.is_up_to_date(request.last_index, request.last_term);
   state.send(message.from, PreVoteResponse{.next_term = request.next_term, .granted = granted});
+  // Two nodes that start a pre-vote at the same moment could both win it, and then split the real vote. The
+  // node with the higher id therefore abandons its pre-vote.
+  if (granted && std::holds_alternative<PreCandidate>(state.role) && message.from.id < state.self().id) {
+    state.role = Follower{.leader = std::nullopt, .last_leader_contact = state.now};
+  }
 }
 
 void handle(CoreState& state, const Message& message, const PreVoteResponse& response) {
