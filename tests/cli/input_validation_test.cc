@@ -158,7 +158,7 @@ TEST(CliInput, RejectsMalformedAndOutOfRangeNumbers) {
 TEST(CliInput, RejectsMalformedAddresses) {
   expect_all_refused({
       {{"--servers", "http://127.0.0.1:7700", "inbox"}, "", "omit \"http://\" and write", 2},
-      {{"--servers", "127.0.0.1:7700,grpc://127.0.0.1:7710", "inbox"}, "", "leave \"grpc://\" out", 2},
+      {{"--servers", "127.0.0.1:7700,grpc://127.0.0.1:7710", "inbox"}, "", "omit \"grpc://\"", 2},
       {{"open", "--http", "ftp://127.0.0.1:8080/"}, "", "the scheme must be http:// or https://", 2},
       {{"--servers", "127.0.0.1:7700\xff", "inbox"}, "", "a number from 1 to 65535", 2},
       {{"--servers", "127.0.0.1:0", "inbox"}, "", "a number from 1 to 65535", 2},

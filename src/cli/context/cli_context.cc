@@ -204,7 +204,7 @@ base::Result<void> CliContext::clear_login(ReservedProfileFile& profile_file) {
   profile_.token.clear();
   if (const auto saved = profile_file.commit(profile_); !saved) {
     return std::unexpected(
-        profile_error("the ended session could not be removed from the profile: " + saved.error()));
+        profile_error("the session could not be removed from the profile: " + saved.error()));
   }
   return {};
 }

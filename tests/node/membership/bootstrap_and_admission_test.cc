@@ -77,7 +77,7 @@ TEST(Bootstrap, SingleNodeDoesNotBootstrapIfBootstrappedPeerContactsIt) {
   Bootstrapper wiped(member(1), alone, std::nullopt);
   wiped.on_hello(bootstrapped_hello(member(2)));
   EXPECT_FALSE(wiped.try_bootstrap(secrets()));
-  EXPECT_THAT(wiped.problem(), HasSubstr("node 2 has"));
+  EXPECT_THAT(wiped.problem(), HasSubstr("but node 2 does"));
 }
 
 TEST(Bootstrap, OnlyLowestIdBootstraps) {
@@ -150,7 +150,7 @@ TEST(Bootstrap, J1NeverBootstrapsAfterHelloFromBootstrappedPeer) {
   // That holds even if node 2 later reports an empty log under a new incarnation.
   bootstrapper.on_hello(hello(member(2, 55)));
   EXPECT_FALSE(bootstrapper.try_bootstrap(secrets()));
-  EXPECT_THAT(bootstrapper.problem(), HasSubstr("node 2 has"));
+  EXPECT_THAT(bootstrapper.problem(), HasSubstr("but node 2 does"));
 }
 
 TEST(Bootstrap, OffersEntryOneOnlyAfterStoringIt) {
