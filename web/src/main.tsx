@@ -1,4 +1,4 @@
-// Where the page begins.
+// The entry point of the web app.
 import { render } from 'preact';
 
 import { createApp } from './model/app';

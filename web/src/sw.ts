@@ -1,19 +1,21 @@
-// The service worker: keeps the page itself, so that a reload works while the node that served it is dead or the
-// machine is offline. Network first, what was kept as a fallback. It never touches a call of the API.
-// Clicks on notifications arrive here, too.
+// The service worker. It caches the web app's own files, so that a reload works while the node is down or the
+// machine is offline. It tries the network first and falls back to the cache. It never intercepts API calls.
+// It also handles clicks on notifications.
 /// <reference lib="webworker" />
 export {};
 declare const self: ServiceWorkerGlobalScope;
-declare const __PAGE_FILES__: readonly string[]; // written in by the build: '' (the document), all files under assets/, icons and manifest
+// Set by the build: '' for the document, all files under assets/, the icons and the manifest.
+declare const __PAGE_FILES__: readonly string[];
 
 const kCacheName = 'parley-page';
 const kNetworkTimeout_ms = 3_000;
 
-// A proxy may serve the page under a path: '/', or '/chat/'. Other paths of the origin are somebody else's.
+// The web app's path, such as '/', or '/chat/' behind a proxy. Other paths of the origin belong to other
+// applications.
 const kRoot = new URL('./', self.location.href).pathname;
 
-// Assets carry their content's hash in their name: one that is kept is right for ever. Old ones go when a new worker
-// takes over.
+// An asset's name contains a hash of its content, so a cached asset never goes stale. Old assets are deleted
+// when a new worker takes over.
 const kAssets = `${kRoot}assets/`;
 const kFiles = new Set(__PAGE_FILES__.map((name) => kRoot + name));
 
@@ -50,7 +52,7 @@ async function fromNetwork(request: Request): Promise<Response> {
   }
 }
 
-// The page has one document.
+// The web app has a single HTML document, which is cached under kRoot.
 async function answerDocument(request: Request): Promise<Response> {
   const cache = await caches.open(kCacheName);
   try {
@@ -58,7 +60,7 @@ async function answerDocument(request: Request): Promise<Response> {
     if (response.ok) await cache.put(kRoot, response.clone());
     if (response.status < 500) return response;
   } catch {
-    // The node is gone: what was kept is shown.
+    // The node is unreachable, so fall back to the cache.
   }
   return (await cache.match(kRoot)) ?? Response.error();
 }
@@ -84,7 +86,7 @@ self.addEventListener('fetch', (event) => {
   else if (url.pathname.startsWith(kAssets) || kFiles.has(url.pathname)) event.respondWith(answerAsset(request));
 });
 
-// In the tab that was last in front, or in a new one.
+// Opens the conversation in the most recently focused tab, or in a new tab if there is none.
 async function openConversation(address: string): Promise<void> {
   const tabs = await self.clients.matchAll({ type: 'window', includeUncontrolled: true });
   const tab = tabs.find(({ url }) => new URL(url).pathname === kRoot);

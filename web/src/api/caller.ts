@@ -1,5 +1,6 @@
-// One method through whichever node answers: attempts with a limit each, the next node after a failure, pauses once
-// every node has been asked. Reads may be asked anywhere again; a write goes out again with the same request_id.
+// Calls a method of the API at whichever node responds. Each attempt has its own timeout. After a failure the
+// next node is tried, with a growing pause once every node has been tried. A read can be repeated at any
+// node. A write is repeated with the same request id.
 import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
 import { create } from '@bufbuild/protobuf';
 import { Code, type Transport } from '@connectrpc/connect';
@@ -11,7 +12,7 @@ import type { Nodes } from './nodes';
 import type { RequestIds } from './request_ids';
 import { WriteProgress } from './write_progress';
 
-const kAttempt_ms = 2_500; // doubles
+const kAttempt_ms = 2_500; // Doubles with each attempt.
 const kCall_ms = 10_000;
 const kLook_ms = 2_000;
 const kFirstPause_ms = 50;
@@ -19,12 +20,13 @@ const kLongestPause_ms = 1_000;
 
 export interface CallOptions {
   readonly timeout_ms?: number;
-  readonly attempt_ms?: number; // of the first one
+  readonly attempt_ms?: number; // The timeout of the first attempt.
   readonly signal?: AbortSignal;
-  readonly token?: string | undefined; // of the session that it belongs to; else the one in which it begins
+  // The token of the session that the call belongs to. The default is the session in which the call starts.
+  readonly token?: string | undefined;
 }
 
-// A call ends with its session: no attempt of it goes out under the token of another one.
+// A call ends with its session, so that no attempt is sent with the token of a later session.
 const kSessionOver: AttemptError = { code: Code.Canceled, message: 'The session of this call is over.' };
 const sessionOver = (kind: CallErrorKind): CallError => new CallError(kind, 'SIGNED_OUT', kSessionOver.message, kSessionOver);
 
@@ -45,7 +47,8 @@ export function pause(duration_ms: number, signal?: AbortSignal): Promise<void> 
   });
 }
 
-// Asked nodes of one call. After a failure another one; a pause once all were asked, or one of them answered.
+// Tracks the attempts of one call, and chooses the next node and the pause before trying it. There is no
+// pause until every node has been tried or a node has responded with an error.
 class Round {
   readonly tried = new Set<string>();
   made = 0;
@@ -71,13 +74,14 @@ class Round {
 }
 
 export class Caller {
-  // The session of an attempt's token has ended. With the token, for another may have been taken meanwhile.
+  // Called when a node reports that a session has ended. It receives the rejected token, because the user may
+  // have logged in again since the attempt started.
   onSessionEnd: (token: string | undefined) => void = () => undefined;
-  // What the browser says. Nodes on this machine are reached even without a network.
+  // Whether the browser reports a network connection. Nodes on this machine are reachable even without one.
   isOnline: () => boolean = () => true;
-  // A node did not answer.
+  // Called when a node did not respond or is shutting down.
   onNodeFailed: (node: string) => void = () => undefined;
-  // Each node was asked in turn, and none answered.
+  // Called when a call has tried every node and none has responded.
   onNoAnswer: () => void = () => undefined;
   token: string | undefined;
 
@@ -112,7 +116,8 @@ export class Caller {
       if (attempt.ok) return attempt.value;
       const { error } = attempt;
       if (!isWorthAnotherAttempt(error)) throw new CallError('refused', error.info?.reason ?? '', error.message, error);
-      // A node has waited for a leader already when it says so. Whoever else could know one was asked, too.
+      // A node waits for a leader before it reports NO_LEADER. So once every node has been tried, further
+      // retries would not help.
       if (isLeaderless(error)) leaderless = error;
       if (leaderless && round.made >= this.nodes.count) throw new CallError('unavailable', 'NO_LEADER', leaderless.message, leaderless);
       if (!(await this.mayGoOn(round, error, until, options.signal))) {
@@ -121,8 +126,9 @@ export class Caller {
     }
   }
 
-  // `request` is made anew for each request_id. It goes to a node that answers: of what is sent to a dead one nobody knows
-  // whether it was done. Where the cluster takes no writes it is refused at once.
+  // `request` builds the request for a given request id. If no node has responded recently, the write first
+  // looks for a live node, because the outcome of a write sent to a dead node would be unknown. If no node
+  // accepts writes, the write is refused without further retries.
   async write<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
     request: (requestId: string) => MessageInitShape<I>,
@@ -134,7 +140,8 @@ export class Caller {
     const token = this.tokenOf(options);
     const leaderless = new Set<string>();
     let requestId = this.requestIds.make();
-    // Before a log-in nothing is asked that needs one: browsers print such refusals. The page came from that node just now.
+    // Do not probe before login. The probe needs a session, and browsers log the rejection to the console.
+    // Besides, the node has just served the web app.
     const mayBeDead = token !== undefined && token === this.token && !this.nodes.isWell;
     let found = mayBeDead ? await this.find(leaderless) : undefined;
     if (found === null) throw new CallError('refused', 'UNAVAILABLE', kNobody.message, kNobody);
@@ -157,12 +164,13 @@ export class Caller {
     }
   }
 
-  // A node that answers, and, once some have said that they know no leader, one that does. Null: there is none.
+  // Probes the nodes in parallel, and returns the first that responds, or null. If `leaderless` lists nodes
+  // that have reported NO_LEADER, only another node that accepts writes qualifies.
   private async find(leaderless: ReadonlySet<string>): Promise<string | null> {
     const found = new AbortController();
     const looks = this.nodes.origins().filter((node) => !leaderless.has(node)).map(async (node) => {
       const answer = await this.once(ClusterService.method.getStatus, {}, node, kLook_ms, found.signal);
-      // Nobody is logged in: that it answers is all that it says.
+      // An error, such as an ended session, still proves that the node is up.
       const isGood = answer.ok ? leaderless.size === 0 || answer.value.writable : answer.error.info !== undefined && !isGoingAway(answer.error);
       if (!isGood) throw new Error('not this one');
       return node;
@@ -172,7 +180,7 @@ export class Caller {
     return node;
   }
 
-  // One attempt at the node that is best now. `longest_ms` bounds it.
+  // Makes a single attempt at `node`, and records whether the node responded.
   async once<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
     request: MessageInitShape<I>,
@@ -228,7 +236,7 @@ export class Caller {
   }
 }
 
-// Answered, but by a node that serves nobody any more.
+// Whether the node responded only to report that it is shutting down.
 function isGoingAway(error: AttemptError): boolean {
   return error.code === Code.Unavailable && error.info?.reason === 'SHUTTING_DOWN';
 }

@@ -1,10 +1,12 @@
-// What a failed attempt says: whether the node answered at all, and whether the write may have happened.
+// Classifies the error of a failed attempt: whether the node responded, and whether a write may have taken
+// effect.
 import { Code, ConnectError } from '@connectrpc/connect';
 
 import { ErrorInfoSchema, Outcome, type ErrorInfo } from '../gen/parley/v1/api_pb';
 
-// refused: nothing happened. unknown: a write that may have happened; the same request_id settles it.
-// unavailable: a read that nobody answered.
+// - refused: the call had no effect.
+// - unknown: the write may have taken effect. A retry with the same request id finds out.
+// - unavailable: no node could serve the read.
 export type CallErrorKind = 'refused' | 'unknown' | 'unavailable';
 
 export class CallError extends Error {
@@ -22,7 +24,8 @@ export class CallError extends Error {
   }
 }
 
-// One attempt at one node. `info` is absent where no node of ours answered: the network failed, or something between.
+// The error of one attempt at one node. `info` is absent if the error came from the network or a proxy and
+// not from a Parley node.
 export interface AttemptError {
   readonly code: Code;
   readonly message: string;
@@ -35,7 +38,7 @@ export function toAttemptError(error: unknown): AttemptError {
   return { code: connect.code, message: connect.rawMessage, ...(info ? { info } : {}) };
 }
 
-// Decided in the log: final for its request_id.
+// Whether the result was decided in the log. A retry with the same request id would get the same result.
 export const isFinal = (error: AttemptError): boolean => error.info !== undefined && error.info.position !== 0n;
 
 export const isRefused = (error: AttemptError): boolean => error.info?.outcome === Outcome.REFUSED;
@@ -45,7 +48,7 @@ export function serverTime_ms(error: AttemptError): number | undefined {
   return time ? Number(time.seconds) * 1000 + Math.floor(time.nanos / 1e6) : undefined;
 }
 
-// Whether another node, or the same one later, may answer otherwise.
+// Whether a retry, at another node or at a later time, could get a different result.
 export function isWorthAnotherAttempt(error: AttemptError): boolean {
   if (!error.info) return true;
   switch (error.code) {
@@ -56,17 +59,18 @@ export function isWorthAnotherAttempt(error: AttemptError): boolean {
     case Code.Internal:
     case Code.Unknown:
       return true;
-    case Code.ResourceExhausted: // overload passes; a limit of the request itself names its field
+    // Overload is temporary. A request that exceeds a limit is not, and its error names the field.
+    case Code.ResourceExhausted:
       return error.info.field === '';
     default:
       return false;
   }
 }
 
-// The node has waited for a leader, and there is none: a majority is not there, or not for this node.
+// Whether the node waited for a leader in vain. Either a majority is down, or this node cannot reach it.
 export const isLeaderless = (error: AttemptError): boolean => error.info?.reason === 'NO_LEADER';
 
-// The session is no longer good anywhere: its token is refused, not a password.
+// Whether the session token was rejected, as opposed to a password. Every node would reject the same token.
 export function isSessionEnd(error: AttemptError): boolean {
   return error.code === Code.Unauthenticated && ['SESSION_ENDED', 'TOKEN_MALFORMED', 'TOKEN_MISSING'].includes(error.info?.reason ?? '');
 }

@@ -1,26 +1,28 @@
-// Which nodes there are, by the address of their page (an origin, with a path where a proxy has put it under one), and
-// which of them to ask next: the one that the page came from first, then whichever answered last; one that failed is left
-// alone for a while.
+// Tracks the known nodes and chooses which one to call next. A node is identified by the address of its web
+// app: an origin, plus a path if a proxy serves it under one. The node that served the web app is preferred
+// at first, and later the node that responded last. A node that failed is avoided for a growing backoff
+// period.
 const kFirstRest_ms = 1_000;
 const kLongestRest_ms = 15_000;
 const kWell_ms = 5_000;
 
 interface Health {
-  failures: number; // in a row
+  failures: number; // Consecutive failures.
   restsUntil_ms: number;
-  answered_ms?: number; // when it last did
+  answered_ms?: number; // The time of the last response.
 }
 
 const withoutSlash = (url: URL): string => (url.origin + url.pathname).replace(/\/+$/u, '');
 
-// Where the page lies whose document is at `document`: 'https://example.org', or 'https://example.org/chat'.
+// Returns the web app's base address for a document URL, such as 'https://example.org' or
+// 'https://example.org/chat'.
 export function pageAddress(document: string): string {
   return withoutSlash(new URL('.', document));
 }
 
 const isThisMachine = (url: URL): boolean => /^(localhost|\[::1\]|127\..*)$/u.test(url.hostname);
 
-// Two spellings of this machine are one node.
+// Returns a key that is the same for localhost, [::1] and 127.0.0.1, so that they count as one node.
 function nodeKey(origin: string): string {
   const url = new URL(origin);
   const host = ['localhost', '[::1]'].includes(url.hostname) ? '127.0.0.1' : url.hostname;
@@ -29,7 +31,8 @@ function nodeKey(origin: string): string {
 }
 
 export class Nodes {
-  private readonly health = new Map<string, Health>(); // by origin, the page's own first
+  // Keyed by origin. The node that served the web app comes first.
+  private readonly health = new Map<string, Health>();
   private preferred: string;
 
   constructor(
@@ -42,13 +45,14 @@ export class Nodes {
     this.learnOrigins(known);
   }
 
-  // `addresses`: HOST:PORT or a URL, as GetStatus names them. They replace what was known, the page's own stays.
+  // Replaces the known nodes with `addresses` from GetStatus, each HOST:PORT or a URL. The node that served
+  // the web app is always kept.
   learn(addresses: readonly string[]): void {
     const home = new URL(this.home);
     const origins = addresses
       .filter((address) => address !== '')
       .map((address) => new URL(address.includes('://') ? address : `${home.protocol}//${address}`))
-      // Behind a proxy a node may know itself as 127.0.0.1, which for a browser elsewhere is its own machine.
+      // A node behind a proxy may announce 127.0.0.1, which a remote browser would take for its own machine.
       .filter((url) => isThisMachine(home) || !isThisMachine(url))
       .map(withoutSlash);
     if (origins.length === 0) return;
@@ -67,7 +71,7 @@ export class Nodes {
     return this.health.size;
   }
 
-  // The node to ask, not one of `tried` while there is another.
+  // Returns the node to call next. Returns a node in `tried` only if all nodes are in it.
   pick(tried: ReadonlySet<string> = new Set()): string {
     const now = this.now();
     const order = [this.preferred, ...this.health.keys()].filter((origin) => this.health.has(origin));
@@ -75,7 +79,7 @@ export class Nodes {
     const candidates = fresh.length > 0 ? fresh : order;
     const rested = candidates.find((origin) => (this.health.get(origin)?.restsUntil_ms ?? 0) <= now);
     if (rested !== undefined) return rested;
-    // All rest: the one whose rest ends first.
+    // All candidates are backing off, so choose the one whose backoff ends first.
     const rest = (origin: string): number => this.health.get(origin)?.restsUntil_ms ?? 0;
     return [...candidates].sort((a, b) => rest(a) - rest(b))[0] ?? this.home;
   }
@@ -86,7 +90,7 @@ export class Nodes {
     this.preferred = origin;
   }
 
-  // The node that is asked next has answered a moment ago.
+  // Whether the node that would be called next has responded in the last few seconds.
   get isWell(): boolean {
     return this.now() - (this.health.get(this.pick())?.answered_ms ?? -Infinity) < kWell_ms;
   }
@@ -99,7 +103,7 @@ export class Nodes {
     health.restsUntil_ms = this.now() + Math.min(kFirstRest_ms * 2 ** (health.failures - 1), kLongestRest_ms);
   }
 
-  // The network is back: nobody's failure counts any more.
+  // Clears all failures. Called when the browser is back online.
   forgive(): void {
     for (const origin of this.health.keys()) this.health.set(origin, { failures: 0, restsUntil_ms: 0 });
   }

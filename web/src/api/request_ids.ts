@@ -1,6 +1,7 @@
-// Request ids: UUIDv7, made at a write's first attempt, by the server's time once a server has said that this
-// machine's clock is off (REQUEST_ID_AHEAD carries server_time).
-const kMostAhead_ms = 60_000; // what lies further ahead of its time the cluster refuses
+// Creates request ids, which are UUIDv7 values and so contain the time of a write's first attempt. If a node
+// reports that this machine's clock is wrong (REQUEST_ID_AHEAD carries server_time), later ids use the node's
+// time.
+const kMostAhead_ms = 60_000; // The cluster refuses ids that are further ahead of its clock than this.
 
 export class RequestIds {
   private offset_ms = 0;
@@ -21,7 +22,8 @@ export class RequestIds {
     this.offset_ms = serverTime_ms - this.now();
   }
 
-  // When the cluster takes it, by what a server last told of the time. Answers take a while: it may be earlier.
+  // Estimates how long it will be until the cluster accepts `requestId`, from the last time that a node
+  // reported. That report took a while to arrive, so the real wait may be shorter.
   untilTaken_ms(requestId: string): number {
     const time_ms = parseInt(requestId.replace('-', '').slice(0, 12), 16);
     return time_ms - (this.now() + this.offset_ms) - kMostAhead_ms;

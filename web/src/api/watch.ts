@@ -1,5 +1,5 @@
-// The stream of one's events, from whichever node serves it: a stream that ends or falls silent goes on at another node
-// from the last position, so that nothing is missed and nothing is shown twice.
+// Watches the account's events at any node that can serve them. If the stream ends or goes silent, it is
+// resumed at another node from the last position, so that no event is lost or delivered twice.
 import { create } from '@bufbuild/protobuf';
 import { Code, createContextValues } from '@connectrpc/connect';
 
@@ -7,27 +7,29 @@ import { MessageService, WatchRequestSchema, type WatchResponse } from '../gen/p
 import { pause, type Caller } from './caller';
 import { isSessionEnd, isWorthAnotherAttempt, toAttemptError, type AttemptError } from './errors';
 
-const kSilence_ms = 6_000; // a heartbeat comes every 2 s
+const kSilence_ms = 6_000; // Nodes send a heartbeat every 2 s.
 const kFirstPause_ms = 100;
 const kLongestPause_ms = 2_000;
-const kAbortTakes_ms = 100; // longer, and the transport does not heed it
-const kOfflinePause_ms = 8_000; // the browser says when it is online again
+const kAbortTakes_ms = 100; // After this long, assume that the transport has ignored the abort signal.
+const kOfflinePause_ms = 8_000; // Can be long, because the browser's `online` event ends the pause.
 
 export interface WatchStart {
-  position?: bigint; // absent: from now on
+  position?: bigint; // If absent, the watch starts at the current position.
   clusterId: string;
 }
 
 export interface WatchHandler {
-  // A stream has begun at `node`: its first heartbeat follows by onResponse.
+  // Called when a stream has started at `node`. Its first heartbeat follows through onResponse.
   onConnected(node: string): void;
-  // Events in the order of their positions, each once, and heartbeats. `after`: the position that was reached before.
+  // Receives heartbeats, and each event once, in position order. `after` is the position reached before this
+  // response.
   onResponse(response: WatchResponse, after: bigint): void;
-  // What came after the last position cannot be had any more (or this is another cluster): read everything again. The
-  // new stream has already begun at `position`, so that nothing falls between it and what is read now.
+  // Called when the missed events can no longer be replayed, or the cluster is a different one. The handler
+  // must reload all its data. The new stream has already started at `position`, so there is no gap between
+  // that data and the stream.
   onResync(position: bigint, clusterId: string): void;
   onTrouble(node: string, error: AttemptError): void;
-  // No node will serve this session.
+  // Called when the watch fails with an error that retrying cannot fix, such as an ended session.
   onEnd(error: AttemptError): void;
 }
 
@@ -36,7 +38,7 @@ export class Watch {
   private stream: AbortController | undefined;
   private resting: AbortController | undefined;
   private resyncIsDue = false;
-  private failures = 0; // in a row
+  private failures = 0; // Consecutive failures.
   readonly ended: Promise<void>;
 
   constructor(
@@ -57,7 +59,7 @@ export class Watch {
     this.move();
   }
 
-  // Goes on at another node, at once.
+  // Drops the current stream and resumes at another node immediately.
   move(): void {
     this.stream?.abort();
     this.resting?.abort();
@@ -89,7 +91,7 @@ export class Watch {
     }
   }
 
-  // Every node is tried at once; then with pauses that grow.
+  // Does not pause until every node has been tried once. After that, the pause grows with each round.
   private async rest(nodeCount: number): Promise<void> {
     const rounds = Math.floor(this.failures / nodeCount);
     if (rounds === 0) return;
@@ -99,8 +101,9 @@ export class Watch {
     this.resting = undefined;
   }
 
-  // Some transports forget the signal of a request that was answered (Node 20's fetch, after a garbage collection),
-  // and a node that hangs would then be waited for as long as it does.
+  // Reads one stream until it ends. Some transports ignore the abort signal once the response has started
+  // (Node 20's fetch does after a garbage collection). The race keeps a hung node from blocking the watch in
+  // that case.
   private async serve(node: string): Promise<AttemptError | 'resync'> {
     const stream = new AbortController();
     this.stream = stream;

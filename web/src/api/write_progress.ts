@@ -1,5 +1,6 @@
-// What is known of one write over all of its attempts (rule 6): an unknown outcome stays unknown until an answer with a
-// position settles it; "refused" without one speaks of its own attempt alone.
+// Tracks the outcome of one write across its attempts, and decides whether to retry (rule 6). Once the
+// outcome is unknown, only a response with a log position can settle it. A refusal without a position applies
+// only to that one attempt.
 import { Code } from '@connectrpc/connect';
 
 import { isFinal, isRefused, isWorthAnotherAttempt, serverTime_ms, type AttemptError } from './errors';
@@ -14,10 +15,11 @@ export class WriteProgress {
     private readonly mayChangeId = true,
   ) {}
 
-  // `isSoonTaken`: an id that is refused as too far ahead will be good before what is under way with it is surely over.
+  // `isAcceptedSoon` is true if the id was refused as too far ahead, but will become valid while an earlier
+  // attempt with it may still be in flight.
   onError(error: AttemptError, isSoonTaken = false): Next {
-    // Made a moment ago by a clock that is days behind, never sent before, and never executed: a node that may have sent it
-    // twice tells no position.
+    // Detects a new id from a clock that is days behind. Such an id was never executed: a node that might
+    // have forwarded the write twice would not have reported a position.
     const wasTooOldWhenMade = error.info?.reason === 'REQUEST_ID_FORGOTTEN' && isFinal(error);
     if (wasTooOldWhenMade && !this.isUnknown && this.mayChangeId && !this.idWasChanged) {
       this.idWasChanged = true;
@@ -28,19 +30,22 @@ export class WriteProgress {
 
     const clockWasWrong = error.code === Code.FailedPrecondition && serverTime_ms(error) !== undefined;
     if (clockWasWrong) {
-      // Never executed under this id. Another id is right only if no earlier attempt can have happened, or still can.
+      // This attempt was not executed. A new id is safe only if no earlier attempt has taken effect or still
+      // can.
       if (this.isUnknown && isSoonTaken) return 'again';
       if (this.isUnknown || !this.mayChangeId || this.idWasChanged) return 'stop';
       this.idWasChanged = true;
       return 'again_with_new_id';
     }
     if (isFinal(error)) return 'stop';
-    if (error.info?.reason === 'TOO_MANY_GUESSES') return 'stop'; // when to guess again is for a person to say
+    // The user decides when to try a password again.
+    if (error.info?.reason === 'TOO_MANY_GUESSES') return 'stop';
     if (isWorthAnotherAttempt(error)) return 'again';
     return this.isUnknown ? 'again' : 'stop';
   }
 
-  // It was not changed: others have begun with it, so that it may happen.
+  // Records that the id could not be replaced. Another tab has started sending with it, so the outcome is now
+  // unknown.
   keepsId(): void {
     this.idWasChanged = false;
     this.isUnknown = true;

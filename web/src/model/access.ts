@@ -1,4 +1,5 @@
-// Registration, links, sessions and what admins do. Nothing of it is kept: a view asks when it opens.
+// Implements registration policy, links, sessions and admin actions. Nothing is cached: each view loads its
+// data when it opens.
 import { create } from '@bufbuild/protobuf';
 import { computed, signal, type ReadonlySignal } from '@preact/signals';
 
@@ -18,12 +19,12 @@ const admins = api.AdminService.method;
 
 const keyOf = <K extends string, V>(table: Record<K, V>, value: V): K | undefined => (Object.keys(table) as K[]).find((key) => table[key] === value);
 
-// With its id: the name may have gone to somebody else since the list was read.
+// Sends the id too, because another account may have taken the name since the list was loaded.
 const named = (person: Person | undefined) => person && { name: person.name, accountId: person.id };
 const linkOf = (link = create(api.LinkSchema)): Link => ({ ...link, expiresAt: dateOf(link.expiresAt) });
 const newLinkOf = ({ link, code }: api.CreateInvitationResponse | api.CreateResetLinkResponse): NewLink => ({ ...linkOf(link), code });
 
-// "Li Wei" finds li.wei.
+// Turns typed text into a glob, so that "Li Wei" finds li.wei.
 function patternOf(typed: string): string {
   return (isGlob(typed) ? typed.trim().toLowerCase() : inLatinLetters(` ${typed} `).replace(/[^\p{L}\d]+/gu, '*')).slice(0, kMostGlobChars);
 }
@@ -36,7 +37,8 @@ function createAdmin(caller: Caller): Admin {
   return {
     registration: () => readRegistration(caller, false),
     setRegistration: (to) => finished(caller.write(admins.setRegistration, (requestId) => ({ registration: kRegistrations[to], requestId }))),
-    // Without a request_id, like a log-in: asking again leaves a link whose code nobody knows.
+    // Like a login, this write has no request id and is retried like a read. A retry can leave an extra link
+    // behind, which is harmless because its code was never shown.
     invite: (uses, days) => answered(caller.read(admins.createInvitation, { uses, days }), newLinkOf),
     resetLink: (person) => answered(caller.read(admins.createResetLink, { ...named(person) }), newLinkOf),
     links: () => answered(caller.read(admins.listLinks, {}), ({ links }) => ({ items: links.map(linkOf) })),
@@ -57,7 +59,7 @@ export function createAccess(caller: Caller, session: ReadonlySignal<Session>): 
   const admin = createAdmin(caller);
   const adminSession = signal<Session | undefined>(undefined);
   return {
-    // A node of an older release has no such method, and lets anyone register.
+    // Nodes of older releases lack this method, and let anyone register.
     registration: () => readRegistration(caller, true).then((outcome) => (outcome.ok ? outcome.value : 'open')),
     link: (code) => answered(caller.read(accounts.getLink, { code }), ({ link }) => linkOf(link)),
     resetPassword: (code, newPassword) => finished(caller.write(accounts.resetPassword, (requestId) => ({ code, newPassword, requestId }))),

@@ -1,5 +1,5 @@
-// One origin may have the pages of several clusters, each under a path of its own: what the browser keeps for one of them, the
-// others neither see nor overwrite.
+// One origin can serve the web apps of several clusters under different paths. This wrapper prefixes the
+// names of all storage and channels with the path, so that those apps do not share data.
 import type { Platform } from './platform';
 
 export function apart(platform: Platform): Platform {

@@ -1,4 +1,5 @@
-// The App of a page: wires session, account and settings together, and gives them to the views as contract.ts says.
+// The root of the model. It connects the session, the logged-in account and the settings, and presents them
+// to the views as an `App`.
 import { computed, effect, signal, untracked, type Signal } from '@preact/signals';
 
 import { type GetStatusResponse, ClusterService } from '../gen/parley/v1/api_pb';
@@ -147,7 +148,7 @@ class ParleyApp implements RunningApp {
     });
   }
 
-  // Which nodes there are, until all of them have said where their page is.
+  // Polls GetStatus until the HTTP address of every node is known.
   private async askForNodes(): Promise<void> {
     while (!this.over.signal.aborted && this.caller.token !== undefined) {
       try {
@@ -155,7 +156,7 @@ class ParleyApp implements RunningApp {
         this.learnNodes(status);
         if (status.nodes.every((node) => node.httpAddr !== '')) return;
       } catch {
-        // It is asked again.
+        // Retry after the pause.
       }
       await pause(kAskForNodes_ms, this.over.signal);
     }
@@ -176,7 +177,7 @@ function readJson<T>(keyValue: KeyValue, name: string, otherwise: T): T {
   }
 }
 
-// A choice that is kept, and the same in all tabs.
+// Returns a signal for a setting that is saved in localStorage and synchronized between tabs.
 function setting<T>(keyValue: KeyValue, name: string, otherwise: T, stops: (() => void)[]): Signal<T> {
   const value = signal<T>(readJson(keyValue, name, otherwise));
   stops.push(

@@ -1,4 +1,4 @@
-// An entry of the audit log as a sentence.
+// Describes an audit log entry in a sentence.
 import { Action, type AuditEntry } from '../gen/parley/v1/api_pb';
 
 export function sentenceOf({ action, actor, subject, linkId }: AuditEntry): string {

@@ -1,4 +1,4 @@
-// The state of the cluster as one node sees it, once a second, from whichever node answers.
+// Polls the cluster's status once a second for the cluster view, from whichever node responds.
 import { signal, type ReadonlySignal } from '@preact/signals';
 
 import { ClusterService, Role, Suffrage, type GetStatusResponse, type Node } from '../gen/parley/v1/api_pb';
@@ -39,7 +39,8 @@ export class ClusterFeed {
     this.over.abort();
   }
 
-  // It asks anew each time: a stream in every tab would use up the few connections that browsers allow.
+  // Polls instead of streaming, because a stream in every tab would use up the browser's few connections per
+  // host.
   private async run(): Promise<void> {
     const tried = new Set<string>();
     const { nodes } = this.caller;
@@ -92,8 +93,9 @@ export class ClusterFeed {
     };
   }
 
-  // A node counts the writes that it acknowledged itself; those of the whole cluster are the entries committed. One
-  // that is behind the one asked before shows no negative rate.
+  // Derives the cluster's write rate from the commit index, because a node counts only the writes that it
+  // acknowledged itself. A sample from a node that lags behind the previous one is skipped, to avoid a
+  // negative rate.
   private sample(commitIndex: bigint): void {
     const at_ms = performance.now();
     const before = this.lastCommit;
@@ -102,7 +104,7 @@ export class ClusterFeed {
     if (!before) return;
     const seconds = Math.max((at_ms - before.at_ms) / 1000, 0.001);
     const rate = Math.round((Number(commitIndex - before.index) / seconds) * 10) / 10;
-    // Where no node answered for a while, its seconds are shown as well.
+    // If no node responded for a while, add a sample for each second that has passed.
     const count = Math.min(Math.max(Math.round(seconds), 1), kSamples);
     for (let sample = 0; sample < count; ++sample) this.samples.push(rate);
     if (this.samples.length > kSamples) this.samples.splice(0, this.samples.length - kSamples);

@@ -1,4 +1,5 @@
-// The list of conversations, newest first: read in pages, kept for a start without a node, and carried on by events.
+// The list of direct conversations, newest first. It is loaded in pages and then updated by events. Its first
+// page is cached, so that the web app can start while no node is reachable.
 import { computed, effect, signal } from '@preact/signals';
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 
@@ -20,12 +21,14 @@ export interface ConversationsWorld {
   readonly store: Store;
   readonly account: bigint;
   readonly feed: Pick<Feed, 'since' | 'hasAllSince'>;
-  readonly onBehind: () => void; // what was read lacks something: it is to be read again
+  // Called when a loaded page has missed events, so that the list must be reloaded.
+  readonly onBehind: () => void;
   readonly unread: () => ReadonlyMap<bigint, number>;
   readonly entries: () => readonly OutboxEntry[];
 }
 
-// The other account of a direct message; of one to oneself, oneself. Or its room.
+// Returns the room of a room message, or the other account of a direct message. For a message to oneself,
+// that is the user's own account.
 export function peerOf(message: Message, account: bigint): { readonly name: string; readonly id: bigint } {
   if (message.roomId !== 0n) return { name: `#${message.details?.room ?? ''}`, id: message.roomId };
   return message.senderId === account
@@ -48,7 +51,7 @@ export class Conversations {
   readonly rows = computed(() => this.show());
   private readonly known = signal<ReadonlyMap<bigint, Conversation>>(new Map());
   private token = '';
-  private asOf = 0n; // of what is shown: an answer, and the events after it
+  private asOf = 0n; // The log position up to which the list is current.
   private loads = 0;
   private readonly stopKeeping: () => void;
   private keepTimer: ReturnType<typeof setTimeout> | undefined;
@@ -64,7 +67,7 @@ export class Conversations {
     if (this.keepTimer !== undefined) this.keep();
   }
 
-  // What was there when the page was last used.
+  // Shows the list that was cached when the web app was last used.
   async recall(): Promise<void> {
     const bytes = await this.world.store.kept(this.keptName);
     if (!bytes || this.isLoaded.peek()) return;
@@ -73,15 +76,16 @@ export class Conversations {
     this.isLoaded.value = true;
   }
 
-  // As many as are loaded already, at least one page. Says as of when.
+  // Reloads as many conversations as are already loaded, and at least one page.
   async load(): Promise<Read> {
     const load = ++this.loads;
     const pageSize = Math.min(Math.max(kPageSize, this.known.peek().size), kMostPageSize);
     const answer = await this.world.reading.read(MessageService.method.listConversations, (stale) => ({ pageSize, stale }));
     const { known, position, isWhole } = this.carryOn(answer);
-    // Dropped for a `loadMore` that began after it, which does not read these rows.
+    // A later load has superseded this one. If that was `loadMore`, it does not reload these rows, so report
+    // the result as incomplete.
     if (load !== this.loads) return { position, isWhole: false };
-    // One that lacks something, and is older than what is there, would only roll it back.
+    // An incomplete response that is no newer than the current list would only roll the list back.
     if (position <= this.asOf && !isWhole) return { position, isWhole };
     this.asOf = position;
     for (const event of this.world.feed.since(position)) this.heard(event);
@@ -100,7 +104,7 @@ export class Conversations {
     if (load !== this.loads) return;
     const page = this.carryOn(answer);
     const known = new Map(this.known.peek());
-    // One that was written in meanwhile is known better already.
+    // A conversation that is already listed has received a message meanwhile, so the listed copy is newer.
     for (const each of answer.conversations) if (!known.has(each.id)) known.set(each.id, page.known.get(each.id) ?? each);
     this.token = answer.nextPageToken;
     if (!page.isWhole) this.world.onBehind();
@@ -108,7 +112,7 @@ export class Conversations {
     this.hasMore.value = this.token !== '';
   }
 
-  // What an answer says, and the events after it.
+  // Returns the conversations of a response, updated with the events that came after it.
   private carryOn(answer: ListConversationsResponse): Read & { readonly known: Map<bigint, Conversation> } {
     const known = new Map(answer.conversations.map((each) => [each.id, each]));
     const position = positionAsOf(answer.asOf);
@@ -117,7 +121,7 @@ export class Conversations {
     return { known, position, isWhole };
   }
 
-  // True: only a node can say how the list looks now.
+  // Returns true if the event's effect cannot be computed locally, so that the list must be reloaded.
   apply(event: WatchResponse): boolean {
     this.heard(event);
     if (event.event.case === 'message') {
@@ -129,18 +133,18 @@ export class Conversations {
     return this.lay(known, event);
   }
 
-  // A message that is committed: by an event, or by an answer.
+  // Records a committed message, from an event or from the response to a send.
   take(message: Message): void {
     const known = new Map(this.known.peek());
     if (this.put(known, message)) this.known.value = known;
   }
 
-  // Up to there everything is known, if nothing is missing before it.
+  // Advances `asOf` to the event's position, unless events in between were missed.
   private heard(event: WatchResponse): void {
     if (event.position > this.asOf && this.world.feed.hasAllSince(this.asOf)) this.asOf = event.position;
   }
 
-  // True: what it says of these cannot be known here.
+  // Applies the event to `known`. Returns true if its effect cannot be computed locally.
   private lay(known: Map<bigint, Conversation>, event: WatchResponse): boolean {
     switch (event.event.case) {
       case 'message':
@@ -207,7 +211,7 @@ export class Conversations {
 
   private show(): readonly ConversationRow[] {
     const unread = this.world.unread();
-    const waiting = new Map<string, OutboxEntry[]>(); // by the name of the recipient
+    const waiting = new Map<string, OutboxEntry[]>(); // Keyed by the recipient's name.
     for (const entry of this.world.entries()) waiting.set(entry.recipient, [...(waiting.get(entry.recipient) ?? []), entry]);
     const rows = newestFirst(this.known.value).map((each): ConversationRow => {
       const peerId = this.peerIdOf(each);
@@ -228,7 +232,7 @@ export class Conversations {
         queued: newest ? countWaiting(mine ?? []) : 0,
       };
     });
-    // Conversations in which nothing is committed yet.
+    // Add rows for conversations whose first message is still in the outbox.
     const begun = [...waiting].map(([peer, entries]): ConversationRow => ({
       key: `p${peer}`,
       peer,

@@ -1,11 +1,12 @@
-// A message comes by answers and by events, in any order: which copy counts, and what becomes of its quotes.
+// Copies of one message arrive in responses and in events, in any order. These functions pick the newest
+// copy, and update the replies that quote it.
 import { create } from '@bufbuild/protobuf';
 
 import { QuoteSchema, type Message, type Quote } from '../gen/parley/v1/api_pb';
 
 const kQuoteChars = 200;
 
-// The answer to a send has no details, and loses against any copy that has.
+// The response to a send has no details, so any copy with details counts as newer.
 const versionOf = (message: Message): bigint => message.details?.version ?? -1n;
 
 export function newerCopy(held: Message, copy: Message): Message {

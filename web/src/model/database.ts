@@ -23,8 +23,8 @@ export class Database {
     private readonly createSchema: (database: IDBDatabase) => void,
   ) {}
 
-  // Runs `act` in one transaction, and returns what its result function reads after the commit. `act` may run twice, even
-  // if the first transaction was committed.
+  // Runs `body` in one transaction. `body` returns a function, which is called after the commit to produce
+  // the result. `body` may run twice, even if the first transaction was committed.
   async transact<T>(stores: readonly string[], mode: IDBTransactionMode, act: (transaction: IDBTransaction) => () => T): Promise<T> {
     const attempt = async (): Promise<T> => {
       const connection = this.connection ??= this.connect();
@@ -50,7 +50,7 @@ export class Database {
     return attempt().catch(attempt).catch((cause: unknown) => { throw new DatabaseError('IndexedDB failed', { cause }); });
   }
 
-  // After a timeout, operations fail at once until the browser answers.
+  // If opening times out, later operations fail immediately until the browser completes the request.
   private connect(): Promise<IDBDatabase> {
     const opened = new Promise<IDBDatabase>((resolve, reject) => {
       const opening = this.open();

@@ -1,4 +1,5 @@
-// What was typed and not sent, per conversation partner: kept through reloads, the same in all tabs.
+// The unsent text of each conversation. Drafts are saved in localStorage, so they survive reloads and are
+// shared between tabs.
 import { effect, signal, type Signal } from '@preact/signals';
 
 import type { KeyValue } from './platform';
@@ -9,7 +10,7 @@ export function forgetDrafts(keyValue: KeyValue, account: string): void {
   keyValue.set(nameOf(account), null);
 }
 
-// A name may be one that every object has: `constructor`, `__proto__`.
+// An account can be named like an inherited property, such as `constructor` or `__proto__`.
 const textOf = (all: Record<string, string>, peer: string): string => (Object.hasOwn(all, peer) ? (all[peer] ?? '') : '');
 
 export class Drafts {

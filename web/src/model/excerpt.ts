@@ -1,5 +1,6 @@
-// A stretch of a conversation far above what is loaded of its end: where a search, a pin or a quote leads. It grows both ways, and
-// becomes part of the end when it reaches it.
+// An excerpt is a range of older messages that is not adjacent to the loaded end of the conversation. It is
+// opened by a jump to a search result, a pinned message or a quote. It grows in both directions as the user
+// scrolls, and is merged into the main window when the two meet.
 import { batch, signal, type Signal } from '@preact/signals';
 
 import type { ListMessagesResponse } from '../gen/parley/v1/api_pb';
@@ -12,7 +13,8 @@ const kPageSize = 100;
 export interface ExcerptWorld {
   readonly end: Signal<MessageWindow>;
   readonly page: (beyondId: bigint, newestFirst: boolean, pageSize: number) => Promise<ListMessagesResponse>;
-  readonly onRead: (asOf: bigint) => void; // the events after it are to be laid over what was read
+  // Called after each page is loaded. The owner must apply the events after `asOf` to it.
+  readonly onRead: (asOf: bigint) => void;
   readonly onJoined: () => void;
 }
 
@@ -27,7 +29,7 @@ export class Excerpt {
     this.window.value = undefined;
   }
 
-  // Nothing changes where the message is not there.
+  // Opens the excerpt around message `id`. Does nothing if that message is not found.
   async open(id: bigint): Promise<void> {
     const visit = ++this.visits;
     const [older, newer] = await Promise.all([this.world.page(id + 1n, true, kAround), this.world.page(id, false, kAround)]);
@@ -49,7 +51,7 @@ export class Excerpt {
     this.take(visit, [page], this.window.peek()?.followedBy(page.messages).newer(), page.nextPageToken === '');
   }
 
-  // Events were missed: what is shown is read again, the rest is dropped.
+  // Reloads the shown messages and drops the others. Called after events were missed.
   async reload(): Promise<void> {
     const [visit, before] = [this.visits, this.window.peek()];
     const first = before?.shown[0];

@@ -1,5 +1,6 @@
-// The account's events and the state of the connection, in every tab: the leading tab holds the stream and passes on
-// what it hears. Each tab keeps the position up to which it has everything; where a gap shows, it reads its lists again.
+// Delivers the account's events and the connection state to every tab. The leader tab holds the watch and
+// forwards its responses to the other tabs. Each tab tracks the position up to which it has all events, and
+// reloads its lists if it detects a gap.
 import { effect, signal, type ReadonlySignal } from '@preact/signals';
 import { fromBinary, toBinary } from '@bufbuild/protobuf';
 
@@ -19,22 +20,22 @@ const kReplay_ms = 10_000;
 const kKeptEvents = 2_000;
 
 export interface FeedHandler {
-  onEvent(event: WatchResponse): void; // not heartbeats; each position once, in order
-  onSent(message: Message): void; // of another tab: committed, by its answer
-  reload(notBefore: bigint): void; // read the lists again, as of that position or later
+  onEvent(event: WatchResponse): void; // Receives each event once, in order. Heartbeats are left out.
+  onSent(message: Message): void; // Another tab has sent this message and received the response.
+  reload(notBefore: bigint): void; // Must reload all lists, at position `notBefore` or later.
   onSessionEnd(): void;
 }
 
 export class Feed implements WatchHandler {
   private readonly state = signal<Connection>({ kind: 'connecting' });
   private readonly told = new Told(this.state);
-  // Up to here everything was heard, or lies in the lists that were read.
+  // Every event up to this position has been received, or is reflected in the loaded lists.
   private position: bigint | undefined;
   private clusterId = '';
   private watch: Watch | undefined;
   private node = '';
   private connected_ms = 0;
-  private readonly recent: WatchResponse[] = []; // all after `recentFrom`
+  private readonly recent: WatchResponse[] = []; // All events after position `recentFrom`.
   private recentFrom: bigint | undefined;
   private readonly over = new AbortController();
   private readonly stopWatching: (() => void)[] = [];
@@ -73,7 +74,7 @@ export class Feed implements WatchHandler {
     for (const stop of this.stopWatching) stop();
   }
 
-  // Whether to try writes: false while none is known to be taken.
+  // Whether writes are worth trying. False while the cluster is unreachable or read-only.
   get mayWrite(): ReadonlySignal<boolean> {
     return this.writable;
   }
@@ -82,12 +83,12 @@ export class Feed implements WatchHandler {
     return this.state.peek().kind === 'read_only';
   }
 
-  // The stream has just begun, and first tells what was missed.
+  // Whether the stream started so recently that it may still be replaying missed events.
   get mayReplay(): boolean {
     return Date.now() - this.connected_ms < kReplay_ms;
   }
 
-  // What was read holds everything up to `position`.
+  // Starts the feed after `position`, up to which the loaded lists are current.
   startAt(position: bigint, clusterId: string): void {
     if (this.position === undefined || position > this.position || clusterId !== this.clusterId) {
       this.position = position;
@@ -97,30 +98,31 @@ export class Feed implements WatchHandler {
     this.hasStart.value = true;
   }
 
-  // Events after `position`, to lay over an answer that is as old as that.
+  // Returns the buffered events after `position`, to bring a response from that position up to date.
   since(position: bigint): readonly WatchResponse[] {
     return this.recent.filter((event) => event.position > position);
   }
 
-  // Whether `since(position)` is everything that came after it. Else an answer as of that position lacks something.
+  // Whether `since(position)` returns every event after `position`. If not, a response from that position
+  // cannot be brought up to date.
   hasAllSince(position: bigint): boolean {
     return this.recentFrom === undefined || position >= this.recentFrom;
   }
 
-  // A call met a cluster that takes no writes.
+  // Reports that a write failed because the cluster had no leader.
   suspect(): void {
     if (!this.tabs.isLeader.peek()) this.tabs.post({ kind: 'trouble' });
     else if (this.state.peek().kind === 'live') this.notWritable();
   }
 
-  // ---- the leading tab ----
+  // ---- Only in the leader tab ----
 
   private beginWatch(): void {
     const start = { ...(this.position === undefined ? {} : { position: this.position }), clusterId: this.clusterId };
     this.watch = new Watch(this.caller, start, this);
   }
 
-  // Another tab leads, or this one is suspended.
+  // Called when this tab stops being the leader, or the feed is closed.
   private endWatch(): void {
     clearTimeout(this.trouble);
     this.trouble = undefined;
@@ -140,7 +142,8 @@ export class Feed implements WatchHandler {
       const { writable } = response.event.value;
       if (writable) this.live();
       else this.notWritable();
-      // Also to a tab whose own calls failed meanwhile.
+      // Send the state even if it is unchanged. Another tab may have changed its own state after failed
+      // calls.
       this.tabs.post({ kind: 'connection', connection: this.state.peek() });
     }
     this.tabs.post({ kind: 'event', from: after, position: response.position, bytes: toBinary(WatchResponseSchema, response) });
@@ -154,7 +157,7 @@ export class Feed implements WatchHandler {
   }
 
   onTrouble(): void {
-    // A stream that goes on at another node at once is nothing to be told about.
+    // Wait before reporting trouble, because the stream usually resumes at another node right away.
     this.trouble ??= setTimeout(() => { this.unreachable(); }, kMoveTime_ms);
   }
 
@@ -162,7 +165,7 @@ export class Feed implements WatchHandler {
     this.handler.onSessionEnd();
   }
 
-  // No node answers, or none lets the stream begin.
+  // Reports that no node responds, or that the stream cannot be started at any node.
   unreachable(): void {
     const { kind } = this.state.peek();
     if (kind === 'live' || kind === 'connecting' || kind === 'read_only') {
@@ -172,12 +175,14 @@ export class Feed implements WatchHandler {
     if (this.tabs.isLeader.peek()) this.beginProbe();
   }
 
-  // Of all nodes that a call asked. Where there is a stream already, it knows better.
+  // Called when a call got no response from any node. This matters only before the first stream starts. After
+  // that, the stream determines the connection state.
   onNoAnswer(): void {
     if (this.state.peek().kind === 'connecting' && !this.over.signal.aborted) this.unreachable();
   }
 
-  // A call to this node failed: if the stream is there as well, it need not wait for the silence to grow long.
+  // If a call fails at the node that serves the stream, move the stream now instead of waiting for its
+  // timeout.
   onNodeFailed(node: string): void {
     if (node === this.node) this.watch?.move();
   }
@@ -200,8 +205,8 @@ export class Feed implements WatchHandler {
     this.beginProbe();
   }
 
-  // While writes do not work: asks each node in turn what it thinks, since a heartbeat comes every two seconds only, and
-  // since another node may be on the majority's side.
+  // While writes are failing, polls the status of each node in turn. This notices a recovery sooner than the
+  // heartbeats, which come every two seconds. It also finds a node on the majority's side of a partition.
   private beginProbe(): void {
     if (this.probe) return;
     const probe = new AbortController();
@@ -231,7 +236,7 @@ export class Feed implements WatchHandler {
       return;
     }
     this.writable.value = true;
-    // `once` has made it the node that is asked first.
+    // The successful probe has made `node` the preferred node, so the stream moves there.
     if (node !== this.node) this.watch?.move();
   }
 
@@ -244,7 +249,8 @@ export class Feed implements WatchHandler {
     if (!this.platform.isOnline()) {
       this.writable.value = false;
       this.state.value = { kind: 'offline' };
-      // A stream that is there after all, of a node on this machine, says so itself.
+      // A node on this machine is still reachable. If the stream resumes there, its heartbeat resets the
+      // state.
       this.watch?.move();
       return;
     }
@@ -254,7 +260,7 @@ export class Feed implements WatchHandler {
     else this.tabs.post({ kind: 'hello' });
   }
 
-  // ---- every tab ----
+  // ---- In every tab ----
 
   private onTabMessage(message: TabMessage): void {
     const leads = this.tabs.isLeader.peek();
@@ -265,7 +271,7 @@ export class Feed implements WatchHandler {
       return;
     }
     if (leads) {
-      // The tab that led before may have said this just before it closed: the stream will say it again.
+      // Ignore events from a previous leader tab. This tab's own stream delivers them again.
       if (message.kind === 'outbox' && message.sent) this.handler.onSent(fromBinary(MessageSchema, message.sent));
       return;
     }
@@ -292,7 +298,7 @@ export class Feed implements WatchHandler {
   }
 
   private follow(from: bigint, response: WatchResponse): void {
-    if (this.position === undefined) return; // the lists are still being read, and will hold it
+    if (this.position === undefined) return; // The lists are still loading, and will include this event.
     if (from > this.position) this.resync(response.position);
     else this.take(response);
   }

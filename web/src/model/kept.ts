@@ -1,4 +1,5 @@
-// A list that is kept for a start without a node. Changes that come in a bunch are written once.
+// Caches a protobuf message in the store, so that the web app can start while no node is reachable. A burst
+// of changes results in a single write.
 import { create, fromBinary, toBinary, type DescMessage, type MessageInitShape, type MessageShape } from '@bufbuild/protobuf';
 
 import type { Store } from './store';
@@ -24,7 +25,8 @@ export class Kept<D extends DescMessage> {
     if (!this.isClosed) this.timer ??= setTimeout(() => { this.write(); }, kKeep_ms);
   }
 
-  // An answer that comes after a log-out must not be kept.
+  // Flushes a pending write and ignores later changes, so that a response that arrives after logout is not
+  // cached.
   close(): void {
     if (this.timer !== undefined) this.write();
     this.isClosed = true;

@@ -1,4 +1,5 @@
-// What is asked about committed messages, and done to them. A change shows when its event comes.
+// Implements the `Messages` interface: editing, deleting, reactions, pins and search. A change becomes
+// visible when its event arrives.
 import { MessageService, type Message } from '../gen/parley/v1/api_pb';
 import type { Caller } from '../api/caller';
 import { peerOf } from './conversations';
@@ -21,7 +22,7 @@ export function createMessages(caller: Caller, reading: Reading, account: bigint
       earlier: earlier.map(({ body, writtenAt }) => ({ body, at: dateOf(writtenAt) })), readBy, readByCount,
     })),
     pinned: (conversationId, pageToken) => answered(reading.read(methods.listMessages, (stale) => ({ conversationId, pinnedOnly: true, newestFirst: true, pageToken, stale })), (answer) =>
-      // A node of an older release passes over pinned_only, and lists everything.
+      // Nodes of older releases ignore pinned_only and list all messages.
       (answer.messages.every(({ details }) => details?.pinned) ? { items: answer.messages.map(hitOf), next: answer.nextPageToken } : { items: [] })),
     search: (query, pageToken) => answered(caller.read(methods.searchMessages, { query, pageToken, pageSize: kHitsAtOnce, utcOffsetMinutes: -new Date().getTimezoneOffset() }), (answer) => ({
       items: answer.hits.flatMap(({ message, before, after }) => (message ? { ...hitOf(message), before, after } : [])),

@@ -1,16 +1,17 @@
-// What was loaded of one conversation, and the part of it that is shown. A value: each change makes a new one, or gives the same one
-// back where nothing changes.
+// The loaded messages of one conversation, and the range of them that is shown. A MessageWindow is immutable:
+// each change returns a new window, or the same one if nothing changed.
 //
-// `all` is ordered by id and has no gap: it begins somewhere in the conversation and ends with its newest message (but see excerpt.ts). Shown is
-// [first, last) of it, at most kMaxShownMessages. Whoever looks at the end stays there; everybody else keeps what is before their eyes.
+// `all` is sorted by id and has no gaps. It ends with the conversation's newest message, except in an excerpt
+// (see excerpt.ts). The range [first, last) is shown, and holds at most kMaxShownMessages. A range that
+// includes the newest message follows new messages. Any other range keeps showing the same messages.
 import { create } from '@bufbuild/protobuf';
 
 import { MessageSchema, type Message } from '../gen/parley/v1/api_pb';
 import { kMaxShownMessages } from './contract';
 import { newerCopy, withQuoteMended } from './copies';
 
-const kStep = 100; // by which the shown part moves
-const kBefore = 50; // shown before a message that one goes to
+const kStep = 100; // The number of messages by which the shown range moves.
+const kBefore = 50; // The number of messages shown above the target of a jump.
 
 export class MessageWindow {
   static readonly empty = new MessageWindow([], 0, 0, false);
@@ -19,7 +20,7 @@ export class MessageWindow {
     readonly all: readonly Message[],
     readonly first: number,
     readonly last: number,
-    readonly hasOlderPages: boolean, // a node has more, from before `all`
+    readonly hasOlderPages: boolean, // Whether the cluster has messages before `all`.
   ) {}
 
   static of(all: readonly Message[], hasOlderPages: boolean): MessageWindow {
@@ -38,7 +39,7 @@ export class MessageWindow {
     return this.last < this.all.length;
   }
 
-  // A step up would leave what is loaded.
+  // Whether moving the range up by one step needs messages that are not loaded.
   get needsOlderPage(): boolean {
     return this.hasOlderPages && this.first < kStep;
   }
@@ -56,7 +57,7 @@ export class MessageWindow {
     return this.endingAt(this.all.length);
   }
 
-  // Shows this message, and some before it.
+  // Moves the range so that it includes message `id` and some messages before it.
   around(id: bigint): MessageWindow {
     const at = countUpTo(this.all, id - 1n);
     if (at >= this.first && at < this.last) return this;
@@ -64,7 +65,7 @@ export class MessageWindow {
     return this.part(first, Math.min(this.all.length, first + kMaxShownMessages));
   }
 
-  // All of it was read again.
+  // Replaces the messages after a reload, and keeps the shown range in place.
   replacedBy(all: readonly Message[], hasOlderPages: boolean): MessageWindow {
     const topId = this.all[this.first]?.id;
     const lastId = this.all[this.last - 1]?.id;
@@ -82,14 +83,14 @@ export class MessageWindow {
   with(message: Message): MessageWindow {
     const at = countUpTo(this.all, message.id);
     if (this.all[at - 1]?.id === message.id) return this.withChanged(message);
-    // Before all that is loaded, with older pages still to come: it is in them.
+    // The message is older than all loaded ones, so it will arrive with an older page.
     if (at === 0 && this.hasOlderPages) return this;
     const more = new MessageWindow([...this.all.slice(0, at), message, ...this.all.slice(at)], this.first, this.last, this.hasOlderPages);
     if (!this.hasNewer) return more.newest();
     return at < this.last ? more.endingAt(this.last + 1) : more;
   }
 
-  // `later` begins inside of it, or right behind it.
+  // Appends `later`, which must overlap the loaded messages or follow them without a gap.
   followedBy(later: readonly Message[]): MessageWindow {
     const all = later[0] ? [...this.all.slice(0, countUpTo(this.all, later[0].id - 1n)), ...later] : this.all;
     return new MessageWindow(all, Math.min(this.first, all.length), Math.min(this.last, all.length), this.hasOlderPages);
@@ -100,7 +101,7 @@ export class MessageWindow {
     return message?.id === id ? message : undefined;
   }
 
-  // Its quotes change with it, also where it is not loaded itself.
+  // Applies a changed message. Replies that quote it are updated even if the message itself is not loaded.
   withChanged(copy: Message): MessageWindow {
     const held = this.find(copy.id);
     const changed = held ? newerCopy(held, copy) : copy;
@@ -131,7 +132,7 @@ export class MessageWindow {
   }
 }
 
-// How many of `messages`, which are in order, have an id of at most `id`.
+// Counts the messages with an id of at most `id`. `messages` must be sorted by id.
 function countUpTo(messages: readonly Message[], id: bigint): number {
   let low = 0;
   let high = messages.length;

@@ -1,14 +1,15 @@
-// What counts of a name that is looked for: its letters and digits. "Li Wei", "li-wei" and "@liwei" all mean li.wei.
+// Helpers for the names of accounts and rooms. A search compares only the letters and digits of a name, so
+// "Li Wei", "li-wei" and "@liwei" all match li.wei.
 
 const kGlob = /[*?[]/u;
 const kAside = /[\s\p{P}\p{Sk}\p{Cf}]/gu;
-// Letters that are no letter with an accent, as people write them in a-z.
+// The usual a-z spelling of letters that Unicode does not decompose into a base letter and an accent.
 const kWritten: Readonly<Record<string, string>> = { ß: 'ss', æ: 'ae', œ: 'oe', ø: 'o', ł: 'l', đ: 'd', ð: 'd', þ: 'th', ı: 'i' };
 
-// No account's name begins so.
+// An account name cannot start with #.
 export const isRoom = (peer: string): boolean => peer.startsWith('#');
 
-// In the page's address.
+// Returns the conversation's path in the URL fragment.
 export const pathOf = (peer: string): string => (isRoom(peer) ? `room/${encodeURIComponent(peer.slice(1))}` : `with/${encodeURIComponent(peer)}`);
 
 export const isGlob = (typed: string): boolean => kGlob.test(typed);
@@ -21,7 +22,8 @@ export function lettersOf(name: string): string {
   return inLatinLetters(name).replace(kAside, '');
 }
 
-// The ways in which a name may have been registered: "Jürg Wyss" as jurg.wyss, juerg.wyss, or with the family name first.
+// Returns the likely account names for a real name. "Jürg Wyss" may be registered as jurg.wyss, as
+// juerg.wyss, or with the family name first.
 export function spellingsOf(typed: string): readonly string[] {
   const spelled = [typed, typed.normalize('NFC').replace(/[äöüø]/giu, '$&e')];
   const turned = spelled.map((name) => name.trim().split(/\s+/u).reverse().join(''));

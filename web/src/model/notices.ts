@@ -1,4 +1,5 @@
-// The browser's ways to get attention: notifications and a sound. Android shows only those of a service worker.
+// Shows browser notifications and plays the notification sound. Notifications go through the service worker,
+// because Android supports no others.
 import { signal } from '@preact/signals';
 
 import type { Notifications, Permission } from './contract';
@@ -13,8 +14,8 @@ export interface Notice {
 }
 
 export interface Notices extends Notifications {
-  isInFront(): boolean; // this tab
-  show(notice: Notice): void; // in place of the conversation's last one
+  isInFront(): boolean; // Whether this tab is visible and focused.
+  show(notice: Notice): void; // Replaces the conversation's previous notification.
   close(isOver: (conversationId: bigint) => boolean): void;
 }
 
@@ -27,7 +28,7 @@ function withWorker(act: (worker: ServiceWorkerRegistration) => Promise<void>): 
   if (permissionNow() === 'granted') navigator.serviceWorker.ready.then(act).catch(() => undefined);
 }
 
-// Two soft notes. Browsers keep a tab silent until somebody has clicked or typed in it.
+// Plays two soft notes. Browsers allow no sound until the user has clicked or typed in the tab.
 function chime(): boolean {
   if (!navigator.userActivation.hasBeenActive) return false;
   const audio = new AudioContext();
@@ -45,7 +46,8 @@ function chime(): boolean {
 export function browserNotices(): Notices {
   const permission = signal(permissionNow());
   const look = (): void => { permission.value = permissionNow(); };
-  addEventListener('focus', look); // back from the browser's settings, or from another tab
+  // The user may have changed the permission in the browser's settings or in another tab.
+  addEventListener('focus', look);
   return {
     permission,
     chime,
@@ -53,7 +55,7 @@ export function browserNotices(): Notices {
     isInFront: () => document.visibilityState === 'visible' && document.hasFocus(),
     show({ conversationId, peer, title, body, silent }) {
       withWorker((worker) => {
-        // The tag is the conversation's address, which sw.ts opens on a click.
+        // The tag is the conversation's URL, which sw.ts opens when the notification is clicked.
         const data = conversationId.toString();
         const options = { tag: `${worker.scope}#/${pathOf(peer)}/${data}`, data, body, silent, renotify: true, icon: 'icon.svg' };
         return worker.showNotification(title, options);

@@ -1,5 +1,5 @@
-// Tells of new messages while nobody looks at the page. Every tab hears of a message; one that is in front says so to the others, and
-// the leading tab notifies if none did.
+// Notifies the user of new messages while no tab is in the foreground. Every tab receives each message. A tab
+// in the foreground reports that to the others, and the leader tab notifies if no such report arrives.
 import { computed, effect, type ReadonlySignal } from '@preact/signals';
 
 import type { Message } from '../gen/parley/v1/api_pb';
@@ -15,7 +15,7 @@ import type { People } from './team';
 
 const kGather_ms = 400;
 const kOld_ms = 120_000;
-const kQuiet_ms = 3_000; // after a sound
+const kQuiet_ms = 3_000; // The minimum time between two sounds.
 
 export interface NotifierWorld {
   readonly notices: Notices;
@@ -28,14 +28,14 @@ export interface NotifierWorld {
   readonly people: People;
 }
 
-// A muted room silences @all, but not one's own name.
+// Muting a room silences @all, but not a mention of the user's name.
 function notifies(message: Message, { account, rooms }: NotifierWorld): boolean {
   if (message.roomId !== 0n) return mentions(message, account, !rooms.seat(message.roomId)?.muted);
   return message.senderId !== account && !message.read;
 }
 
 export class Notifier {
-  private readonly waiting = new Map<bigint, Message>(); // the newest of each conversation
+  private readonly waiting = new Map<bigint, Message>(); // The newest message of each conversation.
   private readonly stopWatching: () => void;
   private timer: ReturnType<typeof setTimeout> | undefined;
   private sounded_ms = 0;
@@ -67,7 +67,8 @@ export class Notifier {
     }
   }
 
-  // Not by its age alone: this machine's clock may be wrong.
+  // Whether the message is an old one that a resumed stream is replaying. Its age alone is not enough,
+  // because this machine's clock may be wrong.
   private isReplayed(message: Message): boolean {
     return this.world.feed.mayReplay && Date.now() - Number(dateOf(message.sentAt)) > kOld_ms;
   }
@@ -82,7 +83,7 @@ export class Notifier {
       if (this.isRead(conversationId) || notices.isInFront()) continue;
       const sounds = settings.sound.peek() && Date.now() - this.sounded_ms > kQuiet_ms;
       if (sounds) this.sounded_ms = Date.now();
-      // Where this tab may make no sound, the system makes its own.
+      // If this tab may not play the sound, let the system play its notification sound.
       const silent = !sounds || notices.chime();
       const peer = peerOf(message, account).name;
       const displayName = people.profile(message.senderId)?.displayName;

@@ -1,7 +1,12 @@
-// The outbox: what was written and is not known to be committed. An entry is stored before it is tried and leaves only
-// when its outcome is known; one tab sends for all, in order, one at a time, each always under the request_id of its
-// first attempt. So every message arrives once, in order, through reloads, lost answers and changes of tab. A message with
-// files takes its turn once they are uploaded. An entry that could only be kept in memory is sent by the tab that holds it.
+// The outbox holds the messages that the user has sent but the cluster has not yet confirmed.
+//
+// An entry is saved before its first attempt, and is removed only when its outcome is known. The leader tab
+// sends the entries of all tabs, in order and one at a time. Every retry uses the request id of the first
+// attempt. So each message arrives exactly once and in order, despite reloads, lost responses and a change of
+// leader tab.
+//
+// A message with files is sent once its files are uploaded. An entry that could not be saved stays in memory,
+// and the tab that holds it sends it.
 import { computed, effect, signal, type ReadonlySignal } from '@preact/signals';
 import { toBinary } from '@bufbuild/protobuf';
 
@@ -19,7 +24,8 @@ import type { Tabs } from './tabs';
 
 const kFirstAttempt_ms = 2_500;
 const kLongestAttempt_ms = 10_000;
-// An attempt may be under way for so long, its answer another time, and the clocks of two nodes differ.
+// How long an earlier attempt could still take effect. This allows for the attempt itself, for the delay of a
+// response, and for the difference between two nodes' clocks.
 const kSoon_ms = 3 * kLongestAttempt_ms;
 const kFirstPause_ms = 100;
 const kLongestPause_ms = 2_000;
@@ -30,23 +36,24 @@ export interface OutboxWorld {
   readonly caller: Caller;
   readonly tabs: Tabs;
   readonly account: string;
-  // Whether it makes sense to try: a network, and a cluster that takes writes.
+  // Whether sending is worth trying: the browser is online and the cluster accepts writes.
   readonly mayTry: ReadonlySignal<boolean>;
-  // A message of one's own that an answer says is committed.
+  // Called with the message when a response confirms that it is committed.
   readonly onCommitted: (message: Message) => void;
   readonly onNoLeader: () => void;
 }
 
 export class Outbox {
   readonly entries = signal<readonly OutboxEntry[]>([]);
-  // By request_id: the keys of what was written here, which its message goes on with when it is committed. Every tab knows them before
-  // the message can come, however late it reads what is stored.
+  // Maps request ids to entry keys, so that a committed message keeps the key of its outbox entry. The
+  // sending tab broadcasts each pair before the attempt. So every tab has the pair before the message
+  // arrives, however late it reads the store.
   readonly keys = new Map<string, string>();
-  // By request_id, too: the answer to a send does not name its files.
+  // Maps request ids to files, because the response to a send does not list the message's files.
   readonly files = new Map<string, readonly OutboxFile[]>();
   readonly uploads: Uploads;
   readonly waiting = computed(() => this.entries.value.filter((entry) => entry.state !== 'failed').length);
-  // What the writer must know about the browser's storage, or null.
+  // A warning for the user if the browser's storage is failing, or null.
   readonly storageProblem = computed(() => {
     const waiting = this.entries.value.filter((entry) => entry.state !== 'failed');
     if (waiting.some(isInMemory)) return 'This browser could not save your message. Keep this tab open until the message has been sent.';
@@ -69,13 +76,14 @@ export class Outbox {
     });
     world.tabs.onWake(() => { void this.reload(); });
     this.stops = [
-      // The tab that led before may have been suspended before it could tell what it had stored.
+      // Reload on becoming the leader. The previous leader may have been suspended before it announced a
+      // change.
       effect(() => { if (world.tabs.isLeader.value) void this.reload(); }),
       effect(() => {
         if (this.entries.value.some((entry) => this.maySend(entry))) void this.pump();
       }),
       effect(() => { this.uploads.workOn(this.entries.value.filter((entry) => this.maySend(entry))); }),
-      // Each reload restarts the work above.
+      // While the store is failing, reload periodically. Each reload triggers the effects above.
       effect(() => {
         const timer = world.store.isFailing.value ? setInterval(() => { void this.reload(); }, kRetryStore_ms) : undefined;
         return () => { clearInterval(timer); };
@@ -114,12 +122,13 @@ export class Outbox {
 
   async discard(key: string): Promise<void> {
     const { before, after } = await this.change(key, (entry) => take('discard', entry)) ?? {};
-    // One that failed for good may have been sent all the same, and then needs its files.
+    // An entry that cannot be retried may have been sent after all, and its message would then need the
+    // files.
     if (after || before?.canRetry === false) return;
     for (const { id } of before?.files ?? []) if (id !== undefined) abandon(this.world.caller, id);
   }
 
-  // The feed showed a message of one's own: whatever became of the answer, it is committed.
+  // Removes the entry whose message has arrived as an event. It is committed even if the response was lost.
   async settle(requestId: string): Promise<void> {
     const entry = this.entries.value.find((each) => each.requestId === requestId);
     if (entry) await this.change(entry.key, () => undefined);
@@ -166,12 +175,13 @@ export class Outbox {
   private async pump(): Promise<void> {
     if (this.isPumping) return;
     this.isPumping = true;
-    // Saved entries cannot be sent without the database, since their request_id is stored first. Entries in memory then pass them.
+    // A saved entry cannot be sent while the database fails, because its request id must be saved first.
+    // Entries in memory may then overtake it.
     let isDatabaseUsable = true;
     const isNext = (entry: OutboxEntry): boolean => this.maySend(entry) && isSendable(entry) && (isDatabaseUsable || isInMemory(entry));
     try {
       for (;;) {
-        // From the store, not from what this tab last saw: another tab may have added or discarded.
+        // Read the store again, because another tab may have added or discarded entries.
         const entries = await this.world.store.list(this.world.account);
         const next = entries.find(isNext);
         const isSettled = next ? await this.send(next).catch(ignoreDatabaseError) : false;
@@ -181,18 +191,18 @@ export class Outbox {
     } finally {
       this.isPumping = false;
     }
-    // What changed while the last entry was being settled.
+    // More entries may have become sendable while the loop was finishing.
     if (this.entries.peek().some(isNext)) {
       await pause(kFirstPause_ms, this.over.signal);
       void this.pump();
     }
   }
 
-  // Until its outcome is known. False: not now.
+  // Sends one entry, and retries until its outcome is known. Returns false if sending must stop for now.
   private async send(entry: OutboxEntry): Promise<boolean> {
     const progress = new WriteProgress();
     const tried = new Set<string>();
-    const own = new Set<string>(); // the request_ids under which this one has begun
+    const own = new Set<string>(); // The request ids with which this call has started sending.
     let current: OutboxEntry | undefined;
     for (let made = 0; ; ++made) {
       current = await this.claim(entry, own, progress);
@@ -216,13 +226,14 @@ export class Outbox {
       if (progress.isUnknown && current.state !== 'asking') await this.become(current, 'lose');
       await this.rest(made, attempt, current);
     }
-    // Nobody can have done it, and now nobody can: it waits, like the others.
+    // No attempt can have taken effect, and none is possible now, so put the entry back in the queue.
     if (!progress.isUnknown) await this.become(current, 'give_back');
     return false;
   }
 
-  // What is tried next: as it is stored, right before it is tried. Another tab may have begun with it, changed its
-  // request_id, or be done with it (undefined) meanwhile.
+  // Marks the entry as being sent, and returns its stored version. This runs right before each attempt,
+  // because another tab may have started sending the entry or changed its request id. Returns undefined if
+  // the entry is gone or no longer sendable.
   private async claim(entry: OutboxEntry, own: Set<string>, progress: WriteProgress): Promise<OutboxEntry | undefined> {
     for (;;) {
       const madeId = this.world.caller.requestIds.make();
@@ -243,7 +254,8 @@ export class Outbox {
     }
   }
 
-  // Refused as too far ahead; but before long an attempt of another tab, or one whose answer was lost, could be taken.
+  // Whether the request id was refused as too far ahead, but will be valid soon. Another tab's attempt, or an
+  // attempt whose response was lost, could then still be accepted with that id.
   private isSoonTaken(entry: OutboxEntry, error: AttemptError): boolean {
     return error.info?.reason === 'REQUEST_ID_AHEAD' && this.untilTaken_ms(entry) < kSoon_ms;
   }
@@ -252,14 +264,14 @@ export class Outbox {
     return this.world.caller.requestIds.untilTaken_ms(entry.requestId ?? '');
   }
 
-  // The clock was wrong when its request_id was made. False: it keeps that one. Where another tab has changed it already,
-  // that one is good.
+  // Replaces a request id that was created with a wrong clock. Returns false if the entry must keep its id.
+  // If another tab has already replaced the id, that tab's id is used.
   private async changeId(entry: OutboxEntry, own: Set<string>, error: AttemptError): Promise<boolean> {
     const requestId = this.world.caller.requestIds.make();
     own.add(requestId);
     const { after } = await this.world.store.update(entry.sequence, (stored) => {
       if (stored.requestId !== entry.requestId) return stored;
-      // By the time that it is now: this tab may have been frozen since the answer.
+      // Check again with the current time, because this tab may have been frozen since the response.
       if (stored.state !== 'sending' && this.isSoonTaken(entry, error)) return stored;
       const renewed = take('renew', stored);
       return renewed && { ...renewed, requestId };
@@ -269,7 +281,7 @@ export class Outbox {
     return after?.requestId !== entry.requestId;
   }
 
-  // Where another tab has given it a better request_id, that one knows more.
+  // Applies `step`, unless another tab has replaced the request id and so has newer information.
   private async become(entry: OutboxEntry, step: 'lose' | 'give_back'): Promise<void> {
     await this.world.store.update(entry.sequence, (stored) => (stored.requestId === entry.requestId ? take(step, stored) : stored));
     await this.changed();
@@ -300,7 +312,8 @@ export class Outbox {
     return 'committed';
   }
 
-  // A file expired while its message waited. That is decided for this request_id, so another one cannot double the message.
+  // Called when a file expired while its message was waiting. The refusal is final for this request id, so
+  // sending with a new id cannot duplicate the message.
   private async uploadAgain(entry: OutboxEntry): Promise<void> {
     await this.world.store.update(entry.sequence, (stored) => {
       const { requestId, files = [], ...rest } = stored;
@@ -312,7 +325,8 @@ export class Outbox {
   private async fail(entry: OutboxEntry, error: AttemptError, isUnknown: boolean): Promise<void> {
     const words = plainWords({ reason: error.info?.reason ?? 'UNAVAILABLE', message: error.message });
     const failure = isUnknown ? 'It is not known whether this message was sent.' : words;
-    // Decided for this request_id, or no longer known: asking again under it says the same.
+    // If the result is final or the cluster has forgotten the id, a retry with this id would fail in the same
+    // way.
     const canRetry = !isUnknown && isRefused(error) && !isFinal(error);
     await this.world.store.update(entry.sequence, (stored) => {
       const failed = stored.requestId === entry.requestId ? take('fail', stored) : undefined;

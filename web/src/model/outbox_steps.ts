@@ -1,19 +1,20 @@
-// What becomes of an entry of the outbox, which all tabs share: one step at a time, each in one transaction on what is stored.
-// "sending" is said by one tab alone, of a request_id that nobody else has begun with; whoever joins says "asking" first.
+// The state machine of an outbox entry. All tabs share the entries, so each step runs in one transaction on
+// the stored entry. The state 'sending' means that only one tab has used the current request id. A second tab
+// changes the state to 'asking' before it sends.
 import { namesOf } from './files/facts';
 import type { OutboxEntry } from './store';
 
 type State = OutboxEntry['state'];
 
 export type Step =
-  | 'try' // about to be sent; as far as this tab knows it cannot have happened
-  | 'ask' // about to be sent again; it may have happened
-  | 'join' // about to be sent, and another tab has begun with it
-  | 'lose' // an attempt ended, and nobody knows how
-  | 'give_back' // an attempt was refused, and there is none for now
-  | 'renew' // it gets another request_id, since it was never executed under this one
-  | 'fail' // refused for good, or given up
-  | 'retry' // as if it had never failed
+  | 'try' // Before an attempt, when no earlier attempt is known to have an unknown outcome.
+  | 'ask' // Before a retry, when an earlier attempt may have taken effect.
+  | 'join' // Before an attempt, when another tab has already started sending.
+  | 'lose' // An attempt ended with an unknown outcome.
+  | 'give_back' // An attempt was refused, and no retry is possible for now.
+  | 'renew' // The entry gets a new request id, because it was never executed with the old one.
+  | 'fail' // The message was refused for good, or given up.
+  | 'retry' // The user retries a failed message.
   | 'discard';
 
 export const kNext: Readonly<Record<State, Readonly<Record<Step, State | 'gone'>>>> = {
@@ -23,7 +24,7 @@ export const kNext: Readonly<Record<State, Readonly<Record<Step, State | 'gone'>
   failed: { try: 'failed', ask: 'failed', join: 'failed', lose: 'failed', give_back: 'failed', renew: 'sending', fail: 'failed', retry: 'queued', discard: 'gone' },
 };
 
-// `own`: the request_ids under which this tab has begun.
+// `own` holds the request ids with which this tab has started sending.
 export const isBegunElsewhere = (entry: OutboxEntry, own: ReadonlySet<string>): boolean =>
   (entry.state === 'sending' || entry.state === 'asking') && !own.has(entry.requestId ?? '');
 
@@ -31,10 +32,10 @@ export const awaitsFiles = ({ state, files = [] }: OutboxEntry): boolean => stat
 
 export const isSendable = (entry: OutboxEntry): boolean => entry.state !== 'failed' && !awaitsFiles(entry);
 
-// As its readers will get it.
+// Returns the text that the recipients will see.
 export const textOf = (entry: OutboxEntry | undefined): string | undefined => entry && (entry.body || namesOf(entry.files));
 
-// The same entry where nothing changes, undefined where it goes.
+// Returns the entry after `step`: the same object if nothing changes, or undefined if the entry is removed.
 export function take(step: Step, entry: OutboxEntry): OutboxEntry | undefined {
   const state = kNext[entry.state][step];
   if (state === 'gone') return undefined;

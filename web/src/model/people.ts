@@ -1,5 +1,5 @@
-// Finding people by what is typed of their name. The API knows globs: it is asked for all names that have these letters in this
-// order, of which the right ones are taken.
+// Searches for users by name. The API matches only globs. So the search requests all names that contain the
+// typed letters in order, and filters the results locally.
 import { AccountService, type Account } from '../gen/parley/v1/api_pb';
 import type { Outcome, PeopleSearch, Person } from './contract';
 import { isGlob, lettersOf, spellingsOf } from './names';
@@ -7,8 +7,8 @@ import { failure, isBeforeUpgrade, type Reading } from './reading';
 
 const kShownAtOnce = 50;
 const kPageSize = 500;
-const kMostLetters = 31; // a glob has at most 64 characters
-const kMostPages = 20; // of names that do not fit, before what was found is shown
+const kMostLetters = 31; // A glob may have at most 64 characters.
+const kMostPages = 20; // After this many pages, the matches found so far are returned.
 
 interface Question {
   readonly pattern: string;
@@ -16,14 +16,15 @@ interface Question {
   readonly fits: (name: string) => boolean;
 }
 
-// Names that begin with it come first, other spellings of it last.
+// Returns the queries in ranking order: names that start with the text, names that contain it, and then other
+// spellings.
 function questionsOf(typed: string): Question[] {
   if (isGlob(typed)) return [{ pattern: typed.trim().toLowerCase(), pageSize: kShownAtOnce, fits: () => true }];
   const [first = '', ...others] = spellingsOf(typed);
   if (first === '') return [{ pattern: '*', pageSize: kShownAtOnce, fits: () => true }];
-  if (!/^[a-z0-9]+$/u.test(first)) return []; // nobody's name has such a letter
+  if (!/^[a-z0-9]+$/u.test(first)) return []; // Account names cannot contain such letters.
   const inOrder = (letters: string): string => `${Array.from(letters.slice(0, kMostLetters)).join('*')}*`;
-  // As the glob has it: a name that begins with a dot is among those of the second question.
+  // Agrees with the first glob. A name that starts with a dot is found by the second query.
   const begins = (name: string): boolean => name.startsWith(first.charAt(0)) && lettersOf(name).startsWith(first);
   return [
     { pattern: inOrder(first), pageSize: kPageSize, fits: begins },
@@ -38,7 +39,7 @@ function questionsOf(typed: string): Question[] {
 
 export class FoundPeople implements PeopleSearch {
   private readonly questions: Question[];
-  private readonly found: Account[] = []; // and not shown yet
+  private readonly found: Account[] = []; // Matches that have not been returned yet.
   private pageToken = '';
   private isStopped = false;
 
@@ -79,12 +80,12 @@ export class FoundPeople implements PeopleSearch {
   }
 }
 
-// Adds who is found by display name. FindPeople alone would not do: it knows no globs or other spellings, puts no name first for
-// beginning as typed, and older nodes lack it.
+// Adds matches by display name to the search by account name. FindPeople alone is not enough: it supports
+// neither globs nor other spellings, does not rank prefix matches first, and is missing on older nodes.
 export class FoundByEitherName implements PeopleSearch {
   private readonly byAccount: FoundPeople;
   private readonly told = new Set<bigint>();
-  private pageToken: string | undefined; // none: there is no more
+  private pageToken: string | undefined; // Undefined if there are no more pages.
 
   constructor(
     private readonly reading: Reading,

@@ -1,4 +1,4 @@
-// What the model needs of the browser, in one place, so that tests can be several tabs in one process.
+// The browser features that the model uses. Tests replace them to run several tabs in one process.
 import type { Transport } from '@connectrpc/connect';
 import { createConnectTransport } from '@connectrpc/connect-web';
 
@@ -6,7 +6,7 @@ import { pageAddress } from '../api/nodes';
 import type { Databases } from './database';
 import { browserNotices, type Notices } from './notices';
 
-// Strings by name, shared by all tabs of one origin; `onChange` tells of other tabs' changes.
+// A string store that all tabs of one origin share. `onChange` reports changes made by other tabs.
 export interface KeyValue {
   get(name: string): string | null;
   set(name: string, value: string | null): void;
@@ -24,8 +24,8 @@ export interface Platform {
   readonly keyValue: KeyValue;
   readonly indexedDB: Databases | undefined;
   readonly notices: Notices;
-  channel(name: string): Channel; // to the other tabs of this origin
-  // The browser suspends this tab, or leaves the page, and may let it go on later.
+  channel(name: string): Channel; // Opens a channel to the other tabs of this origin.
+  // Calls `asleep` when the browser suspends this tab or navigates away, and `awake` when the tab resumes.
   onSleep(asleep: () => void, awake: () => void): () => void;
   isOnline(): boolean;
   onOnlineChange(changed: () => void): () => void;
@@ -53,7 +53,7 @@ export function browserPlatform(): Platform {
   };
 }
 
-// Storage may be forbidden; the page then works until it is closed.
+// The browser may forbid storage. The web app then keeps its data in memory until the tab closes.
 function browserStorage(): Storage | undefined {
   try {
     return localStorage;
@@ -86,7 +86,8 @@ function keyValueOf(storage: Storage | undefined): KeyValue {
   };
 }
 
-// freeze, resume: a hidden tab is suspended (Chromium). pagehide, pageshow: the page is left, and may be kept for "back".
+// Chromium fires freeze and resume when it suspends a hidden tab. Browsers fire pagehide and pageshow when
+// the user leaves the page and returns to it with the Back button.
 function onSleep(asleep: () => void, awake: () => void): () => void {
   const over = new AbortController();
   const { signal } = over;
@@ -97,7 +98,7 @@ function onSleep(asleep: () => void, awake: () => void): () => void {
   return () => { over.abort(); };
 }
 
-// A tab that has this one knows of no other, and works for itself.
+// A channel that reaches no other tab. A tab that uses it becomes its own leader.
 export const channelToNobody = (): Channel => ({ post: () => undefined, onMessage: () => undefined, close: () => undefined });
 
 function openChannel(name: string): Channel {

@@ -1,4 +1,4 @@
-// Who people are, and whether they are online: asked for those in view, all in one call.
+// Users' profiles and online status. The profiles that are on screen are fetched together in one call.
 import { batch, signal, type Signal } from '@preact/signals';
 
 import * as api from '../gen/parley/v1/api_pb';
@@ -65,16 +65,16 @@ export class Profiles implements People {
 
   apply({ event, position }: api.WatchResponse): void {
     if (event.case === 'profileChanged' && this.known.has(event.value.accountId)) this.take(event.value, position);
-    // Who writes is most likely online by now.
+    // A user who has just sent a message is probably online now.
     if (event.case === 'message' && this.known.get(event.value.senderId)?.profile.peek()?.online === false) this.refresh();
   }
 
-  // What any answer says of people.
+  // Records the profiles that came with any response.
   learn(profiles: readonly api.Profile[], asOf: api.AsOf | undefined): void {
     batch(() => { for (const each of profiles) this.take(each, positionAsOf(asOf), each.online || each.accountId === this.account); });
   }
 
-  // `online`: only an answer knows.
+  // `online` is given only for profiles from a response, because events do not carry it.
   private take(profile: api.Profile, asOf: bigint, online?: boolean): void {
     const entry = this.entry(profile.accountId);
     const held = entry.profile.peek();
@@ -95,7 +95,7 @@ export class Profiles implements People {
     if (due.length === 0) return;
     if (due.length === kMostIds) this.refresh();
     for (const [, entry] of due) entry.asked_ms = Date.now();
-    // Without an answer account names are shown, until the next refresh.
+    // If the call fails, the views show account names until the next refresh.
     const answer = await this.reading.read(api.AccountService.method.getProfiles, (stale) => ({ accountIds: due.map(([id]) => id), stale })).catch(() => undefined);
     if (answer) this.learn(answer.profiles, answer.asOf);
   }

@@ -1,4 +1,5 @@
-// Marks messages read that were seen: in batches, and again later when the cluster took none.
+// Marks direct messages as read once the user has seen them. The ids are sent in batches, and a failed batch
+// is retried.
 import { effect, type ReadonlySignal } from '@preact/signals';
 
 import { MessageService } from '../gen/parley/v1/api_pb';
@@ -34,7 +35,8 @@ export class ReadMarks {
     if (this.seen.size > 0) this.later(kGather_ms);
   }
 
-  // All that `more` brings, until it brings nothing: also once the conversation was left, and again where it fails.
+  // Calls `more` until it returns undefined, and marks all ids that it returns. This continues after the user
+  // leaves the conversation, and retries unless a call is refused.
   async addAll(more: () => Promise<readonly bigint[] | undefined>): Promise<void> {
     while (!this.over.signal.aborted) {
       try {
@@ -49,7 +51,7 @@ export class ReadMarks {
     }
   }
 
-  // They are about to be deleted.
+  // Drops ids whose messages are about to be deleted.
   forget(ids: readonly bigint[]): void {
     for (const id of ids) this.seen.delete(id);
   }
@@ -79,7 +81,7 @@ export class ReadMarks {
       for (const id of messageIds) this.seen.delete(id);
     } catch (error) {
       if (!(error instanceof CallError)) throw error;
-      // None of them is there any more: nothing to be marked. Else marking again does no harm.
+      // If none of the messages exists any more, drop the ids. After any other error, a retry is harmless.
       if (error.kind === 'refused' && error.reason === 'MESSAGES_NOT_FOUND') for (const id of messageIds) this.seen.delete(id);
     } finally {
       this.isSending = false;

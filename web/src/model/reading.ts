@@ -1,4 +1,5 @@
-// Reads as the page wants them: the newest if a majority can be asked, else what some node has applied.
+// Reads from the cluster. It tries a linearizable read first, and falls back to a stale read if no majority
+// is reachable.
 import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
 
 import { CallError } from '../api/errors';
@@ -10,7 +11,7 @@ const kFresh_ms = 4_000;
 const kStale_ms = 4_000;
 const kMostPageSize = 500;
 
-export const kNewest = 2n ** 64n; // behind every position
+export const kNewest = 2n ** 64n; // Greater than any log position.
 
 export class Reading {
   constructor(
@@ -34,7 +35,7 @@ export class Reading {
     return this.caller.read(method, request(true), { timeout_ms: kStale_ms, token, ...options });
   }
 
-  // Every page of a list.
+  // Reads all pages of a list.
   async all<I extends DescMessage, O extends DescMessage>(method: DescMethodUnary<I, O>, request: MessageInitShape<I>): Promise<MessageShape<O>[]> {
     const pages: MessageShape<O>[] = [];
     let pageToken = '';
@@ -47,14 +48,15 @@ export class Reading {
   }
 }
 
-// Of a list that was read. Whole: the events after `position` are all known, and were laid over it. Else it is to be
-// read again.
+// The result of loading a list. `isComplete` is true if all events after `position` were available and have
+// been applied to the list. Otherwise the list must be loaded again.
 export interface Read {
   readonly position: bigint;
   readonly isWhole: boolean;
 }
 
-// Pages of one answer may come from several nodes: it is as old as the oldest.
+// Returns the smaller position. The pages of a list may come from different nodes, so the list is only as
+// current as its oldest page.
 export const earlier = (one: bigint | undefined, other: bigint): bigint => (one === undefined || other < one ? other : one);
 
 export const positionAsOf = (asOf: AsOf | undefined): bigint => asOf?.position ?? 0n;
@@ -62,7 +64,7 @@ export const positionAsOf = (asOf: AsOf | undefined): bigint => asOf?.position ?
 const kTryLater = "This can't be done right now. Try again in a moment.";
 const kAfterUpgrade = 'This works once the upgrade of Parley is finished.';
 const kBusy = 'Parley is busy. Try again in a moment.';
-// What a cluster says of itself, in words for people.
+// The messages that the user sees for error reasons. For other reasons, the node's own message is shown.
 const kPlain: Readonly<Record<string, string>> = {
   UNAVAILABLE: "Parley can't be reached. Check your connection, then try again.",
   OVERLOADED: kBusy, TOO_MANY_PASSWORDS: kBusy, TOO_MANY_LOOKUPS: kBusy, OUT_OF_MEMORY: kBusy,
@@ -81,7 +83,7 @@ const kPlain: Readonly<Record<string, string>> = {
 
 export const plainWords = (error: { readonly reason: string; readonly message: string }): string => kPlain[error.reason] ?? error.message;
 
-// The outcome of an action that ended in `error`.
+// Converts a CallError into a failed Outcome. Rethrows any other error.
 export function failure(error: unknown): Outcome<never> {
   if (!(error instanceof CallError)) throw error;
   const field = error.info?.field ?? '';

@@ -1,4 +1,4 @@
-// What is asked about rooms, and done to them.
+// Implements the `Rooms` interface: browsing, creating, joining and managing rooms.
 import { create } from '@bufbuild/protobuf';
 
 import { MemberChange, RoomSchema, RoomService } from '../gen/parley/v1/api_pb';
@@ -12,7 +12,7 @@ const kChanges = { add: MemberChange.ADD, remove: MemberChange.REMOVE, make_owne
 const rooms = RoomService.method;
 
 export function createRooms(caller: Caller, reading: Reading, list: RoomList, profiles: Profiles, refresh: () => Promise<void>): Rooms {
-  // The room is opened next, maybe before its event has come.
+  // Reload the room list before returning, because the view may open the room before its event arrives.
   const listed = <T>(answer: T): Promise<T> => refresh().then(() => answer);
   return {
     isLoaded: list.isLoaded,

@@ -1,4 +1,5 @@
-// One's rooms with their counts: read from a node, kept for a start without one, and carried on by events.
+// The user's rooms with their unread counts. The list is loaded from a node and then updated by events. It is
+// cached, so that the web app can start while no node is reachable.
 import { batch, computed, signal } from '@preact/signals';
 
 import * as api from '../gen/parley/v1/api_pb';
@@ -18,7 +19,8 @@ export interface RoomListWorld {
   readonly account: bigint;
   readonly feed: Pick<Feed, 'since' | 'hasAllSince'>;
   readonly entries: () => readonly OutboxEntry[];
-  readonly seen: () => ReadonlyMap<bigint, bigint>; // here, which the cluster may not know yet
+  // The read position of each room in this tab, which may be ahead of the cluster's.
+  readonly seen: () => ReadonlyMap<bigint, bigint>;
 }
 
 export function roomOf(room: api.Room, seat = room.seat): Room {
@@ -36,7 +38,7 @@ export class RoomList {
   readonly total = computed(() => this.rows.value.reduce((sum, row) => sum + Math.max(row.unread, row.room?.mentions ?? 0), 0));
   private readonly seats = signal<ReadonlyMap<bigint, Seated>>(new Map());
   private readonly kept;
-  private asOf = 0n; // of the last answer that was taken
+  private asOf = 0n; // The position of the last response that was used.
   private loads = 0;
   private shownLoad = 0;
 
@@ -58,7 +60,7 @@ export class RoomList {
   async load(): Promise<Read> {
     const { reading, feed, account } = this.world;
     const load = ++this.loads;
-    // Until every node knows rooms there are none, and the first one comes with an event.
+    // Rooms cannot exist until every node has been upgraded. An event will announce the first one.
     const pages = await reading.all(api.RoomService.method.listRooms, { joinedOnly: true }).catch((error: unknown) => {
       if (isBeforeUpgrade(error)) return [];
       throw error;
@@ -69,7 +71,7 @@ export class RoomList {
     for (const event of feed.since(position)) if (lay(seats, event, account)) isWhole = false;
     batch(() => {
       this.isLoaded.value = true;
-      // One that lacks something, and is older than what is there, would only roll it back.
+      // An incomplete response that is no newer than the current list would only roll the list back.
       if (pages.length === 0 || load < this.shownLoad || (!isWhole && position <= this.asOf)) return;
       this.shownLoad = load;
       this.asOf = position;
@@ -79,7 +81,7 @@ export class RoomList {
     return { position, isWhole };
   }
 
-  // True: only a node can say how the list looks now.
+  // Returns true if the event's effect cannot be computed locally, so that the list must be reloaded.
   apply(event: api.WatchResponse): boolean {
     if (roomIdOf(event) === 0n) return false;
     const seats = new Map(this.seats.peek());

@@ -1,4 +1,5 @@
-// How far rooms were read. Each mark is a write of the cluster: the first goes soon, those after it are gathered for seconds.
+// Sends the user's read position in each room to the cluster. Each update is a replicated write, so only the
+// first is sent promptly. Later ones are sent at most once every few seconds.
 import { signal, type ReadonlySignal } from '@preact/signals';
 
 import { RoomService } from '../gen/parley/v1/api_pb';
@@ -10,7 +11,8 @@ const kBetween_ms = 3_000;
 const kNoSeat = ['NOT_IN_ROOM', 'ROOM_NOT_FOUND'];
 
 export class RoomMarks {
-  readonly seen = signal<ReadonlyMap<bigint, bigint>>(new Map()); // by room: up to which message
+  // The id of the last message seen, by room id.
+  readonly seen = signal<ReadonlyMap<bigint, bigint>>(new Map());
   private readonly untold = new Set<bigint>();
 
   constructor(

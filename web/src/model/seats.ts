@@ -1,14 +1,16 @@
-// One's place in a room: what an answer said, carried on by the events after it. Values only.
+// Pure functions that apply events to the user's membership of a room, including its unread and mention
+// counts.
 import { MemberChange, type Message, type Room, type Seat, type SeatChanged, type WatchResponse } from '../gen/parley/v1/api_pb';
 import { quoteOf } from './copies';
 
-const kMostCounted = 1_000; // as by a node
+const kMostCounted = 1_000; // Nodes stop counting at the same limit.
 
 export interface Seated {
   readonly room: Room;
   readonly seat: Seat;
   readonly asOf: bigint;
-  // Behind `listedAfter` the unread are known one by one, so that reading in a busy room needs no node to count.
+  // `listed` holds every unread message after `listedAfter`. So the counts can be updated locally while the
+  // user reads a busy room.
   readonly listedAfter: bigint;
   readonly listed: readonly { readonly id: bigint; readonly isMention: boolean }[];
 }
@@ -47,7 +49,8 @@ export function withSeat(before: Seated, { readUpTo, muted }: Pick<SeatChanged, 
   return { ...before, listed, seat: { ...before.seat, readUpTo, muted, ...counts } };
 }
 
-// True: only a node can say how it is now.
+// Applies an event to `memberships`. Returns true if its effect cannot be computed locally, so that the room
+// list must be reloaded.
 export function lay(seats: Map<bigint, Seated>, response: WatchResponse, account: bigint): boolean {
   const { event, position } = response;
   const id = roomIdOf(response);

@@ -1,5 +1,5 @@
-// Who is logged in: one account per browser and page address, the same in all tabs. The token lies in localStorage, never in
-// a URL; it is good on every node.
+// Logs in and out, and tracks the current session. All tabs of one browser share one session per web app
+// address. The token is valid at every node. It is stored in localStorage and never appears in a URL.
 import { signal, type ReadonlySignal } from '@preact/signals';
 
 import { AccountService, type Account } from '../gen/parley/v1/api_pb';
@@ -25,7 +25,8 @@ export class SessionKeeper {
   constructor(
     private readonly keyValue: KeyValue,
     private readonly caller: Caller,
-    // What this browser keeps of an account: what was read for it and its unsent files, or (it is gone) everything.
+    // Deletes an account's data from this browser. 'read' deletes the cached data and the unsent files.
+    // 'everything' is for a deleted account, and also deletes the drafts and the whole outbox.
     private readonly forget: (account: string, what: 'read' | 'everything') => Promise<void>,
   ) {
     caller.onSessionEnd = (token) => {
@@ -38,7 +39,7 @@ export class SessionKeeper {
     return this.current;
   }
 
-  // What this browser knows, at the start and when another tab logs in or out.
+  // Switches to the session in localStorage. Called at startup, and when another tab logs in or out.
   adopt(): void {
     const kept = this.kept();
     if (kept) this.signIn(kept);
@@ -49,7 +50,8 @@ export class SessionKeeper {
     this.stop();
   }
 
-  // Unless another tab has begun another session meanwhile: that one stays.
+  // Ends the session of `token` in this browser. If another tab has logged in again meanwhile, switches to
+  // that session.
   end(why: string | undefined, token = this.caller.token): void {
     const kept = this.kept();
     if (kept && kept.token !== token) {
@@ -70,7 +72,8 @@ export class SessionKeeper {
     }
   }
 
-  // A write without request_id: asking again opens another session, which does no harm.
+  // A login has no request id, so it is retried like a read. A retry may open an extra session, which is
+  // harmless.
   async logIn(name: string, password: string): Promise<Outcome> {
     try {
       const answer = await this.caller.read(AccountService.method.logIn, { name, password });
@@ -81,7 +84,7 @@ export class SessionKeeper {
     }
   }
 
-  // This browser forgets the session in any case.
+  // The browser forgets the session even if the call fails.
   async logOut(): Promise<Outcome> {
     let outcome: Outcome = done;
     const { token } = this.caller;
@@ -138,7 +141,7 @@ export class SessionKeeper {
     this.current.value = { kind: 'signed_out', ...(why === undefined ? {} : { why }) };
   }
 
-  // Whose session this tab has.
+  // Returns the id of the account that is logged in.
   private account(): string | undefined {
     const now = this.current.peek();
     return now.kind === 'signed_in' ? now.id.toString() : undefined;

@@ -1,4 +1,4 @@
-// Messages and what waits in the outbox, as the views see them.
+// Converts committed messages and outbox entries into the form that the views display.
 import type { Message } from '../gen/parley/v1/api_pb';
 import type { Mark, ShownMessage } from './contract';
 import { namesOf, shownFile } from './files/facts';
@@ -8,14 +8,14 @@ import { mentions } from './seats';
 import type { OutboxEntry, OutboxFile } from './store';
 
 export class ShownMessages {
-  // The same message is the same object, so that a view draws again only what changed.
+  // An unchanged message maps to the same object, so that the views render only what has changed.
   private readonly made = new WeakMap<Message, ShownMessage>();
 
-  // `keys`, `files`: by request_id, those of messages that were written here.
+  // `keys` and `files` map the request ids of messages sent from this browser to their keys and files.
   constructor(
     private readonly account: bigint,
     private readonly keys: ReadonlyMap<string, string>,
-    private readonly readUpTo: () => bigint = () => kNewest, // in a room
+    private readonly readUpTo: () => bigint = () => kNewest, // The read position, for a room.
     private readonly files?: ReadonlyMap<string, readonly OutboxFile[]>,
   ) {}
 

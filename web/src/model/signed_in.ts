@@ -1,4 +1,5 @@
-// All that belongs to the account that is logged in: made when somebody logs in, closed when they log out.
+// Creates and connects all parts of the model that belong to the logged-in account. It is created at login
+// and closed at logout.
 import { batch, computed } from '@preact/signals';
 
 import type { GetStatusResponse, Message, WatchResponse } from '../gen/parley/v1/api_pb';
@@ -67,7 +68,8 @@ export class SignedIn implements FeedHandler {
 
   constructor(private readonly world: SignedInWorld) {
     const { platform, caller, store, account, settings } = world;
-    // No other tab can send what is stored in this one alone.
+    // If the store is private to this tab, no other tab can send its messages, so this tab must be its own
+    // leader.
     this.tabs = new Tabs(store.isShared ? platform : { ...platform, channel: channelToNobody }, account.toString());
     this.feed = new Feed(platform, caller, this.tabs, this, world.onStatus);
     caller.onNodeFailed = (node) => { this.feed.onNodeFailed(node); };
@@ -134,7 +136,8 @@ export class SignedIn implements FeedHandler {
   }
 
   open(peer: Peer): ConversationTimeline {
-    const draftName = isRoom(peer.name) ? `#${String(peer.conversationId)}` : peer.name; // a room may be renamed
+    // A room's draft is keyed by id, because a room can be renamed.
+    const draftName = isRoom(peer.name) ? `#${String(peer.conversationId)}` : peer.name;
     const timeline = new ConversationTimeline(
       {
         account: this.world.account,
@@ -158,7 +161,7 @@ export class SignedIn implements FeedHandler {
     return timeline;
   }
 
-  // ---- what the feed says ----
+  // ---- FeedHandler ----
 
   onEvent(event: WatchResponse): void {
     batch(() => {
@@ -184,7 +187,8 @@ export class SignedIn implements FeedHandler {
     this.world.onSessionEnd();
   }
 
-  // Until it has worked: the lists, as of `notBefore` or later. The first time the feed begins where they end.
+  // Reloads all lists, and retries until they are current up to `notBefore` or later. The first reload also
+  // starts the feed, at the position of the oldest list.
   reload(notBefore: bigint): void {
     const reload = ++this.reloads;
     void (async () => {
@@ -210,7 +214,7 @@ export class SignedIn implements FeedHandler {
     })();
   }
 
-  // Events that come in a bunch are followed by one look.
+  // Reloads a list after a short delay, so that a burst of events causes only one reload.
   private refresh(list: List): void {
     if (this.timers.has(list)) return;
     const timer = setTimeout(() => {
@@ -220,7 +224,7 @@ export class SignedIn implements FeedHandler {
     this.timers.set(list, timer);
   }
 
-  // An answer that failed, or that lacks something, is asked for again.
+  // Loads a list, and schedules a retry if the load fails or is incomplete.
   private async look(list: List): Promise<void> {
     const reading: Promise<Read> = this[list].load();
     const isWhole = await reading.then((read) => read.isWhole, () => false);

@@ -1,12 +1,16 @@
-// What outlives a reload, in IndexedDB: the outbox, and the last page of conversations for a start without a node.
-// An outbox entry that IndexedDB does not accept is kept in the memory of its tab.
+// The data that survives a reload, in IndexedDB: the outbox, and cached lists for starting while no node is
+// reachable. An outbox entry that IndexedDB rejects is kept in its tab's memory.
+//
+// Attachment, OutboxFile and OutboxEntry are stored as they are, so their field names and state names must
+// not change.
 import { computed, signal, type ReadonlySignal } from '@preact/signals';
 
 import type { Quoted } from './contract';
 import { Database, type Databases } from './database';
 import type { FileFacts } from './files/contract';
 
-// Stored beside its entry, which is written again at every step; they come and go in one transaction.
+// A file's content. It is stored separately from its outbox entry, which is rewritten at every step. Both are
+// added in one transaction, and deleted in one.
 export interface Attachment {
   readonly facts: FileFacts;
   readonly data: Blob;
@@ -14,35 +18,37 @@ export interface Attachment {
 }
 
 export interface OutboxFile extends FileFacts {
-  readonly requestId?: string; // of its CreateFile
+  readonly requestId?: string; // The request id of its CreateFile call.
   readonly id?: bigint;
   readonly isWritten?: boolean;
 }
 
 export interface OutboxEntry {
-  readonly sequence: number; // given by the store: the order of sending, over all tabs; negative in memory
-  readonly key: string; // of the message that shows it
-  readonly account: string; // account ids as decimal strings: IndexedDB knows no bigint keys
+  // Assigned by the store, and defines the sending order across all tabs. Negative for an entry in memory.
+  readonly sequence: number;
+  readonly key: string; // The key of the ShownMessage that displays this entry.
+  readonly account: string; // Ids are decimal strings, because a bigint cannot be an IndexedDB key.
   readonly recipient: string;
   readonly recipientId?: string;
-  readonly roomId?: string; // then `recipient` only names it
+  readonly roomId?: string; // If set, `recipient` is only the room's name for display.
   readonly replyTo?: Quoted;
   readonly body: string;
   readonly files?: readonly OutboxFile[];
-  // Made at the first attempt and stored before it: whoever finds it asks again under the same one.
+  // Created and saved before the first attempt. Every retry, from any tab, uses the same id.
   readonly requestId?: string;
-  // sending: the first attempt was begun. asking: its outcome is unknown. failed: decided, or given up.
+  // 'sending' means that the first attempt has started. 'asking' means that the outcome is unknown and the
+  // message is being retried. 'failed' means that it was refused or given up.
   readonly state: 'queued' | 'sending' | 'asking' | 'failed';
   readonly failure?: string;
   readonly canRetry?: boolean;
 }
 
-// No other tab sees such an entry, and it is lost when its tab closes.
+// An entry in memory is invisible to other tabs, and is lost when its tab closes.
 export const isInMemory = ({ sequence }: Pick<OutboxEntry, 'sequence'>): boolean => sequence < 0;
 
 export type NewEntry = Omit<OutboxEntry, 'sequence'>;
 
-// What was there, and what is now. Undefined: nothing.
+// An entry before and after an update. Undefined means that the entry does not exist.
 export interface Change {
   readonly before: OutboxEntry | undefined;
   readonly after: OutboxEntry | undefined;
@@ -50,22 +56,24 @@ export interface Change {
 
 // `add` and `list` always succeed. The other methods reject with a DatabaseError while IndexedDB fails.
 export interface Store {
-  readonly isShared: boolean; // by all tabs of this browser
-  readonly isFailing: ReadonlySignal<boolean>; // the saved outbox entries cannot be read or updated
+  readonly isShared: boolean; // Whether all tabs of this browser see the same data.
+  // True while the saved outbox entries cannot be read or updated.
+  readonly isFailing: ReadonlySignal<boolean>;
   add(entry: NewEntry, attachments?: readonly Attachment[]): Promise<OutboxEntry>;
   attachments(key: string): Promise<readonly Attachment[]>;
-  list(account: string): Promise<OutboxEntry[]>; // in the order of sending
-  // Changes an entry that is there as `change` says (undefined: takes it out).
+  list(account: string): Promise<OutboxEntry[]>; // Returns the entries in sending order.
+  // Replaces an existing entry with the result of `change`, or deletes it if that result is undefined.
   update(sequence: number, change: (entry: OutboxEntry) => OutboxEntry | undefined): Promise<Change>;
   keep(name: string, bytes: Uint8Array): Promise<void>;
   kept(name: string): Promise<Uint8Array | undefined>;
-  forgetKept(account: string): Promise<void>; // what was read for it; the outbox stays
+  forgetKept(account: string): Promise<void>; // Deletes the account's cached data, but not its outbox.
 }
 
 const kDatabase = 'parley';
-const kVersion = 1; // a higher one would not open while a tab still runs an older page
+const kVersion = 1; // A higher version could not be opened while a tab still runs an older release.
 
-// Entries with files are filed apart: such a tab would send their text alone.
+// Entries with files are stored under a different account key. A tab that runs an older release would
+// otherwise send their text without the files.
 const withFiles = (account: string): string => `${account}+files`;
 const attachmentsName = (key: string): string => `files.${key}`;
 
@@ -94,7 +102,8 @@ class DatabaseStore {
       const store = transaction.objectStore('outbox');
       if (entry.files) transaction.objectStore('kept').put(attachments, attachmentsName(entry.key));
       const adding = store.add({ ...entry, account });
-      // A first attempt may have been committed just before its connection closed. Then that copy counts.
+      // This may be a retry of a transaction that committed just before its connection closed. If so, keep
+      // the earlier copy and delete the new one.
       const reading = store.index('account').getAll(account) as IDBRequest<OutboxEntry[]>;
       const first = (): number => reading.result.find(({ key }) => key === entry.key)?.sequence ?? Number(adding.result);
       reading.onsuccess = () => { if (first() !== adding.result) store.delete(adding.result); };
@@ -107,12 +116,13 @@ class DatabaseStore {
   }
 
   async list(account: string): Promise<OutboxEntry[]> {
-    const both = IDBKeyRange.bound(account, withFiles(account)); // no other id is between: + sorts before the digits
+    // No other account id falls in this range, because + sorts before the digits.
+    const both = IDBKeyRange.bound(account, withFiles(account));
     const entries = await this.run<OutboxEntry[]>('outbox', 'readonly', (store) => store.index('account').getAll(both));
     return entries.sort((a, b) => a.sequence - b.sequence);
   }
 
-  // Read and written in one transaction: two tabs never overwrite each other.
+  // Reads and writes in one transaction, so that two tabs cannot overwrite each other's changes.
   update(sequence: number, change: (entry: OutboxEntry) => OutboxEntry | undefined): Promise<Change> {
     return this.database.transact(['outbox', 'kept'], 'readwrite', (transaction) => {
       const store = transaction.objectStore('outbox');
@@ -158,12 +168,14 @@ class FallbackStore implements Store {
   private readonly listFailed = signal(false);
   private readonly entryFailed = signal(false);
   private readonly memory = new MemoryStore();
-  private readonly lastListed = new Map<string, OutboxEntry[]>(); // by account; shown while the database cannot be read
+  // The last list read for each account. It is shown while the database cannot be read.
+  private readonly lastListed = new Map<string, OutboxEntry[]>();
 
   constructor(private readonly saved: DatabaseStore) {}
 
   async add(entry: NewEntry, attachments?: readonly Attachment[]): Promise<OutboxEntry> {
-    // Saved entries are sent first. So a text joins earlier texts in memory to stay behind them, and files join earlier files.
+    // Saved entries are sent before those in memory. To keep the order, a text goes to memory if an earlier
+    // text is there, and likewise for messages with files.
     const mustFollow = (await this.memory.list(entry.account)).some(({ state, files }) => state !== 'failed' && !files === !entry.files);
     const added = mustFollow ? undefined : await this.saved.add(entry, attachments).catch(() => undefined);
     return added ?? this.memory.add(entry, attachments);

@@ -1,36 +1,45 @@
-// All tabs of one browser that show one account: one of them leads, holds the stream of events and empties the outbox; the
-// others hear of it by a BroadcastChannel. Who leads is settled on that channel alone, which every page has, also one on plain
-// HTTP. Two may lead for a moment; request ids make that safe, and the tab that began later goes on alone.
+// Elects a leader among the tabs of one browser that show the same account. The leader tab holds the watch
+// and sends the outbox, and informs the other tabs over a BroadcastChannel. The election uses only that
+// channel, which is available even over plain HTTP. Two tabs may both lead for a moment, which request ids
+// make safe. The tab that took over later then remains the leader.
 import { signal, type ReadonlySignal } from '@preact/signals';
 
 import type { Connection } from './contract';
 import type { Channel, Platform } from './platform';
 
-// What tabs tell each other. Bytes are protobuf: a WatchResponse, a Message.
+// The messages that tabs exchange. Byte arrays hold a protobuf WatchResponse or Message. Tabs may run
+// different releases, so the field names and values must not change.
 export type TabMessage =
-  // Everything after `from` up to `position` is in this response; there may be nothing for this account.
+  // The response covers all positions after `from` up to `position`. It may contain no event for this
+  // account.
   | { readonly kind: 'event'; readonly from: bigint; readonly position: bigint; readonly bytes: Uint8Array }
   | { readonly kind: 'resync'; readonly position: bigint }
   | { readonly kind: 'connection'; readonly connection: Connection }
-  | { readonly kind: 'hello' } // a tab that opened, or woke: whoever leads says how the connection is
-  // It changed. `begun`: what is about to be tried, under which request_id. `sent`: the message that was just committed.
+  | { readonly kind: 'hello' } // A tab has opened or resumed. The leader replies with the connection state.
+  // The outbox has changed. `begun` names the entry and request id of the next attempt. `sent` is the message
+  // that has just been committed.
   | { readonly kind: 'outbox'; readonly begun?: { readonly key: string; readonly requestId: string }; readonly sent?: Uint8Array }
   | { readonly kind: 'upload'; readonly key: string; readonly sentBytes: number }
-  | { readonly kind: 'trouble' } // a write met a cluster without a leader
-  | { readonly kind: 'in_front' } // a message came while somebody looks at this tab
-  | { readonly kind: 'beat' } // says only what every message of a leader says: that it leads
-  | { readonly kind: 'left' }; // the leader goes, or is suspended
+  | { readonly kind: 'trouble' } // A write failed because the cluster has no leader.
+  | { readonly kind: 'in_front' } // A message arrived while the sending tab was in the foreground.
+  | { readonly kind: 'beat' } // The leader tab's heartbeat. It has no content.
+  | { readonly kind: 'left' }; // The leader tab is closing or being suspended.
 
 interface Letter {
-  readonly from: string; // of this life of a tab
-  readonly term: number; // of the leader that it knows; whoever takes over begins the next one
+  readonly from: string; // The random id of the sending tab.
+  // The highest term that the sender has seen. A tab that takes over starts the next term.
+  readonly term: number;
   readonly leads: boolean;
   readonly message: TabMessage;
 }
 
 export type Standing = 'seeking' | 'following' | 'leading' | 'asleep';
-// leader: one is heard. rival: one is heard that this tab, which leads too, goes before. left: the leader says that it goes.
-// timeout: nothing of these for as long as this standing waits. sleep, wake: the browser suspends this tab, and lets it go on.
+// The inputs of the election's state machine.
+// - leader: a message from a leader tab arrived.
+// - rival: this tab leads, and a message arrived from another leader that it outranks.
+// - left: the leader announced that it is leaving.
+// - timeout: none of the above happened within the current role's timeout.
+// - sleep, wake: the browser suspended or resumed this tab.
 export type Turn = 'leader' | 'rival' | 'left' | 'timeout' | 'sleep' | 'wake';
 
 export const kNext: Readonly<Record<Standing, Readonly<Record<Turn, Standing>>>> = {
@@ -40,7 +49,8 @@ export const kNext: Readonly<Record<Standing, Readonly<Record<Turn, Standing>>>>
   asleep: { leader: 'asleep', rival: 'asleep', left: 'asleep', timeout: 'asleep', sleep: 'asleep', wake: 'seeking' },
 };
 
-// A leader is heard with every heartbeat of its stream (2 s), which browsers do not slow down in hidden tabs.
+// The leader also forwards each heartbeat of its watch, every 2 s. Unlike timers, those are not throttled in
+// hidden tabs.
 const kBeat_ms = 2_000;
 const kWait_ms: Readonly<Record<Standing, number>> = { seeking: 100, following: 5_000, leading: kBeat_ms, asleep: 0 };
 
@@ -71,12 +81,13 @@ export class Tabs {
     this.listeners.add(listener);
   }
 
-  // After a sleep, in which this tab heard nothing.
+  // Registers a callback for when the tab resumes. The tab has missed all messages sent while it was
+  // suspended.
   onWake(woke: () => void): void {
     this.wakers.add(woke);
   }
 
-  // To all other tabs.
+  // Sends a message to all other tabs.
   post(message: TabMessage): void {
     this.channel?.post({ from: this.me, term: this.term, leads: this.standing === 'leading', message } satisfies Letter);
   }
@@ -90,20 +101,20 @@ export class Tabs {
 
   private turn(turn: Turn): void {
     const before = this.standing;
-    if (turn === 'wake' && before !== 'asleep') return; // browsers say so at the start, too
+    if (turn === 'wake' && before !== 'asleep') return; // Browsers also fire pageshow on the first load.
     const next = kNext[before][turn];
     if (next === 'asleep' && before !== 'asleep') this.leave(before);
     this.standing = next;
     if (before === 'asleep' && next !== 'asleep') this.enter();
     if (next === 'seeking' && before !== 'seeking') this.post({ kind: 'hello' });
     if (next === 'leading' && before !== 'leading') this.term += 1;
-    // A leader says so at once, then from time to time, and to whoever thinks that it leads.
+    // A leader sends a heartbeat when it takes over, then periodically, and in reply to a rival.
     if (next === 'leading' && (before !== 'leading' || turn === 'timeout' || turn === 'rival')) this.post({ kind: 'beat' });
     this.wait();
     this.leads.value = next === 'leading';
   }
 
-  // Several tabs seldom move at once: each waits a little longer than it must.
+  // The timeout is randomized, so that tabs rarely take over at the same time.
   private wait(): void {
     clearTimeout(this.timer);
     const wait_ms = kWait_ms[this.standing];
@@ -111,13 +122,15 @@ export class Tabs {
   }
 
   private enter(): void {
-    // Apart from tabs that still run an older page: they miss events and upload nothing, so none of them may lead this one.
+    // Releases without file support use another channel name. Their tabs miss events and cannot upload, so
+    // they must not become this tab's leader.
     this.channel = this.platform.channel(`parley.tabs.files.${this.account}`);
     this.channel.onMessage = (letter) => { this.hear(letter as Letter); };
     for (const woke of this.wakers) woke();
   }
 
-  // What is said meanwhile does not pile up: the channel is opened anew.
+  // Closes the channel, so that messages do not pile up during suspension. It is reopened when the tab
+  // resumes.
   private leave(before: Standing): void {
     if (before === 'leading') this.post({ kind: 'left' });
     this.channel?.close();

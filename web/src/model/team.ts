@@ -1,22 +1,25 @@
-// The views' contract for rooms, profiles and what is done to messages. It lasts as long as a log-in.
+// The interface through which the views use rooms, profiles and message actions. A `Team` exists from login
+// to logout.
 import type { ReadonlySignal } from '@preact/signals';
 
 import type { Listed, Outcome, Person, Quoted, ShownMessage } from './contract';
 import type { Files } from './files/contract';
 
 export interface Profile extends Person {
-  readonly displayName: string; // may be empty, and is not unique
+  readonly displayName: string; // May be empty, and need not be unique.
   readonly about: string;
   readonly online: boolean;
   readonly gone: boolean;
-  readonly pictureId: bigint; // 0: none
+  readonly pictureId: bigint; // Zero if there is no picture.
 }
 
 export interface People {
-  profile(id: bigint): Profile | undefined; // reads a signal
-  show(ids: readonly bigint[]): () => void; // they are in view, until the result is called
-  refresh(): void; // those in view: no event tells who is online
-  describe(change: Partial<Pick<Profile, 'displayName' | 'about'>>): Promise<Outcome>; // oneself
+  profile(id: bigint): Profile | undefined; // Reactive: reads a signal.
+  // Marks these users as on screen, which keeps their profiles fresh, until the returned function is called.
+  show(ids: readonly bigint[]): () => void;
+  refresh(): void; // Refetches the profiles on screen. No event reports who is online.
+  // Changes the user's own profile.
+  describe(change: Partial<Pick<Profile, 'displayName' | 'about'>>): Promise<Outcome>;
 }
 
 export interface RoomSettings {
@@ -30,7 +33,7 @@ export interface Room extends RoomSettings {
   readonly hidesPast: boolean;
   readonly archived: boolean;
   readonly memberCount: number;
-  readonly owner: boolean; // oneself
+  readonly owner: boolean; // Whether the user is an owner.
   readonly muted: boolean;
   readonly mentions: number;
   readonly pictureId: bigint;
@@ -43,9 +46,12 @@ export interface RoomMember extends Profile {
 export type MemberChange = 'add' | 'remove' | 'make_owner' | 'make_member';
 
 export interface Rooms {
-  readonly isLoaded: ReadonlySignal<boolean>; // one's own, which are among App.conversations
-  readonly changes: ReadonlySignal<number>; // grows when one of them changes, or its members
-  refresh(): Promise<void>; // no event tells that one has inherited a room
+  // Whether the user's rooms have loaded. They are listed in App.conversations.
+  readonly isLoaded: ReadonlySignal<boolean>;
+  // Increases whenever one of those rooms or its member list changes.
+  readonly changes: ReadonlySignal<number>;
+  // Reloads the user's rooms. No event reports that the user has inherited a room's ownership.
+  refresh(): Promise<void>;
   browse(): Promise<Outcome<readonly Room[]>>;
   find(name: string, id?: bigint): Promise<Outcome<Room>>;
   members(id: bigint): Promise<Outcome<readonly RoomMember[]>>;
@@ -59,11 +65,11 @@ export interface Rooms {
 
 export interface Story {
   readonly earlier: readonly { readonly body: string; readonly at: Date | undefined }[];
-  readonly readBy: readonly string[]; // the first 20
+  readonly readBy: readonly string[]; // The first 20 readers.
   readonly readByCount: number;
 }
 
-// A message outside of its conversation.
+// A message that is shown outside its conversation, as a search result or a pin.
 export interface Hit {
   readonly message: ShownMessage;
   readonly peer: { readonly name: string; readonly conversationId: bigint };

@@ -1,5 +1,6 @@
-// One open conversation: loads it, keeps up with it, and acts on it. What is loaded and which part of it is shown is a
-// MessageWindow; behind its end comes what is in the outbox.
+// One open conversation. It loads the messages, applies events to them, and carries out the user's actions. A
+// MessageWindow holds the loaded messages and the shown range. The conversation's outbox entries are shown
+// after the newest message.
 import { batch, computed, effect, signal, type Signal } from '@preact/signals';
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 
@@ -67,16 +68,18 @@ export class ConversationTimeline implements Timeline {
   readonly storageProblem;
   readonly peerId = signal<bigint | undefined>(undefined);
   private readonly window = signal(MessageWindow.empty);
-  private readonly excerpt: Excerpt; // shown in place of the window, while it has one
+  private readonly excerpt: Excerpt; // While an excerpt is open, it is shown instead of `window`.
   private readonly roomId: bigint | undefined;
   private readonly shown: ShownMessages;
-  // Those that were before the reader's eyes since it was opened: marking them read takes a moment, or is not wanted.
+  // The messages that the user has seen since opening the conversation. They may still be unread, because
+  // marking them takes a moment or is switched off.
   private readonly seenHere = signal<ReadonlySet<bigint>>(new Set());
-  private openedAt: bigint | undefined; // the newest message then
+  private openedAt: bigint | undefined; // The id of the newest message at the first load.
   private olderToken = '';
   private loads = 0;
-  private asOf: bigint | undefined; // of what is shown: an answer, and the events after it
-  private isBehind = false; // it lacks something that no event will bring
+  private asOf: bigint | undefined; // The log position up to which the loaded messages are current.
+  // True if events were missed, so that only a reload can bring the messages up to date.
+  private isBehind = false;
   private isCatchingUp = false;
   private readonly over = new AbortController();
   private readonly stopWatching: () => void;
@@ -107,7 +110,8 @@ export class ConversationTimeline implements Timeline {
       onJoined: () => { this.olderToken = ''; },
     });
     this.adopt(peer);
-    // The row of the list knows a name that changed hands, and the id that a first message gave it.
+    // Follow the conversation's row in the list, which has the current name, and the id once a first message
+    // exists.
     this.stopWatching = effect(() => {
       const id = this.conversationId.value;
       const rows = (this.roomId === undefined ? world.conversations : world.rooms).rows.value;
@@ -119,7 +123,7 @@ export class ConversationTimeline implements Timeline {
       const { all } = this.window.value;
       if (this.loading.peek() !== 'first' || all.length > 0) this.keepSoon();
     });
-    // What went by while nothing was marked is still unread, and shows as such again.
+    // When marking as read is switched on, the messages seen while it was off count as unseen again.
     this.stopForgetting = effect(() => { if (this.world.readMarks.isWanted.value) this.seenHere.value = new Set(); });
     void this.refresh();
   }
@@ -134,7 +138,7 @@ export class ConversationTimeline implements Timeline {
     this.world.onClose(this);
   }
 
-  // ---- loading ----
+  // ---- Loading ----
 
   async loadOlder(): Promise<void> {
     if (this.excerpt.window.peek()) return this.extendExcerpt('older');
@@ -188,7 +192,7 @@ export class ConversationTimeline implements Timeline {
     });
   }
 
-  // Reads everything again that is loaded, until a node answers.
+  // Reloads all loaded messages, and retries until a node responds.
   async refresh(): Promise<void> {
     await this.recall().catch(() => undefined);
     while (!this.over.signal.aborted && !(await this.reload())) {
@@ -197,7 +201,8 @@ export class ConversationTimeline implements Timeline {
     }
   }
 
-  // What a node that lags had said is shown until one can say more.
+  // Keeps reloading, with growing pauses, while the messages come from a lagging node. They stay on screen
+  // meanwhile.
   private async catchUp(): Promise<void> {
     if (this.isCatchingUp) return;
     this.isCatchingUp = true;
@@ -219,11 +224,13 @@ export class ConversationTimeline implements Timeline {
     void this.catchUp();
   }
 
-  // Reads again down to the oldest message that is loaded. False: it failed, and `error` says why.
+  // Reloads from the newest message back to the oldest loaded one. Returns false if no node could serve the
+  // read, with the reason in `error`.
   private async reload(): Promise<boolean> {
     const load = ++this.loads;
     const { all } = this.window.peek();
-    const wanted = (): bigint | undefined => (this.openedAt === undefined ? undefined : this.window.peek().all[0]?.id); // what was recalled may be far up by now
+    // The first load ignores cached messages, which may be far from the end by now.
+    const wanted = (): bigint | undefined => (this.openedAt === undefined ? undefined : this.window.peek().all[0]?.id);
     const unread = this.openedAt === undefined ? this.unreadCount : 0;
     let pageSize = Math.min(Math.max(unread + 10, all.length, kPageSize), kMostPageSize);
     try {
@@ -248,13 +255,15 @@ export class ConversationTimeline implements Timeline {
     }
   }
 
-  // What is unread where reading marks it read: else nothing ever was, and there is no place to begin at.
+  // The conversation's unread count, or zero if marking as read is off. With that setting off, messages stay
+  // unread, so the first unread message is not a useful place to open.
   private get unreadCount(): number {
     const id = this.conversationId.peek() ?? 0n;
     return this.world.readMarks.isWanted.peek() ? (this.world.rooms.seat(id)?.unreadCount ?? this.world.unread().get(id) ?? 0) : 0;
   }
 
-  // Whether the first unread one may still be further up than these, newest first. The count may not be known yet.
+  // Whether the first unread message may be older than `messages`, which are sorted newest first. It checks
+  // the oldest received message too, because `count` may not have loaded yet.
   private lacksUnread(messages: readonly Message[], count: number): boolean {
     if (this.openedAt !== undefined || !this.world.readMarks.isWanted.peek() || messages.length >= kMostLoadedAtOpening) return false;
     const oldestReceived = messages.findLast((message) => message.senderId !== this.world.account);
@@ -262,14 +271,15 @@ export class ConversationTimeline implements Timeline {
     return found < count || (oldestReceived !== undefined && this.shown.isUnread(oldestReceived));
   }
 
-  // What came after it was asked for is shown, and may lack what it would have brought.
+  // Called when a later load has superseded a reload. The later load may not cover the same messages, so
+  // another reload is scheduled.
   private isOvertaken(): true {
     this.isBehind = true;
     void this.catchUp();
     return true;
   }
 
-  // It lacks something, and is older than what is there.
+  // Whether a response from position `asOf` has missed events and is no newer than the loaded messages.
   private isRollback(asOf: bigint): boolean {
     return this.asOf !== undefined && asOf <= this.asOf && !this.world.feed.hasAllSince(asOf);
   }
@@ -290,7 +300,7 @@ export class ConversationTimeline implements Timeline {
       batch(() => {
         const older = answer.messages.reverse();
         this.window.value = this.window.peek().withOlderPage(older, answer.nextPageToken !== '');
-        // More was unread than is loaded at the opening: it begins further up.
+        // The first load stopped before the first unread message, so move the "New messages" divider up.
         const first = this.newLineBefore.peek() === null ? undefined : older.find((message) => this.isUnseen(message));
         if (first) this.newLineBefore.value = this.shown.keyOf(first);
         this.olderToken = answer.nextPageToken;
@@ -300,7 +310,8 @@ export class ConversationTimeline implements Timeline {
     } catch (error) {
       if (!(error instanceof CallError)) throw error;
       if (load === this.loads) this.error.value = plainWords(error);
-      await pause(kAgain_ms, this.over.signal); // where the list ends in sight, it asks again at once
+      // The view retries immediately while the top of the list is visible.
+      await pause(kAgain_ms, this.over.signal);
     } finally {
       if (load === this.loads) this.loading.value = null;
     }
@@ -317,13 +328,14 @@ export class ConversationTimeline implements Timeline {
     if (load !== this.loads || this.over.signal.aborted) return this.isOvertaken();
     this.error.value = plainWords(error);
     if (error.kind === 'unavailable') return false;
-    // Nobody of this name: nothing to show, and nobody to write to.
+    // No account has this name, so there is nothing to show and no message can be sent.
     if (error.reason === 'ACCOUNT_NOT_FOUND') this.peerGone.value = true;
     this.loading.value = null;
     return true;
   }
 
-  // The account id behind a name that was typed or found: what is written later must not reach another account.
+  // Looks up the account id for the peer's name, so that later messages cannot go to another account that
+  // takes the name.
   private async findPeer(): Promise<void> {
     if (this.peerId.peek() !== undefined || this.conversationId.peek() !== undefined) return;
     const name = this.peer.peek();
@@ -358,14 +370,15 @@ export class ConversationTimeline implements Timeline {
     this.noteAsOf(asOf);
   }
 
-  // One's own that was committed a moment ago: its event may be still to come.
+  // Returns the loaded messages that are newer than the response. A message that the user has just sent is
+  // known from the send's response, possibly before its event arrives.
   private newerThan(answer: readonly Message[], asOf: bigint): readonly Message[] {
     if (this.asOf === undefined || asOf < this.asOf) return [];
     const newest = answer.at(-1)?.id ?? 0n;
     return this.window.peek().all.filter((message) => message.id > asOf && message.id > newest);
   }
 
-  // It opens at its first unread message.
+  // After the first load, moves the window to the first unread message.
   private noteOpening(): void {
     if (this.openedAt !== undefined) return;
     const { all } = this.window.peek();
@@ -374,7 +387,7 @@ export class ConversationTimeline implements Timeline {
     if (first) this.showFirstUnread(first);
   }
 
-  // ---- what a start without a node shows ----
+  // ---- The cache for starting while no node is reachable ----
 
   private get keptName(): string | undefined {
     const id = this.conversationId.peek();
@@ -401,11 +414,12 @@ export class ConversationTimeline implements Timeline {
     this.world.store.keep(this.keptName, bytes).catch(() => undefined);
   }
 
-  // ---- events ----
+  // ---- Events ----
 
   apply(event: WatchResponse): void {
     this.lay(event);
-    // No event is missing between: with it everything up to here is there, and an older answer would roll it back.
+    // If no event was missed, the messages are now current up to this event. `asOf` keeps an older response
+    // from rolling them back.
     if (this.asOf !== undefined && event.position > this.asOf && this.world.feed.hasAllSince(this.asOf)) this.asOf = event.position;
   }
 
@@ -428,7 +442,7 @@ export class ConversationTimeline implements Timeline {
       case 'accountGone':
         if (event.event.value.accountId !== this.peerId.peek()) return;
         this.peerGone.value = true;
-        // What it had received is hidden from both parties.
+        // Messages sent to a deleted account are hidden from the sender too.
         this.drop(this.loaded.filter((message) => message.senderId === this.world.account).map((message) => message.id));
         return;
       default:
@@ -436,7 +450,7 @@ export class ConversationTimeline implements Timeline {
     }
   }
 
-  // A message that is committed: by an event, or by an answer.
+  // Adds a committed message, from an event or from the response to a send.
   take(message: Message): void {
     const id = this.conversationId.peek();
     if (id === undefined ? peerOf(message, this.world.account).id !== this.peerId.peek() : id !== message.conversationId) return;
@@ -466,7 +480,7 @@ export class ConversationTimeline implements Timeline {
     return [...(this.excerpt.window.peek()?.all ?? []), ...this.window.peek().all];
   }
 
-  // ---- what is shown ----
+  // ---- What the view shows ----
 
   private show(): readonly ShownMessage[] {
     const window = this.excerpt.window.value ?? this.window.value;
@@ -479,7 +493,7 @@ export class ConversationTimeline implements Timeline {
     return [...shown, ...waiting].slice(-kMaxShownMessages);
   }
 
-  // Where reading does not mark as read, only what has come since.
+  // If marking as read is off, only messages that arrived after opening count as unseen.
   private isUnseen(message: Message): boolean {
     const isNew = this.world.readMarks.isWanted.value || message.id > (this.openedAt ?? kNewest);
     return isNew && this.shown.isUnread(message) && !this.seenHere.value.has(message.id);
@@ -499,7 +513,7 @@ export class ConversationTimeline implements Timeline {
     return entry.recipientId === undefined || id === undefined ? entry.recipient === this.peer.value && !this.peerGone.value : entry.recipientId === id.toString();
   }
 
-  // ---- acts ----
+  // ---- User actions ----
 
   send(body: string, replyTo?: Quoted): void {
     const hasFiles = this.tray.files.length > 0;
@@ -522,7 +536,8 @@ export class ConversationTimeline implements Timeline {
 
   async remove(keys: readonly string[]): Promise<Outcome> {
     const wanted = new Set(keys);
-    const { token } = this.world.caller; // of the account whose messages these are, however long it takes
+    // All batches must use this session, even if another account logs in meanwhile.
+    const { token } = this.world.caller;
     for (const key of keys) await this.world.outbox.discard(key);
     const ids = this.loaded.filter((message) => wanted.has(this.shown.keyOf(message))).map((message) => message.id);
     for (let at = 0; at < ids.length; at += kMostIds) {
@@ -531,7 +546,7 @@ export class ConversationTimeline implements Timeline {
       try {
         await this.world.caller.write(MessageService.method.deleteMessages, (requestId) => ({ messageIds, requestId }), { token });
       } catch (error) {
-        // Another tab or device was first.
+        // MESSAGES_NOT_FOUND means that another tab or device has already deleted them.
         if (!(error instanceof CallError) || error.reason !== 'MESSAGES_NOT_FOUND') {
           this.seen(messageIds.filter((id) => this.seenHere.peek().has(id)));
           return failure(error);
@@ -543,7 +558,8 @@ export class ConversationTimeline implements Timeline {
   }
 
   seen(ids: readonly bigint[]): void {
-    // What was recalled is shown from its end, and in a room a mark there would cover all that is unread above.
+    // Before the first load, the newest cached messages are shown. In a room, marking them would also mark
+    // all earlier unread messages as read.
     if (this.roomId !== undefined && this.openedAt === undefined) return;
     const wanted = new Set(ids);
     const unread = this.loaded.filter((message) => wanted.has(message.id) && this.shown.isUnread(message)).map((message) => message.id);
@@ -564,13 +580,15 @@ export class ConversationTimeline implements Timeline {
     return messages.filter((message) => this.shown.isUnread(message)).length;
   }
 
-  // `left`: as many more are unread, as far as it is known.
+  // Whether there may be unread messages before `messages`. `left` is the number of unread messages that are
+  // not yet accounted for.
   private mayBeUnreadAbove(messages: readonly Message[], left: number): boolean {
     const oldestReceived = messages.find((message) => message.senderId !== this.world.account);
     return this.world.readMarks.isWanted.peek() && (left > 0 || oldestReceived === undefined || this.shown.isUnread(oldestReceived));
   }
 
-  // What is unread further up than what is loaded: a page with every call, then nothing.
+  // Returns a function that fetches the ids of the unread messages before the loaded ones, one page per call.
+  // It returns undefined when there are no more.
   private unreadAbove(): () => Promise<readonly bigint[] | undefined> {
     let token = this.olderToken;
     let left = this.unreadCount - this.countUnread(this.window.peek().all);

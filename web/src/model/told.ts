@@ -1,5 +1,5 @@
-// What people are told of the connection: the truth, unless it is trouble that passes by itself within a moment, as when one node
-// takes over from another. A page that was never live says at once why.
+// Delays bad news about the connection, so that the user sees no banner for a brief interruption such as a
+// failover. If the connection was not live before, a problem is shown immediately.
 import { effect, signal, type ReadonlySignal } from '@preact/signals';
 
 import type { Connection } from './contract';

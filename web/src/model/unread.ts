@@ -1,4 +1,4 @@
-// How many messages are unread in each conversation: read from a node, then counted on by the events that came later.
+// The unread count of each direct conversation. The counts are loaded from a node and then updated by events.
 import { computed, signal } from '@preact/signals';
 
 import { GetUnreadCountsResponseSchema, MessageService, type Message, type WatchResponse } from '../gen/parley/v1/api_pb';
@@ -13,9 +13,9 @@ const kMostPages = 20;
 const mayLower = (event: WatchResponse['event']): boolean => event.case === 'read' || event.case === 'deleted' || event.case === 'accountGone';
 
 export class Unread {
-  readonly counts = signal<ReadonlyMap<bigint, number>>(new Map()); // by conversation
+  readonly counts = signal<ReadonlyMap<bigint, number>>(new Map()); // Keyed by conversation id.
   readonly total = computed(() => [...this.counts.value.values()].reduce((sum, count) => sum + count, 0));
-  private asOf = 0n; // of the answer, and the events after it
+  private asOf = 0n; // The log position up to which the counts are current.
   private loads = 0;
   private readonly kept;
 
@@ -33,7 +33,7 @@ export class Unread {
     this.kept.close();
   }
 
-  // What was there when the page was last used.
+  // Shows the counts that were cached when the web app was last used.
   async recall(): Promise<void> {
     const kept = await this.kept.recall();
     if (kept && this.asOf === 0n) this.counts.value = new Map(kept.counts.map((each) => [each.conversationId, each.unreadCount]));
@@ -44,7 +44,7 @@ export class Unread {
     this.kept.changed();
   }
 
-  // Says as of when, and of which cluster.
+  // Loads all counts. The result includes the id of the cluster that served them.
   async load(): Promise<Read & { readonly clusterId: string }> {
     const load = ++this.loads;
     const counts = new Map<bigint, number>();
@@ -67,7 +67,7 @@ export class Unread {
       if (event.case === 'message') this.count(counts, event.value);
       else if (mayLower(event)) isWhole = false;
     }
-    // One that lacks something, and is older than what is there, would only roll it back.
+    // An incomplete response that is no newer than the current counts would only roll them back.
     if (load === this.loads && (position > this.asOf || isWhole)) {
       this.asOf = position;
       this.show(counts);
@@ -76,7 +76,7 @@ export class Unread {
     return { position, clusterId, isWhole };
   }
 
-  // True: only a node can say how many there are now.
+  // Returns true if the event's effect cannot be computed locally, so that the counts must be reloaded.
   apply(event: WatchResponse): boolean {
     if (event.position <= this.asOf) return false;
     this.heard(event);
@@ -86,7 +86,7 @@ export class Unread {
     return false;
   }
 
-  // Up to there everything is known, if nothing is missing before it.
+  // Advances `asOf` to the event's position, unless events in between were missed.
   private heard(event: WatchResponse): void {
     if (event.position > this.asOf && this.feed.hasAllSince(this.asOf)) this.asOf = event.position;
   }

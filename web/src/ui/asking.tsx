@@ -1,10 +1,11 @@
-// What views share that ask the cluster when they open: an answer, an action, a list in pages.
+// Hooks and components for views that call the cluster: a query, an action, and a list that loads in pages.
 import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { Listed, Outcome } from '../model/contract';
 import { Problem, SmallButton } from './controls';
 
-// Asked again when `about` changes. The last answer stays until the next is there; one that comes too late is dropped.
+// Runs `load` whenever `deps` change, and returns the latest result. The previous result stays until the next
+// one arrives. The result of an outdated call is dropped.
 export function useAnswer<T>(ask: () => Promise<T> | undefined, about: readonly unknown[]): T | undefined {
   const [answer, setAnswer] = useState<T>();
   useEffect(() => {
@@ -15,7 +16,8 @@ export function useAnswer<T>(ask: () => Promise<T> | undefined, about: readonly 
   return answer;
 }
 
-// One at a time. `turns` counts those that have ended, also badly: what they may have changed is then read again.
+// Runs one action at a time. `finishedCount` counts the finished actions, including failed ones. Views use it
+// as a dependency, to reload the data that an action may have changed.
 export function useAction() {
   const busy = useRef(false);
   const [ended, setEnded] = useState<{ readonly turns: number; readonly problem?: string }>({ turns: 0 });
@@ -33,7 +35,7 @@ export function useAction() {
 
 interface ListingProps<T> {
   readonly ask: (page: string) => Promise<Outcome<Listed<T>>>;
-  readonly about: readonly unknown[];            // it begins anew when one of these changes
+  readonly about: readonly unknown[]; // The list is reloaded from its first page when one of these changes.
   readonly none: string;
   readonly row: (item: T) => ComponentChildren;
   readonly after?: (items: readonly T[]) => ComponentChildren;
@@ -49,7 +51,8 @@ export function Listing<T>({ ask, about, none, row, after }: ListingProps<T>) {
     });
   };
   useLayoutEffect(() => {
-    setList((old) => old && { items: old.items }); // its next page belongs to the old question
+    // Drop the page token, which belongs to the previous query.
+    setList((old) => old && { items: old.items });
     load({ items: [] });
   }, about);
   if (list === undefined) return <p>Loading…</p>;

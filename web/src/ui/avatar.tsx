@@ -1,4 +1,4 @@
-// How people and rooms are pictured and named.
+// The avatar and the name of a user or a room.
 import { useRef } from 'preact/hooks';
 import { isRoom } from '../model/names';
 import type { Room } from '../model/team';
@@ -15,7 +15,8 @@ interface AvatarProps extends Named {
   readonly room?: Room | undefined;
 }
 
-// Decoration: the name stands beside it. The letters are drawn by the style sheet, so that they are no text of the page.
+// The avatar is decorative, because the name is always shown beside it. CSS draws the initials, so that they
+// are not part of the document's text.
 export function Avatar({ name, id, size, gone = false, room }: AvatarProps) {
   const profile = useProfile(id);
   const measures = { width: `${String(size)}px`, height: `${String(size)}px`, fontSize: `${String(Math.round(size * 0.4))}px` };
@@ -29,7 +30,7 @@ export function Avatar({ name, id, size, gone = false, room }: AvatarProps) {
   return <span ref={element} class={`avatar avatar-${String(colourOf(name))}${state}`} style={measures} data-initials={initialsOf(profile?.displayName || name)} aria-hidden="true">{picture}</span>;
 }
 
-// Anybody may take any display name, so the account's stands beside it, and is the last to be cut.
+// Display names are not unique. So the account name is shown too, and is the last part to be truncated.
 export function Name({ name, id }: Named) {
   const displayName = useProfile(id)?.displayName;
   if (isRoom(name)) return <><span class="vh">#</span><bdi>{name.slice(1)}</bdi></>;

@@ -1,5 +1,6 @@
-// What is wrong with the connection, if anything. It lies over the page and moves nothing. The live region is always there and holds
-// only words that stay as they are, so that they are said once; how much waits stands beside it.
+// The banner that reports connection problems. It overlays the content, so the layout does not shift. Its
+// live region always exists and holds only fixed text, so screen readers announce it once. The number of
+// waiting messages is outside that region.
 import { WaitIcon, WarningIcon } from './icons';
 import { bannerText, waitingText } from './lib/words';
 import { useView } from './view';

@@ -1,4 +1,5 @@
-// Before the first conversation: the steps into a team, and how others come. It stands in the list on a phone, else beside it.
+// The first steps for a user who has no conversations yet, and a hint on how others can join. A phone shows
+// them in the sidebar, and a wider screen in the main pane.
 import { Entry, useAnswer } from './asking';
 import { SmallButton } from './controls';
 import { isThisMachine, pageAddress } from './lib/place';
@@ -7,7 +8,7 @@ import { useView, type DialogName } from './view';
 
 export function HowOthersCome() {
   const { app: { access }, dialog } = useView();
-  // An admin may have changed it in that dialog.
+  // Reload when the invitations dialog opens or closes, because an admin can change the policy there.
   const registration = useAnswer(() => (isThisMachine() ? undefined : access.registration()), [dialog.value === 'invitations']);
   return (
     <>

@@ -1,10 +1,11 @@
-// The text of a message: text nodes in a few elements, never HTML. A long one is folded.
+// Renders a message's Markdown as elements and text nodes, never as raw HTML. A long message is collapsed.
 import { createContext, type ComponentChild } from 'preact';
 import { useContext, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { blocksOf, type Block, type Span } from './lib/markdown';
 import { splitAtMentions } from './lib/marking';
 
-// By the text and not by its height, so that a message has its size when it is first drawn.
+// Collapsing depends on the text and not on the rendered height, so a message has its final size at the first
+// render.
 const kFoldLines = 24;
 const kFoldChars = 2_000;
 
@@ -21,7 +22,7 @@ function drawSpan(span: Span): ComponentChild {
     case 'em': return <em>{span.spans.map(drawSpan)}</em>;
     case 'strong': return <strong>{span.spans.map(drawSpan)}</strong>;
     case 'link': return <a href={span.href} title={span.host} target="_blank" rel="noopener noreferrer">{span.text}</a>;
-    // Its name may claim anything: where it leads stands beside it.
+    // A link's text can be misleading, so the real host is shown beside it.
     case 'named_link': return <a href={span.href} title={span.href} target="_blank" rel="noopener noreferrer">{span.text} <bdi class="target" dir="ltr">({span.host})</bdi></a>;
   }
 }
@@ -33,7 +34,7 @@ function drawBlock(block: Block): ComponentChild {
     case 'code': return <pre dir="ltr">{block.text}</pre>;
     case 'list': {
       const List = block.items[0]?.number === undefined ? 'ul' : 'ol';
-      // Numbers stay those that were typed.
+      // Show the numbers as they were typed.
       return (
         <List dir="auto">
           {block.items.map(({ number, indent, spans }) => (
@@ -45,7 +46,8 @@ function drawBlock(block: Block): ComponentChild {
   }
 }
 
-// `time`: room is kept for it behind the last word, so that the bubble has its size before the message has its time.
+// Space for `time` is reserved after the last word, so the bubble keeps its size when the real timestamp
+// arrives.
 export function Body({ text, time, active, mentioned }: { readonly text: string; readonly time: string; readonly active: boolean; readonly mentioned: readonly string[] }) {
   const blocks = useMemo(() => blocksOf(text), [text]);
   const [isOpen, setOpen] = useState<boolean>();
@@ -54,7 +56,8 @@ export function Body({ text, time, active, mentioned }: { readonly text: string;
   useLayoutEffect(() => {
     if (isOpen === undefined) return;
     if (!isOpen) button.current?.scrollIntoView({ block: 'nearest' });
-    // The log notes where the reader is now. Else it would follow its end, past what was just unfolded.
+    // Make the message list record its scroll position. Otherwise it would stay pinned to its end, and scroll
+    // past the text that was just expanded.
     button.current?.closest('.log')?.dispatchEvent(new Event('scroll'));
   }, [isOpen]);
   return (

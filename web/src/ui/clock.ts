@@ -1,10 +1,12 @@
-// The time that labels are written by. It moves on when the day does and when the page is looked at again: nothing on the page counts seconds.
+// The current time for labels such as "Today". It is updated at midnight and when the tab becomes visible,
+// which is enough because no label counts seconds.
 import { signal } from '@preact/signals';
 import { msToNextDay } from './lib/times';
 
 export const nowSignal = signal(new Date());
 
-// To the second, for what is not sent yet: it looks as it will when it has its time. Read while drawing, it draws again with the labels.
+// The exact time, for laying out an unsent message as it will look with its timestamp. It also reads
+// `nowSignal`, so a component that calls it renders again when the labels change.
 export const exactNow = (): Date => new Date(Math.max(Date.now(), nowSignal.value.getTime()));
 
 export function startClock(): () => void {

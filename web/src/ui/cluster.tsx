@@ -1,4 +1,5 @@
-// The cluster as one node sees it: whether it works, who leads, how far everybody is, and what the last failovers cost.
+// The cluster view. It shows one node's report of the cluster's health, its leader, each node's progress, and
+// the duration of recent failovers.
 import { useEffect, useMemo } from 'preact/hooks';
 import type { ClusterNode, ClusterView, LeaderChange } from '../model/contract';
 import { ClusterChart } from './cluster_chart';
@@ -9,9 +10,9 @@ import { plural } from './lib/words';
 import { useView } from './view';
 
 const indexLabel = (index: bigint): string => index.toLocaleString('en');
-// Only the leader knows how far the others are, and of one that it never heard from it knows nothing.
+// Only the leader knows the other nodes' progress, and only for nodes that have responded to it.
 const isKnown = (node: ClusterNode): boolean => node.asked || node.matchIndex > 0n;
-const kHighLag = 100;                            // entries; a healthy follower is a few behind at most
+const kHighLag = 100; // In log entries. A healthy follower trails by a few at most.
 
 function NodeValues({ node, view }: { readonly node: ClusterNode; readonly view: ClusterView }) {
   return (
@@ -42,7 +43,7 @@ function NodeCard({ node, view }: { readonly node: ClusterNode; readonly view: C
   );
 }
 
-// A second is the whole width: a failover that takes longer than that is one that people notice.
+// The full width represents one second. Users notice a failover that takes longer.
 function GapBar({ gapMs }: { readonly gapMs: number }) {
   return (
     <svg width="64" height="6" viewBox="0 0 64 6" aria-hidden="true" focusable="false">
@@ -95,7 +96,7 @@ function Facts({ view }: { readonly view: ClusterView }) {
 }
 
 function ClusterBody({ view }: { readonly view: ClusterView }) {
-  const now = new Date();                        // drawn anew with every report, once a second
+  const now = new Date(); // This component renders again with every status report, once a second.
   return (
     <>
       <Facts view={view} />

@@ -1,4 +1,4 @@
-// Acknowledged writes of the last minute, with the changes of the leader in it.
+// The chart of acknowledged writes in the last minute, with markers for leader changes.
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { ClusterView, LeaderChange } from '../model/contract';
 import { barsOf, ceilingOf, kSeconds, momentX, type Box } from './lib/chart';
@@ -7,7 +7,7 @@ import { plural } from './lib/words';
 
 const kHeight = 168;
 
-// Drawn at its real width, so that text keeps its size on a phone.
+// The SVG is drawn at its actual width instead of being scaled, so that its text stays readable on a phone.
 function useWidth(): readonly [{ current: HTMLDivElement | null }, number] {
   const element = useRef<HTMLDivElement>(null);
   const [width, setWidth] = useState(480);
@@ -53,7 +53,8 @@ export function ClusterChart({ view, now }: { readonly view: ClusterView; readon
     .map((change) => ({ change, x: momentX(change.at.getTime(), now.getTime(), frame) }))
     .filter((item): item is { change: LeaderChange; x: number } => item.x !== null)
     .slice(0, 4);
-  const box: Box = { ...frame, top: frame.top + 14 * recent.length };  // a line for each label above the bars
+  // Leave one line above the bars for each label.
+  const box: Box = { ...frame, top: frame.top + 14 * recent.length };
   return (
     <div class="chart">
       <div ref={element}>

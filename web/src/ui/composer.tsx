@@ -1,4 +1,5 @@
-// Where a message is written. The draft belongs to the model: it outlives this view, a reload and the node.
+// The composer, in which the user writes a message. The model owns the draft, so it survives this view, a
+// reload and a failover.
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { useAction } from './asking';
 import { exactNow } from './clock';
@@ -53,7 +54,8 @@ function TaskLine({ task, cancel }: { readonly task: Task; readonly cancel: () =
 function typedText(box: HTMLTextAreaElement): string {
   const text = withLineBreaks(box.value);
   if (text !== box.value) {
-    const { selectionStart, selectionEnd } = box; // a break is one character for another: the cursor stays where it is
+    // Replacing a line break does not change the text's length, so the cursor can stay in place.
+    const { selectionStart, selectionEnd } = box;
     box.value = text;
     box.setSelectionRange(selectionStart, selectionEnd);
   }
@@ -63,17 +65,17 @@ function typedText(box: HTMLTextAreaElement): string {
 function useBox(draft: string, task: Task | null) {
   const input = useRef<HTMLTextAreaElement>(null);
   const focusRequest = useView().composerFocus.value;
-  // Grows with its text: the height that the text asks for is known only when the box does not hold it open.
+  // Grow the textarea with its text. Its height must be reset first, or scrollHeight would never shrink.
   useLayoutEffect(() => {
     const box = input.current;
     if (!box?.form) return;
-    // Nothing around it moves meanwhile: the messages would be scrolled.
+    // Fix the form's height during the measurement, or the message list would scroll.
     box.form.style.height = `${String(box.form.getBoundingClientRect().height)}px`;
     box.style.height = 'auto';
     box.style.height = `${String(box.scrollHeight)}px`;
     box.form.style.height = '';
   }, [draft]);
-  // On a phone a focused composer opens the keyboard over half of what one came to read.
+  // Do not take the focus on a phone, where the keyboard would cover half of the conversation.
   useEffect(() => { if (matchMedia('(hover: hover)').matches) input.current?.focus(); }, [focusRequest]);
   useLayoutEffect(() => { if (task) input.current?.focus(); }, [task]);
   return input;
@@ -86,9 +88,10 @@ export function Composer({ timeline, room, actions, rules }: MessageListProps) {
   const text = task?.edited ?? timeline.draft;
   const draft = text.value;
   const input = useBox(draft, task);
-  const mentioning = useMentioning(task?.edited ? undefined : room, text, input); // an edit mentions nobody anew
+  // An edit cannot add mentions.
+  const mentioning = useMentioning(task?.edited ? undefined : room, text, input);
   const saving = useAction();
-  const saved = useRef<Task | null>(null);       // whose problem that is
+  const saved = useRef<Task | null>(null); // The edit that `saving.problem` refers to.
   const over = bodySize(draft).kind === 'over';
   const tray = task?.edited ? undefined : timeline.tray;
   const empty = isBlank(draft) && !tray?.items.value.some(({ isLeaving }) => !isLeaving);
@@ -122,7 +125,8 @@ export function Composer({ timeline, room, actions, rules }: MessageListProps) {
     } else if (meaning === 'send') {
       event.preventDefault();
       send();
-    } else if (meaning === 'new_line' && event.altKey) { // not all browsers make one then
+    } else if (meaning === 'new_line' && event.altKey) {
+      // Not all browsers insert a line break for Alt-Enter.
       event.preventDefault();
       box.setRangeText('\n', box.selectionStart, box.selectionEnd, 'end');
       text.value = box.value;

@@ -1,4 +1,4 @@
-// Small parts that several dialogs have.
+// Small controls that several dialogs share.
 import type { ComponentChild } from 'preact';
 import { useId } from 'preact/hooks';
 
@@ -23,7 +23,7 @@ export function Switch({ label, hint, on, disabled = false, change }: SwitchProp
 
 interface ChoicesProps<T extends string> {
   readonly label: string;
-  readonly among: Readonly<Record<T, string>>;   // three, with their labels
+  readonly among: Readonly<Record<T, string>>; // The labels by value. The style sheet expects exactly three.
   readonly chosen: T | undefined;
   readonly choose: (value: T) => void;
 }

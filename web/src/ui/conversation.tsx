@@ -1,4 +1,4 @@
-// The open conversation: head, log, composer.
+// The open conversation: its header, message list and composer.
 import { useSignalEffect } from '@preact/signals';
 import { useEffect, useMemo } from 'preact/hooks';
 import { isRoom } from '../model/names';
@@ -28,7 +28,8 @@ function Head({ timeline, room }: MessageListProps) {
   const peer = { name: timeline.peer.value, id: timeline.peerId.value };
   const profile = useProfile(peer.id);
   const gone = timeline.peerGone.value;
-  const wasHere = gone && timeline.conversationId.value !== undefined; // else an address has a name that nobody has
+  // Without a conversation id, the URL merely names an account that does not exist.
+  const wasHere = gone && timeline.conversationId.value !== undefined;
   const state = room ? roomSummary(room) : wasHere ? 'Account deleted' : view.isSelf(peer.name) ? 'Notes to yourself' : profile?.online ? 'Online' : '';
   const about = room?.topic ?? profile?.about ?? '';
   return (
@@ -50,7 +51,7 @@ function Head({ timeline, room }: MessageListProps) {
 function OwnDialog({ timeline, room, actions: { viewed } }: MessageListProps) {
   const conversationId = timeline.conversationId.value;
   const { dialog } = useView();
-  // Else it would open again over the next conversation.
+  // Close this conversation's dialogs on leaving it, or they would reopen over the next conversation.
   useEffect(() => () => { if (['pins', 'files', 'room', 'add_people'].includes(dialog.peek() ?? '')) dialog.value = null; }, [dialog]);
   if (viewed.value) return <Viewer first={viewed.value} among={timeline.messages.peek().flatMap(({ files = [] }) => files)} close={() => { viewed.value = null; }} />;
   switch (dialog.value) {

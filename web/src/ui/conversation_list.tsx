@@ -1,4 +1,4 @@
-// The list of conversations, with what stands above and below it.
+// The sidebar: the list of rooms and direct conversations, with its header and footer.
 import { useEffect, useRef } from 'preact/hooks';
 import type { ConversationRow } from '../model/contract';
 import { pathOf } from '../model/names';
@@ -16,7 +16,8 @@ import { NotificationOffer } from './notifications';
 import { NameOffer } from './profile';
 import { useView } from './view';
 
-const kManyRooms = 5;                            // more get one line each, or they would push the people out of sight
+// With more rooms than this, each takes only one line, to keep the direct conversations in view.
+const kManyRooms = 5;
 
 function Row({ row }: { readonly row: ConversationRow }) {
   const view = useView();

@@ -1,4 +1,5 @@
-// A modal dialog on the browser's own <dialog>: it traps the focus, makes the rest inert and gives the focus back when it goes.
+// A modal dialog built on the native <dialog> element, which traps the focus and makes the rest of the page
+// inert. The focus is restored when the dialog closes.
 import type { ComponentChildren } from 'preact';
 import { useId, useLayoutEffect, useRef } from 'preact/hooks';
 import { CloseIcon } from './icons';
@@ -6,8 +7,8 @@ import { CloseIcon } from './icons';
 export interface DialogProps {
   readonly title: string;
   readonly class?: string;
-  readonly bare?: boolean;                       // no head: the content names itself
-  readonly near?: DOMRect | undefined;           // for a menu: its button
+  readonly bare?: boolean; // Omits the header. `title` is then only the accessible name.
+  readonly near?: DOMRect | undefined; // For a menu: the rectangle of the button that opened it.
   readonly close: () => void;
   readonly children: ComponentChildren;
 }
@@ -24,7 +25,8 @@ function placeNear(dialog: HTMLElement, button: DOMRect): void {
 export function Dialog({ title, class: name, bare = false, near, close, children }: DialogProps) {
   const element = useRef<HTMLDialogElement>(null);
   const titleId = useId();
-  const pressed = useRef<EventTarget | null>(null); // a selection may end outside
+  // Where the pointer went down. A text selection that ends on the backdrop must not close the dialog.
+  const pressed = useRef<EventTarget | null>(null);
   useLayoutEffect(() => {
     const before = document.activeElement;
     const dialog = element.current;
@@ -33,7 +35,7 @@ export function Dialog({ title, class: name, bare = false, near, close, children
     dialog?.querySelector<HTMLElement>('[data-first-focus]')?.focus();
     return () => {
       dialog?.close();
-      // What had the focus may be gone with the view that it was in.
+      // The previously focused element may have been removed meanwhile.
       if (before instanceof HTMLElement && before.isConnected) before.focus();
     };
   }, []);

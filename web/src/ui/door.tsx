@@ -1,4 +1,4 @@
-// Before anyone is signed in: log in, create an account, or follow a link that an admin made.
+// The login screen: logging in, creating an account, and following an invitation or password reset link.
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { Link, Outcome, Registration } from '../model/contract';
 import { useAnswer } from './asking';
@@ -29,17 +29,17 @@ const kForms = {
 interface DoorFormProps {
   readonly mode: keyof typeof kForms;
   readonly lead: string | undefined;
-  readonly typed: Typed;                         // kept when the other form is chosen
+  readonly typed: Typed; // Owned by the parent, so that it survives a switch between the forms.
   readonly change: (typed: Partial<Typed>) => void;
   readonly enter: (name: string, password: string) => Promise<Outcome>;
 }
 
 function DoorForm({ mode, lead, typed, change, enter }: DoorFormProps) {
   const { title, action, acting } = kForms[mode];
-  const isNew = mode !== 'log_in';               // the password
+  const isNew = mode !== 'log_in'; // Whether the user is choosing a new password.
   const { name, password } = typed;
   const form = useRef<HTMLFormElement>(null);
-  // On a phone a focused field opens the keyboard over half of the page.
+  // Do not take the focus on a phone, where the keyboard would cover half of the page.
   useEffect(() => { if (matchMedia('(hover: hover)').matches) form.current?.querySelector<HTMLElement>('input:not([hidden])')?.focus(); }, []);
   const [problems, setProblems] = useState<Problems>({});
   const [busy, setBusy] = useState(false);
@@ -69,7 +69,7 @@ function DoorForm({ mode, lead, typed, change, enter }: DoorFormProps) {
       <h1>{title}</h1>
       {lead !== undefined && <p>{lead}</p>}
       <Problem text={problems.form} />
-      {mode === 'reset' ? <input hidden readOnly name="username" autocomplete="username" value={name} /> /* for password managers */ : (
+      {mode === 'reset' ? <input hidden readOnly name="username" autocomplete="username" value={name} /> /* For password managers. */ : (
         <Field label="Name" name="username" value={name} autocomplete="username" error={problems.name} {...(isNew && { hint: kNameRule })}
           focusRequest={problems.name !== undefined ? attempts : 0} change={(value) => { change({ name: value }); setProblems({}); }} />
       )}
@@ -81,7 +81,7 @@ function DoorForm({ mode, lead, typed, change, enter }: DoorFormProps) {
   );
 }
 
-// Five computers, three of which have stored the message: what "sent" means, in one drawing.
+// Illustrates what "sent" means: three of five nodes have stored the message.
 function QuorumFigure() {
   const nodes = [{ x: 150, y: 40 }, { x: 262, y: 60 }, { x: 358, y: 112 }, { x: 262, y: 164 }, { x: 150, y: 184 }];
   return (
@@ -131,7 +131,7 @@ function leadOf(link: Link | undefined): string {
   return link?.createdBy ? `${link.createdBy} invited you to this chat.` : 'You are invited to this chat.';
 }
 
-// `leave`: to the ordinary door, which says why.
+// `leave` returns to the ordinary login form, optionally with a message to show there.
 function WithTicket({ ticket, leave, registration, typed, change }: WayProps & { readonly ticket: Ticket; readonly leave: (why?: string) => void }) {
   const { app } = useView();
   const [tries, setTries] = useState(0);
@@ -159,7 +159,7 @@ function WithTicket({ ticket, leave, registration, typed, change }: WayProps & {
   );
 }
 
-// A link that is opened by somebody who is logged in, such as the admin who made it.
+// Shown when a logged-in user opens a link, for example the admin who created it.
 export function TicketInside({ ticket }: { readonly ticket: Ticket }) {
   const { app, dropTicket } = useView();
   const session = app.session.value;
@@ -188,7 +188,8 @@ export function Door() {
   const registration = useAnswer(() => view.app.access.registration(), [ticket]) ?? 'open';
   const way: WayProps = { registration, typed, change: (part) => { setTyped((before) => ({ ...before, ...part })); } };
   const why = left ?? (session.kind === 'signed_out' ? session.why : undefined);
-  // What was typed before a link was pasted must not become the new password unseen.
+  // Clear the password when a link is opened, so that text typed earlier cannot become the new password
+  // unnoticed.
   useLayoutEffect(() => { if (ticket) way.change({ password: '' }); }, [ticket]);
   return (
     <div class="door">

@@ -1,4 +1,4 @@
-// One labelled input with its rule before and its error beside it.
+// A labelled text input with a hint above it and an error below it.
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
 import { EyeIcon, WarningIcon } from './icons';
 
@@ -9,17 +9,19 @@ export interface FieldProps {
   readonly value: string;
   readonly hint?: string;
   readonly error?: string | undefined;
-  readonly autocomplete: string;                // what a password manager may fill in
-  readonly prose?: boolean;                     // people's words, in any script
+  readonly autocomplete: string; // Tells password managers what to fill in.
+  // Natural language in any script: enables spell checking and automatic text direction.
+  readonly prose?: boolean;
   readonly first?: boolean;
-  readonly focusRequest?: number;               // the input takes the focus whenever this grows
+  readonly focusRequest?: number; // The input takes the focus whenever this number increases.
   readonly change: (value: string) => void;
 }
 
 export function Field({ label, name, type = 'text', value, hint, error, autocomplete, prose = false, first = false, focusRequest = 0, change }: FieldProps) {
   const id = useId();
   const input = useRef<HTMLInputElement>(null);
-  const [isShown, setShown] = useState(false);   // a password, which nobody can give back to who mistyped it
+  // Whether a password is shown in plain text, so that the user can check it for typos.
+  const [isShown, setShown] = useState(false);
   useEffect(() => { if (focusRequest > 0) input.current?.focus(); }, [focusRequest]);
   const described = [hint === undefined ? '' : `${id}-hint`, error === undefined ? '' : `${id}-error`].filter((part) => part !== '').join(' ');
   return (

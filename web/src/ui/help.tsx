@@ -1,4 +1,4 @@
-// `?`: the keys, formatting, and what the marks say.
+// The help dialog: keyboard shortcuts, formatting, and the meaning of the delivery icons.
 import type { Mark } from '../model/contract';
 import { Dialog } from './dialog';
 import { MarkDrawing } from './icons';

@@ -1,4 +1,4 @@
-// All drawings of the page. Each is decoration (hidden from assistive technology): what it means is said by the element around it.
+// All icons. They are hidden from assistive technology, so the surrounding element must provide the label.
 import type { ComponentChildren } from 'preact';
 import type { Mark } from '../model/contract';
 
@@ -12,7 +12,7 @@ function Stroke({ size = 20, class: name, children }: StrokeProps) {
   );
 }
 
-// The mark of Parley: a tick whose three corners are nodes.
+// Parley's logo: a check mark whose three points are nodes.
 export function Logo({ size = 24 }: { readonly size?: number }) {
   return (
     <svg class="logo" width={size} height={size} viewBox="0 0 24 24" aria-hidden="true" focusable="false">
@@ -53,7 +53,7 @@ export const ZoomIcon = () => <Stroke size={18}><circle cx="9" cy="9" r="5.5" />
 export const DownloadIcon = () => <Stroke size={18}><path d="M10 3v10M6 9l4 4 4-4M4 16.5h12" /></Stroke>;
 export const MoreIcon = () => <Stroke size={18}><path stroke-width="2.6" d="M4.5 10h.1M10 10h.1M15.5 10h.1" /></Stroke>;
 
-// One for all that is not sent yet: what changes within a blink only unsettles.
+// All unsent states share one icon, because rapid changes between them would be distracting.
 const clock = (): ComponentChildren => <><circle cx="8" cy="8" r="5.3" /><path d="M8 5.2V8l1.8 1.4" /></>;
 
 const drawings: Readonly<Record<Mark, () => ComponentChildren>> = {

@@ -1,11 +1,11 @@
-// The ways to what is out of sight: down to the newest message, up to the first unread one.
+// The buttons that jump down to the newest message, and up to the first unread one.
 import { DownIcon, ReadIcon, UpIcon } from './icons';
 import { badgeText } from './lib/words';
 import { useView } from './view';
 
 export interface Sight {
-  readonly isAway: boolean;                      // from the newest message
-  readonly above: number;                        // new messages that were not seen yet, out of sight
+  readonly isAway: boolean; // Whether the list is scrolled away from the newest message.
+  readonly above: number; // `above` and `below` count the unseen messages outside the viewport.
   readonly below: number;
 }
 

@@ -1,4 +1,4 @@
-// For admins: invitations, people, and the audit log.
+// The admin dialog, with tabs for invitations, users and the audit log.
 import { useEffect, useState } from 'preact/hooks';
 import type { Admin } from '../model/contract';
 import { Entry, Listing } from './asking';
@@ -35,7 +35,7 @@ export function Manage({ part }: { readonly part: keyof typeof kParts }) {
   );
 }
 
-// Under the list of conversations.
+// The admin's buttons below the conversation list.
 export function ManageButtons() {
   const { app, dialog } = useView();
   return app.access.admin.value === undefined ? null : (

@@ -1,4 +1,4 @@
-// For admins: who may register, new invitations, and the links that still work.
+// The admin's "Invitations" tab: the registration policy, new invitations, and the active links.
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { Admin, Link, NewLink, Registration } from '../model/contract';
 import { Entry, Listing, useAction, useAnswer } from './asking';
@@ -19,7 +19,7 @@ const titleOf = ({ resets, usesLeft }: Link): string => (resets ? `Password link
 
 export function MadeLink({ link }: { readonly link: NewLink }) {
   const address = `${pageAddress()}#/${link.resets ? 'reset' : 'invite'}/${link.code}`;
-  const [said, setSaid] = useState('');          // here, since the page's toast lies behind the dialog
+  const [said, setSaid] = useState(''); // Shown in place, because a toast would be hidden behind the dialog.
   const button = useRef<HTMLButtonElement>(null);
   useEffect(() => { setSaid(''); button.current?.focus(); }, [link]);
   const copy = async (): Promise<void> => { setSaid(await copyText(address) ? 'Copied.' : 'Select the link and copy it.'); };
@@ -57,7 +57,8 @@ export function Invitations({ admin }: { readonly admin: Admin }) {
   const [days, setDays] = useState(7);
   const [made, setMade] = useState<NewLink>();
   const answer = useAnswer(() => admin.registration(), [setting.turns]);
-  const [registration, setRegistration] = useState<Registration>(); // as chosen, until the cluster has said what it is
+  // Shows the admin's choice until the cluster's value has been reloaded.
+  const [registration, setRegistration] = useState<Registration>();
   useLayoutEffect(() => { setRegistration(answer?.ok ? answer.value : undefined); }, [answer]);
   const revoke = (id: bigint): void => { revoking.run(() => admin.revoke(id), () => { if (made?.id === id) setMade(undefined); }); };
   return (

@@ -1,4 +1,4 @@
-// For admins: everybody, and what can be done about one of them.
+// The admin's "People" tab: all accounts, and the actions on each.
 import { useLayoutEffect, useState } from 'preact/hooks';
 import type { Admin, Member, NewLink, Standing } from '../model/contract';
 import { Listing, useAction } from './asking';
@@ -45,7 +45,7 @@ function Powers({ admin, person, changed }: PersonProps & { readonly changed: (s
 function PersonRow({ admin, person }: PersonProps) {
   const isSelf = useView().isSelf(person.name);
   const [isOpen, setOpen] = useState(false);
-  // Changed in place: to read the list again would lose the pages that were loaded.
+  // Updated locally, because reloading the list would discard the pages loaded so far.
   const [standing, setStanding] = useState(person.standing);
   useLayoutEffect(() => { setStanding(person.standing); }, [person]);
   return (

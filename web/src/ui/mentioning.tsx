@@ -1,4 +1,4 @@
-// Completes @names in a room's composer.
+// Autocompletes @mentions in a room's composer.
 import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { Signal } from '@preact/signals';
 import type { Room } from '../model/team';
@@ -9,7 +9,7 @@ import { useMembers, useTeam } from './team';
 
 const kMostOffered = 6;
 
-interface Offer { readonly name: string; readonly id?: bigint } // without an id: all
+interface Offer { readonly name: string; readonly id?: bigint } // The suggestion for @all has no id.
 
 function useOffers(room: Room | undefined, typed: string | undefined): Offer[] {
   const { me } = useTeam();
@@ -17,7 +17,7 @@ function useOffers(room: Room | undefined, typed: string | undefined): Offer[] {
   if (!room || typed === undefined || !members?.ok) return [];
   const fits = patternTest(typed);
   const lower = typed.toLowerCase();
-  // "Ask @ann." is a sentence that has ended, unless a name goes on so.
+  // Trailing punctuation, as in "Ask @ann.", ends the mention unless a name continues with that character.
   const isEnded = /[._-]$/u.test(typed);
   const rank = ({ name }: Offer): number => Number(name !== lower) + Number(!name.startsWith(lower));
   const people = members.value.filter(({ id, name, displayName }) => id !== me && (isEnded ? name.startsWith(lower) : fits(name) || fits(displayName)));
@@ -28,7 +28,8 @@ function useOffers(room: Room | undefined, typed: string | undefined): Offer[] {
 
 export function useMentioning(room: Room | undefined, text: Signal<string>, input: { readonly current: HTMLTextAreaElement | null }) {
   const id = useId();
-  const [cursor, setCursor] = useState(0);       // where the last letter was typed; 0: nothing is offered
+  // The cursor position after the last input. Zero closes the suggestions.
+  const [cursor, setCursor] = useState(0);
   const [at, setAt] = useState(0);
   const chosen = useRef<HTMLDivElement>(null);
   const typed = typedMention(text.value.slice(0, cursor));
@@ -55,7 +56,7 @@ export function useMentioning(room: Room | undefined, text: Signal<string>, inpu
       else return false;
       return true;
     },
-    // A press on it leaves the focus, and a phone's keyboard, where they are.
+    // Preventing the mousedown keeps the focus in the composer, and a phone's keyboard open.
     list: offers.length > 0 && (
       <div class="mentioning" id={id} role="listbox" aria-label="People to mention" onMouseDown={(event) => { event.preventDefault(); }}>
         {offers.map((offer, index) => (

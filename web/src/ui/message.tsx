@@ -1,4 +1,4 @@
-// One message, with its time, its mark and its tools.
+// One message, with its time, delivery status, reactions and toolbar.
 import { Component, type ComponentChild } from 'preact';
 import type { ShownMessage } from '../model/contract';
 import { Avatar, Name } from './avatar';
@@ -20,7 +20,7 @@ export interface MessageProps {
   readonly sender: string;
   readonly beginsGroup: boolean;
   readonly endsGroup: boolean;
-  readonly active: boolean;                      // its tools are in the tab order
+  readonly active: boolean; // Whether its buttons are in the tab order.
   readonly actions: MessageActions;
   readonly rules: Rules;
 }
@@ -41,12 +41,12 @@ function Meta({ message }: { readonly message: ShownMessage }) {
 }
 
 function Tools({ message, active, actions, rules }: MessageProps) {
-  const isWaiting = message.mark === 'queued' && !message.files; // an upload has its own button
+  const isWaiting = message.mark === 'queued' && !message.files; // An upload has its own cancel button.
   const may = powersOver(message, rules, exactNow());
   const tool = (label: string, icon: ComponentChild, kind: string, act: (near: DOMRect) => void, tip = label) => (
     <button type="button" class={`icon-button ${kind}`} tabIndex={active ? 0 : -1} aria-label={label} data-tip={tip} onClick={(event) => { act(event.currentTarget.getBoundingClientRect()); }}>{icon}</button>
   );
-  // Always of one width: the bubble has what they leave.
+  // The toolbar has a fixed width, so the bubble's width does not depend on which buttons are shown.
   return (
     <div class={isWaiting ? 'tools tools-waiting' : 'tools'}>
       {tool('Copy text', <CopyIcon />, '', () => { actions.copy(message); })}
@@ -61,7 +61,7 @@ function Tools({ message, active, actions, rules }: MessageProps) {
   );
 }
 
-// What became of it since it was sent.
+// The line below a message with its reactions and its "Pinned" and "Edited" labels.
 function Notes({ message, active, actions, rules }: MessageProps) {
   const { reactions = [], edited, pinned } = message;
   const tab = active ? 0 : -1;
@@ -78,7 +78,7 @@ function Notes({ message, active, actions, rules }: MessageProps) {
   );
 }
 
-// Under what is not through: how far it is or why not, and what can be done.
+// Shown below an unsent message: its upload progress, or why it failed, with the matching buttons.
 function After({ message, actions }: Pick<MessageProps, 'message' | 'actions'>) {
   if (message.files && message.mark === 'queued') return <UploadProgress message={message} cancel={() => { actions.discard(message.key); }} />;
   if (message.mark !== 'failed') return null;
@@ -125,7 +125,7 @@ function MessageView(props: MessageProps) {
   );
 }
 
-// 300 of them stand in a list that changes often: only those that changed are drawn again.
+// The list holds up to 300 messages and changes often, so a message renders again only if its props changed.
 export class Message extends Component<MessageProps> {
   override shouldComponentUpdate(next: MessageProps): boolean {
     return (Object.keys(next) as (keyof MessageProps)[]).some((name) => next[name] !== this.props[name]);

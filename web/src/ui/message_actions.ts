@@ -1,4 +1,5 @@
-// What the tools of a message do, and what they leave open in a conversation: a dialog, or a task for the composer.
+// The actions of a message's toolbar and menu, and the state that they set: an open dialog, or a reply or
+// edit in the composer.
 import { signal, type Signal } from '@preact/signals';
 import type { Outcome, Quoted, ShownMessage, Timeline } from '../model/contract';
 import type { ShownFile } from '../model/files/contract';
@@ -13,7 +14,7 @@ export interface Asked {
   readonly near: DOMRect | undefined;
 }
 
-// A reply, or with `edited` an edit: that has a text of its own, and the draft waits.
+// A reply, or an edit if `edited` is set. An edit has its own text, and leaves the draft untouched.
 export interface Task { readonly about: Quoted; readonly edited?: Signal<string> }
 
 const quoted = ({ id = 0n, sender = '', senderId, body }: ShownMessage): Quoted => ({ messageId: id, sender, senderId, text: body });

@@ -1,4 +1,5 @@
-// What opens from a message: its menu, the reactions to choose from, its story, and the questions before deleting.
+// The dialogs of a message: its menu, the reaction picker, its edit history and readers, and the delete
+// confirmations.
 import type { ComponentChild } from 'preact';
 import { useState } from 'preact/hooks';
 import { useAnswer } from './asking';
@@ -50,7 +51,8 @@ function Picker(props: Props) {
 function Menu(props: Props) {
   const { message, actions, rules, near, close } = props;
   const may = powersOver(message, rules, exactNow());
-  // After the menu has gone: until then nothing else can take the focus, which copying and the composer need.
+  // The action runs after the menu has closed. Copying and the composer need the focus, which a modal dialog
+  // does not give up.
   const item = (icon: ComponentChild, label: string, act: Asked['what'] | MessageActions['copy']) => (
     <button type="button" class="menu-item" onClick={() => { close(); setTimeout(() => { if (typeof act === 'string') actions.ask(act, message, near); else act(message); }); }}>{icon}{label}</button>
   );

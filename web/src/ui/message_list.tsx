@@ -1,4 +1,5 @@
-// The messages of one conversation: a log that is scrolled, followed at its end, and loaded on at both ends.
+// The scrolling list of a conversation's messages. It follows new messages while it is scrolled to the end,
+// and loads more messages near either end.
 import { useSignalEffect } from '@preact/signals';
 import { useCallback, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { ShownMessage, Timeline } from '../model/contract';
@@ -16,13 +17,14 @@ import { ScrollKeeper } from './scroll';
 import { SeenWatcher } from './seen';
 import { useView } from './view';
 
-const kLoadAhead = 1.5;                          // viewports before an end at which more is asked for
+const kLoadAhead = 1.5; // More messages are loaded within this many viewport heights of an end.
 const kQuietAfterLoad_ms = 600;
-const kAway_px = 240;                            // from the end, where a way back to it is offered
+const kAway_px = 240; // Beyond this distance from the end, the "Newest" button appears.
 
 export interface MessageListProps { readonly timeline: Timeline; readonly room: Room | undefined; readonly actions: MessageActions; readonly rules: Rules }
 
-// Additions are announced, but not the older messages that are put in front while somebody scrolls up.
+// Whether screen readers should announce added messages. They should not announce the messages that are
+// loaded while scrolling.
 function useAnnounced(timeline: Timeline): boolean {
   const loading = timeline.loading.value !== null;
   const [quiet, setQuiet] = useState(true);
@@ -44,12 +46,14 @@ function useLoading(timeline: Timeline, scroller: { readonly current: HTMLElemen
   }, [timeline, scroller]);
 }
 
-// Marks as seen what is before the reader's eyes.
+// Reports the unread messages on screen to the timeline as seen.
 function useSeen(timeline: Timeline, scroller: { readonly current: HTMLElement | null }, messages: readonly ShownMessage[]): void {
   const watcher = useRef<SeenWatcher | null>(null);
-  const isWanted = useView().app.settings.markRead.value; // once it is wanted again, what is in view then is told again
-  const isLoaded = timeline.loading.value !== 'first';     // and so it is after the first load
-  // What came while one was away has its line: before it is seen, and so before the watcher hears of it.
+  // When this setting is switched on, the visible messages are reported again.
+  const isWanted = useView().app.settings.markRead.value;
+  const isLoaded = timeline.loading.value !== 'first'; // They are also reported again after the first load.
+  // When the window regains the focus, put the "New messages" divider above the messages that arrived
+  // meanwhile. This listener is added before the watcher's, which marks those messages as seen.
   useEffect(() => {
     const over = new AbortController();
     const { signal } = over;
@@ -81,14 +85,16 @@ function useSeen(timeline: Timeline, scroller: { readonly current: HTMLElement |
   }, [messages, scroller, isWanted, isLoaded]);
 }
 
-// Arrow keys walk through the messages; the one that was walked to has its tools in the tab order.
+// Lets the arrow keys move the focus between messages. Only the focused message's buttons are in the tab
+// order.
 function useWalk(scroller: { readonly current: HTMLElement | null }) {
   const [active, setActive] = useState<string | null>(null);
   const keys = (event: KeyboardEvent): void => {
     const step = { ArrowUp: -1, ArrowDown: 1 }[event.key];
     const target = event.target instanceof Element ? event.target.closest('[data-key]') : null;
     const onLog = event.target === scroller.current;
-    // From the composer Shift-Tab lands on a link or a tool. What was just unfolded is scrolled instead.
+    // The arrows also work from a link or button inside a message, where Shift-Tab from the composer lands.
+    // On the "Show more" button and in code blocks they scroll instead.
     const onMessage = target !== null && event.target instanceof Element && !event.target.matches('.fold, pre');
     if (step === undefined || event.altKey || event.ctrlKey || event.metaKey || (!onLog && !onMessage)) return;
     const all = [...(scroller.current?.querySelectorAll<HTMLElement>('[data-key]') ?? [])];
@@ -105,7 +111,7 @@ function useWalk(scroller: { readonly current: HTMLElement | null }) {
   return { active, keys, focused };
 }
 
-// Where the message that has the focus is deleted, its neighbour gets it.
+// Moves the focus to a neighboring message when the focused message is deleted.
 function useFocusKept(active: string | null, messages: readonly ShownMessage[], scroller: { readonly current: HTMLElement | null }): void {
   const before = useRef<readonly ShownMessage[]>([]);
   useLayoutEffect(() => {
@@ -148,14 +154,15 @@ function Start({ timeline, room }: MessageListProps) {
   );
 }
 
-// Says under the last message what still waits. It has its place at all times, and is seen after a second only: a message that is sent
-// at once moves nothing.
+// Shows below the last message how many messages are unsent. Its space is always reserved and its text
+// appears only after a second, so a quick send moves nothing.
 function Waiting({ messages }: { readonly messages: readonly ShownMessage[] }) {
   const waiting = messages.filter(isUnsent);
   return <div class="waiting">{waiting[0] !== undefined && <span key={waiting[0].key}>{waiting.length === 1 ? 'Not sent yet' : `${String(waiting.length)} messages not sent yet`}</span>}</div>;
 }
 
-// Puts the reader where the conversation begins for them, keeps them where they are, and takes them where they want to go.
+// Sets the initial scroll position and preserves it across renders. Returns a function that scrolls to the
+// newest or the first unread message.
 function usePlace(timeline: Timeline, keeper: ScrollKeeper, scroller: { readonly current: HTMLElement | null }): (goal: Goal) => void {
   const isPlaced = useRef(false);
   const newestKey = useRef<string | null>(null);
@@ -165,7 +172,8 @@ function usePlace(timeline: Timeline, keeper: ScrollKeeper, scroller: { readonly
     const messages = timeline.messages.peek();
     const last = messages.at(-1);
     const isWritten = last !== undefined && last.key !== newestKey.current && last.mine && last.id === undefined && !timeline.hasNewer.peek();
-    // What is kept from the last time is shown until a node has answered: nobody has begun to read yet.
+    // The initial position is not final while only cached messages are shown. It is set again after the first
+    // load.
     const isFirst = !isPlaced.current && messages.length > 0;
     const line = scroller.current?.querySelector<HTMLElement>('.new-line');
     if (line && (goal.current === 'first_unread' || (isFirst && keeper.atEnd))) keeper.show(line);
@@ -183,7 +191,7 @@ function usePlace(timeline: Timeline, keeper: ScrollKeeper, scroller: { readonly
   };
 }
 
-// Goes to the message that a search, a pin or a quote leads to, and points it out.
+// Scrolls to the target of a search result, pin or quote, and highlights it.
 function useSought(timeline: Timeline, keeper: ScrollKeeper, scroller: { readonly current: HTMLElement | null }): void {
   const view = useView();
   const id = timeline.loading.value === 'first' ? null : view.sought.value;
@@ -204,7 +212,8 @@ function useSought(timeline: Timeline, keeper: ScrollKeeper, scroller: { readonl
   }, [reached]);
 }
 
-// Where one is: how far from the end, and what is new out of sight.
+// Tracks whether the list is scrolled away from its end, and how many unseen messages are outside the
+// viewport.
 function useSight(timeline: Timeline, keeper: ScrollKeeper, scroller: { readonly current: HTMLElement | null }) {
   const [sight, setSight] = useState<Sight>({ isAway: false, above: 0, below: 0 });
   const look = useCallback(() => {
@@ -232,7 +241,7 @@ export function MessageList(props: MessageListProps) {
   const load = useLoading(timeline, scroller);
   const walk = useWalk(scroller);
   const rows = rowsOf(messages, timeline.newLineBefore.value, exactNow());
-  keeper.measure();                              // before the elements change: see scroll.ts
+  keeper.measure(); // Must run before the DOM changes. See ScrollController.
 
   useLayoutEffect(() => (scroller.current !== null && content.current !== null ? keeper.attach(scroller.current, content.current) : undefined), [keeper]);
   const go = usePlace(timeline, keeper, scroller);
@@ -244,7 +253,7 @@ export function MessageList(props: MessageListProps) {
   useSeen(timeline, scroller, messages);
   useFocusKept(walk.active, messages, scroller);
 
-  // The button that was pressed goes away, and the focus must not go with it.
+  // The pressed jump button disappears, so move the focus to the list.
   const keepFocus = (): void => { if (document.activeElement?.matches('.jump') === true) scroller.current?.focus({ preventScroll: true }); };
   const scrolled = (): void => { look(); load(); };
   return (

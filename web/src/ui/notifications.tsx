@@ -1,4 +1,5 @@
-// Notifications: the offer under the list, and their settings. The browser asks for its permission only after a click here.
+// The prompt to enable notifications, and the notification settings. The browser's permission is requested
+// only after a click on one of these.
 import type { App, Permission } from '../model/contract';
 import { SmallButton, Switch } from './controls';
 import { useView } from './view';
@@ -13,11 +14,11 @@ async function turn({ notifications, settings }: App, on: boolean): Promise<void
   settings.notify.value = on;
   if (!on) return;
   await notifications.ask();
-  // Who closes the browser's question is not asked again.
+  // If the user dismisses the browser's prompt, do not ask again.
   if (notifications.permission.peek() === 'default') settings.notify.value = false;
 }
 
-// Once there is somebody who may write.
+// Appears once the user has a conversation.
 export function NotificationOffer() {
   const { app } = useView();
   if (app.notifications.permission.value !== 'default' || !app.settings.notify.value || app.conversations.value.length === 0) return null;

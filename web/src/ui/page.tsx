@@ -1,4 +1,5 @@
-// The page: the door, or the three panes. Owns the keys that work everywhere, the tab's title and the theme.
+// The root component. It shows the login screen or the chat's three panes, and handles the global shortcuts,
+// the tab title and the theme.
 import { useComputed, useSignalEffect } from '@preact/signals';
 import { useEffect, useLayoutEffect, useMemo } from 'preact/hooks';
 import type { App } from '../model/contract';
@@ -28,7 +29,8 @@ function isTyping(target: EventTarget | null): boolean {
   return target instanceof HTMLElement && (target.isContentEditable || target.matches('input:not([type=checkbox], [type=radio]), textarea, select'));
 }
 
-// Esc with nothing open: to the newest message, ready to write.
+// Escape closes the cluster view. If nothing is open, it jumps to the newest message and focuses the
+// composer.
 function escape(view: View): void {
   if (document.querySelector('dialog[open]') !== null) return;
   if (view.clusterShown.peek()) { view.toggleCluster(false); return; }
@@ -60,23 +62,26 @@ function handleKey(view: View, event: KeyboardEvent): void {
     event.preventDefault();
     view.dialog.value = 'help';
   } else if (!modal && !isTyping(event.target) && isText(event)) {
-    document.querySelector<HTMLTextAreaElement>('.composer textarea')?.focus(); // the key goes on to it
+    // The browser then types the character into the composer.
+    document.querySelector<HTMLTextAreaElement>('.composer textarea')?.focus();
   }
 }
 
-// Files that no composer took: a browser would open them in place of the page.
+// Rejects dropped or pasted files that no composer accepted. The browser would otherwise open them in place
+// of the web app.
 function refuseFiles(view: View, event: ClipboardEvent | DragEvent): void {
   if (event.defaultPrevented || !filesOf(event)) return;
   event.preventDefault();
   if (event.type !== 'dragover') view.say('Files can be attached where you write a new message.');
 }
 
-// iPhones lay their keyboard over the page, and push its head out of sight.
+// Resizes the app to the area above the on-screen keyboard. iOS overlays the keyboard on the page, and pushes
+// the header out of view.
 function fitKeyboard(): () => void {
   const seen = window.visualViewport;
   if (!seen || !matchMedia('(pointer: coarse)').matches) return () => undefined;
   const fit = (): void => {
-    if (seen.scale !== 1) return;                // enlarged by hand
+    if (seen.scale !== 1) return; // The user has zoomed in.
     document.documentElement.style.setProperty('--seen', `${String(seen.height)}px`);
     window.scrollTo(0, 0);
   };
@@ -98,7 +103,7 @@ function OpenDialog() {
     case 'search': return <Search />;
     case 'rooms': return <RoomBrowser />;
     case 'new_room': return <NewRoom />;
-    case 'room':                                 // these four belong to the open conversation
+    case 'room': // The open conversation renders these four dialogs.
     case 'add_people':
     case 'pins':
     case 'files':
@@ -111,7 +116,9 @@ function Shell() {
   const team = useTeam();
   const { people } = team;
   useEffect(() => pollPresence(people), [people]);
-  const isLive = useComputed(() => view.app.connection.value.kind === 'live'); // a tab that follows is told so with every heartbeat
+  // A follower tab gets a new connection object with every heartbeat. The computed value changes only with
+  // the kind.
+  const isLive = useComputed(() => view.app.connection.value.kind === 'live');
   useSignalEffect(() => { if (isLive.value) void view.app.access.checkStanding(); });
   useEffect(() => {
     const keys = (event: KeyboardEvent): void => { handleKey(view, event); };
@@ -120,7 +127,8 @@ function Shell() {
     const { signal } = over;
     document.addEventListener('keydown', keys, { signal });
     for (const type of ['paste', 'dragover', 'drop'] as const) document.addEventListener(type, files, { signal });
-    // Also after Enter: a message and its files take a while to reach the outbox.
+    // Warn before leaving, also right after a send: a message and its files take a moment to reach the
+    // outbox.
     window.addEventListener('beforeunload', (event) => { if (team.files.hasStaged() || view.app.hasUnsaved()) event.preventDefault(); }, { signal });
     return () => { over.abort(); };
   }, [view, team]);

@@ -1,4 +1,4 @@
-// One's picture, display name, and a line about oneself.
+// The form for the user's picture, display name and "About you" line.
 import { useState } from 'preact/hooks';
 import { useAction } from './asking';
 import { Avatar } from './avatar';

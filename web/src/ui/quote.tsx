@@ -1,4 +1,4 @@
-// Who wrote a message, and its first line.
+// A quoted message: its sender and its first line.
 import type { Quoted } from '../model/contract';
 import { Name } from './avatar';
 import { plainText, spansOf } from './lib/markdown';

@@ -1,4 +1,4 @@
-// The ways into a room: choosing among all, making one, or following its address.
+// The ways to enter a room: browsing all rooms, creating one, or opening its URL.
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Room, RoomSettings } from '../model/team';
 import { useAction, useAnswer } from './asking';
@@ -80,14 +80,15 @@ export function NewRoom() {
   );
 }
 
-// In place of a room that one is not in.
+// Shown instead of the conversation if the user is not a member of the room.
 export function RoomDoor({ peer }: { readonly peer: Peer }) {
   const view = useView();
   const { rooms } = useTeam();
   const isLoaded = rooms.isLoaded.value;
   const found = useAnswer(() => (isLoaded ? rooms.find(peer.name.slice(1), peer.conversationId) : undefined), [isLoaded, view.app.connection.value.kind]);
   useEffect(() => { if (found?.ok) view.adoptConversation(found.value.id); }, [found]);
-  // Not on Join: who is removed while typing would press it.
+  // Focus the heading and not the Join button. A user who is removed while typing would otherwise press Join
+  // by accident.
   const heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => { if (found) heading.current?.focus(); }, [found === undefined, view.composerFocus.value]);
   return (

@@ -1,4 +1,4 @@
-// A room's details: who is in it, one's own choices, and what its owners set.
+// The room details dialog: the members, the user's own settings, and the owners' settings.
 import { useEffect, useState } from 'preact/hooks';
 import type { Room, RoomSettings } from '../model/team';
 import { useAction } from './asking';
@@ -13,7 +13,8 @@ import { useView } from './view';
 
 function ForOwners({ room }: { readonly room: Room }) {
   const { rooms } = useTeam();
-  const [change, setChange] = useState<Partial<RoomSettings>>({}); // only this is sent: another owner may change the rest meanwhile
+  // Only the edited fields are sent, because another owner may change the others meanwhile.
+  const [change, setChange] = useState<Partial<RoomSettings>>({});
   const { run, problem } = useAction();
   return (
     <section class="section">

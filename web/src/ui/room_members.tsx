@@ -1,4 +1,4 @@
-// Who is in a room, and adding more.
+// A room's member list, and the dialog for adding members.
 import { useState } from 'preact/hooks';
 import type { Person } from '../model/contract';
 import { kMostAddedAtOnce, type MemberChange, type Room, type RoomMember } from '../model/team';
@@ -78,7 +78,8 @@ export function AddPeople({ room }: { readonly room: Room }) {
   const inside = new Set(members?.ok ? members.value.map(({ id }) => id) : []);
   const outside = members ? found.people.filter(({ id }) => !inside.has(id)) : [];
   const without = (people: readonly Person[], those: readonly Person[]): Person[] => people.filter(({ id }) => !those.some((each) => each.id === id));
-  const offered = [...outside, ...without(chosen, outside)]; // who is chosen stays in sight
+  // Selected users stay in the list even if they no longer match the search.
+  const offered = [...outside, ...without(chosen, outside)];
   const choose = (people: readonly Person[]): void => { setChosen([...chosen, ...without(people, chosen)].slice(0, kMostAddedAtOnce)); };
   const close = (): void => { view.dialog.value = null; };
   const count = plural(chosen.length, 'person', 'people');

@@ -1,8 +1,9 @@
-// Where the reader is in a conversation, held through every change of the list. The browser's own scroll anchoring is off: it does not
-// hold a position at the very top, and two mechanisms that correct the same thing correct it twice.
+// Preserves the scroll position while the message list changes. The browser's own scroll anchoring is
+// switched off, because it does not work at the very top, and because two mechanisms would apply each
+// correction twice.
 //
-// How a change is survived: the list's render function runs before its elements change. It calls `measure`, which notes what stands where;
-// after the elements have changed, in the same frame and before anything is painted, `settle` scrolls by the difference.
+// The list's render function runs before the DOM changes, and calls `measure` to record where the messages
+// are. After the DOM has changed, but before the frame is painted, `settle` scrolls by the difference.
 import { anchorsOf, correction, isAtEnd, outside, type Anchor, type Outside, type Placed } from './lib/anchor';
 
 export class ScrollKeeper {
@@ -12,12 +13,14 @@ export class ScrollKeeper {
   private atEnd_ = true;
   private resized_: ResizeObserver | null = null;
 
-  // `reachesNewest`: whether the end of what is loaded is the end of the conversation; only then is the end followed.
+  // `reachesNewest_` returns whether the list includes the conversation's newest message. Only then does the
+  // list stick to its end.
   constructor(private readonly reachesNewest_: () => boolean) {}
 
   get atEnd(): boolean { return this.atEnd_; }
 
-  // Text that wraps anew, or a composer that grows, moves things without any change of the list.
+  // Also watches for resizes, because rewrapped text or a growing composer moves the messages without a
+  // render.
   attach(scroller: HTMLElement, content: HTMLElement): () => void {
     this.scroller_ = scroller;
     this.resized_ = new ResizeObserver(() => { this.settle(); });
@@ -41,7 +44,7 @@ export class ScrollKeeper {
     this.anchors_ = anchorsOf(this.placed_, scroller.clientHeight);
   }
 
-  // Of these messages, as last measured.
+  // Counts the given messages that were above and below the viewport at the last measurement.
   outside(keys: ReadonlySet<string>): Outside {
     return outside(this.placed_.filter(({ key }) => keys.has(key)), this.scroller_?.clientHeight ?? 0);
   }
@@ -67,7 +70,7 @@ export class ScrollKeeper {
     this.atEnd_ = true;
   }
 
-  // Puts an element a third of the way down: what is before it gives it its context.
+  // Scrolls an element to a third of the viewport's height, so that some context is visible above it.
   show(element: HTMLElement): void {
     const scroller = this.scroller_;
     if (scroller === null) return;

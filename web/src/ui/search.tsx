@@ -1,4 +1,5 @@
-// Messages outside of their place, each a way to it: what a search finds, and what is pinned.
+// The dialogs for message search and pinned messages. A click on a result opens the message in its
+// conversation.
 import { useRef, useState } from 'preact/hooks';
 import type { Quoted } from '../model/contract';
 import { isRoom } from '../model/names';

@@ -1,4 +1,5 @@
-// Which received messages the reader has really had before their eyes: in the viewport, in a visible document, in a focused window.
+// Detects which unread messages the user has actually seen. A message must be in the viewport while the
+// document is visible and the window is focused.
 import { isSeen } from './lib/anchor';
 
 const kSteps = Array.from({ length: 21 }, (_, index) => index / 20);
@@ -15,7 +16,7 @@ export class SeenWatcher {
     window.addEventListener('focus', this.flush_);
   }
 
-  // The messages that are still unread, with their elements. Those that are no longer among them are let go.
+  // Sets the unread messages to observe, by element, and stops observing all others.
   watch(unread: ReadonlyMap<Element, bigint>): void {
     for (const element of this.watched_) {
       if (unread.has(element)) continue;

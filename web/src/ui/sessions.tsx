@@ -1,4 +1,4 @@
-// Where an account is logged in: one's own, or for an admin somebody else's.
+// Lists an account's sessions: the user's own, or for an admin those of another account.
 import type { Person } from '../model/contract';
 import { Entry, Listing, useAction } from './asking';
 import { Problem, SmallButton } from './controls';

@@ -1,4 +1,4 @@
-// Settings: how the page behaves, and the account.
+// The settings dialog: profile, appearance, notifications, files and account.
 import { useEffect, useState } from 'preact/hooks';
 import type { Theme } from '../model/contract';
 import { Choices, Problem, Switch } from './controls';
@@ -113,7 +113,8 @@ export function Settings() {
   const session = view.app.session.value;
   const [busy, setBusy] = useState(false);
   const [problem, setProblem] = useState<string | undefined>(undefined);
-  const [passwords, setPasswords] = useState(0); // a new one ends the other sessions
+  // Counts password changes. Each ends the other sessions, so the session list is reloaded.
+  const [passwords, setPasswords] = useState(0);
   useEffect(() => { void view.app.access.checkStanding(); }, [view]);
   const logOut = async (): Promise<void> => {
     setBusy(true);

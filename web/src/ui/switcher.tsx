@@ -1,4 +1,5 @@
-// Ctrl-K: from anywhere to any conversation, room or person. Shows everybody, the recently used first.
+// The quick switcher (Ctrl-K), which opens any conversation, room or user. It lists recent conversations
+// first, followed by all users.
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
 import type { ConversationRow, Person } from '../model/contract';
 import { useAnswer } from './asking';
@@ -19,18 +20,18 @@ const kGroups = ['Conversations', 'People', 'Rooms to join'] as const;
 interface Choice { readonly key: string; readonly peer: Peer; readonly room?: ConversationRow['room']; readonly note: string; readonly unread: number; readonly gone: boolean; readonly group: (typeof kGroups)[number] }
 
 interface Found {
-  readonly pattern: string;                      // that this answers
+  readonly pattern: string; // The pattern that these results belong to.
   readonly people: readonly Person[];
   readonly hasMore: boolean;
-  readonly trouble: string;                      // why there are not more
+  readonly trouble: string; // The error message if loading failed, or empty.
 }
 
-// The people who answer to `pattern`, and how to get more of them. What was found before stays until there is an answer.
-// `isSettled`: there is one, or it takes too long to be waited for.
+// Searches for users that match `pattern`. The previous results stay until the new ones arrive. `isSettled`
+// becomes true when they have arrived, or when the search has taken more than a second.
 export function useSearch(pattern: string): Found & { readonly isSettled: boolean; readonly more: () => void } {
   const { app } = useView();
   const [found, setFound] = useState<Found>({ pattern: '', people: [], hasMore: true, trouble: '' });
-  const [late, setLate] = useState('');          // the pattern that has no answer yet, after all this time
+  const [late, setLate] = useState(''); // The last pattern for which the wait has expired.
   const more = useRef<() => void>(() => undefined);
   useEffect(() => {
     const search = app.searchPeople(pattern);
@@ -69,7 +70,7 @@ function useChoices(pattern: string, people: readonly Person[]): Choice[] {
     peer: peerOfRow(row),
   }));
   const listed = new Set(rows.filter((row) => !row.peerGone).map((row) => row.peer));
-  const fits = patternTest(pattern);             // of people who were found by a shorter pattern
+  const fits = patternTest(pattern); // `people` may still hold the results of an earlier pattern.
   for (const person of people) {
     if (listed.has(person.name) || !(fits(person.name) || fits(person.displayName ?? person.name))) continue;
     choices.push({ key: `person-${String(person.id)}`, group: 'People', unread: 0, gone: false, note: isSelf(person.name) ? 'Notes to yourself' : '', peer: { name: person.name, id: person.id } });
@@ -79,7 +80,7 @@ function useChoices(pattern: string, people: readonly Person[]): Choice[] {
   return choices;
 }
 
-// Asks for more people when the end of the list comes into view.
+// Loads more users when the end of the list comes into view.
 function More({ more }: { readonly more: () => void }) {
   const end = useRef<HTMLDivElement>(null);
   useEffect(() => {
@@ -114,8 +115,10 @@ function said(pattern: string, found: Found, count: number): string {
 export function Switcher() {
   const view = useView();
   const [text, setText] = useState('');
-  const [chosen, setChosen] = useState<string | null>(null); // by hand: its key
-  const [isEntered, setEntered] = useState(false); // before anybody was chosen
+  // The key of the choice that the user selected with the arrows or the pointer.
+  const [chosen, setChosen] = useState<string | null>(null);
+  // Remembers an Enter that was pressed before there was a choice to open.
+  const [isEntered, setEntered] = useState(false);
   const id = useId();
   const pattern = text.trim().toLowerCase();
   const found = useSearch(pattern);

@@ -1,4 +1,4 @@
-// The team of whoever is logged in, for the views inside the shell.
+// Hooks that give the views access to the logged-in user's Team.
 import { createContext } from 'preact';
 import { useContext, useEffect } from 'preact/hooks';
 import type { People, Profile, Team } from '../model/team';
@@ -22,7 +22,7 @@ export function useProfiles(ids: readonly bigint[]): Profile[] {
 
 export const useProfile = (id: bigint | undefined): Profile | undefined => useProfiles(id ? [id] : [])[0];
 
-// Of no room: nothing is asked.
+// Makes no call if `roomId` is undefined.
 export function useMembers(roomId: bigint | undefined) {
   const { rooms } = useTeam();
   return useAnswer(() => (roomId === undefined ? undefined : rooms.members(roomId)), [roomId, rooms.changes.value]);

@@ -1,5 +1,5 @@
-// The one tooltip of the page. An element asks for it with data-tip; it shows at once, for mouse, keyboard and touch alike, and is never
-// the only place of what it says.
+// The single tooltip element. It shows the data-tip attribute of the hovered or focused element immediately,
+// for mouse, keyboard and touch. A tooltip must never be the only source of its information.
 import { useEffect, useRef } from 'preact/hooks';
 
 const kGap = 6;

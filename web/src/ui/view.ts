@@ -1,5 +1,6 @@
-// What the page shows, apart from the data: where the reader is, which dialog is open, what was last said. One per page; the address's
-// fragment follows it, so that back, forward and reload work. A fragment holds names and conversation ids, or a link's code until it is used.
+// The state of the user interface: the open conversation, the open dialog and the toast. It is mirrored in
+// the URL fragment, so that Back, Forward and reload work. The fragment holds names and conversation ids, or
+// a link's code until the link has been used.
 import { batch, computed, signal, type ReadonlySignal, type Signal } from '@preact/signals';
 import { createContext } from 'preact';
 import { useContext } from 'preact/hooks';
@@ -10,7 +11,8 @@ export type DialogName = 'switcher' | 'settings' | 'help' | 'invitations' | 'peo
 
 export interface Peer { readonly name: string; readonly id?: bigint; readonly conversationId?: bigint }
 
-// `visit` names one opening of a conversation: the view is made anew when it changes, and only then.
+// `visit` identifies one opening of a conversation. The conversation's components are recreated only when it
+// changes.
 export interface Opened { readonly visit: number; readonly peer: Peer }
 
 export interface View {
@@ -19,22 +21,23 @@ export interface View {
   readonly clusterShown: ReadonlySignal<boolean>;
   readonly dialog: Signal<DialogName | null>;
   readonly toast: ReadonlySignal<string>;
-  readonly composerFocus: Signal<number>;       // counts requests to put the cursor into the composer
-  readonly sought: Signal<bigint | null>;       // the message that the open conversation is to go to
-  readonly query: Signal<string>;               // the last search: one comes back for the next hit
+  readonly composerFocus: Signal<number>; // Increment it to move the focus to the composer.
+  readonly sought: Signal<bigint | null>; // The message that the open conversation should jump to.
+  readonly query: Signal<string>; // The last search query, kept so that the user can return to its results.
   readonly at: ReadonlySignal<'list' | 'conversation' | 'cluster'>;
   readonly ticket: ReadonlySignal<Ticket | null>;
-  readonly dropTicket: () => void;              // used or declined: its code leaves the address
+  // Removes the link's code from the URL, once the link has been used or declined.
+  readonly dropTicket: () => void;
   isOpen(row: ConversationRow): boolean;
   readonly isSelf: (peer: string) => boolean;
   open(peer: Peer, messageId?: bigint): void;
   openRow(row: ConversationRow): void;
-  adoptConversation(id: bigint): void;          // the open conversation got its id: only the address changes
+  adoptConversation(id: bigint): void; // Adds the open conversation's id to the URL, once the id is known.
   closeConversation(): void;
   toggleCluster(shown?: boolean): void;
   say(text: string): void;
   followAddress(): void;
-  leave(): void;                                 // signed out: nothing stays open for whoever comes next
+  leave(): void; // Closes everything at logout, so that the next user does not see it.
 }
 
 const kToast_ms = 2_600;
@@ -50,7 +53,8 @@ function samePeer(left: Peer | undefined, right: Peer): boolean {
   return left?.name === right.name;
 }
 
-// What the list knows of a peer: a conversation is asked for by its id, and a reply by its account's.
+// Adds the ids that the conversation list has for this peer. Messages are loaded by conversation id and sent
+// to an account id.
 function withDetails(app: App, peer: Peer): Peer {
   const row = app.conversations.peek().find((candidate) =>
     peer.conversationId !== undefined ? candidate.id === peer.conversationId : peer.id !== undefined ? candidate.peerId === peer.id : candidate.peer === peer.name && !candidate.peerGone);
@@ -105,7 +109,7 @@ export function createView(app: App): View {
       dialog.value = null;
       sought.value = messageId ?? null;
       if (messageId === undefined) composerFocus.value += 1;
-      // Where only one of the two has room, the conversation that was asked for is what is shown.
+      // If the window is too narrow for both, the conversation replaces the cluster view.
       if (!matchMedia('(min-width: 78em)').matches) clusterShown.value = false;
     });
     go();

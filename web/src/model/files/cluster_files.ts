@@ -1,4 +1,4 @@
-// What is asked about files, and done to them.
+// Implements the `Files` interface with calls to the cluster.
 import { signal } from '@preact/signals';
 import type { DescMessage, DescMethodUnary, MessageInitShape } from '@bufbuild/protobuf';
 
@@ -18,21 +18,23 @@ import { kChunkTimes } from './uplink';
 
 const kPageSize = 30;
 const kReadsAtOnce = 2;
-const kLinkLifetime_ms = 30 * 60_000; // Half of a ticket's hour. The rest is for playing or resuming the file.
+// Half of a download ticket's one-hour lifetime. The other half is left for playing or resuming the file.
+const kLinkLifetime_ms = 30 * 60_000;
 const kJpeg = 'image/jpeg';
 const methods = FileService.method;
 
 const isNotFound = (error: unknown): error is CallError => error instanceof CallError && error.reason === 'FILE_NOT_FOUND';
 
 interface Link {
-  readonly path: string; // with a ticket, which every node accepts
-  readonly token: string | undefined; // The ticket ends with this session.
+  readonly path: string; // Includes a download ticket, which every node accepts.
+  readonly token: string | undefined; // The ticket is valid only as long as this session.
   readonly expires_ms: number;
 }
 
 export class ClusterFiles implements Files {
   private readonly links = signal<ReadonlyMap<bigint, Link>>(new Map());
-  private readonly gone = signal<ReadonlySet<bigint>>(new Set()); // as found out here: no event tells of it
+  // Files that this tab has found to be deleted. No event reports a deletion.
+  private readonly gone = signal<ReadonlySet<bigint>>(new Set());
   private readonly cache = new PictureCache();
   private readonly reads = new Slots(kReadsAtOnce);
   private readonly trays = new Map<string, DraftTray>();
@@ -60,7 +62,7 @@ export class ClusterFiles implements Files {
   }
 
   picture(source: PictureSource, show: (url: string | null) => void): () => void {
-    // Browsers tell one raster format from another by its bytes.
+    // Labelling every avatar as JPEG is harmless, because browsers detect raster formats from the content.
     if (typeof source === 'bigint') return this.cache.use(String(source), async (stop) => new Blob([await this.readChunk(source, 0, false, stop)], { type: kJpeg }), show);
     const { file, isPreview } = source;
     return this.cache.use([file.id, file.waits?.key, file.waits?.index, isPreview].join(), (stop) => this.readPicture(file, isPreview, stop), show);
@@ -143,7 +145,8 @@ export class ClusterFiles implements Files {
     let isStale = false;
     const reading = this.reading.read(method, (stale) => ({ ...request, stale: (isStale = stale) }), options);
     return this.about(request.fileId, reading.catch((error: unknown) => {
-      // Without a majority the answer may be that of a node which has not heard of the file yet.
+      // A stale read may come from a node that has not yet applied the file's creation, so "not found" does
+      // not prove that the file was deleted.
       throw isStale && isNotFound(error) ? new CallError('unavailable', 'NO_LEADER', error.message, error.attempt) : error;
     }));
   }

@@ -1,22 +1,23 @@
-// The views' contract for pictures and files.
+// The interface through which the views use files and pictures.
 import type { ReadonlySignal, Signal } from '@preact/signals';
 
 import type { Listed, Outcome } from '../contract';
 
-// All but the size is as its sender says.
+// A file's metadata. Only the size is verified. The other fields are whatever the sender claimed.
 export interface FileFacts {
   readonly name: string;
   readonly mediaType: string;
   readonly sizeBytes: number;
-  readonly width: number; // 0: not known
+  readonly width: number; // Zero if unknown.
   readonly height: number;
   readonly previewBytes: number;
 }
 
 export interface ShownFile extends FileFacts {
-  readonly id: bigint; // 0 while it waits
+  readonly id: bigint; // Zero while the file is in the outbox.
   readonly gone?: boolean;
-  readonly waits?: { readonly key: string; readonly index: number }; // its place in the outbox
+  // While the file is in the outbox: the key of its entry, and its index among the entry's files.
+  readonly waits?: { readonly key: string; readonly index: number };
 }
 
 export interface SharedFile extends ShownFile {
@@ -25,17 +26,18 @@ export interface SharedFile extends ShownFile {
   readonly at: Date | undefined;
 }
 
-// Whether a file says where it was made. found: it does, and that can be taken out. unknown: it may, and that cannot.
+// Whether a file contains a GPS location. 'found' means that it has one, which can be removed. 'unknown'
+// means that it may have one, which cannot be removed.
 export type Location = 'none' | 'found' | 'unknown';
 
 export interface Staged {
   readonly file: File;
   readonly previewUrl?: string | undefined;
   readonly location?: Location;
-  readonly isLeaving?: boolean; // on its way into the outbox
+  readonly isLeaving?: boolean; // True while the file is being moved into the outbox.
 }
 
-// What is attached to a draft.
+// The files attached to a draft.
 export interface Tray {
   readonly items: ReadonlySignal<readonly Staged[]>;
   readonly problems: Signal<readonly string[]>;
@@ -55,21 +57,26 @@ export interface Space extends FileLimits {
   readonly clusterUsedBytes: bigint;
 }
 
-// An id alone: the picture of a person or a room.
+// A bare file id refers to the avatar of a user or a room.
 export type PictureSource = bigint | { readonly file: ShownFile; readonly isPreview: boolean };
 
 export interface Files {
-  // `show` gets a blob: URL, or null where there will be none. It is good until the result is called.
+  // Loads a picture and calls `show` with its blob: URL, or with null if it cannot be loaded. The URL stays
+  // valid until the returned function is called.
   picture(source: PictureSource, show: (url: string | null) => void): () => void;
-  isGone(file: ShownFile): boolean; // reads a signal
-  sentBytes(messageKey: string): number; // reads a signal
-  hasStaged(): boolean; // some draft has files, which go with this tab
-  address(id: bigint): Promise<Outcome<string>>; // at a node that has just answered
-  knownAddress(id: bigint): string | undefined; // from an earlier `address`, at the current node, until it expires; reads a signal
+  isGone(file: ShownFile): boolean; // Reactive: reads a signal.
+  sentBytes(messageKey: string): number; // Reactive: reads a signal.
+  hasStaged(): boolean; // Whether any draft has attached files, which would be lost if the tab closed.
+  // Fetches a download URL that points to a node that has just responded.
+  address(id: bigint): Promise<Outcome<string>>;
+  // Returns the link from an earlier `fetchUrl` call, pointed at the current node, unless it has expired.
+  // Reactive: reads a signal.
+  knownAddress(id: bigint): string | undefined;
   shared(conversationId: bigint, page: string): Promise<Outcome<Listed<SharedFile>>>;
   uploads(page: string): Promise<Outcome<Listed<ShownFile>>>;
   remove(id: bigint): Promise<Outcome>;
   space(): Promise<Outcome<Space>>;
   setLimits(limits: Partial<FileLimits>): Promise<Outcome>;
-  setPicture(picture: Blob | null, roomId?: bigint): Promise<Outcome>; // of no room: one's own
+  // Without `roomId`, sets the user's own picture.
+  setPicture(picture: Blob | null, roomId?: bigint): Promise<Outcome>;
 }

@@ -1,19 +1,19 @@
-// What follows from a file's name, type and size.
+// Helpers that depend only on a file's name, type and size.
 import type { File } from '../../gen/parley/v1/api_pb';
 import type { FileFacts, ShownFile } from './contract';
 
 export const kChunk_bytes = 262_144;
-export const kMostInMemory_bytes = 64_000_000; // a picture is decoded in one piece
+export const kMostInMemory_bytes = 64_000_000; // A picture must be decoded in one piece.
 const kMostUnasked_bytes = 10_000_000;
 
-// A blob: URL has the page's origin, so nothing that can carry a script may get one.
+// A blob: URL has the web app's origin, so a format that can contain scripts must never get one.
 export const isRaster = (mediaType: string): boolean => /^image\/(png|jpeg|gif|webp|avif|bmp)$/u.test(mediaType);
 
 export const showsInline = (file: FileFacts): boolean => file.previewBytes > 0 || (isRaster(file.mediaType) && file.sizeBytes <= kMostUnasked_bytes);
 
 export const opensInTab = ({ mediaType }: FileFacts): boolean => isRaster(mediaType) || /^(audio\/|video\/|text\/(?!html|xml)|application\/(ogg|pdf)$)/u.test(mediaType);
 
-// The text of a message that has none of its own.
+// Returns the text that stands in for a message that has only files.
 export const namesOf = (files: readonly FileFacts[] = []): string => files.map(({ name }) => name).join(', ');
 
 export const totalBytes = (files: readonly FileFacts[]): number => files.reduce((sum, file) => sum + file.sizeBytes, 0);

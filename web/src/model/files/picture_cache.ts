@@ -1,9 +1,11 @@
-// Pictures as blob: URLs: each loaded once for all who show it, and kept for a while when nobody does.
+// Caches pictures as blob: URLs. A picture is loaded once for all views that show it. Unused pictures are
+// kept up to a total size.
 import { pause } from '../../api/caller';
 import { CallError } from '../../api/errors';
 
 const kMostUnused_bytes = 32_000_000;
-const kLeast_bytes = 16_000; // what one counts as, so that their number is bounded too
+// The minimum size counted per picture, which also limits the number of pictures.
+const kLeast_bytes = 16_000;
 const kAgain_ms = 2_000;
 
 type Show = (url: string | null) => void;
@@ -17,7 +19,7 @@ interface Held {
 }
 
 export class PictureCache {
-  private readonly held = new Map<string, Held>(); // the one longest unused first
+  private readonly held = new Map<string, Held>(); // Least recently used first.
 
   use(key: string, load: Load, show: Show): () => void {
     const known = this.held.get(key);

@@ -1,4 +1,5 @@
-// Small JPEGs of a picture, upright and without metadata. Undefined: this browser cannot decode it.
+// Scales pictures down to small JPEGs, which are upright and have no metadata. The functions return undefined
+// if the browser cannot decode the picture.
 import { kChunk_bytes } from './facts';
 
 const kPreview_px = 800;
@@ -6,11 +7,11 @@ const kAvatar_px = 256;
 
 export interface Scaled {
   readonly jpeg: Blob;
-  readonly width: number; // of the original
+  readonly width: number; // `width` and `height` are those of the original.
   readonly height: number;
 }
 
-// The middle of the picture fills the frame.
+// Scales the picture to cover the frame, centered and cropped.
 async function scale(picture: Blob, frameFor: (width: number, height: number) => readonly [number, number]): Promise<Scaled | undefined> {
   try {
     const bitmap = await createImageBitmap(picture);
@@ -20,7 +21,7 @@ async function scale(picture: Blob, frameFor: (width: number, height: number) =>
     const pen = canvas.getContext('2d');
     if (!pen) return undefined;
     const factor = Math.max(across / width, down / height);
-    pen.fillStyle = '#fff'; // else what is transparent turns black
+    pen.fillStyle = '#fff'; // Otherwise transparent areas would turn black.
     pen.fillRect(0, 0, across, down);
     pen.imageSmoothingQuality = 'high';
     pen.drawImage(bitmap, (across - width * factor) / 2, (down - height * factor) / 2, width * factor, height * factor);
@@ -30,7 +31,7 @@ async function scale(picture: Blob, frameFor: (width: number, height: number) =>
       if (jpeg.size <= kChunk_bytes) return { jpeg, width, height };
     }
   } catch {
-    // It is a file like any other.
+    // The picture cannot be decoded, so it is treated as an ordinary file.
   }
   return undefined;
 }

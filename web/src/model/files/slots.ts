@@ -1,4 +1,5 @@
-// So many jobs at once, the others in their turn. Over HTTP/1.1 a browser has six connections to a node, and messages need some.
+// Limits how many jobs run at once, and queues the rest in order. Over HTTP/1.1, a browser opens at most six
+// connections to a node, and file transfers must leave some for messages.
 export class Slots {
   private busy = 0;
   private readonly waiting: (() => void)[] = [];

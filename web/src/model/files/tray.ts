@@ -1,4 +1,5 @@
-// The files of one draft: checked and prepared while the text is written. They last as long as the tab.
+// The files attached to one draft. They are checked and prepared while the user types. They are held only in
+// memory, so they are lost when the tab closes.
 import { signal } from '@preact/signals';
 
 import { pause } from '../../api/caller';
@@ -11,7 +12,8 @@ import { previewOf, type Scaled } from './scaling';
 
 const kMostFiles = 10;
 const kLongestName_bytes = 255;
-const kWaitForLimits_ms = 2_000; // after that the file is taken, and the cluster decides later
+// If the limits take longer to load, the file is accepted here and the cluster checks it later.
+const kWaitForLimits_ms = 2_000;
 
 interface Prepared {
   readonly location?: Location;
@@ -22,15 +24,17 @@ interface Prepared {
 type Item = Staged & Prepared;
 
 async function prepare(file: File): Promise<Prepared> {
-  await file.slice(0, 1).arrayBuffer(); // a folder looks like a file until it is read
-  const isPhoto = /^image\/(?!svg)/u.test(file.type) || /\.(hei[cf]|dng)$/iu.test(file.name); // not every system knows their type
+  await file.slice(0, 1).arrayBuffer(); // Throws for a folder, which looks like a file until it is read.
+  // Some systems report no media type for HEIC, HEIF and DNG files.
+  const isPhoto = /^image\/(?!svg)/u.test(file.type) || /\.(hei[cf]|dng)$/iu.test(file.name);
   if (!isPhoto || file.size > kMostInMemory_bytes) return { location: isPhoto || file.type.startsWith('video/') ? 'unknown' : 'none' };
   const bytes = new Uint8Array(await file.arrayBuffer());
   const location = blankLocation(bytes);
   return { location, ...(location !== 'none' && { blanked: new Blob([bytes]) }), scaled: await previewOf(file) };
 }
 
-// Windows and macOS count characters, a node counts bytes. The ending stays.
+// Shortens a name to the limit, keeping its extension. Windows and macOS limit names in characters, but a
+// node limits them in bytes.
 function fitting(name: string): string {
   return new Blob([name]).size > kLongestName_bytes ? fitting(name.replace(/.(?=(\.\w{1,8})?$)/su, '')) : name;
 }
@@ -53,7 +57,8 @@ export class DraftTray implements Tray {
   readonly items = signal<readonly Item[]>([]);
   readonly problems = signal<readonly string[]>([]);
   readonly keepsLocation = signal(false);
-  private prepared = Promise.resolve(); // one after the other: ten decoded photos are more than a phone holds
+  // Files are prepared one at a time, because ten decoded photos would exceed a phone's memory.
+  private prepared = Promise.resolve();
 
   constructor(private readonly limits: () => Promise<Outcome<FileLimits>>) {}
 
@@ -76,7 +81,8 @@ export class DraftTray implements Tray {
     if (this.files.length === 0) this.keepsLocation.value = false;
   }
 
-  // All or none. False: they stay here, and `problems` says why.
+  // Passes all files to `save` and removes them from the tray. If a file is rejected, returns false and
+  // passes none. The other files then stay in the tray, and `problems` holds the reason.
   async handOver(keep: (attachments: readonly Attachment[]) => Promise<void>): Promise<boolean> {
     const { files } = this;
     const keepsLocation = this.keepsLocation.peek();

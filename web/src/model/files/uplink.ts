@@ -1,4 +1,5 @@
-// The chunks of all uploads, as many at once as the line bears.
+// Sends the chunks of all uploads. It sends one at a time on a slow connection, and several at once on a fast
+// one.
 import { FileService } from '../../gen/parley/v1/api_pb';
 import type { Caller, CallOptions } from '../../api/caller';
 import { kChunk_bytes } from './facts';
@@ -7,7 +8,7 @@ import { Slots } from './slots';
 const kMostAtOnce = 3;
 const kQuick_ms = 1_500;
 
-// A chunk takes 9 s at 30 KB/s. The second attempt has the 30 s that a node allows a request's body.
+// A chunk takes 9 s at 30 KB/s. The second attempt gets the full 30 s that a node allows for a request body.
 export const kChunkTimes: CallOptions = { attempt_ms: 15_000, timeout_ms: 45_000 };
 
 export class Uplink {
@@ -15,7 +16,7 @@ export class Uplink {
 
   constructor(private readonly caller: Caller) {}
 
-  // Ends at the first error, when none of its chunks is under way any more.
+  // Uploads `blob` from byte `from` on. After an error, waits for the chunks in flight and then throws.
   async write(fileId: bigint, blob: Blob, from: number, signal: AbortSignal, onWritten: (bytes: number) => void): Promise<void> {
     const errors: unknown[] = [];
     let next = from;
@@ -39,11 +40,11 @@ export class Uplink {
       const begun_ms = Date.now();
       let { width } = this.slots;
       try {
-        // Writing it twice does no harm, so it is repeated like a read.
+        // Writing a chunk is idempotent, so it is retried like a read.
         await this.caller.read(FileService.method.writeFile, { ...place, data }, { ...kChunkTimes, signal });
         if (data.length === kChunk_bytes) width = kMostAtOnce;
       } finally {
-        // On a slow line several would only make each other late, and the messages too.
+        // On a slow connection, parallel chunks would only delay each other and the messages.
         this.slots.width = Date.now() - begun_ms < kQuick_ms ? width : 1;
       }
     });

@@ -1,5 +1,6 @@
-// Brings one file of the outbox to the cluster. Its request_id and its id are stored before they are used, and the cluster knows
-// how much it has: so any tab can go on where another one stopped, and two at once write the same file.
+// Uploads one file from the outbox. The request id and the file id are saved before they are used, and the
+// cluster records how much it has received. So any tab can resume another tab's upload, and two tabs that
+// upload at once write to the same file.
 import { FileService } from '../../gen/parley/v1/api_pb';
 import type { Caller } from '../../api/caller';
 import { CallError } from '../../api/errors';
@@ -13,12 +14,13 @@ export interface Upload {
   readonly uplink: Uplink;
   readonly attachment: Attachment;
   readonly signal: AbortSignal;
-  // Changes what is stored, and tells what is there now. Undefined: its message has left the outbox.
+  // Updates the file's record in the outbox and returns the result. Returns undefined if the message has left
+  // the outbox.
   readonly note: (change: (file: OutboxFile) => OutboxFile) => Promise<OutboxFile | undefined>;
   readonly onProgress: (sentBytes: number) => void;
 }
 
-// If this fails, the cluster drops the file a day later.
+// Deletes a file that will not be sent. If the call fails, the cluster deletes the file a day later.
 export function abandon(caller: Caller, fileId: bigint): void {
   caller.write(methods.deleteFile, (requestId) => ({ fileId, requestId })).catch(() => undefined);
 }
@@ -35,15 +37,16 @@ export async function upload(job: Upload): Promise<void> {
   const file = await job.note((stored) => ({ requestId: caller.requestIds.make(), ...stored }));
   if (!file || file.isWritten || signal.aborted) return;
   const { requestId = '' } = file;
-  // Not where another tab has begun it anew meanwhile.
+  // Leaves the record alone if another tab has restarted the upload with a new request id.
   const note: Upload['note'] = (change) => job.note((stored) => (stored.requestId === requestId ? change(stored) : stored));
   let { id } = file;
   try {
     if (id === undefined) {
-      // Not cut short by a cancel: only its answer tells which file to delete.
+      // This call cannot be cancelled, because its response is the only way to learn which file to delete.
       const { fileId } = await caller.read(methods.createFile, { ...facts, sizeBytes: BigInt(facts.sizeBytes), requestId });
       if (!(await note((stored) => ({ ...stored, id: fileId })))) {
-        // Its message was cancelled, unless another tab has sent it.
+        // The message has left the outbox. If the file is incomplete, it was cancelled and not sent by
+        // another tab.
         if (!(await caller.read(methods.getFile, { fileId })).complete) abandon(caller, fileId);
         return;
       }
@@ -52,7 +55,7 @@ export async function upload(job: Upload): Promise<void> {
     await write(job, id, file.id === undefined ? 0 : undefined);
     await note((stored) => ({ ...stored, isWritten: true }));
   } catch (error) {
-    // The same request_id would get the same answer for ever.
+    // Forget the request id and the file id, because a retry with them would get the same refusal.
     if (error instanceof CallError && error.kind === 'refused' && (id === undefined || error.reason === 'FILE_NOT_FOUND')) await note((stored) => (stored.id === id ? facts : stored));
     throw error;
   }

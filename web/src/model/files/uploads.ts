@@ -1,5 +1,5 @@
-// Which messages of the outbox upload their files now: in the leading tab, the first of each conversation. They stay `queued`
-// meanwhile, and all others pass them.
+// Decides which outbox entries upload their files now: the first of each conversation, among those that this
+// tab may send. An entry stays `queued` during its upload, and other messages can overtake it.
 import { signal } from '@preact/signals';
 
 import { pause, type Caller } from '../../api/caller';
@@ -20,7 +20,8 @@ const kBeginAnew = ['FILE_NOT_FOUND', 'REQUEST_ID_AHEAD', 'REQUEST_ID_FORGOTTEN'
 const passes = (error: unknown): boolean => error instanceof CallError && (error.kind !== 'refused' || kBeginAnew.includes(error.reason) || isSessionEnd(error.attempt));
 
 export class Uploads {
-  readonly sentBytes = signal<ReadonlyMap<string, number>>(new Map()); // by the entry's key, in every tab
+  // Upload progress by entry key. It is updated in every tab.
+  readonly sentBytes = signal<ReadonlyMap<string, number>>(new Map());
   private readonly running = new Map<string, AbortController>();
   private readonly uplink: Uplink;
 
@@ -32,7 +33,7 @@ export class Uploads {
     world.tabs.listen((message) => { if (message.kind === 'upload') this.show(message.key, message.sentBytes); });
   }
 
-  // Whatever is not among these is stopped.
+  // Starts the uploads that are due among `entries`, and stops all others.
   workOn(entries: readonly OutboxEntry[]): void {
     const due = entries.filter(awaitsFiles).filter((entry, _at, all) => entry === all.find(({ recipient }) => recipient === entry.recipient));
     for (const [key, stop] of this.running) if (!due.some((entry) => entry.key === key)) stop.abort();
@@ -49,7 +50,7 @@ export class Uploads {
       else await this.fail(entry, error).catch(ignoreDatabaseError);
     }
     this.running.delete(entry.key);
-    await this.onChanged(); // which leads here again if something is left to do
+    await this.onChanged(); // Restarts the upload if it is unfinished.
   }
 
   private async uploadAll({ key, sequence, files = [] }: OutboxEntry, signal: AbortSignal): Promise<void> {

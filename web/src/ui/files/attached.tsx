@@ -1,4 +1,4 @@
-// The files of a message: pictures, cards for the others, and how far their upload is.
+// A message's attachments: thumbnails for pictures, cards for other files, and the upload progress.
 import { useRef, useState } from 'preact/hooks';
 import type { ShownMessage } from '../../model/contract';
 import type { ShownFile } from '../../model/files/contract';

@@ -1,4 +1,4 @@
-// A file by its name and size, with the ways to open and to save it.
+// A card with a file's name and size, and links to open and download it.
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import type { ShownFile } from '../../model/files/contract';
@@ -8,7 +8,8 @@ import { DownloadIcon, FileIcon } from '../icons';
 import { useTeam } from '../team';
 import { useIsNear } from './picture';
 
-// Cut in the middle: the ending says what it is. A mark of direction could make "exe.pdf" of "fdp.exe".
+// A long name is truncated before its extension, so that the file type stays visible. Bidi controls are
+// removed, because they could make "fdp.exe" look like "exe.pdf".
 export function FileName({ name }: { readonly name: string }) {
   const [stem, ending] = name.replace(/\p{Bidi_Control}/gu, '').split(/(?=\.\w{1,8}$)/u);
   return <b class="file-name" title={name}><bdi>{stem}</bdi>{ending}</b>;
@@ -46,7 +47,7 @@ function useFileLinks(file: ShownFile, isNear: boolean) {
     const onClick = (event: MouseEvent & { readonly currentTarget: HTMLAnchorElement }): void => {
       event.currentTarget.href = href();
       if (files.knownAddress(file.id) !== undefined) {
-        run(() => files.address(file.id)); // finds out whether the file has been deleted
+        run(() => files.address(file.id)); // Finds out whether the file has been deleted.
         return;
       }
       event.preventDefault();
@@ -60,9 +61,9 @@ function useFileLinks(file: ShownFile, isNear: boolean) {
 interface CardProps {
   readonly file: ShownFile;
   readonly note?: string;
-  readonly active?: boolean;                     // it is in the tab order
-  readonly picture?: ComponentChildren;          // in place of the icon
-  readonly children?: ComponentChildren;         // more buttons
+  readonly active?: boolean; // Whether its links are in the tab order.
+  readonly picture?: ComponentChildren; // Shown instead of the icon.
+  readonly children?: ComponentChildren; // Additional buttons.
 }
 
 export function FileCard({ file, note, active = true, picture, children }: CardProps) {

@@ -1,4 +1,4 @@
-// The ways a file comes into the page: chosen, photographed, dropped or pasted.
+// The ways to attach a file: the file picker, the camera, drag and drop, and pasting.
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 
@@ -16,19 +16,20 @@ export function Chooser({ take, button, ...wishes }: ChooserProps) {
   const input = useRef<HTMLInputElement>(null);
   const chosen = (field: HTMLInputElement): void => {
     take([...field.files ?? []]);
-    field.value = '';                            // else the same file could not be chosen again
+    field.value = ''; // Otherwise choosing the same file again would fire no event.
   };
   return <>{button(() => input.current?.click())}<input ref={input} type="file" hidden {...wishes} onChange={({ currentTarget }) => { chosen(currentTarget); }} /></>;
 }
 
-// Undefined: it is not about files. Office programs put a picture of their text on the clipboard, too.
+// Returns the event's files, or undefined if it has none. A paste that also has HTML and plain text counts as
+// text, because office programs add a picture of the copied text.
 export function filesOf(event: ClipboardEvent | DragEvent): File[] | undefined {
   const data = 'dataTransfer' in event ? event.dataTransfer : event.clipboardData;
   if (!data?.types.includes('Files')) return undefined;
   return event.type === 'paste' && data.types.includes('text/html') && data.types.includes('text/plain') ? undefined : [...data.files];
 }
 
-// The whole window takes them, unless a dialog is open.
+// Accepts dropped and pasted files anywhere in the window, unless a dialog is open.
 export function DropZone({ peer, take }: { readonly peer: string; readonly take: Take }) {
   const [isOver, setOver] = useState(false);
   useLayoutEffect(() => {

@@ -1,4 +1,4 @@
-// Pictures for the views: loaded when they come near the eye, let go when they leave it.
+// Hooks that load a picture when it comes near the viewport, and release it when it moves away.
 import type { RefObject } from 'preact';
 import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
 import type { PictureSource } from '../../model/files/contract';
@@ -16,7 +16,8 @@ export function useIsNear(element: RefObject<Element>, isWatched = true): boolea
   return isNear;
 }
 
-// Undefined: not yet. Null: there is none. The last one stays until the next is there, so a picture does not blink when it is sent.
+// Returns the picture's URL, undefined while it loads, or null if it cannot be loaded. The previous URL stays
+// until the next is ready, so a picture does not flicker when its message is committed.
 export function usePicture(source: PictureSource, isWanted: boolean): string | null | undefined {
   const { files } = useTeam();
   const [url, setUrl] = useState<string | null>();

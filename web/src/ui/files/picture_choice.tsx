@@ -1,4 +1,4 @@
-// Sets or removes one's own picture, or a room's.
+// Buttons to set or remove the user's or a room's picture.
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { useAction } from '../asking';

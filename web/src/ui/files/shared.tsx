@@ -1,4 +1,4 @@
-// All files of a conversation, newest first.
+// The dialog that lists all files of a conversation, newest first.
 import { useState } from 'preact/hooks';
 import type { ShownFile } from '../../model/files/contract';
 import { showsInline } from '../../model/files/facts';

@@ -1,4 +1,4 @@
-// In the settings: what takes one's space, and for admins the limits.
+// The "Files" section of the settings: the user's storage use and uploads, and for admins the limits.
 import { useState } from 'preact/hooks';
 import type { FileLimits, ShownFile, Space } from '../../model/files/contract';
 import { sizeLabel } from '../../model/files/facts';
@@ -20,7 +20,8 @@ function Usage({ who, used, of }: { readonly who: string; readonly used: bigint;
 
 function Limits({ space, changed }: { readonly space: Space; readonly changed: () => void }) {
   const { files } = useTeam();
-  const [typed, setTyped] = useState<Partial<Record<keyof FileLimits, string>>>({}); // only these are sent
+  // Only the edited limits are sent.
+  const [typed, setTyped] = useState<Partial<Record<keyof FileLimits, string>>>({});
   const [stored, setStored] = useState<typeof typed>();
   const { run, problem } = useAction();
   const save = (event: Event): void => {
@@ -45,7 +46,7 @@ function Limits({ space, changed }: { readonly space: Space; readonly changed: (
   );
 }
 
-// A deleted one keeps its row, and so the list its place and the button the focus.
+// A deleted file keeps its row, so that the list does not move and the button keeps the focus.
 function OwnUpload({ file, changed }: { readonly file: ShownFile; readonly changed: () => void }) {
   const { files } = useTeam();
   const [isAsked, setAsked] = useState(false);

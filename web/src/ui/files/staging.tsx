@@ -1,4 +1,4 @@
-// The composer's part: the buttons that attach, and what is attached so far.
+// The composer's attach buttons, and the tray that shows the attached files.
 import type { Location, Tray } from '../../model/files/contract';
 import { sizeLabel } from '../../model/files/facts';
 import { IconButton, Switch } from '../controls';

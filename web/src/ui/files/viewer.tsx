@@ -1,4 +1,4 @@
-// Pictures at the size of the window, one after the other: by arrow keys, buttons or a swipe. A click enlarges one.
+// The full-window picture viewer. Arrow keys, buttons and swipes move between pictures, and a click zooms in.
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { ShownFile } from '../../model/files/contract';
 import { showsInline } from '../../model/files/facts';
@@ -10,7 +10,7 @@ import { usePicture } from './picture';
 
 const kSwipe_px = 50;
 
-// Its preview stands in until it is loaded, and where this browser cannot show it.
+// Shows the preview until the full picture has loaded, or if the browser cannot decode the full picture.
 function Large({ file, isZoomed }: { readonly file: ShownFile; readonly isZoomed: boolean }) {
   const preview = usePicture({ file, isPreview: true }, file.previewBytes > 0);
   const whole = usePicture({ file, isPreview: false }, true);
@@ -25,7 +25,8 @@ export function Viewer({ first, among, close }: { readonly first: ShownFile; rea
   const { files } = useTeam();
   const [pictures] = useState(() => among.filter((file) => file.id !== 0n && showsInline(file) && !files.isGone(file)));
   const [at, setAt] = useState(pictures.indexOf(first));
-  const [zoom, setZoom] = useState<readonly [number, number]>(); // the point that comes to the middle, from 0 to 1
+  // The point to center while zoomed, as fractions of the width and height.
+  const [zoom, setZoom] = useState<readonly [number, number]>();
   const stage = useRef<HTMLDivElement>(null);
   const pressedAt = useRef(0);
   const file = pictures[at] ?? first;
@@ -35,7 +36,7 @@ export function Viewer({ first, among, close }: { readonly first: ShownFile; rea
     const box = stage.current;
     if (zoom && box) {
       box.scrollTo(zoom[0] * box.scrollWidth - box.clientWidth / 2, zoom[1] * box.scrollHeight - box.clientHeight / 2);
-      box.focus();                               // the arrow keys move the picture now
+      box.focus(); // While zoomed, the arrow keys scroll the picture.
       return undefined;
     }
     const keys = ({ key, altKey }: KeyboardEvent): void => { if (!altKey) go({ ArrowLeft: -1, ArrowRight: 1 }[key] ?? 0); };
@@ -49,7 +50,7 @@ export function Viewer({ first, among, close }: { readonly first: ShownFile; rea
     else if (isClick && target instanceof HTMLImageElement) setZoom(zoom ? undefined : [offsetX / target.width, offsetY / target.height]);
     else if (isClick && target === currentTarget && !zoom) close();
   };
-  // Not `disabled` at an end: it would lose the focus.
+  // Uses aria-disabled at either end, because a disabled button would lose the focus.
   const arrow = (label: string, step: number) => pictures.length > 1 && (
     <button type="button" class="icon-button viewer-arrow" aria-label={label} aria-disabled={!pictures[at + step]} onClick={() => { go(step); }}><BackIcon /></button>
   );

@@ -1,4 +1,5 @@
-// The rules for names and passwords, in the words that stand beside their fields. The server decides; this only answers sooner.
+// Validates names and passwords, and holds the hints shown beside their fields. The server enforces the same
+// rules. These checks only give faster feedback.
 import { inLatinLetters } from '../../model/names';
 import { kPasswordMaxBytes, kPasswordMinBytes, sizeBytes } from './bytes';
 
@@ -6,8 +7,8 @@ export const kNameRule = 'Letters a–z, digits, dots, hyphens and underscores. 
 export const kPasswordRule = 'At least 8 characters. Longer is safer.';
 const kNameMax = 32;
 
-// A name as it was meant: phone keyboards begin it with a capital letter, and put a space behind one that they complete; Japanese ones
-// have wide letters; what is copied may bring marks that nobody sees.
+// Normalizes a typed name. Phone keyboards capitalize the first letter and add a space after a completed
+// word, Japanese keyboards produce full-width letters, and pasted text may contain invisible characters.
 export function nameOf(typed: string): string {
   return typed.normalize('NFKC').replace(/\p{Cf}/gu, '').trim().toLowerCase();
 }
@@ -24,7 +25,7 @@ export function nameProblem(typed: string): string | null {
   return name.length > kNameMax ? `That is ${String(name.length)} characters. A name has at most ${String(kNameMax)}.` : null;
 }
 
-// Counted in bytes by the server: letters outside a–z count for two to four.
+// The server counts bytes, so a character outside ASCII counts as two to four.
 export function passwordProblem(password: string): string | null {
   if (password === '') return 'Enter a password.';
   const size = sizeBytes(password);

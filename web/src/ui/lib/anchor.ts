@@ -1,9 +1,9 @@
-// Holding the reading position: what was at some height of the viewport stays at that height when messages are put in front, taken away
-// or change their size. Pure arithmetic; the list measures and scrolls.
+// Arithmetic for scroll anchoring: a visible message stays at the same place in the viewport when other
+// messages are inserted, removed or resized. The message list does the measuring and scrolling.
 
 export interface Placed {
   readonly key: string;
-  readonly top: number;     // pixels from the top edge of the viewport, may be negative
+  readonly top: number; // Pixels from the top of the viewport. May be negative.
   readonly bottom: number;
 }
 
@@ -12,7 +12,8 @@ export interface Anchor {
   readonly top: number;
 }
 
-// Everything that can be seen, the topmost whole one first: if that one is deleted, the next holds the position.
+// Returns all visible items as anchors, starting with the topmost one that is not cut off at the top. If that
+// item is deleted, the next one serves as the anchor.
 export function anchorsOf(placed: readonly Placed[], viewportHeight: number): Anchor[] {
   const visible = placed.filter((item) => item.bottom > 0 && item.top < viewportHeight);
   const whole = visible.filter((item) => item.top >= 0);
@@ -20,7 +21,7 @@ export function anchorsOf(placed: readonly Placed[], viewportHeight: number): An
   return [...whole, ...cut].map(({ key, top }) => ({ key, top }));
 }
 
-// By how much to scroll so that the first anchor that is still there has its old height again.
+// Returns the scroll distance that puts the first remaining anchor back at its old position.
 export function correction(anchors: readonly Anchor[], topNow: (key: string) => number | undefined): number {
   for (const anchor of anchors) {
     const now = topNow(anchor.key);
@@ -31,19 +32,19 @@ export function correction(anchors: readonly Anchor[], topNow: (key: string) => 
 
 export interface Outside { readonly above: number; readonly below: number }
 
-// How many of them are out of sight, on either side.
+// Counts the items above and below the viewport.
 export function outside(placed: readonly Placed[], viewportHeight: number): Outside {
   return { above: placed.filter((item) => item.bottom <= 0).length, below: placed.filter((item) => item.top >= viewportHeight).length };
 }
 
-// Near enough to the end to go along with what arrives.
+// Within this many pixels of the end, the list scrolls along with new messages.
 export const kFollowDistance = 48;
 
 export function isAtEnd(scrollTop: number, clientHeight: number, scrollHeight: number): boolean {
   return scrollHeight - clientHeight - scrollTop <= kFollowDistance;
 }
 
-// Seen = at least half of it is in the viewport, or, for what is taller than that, it fills half of the viewport.
+// A message counts as seen if half of it is visible, or if it fills half of the viewport.
 export function isSeen(visibleHeight: number, height: number, viewportHeight: number): boolean {
   return visibleHeight > 0 && (visibleHeight * 2 >= height || visibleHeight * 2 >= viewportHeight);
 }

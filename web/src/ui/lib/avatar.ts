@@ -1,14 +1,16 @@
-// The picture of an account: its initials on a colour, both from the name alone. The same name looks the same everywhere.
+// The default avatar: initials on a colored background. Both are derived from the name alone, so an account
+// looks the same everywhere.
 
-export const kAvatarColours = 12;                // --avatar-0 … in tokens.css
+export const kAvatarColours = 12; // The number of --avatar-N colors in tokens.css.
 
 const kParts = /[\p{L}\p{M}]+|\p{N}+/gu;
-const kLetter = /[\p{L}\p{N}]\p{M}*/gu;          // with its marks
+const kLetter = /[\p{L}\p{N}]\p{M}*/gu; // A letter or digit with its combining marks.
 
 const hasCase = (letter: string): boolean => letter.toLowerCase() !== letter.toUpperCase();
 const capital = (letter: string): string => (letter.toUpperCase().length === letter.length ? letter.toUpperCase() : letter);
 
-// "li.wei" LW, "ada" AD, "user17" U7. Scripts without capitals have one letter: two would join or fill the circle.
+// Returns LW for "li.wei", AD for "ada" and U7 for "user17". Scripts without capitals get one letter, because
+// two would join up or overfill the circle.
 export function initialsOf(name: string): string {
   const parts = (name.match(kParts) ?? []).map((part) => part.match(kLetter) ?? []);
   const [first, last] = [parts[0]?.[0], parts.at(-1)];
@@ -19,7 +21,7 @@ export function initialsOf(name: string): string {
   return capital(first) + capital(second ?? '');
 }
 
-// FNV-1a with a final mix: near names get colours that are far apart.
+// Uses FNV-1a with a final mixing step, so that similar names get unrelated colors.
 export function colourOf(name: string): number {
   let hash = 0x811c9dc5;
   for (const character of name) {

@@ -1,5 +1,5 @@
-// Whether a text shows anything. Of what only keeps room or joins letters (U+200B, U+3164, U+2800 …) nobody would see more than an
-// empty bubble.
+// Detects text with nothing visible in it. A message of only spaces, fillers or joiners (such as U+200B,
+// U+3164 or U+2800) would appear as an empty bubble.
 
 const kBlank = /^[\s\p{Cc}\p{Default_Ignorable_Code_Point}\u2800]*$/u;
 

@@ -1,4 +1,4 @@
-// Sizes as the server counts them, in UTF-8 bytes, and as people do, in characters.
+// The server limits text in UTF-8 bytes. These functions translate the limits into characters for the user.
 
 export const kBodyLimitBytes = 16_384;
 export const kPasswordMinBytes = 8;
@@ -12,12 +12,12 @@ export function sizeBytes(text: string): number {
 
 export type BodySize =
   | { kind: 'fits' }
-  | { kind: 'near'; leftCharacters: number }     // of the kind that it has so far
-  | { kind: 'over'; overCharacters: number };    // at its end
+  | { kind: 'near'; leftCharacters: number } // Estimated from the average character size so far.
+  | { kind: 'over'; overCharacters: number }; // The number of characters to cut from the end.
 
-// `near` begins at nine tenths of the limit: soon enough to finish the sentence.
+// `near` starts at 90% of the limit, which leaves the user room to finish a sentence.
 export function bodySize(text: string): BodySize {
-  // A string never has more bytes than three times its length: most texts need no encoding to be known as small.
+  // A UTF-16 code unit takes at most three bytes, so most texts can be accepted without encoding them.
   if (text.length * 3 < kBodyLimitBytes * 0.9) return { kind: 'fits' };
   const { read } = encoder.encodeInto(text, new Uint8Array(kBodyLimitBytes));
   if (read < text.length) return { kind: 'over', overCharacters: Array.from(text.slice(read)).length };

@@ -1,11 +1,13 @@
-// The geometry of the chart of acknowledged writes: one bar a second, the newest at the right, and where in it leaders changed.
+// The geometry of the write rate chart: one bar per second with the newest on the right, and markers for
+// leader changes.
 
 export interface Box { readonly width: number; readonly height: number; readonly left: number; readonly right: number; readonly top: number; readonly bottom: number }
 export interface Bar { readonly x: number; readonly y: number; readonly width: number; readonly height: number }
 
 export const kSeconds = 60;
 
-// The next of 1, 2, 3, 4, 6, 8, 10, 20, 30 … that is not below the largest value: the scale does not twitch with every sample.
+// Rounds the largest value up to 1, 2, 3, 4, 6 or 8 times a power of ten, so that the scale does not change
+// with every sample.
 export function ceilingOf(values: readonly number[]): number {
   const largest = Math.max(1, ...values);
   const magnitude = 10 ** Math.floor(Math.log10(largest));
@@ -24,7 +26,8 @@ export function barsOf(values: readonly number[], box: Box): Bar[] {
   });
 }
 
-// Null: before what the chart shows. The moments are the cluster's, and a clock that is ahead puts them at the right edge.
+// Returns the x coordinate of a time, or null if it is too old for the chart. Times come from the cluster's
+// clock. If that clock is ahead, they are drawn at the right edge.
 export function momentX(atMs: number, nowMs: number, box: Box): number | null {
   const ageS = Math.max(0, (nowMs - atMs) / 1_000);
   if (ageS > kSeconds) return null;

@@ -1,4 +1,4 @@
-// What the cluster's numbers mean, in one sentence. A majority is counted over voters alone.
+// Summarizes the cluster's status in words. Only voters count towards a majority.
 import type { ClusterNode, ClusterView } from '../../model/contract';
 import { durationLabel } from './times';
 
@@ -16,7 +16,7 @@ export interface Quorum {
   readonly needed: number;
 }
 
-// A node that answers is up, whatever it thinks of itself: without a majority it calls itself unhealthy.
+// The reporting node is evidently up, although it reports itself as unhealthy when it has no majority.
 export function isUp(node: ClusterNode): boolean {
   return node.healthy || node.asked;
 }
@@ -37,7 +37,7 @@ function reserve(spare: number): string {
   return spare === 1 ? 'One more may fail.' : `${String(spare)} more may fail.`;
 }
 
-// Those that are well and have no vote: new ones, and those that were away.
+// Describes the nodes that are up but are not voters, because they are new or have been down.
 function latecomers(nodes: readonly ClusterNode[]): string {
   const ids = nodes.filter((node) => isUp(node) && !node.voter).map((node) => String(node.id));
   if (ids.length === 0) return '';
@@ -50,7 +50,7 @@ export function verdictOf(view: ClusterView | null): Verdict {
   const count = `${String(healthy)} of ${String(voters)} voters are in contact, ${String(needed)} are needed.`;
   if (!view.reachable) return { tone: 'warning', headline: 'No node answers', detail: 'What stands here is the last that was heard.' };
   if (view.writable) {
-    const all = view.nodes.length;                // a dead node counts, too, when its vote was taken from it
+    const all = view.nodes.length; // Includes dead nodes that were demoted to learners.
     const up = view.nodes.filter(isUp).length;
     const headline = up === all ? (all === 1 ? 'The only node is healthy' : `All ${String(all)} nodes are healthy`) : `Working: ${String(up)} of ${String(all)} nodes are healthy`;
     return { tone: up === all ? 'good' : 'warning', headline, detail: `Node ${String(view.leaderId)} leads in term ${view.term.toLocaleString('en')}. ${reserve(healthy - needed)}${latecomers(view.nodes)}` };

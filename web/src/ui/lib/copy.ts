@@ -1,5 +1,5 @@
-// Puts text on the clipboard. Browsers have navigator.clipboard on HTTPS and localhost only; elsewhere, as on http://chat.example.org,
-// a selection is copied as the reader would. False: the browser allows neither.
+// Copies text to the clipboard, and returns false if the browser does not allow it. navigator.clipboard
+// exists only on HTTPS and localhost. Elsewhere the text is put in a hidden field, selected and copied.
 
 export async function copyText(text: string): Promise<boolean> {
   const clipboard = (navigator as Partial<Navigator>).clipboard;
@@ -8,7 +8,7 @@ export async function copyText(text: string): Promise<boolean> {
       await clipboard.writeText(text);
       return true;
     } catch {
-      // Not permitted: perhaps the other way is.
+      // Permission was denied. Copying a selection may still work.
     }
   }
   return copySelection(text);
@@ -18,12 +18,13 @@ function copySelection(text: string): boolean {
   const before = document.activeElement;
   const box = document.createElement('textarea');
   box.value = text;
-  box.readOnly = true;                           // no keyboard on a phone
+  box.readOnly = true; // Keeps a phone's keyboard from opening.
   box.className = 'vh';
-  (document.querySelector('dialog[open]') ?? document.body).append(box); // nothing behind a dialog can be selected
+  // Elements behind a modal dialog cannot be selected.
+  (document.querySelector('dialog[open]') ?? document.body).append(box);
   box.select();
   try {
-    // eslint-disable-next-line @typescript-eslint/no-deprecated -- the one way without HTTPS
+    // eslint-disable-next-line @typescript-eslint/no-deprecated -- There is no alternative without HTTPS.
     return document.execCommand('copy');
   } finally {
     box.remove();

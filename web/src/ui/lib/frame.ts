@@ -1,4 +1,5 @@
-// The room that a picture gets in a message: known before it is loaded, and in whole pixels like every row.
+// Computes the size of a picture in a message, so that its space can be reserved before it loads. The size is
+// in whole pixels, like the height of every row.
 const kWidest_px = 360;
 const kHighest_px = 300;
 const kLeast_px = 72;

@@ -1,5 +1,6 @@
-// Which letter a shortcut means, on a keyboard of any script. A Latin letter counts wherever it lies (Dvorak, AZERTY). Where the key
-// gives none (Russian, Greek, Hebrew, an input method), its place on the keyboard says which it is.
+// Interprets key presses for keyboards of any script. A shortcut matches a Latin letter wherever the layout
+// puts it (Dvorak, AZERTY). If the key produces no Latin letter (Russian, Greek, Hebrew, an input method),
+// its physical position is used.
 
 export interface Pressed { readonly key: string; readonly code: string }
 
@@ -9,34 +10,37 @@ export function isLetter({ key, code }: Pressed, letter: string): boolean {
   return kLatinLetter.test(key) ? key.toLowerCase() === letter : code === `Key${letter.toUpperCase()}`;
 }
 
-// It lies elsewhere on most keyboards, and some scripts have their own.
+// Matches by character, because the key's position varies between layouts and some scripts have their own
+// question mark.
 export function isQuestionMark({ key }: Pressed): boolean {
   return ['?', '؟', '？', '՞'].includes(key);
 }
 
-// A letter, or text that is pasted, whatever has the focus. AltGr is Ctrl with Alt.
+// Whether the key press types a character or pastes text. AltGr is reported as Ctrl with Alt.
 export function isText({ key, keyCode, ctrlKey, metaKey, altKey }: { readonly key: string; readonly keyCode: number; readonly ctrlKey: boolean; readonly metaKey: boolean; readonly altKey: boolean }): boolean {
   if ((ctrlKey || metaKey) && !altKey) return key.toLowerCase() === 'v';
   return key !== ' ' && (Array.from(key).length === 1 || key === 'Dead' || keyCode === kInputMethod);
 }
 
-// As it stands on the keyboard.
+// The label of the shortcut modifier on this platform's keyboard.
 export const kCommandKey = typeof navigator !== 'undefined' && /Mac|iPhone|iPad/u.test(navigator.userAgent) ? '⌘' : 'Ctrl';
 
-// It belongs to an input method, which chooses letters with it. Safari says so by the key code alone: there the Enter that ends the
-// choice comes when the choice is over.
+// The key code of a key press that an input method consumes. In Safari this is the only sign, because the
+// Enter that confirms a composition arrives after the composition has ended.
 const kInputMethod = 229;
 
 export function isChoosing({ isComposing, keyCode }: { readonly isComposing: boolean; readonly keyCode: number }): boolean {
   return isComposing || keyCode === kInputMethod;
 }
 
-// A keyboard on the glass has no Shift-Enter: there Enter makes the line, and the button sends. Phones call their only pointer coarse;
-// what they say of others (any-pointer, any-hover) is not to be relied on. With Ctrl or Cmd it sends everywhere.
+// An on-screen keyboard has no Shift-Enter, so there Enter inserts a line break and the button sends. Touch
+// devices are detected by a coarse primary pointer, because phones report any-pointer and any-hover
+// unreliably. Ctrl-Enter and Cmd-Enter send on every device.
 export type EnterMeans = 'send' | 'new_line' | 'nothing';
 
 export function meaningOfEnter(event: { readonly isComposing: boolean; readonly keyCode: number; readonly shiftKey: boolean; readonly altKey: boolean; readonly ctrlKey: boolean; readonly metaKey: boolean }, isTouch: boolean): EnterMeans {
   if (isChoosing(event)) return 'nothing';
   if (event.ctrlKey || event.metaKey) return 'send';
-  return event.shiftKey || event.altKey || isTouch ? 'new_line' : 'send'; // Alt: as in Excel, and with Option on a Mac
+  // Alt-Enter inserts a line break, as in Excel and as Option-Enter does on a Mac.
+  return event.shiftKey || event.altKey || isTouch ? 'new_line' : 'send';
 }

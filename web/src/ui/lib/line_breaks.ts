@@ -1,5 +1,5 @@
-// What other programs call a line break: PowerPoint and Word (U+000B, U+2028), mainframes (U+0085), printers (U+000C), old Macs (CR),
-// Windows (CR LF). On the page it is one, "\n".
+// Converts the line breaks of other programs to a newline: U+000B and U+2028 (PowerPoint and Word), U+0085
+// (mainframes), U+000C (printers), CR (old Macs) and CR LF (Windows).
 
 const kLineBreak = /\r\n|[\r\v\f\u0085\u2028\u2029]/gu;
 

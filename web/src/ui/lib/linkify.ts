@@ -1,15 +1,16 @@
-// Splits message text into plain pieces and links. What comes out is data: the page shows every piece as a text node, never as HTML.
-// Only http, https and mailto become links; whatever else looks like an address stays text.
+// Splits message text into plain text and links. The views render each piece as a text node, never as HTML.
+// Only http, https and mailto URLs become links.
 
 export type TextPiece = { kind: 'text'; text: string } | { kind: 'link'; text: string; href: string; host: string };
 
 const kAllowedSchemes: ReadonlySet<string> = new Set(['http:', 'https:', 'mailto:']);
-// Quotation marks and the commas and stops of other scripts end an address, too.
+// A URL also ends at quotation marks, and at the commas and full stops of other scripts.
 const kCandidate = /\b(?:https?:\/\/|mailto:|www\.(?=[\p{L}\p{N}]))[^\s<>"'`“”„«»…،؛\u3000-\u303f\uff01-\uff0f\uff1a-\uff1f\p{Cc}\u200e\u200f\u202a-\u202e\u2066-\u2069]+/giu;
 const kClosing: Readonly<Record<string, string>> = { ')': '(', ']': '[', '}': '{' };
 const kTrailingPunctuation = '.,;:!?*_~';
 
-// Punctuation at the end belongs to the sentence, and a closing bracket too unless the address itself opened it.
+// Returns the URL's length without trailing punctuation, which belongs to the sentence. A closing bracket is
+// kept only if the URL contains its opening bracket.
 function trimmedLength(candidate: string): number {
   const unopened = new Map(Object.entries(kClosing).map(([closing, opening]) => [closing, candidate.split(closing).length - candidate.split(opening).length]));
   let end = candidate.length;
@@ -27,7 +28,7 @@ function trimmedLength(candidate: string): number {
   return end;
 }
 
-// The address of a candidate, or null where it is not one that may be opened.
+// Parses a URL. Returns null if it is invalid or its scheme is not allowed.
 export function safeHref(candidate: string): URL | null {
   try {
     const url = new URL(candidate);
@@ -39,7 +40,7 @@ export function safeHref(candidate: string): URL | null {
   }
 }
 
-// It is in ASCII, so that a name in look-alike letters shows itself.
+// The host is in ASCII (Punycode), which exposes names made of look-alike letters.
 export const hostOf = (url: URL): string => (url.protocol === 'mailto:' ? url.pathname : url.host);
 
 export function linkify(text: string): TextPiece[] {

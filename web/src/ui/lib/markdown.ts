@@ -1,5 +1,6 @@
-// The part of Markdown that messages have, as data. It is stricter than CommonMark, since most people do not mean to write any:
-// underscores and backslashes mean nothing, stars count only around words, and what is not closed stays as typed. One pass.
+// Parses the subset of Markdown that messages support, in one pass. It is stricter than CommonMark, because
+// most users do not intend to write Markdown: underscores and backslashes have no meaning, asterisks count
+// only around words, and unclosed markup stays as typed.
 import { hostOf, linkify, safeHref, type TextPiece } from './linkify';
 
 export type Span =
@@ -15,7 +16,8 @@ export type Block =
   | { readonly kind: 'code'; readonly text: string }
   | { readonly kind: 'list'; readonly items: readonly Item[] };
 
-// Each stops at the next sign of its own kind, which keeps the search linear. Some people type an apostrophe as a backtick.
+// Each pattern stops at the next delimiter of its kind, which keeps parsing linear. A backtick after a letter
+// does not start code, because some users type it as an apostrophe.
 const kCode = /(?<![\p{sc=Latin}\p{sc=Cyrillic}\d`])(`{1,3})([^`\n]+)\1(?!`)/u;
 const kNamedLink = /\[([^[\]\n\u202a-\u202e\u2066-\u2069]{1,200})\]\(((?:[^\s()]|\([^\s()]*\))+)\)/u;
 const kToken = new RegExp(`${kCode.source}|${kNamedLink.source}|\\*+|\\n`, 'gu');
@@ -30,7 +32,8 @@ function isAt(pattern: RegExp, text: string, at: number): boolean {
   return pattern.test(text);
 }
 
-// Signs that meant nothing join their neighbours again: they may be part of an address.
+// Joins adjacent strings before detecting links, because an asterisk that was not markup may be part of a
+// URL.
 function joined(parts: readonly (Span | string)[]): Span[] {
   const runs: (Span | string)[] = [];
   for (const part of parts) {
@@ -47,7 +50,8 @@ function stressed(stars: number, spans: readonly Span[]): Span {
 
 export function spansOf(text: string): Span[] {
   const parts: (Span | string)[] = [];
-  let open: { readonly stars: number; readonly at: number }[] = []; // one of each length at most, which bounds the depth
+  // Open emphasis markers. There is at most one of each length, which limits the nesting depth.
+  let open: { readonly stars: number; readonly at: number }[] = [];
   let taken = 0;
   for (const match of text.matchAll(kToken)) {
     const [token, , code, name, address = ''] = match;
@@ -64,7 +68,7 @@ export function spansOf(text: string): Span[] {
     } else {
       const stars = token.length;
       const same = open.find((each) => each.stars === stars);
-      // Three stars may end one and two together.
+      // Three asterisks can close both an open * and an open **.
       const closed = !isAt(kCloses, text, match.index) ? [] : same ? [same] : stars === 3 && open.length === 2 ? [...open].reverse() : [];
       for (const each of closed) {
         parts.push(stressed(each.stars, joined(parts.splice(each.at).slice(1))));
@@ -111,7 +115,8 @@ export function blocksOf(text: string): Block[] {
     } else if (line.startsWith('> ')) {
       const quoted = run(kQuote);
       add({ kind: 'quote', spans: spansOf(quoted.map((each) => each.slice(2)).join('\n')) }, quoted.length);
-    } else if (items.length > 1) { // one alone is a date, a signature or a correction
+    } else if (items.length > 1) {
+      // A single such line is more often a date, a signature or a correction than a list.
       add({ kind: 'list', items: items.map(itemOf) }, items.length);
     } else {
       at += 1;

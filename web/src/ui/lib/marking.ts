@@ -1,14 +1,16 @@
-// Parts of a text that stand out: mentions, and what was searched for. Split texts have them at their odd places.
+// Finds the parts of a text to highlight: mentions and search terms. The functions return the text in pieces,
+// with the highlighted pieces at the odd indexes.
 import { searchWords } from './search_words';
 
-const kMention = /(?<![\w./-])@([\w.-]+)/gu;     // as the server finds them
+const kMention = /(?<![\w./-])@([\w.-]+)/gu; // The same rule as on the server.
 const kTypedMention = /(?<![\w./-])@([\p{L}\p{M}\d._-]*)$/u;
 const kFilter = /(?<!\S)(?:from|in|before|after): *(?:["“„«][^"“”»]*["“”»]?|\S*)/giu;
-const kTerm = /(?:["“”„«»][^"“”„«»]*["“”„«»]?|[^\s"“”„«»])+/gu;     // spaces count only outside of quotation marks
+// Spaces separate terms, except inside quotation marks.
+const kTerm = /(?:["“”„«»][^"“”„«»]*["“”„«»]?|[^\s"“”„«»])+/gu;
 const kLeadChars = 80;
 const kExcerptChars = 400;
 
-// `marked`: how much of a match, from its beginning.
+// `marked` returns how many leading characters of a match to highlight.
 function split(text: string, pattern: RegExp, marked: (match: string) => number): string[] {
   const parts: string[] = [];
   let taken = 0;
@@ -25,7 +27,7 @@ export function splitAtMentions(text: string, names: readonly string[]): string[
   return split(text, kMention, (typed) => [typed, typed.replace(/(?<![._-])[._-]+$/u, '')].find((each) => names.includes(each.slice(1).toLowerCase()))?.length ?? 0);
 }
 
-// What stands between an @ and the cursor.
+// Returns the partial name between an @ and the cursor, or undefined if the cursor is not in a mention.
 export const typedMention = (beforeCursor: string): string | undefined => kTypedMention.exec(beforeCursor)?.[1];
 
 // Splits `text` at the places where the words of one of the query's terms follow each other.
@@ -47,7 +49,7 @@ function splitAtTerms(text: string, query: string): string[] {
   return [...parts, text.slice(taken)];
 }
 
-// Of a long text only the part around the first.
+// Splits a search result at the query's terms. A long text is shortened to the part around the first match.
 export function splitAtSought(text: string, query: string): string[] {
   const [lead = '', first] = splitAtTerms(text, query);
   const letters = Array.from(text);

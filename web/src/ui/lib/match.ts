@@ -1,8 +1,10 @@
-// Which conversations answer to what was typed. The same rules as the server's globs, over what is already here: it answers at once.
+// Filters and ranks the loaded conversations for the quick switcher. It follows the server's glob rules, but
+// runs locally so that results appear immediately.
 import type { ConversationRow } from '../../model/contract';
 import { isGlob, lettersOf, spellingsOf } from '../../model/names';
 
-// `*`, `?` and `[...]` as in a glob; else a part of a name, of which only letters and digits count.
+// A pattern with `*`, `?` or `[...]` is a glob. Any other pattern matches part of a name, comparing only
+// letters and digits.
 export function patternTest(pattern: string): (name: string) => boolean {
   if (!isGlob(pattern)) {
     const spellings = spellingsOf(pattern);
@@ -25,11 +27,12 @@ export function patternTest(pattern: string): (name: string) => boolean {
     const test = new RegExp(`^${source}$`, 'u');
     return (name) => test.test(name);
   } catch {
-    return () => false;                          // a set whose range runs backwards matches nothing
+    return () => false; // An invalid range, such as [z-a], matches nothing.
   }
 }
 
-// The newest first, as the list has them. Names that begin with what is typed come before those that contain it.
+// Names that start with the pattern come before names that only contain it. Otherwise the rows keep their
+// order.
 export function matchingRows(rows: readonly ConversationRow[], pattern: string, limit = 8): ConversationRow[] {
   const letters = lettersOf(pattern);
   const rank = (row: ConversationRow): number => (lettersOf(row.peer).startsWith(letters) ? 0 : 1);
@@ -37,7 +40,7 @@ export function matchingRows(rows: readonly ConversationRow[], pattern: string, 
   return rows.filter((row) => test(row.peer)).map((row, index) => ({ row, index })).sort((a, b) => rank(a.row) - rank(b.row) || a.index - b.index).slice(0, limit).map(({ row }) => row);
 }
 
-// The next unread conversation in a direction, round the end; null if there is none.
+// Returns the next unread conversation in the given direction, wrapping around, or null if there is none.
 export function nextUnread(rows: readonly ConversationRow[], from: number, step: 1 | -1): ConversationRow | null {
   for (let tried = 1; tried <= rows.length; tried += 1) {
     const index = (((from < 0 && step === -1 ? rows.length : from) + step * tried) % rows.length + rows.length) % rows.length;
@@ -49,8 +52,9 @@ export function nextUnread(rows: readonly ConversationRow[], from: number, step:
 
 export interface Choosable { readonly key: string; readonly peer: { readonly name: string }; readonly gone: boolean }
 
-// Which choice Enter takes; -1: none yet. Who was chosen by hand stays so wherever the list moves them. Else who is called exactly
-// as typed comes before who is called almost so; until it is known whether there is such a one, nobody is chosen.
+// Returns the index of the choice that Enter would open, or -1 if there is none yet. A manual selection wins,
+// even if the list has been reordered. Next comes an exact name match. The first choice is the default only
+// once the search has settled, because an exact match might still arrive.
 export function chosenAt(choices: readonly Choosable[], pattern: string, byHand: string | null, isSettled: boolean): number {
   const chosen = choices.findIndex(({ key }) => key === byHand);
   if (chosen >= 0) return chosen;

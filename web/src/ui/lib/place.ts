@@ -1,4 +1,5 @@
-// The fragment of the page's address: "#/with/bob/123", "#/with/bob", "#/cluster", "#/with/bob/123/cluster", "#/room/general/45".
+// Converts between routes and URL fragments, such as "#/with/bob/123", "#/with/bob", "#/cluster",
+// "#/with/bob/123/cluster" and "#/room/general/45".
 import { pathOf } from '../../model/names';
 
 export interface Place {
@@ -17,7 +18,7 @@ export function fragmentOf(place: Place): string {
   return `#/${parts.join('/')}`;
 }
 
-// What is not understood is left out: a wrong address leads to the list.
+// Ignores the parts that it cannot parse, so an invalid URL shows the conversation list.
 export function placeOf(fragment: string): Place {
   const parts = fragment.replace(/^#\/?/u, '').split('/');
   const cluster = parts.at(-1) === 'cluster' && parts.length !== 2;
@@ -32,10 +33,11 @@ export function placeOf(fragment: string): Place {
   return id !== undefined && /^[1-9][0-9]{0,19}$/u.test(id) ? { peer, conversationId: BigInt(id), cluster } : { peer, cluster };
 }
 
-// What an admin hands out: "#/invite/CODE", "#/reset/CODE".
+// An invitation link ("#/invite/CODE") or a password reset link ("#/reset/CODE").
 export interface Ticket { readonly kind: 'invite' | 'reset'; readonly code: string }
 
-// Mail programs take the stop or bracket behind a link for a part of it.
+// Ignores trailing characters, because email programs often include a following full stop or bracket in the
+// link.
 export function ticketOf(fragment: string): Ticket | null {
   const [, kind, code] = /^#\/(invite|reset)\/([\w-]+)/u.exec(fragment) ?? [];
   return code === undefined ? null : { kind: kind as Ticket['kind'], code };

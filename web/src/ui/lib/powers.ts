@@ -1,10 +1,11 @@
-// What may be done to a message. The cluster decides; this only keeps from offering what it would refuse.
+// Decides which actions to offer for a message. The cluster enforces the rules. This only hides the actions
+// that it would refuse.
 import type { ShownMessage } from '../../model/contract';
 import { kEditTime_ms, type Room } from '../../model/team';
 
 export interface Rules {
   readonly inRoom: boolean;
-  readonly isClosed: boolean;                    // an archived room, or a peer who is gone
+  readonly isClosed: boolean; // The room is archived, or the other account was deleted.
   readonly moderates: boolean;
 }
 
@@ -13,7 +14,8 @@ export function rulesOf(room: Room | undefined, peerGone: boolean): Rules {
 }
 
 export function powersOver(message: ShownMessage, rules: Rules, now: Date) {
-  const answer = message.id !== undefined && !message.retracted && !rules.isClosed; // also: react and pin
+  // Also applies to reactions and pins.
+  const answer = message.id !== undefined && !message.retracted && !rules.isClosed;
   const edit = answer && message.mine && now.getTime() - Number(message.at) < kEditTime_ms;
   return { answer, edit, retract: edit || (answer && rules.moderates), hide: message.id !== undefined && !rules.inRoom };
 }

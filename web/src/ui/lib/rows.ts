@@ -1,5 +1,6 @@
-// Turns the messages of a conversation into the rows that are drawn: separators of days, the "new messages" line, and messages that know
-// whether they begin or end a group (one sender, one day, no more than five minutes between two).
+// Turns a conversation's messages into the rows of the message list: day separators, the "New messages"
+// divider, and the messages. Consecutive messages form a group if they have the same sender and day, and are
+// at most five minutes apart.
 import type { ShownMessage } from '../../model/contract';
 import { dayLabel, dayNumber } from './times';
 
@@ -20,16 +21,17 @@ function follows(earlier: ShownMessage, later: ShownMessage, now: Date): boolean
   return dayNumber(earlierAt) === dayNumber(laterAt) && laterAt.getTime() - earlierAt.getTime() <= kGroupGap_ms;
 }
 
-// What is queued has no time of the server yet: it counts as now.
+// A message in the outbox has no timestamp yet, and is treated as sent now.
 export function rowsOf(messages: readonly ShownMessage[], newLineBefore: string | null, now: Date): Row[] {
   const rows: Row[] = [];
   let day: number | null = null;
-  let newest_ms = 0;                             // under this day's heading
+  let newest_ms = 0; // The latest timestamp under the current day separator.
   const opened = new Set<number>();
   messages.forEach((message, index) => {
     const at = message.at ?? now;
     const itsDay = dayNumber(at);
-    // Two clocks that differ a little open no day a second time round midnight. One that was set wrong does.
+    // Around midnight, a small clock skew must not start the previous day again. A large jump backwards does
+    // get a new separator.
     const behind_ms = newest_ms - at.getTime();
     const isSkew = behind_ms > 0 && behind_ms < kSkew_ms;
     if (day === null || (itsDay !== day && !isSkew)) {

@@ -3,7 +3,7 @@
 
 export interface SearchWord {
   readonly word: string;
-  readonly start: number; // the word's range in the original text, in UTF-16 code units
+  readonly start: number; // The word's range in the original text, in UTF-16 code units.
   readonly end: number;
 }
 
@@ -25,7 +25,7 @@ const kWord = new RegExp([
   String.raw`(?=${kUnspaced})${kWordChar}\p{M}*`,
   String.raw`[a-z](?:\+\+|\+(?!${kSpacedChar})|#(?!(?!\d)${kSpacedChar}))`, // C++, A+, C#
   `${kSpacedChar}+`,
-  String.raw`\+\+`, // counts only directly after a word
+  String.raw`\+\+`, // Counts only directly after a word.
 ].join('|'), 'gu');
 
 // Unicode encodes the decimal digits of each script as a run from 0 to 9. Some runs are adjacent.
@@ -46,7 +46,7 @@ function normalized(cluster: string): string {
 
 export function searchWords(text: string): SearchWord[] {
   let plain = '';
-  const origins: { start: number; end: number }[] = []; // of each code unit of `plain`
+  const origins: { start: number; end: number }[] = []; // The range in `text` of each code unit of `plain`.
   for (const { 0: cluster, index } of text.matchAll(kCluster)) {
     plain += normalized(cluster);
     while (origins.length < plain.length) origins.push({ start: index, end: index + cluster.length });

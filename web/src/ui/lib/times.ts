@@ -1,16 +1,18 @@
-// Days and times as people read them. Every function takes `now`, so that a test can stand anywhere in time.
+// Formats dates, times and durations. Functions that depend on the current time take it as a parameter, for
+// the sake of tests.
 
 const kDay_ms = 86_400_000;
 
 function locale(): string {
-  // The page is in English; a reader's own kind of English (12 or 24 hours, order of day and month) is kept.
+  // The web app is in English. Use the browser's variant of English, if it has one, for the clock format and
+  // the order of day and month.
   const own = typeof navigator === 'undefined' ? undefined : navigator.language;
   return own !== undefined && own.toLowerCase().startsWith('en') ? own : 'en-GB';
 }
 
 const formats = new Map<string, Intl.DateTimeFormat>();
 
-// Making a format costs more than using one a hundred times.
+// Formats are cached, because creating one costs more than using it a hundred times.
 function format(key: string, options: Intl.DateTimeFormatOptions): Intl.DateTimeFormat {
   let made = formats.get(key);
   if (made === undefined) {
@@ -20,7 +22,7 @@ function format(key: string, options: Intl.DateTimeFormatOptions): Intl.DateTime
   return made;
 }
 
-// The same for all moments of one local day, and ordered by time.
+// Returns a sequential number for the local calendar day.
 export function dayNumber(at: Date): number {
   return Math.round(Date.UTC(at.getFullYear(), at.getMonth(), at.getDate()) / kDay_ms);
 }
@@ -37,12 +39,12 @@ export function fullLabel(at: Date): string {
   return format('full', { weekday: 'long', day: 'numeric', month: 'long', year: 'numeric', hour: '2-digit', minute: '2-digit', second: '2-digit' }).format(at);
 }
 
-// "25 Dec 2026, 09:41"
+// For example "25 Dec 2026, 09:41".
 export function momentLabel(at: Date): string {
   return format('moment', { dateStyle: 'medium', timeStyle: 'short' }).format(at);
 }
 
-// The line between two days.
+// The label of a day separator.
 export function dayLabel(at: Date, now: Date): string {
   const ago = dayNumber(now) - dayNumber(at);
   if (ago === 0) return 'Today';
@@ -52,7 +54,7 @@ export function dayLabel(at: Date, now: Date): string {
   return format('day_year', { day: 'numeric', month: 'long', year: 'numeric' }).format(at);
 }
 
-// The time in a row of the list: short, and as exact as its age deserves.
+// The short time in the conversation list. Older times are shown with less precision.
 export function rowLabel(at: Date, now: Date): string {
   const ago = dayNumber(now) - dayNumber(at);
   if (ago === 0) return clockLabel(at);
@@ -62,7 +64,7 @@ export function rowLabel(at: Date, now: Date): string {
   return format('day_year_short', { day: 'numeric', month: 'short', year: 'numeric' }).format(at);
 }
 
-// "40 ms", "3.2 s", "2 min", "3 h": for gaps, lags and ages.
+// For example "40 ms", "3.2 s", "2 min" or "3 h".
 export function durationLabel(durationMs: number): string {
   if (durationMs < 1_000) return `${String(Math.round(durationMs))} ms`;
   if (durationMs < 10_000) return `${(durationMs / 1_000).toFixed(1)} s`;

@@ -1,4 +1,4 @@
-// Sentences that several views say in the same words.
+// Texts that several views share.
 import type { Connection, Mark } from '../../model/contract';
 import type { Room } from '../../model/team';
 
@@ -13,7 +13,7 @@ export function markName(mark: Mark): string {
   }
 }
 
-// On its way, or waiting to be.
+// Whether the message is queued or being sent.
 export function isUnsent({ mark }: { readonly mark?: Mark }): boolean {
   return mark === 'queued' || mark === 'sending' || mark === 'asking_again';
 }
@@ -33,7 +33,7 @@ export function plural(count: number, one: string, many: string): string {
   return `${count.toLocaleString('en')} ${count === 1 ? one : many}`;
 }
 
-// `count`: of whom these are the first.
+// `names` holds the first of `count` users.
 export function namesText(names: readonly string[], count: number): string {
   return names.join(', ') + (count > names.length ? ` and ${plural(count - names.length, 'other', 'others')}` : '');
 }
@@ -50,7 +50,7 @@ export interface BannerText {
   readonly detail: string;
 }
 
-// Null while all is well.
+// Returns null if the connection needs no banner.
 export function bannerText(connection: Connection['kind']): BannerText | null {
   switch (connection) {
     case 'live':
