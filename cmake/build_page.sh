@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# build_page.sh: builds web/ into build/web/dist where that is older than its sources. All presets share the
-# result, so only one at a time works here, and the second finds it done.
+# Builds web/ into build/web/dist, unless the result is newer than its sources. All CMake presets share the
+# result, so a lock lets only one of them build it.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 dist=build/web/dist
@@ -8,7 +8,7 @@ mkdir -p build/web
 exec 9>build/web/lock
 flock 9
 
-# `npm ci` empties node_modules first: only where the list of packages has changed.
+# `npm ci` deletes node_modules first, so run it only if the lock file has changed.
 if [[ ! -f web/node_modules/.package-lock.json || web/package-lock.json -nt web/node_modules/.package-lock.json ]]; then
   (cd web && npm ci --no-audit --no-fund --loglevel=error)
   touch web/node_modules/.package-lock.json

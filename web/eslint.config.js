@@ -1,7 +1,7 @@
 import js from '@eslint/js';
 import ts from 'typescript-eslint';
 
-// Imports go down only: ui -> model -> api. What a layer may not name is written here.
+// Imports may only point down: ui -> model -> api. `layer` lists the modules that a layer must not import.
 const layer = (files, forbidden) => ({
   files,
   rules: { 'no-restricted-imports': ['error', { patterns: [{ group: forbidden, message: 'imports go down only: ui, model, api' }] }] },
@@ -19,7 +19,7 @@ export default ts.config(
       'max-lines-per-function': ['error', { max: 70, skipBlankLines: false }],
       '@typescript-eslint/restrict-template-expressions': ['error', { allowNumber: true }],
       '@typescript-eslint/switch-exhaustiveness-check': ['error', { considerDefaultExhaustiveForUnions: true }],
-      // It does not see what another turn of the event loop changes: an abort, a counter.
+      // This rule cannot see changes that happen during an await, such as an abort or an incremented counter.
       '@typescript-eslint/no-unnecessary-condition': 'off',
       '@typescript-eslint/no-unused-vars': ['error', { varsIgnorePattern: '^_', argsIgnorePattern: '^_' }],
     },

@@ -1,16 +1,16 @@
-// How the page is built: everything in files of its own (the page's content security policy allows nothing inline),
-// named by their content's hash; only index.html, sw.js and what lies in public/ keep their names.
+// Builds the web app. Nothing is inlined, because its content security policy forbids that. File names
+// contain a content hash, except for index.html, sw.js and the files in public/.
 import { readdirSync } from 'node:fs';
 
 import { defineConfig, type Plugin } from 'vite';
 
-// The service worker keeps exactly the files of its own build: their names are written into it, so that it changes
-// when any of them does.
+// Writes the names of the built files into the service worker. So the worker caches exactly its own build,
+// and changes whenever any file does.
 function listFilesInServiceWorker(): Plugin {
   return {
     name: 'list-files-in-service-worker',
     apply: 'build',
-    enforce: 'post', // when the style sheet has its name
+    enforce: 'post', // Runs after the style sheet has been given its name.
     generateBundle(_options, bundle) {
       const worker = bundle['sw.js'];
       if (worker?.type !== 'chunk') throw new Error('the build made no sw.js');
@@ -23,7 +23,8 @@ function listFilesInServiceWorker(): Plugin {
   };
 }
 
-// The page speaks binary protobuf. Connect chooses the format at run time, so its JSON codec (6 KB with gzip) would be carried unused.
+// Removes protobuf's JSON codec (6 KB with gzip). The web app uses only binary protobuf, but Connect chooses
+// the format at run time, so tree shaking keeps the codec.
 function leaveOutProtobufJson(): Plugin {
   return {
     name: 'leave-out-protobuf-json',
@@ -45,7 +46,8 @@ function dropUnusedProtobufEnums(): Plugin {
   };
 }
 
-// Base64 hides from gzip how often the API's descriptor repeats its words. As plain bytes it weighs 3 KB less.
+// Embeds the API's descriptor as plain bytes instead of Base64, which hides its repeated words from gzip.
+// This saves 3 KB.
 function spellOutDescriptor(): Plugin {
   return {
     name: 'spell-out-descriptor',
@@ -54,11 +56,11 @@ function spellOutDescriptor(): Plugin {
   };
 }
 
-// `npm run dev` shows the page from its sources and passes calls on to this node.
+// `npm run dev` serves the web app from its sources, and forwards API calls to this node.
 const node = process.env['PARLEY_NODE'] ?? 'http://127.0.0.1:8080';
 
 export default defineConfig({
-  base: './', // a proxy may serve the page under a path
+  base: './', // A proxy may serve the web app under a path.
   plugins: [listFilesInServiceWorker(), leaveOutProtobufJson(), dropUnusedProtobufEnums(), spellOutDescriptor()],
   esbuild: { jsx: 'automatic', jsxImportSource: 'preact' },
   server: { proxy: { '^/(parley\\.v1\\.|files/)': { target: node, changeOrigin: true } } },

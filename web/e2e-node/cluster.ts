@@ -1,5 +1,6 @@
-// A cluster of real processes: parleyd of the release build (or PARLEYD names another) on free ports of this machine,
-// its data in a folder of its own that goes when it stops. Processes are ended by their ids, on any way out.
+// Runs a cluster of real parleyd processes on free local ports. It uses the release build, or the program
+// that PARLEYD names. The data is in a temporary folder that stop() deletes. The processes are killed when
+// the test process exits.
 import { spawn, type ChildProcess } from 'node:child_process';
 import { existsSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -32,7 +33,7 @@ export class RealNode {
     child.once('exit', () => running.delete(child));
   }
 
-  // Ends it as a crash does, or as an operator does, and waits until it is gone.
+  // Sends the signal and waits until the process has exited.
   async stop(how: 'SIGKILL' | 'SIGTERM' = 'SIGKILL'): Promise<void> {
     const { child } = this;
     if (!child || child.exitCode !== null || child.signalCode !== null) return;
@@ -42,7 +43,7 @@ export class RealNode {
     await gone;
   }
 
-  // As a machine that hangs does. Waits until it has stopped.
+  // Simulates a hung machine, and waits until the process has stopped.
   async freeze(): Promise<void> {
     this.isFrozen = true;
     await freeze(this.child);
@@ -90,7 +91,7 @@ export class RealCluster {
     return this.nodes[at]!;
   }
 
-  // Until every living node serves.
+  // Waits until every running node is ready.
   async isReady(): Promise<void> {
     const deadline = Date.now() + 30_000;
     for (const node of this.nodes) {

@@ -1,5 +1,5 @@
-// The official Connect clients from npm, from Node, against a real cluster: every method in all that they speak, error
-// details, deadlines, ending a stream, and going on with it at another node.
+// Tests the official Connect clients for Node against a real cluster, in every dialect: all methods, error
+// details, deadlines, cancelling a stream, and resuming it at another node.
 import { randomBytes } from 'node:crypto';
 
 import { Code, ConnectError, createClient, type Client, type Interceptor, type Transport } from '@connectrpc/connect';
@@ -132,7 +132,7 @@ async function callFiles({ files, messages }: Clients, guest: Clients, recipient
 }
 
 describe.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s', (kind) => {
-  test('every method', async () => {
+  test('every method can be called', async () => {
     const called = new Set<string>();
     const nobody = clients(kind, 0, '', called);
     const [alice, bob] = [newName(), newName()];
@@ -153,7 +153,7 @@ describe.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s', (kind) => {
     const end = new AbortController();
     const stream = b.messages.watch({}, { signal: end.signal });
     const events = stream[Symbol.asyncIterator]();
-    // Writable: at once, unless the leader changes just now.
+    // The first heartbeat reports "writable", unless an election is in progress.
     const start = await nextOf(events, ({ event: each }) => each.case !== 'heartbeat' || each.value.writable);
     expect(start.event.case).toBe('heartbeat');
 
@@ -182,10 +182,10 @@ describe.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s', (kind) => {
     expect((await b.messages.deleteMessages({ messageIds: [sent.position], requestId: ids.make() })).messageIds).toEqual([sent.position]);
     expect((await b.messages.listMessages({ peer: alice })).messages).toEqual([]);
 
-    // A new cluster's nodes announce their addresses by the log, a moment after they serve.
+    // The nodes of a new cluster announce their addresses through the log, shortly after they start serving.
     const addresses = async (): Promise<string[]> => (await a.cluster.getStatus({})).nodes.map((node) => node.httpAddr);
     await expect.poll(addresses, { timeout: 20_000 }).toEqual(cluster.nodes.map((node) => node.origin.replace('http://', '')));
-    // During an election nobody leads, and 0 is named.
+    // Poll, because during an election there is no leader and the leader id is 0.
     const namesWhoLeads = async (): Promise<boolean> => {
       const { nodes, leaderId } = await a.cluster.getStatus({});
       return nodes.filter((node) => node.role === Role.LEADER).map((node) => node.id).join() === leaderId.toString();
@@ -222,7 +222,7 @@ describe.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s', (kind) => {
     expect([...called].sort()).toEqual(all.sort());
   });
 
-  test('error details', async () => {
+  test('errors carry their details', async () => {
     const alice = await signUp(kind);
     const nobody = clients(kind, 1);
     expect(await errorOf(alice.messages.sendMessage({ recipient: 'nobody-at-all', body: 'hello', requestId: ids.make() }))).toMatchObject({
@@ -240,16 +240,17 @@ describe.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s', (kind) => {
     const hourAhead = new RequestIds(() => Date.now() + 3_600_000);
     const sendAhead = (): ReturnType<typeof errorOf> => errorOf(alice.messages.sendMessage({ recipient: alice.name, body: 'hello', requestId: hourAhead.make() }));
     let ahead = await sendAhead();
-    // Unknown where the node had to ask a second leader: whether the first got it, it cannot know.
+    // The outcome is unknown if the node had to forward the write to a second leader, because the first may
+    // have received it.
     while (ahead.info?.outcome === Outcome.UNKNOWN) ahead = await sendAhead();
     expect(ahead).toMatchObject({ code: Code.FailedPrecondition, info: { reason: 'REQUEST_ID_AHEAD', outcome: Outcome.REFUSED } });
     expect(Math.abs(Number(ahead.info?.serverTime?.seconds) * 1000 - Date.now()) < 30_000).toBe(true);
-    // The error of a stream comes in its last envelope.
+    // A stream's error arrives in its last envelope.
     expect(await errorOf(first(nobody.messages.watch({}), () => true))).toMatchObject({ code: Code.Unauthenticated, info: { reason: 'TOKEN_MISSING' } });
     expect(await errorOf(first(alice.cluster.watchStatus({ intervalMs: 1 }), () => true))).toMatchObject({ code: Code.InvalidArgument, info: { reason: 'INVALID_INTERVAL', field: 'interval_ms' } });
   });
 
-  test('ending a stream leaves the connection to others', async () => {
+  test('cancelling a stream leaves the connection usable', async () => {
     const alice = await signUp(kind);
     for (let turn = 0; turn < 20; ++turn) {
       const end = new AbortController();
@@ -265,7 +266,7 @@ describe.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s', (kind) => {
     expect(sent.message?.read).toBe(true);
   });
 
-  test('a stream goes on at another node from its last position', async () => {
+  test('a stream resumes at another node from its last position', async () => {
     const alice = await signUp(kind);
     const bob = await signUp(kind, 1);
     const sent: bigint[] = [];
@@ -279,7 +280,7 @@ describe.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s', (kind) => {
     let isOrdered = true;
     for (let turn = 0; turn < 6; ++turn) {
       await send(5);
-      const sending = send(5); // some come while nobody listens
+      const sending = send(5); // Some of these are committed while no stream is open.
       const end = new AbortController();
       const messages = clients(kind, turn % 3, bob.token).messages;
       await errorOf((async () => {
@@ -304,7 +305,7 @@ describe.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s', (kind) => {
   });
 });
 
-// In the end, since it stops nodes for a while.
+// These tests come last, because they freeze nodes.
 describe('deadlines', () => {
   const raw = (origin: string, token: string, timeout: string, body: unknown): Promise<Response> =>
     fetch(`${origin}/parley.v1.MessageService/SendMessage`, {
@@ -313,7 +314,7 @@ describe('deadlines', () => {
       body: JSON.stringify(body),
     });
 
-  test.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s: a write that nobody can commit ends at its deadline', async (kind) => {
+  test.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s: a write that cannot be committed fails at its deadline', async (kind) => {
     const alice = await signUp(kind);
     const request = { recipient: alice.name, body: 'hello', requestId: ids.make() };
     for (let wasQuick = false; !wasQuick;) {
@@ -321,22 +322,23 @@ describe('deadlines', () => {
       try {
         for (const node of cluster.nodes.slice(1)) await node.freeze();
         const failed = await errorOf(alice.messages.sendMessage(request, { timeoutMs: 400 }));
-        // What the node itself says when its own clock has run out, to a client that waits longer than it asked for.
+        // Use a raw request without a client-side timeout, to see the node's own response at the deadline.
         const answer = await raw(cluster.node(0).origin, alice.token, '400', request);
         const said: unknown = await answer.json();
-        wasQuick = Date.now() - start_ms < 2_000; // a node that knows no leader for so long says that at once
+        // After this long without a leader, a node refuses at once instead. Then the test tries again.
+        wasQuick = Date.now() - start_ms < 2_000;
         if (wasQuick) expect([failed.code, answer.status, said]).toMatchObject([Code.DeadlineExceeded, 504, { code: 'deadline_exceeded' }]);
       } finally {
         for (const node of cluster.nodes) node.thaw();
       }
       await cluster.isReady();
     }
-    // Unknown until it is asked again under the same request_id: it is there once.
+    // A retry with the same request id settles the unknown outcome, and the message exists once.
     await expect.poll(async () => (await alice.messages.sendMessage(request)).position > 0n, { timeout: 20_000 }).toBe(true);
     expect((await alice.messages.listMessages({ peer: alice.name })).messages.length).toBe(1);
   });
 
-  test('a deadline that is no number is refused', async () => {
+  test('a timeout header that is not a number is refused', async () => {
     const alice = await signUp('connect-web, JSON');
     const answer = await raw(cluster.node(0).origin, alice.token, '1s', { recipient: alice.name, body: 'hello' });
     expect([answer.status, await answer.json()]).toMatchObject([400, { code: 'invalid_argument' }]);

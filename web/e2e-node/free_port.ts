@@ -1,7 +1,8 @@
-// Ports of loopback for nodes that may be down for a while, and then want theirs again.
+// Picks loopback ports for nodes that may be stopped and later restarted on the same port.
 import { createServer } from 'node:net';
 
-// Below the ports that the kernel gives to outgoing connections: nothing else takes one in between.
+// The range is below the kernel's ephemeral ports, so no outgoing connection takes a port while its node is
+// down.
 const kFirstPort = 20_000;
 const kPorts = 10_000;
 const given = new Set<number>();

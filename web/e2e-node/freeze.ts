@@ -1,20 +1,20 @@
-// SIGSTOP to a process, until it has stopped. kill() only puts the signal in its queue: on a busy machine its threads
-// run on until one of them is scheduled to take it, long enough to commit a write.
+// Sends SIGSTOP to a process and waits until all its threads have stopped. kill() only queues the signal. On
+// a busy machine, the threads can keep running long enough to commit a write.
 import type { ChildProcess } from 'node:child_process';
 import { readFileSync, readdirSync } from 'node:fs';
 
-// /proc/PID/task/ID/stat: "ID (name) STATE …"; the name may hold anything, also parentheses.
+// The format of /proc/PID/task/ID/stat is "ID (name) STATE …". The name may contain parentheses.
 function stillRuns(tasks: string, id: string): boolean {
   try {
     const stat = readFileSync(`${tasks}/${id}/stat`, 'latin1');
     return !['T', 't', 'Z', 'X'].includes(stat.charAt(stat.lastIndexOf(')') + 2));
   } catch {
-    return false; // the thread ended meanwhile
+    return false; // The thread has exited.
   }
 }
 
 export async function freeze(child: ChildProcess | undefined): Promise<void> {
-  if (!child?.kill('SIGSTOP')) return; // it has ended
+  if (!child?.kill('SIGSTOP')) return; // The process has exited.
   const tasks = `/proc/${String(child.pid)}/task`;
   const deadline = Date.now() + 30_000;
   while (child.exitCode === null && child.signalCode === null && readdirSync(tasks).some((id) => stillRuns(tasks, id))) {

@@ -1,4 +1,4 @@
-// gRPC's own client for Node against a real node: calls, errors, streams, and what a channel goes through.
+// Tests the official gRPC client for Node against a real node: calls, errors, streams and channel behavior.
 import { once } from 'node:events';
 import { connect } from 'node:http2';
 
@@ -11,7 +11,7 @@ import { AccountService, ErrorInfoSchema, MessageService, type ErrorInfo } from 
 import { RealCluster } from './cluster';
 
 const kPatience_ms = 120_000;
-const kLongest = 16_384; // of a message
+const kLongest = 16_384; // The largest message body, in bytes.
 let cluster: RealCluster;
 beforeAll(async () => { cluster = await RealCluster.start(1); });
 afterAll(async () => { await cluster.stop(); });
@@ -19,7 +19,7 @@ afterAll(async () => { await cluster.stop(); });
 const { sendMessage, listMessages, getUnreadCounts, watch } = MessageService.method;
 let names = 0;
 
-// An account, and its calls over one channel.
+// An account with its own gRPC channel.
 class Person {
   readonly name = `person-${(++names).toString()}`;
   readonly metadata = new Metadata();
@@ -35,7 +35,7 @@ class Person {
     return this;
   }
 
-  // `cancel`: at once.
+  // With `cancel`, the call is cancelled right after it starts.
   call<I extends DescMessage, O extends DescMessage>(method: DescMethodUnary<I, O>, request: MessageInitShape<I>, cancel = false): Promise<MessageShape<O>> {
     return new Promise((resolve, reject) => {
       const call = this.client.makeUnaryRequest(
@@ -82,7 +82,7 @@ function infoOf({ metadata }: ServiceError): ErrorInfo | undefined {
 type Events = AsyncIterator<MessageShape<typeof watch.output>>;
 const eventsOf = (stream: ClientReadableStream<MessageShape<typeof watch.output>>): Events => stream[Symbol.asyncIterator]() as Events;
 
-// The bodies of the next `count` messages.
+// Returns the bodies of the next `count` messages.
 async function hear(events: Events, count: number): Promise<string[]> {
   const heard: string[] = [];
   while (heard.length < count) {
@@ -98,7 +98,7 @@ async function openStreams(): Promise<number> {
   return Number(/^parley_open_streams (\d+)$/m.exec(await metrics.text())?.[1]);
 }
 
-test('a conversation', async () => {
+test('a message is sent and received through a watch', async () => {
   const [alice, bob] = [await new Person().signUp(), await new Person().signUp()];
   const events = eventsOf(bob.open(watch, {}));
   expect((await events.next()).value).toMatchObject({ event: { case: 'heartbeat' } });
@@ -108,28 +108,29 @@ test('a conversation', async () => {
   expect((await bob.call(getUnreadCounts, {})).total).toBe(1n);
 });
 
-test('errors bring their details', async () => {
+test('errors carry their details', async () => {
   const alice = await new Person().signUp();
   const refused = await errorOf(alice.send('Hello?', 'nobody'));
   expect([refused.code, refused.details]).toEqual([status.NOT_FOUND, 'Recipient does not exist.']);
   expect(infoOf(refused)).toMatchObject({ reason: 'RECIPIENT_NOT_FOUND', field: 'recipient' });
 });
 
-test('the node lets go of streams that are over', async () => {
+test('the node releases streams that were cancelled or have timed out', async () => {
   const alice = await new Person().signUp();
   const before = await openStreams();
   const streams = Array.from({ length: 10 }, () => alice.open(watch, {}));
   await Promise.all(streams.map((stream) => eventsOf(stream).next()));
   expect(await openStreams()).toBe(before + streams.length);
-  for (const stream of streams) stream.on('error', () => { /* that it was cancelled */ }).cancel();
+  for (const stream of streams) stream.on('error', () => { /* The cancellation is expected. */ }).cancel();
   expect(await errorOf(hear(eventsOf(alice.open(watch, {}, 500)), 1))).toMatchObject({ code: status.DEADLINE_EXCEEDED });
   await expect.poll(openStreams, { timeout: kPatience_ms }).toBe(before);
 });
 
-test('pings are answered, and many are no offence', async () => {
+test('pings are answered, and frequent keepalives do not close the connection', async () => {
   const alice = await new Person({ 'grpc.keepalive_time_ms': 10, 'grpc.keepalive_timeout_ms': kPatience_ms }).signUp();
   const events = eventsOf(alice.open(watch, {}));
-  for (let heartbeats = 0; heartbeats < 3; ++heartbeats) expect((await events.next()).done).toBe(false); // 2 s apart
+  // Heartbeats are 2 s apart.
+  for (let heartbeats = 0; heartbeats < 3; ++heartbeats) expect((await events.next()).done).toBe(false);
   const session = connect(cluster.node(0).origin);
   await once(session, 'connect');
   const word = Buffer.from('12345678');
@@ -137,7 +138,7 @@ test('pings are answered, and many are no offence', async () => {
   session.close();
 });
 
-test('large answers and large requests', async () => {
+test('large responses are delivered, and oversized requests are refused', async () => {
   const alice = await new Person().signUp();
   const sent = Array.from({ length: 200 }, (_, number) => `${number.toString()} `.padEnd(kLongest, 'x'));
   const start = (await alice.call(getUnreadCounts, {})).asOf!.position;
@@ -157,7 +158,7 @@ test('gzip is accepted, and another compression is refused', async () => {
   await alice.signUp();
 });
 
-test('a stream lives on beside many calls, and many that are cancelled', async () => {
+test('a stream survives many concurrent and cancelled calls on its channel', async () => {
   const alice = await new Person().signUp();
   const events = eventsOf(alice.open(watch, {}));
   await events.next();
@@ -169,7 +170,7 @@ test('a stream lives on beside many calls, and many that are cancelled', async (
   expect((await hear(events, bodies.length)).sort()).toEqual(bodies.sort());
 });
 
-test('a node that stops answers everybody', async () => {
+test('a node that shuts down answers every pending call', async () => {
   const alice = await new Person().signUp();
   const events = eventsOf(alice.open(watch, {}));
   await events.next();

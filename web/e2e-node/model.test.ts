@@ -1,4 +1,4 @@
-// The page's model, without a browser, against a real cluster: what a page does while nodes are killed under it.
+// Tests the web app's model, without a browser, against a real cluster whose nodes are killed and frozen.
 import { createConnectTransport } from '@connectrpc/connect-web';
 import type { Transport } from '@connectrpc/connect';
 import { afterEach, beforeEach, expect, test } from 'vitest';
@@ -37,7 +37,7 @@ afterEach(async () => {
   await cluster.stop();
 });
 
-test('two people talk through two nodes, which are killed and started again one after another', async () => {
+test('two users chat while the nodes are killed and restarted one after another', async () => {
   cluster = await RealCluster.start(3);
   const { tab: alice } = await signUp('alice', 0);
   const { tab: bob } = await signUp('bob', 1);
@@ -68,7 +68,7 @@ test('two people talk through two nodes, which are killed and started again one 
   await until(() => marks(a).every((mark) => mark === 'read') && bob.app.totalUnread.value === 0, 'everything read', kLong_ms);
 });
 
-test('a majority is killed: read-only, the outbox waits, and empties in order when it is back', async () => {
+test('without a majority the model is read-only, and the outbox is sent in order after recovery', async () => {
   cluster = await RealCluster.start(3);
   const { tab: alice, browser } = await signUp('alice', 0);
   const { tab: bob } = await signUp('bob', 0);
@@ -80,9 +80,9 @@ test('a majority is killed: read-only, the outbox waits, and empties in order wh
   await until(() => alice.app.connection.value.kind === 'read_only', 'read-only', kLong_ms);
   for (const body of ['one', 'two', 'three']) a.send(body);
   await until(() => marks(a).join() === 'committed,queued,queued,queued');
-  const again = await alice.open('bob'); // reading goes on
+  const again = await alice.open('bob'); // Reading still works.
   expect(bodies(again)).toEqual(['before', 'one', 'two', 'three']);
-  // A reload in the middle.
+  // Reload while the messages are queued.
   alice.close();
   const reloaded = browser.openTab();
   tabs.push(reloaded);
@@ -92,11 +92,13 @@ test('a majority is killed: read-only, the outbox waits, and empties in order wh
   await until(() => bodies(b).length === 4, 'the outbox at its end', kLong_ms);
   await reloaded.isLive();
   expect(bodies(b)).toEqual(['before', 'one', 'two', 'three']);
-  await until(() => reloaded.app.queuedCount.value === 0); // the other may see a message before its author's answer is here
-  expect(kinds.find((kind) => kind !== 'live')).toBe('read_only'); // not "reconnecting": its node is there
+  // The recipient can see a message before the sender has the response.
+  await until(() => reloaded.app.queuedCount.value === 0);
+  // Not "reconnecting", because the tab's node is still up.
+  expect(kinds.find((kind) => kind !== 'live')).toBe('read_only');
 });
 
-test('a frozen node: sends and events go on through another', async () => {
+test('sends and events continue through another node when one is frozen', async () => {
   cluster = await RealCluster.start(3);
   const { tab: alice } = await signUp('alice', 2);
   const { tab: bob } = await signUp('bob', 1);
@@ -115,7 +117,7 @@ test('a frozen node: sends and events go on through another', async () => {
   expect(bodies(b)).toEqual(['before', 'one', 'two', 'answer', 'after']);
 });
 
-test('everything is killed and started again: all is there, and a reload finds it', async () => {
+test('all messages survive a restart of the whole cluster and a reload', async () => {
   cluster = await RealCluster.start(3);
   const { tab: alice, browser } = await signUp('alice', 0);
   await signUp('bob', 1);
@@ -130,7 +132,7 @@ test('everything is killed and started again: all is there, and a reload finds i
   await alice.isLive();
   await until(() => allCommitted(a) && alice.app.queuedCount.value === 0, 'all committed', kLong_ms);
   alice.close();
-  await cluster.node(0).stop(); // the page's own
+  await cluster.node(0).stop(); // This is the node that served the web app.
   const reloaded = browser.openTab();
   tabs.push(reloaded);
   await reloaded.isLive();
@@ -141,7 +143,7 @@ test('everything is killed and started again: all is there, and a reload finds i
   stop();
 });
 
-test('accounts: password, search, deletion', async () => {
+test('users can be found, passwords changed and accounts deleted', async () => {
   cluster = await RealCluster.start(1);
   const { tab: alice } = await signUp('alice', 0);
   const { tab: bob } = await signUp('bob', 0);

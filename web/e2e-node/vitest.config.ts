@@ -1,4 +1,4 @@
-// Tests from Node against clusters of real processes: npm run test:connect.
+// Configures the tests that run in Node against real clusters: npm run test:connect.
 import { defineConfig } from 'vitest/config';
 
 export default defineConfig({
@@ -9,7 +9,7 @@ export default defineConfig({
     environment: 'node',
     testTimeout: 240_000,
     hookTimeout: 120_000,
-    maxWorkers: 2, // each with a cluster of its own
+    maxWorkers: 2, // Each worker has its own cluster.
     minWorkers: 1,
   },
 });

@@ -1,4 +1,4 @@
-// axe-core on every view, on a phone in the light theme and on a desk in the dark one, with dialogs open: nothing serious.
+// Runs axe-core on every view and dialog, on a phone in the light theme and on a desktop in the dark theme.
 import { audit } from './support/axe';
 import { expect, test } from './support/test';
 
@@ -8,7 +8,7 @@ for (const { colorScheme, viewport } of [
   { colorScheme: 'light', viewport: { width: 360, height: 640 } },
   { colorScheme: 'dark', viewport: { width: 1400, height: 900 } },
 ] as const) {
-  test(`nothing serious in the ${colorScheme} theme at ${String(viewport.width)} px`, { tag: colorScheme === 'dark' ? '@long' : [] }, async ({ open, person, cluster, consoles }) => {
+  test(`axe finds no serious violation in the ${colorScheme} theme at ${String(viewport.width)} px`, { tag: colorScheme === 'dark' ? '@long' : [] }, async ({ open, person, cluster, consoles }) => {
     test.slow();
     const [ann, ben, cleo] = [await person('ann'), await person('ben'), await person('cleo')];
     const own = await cluster.follower();

@@ -1,10 +1,10 @@
-// Accounts on the page: made, entered, left, protected, ended.
+// Tests of registering, logging in and out, changing the password and deleting the account.
 import { kPassword } from './support/api';
 import { expect, freshName, test } from './support/test';
 
 const kOther = 'another horse battery';
 
-test('an account is created, left and entered again', async ({ open, consoles }) => {
+test('a user registers, logs out and logs in again', async ({ open, consoles }) => {
   const name = freshName('ann');
   const chat = await open();
   await expect(chat.door).toBeVisible();
@@ -15,7 +15,7 @@ test('an account is created, left and entered again', async ({ open, consoles })
   const settings = await chat.openSettings();
   await expect(settings.getByText(name)).toBeVisible();
   await expect(settings.getByText('This device')).toBeVisible();
-  consoles.expectRefusal(401); // what the dialog is still asking, and the wrong password
+  consoles.expectRefusal(401); // For the dialog's calls that are still in flight, and for the wrong password.
   await settings.getByRole('button', { name: 'Log out' }).click();
   await expect(chat.door).toBeVisible();
 
@@ -23,13 +23,13 @@ test('an account is created, left and entered again', async ({ open, consoles })
   await expect(chat.page.getByRole('alert')).toBeVisible();
   await chat.logIn(name);
   await chat.expectLive();
-  // A reload, and a second tab, are still logged in; nothing of the session is in an address.
+  // The session survives a reload, and its token is not in the URL.
   await chat.page.reload();
   await chat.expectLive();
   expect(chat.page.url()).not.toMatch(/token|=/);
 });
 
-test('a taken name, a bad name and a short password are told beside their field', async ({ open, person, consoles }) => {
+test('a taken name, an invalid name and a short password are reported beside their fields', async ({ open, person, consoles }) => {
   const taken = await person('taken');
   const chat = await open();
   consoles.expectRefusal(409);
@@ -66,7 +66,7 @@ test('a change of password ends the other sessions', async ({ open, person, cons
   await here.expectLive();
 });
 
-test('an account is deleted with its password; its peer sees that it is gone', async ({ open, person, consoles }) => {
+test('deleting an account requires its password, and the other party sees that it is deleted', async ({ open, person, consoles }) => {
   const ann = await person('ann');
   const ben = await person('ben');
   await ann.send(ben.name, 'kept by ben');

@@ -1,17 +1,17 @@
-// An admin and a guest, from the invitation to the audit log.
+// Follows an admin and an invited user from the invitation to the audit log.
 import type { Locator, Page } from '@playwright/test';
 
 import { Api } from './support/api';
 import { audit } from './support/axe';
 import { expect, test } from './support/test';
 
-// A cluster of its own, since its registration is closed here.
+// This test has its own cluster, because it restricts registration.
 test.use({ clusterOptions: { nodes: 1, proxied: false } });
 
 const press = (within: Page | Locator, name: string): Promise<void> => within.getByRole('button', { name, exact: true }).first().click();
 const choose = (within: Locator, name: string): Promise<void> => within.getByRole('radio', { name, exact: true }).click();
 
-test('an admin invites, resets a password, disables, and reads of it all', async ({ open, cluster, consoles }) => {
+test('an admin invites a user, resets the password, disables the account, and sees it all in the audit log', async ({ open, cluster, consoles }) => {
   for (const status of [401, 403, 404] as const) consoles.expectRefusal(status);
   const boss = await cluster.admin();
   const { page } = await open({ as: boss, permissions: ['clipboard-read', 'clipboard-write'] });

@@ -1,11 +1,11 @@
-// The view of the cluster, live, through a failover.
+// Tests the live cluster view through a failover.
 import { expect, test } from './support/test';
 
 test.use({ clusterOptions: { nodes: 5, proxied: true } });
 
-const kSoon = { timeout: 3_000 }; // it is drawn anew once a second
+const kSoon = { timeout: 3_000 }; // The view is updated once a second.
 
-test('the cluster is shown live: nodes, roles, term, indexes, and a failover with its gap', async ({ open, person, cluster }) => {
+test('the cluster view shows nodes, roles, term and indexes live, and a failover with its duration', async ({ open, person, cluster }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   const own = await cluster.follower();
   const chat = await open({ as: ann, node: own });
@@ -16,7 +16,7 @@ test('the cluster is shown live: nodes, roles, term, indexes, and a failover wit
   const fact = (name: string) => view.locator('dl > div').filter({ hasText: name }).first().locator('dd');
   await expect(view.getByRole('status')).toContainText('All 5 nodes are healthy');
   for (const id of cluster.ids) await expect(node(id)).toContainText(cluster.origin(id).replace('http://', ''));
-  // Where the machine is busy the leader changes by itself: the view shows whoever leads by then.
+  // On a busy machine the leader can change at any time, so look it up again on each try.
   let leader = 0;
   await expect(async () => {
     leader = await cluster.leader();
@@ -26,7 +26,7 @@ test('the cluster is shown live: nodes, roles, term, indexes, and a failover wit
     await expect(fact('Term')).toHaveText(term.toLocaleString('en'), kSoon);
   }).toPass();
 
-  // What is committed is shown as it happens.
+  // The commit index is updated live.
   await ann.sendMany(ben.name, Array.from({ length: 200 }, (_, index) => `load ${String(index)}`));
   await expect(async () => {
     const { commitIndex } = await cluster.status(own);
@@ -47,7 +47,8 @@ test('the cluster is shown live: nodes, roles, term, indexes, and a failover wit
   await expect(view.getByRole('status')).toContainText('All 5 nodes are healthy');
   await expect(node(leader)).toContainText('Healthy');
 
-  // The node that tells dies: another one tells. It is its own, unless that one was silent for a while.
+  // Kill the reporting node, so that another takes over. That is usually the node that served the web app,
+  // unless it was slow to respond.
   const here = Number(await view.getByRole('listitem').filter({ hasText: 'answers here' }).getAttribute('data-node'));
   await cluster.kill(here);
   await expect(node(here)).toContainText(/Down|No contact/);

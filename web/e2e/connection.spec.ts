@@ -1,4 +1,4 @@
-// How the page stays connected: nodes that take over from each other, and tabs that do.
+// Tests that the web app stays connected when nodes fail over and when the leader tab changes.
 import { kPassword } from './support/api';
 import { ChatPage } from './support/chat_page';
 import { expect, test } from './support/test';
@@ -12,14 +12,14 @@ async function openTab({ page, origin }: ChatPage): Promise<ChatPage> {
   return chat;
 }
 
-// As a browser does with a hidden tab.
+// Freezes or resumes the tab, as a browser does with a hidden tab.
 async function setLifecycle({ page }: ChatPage, state: 'frozen' | 'active'): Promise<void> {
   const devtools = await page.context().newCDPSession(page);
   await devtools.send('Page.setWebLifecycleState', { state });
   await devtools.detach();
 }
 
-// What a start without a node shows is written down a moment after it came: the list, and what is unread.
+// Waits until the conversation list and the unread counts are cached, which happens shortly after they load.
 async function expectKept({ page }: ChatPage): Promise<void> {
   const names = (): Promise<string[]> => page.evaluate(() => new Promise<string[]>((resolve) => {
     const opening = indexedDB.open('parley');
@@ -31,7 +31,7 @@ async function expectKept({ page }: ChatPage): Promise<void> {
   await expect.poll(names).toEqual(expect.arrayContaining(['conversations', 'unread']));
 }
 
-test('ten leaders are killed under an open page, and nothing is said about it', async ({ open, person, cluster }) => {
+test('ten leaders are killed in a row without the web app showing a banner', async ({ open, person, cluster }) => {
   test.setTimeout(300_000);
   const [ann, ben] = [await person('ann'), await person('ben')];
   const anns = await open({ as: ann });
@@ -55,7 +55,7 @@ test('ten leaders are killed under an open page, and nothing is said about it', 
   await anns.expectBodies(texts);
 });
 
-test('the tab that holds the stream is suspended: the other one hears and sends, and both agree when it wakes', async ({ open, person }) => {
+test('when the leader tab is suspended the other tab receives and sends, and both agree afterwards', async ({ open, person }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   const first = await open({ as: ann });
   const second = await openTab(first);
@@ -76,7 +76,7 @@ test('the tab that holds the stream is suspended: the other one hears and sends,
   expect(held.map((message) => message.body)).toEqual(['before', 'can you hear me?', 'yes', 'awake']);
 });
 
-test('without a majority an action is refused at once in plain words, and nothing was done', async ({ open, person, cluster, consoles }) => {
+test('without a majority an action is refused promptly with a plain message, and has no effect', async ({ open, person, cluster, consoles }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   await ben.send(ann.name, 'stays');
   const own = await cluster.follower();
@@ -93,7 +93,7 @@ test('without a majority an action is refused at once in plain words, and nothin
   await settings.getByRole('button', { name: 'Delete account…' }).click();
   await settings.getByLabel('Password', { exact: true }).fill(kPassword);
   await settings.getByRole('button', { name: 'Delete account for good' }).click();
-  // The list of sessions above it is refused too, sooner or later.
+  // Match only this form's alert, because the session list above it may show the same error.
   await expect(settings.locator('form', { hasText: 'Delete account for good' }).getByRole('alert')).toHaveText("This can't be done right now. Try again in a moment.", kSoon);
   await cluster.heal();
   await stranger.logIn(ben.name);
@@ -101,7 +101,7 @@ test('without a majority an action is refused at once in plain words, and nothin
   expect((await ann.conversation(ben.name)).map((message) => message.body)).toEqual(['stays']);
 });
 
-test('a reload while every node is dead: the banner at once, and what was known', async ({ open, person, cluster }) => {
+test('a reload while all nodes are dead shows the banner at once, and the cached data', async ({ open, person, cluster }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   await ben.send(ann.name, 'not read yet');
   const anns = await open({ as: ann, host: 'localhost' });
@@ -121,7 +121,7 @@ test('a reload while every node is dead: the banner at once, and what was known'
   await expect(anns.banner).toHaveCount(0);
 });
 
-test('"Find people" lists everybody, whoever was written to last first, and takes names as they are spelled', async ({ open, person }) => {
+test('the quick switcher lists all users, recent conversations first, and accepts real-name spellings', async ({ open, person }) => {
   const [ann, ben, other] = [await person('ann'), await person('li.wei'), await person('zoe')];
   await ann.send(other.name, 'hello');
   const anns = await open({ as: ann });

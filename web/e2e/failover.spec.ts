@@ -1,4 +1,4 @@
-// Nodes die under the page.
+// Tests of the web app while nodes are killed or frozen.
 import type { Api } from './support/api';
 import { expect, test } from './support/test';
 
@@ -6,14 +6,14 @@ test.use({ clusterOptions: { nodes: 5, proxied: true } });
 
 const kSend = 'POST /parley.v1.MessageService/SendMessage';
 
-// The cluster holds exactly these texts of the conversation, each once, in this order.
+// Expects the cluster to hold exactly these messages of the conversation, in this order.
 async function expectHeld(person: Api, peer: Api, bodies: readonly string[]): Promise<void> {
   const held = await person.conversation(peer.name);
   expect(held.map((message) => message.body)).toEqual(bodies);
 }
 
 for (const [moment, hold] of [['after it has committed it and before its answer arrives', false], ['before it has taken it', true]] as const) {
-  test(`the page's node is killed in the middle of a send, ${moment}`, { tag: hold ? '@long' : [] }, async ({ open, person, cluster }) => {
+  test(`a message arrives once if the serving node is killed ${moment}`, { tag: hold ? '@long' : [] }, async ({ open, person, cluster }) => {
     const [ann, ben] = [await person('ann'), await person('ben')];
     const own = await cluster.follower();
     const bens = await open({ as: ben, node: await cluster.follower([own]) });
@@ -25,8 +25,9 @@ for (const [moment, hold] of [['after it has committed it and before its answer 
     await anns.expectCommitted('before');
     await anns.composer.fill('in the middle');
     const lost = cluster.loseOneReply(kSend, { hold });
-    // What is not taken is shown as being sent, for 2.5 s at most: looked for inside the browser, which misses nothing where
-    // this process is late. Once it is committed the event stream may show it, before the answer that never comes.
+    // A held request is shown as "sending" for at most 2.5 s. Wait for that inside the browser, because a
+    // slow test process could miss it. A committed message may skip that state, since its event can arrive
+    // without the response.
     const underWay = hold ? anns.page.waitForFunction(() => document.querySelector('[data-mark="sending"]') !== null) : lost.answered;
     await Promise.all([underWay, anns.composer.press('Enter')]);
     await cluster.kill(await lost.asked);
@@ -41,7 +42,7 @@ for (const [moment, hold] of [['after it has committed it and before its answer 
   });
 }
 
-test('the leader is killed: no reload, login, draft and scroll position stay, nothing is lost or doubled', async ({ open, person, cluster }) => {
+test('killing the leader causes no reload, keeps the login, draft and scroll position, and loses no message', async ({ open, person, cluster }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   const lines = Array.from({ length: 120 }, (_, index) => `line ${String(index)}`);
   for (const line of lines) await ben.send(ann.name, line);
@@ -83,7 +84,7 @@ test('the leader is killed: no reload, login, draft and scroll position stay, no
   await expectHeld(ann.at(cluster.origin(await cluster.leader())), ben, [...lines, ...two]);
 });
 
-test('the page\'s node freezes: the page moves on', async ({ open, person, cluster }) => {
+test('the web app moves to another node when its node freezes', async ({ open, person, cluster }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   const own = await cluster.follower();
   const anns = await open({ as: ann, node: own });
@@ -98,7 +99,7 @@ test('the page\'s node freezes: the page moves on', async ({ open, person, clust
   await expect(bens.message('yes')).toHaveCount(1);
 });
 
-test('three of five are killed: a banner, reading goes on, what is written waits; started again it goes out in order', async ({ open, person, cluster }) => {
+test('with three of five nodes down reading works and messages wait, and they are sent in order after recovery', async ({ open, person, cluster }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   await ben.send(ann.name, 'from better days');
   const own = await cluster.follower();
@@ -115,7 +116,7 @@ test('three of five are killed: a banner, reading goes on, what is written waits
   for (const body of queue) await anns.send(body);
   await expect(anns.banner).toContainText('3 messages waiting');
   for (const body of queue.slice(1)) await anns.expectMark(body, 'Queued');
-  // Reading goes on, also of what was not open yet.
+  // Reading still works, even after a reload.
   await anns.page.reload();
   await expect(anns.message('from better days')).toBeVisible();
   for (const body of queue) await expect(anns.message(body)).toHaveCount(1);
@@ -132,7 +133,7 @@ test('three of five are killed: a banner, reading goes on, what is written waits
   await expectHeld(ann.at(cluster.origin(await cluster.leader())), ben, ['from better days', 'all is well', ...queue]);
 });
 
-test('every node is stopped and started again: the page goes on by itself', { tag: '@long' }, async ({ open, person, cluster }) => {
+test('the web app recovers by itself after all nodes are restarted', { tag: '@long' }, async ({ open, person, cluster }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   const anns = await open({ as: ann, node: 2 });
   await anns.brand();

@@ -1,4 +1,4 @@
-// Pictures and files: into the page, through dying nodes, and out again.
+// Tests of attaching, uploading, viewing and downloading files, including through failovers.
 import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -40,7 +40,7 @@ async function expectAccessible({ page }: ChatPage): Promise<void> {
   expect.soft(await audit(page)).toEqual([]);
 }
 
-test('pasted, dropped and photographed; seen, opened and saved at another node', async ({ open, person, cluster, consoles }) => {
+test('pasted, dropped and photographed files can be viewed, opened and saved through another node', async ({ open, person, cluster, consoles }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   const [anns, bens] = await Promise.all([open({ as: ann, ...kCalm }), open({ as: ben, node: 2, ...kPhone })]);
   const { page } = anns;
@@ -69,7 +69,8 @@ test('pasted, dropped and photographed; seen, opened and saved at another node',
   await button(page, 'View screen.png').click();
   await expect(page.getByAltText('screen.png')).toHaveJSProperty('naturalWidth', 900);
   await page.keyboard.press('ArrowRight');
-  await expect(page.getByAltText('false.jpg')).toHaveJSProperty('naturalHeight', 900); // still upright
+  // The orientation was preserved.
+  await expect(page.getByAltText('false.jpg')).toHaveJSProperty('naturalHeight', 900);
   await expectAccessible(anns);
   await page.keyboard.press('Escape');
   await expect(button(page, 'View screen.png')).toBeFocused();
@@ -81,7 +82,7 @@ test('pasted, dropped and photographed; seen, opened and saved at another node',
   const [saved] = await Promise.all([page.waitForEvent('download'), link(list, `Download ${kNotes.name}`).click()]);
   expect(readFileSync(await saved.path())).toEqual(kNotes.buffer);
   await expectAccessible(anns);
-  consoles.expectRefusal(404); // the new tab asks for an icon
+  consoles.expectRefusal(404); // The new tab requests a favicon.
   const [tab] = await Promise.all([page.context().waitForEvent('page'), link(list, /^Open .*txt/).click()]);
   await expect(tab.locator('pre')).toHaveText('<script>Grüße');
 });
@@ -100,20 +101,20 @@ test('a file opens when its link has expired', async ({ open, person, consoles }
     const now = Date.now.bind(Date);
     Date.now = () => now() + 3_600_000;
   });
-  consoles.expectRefusal(404); // the new tab asks for an icon
+  consoles.expectRefusal(404); // The new tab requests a favicon.
   // Without pointer events, which would fetch a new link before the click.
   const [tab] = await Promise.all([page.context().waitForEvent('page'), notes.dispatchEvent('click')]);
   await expect(tab.locator('pre')).toHaveText('<script>Grüße');
   expect(tab.url()).not.toBe(expired);
 });
 
-test('the outbox keeps a file without a network; what is cancelled or too large is not sent', async ({ open, person, consoles, cluster }) => {
+test('the outbox keeps a file while offline, and does not send cancelled or oversized files', async ({ open, person, consoles, cluster }) => {
   await (await cluster.admin()).client(AdminService).setFileLimits({ fileBytes: 1_000n });
   const ann = await person('ann');
   const chat = await open({ as: ann, host: 'localhost', ...kCalm });
   const { page } = chat;
   await chat.open(ann.name);
-  // The page takes any file until it has heard of the limit.
+  // Retry, because the web app accepts any file if the limits take too long to load.
   await expect(async () => {
     const remove = button(page, `Remove ${kNotes.name}`);
     if (await remove.isVisible()) await remove.click();
@@ -138,7 +139,7 @@ test('the outbox keeps a file without a network; what is cancelled or too large 
   expect(await Promise.all((await uploadsOf(ann)).map((file) => bytesOf(ann, cluster.origin(2), file)))).toEqual([kNotes.buffer]);
 });
 
-test('the page asks before it is left with files that are not in the outbox', async ({ open, person }) => {
+test('the web app warns before closing with files that are not yet in the outbox', async ({ open, person }) => {
   const ann = await person('ann');
   const chat = await open({ as: ann });
   const asked: string[] = [];
@@ -165,13 +166,14 @@ test('a picture larger than the window can be seen at its own size', async ({ op
   const picture = page.getByAltText('wide.png');
   await expect(picture).toHaveJSProperty('width', 600);
   await picture.click({ position: { x: 590, y: 100 } });
-  await expect.poll(() => picture.boundingBox()).toMatchObject({ x: -300, width: 900 }); // where it was clicked
+  // The picture has scrolled to the clicked point.
+  await expect.poll(() => picture.boundingBox()).toMatchObject({ x: -300, width: 900 });
   await expectAccessible(chat);
   await button(page, 'Actual size').press('Enter');
   await expect(picture).toHaveJSProperty('width', 600);
 });
 
-test('on a phone a narrow picture stands in the middle of its text, and the progress keeps to one line', async ({ open, person, consoles }) => {
+test('on a phone a narrow picture is centered in its bubble, and the upload progress fits on one line', async ({ open, person, consoles }) => {
   const ann = await person('ann');
   const chat = await open({ as: ann, ...kPhone, viewport: { width: 340, height: 700 } });
   const { page } = chat;
@@ -219,7 +221,7 @@ test('people and rooms have pictures, and a file can be deleted', async ({ open,
   await expect(bens.message('soon gone')).toContainText('This file was deleted.');
 });
 
-test('200 MB go on through a killed node, a reload and a killed leader', { tag: '@long' }, async ({ open, person, cluster }) => {
+test('a 200 MB upload survives a killed node, a reload and a killed leader', { tag: '@long' }, async ({ open, person, cluster }) => {
   test.slow();
   const content = randomBytes(200_000_000);
   writeFileSync(join(cluster.folder, 'large.bin'), content);

@@ -1,4 +1,4 @@
-// Long conversations.
+// Tests of long conversations.
 import { existsSync, readdirSync } from 'node:fs';
 
 import { ChatPage } from './support/chat_page';
@@ -10,14 +10,15 @@ const kMany = 3_000;
 const kMostShown = 300;
 
 interface Climb {
-  readonly seen: number; // different messages
+  readonly seen: number; // The number of distinct messages.
   readonly mostShown: number;
   readonly loads: number;
-  readonly furthest_px: number; // how far the position moved in any frame in which older messages were put in front
+  // The largest movement of the scroll position in any frame while older messages were prepended.
+  readonly furthest_px: number;
 }
 
-// Scrolls to the top again and again, until there is nothing older. In every frame: where does the message stand that
-// stood first in the window, compared with where the last scrolling left it?
+// Scrolls up repeatedly until the start of the conversation. In every frame, it measures how far the first
+// visible message has moved since the last scroll.
 async function climb(chat: ChatPage): Promise<Climb> {
   return chat.log().evaluate(async (log) => {
     const frame = (): Promise<unknown> => new Promise((resolve) => requestAnimationFrame(resolve));
@@ -31,12 +32,12 @@ async function climb(chat: ChatPage): Promise<Climb> {
       for (const element of shown) seen.add(element.querySelector('.body')?.textContent ?? '');
       mostShown = Math.max(mostShown, shown.length);
     };
-    // The page keeps places in the log, and a banner above it moves them all.
+    // Measure relative to the list, because the web app preserves positions within the list.
     const topOf = (element: Element): number => element.getBoundingClientRect().top - log.getBoundingClientRect().top;
     const isStart = (): boolean => log.textContent.includes('This is the beginning of your conversation');
     take();
     for (let idle = 0; idle < 600;) {
-      // Not to the very top: a position that is cut off at an end could not be told from one that was kept.
+      // Stop short of the top, where a clamped scroll position would look like a preserved one.
       log.scrollTop = Math.min(log.scrollTop, 150);
       const edge = log.getBoundingClientRect().top;
       const anchor = all().find((element) => element.getBoundingClientRect().bottom > edge);
@@ -48,7 +49,7 @@ async function climb(chat: ChatPage): Promise<Climb> {
         await frame();
         furthest_px = Math.max(furthest_px, Math.abs(topOf(anchor) - top));
       }
-      // In the frame in which they came, and in the next ones.
+      // Measure in the frame in which the older messages arrived, and in the following frames.
       for (let frames = 0; frames < 3; ++frames) {
         furthest_px = Math.max(furthest_px, Math.abs(topOf(anchor) - top));
         await frame();
@@ -60,13 +61,13 @@ async function climb(chat: ChatPage): Promise<Climb> {
   });
 }
 
-test('3,000 messages: at most 300 are in the document, and the position moves 0 px when older ones are put in front', async ({ open, person }) => {
+test('with 3,000 messages at most 300 are rendered, and loading older ones does not move the list', async ({ open, person }) => {
   test.slow();
   const [ann, ben] = [await person('ann'), await person('ben')];
   const bodies = Array.from({ length: kMany }, (_, index) => `message ${String(index)}${index % 7 === 0 ? `\nwith ${'a longer text '.repeat(index % 40)}` : ''}`);
   await ben.sendMany(ann.name, bodies);
   const chat = await open({ as: ann });
-  // Read already: there is no line to begin at.
+  // With marking as read off, the conversation opens at its end.
   await (await chat.openSettings()).getByRole('checkbox', { name: /^Mark messages/ }).uncheck();
   await chat.page.keyboard.press('Escape');
   await chat.open(ben.name);
@@ -76,10 +77,10 @@ test('3,000 messages: at most 300 are in the document, and the position moves 0 
   console.log(`  ${String(kMany)} messages: ${String(found.loads)} loads of older ones, at most ${String(found.mostShown)} in the document, moved by ${String(found.furthest_px)} px`);
   expect(found.seen).toBe(kMany);
   expect(found.mostShown).toBeLessThanOrEqual(kMostShown);
-  // Chromium scrolls by whole pixels: less than half of one is what it cannot do better.
+  // Chromium scrolls by whole pixels, so an error below half a pixel is unavoidable.
   expect(found.furthest_px).toBeLessThan(0.5);
 
-  // And back: new ones meanwhile are counted, and one step leads to them.
+  // One click returns to the end, which includes a message that has just arrived.
   await ben.send(ann.name, 'the very newest');
   const newest = chat.page.getByRole('button', { name: /Newest|New messages/ });
   await expect(newest).toBeVisible();
@@ -88,7 +89,7 @@ test('3,000 messages: at most 300 are in the document, and the position moves 0 
   expect(await chat.messages.count()).toBeLessThanOrEqual(kMostShown);
 });
 
-test('a message that arrives while one reads further up moves nothing, and is told', async ({ open, person }) => {
+test('a message that arrives while the list is scrolled up moves nothing, and shows a button', async ({ open, person }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   for (let index = 0; index < 60; ++index) await ben.send(ann.name, `line ${String(index)}`);
   const chat = await open({ as: ann });
@@ -103,8 +104,8 @@ test('a message that arrives while one reads further up moves nothing, and is to
   await expect(chat.message('news')).toBeInViewport();
 });
 
-// A cluster that lives yesterday, and is then started again today.
-test('days are told apart', async ({ browser, consoles }) => {
+// The cluster first runs with yesterday's date, and is then restarted with today's.
+test('messages from different days have day separators', async ({ browser, consoles }) => {
   const library = readdirSync('/usr/lib').map((name) => `/usr/lib/${name}/faketime/libfaketime.so.1`).find((path) => existsSync(path));
   expect(library, 'faketime is installed').toBeDefined();
   const yesterday = { LD_PRELOAD: library!, FAKETIME: '-1d', FAKETIME_DONT_FAKE_MONOTONIC: '1' };

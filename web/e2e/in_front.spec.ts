@@ -1,4 +1,4 @@
-// What stands between the page and its nodes, or how they are called.
+// Tests of the web app behind a proxy that serves it under a path, and with IPv6 addresses.
 import { freePort } from '../e2e-node/free_port';
 import { kPassword } from './support/api';
 import { ChatPage } from './support/chat_page';
@@ -7,7 +7,7 @@ import { expect, test } from './support/test';
 
 test.use({ clusterOptions: { nodes: 3, proxied: false, host: '[::1]' } });
 
-test('the page works under a path of a site', async ({ browser, cluster, consoles, person }) => {
+test('the web app works under a path of another site', async ({ browser, cluster, consoles, person }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   const port = await freePort();
   const site = await listenUnderPath(port, '/chat/', new URL(cluster.origin(1)));
@@ -29,7 +29,7 @@ test('the page works under a path of a site', async ({ browser, cluster, console
   }
 });
 
-test('among IPv6 addresses the page goes on with another node when its own dies', async ({ open, cluster, person }) => {
+test('the web app fails over between nodes with IPv6 addresses', async ({ open, cluster, person }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   const chat = await open({ as: ann });
   await chat.open(ben.name);

@@ -1,7 +1,7 @@
-// The page without a mouse.
+// Tests of using the web app without a mouse.
 import { expect, test } from './support/test';
 
-test('Ctrl-K switches, Alt-Shift-arrows go to what is unread, Esc closes, ? helps', async ({ open, person }) => {
+test('Ctrl-K opens the switcher, Alt-Shift-arrows go to unread conversations, Esc closes, and ? opens help', async ({ open, person }) => {
   const [ann, ben, cleo, dora] = [await person('ann'), await person('ben'), await person('cleo'), await person('dora')];
   await ben.send(ann.name, 'unread from ben');
   await cleo.send(ann.name, 'to be read');
@@ -30,7 +30,7 @@ test('Ctrl-K switches, Alt-Shift-arrows go to what is unread, Esc closes, ? help
   await keyboard.press('Enter');
   await chat.expectCommitted('first line\nsecond line?');
 
-  // From the composer "?" is a letter; from the log it is a question.
+  // In the composer "?" is typed as text. In the message list it opens the help.
   await expect(chat.page.getByRole('dialog', { name: 'Help' })).toHaveCount(0);
   await chat.log().focus();
   await keyboard.press('?');
@@ -39,7 +39,7 @@ test('Ctrl-K switches, Alt-Shift-arrows go to what is unread, Esc closes, ? help
   await expect(chat.page.getByRole('dialog')).toHaveCount(0);
   await expect(chat.log()).toBeFocused();
 
-  // Messages and their tools.
+  // The arrows move between messages, and Tab reaches a message's toolbar.
   await keyboard.press('ArrowUp');
   await expect(chat.messages.last()).toBeFocused();
   await keyboard.press('Tab');
@@ -47,7 +47,7 @@ test('Ctrl-K switches, Alt-Shift-arrows go to what is unread, Esc closes, ? help
   await keyboard.press('Escape');
   await expect(chat.composer).toBeFocused();
 
-  // A dialog keeps the focus, and gives it back.
+  // A dialog traps the focus, and restores it on closing.
   await keyboard.press('Control+k');
   for (let step = 0; step < 12; ++step) {
     await keyboard.press('Tab');
@@ -57,7 +57,7 @@ test('Ctrl-K switches, Alt-Shift-arrows go to what is unread, Esc closes, ? help
   await expect(chat.composer).toBeFocused();
 });
 
-test('the focus can be seen wherever it goes, and everything can be reached', async ({ open, person }) => {
+test('the focus is always visible, and Tab reaches every control', async ({ open, person }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   await ben.send(ann.name, 'hello');
   const chat = await open({ as: ann });
@@ -82,7 +82,7 @@ test('the focus can be seen wherever it goes, and everything can be reached', as
   expect([...reached].some((name) => name.startsWith(ben.name))).toBe(true);
 });
 
-test('a room is joined by keys, and the arrows walk on from a link', async ({ open, person }) => {
+test('a room can be joined by keyboard, and the arrows move on from a link in a message', async ({ open, person }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   await ben.makeRoom('leads', [ann], { byInvitation: true });
   const roomId = await ben.makeRoom('garden', [await person('cleo')]);

@@ -1,4 +1,4 @@
-// From a phone to a wide screen, enlarged, at rest.
+// Tests of the layout from phones to wide screens, and of zoom, reduced motion and themes.
 import type { Page } from '@playwright/test';
 
 import { expect, test } from './support/test';
@@ -8,7 +8,7 @@ async function expectNoSidewaysScroll(page: Page, what: string): Promise<void> {
   expect(width.content, what).toBeLessThanOrEqual(width.window);
 }
 
-// Everything that can be pressed lies inside the window (what is scrolled to included).
+// Expects every visible control to be within the window's width.
 async function expectWithinReach(page: Page, what: string): Promise<void> {
   const outside = await page.evaluate(() => [...document.querySelectorAll<HTMLElement>('button, a[href], input, textarea')]
     .filter((element) => element.checkVisibility({ visibilityProperty: true }))
@@ -23,7 +23,7 @@ for (const [what, viewport, scale] of [
   ['at 200% zoom', { width: 640, height: 400 }, 2],
   ['on a wide screen', { width: 2560, height: 1300 }, 1],
 ] as const) {
-  test(`the page works ${what}`, async ({ open, person }) => {
+  test(`the web app works ${what}`, async ({ open, person }) => {
     const [ann, ben] = [await person('ann'), await person('ben')];
     await ben.send(ann.name, `a long word: ${'Donaudampfschifffahrtsgesellschaft'.repeat(8)} and a long line ${'of words '.repeat(60)}`);
     const chat = await open({ viewport, deviceScaleFactor: scale });
@@ -64,7 +64,7 @@ for (const [what, viewport, scale] of [
   });
 }
 
-test('where motion is to be reduced, nothing moves by itself', { tag: '@long' }, async ({ open, person, cluster }) => {
+test('nothing is animated if the user prefers reduced motion', { tag: '@long' }, async ({ open, person, cluster }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   const chat = await open({ as: ann, reducedMotion: 'reduce', node: await cluster.follower() });
   const moving = (): Promise<string[]> => chat.page.evaluate(() => document.getAnimations()
@@ -82,7 +82,7 @@ test('where motion is to be reduced, nothing moves by itself', { tag: '@long' },
   expect(await moving()).toEqual([]);
 });
 
-test('the theme follows the system, or the choice, which stays', async ({ open, person }) => {
+test('the theme follows the system until the user chooses one, and the choice persists', async ({ open, person }) => {
   const ann = await person('ann');
   const chat = await open({ as: ann, colorScheme: 'dark' });
   const background = (): Promise<string> => chat.page.evaluate(() => getComputedStyle(document.body).backgroundColor);

@@ -1,4 +1,5 @@
-// The page over HTTPS at one name with an address for each node, in a browser that has the cluster's authority installed.
+// Tests the web app over HTTPS, at one DNS name that resolves to all nodes, in a browser that trusts the
+// cluster's CA.
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -15,7 +16,7 @@ import { until } from './support/wait';
 const kName = 'chat.example.test';
 const kHosts = ['127.0.0.1', '127.0.0.2', '127.0.0.3'];
 
-const nodes = new Map<string, ChildProcess>(); // by host
+const nodes = new Map<string, ChildProcess>(); // Keyed by host.
 let folder: string;
 let origin: string;
 let browser: Browser;
@@ -36,7 +37,8 @@ async function startNodes(): Promise<void> {
   await until('every node takes writes', () => kHosts.every((host) => parley('--json', 'cluster', 'status', '--data', host).includes('"writable":true')));
 }
 
-// With a home and an /etc/hosts of its own. Chromium's own resolver would take only the first line of a name.
+// Starts Chromium with its own home folder and /etc/hosts. Its built-in resolver is disabled, because it
+// would use only the first line for a name.
 function startBrowser(): Promise<Browser> {
   const launch = config.use?.launchOptions;
   mkdirSync(join(folder, '.pki/nssdb'), { recursive: true });
@@ -64,7 +66,7 @@ test.afterAll(async () => {
   rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
 });
 
-test('at one https address the page has all abilities, and keeps everything when its node dies', async () => {
+test('at one HTTPS address all features work, and nothing is lost when the serving node dies', async () => {
   const context = await browser.newContext({ permissions: ['clipboard-read', 'clipboard-write', 'notifications'] });
   const page = await context.newPage();
   const chat = new ChatPage(page, origin);
@@ -87,7 +89,7 @@ test('at one https address the page has all abilities, and keeps everything when
     await ben.register('ben');
     await ben.expectLive();
     await ben.visit('#/with/ann');
-    // To a driven browser every tab is in front.
+    // Under automation every tab reports that it has the focus.
     await page.evaluate(() => { document.hasFocus = () => false; });
     const notify = async (body: string): Promise<void> => {
       await ben.send(body);

@@ -1,4 +1,4 @@
-// What is written while nothing can be sent: it outlives reload and offline, and arrives in order, once each.
+// Tests that messages written while sending is impossible survive a reload, and arrive once and in order.
 import type { Api } from './support/api';
 import { expect, test, type ChatPage } from './support/test';
 
@@ -17,7 +17,7 @@ async function goOffline(chat: ChatPage): Promise<void> {
   await expect(chat.banner).toHaveAttribute('data-connection', 'offline');
 }
 
-// Its service worker has the page, and answers for it.
+// Waits until the service worker controls the page.
 async function waitForServiceWorker(chat: ChatPage): Promise<void> {
   await chat.page.evaluate(async () => {
     await navigator.serviceWorker.ready;
@@ -25,7 +25,7 @@ async function waitForServiceWorker(chat: ChatPage): Promise<void> {
   });
 }
 
-test('five queued messages, a reload and one lost reply: each arrives once, in order', async ({ open, person, cluster, consoles }) => {
+test('five queued messages arrive once and in order despite a reload and a lost response', async ({ open, person, cluster, consoles }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   consoles.wasOffline = true;
   const bens = await open({ as: ben, node: 2 });
@@ -50,7 +50,7 @@ test('five queued messages, a reload and one lost reply: each arrives once, in o
   await expectHeld(ben, ann, kFive);
 });
 
-test('a reload in the middle of a send: the same message goes out again, once', async ({ open, person, cluster }) => {
+test('a message arrives once if the tab reloads during its send', async ({ open, person, cluster }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   const anns = await open({ as: ann, node: 1 });
   await anns.open(ben.name);
@@ -59,7 +59,7 @@ test('a reload in the middle of a send: the same message goes out again, once', 
   await anns.send('behind it');
   await expect(anns.message('behind it')).toHaveCount(1);
   await lost.answered;
-  cluster.wasFaulty = true; // the reload ends the request that waits for its answer
+  cluster.wasFaulty = true; // The reload aborts the pending request, which the browser logs as an error.
   await anns.page.reload();
   await anns.expectCommitted('sent and asked again');
   await anns.expectCommitted('behind it');
@@ -67,7 +67,7 @@ test('a reload in the middle of a send: the same message goes out again, once', 
   await expectHeld(ben, ann, ['sent and asked again', 'behind it']);
 });
 
-test('offline a while: what was read stays, what is written waits, what arrived meanwhile is shown', async ({ open, person, consoles }) => {
+test('while offline loaded messages stay and new ones wait, and missed messages appear afterwards', async ({ open, person, consoles }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   consoles.wasOffline = true;
   await ben.send(ann.name, 'before');
@@ -88,7 +88,7 @@ test('offline a while: what was read stays, what is written waits, what arrived 
   await anns.expectNoReload();
 });
 
-test('a reload while offline shows the page, the conversations and what waits', async ({ open, person, consoles }) => {
+test('a reload while offline shows the web app, the conversations and the queued messages', async ({ open, person, consoles }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   consoles.wasOffline = true;
   await ben.send(ann.name, 'kept in the list');
@@ -111,7 +111,7 @@ test('a reload while offline shows the page, the conversations and what waits', 
   await anns.expectBodies(['kept in the list', 'written offline']);
 });
 
-test('a reload while the page\'s node is dead', async ({ open, person, cluster }) => {
+test('a reload works while the serving node is dead', async ({ open, person, cluster }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   const own = await cluster.follower();
   const anns = await open({ as: ann, node: own, host: 'localhost' });
@@ -129,7 +129,7 @@ test('a reload while the page\'s node is dead', async ({ open, person, cluster }
   await expect(anns.message('an answer')).toHaveCount(1);
 });
 
-test('a queued message can be taken back', async ({ open, person, consoles }) => {
+test('a queued message can be discarded', async ({ open, person, consoles }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   consoles.wasOffline = true;
   const anns = await open({ as: ann });

@@ -1,4 +1,5 @@
-// The page at a name on plain HTTP, as on a LAN: browsers give it fewer abilities there, and six connections to a node.
+// Tests the web app at a host name over plain HTTP, as on a LAN. Browsers then offer fewer features, and only
+// six connections per node.
 import config from './playwright.config';
 import { ChatPage } from './support/chat_page';
 import { expect, test } from './support/test';
@@ -11,7 +12,7 @@ test.use({
   launchOptions: { ...launch, args: [...(launch?.args ?? []), `--host-resolver-rules=MAP ${kHost} 127.0.0.1`] },
 });
 
-test('eight tabs of one host all hear and send, also while each watches the cluster', async ({ open, person }) => {
+test('eight tabs all receive and send, even while they show the cluster view', async ({ open, person }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   const tabs = [await open({ as: ann, host: kHost })];
   const [first] = tabs;

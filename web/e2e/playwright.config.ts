@@ -1,7 +1,8 @@
-// The page in Debian's Chromium against real clusters. `npm run e2e`; one test: `npm run e2e -- -g "its name"`.
+// Runs the web app in Debian's Chromium against real clusters. Use `npm run e2e`, or `npm run e2e -- -g
+// "NAME"` for one test.
 import { defineConfig } from '@playwright/test';
 
-// A busy machine may be slow; only a broken page is slower than this.
+// Generous enough for a busy machine, so that a timeout indicates a real failure.
 const kExpect_ms = Number(process.env['PARLEY_E2E_PATIENCE_MS'] ?? 30_000);
 const kTest_ms = 120_000;
 

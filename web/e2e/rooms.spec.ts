@@ -1,4 +1,4 @@
-// A team in rooms: from the first room to the search for an old message, and through the death of a node.
+// Tests of rooms: setting up a team, message actions, search, and failover.
 import type { Locator, Page } from '@playwright/test';
 
 import { AccountService, MessageService } from '../src/gen/parley/v1/api_pb';
@@ -25,7 +25,7 @@ async function fromMenu(chat: ChatPage, text: string, item: string): Promise<voi
   await button(dialog(chat), item).click();
 }
 
-test('a team sets itself up: names, a room, members, mentions and counts', async ({ open, cluster }) => {
+test('a team sets up display names, a room and its members, and gets mentions and unread counts', async ({ open, cluster }) => {
   const register = (name: string): Promise<Api> => Api.register(cluster.origin(1), name);
   const [anna, ben, dana] = await Promise.all([register('anna'), register('ben'), register('dana')]);
   await dana.describe('דנה לוי', 'עיצוב, ימים א–ה');
@@ -89,7 +89,7 @@ test('a team sets itself up: names, a room, members, mentions and counts', async
   await expect(page.getByText('You are in no room yet.')).toBeVisible();
 });
 
-test('messages are answered, edited, reacted to, pinned, found and deleted', async ({ open, person }) => {
+test('messages can be replied to, edited, reacted to, pinned, found and deleted', async ({ open, person }) => {
   const [ann, ben] = await Promise.all([person('ann'), person('ben')]);
   const roomId = await ann.makeRoom('plans', [ben]);
   await ann.post(roomId, 'שלום לכולם, מה התוכנית?');
@@ -145,7 +145,7 @@ test('messages are answered, edited, reacted to, pinned, found and deleted', asy
   await expect(saying(anns, 'Café')).toBeInViewport();
 });
 
-test('a reply to a room arrives once through a lost answer and a reload, and two tabs go on when their node dies', async ({ open, person, cluster }) => {
+test('a reply in a room arrives once despite a lost response and a reload, and two tabs survive a failover', async ({ open, person, cluster }) => {
   const [ann, ben] = await Promise.all([person('ann'), person('ben')]);
   const roomId = await ben.makeRoom('night', [ann]);
   const question = await ben.post(roomId, 'Who is on call?');

@@ -1,4 +1,4 @@
-// The pictures of the README and the docs (docs/images), made from a real cluster: `./dev screenshots`.
+// Creates the screenshots in docs/images from a real cluster. Run it with `./dev screenshots`.
 import { mkdirSync, statSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
@@ -61,7 +61,7 @@ test('screenshots', async ({ cluster, open }) => {
   const people: People = { lena: await register('lena'), marta: await register('marta'), jonas: await register('jonas'), kofi: await register('kofi') };
   await talk(people);
   const own = await cluster.follower();
-  // To be seen as online.
+  // Log in Marta, so that she appears as online.
   await open({ as: people.marta, node: await cluster.follower([own]) });
   const chat = await open({ as: people.lena, node: own, permissions: ['notifications'], viewport: kSize, colorScheme: 'light', reducedMotion: 'reduce' });
   const { page } = chat;

@@ -1,9 +1,9 @@
-// Text of all scripts and programs: it stands where it belongs, and covers nothing else.
+// Tests that text in any script, or pasted from any program, is laid out correctly and overlaps nothing.
 import { devices } from '@playwright/test';
 
 import { expect, test, type ChatPage } from './support/test';
 
-// By how many pixels time and mark of a message lie on its text, at most.
+// Returns the largest overlap between a message's text and its time and delivery icon.
 const overlap_px = (chat: ChatPage, index: number): Promise<number> => chat.messages.nth(index).evaluate((message) => {
   const range = document.createRange();
   range.selectNodeContents(message.querySelector('.body')!);
@@ -12,7 +12,7 @@ const overlap_px = (chat: ChatPage, index: number): Promise<number> => chat.mess
     Math.min(line.bottom, meta.bottom) - Math.max(line.top, meta.top) > 4 ? Math.min(line.right, meta.right) - Math.max(line.left, meta.left) : 0));
 });
 
-test('time and text stand side by side, whichever way the lines run', async ({ open, person }) => {
+test('the time does not overlap the text in either text direction', async ({ open, person }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   const bodies = [
     'שלום, הפגישה בעשר', 'مرحبا، الاجتماع في العاشرة', 'سلام', 'שלום hello שלום', 'hello שלום', 'English first\nואז עברית', 'קודם עברית\nthen English',
@@ -31,7 +31,7 @@ test('time and text stand side by side, whichever way the lines run', async ({ o
   }
 });
 
-test('marks that pile up stay within their own message', async ({ open, person }) => {
+test('stacked combining marks stay within their own message', async ({ open, person }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   for (const body of ['above', 'also above', `R${'\u0301'.repeat(60)}${'\u0323'.repeat(60)}`, 'below']) await ben.send(ann.name, body);
   const chat = await open({ as: ann });
@@ -47,7 +47,7 @@ test('marks that pile up stay within their own message', async ({ open, person }
   expect(before.map((picture, index) => picture.equals(without[index]!))).toEqual([true, true, true]);
 });
 
-test('line breaks of other programs are line breaks, pasted and received', async ({ open, person }) => {
+test('line breaks from other programs work in pasted and received text', async ({ open, person }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   await ben.send(ann.name, 'one\vtwo\u2028three\r\nfour');
   const chat = await open({ as: ann });
@@ -61,7 +61,7 @@ test('line breaks of other programs are line breaks, pasted and received', async
   expect((await ann.conversation(ben.name)).at(-1)?.body).toBe('Main Street 5\n10115 Berlin');
 });
 
-test('on a phone Return makes a new line and the button sends; no field is so small that Safari zooms in', async ({ open, person }) => {
+test('on a phone Return adds a line and the button sends, and no field is small enough for Safari to zoom in', async ({ open, person }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   const { defaultBrowserType: _, ...phone } = devices['iPhone 13'];
   const chat = await open({ ...phone });
@@ -84,7 +84,7 @@ test('on a phone Return makes a new line and the button sends; no field is so sm
   await chat.expectCommitted('first\nsecond');
 });
 
-test('without navigator.clipboard, as on plain HTTP, text is copied all the same', async ({ open, person }) => {
+test('copying works without navigator.clipboard, as on plain HTTP', async ({ open, person }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   await ben.send(ann.name, 'copy me\nwhole');
   const chat = await open({ as: ann });

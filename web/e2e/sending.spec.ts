@@ -1,7 +1,7 @@
-// What sending looks like, frame by frame.
+// Checks frame by frame that sending does not change the layout.
 import { expect, test, type ChatPage } from './support/test';
 
-// Every height that each message had in any frame, by its text.
+// Records every height that each message has in any frame, keyed by its text.
 async function watchHeights(chat: ChatPage): Promise<() => Promise<Record<string, number[]>>> {
   await chat.log().evaluate((log) => {
     const heights: Record<string, number[]> = {};
@@ -20,14 +20,14 @@ async function watchHeights(chat: ChatPage): Promise<() => Promise<Record<string
 }
 
 for (const viewport of [{ width: 1280, height: 800 }, { width: 360, height: 640 }]) {
-  test(`a message has one height from the moment it is sent, ${String(viewport.width)} px wide, also with a slow node`, async ({ open, person }) => {
+  test(`a message keeps its height while it is sent, ${String(viewport.width)} px wide, also with a slow node`, async ({ open, person }) => {
     const [ann, ben] = [await person('ann'), await person('ben')];
     const chat = await open({ as: ann, viewport, locale: 'en-US' });
     await chat.visit(`#/with/${ben.name}`);
     await chat.send('first');
     await chat.expectCommitted('first');
     const heights = await watchHeights(chat);
-    // Of all lengths round the end of a line, where a pixel more makes another one.
+    // Use lengths near the end of a line, where one more pixel would cause a wrap.
     const bodies = Array.from({ length: 12 }, (_, index) => `${'wide words '.repeat(2)}${'i'.repeat(index * 2 + 1)}`);
     for (const body of bodies) await chat.send(body);
     for (const body of bodies) await chat.expectCommitted(body);
@@ -35,7 +35,7 @@ for (const viewport of [{ width: 1280, height: 800 }, { width: 360, height: 640 
     const isToldToWait = new Promise<void>((resolve) => { answer = resolve; });
     await chat.page.route('**/parley.v1.MessageService/SendMessage', async (route) => {
       await isToldToWait;
-      await route.continue().catch(() => undefined); // an attempt that the page gave up meanwhile
+      await route.continue().catch(() => undefined); // The web app may have abandoned this attempt meanwhile.
     });
     await chat.send('to a slow node');
     await expect(chat.page.getByText('Not sent yet')).toBeVisible();

@@ -1,15 +1,15 @@
-// Two people, two browsers, two nodes.
+// Tests of direct conversations between two users in separate browsers.
 import { chromium, type Request } from '@playwright/test';
 
 import { kPatience_ms, until } from './support/wait';
 import { expect, test } from './support/test';
 
 const kMethod = /\/parley\.v1\.\w+\/(\w+)$/;
-const kQuiet = 6; // heartbeats, ten seconds at least
+const kQuiet = 6; // In heartbeats, which makes at least ten seconds.
 
 const methodOf = (request: Request): string => kMethod.exec(request.url())?.[1] ?? request.url();
 
-test('two browsers talk through two different nodes, live, with no polling', async ({ open, person, launchOptions }) => {
+test('two browsers chat live through two different nodes, without polling', async ({ open, person, launchOptions }) => {
   test.slow();
   const ann = await person('ann');
   const ben = await person('ben');
@@ -24,15 +24,16 @@ test('two browsers talk through two different nodes, live, with no polling', asy
     await bens.open(ann.name);
     await anns.expectMark('Are you there?', 'Read');
 
-    // Heartbeats come every two seconds on a stream that stays open, and the page asks for nothing by itself. Not at once:
-    // what its reader did is still being counted. Nor while there is no leader: it looks for one.
+    // An idle tab must receive only heartbeats, one every two seconds, and send no requests. Wait for such a
+    // quiet period, because the tab still sends requests right after the user's actions and while there is no
+    // leader.
     const devtools = await bens.page.context().newCDPSession(bens.page);
     await devtools.send('Network.enable');
     let heard = 0;
     const asked: Request[] = [];
     devtools.on('Network.dataReceived', () => { heard += 1; });
     bens.page.on('request', (request) => { asked.push(request); heard = 0; });
-    bens.page.on('requestfinished', () => { heard = 0; }); // that was its answer
+    bens.page.on('requestfinished', () => { heard = 0; }); // That data was a response, not a heartbeat.
     await until(`${String(kQuiet)} heartbeats, and nothing is asked in between`, () => heard >= kQuiet, 2 * kPatience_ms);
     asked.length = 0;
 
@@ -46,15 +47,16 @@ test('two browsers talk through two different nodes, live, with no polling', asy
     await expect(anns.message('All five.')).toBeVisible();
     await bens.expectCommitted('All five.');
     for (const line of lines) await anns.expectMark(line, 'Read');
-    // What it did ask is what its reader did: read and answer. Where there is no leader, or a node is late, it asks that
-    // again, a write with its request_id, and looks for a node that is better.
+    // The only requests should result from reading and replying. If there is no leader or a node is slow, the
+    // tab also retries and probes other nodes. A retried write has the same request id.
     const all = (wanted: string): Request[] => asked.filter((request) => methodOf(request) === wanted);
     const writes = (wanted: string): number => new Set(all(wanted).map((request) => request.postDataBuffer()?.toString('latin1'))).size;
-    const expected = ['MarkRead', 'GetUnreadCounts', 'SendMessage', 'GetStatus', 'Watch', 'GetAccount', 'GetProfiles']; // the last for presence, which no event tells of
+    // GetProfiles polls the online status, for which there is no event.
+    const expected = ['MarkRead', 'GetUnreadCounts', 'SendMessage', 'GetStatus', 'Watch', 'GetAccount', 'GetProfiles'];
     expect(asked.map(methodOf).filter((method) => !expected.includes(method))).toEqual([]);
     expect(writes('SendMessage')).toBe(1);
     expect(writes('MarkRead')).toBeLessThanOrEqual(lines.length);
-    // How many are unread then is asked once for each reading, and once more where another came before the answer.
+    // Each MarkRead causes one reload of the counts, and a second if another MarkRead overtakes that reload.
     const answers = await Promise.all(all('GetUnreadCounts').map((request) => request.response()));
     expect(answers.filter((answer) => answer?.ok()).length).toBeLessThanOrEqual(2 * writes('MarkRead'));
   } finally {
@@ -62,7 +64,7 @@ test('two browsers talk through two different nodes, live, with no polling', asy
   }
 });
 
-test('unread messages: badge, last line, title; gone once they were seen', async ({ open, person }) => {
+test('unread messages show in the badge, the preview and the title until they are seen', async ({ open, person }) => {
   const [ann, ben, cleo] = [await person('ann'), await person('ben'), await person('cleo')];
   await ben.send(ann.name, 'first from ben');
   const chat = await open({ as: ann });
@@ -84,7 +86,7 @@ test('unread messages: badge, last line, title; gone once they were seen', async
   expect(await ann.unread()).toBe(0);
 });
 
-test('marked read when seen: not before, not in a window without focus, and not where the setting is off', async ({ open, person }) => {
+test('a message is marked as read only when it is seen in a focused window with the setting on', async ({ open, person }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   const bens = await open({ as: ben });
   await bens.open(ann.name);
@@ -129,7 +131,7 @@ test('marked read when seen: not before, not in a window without focus, and not 
   await bens.expectMark('seen in secret', 'Read');
 });
 
-test('people are found by a part of their name and by a glob; a conversation begins', async ({ open, person }) => {
+test('users are found by part of their name or by a glob, and a conversation can be started', async ({ open, person }) => {
   const stem = `z${Date.now().toString(36)}`;
   const [ann, first, second] = [await person('ann'), await person(`${stem}-first`), await person(`${stem}-second`)];
   const chat = await open({ as: ann });
@@ -153,7 +155,7 @@ test('people are found by a part of their name and by a glob; a conversation beg
   expect((await first.conversation(ann.name)).map((message) => message.body)).toEqual(['nice to find you']);
 });
 
-test('a message is copied, and deleted from one view only', async ({ open, person }) => {
+test('a message can be copied, and deleted for one user only', async ({ open, person }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   const text = 'two lines,\n  the second one indented';
   await ben.send(ann.name, text);
@@ -162,7 +164,8 @@ test('a message is copied, and deleted from one view only', async ({ open, perso
   await chat.open(ben.name);
   const first = chat.messages.first();
   await first.hover();
-  // It is said for 2.6 s: looked for inside the browser, which misses nothing where this process is late.
+  // The toast is shown for only 2.6 s. Wait for it inside the browser, because a slow test process could miss
+  // it.
   const said = chat.page.waitForFunction(() => document.querySelector('.toast')?.textContent === 'Copied.');
   await Promise.all([said, first.getByRole('button', { name: 'Copy text' }).click()]);
   expect(await chat.page.evaluate(() => navigator.clipboard.readText())).toBe(text);
@@ -177,7 +180,7 @@ test('a message is copied, and deleted from one view only', async ({ open, perso
   expect((await ben.conversation(ann.name)).map((message) => message.body)).toEqual([text, 'goes away']);
 });
 
-test('what cannot be delivered is marked failed, says why, and can be discarded', async ({ open, person, consoles }) => {
+test('an undeliverable message is marked as failed with its reason, and can be discarded', async ({ open, person, consoles }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   const chat = await open({ as: ann });
   await chat.open(ben.name);
@@ -197,7 +200,7 @@ test('what cannot be delivered is marked failed, says why, and can be discarded'
   await expect(chat.message('too late')).toHaveCount(0);
 });
 
-test('two tabs of one account agree, on one stream', async ({ open, person, consoles }) => {
+test('two tabs of one account show the same data and share one stream', async ({ open, person, consoles }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   const first = await open();
   const context = first.page.context();
@@ -226,10 +229,10 @@ test('two tabs of one account agree, on one stream', async ({ open, person, cons
   await first.send('from the first');
   await second.expectCommitted('from the first');
   for (const tab of [first, second]) await tab.expectBodies(['a whole thought', 'heard', 'from the first']);
-  // A new tab that hears too late of the first one takes the lead from it.
+  // Poll, because a new tab briefly leads too if the first tab's heartbeat reaches it late.
   await expect.poll(() => streams.size, 'one stream for both').toBe(1);
 
-  // The older tab is closed: the other one goes on.
+  // When the older tab closes, the other takes over.
   await first.page.close();
   await ben.send(ann.name, 'still there?');
   await expect(second.message('still there?')).toHaveCount(1);
@@ -240,7 +243,7 @@ test('two tabs of one account agree, on one stream', async ({ open, person, cons
   await third.visit();
   await third.expectLive();
   const settings = await third.openSettings();
-  consoles.expectRefusal(401); // what the dialog is still asking
+  consoles.expectRefusal(401); // For the dialog's calls that are still in flight.
   await settings.getByRole('button', { name: 'Log out' }).click();
   await expect(third.door).toBeVisible();
   await expect(second.door).toBeVisible();

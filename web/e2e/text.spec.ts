@@ -1,4 +1,4 @@
-// What people write is only ever text.
+// Tests that user input is only ever rendered as text.
 import { audit } from './support/axe';
 import { expect, test } from './support/test';
 
@@ -12,7 +12,7 @@ const kHostile = [
   '<a href="javascript:document.title=\'owned\'">click</a>',
 ];
 
-test('markup in a message is shown, not obeyed', async ({ open, person }) => {
+test('HTML in a message is shown as text', async ({ open, person }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   for (const body of kHostile) await ben.send(ann.name, body);
   const chat = await open({ as: ann });
@@ -25,7 +25,7 @@ test('markup in a message is shown, not obeyed', async ({ open, person }) => {
   await expect(chat.row(ben.name)).toContainText('<img src=x');
 });
 
-test('links: only http, https and mailto, and they give nothing away', async ({ open, person }) => {
+test('only http, https and mailto URLs become links, and they send no referrer', async ({ open, person }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   await ben.send(ann.name, 'see https://example.org/a?b=1, (http://example.net/x_(y)) or mailto:ann@example.org.');
   await ben.send(ann.name, 'not javascript:alert(1) data:text/html,hi file:///etc/passwd vbscript:x ftp://example.org JAVASCRIPT:alert(1)');
@@ -40,7 +40,7 @@ test('links: only http, https and mailto, and they give nothing away', async ({ 
   await expect(chat.messages.nth(1).getByRole('link')).toHaveCount(0);
 });
 
-test('Markdown is drawn, and a long text unfolds where the reader is', async ({ open, person }) => {
+test('Markdown is rendered, and expanding a long message keeps the scroll position', async ({ open, person }) => {
   const ann = await person('ann');
   await ann.send(ann.name, '*So* **far** `good`: [the plan](https://example.org/plan)\n> asked\n- one\n- two\n```\n  <b>*x*</b>\n```');
   await ann.send(ann.name, 'line\n'.repeat(80));
@@ -55,7 +55,7 @@ test('Markdown is drawn, and a long text unfolds where the reader is', async ({ 
   await expect(chat.messages.last()).toBeInViewport({ ratio: 1 });
 });
 
-test('the largest message goes through, a larger one is told before it is sent', async ({ open, person }) => {
+test('the largest allowed message is sent, and a larger one is blocked with an explanation', async ({ open, person }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   const chat = await open({ as: ann });
   await chat.open(ben.name);
@@ -68,7 +68,7 @@ test('the largest message goes through, a larger one is told before it is sent',
   expect((await ben.conversation(ann.name)).map((message) => message.body)).toEqual([largest]);
 });
 
-test('the page forbids what it does not need', async ({ cluster }) => {
+test('the web app is served with a strict content security policy', async ({ cluster }) => {
   const response = await fetch(`${cluster.origin(1)}/`);
   const policy = response.headers.get('content-security-policy') ?? '';
   expect(policy).toContain("default-src 'none'");

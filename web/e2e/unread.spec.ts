@@ -1,10 +1,10 @@
-// More unread messages than fit on a screen.
+// Tests with more unread messages than fit on the screen.
 import { expect, test } from './support/test';
 
 const kUnread = 80;
 const unread = Array.from({ length: kUnread }, (_, index) => `unread ${String(index + 1)}`);
 
-test('80 unread messages: it opens at the first, one step leads to the newest, another back to what was not seen', async ({ open, person }) => {
+test('a conversation opens at the first of 80 unread messages, and can jump to the newest and back', async ({ open, person }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   for (const body of ['read long ago', 'read yesterday']) await ben.send(ann.name, body);
   await ann.markRead((await ann.conversation(ben.name)).map((message) => message.id));
@@ -22,7 +22,7 @@ test('80 unread messages: it opens at the first, one step leads to the newest, a
   await expect(chat.message('unread 80')).not.toBeInViewport();
   await expect(firstUnread).toHaveCount(0);
 
-  // What was seen is read, and nothing else.
+  // Only the messages that were on screen are marked as read.
   await expect.poll(() => ann.unread()).toBeLessThan(kUnread);
   const left = await ann.unread();
   expect(left).toBeGreaterThan(30);
@@ -38,7 +38,7 @@ test('80 unread messages: it opens at the first, one step leads to the newest, a
   await expect(chat.message(next)).toBeInViewport();
   await expect(firstUnread).toHaveCount(0);
 
-  // Read on to the end: nothing stays unread.
+  // Scrolling to the end marks all the others as read.
   await chat.log().focus();
   await expect.poll(async () => {
     await chat.page.keyboard.press('PageDown');
@@ -48,7 +48,7 @@ test('80 unread messages: it opens at the first, one step leads to the newest, a
   await expect(chat.page).toHaveTitle('Parley');
 });
 
-test('who does not want to read it all says so, and nothing is unread any more', async ({ open, person }) => {
+test('"Mark all as read" clears all unread messages', async ({ open, person }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   for (const body of unread) await ben.send(ann.name, body);
   const chat = await open({ as: ann });
@@ -60,7 +60,7 @@ test('who does not want to read it all says so, and nothing is unread any more',
   await expect.poll(() => ann.unread()).toBe(0);
 });
 
-test('a conversation that is opened by its address begins at its first unread message, too', async ({ open, person }) => {
+test('a conversation opened by its URL also starts at its first unread message', async ({ open, person }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   await ben.sendMany(ann.name, Array.from({ length: 400 }, (_, index) => `line ${String(index)}`));
   const chat = await open({ as: ann });

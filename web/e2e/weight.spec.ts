@@ -1,14 +1,14 @@
-// What the page weighs, and how soon it is there.
+// Tests of the web app's download size and load time.
 import { expect, test } from './support/test';
 
 const kMost_bytes = 125_000;
 
-test('everything together weighs less than 125 KB, compressed', async ({ cluster }) => {
+test('the whole web app is smaller than 125 KB when compressed', async ({ cluster }) => {
   const origin = cluster.origin(1);
   const sizeOf = async (path: string): Promise<{ text: string; size: number }> => {
     const response = await fetch(`${origin}${path}`, { headers: { 'accept-encoding': 'gzip' } });
     expect(response.status, path).toBe(200);
-    // What `fetch` gives is unpacked already; what came over the wire is what the header says.
+    // `fetch` decompresses the body, so take the transferred size from the header.
     return { text: await response.text(), size: Number(response.headers.get('content-length')) };
   };
   const document = await sizeOf('/');
@@ -26,7 +26,7 @@ test('everything together weighs less than 125 KB, compressed', async ({ cluster
   expect(total).toBeLessThan(kMost_bytes);
 });
 
-test('a browser fetches the page once, compressed, and keeps it', async ({ open, person, cluster }) => {
+test('the web app loads only from the cluster, and its assets are compressed and cacheable', async ({ open, person, cluster }) => {
   const ann = await person('ann');
   const chat = await open({ as: ann });
   const devtools = await chat.page.context().newCDPSession(chat.page);
@@ -44,13 +44,13 @@ test('a browser fetches the page once, compressed, and keeps it', async ({ open,
   expect(response.headers.get('content-encoding')).toMatch(/br|gzip/);
 });
 
-test('time to first view', { tag: '@long' }, async ({ open, person, cluster }) => {
+test('the time to the first paint is measured', { tag: '@long' }, async ({ open, person, cluster }) => {
   const ann = await person('ann');
   const times: { first: number; painted: number; usable: number }[] = [];
   for (const id of cluster.ids) {
     const chat = await open({ node: id });
     await expect(chat.door).toBeVisible();
-    // What is in the document may be asked for before it was painted.
+    // An element can be in the DOM before the first paint has been recorded.
     await chat.page.waitForFunction(() => performance.getEntriesByName('first-contentful-paint').length > 0);
     times.push(await chat.page.evaluate(() => {
       const paint = performance.getEntriesByName('first-contentful-paint')[0]?.startTime ?? NaN;

@@ -1,4 +1,4 @@
-// The door and the admin's calls, where real nodes do not easily show them.
+// Tests of registration and admin calls, for cases that are hard to produce with real nodes.
 import { create } from '@bufbuild/protobuf';
 import { Code, createRouterTransport, type ConnectRouter } from '@connectrpc/connect';
 import { signal } from '@preact/signals';
@@ -21,7 +21,7 @@ test('registration is open at a node of an older release', async () => {
   expect(await createAccess(caller, signal<Session>({ kind: 'signed_out' })).registration()).toBe('open');
 });
 
-test('who logs in after an admin is none', async () => {
+test('admin rights do not carry over to the next user who logs in', async () => {
   const session = signal<Session>({ kind: 'signed_in', name: 'ann', id: 1n });
   const access = createAccess(callerOf((router) => router.rpc(AccountService.method.getAccount, () => ({ standing: Standing.ADMIN }))), session);
   await access.checkStanding();
@@ -30,7 +30,7 @@ test('who logs in after an admin is none', async () => {
   expect(access.admin.value).toBeUndefined();
 });
 
-test('too many guesses end a call, also after an attempt without an answer', async () => {
+test('a login rate limit stops the retries, even after an attempt without a response', async () => {
   let calls = 0;
   const caller = callerOf((router) => router.rpc(AccountService.method.changePassword, () => {
     throw ++calls === 1 ? new TypeError('fetch failed') : refusal(Code.ResourceExhausted, 'TOO_MANY_GUESSES', { field: 'password' });
@@ -39,12 +39,12 @@ test('too many guesses end a call, also after an attempt without an answer', asy
   expect(calls).toBe(2);
 });
 
-test('every action of the audit log has a sentence of its own', () => {
+test('every audit log action has a distinct description', () => {
   const sentences = ActionSchema.values.map(({ number }) => sentenceOf(create(AuditEntrySchema, { action: number, subject: 'ben' })));
   expect(new Set(sentences).size).toBe(sentences.length);
   expect(sentences).toContain('The operator made ben an admin.');
 });
 
-test('a code is read without what a mail put behind it', () => {
+test("a link's code is parsed without the trailing characters that an email program adds", () => {
   expect(['#/invite/a-B_1).', '#/reset/x%20', '#/invite/', '#/with/invite/1'].map(ticketOf)).toEqual([{ kind: 'invite', code: 'a-B_1' }, { kind: 'reset', code: 'x' }, null, null]);
 });

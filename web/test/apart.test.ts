@@ -1,4 +1,4 @@
-// Pages of several clusters under one origin.
+// Tests of several clusters' web apps under one origin.
 import { expect, test } from 'vitest';
 
 import { apart } from '../src/model/apart';
@@ -6,7 +6,7 @@ import { openStore } from '../src/model/store';
 import { FakeBrowser, type Tab } from './browser';
 import { FakeCluster } from './fake_cluster';
 
-test('what is kept for the page at one path is seen by its tabs, and not at another', async () => {
+test('storage and channels are shared between tabs at one path, but not across paths', async () => {
   const browser = FakeBrowser.of(new FakeCluster());
   const heard: string[] = [];
   const open = (path: string) => {

@@ -1,4 +1,4 @@
-// The small parts below the model: which node to ask, request ids, and what is known of a write.
+// Tests of the API layer: choosing a node, request ids, and tracking a write's outcome.
 import { Code, createRouterTransport, type HandlerContext, type Transport } from '@connectrpc/connect';
 import { create } from '@bufbuild/protobuf';
 import { describe, expect, test } from 'vitest';
@@ -14,7 +14,7 @@ import { Reading } from '../src/model/reading';
 import { ClusterService, ErrorInfoSchema, MessageService, Outcome } from '../src/gen/parley/v1/api_pb';
 
 describe('nodes', () => {
-  test('the own node is first, localhost and 127.0.0.1 are one, and unknown ones are dropped', () => {
+  test('the serving node comes first, localhost equals 127.0.0.1, and unlisted nodes are dropped', () => {
     const nodes = new Nodes('http://localhost:8080', ['http://127.0.0.1:9999']);
     nodes.learn(['127.0.0.1:8080', '127.0.0.1:8081', '', '127.0.0.1:8082']);
     expect(nodes.origins()).toEqual(['http://localhost:8080', 'http://127.0.0.1:8081', 'http://127.0.0.1:8082']);
@@ -22,7 +22,7 @@ describe('nodes', () => {
     expect(nodes.count).toBe(3);
   });
 
-  test('behind a proxy a node has a URL, perhaps with a path', () => {
+  test('a node behind a proxy is identified by a URL, which may have a path', () => {
     expect(pageAddress('https://example.org/#/with/bob')).toBe('https://example.org');
     expect(pageAddress('https://example.org/chat/?a#/with/bob')).toBe('https://example.org/chat');
     const nodes = new Nodes(pageAddress('https://example.org/chat/'));
@@ -30,13 +30,13 @@ describe('nodes', () => {
     expect(nodes.origins()).toEqual(['https://example.org/chat', 'https://two.example.org:8443', 'https://three.example.org', 'https://[fd00::4]:8080']);
   });
 
-  test("the reader's own machine is no node of a page from elsewhere", () => {
+  test('loopback addresses are ignored if the web app came from another machine', () => {
     const nodes = new Nodes('http://chat.example.org');
     nodes.learn(['127.0.0.1:8080', 'localhost:8081', '[::1]:8082', '192.0.2.4:8080']);
     expect(nodes.origins()).toEqual(['http://chat.example.org', 'http://192.0.2.4:8080']);
   });
 
-  test('one that failed rests, the one that answered stays', () => {
+  test('a failed node is avoided for a while, and the node that responded last is preferred', () => {
     let now = 0;
     const nodes = new Nodes('http://a:1', ['http://b:1', 'http://c:1'], () => now);
     nodes.failed('http://a:1');
@@ -52,7 +52,7 @@ describe('nodes', () => {
   });
 });
 
-test('request ids are UUIDv7, in order, by the time that the server told', () => {
+test("request ids are unique UUIDv7 values that follow the server's time", () => {
   let now = 1_700_000_000_000;
   const ids = new RequestIds(() => now);
   const before = ids.make();
@@ -64,7 +64,7 @@ test('request ids are UUIDv7, in order, by the time that the server told', () =>
   expect(new Set(Array.from({ length: 1_000 }, () => ids.make())).size).toBe(1_000);
 });
 
-describe('what is known of a write', () => {
+describe('the outcome of a write', () => {
   const answer = (code: Code, outcome: Outcome, more: { position?: bigint; serverTime?: boolean; field?: string; reason?: string } = {}): AttemptError => ({
     code,
     message: '',
@@ -96,8 +96,8 @@ describe('what is known of a write', () => {
   });
 });
 
-describe('a call belongs to the session in which it began', () => {
-  // A node that never answers; with each attempt somebody else logs in.
+describe('a call belongs to the session in which it started', () => {
+  // A node that fails every attempt. A different user logs in during each attempt.
   const begin = () => {
     const tokens: (string | null)[] = [];
     const fail = (_: unknown, context: HandlerContext): never => {
@@ -116,7 +116,7 @@ describe('a call belongs to the session in which it began', () => {
   };
   const endOf = (call: Promise<unknown>): Promise<unknown> => call.then(() => 'an answer', (error: unknown) => error);
 
-  test('a write', async () => {
+  test("a write is not retried with a later session's token", async () => {
     const { caller, tokens } = begin();
     const end = await endOf(caller.write(MessageService.method.deleteMessages, (requestId) => ({ messageIds: [1n], requestId })));
     expect(tokens).toEqual(['Bearer token-0']);
@@ -124,21 +124,21 @@ describe('a call belongs to the session in which it began', () => {
     expect(end).toMatchObject({ kind: 'unknown', reason: 'SIGNED_OUT' });
   });
 
-  test('a read', async () => {
+  test("a read is not retried with a later session's token", async () => {
     const { caller, tokens } = begin();
     const end = await endOf(caller.read(MessageService.method.getUnreadCounts, {}));
     expect(tokens).toEqual(['Bearer token-0']);
     expect(end).toMatchObject({ kind: 'unavailable', reason: 'SIGNED_OUT' });
   });
 
-  test('a read that would be content with an older answer', async () => {
+  test("the stale fallback of a read does not use a later session's token", async () => {
     const { caller, tokens } = begin();
     const end = await endOf(new Reading(caller, () => false).read(MessageService.method.getUnreadCounts, (stale) => ({ stale })));
     expect(tokens).toEqual(['Bearer token-0']);
     expect(end).toMatchObject({ kind: 'unavailable', reason: 'SIGNED_OUT' });
   });
 
-  test('a write that was prepared before: not even once', async () => {
+  test('a write for an earlier session is never sent', async () => {
     const { caller, tokens } = begin();
     const { token } = caller;
     caller.token = undefined;
@@ -148,7 +148,7 @@ describe('a call belongs to the session in which it began', () => {
   });
 });
 
-test('a watch leaves a node that hangs, also where the transport forgets to end the stream', async () => {
+test('a watch leaves a hung node, even if the transport ignores the abort signal', async () => {
   const heartbeat = { position: 7n, event: { case: 'heartbeat' as const, value: {} } };
   const nodeThat = (hangs: boolean): Transport => createRouterTransport(({ rpc }) => {
     rpc(MessageService.method.watch, async function* () {
@@ -163,7 +163,7 @@ test('a watch leaves a node that hangs, also where the transport forgets to end 
   };
   const caller = new Caller(new Nodes('http://a:1', ['http://b:1']), (origin) => transports[origin] ?? deaf, new RequestIds());
   const connected: string[] = [];
-  const nothing = (): void => { /* not looked at */ };
+  const nothing = (): void => { /* Ignored. */ };
   const watch = new Watch(caller, { clusterId: '' }, {
     onConnected: (node) => { connected.push(node); if (connected.length === 2) watch.stop(); },
     onResponse: nothing, onResync: nothing, onTrouble: nothing, onEnd: nothing,

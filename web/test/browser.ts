@@ -1,4 +1,4 @@
-// A browser for tests: what its tabs share, and each tab's view of it.
+// A fake browser: the storage and channels that its tabs share, and a Platform for each tab.
 import 'fake-indexeddb/auto';
 import { IDBFactory } from 'fake-indexeddb';
 import type { Transport } from '@connectrpc/connect';
@@ -25,10 +25,10 @@ export class FakeBrowser {
   private readonly onlineChanges = new Set<() => void>();
   readonly indexedDB = new IDBFactory();
   private online = true;
-  hasChannels = true; // false: as one whose tabs know nothing of each other
+  hasChannels = true; // If false, the tabs cannot communicate.
   hasDatabase = true;
   inFront: Tab | undefined;
-  notices: Notice[] = []; // shown and not closed
+  notices: Notice[] = []; // The notifications that are currently shown.
   chimes = 0;
 
   constructor(
@@ -44,7 +44,7 @@ export class FakeBrowser {
     return new Tab(this, origin);
   }
 
-  // What its tabs know of the cluster.
+  // The number of nodes that the tabs have stored in localStorage.
   get knownNodes(): number {
     return (JSON.parse(this.values.get('parley.nodes') ?? '[]') as string[]).length;
   }
@@ -116,7 +116,7 @@ class FakeChannel implements Channel {
 
 export class Tab {
   readonly app: RunningApp;
-  // As the browser does with hidden tabs.
+  // Call these to simulate the browser suspending and resuming a hidden tab.
   suspend: () => void = () => undefined;
   wake: () => void = () => undefined;
 

@@ -1,4 +1,4 @@
-// The generated API is what the page is built on: it is there and names the services.
+// Checks that the API code has been generated.
 import { expect, test } from 'vitest';
 
 import { AccountService, ClusterService, MessageService } from '../src/gen/parley/v1/api_pb';

@@ -1,4 +1,4 @@
-// Messages that change, and the way to an old one.
+// Tests of edited messages, and of jumping to an old message.
 import { create } from '@bufbuild/protobuf';
 import { expect, onTestFinished, test } from 'vitest';
 
@@ -7,7 +7,7 @@ import { MessageWindow } from '../src/model/message_window';
 import { bodies, FakeBrowser, until } from './browser';
 import { FakeCluster } from './fake_cluster';
 
-test('the newest copy counts in any order, also in its quotes', () => {
+test('the newest copy of a message wins in any order of arrival, including in quotes', () => {
   const copy = (body: string, version?: bigint) => create(MessageSchema, { id: 1n, body, ...(version !== undefined && { details: { version } }) });
   const [answer, event, edited] = [copy('answer'), copy('event', 0n), copy('edited', 5n)];
   const reply = MessageWindow.of([create(MessageSchema, { id: 2n, details: { replyTo: { messageId: 1n } } })], false);
@@ -19,7 +19,7 @@ test('the newest copy counts in any order, also in its quotes', () => {
   expect(reply.withChanged(edited).all.map(({ details }) => details?.replyTo?.text)).toEqual(['edited']);
 });
 
-test('a jump loads only what is around its message, and from there both ends are reached without a gap', async () => {
+test('a jump loads only the surrounding messages, and scrolling from there reaches both ends without a gap', async () => {
   const cluster = new FakeCluster();
   for (const name of ['alice', 'bob']) cluster.addPerson(name);
   const ids = Array.from({ length: 1_500 }, (_, at) => cluster.sendFrom('alice', 'bob', String(at)).id);

@@ -1,4 +1,5 @@
-// EXIF as a camera writes it: turned by a quarter, with a latitude whose bytes are easy to find.
+// Builds EXIF data like a camera's, with a 90-degree rotation and a latitude whose bytes are easy to search
+// for.
 export const kLatitude = 'LATITUDE'.repeat(3);
 
 export function exif(isLittleEndian = false): Buffer {

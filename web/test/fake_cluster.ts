@@ -1,6 +1,7 @@
-// A cluster in this process for tests of api/ and model/: one log, three nodes in front of it, each of which can be
-// killed, frozen, cut off from the majority, or lose its answers. It follows the API's rules as far as the page sees
-// them: results are kept by request_id, every write has a position, events come by position.
+// An in-process cluster for tests of the API layer and the model. Its nodes share one log. Each node can be
+// killed, frozen or cut off from the majority, or made to lose responses. It follows the API's rules as far
+// as the web app can observe them: results are stored by request id, every write has a position, and events
+// arrive in position order.
 import { create, type MessageInitShape } from '@bufbuild/protobuf';
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import { Code, ConnectError, createRouterTransport, type HandlerContext, type Transport } from '@connectrpc/connect';
@@ -18,10 +19,10 @@ export interface FakeNode {
   readonly origin: string;
   state: 'up' | 'down' | 'frozen';
   writable: boolean;
-  loseAnswers: number; // so many of the next sends are done, and their answers lost
-  appliedTo: bigint | undefined; // it lags: nothing after this position is known there
+  loseAnswers: number; // This many of the next sends are executed, but their responses are lost.
+  appliedTo: bigint | undefined; // If set, the node lags and has applied nothing after this position.
   calls: string[];
-  staleReads: number; // of messages, conversations and counts
+  staleReads: number; // Counts stale reads of messages, conversations and unread counts.
 }
 
 export function refusal(code: Code, reason: string, more: MessageInitShape<typeof ErrorInfoSchema> = {}): ConnectError {
@@ -33,21 +34,24 @@ export class FakeCluster {
   readonly people: Person[] = [];
   readonly messages: Message[] = [];
   readonly files = new FakeFiles((code, reason) => refusal(code, reason, { position: ++this.position }));
-  readonly sends: string[] = []; // the request_id of every send that reached a node
-  readonly logOuts: string[] = []; // whose session was ended
+  readonly sends: string[] = []; // The request id of every send that reached a node.
+  readonly logOuts: string[] = []; // The names of the accounts that logged out.
   clusterId = 'cluster-1';
-  horizon = 0n; // no resume from before it
+  horizon = 0n; // A watch cannot resume from before this position.
   clockAhead_ms = 0;
   refuseSend: ((request: SendMessageRequest) => ConnectError | undefined) | undefined;
-  onCall: ((node: FakeNode, name: string) => Promise<void> | undefined) | undefined; // before it is answered
-  refuseDelete: ((name: string) => ConnectError | undefined) | undefined; // by whom
+  // Awaited before each call is handled.
+  onCall: ((node: FakeNode, name: string) => Promise<void> | undefined) | undefined;
+  // Receives the caller's account name.
+  refuseDelete: ((name: string) => ConnectError | undefined) | undefined;
   position = 100n;
   private readonly log: Logged[] = [];
   private readonly results = new Map<string, bigint>();
-  private readonly hiddenFor = new Map<bigint, Map<bigint, bigint>>(); // by account, then message: since when
+  // The position at which each message was hidden, by account id and message id.
+  private readonly hiddenFor = new Map<bigint, Map<bigint, bigint>>();
   private readonly wakers = new Set<() => void>();
   private readonly transports = new Map<string, Transport>();
-  // Streams that are open, by origin.
+  // The number of open streams, by origin.
   readonly streams = new Map<string, number>();
 
   constructor(count = 3) {
@@ -65,7 +69,7 @@ export class FakeCluster {
     return this.nodes[at]!;
   }
 
-  // Ends every stream, and makes waiting ones look again.
+  // Runs `act`, and then wakes all streams so that they notice the change.
   change(act: () => void): void {
     act();
     for (const wake of this.wakers) wake();
@@ -77,7 +81,7 @@ export class FakeCluster {
     return person;
   }
 
-  // As a client elsewhere would.
+  // Sends a message as another client would.
   sendFrom(sender: string, recipient: string, body: string): Message {
     return this.append(this.personOf(sender), this.personOf(recipient), body, `elsewhere-${(this.position + 1n).toString()}`);
   }
@@ -167,7 +171,7 @@ export class FakeCluster {
     return person;
   }
 
-  // A node that is dead answers nobody, one that is frozen never.
+  // A call to a dead node fails immediately. A call to a frozen node hangs until it is aborted.
   private async arrive(node: FakeNode, name: string, context: HandlerContext): Promise<void> {
     node.calls.push(name);
     await this.onCall?.(node, name);
@@ -223,7 +227,7 @@ export class FakeCluster {
     return createRouterTransport(
       ({ rpc }) => {
         this.files.serve(rpc, (name, context) => this.arrive(node, name, context));
-        // As a node of the release before rooms: direct chat has to go on there.
+        // Behaves like a release without rooms, with which direct messages must still work.
         const unknown = (name: string) => async (_request: unknown, context: HandlerContext): Promise<never> => {
           await this.arrive(node, name, context);
           throw refusal(Code.Unimplemented, 'NO_SUCH_METHOD');
@@ -334,7 +338,7 @@ export class FakeCluster {
     throw new TypeError('network error');
   }
 
-  // Heartbeats come often here, so that tests need not wait for them.
+  // Sends heartbeats more often than a real node, so that tests need not wait for them.
   private async *watch(node: FakeNode, after: bigint | undefined, clusterId: string, context: HandlerContext) {
     await this.arrive(node, 'watch', context);
     const me = this.caller(context);
@@ -349,7 +353,7 @@ export class FakeCluster {
       while (!context.signal.aborted) {
         if (node.state === 'down') throw new TypeError('network error');
         if (node.state === 'up') {
-          // Cut off from the majority it hears of nothing new.
+          // A node that is cut off from the majority delivers no new events.
           for (const { to, author, response } of node.writable ? this.log.filter((each) => each.response.position > at && each.response.position <= this.appliedBy(node)) : []) {
             at = response.position;
             if (!to.has(me.id)) continue;

@@ -1,4 +1,4 @@
-// The files of a FakeCluster.
+// The FileService of a FakeCluster.
 import { create } from '@bufbuild/protobuf';
 import { Code, type ConnectError, type ConnectRouter, type HandlerContext } from '@connectrpc/connect';
 
@@ -9,13 +9,14 @@ export class FakeFiles {
   readonly held = new Map<bigint, { readonly file: File; readonly chunks: Uint8Array[] }>();
   writes = 0;
   isFull = false;
-  isBehind = false; // whoever answers has no majority, and has heard of no file
-  loseCreations = 0; // so many of the next are done, and their answers lost
-  private readonly results = new Map<string, bigint>(); // 0: refused
+  isBehind = false; // If true, the node has no majority and knows no files.
+  loseCreations = 0; // This many of the next CreateFile calls are executed, but their responses are lost.
+  // The file id by request id. Zero if the call was refused.
+  private readonly results = new Map<string, bigint>();
 
   constructor(private readonly refusal: (code: Code, reason: string) => ConnectError) {}
 
-  // Up to the first gap.
+  // Returns the file's content up to the first missing chunk.
   bytes(id: bigint): Buffer {
     const { chunks } = this.find(id);
     return Buffer.concat(chunks.slice(0, [...chunks, undefined].indexOf(undefined)));

@@ -1,4 +1,5 @@
-// The stream of events and the state of the connection: failover, resume, resync, read-only, and several tabs.
+// Tests of the event feed and the connection state: failover, resuming, resync, read-only mode, and several
+// tabs.
 import { create } from '@bufbuild/protobuf';
 import { Code } from '@connectrpc/connect';
 import { afterEach, beforeEach, expect, test } from 'vitest';
@@ -36,7 +37,7 @@ beforeEach(() => {
 });
 afterEach(() => { for (const tab of tabs) tab.close(); });
 
-test('messages, read marks and deletions arrive live, and no list is read again for a message', async () => {
+test('messages, read marks and deletions arrive live, and a new message causes no reload', async () => {
   const tab = openTab();
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
@@ -68,7 +69,7 @@ test('nothing is marked read while the setting is off', async () => {
   expect(cluster.messages[0]!.read).toBe(false);
 });
 
-test('the node of the page dies: another goes on, without gap, repeat or banner', async () => {
+test('when the serving node dies, the stream resumes at another node without a gap, a duplicate or a banner', async () => {
   const tab = openTab();
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
@@ -93,7 +94,7 @@ test('the node of the page dies: another goes on, without gap, repeat or banner'
   expect(kinds).toEqual(['live']);
 });
 
-test('a frozen node is left when a call to it goes unanswered', async () => {
+test('the stream leaves a frozen node when a call to that node times out', async () => {
   const tab = openTab();
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
@@ -106,7 +107,7 @@ test('a frozen node is left when a call to it goes unanswered', async () => {
   await until(() => bodies(timeline).join() === 'hello,answer');
 });
 
-test('every node is gone: reconnecting is said, and what came meanwhile is there afterwards', async () => {
+test('with all nodes down the state is reconnecting, and missed messages arrive afterwards', async () => {
   const tab = openTab();
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
@@ -122,7 +123,7 @@ test('every node is gone: reconnecting is said, and what came meanwhile is there
   expect(kinds).toEqual(['live', 'reconnecting', 'live']);
 });
 
-test('no majority: read-only is said, reading goes on, the outbox waits, and the banner clears when writes work', async () => {
+test('without a majority the state is read-only, reads work, and the outbox waits until writes resume', async () => {
   const tab = openTab();
   await tab.signIn('alice');
   cluster.sendFrom('carol', 'alice', 'from before');
@@ -132,7 +133,7 @@ test('no majority: read-only is said, reading goes on, the outbox waits, and the
   timeline.send('one');
   timeline.send('two');
   await until(() => marks(timeline).join() === 'queued,queued');
-  const carol = await tab.open('carol'); // a stale read
+  const carol = await tab.open('carol'); // This is a stale read.
   expect(bodies(carol)).toEqual(['from before']);
   expect(cluster.sends).toEqual([]);
   cluster.change(() => { for (const node of cluster.nodes) node.writable = true; });
@@ -141,7 +142,7 @@ test('no majority: read-only is said, reading goes on, the outbox waits, and the
   expect(cluster.messages.map((message) => message.body)).toEqual(['from before', 'one', 'two']);
 });
 
-test('no majority: every action is refused while a node answers, whichever is dead, and none was done', async () => {
+test('without a majority every action is refused without effect, even if the preferred node is dead', async () => {
   const tab = openTab();
   await tab.signIn('alice');
   cluster.sendFrom('bob', 'alice', 'hello');
@@ -149,7 +150,7 @@ test('no majority: every action is refused while a node answers, whichever is de
   await until(() => browser.knownNodes === 3);
   cluster.change(() => {
     for (const node of cluster.nodes) node.writable = false;
-    cluster.node(0).state = 'down'; // which the page would ask first
+    cluster.node(0).state = 'down'; // The web app would try this node first.
   });
   await until(() => cluster.streams.get(cluster.node(0).origin) === 0 && cluster.streamCount === 1);
   const stranger = new FakeBrowser(cluster.transport, cluster.node(1).origin).openTab();
@@ -167,7 +168,7 @@ test('no majority: every action is refused while a node answers, whichever is de
   expect(bodies(timeline)).toEqual(['hello']);
 });
 
-test('an action goes to the side that has the majority', async () => {
+test('an action goes to the majority side of a partition', async () => {
   const tab = openTab();
   await tab.signIn('alice');
   cluster.sendFrom('bob', 'alice', 'hello');
@@ -178,7 +179,7 @@ test('an action goes to the side that has the majority', async () => {
   expect(cluster.node(2).calls).toContain('deleteMessages');
 });
 
-test('no majority, and then no node at all: reconnecting is said, and read-only again by the first that is back', async () => {
+test('the state changes from read-only to reconnecting when all nodes die, and back when one returns', async () => {
   const tab = openTab();
   await tab.signIn('alice');
   cluster.change(() => { for (const node of cluster.nodes) node.writable = false; });
@@ -189,7 +190,7 @@ test('no majority, and then no node at all: reconnecting is said, and read-only 
   await until(() => tab.app.connection.value.kind === 'read_only');
 });
 
-test('a node that was cut off from the majority is left for one that takes writes, without gap or repeat', async () => {
+test('the stream moves from a minority node to a writable one without a gap or a duplicate', async () => {
   const tab = openTab();
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
@@ -205,10 +206,10 @@ test('a node that was cut off from the majority is left for one that takes write
   cluster.sendFrom('bob', 'alice', 'after');
   await until(() => bodies(timeline).join() === 'before,on the other side,after');
   expect(cluster.streamCount).toBe(1);
-  expect(kinds).toEqual(['live']); // over within a moment: nothing is said
+  expect(kinds).toEqual(['live']); // The interruption was too brief to be reported.
 });
 
-test('while nobody has a majority the stream stays, and the other nodes are asked again and again', async () => {
+test('while no node has a majority, the stream stays open and the nodes are polled', async () => {
   const tab = openTab();
   await tab.signIn('alice');
   const count = (method: string): number => cluster.nodes.flatMap((node) => node.calls).filter((call) => call === method).length;
@@ -221,7 +222,7 @@ test('while nobody has a majority the stream stays, and the other nodes are aske
   await tab.isLive();
 });
 
-test('a write that meets no leader waits for one, and nothing is said of a moment without', async () => {
+test('a write waits for a leader, and a brief election is not reported', async () => {
   const tab = openTab();
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
@@ -233,7 +234,7 @@ test('a write that meets no leader waits for one, and nothing is said of a momen
   expect(kinds).toEqual(['live']);
 });
 
-test('a suspended tab hands its stream over, sends nothing twice, and knows everything after it wakes', async () => {
+test('a suspended tab hands over its stream, sends nothing twice, and catches up when it resumes', async () => {
   const first = openTab();
   await first.signIn('alice');
   const second = openTab();
@@ -243,7 +244,7 @@ test('a suspended tab hands its stream over, sends nothing twice, and knows ever
   let attempts = 0;
   cluster.refuseSend = () => {
     if (++attempts > 1) return undefined;
-    first.suspend(); // in the middle of its attempt, of which nothing is known
+    first.suspend(); // Suspend during the attempt, whose outcome is then unknown.
     return refusal(Code.Unavailable, 'GIVEN_UP', { outcome: 2 });
   };
   one.send('from the first');
@@ -256,11 +257,11 @@ test('a suspended tab hands its stream over, sends nothing twice, and knows ever
   await until(() => bodies(one).length === 3 && first.app.queuedCount.value === 0);
   expect(bodies(one).sort()).toEqual([...all].sort());
   expect(cluster.messages.map((message) => message.body).sort()).toEqual([...all].sort());
-  expect(new Set(cluster.sends).size).toBe(2); // however often it was asked for
+  expect(new Set(cluster.sends).size).toBe(2); // Retries reuse the request ids.
   await until(() => cluster.streamCount === 1);
 });
 
-test('a page that begins while no node answers says so at once, and shows what it knew', async () => {
+test('a tab that starts while no node responds reports that at once, and shows its cached data', async () => {
   const before = openTab();
   await before.signIn('alice');
   cluster.sendFrom('bob', 'alice', 'hello');
@@ -276,7 +277,7 @@ test('a page that begins while no node answers says so at once, and shows what i
   expect(tab.app.session.value).toMatchObject({ name: 'alice' });
 });
 
-test('a position that is too old, or another cluster: everything is read again', async () => {
+test('everything is reloaded if the position is too old or the cluster has changed', async () => {
   const tab = openTab();
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
@@ -324,7 +325,7 @@ test('two tabs of one account agree, with one stream between them, and one takes
   expect(new Set(cluster.sends).size).toBe(cluster.sends.length);
 });
 
-test('a login and a logout are the same in all tabs', async () => {
+test('a login or logout applies to all tabs', async () => {
   const [first, second] = [openTab(), openTab()];
   await until(() => second.app.session.value.kind === 'signed_out');
   await first.signIn('alice');
@@ -336,7 +337,7 @@ test('a login and a logout are the same in all tabs', async () => {
   await until(() => cluster.streamCount === 0);
 });
 
-test('a session that was ended elsewhere is over here', async () => {
+test('the tab logs out when its session was ended elsewhere', async () => {
   const tab = openTab();
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
@@ -346,7 +347,7 @@ test('a session that was ended elsewhere is over here', async () => {
   expect(tab.app.session.value).toMatchObject({ why: 'The session has ended. Log in again.' });
 });
 
-test('nodes are learned, and a page whose node is dead starts through another', async () => {
+test('node addresses are remembered, so a tab can start while its own node is dead', async () => {
   const first = openTab();
   await first.signIn('alice');
   await until(() => browser.knownNodes === 3);
@@ -357,7 +358,7 @@ test('nodes are learned, and a page whose node is dead starts through another', 
   expect(second.app.connection.value).not.toMatchObject({ node: cluster.node(0).origin });
 });
 
-test('the cluster view goes on at another node', async () => {
+test('the cluster view switches to another node when its node dies', async () => {
   const tab = openTab();
   await tab.signIn('alice');
   const { view, stop } = tab.app.cluster();
@@ -370,7 +371,7 @@ test('the cluster view goes on at another node', async () => {
   stop();
 });
 
-// The newer node serves the lists and goes; the other, which lags, answers what is read then. Nobody has a majority.
+// Kills the up-to-date node and removes the majority, so that reads go to the lagging node.
 const leaveTheLaggingNode = (): void => {
   cluster.change(() => {
     for (const node of cluster.nodes) node.writable = false;
@@ -383,27 +384,28 @@ const heal = (): void => {
   });
 };
 
-test('a conversation that was read from a node that lags shows what is missing when it can be had', async () => {
+test('a conversation loaded from a lagging node is completed when the cluster recovers', async () => {
   cluster = new FakeCluster(2);
   for (const name of ['alice', 'bob']) cluster.addPerson(name);
   browser = FakeBrowser.of(cluster);
   cluster.node(1).appliedTo = cluster.sendFrom('bob', 'alice', 'one').id;
   for (const body of ['two', 'three']) cluster.sendFrom('bob', 'alice', body);
   const tab = openTab();
-  await tab.signIn('alice'); // through the node that has everything
+  await tab.signIn('alice'); // The up-to-date node serves the login.
   await until(() => browser.knownNodes === 2 && cluster.streams.get(cluster.node(0).origin) === 1);
   leaveTheLaggingNode();
   await until(() => tab.app.connection.value.kind === 'read_only');
   const timeline = await tab.open('bob');
   expect(bodies(timeline)).toEqual(['one']);
-  await until(() => timeline.newLineBefore.value !== null); // does not wait for the others
+  // The divider does not wait for the missing messages.
+  await until(() => timeline.newLineBefore.value !== null);
   heal();
   await until(() => bodies(timeline).join() === 'one,two,three');
   cluster.sendFrom('bob', 'alice', 'four');
   await until(() => bodies(timeline).join() === 'one,two,three,four');
 });
 
-test('an older answer rolls back neither the list nor the counts', async () => {
+test('an older response rolls back neither the conversation list nor the unread counts', async () => {
   cluster = new FakeCluster(2);
   for (const name of ['alice', 'bob']) cluster.addPerson(name);
   browser = FakeBrowser.of(cluster);
@@ -419,19 +421,19 @@ test('an older answer rolls back neither the list nor the counts', async () => {
     tab.app.totalUnread.subscribe((count) => { counts.add(count); }),
     tab.app.conversations.subscribe(() => { lines.add(tab.row('bob')?.lastLine); }),
     timeline.messages.subscribe((messages) => {
-      // The moment the event is there, and before the lists are read again because of it.
+      // Fail over when the event has arrived, but before the reload that it triggers.
       if (messages.length === 2 && cluster.node(0).writable) leaveTheLaggingNode();
     }),
   ];
   cluster.deleteBy('alice', [three!.id]);
-  await until(() => cluster.node(1).staleReads >= 4); // each of the two, twice
+  await until(() => cluster.node(1).staleReads >= 4); // Both lists have been read twice.
   heal();
   await until(() => tab.app.totalUnread.value === 2 && tab.row('bob')?.lastLine === 'two');
   for (const stop of stops) stop();
   expect([[...counts], [...lines], bodies(timeline)]).toEqual([[3, 2], ['three', 'two'], ['one', 'two']]);
 });
 
-test('an older answer rolls an open conversation back no more', async () => {
+test('an older response does not roll back an open conversation', async () => {
   cluster = new FakeCluster(2);
   for (const name of ['alice', 'bob']) cluster.addPerson(name);
   browser = FakeBrowser.of(cluster);
@@ -443,7 +445,8 @@ test('an older answer rolls an open conversation back no more', async () => {
   before.close();
   let release: () => void = () => undefined;
   const shown = new Promise<void>((resolve) => { release = resolve; });
-  // The lists come after the messages, which are then read once more: by now from the node that lags.
+  // Delay the lists until the messages have loaded. The messages are then reloaded, this time from the
+  // lagging node.
   cluster.onCall = (_, name) => (name === 'getUnreadCounts' ? shown : undefined);
   const tab = openTab();
   await until(() => tab.app.session.value.kind === 'signed_in');
@@ -464,7 +467,7 @@ test('an older answer rolls an open conversation back no more', async () => {
   expect([...lengths]).toEqual([3, 4]);
 });
 
-test('the feed says how far back its events reach', () => {
+test('the feed reports how far back its buffered events reach', () => {
   const origin = cluster.node(0).origin;
   const tab = openTab();
   const platform = browser.platform(tab, origin);
@@ -477,13 +480,13 @@ test('the feed says how far back its events reach', () => {
   feed.startAt(100n, cluster.clusterId);
   expect([feed.hasAllSince(99n), feed.hasAllSince(100n)]).toEqual([false, true]);
   for (let position = 101n; position <= 2_200n; ++position) hear(position);
-  // It has let the oldest go, and says so.
+  // The feed has dropped its oldest events, and hasAllSince() reflects that.
   const from = feed.since(0n)[0]!.position;
   expect(from).toBeGreaterThan(101n);
   expect([feed.hasAllSince(100n), feed.hasAllSince(from - 2n), feed.hasAllSince(from - 1n)]).toEqual([false, false, true]);
   feed.onResync(3_000n, cluster.clusterId);
   expect([feed.hasAllSince(2_999n), feed.hasAllSince(3_000n), resyncs]).toEqual([false, true, [3_000n]]);
-  // Lists that are newer than what was heard: what lies between is in them alone.
+  // The lists are ahead of the feed, so the events in between are not buffered.
   feed.startAt(3_010n, cluster.clusterId);
   hear(3_005n);
   hear(3_011n);
@@ -492,11 +495,11 @@ test('the feed says how far back its events reach', () => {
   others.close();
 });
 
-test('a logout that is asked for again ends no session that another tab has begun', async () => {
+test('a retried logout does not end a session that another tab has started', async () => {
   const [first, second] = [openTab(), openTab()];
   await first.signIn('alice');
   await second.isLive();
-  // No answer to it comes.
+  // The logout gets no response.
   cluster.onCall = (_, name) => (name === 'logOut' ? Promise.reject(new TypeError('fetch failed')) : undefined);
   const leaving = first.app.logOut();
   expect(await second.app.logIn('bob', 'password')).toMatchObject({ ok: true });
@@ -508,7 +511,7 @@ test('a logout that is asked for again ends no session that another tab has begu
   expect(tabs.map((tab) => tab.app.session.value)).toMatchObject([{ name: 'bob' }, { name: 'bob' }]);
 });
 
-test('what one account deletes is not asked for under the token of the next', async () => {
+test("a deletion is not retried with the next account's token", async () => {
   const asked: string[] = [];
   cluster.refuseDelete = (name) => {
     asked.push(name);
@@ -527,7 +530,7 @@ test('what one account deletes is not asked for under the token of the next', as
   expect(bodies(await tab.open('alice'))).toEqual(['hello']);
 });
 
-test('what is deleted in several requests stops where another account begins', async () => {
+test('a deletion in several batches stops when another account logs in', async () => {
   const asked: string[] = [];
   cluster.refuseDelete = (name) => {
     asked.push(name);
@@ -546,7 +549,7 @@ test('what is deleted in several requests stops where another account begins', a
     note();
   }
   expect(keys.size).toBe(1_001);
-  // The first request is under way until the other account is there.
+  // Hold the first batch until the other account has logged in.
   let next: Promise<void> | undefined;
   cluster.onCall = (_, name) => (name === 'deleteMessages' ? (next ??= tab.signIn('bob')) : undefined);
   expect(await timeline.remove([...keys])).toMatchObject({ ok: false, reason: 'SIGNED_OUT' });

@@ -6,19 +6,19 @@ import { blankLocation } from '../src/model/files/location';
 import { PictureCache } from '../src/model/files/picture_cache';
 import { exif, kLatitude } from './exif';
 
-test.each([false, true])('a position goes, and all before it stays (little-endian: %s)', (order) => {
+test.each([false, true])('the GPS location is removed and the data before it is unchanged (little-endian: %s)', (order) => {
   const bytes = exif(order);
   expect(blankLocation(bytes)).toBe('found');
   expect(bytes).toEqual(Buffer.concat([exif(order).subarray(0, 38)], bytes.length));
   expect(blankLocation(bytes)).toBe('none');
 });
 
-test('what is cut short or packed is not called clean', () => {
+test('truncated or compressed metadata is not reported as free of a location', () => {
   expect(blankLocation(exif().subarray(0, -1))).toBe('unknown');
   expect(blankLocation(Buffer.from('brobExif'))).toBe('unknown');
 });
 
-test('a position goes from XMP, too', () => {
+test('the GPS location is removed from XMP', () => {
   const bytes = Buffer.from('<a exif:GPSLatitude="52,3N" dc:title="x"><exif:GPSLongitude>13E</exif:GPSLongitude><e:GPSLatitude xmlns:e="x">52N</e:GPSLatitude></a>');
   expect(blankLocation(bytes)).toBe('found');
   expect(bytes.toString().replace(/ +/gu, ' ')).toBe('<a dc:title="x"> </a>');
@@ -35,18 +35,19 @@ test.each([
   const png = pngOf(chunk);
   expect(blankLocation(png)).toBe('found');
   expect(png.includes(kLatitude)).toBe(false);
-  expect(png.subarray(-4)).toEqual(gzipSync(png.subarray(12, -4)).subarray(-8, -4).reverse()); // gzip ends with the same sum
+  // gzip's trailer contains the same CRC-32.
+  expect(png.subarray(-4)).toEqual(gzipSync(png.subarray(12, -4)).subarray(-8, -4).reverse());
 });
 
-test("a screenshot's XMP is no position", () => {
+test("a screenshot's XMP is not mistaken for a location", () => {
   expect(blankLocation(pngOf('iTXtXML:com.adobe.xmp\0\0\0\0\0<exif:UserComment>Screenshot</exif:UserComment>'))).toBe('none');
 });
 
-test('sizes are decimal', () => {
+test('file sizes use decimal units', () => {
   expect([0, 1, 999, 1_500, 999_999, 25_000_000].map(sizeLabel)).toEqual(['0 bytes', '1 byte', '999 bytes', '1.5 KB', '1 MB', '25 MB']);
 });
 
-test('a picture is loaded once, until others have taken its room', async () => {
+test('a picture stays cached until other pictures evict it', async () => {
   const cache = new PictureCache();
   const load = vi.fn(() => Promise.resolve(new Blob([new Uint8Array(20_000_000)])));
   const look = async (key: string): Promise<void> => {

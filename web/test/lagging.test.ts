@@ -1,4 +1,5 @@
-// Answers of nodes that lag behind what the page knows already: they roll nothing back, and what they lack comes later.
+// Tests of responses from lagging nodes. Such a response must not roll back newer data, and what it lacks
+// must be loaded later.
 import { create, type MessageInitShape } from '@bufbuild/protobuf';
 import { signal } from '@preact/signals';
 import { afterEach, beforeEach, expect, test } from 'vitest';
@@ -18,7 +19,7 @@ let cluster: FakeCluster;
 let browser: FakeBrowser;
 let tab: Tab;
 
-// Two nodes: the first has everything, the second will lag.
+// The first node is up to date. The second will lag.
 beforeEach(() => {
   cluster = new FakeCluster(2);
   for (const name of ['alice', 'bob']) cluster.addPerson(name);
@@ -31,7 +32,7 @@ const signIn = async (): Promise<void> => {
   await tab.signIn('alice');
   await until(() => browser.knownNodes === 2 && cluster.streams.get(cluster.node(0).origin) === 1);
 };
-// Nobody has a majority, and the node that has everything is gone.
+// Kills the up-to-date node and removes the majority.
 const leaveTheLaggingNode = (): void => {
   cluster.change(() => {
     for (const node of cluster.nodes) node.writable = false;
@@ -44,20 +45,20 @@ const heal = (): void => {
     for (const node of cluster.nodes) Object.assign(node, { writable: true, state: 'up', appliedTo: undefined });
   });
 };
-// Ends the stream, and lets no other go on where it ended.
+// Ends the stream and moves the replay horizon, so that resuming it forces a resync.
 const cutTheStream = async (body: string): Promise<void> => {
   cluster.change(() => { for (const node of cluster.nodes) node.state = 'down'; });
   await until(() => tab.app.connection.value.kind === 'reconnecting');
   cluster.horizon = cluster.sendFrom('bob', 'alice', body).id;
 };
-// All values that follow each other.
+// Records the sequence of distinct values that `read` returns.
 const valuesOf = <T>(read: () => T, source: { subscribe(changed: () => void): () => void }): T[] => {
   const values: T[] = [];
   source.subscribe(() => { if (values.at(-1) !== read()) values.push(read()); });
   return values;
 };
 
-test('what events brought to an open conversation stays when an older answer follows a resync', async () => {
+test('an open conversation keeps the messages from events when an older response follows a resync', async () => {
   await signIn();
   const timeline = await tab.open('bob');
   const [, two] = ['one', 'two', 'three'].map((body) => cluster.sendFrom('bob', 'alice', body));
@@ -67,7 +68,7 @@ test('what events brought to an open conversation stays when an older answer fol
   await cutTheStream('four');
   let wasLeft = false;
   cluster.onCall = (_, name) => {
-    // The lists are read again, and then the messages.
+    // A resync reloads the lists first, and then the messages.
     if (name === 'listMessages' && !wasLeft) {
       wasLeft = true;
       leaveTheLaggingNode();
@@ -82,7 +83,7 @@ test('what events brought to an open conversation stays when an older answer fol
   expect(shown).toEqual(['one,two,three', 'one,two,three,four']);
 });
 
-test('what events brought to the lists stays when older answers follow a resync', async () => {
+test('the lists keep the changes from events when older responses follow a resync', async () => {
   await signIn();
   const [, two] = ['one', 'two', 'three'].map((body) => cluster.sendFrom('bob', 'alice', body));
   await until(() => tab.app.totalUnread.value === 3);
@@ -94,23 +95,23 @@ test('what events brought to the lists stays when older answers follow a resync'
   const read = (): number => lagging.calls.filter((name) => name === 'listConversations').length;
   const before = read();
   cluster.change(() => { lagging.state = 'up'; });
-  await until(() => read() >= before + 3); // two of them are answered
+  await until(() => read() >= before + 3); // At least two of these calls have completed.
   heal();
   await until(() => tab.app.totalUnread.value === 4 && tab.row('bob')?.lastLine === 'four');
   expect([lines, counts]).toEqual([['three', 'four'], [3, 4]]);
 });
 
-test('an answer from before a deletion leaves the lists as they are, and is asked for again', async () => {
+test('a response from before a deletion leaves the lists unchanged, and is requested again', async () => {
   const [one, , three] = ['one', 'two', 'three'].map((body) => cluster.sendFrom('bob', 'alice', body));
   await signIn();
   const timeline = await tab.open('bob');
-  cluster.node(1).appliedTo = cluster.position; // every event after it is known here
+  cluster.node(1).appliedTo = cluster.position; // The tab receives every event after this position.
   const lines = valuesOf(() => tab.row('bob')?.lastLine, tab.app.conversations);
   const counts = valuesOf(() => tab.app.totalUnread.value, tab.app.totalUnread);
   cluster.markReadBy('alice', [one!.id]);
   await until(() => tab.app.totalUnread.value === 2);
   const stop = timeline.messages.subscribe((messages) => {
-    // The moment the event is there, and before the lists are read again because of it.
+    // Fail over when the event has arrived, but before the reload that it triggers.
     if (messages.length === 2 && cluster.node(0).writable) leaveTheLaggingNode();
   });
   cluster.deleteBy('alice', [three!.id]);
@@ -121,7 +122,7 @@ test('an answer from before a deletion leaves the lists as they are, and is aske
   expect([lines, counts]).toEqual([['three', 'two'], [3, 2, 1]]);
 });
 
-// More conversations than one page holds.
+// Creates more conversations than fit on one page.
 const manyConversations = (): string[] => {
   const names = Array.from({ length: 60 }, (_, at) => `person-${at.toString()}`);
   for (const name of names) {
@@ -132,12 +133,12 @@ const manyConversations = (): string[] => {
 };
 const secondOf = (name: string): bigint => cluster.messages.find((message) => message.sender === name && message.body === 'second')!.id;
 
-test('more of the list, from a node that lags: what it lacks is there when it can be had', async () => {
+test('a further page of conversations from a lagging node is corrected when the cluster recovers', async () => {
   manyConversations();
   await signIn();
   await until(() => tab.app.hasMoreConversations.value && tab.row('person-5') === undefined);
   cluster.node(1).appliedTo = cluster.position;
-  cluster.deleteBy('alice', [secondOf('person-5')]); // in a row that is not there yet
+  cluster.deleteBy('alice', [secondOf('person-5')]); // This conversation is not on the first page.
   cluster.sendFrom('person-59', 'alice', 'third');
   await until(() => tab.row('person-59')?.lastLine === 'third');
   leaveTheLaggingNode();
@@ -149,7 +150,7 @@ test('more of the list, from a node that lags: what it lacks is there when it ca
   expect([tab.app.conversations.value.length, tab.row('person-59')?.lastLine]).toEqual([60, 'third']);
 });
 
-test('a list that was being read when more of it was wanted is read all the same', async () => {
+test('a reload of the list is repeated if loading a further page superseded it', async () => {
   manyConversations();
   await signIn();
   await until(() => tab.app.hasMoreConversations.value);
@@ -161,14 +162,15 @@ test('a list that was being read when more of it was wanted is read all the same
   await until(() => tab.row('person-59')?.lastLine === 'first' && tab.app.conversations.value.length === 60);
 });
 
-test('older messages, from a node that lags: what it lacks is there when it can be had', async () => {
+test('older messages from a lagging node are corrected when the cluster recovers', async () => {
   const all = Array.from({ length: 280 }, (_, at) => cluster.sendFrom('alice', 'bob', at.toString()));
   cluster.node(1).appliedTo = all[100]!.id;
-  cluster.deleteBy('alice', [all[80]!.id]); // the other node does not know, and no event will say
+  // The lagging node misses this deletion, and it precedes the tab's stream.
+  cluster.deleteBy('alice', [all[80]!.id]);
   await signIn();
   const timeline = await tab.open('bob');
   expect(bodies(timeline)[0]).toBe('230');
-  cluster.deleteBy('alice', [all[90]!.id]); // the event says
+  cluster.deleteBy('alice', [all[90]!.id]); // The tab receives an event for this deletion.
   cluster.sendFrom('alice', 'bob', 'newest');
   await until(() => bodies(timeline).at(-1) === 'newest');
   const newest = valuesOf(() => bodies(timeline).slice(-51).join(), timeline.messages);
@@ -178,7 +180,7 @@ test('older messages, from a node that lags: what it lacks is there when it can 
   expect(bodies(timeline).slice(-52, -50)).toEqual(['100', '230']);
   expect([bodies(timeline).includes('80'), bodies(timeline).includes('90')]).toEqual([true, false]);
   const stale = cluster.node(1).staleReads;
-  await until(() => cluster.node(1).staleReads > stale); // it is asked for again, and knows no more
+  await until(() => cluster.node(1).staleReads > stale); // The tab retries, but the node still lags.
   heal();
   await until(() => bodies(timeline).includes('229') && !bodies(timeline).includes('80'));
   while (timeline.hasOlder.value) await timeline.loadOlder();
@@ -186,7 +188,7 @@ test('older messages, from a node that lags: what it lacks is there when it can 
   expect(newest.length).toBe(1);
 });
 
-// A feed of which the events after `from` are known, and a node that says whatever it is told.
+// Creates a fake feed that has all events after `from`, and a fake reader that returns `answer.value`.
 const makeWorld = () => {
   const known = { from: 100n, events: [] as WatchResponse[] };
   const answer: { value: unknown } = { value: undefined };
@@ -234,7 +236,7 @@ const openAlone = async () => {
   return { timeline, read, ...world };
 };
 
-test('an answer is older than an open conversation if it lacks an event, not if one came after a gap', async () => {
+test('a conversation ignores a response that lacks a known event, but accepts one from within a gap', async () => {
   const { timeline, read, event, resync } = await openAlone();
   for (const id of [103n, 104n]) timeline.apply(event(id, { case: 'message', value: messageOf(id) }));
   timeline.apply(event(105n, { case: 'deleted', value: { messageIds: [103n] } }));
@@ -247,7 +249,7 @@ test('an answer is older than an open conversation if it lacks an event, not if 
   timeline.close();
 });
 
-test('a message that an answer said is committed stays until its event comes', async () => {
+test("a message confirmed by a send's response stays in the conversation until its event arrives", async () => {
   const { timeline, read, event } = await openAlone();
   timeline.take(messageOf(106n));
   expect(await read(105n, [90n])).toEqual([90n, 106n]);
@@ -256,7 +258,7 @@ test('a message that an answer said is committed stays until its event comes', a
   timeline.close();
 });
 
-test('an answer is older than the counts if it lacks an event, not if one came after a gap', async () => {
+test('the unread counts ignore a response that lacks a known event, but accept one from within a gap', async () => {
   const { feed, reading, answer, event, resync } = makeWorld();
   const unread = new Unread(reading, 1n, feed, await openStore(undefined));
   const read = async (position: bigint, unreadCount: number) => {
@@ -267,7 +269,7 @@ test('an answer is older than the counts if it lacks an event, not if one came a
   const hear = (id: bigint): void => { unread.apply(event(id, { case: 'message', value: messageOf(id) })); };
   expect(await read(100n, 1)).toEqual([1, true]);
   hear(103n);
-  // Only a node can say how many that leaves.
+  // The new count cannot be computed locally.
   expect(unread.apply(event(104n, { case: 'read', value: { messageIds: [90n] } }))).toBe(true);
   expect(await read(103n, 2)).toEqual([2, false]);
   expect(await read(104n, 1)).toEqual([1, true]);
@@ -279,7 +281,7 @@ test('an answer is older than the counts if it lacks an event, not if one came a
   expect(await read(200n, 5)).toEqual([6, true]);
 });
 
-test('an answer is older than the list if it lacks an event, not if one came after a gap', async () => {
+test('the conversation list ignores a response that lacks a known event, but accepts one from within a gap', async () => {
   const { feed, reading, answer, event, resync } = makeWorld();
   const none = { unread: () => new Map<bigint, number>(), entries: () => [], onBehind: () => undefined };
   const list = new Conversations({ reading, feed, store: await openStore(undefined), account: 1n, ...none });

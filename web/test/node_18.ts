@@ -1,4 +1,4 @@
-// Debian 12's Node (18) keeps the browser's `crypto` in a module.
+// Node 18, which Debian 12 ships, has no global `crypto`.
 import { webcrypto } from 'node:crypto';
 
 if (!('crypto' in globalThis)) Object.defineProperty(globalThis, 'crypto', { value: webcrypto });

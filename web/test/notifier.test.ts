@@ -1,4 +1,5 @@
-// Which messages notify, in a browser with two tabs. What must not notify is followed by what must, so that nothing is slept for.
+// Tests of notifications in a browser with two tabs. To avoid sleeping, a message that must not notify is
+// followed by one that must.
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import { FakeBrowser, until, type Tab } from './browser';
@@ -26,7 +27,7 @@ beforeEach(async () => {
 });
 afterEach(() => { leader.close(); follower.close(); });
 
-test('a conversation notifies once, until it is read or its reader logs out', async () => {
+test('a conversation has one notification, which closes when it is read or the user logs out', async () => {
   const ids = ['one', 'two'].map((body) => cluster.sendFrom('bob', 'alice', body).id);
   cluster.sendFrom('alice', 'bob', 'my own');
   expect(await shownAfterCarol()).toEqual(['two', 'last']);
@@ -37,7 +38,7 @@ test('a conversation notifies once, until it is read or its reader logs out', as
   expect(browser.notices).toEqual([]);
 });
 
-test('nothing notifies while any tab is in front', async () => {
+test('there is no notification while any tab is in the foreground', async () => {
   for (const [index, tab] of [leader, follower].entries()) {
     browser.inFront = tab;
     cluster.sendFrom('bob', 'alice', 'seen');
@@ -47,14 +48,14 @@ test('nothing notifies while any tab is in front', async () => {
   expect(await shownAfterCarol()).toEqual(['last']);
 });
 
-test('old messages of a stream that has just begun do not notify', async () => {
+test('old messages replayed by a new stream do not notify', async () => {
   cluster.clockAhead_ms = -3_600_000;
   cluster.sendFrom('bob', 'alice', 'an hour ago');
   cluster.clockAhead_ms = 0;
   expect(await shownAfterCarol()).toEqual(['last']);
 });
 
-test('sound and notifications are switched off each by itself', async () => {
+test('sound and notifications can be switched off separately', async () => {
   follower.app.settings.sound.value = false;
   await shownAfterCarol();
   expect([browser.chimes, browser.notices[0]?.silent]).toEqual([0, true]);

@@ -1,4 +1,5 @@
-// The outbox: order, once each, honest marks; through lost answers, refusals, reloads and wrong clocks.
+// Tests that the outbox sends each message once and in order, with a correct delivery status, despite lost
+// responses, refusals, reloads and wrong clocks.
 import { timestampFromMs } from '@bufbuild/protobuf/wkt';
 import { Code, type ConnectError } from '@connectrpc/connect';
 import { signal } from '@preact/signals';
@@ -38,7 +39,7 @@ afterEach(() => {
   for (const tab of tabs) tab.close();
 });
 
-test('a message goes from typed to committed to read under one key', async () => {
+test('a message keeps its key from queued through committed to read', async () => {
   const tab = openTab();
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
@@ -63,7 +64,7 @@ test('a message goes from typed to committed to read under one key', async () =>
 });
 
 test('no tab ever shows a message twice, whichever of them sends it', async () => {
-  // Each reads what is stored as late as on a busy machine.
+  // Delay reads of the store, as on a busy machine.
   const stored = Object.getPrototypeOf(await openStore(browser.indexedDB)) as Store;
   const list = Reflect.get(stored, 'list') as (this: Store, account: string) => Promise<OutboxEntry[]>;
   const late = vi.spyOn(stored, 'list').mockImplementation(async function (this: Store, account) {
@@ -92,7 +93,7 @@ test('no tab ever shows a message twice, whichever of them sends it', async () =
   expect([...doubled]).toEqual([]);
 });
 
-test('messages go out in order, one at a time, each once', async () => {
+test('messages are sent in order, one at a time, and once each', async () => {
   const tab = openTab();
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
@@ -105,7 +106,7 @@ test('messages go out in order, one at a time, each once', async () => {
   expect(bodies(timeline)).toEqual(texts);
 });
 
-test('a lost answer is asked for again under the same request_id', async () => {
+test('a send whose response was lost is retried without a duplicate', async () => {
   const tab = openTab();
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
@@ -117,12 +118,12 @@ test('a lost answer is asked for again under the same request_id', async () => {
   expect(bodies(timeline)).toEqual(['one', 'two']);
 });
 
-test('an unknown outcome is shown as such until it is known', async () => {
+test('a message is shown as retrying while its outcome is unknown', async () => {
   const tab = openTab();
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
   let attempts = 0;
-  // No answer says anything, so that only asking again can tell.
+  // The first attempts all end with an unknown outcome.
   cluster.refuseSend = () => (++attempts < 8 ? refusal(Code.Unavailable, 'GIVEN_UP', { outcome: 2 }) : undefined);
   timeline.send('hello');
   await until(() => marks(timeline)[0] === 'asking_again');
@@ -130,7 +131,7 @@ test('an unknown outcome is shown as such until it is known', async () => {
   expect(new Set(cluster.sends).size).toBe(1);
 });
 
-test('refused without a position after an unknown attempt stays unknown and is asked again', async () => {
+test('a refusal without a position does not settle an earlier unknown outcome', async () => {
   const tab = openTab();
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
@@ -145,7 +146,7 @@ test('refused without a position after an unknown attempt stays unknown and is a
   expect(cluster.sends.length).toBe(4);
 });
 
-test('a refusal fails the message, says why, and lets the next one go', async () => {
+test('a refused message fails with its reason, and does not block the next one', async () => {
   const tab = openTab();
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
@@ -162,10 +163,10 @@ test('a refusal fails the message, says why, and lets the next one go', async ()
   expect(failed).toMatchObject({ body: 'bad', failure: 'INVALID_BODY', canRetry: true });
   timeline.retry(failed.key);
   await until(() => marks(timeline).join() === 'committed,committed');
-  expect(new Set(cluster.sends).size).toBe(2); // the retry had the same request_id
+  expect(new Set(cluster.sends).size).toBe(2); // The retry reused its request id.
 });
 
-test('a recipient who is another account now is not written to', async () => {
+test("a message is not delivered to a new account that took the recipient's name", async () => {
   const tab = openTab();
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
@@ -179,11 +180,12 @@ test('a recipient who is another account now is not written to', async () => {
   await until(() => timeline.messages.value.length === 0);
 });
 
-test('a forgotten request_id is told as unknown and never sent under a new one', async () => {
+test('a message with a forgotten request id is reported as unknown, and never resent with a new id', async () => {
   const tab = openTab();
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
-  // Without a position: the node may have sent it twice, and the first may have been executed.
+  // The error has no position, so the node may have forwarded the write twice, and the first copy may have
+  // been executed.
   cluster.refuseSend = () => refusal(Code.FailedPrecondition, 'REQUEST_ID_FORGOTTEN', { outcome: 2, serverTime: { seconds: BigInt(Math.floor(Date.now() / 1000)) } });
   timeline.send('hello');
   await until(() => marks(timeline)[0] === 'failed');
@@ -193,26 +195,26 @@ test('a forgotten request_id is told as unknown and never sent under a new one',
   expect(cluster.sends.length).toBe(1);
 });
 
-test('a clock that is ahead learns the time from the server', async () => {
-  cluster.clockAhead_ms = -3_600_000; // the page is an hour ahead
+test("a browser whose clock is ahead adopts the server's time", async () => {
+  cluster.clockAhead_ms = -3_600_000; // The browser's clock is an hour ahead.
   const tab = openTab();
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
   timeline.send('one');
   timeline.send('two');
   await until(() => cluster.messages.length === 2);
-  expect(cluster.sends.length).toBe(3); // the first was refused, and told the time
+  expect(cluster.sends.length).toBe(3); // The first attempt was refused with the server's time.
   expect(new Set(cluster.sends).size).toBe(3);
 });
 
-test('five queued messages, a reload and one lost reply: each arrives once, in order', async () => {
+test('five queued messages arrive once and in order despite a reload and a lost response', async () => {
   const first = openTab();
   await first.signIn('alice');
   const timeline = await first.open('bob');
   cluster.node(0).loseAnswers = 1;
   const texts = ['one', 'two', 'three', 'four', 'five'];
   cluster.refuseSend = () => {
-    // The moment the first is tried, the tab goes.
+    // Close the tab during the first attempt.
     if (cluster.sends.length === 1) queueMicrotask(() => { first.close(); });
     return undefined;
   };
@@ -227,7 +229,7 @@ test('five queued messages, a reload and one lost reply: each arrives once, in o
   expect(bodies(again)).toEqual(texts);
 });
 
-test('offline: messages wait, survive a reload, and go out by themselves', async () => {
+test('messages written offline survive a reload and are sent when back online', async () => {
   const first = openTab();
   await first.signIn('alice');
   const timeline = await first.open('bob');
@@ -243,7 +245,7 @@ test('offline: messages wait, survive a reload, and go out by themselves', async
 
   const second = openTab();
   await until(() => second.app.queuedCount.value === 2);
-  await until(() => second.row('bob')?.queued === 2); // known from before, without any node
+  await until(() => second.row('bob')?.queued === 2); // This comes from the cache, since all nodes are down.
   const again = second.app.open({ name: 'bob' });
   await until(() => bodies(again).join() === 'before,one,two');
   for (const node of cluster.nodes) node.state = 'up';
@@ -253,7 +255,7 @@ test('offline: messages wait, survive a reload, and go out by themselves', async
   expect(cluster.messages.map((message) => message.body)).toEqual(['before', 'one', 'two']);
 });
 
-test('what waits belongs to its account', async () => {
+test('queued messages are sent only by the account that wrote them', async () => {
   const tab = openTab();
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
@@ -270,7 +272,7 @@ test('what waits belongs to its account', async () => {
   expect(cluster.messages[0]!.sender).toBe('alice');
 });
 
-// By body: the request_ids under which it reached a node.
+// Records the request ids with which each message body reached a node.
 const idsOfSends = (): Map<string, Set<string>> => {
   const ids = new Map<string, Set<string>>();
   cluster.refuseSend = ({ body, requestId }) => {
@@ -280,7 +282,7 @@ const idsOfSends = (): Map<string, Set<string>> => {
   return ids;
 };
 
-test('without channels every tab sends: each message arrives once, under one request_id', async () => {
+test('when tabs cannot communicate and all send, each message arrives once with one request id', async () => {
   browser.hasChannels = false;
   const ids = idsOfSends();
   const first = openTab();
@@ -300,7 +302,7 @@ test('without channels every tab sends: each message arrives once, under one req
   for (const timeline of timelines) await until(() => marks(timeline).length === 50 && marks(timeline).every((mark) => mark === 'committed'));
 });
 
-test('where nothing can be stored, each tab sends what was written in it', async () => {
+test('without IndexedDB each tab sends its own messages', async () => {
   browser.hasDatabase = false;
   const first = openTab();
   await first.signIn('alice');
@@ -314,7 +316,7 @@ test('where nothing can be stored, each tab sends what was written in it', async
   expect(cluster.messages.map((message) => message.body)).toEqual(['first', 'second']);
 });
 
-test('a tab that can store nothing does not keep one that can from sending', async () => {
+test('a tab without IndexedDB does not block a tab that has it', async () => {
   browser.hasDatabase = false;
   const alone = openTab();
   await alone.signIn('alice');
@@ -327,12 +329,12 @@ test('a tab that can store nothing does not keep one that can from sending', asy
   await until(() => bodies(timeline).join() === 'stored');
 });
 
-test('without channels a wrong clock gives a message one new request_id, not one in each tab', async () => {
+test('when tabs cannot communicate, a wrong clock causes one new request id, not one per tab', async () => {
   browser.hasChannels = false;
-  cluster.clockAhead_ms = -3_600_000; // the page is an hour ahead
+  cluster.clockAhead_ms = -3_600_000; // The browser's clock is an hour ahead.
   for (const turn of [1, 2, 3, 4, 5]) {
     const ids = idsOfSends();
-    const [first, second] = [openTab(), openTab()]; // new ones: they have not learned the time
+    const [first, second] = [openTab(), openTab()]; // New tabs have not yet learned the server's time.
     if (turn === 1) await first.signIn('alice');
     await first.isLive();
     await second.isLive();
@@ -343,15 +345,15 @@ test('without channels a wrong clock gives a message one new request_id, not one
     first.close();
     second.close();
     expect(cluster.messages.map((message) => message.body)).toEqual(Array.from({ length: turn }, (_, at) => `message ${at + 1}`));
-    expect(ids.get(`message ${turn}`)!.size).toBe(2); // the refused one, and the one in its place
+    expect(ids.get(`message ${turn}`)!.size).toBe(2); // The refused id and its replacement.
   }
 });
 
-// Refuses an id that will be good a moment later.
+// Refuses an id as too far ahead, with a server time at which it becomes valid 200 ms later.
 const ahead = (requestId: string): ConnectError =>
   refusal(Code.FailedPrecondition, 'REQUEST_ID_AHEAD', { serverTime: timestampFromMs(parseInt(requestId.replace('-', '').slice(0, 12), 16) - 60_200) });
 
-test('without channels an id that is refused and soon good is waited for while another tab may have it under way', async () => {
+test('a refused id that will soon be valid is kept while another tab may have it in flight', async () => {
   browser.hasChannels = false;
   cluster.clockAhead_ms = -60_600;
   const ids = idsOfSends();
@@ -366,7 +368,7 @@ test('without channels an id that is refused and soon good is waited for while a
   };
   cluster.onCall = (_, name) => {
     if (name !== 'sendMessage' || ++calls > 2) return undefined;
-    // The one is refused when the other is under way, which arrives when the id has become good.
+    // The first attempt is refused while the second is in flight. The second arrives once the id is valid.
     return calls === 1 ? until(() => calls > 1) : until(isTaken);
   };
   timeline.send('hello');
@@ -376,7 +378,7 @@ test('without channels an id that is refused and soon good is waited for while a
   expect(ids.get('hello')!.size).toBe(1);
 });
 
-test('an id that is refused after a lost attempt, and soon good, settles what became of it', async () => {
+test('after a lost attempt, a refused id that will soon be valid is retried until the outcome is known', async () => {
   const tab = openTab();
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
@@ -391,7 +393,7 @@ test('an id that is refused after a lost attempt, and soon good, settles what be
   expect(new Set(cluster.sends).size).toBe(1);
 });
 
-test('an id that nobody else has begun with is changed at once, however soon it is good', async () => {
+test('a refused id that no other tab has used is replaced at once, even if it will soon be valid', async () => {
   cluster.clockAhead_ms = -60_000 - 29_000;
   browser.hasChannels = false;
   const tab = openTab();
@@ -403,7 +405,8 @@ test('an id that nobody else has begun with is changed at once, however soon it 
   expect(new Set(cluster.sends).size).toBe(2);
 });
 
-// One outbox on a store that another tab changes just before its update of this number.
+// Sends one message through an outbox. Just before the store's `number`th update, `beside` changes the entry
+// as another tab would.
 const sendBeside = async (number: number, beside: (entry: OutboxEntry) => OutboxEntry, mayTry = signal(true)): Promise<Outbox> => {
   const inner = await openStore(undefined);
   let updates = 0;
@@ -423,8 +426,9 @@ const sendBeside = async (number: number, beside: (entry: OutboxEntry) => Outbox
   return outbox;
 };
 
-test('what another tab has just begun with is asked for under its request_id, and under no other', async () => {
-  cluster.clockAhead_ms = -3_600_000; // which makes a request_id anew, if nobody can have used it
+test("an entry that another tab has just started sending is retried only with that tab's request id", async () => {
+  // This would cause a new request id if no other tab could have used the old one.
+  cluster.clockAhead_ms = -3_600_000;
   const requestId = new RequestIds().make();
   const outbox = await sendBeside(1, (entry) => ({ ...entry, requestId, state: 'sending' }));
   await until(() => outbox.entries.value[0]?.state === 'failed');
@@ -432,7 +436,7 @@ test('what another tab has just begun with is asked for under its request_id, an
   expect(cluster.sends).toEqual([requestId]);
 });
 
-test('what another tab has just failed or settled is left alone', async () => {
+test('an entry that another tab has just marked as failed is not sent', async () => {
   const failed = await sendBeside(1, (entry) => ({ ...entry, requestId: 'theirs', state: 'failed', failure: 'refused', canRetry: true }));
   await until(() => failed.entries.value[0]?.state === 'failed');
   await failed.add('bob', undefined, 'next');
@@ -441,7 +445,7 @@ test('what another tab has just failed or settled is left alone', async () => {
   expect(cluster.messages[0]!.body).toBe('next');
 });
 
-test('where another tab has changed the request_id after a wrong clock, that one is used', async () => {
+test('a request id that another tab has replaced because of a wrong clock is adopted', async () => {
   cluster.clockAhead_ms = -3_600_000;
   const requestId = new RequestIds(() => Date.now() - 3_600_000).make();
   const outbox = await sendBeside(3, (entry) => ({ ...entry, requestId, state: 'asking' }));
@@ -450,23 +454,23 @@ test('where another tab has changed the request_id after a wrong clock, that one
   expect(cluster.messages[0]!.requestId).toBe(requestId);
 });
 
-test('what another tab joins under a refused id that is soon good keeps it', async () => {
+test('a refused id that will soon be valid is kept if another tab starts sending with it', async () => {
   cluster.refuseSend = ({ requestId }) => (cluster.sends.length === 1 ? ahead(requestId) : undefined);
-  // The other one begins between the refusal and the change.
+  // The other tab starts between the refusal and the replacement of the id.
   await sendBeside(3, (entry) => ({ ...entry, state: 'asking' }));
   await until(() => cluster.messages.length === 1);
   expect(cluster.sends.length).toBe(2);
   expect(new Set(cluster.sends).size).toBe(1);
 });
 
-test('what another tab has changed before it is tried is tried as it is stored then', async () => {
+test('an entry that another tab changes just before an attempt is sent in its changed form', async () => {
   const requestId = new RequestIds().make();
   const outbox = await sendBeside(2, (entry) => ({ ...entry, requestId }));
   await until(() => cluster.messages.length === 1 && outbox.entries.value.length === 0);
   expect(cluster.sends).toEqual([requestId]);
 });
 
-test('a refused attempt puts back nothing that another tab has begun with under another id', async () => {
+test('a refused attempt does not requeue an entry that another tab is sending with a different id', async () => {
   const requestId = new RequestIds().make();
   let isRefused = true;
   const mayTry = signal(true);
@@ -476,7 +480,8 @@ test('a refused attempt puts back nothing that another tab has begun with under 
     mayTry.value = false;
     return refusal(Code.Unavailable, 'NO_LEADER');
   };
-  // Claimed twice, refused, claimed once more, and given up.
+  // The first three updates claim the entry: two before the refusal and one after. The fourth tries to
+  // requeue it.
   const outbox = await sendBeside(4, (entry) => ({ ...entry, requestId }), mayTry);
   await until(() => outbox.entries.value[0]?.requestId === requestId);
   expect(outbox.entries.value[0]!.state).toBe('sending');

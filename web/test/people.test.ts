@@ -1,4 +1,4 @@
-// Finding people, among few and among ten thousand.
+// Tests of the user search, with a few accounts and with ten thousand.
 import { create } from '@bufbuild/protobuf';
 import { expect, test } from 'vitest';
 
@@ -9,7 +9,7 @@ import type { Reading } from '../src/model/reading';
 const kSyllables = ['li', 'wei', 'an', 'na', 'bo', 'ra', 'mi', 'ko', 'te', 'su'];
 const crowd = Array.from({ length: 10_000 }, (_, number) => Array.from(number.toString().padStart(4, '0'), (digit) => kSyllables[Number(digit)]).join(number % 3 === 0 ? '.' : '')).sort();
 
-// Answers as a node does: in pages, by name, to globs of at most 64 characters.
+// Responds like a node: in pages, sorted by name, and only to globs of at most 64 characters.
 const lookFor = (names: readonly string[]) => {
   const asked: string[] = [];
   const reading = {
@@ -49,7 +49,7 @@ test('spaces, case, accents and punctuation do not matter', async () => {
   for (const nobody of ['李伟', '😀', 'bob@example.org', 'zzz', 'a'.repeat(80)]) expect(await find(nobody), nobody).toEqual([]);
 });
 
-test('a search that nobody waits for asks for no further page', async () => {
+test('a stopped search requests no further page', async () => {
   const { asked, reading } = lookFor(Array.from({ length: 5_000 }, (_, number) => `b-${number.toString()}-o`));
   const search = new FoundPeople(reading, 'bo');
   const looking = search.more();
@@ -65,7 +65,7 @@ test('a name that begins with punctuation is found once, by its letters', async 
   expect(await find('ops')).toEqual(['.ops', 'sysops']);
 });
 
-test('a name is found however it was put into a-z, and with the family name first or last', async () => {
+test('a name is found in any a-z spelling, and with the family name first or last', async () => {
   const { find } = lookFor(['joerg.mueller', 'jorg.muller', 'li.wei', 'lukasz', 'mueller.joerg', 'soeren', 'soren', 'weiss']);
   expect(await find('Müller')).toEqual(['jorg.muller', 'joerg.mueller', 'mueller.joerg']);
   expect(await find('Jörg Müller')).toEqual(['jorg.muller', 'joerg.mueller', 'mueller.joerg']);
@@ -75,7 +75,7 @@ test('a name is found however it was put into a-z, and with the family name firs
   expect(await find('Weiß')).toEqual(['weiss']);
 });
 
-test('among ten thousand the first names take a request or two, and all of them can be had', async () => {
+test('among ten thousand accounts the first results take at most two requests, and paging finds all', async () => {
   for (const [typed, most] of [['', 1], ['l', 1], ['li', 1], ['liwei', 1], ['Li.Wei.Li.Wei', 2], ['ra', 2], ['sutesu', 2]] as const) {
     const { asked, reading, find } = lookFor(crowd);
     const outcome = await new FoundPeople(reading, typed).more();

@@ -1,4 +1,5 @@
-// Rooms in the model: counts while answers and events race, read marks, who is notified, and profiles.
+// Tests of rooms in the model: unread counts while responses and events race, read positions, notifications
+// and profiles.
 import { create, type MessageInitShape } from '@bufbuild/protobuf';
 import { signal } from '@preact/signals';
 import { afterEach, expect, test, vi } from 'vitest';
@@ -16,7 +17,7 @@ import { openStore } from '../src/model/store';
 const kMe = 1n;
 afterEach(() => { vi.useRealTimers(); });
 
-// Three rooms as a node has them. An event's position is its place in the log.
+// A reference model of three rooms on a node. An event's position is its one-based index in `log`.
 class Truth {
   readonly log: WatchResponse[] = [];
   private readonly seats = new Map<bigint, { readUpTo: bigint; muted: boolean }>();
@@ -50,7 +51,7 @@ class Truth {
   }
 }
 
-test('counts agree with a model, however lists and events overtake each other', async () => {
+test('room counts match a reference model in any interleaving of responses and events', async () => {
   for (let seed = 1; seed <= 300; ++seed) {
     let state = seed * 7_919;
     const below = (bound: number): number => (state = (state * 48_271) % 2_147_483_647) % bound;
@@ -77,7 +78,7 @@ test('counts agree with a model, however lists and events overtake each other', 
   }
 });
 
-test('reading a busy room costs a write every few seconds, and the last mark waits for a cluster that takes it', async () => {
+test('reading a busy room causes one write every few seconds, and the last waits for a writable cluster', async () => {
   vi.useFakeTimers();
   const told: bigint[] = [];
   const mayWrite = signal(true);
@@ -95,7 +96,7 @@ test('reading a busy room costs a write every few seconds, and the last mark wai
   expect(told.slice(4)).toEqual([100n]);
 });
 
-test("only mentions notify, and in a muted room only one's own name", () => {
+test('only mentions notify in a room, and only mentions by name in a muted room', () => {
   vi.useFakeTimers();
   const shown: string[] = [];
   const notifier = new Notifier({
@@ -112,7 +113,7 @@ test("only mentions notify, and in a muted room only one's own name", () => {
   expect(shown).toEqual(['bob in #loud: all', 'bob in #loud: me', 'bob in #muted: me']);
 });
 
-test('profiles are asked for those in view; an event changes the name and not the presence', async () => {
+test('profiles on screen are fetched, and an event changes the name but not the online status', async () => {
   vi.useFakeTimers();
   const asked: bigint[][] = [];
   const read = (_method: unknown, request: () => { accountIds: bigint[] }) => {

@@ -148,7 +148,7 @@ test('an upload continues after the database was unavailable', async () => {
   expect(cluster.files.held.size).toBe(1);
 });
 
-test('a tab that does not lead sends a file that the database refuses', async () => {
+test('a follower tab sends a file that the database refuses', async () => {
   const following = await openFollowingTab();
   vi.spyOn(IDBObjectStore.prototype, 'put').mockImplementation(() => { throw new DOMException('Error preparing Blob/File data', 'UnknownError'); });
   following.tray.add([new NodeFile(['hello'], 'notes.txt') as unknown as File]);

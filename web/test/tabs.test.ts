@@ -1,4 +1,4 @@
-// Which of several tabs leads: the rules as a table, and tabs that open, close, fall silent and wake.
+// Tests of the election of a leader tab: its transition table, and tabs that open, close, hang and resume.
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
 import type { Channel, Platform } from '../src/model/platform';
@@ -9,7 +9,7 @@ interface Tab { readonly tabs: Tabs; suspend: () => void; wake: () => void; isMu
 let channels: Set<{ readonly channel: Channel; readonly tab: () => Tab | undefined }>;
 let open: Tab[];
 
-// What a mute tab says is lost, as is what it would hear: its process stands still.
+// A tab with `isMute` set neither sends nor receives, as if its process had hung.
 const openTab = (): Tab => {
   const made: { tab?: Tab } = {};
   let handlers = { asleep: (): void => undefined, awake: (): void => undefined };
@@ -52,7 +52,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-test('whatever happens, a suspended tab sleeps until it wakes, and whoever hears nobody leads', () => {
+test('a suspended tab stays asleep until it wakes, and any other tab leads after a timeout', () => {
   const turns: Turn[] = ['leader', 'rival', 'left', 'timeout', 'sleep'];
   for (const turn of turns) expect(kNext.asleep[turn]).toBe('asleep');
   for (const standing of ['seeking', 'following', 'leading'] satisfies Standing[]) {
@@ -71,7 +71,7 @@ test('of eight tabs that open at once, one leads', async () => {
   expect(leaders()).toEqual([leader]);
 });
 
-test('one that opens later follows; when the leader closes, it leads at once', async () => {
+test('a later tab follows, and takes over at once when the leader closes', async () => {
   const first = openTab();
   await pass(1_000);
   const second = openTab();
@@ -98,7 +98,7 @@ test('a suspended leader hands over, and follows when it wakes', async () => {
   expect(leaders()).toEqual([other]);
 });
 
-test('a leader that falls silent without a word is replaced within seconds, and gives way when it speaks again', async () => {
+test('a hung leader is replaced within seconds, and steps down when it recovers', async () => {
   const [first, second, third] = [openTab(), openTab(), openTab()];
   await pass(1_000);
   const [leader] = leaders();

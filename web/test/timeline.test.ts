@@ -1,4 +1,5 @@
-// One conversation: its window on many messages, what is unread, deleting, accounts that go.
+// Tests of an open conversation: scrolling through many messages, unread messages, deleting, and deleted
+// accounts.
 import { signal } from '@preact/signals';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
@@ -20,7 +21,7 @@ beforeEach(() => {
 });
 afterEach(() => { tab.close(); });
 
-test('10,000 messages: a window of at most 300 goes from one end to the other and misses none', async () => {
+test('a window of at most 300 messages scrolls through 10,000 without missing any', async () => {
   for (let number = 0; number < 10_000; ++number) cluster.sendFrom(number % 2 === 0 ? 'alice' : 'bob', number % 2 === 0 ? 'bob' : 'alice', number.toString());
   cluster.markReadBy('alice', cluster.messages.map((message) => message.id));
   await tab.signIn('alice');
@@ -37,7 +38,7 @@ test('10,000 messages: a window of at most 300 goes from one end to the other an
   expect(bodies(timeline)[0]).toBe('0');
   expect(timeline.hasNewer.value).toBe(true);
 
-  // What arrives below does not move the window.
+  // A new message does not move the window.
   const before = bodies(timeline);
   cluster.sendFrom('bob', 'alice', 'new');
   await until(() => timeline.newBelow.value === 1);
@@ -53,7 +54,7 @@ test('10,000 messages: a window of at most 300 goes from one end to the other an
   expect(timeline.messages.value.length).toBe(300);
 });
 
-test('the line before new messages stays where it was when the conversation was opened', async () => {
+test('the "New messages" divider stays where it was when the conversation was opened', async () => {
   cluster.sendFrom('bob', 'alice', 'old');
   cluster.markReadBy('alice', cluster.messages.map((message) => message.id));
   const first = cluster.sendFrom('bob', 'alice', 'new');
@@ -66,14 +67,14 @@ test('the line before new messages stays where it was when the conversation was 
   expect(timeline.newLineBefore.value).toBe(timeline.messages.value[1]!.key);
 });
 
-// 600 messages, of which all but `read` are unread.
+// Sends 600 messages, and marks the first `read` of them as read.
 const sayManyTo = (name: string, read: number): void => {
   for (let number = 1; number <= 600; ++number) cluster.sendFrom('bob', name, number.toString());
   cluster.markReadBy(name, cluster.messages.slice(0, read).map((message) => message.id));
 };
 const bodyAtLine = (timeline: Timeline): string | undefined => timeline.messages.value.find((message) => message.key === timeline.newLineBefore.value)?.body;
 
-test('it opens at the first unread message, however far up; from there to the newest, and back to what was skipped', async () => {
+test('a conversation opens at its first unread message, and can jump to the newest and back', async () => {
   sayManyTo('alice', 120);
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
@@ -90,7 +91,7 @@ test('it opens at the first unread message, however far up; from there to the ne
   await until(() => tab.app.totalUnread.value === 0);
 });
 
-test('all that is unread is marked read, also what is further up than what was loaded', async () => {
+test('marking all as read includes the messages above the loaded ones', async () => {
   for (let number = 1; number <= 3_100; ++number) cluster.sendFrom('bob', 'alice', number.toString());
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
@@ -99,7 +100,7 @@ test('all that is unread is marked read, also what is further up than what was l
   await until(() => tab.app.totalUnread.value === 0);
 });
 
-test('it is marked also where what is loaded was read in part, the conversation is left at once, and a page fails', async () => {
+test('marking all as read completes despite partly read messages, a closed conversation and a failed page', async () => {
   for (let number = 1; number <= 3_600; ++number) cluster.sendFrom('bob', 'alice', number.toString());
   await tab.signIn('alice');
   const first = await tab.open('bob');
@@ -115,7 +116,7 @@ test('it is marked also where what is loaded was read in part, the conversation 
   await until(() => tab.app.totalUnread.value === 0);
 });
 
-test('what went by while nothing was marked read is new again once reading marks it', async () => {
+test('messages seen while marking as read was off count as unseen when it is switched on', async () => {
   sayManyTo('alice', 560);
   await tab.signIn('alice');
   tab.app.settings.markRead.value = false;
@@ -125,7 +126,7 @@ test('what went by while nothing was marked read is new again once reading marks
   expect(timeline.unseen.value.shown.size).toBe(40);
 });
 
-test('a conversation that is kept here from long ago opens with its newest messages, and no more than it needs', async () => {
+test('a conversation with an outdated cache loads only its newest messages', async () => {
   sayManyTo('alice', 600);
   await tab.signIn('alice');
   (await tab.open('bob')).close();
@@ -139,7 +140,7 @@ test('a conversation that is kept here from long ago opens with its newest messa
   expect(calls() - before).toBeLessThan(3);
 });
 
-test('older messages that cannot be had are not asked for again at once', async () => {
+test('a failed load of older messages is not retried immediately', async () => {
   sayManyTo('alice', 600);
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
@@ -150,7 +151,7 @@ test('older messages that cannot be had are not asked for again at once', async 
   expect(timeline.loading.value).toBe('older');
 });
 
-test('where nothing is marked read it opens at the end, and only what arrives is new', async () => {
+test('with marking as read off, a conversation opens at its end and only later messages are unseen', async () => {
   sayManyTo('alice', 0);
   await tab.signIn('alice');
   tab.app.settings.markRead.value = false;
@@ -162,7 +163,7 @@ test('where nothing is marked read it opens at the end, and only what arrives is
   expect(timeline.unseen.value.shown.size).toBe(0);
 });
 
-test('deleting takes messages out of one view, and the row shows what is last now', async () => {
+test('deleting a message removes it from the conversation and updates the preview in the list', async () => {
   cluster.sendFrom('bob', 'alice', 'one');
   cluster.sendFrom('bob', 'alice', 'two');
   await tab.signIn('alice');
@@ -172,7 +173,7 @@ test('deleting takes messages out of one view, and the row shows what is last no
   await until(() => tab.row('bob')?.lastLine === 'one' && tab.app.totalUnread.value === 1);
 });
 
-test('a first message makes the conversation, and its row', async () => {
+test('the first message creates the conversation and its row', async () => {
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
   expect(timeline.key.value).toBe('pbob');
@@ -183,7 +184,7 @@ test('a first message makes the conversation, and its row', async () => {
   expect(tab.app.conversations.value.length).toBe(1);
 });
 
-test('an account that goes: its conversation says so, and what it had received is gone', async () => {
+test("a deleted account's conversation is marked as such, and the messages sent to it disappear", async () => {
   cluster.sendFrom('bob', 'alice', 'from bob');
   cluster.sendFrom('alice', 'bob', 'to bob');
   await tab.signIn('alice');
@@ -197,13 +198,13 @@ test('an account that goes: its conversation says so, and what it had received i
   expect([other.peerGone.value, bodies(other)]).toEqual([false, []]);
 });
 
-test('nobody of that name', async () => {
+test('a conversation with an unknown name is marked as having no account', async () => {
   await tab.signIn('alice');
   const timeline = await tab.open('nobody');
   expect(timeline.peerGone.value).toBe(true);
 });
 
-test('drafts outlive a reload, also those to people with odd names', async () => {
+test('drafts survive a reload, even for account names such as __proto__', async () => {
   await tab.signIn('alice');
   for (const name of ['bob', 'constructor', '__proto__']) {
     const timeline = await tab.open(name);
@@ -219,7 +220,7 @@ test('drafts outlive a reload, also those to people with odd names', async () =>
   expect(timeline.draft.value).toBe('');
 });
 
-test('wrong passwords and taken names are told, and nobody is logged in', async () => {
+test('a wrong password or a taken name is reported and logs no one in', async () => {
   await until(() => tab.app.session.value.kind === 'signed_out');
   expect(await tab.app.logIn('alice', 'wrong')).toMatchObject({ ok: false, unknown: false, reason: 'WRONG_NAME_OR_PASSWORD' });
   expect(await tab.app.register('alice', 'password')).toMatchObject({ ok: false, unknown: false, reason: 'NAME_TAKEN', field: 'name' });
@@ -228,7 +229,7 @@ test('wrong passwords and taken names are told, and nobody is logged in', async 
   expect(tab.app.session.value).toMatchObject({ kind: 'signed_in', name: 'dave' });
 });
 
-test('what is deleted before it was marked read is not marked any more', async () => {
+test('a message that is deleted before its read mark is sent is left out of the batch', async () => {
   const marked: (readonly bigint[])[] = [];
   const caller = { write: (_method: unknown, request: (id: string) => { messageIds: readonly bigint[] }) => { marked.push(request('').messageIds); return Promise.resolve(); } };
   const readMarks = new ReadMarks(caller as unknown as Caller, signal(true), signal(true), () => undefined);

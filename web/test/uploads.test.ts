@@ -1,4 +1,5 @@
-// Files in the outbox: whole and once, through reloads, refusals and expiry; and nothing of them is left behind.
+// Tests that files in the outbox arrive complete and once, despite reloads, refusals and expiry, and leave no
+// stored data behind.
 import { File as NodeFile } from 'node:buffer';
 import { randomBytes } from 'node:crypto';
 
@@ -37,7 +38,7 @@ function send(file = fileOf('big.bin'), to = timeline): void {
   to.send('');
 }
 
-// Sends, and holds the `count`th call of this name until the result is called.
+// Sends a file, and blocks the `count`th call of method `name` until the returned function is called.
 function sendUpTo(name: string, count = 1): Promise<() => void> {
   return new Promise((held) => {
     cluster.onCall = (_node, called) => (called === name && --count === 0 ? new Promise((release) => { held(release); }) : undefined);
@@ -45,7 +46,7 @@ function sendUpTo(name: string, count = 1): Promise<() => void> {
   });
 }
 
-// As the released page opens the database.
+// Opens the database with the name and version that released web apps use.
 function stored(ask: (transaction: IDBTransaction) => IDBRequest<IDBValidKey[]>): Promise<IDBValidKey[]> {
   return new Promise((resolve) => {
     browser.indexedDB.open('parley', 1).onsuccess = function () {
@@ -63,21 +64,21 @@ async function expectArrivedOnce(): Promise<void> {
   expect(cluster.files.bytes(ids[0]!).equals(kContent)).toBe(true);
 }
 
-test('lost answers double neither file nor message', async () => {
+test('lost responses duplicate neither the file nor the message', async () => {
   cluster.files.loseCreations = 2;
   for (const node of cluster.nodes) node.loseAnswers = 1;
   send();
   await expectArrivedOnce();
 });
 
-test('a message shows its files between its answer and its event', async () => {
+test("a message shows its files after the send's response, before its event arrives", async () => {
   for (const node of cluster.nodes) node.appliedTo = cluster.position;
   send();
   await until(() => marks(timeline)[0] === 'committed');
   expect(timeline.messages.value).toMatchObject([{ hasOnlyFiles: true, files: [{ id: 1n, name: 'big.bin' }] }]);
 });
 
-test('after a reload it goes on at the first gap', async () => {
+test('after a reload an upload resumes at the first missing chunk', async () => {
   await sendUpTo('writeFile', 10);
   tabs.pop()!.close();
   tabs.push(browser.openTab());
@@ -85,7 +86,7 @@ test('after a reload it goes on at the first gap', async () => {
   expect(cluster.files.writes).toBeLessThan(18);
 });
 
-test.each(['createFile', 'writeFile'])('a second tab that leads too overtakes one in %s', async (name) => {
+test.each(['createFile', 'writeFile'])('a file arrives once if a second leader tab overtakes the first during %s', async (name) => {
   const release = await sendUpTo(name);
   browser.hasChannels = false;
   tabs.push(browser.openTab());
@@ -95,14 +96,14 @@ test.each(['createFile', 'writeFile'])('a second tab that leads too overtakes on
   await expectArrivedOnce();
 });
 
-test.each(['writeFile', 'sendMessage'])('a file that has expired at %s begins anew', async (name) => {
+test.each(['writeFile', 'sendMessage'])('an upload restarts if the file has expired at %s', async (name) => {
   const release = await sendUpTo(name);
   cluster.files.held.clear();
   release();
   await expectArrivedOnce();
 });
 
-test('text and other conversations pass an upload; files of one conversation keep their order', async () => {
+test("texts and other conversations overtake an upload, but one conversation's files stay in order", async () => {
   const release = await sendUpTo('createFile');
   send(fileOf('second', 'x'));
   timeline.send('text');
@@ -113,7 +114,7 @@ test('text and other conversations pass an upload; files of one conversation kee
   expect(cluster.messages.map(({ body }) => body)).toEqual(['text', 'elsewhere', 'big.bin', 'second']);
 });
 
-test.each(['createFile', 'writeFile'])('a cancel during %s leaves nothing', async (name) => {
+test.each(['createFile', 'writeFile'])('cancelling during %s leaves no file or message behind', async (name) => {
   const deleted = vi.spyOn(cluster.files.held, 'delete');
   const release = await sendUpTo(name);
   timeline.discard(timeline.messages.value[0]!.key);
@@ -123,7 +124,7 @@ test.each(['createFile', 'writeFile'])('a cancel during %s leaves nothing', asyn
   expect([cluster.files.held.size, cluster.messages, await storedFiles()]).toEqual([0, [], []]);
 });
 
-test('a full account is told, and a retry asks anew', async () => {
+test("exceeding the account's quota is reported, and a retry creates the file again", async () => {
   cluster.files.isFull = true;
   send();
   await until(() => marks(timeline)[0] === 'failed');
@@ -133,7 +134,7 @@ test('a full account is told, and a retry asks anew', async () => {
   await expectArrivedOnce();
 });
 
-test('an older page does not find a waiting file, and logging out removes it', async () => {
+test('an older release does not see a queued file, and logging out removes it', async () => {
   await sendUpTo('writeFile');
   expect(await stored((all) => all.objectStore('outbox').index('account').getAllKeys('101'))).toEqual([]);
   expect(await storedFiles()).toHaveLength(1);
@@ -141,7 +142,7 @@ test('an older page does not find a waiting file, and logging out removes it', a
   expect(await storedFiles()).toEqual([]);
 });
 
-test('a message is not sent without a file that is refused after Enter', async () => {
+test('a message is not sent if one of its files is rejected after Enter', async () => {
   timeline.tray.add([fileOf('empty', ''), fileOf('large', Buffer.alloc(25_000_001)), ...Array.from({ length: 9 }, () => fileOf('fine', 'x'))]);
   expect(timeline.tray.problems.value.join()).toMatch(/up to 10 files: 1 left out/u);
   timeline.send('all of them');
@@ -163,20 +164,20 @@ test('a node that is behind does not make a file count as deleted', async () => 
   expect(files.isGone(file)).toBe(true);
 });
 
-test('a name of more bytes than a node takes is cut before its ending', async () => {
+test('a file name that exceeds the byte limit is shortened before its extension', async () => {
   send(fileOf(`${'議'.repeat(100)}.docx`, 'x'));
   await until(() => cluster.messages.length > 0);
   expect(cluster.messages[0]!.body).toBe(`${'議'.repeat(83)}.docx`);
 });
 
-test.each([['image/png', true], ['image/svg+xml', false], ['text/html', false]])('%s gets a URL of this origin: %s', async (type, gets) => {
+test.each([['image/png', true], ['image/svg+xml', false], ['text/html', false]])('%s gets a blob URL: %s', async (type, gets) => {
   send(fileOf('picture', 'x', type));
   await until(() => marks(timeline)[0] === 'committed');
   const url = await new Promise((show) => tabs[0]!.app.team.value!.files.picture({ file: timeline.messages.value[0]!.files![0]!, isPreview: false }, show));
   expect(url !== null).toBe(gets);
 });
 
-test.each([[10, 3], [9_000, 1]])('chunks that take %i ms go %i at once', async (each_ms, expected) => {
+test.each([[10, 3], [9_000, 1]])('chunks that take %i ms each are sent %i at a time', async (each_ms, expected) => {
   let [now_ms, flying, most] = [Date.now(), 0, 0];
   vi.spyOn(Date, 'now').mockImplementation(() => now_ms);
   const read = async (): Promise<void> => {

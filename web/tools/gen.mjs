@@ -1,5 +1,5 @@
-// Makes src/gen from the public API (../proto/parley/v1/api.proto): needs protoc, and protoc-gen-es from node_modules.
-// Does nothing where the result is newer than the API.
+// Generates src/gen from ../proto/parley/v1/api.proto, unless the result is up to date. It needs protoc, and
+// protoc-gen-es from node_modules.
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, statSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';

@@ -1,4 +1,5 @@
-// What the built page weighs, compressed as a node sends it, and whether that is within its budget.
+// Prints the size of each built file, uncompressed and compressed as a node serves it. Fails if the gzip
+// total of all files exceeds the budget.
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { brotliCompressSync, gzipSync } from 'node:zlib';
 import { fileURLToPath } from 'node:url';

@@ -1,5 +1,5 @@
-// The API by the official Connect client, from the test's own process: to fill conversations, and to look at what the
-// cluster really holds.
+// Calls the API from the test process with the official Connect client, to set up data and to check what the
+// cluster holds.
 import { setTimeout as pause } from 'node:timers/promises';
 
 import { createClient, ConnectError, Code, type Client, type Interceptor } from '@connectrpc/connect';
@@ -16,7 +16,7 @@ const kTimeout_ms = 60_000;
 const kLook_ms = 10_000;
 const kBetweenAttempts_ms = 100;
 const kConcurrentSends = 48;
-// Of a cluster that is busy, or has no leader just now.
+// Temporary errors of a cluster that is busy or electing a leader.
 const kPassing: readonly Code[] = [Code.Unavailable, Code.DeadlineExceeded, Code.ResourceExhausted];
 
 export class Api {
@@ -42,12 +42,12 @@ export class Api {
     return new Api(origin, name, answer.token, answer.account?.id ?? 0n);
   }
 
-  // The same session at another node.
+  // Returns a client with the same session for another node.
   at(origin: string): Api {
     return new Api(origin, this.name, this.token, this.id);
   }
 
-  // What this node says right now, or that it says nothing.
+  // Returns this node's status, without retries.
   status(): Promise<GetStatusResponse> {
     return clientOf(ClusterService, this.origin, { token: this.token, once: true }).getStatus({});
   }
@@ -57,7 +57,7 @@ export class Api {
     return answer.position;
   }
 
-  // Many at once: their order is the cluster's.
+  // Sends concurrently, so the messages may be committed in any order.
   async sendMany(recipient: string, bodies: readonly string[]): Promise<void> {
     const client = this.client(MessageService);
     let next = 0;
@@ -116,7 +116,7 @@ export class Api {
 
 interface ClientOptions {
   readonly token?: string;
-  readonly once?: boolean; // asks no second time
+  readonly once?: boolean; // Disables retries.
 }
 
 function clientOf<S extends DescService>(service: S, origin: string, { token, once = false }: ClientOptions = {}): Client<S> {
@@ -132,8 +132,8 @@ function authorize(token: string): Interceptor {
   };
 }
 
-// Until it is answered or its time is over. A write keeps its request_id, so that it is done once; where the node's clock
-// is another day's, it was refused under this machine's, and gets one of that day.
+// Retries temporary errors until the call times out. A write keeps its request id, so it is executed once. If
+// the id is refused because the node runs with an earlier date, a new id is created from the node's time.
 function askAgain(): Interceptor {
   const ids = new RequestIds();
   return (next) => async (request) => {

@@ -1,4 +1,4 @@
-// axe-core's audit of what the page shows just now.
+// Runs an axe-core accessibility audit of the current page.
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 
@@ -9,7 +9,7 @@ const source = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe
 
 declare const axe: { run(context: Document, options: object): Promise<AxeResults> };
 
-// What axe calls serious or critical, one line each.
+// Returns one line for each serious or critical violation.
 export async function audit(page: Page): Promise<string[]> {
   if (!(await page.evaluate(() => 'axe' in window))) await page.evaluate(source);
   const results = await page.evaluate(() => axe.run(document, { resultTypes: ['violations'] }));

@@ -1,9 +1,9 @@
-// The page as a person uses it: everything is found by its role and name.
+// A page object for the web app. It finds elements by role and name, as a user would.
 import { expect, type Locator, type Page } from '@playwright/test';
 
 import { kPassword } from './api';
 
-// As the marks are called on the page.
+// The accessible names of the delivery statuses.
 export type MarkName = 'Queued' | 'Sending' | 'Sending again' | 'Sent' | 'Read' | 'Failed';
 
 const escaped = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|/-]/g, '\\$&');
@@ -14,7 +14,7 @@ export class ChatPage {
     readonly origin: string,
   ) {}
 
-  // ---- the door ----
+  // ---- The login screen ----
 
   async visit(fragment = ''): Promise<void> {
     await this.page.goto(`${this.origin}/${fragment}`);
@@ -40,7 +40,7 @@ export class ChatPage {
     return this.page.getByRole('heading', { name: 'Log in' });
   }
 
-  // ---- the list ----
+  // ---- The sidebar ----
 
   get list(): Locator {
     return this.page.getByRole('navigation', { name: 'Conversations' });
@@ -54,13 +54,13 @@ export class ChatPage {
     return this.row(`# ${name}`);
   }
 
-  // What the list says of a conversation: its last line ("You: " before one's own), and how many are unread.
+  // Expects a conversation's preview line and unread count. The user's own message starts with "You: ".
   async expectRow(peer: string, line: string, unread = 0): Promise<void> {
     const count = unread === 0 ? '' : ` ${String(unread)} unread`;
     await expect(this.row(peer)).toHaveAccessibleName(new RegExp(`^${escaped(peer)}( \\d\\d:\\d\\d)? ${escaped(line)}${count}$`));
   }
 
-  // By the palette: Ctrl-K, a name, Enter.
+  // Opens a conversation through the quick switcher.
   async open(peer: string): Promise<void> {
     await this.page.keyboard.press('Control+k');
     await this.palette.getByRole('combobox').fill(peer);
@@ -78,7 +78,7 @@ export class ChatPage {
     return this.page.getByRole('dialog', { name: 'Settings' });
   }
 
-  // "Connected. Show the cluster"
+  // The connection indicator at the bottom of the sidebar, which opens the cluster view.
   get pulse(): Locator {
     return this.page.getByRole('button', { name: /Show the cluster$/ });
   }
@@ -87,7 +87,7 @@ export class ChatPage {
     await expect(this.pulse).toHaveAccessibleName(/^Connected/);
   }
 
-  // ---- a conversation ----
+  // ---- The open conversation ----
 
   log(peer?: string): Locator {
     return peer === undefined ? this.page.getByRole('log') : this.page.getByRole('log', { name: `Messages with ${peer}` });
@@ -117,12 +117,12 @@ export class ChatPage {
     return this.messages.filter({ has: this.page.getByText(body, { exact: true }) });
   }
 
-  // How far below the upper edge of the log it stands: a banner moves both.
+  // Returns the message's distance from the top of the message list, in pixels.
   async placeOf(body: string): Promise<number> {
     return this.message(body).evaluate((message) => message.getBoundingClientRect().top - message.closest('[role=log]')!.getBoundingClientRect().top);
   }
 
-  // Of a message of one's own.
+  // The delivery icon of one of the user's own messages.
   mark(body: string): Locator {
     return this.message(body).locator('[data-mark]');
   }
@@ -135,7 +135,7 @@ export class ChatPage {
     await this.expectMark(body, 'Sent', 'Read');
   }
 
-  // Every text of the open conversation as it is shown, from top to bottom.
+  // Returns the text of every rendered message, from top to bottom.
   async bodies(): Promise<string[]> {
     return this.messages.locator('.body').allTextContents();
   }
@@ -144,13 +144,13 @@ export class ChatPage {
     await expect(this.messages.locator('.body')).toHaveText([...bodies]);
   }
 
-  // ---- around ----
+  // ---- The whole page ----
 
   get banner(): Locator {
     return this.page.locator('[data-connection]');
   }
 
-  // Shows itself in nothing but this: a page that was loaded anew has lost it.
+  // Sets an attribute on the document. A reload would remove it, which expectNoReload() detects.
   async brand(): Promise<void> {
     await this.page.evaluate(() => { document.documentElement.dataset['brand'] = 'kept'; });
   }

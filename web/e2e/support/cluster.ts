@@ -1,5 +1,5 @@
-// Real nodes: parleyd processes on free ports of loopback, with their data in a temporary folder. They end with the
-// process that started them, whatever becomes of it.
+// Runs real parleyd processes on free loopback ports, with their data in a temporary folder. They exit with
+// the test process, even if it is killed.
 import { spawn, type ChildProcess } from 'node:child_process';
 import { closeSync, existsSync, mkdirSync, mkdtempSync, openSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -17,14 +17,15 @@ export const kParleyd = process.env['PARLEYD'] ?? fileURLToPath(new URL('../../.
 
 export interface ClusterOptions {
   readonly nodes: number;
-  readonly proxied: boolean; // browsers reach every node through a LossyProxy, and know it by that address
-  readonly host?: string; // of all nodes: 127.0.0.1, or [::1] where none is proxied
-  readonly name?: string; // by which browsers call all of them, instead of their host
+  // Whether browsers reach each node through a LossyProxy, whose address the node advertises.
+  readonly proxied: boolean;
+  readonly host?: string; // The host of all nodes: 127.0.0.1, or [::1] if they are not proxied.
+  readonly name?: string; // A host name that the nodes advertise to browsers instead of `host`.
 }
 
 interface Node {
   readonly id: number;
-  readonly client: number; // ports
+  readonly client: number; // `client`, `peer` and `http` are ports.
   readonly peer: number;
   readonly http: number;
   readonly proxy: LossyProxy | undefined;
@@ -34,7 +35,8 @@ interface Node {
 
 export class Cluster {
   readonly folder = mkdtempSync(join(tmpdir(), 'parley-e2e-'));
-  // Whether some node was dead or frozen since this was last set to false: browsers print errors then.
+  // Whether a node has been dead or frozen since this flag was last reset. Browsers log network errors in
+  // that case.
   wasFaulty = false;
   private observer: Api | undefined;
 
@@ -66,7 +68,7 @@ export class Cluster {
     return this.nodes.filter((node) => node.process && !node.frozen).map((node) => node.id);
   }
 
-  // As browsers reach it. `host`: 127.0.0.1 or localhost.
+  // Returns the origin at which browsers reach a node. `host` is 127.0.0.1 or localhost.
   origin(id: number, host = this.host): string {
     const node = this.node(id);
     return `http://${host}:${String(node.proxy?.port ?? node.http)}`;
@@ -76,14 +78,15 @@ export class Cluster {
     return this.ids.some((id) => [this.origin(id), this.origin(id, 'localhost'), this.origin(id, this.name)].includes(new URL(url).origin));
   }
 
-  // Whichever node is asked: a page stays at another one than its own once an answer was late.
+  // Applies to all nodes, because after a slow response the web app may have moved away from the node that
+  // served it.
   loseOneReply(needle: string, options: { hold?: boolean } = {}): LostReply {
     const proxies = this.nodes.flatMap(({ proxy }) => proxy ?? []);
     if (proxies.length === 0) throw new Error('this cluster has no proxies');
     return loseOneReply(proxies, needle, options);
   }
 
-  // The first account, and so the admin.
+  // Returns the first account, which is the admin.
   async admin(): Promise<Api> {
     return this.observer ??= await this.makeObserver();
   }
@@ -104,7 +107,7 @@ export class Cluster {
       '--cluster', this.nodes.map((each) => `${String(each.id)}=${address(each.peer)}`).join(','),
       ...(node.proxy || this.name !== undefined ? ['--advertise-http', new URL(this.origin(id, this.name)).host] : []),
     ];
-    // setpriv: a node does not outlive whoever started it, not even one that was killed.
+    // setpriv makes the node exit with this process, even if this process is killed.
     const started = spawn('setpriv', ['--pdeathsig', 'KILL', kParleyd, ...words], { stdio: ['ignore', log, log], env: { ...process.env, ...environment } });
     closeSync(log);
     node.process = started;
@@ -118,7 +121,7 @@ export class Cluster {
     await node.proxy?.open();
   }
 
-  // SIGKILL: as if its machine had lost power. Waits for the end.
+  // Kills a node with SIGKILL, and waits until it has exited.
   async kill(id: number): Promise<void> {
     this.wasFaulty = true;
     await this.end(id, 'SIGKILL');
@@ -142,7 +145,7 @@ export class Cluster {
     node.process?.kill('SIGCONT');
   }
 
-  // Every node runs, one leads, writes work.
+  // Thaws and restarts all nodes, and waits until the cluster accepts writes.
   async heal(): Promise<void> {
     for (const { id, frozen } of this.nodes) if (frozen) this.thaw(id);
     await Promise.all(this.ids.map((id) => this.startNode(id)));
@@ -154,8 +157,8 @@ export class Cluster {
     return this.observer.at(this.directOrigin(id)).status();
   }
 
-  // Of the running nodes: all follow one leader, each takes writes, and each knows where browsers find the others (a
-  // young cluster learns that some seconds after its first leader).
+  // Waits until all running nodes follow one leader, accept writes and know each other's HTTP addresses. A
+  // new cluster learns those addresses a few seconds after its first election. Returns the leader's id.
   async waitUntilWritable(): Promise<number> {
     const { running } = this;
     await until('every node is ready', async () => {
@@ -163,7 +166,7 @@ export class Cluster {
       return ready.every((response) => response.ok);
     });
     return until('every node follows one leader', async () => {
-      await this.admin(); // else each call below would make one
+      await this.admin(); // Otherwise each of the concurrent calls below would create an account.
       const statuses = await Promise.all(running.map((id) => this.status(id)));
       const [first] = statuses;
       const agree = statuses.every((status) => status.writable && status.leaderId === first?.leaderId && status.term === first.term
@@ -176,7 +179,7 @@ export class Cluster {
     return this.waitUntilWritable();
   }
 
-  // A running node that does not lead.
+  // Returns a running follower that is not in `but`.
   async follower(but: readonly number[] = []): Promise<number> {
     const leader = await this.leader();
     const found = this.running.find((id) => id !== leader && !but.includes(id));

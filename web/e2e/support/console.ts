@@ -1,7 +1,8 @@
-// Every console error and every exception of a page fails its test. Chromium itself prints a line for a request that did
-// not succeed, and no page can prevent that. Such a line, and no other, is let pass, where the test is about just that:
-// a request to a node while nodes are dead or the browser is offline, and an answer that refuses. And everywhere one of a
-// node that has no leader or no time just now, as on a busy machine: the page asks again.
+// Fails a test on any console error or uncaught exception. Chromium itself logs every failed request, which a
+// page cannot prevent. So these errors from requests to a node are allowed:
+// - network errors, if a node was down or the browser was offline during the test;
+// - the 4xx statuses that the test expects;
+// - 503 and 504, which a busy machine can cause at any time, and which the web app retries.
 import type { BrowserContext, ConsoleMessage } from '@playwright/test';
 
 import type { Cluster } from './cluster';
@@ -10,7 +11,7 @@ const kNoAnswer = /^Failed to load resource: net::ERR_[A-Z_]+$/;
 const kNotNow = /^Failed to load resource: the server responded with a status of 50[34] \(.*\)$/;
 const kRefused = /^Failed to load resource: the server responded with a status of (4\d\d) \(.*\)$/;
 
-// On plain HTTP it has no use for this header, and says so.
+// Chromium logs this for plain HTTP, where it ignores the header.
 const kUseless = /^The Cross-Origin-Opener-Policy header has been ignored/;
 
 export class ConsoleWatch {
@@ -26,7 +27,7 @@ export class ConsoleWatch {
     context.on('weberror', (error) => { this.found.push(`exception: ${String(error.error().stack ?? error.error())}`); });
   }
 
-  // This test asks for what is refused, with this status.
+  // Allows responses with this status in the current test.
   expectRefusal(status: 400 | 401 | 403 | 404 | 409): void {
     this.refusals.add(status);
   }

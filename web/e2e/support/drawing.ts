@@ -1,4 +1,4 @@
-// A picture to send: a bar chart, drawn by the browser.
+// Draws a bar chart in the browser, to use as an attachment.
 import type { Page } from '@playwright/test';
 
 export async function chart(page: Page, type = 'image/png'): Promise<Buffer> {

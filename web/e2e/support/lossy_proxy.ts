@@ -1,5 +1,5 @@
-// A real proxy between a browser and a node: it passes bytes on, and can lose what a node answers to one request. The
-// connection stays open then, as on a network that drops packets: the browser learns nothing.
+// A TCP proxy between a browser and a node that can drop the response to one request. The connection stays
+// open, as on a network that drops packets, so the browser sees no error.
 import { createServer, connect, type Server, type Socket } from 'node:net';
 
 const kLongestNeedle_bytes = 256;
@@ -7,18 +7,19 @@ const kLongestNeedle_bytes = 256;
 interface Loss {
   taken: boolean;
   readonly needle: string;
-  readonly hold: boolean; // the request itself does not reach the node either
+  readonly hold: boolean; // If true, the request is dropped too.
   readonly asked: (node: number) => void;
   readonly answered: () => void;
 }
 
 export interface LostReply {
-  readonly asked: Promise<number>; // the request has come by, for this node
-  readonly answered: Promise<void>; // and the node's answer to it, which was not passed on
+  readonly asked: Promise<number>; // Resolves with the node's id when the request reaches a proxy.
+  readonly answered: Promise<void>; // Resolves when the node's response has been dropped.
 }
 
-// The next request with `needle` (a piece of its head, as "/SendMessage") that comes to any of these gets no reply, nor
-// does anything else on its connection. `hold`: it does not reach the node.
+// Drops the response to the next request that contains `needle`, such as "/SendMessage", at any of the
+// proxies. All later responses on that connection are dropped too. With `hold`, the request never reaches the
+// node.
 export function loseOneReply(proxies: readonly LossyProxy[], needle: string, { hold = false } = {}): LostReply {
   let asked: Loss['asked'] = () => undefined;
   let answered: Loss['answered'] = () => undefined;
@@ -42,7 +43,7 @@ export class LossyProxy {
     private readonly targetPort: number,
   ) {}
 
-  // As long as its node runs: a dead node's port refuses.
+  // The proxy listens only while its node runs, so that connections to a dead node are refused.
   async open(): Promise<void> {
     if (this.server) return;
     const server = createServer((client) => { this.serve(client); });

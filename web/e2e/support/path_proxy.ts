@@ -1,5 +1,5 @@
-// A site that has the chat under a path, as a proxy does: what comes for /chat/… goes to a node as /…, with the node's own
-// Host; the rest is not found.
+// A reverse proxy that serves the web app under a path. It forwards /chat/… to a node as /…, with the node's
+// own Host header, and answers all other paths with 404.
 import { createServer, request, type Server } from 'node:http';
 
 export async function listenUnderPath(port: number, path: string, node: URL): Promise<Server> {

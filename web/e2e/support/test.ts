@@ -1,4 +1,5 @@
-// What every test of the page has: a cluster of real nodes, people, browsers, and a look at their consoles at the end.
+// The fixtures of every browser test: a cluster of real nodes, accounts, browser contexts, and a final check
+// for console errors.
 import { test as base, expect, type Browser, type BrowserContextOptions } from '@playwright/test';
 
 import { Api, kPassword } from './api';
@@ -10,17 +11,17 @@ export { expect } from '@playwright/test';
 export type { ChatPage } from './chat_page';
 
 export interface OpenOptions extends BrowserContextOptions {
-  readonly node?: number; // whose page is opened; 1
-  readonly host?: string; // how that node is called: 127.0.0.1 or localhost
-  readonly as?: Api; // who logs in; nobody: the door is left closed
+  readonly node?: number; // The node that serves the web app. The default is 1.
+  readonly host?: string; // The host to use for that node: 127.0.0.1 or localhost.
+  readonly as?: Api; // The account to log in. If absent, the tab stays at the login screen.
   readonly in?: Browser;
 }
 
 interface TestFixtures {
   readonly consoles: ConsoleWatch;
-  // An account that nobody else has. Made by the API.
+  // Creates an account with a unique name through the API.
   readonly person: (kind: string) => Promise<Api>;
-  // A browser of its own (profile, storage, service worker) with the page of a node.
+  // Opens the web app in a new browser context, which has its own storage and service worker.
   readonly open: (options?: OpenOptions) => Promise<ChatPage>;
 }
 
@@ -84,7 +85,7 @@ export const test = base.extend<TestFixtures, WorkerFixtures>({
       }
       return chat;
     });
-    // Before the cluster is healed or ended: what a page says about that is nobody's trouble.
+    // Close the pages before the cluster is healed or stopped, so that the resulting errors are not reported.
     for (const chat of opened) await chat.page.context().close();
   },
 });

@@ -1,10 +1,11 @@
-// Waiting for a condition, with a deadline that only a broken program misses.
+// Waits for a condition. The deadline is long enough that missing it indicates a real failure.
 import { setTimeout as pause } from 'node:timers/promises';
 
 export const kPatience_ms = 60_000;
 const kBetweenLooks_ms = 20;
 
-// The first answer of `look` that is neither false nor undefined. What it throws counts as "not yet".
+// Polls `check`, and returns its first result that is neither false nor undefined. An exception counts as
+// "not yet".
 export async function until<T>(what: string, look: () => Promise<T | false | undefined> | T | false | undefined, patience_ms = kPatience_ms): Promise<T> {
   const deadline = Date.now() + patience_ms;
   let last = '';

@@ -1,4 +1,5 @@
-// The views in a real browser, with a scripted App behind them: accessibility, the position that is held, the keys, what is seen.
+// Tests of the views in a real browser with a scripted App: accessibility, scroll anchoring, shortcuts, and
+// seen messages.
 import AxeSource from 'axe-core';
 import type { AxeResults } from 'axe-core';
 import type { Page } from 'playwright-core';
@@ -16,7 +17,8 @@ afterAll(async () => { await stand.stop(); });
 afterEach(() => { expect(stand.troubles()).toEqual([]); });
 
 async function audit(page: Page): Promise<string[]> {
-  await page.evaluate(async () => {              // until what fades in has its own colour
+  await page.evaluate(async () => {
+    // Wait until fading elements have their final color.
     await Promise.all(document.getAnimations().map((animation) => animation.finished.catch(() => undefined)));
     await new Promise((done) => requestAnimationFrame(() => { requestAnimationFrame(done); }));
   });
@@ -62,7 +64,7 @@ const views: [name: string, scene: string, act?: (page: Page) => Promise<void>][
   }],
 ];
 
-test.each(sizes)('axe finds nothing in any view, light and dark, $width pixels wide', async (viewport) => {
+test.each(sizes)('axe finds no violation in any view in either theme at $width pixels', async (viewport) => {
   const found: string[] = [];
   for (const [name, scene, act] of views) {
     const page = await stand.open(scene, { viewport, colorScheme: 'light', reducedMotion: 'reduce' });
@@ -94,7 +96,7 @@ const topOf = (key: string): number => {
   return (element?.getBoundingClientRect().top ?? NaN) - (document.querySelector('.log')?.getBoundingClientRect().top ?? 0);
 };
 
-test.each([1, 1.5, 2])('10,000 messages: at most 300 elements, and the position moves 0 px when older ones are put in front (scale %s)', async (deviceScaleFactor) => {
+test.each([1, 1.5, 2])('with 10,000 messages at most 300 are rendered, and loading older ones does not move the list (scale %s)', async (deviceScaleFactor) => {
   const page = await stand.open('?scene=long#/with/amara/100', { deviceScaleFactor });
   await page.waitForSelector('.message');
   for (let round = 0; round < 12; round += 1) {
@@ -120,7 +122,7 @@ test.each([1, 1.5, 2])('10,000 messages: at most 300 elements, and the position 
   await page.context().close();
 });
 
-test('every row of the log is a whole number of pixels high', async () => {
+test('every row of the message list is a whole number of pixels high', async () => {
   for (const scene of ['#/with/amara/100', '?scene=marks#/with/amara/100', '?scene=long#/with/amara/100', '?scene=gone#/with/ines/108']) {
     const page = await stand.open(scene);
     await page.waitForSelector('.message');
@@ -129,14 +131,15 @@ test('every row of the log is a whole number of pixels high', async () => {
   }
 });
 
-test('what arrives is followed at the end, and moves nothing for a reader who scrolled up', async () => {
+test('the list follows new messages at its end, and stays in place when scrolled up', async () => {
   const page = await stand.open('?scene=long#/with/amara/100');
   await page.waitForSelector('.message');
   const add = (key: string): Promise<void> => page.evaluate((name) => { window.scripted.timelines.get('amara')?.add({ key: name, id: 20_000n + BigInt(name.length), mine: false, senderId: 2n, body: `arrived ${name}`, unread: true, at: new Date() }); }, key);
   const fromEnd = (): Promise<number> => page.evaluate(() => { const box = document.querySelector('.log'); return box === null ? NaN : Math.abs(box.scrollHeight - box.clientHeight - box.scrollTop); });
   await add('one');
   await page.getByText('arrived one').waitFor();
-  await page.waitForFunction(() => window.scripted.timelines.get('amara')?.unseen.value.shown.size === 0); // else the button below tells of it
+  // Otherwise the "Newest" button would read "New messages".
+  await page.waitForFunction(() => window.scripted.timelines.get('amara')?.unseen.value.shown.size === 0);
   expect(await fromEnd()).toBeLessThan(1);
   await page.evaluate(() => { const box = document.querySelector('.log'); if (box) box.scrollTop -= 900; });
   await page.getByRole('button', { name: 'Newest' }).waitFor();
@@ -150,7 +153,7 @@ test('what arrives is followed at the end, and moves nothing for a reader who sc
   await page.context().close();
 });
 
-test('a message is seen when it is before the eyes, and not before', async () => {
+test('a message counts as seen only once it is on screen', async () => {
   const page = await stand.open('?scene=long#/with/amara/100');
   await page.waitForSelector('.message');
   const seen = (): Promise<string[]> => page.evaluate(() => (window.scripted.timelines.get('amara') as ScriptedTimeline).seenIds.map(String));
@@ -164,7 +167,7 @@ test('a message is seen when it is before the eyes, and not before', async () =>
   await page.context().close();
 });
 
-test('text is only text', async () => {
+test('HTML in a message is shown as text', async () => {
   const page = await stand.open('#/with/amara/100');
   const body = '<img src=x onerror="document.title=1"> <script>document.title=2</script> javascript:alert(1) https://example.org/"onmouseover="x';
   await page.evaluate((text) => { window.scripted.timelines.get('amara')?.add({ key: 'evil', id: 9n, mine: false, senderId: 2n, body: text, unread: false, at: new Date() }); }, body);
@@ -176,7 +179,7 @@ test('text is only text', async () => {
   await page.context().close();
 });
 
-test('Enter sends and Shift-Enter does not; what is too long is not sent, and says by how much', async () => {
+test('Enter sends and Shift-Enter does not, and an overlong message is blocked with its excess shown', async () => {
   const page = await stand.open('#/with/amara/100');
   const box = page.getByRole('textbox', { name: 'Message to amara' });
   await box.fill('one');
@@ -195,7 +198,7 @@ test('Enter sends and Shift-Enter does not; what is too long is not sent, and sa
   await page.context().close();
 });
 
-test('what is being sent has room for the time that it will have, however long the page is open', async () => {
+test('an unsent message reserves space for the current time, however long the tab has been open', async () => {
   const page = await stand.open('#/with/amara/100', { locale: 'en-US' });
   const later = new Date(2031, 0, 5, 11, 59);
   await page.clock.setSystemTime(later);
@@ -206,7 +209,7 @@ test('what is being sent has room for the time that it will have, however long t
   await page.context().close();
 });
 
-test('the keys: Ctrl-K, Alt-Shift-arrows, Esc and ?; the focus comes back from a dialog', async () => {
+test('Ctrl-K, Alt-Shift-arrows, Esc and ? work, and a dialog restores the focus', async () => {
   const page = await stand.open('#/with/amara/100');
   const box = page.getByRole('textbox', { name: 'Message to amara' });
   await box.focus();
@@ -238,7 +241,7 @@ test('the keys: Ctrl-K, Alt-Shift-arrows, Esc and ?; the focus comes back from a
   await page.context().close();
 });
 
-test('the banner comes and goes with the connection, and the title counts', async () => {
+test('the banner follows the connection state, and the title shows the unread count', async () => {
   const page = await stand.open('?scene=marks#/with/amara/100');
   await page.getByText("Messages can't be sent right now.").waitFor();
   expect(await page.title()).toBe('(132) Parley');

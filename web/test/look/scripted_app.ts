@@ -1,4 +1,5 @@
-// An App that does what a test tells it: for looking at the views without a cluster. It is not part of the page.
+// An App whose state the tests set directly, for testing the views without a cluster. It is not part of the
+// production build.
 import { computed, signal, type Signal } from '@preact/signals';
 import type { Access, App, ClusterNode, ClusterView, Connection, ConversationRow, Mark, Outcome, PeopleSearch, Person, Session, ShownMessage, Theme, Timeline } from '../../src/model/contract';
 import { kMaxShownMessages } from '../../src/model/contract';
@@ -108,7 +109,7 @@ export class ScriptedTimeline implements Timeline {
     this.seenHere_.value = new Set(this.seenIds);
   }
   skipUnread(): void { this.seen(this.messages.value.flatMap((message) => (message.unread && message.id !== undefined ? [message.id] : []))); }
-  close(): void { /* nothing is held */ }
+  close(): void { /* Nothing to release. */ }
 }
 
 export function clusterView(change: Partial<ClusterView> = {}, down: readonly number[] = [], leader = 2): ClusterView {
@@ -128,7 +129,7 @@ export function clusterView(change: Partial<ClusterView> = {}, down: readonly nu
 
 const refuse = (): Promise<Outcome<never>> => Promise.resolve({ ok: false, unknown: false, reason: 'NO_SUCH_METHOD', message: 'This works once the upgrade of Parley is finished.' });
 
-// As at a node of the release before rooms.
+// Behaves like a release without rooms.
 const team: Team = {
   me: 1n,
   files: { picture: () => () => undefined, isGone: () => false, sentBytes: () => 0, hasStaged: () => false, address: refuse, knownAddress: () => undefined, shared: refuse, uploads: refuse, remove: refuse, space: refuse, setLimits: refuse, setPicture: refuse },
@@ -189,7 +190,7 @@ export class ScriptedApp implements App {
     return made;
   }
   cluster(): { readonly view: Signal<ClusterView | null>; stop(): void } {
-    return { view: this.clusterSignal, stop: () => { /* nothing runs */ } };
+    return { view: this.clusterSignal, stop: () => { /* Nothing to stop. */ } };
   }
 }
 

@@ -1,4 +1,4 @@
-// The scenes that are looked at: /?scene=NAME.
+// Renders the web app in a prepared state, chosen by /?scene=NAME.
 import { render } from 'preact';
 import type { ConversationRow, ShownMessage } from '../../src/model/contract';
 import { Page } from '../../src/ui/page';
@@ -49,7 +49,7 @@ function allMarks(timeline: ScriptedTimeline): void {
   timeline.fill(said.map((message): ShownMessage => (message.mark === 'failed' ? { ...message, failure: 'Recipient does not exist.', canRetry: true } : message)), 300);
 }
 
-// Right to left and mixed, beside what takes room.
+// Right-to-left and mixed text, and messages that take unusual amounts of space.
 function scripts(timeline: ScriptedTimeline): void {
   timeline.fill(talk([
     ['them', 40, 'שלום, הפגישה בעשר'], ['me', 39, 'תודה, אני אהיה שם'], ['them', 38, 'مرحبا! هل رأيت التقرير الجديد؟ أرسلته أمس إلى الجميع، وفيه كل الأرقام التي طلبتها عن شهر مارس.'],

@@ -1,4 +1,5 @@
-// A browser in front of the scenes of stage.tsx, built as the page is built and served under the page's own content security policy.
+// Opens the scenes of stage.tsx in a browser. They are built like the web app, and served with its content
+// security policy.
 import { createServer, type Server } from 'node:http';
 import { mkdtempSync, readFileSync, rmSync, existsSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
@@ -15,7 +16,7 @@ const kFlags = ['--no-sandbox', '--disable-gpu', '--disable-background-networkin
 
 export interface Stand {
   open(scene: string, options?: BrowserContextOptions): Promise<Page>;
-  troubles(): readonly string[];                 // what the console said, and errors of the page, since the last call
+  troubles(): readonly string[]; // Returns the console messages and page errors since the last call.
   stop(): Promise<void>;
 }
 

@@ -1,4 +1,5 @@
-// Every pair of text and ground that the styles use, in both themes: at least 4.5 to 1; edges of inputs and drawings 3 to 1.
+// Checks the contrast of every pair of text and background color in both themes. Text needs 4.5:1, and the
+// borders of inputs and icons need 3:1.
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 

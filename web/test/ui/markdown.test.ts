@@ -27,8 +27,8 @@ test('ordinary text stays as typed', () => {
   ]) expect(drawn(text)).toBe(text);
 });
 
-// Twenty times the largest message: in quadratic time this would take many minutes.
-test('no text takes long', () => {
+// Each input is twenty times the largest message, so quadratic parsing would take many minutes.
+test('pathological input is parsed quickly', () => {
   for (const piece of ['*a ', '*', '`', ' ``a`', '[', '[a](', '[a](()', '```a\n', '>\n', '- a\n', ')', ' ', '*a **b c* ']) {
     expect(blocksOf(`https://a.b/${piece.repeat(330_000 / piece.length)}`).length).toBeGreaterThan(0);
   }

@@ -1,4 +1,4 @@
-// Mentions, marked words, and the addresses of rooms.
+// Tests of highlighted mentions and search terms, and of room URLs.
 import { readFileSync } from 'node:fs';
 
 import { expect, test } from 'vitest';
@@ -7,12 +7,12 @@ import { splitAtMentions, splitAtSought, typedMention } from '../../src/ui/lib/m
 import { fragmentOf, placeOf } from '../../src/ui/lib/place';
 import { searchWords } from '../../src/ui/lib/search_words';
 
-test('only who was mentioned is marked, and no address is taken for a mention', () => {
+test('only mentioned users are highlighted, and an email address is not a mention', () => {
   expect(splitAtMentions('Ask @Ann. Not @anna, x@ann or /@ann', ['ann'])).toEqual(['Ask ', '@Ann', '. Not @anna, x@ann or /@ann']);
   expect(['hi @', '(@jö', 'a@b', '@ann '].map(typedMention)).toEqual(['', 'jö', undefined, undefined]);
 });
 
-test('words are marked whatever their accents, filters are not, and a long text is cut around the first', () => {
+test('search terms are highlighted regardless of accents, filters are not, and a long text is shortened', () => {
   expect(splitAtSought('Café cafes: ann plans a room', 'CAFE plan* from:ann in:"a room"').join('|')).toBe('|Café| cafes: ann |plans| a room');
   expect(splitAtSought('去北京', '京')).toEqual(['去北', '京', '']);
   expect(splitAtSought(`${'hay '.repeat(500)}needle`, 'needle')).toEqual([`…${'hay '.repeat(20)}`, 'needle', '']);
@@ -36,7 +36,7 @@ test.each([
   expect(splitAtSought(text, query).join('|')).toBe(marked);
 });
 
-test("a room's address holds any name", () => {
+test("a room's URL can hold any room name", () => {
   for (const peer of ['#cluster', '#a/b #100%', '#צוות']) {
     for (const place of [{ peer, cluster: false }, { peer, conversationId: 7n, cluster: true }]) expect(placeOf(fragmentOf(place))).toEqual(place);
   }

@@ -27,7 +27,7 @@ test('punctuation after a link belongs to the sentence', () => {
   expect(linkify('see www.sbb.ch.')[1]).toMatchObject({ text: 'www.sbb.ch', href: 'https://www.sbb.ch/' });
 });
 
-test('markup and directional controls end a link, and look-alike hosts are told in ASCII', () => {
+test('markup and directional controls end a link, and look-alike hosts are shown in ASCII', () => {
   expect(links('https://a.b/<script>')).toEqual(['https://a.b/']);
   expect(links('https://a.b/\u202etxt')).toEqual(['https://a.b/']);
   const piece = linkify('https://\u0435xample.org')[0]!;

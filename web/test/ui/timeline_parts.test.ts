@@ -13,15 +13,15 @@ test('messages of one sender within five minutes are one group', () => {
   expect(shape(rowsOf([message('a', at(21, 9)), message('b', at(21, 9, 5)), message('c', at(21, 9, 11)), message('d', at(21, 9, 12), true)], null, now))).toBe('|Today| (a b) (c) (d)');
 });
 
-test('a day begins with its separator and ends every group', () => {
+test('a new day gets a separator and starts a new group', () => {
   expect(shape(rowsOf([message('a', at(20, 23, 59)), message('b', at(21, 0, 1))], null, now))).toBe('|Yesterday| (a) |Today| (b)');
 });
 
-test('the line of new messages stands before its message and parts its group', () => {
+test('the "New messages" divider precedes its message and splits the group', () => {
   expect(shape(rowsOf([message('a', at(21, 9)), message('b', at(21, 9, 1))], 'b', now))).toBe('|Today| (a) NEW (b)');
 });
 
-test('what waits in the outbox counts as now, and a clock that ran backwards opens no day twice', () => {
+test('queued messages count as sent now, and a small clock skew does not repeat a day separator', () => {
   expect(shape(rowsOf([message('a', at(21, 9), true), message('q', undefined, true)], null, now))).toBe('|Today| (a) (q)');
   const backwards = rowsOf([message('a', at(21, 0, 1)), message('b', at(20, 23, 59)), message('c', at(21, 0, 2))], null, now);
   expect(shape(backwards)).toBe('|Today| (a) (b) (c)');
@@ -29,7 +29,7 @@ test('what waits in the outbox counts as now, and a clock that ran backwards ope
   expect(shape(rowsOf(alternating, null, now))).toBe('|Today| (a) (b c) (d)');
 });
 
-test('after a clock that was ahead each day has its heading again, and no two rows have one key', () => {
+test('after a timestamp far in the future each day gets its separator again, with unique keys', () => {
   const ahead = new Date(2027, 10, 21, 9);
   const rows = rowsOf([message('a', at(21, 8)), message('b', ahead), message('c', at(21, 9)), message('d', at(21, 10)), message('e', ahead)], null, now);
   expect(shape(rows)).toMatch(/^\|Today\| \(a\) \|[^|]*2027\| \(b\) \|Today\| \(c\) \(d\) \|[^|]*2027\| \(e\)$/u);
@@ -37,7 +37,7 @@ test('after a clock that was ahead each day has its heading again, and no two ro
   expect(rowLabel(ahead, now)).toContain('2027');
 });
 
-test('days and times are named by their distance', () => {
+test('days and times are labelled relative to now', () => {
   expect(dayLabel(at(21, 1), now)).toBe('Today');
   expect(dayLabel(at(15, 1), now)).toBe('Sunday');
   expect(dayLabel(at(14, 1), now)).toMatch(/Saturday,? (14 November|November 14)/u);
@@ -48,7 +48,7 @@ test('days and times are named by their distance', () => {
   expect(msToNextDay(new Date(2026, 10, 21, 23, 59, 59))).toBe(1_000);
 });
 
-test('the position is held by the first whole message, or the next one that is still there', () => {
+test('the scroll anchor is the first fully visible message, or the next one that still exists', () => {
   const anchors = anchorsOf([{ key: 'a', top: -90, bottom: -10 }, { key: 'b', top: -8, bottom: 40 }, { key: 'c', top: 42, bottom: 90 }, { key: 'd', top: 92, bottom: 200 }, { key: 'e', top: 600, bottom: 640 }], 500);
   expect(anchors.map((anchor) => anchor.key)).toEqual(['c', 'd', 'b']);
   const all: Record<string, number> = { b: 992, c: 1_042, d: 1_092 };
@@ -59,10 +59,10 @@ test('the position is held by the first whole message, or the next one that is s
   expect(correction([], () => 5)).toBe(0);
 });
 
-test('the end is followed from near by only', () => {
+test('the list counts as at its end only within 48 pixels of it', () => {
   expect([isAtEnd(952, 500, 1_500), isAtEnd(951, 500, 1_500), isAtEnd(0, 500, 300)]).toEqual([true, false, true]);
 });
 
-test('seen is half of a message, or half of the viewport of one that is taller', () => {
+test('a message is seen if half of it is visible or it fills half of the viewport', () => {
   expect([isSeen(20, 40, 500), isSeen(19, 40, 500), isSeen(250, 4_000, 500), isSeen(249, 4_000, 500), isSeen(0, 0, 500)]).toEqual([true, false, true, false, false]);
 });

@@ -10,39 +10,40 @@ import { clusterView } from '../look/scripted_app';
 
 const row = (peer: string, unread = 0): ConversationRow => ({ key: peer, peer, peerGone: false, lastLine: '', lastMine: false, unread, queued: 0 });
 
-test('what is typed finds by part or by glob, and is never a regular expression', () => {
+test('a pattern matches by substring or glob, and is never treated as a regular expression', () => {
   const rows = [row('bob'), row('abob'), row('bobby.tables', 2), row('carol')];
   expect(matchingRows(rows, 'bob').map((found) => found.peer)).toEqual(['bob', 'bobby.tables', 'abob']);
-  expect(matchingRows(rows, '')).toEqual(rows); // the recently used first
+  expect(matchingRows(rows, '')).toEqual(rows); // The rows keep their order.
   expect(matchingRows(rows, 'Bobby T').map((found) => found.peer)).toEqual(['bobby.tables']);
   expect(matchingRows(rows, 'b*b').map((found) => found.peer)).toEqual(['bob']);
   expect(['li-w*', 'li-[a-w]*', 'li.w*'].map((pattern) => patternTest(pattern)('li-wei'))).toEqual([true, true, false]);
   expect(['a?c', 'a[bx]c', 'a[!x]c', 'a.c', '(z', 'a[z-a]c', '[', '*'].map((pattern) => patternTest(pattern)('abc'))).toEqual([true, true, true, false, false, false, false, true]);
 });
 
-test('Enter takes who was chosen by hand, else who is called exactly so, else the first once nobody better can come', () => {
+test('Enter opens the manual selection, else an exact match, else the first choice once the search has settled', () => {
   const choice = (name: string, gone = false) => ({ key: `${name}${String(gone)}`, peer: { name }, gone });
   const choices = [choice('bobby'), choice('bob', true), choice('bob')];
   expect([chosenAt(choices, 'bob', null, false), chosenAt(choices, '@bob', null, true), chosenAt(choices, 'bob', 'bobbyfalse', true)]).toEqual([2, 2, 0]);
   expect([chosenAt(choices, 'bo', null, false), chosenAt(choices, 'bo', null, true), chosenAt([], 'bo', null, true)]).toEqual([-1, 0, -1]);
-  expect(chosenAt([choice('carl'), ...choices], 'bo', 'bobbyfalse', true)).toBe(1); // the list moved
+  // The selection follows its choice to the new index.
+  expect(chosenAt([choice('carl'), ...choices], 'bo', 'bobbyfalse', true)).toBe(1);
 });
 
-test('the next unread conversation is found in both directions, round the end', () => {
+test('the next unread conversation is found in both directions, wrapping around', () => {
   const rows = [row('a'), row('b', 1), row('c'), row('d', 2)];
   expect([nextUnread(rows, 2, 1), nextUnread(rows, 3, 1), nextUnread(rows, 1, -1), nextUnread(rows, -1, -1), nextUnread(rows, -1, 1)].map((found) => found?.peer)).toEqual(['d', 'b', 'd', 'd', 'b']);
   expect(nextUnread([row('a'), row('b', 1)], 1, 1)).toBeNull();
   expect(nextUnread([], -1, 1)).toBeNull();
 });
 
-test('the address leads back to where it was made', () => {
+test('a route survives conversion to a URL fragment and back', () => {
   for (const place of [{ cluster: false }, { cluster: true }, { peer: 'bob', cluster: false }, { peer: 'cluster', cluster: false }, { peer: 'cluster', cluster: true }, { peer: 'a/ b%', conversationId: 18_446_744_073_709_551_615n, cluster: true }]) {
     expect(placeOf(fragmentOf(place))).toEqual(place);
   }
   for (const odd of ['', '#', '#/x', '#/with', '#/with/', '#/with/%E0%A4%A']) expect(placeOf(odd)).toEqual({ cluster: false });
 });
 
-test('the banner says what is so in words for people, and nothing while all is well', () => {
+test('the banner describes problems without jargon, and is absent while connected', () => {
   expect([bannerText('live'), bannerText('connecting')]).toEqual([null, null]);
   expect(bannerText('read_only')).toEqual({ tone: 'warning', headline: "Messages can't be sent right now.", detail: 'Keep writing. It will be sent later.' });
   for (const kind of ['read_only', 'reconnecting', 'offline'] as const) expect(JSON.stringify(bannerText(kind))).not.toMatch(/node|majority|cluster|leader|term|queue/iu);
@@ -50,7 +51,7 @@ test('the banner says what is so in words for people, and nothing while all is w
   expect([tabTitle(0), tabTitle(3), tabTitle(1_000)]).toEqual(['Parley', '(3) Parley', '(999+) Parley']);
 });
 
-test('the verdict counts voters alone and says how many may still fail', () => {
+test('the cluster summary counts only voters, and states how many more may fail', () => {
   expect(verdictOf(clusterView())).toMatchObject({ tone: 'good', detail: 'Node 2 leads in term 7. 2 more may fail.' });
   expect(verdictOf(clusterView({}, [3, 4]))).toMatchObject({ tone: 'warning', detail: 'Node 2 leads in term 7. None may fail now.' });
   expect(verdictOf(clusterView({ writable: false, leaderId: 0 }, [2, 3, 4]))).toMatchObject({ headline: 'Read-only: no majority' });
@@ -61,7 +62,7 @@ test('the verdict counts voters alone and says how many may still fail', () => {
   expect(quorumOf(nodes)).toEqual({ voters: 4, healthy: 4, needed: 3 });
 });
 
-test('nodes without a vote are of the cluster: one that catches up, and one that was away for long', () => {
+test('the cluster summary includes learners, both catching up and down', () => {
   const view = clusterView({}, [4, 5]);
   const [leader, fourth] = [view.nodes[1]!, view.nodes[3]!];
   const shrunk = { ...view, nodes: view.nodes.map((node) => ({ ...node, voter: node.id < 4 })) };
@@ -81,7 +82,7 @@ test('the chart puts the newest second at the right edge and every bar inside it
   expect([momentX(60_000, 60_000, box), momentX(0, 60_000, box), momentX(0, 60_001, box), momentX(70_000, 60_000, box)]).toEqual([630, 30, null, 630]);
 });
 
-test('a name has its initials, in any script, and near names have different colours', () => {
+test('initials work in any script, and similar names get different colours', () => {
   const initials = { ada: 'AD', 'li.wei': 'LW', 'grace-h': 'GH', eleni_p: 'EP', x: 'X', user17: 'U7', 'a-name-of-thirty-two-characters-1': 'A1', '42': '4', '.': '?', 'анна': 'АН', 'שרה כהן': 'ש', '王小明': '王', 'e\u0301mile': 'E\u0301M', 'ßa': 'ßA', 'محمد': 'م' };
   for (const [name, its] of Object.entries(initials)) expect(initialsOf(name), name).toBe(its);
   const names = Array.from({ length: 600 }, (_, index) => `user${String(index)}`);
