@@ -2,8 +2,8 @@
 import { render } from 'preact';
 
 import { createApp } from './model/app';
-import { registerServiceWorker } from './model/service_worker';
-import { Page } from './ui/page';
+import { registerServiceWorker } from './model/browser/service_worker_registration';
+import { Page } from './ui/app_root';
 
 const root = document.getElementById('app');
 if (root) render(<Page app={createApp()} />, root);

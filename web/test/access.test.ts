@@ -8,10 +8,10 @@ import { Caller } from '../src/api/caller';
 import { Nodes } from '../src/api/nodes';
 import { RequestIds } from '../src/api/request_ids';
 import { AccountService, ActionSchema, AuditEntrySchema, Standing } from '../src/gen/parley/v1/api_pb';
-import { createAccess } from '../src/model/access';
-import { sentenceOf } from '../src/model/audit_words';
-import type { Session } from '../src/model/contract';
-import { ticketOf } from '../src/ui/lib/place';
+import { createAccess } from '../src/model/accounts/access_and_admin';
+import { sentenceOf } from '../src/model/accounts/audit_log_text';
+import type { Session } from '../src/model/contract/app';
+import { ticketOf } from '../src/ui/state/routes';
 import { refusal } from './fake_cluster';
 
 const callerOf = (routes: (router: ConnectRouter) => unknown): Caller => new Caller(new Nodes('http://127.0.0.1:8081'), () => createRouterTransport(routes), new RequestIds());

@@ -10,7 +10,7 @@ import { RequestIds } from '../src/api/request_ids';
 import { Watch } from '../src/api/watch';
 import { WriteProgress } from '../src/api/write_progress';
 import type { AttemptError } from '../src/api/errors';
-import { Reading } from '../src/model/reading';
+import { Reading } from '../src/model/common/cluster_reader';
 import { ClusterService, ErrorInfoSchema, MessageService, Outcome } from '../src/gen/parley/v1/api_pb';
 
 describe('nodes', () => {

@@ -3,7 +3,7 @@ import { create } from '@bufbuild/protobuf';
 import { Code, type ConnectError, type ConnectRouter, type HandlerContext } from '@connectrpc/connect';
 
 import { FileSchema, FileService, type File } from '../src/gen/parley/v1/api_pb';
-import { kChunk_bytes } from '../src/model/files/facts';
+import { kChunk_bytes } from '../src/model/common/file_types';
 
 export class FakeFiles {
   readonly held = new Map<bigint, { readonly file: File; readonly chunks: Uint8Array[] }>();

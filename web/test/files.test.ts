@@ -1,8 +1,8 @@
 import { gzipSync } from 'node:zlib';
 import { expect, test, vi } from 'vitest';
 
-import { sizeLabel } from '../src/model/files/facts';
-import { blankLocation } from '../src/model/files/location';
+import { sizeLabel } from '../src/model/common/file_types';
+import { blankLocation } from '../src/model/files/gps_removal';
 import { PictureCache } from '../src/model/files/picture_cache';
 import { exif, kLatitude } from './exif';
 

@@ -3,7 +3,7 @@ import { create } from '@bufbuild/protobuf';
 import { expect, test } from 'vitest';
 
 import { MessageSchema, type Message } from '../src/gen/parley/v1/api_pb';
-import { MessageWindow } from '../src/model/message_window';
+import { MessageWindow } from '../src/model/messages/message_window';
 
 const messages = (from: number, to: number): Message[] => Array.from({ length: to - from + 1 }, (_, at) => create(MessageSchema, { id: BigInt(from + at) }));
 const one = (id: number): Message => create(MessageSchema, { id: BigInt(id) });

@@ -2,7 +2,7 @@
 // followed by one that must.
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import { FakeBrowser, until, type Tab } from './browser';
+import { FakeBrowser, until, type Tab } from './fake_browser';
 import { FakeCluster } from './fake_cluster';
 
 let cluster: FakeCluster;

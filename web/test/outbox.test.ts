@@ -8,11 +8,11 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { Caller } from '../src/api/caller';
 import { Nodes } from '../src/api/nodes';
 import { RequestIds } from '../src/api/request_ids';
-import type { Mark } from '../src/model/contract';
-import { Outbox } from '../src/model/outbox';
-import { openStore, type OutboxEntry, type Store } from '../src/model/store';
-import { Tabs } from '../src/model/tabs';
-import { bodies, FakeBrowser, marks, until, type Tab } from './browser';
+import type { Mark } from '../src/model/contract/app';
+import { Outbox } from '../src/model/outbox/outbox';
+import { openStore, type OutboxEntry, type Store } from '../src/model/storage/store';
+import { Tabs } from '../src/model/connection/leader_tab_election';
+import { bodies, FakeBrowser, marks, until, type Tab } from './fake_browser';
 import { FakeCluster, refusal } from './fake_cluster';
 
 let cluster: FakeCluster;

@@ -6,13 +6,13 @@ import { afterEach, expect, test, vi } from 'vitest';
 
 import type { Caller } from '../src/api/caller';
 import { ListRoomsResponseSchema, MemberChange, MessageSchema, WatchResponseSchema, type WatchResponse } from '../src/gen/parley/v1/api_pb';
-import type { Notice } from '../src/model/notices';
+import type { Notice } from '../src/model/browser/browser_notifications';
 import { Notifier, type NotifierWorld } from '../src/model/notifier';
-import { Profiles } from '../src/model/profiles';
-import type { Reading } from '../src/model/reading';
-import { RoomList } from '../src/model/room_list';
-import { RoomMarks } from '../src/model/room_marks';
-import { openStore } from '../src/model/store';
+import { Profiles } from '../src/model/accounts/profiles_and_presence';
+import type { Reading } from '../src/model/common/cluster_reader';
+import { RoomList } from '../src/model/rooms/room_list';
+import { RoomMarks } from '../src/model/rooms/room_read_marks';
+import { openStore } from '../src/model/storage/store';
 
 const kMe = 1n;
 afterEach(() => { vi.useRealTimers(); });

@@ -4,9 +4,9 @@ import { File as NodeFile } from 'node:buffer';
 import { forceCloseDatabase } from 'fake-indexeddb';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
-import type { Timeline } from '../src/model/contract';
-import { openStore } from '../src/model/store';
-import { bodies, FakeBrowser, marks, until, type Tab } from './browser';
+import type { Timeline } from '../src/model/contract/app';
+import { openStore } from '../src/model/storage/store';
+import { bodies, FakeBrowser, marks, until, type Tab } from './fake_browser';
 import { FakeCluster } from './fake_cluster';
 
 let cluster: FakeCluster;

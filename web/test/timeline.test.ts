@@ -4,9 +4,9 @@ import { signal } from '@preact/signals';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import type { Caller } from '../src/api/caller';
-import type { Timeline } from '../src/model/contract';
-import { ReadMarks } from '../src/model/read_marks';
-import { bodies, FakeBrowser, marks, until, type Tab } from './browser';
+import type { Timeline } from '../src/model/contract/app';
+import { ReadMarks } from '../src/model/conversations/read_marks';
+import { bodies, FakeBrowser, marks, until, type Tab } from './fake_browser';
 import { FakeCluster } from './fake_cluster';
 
 let cluster: FakeCluster;

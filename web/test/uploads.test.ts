@@ -6,10 +6,10 @@ import { randomBytes } from 'node:crypto';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
 import { pause, type Caller } from '../src/api/caller';
-import type { Timeline } from '../src/model/contract';
-import { kChunk_bytes } from '../src/model/files/facts';
-import { Uplink } from '../src/model/files/uplink';
-import { bodies, FakeBrowser, marks, until, type Tab } from './browser';
+import type { Timeline } from '../src/model/contract/app';
+import { kChunk_bytes } from '../src/model/common/file_types';
+import { Uplink } from '../src/model/files/chunk_uploader';
+import { bodies, FakeBrowser, marks, until, type Tab } from './fake_browser';
 import { FakeCluster } from './fake_cluster';
 
 const kContent = randomBytes(11 * kChunk_bytes + 7);

@@ -3,15 +3,15 @@
 import { computed, effect, type ReadonlySignal } from '@preact/signals';
 
 import type { Message } from '../gen/parley/v1/api_pb';
-import type { App } from './contract';
-import { lastLine, peerOf } from './conversations';
-import type { Feed } from './feed';
-import type { Notices } from './notices';
-import { dateOf } from './reading';
-import type { RoomList } from './room_list';
-import { mentions } from './seats';
-import type { Tabs } from './tabs';
-import type { People } from './team';
+import type { App } from './contract/app';
+import { lastLine, peerOf } from './conversations/conversation_list';
+import type { Feed } from './connection/event_feed';
+import type { Notices } from './browser/browser_notifications';
+import { dateOf } from './common/cluster_reader';
+import type { RoomList } from './rooms/room_list';
+import { mentions } from './rooms/room_unread_counts';
+import type { Tabs } from './connection/leader_tab_election';
+import type { People } from './contract/team';
 
 const kGather_ms = 400;
 const kOld_ms = 120_000;

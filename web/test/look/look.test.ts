@@ -5,7 +5,7 @@ import type { AxeResults } from 'axe-core';
 import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import type { ScriptedApp, ScriptedTimeline } from './scripted_app';
-import { createStand, type Stand } from './stand';
+import { createStand, type Stand } from './harness';
 
 declare global {
   interface Window { scripted: ScriptedApp; axe: { run(): Promise<AxeResults> } }

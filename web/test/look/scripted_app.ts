@@ -1,11 +1,11 @@
 // An App whose state the tests set directly, for testing the views without a cluster. It is not part of the
 // production build.
 import { computed, signal, type Signal } from '@preact/signals';
-import type { Access, App, ClusterNode, ClusterView, Connection, ConversationRow, Mark, Outcome, PeopleSearch, Person, Session, ShownMessage, Theme, Timeline } from '../../src/model/contract';
-import { kMaxShownMessages } from '../../src/model/contract';
-import { lettersOf } from '../../src/model/names';
-import { DraftTray } from '../../src/model/files/tray';
-import type { Team } from '../../src/model/team';
+import type { Access, App, ClusterNode, ClusterView, Connection, ConversationRow, Mark, Outcome, PeopleSearch, Person, Session, ShownMessage, Theme, Timeline } from '../../src/model/contract/app';
+import { kMaxShownMessages } from '../../src/model/contract/app';
+import { lettersOf } from '../../src/model/common/names';
+import { DraftTray } from '../../src/model/files/draft_tray';
+import type { Team } from '../../src/model/contract/team';
 
 const ok: Outcome = { ok: true, value: undefined };
 const kMinute_ms = 60_000;

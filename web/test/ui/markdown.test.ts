@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { blocksOf, type Span } from '../../src/ui/lib/markdown';
+import { blocksOf, type Span } from '../../src/ui/text/markdown';
 
 const inline = (spans: readonly Span[]): string =>
   spans.map((span) => (span.kind === 'text' ? span.text : `${span.kind}{${'spans' in span ? inline(span.spans) : span.text}${span.kind === 'named_link' ? ` ${span.host}` : ''}}`)).join('');

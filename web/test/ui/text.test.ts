@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { bodySize, kBodyLimitBytes, sizeBytes } from '../../src/ui/lib/bytes';
-import { linkify, safeHref, type TextPiece } from '../../src/ui/lib/linkify';
+import { bodySize, kBodyLimitBytes, sizeBytes } from '../../src/ui/text/text_limits';
+import { linkify, safeHref, type TextPiece } from '../../src/ui/text/linkify';
 
 const links = (text: string): string[] => linkify(text).flatMap((piece) => (piece.kind === 'link' ? [piece.text] : []));
 const joined = (pieces: readonly TextPiece[]): string => pieces.map((piece) => piece.text).join('');

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import type { ConversationRow } from '../../src/model/contract';
-import { barsOf, ceilingOf, momentX, type Box } from '../../src/ui/lib/chart';
-import { quorumOf, roleName, verdictOf } from '../../src/ui/lib/cluster_words';
-import { colourOf, initialsOf, kAvatarColours } from '../../src/ui/lib/avatar';
-import { chosenAt, matchingRows, nextUnread, patternTest } from '../../src/ui/lib/match';
-import { fragmentOf, placeOf } from '../../src/ui/lib/place';
-import { bannerText, tabTitle, waitingText } from '../../src/ui/lib/words';
+import type { ConversationRow } from '../../src/model/contract/app';
+import { barsOf, ceilingOf, momentX, type Box } from '../../src/ui/cluster/chart_geometry';
+import { quorumOf, roleName, verdictOf } from '../../src/ui/cluster/cluster_summary';
+import { colourOf, initialsOf, kAvatarColours } from '../../src/ui/controls/avatar_initials';
+import { chosenAt, matchingRows, nextUnread, patternTest } from '../../src/ui/text/name_matching';
+import { fragmentOf, placeOf } from '../../src/ui/state/routes';
+import { bannerText, tabTitle, waitingText } from '../../src/ui/text/labels';
 import { clusterView } from '../look/scripted_app';
 
 const row = (peer: string, unread = 0): ConversationRow => ({ key: peer, peer, peerGone: false, lastLine: '', lastMine: false, unread, queued: 0 });

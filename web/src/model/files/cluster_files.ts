@@ -5,16 +5,16 @@ import type { DescMessage, DescMethodUnary, MessageInitShape } from '@bufbuild/p
 import { AdminService, FileService } from '../../gen/parley/v1/api_pb';
 import type { Caller, CallOptions } from '../../api/caller';
 import { CallError } from '../../api/errors';
-import type { Outcome } from '../contract';
-import { answered, dateOf, finished, type Reading } from '../reading';
-import type { Store } from '../store';
-import type { FileLimits, Files, PictureSource, ShownFile } from './contract';
-import { isRaster, kChunk_bytes, kMostInMemory_bytes, shownFile } from './facts';
+import type { Outcome } from '../contract/app';
+import { answered, dateOf, finished, type Reading } from '../common/cluster_reader';
+import type { Store } from '../storage/store';
+import type { FileLimits, Files, PictureSource, ShownFile } from '../contract/files';
+import { isRaster, kChunk_bytes, kMostInMemory_bytes, shownFile } from '../common/file_types';
 import { PictureCache } from './picture_cache';
-import { avatarOf } from './scaling';
-import { Slots } from './slots';
-import { DraftTray } from './tray';
-import { kChunkTimes } from './uplink';
+import { avatarOf } from './picture_scaling';
+import { Slots } from './concurrency_limiter';
+import { DraftTray } from './draft_tray';
+import { kChunkTimes } from './chunk_uploader';
 
 const kPageSize = 30;
 const kReadsAtOnce = 2;

@@ -1,0 +1,242 @@
+// Creates and connects all parts of the model that belong to the logged-in account. It is created at login
+// and closed at logout.
+import { batch, computed } from '@preact/signals';
+
+import type { GetStatusResponse, Message, WatchResponse } from '../gen/parley/v1/api_pb';
+import { pause, type Caller } from '../api/caller';
+import { CallError } from '../api/errors';
+import type { App } from './contract/app';
+import { Conversations } from './conversations/conversation_list';
+import { Drafts } from './messages/drafts';
+import { Feed, type FeedHandler } from './connection/event_feed';
+import { ClusterFiles } from './files/cluster_files';
+import { createMessages } from './messages/edit_react_pin_search';
+import { isRoom } from './common/names';
+import { Notifier } from './notifier';
+import { Outbox } from './outbox/outbox';
+import { channelToNobody, type Platform } from './browser/platform';
+import { Profiles } from './accounts/profiles_and_presence';
+import { ReadMarks } from './conversations/read_marks';
+import { earlier, Reading, type Read } from './common/cluster_reader';
+import { createRooms } from './rooms/room_actions';
+import { RoomList } from './rooms/room_list';
+import { RoomMarks } from './rooms/room_read_marks';
+import type { Store } from './storage/store';
+import { Tabs } from './connection/leader_tab_election';
+import type { Team } from './contract/team';
+import { ConversationTimeline, type Peer } from './messages/timeline';
+import { Unread } from './conversations/unread_counts';
+
+const kFirstPause_ms = 200;
+const kLongestPause_ms = 2_000;
+const kGather_ms = 30;
+
+type List = 'conversations' | 'unread' | 'rooms';
+
+export interface SignedInWorld {
+  readonly platform: Platform;
+  readonly caller: Caller;
+  readonly store: Store;
+  readonly account: bigint;
+  readonly settings: App['settings'];
+  readonly onStatus: (status: GetStatusResponse) => void;
+  readonly onSessionEnd: () => void;
+}
+
+export class SignedIn implements FeedHandler {
+  readonly feed: Feed;
+  readonly outbox: Outbox;
+  readonly conversations: Conversations;
+  readonly unread: Unread;
+  readonly drafts: Drafts;
+  readonly team: Team;
+  readonly rows = computed(() => [...this.rooms.rows.value, ...this.conversations.rows.value]);
+  readonly totalUnread = computed(() => this.unread.total.value + this.rooms.total.value);
+  private readonly rooms: RoomList;
+  private readonly roomMarks: RoomMarks;
+  private readonly profiles: Profiles;
+  private readonly files: ClusterFiles;
+  private readonly tabs: Tabs;
+  private readonly reading: Reading;
+  private readonly readMarks: ReadMarks;
+  private readonly notifier: Notifier;
+  private readonly timelines = new Set<ConversationTimeline>();
+  private readonly over = new AbortController();
+  private readonly timers = new Map<List, ReturnType<typeof setTimeout>>();
+  private readonly toRefresh = new Set<List>();
+  private reloads = 0;
+
+  constructor(private readonly world: SignedInWorld) {
+    const { platform, caller, store, account, settings } = world;
+    // If the store is private to this tab, no other tab can send its messages, so this tab must be its own
+    // leader.
+    this.tabs = new Tabs(store.isShared ? platform : { ...platform, channel: channelToNobody }, account.toString());
+    this.feed = new Feed(platform, caller, this.tabs, this, world.onStatus);
+    caller.onNodeFailed = (node) => { this.feed.onNodeFailed(node); };
+    caller.onNoAnswer = () => { this.feed.onNoAnswer(); };
+    this.reading = new Reading(caller, () => this.feed.isReadOnly);
+    this.unread = new Unread(this.reading, account, this.feed, store);
+    this.outbox = new Outbox({
+      store,
+      caller,
+      tabs: this.tabs,
+      account: account.toString(),
+      mayTry: computed(() => this.feed.mayWrite.value),
+      onCommitted: (message) => { this.onSent(message); },
+      onNoLeader: () => { this.feed.suspect(); },
+    });
+    this.conversations = new Conversations({
+      reading: this.reading,
+      store,
+      account,
+      feed: this.feed,
+      onBehind: () => { this.refreshLater('conversations'); },
+      unread: () => this.unread.counts.value,
+      entries: () => this.outbox.entries.value.filter((entry) => entry.roomId === undefined),
+    });
+    this.readMarks = new ReadMarks(caller, settings.markRead, this.feed.mayWrite, (ids) => {
+      for (const timeline of this.timelines) timeline.markRead(ids);
+    });
+    this.roomMarks = new RoomMarks(caller, this.feed.mayWrite, this.over.signal);
+    this.rooms = new RoomList({ reading: this.reading, store, account, feed: this.feed, entries: () => this.outbox.entries.value, seen: () => this.roomMarks.seen.value });
+    this.profiles = new Profiles(caller, this.reading, store, account);
+    this.files = new ClusterFiles(caller, this.reading, store, (key) => this.outbox.uploads.sentBytes.value.get(key) ?? 0);
+    this.team = {
+      me: account,
+      files: this.files,
+      people: this.profiles,
+      rooms: createRooms(caller, this.reading, this.rooms, this.profiles, () => this.look('rooms')),
+      messages: createMessages(caller, this.reading, account),
+    };
+    this.notifier = new Notifier({ notices: platform.notices, tabs: this.tabs, feed: this.feed, account, settings, unread: this.unread.counts, rooms: this.rooms, people: this.profiles });
+    this.drafts = new Drafts(platform.keyValue, account.toString());
+    void this.outbox.start();
+    void this.conversations.recall().catch(() => undefined);
+    void this.unread.recall().catch(() => undefined);
+    this.reload(0n);
+  }
+
+  close(): void {
+    this.over.abort();
+    for (const timer of this.timers.values()) clearTimeout(timer);
+    for (const timeline of [...this.timelines]) timeline.close();
+    this.conversations.close();
+    this.unread.close();
+    this.rooms.close();
+    this.profiles.close();
+    this.files.close();
+    this.feed.close();
+    this.outbox.close();
+    this.readMarks.close();
+    this.notifier.close();
+    this.drafts.close();
+    this.tabs.close();
+    this.world.caller.onNodeFailed = () => undefined;
+    this.world.caller.onNoAnswer = () => undefined;
+  }
+
+  open(peer: Peer): ConversationTimeline {
+    // A room's draft is keyed by id, because a room can be renamed.
+    const draftName = isRoom(peer.name) ? `#${String(peer.conversationId)}` : peer.name;
+    const timeline = new ConversationTimeline(
+      {
+        account: this.world.account,
+        caller: this.world.caller,
+        reading: this.reading,
+        store: this.world.store,
+        outbox: this.outbox,
+        conversations: this.conversations,
+        readMarks: this.readMarks,
+        rooms: this.rooms,
+        roomMarks: this.roomMarks,
+        unread: () => this.unread.counts.peek(),
+        feed: this.feed,
+        draft: this.drafts.of(draftName),
+        tray: this.files.trayOf(draftName),
+        onClose: (closed) => { this.timelines.delete(closed); },
+      },
+      peer,
+    );
+    this.timelines.add(timeline);
+    return timeline;
+  }
+
+  // ---- FeedHandler ----
+
+  onEvent(event: WatchResponse): void {
+    batch(() => {
+      if (this.conversations.apply(event)) this.refresh('conversations');
+      if (this.unread.apply(event)) this.refresh('unread');
+      if (this.rooms.apply(event)) this.refresh('rooms');
+      this.profiles.apply(event);
+      for (const timeline of this.timelines) timeline.apply(event);
+    });
+    if (event.event.case === 'message') this.notifier.take(event.event.value);
+    const { requestId } = event;
+    if (event.event.case === 'message' && requestId !== '' && this.tabs.isLeader.peek()) void this.outbox.settle(requestId);
+  }
+
+  onSent(message: Message): void {
+    batch(() => {
+      this.conversations.take(message);
+      for (const timeline of this.timelines) timeline.take(message);
+    });
+  }
+
+  onSessionEnd(): void {
+    this.world.onSessionEnd();
+  }
+
+  // Reloads all lists, and retries until they are current up to `notBefore` or later. The first reload also
+  // starts the feed, at the position of the oldest list.
+  reload(notBefore: bigint): void {
+    const reload = ++this.reloads;
+    void (async () => {
+      for (let failures = 0; reload === this.reloads && !this.over.signal.aborted; ++failures) {
+        try {
+          const [unread, conversations, rooms] = await Promise.all([this.unread.load(), this.conversations.load(), this.rooms.load()]);
+          const asOf = earlier(earlier(unread.position, conversations.position), rooms.position);
+          if (reload !== this.reloads || this.over.signal.aborted) return;
+          if (asOf >= notBefore && this.feed.hasAllSince(asOf)) {
+            this.feed.startAt(asOf, unread.clusterId);
+            for (const timeline of this.timelines) void timeline.refresh();
+            if (!unread.isWhole) this.refreshLater('unread');
+            if (!conversations.isWhole) this.refreshLater('conversations');
+            if (!rooms.isWhole) this.refreshLater('rooms');
+            return;
+          }
+        } catch (error) {
+          if (!(error instanceof CallError)) throw error;
+          this.feed.unreachable();
+        }
+        await pause(Math.min(kFirstPause_ms * 2 ** failures, kLongestPause_ms), this.over.signal);
+      }
+    })();
+  }
+
+  // Reloads a list after a short delay, so that a burst of events causes only one reload.
+  private refresh(list: List): void {
+    if (this.timers.has(list)) return;
+    const timer = setTimeout(() => {
+      this.timers.delete(list);
+      void this.look(list);
+    }, kGather_ms);
+    this.timers.set(list, timer);
+  }
+
+  // Loads a list, and schedules a retry if the load fails or is incomplete.
+  private async look(list: List): Promise<void> {
+    const reading: Promise<Read> = this[list].load();
+    const isWhole = await reading.then((read) => read.isWhole, () => false);
+    if (!isWhole) this.refreshLater(list);
+  }
+
+  private refreshLater(list: List): void {
+    if (this.toRefresh.has(list)) return;
+    this.toRefresh.add(list);
+    void pause(kLongestPause_ms, this.over.signal).then(() => {
+      this.toRefresh.delete(list);
+      if (!this.over.signal.aborted) this.refresh(list);
+    });
+  }
+}

@@ -1,0 +1,78 @@
+// Implements registration policy, links, sessions and admin actions. Nothing is cached: each view loads its
+// data when it opens.
+import { create } from '@bufbuild/protobuf';
+import { computed, signal, type ReadonlySignal } from '@preact/signals';
+
+import * as api from '../../gen/parley/v1/api_pb';
+import type { Caller } from '../../api/caller';
+import { sentenceOf } from './audit_log_text';
+import type { Access, Admin, Link, NewLink, Person, Session } from '../contract/app';
+import { inLatinLetters, isGlob } from '../common/names';
+import { answered, dateOf, finished } from '../common/cluster_reader';
+
+const kPageSize = 50;
+const kMostGlobChars = 64;
+const kRegistrations = { open: api.Registration.OPEN, invitation: api.Registration.INVITATION, closed: api.Registration.CLOSED };
+const kStandings = { member: api.Standing.MEMBER, admin: api.Standing.ADMIN, disabled: api.Standing.DISABLED };
+const accounts = api.AccountService.method;
+const admins = api.AdminService.method;
+
+const keyOf = <K extends string, V>(table: Record<K, V>, value: V): K | undefined => (Object.keys(table) as K[]).find((key) => table[key] === value);
+
+// Sends the id too, because another account may have taken the name since the list was loaded.
+const named = (person: Person | undefined) => person && { name: person.name, accountId: person.id };
+const linkOf = (link = create(api.LinkSchema)): Link => ({ ...link, expiresAt: dateOf(link.expiresAt) });
+const newLinkOf = ({ link, code }: api.CreateInvitationResponse | api.CreateResetLinkResponse): NewLink => ({ ...linkOf(link), code });
+
+// Turns typed text into a glob, so that "Li Wei" finds li.wei.
+function patternOf(typed: string): string {
+  return (isGlob(typed) ? typed.trim().toLowerCase() : inLatinLetters(` ${typed} `).replace(/[^\p{L}\d]+/gu, '*')).slice(0, kMostGlobChars);
+}
+
+function readRegistration(caller: Caller, stale: boolean) {
+  return answered(caller.read(accounts.getRegistration, { stale }), ({ registration }) => keyOf(kRegistrations, registration) ?? 'open');
+}
+
+function createAdmin(caller: Caller): Admin {
+  return {
+    registration: () => readRegistration(caller, false),
+    setRegistration: (to) => finished(caller.write(admins.setRegistration, (requestId) => ({ registration: kRegistrations[to], requestId }))),
+    // Like a login, this write has no request id and is retried like a read. A retry can leave an extra link
+    // behind, which is harmless because its code was never shown.
+    invite: (uses, days) => answered(caller.read(admins.createInvitation, { uses, days }), newLinkOf),
+    resetLink: (person) => answered(caller.read(admins.createResetLink, { ...named(person) }), newLinkOf),
+    links: () => answered(caller.read(admins.listLinks, {}), ({ links }) => ({ items: links.map(linkOf) })),
+    revoke: (linkId) => finished(caller.write(admins.revokeLink, (requestId) => ({ linkId, requestId }))),
+    people: (typed, pageToken) => answered(caller.read(admins.listPeople, { pattern: patternOf(typed), pageSize: kPageSize, pageToken }), (answer) => ({
+      items: answer.people.flatMap(({ account, standing }) => (account ? { name: account.name, id: account.id, standing: keyOf(kStandings, standing) ?? 'member' } : [])),
+      next: answer.nextPageToken,
+    })),
+    setStanding: (person, to) => finished(caller.write(admins.setStanding, (requestId) => ({ ...named(person), standing: kStandings[to], requestId }))),
+    auditLog: (adminsOnly, pageToken) => answered(caller.read(admins.listAuditLog, { adminsOnly, pageSize: kPageSize, pageToken }), (answer) => ({
+      items: answer.entries.map((entry) => ({ sentence: sentenceOf(entry), at: dateOf(entry.at), device: entry.device, address: entry.address })),
+      next: answer.nextPageToken,
+    })),
+  };
+}
+
+export function createAccess(caller: Caller, session: ReadonlySignal<Session>): Access {
+  const admin = createAdmin(caller);
+  const adminSession = signal<Session | undefined>(undefined);
+  return {
+    // Nodes of older releases lack this method, and let anyone register.
+    registration: () => readRegistration(caller, true).then((outcome) => (outcome.ok ? outcome.value : 'open')),
+    link: (code) => answered(caller.read(accounts.getLink, { code }), ({ link }) => linkOf(link)),
+    resetPassword: (code, newPassword) => finished(caller.write(accounts.resetPassword, (requestId) => ({ code, newPassword, requestId }))),
+    sessions: (of) => answered(caller.read(accounts.listSessions, { name: of?.name ?? '' }), ({ sessions }) => ({
+      items: sessions.map((each) => ({ ...each, createdAt: dateOf(each.createdAt), usedAt: dateOf(each.usedAt) })).sort((a, b) => Number(b.current) - Number(a.current)),
+    })),
+    endSessions: (of, sessionId = '') => finished(caller.write(accounts.endSessions, (requestId) => ({ ...named(of), sessionId, requestId }))),
+    admin: computed(() => (adminSession.value === session.value ? admin : undefined)),
+    async checkStanding() {
+      const asked = session.peek();
+      if (asked.kind !== 'signed_in') return;
+      const isAdmin = await answered(caller.read(accounts.getAccount, { name: asked.name }), ({ standing }) => standing === api.Standing.ADMIN);
+      if (isAdmin.ok && asked === session.peek()) adminSession.value = isAdmin.value ? asked : undefined;
+    },
+  };
+}

@@ -1,0 +1,123 @@
+// The browser features that the model uses. Tests replace them to run several tabs in one process.
+import type { Transport } from '@connectrpc/connect';
+import { createConnectTransport } from '@connectrpc/connect-web';
+
+import { pageAddress } from '../../api/nodes';
+import type { Databases } from '../storage/database';
+import { browserNotices, type Notices } from './browser_notifications';
+
+// A string store that all tabs of one origin share. `onChange` reports changes made by other tabs.
+export interface KeyValue {
+  get(name: string): string | null;
+  set(name: string, value: string | null): void;
+  onChange(changed: (name: string) => void): () => void;
+}
+
+export interface Channel {
+  post(message: unknown): void;
+  onMessage: (message: unknown) => void;
+  close(): void;
+}
+
+export interface Platform {
+  readonly origin: string;
+  readonly keyValue: KeyValue;
+  readonly indexedDB: Databases | undefined;
+  readonly notices: Notices;
+  channel(name: string): Channel; // Opens a channel to the other tabs of this origin.
+  // Calls `asleep` when the browser suspends this tab or navigates away, and `awake` when the tab resumes.
+  onSleep(asleep: () => void, awake: () => void): () => void;
+  isOnline(): boolean;
+  onOnlineChange(changed: () => void): () => void;
+  transport(origin: string): Transport;
+}
+
+export function browserPlatform(): Platform {
+  return {
+    origin: pageAddress(document.baseURI),
+    keyValue: keyValueOf(browserStorage()),
+    indexedDB: typeof indexedDB === 'undefined' ? undefined : indexedDB,
+    notices: browserNotices(),
+    channel: openChannel,
+    onSleep,
+    isOnline: () => navigator.onLine,
+    onOnlineChange(changed) {
+      addEventListener('online', changed);
+      addEventListener('offline', changed);
+      return () => {
+        removeEventListener('online', changed);
+        removeEventListener('offline', changed);
+      };
+    },
+    transport: transports(),
+  };
+}
+
+// The browser may forbid storage. The web app then keeps its data in memory until the tab closes.
+function browserStorage(): Storage | undefined {
+  try {
+    return localStorage;
+  } catch {
+    return undefined;
+  }
+}
+
+function keyValueOf(storage: Storage | undefined): KeyValue {
+  const memory = new Map<string, string>();
+  return {
+    get: (name) => storage?.getItem(name) ?? memory.get(name) ?? null,
+    set(name, value) {
+      try {
+        memory.delete(name);
+        if (value === null) storage?.removeItem(name);
+        else if (storage) storage.setItem(name, value);
+        else memory.set(name, value);
+      } catch {
+        if (value !== null) memory.set(name, value);
+      }
+    },
+    onChange(changed) {
+      const listener = (event: StorageEvent): void => {
+        if (event.key !== null) changed(event.key);
+      };
+      addEventListener('storage', listener);
+      return () => { removeEventListener('storage', listener); };
+    },
+  };
+}
+
+// Chromium fires freeze and resume when it suspends a hidden tab. Browsers fire pagehide and pageshow when
+// the user leaves the page and returns to it with the Back button.
+function onSleep(asleep: () => void, awake: () => void): () => void {
+  const over = new AbortController();
+  const { signal } = over;
+  document.addEventListener('freeze', asleep, { signal });
+  document.addEventListener('resume', awake, { signal });
+  addEventListener('pagehide', asleep, { signal });
+  addEventListener('pageshow', awake, { signal });
+  return () => { over.abort(); };
+}
+
+// A channel that reaches no other tab. A tab that uses it becomes its own leader.
+export const channelToNobody = (): Channel => ({ post: () => undefined, onMessage: () => undefined, close: () => undefined });
+
+function openChannel(name: string): Channel {
+  if (typeof BroadcastChannel === 'undefined') return channelToNobody();
+  const inner = new BroadcastChannel(name);
+  const channel: Channel = {
+    post: (message) => { inner.postMessage(message); },
+    onMessage: () => undefined,
+    close: () => { inner.close(); },
+  };
+  inner.onmessage = (event: MessageEvent<unknown>) => { channel.onMessage(event.data); };
+  return channel;
+}
+
+function transports(): (origin: string) => Transport {
+  const made = new Map<string, Transport>();
+  return (origin) => {
+    const transport = made.get(origin) ?? createConnectTransport({ baseUrl: origin, useBinaryFormat: true });
+    made.set(origin, transport);
+    return transport;
+  };
+}

@@ -1,0 +1,130 @@
+// Polls the cluster's status once a second for the cluster view, from whichever node responds.
+import { signal, type ReadonlySignal } from '@preact/signals';
+
+import { ClusterService, Role, Suffrage, type GetStatusResponse, type Node } from '../../gen/parley/v1/api_pb';
+import { pause, type Caller } from '../../api/caller';
+import type { ClusterNode, ClusterView } from '../contract/app';
+import { dateOf } from '../common/cluster_reader';
+
+const kInterval_ms = 1_000;
+const kSilence_ms = 3_000;
+const kSamples = 60;
+const kLongestPause_ms = 1_000;
+
+const kRoles: Readonly<Record<Role, ClusterNode['role']>> = {
+  [Role.UNSPECIFIED]: 'unknown',
+  [Role.FOLLOWER]: 'follower',
+  [Role.CANDIDATE]: 'candidate',
+  [Role.LEADER]: 'leader',
+};
+
+export class ClusterFeed {
+  private readonly shown = signal<ClusterView | null>(null);
+  private readonly over = new AbortController();
+  private readonly samples: number[] = [];
+  private lastCommit: { readonly index: bigint; readonly at_ms: number } | undefined;
+
+  constructor(
+    private readonly caller: Caller,
+    private readonly onStatus: (status: GetStatusResponse) => void,
+  ) {
+    void this.run();
+  }
+
+  get view(): ReadonlySignal<ClusterView | null> {
+    return this.shown;
+  }
+
+  stop(): void {
+    this.over.abort();
+  }
+
+  // Polls instead of streaming, because a stream in every tab would use up the browser's few connections per
+  // host.
+  private async run(): Promise<void> {
+    const tried = new Set<string>();
+    const { nodes } = this.caller;
+    for (let failures = 0; !this.over.signal.aborted; ) {
+      if (tried.size >= nodes.count) tried.clear();
+      const node = nodes.pick(tried);
+      const answer = await this.caller.once(ClusterService.method.getStatus, {}, node, kSilence_ms, this.over.signal);
+      if (this.over.signal.aborted) return;
+      if (answer.ok) {
+        failures = 0;
+        tried.clear();
+        this.show(node, answer.value);
+        await pause(kInterval_ms, this.over.signal);
+        continue;
+      }
+      tried.add(node);
+      failures += 1;
+      const view = this.shown.peek();
+      if (view && failures >= 2) this.shown.value = { ...view, reachable: false };
+      const rounds = Math.floor(failures / nodes.count);
+      if (rounds > 0) await pause(Math.min(100 * 2 ** rounds, kLongestPause_ms), this.over.signal);
+    }
+  }
+
+  private show(node: string, status: GetStatusResponse): void {
+    this.onStatus(status);
+    this.sample(status.commitIndex);
+    const changes = status.leaderChanges.map((change) => ({
+      term: change.term,
+      leaderId: change.leaderId,
+      at: dateOf(change.at) ?? new Date(0),
+      ...(change.gapMs === undefined ? {} : { gapMs: change.gapMs }),
+    }));
+    this.shown.value = {
+      clusterId: status.clusterId,
+      nodes: status.nodes.map((each) => showNode(each, status)).sort((a, b) => a.id - b.id),
+      leaderId: status.leaderId,
+      term: status.term,
+      commitIndex: status.commitIndex,
+      appliedIndex: status.appliedIndex,
+      writable: status.writable,
+      disksFull: status.disksFull,
+      ...(status.asOf?.ageMs === undefined ? {} : { ageMs: status.asOf.ageMs }),
+      writesPerSecond: [...this.samples],
+      leaderChanges: changes.sort((a, b) => (b.term > a.term ? 1 : -1)),
+      askedNode: node,
+      askedId: status.nodeId,
+      version: status.version,
+      reachable: true,
+    };
+  }
+
+  // Derives the cluster's write rate from the commit index, because a node counts only the writes that it
+  // acknowledged itself. A sample from a node that lags behind the previous one is skipped, to avoid a
+  // negative rate.
+  private sample(commitIndex: bigint): void {
+    const at_ms = performance.now();
+    const before = this.lastCommit;
+    if (before && commitIndex < before.index) return;
+    this.lastCommit = { index: commitIndex, at_ms };
+    if (!before) return;
+    const seconds = Math.max((at_ms - before.at_ms) / 1000, 0.001);
+    const rate = Math.round((Number(commitIndex - before.index) / seconds) * 10) / 10;
+    // If no node responded for a while, add a sample for each second that has passed.
+    const count = Math.min(Math.max(Math.round(seconds), 1), kSamples);
+    for (let sample = 0; sample < count; ++sample) this.samples.push(rate);
+    if (this.samples.length > kSamples) this.samples.splice(0, this.samples.length - kSamples);
+  }
+}
+
+function showNode(node: Node, status: GetStatusResponse): ClusterNode {
+  const behind = status.commitIndex > node.matchIndex ? Number(status.commitIndex - node.matchIndex) : 0;
+  return {
+    id: node.id,
+    role: kRoles[node.role],
+    voter: node.suffrage === Suffrage.VOTER,
+    peerAddr: node.peerAddr,
+    clientAddr: node.clientAddr,
+    httpAddr: node.httpAddr,
+    matchIndex: node.matchIndex,
+    lag: behind,
+    ...(node.lastContactMs === undefined ? {} : { lastContactMs: node.lastContactMs }),
+    healthy: node.healthy,
+    diskFull: node.diskFull,
+    asked: node.id === status.nodeId,
+  };
+}

@@ -1,0 +1,322 @@
+// Delivers the account's events and the connection state to every tab. The leader tab holds the watch and
+// forwards its responses to the other tabs. Each tab tracks the position up to which it has all events, and
+// reloads its lists if it detects a gap.
+import { effect, signal, type ReadonlySignal } from '@preact/signals';
+import { fromBinary, toBinary } from '@bufbuild/protobuf';
+
+import { ClusterService, MessageSchema, WatchResponseSchema, type GetStatusResponse, type Message, type WatchResponse } from '../../gen/parley/v1/api_pb';
+import { pause, type Caller } from '../../api/caller';
+import { Watch, type WatchHandler } from '../../api/watch';
+import type { Connection } from '../contract/app';
+import type { Platform } from '../browser/platform';
+import type { TabMessage, Tabs } from './leader_tab_election';
+import { Told } from './connection_debouncer';
+
+const kProbeEvery_ms = 500;
+const kProbeTimeout_ms = 1_500;
+const kMoveTime_ms = 1_000;
+const kFirstStream_ms = 4_000;
+const kReplay_ms = 10_000;
+const kKeptEvents = 2_000;
+
+export interface FeedHandler {
+  onEvent(event: WatchResponse): void; // Receives each event once, in order. Heartbeats are left out.
+  onSent(message: Message): void; // Another tab has sent this message and received the response.
+  reload(notBefore: bigint): void; // Must reload all lists, at position `notBefore` or later.
+  onSessionEnd(): void;
+}
+
+export class Feed implements WatchHandler {
+  private readonly state = signal<Connection>({ kind: 'connecting' });
+  private readonly told = new Told(this.state);
+  // Every event up to this position has been received, or is reflected in the loaded lists.
+  private position: bigint | undefined;
+  private clusterId = '';
+  private watch: Watch | undefined;
+  private node = '';
+  private connected_ms = 0;
+  private readonly recent: WatchResponse[] = []; // All events after position `recentFrom`.
+  private recentFrom: bigint | undefined;
+  private readonly over = new AbortController();
+  private readonly stopWatching: (() => void)[] = [];
+  private probe: AbortController | undefined;
+  private readonly hasStart = signal(false);
+  private trouble: ReturnType<typeof setTimeout> | undefined;
+  private readonly writable = signal(true);
+
+  constructor(
+    private readonly platform: Platform,
+    private readonly caller: Caller,
+    private readonly tabs: Tabs,
+    private readonly handler: FeedHandler,
+    private readonly onStatus: (status: GetStatusResponse) => void,
+  ) {
+    tabs.listen((message) => { this.onTabMessage(message); });
+    this.stopWatching.push(
+      platform.onOnlineChange(() => { this.onOnlineChange(); }),
+      effect(() => {
+        if (!tabs.isLeader.value) this.endWatch();
+        else if (this.hasStart.value && !this.watch) this.beginWatch();
+      }),
+    );
+    if (!platform.isOnline()) this.onOnlineChange();
+    void pause(kFirstStream_ms, this.over.signal).then(() => { this.onNoAnswer(); });
+  }
+
+  get connection(): ReadonlySignal<Connection> {
+    return this.told.connection;
+  }
+
+  close(): void {
+    this.over.abort();
+    this.endWatch();
+    this.told.close();
+    for (const stop of this.stopWatching) stop();
+  }
+
+  // Whether writes are worth trying. False while the cluster is unreachable or read-only.
+  get mayWrite(): ReadonlySignal<boolean> {
+    return this.writable;
+  }
+
+  get isReadOnly(): boolean {
+    return this.state.peek().kind === 'read_only';
+  }
+
+  // Whether the stream started so recently that it may still be replaying missed events.
+  get mayReplay(): boolean {
+    return Date.now() - this.connected_ms < kReplay_ms;
+  }
+
+  // Starts the feed after `position`, up to which the loaded lists are current.
+  startAt(position: bigint, clusterId: string): void {
+    if (this.position === undefined || position > this.position || clusterId !== this.clusterId) {
+      this.position = position;
+      this.recentFrom = position;
+    }
+    this.clusterId = clusterId;
+    this.hasStart.value = true;
+  }
+
+  // Returns the buffered events after `position`, to bring a response from that position up to date.
+  since(position: bigint): readonly WatchResponse[] {
+    return this.recent.filter((event) => event.position > position);
+  }
+
+  // Whether `since(position)` returns every event after `position`. If not, a response from that position
+  // cannot be brought up to date.
+  hasAllSince(position: bigint): boolean {
+    return this.recentFrom === undefined || position >= this.recentFrom;
+  }
+
+  // Reports that a write failed because the cluster had no leader.
+  suspect(): void {
+    if (!this.tabs.isLeader.peek()) this.tabs.post({ kind: 'trouble' });
+    else if (this.state.peek().kind === 'live') this.notWritable();
+  }
+
+  // ---- Only in the leader tab ----
+
+  private beginWatch(): void {
+    const start = { ...(this.position === undefined ? {} : { position: this.position }), clusterId: this.clusterId };
+    this.watch = new Watch(this.caller, start, this);
+  }
+
+  // Called when this tab stops being the leader, or the feed is closed.
+  private endWatch(): void {
+    clearTimeout(this.trouble);
+    this.trouble = undefined;
+    this.watch?.stop();
+    this.watch = undefined;
+    this.probe?.abort();
+    this.probe = undefined;
+  }
+
+  onConnected(node: string): void {
+    this.node = node;
+    this.connected_ms = Date.now();
+  }
+
+  onResponse(response: WatchResponse, after: bigint): void {
+    if (response.event.case === 'heartbeat') {
+      const { writable } = response.event.value;
+      if (writable) this.live();
+      else this.notWritable();
+      // Send the state even if it is unchanged. Another tab may have changed its own state after failed
+      // calls.
+      this.tabs.post({ kind: 'connection', connection: this.state.peek() });
+    }
+    this.tabs.post({ kind: 'event', from: after, position: response.position, bytes: toBinary(WatchResponseSchema, response) });
+    this.take(response);
+  }
+
+  onResync(position: bigint, clusterId: string): void {
+    this.clusterId = clusterId;
+    this.tabs.post({ kind: 'resync', position });
+    this.resync(position);
+  }
+
+  onTrouble(): void {
+    // Wait before reporting trouble, because the stream usually resumes at another node right away.
+    this.trouble ??= setTimeout(() => { this.unreachable(); }, kMoveTime_ms);
+  }
+
+  onEnd(): void {
+    this.handler.onSessionEnd();
+  }
+
+  // Reports that no node responds, or that the stream cannot be started at any node.
+  unreachable(): void {
+    const { kind } = this.state.peek();
+    if (kind === 'live' || kind === 'connecting' || kind === 'read_only') {
+      this.writable.value = false;
+      this.set({ kind: 'reconnecting' });
+    }
+    if (this.tabs.isLeader.peek()) this.beginProbe();
+  }
+
+  // Called when a call got no response from any node. This matters only before the first stream starts. After
+  // that, the stream determines the connection state.
+  onNoAnswer(): void {
+    if (this.state.peek().kind === 'connecting' && !this.over.signal.aborted) this.unreachable();
+  }
+
+  // If a call fails at the node that serves the stream, move the stream now instead of waiting for its
+  // timeout.
+  onNodeFailed(node: string): void {
+    if (node === this.node) this.watch?.move();
+  }
+
+  private live(): void {
+    clearTimeout(this.trouble);
+    this.trouble = undefined;
+    this.probe?.abort();
+    this.probe = undefined;
+    this.writable.value = true;
+    const now = this.state.peek();
+    if (now.kind !== 'live' || now.node !== this.node) this.set({ kind: 'live', node: this.node });
+  }
+
+  private notWritable(): void {
+    clearTimeout(this.trouble);
+    this.trouble = undefined;
+    this.writable.value = false;
+    if (this.state.peek().kind !== 'read_only') this.set({ kind: 'read_only' });
+    this.beginProbe();
+  }
+
+  // While writes are failing, polls the status of each node in turn. This notices a recovery sooner than the
+  // heartbeats, which come every two seconds. It also finds a node on the majority's side of a partition.
+  private beginProbe(): void {
+    if (this.probe) return;
+    const probe = new AbortController();
+    this.probe = probe;
+    void (async () => {
+      for (let turn = 0; !probe.signal.aborted && !this.over.signal.aborted; ++turn) {
+        await pause(kProbeEvery_ms, probe.signal);
+        const origins = this.caller.nodes.origins();
+        const node = origins[turn % origins.length];
+        if (node === undefined || probe.signal.aborted || !this.platform.isOnline()) continue;
+        const answer = await this.caller.once(ClusterService.method.getStatus, {}, node, kProbeTimeout_ms, probe.signal);
+        if (!answer.ok || probe.signal.aborted) continue;
+        this.onStatus(answer.value);
+        this.onProbed(node, answer.value);
+      }
+    })();
+  }
+
+  private onProbed(node: string, status: GetStatusResponse): void {
+    const now = this.state.peek();
+    if (!status.writable) {
+      if (now.kind === 'reconnecting' || now.kind === 'read_only') this.notWritable();
+      return;
+    }
+    if (now.kind === 'read_only' && node === this.node) {
+      this.live();
+      return;
+    }
+    this.writable.value = true;
+    // The successful probe has made `node` the preferred node, so the stream moves there.
+    if (node !== this.node) this.watch?.move();
+  }
+
+  private set(connection: Connection): void {
+    this.state.value = connection;
+    if (this.tabs.isLeader.peek()) this.tabs.post({ kind: 'connection', connection });
+  }
+
+  private onOnlineChange(): void {
+    if (!this.platform.isOnline()) {
+      this.writable.value = false;
+      this.state.value = { kind: 'offline' };
+      // A node on this machine is still reachable. If the stream resumes there, its heartbeat resets the
+      // state.
+      this.watch?.move();
+      return;
+    }
+    this.caller.nodes.forgive();
+    this.state.value = { kind: 'reconnecting' };
+    if (this.tabs.isLeader.peek()) this.watch?.move();
+    else this.tabs.post({ kind: 'hello' });
+  }
+
+  // ---- In every tab ----
+
+  private onTabMessage(message: TabMessage): void {
+    const leads = this.tabs.isLeader.peek();
+    if (message.kind === 'hello' || message.kind === 'trouble') {
+      if (!leads) return;
+      if (message.kind === 'trouble') this.suspect();
+      this.tabs.post({ kind: 'connection', connection: this.state.peek() });
+      return;
+    }
+    if (leads) {
+      // Ignore events from a previous leader tab. This tab's own stream delivers them again.
+      if (message.kind === 'outbox' && message.sent) this.handler.onSent(fromBinary(MessageSchema, message.sent));
+      return;
+    }
+    switch (message.kind) {
+      case 'connection':
+        this.state.value = message.connection;
+        this.writable.value = message.connection.kind === 'live';
+        return;
+      case 'event':
+        this.follow(message.from, fromBinary(WatchResponseSchema, message.bytes));
+        return;
+      case 'resync':
+        this.resync(message.position);
+        return;
+      case 'outbox':
+        if (message.sent) this.handler.onSent(fromBinary(MessageSchema, message.sent));
+        return;
+      case 'upload':
+      case 'in_front':
+      case 'beat':
+      case 'left':
+        return;
+    }
+  }
+
+  private follow(from: bigint, response: WatchResponse): void {
+    if (this.position === undefined) return; // The lists are still loading, and will include this event.
+    if (from > this.position) this.resync(response.position);
+    else this.take(response);
+  }
+
+  private take(response: WatchResponse): void {
+    if (this.position !== undefined && response.position <= this.position) return;
+    this.position = response.position;
+    if (response.event.case === 'heartbeat' || response.event.case === undefined) return;
+    this.recent.push(response);
+    if (this.recent.length > kKeptEvents) this.recentFrom = this.recent.splice(0, kKeptEvents / 2).at(-1)?.position;
+    this.handler.onEvent(response);
+  }
+
+  private resync(position: bigint): void {
+    this.position = position;
+    this.recentFrom = position;
+    this.recent.length = 0;
+    this.handler.reload(position);
+  }
+}
+

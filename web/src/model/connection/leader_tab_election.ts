@@ -1,0 +1,151 @@
+// Elects a leader among the tabs of one browser that show the same account. The leader tab holds the watch
+// and sends the outbox, and informs the other tabs over a BroadcastChannel. The election uses only that
+// channel, which is available even over plain HTTP. Two tabs may both lead for a moment, which request ids
+// make safe. The tab that took over later then remains the leader.
+import { signal, type ReadonlySignal } from '@preact/signals';
+
+import type { Connection } from '../contract/app';
+import type { Channel, Platform } from '../browser/platform';
+
+// The messages that tabs exchange. Byte arrays hold a protobuf WatchResponse or Message. Tabs may run
+// different releases, so the field names and values must not change.
+export type TabMessage =
+  // The response covers all positions after `from` up to `position`. It may contain no event for this
+  // account.
+  | { readonly kind: 'event'; readonly from: bigint; readonly position: bigint; readonly bytes: Uint8Array }
+  | { readonly kind: 'resync'; readonly position: bigint }
+  | { readonly kind: 'connection'; readonly connection: Connection }
+  | { readonly kind: 'hello' } // A tab has opened or resumed. The leader replies with the connection state.
+  // The outbox has changed. `begun` names the entry and request id of the next attempt. `sent` is the message
+  // that has just been committed.
+  | { readonly kind: 'outbox'; readonly begun?: { readonly key: string; readonly requestId: string }; readonly sent?: Uint8Array }
+  | { readonly kind: 'upload'; readonly key: string; readonly sentBytes: number }
+  | { readonly kind: 'trouble' } // A write failed because the cluster has no leader.
+  | { readonly kind: 'in_front' } // A message arrived while the sending tab was in the foreground.
+  | { readonly kind: 'beat' } // The leader tab's heartbeat. It has no content.
+  | { readonly kind: 'left' }; // The leader tab is closing or being suspended.
+
+interface Letter {
+  readonly from: string; // The random id of the sending tab.
+  // The highest term that the sender has seen. A tab that takes over starts the next term.
+  readonly term: number;
+  readonly leads: boolean;
+  readonly message: TabMessage;
+}
+
+export type Standing = 'seeking' | 'following' | 'leading' | 'asleep';
+// The inputs of the election's state machine.
+// - leader: a message from a leader tab arrived.
+// - rival: this tab leads, and a message arrived from another leader that it outranks.
+// - left: the leader announced that it is leaving.
+// - timeout: none of the above happened within the current role's timeout.
+// - sleep, wake: the browser suspended or resumed this tab.
+export type Turn = 'leader' | 'rival' | 'left' | 'timeout' | 'sleep' | 'wake';
+
+export const kNext: Readonly<Record<Standing, Readonly<Record<Turn, Standing>>>> = {
+  seeking: { leader: 'following', rival: 'following', left: 'seeking', timeout: 'leading', sleep: 'asleep', wake: 'seeking' },
+  following: { leader: 'following', rival: 'following', left: 'seeking', timeout: 'leading', sleep: 'asleep', wake: 'following' },
+  leading: { leader: 'following', rival: 'leading', left: 'leading', timeout: 'leading', sleep: 'asleep', wake: 'leading' },
+  asleep: { leader: 'asleep', rival: 'asleep', left: 'asleep', timeout: 'asleep', sleep: 'asleep', wake: 'seeking' },
+};
+
+// The leader also forwards each heartbeat of its watch, every 2 s. Unlike timers, those are not throttled in
+// hidden tabs.
+const kBeat_ms = 2_000;
+const kWait_ms: Readonly<Record<Standing, number>> = { seeking: 100, following: 5_000, leading: kBeat_ms, asleep: 0 };
+
+export class Tabs {
+  private readonly me = crypto.getRandomValues(new Uint32Array(2)).join('-');
+  private readonly leads = signal(false);
+  private readonly listeners = new Set<(message: TabMessage) => void>();
+  private readonly wakers = new Set<() => void>();
+  private readonly stopWatching: () => void;
+  private standing: Standing = 'asleep';
+  private term = 0;
+  private channel: Channel | undefined;
+  private timer: ReturnType<typeof setTimeout> | undefined;
+
+  constructor(
+    private readonly platform: Pick<Platform, 'channel' | 'onSleep'>,
+    private readonly account: string,
+  ) {
+    this.stopWatching = platform.onSleep(() => { this.turn('sleep'); }, () => { this.turn('wake'); });
+    this.turn('wake');
+  }
+
+  get isLeader(): ReadonlySignal<boolean> {
+    return this.leads;
+  }
+
+  listen(listener: (message: TabMessage) => void): void {
+    this.listeners.add(listener);
+  }
+
+  // Registers a callback for when the tab resumes. The tab has missed all messages sent while it was
+  // suspended.
+  onWake(woke: () => void): void {
+    this.wakers.add(woke);
+  }
+
+  // Sends a message to all other tabs.
+  post(message: TabMessage): void {
+    this.channel?.post({ from: this.me, term: this.term, leads: this.standing === 'leading', message } satisfies Letter);
+  }
+
+  close(): void {
+    this.listeners.clear();
+    this.wakers.clear();
+    this.stopWatching();
+    this.turn('sleep');
+  }
+
+  private turn(turn: Turn): void {
+    const before = this.standing;
+    if (turn === 'wake' && before !== 'asleep') return; // Browsers also fire pageshow on the first load.
+    const next = kNext[before][turn];
+    if (next === 'asleep' && before !== 'asleep') this.leave(before);
+    this.standing = next;
+    if (before === 'asleep' && next !== 'asleep') this.enter();
+    if (next === 'seeking' && before !== 'seeking') this.post({ kind: 'hello' });
+    if (next === 'leading' && before !== 'leading') this.term += 1;
+    // A leader sends a heartbeat when it takes over, then periodically, and in reply to a rival.
+    if (next === 'leading' && (before !== 'leading' || turn === 'timeout' || turn === 'rival')) this.post({ kind: 'beat' });
+    this.wait();
+    this.leads.value = next === 'leading';
+  }
+
+  // The timeout is randomized, so that tabs rarely take over at the same time.
+  private wait(): void {
+    clearTimeout(this.timer);
+    const wait_ms = kWait_ms[this.standing];
+    if (this.standing !== 'asleep') this.timer = setTimeout(() => { this.turn('timeout'); }, wait_ms * (1 + Math.random() / 2));
+  }
+
+  private enter(): void {
+    // Releases without file support use another channel name. Their tabs miss events and cannot upload, so
+    // they must not become this tab's leader.
+    this.channel = this.platform.channel(`parley.tabs.files.${this.account}`);
+    this.channel.onMessage = (letter) => { this.hear(letter as Letter); };
+    for (const woke of this.wakers) woke();
+  }
+
+  // Closes the channel, so that messages do not pile up during suspension. It is reopened when the tab
+  // resumes.
+  private leave(before: Standing): void {
+    if (before === 'leading') this.post({ kind: 'left' });
+    this.channel?.close();
+    this.channel = undefined;
+  }
+
+  private hear({ from, term, leads, message }: Letter): void {
+    if (message.kind === 'left') this.turn('left');
+    else if (leads) this.turn(this.goesBefore(from, term) ? 'rival' : 'leader');
+    else if (message.kind === 'hello' && this.standing === 'leading') this.post({ kind: 'beat' });
+    this.term = Math.max(this.term, term);
+    for (const listener of this.listeners) listener(message);
+  }
+
+  private goesBefore(from: string, term: number): boolean {
+    return this.standing === 'leading' && (this.term > term || (this.term === term && this.me > from));
+  }
+}

@@ -1,0 +1,82 @@
+// The interface through which the views use files and pictures.
+import type { ReadonlySignal, Signal } from '@preact/signals';
+
+import type { Listed, Outcome } from './app';
+
+// A file's metadata. Only the size is verified. The other fields are whatever the sender claimed.
+export interface FileFacts {
+  readonly name: string;
+  readonly mediaType: string;
+  readonly sizeBytes: number;
+  readonly width: number; // Zero if unknown.
+  readonly height: number;
+  readonly previewBytes: number;
+}
+
+export interface ShownFile extends FileFacts {
+  readonly id: bigint; // Zero while the file is in the outbox.
+  readonly gone?: boolean;
+  // While the file is in the outbox: the key of its entry, and its index among the entry's files.
+  readonly waits?: { readonly key: string; readonly index: number };
+}
+
+export interface SharedFile extends ShownFile {
+  readonly messageId: bigint;
+  readonly sender: string;
+  readonly at: Date | undefined;
+}
+
+// Whether a file contains a GPS location. 'found' means that it has one, which can be removed. 'unknown'
+// means that it may have one, which cannot be removed.
+export type Location = 'none' | 'found' | 'unknown';
+
+export interface Staged {
+  readonly file: File;
+  readonly previewUrl?: string | undefined;
+  readonly location?: Location;
+  readonly isLeaving?: boolean; // True while the file is being moved into the outbox.
+}
+
+// The files attached to a draft.
+export interface Tray {
+  readonly items: ReadonlySignal<readonly Staged[]>;
+  readonly problems: Signal<readonly string[]>;
+  readonly keepsLocation: Signal<boolean>;
+  add(files: readonly File[]): void;
+  remove(file: File): void;
+}
+
+export interface FileLimits {
+  readonly fileBytes: bigint;
+  readonly accountBytes: bigint;
+  readonly clusterBytes: bigint;
+}
+
+export interface Space extends FileLimits {
+  readonly accountUsedBytes: bigint;
+  readonly clusterUsedBytes: bigint;
+}
+
+// A bare file id refers to the avatar of a user or a room.
+export type PictureSource = bigint | { readonly file: ShownFile; readonly isPreview: boolean };
+
+export interface Files {
+  // Loads a picture and calls `show` with its blob: URL, or with null if it cannot be loaded. The URL stays
+  // valid until the returned function is called.
+  picture(source: PictureSource, show: (url: string | null) => void): () => void;
+  isGone(file: ShownFile): boolean; // Reactive: reads a signal.
+  sentBytes(messageKey: string): number; // Reactive: reads a signal.
+  hasStaged(): boolean; // Whether any draft has attached files, which would be lost if the tab closed.
+  // Fetches a download URL that points to a node that has just responded.
+  address(id: bigint): Promise<Outcome<string>>;
+  // Returns the link from an earlier `fetchUrl` call, pointed at the current node, unless it has expired.
+  // Reactive: reads a signal.
+  knownAddress(id: bigint): string | undefined;
+  shared(conversationId: bigint, page: string): Promise<Outcome<Listed<SharedFile>>>;
+  uploads(page: string): Promise<Outcome<Listed<ShownFile>>>;
+  remove(id: bigint): Promise<Outcome>;
+  space(): Promise<Outcome<Space>>;
+  setLimits(limits: Partial<FileLimits>): Promise<Outcome>;
+  // Without `roomId`, sets the user's own picture.
+  setPicture(picture: Blob | null, roomId?: bigint): Promise<Outcome>;
+}

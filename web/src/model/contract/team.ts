@@ -1,0 +1,99 @@
+// The interface through which the views use rooms, profiles and message actions. A `Team` exists from login
+// to logout.
+import type { ReadonlySignal } from '@preact/signals';
+
+import type { Listed, Outcome, Person, Quoted, ShownMessage } from './app';
+import type { Files } from './files';
+
+export interface Profile extends Person {
+  readonly displayName: string; // May be empty, and need not be unique.
+  readonly about: string;
+  readonly online: boolean;
+  readonly gone: boolean;
+  readonly pictureId: bigint; // Zero if there is no picture.
+}
+
+export interface People {
+  profile(id: bigint): Profile | undefined; // Reactive: reads a signal.
+  // Marks these users as on screen, which keeps their profiles fresh, until the returned function is called.
+  show(ids: readonly bigint[]): () => void;
+  refresh(): void; // Refetches the profiles on screen. No event reports who is online.
+  // Changes the user's own profile.
+  describe(change: Partial<Pick<Profile, 'displayName' | 'about'>>): Promise<Outcome>;
+}
+
+export interface RoomSettings {
+  readonly name: string;
+  readonly topic: string;
+  readonly byInvitation: boolean;
+}
+
+export interface Room extends RoomSettings {
+  readonly id: bigint;
+  readonly hidesPast: boolean;
+  readonly archived: boolean;
+  readonly memberCount: number;
+  readonly owner: boolean; // Whether the user is an owner.
+  readonly muted: boolean;
+  readonly mentions: number;
+  readonly pictureId: bigint;
+}
+
+export interface RoomMember extends Profile {
+  readonly owner: boolean;
+}
+
+export type MemberChange = 'add' | 'remove' | 'make_owner' | 'make_member';
+
+export interface Rooms {
+  // Whether the user's rooms have loaded. They are listed in App.conversations.
+  readonly isLoaded: ReadonlySignal<boolean>;
+  // Increases whenever one of those rooms or its member list changes.
+  readonly changes: ReadonlySignal<number>;
+  // Reloads the user's rooms. No event reports that the user has inherited a room's ownership.
+  refresh(): Promise<void>;
+  browse(): Promise<Outcome<readonly Room[]>>;
+  find(name: string, id?: bigint): Promise<Outcome<Room>>;
+  members(id: bigint): Promise<Outcome<readonly RoomMember[]>>;
+  create(room: RoomSettings & { readonly hidesPast: boolean }): Promise<Outcome<bigint>>;
+  update(id: bigint, change: Partial<RoomSettings & { readonly archived: boolean }>): Promise<Outcome>;
+  join(id: bigint): Promise<Outcome>;
+  leave(id: bigint): Promise<Outcome>;
+  mute(id: bigint, muted: boolean): Promise<Outcome>;
+  changeMembers(id: bigint, change: MemberChange, people: readonly bigint[]): Promise<Outcome>;
+}
+
+export interface Story {
+  readonly earlier: readonly { readonly body: string; readonly at: Date | undefined }[];
+  readonly readBy: readonly string[]; // The first 20 readers.
+  readonly readByCount: number;
+}
+
+// A message that is shown outside its conversation, as a search result or a pin.
+export interface Hit {
+  readonly message: ShownMessage;
+  readonly peer: { readonly name: string; readonly conversationId: bigint };
+  readonly before?: Quoted | undefined;
+  readonly after?: Quoted | undefined;
+}
+
+export interface Messages {
+  edit(id: bigint, body: string): Promise<Outcome>;
+  retract(id: bigint): Promise<Outcome>;
+  react(id: bigint, emoji: string, isWanted: boolean): Promise<Outcome>;
+  pin(id: bigint, isWanted: boolean): Promise<Outcome>;
+  story(id: bigint): Promise<Outcome<Story>>;
+  pinned(conversationId: bigint, page: string): Promise<Outcome<Listed<Hit>>>;
+  search(query: string, page: string): Promise<Outcome<Listed<Hit>>>;
+}
+
+export interface Team {
+  readonly me: bigint;
+  readonly people: People;
+  readonly rooms: Rooms;
+  readonly messages: Messages;
+  readonly files: Files;
+}
+
+export const kEditTime_ms = 86_400_000;
+export const kMostAddedAtOnce = 200;

@@ -1,0 +1,248 @@
+// The list of direct conversations, newest first. It is loaded in pages and then updated by events. Its first
+// page is cached, so that the web app can start while no node is reachable.
+import { computed, effect, signal } from '@preact/signals';
+import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
+
+import { ConversationSchema, ListConversationsResponseSchema, MessageService, type Conversation, type ListConversationsResponse, type Message, type WatchResponse } from '../../gen/parley/v1/api_pb';
+import type { ConversationRow } from '../contract/app';
+import { newerCopy } from '../common/message_versions';
+import type { Feed } from '../connection/event_feed';
+import { textOf } from '../outbox/outbox_states';
+import { dateOf, positionAsOf, type Read, type Reading } from '../common/cluster_reader';
+import type { OutboxEntry, Store } from '../storage/store';
+
+const kPageSize = 50;
+const kMostPageSize = 500;
+const kKeep_ms = 300;
+const kLastLineChars = 140;
+
+export interface ConversationsWorld {
+  readonly reading: Reading;
+  readonly store: Store;
+  readonly account: bigint;
+  readonly feed: Pick<Feed, 'since' | 'hasAllSince'>;
+  // Called when a loaded page has missed events, so that the list must be reloaded.
+  readonly onBehind: () => void;
+  readonly unread: () => ReadonlyMap<bigint, number>;
+  readonly entries: () => readonly OutboxEntry[];
+}
+
+// Returns the room of a room message, or the other account of a direct message. For a message to oneself,
+// that is the user's own account.
+export function peerOf(message: Message, account: bigint): { readonly name: string; readonly id: bigint } {
+  if (message.roomId !== 0n) return { name: `#${message.details?.room ?? ''}`, id: message.roomId };
+  return message.senderId === account
+    ? { name: message.recipient, id: message.recipientId }
+    : { name: message.sender, id: message.senderId };
+}
+
+export function lastLine(body: string): string {
+  return body.slice(0, 4 * kLastLineChars).replace(/[\s\u0085]+/g, ' ').trim().slice(0, kLastLineChars);
+}
+
+const newestFirst = (known: ReadonlyMap<bigint, Conversation>): Conversation[] =>
+  [...known.values()].sort((a, b) => ((b.lastMessage?.id ?? 0n) > (a.lastMessage?.id ?? 0n) ? 1 : -1));
+
+export const countWaiting = (entries: readonly OutboxEntry[]): number => entries.filter((entry) => entry.state !== 'failed').length;
+
+export class Conversations {
+  readonly hasMore = signal(false);
+  readonly isLoaded = signal(false);
+  readonly rows = computed(() => this.show());
+  private readonly known = signal<ReadonlyMap<bigint, Conversation>>(new Map());
+  private token = '';
+  private asOf = 0n; // The log position up to which the list is current.
+  private loads = 0;
+  private readonly stopKeeping: () => void;
+  private keepTimer: ReturnType<typeof setTimeout> | undefined;
+
+  constructor(private readonly world: ConversationsWorld) {
+    this.stopKeeping = effect(() => {
+      if (this.known.value.size > 0 || this.isLoaded.peek()) this.keepTimer ??= setTimeout(() => { this.keep(); }, kKeep_ms);
+    });
+  }
+
+  close(): void {
+    this.stopKeeping();
+    if (this.keepTimer !== undefined) this.keep();
+  }
+
+  // Shows the list that was cached when the web app was last used.
+  async recall(): Promise<void> {
+    const bytes = await this.world.store.kept(this.keptName);
+    if (!bytes || this.isLoaded.peek()) return;
+    const { conversations } = fromBinary(ListConversationsResponseSchema, bytes);
+    this.known.value = new Map(conversations.map((each) => [each.id, each]));
+    this.isLoaded.value = true;
+  }
+
+  // Reloads as many conversations as are already loaded, and at least one page.
+  async load(): Promise<Read> {
+    const load = ++this.loads;
+    const pageSize = Math.min(Math.max(kPageSize, this.known.peek().size), kMostPageSize);
+    const answer = await this.world.reading.read(MessageService.method.listConversations, (stale) => ({ pageSize, stale }));
+    const { known, position, isWhole } = this.carryOn(answer);
+    // A later load has superseded this one. If that was `loadMore`, it does not reload these rows, so report
+    // the result as incomplete.
+    if (load !== this.loads) return { position, isWhole: false };
+    // An incomplete response that is no newer than the current list would only roll the list back.
+    if (position <= this.asOf && !isWhole) return { position, isWhole };
+    this.asOf = position;
+    for (const event of this.world.feed.since(position)) this.heard(event);
+    this.token = answer.nextPageToken;
+    this.known.value = known;
+    this.hasMore.value = this.token !== '';
+    this.isLoaded.value = true;
+    return { position, isWhole };
+  }
+
+  async loadMore(): Promise<void> {
+    if (this.token === '') return;
+    const load = ++this.loads;
+    const pageToken = this.token;
+    const answer = await this.world.reading.read(MessageService.method.listConversations, (stale) => ({ pageSize: kPageSize, pageToken, stale }));
+    if (load !== this.loads) return;
+    const page = this.carryOn(answer);
+    const known = new Map(this.known.peek());
+    // A conversation that is already listed has received a message meanwhile, so the listed copy is newer.
+    for (const each of answer.conversations) if (!known.has(each.id)) known.set(each.id, page.known.get(each.id) ?? each);
+    this.token = answer.nextPageToken;
+    if (!page.isWhole) this.world.onBehind();
+    this.known.value = known;
+    this.hasMore.value = this.token !== '';
+  }
+
+  // Returns the conversations of a response, updated with the events that came after it.
+  private carryOn(answer: ListConversationsResponse): Read & { readonly known: Map<bigint, Conversation> } {
+    const known = new Map(answer.conversations.map((each) => [each.id, each]));
+    const position = positionAsOf(answer.asOf);
+    let isWhole = this.world.feed.hasAllSince(position);
+    for (const event of this.world.feed.since(position)) if (this.lay(known, event)) isWhole = false;
+    return { known, position, isWhole };
+  }
+
+  // Returns true if the event's effect cannot be computed locally, so that the list must be reloaded.
+  apply(event: WatchResponse): boolean {
+    this.heard(event);
+    if (event.event.case === 'message') {
+      this.take(event.event.value);
+      return false;
+    }
+    const known = new Map(this.known.peek());
+    if (event.event.case === 'messageChanged' && this.mend(known, event.event.value.message)) this.known.value = known;
+    return this.lay(known, event);
+  }
+
+  // Records a committed message, from an event or from the response to a send.
+  take(message: Message): void {
+    const known = new Map(this.known.peek());
+    if (this.put(known, message)) this.known.value = known;
+  }
+
+  // Advances `asOf` to the event's position, unless events in between were missed.
+  private heard(event: WatchResponse): void {
+    if (event.position > this.asOf && this.world.feed.hasAllSince(this.asOf)) this.asOf = event.position;
+  }
+
+  // Applies the event to `known`. Returns true if its effect cannot be computed locally.
+  private lay(known: Map<bigint, Conversation>, event: WatchResponse): boolean {
+    switch (event.event.case) {
+      case 'message':
+        this.put(known, event.event.value);
+        return false;
+      case 'messageChanged':
+        this.mend(known, event.event.value.message);
+        return false;
+      case 'deleted': {
+        const deleted = new Set(event.event.value.messageIds);
+        return [...known.values()].some((each) => each.lastMessage !== undefined && deleted.has(each.lastMessage.id));
+      }
+      case 'accountGone': {
+        const { accountId } = event.event.value;
+        return [...known.values()].some((each) => this.peerIdOf(each) === accountId);
+      }
+      default:
+        return false;
+    }
+  }
+
+  private mend(known: Map<bigint, Conversation>, changed: Message | undefined): boolean {
+    const before = changed && known.get(changed.conversationId);
+    if (!changed || before?.lastMessage?.id !== changed.id) return false;
+    known.set(before.id, { ...before, lastMessage: newerCopy(before.lastMessage, changed) });
+    return true;
+  }
+
+  private put(known: Map<bigint, Conversation>, message: Message): boolean {
+    if (message.roomId !== 0n) return false;
+    const before = known.get(message.conversationId);
+    if (before?.lastMessage && before.lastMessage.id >= message.id) return false;
+    known.set(message.conversationId, create(ConversationSchema, {
+      id: message.conversationId,
+      peer: peerOf(message, this.world.account).name,
+      peerGone: before?.peerGone ?? false,
+      lastMessage: message,
+    }));
+    return true;
+  }
+
+  find(peer: { readonly name?: string; readonly id?: bigint; readonly conversationId?: bigint }): ConversationRow | undefined {
+    const rows = this.rows.peek();
+    if (peer.conversationId !== undefined) return rows.find((row) => row.id === peer.conversationId);
+    if (peer.id !== undefined) return rows.find((row) => row.id !== undefined && row.peerId === peer.id);
+    return rows.find((row) => row.id !== undefined && row.peer === peer.name && !row.peerGone);
+  }
+
+  private keep(): void {
+    clearTimeout(this.keepTimer);
+    this.keepTimer = undefined;
+    const conversations = newestFirst(this.known.peek()).slice(0, kPageSize);
+    const bytes = toBinary(ListConversationsResponseSchema, create(ListConversationsResponseSchema, { conversations }));
+    this.world.store.keep(this.keptName, bytes).catch(() => undefined);
+  }
+
+  private get keptName(): string {
+    return `${this.world.account.toString()}.conversations`;
+  }
+
+  private peerIdOf(conversation: Conversation): bigint | undefined {
+    return conversation.lastMessage && peerOf(conversation.lastMessage, this.world.account).id;
+  }
+
+  private show(): readonly ConversationRow[] {
+    const unread = this.world.unread();
+    const waiting = new Map<string, OutboxEntry[]>(); // Keyed by the recipient's name.
+    for (const entry of this.world.entries()) waiting.set(entry.recipient, [...(waiting.get(entry.recipient) ?? []), entry]);
+    const rows = newestFirst(this.known.value).map((each): ConversationRow => {
+      const peerId = this.peerIdOf(each);
+      const lastAt = dateOf(each.lastMessage?.sentAt);
+      const mine = waiting.get(each.peer);
+      if (mine && !each.peerGone) waiting.delete(each.peer);
+      const newest = each.peerGone ? undefined : mine?.at(-1);
+      return {
+        key: `c${each.id.toString()}`,
+        id: each.id,
+        peer: each.peer,
+        ...(peerId === undefined ? {} : { peerId }),
+        peerGone: each.peerGone,
+        lastLine: lastLine(textOf(newest) ?? each.lastMessage?.body ?? ''),
+        ...(lastAt ? { lastAt } : {}),
+        lastMine: newest !== undefined || each.lastMessage?.senderId === this.world.account,
+        unread: unread.get(each.id) ?? 0,
+        queued: newest ? countWaiting(mine ?? []) : 0,
+      };
+    });
+    // Add rows for conversations whose first message is still in the outbox.
+    const begun = [...waiting].map(([peer, entries]): ConversationRow => ({
+      key: `p${peer}`,
+      peer,
+      ...(entries[0]?.recipientId === undefined ? {} : { peerId: BigInt(entries[0].recipientId) }),
+      peerGone: false,
+      lastLine: lastLine(textOf(entries.at(-1)) ?? ''),
+      lastMine: true,
+      unread: 0,
+      queued: countWaiting(entries),
+    }));
+    return [...begun, ...rows];
+  }
+}

@@ -1,0 +1,52 @@
+// Sends the chunks of all uploads. It sends one at a time on a slow connection, and several at once on a fast
+// one.
+import { FileService } from '../../gen/parley/v1/api_pb';
+import type { Caller, CallOptions } from '../../api/caller';
+import { kChunk_bytes } from '../common/file_types';
+import { Slots } from './concurrency_limiter';
+
+const kMostAtOnce = 3;
+const kQuick_ms = 1_500;
+
+// A chunk takes 9 s at 30 KB/s. The second attempt gets the full 30 s that a node allows for a request body.
+export const kChunkTimes: CallOptions = { attempt_ms: 15_000, timeout_ms: 45_000 };
+
+export class Uplink {
+  private readonly slots = new Slots(1);
+
+  constructor(private readonly caller: Caller) {}
+
+  // Uploads `blob` from byte `from` on. After an error, waits for the chunks in flight and then throws.
+  async write(fileId: bigint, blob: Blob, from: number, signal: AbortSignal, onWritten: (bytes: number) => void): Promise<void> {
+    const errors: unknown[] = [];
+    let next = from;
+    const work = async (): Promise<void> => {
+      while (next < blob.size && errors.length === 0) {
+        const offset = next;
+        next += kChunk_bytes;
+        const chunk = blob.slice(offset, next);
+        await this.writeChunk({ fileId, offsetBytes: BigInt(offset) }, chunk, signal);
+        onWritten(chunk.size);
+      }
+    };
+    await Promise.all(Array.from({ length: kMostAtOnce }, () => work().catch((error: unknown) => errors.push(error))));
+    if (errors.length > 0) throw errors[0];
+  }
+
+  writeChunk(place: { fileId: bigint; offsetBytes?: bigint; preview?: boolean }, chunk: Blob, signal: AbortSignal): Promise<void> {
+    return this.slots.run(async () => {
+      const data = new Uint8Array(await chunk.arrayBuffer());
+      signal.throwIfAborted();
+      const begun_ms = Date.now();
+      let { width } = this.slots;
+      try {
+        // Writing a chunk is idempotent, so it is retried like a read.
+        await this.caller.read(FileService.method.writeFile, { ...place, data }, { ...kChunkTimes, signal });
+        if (data.length === kChunk_bytes) width = kMostAtOnce;
+      } finally {
+        // On a slow connection, parallel chunks would only delay each other and the messages.
+        this.slots.width = Date.now() - begun_ms < kQuick_ms ? width : 1;
+      }
+    });
+  }
+}

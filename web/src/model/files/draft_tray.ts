@@ -1,0 +1,116 @@
+// The files attached to one draft. They are checked and prepared while the user types. They are held only in
+// memory, so they are lost when the tab closes.
+import { signal } from '@preact/signals';
+
+import { pause } from '../../api/caller';
+import type { Outcome } from '../contract/app';
+import type { Attachment } from '../storage/store';
+import type { FileLimits, Location, Staged, Tray } from '../contract/files';
+import { kMostInMemory_bytes, sizeLabel } from '../common/file_types';
+import { blankLocation } from './gps_removal';
+import { previewOf, type Scaled } from './picture_scaling';
+
+const kMostFiles = 10;
+const kLongestName_bytes = 255;
+// If the limits take longer to load, the file is accepted here and the cluster checks it later.
+const kWaitForLimits_ms = 2_000;
+
+interface Prepared {
+  readonly location?: Location;
+  readonly blanked?: Blob;
+  readonly scaled?: Scaled | undefined;
+}
+
+type Item = Staged & Prepared;
+
+async function prepare(file: File): Promise<Prepared> {
+  await file.slice(0, 1).arrayBuffer(); // Throws for a folder, which looks like a file until it is read.
+  // Some systems report no media type for HEIC, HEIF and DNG files.
+  const isPhoto = /^image\/(?!svg)/u.test(file.type) || /\.(hei[cf]|dng)$/iu.test(file.name);
+  if (!isPhoto || file.size > kMostInMemory_bytes) return { location: isPhoto || file.type.startsWith('video/') ? 'unknown' : 'none' };
+  const bytes = new Uint8Array(await file.arrayBuffer());
+  const location = blankLocation(bytes);
+  return { location, ...(location !== 'none' && { blanked: new Blob([bytes]) }), scaled: await previewOf(file) };
+}
+
+// Shortens a name to the limit, keeping its extension. Windows and macOS limit names in characters, but a
+// node limits them in bytes.
+function fitting(name: string): string {
+  return new Blob([name]).size > kLongestName_bytes ? fitting(name.replace(/.(?=(\.\w{1,8})?$)/su, '')) : name;
+}
+
+function attachmentOf({ file, location, blanked = file, scaled }: Item, keepsLocation: boolean): Attachment {
+  return {
+    facts: { name: fitting(file.name), mediaType: file.type, sizeBytes: file.size, width: scaled?.width ?? 0, height: scaled?.height ?? 0, previewBytes: scaled?.jpeg.size ?? 0 },
+    data: keepsLocation && location === 'found' ? file : blanked,
+    preview: scaled?.jpeg,
+  };
+}
+
+function objectionTo({ size, type }: File, limits: Outcome<FileLimits> | undefined): string | undefined {
+  if (size === 0) return type === '' ? 'is empty, or a folder.' : 'is empty.';
+  if (limits?.ok && size > limits.value.fileBytes) return `is too large (${sizeLabel(size)}). The limit is ${sizeLabel(limits.value.fileBytes)}.`;
+  return undefined;
+}
+
+export class DraftTray implements Tray {
+  readonly items = signal<readonly Item[]>([]);
+  readonly problems = signal<readonly string[]>([]);
+  readonly keepsLocation = signal(false);
+  // Files are prepared one at a time, because ten decoded photos would exceed a phone's memory.
+  private prepared = Promise.resolve();
+
+  constructor(private readonly limits: () => Promise<Outcome<FileLimits>>) {}
+
+  get files(): File[] {
+    return this.items.peek().filter(({ isLeaving }) => !isLeaving).map(({ file }) => file);
+  }
+
+  add(files: readonly File[]): void {
+    const taken = files.slice(0, Math.max(0, kMostFiles - this.files.length));
+    const limits = Promise.race([this.limits(), pause(kWaitForLimits_ms).then(() => undefined)]);
+    this.problems.value = taken.length < files.length ? [`A message takes up to ${kMostFiles} files: ${files.length - taken.length} left out.`] : [];
+    this.items.value = [...this.items.peek(), ...taken.map((file) => ({ file }))];
+    for (const file of taken) this.prepared = this.prepared.then(async () => this.admit(file, await limits));
+  }
+
+  remove(file: File): void {
+    const url = this.items.peek().find((item) => item.file === file)?.previewUrl;
+    if (url !== undefined) URL.revokeObjectURL(url);
+    this.items.value = this.items.peek().filter((item) => item.file !== file);
+    if (this.files.length === 0) this.keepsLocation.value = false;
+  }
+
+  // Passes all files to `save` and removes them from the tray. If a file is rejected, returns false and
+  // passes none. The other files then stay in the tray, and `problems` holds the reason.
+  async handOver(keep: (attachments: readonly Attachment[]) => Promise<void>): Promise<boolean> {
+    const { files } = this;
+    const keepsLocation = this.keepsLocation.peek();
+    this.problems.value = [];
+    this.change(files, () => ({ isLeaving: true }));
+    await this.prepared;
+    const items = this.items.peek().filter(({ file }) => files.includes(file));
+    try {
+      if (items.length < files.length) return false;
+      await keep(items.map((item) => attachmentOf(item, keepsLocation)));
+      for (const file of files) this.remove(file);
+      return true;
+    } finally {
+      this.change(files, () => ({ isLeaving: false }));
+    }
+  }
+
+  private async admit(file: File, limits: Outcome<FileLimits> | undefined): Promise<void> {
+    const result = objectionTo(file, limits) ?? await prepare(file).catch(() => "is a folder, or can't be read. To send a folder, zip it.");
+    if (typeof result === 'string') {
+      this.remove(file);
+      this.problems.value = [...this.problems.peek(), `“\u2068${file.name}\u2069” ${result}`];
+    } else {
+      this.change([file], () => ({ ...result, previewUrl: result.scaled && URL.createObjectURL(result.scaled.jpeg) }));
+    }
+  }
+
+  private change(files: readonly File[], more: () => Partial<Item>): void {
+    this.items.value = this.items.peek().map((item) => (files.includes(item.file) ? { ...item, ...more() } : item));
+  }
+}

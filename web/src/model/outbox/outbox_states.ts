@@ -1,0 +1,45 @@
+// The state machine of an outbox entry. All tabs share the entries, so each step runs in one transaction on
+// the stored entry. The state 'sending' means that only one tab has used the current request id. A second tab
+// changes the state to 'asking' before it sends.
+import { namesOf } from '../common/file_types';
+import type { OutboxEntry } from '../storage/store';
+
+type State = OutboxEntry['state'];
+
+export type Step =
+  | 'try' // Before an attempt, when no earlier attempt is known to have an unknown outcome.
+  | 'ask' // Before a retry, when an earlier attempt may have taken effect.
+  | 'join' // Before an attempt, when another tab has already started sending.
+  | 'lose' // An attempt ended with an unknown outcome.
+  | 'give_back' // An attempt was refused, and no retry is possible for now.
+  | 'renew' // The entry gets a new request id, because it was never executed with the old one.
+  | 'fail' // The message was refused for good, or given up.
+  | 'retry' // The user retries a failed message.
+  | 'discard';
+
+export const kNext: Readonly<Record<State, Readonly<Record<Step, State | 'gone'>>>> = {
+  queued: { try: 'sending', ask: 'asking', join: 'asking', lose: 'asking', give_back: 'queued', renew: 'sending', fail: 'failed', retry: 'queued', discard: 'gone' },
+  sending: { try: 'sending', ask: 'sending', join: 'asking', lose: 'asking', give_back: 'queued', renew: 'sending', fail: 'failed', retry: 'sending', discard: 'sending' },
+  asking: { try: 'asking', ask: 'asking', join: 'asking', lose: 'asking', give_back: 'asking', renew: 'sending', fail: 'failed', retry: 'asking', discard: 'asking' },
+  failed: { try: 'failed', ask: 'failed', join: 'failed', lose: 'failed', give_back: 'failed', renew: 'sending', fail: 'failed', retry: 'queued', discard: 'gone' },
+};
+
+// `own` holds the request ids with which this tab has started sending.
+export const isBegunElsewhere = (entry: OutboxEntry, own: ReadonlySet<string>): boolean =>
+  (entry.state === 'sending' || entry.state === 'asking') && !own.has(entry.requestId ?? '');
+
+export const awaitsFiles = ({ state, files = [] }: OutboxEntry): boolean => state === 'queued' && files.some((file) => !file.isWritten);
+
+export const isSendable = (entry: OutboxEntry): boolean => entry.state !== 'failed' && !awaitsFiles(entry);
+
+// Returns the text that the recipients will see.
+export const textOf = (entry: OutboxEntry | undefined): string | undefined => entry && (entry.body || namesOf(entry.files));
+
+// Returns the entry after `step`: the same object if nothing changes, or undefined if the entry is removed.
+export function take(step: Step, entry: OutboxEntry): OutboxEntry | undefined {
+  const state = kNext[entry.state][step];
+  if (state === 'gone') return undefined;
+  if (state === entry.state) return entry;
+  const { failure: _failure, canRetry: _canRetry, ...rest } = entry;
+  return { ...rest, state };
+}

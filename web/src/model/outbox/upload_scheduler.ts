@@ -1,0 +1,88 @@
+// Decides which outbox entries upload their files now: the first of each conversation, among those that this
+// tab may send. An entry stays `queued` during its upload, and other messages can overtake it.
+import { signal } from '@preact/signals';
+
+import { pause, type Caller } from '../../api/caller';
+import { CallError, isSessionEnd } from '../../api/errors';
+import { DatabaseError, ignoreDatabaseError } from '../storage/database';
+import { awaitsFiles } from './outbox_states';
+import { plainWords } from '../common/cluster_reader';
+import type { OutboxEntry, Store } from '../storage/store';
+import type { Tabs } from '../connection/leader_tab_election';
+import { totalBytes } from '../common/file_types';
+import { Uplink } from '../files/chunk_uploader';
+import { upload } from '../files/resumable_upload';
+
+const kAgain_ms = 500;
+const kTellEvery_ms = 200;
+const kBeginAnew = ['FILE_NOT_FOUND', 'REQUEST_ID_AHEAD', 'REQUEST_ID_FORGOTTEN'];
+
+const passes = (error: unknown): boolean => error instanceof CallError && (error.kind !== 'refused' || kBeginAnew.includes(error.reason) || isSessionEnd(error.attempt));
+
+export class Uploads {
+  // Upload progress by entry key. It is updated in every tab.
+  readonly sentBytes = signal<ReadonlyMap<string, number>>(new Map());
+  private readonly running = new Map<string, AbortController>();
+  private readonly uplink: Uplink;
+
+  constructor(
+    private readonly world: { readonly store: Store; readonly caller: Caller; readonly tabs: Tabs },
+    private readonly onChanged: () => Promise<void>,
+  ) {
+    this.uplink = new Uplink(world.caller);
+    world.tabs.listen((message) => { if (message.kind === 'upload') this.show(message.key, message.sentBytes); });
+  }
+
+  // Starts the uploads that are due among `entries`, and stops all others.
+  workOn(entries: readonly OutboxEntry[]): void {
+    const due = entries.filter(awaitsFiles).filter((entry, _at, all) => entry === all.find(({ recipient }) => recipient === entry.recipient));
+    for (const [key, stop] of this.running) if (!due.some((entry) => entry.key === key)) stop.abort();
+    for (const entry of due) if (!this.running.has(entry.key)) void this.run(entry);
+  }
+
+  private async run(entry: OutboxEntry): Promise<void> {
+    const stop = new AbortController();
+    this.running.set(entry.key, stop);
+    try {
+      await this.uploadAll(entry, stop.signal);
+    } catch (error) {
+      if (stop.signal.aborted || error instanceof DatabaseError || passes(error)) await pause(kAgain_ms, stop.signal);
+      else await this.fail(entry, error).catch(ignoreDatabaseError);
+    }
+    this.running.delete(entry.key);
+    await this.onChanged(); // Restarts the upload if it is unfinished.
+  }
+
+  private async uploadAll({ key, sequence, files = [] }: OutboxEntry, signal: AbortSignal): Promise<void> {
+    const { store, caller, tabs } = this.world;
+    const attachments = await store.attachments(key);
+    if (attachments.length !== files.length) throw new Error('the attachments are lost');
+    let told_ms = 0;
+    for (const [index, attachment] of attachments.entries()) {
+      await upload({
+        caller, uplink: this.uplink, attachment, signal,
+        note: async (change) => {
+          const { after } = await store.update(sequence, (stored) =>
+            (awaitsFiles(stored) ? { ...stored, files: (stored.files ?? []).map((file, at) => (at === index ? change(file) : file)) } : stored));
+          return after?.files?.[index];
+        },
+        onProgress: (bytes) => {
+          if (bytes < attachment.data.size && Math.abs(Date.now() - told_ms) < kTellEvery_ms) return;
+          told_ms = Date.now();
+          const sentBytes = totalBytes(files.slice(0, index)) + bytes;
+          this.show(key, sentBytes);
+          tabs.post({ kind: 'upload', key, sentBytes });
+        },
+      });
+    }
+  }
+
+  private async fail({ sequence }: OutboxEntry, error: unknown): Promise<void> {
+    const failure = error instanceof CallError ? plainWords(error) : "The browser can't read this file any more. Attach it again.";
+    await this.world.store.update(sequence, (stored) => (awaitsFiles(stored) ? { ...stored, state: 'failed', failure, canRetry: true } : stored));
+  }
+
+  private show(key: string, sentBytes: number): void {
+    this.sentBytes.value = new Map(this.sentBytes.peek()).set(key, sentBytes);
+  }
+}

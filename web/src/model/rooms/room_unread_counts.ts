@@ -1,0 +1,84 @@
+// Pure functions that apply events to the user's membership of a room, including its unread and mention
+// counts.
+import { MemberChange, type Message, type Room, type Seat, type SeatChanged, type WatchResponse } from '../../gen/parley/v1/api_pb';
+import { quoteOf } from '../common/message_versions';
+
+const kMostCounted = 1_000; // Nodes stop counting at the same limit.
+
+export interface Seated {
+  readonly room: Room;
+  readonly seat: Seat;
+  readonly asOf: bigint;
+  // `listed` holds every unread message after `listedAfter`. So the counts can be updated locally while the
+  // user reads a busy room.
+  readonly listedAfter: bigint;
+  readonly listed: readonly { readonly id: bigint; readonly isMention: boolean }[];
+}
+
+export function seated(room: Room, seat: Seat, asOf: bigint): Seated {
+  return { room, seat, asOf, listedAfter: seat.lastMessage?.messageId ?? 0n, listed: [] };
+}
+
+export function mentions({ details, senderId }: Message, account: bigint, countsAll = true): boolean {
+  return details !== undefined && senderId !== account && (details.mentionedIds.includes(account) || (countsAll && details.mentionsAll));
+}
+
+export function roomIdOf({ event }: WatchResponse): bigint {
+  switch (event.case) {
+    case 'message':
+    case 'seatChanged': return event.value.roomId;
+    case 'messageChanged': return event.value.message?.roomId ?? 0n;
+    case 'roomChanged': return event.value.room?.id ?? 0n;
+    default: return 0n;
+  }
+}
+
+function withMessage(before: Seated, message: Message, account: bigint): Seated {
+  const seat = { ...before.seat, lastMessage: quoteOf(message) };
+  if (message.senderId === account) return { ...before, seat };
+  const isMention = mentions(message, account);
+  seat.unreadCount = Math.min(seat.unreadCount + 1, kMostCounted);
+  seat.mentionCount = Math.min(seat.mentionCount + Number(isMention), kMostCounted);
+  if (before.listed.length === kMostCounted) return seated(before.room, seat, before.asOf);
+  return { ...before, seat, listed: [...before.listed, { id: message.id, isMention }] };
+}
+
+export function withSeat(before: Seated, { readUpTo, muted }: Pick<SeatChanged, 'readUpTo' | 'muted'>): Seated {
+  const listed = before.listed.filter(({ id }) => id > readUpTo);
+  const counts = readUpTo >= before.listedAfter && { unreadCount: listed.length, mentionCount: listed.filter(({ isMention }) => isMention).length };
+  return { ...before, listed, seat: { ...before.seat, readUpTo, muted, ...counts } };
+}
+
+// Applies an event to `memberships`. Returns true if its effect cannot be computed locally, so that the room
+// list must be reloaded.
+export function lay(seats: Map<bigint, Seated>, response: WatchResponse, account: bigint): boolean {
+  const { event, position } = response;
+  const id = roomIdOf(response);
+  const held = seats.get(id);
+  if (held && position <= held.asOf) return false;
+  const isOwn = event.case === 'roomChanged' && event.value.accountIds.includes(account);
+  if (isOwn && event.value.change === MemberChange.REMOVE) {
+    seats.delete(id);
+    return false;
+  }
+  if (!held) return isOwn;
+  const now = { ...held, asOf: position };
+  switch (event.case) {
+    case 'message':
+      seats.set(id, withMessage(now, event.value, account));
+      return false;
+    case 'messageChanged': {
+      const { message } = event.value;
+      if (message && message.id === now.seat.lastMessage?.messageId) seats.set(id, { ...now, seat: { ...now.seat, lastMessage: quoteOf(message) } });
+      return false;
+    }
+    case 'seatChanged':
+      seats.set(id, withSeat(now, event.value));
+      return event.value.readUpTo !== held.seat.readUpTo && event.value.readUpTo < held.listedAfter;
+    case 'roomChanged':
+      seats.set(id, { ...now, room: event.value.room ?? now.room });
+      return isOwn;
+    default:
+      return false;
+  }
+}

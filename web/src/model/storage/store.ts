@@ -1,0 +1,263 @@
+// The data that survives a reload, in IndexedDB: the outbox, and cached lists for starting while no node is
+// reachable. An outbox entry that IndexedDB rejects is kept in its tab's memory.
+//
+// Attachment, OutboxFile and OutboxEntry are stored as they are, so their field names and state names must
+// not change.
+import { computed, signal, type ReadonlySignal } from '@preact/signals';
+
+import type { Quoted } from '../contract/app';
+import { Database, type Databases } from './database';
+import type { FileFacts } from '../contract/files';
+
+// A file's content. It is stored separately from its outbox entry, which is rewritten at every step. Both are
+// added in one transaction, and deleted in one.
+export interface Attachment {
+  readonly facts: FileFacts;
+  readonly data: Blob;
+  readonly preview: Blob | undefined;
+}
+
+export interface OutboxFile extends FileFacts {
+  readonly requestId?: string; // The request id of its CreateFile call.
+  readonly id?: bigint;
+  readonly isWritten?: boolean;
+}
+
+export interface OutboxEntry {
+  // Assigned by the store, and defines the sending order across all tabs. Negative for an entry in memory.
+  readonly sequence: number;
+  readonly key: string; // The key of the ShownMessage that displays this entry.
+  readonly account: string; // Ids are decimal strings, because a bigint cannot be an IndexedDB key.
+  readonly recipient: string;
+  readonly recipientId?: string;
+  readonly roomId?: string; // If set, `recipient` is only the room's name for display.
+  readonly replyTo?: Quoted;
+  readonly body: string;
+  readonly files?: readonly OutboxFile[];
+  // Created and saved before the first attempt. Every retry, from any tab, uses the same id.
+  readonly requestId?: string;
+  // 'sending' means that the first attempt has started. 'asking' means that the outcome is unknown and the
+  // message is being retried. 'failed' means that it was refused or given up.
+  readonly state: 'queued' | 'sending' | 'asking' | 'failed';
+  readonly failure?: string;
+  readonly canRetry?: boolean;
+}
+
+// An entry in memory is invisible to other tabs, and is lost when its tab closes.
+export const isInMemory = ({ sequence }: Pick<OutboxEntry, 'sequence'>): boolean => sequence < 0;
+
+export type NewEntry = Omit<OutboxEntry, 'sequence'>;
+
+// An entry before and after an update. Undefined means that the entry does not exist.
+export interface Change {
+  readonly before: OutboxEntry | undefined;
+  readonly after: OutboxEntry | undefined;
+}
+
+// `add` and `list` always succeed. The other methods reject with a DatabaseError while IndexedDB fails.
+export interface Store {
+  readonly isShared: boolean; // Whether all tabs of this browser see the same data.
+  // True while the saved outbox entries cannot be read or updated.
+  readonly isFailing: ReadonlySignal<boolean>;
+  add(entry: NewEntry, attachments?: readonly Attachment[]): Promise<OutboxEntry>;
+  attachments(key: string): Promise<readonly Attachment[]>;
+  list(account: string): Promise<OutboxEntry[]>; // Returns the entries in sending order.
+  // Replaces an existing entry with the result of `change`, or deletes it if that result is undefined.
+  update(sequence: number, change: (entry: OutboxEntry) => OutboxEntry | undefined): Promise<Change>;
+  keep(name: string, bytes: Uint8Array): Promise<void>;
+  kept(name: string): Promise<Uint8Array | undefined>;
+  forgetKept(account: string): Promise<void>; // Deletes the account's cached data, but not its outbox.
+}
+
+const kDatabase = 'parley';
+const kVersion = 1; // A higher version could not be opened while a tab still runs an older release.
+
+// Entries with files are stored under a different account key. A tab that runs an older release would
+// otherwise send their text without the files.
+const withFiles = (account: string): string => `${account}+files`;
+const attachmentsName = (key: string): string => `files.${key}`;
+
+export function openStore(factory: Databases | undefined): Promise<Store> {
+  if (!factory) return Promise.resolve(new MemoryStore());
+  return Promise.resolve(new FallbackStore(new DatabaseStore(new Database(() => factory.open(kDatabase, kVersion), createSchema))));
+}
+
+function createSchema(database: IDBDatabase): void {
+  const outbox = database.createObjectStore('outbox', { keyPath: 'sequence', autoIncrement: true });
+  outbox.createIndex('account', 'account');
+  database.createObjectStore('kept');
+  // A tab may still be sending an entry of a database that was just cleared. Its sequence number must not be given to a new entry,
+  // so the numbers start at the current time.
+  const sequence = Date.now();
+  outbox.add({ sequence });
+  outbox.delete(sequence);
+}
+
+class DatabaseStore {
+  constructor(private readonly database: Database) {}
+
+  add(entry: NewEntry, attachments: readonly Attachment[] = []): Promise<OutboxEntry> {
+    const account = entry.files ? withFiles(entry.account) : entry.account;
+    return this.database.transact(['outbox', 'kept'], 'readwrite', (transaction) => {
+      const store = transaction.objectStore('outbox');
+      if (entry.files) transaction.objectStore('kept').put(attachments, attachmentsName(entry.key));
+      const adding = store.add({ ...entry, account });
+      // This may be a retry of a transaction that committed just before its connection closed. If so, keep
+      // the earlier copy and delete the new one.
+      const reading = store.index('account').getAll(account) as IDBRequest<OutboxEntry[]>;
+      const first = (): number => reading.result.find(({ key }) => key === entry.key)?.sequence ?? Number(adding.result);
+      reading.onsuccess = () => { if (first() !== adding.result) store.delete(adding.result); };
+      return () => ({ ...entry, sequence: first() });
+    });
+  }
+
+  async attachments(key: string): Promise<readonly Attachment[]> {
+    return await this.run<Attachment[] | undefined>('kept', 'readonly', (store) => store.get(attachmentsName(key))) ?? [];
+  }
+
+  async list(account: string): Promise<OutboxEntry[]> {
+    // No other account id falls in this range, because + sorts before the digits.
+    const both = IDBKeyRange.bound(account, withFiles(account));
+    const entries = await this.run<OutboxEntry[]>('outbox', 'readonly', (store) => store.index('account').getAll(both));
+    return entries.sort((a, b) => a.sequence - b.sequence);
+  }
+
+  // Reads and writes in one transaction, so that two tabs cannot overwrite each other's changes.
+  update(sequence: number, change: (entry: OutboxEntry) => OutboxEntry | undefined): Promise<Change> {
+    return this.database.transact(['outbox', 'kept'], 'readwrite', (transaction) => {
+      const store = transaction.objectStore('outbox');
+      const reading = store.get(sequence) as IDBRequest<OutboxEntry | undefined>;
+      let result: OutboxEntry | undefined;
+      reading.onsuccess = () => {
+        if (!reading.result) return;
+        result = change(reading.result);
+        if (!result && reading.result.files) transaction.objectStore('kept').delete(attachmentsName(reading.result.key));
+        if (!result) store.delete(sequence);
+        else if (result !== reading.result) store.put(result);
+      };
+      return () => ({ before: reading.result, after: result });
+    });
+  }
+
+  async keep(name: string, bytes: Uint8Array): Promise<void> {
+    await this.run('kept', 'readwrite', (store) => store.put(bytes, name));
+  }
+
+  kept(name: string): Promise<Uint8Array | undefined> {
+    return this.run<Uint8Array | undefined>('kept', 'readonly', (store) => store.get(name));
+  }
+
+  async forgetKept(account: string): Promise<void> {
+    const range = IDBKeyRange.bound(`${account}.`, `${account}/`);
+    await this.run('kept', 'readwrite', (store) => store.delete(range));
+  }
+
+  private run<T>(name: string, mode: IDBTransactionMode, act: (store: IDBObjectStore) => IDBRequest): Promise<T> {
+    return this.database.transact([name], mode, (transaction) => {
+      const request = act(transaction.objectStore(name));
+      return () => request.result as T;
+    });
+  }
+}
+
+// Saves entries in the database where possible, and otherwise in memory: the database may be unavailable or full, and a private
+// window of WebKit stores no Blobs. A saved entry never moves to memory, because another tab could then send it a second time.
+class FallbackStore implements Store {
+  readonly isShared = true;
+  readonly isFailing = computed(() => this.listFailed.value || this.entryFailed.value);
+  private readonly listFailed = signal(false);
+  private readonly entryFailed = signal(false);
+  private readonly memory = new MemoryStore();
+  // The last list read for each account. It is shown while the database cannot be read.
+  private readonly lastListed = new Map<string, OutboxEntry[]>();
+
+  constructor(private readonly saved: DatabaseStore) {}
+
+  async add(entry: NewEntry, attachments?: readonly Attachment[]): Promise<OutboxEntry> {
+    // Saved entries are sent before those in memory. To keep the order, a text goes to memory if an earlier
+    // text is there, and likewise for messages with files.
+    const mustFollow = (await this.memory.list(entry.account)).some(({ state, files }) => state !== 'failed' && !files === !entry.files);
+    const added = mustFollow ? undefined : await this.saved.add(entry, attachments).catch(() => undefined);
+    return added ?? this.memory.add(entry, attachments);
+  }
+
+  async attachments(key: string): Promise<readonly Attachment[]> {
+    const inMemory = await this.memory.attachments(key);
+    return inMemory.length > 0 ? inMemory : this.saved.attachments(key);
+  }
+
+  async list(account: string): Promise<OutboxEntry[]> {
+    const listed = await this.saved.list(account).catch(() => undefined);
+    this.listFailed.value = !listed;
+    if (listed) this.lastListed.set(account, listed);
+    if (listed?.length === 0) this.entryFailed.value = false;
+    return [...this.lastListed.get(account) ?? [], ...await this.memory.list(account)];
+  }
+
+  async update(sequence: number, change: (entry: OutboxEntry) => OutboxEntry | undefined): Promise<Change> {
+    if (isInMemory({ sequence })) return this.memory.update(sequence, change);
+    try {
+      const result = await this.saved.update(sequence, change);
+      this.entryFailed.value = false;
+      return result;
+    } catch (error) {
+      this.entryFailed.value = true;
+      throw error;
+    }
+  }
+
+  keep(name: string, bytes: Uint8Array): Promise<void> {
+    return this.saved.keep(name, bytes);
+  }
+
+  kept(name: string): Promise<Uint8Array | undefined> {
+    return this.saved.kept(name);
+  }
+
+  forgetKept(account: string): Promise<void> {
+    return this.saved.forgetKept(account);
+  }
+}
+
+class MemoryStore implements Store {
+  readonly isShared = false;
+  readonly isFailing = signal(false);
+  private entries: OutboxEntry[] = [];
+  private readonly bytes = new Map<string, Uint8Array>();
+  private readonly attached = new Map<string, readonly Attachment[]>();
+  private sequence = 0;
+
+  attachments(key: string): Promise<readonly Attachment[]> {
+    return Promise.resolve(this.attached.get(key) ?? []);
+  }
+  add(entry: NewEntry, attachments: readonly Attachment[] = []): Promise<OutboxEntry> {
+    this.attached.set(entry.key, attachments);
+    const added = { ...entry, sequence: --this.sequence };
+    this.entries.push(added);
+    return Promise.resolve(added);
+  }
+  list(account: string): Promise<OutboxEntry[]> {
+    return Promise.resolve(this.entries.filter((entry) => entry.account === account));
+  }
+  update(sequence: number, change: (entry: OutboxEntry) => OutboxEntry | undefined): Promise<Change> {
+    const at = this.entries.findIndex((entry) => entry.sequence === sequence);
+    const entry = this.entries[at];
+    if (!entry) return Promise.resolve({ before: undefined, after: undefined });
+    const changed = change(entry);
+    if (changed) this.entries[at] = changed;
+    else this.entries.splice(at, 1);
+    if (!changed) this.attached.delete(entry.key);
+    return Promise.resolve({ before: entry, after: changed });
+  }
+  keep(name: string, bytes: Uint8Array): Promise<void> {
+    this.bytes.set(name, bytes);
+    return Promise.resolve();
+  }
+  kept(name: string): Promise<Uint8Array | undefined> {
+    return Promise.resolve(this.bytes.get(name));
+  }
+  forgetKept(account: string): Promise<void> {
+    for (const name of [...this.bytes.keys()]) if (name.startsWith(`${account}.`)) this.bytes.delete(name);
+    return Promise.resolve();
+  }
+}

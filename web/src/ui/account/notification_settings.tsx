@@ -1,0 +1,47 @@
+// The prompt to enable notifications, and the notification settings. The browser's permission is requested
+// only after a click on one of these.
+import type { App, Permission } from '../../model/contract/app';
+import { SmallButton, Switch } from '../controls/form_controls';
+import { useView } from '../state/view_state';
+
+const kObstacles: Partial<Record<Permission, string>> = {
+  denied: 'Your browser blocks them. Allow them in its settings for this site.',
+  insecure: 'Browsers allow them only at an https address, and this is none. Whoever runs this chat can set one up.',
+  unsupported: "This browser can't show them.",
+};
+
+async function turn({ notifications, settings }: App, on: boolean): Promise<void> {
+  settings.notify.value = on;
+  if (!on) return;
+  await notifications.ask();
+  // If the user dismisses the browser's prompt, do not ask again.
+  if (notifications.permission.peek() === 'default') settings.notify.value = false;
+}
+
+// Appears once the user has a conversation.
+export function NotificationOffer() {
+  const { app } = useView();
+  if (app.notifications.permission.value !== 'default' || !app.settings.notify.value || app.conversations.value.length === 0) return null;
+  return (
+    <div class="offer">
+      <p>Get notified when somebody writes?</p>
+      <SmallButton click={() => { void turn(app, true); }}>Notify me</SmallButton>
+      <SmallButton click={() => { void turn(app, false); }}>No thanks</SmallButton>
+    </div>
+  );
+}
+
+export function NotificationSettings() {
+  const { app } = useView();
+  const { notify, sound } = app.settings;
+  const permission = app.notifications.permission.value;
+  const obstacle = kObstacles[permission];
+  return (
+    <section class="section">
+      <h3>New messages</h3>
+      <p>While Parley is open in a tab and you are looking at something else.</p>
+      <Switch label="Show notifications" hint={obstacle ?? ''} on={notify.value && permission === 'granted'} disabled={obstacle !== undefined} change={(on) => { void turn(app, on); }} />
+      <Switch label="Play a sound" on={sound.value} change={(on) => { sound.value = on; if (on) app.notifications.chime(); }} />
+    </section>
+  );
+}

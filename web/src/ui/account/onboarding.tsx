@@ -1,0 +1,42 @@
+// The first steps for a user who has no conversations yet, and a hint on how others can join. A phone shows
+// them in the sidebar, and a wider screen in the main pane.
+import { Entry, useAnswer } from '../controls/paged_list';
+import { SmallButton } from '../controls/form_controls';
+import { isThisMachine, pageAddress } from '../state/routes';
+import { useProfile, useTeam } from '../state/team_context';
+import { useView, type DialogName } from '../state/view_state';
+
+export function HowOthersCome() {
+  const { app: { access }, dialog } = useView();
+  // Reload when the invitations dialog opens or closes, because an admin can change the policy there.
+  const registration = useAnswer(() => (isThisMachine() ? undefined : access.registration()), [dialog.value === 'invitations']);
+  return (
+    <>
+      {access.admin.value && <p>You are an admin of this chat. <button type="button" class="text-button" onClick={() => { dialog.value = 'invitations'; }}>Invite people</button></p>}
+      {registration === 'open' && <p class="invitation">Others can join at <span class="mono">{pageAddress()}</span></p>}
+      {registration === 'invitation' && !access.admin.value && <p class="invitation">Somebody missing? An admin can invite them.</p>}
+    </>
+  );
+}
+
+export function Beginning() {
+  const { dialog } = useView();
+  const { me, rooms } = useTeam();
+  const name = useProfile(me)?.displayName;
+  const known = useAnswer(() => rooms.browse(), [dialog.value === 'rooms']);
+  const step = (title: string, detail: string, action: string, opens: DialogName) => (
+    <Entry title={title} details={[detail]}><SmallButton click={() => { dialog.value = opens; }}>{action}</SmallButton></Entry>
+  );
+  return (
+    <>
+      <ul class="entries steps">
+        {step('Say who you are', name ? `Others see you as ${name}.` : 'So that others know you by your real name.', 'Edit profile', 'profile')}
+        {known?.ok && known.value.length === 0
+          ? step('Open the first room', 'One for everybody, then one for each subject.', 'Create a room', 'new_room')
+          : step('Join your team', 'Rooms are where everybody talks.', 'Browse rooms', 'rooms')}
+        {step('Write to one person', 'Only the two of you see it.', 'Find people', 'switcher')}
+      </ul>
+      <HowOthersCome />
+    </>
+  );
+}

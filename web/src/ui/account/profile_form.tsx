@@ -1,0 +1,40 @@
+// The form for the user's picture, display name and "About you" line.
+import { useState } from 'preact/hooks';
+import { useAction } from '../controls/paged_list';
+import { Avatar } from '../controls/avatar';
+import { Problem } from '../controls/form_controls';
+import { Dialog } from '../controls/dialog';
+import { Field } from '../controls/text_field';
+import { PictureChoice } from '../files/avatar_picker';
+import { useProfile, useTeam } from '../state/team_context';
+import { useView } from '../state/view_state';
+
+export function ProfileForm({ saved }: { readonly saved?: () => void }) {
+  const { me, people } = useTeam();
+  const profile = useProfile(me);
+  const [typed, setTyped] = useState<{ readonly displayName?: string; readonly about?: string }>({});
+  const [stored, setStored] = useState<typeof typed>();
+  const { run, problem } = useAction();
+  const { displayName = '', about = '' } = { ...profile, ...typed };
+  return (
+    <form onSubmit={(event) => { event.preventDefault(); run(() => people.describe(typed), () => { setStored(typed); saved?.(); }); }}>
+      <PictureChoice pictureId={profile?.pictureId}>{saved && profile && <Avatar name={profile.name} id={me} size={40} />}</PictureChoice>
+      <Field label="Display name" name="display-name" autocomplete="name" prose first={saved !== undefined} hint="Shown beside your account name. Any script will do."
+        value={displayName} change={(value) => { setTyped({ ...typed, displayName: value }); }} />
+      <Field label="About you" name="about" autocomplete="off" prose hint="One line: what you do, or when you are around." value={about} change={(value) => { setTyped({ ...typed, about: value }); }} />
+      <Problem text={problem} />
+      <div class="dialog-actions"><p role="status">{stored === typed && 'Saved.'}</p><button type="submit" class={saved ? 'button button-main' : 'button'}>Save profile</button></div>
+    </form>
+  );
+}
+
+export function ProfileDialog() {
+  const { dialog } = useView();
+  const close = (): void => { dialog.value = null; };
+  return <Dialog title="Your profile" close={close}><div class="dialog-body"><div class="section"><ProfileForm saved={close} /></div></div></Dialog>;
+}
+
+export function NameOffer() {
+  const { dialog } = useView();
+  return useProfile(useTeam().me)?.displayName === '' ? <button type="button" class="text-button name-offer" onClick={() => { dialog.value = 'profile'; }}>Add your name</button> : null;
+}

@@ -1,0 +1,25 @@
+// Lists an account's sessions: the user's own, or for an admin those of another account.
+import type { Person } from '../../model/contract/app';
+import { Entry, Listing, useAction } from '../controls/paged_list';
+import { Problem, SmallButton } from '../controls/form_controls';
+import { dayNumber, momentLabel } from '../text/time_format';
+import { useView } from '../state/view_state';
+
+export function Sessions({ of }: { readonly of?: Person }) {
+  const { access } = useView().app;
+  const { run, turns, problem } = useAction();
+  const end = (id?: string): void => { run(() => access.endSessions(of, id)); };
+  return (
+    <>
+      <Listing ask={() => access.sessions(of)} about={[turns]} none="Not logged in anywhere."
+        row={({ id, device, address, createdAt, usedAt, current }) => (
+          <Entry key={id} title={device || 'Unknown device'}
+            details={[createdAt && `Logged in ${momentLabel(createdAt)}`, address, createdAt && usedAt && dayNumber(usedAt) > dayNumber(createdAt) ? `still in use ${momentLabel(usedAt)}` : '']}>
+            {current ? <span class="tag">This device</span> : <SmallButton click={() => { end(id); }}>End session</SmallButton>}
+          </Entry>
+        )}
+        after={(items) => items.length > 1 && <div class="dialog-actions"><SmallButton click={() => { end(); }}>{of ? 'End all sessions' : 'End all other sessions'}</SmallButton></div>} />
+      <Problem text={problem} />
+    </>
+  );
+}

@@ -1,0 +1,152 @@
+// The settings dialog: profile, appearance, notifications, files and account.
+import { useEffect, useState } from 'preact/hooks';
+import type { Theme } from '../../model/contract/app';
+import { Choices, Problem, Switch } from '../controls/form_controls';
+import { Dialog } from '../controls/dialog';
+import { Field } from '../controls/text_field';
+import { FileSettings } from '../files/storage_settings';
+import { Avatar } from '../controls/avatar';
+import { kPasswordRule, passwordProblem } from './account_validation';
+import { NotificationSettings } from './notification_settings';
+import { ProfileForm } from './profile_form';
+import { Sessions } from './session_list';
+import { useView } from '../state/view_state';
+
+function Appearance() {
+  const { settings } = useView().app;
+  return (
+    <section class="section">
+      <h3>Appearance</h3>
+      <Choices<Theme> label="Appearance" among={{ system: 'Match system', light: 'Light', dark: 'Dark' }} chosen={settings.theme.value} choose={(theme) => { settings.theme.value = theme; }} />
+      <h3>Reading</h3>
+      <Switch label="Mark messages as read when I see them" hint="If this is off, messages stay unread, and nobody is told that you saw them."
+        on={settings.markRead.value} change={(on) => { settings.markRead.value = on; }} />
+    </section>
+  );
+}
+
+interface PasswordProblems { readonly old?: string; readonly next?: string; readonly form?: string; readonly done?: true }
+
+function ChangePassword({ changed }: { readonly changed: () => void }) {
+  const view = useView();
+  const [old, setOld] = useState('');
+  const [next, setNext] = useState('');
+  const [problems, setProblems] = useState<PasswordProblems>({});
+  const [busy, setBusy] = useState(false);
+  const [attempts, setAttempts] = useState(0);
+  const submit = async (event: Event): Promise<void> => {
+    event.preventDefault();
+    const aboutNext = passwordProblem(next);
+    let found: PasswordProblems = { ...(old === '' && { old: 'Enter your password.' }), ...(aboutNext !== null && { next: aboutNext }) };
+    if (Object.keys(found).length === 0 && !busy) {
+      setBusy(true);
+      const outcome = await view.app.changePassword(old, next);
+      setBusy(false);
+      if (outcome.ok) {
+        setOld('');
+        setNext('');
+        setProblems({ done: true });
+        changed();
+        return;
+      }
+      found = outcome.field === 'new_password' ? { next: outcome.message } : outcome.field === 'password' || outcome.reason === 'UNAUTHENTICATED' || outcome.reason === 'WRONG_PASSWORD' ? { old: outcome.message } : { form: outcome.message };
+    }
+    setProblems(found);
+    setAttempts((count) => count + 1);
+  };
+  return (
+    <section class="section">
+      <h3>Change password</h3>
+      <form onSubmit={(event) => { void submit(event); }} noValidate>
+        <Problem text={problems.form} />
+        <div role="status">{problems.done === true && <div class="notice">Password changed. You are logged out everywhere else.</div>}</div>
+        <Field label="Current password" name="password" type="password" autocomplete="current-password" value={old} error={problems.old} focusRequest={problems.old !== undefined ? attempts : 0}
+          change={(value) => { setOld(value); setProblems({}); }} />
+        <Field label="New password" name="new-password" type="password" autocomplete="new-password" hint={kPasswordRule} value={next} error={problems.next}
+          focusRequest={problems.old === undefined && problems.next !== undefined ? attempts : 0} change={(value) => { setNext(value); setProblems({}); }} />
+        <div class="dialog-actions"><button type="submit" class="button" disabled={busy}>{busy ? 'Changing…' : 'Change password'}</button></div>
+      </form>
+    </section>
+  );
+}
+
+function DeleteAccount() {
+  const view = useView();
+  const [asked, setAsked] = useState(false);
+  const [password, setPassword] = useState('');
+  const [problem, setProblem] = useState<string | undefined>(undefined);
+  const [busy, setBusy] = useState(false);
+  const [attempts, setAttempts] = useState(0);
+  const submit = async (event: Event): Promise<void> => {
+    event.preventDefault();
+    if (busy) return;
+    let found: string | undefined = 'Enter your password.';
+    if (password !== '') {
+      setBusy(true);
+      const outcome = await view.app.deleteAccount(password);
+      setBusy(false);
+      if (outcome.ok) { view.dialog.value = null; return; }
+      found = outcome.message;
+    }
+    setProblem(found);
+    setAttempts((count) => count + 1);
+  };
+  return (
+    <section class="section">
+      <h3>Delete account</h3>
+      <p>This deletes every message you received, for you and for whoever sent it. Messages you sent stay with the people who got them. You can't undo this.</p>
+      {!asked ? <div class="dialog-actions"><button type="button" class="button" onClick={() => { setAsked(true); }}>Delete account…</button></div> : (
+        <form onSubmit={(event) => { void submit(event); }} noValidate>
+          <Field label="Password" name="delete-password" type="password" autocomplete="current-password" value={password} error={problem} focusRequest={attempts + 1} change={(value) => { setPassword(value); setProblem(undefined); }} />
+          <div class="dialog-actions">
+            <button type="button" class="button" onClick={() => { setAsked(false); setPassword(''); setProblem(undefined); }}>Cancel</button>
+            <button type="submit" class="button button-danger" disabled={busy}>{busy ? 'Deleting…' : 'Delete account for good'}</button>
+          </div>
+        </form>
+      )}
+    </section>
+  );
+}
+
+export function Settings() {
+  const view = useView();
+  const session = view.app.session.value;
+  const [busy, setBusy] = useState(false);
+  const [problem, setProblem] = useState<string | undefined>(undefined);
+  // Counts password changes. Each ends the other sessions, so the session list is reloaded.
+  const [passwords, setPasswords] = useState(0);
+  useEffect(() => { void view.app.access.checkStanding(); }, [view]);
+  const logOut = async (): Promise<void> => {
+    setBusy(true);
+    const outcome = await view.app.logOut();
+    setBusy(false);
+    if (outcome.ok) view.dialog.value = null;
+    else setProblem(outcome.message);
+  };
+  if (session.kind !== 'signed_in') return null;
+  return (
+    <Dialog title="Settings" close={() => { view.dialog.value = null; }}>
+      <div class="dialog-body">
+        <section class="section">
+          <div class="who">
+            <Avatar name={session.name} id={session.id} size={40} />
+            <span class="who-name">{session.name}</span>
+            <button type="button" class="button button-small" disabled={busy} onClick={() => { void logOut(); }}>{busy ? 'Logging out…' : 'Log out'}</button>
+          </div>
+          <Problem text={problem} />
+          {view.app.queuedCount.value > 0 && <p>Some messages are not sent yet. Logging out discards those with files.</p>}
+          <ProfileForm />
+        </section>
+        <Appearance />
+        <NotificationSettings />
+        <FileSettings />
+        <section class="section">
+          <h3>Where you are logged in</h3>
+          <Sessions key={passwords} />
+        </section>
+        <ChangePassword changed={() => { setPasswords(passwords + 1); }} />
+        <DeleteAccount />
+      </div>
+    </Dialog>
+  );
+}

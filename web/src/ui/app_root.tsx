@@ -1,0 +1,180 @@
+// The root component. It shows the login screen or the chat's three panes, and handles the global shortcuts,
+// the tab title and the theme.
+import { useComputed, useSignalEffect } from '@preact/signals';
+import { useEffect, useLayoutEffect, useMemo } from 'preact/hooks';
+import type { App } from '../model/contract/app';
+import { Banner } from './connection_banner';
+import { startClock } from './state/clock';
+import { ClusterPane } from './cluster/cluster_view';
+import { ListPane } from './sidebar';
+import { MainPane } from './conversation_pane';
+import { Door, TicketInside } from './account/login_screen';
+import { filesOf } from './files/file_chooser';
+import { Help } from './help_dialog';
+import { isChoosing, isLetter, isQuestionMark, isText } from './controls/keyboard';
+import { nextUnread } from './text/name_matching';
+import { tabTitle } from './text/labels';
+import { Manage } from './admin/admin_dialog';
+import { ProfileDialog } from './account/profile_form';
+import { NewRoom, RoomBrowser } from './rooms/room_browser';
+import { Search } from './search/search_and_pins';
+import { Settings } from './account/settings_dialog';
+import './styles/index.css';
+import { Switcher } from './search/quick_switcher';
+import { pollPresence, TeamContext, useTeam } from './state/team_context';
+import { Tip } from './controls/tooltip';
+import { createView, useView, ViewContext, type View } from './state/view_state';
+
+function isTyping(target: EventTarget | null): boolean {
+  return target instanceof HTMLElement && (target.isContentEditable || target.matches('input:not([type=checkbox], [type=radio]), textarea, select'));
+}
+
+// Escape closes the cluster view. If nothing is open, it jumps to the newest message and focuses the
+// composer.
+function escape(view: View): void {
+  if (document.querySelector('dialog[open]') !== null) return;
+  if (view.clusterShown.peek()) { view.toggleCluster(false); return; }
+  document.querySelector<HTMLButtonElement>('.to-newest')?.click();
+  document.querySelector<HTMLTextAreaElement>('.composer textarea')?.focus();
+}
+
+function stepUnread(view: View, step: 1 | -1): void {
+  const rows = view.app.conversations.peek();
+  const row = nextUnread(rows, rows.findIndex((candidate) => view.isOpen(candidate)), step);
+  if (row === null) view.say('Nothing unread.');
+  else view.openRow(row);
+}
+
+function handleKey(view: View, event: KeyboardEvent): void {
+  const modal = document.querySelector('dialog[open]') !== null;
+  if ((event.ctrlKey || event.metaKey) && !event.altKey && !event.shiftKey && isLetter(event, 'k')) {
+    event.preventDefault();
+    view.dialog.value = view.dialog.peek() === 'switcher' ? null : 'switcher';
+  } else if ((event.ctrlKey || event.metaKey) && !event.altKey && event.shiftKey && isLetter(event, 'f')) {
+    event.preventDefault();
+    view.dialog.value = 'search';
+  } else if (event.altKey && event.shiftKey && (event.key === 'ArrowUp' || event.key === 'ArrowDown') && !modal) {
+    event.preventDefault();
+    stepUnread(view, event.key === 'ArrowUp' ? -1 : 1);
+  } else if (event.key === 'Escape' && !isChoosing(event)) {
+    escape(view);
+  } else if (isQuestionMark(event) && !modal && !isTyping(event.target)) {
+    event.preventDefault();
+    view.dialog.value = 'help';
+  } else if (!modal && !isTyping(event.target) && isText(event)) {
+    // The browser then types the character into the composer.
+    document.querySelector<HTMLTextAreaElement>('.composer textarea')?.focus();
+  }
+}
+
+// Rejects dropped or pasted files that no composer accepted. The browser would otherwise open them in place
+// of the web app.
+function refuseFiles(view: View, event: ClipboardEvent | DragEvent): void {
+  if (event.defaultPrevented || !filesOf(event)) return;
+  event.preventDefault();
+  if (event.type !== 'dragover') view.say('Files can be attached where you write a new message.');
+}
+
+// Resizes the app to the area above the on-screen keyboard. iOS overlays the keyboard on the page, and pushes
+// the header out of view.
+function fitKeyboard(): () => void {
+  const seen = window.visualViewport;
+  if (!seen || !matchMedia('(pointer: coarse)').matches) return () => undefined;
+  const fit = (): void => {
+    if (seen.scale !== 1) return; // The user has zoomed in.
+    document.documentElement.style.setProperty('--seen', `${String(seen.height)}px`);
+    window.scrollTo(0, 0);
+  };
+  for (const type of ['resize', 'scroll']) seen.addEventListener(type, fit);
+  return () => { for (const type of ['resize', 'scroll']) seen.removeEventListener(type, fit); };
+}
+
+function OpenDialog() {
+  const view = useView();
+  if (view.ticket.value !== null) return <TicketInside ticket={view.ticket.value} />;
+  switch (view.dialog.value) {
+    case 'switcher': return <Switcher />;
+    case 'settings': return <Settings />;
+    case 'help': return <Help />;
+    case 'invitations':
+    case 'people':
+    case 'log': return <Manage part={view.dialog.value} />;
+    case 'profile': return <ProfileDialog />;
+    case 'search': return <Search />;
+    case 'rooms': return <RoomBrowser />;
+    case 'new_room': return <NewRoom />;
+    case 'room': // The open conversation renders these four dialogs.
+    case 'add_people':
+    case 'pins':
+    case 'files':
+    case null: return null;
+  }
+}
+
+function Shell() {
+  const view = useView();
+  const team = useTeam();
+  const { people } = team;
+  useEffect(() => pollPresence(people), [people]);
+  // A follower tab gets a new connection object with every heartbeat. The computed value changes only with
+  // the kind.
+  const isLive = useComputed(() => view.app.connection.value.kind === 'live');
+  useSignalEffect(() => { if (isLive.value) void view.app.access.checkStanding(); });
+  useEffect(() => {
+    const keys = (event: KeyboardEvent): void => { handleKey(view, event); };
+    const files = (event: ClipboardEvent | DragEvent): void => { refuseFiles(view, event); };
+    const over = new AbortController();
+    const { signal } = over;
+    document.addEventListener('keydown', keys, { signal });
+    for (const type of ['paste', 'dragover', 'drop'] as const) document.addEventListener(type, files, { signal });
+    // Warn before leaving, also right after a send: a message and its files take a moment to reach the
+    // outbox.
+    window.addEventListener('beforeunload', (event) => { if (team.files.hasStaged() || view.app.hasUnsaved()) event.preventDefault(); }, { signal });
+    return () => { over.abort(); };
+  }, [view, team]);
+  return (
+    <div class="shell" data-at={view.at.value} data-both={view.clusterShown.value && view.opened.value !== null}>
+      <main class="panes">
+        <h1 class="vh">Parley</h1>
+        <Banner />
+        <ListPane />
+        <MainPane />
+      </main>
+      {view.clusterShown.value && <ClusterPane />}
+      <OpenDialog />
+    </div>
+  );
+}
+
+function Everything() {
+  const view = useView();
+  const { app } = view;
+  useSignalEffect(() => {
+    const theme = app.settings.theme.value;
+    if (theme === 'system') delete document.documentElement.dataset['theme'];
+    else document.documentElement.dataset['theme'] = theme;
+  });
+  useSignalEffect(() => { document.title = tabTitle(app.session.value.kind === 'signed_in' ? app.totalUnread.value : 0); });
+  useSignalEffect(() => { if (app.session.value.kind === 'signed_out') view.leave(); });
+  const session = app.session.value;
+  const team = app.team.value;
+  return (
+    <>
+      {session.kind === 'loading' ? null : session.kind === 'signed_out' ? <Door /> : team && <TeamContext.Provider key={String(team.me)} value={team}><Shell /></TeamContext.Provider>}
+      <div class="toast" role="status">{view.toast.value}</div>
+      <Tip />
+    </>
+  );
+}
+
+export function Page({ app }: { readonly app: App }) {
+  const view = useMemo(() => createView(app), [app]);
+  useEffect(startClock, []);
+  useEffect(fitKeyboard, []);
+  useLayoutEffect(() => {
+    const moved = (): void => { view.followAddress(); };
+    window.addEventListener('popstate', moved);
+    return () => { window.removeEventListener('popstate', moved); };
+  }, [view]);
+  return <ViewContext.Provider value={view}><Everything /></ViewContext.Provider>;
+}

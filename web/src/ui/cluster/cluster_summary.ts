@@ -1,0 +1,72 @@
+// Summarizes the cluster's status in words. Only voters count towards a majority.
+import type { ClusterNode, ClusterView } from '../../model/contract/app';
+import { durationLabel } from '../text/time_format';
+
+export type Tone = 'good' | 'warning' | 'idle';
+
+export interface Verdict {
+  readonly tone: Tone;
+  readonly headline: string;
+  readonly detail: string;
+}
+
+export interface Quorum {
+  readonly voters: number;
+  readonly healthy: number;
+  readonly needed: number;
+}
+
+// The reporting node is evidently up, although it reports itself as unhealthy when it has no majority.
+export function isUp(node: ClusterNode): boolean {
+  return node.healthy || node.asked;
+}
+
+export function stateName(node: ClusterNode): string {
+  if (node.diskFull) return 'Disk full';
+  if (node.healthy) return 'Healthy';
+  return node.asked ? 'No majority' : 'No contact';
+}
+
+export function quorumOf(nodes: readonly ClusterNode[]): Quorum {
+  const voters = nodes.filter((node) => node.voter);
+  return { voters: voters.length, healthy: voters.filter(isUp).length, needed: Math.floor(voters.length / 2) + 1 };
+}
+
+function reserve(spare: number): string {
+  if (spare <= 0) return 'None may fail now.';
+  return spare === 1 ? 'One more may fail.' : `${String(spare)} more may fail.`;
+}
+
+// Describes the nodes that are up but are not voters, because they are new or have been down.
+function latecomers(nodes: readonly ClusterNode[]): string {
+  const ids = nodes.filter((node) => isUp(node) && !node.voter).map((node) => String(node.id));
+  if (ids.length === 0) return '';
+  return ids.length === 1 ? ` Node ${ids.join('')} is catching up and has no vote yet.` : ` Nodes ${ids.join(', ')} are catching up and have no vote yet.`;
+}
+
+export function verdictOf(view: ClusterView | null): Verdict {
+  if (view === null) return { tone: 'idle', headline: 'Asking a node…', detail: '' };
+  const { voters, healthy, needed } = quorumOf(view.nodes);
+  const count = `${String(healthy)} of ${String(voters)} voters are in contact, ${String(needed)} are needed.`;
+  if (!view.reachable) return { tone: 'warning', headline: 'No node answers', detail: 'What stands here is the last that was heard.' };
+  if (view.writable) {
+    const all = view.nodes.length; // Includes dead nodes that were demoted to learners.
+    const up = view.nodes.filter(isUp).length;
+    const headline = up === all ? (all === 1 ? 'The only node is healthy' : `All ${String(all)} nodes are healthy`) : `Working: ${String(up)} of ${String(all)} nodes are healthy`;
+    return { tone: up === all ? 'good' : 'warning', headline, detail: `Node ${String(view.leaderId)} leads in term ${view.term.toLocaleString('en')}. ${reserve(healthy - needed)}${latecomers(view.nodes)}` };
+  }
+  const age = view.ageMs === undefined ? '' : ` What is read here is ${durationLabel(view.ageMs)} old.`;
+  if (healthy < needed) return { tone: 'warning', headline: 'Read-only: no majority', detail: `${count}${age}` };
+  if (view.disksFull) return { tone: 'warning', headline: 'Read-only: the disks are full', detail: 'Messages are sent again once there is room.' };
+  return { tone: 'warning', headline: 'Choosing a leader…', detail: `${count} Writes wait for a moment.` };
+}
+
+export function roleName(node: ClusterNode): string {
+  if (!isUp(node)) return 'Down';
+  switch (node.role) {
+    case 'leader': return 'Leader';
+    case 'candidate': return 'Candidate';
+    case 'follower': return node.voter ? 'Follower' : 'Catching up';
+    case 'unknown': return node.voter ? 'Voter' : 'Catching up';
+  }
+}

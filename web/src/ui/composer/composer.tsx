@@ -1,0 +1,153 @@
+// The composer, in which the user writes a message. The model owns the draft, so it survives this view, a
+// reload and a failover.
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useAction } from '../controls/paged_list';
+import { exactNow } from '../state/clock';
+import { IconButton, Problem } from '../controls/form_controls';
+import { AttachButtons, StagedFiles } from '../files/attachment_tray';
+import { CloseIcon, EditIcon, ReadIcon, ReplyIcon, SendIcon } from '../controls/icons';
+import { isBlank } from '../text/blank_text';
+import { bodySize } from '../text/text_limits';
+import { isChoosing, meaningOfEnter } from '../controls/keyboard';
+import { withLineBreaks } from '../text/line_breaks';
+import { powersOver } from '../messages/message_permissions';
+import { plural } from '../text/labels';
+import { useMentioning } from './mention_autocomplete';
+import type { Task } from '../messages/message_actions';
+import type { MessageListProps } from '../messages/message_list';
+import { Quote } from '../messages/quote';
+import { useTeam } from '../state/team_context';
+import { useView } from '../state/view_state';
+
+const kProblemDelay_ms = 1_000;
+
+const isTouch = (): boolean => matchMedia('(pointer: coarse)').matches;
+
+function Note({ draft }: { readonly draft: string }) {
+  const size = bodySize(draft);
+  if (size.kind === 'fits') return null;
+  return size.kind === 'over'
+    ? <span class="composer-note-over">Too long by {plural(size.overCharacters, 'character', 'characters')}. Send it in parts.</span>
+    : <span>{plural(size.leftCharacters, 'character', 'characters')} left</span>;
+}
+
+// A message that is sent at once needs no warning, so a problem appears only after it has lasted.
+function StorageProblem({ text }: { readonly text: string | null }) {
+  const [shown, setShown] = useState<string>();
+  useEffect(() => {
+    const timer = setTimeout(() => { setShown(text ?? undefined); }, text === null ? 0 : kProblemDelay_ms);
+    return () => { clearTimeout(timer); };
+  }, [text]);
+  return <Problem text={shown} />;
+}
+
+function TaskLine({ task, cancel }: { readonly task: Task; readonly cancel: () => void }) {
+  return (
+    <div class="task">
+      {task.edited ? <EditIcon /> : <ReplyIcon />}
+      <div class="quote" id="composer-task">{task.edited ? <b>Editing your message</b> : <><span class="vh">Replying to </span><Quote of={task.about} /></>}</div>
+      <IconButton label="Cancel" click={cancel}><CloseIcon /></IconButton>
+    </div>
+  );
+}
+
+function typedText(box: HTMLTextAreaElement): string {
+  const text = withLineBreaks(box.value);
+  if (text !== box.value) {
+    // Replacing a line break does not change the text's length, so the cursor can stay in place.
+    const { selectionStart, selectionEnd } = box;
+    box.value = text;
+    box.setSelectionRange(selectionStart, selectionEnd);
+  }
+  return text;
+}
+
+function useBox(draft: string, task: Task | null) {
+  const input = useRef<HTMLTextAreaElement>(null);
+  const focusRequest = useView().composerFocus.value;
+  // Grow the textarea with its text. Its height must be reset first, or scrollHeight would never shrink.
+  useLayoutEffect(() => {
+    const box = input.current;
+    if (!box?.form) return;
+    // Fix the form's height during the measurement, or the message list would scroll.
+    box.form.style.height = `${String(box.form.getBoundingClientRect().height)}px`;
+    box.style.height = 'auto';
+    box.style.height = `${String(box.scrollHeight)}px`;
+    box.form.style.height = '';
+  }, [draft]);
+  // Do not take the focus on a phone, where the keyboard would cover half of the conversation.
+  useEffect(() => { if (matchMedia('(hover: hover)').matches) input.current?.focus(); }, [focusRequest]);
+  useLayoutEffect(() => { if (task) input.current?.focus(); }, [task]);
+  return input;
+}
+
+export function Composer({ timeline, room, actions, rules }: MessageListProps) {
+  const connection = useView().app.connection.value.kind;
+  const { messages } = useTeam();
+  const task = actions.task.value;
+  const text = task?.edited ?? timeline.draft;
+  const draft = text.value;
+  const input = useBox(draft, task);
+  // An edit cannot add mentions.
+  const mentioning = useMentioning(task?.edited ? undefined : room, text, input);
+  const saving = useAction();
+  const saved = useRef<Task | null>(null); // The edit that `saving.problem` refers to.
+  const over = bodySize(draft).kind === 'over';
+  const tray = task?.edited ? undefined : timeline.tray;
+  const empty = isBlank(draft) && !tray?.items.value.some(({ isLeaving }) => !isLeaving);
+  const verb = task?.edited ? 'Save' : 'Send';
+
+  const writeOn = (): void => { if (!isTouch()) input.current?.focus(); };
+  const endTask = (): void => { if (actions.task.peek() === task) actions.task.value = null; input.current?.focus(); };
+  const send = (): void => {
+    if (empty || over) return;
+    if (task?.edited) {
+      saved.current = task;
+      saving.run(() => messages.edit(task.about.messageId, draft), endTask);
+      return;
+    }
+    timeline.send(isBlank(draft) ? '' : withLineBreaks(draft), task?.about);
+    endTask();
+  };
+  const takesForTask = ({ key, altKey }: KeyboardEvent): boolean => {
+    const last = key === 'ArrowUp' && !altKey && draft === '' && !task ? timeline.messages.peek().findLast(({ mine }) => mine) : undefined;
+    if (last && powersOver(last, rules, exactNow()).edit) actions.edit(last);
+    else if (key === 'Escape' && task) endTask();
+    else return false;
+    return true;
+  };
+  const keys = (event: KeyboardEvent & { readonly currentTarget: HTMLTextAreaElement }): void => {
+    const meaning = event.key === 'Enter' ? meaningOfEnter(event, isTouch()) : 'nothing';
+    const box = event.currentTarget;
+    if (!isChoosing(event) && (mentioning.takes(event) || takesForTask(event))) {
+      event.preventDefault();
+      event.stopPropagation();
+    } else if (meaning === 'send') {
+      event.preventDefault();
+      send();
+    } else if (meaning === 'new_line' && event.altKey) {
+      // Not all browsers insert a line break for Alt-Enter.
+      event.preventDefault();
+      box.setRangeText('\n', box.selectionStart, box.selectionEnd, 'end');
+      text.value = box.value;
+    }
+  };
+  return (
+    <form class="composer" aria-label="Write a message" onSubmit={(event) => { event.preventDefault(); send(); }}>
+      <StorageProblem text={timeline.storageProblem.value} />
+      {task && saved.current === task && <Problem text={saving.problem} />}
+      {task && <TaskLine task={task} cancel={endTask} />}
+      {tray && <StagedFiles tray={tray} done={writeOn} />}
+      <div class={over ? 'composer-box composer-over' : 'composer-box'}>
+        {mentioning.list}
+        <textarea ref={input} rows={1} value={draft} dir="auto" enterkeyhint={isTouch() ? 'enter' : 'send'} aria-label={`Message to ${timeline.peer.value}`} aria-describedby={task ? 'composer-task composer-note' : 'composer-note'} aria-invalid={over}
+          placeholder={connection === 'live' || connection === 'connecting' ? `Message ${timeline.peer.value}` : 'Keep writing. It will be sent later.'}
+          onKeyDown={keys} onInput={({ currentTarget: box }) => { text.value = typedText(box); mentioning.typedAt(box.selectionEnd); }}
+          onBlur={mentioning.close} onClick={mentioning.close} {...mentioning.attributes} />
+        {tray && <AttachButtons tray={tray} done={writeOn} peer={timeline.peer.value} hasCamera={isTouch()} />}
+        <button type="submit" class="send" aria-label={verb} data-tip={isTouch() ? verb : `${verb} (Enter)`} disabled={empty || over}>{task?.edited ? <ReadIcon /> : <SendIcon />}</button>
+      </div>
+      <div class="composer-note" id="composer-note" aria-live="polite"><Note draft={draft} /></div>
+    </form>
+  );
+}

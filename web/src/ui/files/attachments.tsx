@@ -1,0 +1,52 @@
+// A message's attachments: thumbnails for pictures, cards for other files, and the upload progress.
+import { useRef, useState } from 'preact/hooks';
+import type { ShownMessage } from '../../model/contract/app';
+import type { ShownFile } from '../../model/contract/files';
+import { showsInline, sizeLabel, totalBytes } from '../../model/common/file_types';
+import { frameOf } from './picture_size';
+import { useTeam } from '../state/team_context';
+import { FileCard, FileName } from './file_card';
+import { useIsNear, usePicture } from '../state/picture_hooks';
+
+interface Props { readonly active: boolean; readonly view: (file: ShownFile) => void }
+
+export function Thumbnail({ file, active, view }: Props & { readonly file: ShownFile }) {
+  const element = useRef<HTMLButtonElement>(null);
+  const url = usePicture({ file, isPreview: file.previewBytes > 0 }, useIsNear(element));
+  const [broken, setBroken] = useState<string>();
+  return (
+    <button ref={element} type="button" class={file.width > 0 ? 'thumbnail' : 'thumbnail thumbnail-unmeasured'} tabIndex={active ? 0 : -1} disabled={file.id === 0n}
+      aria-label={`View ${file.name}`} onClick={() => { view(file); }}>
+      {url && url !== broken ? <img src={url} alt="" draggable={false} onError={() => { setBroken(url); }} /> : <FileName name={file.name} />}
+      {file.mediaType === 'image/gif' && <span class="tag">GIF</span>}
+    </button>
+  );
+}
+
+export function Attached({ files: all, ...props }: Props & { readonly files: readonly ShownFile[] }) {
+  const { files } = useTeam();
+  const pictures = all.filter((file) => showsInline(file) && !files.isGone(file));
+  const only = pictures.length === 1 ? pictures[0] : undefined;
+  return (
+    <div class="attached">
+      {pictures.length > 0 && (
+        <div class={only ? 'pictures' : 'pictures pictures-many'} style={only && frameOf(only)}>
+          {pictures.map((file) => <Thumbnail key={all.indexOf(file)} file={file} {...props} />)}
+        </div>
+      )}
+      {all.map((file) => !pictures.includes(file) && <FileCard file={file} active={props.active} />)}
+    </div>
+  );
+}
+
+export function UploadProgress({ message, cancel }: { readonly message: ShownMessage; readonly cancel: () => void }) {
+  const sent = useTeam().files.sentBytes(message.key);
+  const total = totalBytes(message.files ?? []);
+  return (
+    <div class="after" aria-live="off">
+      <span>{sent > 0 && `${sizeLabel(sent)} of ${sizeLabel(total)}`}</span>
+      <progress aria-label="Upload" max={total} value={sent} />
+      <button type="button" class="text-button" aria-label="Cancel upload" onClick={cancel}>Cancel</button>
+    </div>
+  );
+}

@@ -1,0 +1,28 @@
+// Buttons to set or remove the user's or a room's picture.
+import type { ComponentChildren } from 'preact';
+import { useState } from 'preact/hooks';
+import { useAction } from '../controls/paged_list';
+import { Problem, SmallButton } from '../controls/form_controls';
+import { useTeam } from '../state/team_context';
+import { Chooser } from './file_chooser';
+
+export function PictureChoice({ pictureId, roomId, children }: { readonly pictureId: bigint | undefined; readonly roomId?: bigint; readonly children?: ComponentChildren }) {
+  const { files } = useTeam();
+  const { run, problem, turns } = useAction();
+  const [begunAt, setBegunAt] = useState<number>();
+  const set = (picture: Blob | null): void => {
+    setBegunAt(turns);
+    run(() => files.setPicture(picture, roomId));
+  };
+  return (
+    <>
+      <div class="buttons">
+        {children}
+        <Chooser accept="image/*" take={([file]) => { if (file) set(file); }} button={(open) => <SmallButton click={open}>{pictureId ? 'Change picture' : 'Add a picture'}</SmallButton>} />
+        {Boolean(pictureId) && <SmallButton click={() => { set(null); }}>Remove picture</SmallButton>}
+        <p aria-live="polite">{begunAt === turns && 'Saving…'}</p>
+      </div>
+      <Problem text={problem} />
+    </>
+  );
+}

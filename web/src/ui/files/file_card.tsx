@@ -1,0 +1,94 @@
+// A card with a file's name and size, and links to open and download it.
+import type { ComponentChildren } from 'preact';
+import { useEffect, useRef } from 'preact/hooks';
+import type { ShownFile } from '../../model/contract/files';
+import { opensInTab, sizeLabel } from '../../model/common/file_types';
+import { useAction } from '../controls/paged_list';
+import { DownloadIcon, FileIcon } from '../controls/icons';
+import { useTeam } from '../state/team_context';
+import { useIsNear } from '../state/picture_hooks';
+
+// A long name is truncated before its extension, so that the file type stays visible. Bidi controls are
+// removed, because they could make "fdp.exe" look like "exe.pdf".
+export function FileName({ name }: { readonly name: string }) {
+  const [stem, ending] = name.replace(/\p{Bidi_Control}/gu, '').split(/(?=\.\w{1,8}$)/u);
+  return <b class="file-name" title={name}><bdi>{stem}</bdi>{ending}</b>;
+}
+
+const withDownload = (address: string, saves: boolean): string => (saves ? `${address}&download` : address);
+
+// The attributes of a file's links. WebKit opens a tab only while a click is being handled, so the address, which holds a ticket,
+// is fetched beforehand. A file never opens in this tab: if its node has just failed, an error page would replace the chat.
+function useFileLinks(file: ShownFile, isNear: boolean) {
+  const { files } = useTeam();
+  const { run, problem } = useAction();
+  const prefetch = (): void => { if (file.id !== 0n && !files.isGone(file) && files.knownAddress(file.id) === undefined) void files.address(file.id); };
+  useEffect(() => { if (isNear) prefetch(); }, [isNear, file.id]);
+
+  const openWhenKnown = (saves: boolean): void => {
+    run(async () => {
+      const tab = window.open();
+      if (!tab) return { ok: false, unknown: false, reason: 'TAB_BLOCKED', message: 'The browser blocked the new tab. Try again.' };
+      tab.opener = null;
+      const outcome = await files.address(file.id);
+      if (outcome.ok) tab.location.replace(withDownload(outcome.value, saves));
+      else tab.close();
+      return outcome;
+    });
+  };
+  const linkTo = (saves: boolean) => {
+    if (file.id === 0n) return { role: 'link', 'aria-disabled': true } as const;
+    const href = (): string => {
+      const address = files.knownAddress(file.id);
+      return address === undefined ? '#' : withDownload(address, saves);
+    };
+    // The ticket may have expired, or the node may have failed, since the link was rendered.
+    const update = ({ currentTarget }: { readonly currentTarget: HTMLAnchorElement }): void => { currentTarget.href = href(); prefetch(); };
+    const onClick = (event: MouseEvent & { readonly currentTarget: HTMLAnchorElement }): void => {
+      event.currentTarget.href = href();
+      if (files.knownAddress(file.id) !== undefined) {
+        run(() => files.address(file.id)); // Finds out whether the file has been deleted.
+        return;
+      }
+      event.preventDefault();
+      openWhenKnown(saves);
+    };
+    return { href: href(), target: '_blank', rel: 'noopener', ...(saves && { download: '' }), onClick, onFocus: update, onPointerEnter: update, onPointerDown: update };
+  };
+  return { linkTo, problem };
+}
+
+interface CardProps {
+  readonly file: ShownFile;
+  readonly note?: string;
+  readonly active?: boolean; // Whether its links are in the tab order.
+  readonly picture?: ComponentChildren; // Shown instead of the icon.
+  readonly children?: ComponentChildren; // Additional buttons.
+}
+
+export function FileCard({ file, note, active = true, picture, children }: CardProps) {
+  const { files } = useTeam();
+  const card = useRef<HTMLDivElement>(null);
+  const { linkTo, problem } = useFileLinks(file, useIsNear(card));
+  const isGone = files.isGone(file);
+  const opens = opensInTab(file);
+  const size = sizeLabel(file.sizeBytes);
+  const tabIndex = active && file.id !== 0n ? 0 : -1;
+  return (
+    <div ref={card} class="file-card">
+      {isGone ? <span class="file-gone" role={problem === undefined ? undefined : 'alert'}><FileIcon />This file was deleted.</span> : (
+        <>
+          {picture}
+          <a class="file-open" tabIndex={tabIndex} {...linkTo(!opens)}>
+            <span class="vh">{opens ? 'Open' : 'Save'}</span>
+            {!picture && <span class="file-icon"><FileIcon /></span>}
+            <span><FileName name={file.name} /><small>{size}{note && ` · ${note}`}</small></span>
+          </a>
+          <a class="icon-button" aria-label={`Download ${file.name}`} data-tip="Download" tabIndex={tabIndex} {...linkTo(true)}><DownloadIcon /></a>
+        </>
+      )}
+      {children}
+      {!isGone && problem !== undefined && <div class="field-error" role="alert">{problem}</div>}
+    </div>
+  );
+}

@@ -1,0 +1,36 @@
+// The dialog that lists all files of a conversation, newest first.
+import { useState } from 'preact/hooks';
+import type { ShownFile } from '../../model/contract/files';
+import { showsInline } from '../../model/common/file_types';
+import { Listing } from '../controls/paged_list';
+import { IconButton } from '../controls/form_controls';
+import { Dialog } from '../controls/dialog';
+import { EyeIcon } from '../controls/icons';
+import { momentLabel } from '../text/time_format';
+import { useTeam } from '../state/team_context';
+import { useView } from '../state/view_state';
+import { Thumbnail } from './attachments';
+import { FileCard } from './file_card';
+import { Viewer } from './picture_viewer';
+
+export function SharedFiles({ conversationId }: { readonly conversationId: bigint }) {
+  const { dialog, sought } = useView();
+  const { files } = useTeam();
+  const [viewed, setViewed] = useState<ShownFile>();
+  const close = (): void => { dialog.value = null; };
+  return (
+    <Dialog title="Pictures and files" close={close}>
+      <div class="dialog-body">
+        <Listing ask={(page) => files.shared(conversationId, page)} about={[conversationId]} none="None yet. Attach one with the paper clip, or drop or paste it into the conversation."
+          row={(file) => (
+            <li>
+              <FileCard file={file} note={[file.sender, file.at && momentLabel(file.at)].join(' · ')} picture={showsInline(file) && <Thumbnail file={file} active view={setViewed} />}>
+                <IconButton label="Show in the conversation" click={() => { close(); sought.value = file.messageId; }}><EyeIcon /></IconButton>
+              </FileCard>
+            </li>
+          )}
+          after={(items) => viewed && <Viewer first={viewed} among={items} close={() => { setViewed(undefined); }} />} />
+      </div>
+    </Dialog>
+  );
+}

@@ -1,0 +1,84 @@
+// The "Files" section of the settings: the user's storage use and uploads, and for admins the limits.
+import { useState } from 'preact/hooks';
+import type { FileLimits, ShownFile, Space } from '../../model/contract/files';
+import { sizeLabel } from '../../model/common/file_types';
+import { Listing, useAction, useAnswer } from '../controls/paged_list';
+import { Problem } from '../controls/form_controls';
+import { ConfirmDialog } from '../controls/dialog';
+import { Field } from '../controls/text_field';
+import { DeleteIcon } from '../controls/icons';
+import { useTeam } from '../state/team_context';
+import { useView } from '../state/view_state';
+import { FileCard } from './file_card';
+
+const kLimits = [['fileBytes', 'Per file, in MB', 1e6], ['accountBytes', 'Per person, in GB', 1e9], ['clusterBytes', 'For everybody, in GB', 1e9]] as const;
+const isNumber = (text = '0'): boolean => /^\s*\d{1,7}(\.\d+)?\s*$/u.test(text);
+
+function Usage({ who, used, of }: { readonly who: string; readonly used: bigint; readonly of: bigint }) {
+  return <label class="usage field-hint">{who} {sizeLabel(used)} of {sizeLabel(of)}.<progress max={Number(of)} value={Number(used)} /></label>;
+}
+
+function Limits({ space, changed }: { readonly space: Space; readonly changed: () => void }) {
+  const { files } = useTeam();
+  // Only the edited limits are sent.
+  const [typed, setTyped] = useState<Partial<Record<keyof FileLimits, string>>>({});
+  const [stored, setStored] = useState<typeof typed>();
+  const { run, problem } = useAction();
+  const save = (event: Event): void => {
+    event.preventDefault();
+    if (!Object.values(typed).every(isNumber)) return;
+    const limits = Object.fromEntries(kLimits.filter(([name]) => name in typed).map(([name, , unit]) => [name, BigInt(Math.round(Number(typed[name]) * unit))]));
+    run(() => files.setLimits(limits), () => { setStored(typed); changed(); });
+  };
+  return (
+    <form onSubmit={save}>
+      <h3>Limits for files</h3>
+      <Usage who="Everybody together uses" used={space.clusterUsedBytes} of={space.clusterBytes} />
+      <div class="limits">
+        {kLimits.map(([name, label, unit]) => (
+          <Field label={label} name={name} autocomplete="off" value={typed[name] ?? String(Number(space[name]) / unit)} error={isNumber(typed[name]) ? undefined : 'A number, like 2.5'}
+            change={(value) => { setTyped({ ...typed, [name]: value }); }} />
+        ))}
+      </div>
+      <Problem text={problem} />
+      <div class="dialog-actions"><p role="status">{stored === typed && 'Saved.'}</p><button type="submit" class="button" disabled={Object.keys(typed).length === 0}>Save limits</button></div>
+    </form>
+  );
+}
+
+// A deleted file keeps its row, so that the list does not move and the button keeps the focus.
+function OwnUpload({ file, changed }: { readonly file: ShownFile; readonly changed: () => void }) {
+  const { files } = useTeam();
+  const [isAsked, setAsked] = useState(false);
+  const { run, problem } = useAction();
+  const isGone = files.isGone(file);
+  return (
+    <li>
+      <FileCard file={file}>
+        <button type="button" class="icon-button" aria-label={`Delete ${file.name}`} data-tip="Delete" aria-disabled={isGone} onClick={() => { setAsked(!isGone); }}><DeleteIcon /></button>
+      </FileCard>
+      <Problem text={problem} />
+      {isAsked && <ConfirmDialog title="Delete for everyone?" action="Delete" text={`Nobody will be able to open “${file.name}” again.`} confirm={() => { run(() => files.remove(file.id), changed); }} close={() => { setAsked(false); }} />}
+    </li>
+  );
+}
+
+export function FileSettings() {
+  const { files } = useTeam();
+  const isAdmin = useView().app.access.admin.value !== undefined;
+  const [changes, setChanges] = useState(0);
+  const [isListed, setListed] = useState(false);
+  const space = useAnswer(() => files.space(), [changes]);
+  const changed = (): void => { setChanges((count) => count + 1); };
+  return (
+    <section class="section">
+      <h3>Files</h3>
+      {space?.ok ? <Usage who={`Up to ${sizeLabel(space.value.fileBytes)} each. You use`} used={space.value.accountUsedBytes} of={space.value.accountBytes} /> : <p class="usage">{space?.message ?? 'Loading…'}</p>}
+      <details onToggle={({ currentTarget }) => { setListed(currentTarget.open); }}>
+        <summary class="text-button">Your uploads</summary>
+        {isListed && <Listing ask={(page) => files.uploads(page)} about={[]} none="None yet." row={(file) => <OwnUpload file={file} changed={changed} />} />}
+      </details>
+      {isAdmin && space?.ok && <Limits space={space.value} changed={changed} />}
+    </section>
+  );
+}

@@ -1,0 +1,137 @@
+// One message, with its time, delivery status, reactions and toolbar.
+import { Component, type ComponentChild } from 'preact';
+import type { ShownMessage } from '../../model/contract/app';
+import { Avatar, Name } from '../controls/avatar';
+import { Body } from './message_body';
+import { exactNow } from '../state/clock';
+import { Attached, UploadProgress } from '../files/attachments';
+import { CloseIcon, CopyIcon, DeleteIcon, EditIcon, MarkDrawing, MoreIcon, PinIcon, ReactIcon, ReplyIcon } from '../controls/icons';
+import { endsRightToLeft } from '../text/text_direction';
+import { withLineBreaks } from '../text/line_breaks';
+import { powersOver, type Rules } from './message_permissions';
+import { clockLabel, fullLabel } from '../text/time_format';
+import { isUnsent, markMeaning, markName, namesText } from '../text/labels';
+import type { MessageActions } from './message_actions';
+import { Quote } from './quote';
+import { useProfiles } from '../state/team_context';
+
+export interface MessageProps {
+  readonly message: ShownMessage;
+  readonly sender: string;
+  readonly beginsGroup: boolean;
+  readonly endsGroup: boolean;
+  readonly active: boolean; // Whether its buttons are in the tab order.
+  readonly actions: MessageActions;
+  readonly rules: Rules;
+}
+
+function Meta({ message }: { readonly message: ShownMessage }) {
+  const mark = message.mark;
+  return (
+    <span class="meta">
+      {message.at !== undefined && <time dateTime={message.at.toISOString()} data-tip={fullLabel(message.at)}>{clockLabel(message.at)}</time>}
+      {mark !== undefined && (
+        <span class={`mark mark-${mark}`} role="img" aria-label={markName(mark)} data-mark={mark}
+          data-tip={markMeaning(mark)}>
+          <MarkDrawing mark={mark} />
+        </span>
+      )}
+    </span>
+  );
+}
+
+function Tools({ message, active, actions, rules }: MessageProps) {
+  const isWaiting = message.mark === 'queued' && !message.files; // An upload has its own cancel button.
+  const may = powersOver(message, rules, exactNow());
+  const tool = (label: string, icon: ComponentChild, kind: string, act: (near: DOMRect) => void, tip = label) => (
+    <button type="button" class={`icon-button ${kind}`} tabIndex={active ? 0 : -1} aria-label={label} data-tip={tip} onClick={(event) => { act(event.currentTarget.getBoundingClientRect()); }}>{icon}</button>
+  );
+  // The toolbar has a fixed width, so the bubble's width does not depend on which buttons are shown.
+  return (
+    <div class={isWaiting ? 'tools tools-waiting' : 'tools'}>
+      {tool('Copy text', <CopyIcon />, '', () => { actions.copy(message); })}
+      {may.answer && tool('React', <ReactIcon />, 'tool-wide', (near) => { actions.ask('react', message, near); })}
+      {may.answer && tool('Reply', <ReplyIcon />, 'tool-wide', () => { actions.reply(message); })}
+      {may.hide
+        ? tool('Delete', <DeleteIcon />, 'tool-wide', () => { actions.ask('hide', message); }, 'Delete for you')
+        : may.edit && tool('Edit', <EditIcon />, 'tool-wide', () => { actions.edit(message); })}
+      {message.id !== undefined && tool('More', <MoreIcon />, '', (near) => { actions.ask('menu', message, near); })}
+      {isWaiting && tool('Discard', <CloseIcon />, 'discard', () => { actions.discard(message.key); }, 'Do not send')}
+    </div>
+  );
+}
+
+// The line below a message with its reactions and its "Pinned" and "Edited" labels.
+function Notes({ message, active, actions, rules }: MessageProps) {
+  const { reactions = [], edited, pinned } = message;
+  const tab = active ? 0 : -1;
+  if (reactions.length === 0 && !edited && !pinned) return null;
+  return (
+    <div class="notes">
+      {reactions.map(({ emoji, count, names, mine }) => (
+        <button key={emoji} type="button" class="reaction" tabIndex={tab} disabled={rules.isClosed} aria-pressed={mine} aria-label={`${emoji} ${count}: ${namesText(names, count)}`} data-tip={namesText(names, count)}
+          onClick={() => { actions.react(message, emoji); }}><span class="emoji">{emoji}</span> {count}</button>
+      ))}
+      {pinned && <span class="note"><PinIcon />Pinned</span>}
+      {edited && <button type="button" class="note" tabIndex={tab} data-tip="Show earlier texts" onClick={() => { actions.ask('earlier', message); }}>Edited</button>}
+    </div>
+  );
+}
+
+// Shown below an unsent message: its upload progress, or why it failed, with the matching buttons.
+function After({ message, actions }: Pick<MessageProps, 'message' | 'actions'>) {
+  if (message.files && message.mark === 'queued') return <UploadProgress message={message} cancel={() => { actions.discard(message.key); }} />;
+  if (message.mark !== 'failed') return null;
+  return (
+    <div class="after">
+      <span>{message.failure ?? 'Not delivered.'}</span>
+      {message.canRetry !== false && <button type="button" class="text-button" onClick={() => { actions.retry(message.key); }}>Retry</button>}
+      <button type="button" class="text-button" onClick={() => { actions.discard(message.key); }}>Discard</button>
+    </div>
+  );
+}
+
+function MessageView(props: MessageProps) {
+  const { message, sender, beginsGroup, endsGroup, active, actions, rules } = props;
+  const { mentions, replyTo, senderId } = message;
+  const mentioned = [...useProfiles(mentions?.ids ?? []).map(({ name }) => name), ...(mentions?.all ? ['all'] : [])];
+  const isSigned = rules.inRoom && !message.mine;
+  const body = message.hasOnlyFiles ? '' : withLineBreaks(message.body);
+  const classes = ['message'];
+  if (message.mine) classes.push('message-mine');
+  if (isSigned) classes.push('message-signed');
+  if (message.retracted) classes.push('message-retracted');
+  else if (mentions?.me) classes.push('message-calls');
+  if (beginsGroup) classes.push('message-begins');
+  if (endsGroup) classes.push('message-ends');
+  if (message.mark === 'failed') classes.push('message-failed');
+  else if (isUnsent(message)) classes.push('message-waiting');
+  return (
+    <article class={classes.join(' ')} data-key={message.key} tabIndex={active ? 0 : -1}>
+      {isSigned && beginsGroup && <div class="sender"><Avatar name={sender} id={senderId} size={32} /><Name name={sender} id={senderId} /></div>}
+      <div class="line">
+        <div class={endsRightToLeft(body) ? 'bubble bubble-rtl' : 'bubble'}>
+          {!(isSigned && beginsGroup) && <span class="vh">{sender}: </span>}
+          {replyTo && <button type="button" class="quote" tabIndex={active ? 0 : -1} onClick={() => { actions.jump(replyTo.messageId); }}><span class="vh">In reply to </span><Quote of={replyTo} /></button>}
+          {message.files && <Attached files={message.files} active={active} view={actions.view} />}
+          {!message.hasOnlyFiles && <Body text={body.trimEnd()} time={clockLabel(message.at ?? exactNow())} active={active} mentioned={mentioned} />}
+          <Meta message={message} />
+        </div>
+        <Tools {...props} />
+      </div>
+      <Notes {...props} />
+      <After message={message} actions={actions} />
+    </article>
+  );
+}
+
+// The list holds up to 300 messages and changes often, so a message renders again only if its props changed.
+export class Message extends Component<MessageProps> {
+  override shouldComponentUpdate(next: MessageProps): boolean {
+    return (Object.keys(next) as (keyof MessageProps)[]).some((name) => next[name] !== this.props[name]);
+  }
+
+  render() {
+    return <MessageView {...this.props} />;
+  }
+}

@@ -1,0 +1,111 @@
+// The dialogs of a message: its menu, the reaction picker, its edit history and readers, and the delete
+// confirmations.
+import type { ComponentChild } from 'preact';
+import { useState } from 'preact/hooks';
+import { useAnswer } from '../controls/paged_list';
+import { exactNow } from '../state/clock';
+import { Problem } from '../controls/form_controls';
+import { ConfirmDialog, Dialog } from '../controls/dialog';
+import { Field } from '../controls/text_field';
+import { CopyIcon, DeleteIcon, EditIcon, EyeIcon, PinIcon, ReactIcon, ReplyIcon } from '../controls/icons';
+import { powersOver, type Rules } from './message_permissions';
+import { momentLabel } from '../text/time_format';
+import { namesText } from '../text/labels';
+import type { Asked, MessageActions } from './message_actions';
+import { useTeam } from '../state/team_context';
+import { useView } from '../state/view_state';
+
+const kEmojis = '👍 ❤️ 😂 🎉 👀 ✅ 🙏 👏 🙌 🔥 🚀 💯 😊 😮 😢 🤔 😅 👎 👋 💪 💡 ☕ ❓ ❌'.split(' ');
+const kInMenu = 6;
+
+interface Props extends Asked { readonly actions: MessageActions; readonly rules: Rules; readonly close: () => void }
+
+function Emojis({ among, message, actions, close }: Props & { readonly among: readonly string[] }) {
+  const isMine = (emoji: string): boolean => message.reactions?.some((each) => each.emoji === emoji && each.mine) ?? false;
+  return <div class="emojis">{among.map((emoji) => <button key={emoji} type="button" class="icon-button" aria-pressed={isMine(emoji)} onClick={() => { close(); actions.react(message, emoji); }}>{emoji}</button>)}</div>;
+}
+
+function walk(event: KeyboardEvent & { readonly currentTarget: HTMLElement }): void {
+  const buttons = [...event.currentTarget.querySelectorAll('button')];
+  const at = buttons.findIndex((button) => button === event.target);
+  const down = buttons[at]?.closest('.emojis') ? kInMenu : 1;
+  const step = { ArrowLeft: -1, ArrowRight: 1, ArrowUp: -down, ArrowDown: down }[event.key];
+  if (step === undefined || at < 0) return;
+  event.preventDefault();
+  buttons[at + step]?.focus();
+}
+
+function Picker(props: Props) {
+  const { message, actions, near, close } = props;
+  const [typed, setTyped] = useState('');
+  return (
+    <Dialog title="React" class="menu" bare near={near} close={close}>
+      <form onKeyDown={walk} onSubmit={(event) => { event.preventDefault(); close(); if (typed.trim() !== '') actions.react(message, typed.trim()); }}>
+        <Emojis {...props} among={kEmojis} />
+        <Field label="Or type any emoji, then Enter" name="emoji" autocomplete="off" value={typed} change={setTyped} />
+      </form>
+    </Dialog>
+  );
+}
+
+function Menu(props: Props) {
+  const { message, actions, rules, near, close } = props;
+  const may = powersOver(message, rules, exactNow());
+  // The action runs after the menu has closed. Copying and the composer need the focus, which a modal dialog
+  // does not give up.
+  const item = (icon: ComponentChild, label: string, act: Asked['what'] | MessageActions['copy']) => (
+    <button type="button" class="menu-item" onClick={() => { close(); setTimeout(() => { if (typeof act === 'string') actions.ask(act, message, near); else act(message); }); }}>{icon}{label}</button>
+  );
+  return (
+    <Dialog title="Message" class="menu" bare near={near} close={close}>
+      <div onKeyDown={walk}>
+        {may.answer && <Emojis {...props} among={kEmojis.slice(0, kInMenu)} />}
+        {may.answer && item(<ReactIcon />, 'More reactions', 'react')}
+        {may.answer && item(<ReplyIcon />, 'Reply', actions.reply)}
+        {may.edit && item(<EditIcon />, 'Edit', actions.edit)}
+        {item(<CopyIcon />, 'Copy', actions.copy)}
+        {may.answer && item(<PinIcon />, message.pinned ? 'Unpin' : 'Pin', actions.pin)}
+        {rules.inRoom && item(<EyeIcon />, 'Read by', 'readers')}
+        {may.hide && item(<DeleteIcon />, 'Delete for you', 'hide')}
+        {may.retract && item(<DeleteIcon />, 'Delete for everyone', 'retract')}
+      </div>
+    </Dialog>
+  );
+}
+
+function Story({ what, message, close }: Props) {
+  const { messages } = useTeam();
+  const story = useAnswer(() => messages.story(message.id ?? 0n), [message]);
+  const title = what === 'readers' ? 'Read by' : 'Earlier texts';
+  return (
+    <Dialog title={title} close={close}>
+      <div class="dialog-body" tabIndex={0} role="status" aria-label={title}>
+        {!story && <p>Loading…</p>}
+        {story?.ok === false && <Problem text={story.message} />}
+        {story?.ok && what === 'readers' && <p>{namesText(story.value.readBy, story.value.readByCount) || 'Nobody yet.'}</p>}
+        {story?.ok && what === 'earlier' && story.value.earlier.map(({ body, at }) => (
+          <div><p class="field-hint">{at && momentLabel(at)}</p><p class="as-typed" dir="auto">{body}</p></div>
+        ))}
+      </div>
+    </Dialog>
+  );
+}
+
+export function MessageDialog({ actions, rules, peer }: Pick<Props, 'actions' | 'rules'> & { readonly peer: string }) {
+  const { isSelf } = useView();
+  const asked = actions.asked.value;
+  if (asked === null) return null;
+  const close = (): void => { actions.asked.value = null; };
+  const props = { ...asked, actions, rules, close };
+  switch (asked.what) {
+    case 'menu': return <Menu {...props} />;
+    case 'react': return <Picker {...props} />;
+    case 'earlier':
+    case 'readers': return <Story {...props} />;
+    case 'retract':
+      return <ConfirmDialog title="Delete for everyone?" action="Delete" close={close} confirm={() => { actions.retract(asked.message); }} text="A note that it was deleted stays in its place. You can't undo this." />;
+    case 'hide':
+      return <ConfirmDialog title="Delete this message?" action="Delete" close={close} confirm={() => { actions.hide(asked.message); }}
+        text={isSelf(peer) ? "You can't undo this." : `It disappears from your view for good. ${peer} keeps their copy.`} />;
+  }
+}

@@ -1,0 +1,9 @@
+// A quoted message: its sender and its first line.
+import type { Quoted } from '../../model/contract/app';
+import { Name } from '../controls/avatar';
+import { plainText, spansOf } from '../text/markdown';
+
+export function Quote({ of: { sender, senderId, text } }: { readonly of: Quoted }) {
+  if (sender === '') return <span class="quote-text">A message that is not here</span>;
+  return <><b><Name name={sender} id={senderId} /></b> <span class="quote-text" dir="auto">{plainText(spansOf(text))}</span></>;
+}

@@ -1,9 +1,0 @@
-// A quoted message: its sender and its first line.
-import type { Quoted } from '../model/contract';
-import { Name } from './avatar';
-import { plainText, spansOf } from './lib/markdown';
-
-export function Quote({ of: { sender, senderId, text } }: { readonly of: Quoted }) {
-  if (sender === '') return <span class="quote-text">A message that is not here</span>;
-  return <><b><Name name={sender} id={senderId} /></b> <span class="quote-text" dir="auto">{plainText(spansOf(text))}</span></>;
-}

@@ -1,0 +1,101 @@
+// The ways to enter a room: browsing all rooms, creating one, or opening its URL.
+import { useEffect, useRef, useState } from 'preact/hooks';
+import type { Room, RoomSettings } from '../../model/contract/team';
+import { useAction, useAnswer } from '../controls/paged_list';
+import { Avatar } from '../controls/avatar';
+import { Problem, SmallButton, Switch } from '../controls/form_controls';
+import { Dialog } from '../controls/dialog';
+import { Field } from '../controls/text_field';
+import { patternTest } from '../text/name_matching';
+import { roomSummary } from '../text/labels';
+import { useTeam } from '../state/team_context';
+import { peerOfRoom, useView, type Peer } from '../state/view_state';
+
+const kMostShown = 100;
+
+function RoomEntry({ room }: { readonly room: Room }) {
+  const view = useView();
+  const { rooms } = useTeam();
+  const { run, problem } = useAction();
+  const isIn = view.app.conversations.value.some((row) => row.id === room.id);
+  const verb = isIn ? 'Open' : 'Join';
+  const open = (): void => { view.open(peerOfRoom(room)); };
+  return (
+    <li class="entry">
+      <Avatar name="#" size={32} room={room} />
+      <div><b><bdi>{room.name}</bdi></b><p>{roomSummary(room)}{room.topic !== '' && <> · <bdi>{room.topic}</bdi></>}</p><Problem text={problem} /></div>
+      <button type="button" class={isIn ? 'button button-small' : 'button button-small button-main'} aria-label={`${verb} ${room.name}`} onClick={() => { if (isIn) open(); else run(() => rooms.join(room.id), open); }}>{verb}</button>
+    </li>
+  );
+}
+
+export function RoomBrowser() {
+  const { dialog } = useView();
+  const { rooms } = useTeam();
+  const [typed, setTyped] = useState('');
+  const all = useAnswer(() => rooms.browse(), []);
+  const fits = patternTest(typed.trim());
+  const found = (all?.ok ? all.value : []).filter(({ name, topic }) => fits(name) || fits(topic)).sort((a, b) => Number(a.archived) - Number(b.archived) || b.memberCount - a.memberCount);
+  return (
+    <Dialog title="Rooms" class="tall" close={() => { dialog.value = null; }}>
+      <div class="dialog-body">
+        <section class="section">
+          <div class="buttons invite">
+            <Field label="Find a room" name="room" autocomplete="off" first value={typed} change={setTyped} />
+            <button type="button" class="button" onClick={() => { dialog.value = 'new_room'; }}>Create a room</button>
+          </div>
+          {all?.ok === false ? <Problem text={all.message} /> : found.length === 0 && <p role="status">{!all ? 'Loading…' : typed === '' ? 'There are no open rooms yet. Most teams begin with one called “general”.' : 'No room has such a name or topic.'}</p>}
+          <ul class="entries">{found.slice(0, kMostShown).map((room) => <RoomEntry key={room.id} room={room} />)}</ul>
+          {found.length > kMostShown && <p>Type a name to find the others.</p>}
+        </section>
+      </div>
+    </Dialog>
+  );
+}
+
+export function RoomFields({ room, first = false, change }: { readonly room: RoomSettings; readonly first?: boolean; readonly change: (change: Partial<RoomSettings>) => void }) {
+  return (
+    <>
+      <Field label="Room name" name="room-name" autocomplete="off" prose first={first} value={room.name} change={(name) => { change({ name }); }} />
+      <Field label="Topic" name="topic" autocomplete="off" prose hint="What it is for. You can leave this empty." value={room.topic} change={(topic) => { change({ topic }); }} />
+      <Switch label="Private" hint="Only people whom an owner adds can see it. Otherwise anybody here can join." on={room.byInvitation} change={(byInvitation) => { change({ byInvitation }); }} />
+    </>
+  );
+}
+
+export function NewRoom() {
+  const view = useView();
+  const { rooms } = useTeam();
+  const [room, setRoom] = useState({ name: '', topic: '', byInvitation: false, hidesPast: false });
+  const { run, problem } = useAction();
+  return (
+    <Dialog title="Create a room" close={() => { view.dialog.value = null; }}>
+      <form class="dialog-body" onSubmit={(event) => { event.preventDefault(); run(() => rooms.create(room), (id) => { view.open(peerOfRoom({ ...room, id })); }); }}>
+        <RoomFields room={room} first change={(change) => { setRoom({ ...room, ...change }); }} />
+        <Switch label="New members don't see earlier messages" hint="This can't be changed later." on={room.hidesPast} change={(hidesPast) => { setRoom({ ...room, hidesPast }); }} />
+        <Problem text={problem} />
+        <div class="dialog-actions"><button type="submit" class="button button-main" disabled={room.name.trim() === ''}>Create room</button></div>
+      </form>
+    </Dialog>
+  );
+}
+
+// Shown instead of the conversation if the user is not a member of the room.
+export function RoomDoor({ peer }: { readonly peer: Peer }) {
+  const view = useView();
+  const { rooms } = useTeam();
+  const isLoaded = rooms.isLoaded.value;
+  const found = useAnswer(() => (isLoaded ? rooms.find(peer.name.slice(1), peer.conversationId) : undefined), [isLoaded, view.app.connection.value.kind]);
+  useEffect(() => { if (found?.ok) view.adoptConversation(found.value.id); }, [found]);
+  // Focus the heading and not the Join button. A user who is removed while typing would otherwise press Join
+  // by accident.
+  const heading = useRef<HTMLHeadingElement>(null);
+  useEffect(() => { if (found) heading.current?.focus(); }, [found === undefined, view.composerFocus.value]);
+  return (
+    <div class="empty">
+      <h2 ref={heading} tabIndex={-1}>{found ? 'You are not in this room' : 'Loading…'}</h2>
+      {found && (found.ok ? <ul class="entries steps"><RoomEntry room={found.value} /></ul> : <p>{found.message}</p>)}
+      <SmallButton click={() => { view.closeConversation(); }}>Back to the conversations</SmallButton>
+    </div>
+  );
+}

@@ -1,0 +1,114 @@
+// A room's member list, and the dialog for adding members.
+import { useState } from 'preact/hooks';
+import type { Person } from '../../model/contract/app';
+import { kMostAddedAtOnce, type MemberChange, type Room, type RoomMember } from '../../model/contract/team';
+import { useAction } from '../controls/paged_list';
+import { Avatar, Name } from '../controls/avatar';
+import { HowOthersCome } from '../account/onboarding';
+import { Problem, SmallButton } from '../controls/form_controls';
+import { Dialog } from '../controls/dialog';
+import { Field } from '../controls/text_field';
+import { BackIcon } from '../controls/icons';
+import { patternTest } from '../text/name_matching';
+import { plural } from '../text/labels';
+import { useSearch } from '../search/quick_switcher';
+import { useMembers, useProfile, useTeam } from '../state/team_context';
+import { useView } from '../state/view_state';
+
+const kShownAtOnce = 20;
+
+export function AddPeopleButton({ room }: { readonly room: Room }) {
+  const { dialog } = useView();
+  return room.owner || !room.byInvitation ? <SmallButton click={() => { dialog.value = 'add_people'; }}>Add people</SmallButton> : null;
+}
+
+function MemberEntry({ room, member }: { readonly room: Room; readonly member: RoomMember }) {
+  const view = useView();
+  const { rooms, me } = useTeam();
+  const { name, id, online, about } = useProfile(member.id) ?? member;
+  const [isOpen, setOpen] = useState(false);
+  const { run, problem } = useAction();
+  const change = (to: MemberChange) => (): void => { run(() => rooms.changeMembers(room.id, to, [id])); };
+  return (
+    <li>
+      <button type="button" class="entry" aria-expanded={isOpen} onClick={() => { setOpen(!isOpen); }}>
+        <Avatar name={name} id={id} size={32} />
+        <div><b><Name name={name} id={id} /></b><p>{online && 'Online'}{online && about !== '' && ' · '}<bdi>{about}</bdi></p></div>
+        {member.owner && <span class="tag">Owner</span>}
+        <BackIcon />
+      </button>
+      {isOpen && (
+        <div class="buttons powers">
+          <SmallButton click={() => { view.open({ name, id }); }}>Message</SmallButton>
+          {room.owner && <SmallButton click={change(member.owner ? 'make_member' : 'make_owner')}>{member.owner ? 'Make member' : 'Make owner'}</SmallButton>}
+          {room.owner && id !== me && <SmallButton click={change('remove')}>Remove from room</SmallButton>}
+          <Problem text={problem} />
+        </div>
+      )}
+    </li>
+  );
+}
+
+export function Members({ room }: { readonly room: Room }) {
+  const members = useMembers(room.id);
+  const [typed, setTyped] = useState('');
+  const [most, setMost] = useState(kShownAtOnce);
+  const fits = patternTest(typed.trim());
+  const found = (members?.ok ? members.value : []).filter(({ name, displayName }) => fits(name) || fits(displayName))
+    .sort((a, b) => Number(b.owner) - Number(a.owner) || (a.displayName || a.name).localeCompare(b.displayName || b.name));
+  return (
+    <section class="section">
+      <div class="who"><h3 class="who-name">{plural(room.memberCount, 'member', 'members')}</h3><AddPeopleButton room={room} /></div>
+      {(room.memberCount > kShownAtOnce || typed !== '') && <Field label="Find a member" name="member" autocomplete="off" value={typed} change={setTyped} />}
+      {members?.ok === false && <Problem text={members.message} />}
+      <ul class="entries">{found.slice(0, most).map((member) => <MemberEntry key={member.id} room={room} member={member} />)}</ul>
+      {found.length > most && <SmallButton click={() => { setMost(most * 2); }}>Show more</SmallButton>}
+    </section>
+  );
+}
+
+export function AddPeople({ room }: { readonly room: Room }) {
+  const view = useView();
+  const { rooms } = useTeam();
+  const [typed, setTyped] = useState('');
+  const [chosen, setChosen] = useState<readonly Person[]>([]);
+  const { run, problem } = useAction();
+  const found = useSearch(typed.trim().toLowerCase());
+  const members = useMembers(room.id);
+  const inside = new Set(members?.ok ? members.value.map(({ id }) => id) : []);
+  const outside = members ? found.people.filter(({ id }) => !inside.has(id)) : [];
+  const without = (people: readonly Person[], those: readonly Person[]): Person[] => people.filter(({ id }) => !those.some((each) => each.id === id));
+  // Selected users stay in the list even if they no longer match the search.
+  const offered = [...outside, ...without(chosen, outside)];
+  const choose = (people: readonly Person[]): void => { setChosen([...chosen, ...without(people, chosen)].slice(0, kMostAddedAtOnce)); };
+  const close = (): void => { view.dialog.value = null; };
+  const count = plural(chosen.length, 'person', 'people');
+  const add = (): void => { run(() => rooms.changeMembers(room.id, 'add', chosen.map(({ id }) => id)), () => { close(); view.say(`Added ${count}.`); }); };
+  return (
+    <Dialog title={`Add people to #${room.name}`} class="tall" close={close}>
+      <div class="dialog-body">
+        <section class="section">
+          <Field label="Name, or a part of it" name="person" autocomplete="off" first value={typed} change={setTyped} />
+          <ul class="entries">
+            {offered.map((person) => (
+              <li key={person.id}>
+                <label class="entry">
+                  <input type="checkbox" checked={chosen.some(({ id }) => id === person.id)} onChange={(event) => { if (event.currentTarget.checked) choose([person]); else setChosen(without(chosen, [person])); }} />
+                  <Avatar {...person} size={32} /><div><b><Name {...person} /></b></div>
+                </label>
+              </li>
+            ))}
+          </ul>
+          {found.hasMore && found.people.length > 0 && <SmallButton click={found.more}>Show more</SmallButton>}
+          {members && !found.hasMore && outside.length === 0 && <p role="status">{found.trouble || (typed === '' ? 'Everybody who has an account is in this room.' : 'Nobody outside this room has such a name.')}</p>}
+          <HowOthersCome />
+        </section>
+      </div>
+      <div class="dialog-actions dialog-foot">
+        <Problem text={problem} />
+        {outside.length > 1 && <button type="button" class="button" onClick={() => { choose(outside); }}>Select all</button>}
+        <button type="button" class="button button-main" disabled={chosen.length === 0} onClick={add}>{chosen.length === 0 ? 'Add' : `Add ${count}`}</button>
+      </div>
+    </Dialog>
+  );
+}

@@ -1,0 +1,167 @@
+// The quick switcher (Ctrl-K), which opens any conversation, room or user. It lists recent conversations
+// first, followed by all users.
+import { useEffect, useId, useRef, useState } from 'preact/hooks';
+import type { ConversationRow, Person } from '../../model/contract/app';
+import { useAnswer } from '../controls/paged_list';
+import { Dialog } from '../controls/dialog';
+import { Avatar, Name } from '../controls/avatar';
+import { CloseIcon, SearchIcon } from '../controls/icons';
+import { isChoosing } from '../controls/keyboard';
+import { chosenAt, matchingRows, patternTest } from '../text/name_matching';
+import { badgeText } from '../text/labels';
+import { useTeam } from '../state/team_context';
+import { peerOfRoom, peerOfRow, useView, type Peer } from '../state/view_state';
+
+const kPatience_ms = 120;
+const kLongestPatience_ms = 1_000;
+const kMostToJoin = 5;
+const kGroups = ['Conversations', 'People', 'Rooms to join'] as const;
+
+interface Choice { readonly key: string; readonly peer: Peer; readonly room?: ConversationRow['room']; readonly note: string; readonly unread: number; readonly gone: boolean; readonly group: (typeof kGroups)[number] }
+
+interface Found {
+  readonly pattern: string; // The pattern that these results belong to.
+  readonly people: readonly Person[];
+  readonly hasMore: boolean;
+  readonly trouble: string; // The error message if loading failed, or empty.
+}
+
+// Searches for users that match `pattern`. The previous results stay until the new ones arrive. `isSettled`
+// becomes true when they have arrived, or when the search has taken more than a second.
+export function useSearch(pattern: string): Found & { readonly isSettled: boolean; readonly more: () => void } {
+  const { app } = useView();
+  const [found, setFound] = useState<Found>({ pattern: '', people: [], hasMore: true, trouble: '' });
+  const [late, setLate] = useState(''); // The last pattern for which the wait has expired.
+  const more = useRef<() => void>(() => undefined);
+  useEffect(() => {
+    const search = app.searchPeople(pattern);
+    let isCurrent = true;
+    let isAsking = false;
+    let people: readonly Person[] = [];
+    more.current = () => {
+      if (isAsking || !search.hasMore) return;
+      isAsking = true;
+      void search.more().then((outcome) => {
+        isAsking = false;
+        if (!isCurrent) return;
+        if (outcome.ok) people = [...people, ...outcome.value];
+        setFound({ pattern, people, hasMore: outcome.ok && search.hasMore, trouble: outcome.ok ? '' : outcome.message });
+      });
+    };
+    const timer = setTimeout(() => {
+      if (search.hasMore) more.current();
+      else setFound({ pattern, people, hasMore: false, trouble: '' });
+    }, pattern === '' ? 0 : kPatience_ms);
+    const patience = setTimeout(() => { setLate(pattern); }, kLongestPatience_ms);
+    return () => { isCurrent = false; search.stop(); clearTimeout(timer); clearTimeout(patience); };
+  }, [pattern, app]);
+  return { ...found, isSettled: found.pattern === pattern || late === pattern, more: () => { more.current(); } };
+}
+
+function useChoices(pattern: string, people: readonly Person[]): Choice[] {
+  const { app, isSelf } = useView();
+  const { rooms } = useTeam();
+  const known = useAnswer(() => rooms.browse(), []);
+  const used_ms = (row: ConversationRow): number => row.lastAt?.getTime() ?? (row.room ? 0 : Date.now());
+  const own = [...app.conversations.value].sort((a, b) => used_ms(b) - used_ms(a));
+  const rows = matchingRows(own, pattern);
+  const choices: Choice[] = rows.map((row) => ({
+    key: `row-${row.key}`, group: 'Conversations', room: row.room, unread: row.unread, gone: row.peerGone, note: row.peerGone ? 'Account deleted' : isSelf(row.peer) ? 'Notes to yourself' : '',
+    peer: peerOfRow(row),
+  }));
+  const listed = new Set(rows.filter((row) => !row.peerGone).map((row) => row.peer));
+  const fits = patternTest(pattern); // `people` may still hold the results of an earlier pattern.
+  for (const person of people) {
+    if (listed.has(person.name) || !(fits(person.name) || fits(person.displayName ?? person.name))) continue;
+    choices.push({ key: `person-${String(person.id)}`, group: 'People', unread: 0, gone: false, note: isSelf(person.name) ? 'Notes to yourself' : '', peer: { name: person.name, id: person.id } });
+  }
+  const toJoin = known?.ok && pattern !== '' ? known.value.filter((room) => fits(room.name) && !own.some((row) => row.id === room.id)) : [];
+  for (const room of toJoin.slice(0, kMostToJoin)) choices.push({ key: `room-${String(room.id)}`, group: 'Rooms to join', room, unread: 0, gone: false, note: '', peer: peerOfRoom(room) });
+  return choices;
+}
+
+// Loads more users when the end of the list comes into view.
+function More({ more }: { readonly more: () => void }) {
+  const end = useRef<HTMLDivElement>(null);
+  useEffect(() => {
+    if (end.current === null) return;
+    const observer = new IntersectionObserver((entries) => { if (entries.some((entry) => entry.isIntersecting)) more(); }, { rootMargin: '300px' });
+    observer.observe(end.current);
+    return () => { observer.disconnect(); };
+  });
+  return <div ref={end} class="switcher-more" />;
+}
+
+function OptionRow({ choice, id, chosen, pick, point }: { readonly choice: Choice; readonly id: string; readonly chosen: boolean; readonly pick: () => void; readonly point: () => void }) {
+  const element = useRef<HTMLDivElement>(null);
+  useEffect(() => { if (chosen) element.current?.scrollIntoView({ block: 'nearest' }); }, [chosen]);
+  return (
+    <div ref={element} id={id} class="option" role="option" aria-selected={chosen} onClick={pick} onPointerMove={() => { if (!chosen) point(); }}>
+      <Avatar {...choice.peer} room={choice.room} size={32} gone={choice.gone} />
+      <span class="option-name"><Name {...choice.peer} /></span>
+      {choice.note !== '' && <span class="option-note">{choice.note}</span>}
+      {choice.unread > 0 && <span class="badge" aria-label={`${String(choice.unread)} unread`}>{badgeText(choice.unread)}</span>}
+    </div>
+  );
+}
+
+function said(pattern: string, found: Found, count: number): string {
+  const isAnswered = found.pattern === pattern;
+  if (isAnswered && found.trouble !== '') return found.trouble;
+  if (count > 0) return '';
+  return !isAnswered || found.hasMore ? 'Searching…' : pattern === '' ? 'Nobody else is here yet.' : `Nobody here is called “${pattern}”.`;
+}
+
+export function Switcher() {
+  const view = useView();
+  const [text, setText] = useState('');
+  // The key of the choice that the user selected with the arrows or the pointer.
+  const [chosen, setChosen] = useState<string | null>(null);
+  // Remembers an Enter that was pressed before there was a choice to open.
+  const [isEntered, setEntered] = useState(false);
+  const id = useId();
+  const pattern = text.trim().toLowerCase();
+  const found = useSearch(pattern);
+  const choices = useChoices(pattern, found.people);
+  const at = chosenAt(choices, pattern, chosen, found.isSettled);
+  const choice = choices[at];
+  const close = (): void => { view.dialog.value = null; };
+  useEffect(() => { if (isEntered && choice !== undefined) view.open(choice.peer); }, [isEntered, choice, view]);
+  const keys = (event: KeyboardEvent): void => {
+    if (isChoosing(event)) return;
+    const step = event.key === 'ArrowDown' ? 1 : event.key === 'ArrowUp' ? -1 : 0;
+    if (step !== 0 && choices.length > 0) setChosen(choices.at((Math.max(at, step < 0 ? 0 : -1) + step) % choices.length)?.key ?? null);
+    else if (event.key === 'Enter') setEntered(true);
+    else return;
+    event.preventDefault();
+  };
+  const message = said(pattern, found, choices.length);
+  return (
+    <Dialog title="Find people and conversations" class="switcher" bare close={close}>
+      <div class="switcher-head">
+        <SearchIcon />
+        <input data-first-focus type="text" role="combobox" aria-label="Name, or a part of it" aria-expanded="true" aria-controls={`${id}-list`} aria-autocomplete="list"
+          {...(choice !== undefined && { 'aria-activedescendant': `${id}-${String(at)}` })} placeholder="Name, or a part of it" autocomplete="off" autocapitalize="none" spellcheck={false}
+          value={text} onKeyDown={keys} onInput={(event) => { setText(event.currentTarget.value); setChosen(null); setEntered(false); }} />
+        <button type="button" class="icon-button" aria-label="Close" onClick={close}><CloseIcon /></button>
+      </div>
+      <div class="switcher-list" id={`${id}-list`} role="listbox" aria-label="Matches">
+        {kGroups.map((group) => {
+          const mine = choices.map((each, index) => ({ choice: each, index })).filter((item) => item.choice.group === group);
+          return mine.length > 0 && (
+            <div key={group} role="group" aria-label={group}>
+              <div class="switcher-group" aria-hidden="true">{group}</div>
+              {mine.map(({ choice: each, index }) => (
+                <OptionRow key={each.key} id={`${id}-${String(index)}`} choice={each} chosen={index === at} pick={() => { view.open(each.peer); }} point={() => { setChosen(each.key); }} />
+              ))}
+            </div>
+          );
+        })}
+        {found.pattern === pattern && found.hasMore && <More key={`${pattern}-${String(found.people.length)}`} more={found.more} />}
+      </div>
+      <div class={message === '' ? 'switcher-foot with-keys' : 'switcher-foot'} role="status">
+        {message !== '' ? <span>{message}</span> : <><span><kbd class="kbd">↑</kbd> <kbd class="kbd">↓</kbd> choose</span><span><kbd class="kbd">Enter</kbd> open</span></>}
+      </div>
+    </Dialog>
+  );
+}

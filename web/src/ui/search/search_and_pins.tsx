@@ -1,0 +1,93 @@
+// The dialogs for message search and pinned messages. A click on a result opens the message in its
+// conversation.
+import { useRef, useState } from 'preact/hooks';
+import type { Quoted } from '../../model/contract/app';
+import { isRoom } from '../../model/common/names';
+import type { Hit } from '../../model/contract/team';
+import { Listing } from '../controls/paged_list';
+import { Avatar, Name } from '../controls/avatar';
+import { Dialog } from '../controls/dialog';
+import { CloseIcon, SearchIcon } from '../controls/icons';
+import { plainText, spansOf } from '../text/markdown';
+import { splitAtSought } from '../text/highlighting';
+import { momentLabel } from '../text/time_format';
+import { useTeam } from '../state/team_context';
+import { useView } from '../state/view_state';
+
+const kHints = [
+  ['"next week"', 'These words, in this order'],
+  ['plan*', 'Words that begin so'],
+  ['from:anna', 'Written by this account'],
+  ['in:general\nin:"a room"', 'In a room'],
+  ['in:@anna', 'In your conversation with somebody'],
+  ['before:2026-12-24\nafter:2026-01-31', 'Before or after a day'],
+] as const;
+
+function Context({ of }: { readonly of: Quoted | undefined }) {
+  return of?.sender ? <span class="quote-text">{of.sender}: <bdi>{plainText(spansOf(of.text))}</bdi></span> : null;
+}
+
+function HitRow({ hit: { message, peer, before, after }, query = '' }: { readonly hit: Hit; readonly query?: string }) {
+  const view = useView();
+  const sender = { name: message.sender ?? '', id: message.senderId };
+  return (
+    <li>
+      <button type="button" class="hit" onClick={() => { view.open(peer, message.id); }}>
+        <span class="hit-place"><bdi>{isRoom(peer.name) ? peer.name : `With ${peer.name}`}</bdi>{message.at && momentLabel(message.at)}</span>
+        <Context of={before} />
+        <span class="hit-message">
+          <Avatar {...sender} size={28} />
+          <b><Name {...sender} /></b>
+          <span dir="auto">{splitAtSought(plainText(spansOf(message.body)), query).map((part, at) => (at % 2 ? <mark>{part}</mark> : part))}</span>
+        </span>
+        <Context of={after} />
+      </button>
+    </li>
+  );
+}
+
+export function Search() {
+  const { dialog, query, opened, app } = useView();
+  const { messages } = useTeam();
+  const [text, setText] = useState(query.peek());
+  const [turn, setTurn] = useState(0);
+  const input = useRef<HTMLInputElement>(null);
+  const close = (): void => { dialog.value = null; };
+  const here = opened.value && app.conversations.value.find((row) => row.id === opened.value?.peer.conversationId);
+  const narrow = (filter: string): void => { setText(`${filter} ${text}`); input.current?.focus(); };
+  return (
+    <Dialog title="Search messages" class="search" bare close={close}>
+      <form class="switcher-head" role="search" onSubmit={(event) => { event.preventDefault(); query.value = text.trim(); setTurn(turn + 1); }}>
+        <SearchIcon />
+        <input ref={input} data-first-focus type="text" dir="auto" enterkeyhint="search" aria-label="Search messages" placeholder="Search messages" autocomplete="off" autocapitalize="none"
+          value={text} onInput={({ currentTarget: { value } }) => { setText(value); if (value === '') query.value = ''; }} />
+        <button type="submit" class="button button-small">Search</button>
+        <button type="button" class="icon-button" aria-label="Close" onClick={close}><CloseIcon /></button>
+      </form>
+      <div class="dialog-body">
+        {here && !text.includes('in:') && <p><button type="button" class="text-button" onClick={() => { narrow(here.room ? `in:"${here.room.name}"` : `in:@${here.peer}`); }}>Only {here.room ? 'in' : 'with'} <bdi>{here.peer}</bdi></button></p>}
+        {query.value !== '' && (
+          <Listing key={turn} ask={(page) => messages.search(query.value, page)} about={[]} none="Nothing found. Whole words count: add a * to find longer ones."
+            row={(hit) => <HitRow key={hit.message.key} hit={hit} query={query.value} />} />
+        )}
+        <details open={query.value === ''}>
+          <summary>Ways to search</summary>
+          <dl class="keys">{kHints.map(([typed, finds]) => <><dt class="mono">{typed}</dt><dd>{finds}</dd></>)}</dl>
+        </details>
+      </div>
+    </Dialog>
+  );
+}
+
+export function Pins({ conversationId }: { readonly conversationId: bigint }) {
+  const { dialog } = useView();
+  const { messages } = useTeam();
+  return (
+    <Dialog title="Pinned messages" close={() => { dialog.value = null; }}>
+      <div class="dialog-body">
+        <Listing ask={(page) => messages.pinned(conversationId, page)} about={[conversationId]} none="Nothing is pinned. Choose “Pin” in a message's ⋯ menu to keep it at hand for everybody here."
+          row={(hit) => <HitRow key={hit.message.key} hit={hit} />} />
+      </div>
+    </Dialog>
+  );
+}

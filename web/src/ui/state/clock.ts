@@ -1,0 +1,26 @@
+// The current time for labels such as "Today". It is updated at midnight and when the tab becomes visible,
+// which is enough because no label counts seconds.
+import { signal } from '@preact/signals';
+import { msToNextDay } from '../text/time_format';
+
+export const nowSignal = signal(new Date());
+
+// The exact time, for laying out an unsent message as it will look with its timestamp. It also reads
+// `nowSignal`, so a component that calls it renders again when the labels change.
+export const exactNow = (): Date => new Date(Math.max(Date.now(), nowSignal.value.getTime()));
+
+export function startClock(): () => void {
+  let timer = 0;
+  const turn = (): void => {
+    nowSignal.value = new Date();
+    clearTimeout(timer);
+    timer = window.setTimeout(turn, msToNextDay(nowSignal.value) + 50);
+  };
+  const look = (): void => { if (document.visibilityState === 'visible') turn(); };
+  document.addEventListener('visibilitychange', look);
+  turn();
+  return () => {
+    clearTimeout(timer);
+    document.removeEventListener('visibilitychange', look);
+  };
+}

@@ -1,0 +1,36 @@
+// Hooks that give the views access to the logged-in user's Team.
+import { createContext } from 'preact';
+import { useContext, useEffect } from 'preact/hooks';
+import type { People, Profile, Team } from '../../model/contract/team';
+import { useAnswer } from '../controls/paged_list';
+
+const kPresenceEvery_ms = 30_000;
+
+export const TeamContext = createContext<Team | null>(null);
+
+export function useTeam(): Team {
+  const team = useContext(TeamContext);
+  if (team === null) throw new Error('no team around this component');
+  return team;
+}
+
+export function useProfiles(ids: readonly bigint[]): Profile[] {
+  const { people } = useTeam();
+  useEffect(() => people.show(ids), [people, ids.join()]);
+  return ids.flatMap((id) => people.profile(id) ?? []);
+}
+
+export const useProfile = (id: bigint | undefined): Profile | undefined => useProfiles(id ? [id] : [])[0];
+
+// Makes no call if `roomId` is undefined.
+export function useMembers(roomId: bigint | undefined) {
+  const { rooms } = useTeam();
+  return useAnswer(() => (roomId === undefined ? undefined : rooms.members(roomId)), [roomId, rooms.changes.value]);
+}
+
+export function pollPresence(people: People): () => void {
+  const look = (): void => { if (document.visibilityState === 'visible') people.refresh(); };
+  const timer = setInterval(look, kPresenceEvery_ms);
+  document.addEventListener('visibilitychange', look);
+  return () => { clearInterval(timer); document.removeEventListener('visibilitychange', look); };
+}

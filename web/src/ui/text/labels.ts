@@ -1,0 +1,78 @@
+// Texts that several views share.
+import type { Connection, Mark } from '../../model/contract/app';
+import type { Room } from '../../model/contract/team';
+
+export function markName(mark: Mark): string {
+  switch (mark) {
+    case 'queued': return 'Queued';
+    case 'sending': return 'Sending';
+    case 'asking_again': return 'Sending again';
+    case 'committed': return 'Sent';
+    case 'read': return 'Read';
+    case 'failed': return 'Failed';
+  }
+}
+
+// Whether the message is queued or being sent.
+export function isUnsent({ mark }: { readonly mark?: Mark }): boolean {
+  return mark === 'queued' || mark === 'sending' || mark === 'asking_again';
+}
+
+export function markMeaning(mark: Mark): string {
+  switch (mark) {
+    case 'queued': return 'Waiting. It will be sent by itself.';
+    case 'sending': return 'Being sent…';
+    case 'asking_again': return 'No answer yet. Trying again; it arrives only once.';
+    case 'committed': return 'Sent';
+    case 'read': return 'Read';
+    case 'failed': return 'Not sent';
+  }
+}
+
+export function plural(count: number, one: string, many: string): string {
+  return `${count.toLocaleString('en')} ${count === 1 ? one : many}`;
+}
+
+// `names` holds the first of `count` users.
+export function namesText(names: readonly string[], count: number): string {
+  return names.join(', ') + (count > names.length ? ` and ${plural(count - names.length, 'other', 'others')}` : '');
+}
+
+export function roomSummary({ archived, byInvitation, memberCount }: Room): string {
+  return `${archived ? 'Archived · ' : ''}${byInvitation ? 'Private · ' : ''}${plural(memberCount, 'member', 'members')}`;
+}
+
+const kKeepWriting = 'Keep writing. It will be sent later.';
+
+export interface BannerText {
+  readonly tone: 'info' | 'warning';
+  readonly headline: string;
+  readonly detail: string;
+}
+
+// Returns null if the connection needs no banner.
+export function bannerText(connection: Connection['kind']): BannerText | null {
+  switch (connection) {
+    case 'live':
+    case 'connecting':
+      return null;
+    case 'reconnecting':
+      return { tone: 'info', headline: 'Reconnecting…', detail: kKeepWriting };
+    case 'read_only':
+      return { tone: 'warning', headline: "Messages can't be sent right now.", detail: kKeepWriting };
+    case 'offline':
+      return { tone: 'warning', headline: 'You are offline.', detail: kKeepWriting };
+  }
+}
+
+export function waitingText(queued: number): string {
+  return queued === 0 ? '' : `${plural(queued, 'message', 'messages')} waiting`;
+}
+
+export function tabTitle(unread: number, base = 'Parley'): string {
+  return unread === 0 ? base : `(${unread > 999 ? '999+' : String(unread)}) ${base}`;
+}
+
+export function badgeText(unread: number): string {
+  return unread > 999 ? '999+' : String(unread);
+}

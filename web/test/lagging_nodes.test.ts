@@ -1,0 +1,307 @@
+// Tests of responses from lagging nodes. Such a response must not roll back newer data, and what it lacks
+// must be loaded later.
+import { create, type MessageInitShape } from '@bufbuild/protobuf';
+import { signal } from '@preact/signals';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+
+import {
+  GetUnreadCountsResponseSchema, ListConversationsResponseSchema, ListMessagesResponseSchema, MessageSchema, WatchResponseSchema, type Message, type WatchResponse,
+} from '../src/gen/parley/v1/api_pb';
+import { Conversations } from '../src/model/conversations/conversation_list';
+import type { Reading } from '../src/model/common/cluster_reader';
+import { openStore } from '../src/model/storage/store';
+import { ConversationTimeline, type TimelineWorld } from '../src/model/messages/timeline';
+import { Unread } from '../src/model/conversations/unread_counts';
+import { bodies, FakeBrowser, until, type Tab } from './fake_browser';
+import { FakeCluster } from './fake_cluster';
+
+let cluster: FakeCluster;
+let browser: FakeBrowser;
+let tab: Tab;
+
+// The first node is up to date. The second will lag.
+beforeEach(() => {
+  cluster = new FakeCluster(2);
+  for (const name of ['alice', 'bob']) cluster.addPerson(name);
+  browser = FakeBrowser.of(cluster);
+  tab = browser.openTab();
+});
+afterEach(() => { tab.close(); });
+
+const signIn = async (): Promise<void> => {
+  await tab.signIn('alice');
+  await until(() => browser.knownNodes === 2 && cluster.streams.get(cluster.node(0).origin) === 1);
+};
+// Kills the up-to-date node and removes the majority.
+const leaveTheLaggingNode = (): void => {
+  cluster.change(() => {
+    for (const node of cluster.nodes) node.writable = false;
+    cluster.node(0).state = 'down';
+    cluster.node(1).state = 'up';
+  });
+};
+const heal = (): void => {
+  cluster.change(() => {
+    for (const node of cluster.nodes) Object.assign(node, { writable: true, state: 'up', appliedTo: undefined });
+  });
+};
+// Ends the stream and moves the replay horizon, so that resuming it forces a resync.
+const cutTheStream = async (body: string): Promise<void> => {
+  cluster.change(() => { for (const node of cluster.nodes) node.state = 'down'; });
+  await until(() => tab.app.connection.value.kind === 'reconnecting');
+  cluster.horizon = cluster.sendFrom('bob', 'alice', body).id;
+};
+// Records the sequence of distinct values that `read` returns.
+const valuesOf = <T>(read: () => T, source: { subscribe(changed: () => void): () => void }): T[] => {
+  const values: T[] = [];
+  source.subscribe(() => { if (values.at(-1) !== read()) values.push(read()); });
+  return values;
+};
+
+test('an open conversation keeps the messages from events when an older response follows a resync', async () => {
+  await signIn();
+  const timeline = await tab.open('bob');
+  const [, two] = ['one', 'two', 'three'].map((body) => cluster.sendFrom('bob', 'alice', body));
+  await until(() => bodies(timeline).length === 3);
+  const shown = valuesOf(() => bodies(timeline).join(), timeline.messages);
+  cluster.node(1).appliedTo = two!.id;
+  await cutTheStream('four');
+  let wasLeft = false;
+  cluster.onCall = (_, name) => {
+    // A resync reloads the lists first, and then the messages.
+    if (name === 'listMessages' && !wasLeft) {
+      wasLeft = true;
+      leaveTheLaggingNode();
+    }
+    return undefined;
+  };
+  const stale = cluster.node(1).staleReads;
+  cluster.change(() => { cluster.node(0).state = 'up'; });
+  await until(() => cluster.node(1).staleReads > stale);
+  heal();
+  await until(() => bodies(timeline).length === 4);
+  expect(shown).toEqual(['one,two,three', 'one,two,three,four']);
+});
+
+test('the lists keep the changes from events when older responses follow a resync', async () => {
+  await signIn();
+  const [, two] = ['one', 'two', 'three'].map((body) => cluster.sendFrom('bob', 'alice', body));
+  await until(() => tab.app.totalUnread.value === 3);
+  const lines = valuesOf(() => tab.row('bob')?.lastLine, tab.app.conversations);
+  const counts = valuesOf(() => tab.app.totalUnread.value, tab.app.totalUnread);
+  cluster.node(1).appliedTo = two!.id;
+  await cutTheStream('four');
+  const lagging = cluster.node(1);
+  const read = (): number => lagging.calls.filter((name) => name === 'listConversations').length;
+  const before = read();
+  cluster.change(() => { lagging.state = 'up'; });
+  await until(() => read() >= before + 3); // At least two of these calls have completed.
+  heal();
+  await until(() => tab.app.totalUnread.value === 4 && tab.row('bob')?.lastLine === 'four');
+  expect([lines, counts]).toEqual([['three', 'four'], [3, 4]]);
+});
+
+test('a response from before a deletion leaves the lists unchanged, and is requested again', async () => {
+  const [one, , three] = ['one', 'two', 'three'].map((body) => cluster.sendFrom('bob', 'alice', body));
+  await signIn();
+  const timeline = await tab.open('bob');
+  cluster.node(1).appliedTo = cluster.position; // The tab receives every event after this position.
+  const lines = valuesOf(() => tab.row('bob')?.lastLine, tab.app.conversations);
+  const counts = valuesOf(() => tab.app.totalUnread.value, tab.app.totalUnread);
+  cluster.markReadBy('alice', [one!.id]);
+  await until(() => tab.app.totalUnread.value === 2);
+  const stop = timeline.messages.subscribe((messages) => {
+    // Fail over when the event has arrived, but before the reload that it triggers.
+    if (messages.length === 2 && cluster.node(0).writable) leaveTheLaggingNode();
+  });
+  cluster.deleteBy('alice', [three!.id]);
+  await until(() => cluster.node(1).staleReads >= 2);
+  stop();
+  heal();
+  await until(() => tab.app.totalUnread.value === 1 && tab.row('bob')?.lastLine === 'two');
+  expect([lines, counts]).toEqual([['three', 'two'], [3, 2, 1]]);
+});
+
+// Creates more conversations than fit on one page.
+const manyConversations = (): string[] => {
+  const names = Array.from({ length: 60 }, (_, at) => `person-${at.toString()}`);
+  for (const name of names) {
+    cluster.addPerson(name);
+    for (const body of ['first', 'second']) cluster.sendFrom(name, 'alice', body);
+  }
+  return names;
+};
+const secondOf = (name: string): bigint => cluster.messages.find((message) => message.sender === name && message.body === 'second')!.id;
+
+test('a further page of conversations from a lagging node is corrected when the cluster recovers', async () => {
+  manyConversations();
+  await signIn();
+  await until(() => tab.app.hasMoreConversations.value && tab.row('person-5') === undefined);
+  cluster.node(1).appliedTo = cluster.position;
+  cluster.deleteBy('alice', [secondOf('person-5')]); // This conversation is not on the first page.
+  cluster.sendFrom('person-59', 'alice', 'third');
+  await until(() => tab.row('person-59')?.lastLine === 'third');
+  leaveTheLaggingNode();
+  await until(() => tab.app.connection.value.kind === 'read_only');
+  await tab.app.loadMoreConversations();
+  expect([tab.app.conversations.value.length, tab.row('person-59')?.lastLine]).toEqual([60, 'third']);
+  heal();
+  await until(() => tab.row('person-5')?.lastLine === 'first');
+  expect([tab.app.conversations.value.length, tab.row('person-59')?.lastLine]).toEqual([60, 'third']);
+});
+
+test('a reload of the list is repeated if loading a further page superseded it', async () => {
+  manyConversations();
+  await signIn();
+  await until(() => tab.app.hasMoreConversations.value);
+  let reads = 0;
+  cluster.onCall = (_, name) => (name === 'listConversations' && ++reads === 1 ? until(() => reads > 1) : undefined);
+  cluster.deleteBy('alice', [secondOf('person-59')]);
+  await until(() => reads === 1);
+  await tab.app.loadMoreConversations();
+  await until(() => tab.row('person-59')?.lastLine === 'first' && tab.app.conversations.value.length === 60);
+});
+
+test('older messages from a lagging node are corrected when the cluster recovers', async () => {
+  const all = Array.from({ length: 280 }, (_, at) => cluster.sendFrom('alice', 'bob', at.toString()));
+  cluster.node(1).appliedTo = all[100]!.id;
+  // The lagging node misses this deletion, and it precedes the tab's stream.
+  cluster.deleteBy('alice', [all[80]!.id]);
+  await signIn();
+  const timeline = await tab.open('bob');
+  expect(bodies(timeline)[0]).toBe('230');
+  cluster.deleteBy('alice', [all[90]!.id]); // The tab receives an event for this deletion.
+  cluster.sendFrom('alice', 'bob', 'newest');
+  await until(() => bodies(timeline).at(-1) === 'newest');
+  const newest = valuesOf(() => bodies(timeline).slice(-51).join(), timeline.messages);
+  leaveTheLaggingNode();
+  await until(() => tab.app.connection.value.kind === 'read_only');
+  await timeline.loadOlder();
+  expect(bodies(timeline).slice(-52, -50)).toEqual(['100', '230']);
+  expect([bodies(timeline).includes('80'), bodies(timeline).includes('90')]).toEqual([true, false]);
+  const stale = cluster.node(1).staleReads;
+  await until(() => cluster.node(1).staleReads > stale); // The tab retries, but the node still lags.
+  heal();
+  await until(() => bodies(timeline).includes('229') && !bodies(timeline).includes('80'));
+  while (timeline.hasOlder.value) await timeline.loadOlder();
+  expect(bodies(timeline)).toEqual([...all.map((_, at) => at.toString()).filter((body) => body !== '80' && body !== '90'), 'newest']);
+  expect(newest.length).toBe(1);
+});
+
+// Creates a fake feed that has all events after `from`, and a fake reader that returns `answer.value`.
+const makeWorld = () => {
+  const known = { from: 100n, events: [] as WatchResponse[] };
+  const answer: { value: unknown } = { value: undefined };
+  const feed = {
+    since: (position: bigint) => known.events.filter((event) => event.position > position),
+    hasAllSince: (position: bigint) => position >= known.from,
+  };
+  return {
+    feed,
+    answer,
+    reading: { read: () => Promise.resolve(answer.value) } as unknown as Reading,
+    event: (position: bigint, event: MessageInitShape<typeof WatchResponseSchema>['event']): WatchResponse => {
+      const made = create(WatchResponseSchema, { position, ...(event ? { event } : {}) });
+      known.events.push(made);
+      return made;
+    },
+    resync: (position: bigint) => { Object.assign(known, { from: position, events: [] }); },
+  };
+};
+const messageOf = (id: bigint): Message => create(MessageSchema, { id, conversationId: 7n, senderId: 2n, sender: 'bob', recipientId: 1n, body: id.toString() });
+
+const openAlone = async () => {
+  const world = makeWorld();
+  const say = (position: bigint, ids: readonly bigint[]): void => {
+    world.answer.value = create(ListMessagesResponseSchema, { messages: ids.map(messageOf).reverse(), asOf: { position } });
+  };
+  say(100n, [90n]);
+  const rest = {
+    account: 1n,
+    store: await openStore(undefined),
+    outbox: { entries: signal([]), keys: new Map() },
+    conversations: { rows: signal([]), find: () => undefined },
+    unread: () => new Map(),
+    rooms: { seat: () => undefined }, readMarks: { isWanted: signal(true), add: () => undefined },
+    draft: signal(''),
+    onClose: () => undefined,
+  };
+  const timeline = new ConversationTimeline({ ...world, ...rest } as unknown as TimelineWorld, { name: 'bob', id: 2n, conversationId: 7n });
+  await until(() => timeline.loading.value === null);
+  const read = async (position: bigint, ids: readonly bigint[]) => {
+    say(position, ids);
+    await timeline.refresh();
+    return timeline.messages.value.map(({ id }) => id);
+  };
+  return { timeline, read, ...world };
+};
+
+test('a conversation ignores a response that lacks a known event, but accepts one from within a gap', async () => {
+  const { timeline, read, event, resync } = await openAlone();
+  for (const id of [103n, 104n]) timeline.apply(event(id, { case: 'message', value: messageOf(id) }));
+  timeline.apply(event(105n, { case: 'deleted', value: { messageIds: [103n] } }));
+  resync(200n);
+  timeline.apply(event(201n, { case: 'message', value: messageOf(201n) }));
+  expect(await read(104n, [90n, 103n, 104n])).toEqual([90n, 104n, 201n]);
+  expect(await read(150n, [90n, 104n, 120n])).toEqual([90n, 104n, 120n, 201n]);
+  expect(await read(149n, [90n, 104n])).toEqual([90n, 104n, 120n, 201n]);
+  expect(await read(200n, [90n, 120n, 180n])).toEqual([90n, 120n, 180n, 201n]);
+  timeline.close();
+});
+
+test("a message confirmed by a send's response stays in the conversation until its event arrives", async () => {
+  const { timeline, read, event } = await openAlone();
+  timeline.take(messageOf(106n));
+  expect(await read(105n, [90n])).toEqual([90n, 106n]);
+  timeline.apply(event(106n, { case: 'message', value: messageOf(106n) }));
+  expect(await read(106n, [90n, 106n])).toEqual([90n, 106n]);
+  timeline.close();
+});
+
+test('the unread counts ignore a response that lacks a known event, but accept one from within a gap', async () => {
+  const { feed, reading, answer, event, resync } = makeWorld();
+  const unread = new Unread(reading, 1n, feed, await openStore(undefined));
+  const read = async (position: bigint, unreadCount: number) => {
+    answer.value = create(GetUnreadCountsResponseSchema, { counts: [{ conversationId: 7n, unreadCount }], asOf: { position } });
+    const { isWhole } = await unread.load();
+    return [unread.total.value, isWhole];
+  };
+  const hear = (id: bigint): void => { unread.apply(event(id, { case: 'message', value: messageOf(id) })); };
+  expect(await read(100n, 1)).toEqual([1, true]);
+  hear(103n);
+  // The new count cannot be computed locally.
+  expect(unread.apply(event(104n, { case: 'read', value: { messageIds: [90n] } }))).toBe(true);
+  expect(await read(103n, 2)).toEqual([2, false]);
+  expect(await read(104n, 1)).toEqual([1, true]);
+  for (const id of [105n, 106n]) hear(id);
+  resync(200n);
+  hear(201n);
+  expect(await read(105n, 2)).toEqual([4, false]);
+  expect(await read(150n, 4)).toEqual([5, false]);
+  expect(await read(200n, 5)).toEqual([6, true]);
+});
+
+test('the conversation list ignores a response that lacks a known event, but accepts one from within a gap', async () => {
+  const { feed, reading, answer, event, resync } = makeWorld();
+  const none = { unread: () => new Map<bigint, number>(), entries: () => [], onBehind: () => undefined };
+  const list = new Conversations({ reading, feed, store: await openStore(undefined), account: 1n, ...none });
+  const read = async (position: bigint, last: bigint) => {
+    answer.value = create(ListConversationsResponseSchema, { conversations: [{ id: 7n, peer: 'bob', lastMessage: messageOf(last) }], asOf: { position } });
+    const { isWhole } = await list.load();
+    return [list.rows.value[0]!.lastLine, isWhole];
+  };
+  expect(await read(100n, 90n)).toEqual(['90', true]);
+  for (const id of [103n, 104n]) list.apply(event(id, { case: 'message', value: messageOf(id) }));
+  resync(200n);
+  expect(await read(103n, 103n)).toEqual(['104', false]);
+  const other = create(MessageSchema, { ...messageOf(201n), conversationId: 5n });
+  list.apply(event(201n, { case: 'message', value: other }));
+  const bobs = async (...args: Parameters<typeof read>) => {
+    const [, isWhole] = await read(...args);
+    return [list.rows.value.find(({ id }) => id === 7n)!.lastLine, list.rows.value.length, isWhole];
+  };
+  expect(await bobs(150n, 140n)).toEqual(['140', 2, false]);
+  expect(await bobs(149n, 130n)).toEqual(['140', 2, false]);
+  expect(await bobs(200n, 180n)).toEqual(['180', 2, true]);
+  list.close();
+});
