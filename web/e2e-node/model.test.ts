@@ -3,7 +3,8 @@ import { createConnectTransport } from '@connectrpc/connect-web';
 import type { Transport } from '@connectrpc/connect';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import type { Connection, Timeline } from '../src/model/contract/app';
+import type { Connection } from '../src/model/contract/app';
+import type { Timeline } from '../src/model/contract/messages';
 import { bodies, FakeBrowser, marks, until, type Tab } from '../test/fake_browser';
 import { RealCluster } from './cluster';
 

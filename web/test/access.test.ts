@@ -10,7 +10,7 @@ import { RequestIds } from '../src/api/request_ids';
 import { AccountService, ActionSchema, AuditEntrySchema, Standing } from '../src/gen/parley/v1/api_pb';
 import { createAccess } from '../src/model/accounts/access_and_admin';
 import { sentenceOf } from '../src/model/accounts/audit_log_text';
-import type { Session } from '../src/model/contract/app';
+import type { Session } from '../src/model/contract/accounts';
 import { ticketOf } from '../src/ui/state/routes';
 import { refusal } from './fake_cluster';
 

@@ -5,7 +5,8 @@ import type { Transport } from '@connectrpc/connect';
 import { signal } from '@preact/signals';
 
 import { createApp, type RunningApp } from '../src/model/app';
-import type { ConversationRow, ShownMessage, Timeline } from '../src/model/contract/app';
+import type { ConversationRow } from '../src/model/contract/app';
+import type { ShownMessage, Timeline } from '../src/model/contract/messages';
 import type { Notice } from '../src/model/browser/browser_notifications';
 import type { Channel, KeyValue, Platform } from '../src/model/browser/platform';
 import type { FakeCluster } from './fake_cluster';

@@ -8,7 +8,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { Caller } from '../src/api/caller';
 import { Nodes } from '../src/api/nodes';
 import { RequestIds } from '../src/api/request_ids';
-import type { Mark } from '../src/model/contract/app';
+import type { Mark } from '../src/model/contract/messages';
 import { Outbox } from '../src/model/outbox/outbox';
 import { openStore, type OutboxEntry, type Store } from '../src/model/storage/store';
 import { Tabs } from '../src/model/connection/leader_tab_election';

@@ -4,7 +4,7 @@ import { File as NodeFile } from 'node:buffer';
 import { forceCloseDatabase } from 'fake-indexeddb';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
-import type { Timeline } from '../src/model/contract/app';
+import type { Timeline } from '../src/model/contract/messages';
 import { openStore } from '../src/model/storage/store';
 import { bodies, FakeBrowser, marks, until, type Tab } from './fake_browser';
 import { FakeCluster } from './fake_cluster';

@@ -4,7 +4,7 @@ import { signal } from '@preact/signals';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import type { Caller } from '../src/api/caller';
-import type { Timeline } from '../src/model/contract/app';
+import type { Timeline } from '../src/model/contract/messages';
 import { ReadMarks } from '../src/model/conversations/read_marks';
 import { bodies, FakeBrowser, marks, until, type Tab } from './fake_browser';
 import { FakeCluster } from './fake_cluster';

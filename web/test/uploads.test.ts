@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
 import { pause, type Caller } from '../src/api/caller';
-import type { Timeline } from '../src/model/contract/app';
+import type { Timeline } from '../src/model/contract/messages';
 import { kChunk_bytes } from '../src/model/common/file_types';
 import { Uplink } from '../src/model/files/chunk_uploader';
 import { bodies, FakeBrowser, marks, until, type Tab } from './fake_browser';

@@ -1,5 +1,5 @@
 // The help dialog: keyboard shortcuts, formatting, and the meaning of the delivery icons.
-import type { Mark } from '../model/contract/app';
+import type { Mark } from '../model/contract/messages';
 import { Dialog } from './controls/dialog';
 import { MarkDrawing } from './controls/icons';
 import { kCommandKey } from './controls/keyboard';

@@ -1,6 +1,7 @@
 // Renders the web app in a prepared state, chosen by /?scene=NAME.
 import { render } from 'preact';
-import type { ConversationRow, ShownMessage } from '../../src/model/contract/app';
+import type { ConversationRow } from '../../src/model/contract/app';
+import type { ShownMessage } from '../../src/model/contract/messages';
 import { Page } from '../../src/ui/app_root';
 import { clusterView, longTalk, people, ScriptedApp, talk, type ScriptedTimeline } from './scripted_app';
 

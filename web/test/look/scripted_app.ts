@@ -1,8 +1,12 @@
 // An App whose state the tests set directly, for testing the views without a cluster. It is not part of the
 // production build.
 import { computed, signal, type Signal } from '@preact/signals';
-import type { Access, App, ClusterNode, ClusterView, Connection, ConversationRow, Mark, Outcome, PeopleSearch, Person, Session, ShownMessage, Theme, Timeline } from '../../src/model/contract/app';
-import { kMaxShownMessages } from '../../src/model/contract/app';
+import type { App, Connection, ConversationRow, Theme } from '../../src/model/contract/app';
+import type { Access, PeopleSearch, Session } from '../../src/model/contract/accounts';
+import type { ClusterNode, ClusterView } from '../../src/model/contract/cluster';
+import type { Mark, ShownMessage, Timeline } from '../../src/model/contract/messages';
+import type { Outcome, Person } from '../../src/model/contract/common';
+import { kMaxShownMessages } from '../../src/model/contract/messages';
 import { lettersOf } from '../../src/model/common/names';
 import { DraftTray } from '../../src/model/files/draft_tray';
 import type { Team } from '../../src/model/contract/team';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ShownMessage } from '../../src/model/contract/app';
+import type { ShownMessage } from '../../src/model/contract/messages';
 import { anchorsOf, correction, isAtEnd, isSeen } from '../../src/ui/messages/scroll_anchoring';
 import { rowsOf, type Row } from '../../src/ui/messages/message_grouping';
 import { dayLabel, durationLabel, msToNextDay, rowLabel } from '../../src/ui/text/time_format';

@@ -6,9 +6,11 @@ import { computed, signal, type ReadonlySignal } from '@preact/signals';
 import * as api from '../../gen/parley/v1/api_pb';
 import type { Caller } from '../../api/caller';
 import { sentenceOf } from './audit_log_text';
-import type { Access, Admin, Link, NewLink, Person, Session } from '../contract/app';
+import type { Access, Admin, Link, NewLink, Session } from '../contract/accounts';
+import type { Person } from '../contract/common';
 import { inLatinLetters, isGlob } from '../common/names';
-import { answered, dateOf, finished } from '../common/cluster_reader';
+import { dateOf } from '../common/cluster_reader';
+import { answered, finished } from '../common/outcomes';
 
 const kPageSize = 50;
 const kMostGlobChars = 64;

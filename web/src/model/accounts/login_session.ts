@@ -5,9 +5,10 @@ import { signal, type ReadonlySignal } from '@preact/signals';
 import { AccountService, type Account } from '../../gen/parley/v1/api_pb';
 import type { Caller } from '../../api/caller';
 import { CallError } from '../../api/errors';
-import type { Outcome, Session } from '../contract/app';
+import type { Session } from '../contract/accounts';
+import type { Outcome } from '../contract/common';
 import type { KeyValue } from '../browser/platform';
-import { done, failure } from '../common/cluster_reader';
+import { done, failure } from '../common/outcomes';
 
 const kLogOut_ms = 4_000;
 const kName = 'parley.session';

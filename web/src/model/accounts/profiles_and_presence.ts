@@ -3,9 +3,10 @@ import { batch, signal, type Signal } from '@preact/signals';
 
 import * as api from '../../gen/parley/v1/api_pb';
 import type { Caller } from '../../api/caller';
-import type { Outcome } from '../contract/app';
+import type { Outcome } from '../contract/common';
 import { Kept } from '../storage/cached_list';
-import { finished, positionAsOf, type Reading } from '../common/cluster_reader';
+import { positionAsOf, type Reading } from '../common/cluster_reader';
+import { finished } from '../common/outcomes';
 import type { Store } from '../storage/store';
 import type { People, Profile } from '../contract/team';
 

@@ -1,9 +1,11 @@
 // Searches for users by name. The API matches only globs. So the search requests all names that contain the
 // typed letters in order, and filters the results locally.
 import { AccountService, type Account } from '../../gen/parley/v1/api_pb';
-import type { Outcome, PeopleSearch, Person } from '../contract/app';
+import type { PeopleSearch } from '../contract/accounts';
+import type { Outcome, Person } from '../contract/common';
 import { isGlob, lettersOf, spellingsOf } from '../common/names';
-import { failure, isBeforeUpgrade, type Reading } from '../common/cluster_reader';
+import type { Reading } from '../common/cluster_reader';
+import { failure, isBeforeUpgrade } from '../common/outcomes';
 
 const kShownAtOnce = 50;
 const kPageSize = 500;

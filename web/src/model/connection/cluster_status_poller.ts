@@ -3,7 +3,7 @@ import { signal, type ReadonlySignal } from '@preact/signals';
 
 import { ClusterService, Role, Suffrage, type GetStatusResponse, type Node } from '../../gen/parley/v1/api_pb';
 import { pause, type Caller } from '../../api/caller';
-import type { ClusterNode, ClusterView } from '../contract/app';
+import type { ClusterNode, ClusterView } from '../contract/cluster';
 import { dateOf } from '../common/cluster_reader';
 
 const kInterval_ms = 1_000;

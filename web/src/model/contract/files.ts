@@ -1,7 +1,7 @@
 // The interface through which the views use files and pictures.
 import type { ReadonlySignal, Signal } from '@preact/signals';
 
-import type { Listed, Outcome } from './app';
+import type { Listed, Outcome } from './common';
 
 // A file's metadata. Only the size is verified. The other fields are whatever the sender claimed.
 export interface FileFacts {

@@ -2,7 +2,8 @@
 // to logout.
 import type { ReadonlySignal } from '@preact/signals';
 
-import type { Listed, Outcome, Person, Quoted, ShownMessage } from './app';
+import type { Quoted, ShownMessage } from './messages';
+import type { Listed, Outcome, Person } from './common';
 import type { Files } from './files';
 
 export interface Profile extends Person {

@@ -5,8 +5,9 @@ import type { DescMessage, DescMethodUnary, MessageInitShape } from '@bufbuild/p
 import { AdminService, FileService } from '../../gen/parley/v1/api_pb';
 import type { Caller, CallOptions } from '../../api/caller';
 import { CallError } from '../../api/errors';
-import type { Outcome } from '../contract/app';
-import { answered, dateOf, finished, type Reading } from '../common/cluster_reader';
+import type { Outcome } from '../contract/common';
+import { dateOf, type Reading } from '../common/cluster_reader';
+import { answered, finished } from '../common/outcomes';
 import type { Store } from '../storage/store';
 import type { FileLimits, Files, PictureSource, ShownFile } from '../contract/files';
 import { isRaster, kChunk_bytes, kMostInMemory_bytes, shownFile } from '../common/file_types';

@@ -3,7 +3,7 @@
 import { signal } from '@preact/signals';
 
 import { pause } from '../../api/caller';
-import type { Outcome } from '../contract/app';
+import type { Outcome } from '../contract/common';
 import type { Attachment } from '../storage/store';
 import type { FileLimits, Location, Staged, Tray } from '../contract/files';
 import { kMostInMemory_bytes, sizeLabel } from '../common/file_types';

@@ -3,7 +3,8 @@
 import { MessageService, type Message } from '../../gen/parley/v1/api_pb';
 import type { Caller } from '../../api/caller';
 import { peerOf } from '../conversations/conversation_list';
-import { answered, dateOf, finished, type Reading } from '../common/cluster_reader';
+import { dateOf, type Reading } from '../common/cluster_reader';
+import { answered, finished } from '../common/outcomes';
 import { ShownMessages } from './shown_messages';
 import type { Hit, Messages } from '../contract/team';
 

@@ -7,7 +7,7 @@
 import { create } from '@bufbuild/protobuf';
 
 import { MessageSchema, type Message } from '../../gen/parley/v1/api_pb';
-import { kMaxShownMessages } from '../contract/app';
+import { kMaxShownMessages } from '../contract/messages';
 import { newerCopy, withQuoteMended } from '../common/message_versions';
 
 const kStep = 100; // The number of messages by which the shown range moves.

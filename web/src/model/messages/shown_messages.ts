@@ -1,6 +1,6 @@
 // Converts committed messages and outbox entries into the form that the views display.
 import type { Message } from '../../gen/parley/v1/api_pb';
-import type { Mark, ShownMessage } from '../contract/app';
+import type { Mark, ShownMessage } from '../contract/messages';
 import { namesOf, shownFile } from '../common/file_types';
 import { textOf } from '../outbox/outbox_states';
 import { dateOf, kNewest } from '../common/cluster_reader';

@@ -18,7 +18,7 @@ import { ignoreDatabaseError } from '../storage/database';
 import { abandon } from '../files/resumable_upload';
 import { Uploads } from './upload_scheduler';
 import { awaitsFiles, isBegunElsewhere, isSendable, take } from './outbox_states';
-import { plainWords } from '../common/cluster_reader';
+import { plainWords } from '../common/outcomes';
 import { isInMemory, type Attachment, type Change, type OutboxEntry, type OutboxFile, type Store } from '../storage/store';
 import type { Tabs } from '../connection/leader_tab_election';
 

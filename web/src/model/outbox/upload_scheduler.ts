@@ -6,7 +6,7 @@ import { pause, type Caller } from '../../api/caller';
 import { CallError, isSessionEnd } from '../../api/errors';
 import { DatabaseError, ignoreDatabaseError } from '../storage/database';
 import { awaitsFiles } from './outbox_states';
-import { plainWords } from '../common/cluster_reader';
+import { plainWords } from '../common/outcomes';
 import type { OutboxEntry, Store } from '../storage/store';
 import type { Tabs } from '../connection/leader_tab_election';
 import { totalBytes } from '../common/file_types';

@@ -4,7 +4,8 @@ import { create } from '@bufbuild/protobuf';
 import { MemberChange, RoomSchema, RoomService } from '../../gen/parley/v1/api_pb';
 import type { Caller } from '../../api/caller';
 import { profileOf, type Profiles } from '../accounts/profiles_and_presence';
-import { answered, finished, type Reading } from '../common/cluster_reader';
+import type { Reading } from '../common/cluster_reader';
+import { answered, finished } from '../common/outcomes';
 import { roomOf, type RoomList } from './room_list';
 import type { Rooms } from '../contract/team';
 

@@ -4,7 +4,7 @@ import { signal, type ReadonlySignal } from '@preact/signals';
 
 import { RoomService } from '../../gen/parley/v1/api_pb';
 import { pause, type Caller } from '../../api/caller';
-import { finished } from '../common/cluster_reader';
+import { finished } from '../common/outcomes';
 
 const kGather_ms = 250;
 const kBetween_ms = 3_000;

@@ -5,7 +5,7 @@
 // not change.
 import { computed, signal, type ReadonlySignal } from '@preact/signals';
 
-import type { Quoted } from '../contract/app';
+import type { Quoted } from '../contract/messages';
 import { Database, type Databases } from './database';
 import type { FileFacts } from '../contract/files';
 

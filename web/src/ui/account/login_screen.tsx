@@ -1,7 +1,8 @@
 // The login screen: logging in, creating an account, and following an invitation or password reset link.
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import type { Link, Outcome, Registration } from '../../model/contract/app';
-import { useAnswer } from '../controls/paged_list';
+import type { Link, Registration } from '../../model/contract/accounts';
+import type { Outcome } from '../../model/contract/common';
+import { useAnswer } from '../state/query_hooks';
 import { Problem } from '../controls/form_controls';
 import { Dialog } from '../controls/dialog';
 import { Field } from '../controls/text_field';

@@ -1,6 +1,7 @@
 // The first steps for a user who has no conversations yet, and a hint on how others can join. A phone shows
 // them in the sidebar, and a wider screen in the main pane.
-import { Entry, useAnswer } from '../controls/paged_list';
+import { Entry } from '../controls/paged_list';
+import { useAnswer } from '../state/query_hooks';
 import { SmallButton } from '../controls/form_controls';
 import { isThisMachine, pageAddress } from '../state/routes';
 import { useProfile, useTeam } from '../state/team_context';

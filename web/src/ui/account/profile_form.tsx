@@ -1,6 +1,6 @@
 // The form for the user's picture, display name and "About you" line.
 import { useState } from 'preact/hooks';
-import { useAction } from '../controls/paged_list';
+import { useAction } from '../state/query_hooks';
 import { Avatar } from '../controls/avatar';
 import { Problem } from '../controls/form_controls';
 import { Dialog } from '../controls/dialog';

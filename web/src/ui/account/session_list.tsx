@@ -1,6 +1,7 @@
 // Lists an account's sessions: the user's own, or for an admin those of another account.
-import type { Person } from '../../model/contract/app';
-import { Entry, Listing, useAction } from '../controls/paged_list';
+import type { Person } from '../../model/contract/common';
+import { Entry, Listing } from '../controls/paged_list';
+import { useAction } from '../state/query_hooks';
 import { Problem, SmallButton } from '../controls/form_controls';
 import { dayNumber, momentLabel } from '../text/time_format';
 import { useView } from '../state/view_state';

@@ -1,6 +1,6 @@
 // The admin dialog, with tabs for invitations, users and the audit log.
 import { useEffect, useState } from 'preact/hooks';
-import type { Admin } from '../../model/contract/app';
+import type { Admin } from '../../model/contract/accounts';
 import { Entry, Listing } from '../controls/paged_list';
 import { Choices, SmallButton, Switch } from '../controls/form_controls';
 import { Dialog } from '../controls/dialog';

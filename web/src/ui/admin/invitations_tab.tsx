@@ -1,7 +1,8 @@
 // The admin's "Invitations" tab: the registration policy, new invitations, and the active links.
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import type { Admin, Link, NewLink, Registration } from '../../model/contract/app';
-import { Entry, Listing, useAction, useAnswer } from '../controls/paged_list';
+import type { Admin, Link, NewLink, Registration } from '../../model/contract/accounts';
+import { Entry, Listing } from '../controls/paged_list';
+import { useAction, useAnswer } from '../state/query_hooks';
 import { Choices, Problem, SmallButton } from '../controls/form_controls';
 import { copyText } from '../controls/clipboard';
 import { isThisMachine, pageAddress } from '../state/routes';

@@ -1,7 +1,8 @@
 // The admin's "People" tab: all accounts, and the actions on each.
 import { useLayoutEffect, useState } from 'preact/hooks';
-import type { Admin, Member, NewLink, Standing } from '../../model/contract/app';
-import { Listing, useAction } from '../controls/paged_list';
+import type { Admin, Member, NewLink, Standing } from '../../model/contract/accounts';
+import { Listing } from '../controls/paged_list';
+import { useAction } from '../state/query_hooks';
 import { Avatar, Name } from '../controls/avatar';
 import { Problem, SmallButton } from '../controls/form_controls';
 import { ConfirmDialog } from '../controls/dialog';

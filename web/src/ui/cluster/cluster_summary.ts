@@ -1,5 +1,5 @@
 // Summarizes the cluster's status in words. Only voters count towards a majority.
-import type { ClusterNode, ClusterView } from '../../model/contract/app';
+import type { ClusterNode, ClusterView } from '../../model/contract/cluster';
 import { durationLabel } from '../text/time_format';
 
 export type Tone = 'good' | 'warning' | 'idle';

@@ -1,7 +1,7 @@
 // The cluster view. It shows one node's report of the cluster's health, its leader, each node's progress, and
 // the duration of recent failovers.
 import { useEffect, useMemo } from 'preact/hooks';
-import type { ClusterNode, ClusterView, LeaderChange } from '../../model/contract/app';
+import type { ClusterNode, ClusterView, LeaderChange } from '../../model/contract/cluster';
 import { ClusterChart } from './write_rate_chart';
 import { BackIcon, CloseIcon } from '../controls/icons';
 import { isUp, roleName, stateName, verdictOf } from './cluster_summary';

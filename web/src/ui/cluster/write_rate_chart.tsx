@@ -1,6 +1,6 @@
 // The chart of acknowledged writes in the last minute, with markers for leader changes.
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { ClusterView, LeaderChange } from '../../model/contract/app';
+import type { ClusterView, LeaderChange } from '../../model/contract/cluster';
 import { barsOf, ceilingOf, kSeconds, momentX, type Box } from './chart_geometry';
 import { durationLabel } from '../text/time_format';
 import { plural } from '../text/labels';

@@ -1,7 +1,7 @@
 // The composer, in which the user writes a message. The model owns the draft, so it survives this view, a
 // reload and a failover.
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { useAction } from '../controls/paged_list';
+import { useAction } from '../state/query_hooks';
 import { exactNow } from '../state/clock';
 import { IconButton, Problem } from '../controls/form_controls';
 import { AttachButtons, StagedFiles } from '../files/attachment_tray';

@@ -1,6 +1,6 @@
 // All icons. They are hidden from assistive technology, so the surrounding element must provide the label.
 import type { ComponentChildren } from 'preact';
-import type { Mark } from '../../model/contract/app';
+import type { Mark } from '../../model/contract/messages';
 
 interface StrokeProps { readonly size?: number; readonly class?: string; readonly children: ComponentChildren }
 

@@ -1,6 +1,6 @@
 // A message's attachments: thumbnails for pictures, cards for other files, and the upload progress.
 import { useRef, useState } from 'preact/hooks';
-import type { ShownMessage } from '../../model/contract/app';
+import type { ShownMessage } from '../../model/contract/messages';
 import type { ShownFile } from '../../model/contract/files';
 import { showsInline, sizeLabel, totalBytes } from '../../model/common/file_types';
 import { frameOf } from './picture_size';

@@ -1,7 +1,7 @@
 // Buttons to set or remove the user's or a room's picture.
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import { useAction } from '../controls/paged_list';
+import { useAction } from '../state/query_hooks';
 import { Problem, SmallButton } from '../controls/form_controls';
 import { useTeam } from '../state/team_context';
 import { Chooser } from './file_chooser';

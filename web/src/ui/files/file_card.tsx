@@ -3,7 +3,7 @@ import type { ComponentChildren } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import type { ShownFile } from '../../model/contract/files';
 import { opensInTab, sizeLabel } from '../../model/common/file_types';
-import { useAction } from '../controls/paged_list';
+import { useAction } from '../state/query_hooks';
 import { DownloadIcon, FileIcon } from '../controls/icons';
 import { useTeam } from '../state/team_context';
 import { useIsNear } from '../state/picture_hooks';

@@ -2,7 +2,8 @@
 import { useState } from 'preact/hooks';
 import type { FileLimits, ShownFile, Space } from '../../model/contract/files';
 import { sizeLabel } from '../../model/common/file_types';
-import { Listing, useAction, useAnswer } from '../controls/paged_list';
+import { Listing } from '../controls/paged_list';
+import { useAction, useAnswer } from '../state/query_hooks';
 import { Problem } from '../controls/form_controls';
 import { ConfirmDialog } from '../controls/dialog';
 import { Field } from '../controls/text_field';

@@ -1,6 +1,6 @@
 // One message, with its time, delivery status, reactions and toolbar.
 import { Component, type ComponentChild } from 'preact';
-import type { ShownMessage } from '../../model/contract/app';
+import type { ShownMessage } from '../../model/contract/messages';
 import { Avatar, Name } from '../controls/avatar';
 import { Body } from './message_body';
 import { exactNow } from '../state/clock';
@@ -10,8 +10,9 @@ import { endsRightToLeft } from '../text/text_direction';
 import { withLineBreaks } from '../text/line_breaks';
 import { powersOver, type Rules } from './message_permissions';
 import { clockLabel, fullLabel } from '../text/time_format';
-import { isUnsent, markMeaning, markName, namesText } from '../text/labels';
+import { isUnsent, markMeaning, markName } from '../text/labels';
 import type { MessageActions } from './message_actions';
+import { ReactionButtons } from './reactions';
 import { Quote } from './quote';
 import { useProfiles } from '../state/team_context';
 
@@ -68,10 +69,7 @@ function Notes({ message, active, actions, rules }: MessageProps) {
   if (reactions.length === 0 && !edited && !pinned) return null;
   return (
     <div class="notes">
-      {reactions.map(({ emoji, count, names, mine }) => (
-        <button key={emoji} type="button" class="reaction" tabIndex={tab} disabled={rules.isClosed} aria-pressed={mine} aria-label={`${emoji} ${count}: ${namesText(names, count)}`} data-tip={namesText(names, count)}
-          onClick={() => { actions.react(message, emoji); }}><span class="emoji">{emoji}</span> {count}</button>
-      ))}
+      <ReactionButtons message={message} active={active} actions={actions} rules={rules} />
       {pinned && <span class="note"><PinIcon />Pinned</span>}
       {edited && <button type="button" class="note" tabIndex={tab} data-tip="Show earlier texts" onClick={() => { actions.ask('earlier', message); }}>Edited</button>}
     </div>

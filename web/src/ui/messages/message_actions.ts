@@ -1,11 +1,13 @@
 // The actions of a message's toolbar and menu, and the state that they set: an open dialog, or a reply or
 // edit in the composer.
 import { signal, type Signal } from '@preact/signals';
-import type { Outcome, Quoted, ShownMessage, Timeline } from '../../model/contract/app';
+import type { Quoted, ShownMessage, Timeline } from '../../model/contract/messages';
+import type { Outcome } from '../../model/contract/common';
 import type { ShownFile } from '../../model/contract/files';
 import type { Messages } from '../../model/contract/team';
 import { copyText } from '../controls/clipboard';
 import { withLineBreaks } from '../text/line_breaks';
+import type { Rules } from './message_permissions';
 import type { View } from '../state/view_state';
 
 export interface Asked {
@@ -46,3 +48,5 @@ export function actionsFor(view: View, messages: Messages, timeline: Timeline) {
 }
 
 export type MessageActions = ReturnType<typeof actionsFor>;
+
+export interface MessageDialogProps extends Asked { readonly actions: MessageActions; readonly rules: Rules; readonly close: () => void }

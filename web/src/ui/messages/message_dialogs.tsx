@@ -1,54 +1,19 @@
-// The dialogs of a message: its menu, the reaction picker, its edit history and readers, and the delete
-// confirmations.
+// The dialogs of a message: its menu, its edit history and readers, and the delete confirmations.
 import type { ComponentChild } from 'preact';
-import { useState } from 'preact/hooks';
-import { useAnswer } from '../controls/paged_list';
+import { useAnswer } from '../state/query_hooks';
 import { exactNow } from '../state/clock';
 import { Problem } from '../controls/form_controls';
 import { ConfirmDialog, Dialog } from '../controls/dialog';
-import { Field } from '../controls/text_field';
 import { CopyIcon, DeleteIcon, EditIcon, EyeIcon, PinIcon, ReactIcon, ReplyIcon } from '../controls/icons';
-import { powersOver, type Rules } from './message_permissions';
+import { powersOver } from './message_permissions';
 import { momentLabel } from '../text/time_format';
 import { namesText } from '../text/labels';
-import type { Asked, MessageActions } from './message_actions';
+import type { Asked, MessageActions, MessageDialogProps } from './message_actions';
 import { useTeam } from '../state/team_context';
 import { useView } from '../state/view_state';
+import { kEmojis, kInMenu, Emojis, walk, Picker } from './reactions';
 
-const kEmojis = '👍 ❤️ 😂 🎉 👀 ✅ 🙏 👏 🙌 🔥 🚀 💯 😊 😮 😢 🤔 😅 👎 👋 💪 💡 ☕ ❓ ❌'.split(' ');
-const kInMenu = 6;
-
-interface Props extends Asked { readonly actions: MessageActions; readonly rules: Rules; readonly close: () => void }
-
-function Emojis({ among, message, actions, close }: Props & { readonly among: readonly string[] }) {
-  const isMine = (emoji: string): boolean => message.reactions?.some((each) => each.emoji === emoji && each.mine) ?? false;
-  return <div class="emojis">{among.map((emoji) => <button key={emoji} type="button" class="icon-button" aria-pressed={isMine(emoji)} onClick={() => { close(); actions.react(message, emoji); }}>{emoji}</button>)}</div>;
-}
-
-function walk(event: KeyboardEvent & { readonly currentTarget: HTMLElement }): void {
-  const buttons = [...event.currentTarget.querySelectorAll('button')];
-  const at = buttons.findIndex((button) => button === event.target);
-  const down = buttons[at]?.closest('.emojis') ? kInMenu : 1;
-  const step = { ArrowLeft: -1, ArrowRight: 1, ArrowUp: -down, ArrowDown: down }[event.key];
-  if (step === undefined || at < 0) return;
-  event.preventDefault();
-  buttons[at + step]?.focus();
-}
-
-function Picker(props: Props) {
-  const { message, actions, near, close } = props;
-  const [typed, setTyped] = useState('');
-  return (
-    <Dialog title="React" class="menu" bare near={near} close={close}>
-      <form onKeyDown={walk} onSubmit={(event) => { event.preventDefault(); close(); if (typed.trim() !== '') actions.react(message, typed.trim()); }}>
-        <Emojis {...props} among={kEmojis} />
-        <Field label="Or type any emoji, then Enter" name="emoji" autocomplete="off" value={typed} change={setTyped} />
-      </form>
-    </Dialog>
-  );
-}
-
-function Menu(props: Props) {
+function Menu(props: MessageDialogProps) {
   const { message, actions, rules, near, close } = props;
   const may = powersOver(message, rules, exactNow());
   // The action runs after the menu has closed. Copying and the composer need the focus, which a modal dialog
@@ -73,7 +38,7 @@ function Menu(props: Props) {
   );
 }
 
-function Story({ what, message, close }: Props) {
+function Story({ what, message, close }: MessageDialogProps) {
   const { messages } = useTeam();
   const story = useAnswer(() => messages.story(message.id ?? 0n), [message]);
   const title = what === 'readers' ? 'Read by' : 'Earlier texts';
@@ -91,7 +56,7 @@ function Story({ what, message, close }: Props) {
   );
 }
 
-export function MessageDialog({ actions, rules, peer }: Pick<Props, 'actions' | 'rules'> & { readonly peer: string }) {
+export function MessageDialog({ actions, rules, peer }: Pick<MessageDialogProps, 'actions' | 'rules'> & { readonly peer: string }) {
   const { isSelf } = useView();
   const asked = actions.asked.value;
   if (asked === null) return null;

@@ -1,7 +1,7 @@
 // Turns a conversation's messages into the rows of the message list: day separators, the "New messages"
 // divider, and the messages. Consecutive messages form a group if they have the same sender and day, and are
 // at most five minutes apart.
-import type { ShownMessage } from '../../model/contract/app';
+import type { ShownMessage } from '../../model/contract/messages';
 import { dayLabel, dayNumber } from '../text/time_format';
 
 export const kGroupGap_ms = 300_000;

@@ -2,7 +2,7 @@
 // and loads more messages near either end.
 import { useSignalEffect } from '@preact/signals';
 import { useCallback, useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
-import type { ShownMessage, Timeline } from '../../model/contract/app';
+import type { ShownMessage, Timeline } from '../../model/contract/messages';
 import type { Room } from '../../model/contract/team';
 import { exactNow } from '../state/clock';
 import { Avatar } from '../controls/avatar';

@@ -1,6 +1,6 @@
 // Decides which actions to offer for a message. The cluster enforces the rules. This only hides the actions
 // that it would refuse.
-import type { ShownMessage } from '../../model/contract/app';
+import type { ShownMessage } from '../../model/contract/messages';
 import { kEditTime_ms, type Room } from '../../model/contract/team';
 
 export interface Rules {

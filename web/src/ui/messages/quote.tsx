@@ -1,5 +1,5 @@
 // A quoted message: its sender and its first line.
-import type { Quoted } from '../../model/contract/app';
+import type { Quoted } from '../../model/contract/messages';
 import { Name } from '../controls/avatar';
 import { plainText, spansOf } from '../text/markdown';
 

@@ -1,7 +1,7 @@
 // The ways to enter a room: browsing all rooms, creating one, or opening its URL.
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Room, RoomSettings } from '../../model/contract/team';
-import { useAction, useAnswer } from '../controls/paged_list';
+import { useAction, useAnswer } from '../state/query_hooks';
 import { Avatar } from '../controls/avatar';
 import { Problem, SmallButton, Switch } from '../controls/form_controls';
 import { Dialog } from '../controls/dialog';

@@ -1,7 +1,7 @@
 // The room details dialog: the members, the user's own settings, and the owners' settings.
 import { useEffect, useState } from 'preact/hooks';
 import type { Room, RoomSettings } from '../../model/contract/team';
-import { useAction } from '../controls/paged_list';
+import { useAction } from '../state/query_hooks';
 import { Avatar } from '../controls/avatar';
 import { Problem, SmallButton, Switch } from '../controls/form_controls';
 import { ConfirmDialog, Dialog } from '../controls/dialog';

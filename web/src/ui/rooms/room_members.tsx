@@ -1,8 +1,8 @@
 // A room's member list, and the dialog for adding members.
 import { useState } from 'preact/hooks';
-import type { Person } from '../../model/contract/app';
+import type { Person } from '../../model/contract/common';
 import { kMostAddedAtOnce, type MemberChange, type Room, type RoomMember } from '../../model/contract/team';
-import { useAction } from '../controls/paged_list';
+import { useAction } from '../state/query_hooks';
 import { Avatar, Name } from '../controls/avatar';
 import { HowOthersCome } from '../account/onboarding';
 import { Problem, SmallButton } from '../controls/form_controls';

@@ -1,8 +1,9 @@
 // The quick switcher (Ctrl-K), which opens any conversation, room or user. It lists recent conversations
 // first, followed by all users.
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
-import type { ConversationRow, Person } from '../../model/contract/app';
-import { useAnswer } from '../controls/paged_list';
+import type { ConversationRow } from '../../model/contract/app';
+import type { Person } from '../../model/contract/common';
+import { useAnswer } from '../state/query_hooks';
 import { Dialog } from '../controls/dialog';
 import { Avatar, Name } from '../controls/avatar';
 import { CloseIcon, SearchIcon } from '../controls/icons';

@@ -1,7 +1,7 @@
 // The dialogs for message search and pinned messages. A click on a result opens the message in its
 // conversation.
 import { useRef, useState } from 'preact/hooks';
-import type { Quoted } from '../../model/contract/app';
+import type { Quoted } from '../../model/contract/messages';
 import { isRoom } from '../../model/common/names';
 import type { Hit } from '../../model/contract/team';
 import { Listing } from '../controls/paged_list';

@@ -2,7 +2,7 @@
 import { createContext } from 'preact';
 import { useContext, useEffect } from 'preact/hooks';
 import type { People, Profile, Team } from '../../model/contract/team';
-import { useAnswer } from '../controls/paged_list';
+import { useAnswer } from './query_hooks';
 
 const kPresenceEvery_ms = 30_000;
 

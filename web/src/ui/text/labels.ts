@@ -1,5 +1,6 @@
 // Texts that several views share.
-import type { Connection, Mark } from '../../model/contract/app';
+import type { Connection } from '../../model/contract/app';
+import type { Mark } from '../../model/contract/messages';
 import type { Room } from '../../model/contract/team';
 
 export function markName(mark: Mark): string {

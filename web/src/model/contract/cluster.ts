@@ -1,0 +1,43 @@
+// The cluster's status, as the cluster view shows it.
+
+
+
+export interface ClusterNode {
+  readonly id: number;
+  readonly role: 'leader' | 'follower' | 'candidate' | 'unknown';
+  readonly voter: boolean;
+  readonly peerAddr: string;
+  readonly clientAddr: string;
+  readonly httpAddr: string;
+  readonly matchIndex: bigint;
+  readonly lag: number; // The number of entries by which it trails the commit index.
+  readonly lastContactMs?: number;
+  readonly healthy: boolean;
+  readonly diskFull?: boolean; // As far as the reporting node knows.
+  readonly asked: boolean; // Whether this is the node that reported the status.
+}
+
+export interface LeaderChange {
+  readonly term: bigint;
+  readonly leaderId: number;
+  readonly at: Date;
+  readonly gapMs?: number; // How long the cluster accepted no writes.
+}
+
+export interface ClusterView {
+  readonly clusterId: string;
+  readonly nodes: readonly ClusterNode[]; // Sorted by id.
+  readonly leaderId: number; // Zero if there is no leader.
+  readonly term: bigint;
+  readonly commitIndex: bigint;
+  readonly appliedIndex: bigint; // The applied index of the reporting node.
+  readonly writable: boolean;
+  readonly disksFull?: boolean; // Too many nodes have full disks, so nothing new can be written.
+  readonly ageMs?: number;
+  readonly writesPerSecond: readonly number[]; // Up to 60 samples, one per second, oldest first.
+  readonly leaderChanges: readonly LeaderChange[]; // Newest first.
+  readonly askedNode: string; // The origin of the reporting node.
+  readonly askedId: number;
+  readonly version: string;
+  readonly reachable: boolean; // If false, no node responds and the other fields are the last known values.
+}
