@@ -46,17 +46,17 @@ for (const { colorScheme, viewport } of [
     await look('a conversation');
     await chat.messages.first().hover();
     await chat.messages.first().getByRole('button', { name: 'More' }).click();
-    await page.getByRole('button', { name: 'Delete for you' }).click();
+    await page.getByRole('button', { name: 'Delete for me' }).click();
     await expect(page.getByRole('dialog', { name: 'Delete this message?' })).toBeVisible();
     await look('asked before a deletion');
     await page.keyboard.press('Escape');
 
-    const back = page.getByRole('button', { name: 'Back to the conversations' });
+    const back = page.getByRole('button', { name: 'Back to conversations' });
     const toList = async (): Promise<void> => { if (await back.isVisible()) await back.click(); };
     await toList();
     const settings = await chat.openSettings();
     await settings.getByRole('button', { name: 'Delete account…' }).click();
-    await settings.getByRole('button', { name: 'Delete account for good' }).click();
+    await settings.getByRole('button', { name: 'Permanently delete account' }).click();
     await expect(settings.getByLabel('Password', { exact: true })).toHaveAttribute('aria-invalid', 'true');
     await look('settings');
     await page.keyboard.press('Escape');
@@ -66,7 +66,7 @@ for (const { colorScheme, viewport } of [
     await page.keyboard.press('Escape');
 
     await chat.pulse.click();
-    await expect(page.getByRole('complementary', { name: 'Cluster' })).toContainText('leads in term');
+    await expect(page.getByRole('complementary', { name: 'Cluster' })).toContainText('is the leader in term');
     await look('the cluster');
     await page.keyboard.press('Escape');
 

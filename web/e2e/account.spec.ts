@@ -81,10 +81,10 @@ test('deleting an account requires its password, and the other party sees that i
   const settings = await anns.openSettings();
   await settings.getByRole('button', { name: 'Delete account…' }).click();
   await settings.getByLabel('Password', { exact: true }).fill('not her password');
-  await settings.getByRole('button', { name: 'Delete account for good' }).click();
+  await settings.getByRole('button', { name: 'Permanently delete account' }).click();
   await expect(settings.getByLabel('Password', { exact: true })).toHaveAttribute('aria-invalid', 'true');
   await settings.getByLabel('Password', { exact: true }).fill(kPassword);
-  await settings.getByRole('button', { name: 'Delete account for good' }).click();
+  await settings.getByRole('button', { name: 'Permanently delete account' }).click();
   await expect(anns.door).toBeVisible();
 
   await bens.expectBodies(['kept by ben']);

@@ -25,17 +25,17 @@ test('an admin invites a user, resets the password, disables the account, and se
   await press(page, 'Invite people');
   await choose(manage, 'Invited people');
   await expect(manage).toContainText('only with an invitation link');
-  await press(manage, 'Make a link');
+  await press(manage, 'Create link');
   await press(manage, 'Revoke');
-  await expect(manage).toContainText('There are none.');
-  await press(manage, 'Make a link');
+  await expect(manage).toContainText('No active links.');
+  await press(manage, 'Create link');
   const invitation = await copied();
 
   const guest = await open();
   const door = guest.page.getByRole('main');
   await test.step('an invitation is pasted into an open tab', async () => {
     await press(door, 'Forgot your password?');
-    await expect(door).toContainText(/for an invitation link.*for a password link/);
+    await expect(door).toContainText(/for an invitation link.*for a password reset link/);
     await guest.page.goto(invitation);
     await expect(door).toContainText(`${boss.name} invited you`);
     await guest.fillDoor('li.wei', 'soon to be forgotten');
@@ -61,9 +61,9 @@ test('an admin invites a user, resets the password, disables the account, and se
     await manage.getByLabel('Search people').fill('Li Wei');
     await expect(manage.getByRole('listitem')).toHaveText(['li.wei']);
     await press(manage, 'li.wei');
-    await press(manage, 'Make a password link');
+    await press(manage, 'Create reset link');
     await guest.page.goto(await copied());
-    await press(guest.page, 'Log out and use it');
+    await press(guest.page, 'Log out and continue');
     await expect(door).toContainText('For li.wei.');
     await guest.page.reload();
     await door.getByLabel('New password').fill('one to be remembered');
@@ -89,6 +89,6 @@ test('an admin invites a user, resets the password, disables the account, and se
   await expect(manage.getByRole('button', { name: 'li.wei Admin' })).toBeVisible();
   await choose(manage, 'Audit log');
   await expect(manage).toContainText(/li\.wei created an account with link \d+\./);
-  await manage.getByLabel('Only what admins did').check();
-  await expect(manage.getByRole('listitem')).toHaveText([/made li.wei an admin/, /made li.wei a member/, /disabled the account of li.wei/, /password link for li.wei/, /an invitation/, /revoked link/, /an invitation/, /to invited people/]);
+  await manage.getByLabel('Admin actions only').check();
+  await expect(manage.getByRole('listitem')).toHaveText([/made li.wei an admin/, /made li.wei a member/, /disabled li.wei's account/, /reset link for li.wei/, /an invitation/, /revoked link/, /an invitation/, /to invited people/]);
 });

@@ -21,7 +21,7 @@ test('the cluster view shows nodes, roles, term and indexes live, and a failover
   await expect(async () => {
     leader = await cluster.leader();
     const { term } = await cluster.status(leader);
-    await expect(view.getByRole('status')).toContainText(`Node ${String(leader)} leads in term ${term.toLocaleString('en')}.`, kSoon);
+    await expect(view.getByRole('status')).toContainText(`Node ${String(leader)} is the leader in term ${term.toLocaleString('en')}.`, kSoon);
     for (const id of cluster.ids) await expect(node(id)).toContainText(id === leader ? 'Leader' : 'Follower', kSoon);
     await expect(fact('Term')).toHaveText(term.toLocaleString('en'), kSoon);
   }).toPass();
@@ -39,7 +39,7 @@ test('the cluster view shows nodes, roles, term and indexes live, and a failover
   await expect(async () => {
     const next = await cluster.leader();
     const { term } = await cluster.status(next);
-    await expect(view.getByRole('status')).toContainText(`Node ${String(next)} leads`, kSoon);
+    await expect(view.getByRole('status')).toContainText(`Node ${String(next)} is the leader`, kSoon);
     await expect(node(next)).toContainText('Leader', kSoon);
     await expect(view.getByText(`Node ${String(next)} took over, term ${term.toLocaleString('en')}`, { exact: true })).toBeVisible(kSoon);
   }).toPass();
@@ -49,10 +49,10 @@ test('the cluster view shows nodes, roles, term and indexes live, and a failover
 
   // Kill the reporting node, so that another takes over. That is usually the node that served the web app,
   // unless it was slow to respond.
-  const here = Number(await view.getByRole('listitem').filter({ hasText: 'answers here' }).getAttribute('data-node'));
+  const here = Number(await view.getByRole('listitem').filter({ hasText: 'reporting' }).getAttribute('data-node'));
   await cluster.kill(here);
   await expect(node(here)).toContainText(/Down|No contact/);
-  await expect(node(here)).not.toContainText('answers here');
+  await expect(node(here)).not.toContainText('reporting');
   await chat.expectNoReload();
   await chat.page.keyboard.press('Escape');
   await expect(view).toHaveCount(0);

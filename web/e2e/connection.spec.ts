@@ -88,13 +88,13 @@ test('without a majority an action is refused promptly with a plain message, and
   await expect(anns.banner).toContainText("Messages can't be sent right now.");
   consoles.expectRefusal(401);
   await stranger.logIn(ben.name);
-  await expect(stranger.page.getByRole('alert')).toHaveText("This can't be done right now. Try again in a moment.", kSoon);
+  await expect(stranger.page.getByRole('alert')).toHaveText("Parley is temporarily unavailable. Try again in a moment.", kSoon);
   const settings = await anns.openSettings();
   await settings.getByRole('button', { name: 'Delete account…' }).click();
   await settings.getByLabel('Password', { exact: true }).fill(kPassword);
-  await settings.getByRole('button', { name: 'Delete account for good' }).click();
+  await settings.getByRole('button', { name: 'Permanently delete account' }).click();
   // Match only this form's alert, because the session list above it may show the same error.
-  await expect(settings.locator('form', { hasText: 'Delete account for good' }).getByRole('alert')).toHaveText("This can't be done right now. Try again in a moment.", kSoon);
+  await expect(settings.locator('form', { hasText: 'Permanently delete account' }).getByRole('alert')).toHaveText("Parley is temporarily unavailable. Try again in a moment.", kSoon);
   await cluster.heal();
   await stranger.logIn(ben.name);
   await stranger.expectLive();

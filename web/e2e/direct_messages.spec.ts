@@ -143,7 +143,7 @@ test('users are found by part of their name or by a glob, and a conversation can
   await expect(chat.palette.getByRole('option')).toHaveCount(1);
   await expect(chat.palette.getByRole('option')).toContainText(second.name);
   await field.fill(`${stem}-nobody`);
-  await expect(chat.palette.getByText(/Nobody here is called/)).toBeVisible();
+  await expect(chat.palette.getByText(/No results for/)).toBeVisible();
   await field.fill(first.name);
   await expect(chat.palette.getByRole('option')).toHaveCount(1);
   await field.press('Enter');
@@ -195,7 +195,7 @@ test('an undeliverable message is marked as failed with its reason, and can be d
   await ben.deleteAccount();
   await chat.page.context().setOffline(false);
   await chat.expectMark('too late', 'Failed');
-  await expect(chat.message('too late')).toContainText('This person has no account any more.');
+  await expect(chat.message('too late')).toContainText('This account no longer exists.');
   await chat.message('too late').getByRole('button', { name: 'Discard' }).click();
   await expect(chat.message('too late')).toHaveCount(0);
 });

@@ -213,9 +213,9 @@ test('people and rooms have pictures, and a file can be deleted', async ({ open,
   await button(settings, `Delete ${kNotes.name}`).click();
   await button(page, 'Delete').click();
   await expect(settings.getByText('This file was deleted.')).toBeVisible();
-  await settings.getByLabel('Per file, in MB').fill('30');
+  await settings.getByLabel('Per file (MB)').fill('30');
   await button(settings, 'Save limits').click();
-  await expect(settings).toContainText('Up to 30 MB each');
+  await expect(settings).toContainText('Up to 30 MB per file');
   await expectAccessible(anns);
   await bens.room('gallery').click();
   await expect(bens.message('soon gone')).toContainText('This file was deleted.');

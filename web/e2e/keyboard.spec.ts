@@ -95,7 +95,7 @@ test('a room can be joined by keyboard, and the arrows move on from a link in a 
   await chat.palette.getByRole('combobox').fill('garden');
   await expect(chat.palette.getByRole('option').first()).toContainText('garden');
   await keyboard.press('Enter');
-  await expect(chat.page.getByRole('heading', { name: 'You are not in this room' })).toBeFocused();
+  await expect(chat.page.getByRole('heading', { name: "You're not in this room" })).toBeFocused();
   await keyboard.press('Tab');
   await keyboard.press('Enter');
   await expect(chat.messages).toHaveCount(2);

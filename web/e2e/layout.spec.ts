@@ -41,7 +41,7 @@ for (const [what, viewport, scale] of [
     await chat.expectCommitted('short');
     await expect(chat.message('short')).toBeInViewport();
     await expect(chat.composer).toBeInViewport();
-    const back = page.getByRole('button', { name: 'Back to the conversations' });
+    const back = page.getByRole('button', { name: 'Back to conversations' });
     if (await back.isVisible()) await back.click();
     await expect(chat.list).toBeVisible();
     await expect(chat.row(ben.name)).toBeInViewport();
@@ -57,7 +57,7 @@ for (const [what, viewport, scale] of [
     await page.keyboard.press('Escape');
     await chat.pulse.click();
     await expect(page.getByRole('complementary', { name: 'Cluster' })).toBeVisible();
-    await expect(page.getByRole('complementary', { name: 'Cluster' })).toContainText('leads in term');
+    await expect(page.getByRole('complementary', { name: 'Cluster' })).toContainText('is the leader in term');
     await check('the cluster');
     await page.keyboard.press('Escape');
     await expect(chat.list).toBeVisible();

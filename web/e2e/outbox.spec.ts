@@ -42,7 +42,7 @@ test('five queued messages arrive once and in order despite a reload and a lost 
   const lost = cluster.loseOneReply(kSend);
   await anns.page.context().setOffline(false);
   await lost.answered;
-  await anns.expectMark(kFive[0]!, 'Sending again', 'Sent', 'Read');
+  await anns.expectMark(kFive[0]!, 'Retrying', 'Sent', 'Read');
   for (const body of kFive) await anns.expectCommitted(body);
   await anns.expectBodies(kFive);
   await bens.expectBodies(kFive);

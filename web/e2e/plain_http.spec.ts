@@ -28,5 +28,5 @@ test('eight tabs all receive and send, even while they show the cluster view', a
   for (const tab of tabs) await expect(tab.message('to every tab')).toHaveCount(1);
   await tabs.at(-1)!.send('from the last');
   for (const tab of tabs) await tab.expectCommitted('from the last');
-  await expect(await first!.openSettings()).toContainText('only at an https address');
+  await expect(await first!.openSettings()).toContainText('Notifications require HTTPS');
 });

@@ -53,7 +53,7 @@ test('a team sets up display names, a room and its members, and gets mentions an
   await page.keyboard.press('Enter');
   await expect(annas.composer).toHaveValue('Coffee, @ben ');
   await page.keyboard.press('Enter');
-  await expect(bens.room('Küche / 2')).toHaveAccessibleName(/1 for you 2 unread$/);
+  await expect(bens.room('Küche / 2')).toHaveAccessibleName(/1 mention 2 unread$/);
   await expect(bens.page).toHaveTitle('(2) Parley');
   await bens.room('Küche / 2').tap();
   await expect(saying(bens, 'Welcome')).toContainText('Anna Schmidt anna');
@@ -72,8 +72,8 @@ test('a team sets up display names, a room and its members, and gets mentions an
   await expectAccessible(annas);
   await button(page, 'Remove from room').click();
   await expect(button(page, /^ben/)).toHaveCount(0);
-  await expect(bens.page.getByText('You are not in this room')).toBeVisible();
-  await button(bens.page, 'Back to the conversations').tap();
+  await expect(bens.page.getByText("You're not in this room")).toBeVisible();
+  await button(bens.page, 'Back to conversations').tap();
   await button(bens.page, 'Browse').tap();
   await button(bens.page, 'Join kitchen').tap();
   await expect(bens.composer).toHaveValue('a draft');
@@ -86,7 +86,7 @@ test('a team sets up display names, a room and its members, and gets mentions an
   await expect(page.getByText('This room is archived.')).toBeVisible();
   await button(page, 'Leave room').click();
   await button(page, 'Leave').click();
-  await expect(page.getByText('You are in no room yet.')).toBeVisible();
+  await expect(page.getByText("You haven't joined any rooms yet.")).toBeVisible();
 });
 
 test('messages can be replied to, edited, reacted to, pinned, found and deleted', async ({ open, person }) => {

@@ -155,7 +155,7 @@ test('without a majority every action is refused without effect, even if the pre
   await until(() => cluster.streams.get(cluster.node(0).origin) === 0 && cluster.streamCount === 1);
   const stranger = new FakeBrowser(cluster.transport, cluster.node(1).origin).openTab();
   tabs.push(stranger);
-  const refused = { ok: false, unknown: false, reason: 'NO_LEADER', message: "This can't be done right now. Try again in a moment." };
+  const refused = { ok: false, unknown: false, reason: 'NO_LEADER', message: "Parley is temporarily unavailable. Try again in a moment." };
   expect(await timeline.remove(timeline.messages.value.map((message) => message.key))).toMatchObject(refused);
   expect(await stranger.app.logIn('carol', 'password')).toMatchObject(refused);
   expect(await stranger.app.register('dave', 'password')).toMatchObject(refused);
@@ -344,7 +344,7 @@ test('the tab logs out when its session was ended elsewhere', async () => {
   cluster.people[0]!.gone = true;
   timeline.send('too late');
   await until(() => tab.app.session.value.kind === 'signed_out');
-  expect(tab.app.session.value).toMatchObject({ why: 'The session has ended. Log in again.' });
+  expect(tab.app.session.value).toMatchObject({ why: 'Your session has ended. Please log in again.' });
 });
 
 test('node addresses are remembered, so a tab can start while its own node is dead', async () => {

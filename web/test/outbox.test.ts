@@ -190,7 +190,7 @@ test('a message with a forgotten request id is reported as unknown, and never re
   timeline.send('hello');
   await until(() => marks(timeline)[0] === 'failed');
   const [message] = timeline.messages.value;
-  expect(message!.failure).toMatch(/not known whether/);
+  expect(message!.failure).toMatch(/confirm whether/);
   expect(message!.canRetry).toBe(false);
   expect(cluster.sends.length).toBe(1);
 });
@@ -432,7 +432,7 @@ test("an entry that another tab has just started sending is retried only with th
   const requestId = new RequestIds().make();
   const outbox = await sendBeside(1, (entry) => ({ ...entry, requestId, state: 'sending' }));
   await until(() => outbox.entries.value[0]?.state === 'failed');
-  expect(outbox.entries.value[0]!.failure).toMatch(/not known whether/);
+  expect(outbox.entries.value[0]!.failure).toMatch(/confirm whether/);
   expect(cluster.sends).toEqual([requestId]);
 });
 

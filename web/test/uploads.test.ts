@@ -128,7 +128,7 @@ test("exceeding the account's quota is reported, and a retry creates the file ag
   cluster.files.isFull = true;
   send();
   await until(() => marks(timeline)[0] === 'failed');
-  expect(timeline.messages.value[0]!.failure).toMatch(/space for files is used up/u);
+  expect(timeline.messages.value[0]!.failure).toMatch(/reached your storage limit/u);
   cluster.files.isFull = false;
   timeline.retry(timeline.messages.value[0]!.key);
   await expectArrivedOnce();
@@ -144,7 +144,7 @@ test('an older release does not see a queued file, and logging out removes it', 
 
 test('a message is not sent if one of its files is rejected after Enter', async () => {
   timeline.tray.add([fileOf('empty', ''), fileOf('large', Buffer.alloc(25_000_001)), ...Array.from({ length: 9 }, () => fileOf('fine', 'x'))]);
-  expect(timeline.tray.problems.value.join()).toMatch(/up to 10 files: 1 left out/u);
+  expect(timeline.tray.problems.value.join()).toMatch(/up to 10 files per message\. Skipped 1/u);
   timeline.send('all of them');
   await until(() => timeline.draft.value === 'all of them');
   expect(timeline.tray.problems.value.join()).toMatch(/is empty.*The limit is 25 MB/u);

@@ -19,6 +19,6 @@ for (const name of files) {
 }
 console.log(`${'all, bytes: plain, gzip, brotli'.padEnd(49)} ${String(gzip).padStart(8)} ${String(brotli).padStart(8)}`);
 if (gzip > budget_bytes) {
-  console.error(`the page weighs ${gzip} bytes with gzip, at most ${budget_bytes}`);
+  console.error(`the web app is ${gzip} bytes with gzip, which exceeds the limit of ${budget_bytes}`);
   process.exit(1);
 }

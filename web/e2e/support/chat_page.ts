@@ -4,7 +4,7 @@ import { expect, type Locator, type Page } from '@playwright/test';
 import { kPassword } from './api';
 
 // The accessible names of the delivery statuses.
-export type MarkName = 'Queued' | 'Sending' | 'Sending again' | 'Sent' | 'Read' | 'Failed';
+export type MarkName = 'Queued' | 'Sending' | 'Retrying' | 'Sent' | 'Read' | 'Failed';
 
 const escaped = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|/-]/g, '\\$&');
 
@@ -80,7 +80,7 @@ export class ChatPage {
 
   // The connection indicator at the bottom of the sidebar, which opens the cluster view.
   get pulse(): Locator {
-    return this.page.getByRole('button', { name: /Show the cluster$/ });
+    return this.page.getByRole('button', { name: /Show cluster status$/ });
   }
 
   async expectLive(): Promise<void> {

@@ -27,10 +27,10 @@ export interface CallOptions {
 }
 
 // A call ends with its session, so that no attempt is sent with the token of a later session.
-const kSessionOver: AttemptError = { code: Code.Canceled, message: 'The session of this call is over.' };
+const kSessionOver: AttemptError = { code: Code.Canceled, message: 'Your session has ended.' };
 const sessionOver = (kind: CallErrorKind): CallError => new CallError(kind, 'SIGNED_OUT', kSessionOver.message, kSessionOver);
 
-const kNobody: AttemptError = { code: Code.Unavailable, message: 'No node can be reached.' };
+const kNobody: AttemptError = { code: Code.Unavailable, message: "Can't reach the server." };
 
 export type Attempt<T> = { readonly ok: true; readonly value: T; readonly node: string } | { readonly ok: false; readonly error: AttemptError; readonly node: string };
 
@@ -172,7 +172,7 @@ export class Caller {
       const answer = await this.once(ClusterService.method.getStatus, {}, node, kLook_ms, found.signal);
       // An error, such as an ended session, still proves that the node is up.
       const isGood = answer.ok ? leaderless.size === 0 || answer.value.writable : answer.error.info !== undefined && !isGoingAway(answer.error);
-      if (!isGood) throw new Error('not this one');
+      if (!isGood) throw new Error('the node is not usable');
       return node;
     });
     const node = await Promise.any(looks).catch(() => null);

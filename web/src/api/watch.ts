@@ -109,7 +109,7 @@ export class Watch {
     this.stream = stream;
     const unheeded = new Promise<AttemptError>((resolve) => {
       stream.signal.addEventListener('abort', () => {
-        setTimeout(resolve, kAbortTakes_ms, { code: Code.Unavailable, message: 'the node fell silent' });
+        setTimeout(resolve, kAbortTakes_ms, { code: Code.Unavailable, message: 'the node stopped sending heartbeats' });
       }, { once: true });
     });
     return Promise.race([this.read(node, stream), unheeded]);

@@ -116,7 +116,7 @@ class ParleyApp implements RunningApp {
 
   open(peer: Peer): Timeline {
     const account = this.account.peek();
-    if (!account) throw new Error('nobody is logged in');
+    if (!account) throw new Error('no user is logged in');
     return untracked(() => account.open(peer));
   }
 
@@ -147,7 +147,7 @@ class ParleyApp implements RunningApp {
       account,
       settings: this.settings,
       onStatus: (status) => { this.learnNodes(status); },
-      onSessionEnd: () => { this.keeper.end('The session has ended. Log in again.'); },
+      onSessionEnd: () => { this.keeper.end('Your session has ended. Please log in again.'); },
     });
   }
 

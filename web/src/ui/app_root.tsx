@@ -41,7 +41,7 @@ function escape(view: View): void {
 function stepUnread(view: View, step: 1 | -1): void {
   const rows = view.app.conversations.peek();
   const row = nextUnread(rows, rows.findIndex((candidate) => view.isOpen(candidate)), step);
-  if (row === null) view.say('Nothing unread.');
+  if (row === null) view.say('No unread messages.');
   else view.openRow(row);
 }
 
@@ -72,7 +72,7 @@ function handleKey(view: View, event: KeyboardEvent): void {
 function refuseFiles(view: View, event: ClipboardEvent | DragEvent): void {
   if (event.defaultPrevented || !filesOf(event)) return;
   event.preventDefault();
-  if (event.type !== 'dragover') view.say('Files can be attached where you write a new message.');
+  if (event.type !== 'dragover') view.say('You can only attach files to a new message.');
 }
 
 // Resizes the app to the area above the on-screen keyboard. iOS overlays the keyboard on the page, and pushes

@@ -34,7 +34,7 @@ function Head({ timeline, room }: MessageListProps) {
   const about = room?.topic ?? profile?.about ?? '';
   return (
     <header class="bar">
-      <button type="button" class="icon-button only-narrow" aria-label="Back to the conversations" onClick={() => { view.closeConversation(); }}><BackIcon /></button>
+      <button type="button" class="icon-button only-narrow" aria-label="Back to conversations" onClick={() => { view.closeConversation(); }}><BackIcon /></button>
       <Avatar {...peer} size={32} gone={gone} room={room} />
       <div class="bar-title">
         <h2><Name {...peer} /></h2>
@@ -43,7 +43,7 @@ function Head({ timeline, room }: MessageListProps) {
       {timeline.conversationId.value !== undefined && <IconButton label="Pinned messages" click={() => { view.dialog.value = 'pins'; }}><PinIcon /></IconButton>}
       {timeline.conversationId.value !== undefined && <IconButton label="Pictures and files" click={() => { view.dialog.value = 'files'; }}><FileIcon /></IconButton>}
       {room && <IconButton label="Members and details" click={() => { view.dialog.value = 'room'; }}><PeopleIcon /></IconButton>}
-      <button type="button" class="icon-button" aria-label="Cluster" data-tip="The cluster" aria-pressed={view.clusterShown.value} onClick={() => { view.toggleCluster(); }}><ClusterIcon /></button>
+      <button type="button" class="icon-button" aria-label="Cluster" data-tip="Cluster status" aria-pressed={view.clusterShown.value} onClick={() => { view.toggleCluster(); }}><ClusterIcon /></button>
     </header>
   );
 }
@@ -82,7 +82,7 @@ function Conversation({ opened, room }: { readonly opened: Opened; readonly room
       <MessageList {...props} />
       {!rules.isClosed && <Composer {...props} />}
       {gone && timeline.conversationId.value !== undefined && <div class="gone">This account was deleted. You can still read the conversation.</div>}
-      {room?.archived && <div class="gone">This room is archived. An owner can bring it back.</div>}
+      {room?.archived && <div class="gone">This room is archived. An owner can unarchive it.</div>}
       <MessageDialog actions={actions} rules={rules} peer={timeline.peer.value} />
       <OwnDialog {...props} />
     </>
@@ -100,7 +100,7 @@ function NothingOpen() {
   return (
     <div class="empty">
       <Logo size={44} />
-      <h2>{isNew ? 'Welcome to Parley' : 'No conversation is open'}</h2>
+      <h2>{isNew ? 'Welcome to Parley' : 'No conversation selected'}</h2>
       {isNew ? <Beginning /> : <p>Choose one on the left<span class="with-keys">, or press <kbd class="kbd">{kCommandKey}</kbd> <kbd class="kbd">K</kbd> to find a room or a person</span>.</p>}
     </div>
   );

@@ -7,29 +7,29 @@ import { markMeaning } from './text/labels';
 import { useView } from './state/view_state';
 
 const keys: readonly { readonly keys: readonly string[]; readonly does: string }[] = [
-  { keys: [kCommandKey, 'K'], does: 'Go to a room or a person' },
+  { keys: [kCommandKey, 'K'], does: 'Jump to a room or person' },
   { keys: [kCommandKey, 'Shift', 'F'], does: 'Search messages' },
   { keys: ['Alt', 'Shift', '↑'], does: 'Previous unread conversation' },
   { keys: ['Alt', 'Shift', '↓'], does: 'Next unread conversation' },
   { keys: ['Enter'], does: 'Send' },
   { keys: ['Shift', 'Enter'], does: 'New line' },
-  { keys: ['Ctrl', 'Enter'], does: 'Send from a tablet, where Enter makes a new line' },
-  { keys: ['↑'], does: 'Edit your last message, while you have typed nothing' },
-  { keys: ['↑', '↓'], does: 'Go from message to message; Tab reaches the buttons of one' },
+  { keys: ['Ctrl', 'Enter'], does: 'Send on a tablet, where Enter adds a new line' },
+  { keys: ['↑'], does: 'Edit your last message (when the message box is empty)' },
+  { keys: ['↑', '↓'], does: 'Move between messages, then press Tab for their buttons' },
   { keys: [kCommandKey, 'V'], does: 'Attach a copied screenshot or file' },
-  { keys: ['←', '→'], does: 'Go from picture to picture, while one is open' },
-  { keys: ['Esc'], does: 'Close what is open, or go to the newest message' },
-  { keys: ['?'], does: 'This help' },
+  { keys: ['←', '→'], does: 'Previous or next picture in the viewer' },
+  { keys: ['Esc'], does: 'Close a dialog, or jump to the newest message' },
+  { keys: ['?'], does: 'Show this help' },
 ];
 const formats: readonly (readonly [typed: string, gives: string])[] = [
   ['*word*', 'Italic'],
   ['**word**', 'Bold'],
-  ['`word`', 'Code, exactly as typed'],
-  ['```', 'On a line before and a line after a block of code'],
-  ['- item\n1. item', 'A list, from two lines on'],
-  ['@name\n@all', 'In a room: notifies this member, or from an owner everybody'],
-  ['> words', 'A quote'],
-  ['[name](https://…)', 'A link, shown with where it leads'],
+  ['`word`', 'Inline code'],
+  ['```', 'Code block (put this on the lines before and after it)'],
+  ['- item\n1. item', 'List (two or more lines)'],
+  ['@name\n@all', 'Mention a room member, or everyone (owners only)'],
+  ['> words', 'Quote'],
+  ['[name](https://…)', 'Link (its domain is shown too)'],
 ];
 const marks: readonly Mark[] = ['queued', 'committed', 'read', 'failed'];
 
@@ -43,7 +43,7 @@ export function Help() {
           <p>Tap a message, then the three dots, to react, reply, edit, pin or delete.</p>
         </section>
         <section class="section with-keys">
-          <h3>Keys</h3>
+          <h3>Keyboard shortcuts</h3>
           <dl class="keys">
             {keys.map((entry) => (
               <>
@@ -58,7 +58,7 @@ export function Help() {
           <dl class="keys">{formats.map(([typed, gives]) => <><dt class="mono">{typed}</dt><dd>{gives}</dd></>)}</dl>
         </section>
         <section class="section">
-          <h3>Marks on your messages</h3>
+          <h3>Message status</h3>
           <dl class="legend">
             {marks.map((mark) => (
               <>

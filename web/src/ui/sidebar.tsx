@@ -46,7 +46,7 @@ function Row({ row }: { readonly row: ConversationRow }) {
         <span class="row-line" dir="auto">{writer !== undefined && row.lastLine !== '' && <><bdi>{writer}:</bdi>{' '}</>}{plainText(spansOf(row.lastLine))}</span>
         <span class="row-end">
           {row.queued > 0 && <><MarkDrawing mark="queued" /><span class="vh">{row.queued} queued</span></>}
-          {room && room.mentions > 0 && <span class="badge badge-mention">{badgeText(room.mentions)}<span class="vh"> for you</span></span>}
+          {room && room.mentions > 0 && <span class="badge badge-mention">{badgeText(room.mentions)}<span class="vh">{room.mentions === 1 ? ' mention' : ' mentions'}</span></span>}
           {row.unread > 0 && <span class="badge">{badgeText(row.unread)}<span class="vh"> unread</span></span>}
         </span>
       </a>
@@ -81,7 +81,7 @@ function Rows() {
         <button type="button" class="text-button" onClick={() => { dialog.value = 'rooms'; }}>Browse</button>
         <IconButton label="New room" click={() => { dialog.value = 'new_room'; }}><PlusIcon /></IconButton>
       </div>
-      {rooms.length === 0 && <p class="list-hint">You are in no room yet.</p>}
+      {rooms.length === 0 && <p class="list-hint">You haven't joined any rooms yet.</p>}
       <ul class={rooms.length > kManyRooms ? 'rooms-many' : undefined}>{rooms.map((row) => <Row key={row.key} row={row} />)}</ul>
       <div class="list-title"><h2>Direct messages</h2></div>
       {direct.length === 0 && <p class="list-hint">No conversations yet.</p>}
@@ -100,7 +100,7 @@ function Pulse() {
   const words = { connecting: 'Connecting…', reconnecting: 'Reconnecting…', read_only: "Can't send right now", offline: 'Offline', live: 'Connected' }[connection.kind];
   const lamp = connection.kind === 'live' ? 'lamp lamp-live' : connection.kind === 'connecting' ? 'lamp' : 'lamp lamp-warning';
   return (
-    <button type="button" class="pulse" aria-label={`${words}. Show the cluster`} aria-pressed={view.clusterShown.value} onClick={() => { view.toggleCluster(); }}>
+    <button type="button" class="pulse" aria-label={`${words}. Show cluster status`} aria-pressed={view.clusterShown.value} onClick={() => { view.toggleCluster(); }}>
       <span class={lamp} /><span>{words}</span>
     </button>
   );
@@ -113,11 +113,11 @@ export function ListPane() {
       <div class="list-head">
         <div class="brand"><Logo size={22} />Parley</div>
         <IconButton label="Search messages" click={() => { view.dialog.value = 'search'; }}><SearchIcon /></IconButton>
-        <button type="button" class="icon-button" aria-label="Help" data-tip="Help and keys (?)" onClick={() => { view.dialog.value = 'help'; }}><HelpIcon /></button>
+        <button type="button" class="icon-button" aria-label="Help" data-tip="Help and shortcuts (?)" onClick={() => { view.dialog.value = 'help'; }}><HelpIcon /></button>
         <button type="button" class="icon-button" aria-label="Settings" data-tip="Settings" onClick={() => { view.dialog.value = 'settings'; }}><SettingsIcon /></button>
       </div>
       <button type="button" class="find" onClick={() => { view.dialog.value = 'switcher'; }}>
-        <PeopleIcon /><span>Find people, rooms</span><kbd class="kbd with-keys" aria-hidden="true">{kCommandKey} K</kbd>
+        <PeopleIcon /><span>Find people or rooms</span><kbd class="kbd with-keys" aria-hidden="true">{kCommandKey} K</kbd>
       </button>
       <Rows />
       <NotificationOffer />

@@ -45,7 +45,7 @@ const views: [name: string, scene: string, act?: (page: Page) => Promise<void>][
   ['switcher, nobody', '#/with/amara/100', async (page) => {
     await page.keyboard.press('Control+k');
     await page.keyboard.type('zzz');
-    await page.getByText('Nobody here').waitFor();
+    await page.getByText('No results for').waitFor();
   }],
   ['settings', '#/with/amara/100', async (page) => { await page.evaluate(() => { document.querySelector<HTMLElement>('[aria-label=Settings]')?.click(); }); }],
   ['settings of somebody with the longest name', '#/with/amara/100', async (page) => {
@@ -59,7 +59,7 @@ const views: [name: string, scene: string, act?: (page: Page) => Promise<void>][
   ['delete a message', '#/with/amara/100', async (page) => {
     await page.locator('.message').last().focus();
     await page.locator('.message').last().getByRole('button', { name: 'More' }).click();
-    await page.getByRole('button', { name: 'Delete for you' }).click();
+    await page.getByRole('button', { name: 'Delete for me' }).click();
     await page.getByRole('dialog', { name: 'Delete this message?' }).waitFor();
   }],
 ];

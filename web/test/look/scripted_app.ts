@@ -131,7 +131,7 @@ export function clusterView(change: Partial<ClusterView> = {}, down: readonly nu
   };
 }
 
-const refuse = (): Promise<Outcome<never>> => Promise.resolve({ ok: false, unknown: false, reason: 'NO_SUCH_METHOD', message: 'This works once the upgrade of Parley is finished.' });
+const refuse = (): Promise<Outcome<never>> => Promise.resolve({ ok: false, unknown: false, reason: 'NO_SUCH_METHOD', message: 'This feature will be available once the server upgrade is complete.' });
 
 // Behaves like a release without rooms.
 const team: Team = {

@@ -45,19 +45,19 @@ test('a route survives conversion to a URL fragment and back', () => {
 
 test('the banner describes problems without jargon, and is absent while connected', () => {
   expect([bannerText('live'), bannerText('connecting')]).toEqual([null, null]);
-  expect(bannerText('read_only')).toEqual({ tone: 'warning', headline: "Messages can't be sent right now.", detail: 'Keep writing. It will be sent later.' });
+  expect(bannerText('read_only')).toEqual({ tone: 'warning', headline: "Messages can't be sent right now.", detail: 'You can keep writing. Messages will be sent later.' });
   for (const kind of ['read_only', 'reconnecting', 'offline'] as const) expect(JSON.stringify(bannerText(kind))).not.toMatch(/node|majority|cluster|leader|term|queue/iu);
   expect([waitingText(0), waitingText(1), waitingText(2_000)]).toEqual(['', '1 message waiting', '2,000 messages waiting']);
   expect([tabTitle(0), tabTitle(3), tabTitle(1_000)]).toEqual(['Parley', '(3) Parley', '(999+) Parley']);
 });
 
 test('the cluster summary counts only voters, and states how many more may fail', () => {
-  expect(verdictOf(clusterView())).toMatchObject({ tone: 'good', detail: 'Node 2 leads in term 7. 2 more may fail.' });
-  expect(verdictOf(clusterView({}, [3, 4]))).toMatchObject({ tone: 'warning', detail: 'Node 2 leads in term 7. None may fail now.' });
+  expect(verdictOf(clusterView())).toMatchObject({ tone: 'good', detail: 'Node 2 is the leader in term 7. The cluster can tolerate 2 more failures.' });
+  expect(verdictOf(clusterView({}, [3, 4]))).toMatchObject({ tone: 'warning', detail: 'Node 2 is the leader in term 7. One more failure will stop sending.' });
   expect(verdictOf(clusterView({ writable: false, leaderId: 0 }, [2, 3, 4]))).toMatchObject({ headline: 'Read-only: no majority' });
-  expect(verdictOf(clusterView({ writable: false, leaderId: 0 }, [2]))).toMatchObject({ headline: 'Choosing a leader…' });
+  expect(verdictOf(clusterView({ writable: false, leaderId: 0 }, [2]))).toMatchObject({ headline: 'Electing a leader…' });
   expect(verdictOf(clusterView({ writable: false, disksFull: true })).headline).toBe('Read-only: the disks are full');
-  expect(verdictOf(clusterView({ reachable: false })).headline).toBe('No node answers');
+  expect(verdictOf(clusterView({ reachable: false })).headline).toBe('No node is responding');
   const nodes = clusterView().nodes.map((node) => ({ ...node, voter: node.id < 5 }));
   expect(quorumOf(nodes)).toEqual({ voters: 4, healthy: 4, needed: 3 });
 });
@@ -66,9 +66,9 @@ test('the cluster summary includes learners, both catching up and down', () => {
   const view = clusterView({}, [4, 5]);
   const [leader, fourth] = [view.nodes[1]!, view.nodes[3]!];
   const shrunk = { ...view, nodes: view.nodes.map((node) => ({ ...node, voter: node.id < 4 })) };
-  expect(verdictOf(shrunk)).toEqual({ tone: 'warning', headline: 'Working: 3 of 5 nodes are healthy', detail: 'Node 2 leads in term 7. One more may fail.' });
+  expect(verdictOf(shrunk)).toEqual({ tone: 'warning', headline: 'Degraded: 3 of 5 nodes are healthy', detail: 'Node 2 is the leader in term 7. The cluster can tolerate one more failure.' });
   const grown = { ...clusterView(), nodes: clusterView().nodes.map((node) => ({ ...node, voter: node.id < 5 })) };
-  expect(verdictOf(grown)).toEqual({ tone: 'good', headline: 'All 5 nodes are healthy', detail: 'Node 2 leads in term 7. One more may fail. Node 5 is catching up and has no vote yet.' });
+  expect(verdictOf(grown)).toEqual({ tone: 'good', headline: 'All 5 nodes are healthy', detail: 'Node 2 is the leader in term 7. The cluster can tolerate one more failure. Node 5 is catching up and is not a voter yet.' });
   expect([leader, fourth, { ...fourth, voter: false }, { ...fourth, voter: false, healthy: true }].map(roleName)).toEqual(['Leader', 'Down', 'Down', 'Catching up']);
 });
 

@@ -31,7 +31,7 @@ export class SessionKeeper {
     private readonly forget: (account: string, what: 'read' | 'everything') => Promise<void>,
   ) {
     caller.onSessionEnd = (token) => {
-      if (token !== undefined && token === caller.token) this.end('The session has ended. Log in again.');
+      if (token !== undefined && token === caller.token) this.end('Your session has ended. Please log in again.');
     };
     this.stop = keyValue.onChange((name) => { if (name === kName) this.adopt(); });
   }
@@ -95,7 +95,7 @@ export class SessionKeeper {
     } catch (error) {
       if (!(error instanceof CallError) || error.reason !== 'SESSION_ENDED') outcome = failure(error);
     }
-    const why = outcome.ok ? undefined : 'You are logged out here. Parley could not be told, so the session ends by itself within 30 days.';
+    const why = outcome.ok ? undefined : "You're logged out in this browser, but the server didn't confirm it. The session will expire within 30 days.";
     this.end(why, token);
     if (account !== undefined) await this.forget(account, 'read');
     return outcome;
@@ -118,13 +118,13 @@ export class SessionKeeper {
     } catch (error) {
       return failure(error);
     }
-    this.end('The account was deleted.', token);
+    this.end('Your account has been deleted.', token);
     if (account !== undefined) await this.forget(account, 'everything');
     return done;
   }
 
   private begin(account: Account | undefined, token: string): void {
-    if (!account) throw new Error('an answer without its account');
+    if (!account) throw new Error('the response has no account');
     const kept: Kept = { token, name: account.name, id: account.id.toString() };
     this.keyValue.set(kName, JSON.stringify(kept));
     this.signIn(kept);

@@ -3,24 +3,24 @@ import { CallError } from '../../api/errors';
 import type { Outcome } from '../contract/common';
 
 
-const kTryLater = "This can't be done right now. Try again in a moment.";
-const kAfterUpgrade = 'This works once the upgrade of Parley is finished.';
+const kTryLater = "Parley is temporarily unavailable. Try again in a moment.";
+const kAfterUpgrade = 'This feature will be available once the server upgrade is complete.';
 const kBusy = 'Parley is busy. Try again in a moment.';
 // The messages that the user sees for error reasons. For other reasons, the node's own message is shown.
 const kPlain: Readonly<Record<string, string>> = {
-  UNAVAILABLE: "Parley can't be reached. Check your connection, then try again.",
+  UNAVAILABLE: "Can't reach Parley. Check your connection and try again.",
   OVERLOADED: kBusy, TOO_MANY_PASSWORDS: kBusy, TOO_MANY_LOOKUPS: kBusy, OUT_OF_MEMORY: kBusy,
   NO_LEADER: kTryLater, NOT_FOUNDED: kTryLater, SHUTTING_DOWN: kTryLater, STATE_FAILED: kTryLater, STATE_UNREADABLE: kTryLater,
   DEADLINE_EXCEEDED: kTryLater, LEADER_LOST: kTryLater, GIVEN_UP: kTryLater,
-  DISK_FULL: "There is no room for anything new right now. What is here can be read.",
+  DISK_FULL: "The servers are out of storage. You can still read messages, but nothing new can be saved.",
   NO_SUCH_METHOD: kAfterUpgrade, UPGRADE_UNFINISHED: kAfterUpgrade,
   FILE_NOT_FOUND: 'This file was deleted.',
-  ACCOUNT_FULL: 'Your space for files is used up. You can delete some in Settings.',
-  CLUSTER_FULL: "This chat's space for files is used up. An admin can raise the limit.",
-  NO_ROOM_FOR_FILES: 'The servers have no room for files right now. Text can still be sent.',
-  ROOM_NOT_FOUND: 'There is no such room, or it is private and you are not in it.',
-  ACCOUNT_NOT_FOUND: 'Nobody here has this name.',
-  RECIPIENT_NOT_FOUND: 'This person has no account any more.',
+  ACCOUNT_FULL: "You've reached your storage limit. You can delete files in Settings.",
+  CLUSTER_FULL: "This chat has reached its storage limit. An admin can raise it.",
+  NO_ROOM_FOR_FILES: "The servers don't have enough free space for files. You can still send text.",
+  ROOM_NOT_FOUND: "This room doesn't exist, or it's private and you aren't a member.",
+  ACCOUNT_NOT_FOUND: 'No user has this name.',
+  RECIPIENT_NOT_FOUND: 'This account no longer exists.',
 };
 
 export const plainWords = (error: { readonly reason: string; readonly message: string }): string => kPlain[error.reason] ?? error.message;
@@ -33,7 +33,7 @@ export function failure(error: unknown): Outcome<never> {
     ok: false,
     unknown: error.kind === 'unknown',
     reason: error.reason,
-    message: error.kind === 'unknown' ? 'No answer came. This may have worked or not: look before you try again.' : plainWords(error),
+    message: error.kind === 'unknown' ? "The server didn't respond, so this may or may not have worked. Check before trying again." : plainWords(error),
     ...(field === '' ? {} : { field }),
   };
 }

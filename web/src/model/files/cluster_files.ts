@@ -116,7 +116,7 @@ export class ClusterFiles implements Files {
     const set = (fileId: bigint) => this.caller.write(methods.setPicture, (requestId) => ({ roomId, fileId, requestId }));
     if (!picture) return finished(set(0n));
     const avatar = await avatarOf(picture);
-    if (!avatar) return { ok: false, unknown: false, reason: 'NOT_A_PICTURE', message: "This browser can't read that as a picture. Try a JPEG or a PNG." };
+    if (!avatar) return { ok: false, unknown: false, reason: 'NOT_A_PICTURE', message: "This image format isn't supported. Try a JPEG or PNG." };
     return finished(this.writeAvatar(roomId ? 'Room picture.jpg' : 'Profile picture.jpg', avatar.jpeg).then(set));
   }
 
@@ -128,7 +128,7 @@ export class ClusterFiles implements Files {
 
   private async readPicture({ id, waits, mediaType, sizeBytes, previewBytes }: ShownFile, isPreview: boolean, stop: AbortSignal): Promise<Blob> {
     const [type, size] = isPreview ? [kJpeg, previewBytes] : [mediaType, sizeBytes];
-    if (!isRaster(type) || size > kMostInMemory_bytes) throw new Error('not to be shown');
+    if (!isRaster(type) || size > kMostInMemory_bytes) throw new Error('the file cannot be shown as a picture');
     const parts: BlobPart[] = [];
     if (waits) parts.push((await this.store.attachments(waits.key))[waits.index]?.[isPreview ? 'preview' : 'data'] ?? '');
     else for (let at = 0; at < size; at += kChunk_bytes) parts.push(await this.readChunk(id, at, isPreview, stop));

@@ -48,7 +48,7 @@ function attachmentOf({ file, location, blanked = file, scaled }: Item, keepsLoc
 }
 
 function objectionTo({ size, type }: File, limits: Outcome<FileLimits> | undefined): string | undefined {
-  if (size === 0) return type === '' ? 'is empty, or a folder.' : 'is empty.';
+  if (size === 0) return type === '' ? 'is empty or is a folder.' : 'is empty.';
   if (limits?.ok && size > limits.value.fileBytes) return `is too large (${sizeLabel(size)}). The limit is ${sizeLabel(limits.value.fileBytes)}.`;
   return undefined;
 }
@@ -69,7 +69,7 @@ export class DraftTray implements Tray {
   add(files: readonly File[]): void {
     const taken = files.slice(0, Math.max(0, kMostFiles - this.files.length));
     const limits = Promise.race([this.limits(), pause(kWaitForLimits_ms).then(() => undefined)]);
-    this.problems.value = taken.length < files.length ? [`A message takes up to ${kMostFiles} files: ${files.length - taken.length} left out.`] : [];
+    this.problems.value = taken.length < files.length ? [`You can attach up to ${kMostFiles} files per message. Skipped ${files.length - taken.length}.`] : [];
     this.items.value = [...this.items.peek(), ...taken.map((file) => ({ file }))];
     for (const file of taken) this.prepared = this.prepared.then(async () => this.admit(file, await limits));
   }
@@ -101,7 +101,7 @@ export class DraftTray implements Tray {
   }
 
   private async admit(file: File, limits: Outcome<FileLimits> | undefined): Promise<void> {
-    const result = objectionTo(file, limits) ?? await prepare(file).catch(() => "is a folder, or can't be read. To send a folder, zip it.");
+    const result = objectionTo(file, limits) ?? await prepare(file).catch(() => "is a folder or can't be read. To send a folder, zip it first.");
     if (typeof result === 'string') {
       this.remove(file);
       this.problems.value = [...this.problems.peek(), `“\u2068${file.name}\u2069” ${result}`];

@@ -174,7 +174,7 @@ export class ConversationTimeline implements Timeline {
     }
     this.change((window) => (window.find(id) ? window.around(id) : window));
     const isShown = this.messages.peek().some((message) => message.id === id);
-    return isShown ? done : { ok: false, unknown: false, reason: 'MESSAGE_NOT_FOUND', message: 'That message is gone, or from before you joined.' };
+    return isShown ? done : { ok: false, unknown: false, reason: 'MESSAGE_NOT_FOUND', message: 'That message was deleted, or was sent before you joined.' };
   }
 
   private async extendExcerpt(way: 'older' | 'newer'): Promise<void> {

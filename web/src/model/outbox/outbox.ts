@@ -324,7 +324,7 @@ export class Outbox {
 
   private async fail(entry: OutboxEntry, error: AttemptError, isUnknown: boolean): Promise<void> {
     const words = plainWords({ reason: error.info?.reason ?? 'UNAVAILABLE', message: error.message });
-    const failure = isUnknown ? 'It is not known whether this message was sent.' : words;
+    const failure = isUnknown ? "Couldn't confirm whether this message was sent." : words;
     // If the result is final or the cluster has forgotten the id, a retry with this id would fail in the same
     // way.
     const canRetry = !isUnknown && isRefused(error) && !isFinal(error);

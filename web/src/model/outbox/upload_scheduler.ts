@@ -78,7 +78,7 @@ export class Uploads {
   }
 
   private async fail({ sequence }: OutboxEntry, error: unknown): Promise<void> {
-    const failure = error instanceof CallError ? plainWords(error) : "The browser can't read this file any more. Attach it again.";
+    const failure = error instanceof CallError ? plainWords(error) : "This file can no longer be read. Please attach it again.";
     await this.world.store.update(sequence, (stored) => (awaitsFiles(stored) ? { ...stored, state: 'failed', failure, canRetry: true } : stored));
   }
 

@@ -3,7 +3,7 @@
 import { inLatinLetters } from '../../model/common/names';
 import { kPasswordMaxBytes, kPasswordMinBytes, sizeBytes } from '../text/text_limits';
 
-export const kNameRule = 'Letters a–z, digits, dots, hyphens and underscores. You can add your real name later.';
+export const kNameRule = 'Use letters a–z, numbers, dots, hyphens and underscores. You can add your real name later.';
 export const kPasswordRule = 'At least 8 characters. Longer is safer.';
 const kNameMax = 32;
 
@@ -19,10 +19,10 @@ export function nameProblem(typed: string): string | null {
   const bad = /[^a-z0-9._-]/u.exec(name);
   if (bad !== null) {
     const better = inLatinLetters(name).replace(/\s+/gu, '.').replace(/[^a-z0-9._-]/gu, '').slice(0, kNameMax);
-    const what = /\s/u.test(bad[0]) ? 'have no spaces' : `can't have “${bad[0]}”`;
-    return `Names ${what}. ${/[a-z0-9]/u.test(better) ? `Try “${better}”.` : 'Use a–z, 0–9, dot, hyphen or underscore.'}`;
+    const what = /\s/u.test(bad[0]) ? "can't contain spaces" : `can't contain “${bad[0]}”`;
+    return `Names ${what}. ${/[a-z0-9]/u.test(better) ? `Try “${better}”.` : 'Use only a–z, 0–9, dots, hyphens and underscores.'}`;
   }
-  return name.length > kNameMax ? `That is ${String(name.length)} characters. A name has at most ${String(kNameMax)}.` : null;
+  return name.length > kNameMax ? `Names can have up to ${String(kNameMax)} characters. This one has ${String(name.length)}.` : null;
 }
 
 // The server counts bytes, so a character outside ASCII counts as two to four.
@@ -30,5 +30,5 @@ export function passwordProblem(password: string): string | null {
   if (password === '') return 'Enter a password.';
   const size = sizeBytes(password);
   if (size < kPasswordMinBytes) return 'Too short. Use at least 8 characters.';
-  return size > kPasswordMaxBytes ? 'Too long. 128 letters at most, fewer with accents or emoji.' : null;
+  return size > kPasswordMaxBytes ? 'Too long. Use at most 128 characters, or fewer with accents or emoji.' : null;
 }

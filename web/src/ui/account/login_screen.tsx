@@ -86,7 +86,7 @@ function DoorForm({ mode, lead, typed, change, enter }: DoorFormProps) {
 function QuorumFigure() {
   const nodes = [{ x: 150, y: 40 }, { x: 262, y: 60 }, { x: 358, y: 112 }, { x: 262, y: 164 }, { x: 150, y: 184 }];
   return (
-    <svg class="door-figure" viewBox="0 0 400 224" role="img" aria-label="A message goes to five computers. Two are down, three have stored it: it is safe.">
+    <svg class="door-figure" viewBox="0 0 400 224" role="img" aria-label="A message is sent to five servers. Two are down, but three have stored it, so it is safe.">
       {nodes.map((node, index) => <path key={index} class={index < 3 ? 'wire wire-stored' : 'wire'} stroke-dasharray={index < 3 ? 'none' : '3 5'} d={`M34 112 ${String(node.x)} ${String(node.y)}`} />)}
       <circle cx="34" cy="112" r="7" fill="#e9eefa" />
       {nodes.map((node, index) => (
@@ -99,7 +99,7 @@ function QuorumFigure() {
   );
 }
 
-const kNoEntry: Partial<Record<Registration, string>> = { invitation: 'Ask an admin for an invitation link.', closed: 'This chat takes no new accounts.' };
+const kNoEntry: Partial<Record<Registration, string>> = { invitation: 'Ask an admin for an invitation link.', closed: "This chat isn't accepting new accounts." };
 
 function OtherWay({ before, click, children }: { readonly before?: string; readonly click: () => void; readonly children: string }) {
   return <p class="door-switch">{before} <button type="button" class="text-button" onClick={click}>{children}</button></p>;
@@ -120,7 +120,7 @@ function WithoutTicket({ registration, ...form }: WayProps) {
         <div class="door-ways">
           {noEntry === undefined ? <OtherWay before="New here?" click={() => { setCreating(true); }}>Create an account</OtherWay> : <p class="door-switch">New here? {noEntry}</p>}
           <OtherWay click={() => { setForgot(!forgot); }}>Forgot your password?</OtherWay>
-          <p class="door-switch" role="status">{forgot && 'Ask an admin of this chat for a password link. It lets you choose a new one.'}</p>
+          <p class="door-switch" role="status">{forgot && 'Ask an admin of this chat for a password reset link.'}</p>
         </div>
       )}
     </>
@@ -128,8 +128,8 @@ function WithoutTicket({ registration, ...form }: WayProps) {
 }
 
 function leadOf(link: Link | undefined): string {
-  if (link?.resets) return `For ${link.resets}. Saving it logs out all other devices.`;
-  return link?.createdBy ? `${link.createdBy} invited you to this chat.` : 'You are invited to this chat.';
+  if (link?.resets) return `For ${link.resets}. Saving a new password logs you out on all other devices.`;
+  return link?.createdBy ? `${link.createdBy} invited you to this chat.` : "You've been invited to this chat.";
 }
 
 // `leave` returns to the ordinary login form, optionally with a message to show there.
@@ -145,7 +145,7 @@ function WithTicket({ ticket, leave, registration, typed, change }: WayProps & {
     if (!outcome.ok) return outcome;
     const isIn = !resets || (await app.logIn(name, password)).ok;
     change({ name });
-    leave(isIn ? undefined : 'Your new password is saved. Log in with it.');
+    leave(isIn ? undefined : 'Your password has been changed. Log in with the new password.');
     return outcome;
   };
   return (
@@ -168,12 +168,12 @@ export function TicketInside({ ticket }: { readonly ticket: Ticket }) {
   if (session.kind !== 'signed_in') return null;
   const purpose = ticket.kind === 'invite' ? 'creates a new account' : `sets a new password${answer?.ok ? ` for ${answer.value.resets}` : ''}`;
   return (
-    <Dialog title={`You are logged in as ${session.name}`} close={dropTicket}>
+    <Dialog title={`You're logged in as ${session.name}`} close={dropTicket}>
       <div class="dialog-body">
         <p>{answer?.ok === false ? answer.message : `This link ${purpose}. To use it here, log out first.`}</p>
         <div class="dialog-actions">
           <button type="button" class="button" data-first-focus onClick={dropTicket}>Stay logged in</button>
-          {answer?.ok !== false && <button type="button" class="button button-main" onClick={() => { void app.logOut(); }}>Log out and use it</button>}
+          {answer?.ok !== false && <button type="button" class="button button-main" onClick={() => { void app.logOut(); }}>Log out and continue</button>}
         </div>
       </div>
     </Dialog>
@@ -197,7 +197,7 @@ export function Door() {
       <section class="door-about" aria-label="About Parley">
         <h2>Chat that keeps going.</h2>
         <QuorumFigure />
-        <p>Every message is stored on several computers before it counts as sent. When some of them break, nothing is lost and the conversation goes on.</p>
+        <p>Every message is stored on several servers before it counts as sent. If some of them fail, nothing is lost and the conversation continues.</p>
       </section>
       <main class="door-form">
         <div class="door-card">

@@ -5,9 +5,9 @@ import { SmallButton, Switch } from '../controls/form_controls';
 import { useView } from '../state/view_state';
 
 const kObstacles: Partial<Record<Permission, string>> = {
-  denied: 'Your browser blocks them. Allow them in its settings for this site.',
-  insecure: 'Browsers allow them only at an https address, and this is none. Whoever runs this chat can set one up.',
-  unsupported: "This browser can't show them.",
+  denied: 'Your browser is blocking notifications. Allow them in its settings for this site.',
+  insecure: 'Notifications require HTTPS. Ask the person who runs this chat to set it up.',
+  unsupported: "This browser doesn't support notifications.",
 };
 
 async function turn({ notifications, settings }: App, on: boolean): Promise<void> {
@@ -24,7 +24,7 @@ export function NotificationOffer() {
   if (app.notifications.permission.value !== 'default' || !app.settings.notify.value || app.conversations.value.length === 0) return null;
   return (
     <div class="offer">
-      <p>Get notified when somebody writes?</p>
+      <p>Get notified about new messages?</p>
       <SmallButton click={() => { void turn(app, true); }}>Notify me</SmallButton>
       <SmallButton click={() => { void turn(app, false); }}>No thanks</SmallButton>
     </div>
@@ -38,8 +38,8 @@ export function NotificationSettings() {
   const obstacle = kObstacles[permission];
   return (
     <section class="section">
-      <h3>New messages</h3>
-      <p>While Parley is open in a tab and you are looking at something else.</p>
+      <h3>Notifications</h3>
+      <p>Get notified about new messages while Parley is open in the background.</p>
       <Switch label="Show notifications" hint={obstacle ?? ''} on={notify.value && permission === 'granted'} disabled={obstacle !== undefined} change={(on) => { void turn(app, on); }} />
       <Switch label="Play a sound" on={sound.value} change={(on) => { sound.value = on; if (on) app.notifications.chime(); }} />
     </section>

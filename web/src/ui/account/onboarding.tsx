@@ -13,9 +13,9 @@ export function HowOthersCome() {
   const registration = useAnswer(() => (isThisMachine() ? undefined : access.registration()), [dialog.value === 'invitations']);
   return (
     <>
-      {access.admin.value && <p>You are an admin of this chat. <button type="button" class="text-button" onClick={() => { dialog.value = 'invitations'; }}>Invite people</button></p>}
+      {access.admin.value && <p>You're an admin of this chat. <button type="button" class="text-button" onClick={() => { dialog.value = 'invitations'; }}>Invite people</button></p>}
       {registration === 'open' && <p class="invitation">Others can join at <span class="mono">{pageAddress()}</span></p>}
-      {registration === 'invitation' && !access.admin.value && <p class="invitation">Somebody missing? An admin can invite them.</p>}
+      {registration === 'invitation' && !access.admin.value && <p class="invitation">Someone missing? Ask an admin to invite them.</p>}
     </>
   );
 }
@@ -31,11 +31,11 @@ export function Beginning() {
   return (
     <>
       <ul class="entries steps">
-        {step('Say who you are', name ? `Others see you as ${name}.` : 'So that others know you by your real name.', 'Edit profile', 'profile')}
+        {step('Set up your profile', name ? `Others see you as ${name}.` : 'Add your real name so others can recognize you.', 'Edit profile', 'profile')}
         {known?.ok && known.value.length === 0
-          ? step('Open the first room', 'One for everybody, then one for each subject.', 'Create a room', 'new_room')
-          : step('Join your team', 'Rooms are where everybody talks.', 'Browse rooms', 'rooms')}
-        {step('Write to one person', 'Only the two of you see it.', 'Find people', 'switcher')}
+          ? step('Create the first room', 'Start with one for everyone, then add one for each topic.', 'Create a room', 'new_room')
+          : step('Join your team', 'Rooms are where your team talks.', 'Browse rooms', 'rooms')}
+        {step('Send a direct message', 'Only the two of you can see it.', 'Find people', 'switcher')}
       </ul>
       <HowOthersCome />
     </>

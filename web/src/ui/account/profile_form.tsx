@@ -19,9 +19,9 @@ export function ProfileForm({ saved }: { readonly saved?: () => void }) {
   return (
     <form onSubmit={(event) => { event.preventDefault(); run(() => people.describe(typed), () => { setStored(typed); saved?.(); }); }}>
       <PictureChoice pictureId={profile?.pictureId}>{saved && profile && <Avatar name={profile.name} id={me} size={40} />}</PictureChoice>
-      <Field label="Display name" name="display-name" autocomplete="name" prose first={saved !== undefined} hint="Shown beside your account name. Any script will do."
+      <Field label="Display name" name="display-name" autocomplete="name" prose first={saved !== undefined} hint="Shown next to your account name."
         value={displayName} change={(value) => { setTyped({ ...typed, displayName: value }); }} />
-      <Field label="About you" name="about" autocomplete="off" prose hint="One line: what you do, or when you are around." value={about} change={(value) => { setTyped({ ...typed, about: value }); }} />
+      <Field label="About you" name="about" autocomplete="off" prose hint="A short line about what you do or when you're available." value={about} change={(value) => { setTyped({ ...typed, about: value }); }} />
       <Problem text={problem} />
       <div class="dialog-actions"><p role="status">{stored === typed && 'Saved.'}</p><button type="submit" class={saved ? 'button button-main' : 'button'}>Save profile</button></div>
     </form>

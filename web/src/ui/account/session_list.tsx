@@ -12,10 +12,10 @@ export function Sessions({ of }: { readonly of?: Person }) {
   const end = (id?: string): void => { run(() => access.endSessions(of, id)); };
   return (
     <>
-      <Listing ask={() => access.sessions(of)} about={[turns]} none="Not logged in anywhere."
+      <Listing ask={() => access.sessions(of)} about={[turns]} none="No active sessions."
         row={({ id, device, address, createdAt, usedAt, current }) => (
           <Entry key={id} title={device || 'Unknown device'}
-            details={[createdAt && `Logged in ${momentLabel(createdAt)}`, address, createdAt && usedAt && dayNumber(usedAt) > dayNumber(createdAt) ? `still in use ${momentLabel(usedAt)}` : '']}>
+            details={[createdAt && `Logged in ${momentLabel(createdAt)}`, address, createdAt && usedAt && dayNumber(usedAt) > dayNumber(createdAt) ? `last active ${momentLabel(usedAt)}` : '']}>
             {current ? <span class="tag">This device</span> : <SmallButton click={() => { end(id); }}>End session</SmallButton>}
           </Entry>
         )}

@@ -19,7 +19,7 @@ function Appearance() {
       <h3>Appearance</h3>
       <Choices<Theme> label="Appearance" among={{ system: 'Match system', light: 'Light', dark: 'Dark' }} chosen={settings.theme.value} choose={(theme) => { settings.theme.value = theme; }} />
       <h3>Reading</h3>
-      <Switch label="Mark messages as read when I see them" hint="If this is off, messages stay unread, and nobody is told that you saw them."
+      <Switch label="Mark messages as read when I see them" hint="When this is off, messages stay unread and others can't see that you've read them."
         on={settings.markRead.value} change={(on) => { settings.markRead.value = on; }} />
     </section>
   );
@@ -59,7 +59,7 @@ function ChangePassword({ changed }: { readonly changed: () => void }) {
       <h3>Change password</h3>
       <form onSubmit={(event) => { void submit(event); }} noValidate>
         <Problem text={problems.form} />
-        <div role="status">{problems.done === true && <div class="notice">Password changed. You are logged out everywhere else.</div>}</div>
+        <div role="status">{problems.done === true && <div class="notice">Password changed. You've been logged out on all other devices.</div>}</div>
         <Field label="Current password" name="password" type="password" autocomplete="current-password" value={old} error={problems.old} focusRequest={problems.old !== undefined ? attempts : 0}
           change={(value) => { setOld(value); setProblems({}); }} />
         <Field label="New password" name="new-password" type="password" autocomplete="new-password" hint={kPasswordRule} value={next} error={problems.next}
@@ -94,13 +94,13 @@ function DeleteAccount() {
   return (
     <section class="section">
       <h3>Delete account</h3>
-      <p>This deletes every message you received, for you and for whoever sent it. Messages you sent stay with the people who got them. You can't undo this.</p>
+      <p>This deletes every message you received, for both you and the sender. Recipients keep the messages you sent. You can't undo this.</p>
       {!asked ? <div class="dialog-actions"><button type="button" class="button" onClick={() => { setAsked(true); }}>Delete account…</button></div> : (
         <form onSubmit={(event) => { void submit(event); }} noValidate>
           <Field label="Password" name="delete-password" type="password" autocomplete="current-password" value={password} error={problem} focusRequest={attempts + 1} change={(value) => { setPassword(value); setProblem(undefined); }} />
           <div class="dialog-actions">
             <button type="button" class="button" onClick={() => { setAsked(false); setPassword(''); setProblem(undefined); }}>Cancel</button>
-            <button type="submit" class="button button-danger" disabled={busy}>{busy ? 'Deleting…' : 'Delete account for good'}</button>
+            <button type="submit" class="button button-danger" disabled={busy}>{busy ? 'Deleting…' : 'Permanently delete account'}</button>
           </div>
         </form>
       )}
@@ -134,14 +134,14 @@ export function Settings() {
             <button type="button" class="button button-small" disabled={busy} onClick={() => { void logOut(); }}>{busy ? 'Logging out…' : 'Log out'}</button>
           </div>
           <Problem text={problem} />
-          {view.app.queuedCount.value > 0 && <p>Some messages are not sent yet. Logging out discards those with files.</p>}
+          {view.app.queuedCount.value > 0 && <p>Some messages haven't been sent yet. If you log out, those with attachments will be discarded.</p>}
           <ProfileForm />
         </section>
         <Appearance />
         <NotificationSettings />
         <FileSettings />
         <section class="section">
-          <h3>Where you are logged in</h3>
+          <h3>Active sessions</h3>
           <Sessions key={passwords} />
         </section>
         <ChangePassword changed={() => { setPasswords(passwords + 1); }} />

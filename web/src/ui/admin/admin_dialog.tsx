@@ -15,8 +15,8 @@ function AuditLog({ admin }: { readonly admin: Admin }) {
   const [adminsOnly, setAdminsOnly] = useState(false);
   return (
     <section class="section">
-      <Switch label="Only what admins did" on={adminsOnly} change={setAdminsOnly} />
-      <Listing ask={(page) => admin.auditLog(adminsOnly, page)} about={[adminsOnly]} none="Nothing yet."
+      <Switch label="Admin actions only" on={adminsOnly} change={setAdminsOnly} />
+      <Listing ask={(page) => admin.auditLog(adminsOnly, page)} about={[adminsOnly]} none="No entries yet."
         row={({ sentence, at, device, address }) => <Entry title={sentence} details={[at && momentLabel(at), device, address]} />} />
     </section>
   );
@@ -29,8 +29,8 @@ export function Manage({ part }: { readonly part: keyof typeof kParts }) {
   const Part = { invitations: Invitations, people: People, log: AuditLog }[part];
   return (
     <Dialog title="Manage this chat" class="manage" close={() => { dialog.value = null; }}>
-      <Choices label="What to manage" among={kParts} chosen={part} choose={(chosen) => { dialog.value = chosen; }} />
-      <div class="dialog-body" key={part}>{admin ? <Part admin={admin} /> : <p>You are no longer an admin.</p>}</div>
+      <Choices label="Section" among={kParts} chosen={part} choose={(chosen) => { dialog.value = chosen; }} />
+      <div class="dialog-body" key={part}>{admin ? <Part admin={admin} /> : <p>You're no longer an admin.</p>}</div>
     </Dialog>
   );
 }

@@ -10,13 +10,13 @@ import { momentLabel } from '../text/time_format';
 import { plural } from '../text/labels';
 
 const kMeanings: Readonly<Record<Registration, string>> = {
-  open: 'Whoever can reach this page can create an account, also without an invitation.',
-  invitation: 'An account can be created only with an invitation link.',
-  closed: 'No account can be created. Invitations do not work, and none can be made.',
+  open: 'Anyone who can reach this site can create an account without an invitation.',
+  invitation: 'People can create an account only with an invitation link.',
+  closed: "No one can create an account. Existing invitations won't work, and you can't create new ones.",
 };
 
 const people = (count: number): string => plural(count, 'person', 'people');
-const titleOf = ({ resets, usesLeft }: Link): string => (resets ? `Password link for ${resets}` : `Invitation for ${people(usesLeft)}`);
+const titleOf = ({ resets, usesLeft }: Link): string => (resets ? `Reset link for ${resets}` : `Invitation for ${people(usesLeft)}`);
 
 export function MadeLink({ link }: { readonly link: NewLink }) {
   const address = `${pageAddress()}#/${link.resets ? 'reset' : 'invite'}/${link.code}`;
@@ -29,9 +29,9 @@ export function MadeLink({ link }: { readonly link: NewLink }) {
       <strong>{titleOf(link)}</strong>
       <code class="mono">{address}</code>
       <p>
-        It is shown only now{link.expiresAt && `, and works until ${momentLabel(link.expiresAt)}`}.
-        {link.resets && ` Give it to ${link.resets} alone: whoever has it can take over the account.`}
-        {isThisMachine() && ` With ${location.hostname} in it, it opens on this computer only.`}
+        This link is shown only once{link.expiresAt && ` and expires on ${momentLabel(link.expiresAt)}`}.
+        {link.resets && ` Share it only with ${link.resets}. Anyone who has it can take over the account.`}
+        {isThisMachine() && ` It points to ${location.hostname}, so it works only on this computer.`}
       </p>
       <div class="buttons">
         <button ref={button} type="button" class="button button-small button-main" onClick={() => { void copy(); }}>Copy link</button>
@@ -65,8 +65,8 @@ export function Invitations({ admin }: { readonly admin: Admin }) {
   return (
     <>
       <section class="section">
-        <h3>Who may create an account</h3>
-        <Choices<Registration> label="Who may create an account" among={{ open: 'Anyone', invitation: 'Invited people', closed: 'Nobody' }} chosen={registration}
+        <h3>Who can create an account</h3>
+        <Choices<Registration> label="Who can create an account" among={{ open: 'Anyone', invitation: 'Invited people', closed: 'No one' }} chosen={registration}
           choose={(chosen) => { setRegistration(chosen); setting.run(() => admin.setRegistration(chosen)); }} />
         <p role="status">{answer === undefined ? 'Loading…' : answer.ok ? kMeanings[answer.value] : answer.message}</p>
         <Problem text={setting.problem} />
@@ -76,17 +76,17 @@ export function Invitations({ admin }: { readonly admin: Admin }) {
         <div class="buttons invite">
           <Count label="For" among={[1, 5, 25, 100, 1_000]} words={people} value={uses} change={setUses} />
           <Count label="Expires in" among={[1, 7, 30]} words={(count) => plural(count, 'day', 'days')} value={days} change={setDays} />
-          <button type="button" class={made ? 'button' : 'button button-main'} disabled={registration === 'closed'} onClick={() => { inviting.run(() => admin.invite(uses, days), setMade); }}>Make a link</button>
+          <button type="button" class={made ? 'button' : 'button button-main'} disabled={registration === 'closed'} onClick={() => { inviting.run(() => admin.invite(uses, days), setMade); }}>Create link</button>
         </div>
         <Problem text={inviting.problem} />
         {made && <MadeLink link={made} />}
       </section>
       <section class="section">
-        <h3>Open links</h3>
+        <h3>Active links</h3>
         <Problem text={revoking.problem} />
-        <Listing ask={() => admin.links()} about={[inviting.turns, revoking.turns]} none="There are none."
+        <Listing ask={() => admin.links()} about={[inviting.turns, revoking.turns]} none="No active links."
           row={(link) => (
-            <Entry key={link.id} title={titleOf(link)} details={[`Link ${String(link.id)} by ${link.createdBy || 'the operator'}`, link.expiresAt && `until ${momentLabel(link.expiresAt)}`]}>
+            <Entry key={link.id} title={titleOf(link)} details={[`Link ${String(link.id)} by ${link.createdBy || 'the operator'}`, link.expiresAt && `expires ${momentLabel(link.expiresAt)}`]}>
               <SmallButton click={() => { revoke(link.id); }}>Revoke</SmallButton>
             </Entry>
           )} />

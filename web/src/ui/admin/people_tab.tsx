@@ -21,14 +21,14 @@ function Powers({ admin, person, changed }: PersonProps & { readonly changed: (s
   const [asked, setAsked] = useState<Standing>();
   const set = (to: Standing): void => { run(() => admin.setStanding(person, to), () => { changed(to); setMade(undefined); }); };
   const question = asked === 'admin'
-    ? { title: `Make ${name} an admin?`, text: 'Admins can invite people, and reset the password of any account or disable it, yours too.', action: 'Make admin' }
-    : { title: `Disable ${name}?`, text: "They are logged out everywhere and can't log in until you enable the account. Their messages stay.", action: 'Disable' };
+    ? { title: `Make ${name} an admin?`, text: 'Admins can invite people, reset passwords and disable any account, including yours.', action: 'Make admin' }
+    : { title: `Disable ${name}?`, text: "They'll be logged out everywhere and can't log in until the account is enabled again. Their messages are kept.", action: 'Disable' };
   return (
     <div class="section powers">
       <div class="buttons">
         {standing !== 'disabled' && (
           <>
-            <SmallButton click={() => { run(() => admin.resetLink(person), setMade); }}>Make a password link</SmallButton>
+            <SmallButton click={() => { run(() => admin.resetLink(person), setMade); }}>Create reset link</SmallButton>
             <SmallButton click={() => { if (standing === 'admin') set('member'); else setAsked('admin'); }}>{standing === 'admin' ? 'Make member' : 'Make admin…'}</SmallButton>
           </>
         )}
@@ -36,7 +36,7 @@ function Powers({ admin, person, changed }: PersonProps & { readonly changed: (s
       </div>
       <Problem text={problem} />
       {made && <MadeLink link={made} />}
-      <h3>Where they are logged in</h3>
+      <h3>Active sessions</h3>
       <Sessions key={standing} of={person} />
       {asked && <ConfirmDialog {...question} confirm={() => { set(asked); }} close={() => { setAsked(undefined); }} />}
     </div>
@@ -58,7 +58,7 @@ function PersonRow({ admin, person }: PersonProps) {
         <BackIcon />
       </button>
       {isOpen && (isSelf
-        ? <p class="powers">Your password and devices are in Settings. Only another admin can make you a member.</p>
+        ? <p class="powers">Manage your password and sessions in Settings. Only another admin can remove your admin role.</p>
         : <Powers admin={admin} person={{ ...person, standing }} changed={setStanding} />)}
     </li>
   );
@@ -69,7 +69,7 @@ export function People({ admin }: { readonly admin: Admin }) {
   return (
     <section class="section">
       <Field label="Search people" name="search" autocomplete="off" value={typed} change={setTyped} />
-      <Listing ask={(page) => admin.people(typed, page)} about={[typed]} none="Nobody has such a name." row={(person) => <PersonRow key={person.id} admin={admin} person={person} />} />
+      <Listing ask={(page) => admin.people(typed, page)} about={[typed]} none="No matching people." row={(person) => <PersonRow key={person.id} admin={admin} person={person} />} />
     </section>
   );
 }

@@ -33,32 +33,32 @@ export function quorumOf(nodes: readonly ClusterNode[]): Quorum {
 }
 
 function reserve(spare: number): string {
-  if (spare <= 0) return 'None may fail now.';
-  return spare === 1 ? 'One more may fail.' : `${String(spare)} more may fail.`;
+  if (spare <= 0) return 'One more failure will stop sending.';
+  return spare === 1 ? 'The cluster can tolerate one more failure.' : `The cluster can tolerate ${String(spare)} more failures.`;
 }
 
 // Describes the nodes that are up but are not voters, because they are new or have been down.
 function latecomers(nodes: readonly ClusterNode[]): string {
   const ids = nodes.filter((node) => isUp(node) && !node.voter).map((node) => String(node.id));
   if (ids.length === 0) return '';
-  return ids.length === 1 ? ` Node ${ids.join('')} is catching up and has no vote yet.` : ` Nodes ${ids.join(', ')} are catching up and have no vote yet.`;
+  return ids.length === 1 ? ` Node ${ids.join('')} is catching up and is not a voter yet.` : ` Nodes ${ids.join(', ')} are catching up and are not voters yet.`;
 }
 
 export function verdictOf(view: ClusterView | null): Verdict {
-  if (view === null) return { tone: 'idle', headline: 'Asking a node…', detail: '' };
+  if (view === null) return { tone: 'idle', headline: 'Loading status…', detail: '' };
   const { voters, healthy, needed } = quorumOf(view.nodes);
-  const count = `${String(healthy)} of ${String(voters)} voters are in contact, ${String(needed)} are needed.`;
-  if (!view.reachable) return { tone: 'warning', headline: 'No node answers', detail: 'What stands here is the last that was heard.' };
+  const count = `${String(healthy)} of ${String(voters)} voters are reachable, and ${String(needed)} are needed.`;
+  if (!view.reachable) return { tone: 'warning', headline: 'No node is responding', detail: 'Showing the last known status.' };
   if (view.writable) {
     const all = view.nodes.length; // Includes dead nodes that were demoted to learners.
     const up = view.nodes.filter(isUp).length;
-    const headline = up === all ? (all === 1 ? 'The only node is healthy' : `All ${String(all)} nodes are healthy`) : `Working: ${String(up)} of ${String(all)} nodes are healthy`;
-    return { tone: up === all ? 'good' : 'warning', headline, detail: `Node ${String(view.leaderId)} leads in term ${view.term.toLocaleString('en')}. ${reserve(healthy - needed)}${latecomers(view.nodes)}` };
+    const headline = up === all ? (all === 1 ? 'The only node is healthy' : `All ${String(all)} nodes are healthy`) : `Degraded: ${String(up)} of ${String(all)} nodes are healthy`;
+    return { tone: up === all ? 'good' : 'warning', headline, detail: `Node ${String(view.leaderId)} is the leader in term ${view.term.toLocaleString('en')}. ${reserve(healthy - needed)}${latecomers(view.nodes)}` };
   }
-  const age = view.ageMs === undefined ? '' : ` What is read here is ${durationLabel(view.ageMs)} old.`;
+  const age = view.ageMs === undefined ? '' : ` This node's data is ${durationLabel(view.ageMs)} old.`;
   if (healthy < needed) return { tone: 'warning', headline: 'Read-only: no majority', detail: `${count}${age}` };
-  if (view.disksFull) return { tone: 'warning', headline: 'Read-only: the disks are full', detail: 'Messages are sent again once there is room.' };
-  return { tone: 'warning', headline: 'Choosing a leader…', detail: `${count} Writes wait for a moment.` };
+  if (view.disksFull) return { tone: 'warning', headline: 'Read-only: the disks are full', detail: 'Sending will resume once there is free space.' };
+  return { tone: 'warning', headline: 'Electing a leader…', detail: `${count} Writes are paused briefly.` };
 }
 
 export function roleName(node: ClusterNode): string {

@@ -20,7 +20,7 @@ function NodeValues({ node, view }: { readonly node: ClusterNode; readonly view:
       <div><dt>Match</dt><dd>{isKnown(node) ? indexLabel(node.matchIndex) : '–'}</dd></div>
       <div><dt>Lag</dt><dd class={isKnown(node) && node.lag > kHighLag ? 'lag-high' : ''}>{isKnown(node) ? node.lag.toLocaleString('en') : '–'}</dd></div>
       {node.asked && <div><dt>Applied</dt><dd>{indexLabel(view.appliedIndex)}</dd></div>}
-      <div><dt>Last contact</dt><dd>{node.asked ? 'here' : node.lastContactMs === undefined ? '–' : `${durationLabel(node.lastContactMs)} ago`}</dd></div>
+      <div><dt>Last contact</dt><dd>{node.asked ? 'this node' : node.lastContactMs === undefined ? '–' : `${durationLabel(node.lastContactMs)} ago`}</dd></div>
     </dl>
   );
 }
@@ -33,8 +33,8 @@ function NodeCard({ node, view }: { readonly node: ClusterNode; readonly view: C
       <span class="node-id" aria-hidden="true">{node.id}</span>
       <div class="node-title">
         <span><span class="vh">Node {node.id}: </span>{roleName(node)}</span>
-        {node.asked && <span class="node-tag">answers here</span>}
-        {!node.voter && <span class="node-tag">no vote</span>}
+        {node.asked && <span class="node-tag">reporting</span>}
+        {!node.voter && <span class="node-tag">learner</span>}
         <div class="node-addr">{node.httpAddr === '' ? node.peerAddr : node.httpAddr}</div>
       </div>
       <NodeValues node={node} view={view} />
@@ -59,7 +59,7 @@ function Change({ change, now }: { readonly change: LeaderChange; readonly now: 
     <li class="change">
       <time dateTime={change.at.toISOString()}>{today ? clockSecondsLabel(change.at) : dayLabel(change.at, now)}</time>
       <span>{change.leaderId === 0 ? 'No leader' : `Node ${String(change.leaderId)} took over`}, term {indexLabel(change.term)}</span>
-      <span class="change-gap">{change.gapMs === undefined ? <span class="vh">gap not known</span> : <><GapBar gapMs={change.gapMs} /><span class="gap-text">{durationLabel(change.gapMs)}</span></>}</span>
+      <span class="change-gap">{change.gapMs === undefined ? <span class="vh">downtime unknown</span> : <><GapBar gapMs={change.gapMs} /><span class="gap-text">{durationLabel(change.gapMs)}</span></>}</span>
     </li>
   );
 }
@@ -67,7 +67,7 @@ function Change({ change, now }: { readonly change: LeaderChange; readonly now: 
 function Changes({ changes, now }: { readonly changes: readonly LeaderChange[]; readonly now: Date }) {
   return (
     <section class="panel" aria-labelledby="changes-title">
-      <h3 id="changes-title">Changes of leader <span>how long no write was taken</span></h3>
+      <h3 id="changes-title">Leader changes <span>time without writes</span></h3>
       {changes.length === 0 ? <p class="told">None since this node started.</p> : <ol class="changes">{changes.slice(0, 8).map((change) => <Change key={String(change.term)} change={change} now={now} />)}</ol>}
     </section>
   );
@@ -89,7 +89,7 @@ function Facts({ view }: { readonly view: ClusterView }) {
     <dl class="facts">
       <div class="fact"><dt>Term</dt><dd>{indexLabel(view.term)}</dd></div>
       <div class="fact"><dt>Committed</dt><dd>{indexLabel(view.commitIndex)}</dd></div>
-      <div class="fact"><dt>Applied here</dt><dd>{indexLabel(view.appliedIndex)}</dd></div>
+      <div class="fact"><dt>Applied</dt><dd>{indexLabel(view.appliedIndex)}</dd></div>
       <div class="fact"><dt>Writes/s</dt><dd>{(view.writesPerSecond.at(-1) ?? 0).toLocaleString('en')}</dd></div>
     </dl>
   );
@@ -109,7 +109,7 @@ function ClusterBody({ view }: { readonly view: ClusterView }) {
         <ul class="node-table">{view.nodes.map((node) => <NodeCard key={node.id} node={node} view={view} />)}</ul>
       </section>
       <Changes changes={view.leaderChanges} now={now} />
-      <p class="told">Told by node {view.askedId} at <span class="mono">{view.askedNode.replace(/^https?:\/\//u, '')}</span>, Parley {view.version}, cluster <span class="mono">{view.clusterId}</span></p>
+      <p class="told">Reported by node {view.askedId} at <span class="mono">{view.askedNode.replace(/^https?:\/\//u, '')}</span>, Parley {view.version}, cluster <span class="mono">{view.clusterId}</span></p>
     </>
   );
 }
@@ -124,9 +124,9 @@ export function ClusterPane() {
       <header class="bar">
         <button type="button" class="icon-button only-narrow" aria-label="Back" onClick={() => { ui.toggleCluster(false); }}><BackIcon /></button>
         <div class="bar-title"><h2>Cluster</h2></div>
-        <button type="button" class="icon-button" aria-label="Close the cluster" data-tip="Close (Esc)" onClick={() => { ui.toggleCluster(false); }}><CloseIcon /></button>
+        <button type="button" class="icon-button" aria-label="Close cluster status" data-tip="Close (Esc)" onClick={() => { ui.toggleCluster(false); }}><CloseIcon /></button>
       </header>
-      <div class="cluster" tabIndex={0} role="group" aria-label="State of the cluster">
+      <div class="cluster" tabIndex={0} role="group" aria-label="Cluster status">
         <div class="cluster-body">
           <Verdict view={view} />
           {view !== null && <ClusterBody view={view} />}

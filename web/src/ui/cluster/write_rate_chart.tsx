@@ -27,7 +27,7 @@ function said(values: readonly number[], changes: readonly LeaderChange[]): stri
   const last = values.at(-1) ?? 0;
   const quiet = values.filter((value) => value === 0).length;
   const parts = [`Acknowledged writes in the last minute: ${plural(values.reduce((sum, value) => sum + value, 0), 'write', 'writes')}, ${String(last)} in the last second, none in ${plural(quiet, 'second', 'seconds')}.`];
-  if (changes.length > 0) parts.push(`${plural(changes.length, 'change', 'changes')} of leader.`);
+  if (changes.length > 0) parts.push(`${plural(changes.length, 'leader change', 'leader changes')}.`);
   return parts.join(' ');
 }
 

@@ -27,7 +27,7 @@ function Note({ draft }: { readonly draft: string }) {
   const size = bodySize(draft);
   if (size.kind === 'fits') return null;
   return size.kind === 'over'
-    ? <span class="composer-note-over">Too long by {plural(size.overCharacters, 'character', 'characters')}. Send it in parts.</span>
+    ? <span class="composer-note-over">Too long by {plural(size.overCharacters, 'character', 'characters')}. Split it into shorter messages.</span>
     : <span>{plural(size.leftCharacters, 'character', 'characters')} left</span>;
 }
 
@@ -141,7 +141,7 @@ export function Composer({ timeline, room, actions, rules }: MessageListProps) {
       <div class={over ? 'composer-box composer-over' : 'composer-box'}>
         {mentioning.list}
         <textarea ref={input} rows={1} value={draft} dir="auto" enterkeyhint={isTouch() ? 'enter' : 'send'} aria-label={`Message to ${timeline.peer.value}`} aria-describedby={task ? 'composer-task composer-note' : 'composer-note'} aria-invalid={over}
-          placeholder={connection === 'live' || connection === 'connecting' ? `Message ${timeline.peer.value}` : 'Keep writing. It will be sent later.'}
+          placeholder={connection === 'live' || connection === 'connecting' ? `Message ${timeline.peer.value}` : 'You can keep writing. Messages will be sent later.'}
           onKeyDown={keys} onInput={({ currentTarget: box }) => { text.value = typedText(box); mentioning.typedAt(box.selectionEnd); }}
           onBlur={mentioning.close} onClick={mentioning.close} {...mentioning.attributes} />
         {tray && <AttachButtons tray={tray} done={writeOn} peer={timeline.peer.value} hasCamera={isTouch()} />}

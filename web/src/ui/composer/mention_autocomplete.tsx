@@ -63,7 +63,7 @@ export function useMentioning(room: Room | undefined, text: Signal<string>, inpu
           <div key={offer.id} ref={index === at ? chosen : null} id={`${id}-${index}`} class="option" role="option" aria-selected={index === at} onClick={() => { pick(offer); }}>
             <Avatar name={offer.id ? offer.name : '#'} id={offer.id} size={28} />
             <span class="option-name"><Name {...offer} /></span>
-            {!offer.id && <span class="option-note">Everybody in this room</span>}
+            {!offer.id && <span class="option-note">Everyone in this room</span>}
           </div>
         ))}
       </div>

@@ -49,8 +49,8 @@ export function StagedFiles({ tray, done }: Props) {
       )}
       <div aria-live="polite">
         {items.length > 0 && <span class="vh">{plural(items.length, 'file', 'files')} attached.</span>}
-        {named('found') && <Switch label="Include location" hint={`The GPS position ${keeps ? 'stays in' : 'is removed from'} ${named('found')}.`} on={keeps} change={(on) => { tray.keepsLocation.value = on; }} />}
-        {named('unknown') && <p class="field-hint">{named('unknown')} may hold a GPS position, which Parley can't remove.</p>}
+        {named('found') && <Switch label="Include location" hint={`The GPS location will be ${keeps ? 'kept in' : 'removed from'} ${named('found')}.`} on={keeps} change={(on) => { tray.keepsLocation.value = on; }} />}
+        {named('unknown') && <p class="field-hint">{named('unknown')} may contain a GPS location that Parley can't remove.</p>}
       </div>
     </div>
   );

@@ -44,5 +44,5 @@ export function DropZone({ peer, take }: { readonly peer: string; readonly take:
     for (const type of ['paste', 'dragover', 'dragleave', 'drop'] as const) document.addEventListener(type, handle, { signal: over.signal, capture: true });
     return () => { over.abort(); };
   }, [take]);
-  return isOver ? <div class="drop-zone"><p>Drop to attach to your message to <bdi>{peer}</bdi></p></div> : null;
+  return isOver ? <div class="drop-zone"><p>Drop files to share them with <bdi>{peer}</bdi></p></div> : null;
 }

@@ -21,11 +21,11 @@ export function SharedFiles({ conversationId }: { readonly conversationId: bigin
   return (
     <Dialog title="Pictures and files" close={close}>
       <div class="dialog-body">
-        <Listing ask={(page) => files.shared(conversationId, page)} about={[conversationId]} none="None yet. Attach one with the paper clip, or drop or paste it into the conversation."
+        <Listing ask={(page) => files.shared(conversationId, page)} about={[conversationId]} none="No files yet. Use the paper clip to attach one, or drop or paste it into the conversation."
           row={(file) => (
             <li>
               <FileCard file={file} note={[file.sender, file.at && momentLabel(file.at)].join(' · ')} picture={showsInline(file) && <Thumbnail file={file} active view={setViewed} />}>
-                <IconButton label="Show in the conversation" click={() => { close(); sought.value = file.messageId; }}><EyeIcon /></IconButton>
+                <IconButton label="Show in conversation" click={() => { close(); sought.value = file.messageId; }}><EyeIcon /></IconButton>
               </FileCard>
             </li>
           )}

@@ -12,7 +12,7 @@ import { useTeam } from '../state/team_context';
 import { useView } from '../state/view_state';
 import { FileCard } from './file_card';
 
-const kLimits = [['fileBytes', 'Per file, in MB', 1e6], ['accountBytes', 'Per person, in GB', 1e9], ['clusterBytes', 'For everybody, in GB', 1e9]] as const;
+const kLimits = [['fileBytes', 'Per file (MB)', 1e6], ['accountBytes', 'Per person (GB)', 1e9], ['clusterBytes', 'Total (GB)', 1e9]] as const;
 const isNumber = (text = '0'): boolean => /^\s*\d{1,7}(\.\d+)?\s*$/u.test(text);
 
 function Usage({ who, used, of }: { readonly who: string; readonly used: bigint; readonly of: bigint }) {
@@ -33,11 +33,11 @@ function Limits({ space, changed }: { readonly space: Space; readonly changed: (
   };
   return (
     <form onSubmit={save}>
-      <h3>Limits for files</h3>
-      <Usage who="Everybody together uses" used={space.clusterUsedBytes} of={space.clusterBytes} />
+      <h3>File limits</h3>
+      <Usage who="Total used:" used={space.clusterUsedBytes} of={space.clusterBytes} />
       <div class="limits">
         {kLimits.map(([name, label, unit]) => (
-          <Field label={label} name={name} autocomplete="off" value={typed[name] ?? String(Number(space[name]) / unit)} error={isNumber(typed[name]) ? undefined : 'A number, like 2.5'}
+          <Field label={label} name={name} autocomplete="off" value={typed[name] ?? String(Number(space[name]) / unit)} error={isNumber(typed[name]) ? undefined : 'Enter a number, such as 2.5.'}
             change={(value) => { setTyped({ ...typed, [name]: value }); }} />
         ))}
       </div>
@@ -59,7 +59,7 @@ function OwnUpload({ file, changed }: { readonly file: ShownFile; readonly chang
         <button type="button" class="icon-button" aria-label={`Delete ${file.name}`} data-tip="Delete" aria-disabled={isGone} onClick={() => { setAsked(!isGone); }}><DeleteIcon /></button>
       </FileCard>
       <Problem text={problem} />
-      {isAsked && <ConfirmDialog title="Delete for everyone?" action="Delete" text={`Nobody will be able to open “${file.name}” again.`} confirm={() => { run(() => files.remove(file.id), changed); }} close={() => { setAsked(false); }} />}
+      {isAsked && <ConfirmDialog title="Delete for everyone?" action="Delete" text={`No one will be able to open “${file.name}” again.`} confirm={() => { run(() => files.remove(file.id), changed); }} close={() => { setAsked(false); }} />}
     </li>
   );
 }
@@ -74,10 +74,10 @@ export function FileSettings() {
   return (
     <section class="section">
       <h3>Files</h3>
-      {space?.ok ? <Usage who={`Up to ${sizeLabel(space.value.fileBytes)} each. You use`} used={space.value.accountUsedBytes} of={space.value.accountBytes} /> : <p class="usage">{space?.message ?? 'Loading…'}</p>}
+      {space?.ok ? <Usage who={`Up to ${sizeLabel(space.value.fileBytes)} per file. You've used`} used={space.value.accountUsedBytes} of={space.value.accountBytes} /> : <p class="usage">{space?.message ?? 'Loading…'}</p>}
       <details onToggle={({ currentTarget }) => { setListed(currentTarget.open); }}>
         <summary class="text-button">Your uploads</summary>
-        {isListed && <Listing ask={(page) => files.uploads(page)} about={[]} none="None yet." row={(file) => <OwnUpload file={file} changed={changed} />} />}
+        {isListed && <Listing ask={(page) => files.uploads(page)} about={[]} none="No uploads yet." row={(file) => <OwnUpload file={file} changed={changed} />} />}
       </details>
       {isAdmin && space?.ok && <Limits space={space.value} changed={changed} />}
     </section>

@@ -54,10 +54,10 @@ function Tools({ message, active, actions, rules }: MessageProps) {
       {may.answer && tool('React', <ReactIcon />, 'tool-wide', (near) => { actions.ask('react', message, near); })}
       {may.answer && tool('Reply', <ReplyIcon />, 'tool-wide', () => { actions.reply(message); })}
       {may.hide
-        ? tool('Delete', <DeleteIcon />, 'tool-wide', () => { actions.ask('hide', message); }, 'Delete for you')
+        ? tool('Delete', <DeleteIcon />, 'tool-wide', () => { actions.ask('hide', message); }, 'Delete for me')
         : may.edit && tool('Edit', <EditIcon />, 'tool-wide', () => { actions.edit(message); })}
       {message.id !== undefined && tool('More', <MoreIcon />, '', (near) => { actions.ask('menu', message, near); })}
-      {isWaiting && tool('Discard', <CloseIcon />, 'discard', () => { actions.discard(message.key); }, 'Do not send')}
+      {isWaiting && tool('Discard', <CloseIcon />, 'discard', () => { actions.discard(message.key); }, "Don't send")}
     </div>
   );
 }
@@ -71,7 +71,7 @@ function Notes({ message, active, actions, rules }: MessageProps) {
     <div class="notes">
       <ReactionButtons message={message} active={active} actions={actions} rules={rules} />
       {pinned && <span class="note"><PinIcon />Pinned</span>}
-      {edited && <button type="button" class="note" tabIndex={tab} data-tip="Show earlier texts" onClick={() => { actions.ask('earlier', message); }}>Edited</button>}
+      {edited && <button type="button" class="note" tabIndex={tab} data-tip="Show edit history" onClick={() => { actions.ask('earlier', message); }}>Edited</button>}
     </div>
   );
 }

@@ -33,14 +33,14 @@ export function actionsFor(view: View, messages: Messages, timeline: Timeline) {
     view: (file: ShownFile) => { viewed.value = file; },
     ask: (what: Asked['what'], message: ShownMessage, near?: DOMRect) => { asked.value = { what, message, near }; },
     copy: (message: ShownMessage) => {
-      void copyText(withLineBreaks(message.body)).then((isCopied) => { view.say(isCopied ? 'Copied.' : 'The browser does not let the page copy. Select the text instead.'); });
+      void copyText(withLineBreaks(message.body)).then((isCopied) => { view.say(isCopied ? 'Copied.' : "Couldn't copy to the clipboard. Select the text and copy it instead."); });
     },
     reply: (message: ShownMessage) => { task.value = { about: quoted(message) }; },
     edit: (message: ShownMessage) => { task.value = { about: quoted(message), edited: signal(message.hasOnlyFiles ? '' : message.body) }; },
     react: ({ id = 0n, reactions }: ShownMessage, emoji: string) => { tell(messages.react(id, emoji, !reactions?.some((each) => each.emoji === emoji && each.mine))); },
     pin: ({ id = 0n, pinned }: ShownMessage) => { tell(messages.pin(id, !pinned), pinned ? 'Unpinned.' : 'Pinned.'); },
     retract: ({ id = 0n }: ShownMessage) => { tell(messages.retract(id), 'Deleted for everyone.'); },
-    hide: ({ key }: ShownMessage) => { tell(timeline.remove([key]), 'Deleted from your view.'); },
+    hide: ({ key }: ShownMessage) => { tell(timeline.remove([key]), 'Deleted for you.'); },
     jump: (id: bigint) => { view.sought.value = id; },
     retry: (key: string) => { timeline.retry(key); },
     discard: (key: string) => { timeline.discard(key); },

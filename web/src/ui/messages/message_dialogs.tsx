@@ -31,7 +31,7 @@ function Menu(props: MessageDialogProps) {
         {item(<CopyIcon />, 'Copy', actions.copy)}
         {may.answer && item(<PinIcon />, message.pinned ? 'Unpin' : 'Pin', actions.pin)}
         {rules.inRoom && item(<EyeIcon />, 'Read by', 'readers')}
-        {may.hide && item(<DeleteIcon />, 'Delete for you', 'hide')}
+        {may.hide && item(<DeleteIcon />, 'Delete for me', 'hide')}
         {may.retract && item(<DeleteIcon />, 'Delete for everyone', 'retract')}
       </div>
     </Dialog>
@@ -41,13 +41,13 @@ function Menu(props: MessageDialogProps) {
 function Story({ what, message, close }: MessageDialogProps) {
   const { messages } = useTeam();
   const story = useAnswer(() => messages.story(message.id ?? 0n), [message]);
-  const title = what === 'readers' ? 'Read by' : 'Earlier texts';
+  const title = what === 'readers' ? 'Read by' : 'Edit history';
   return (
     <Dialog title={title} close={close}>
       <div class="dialog-body" tabIndex={0} role="status" aria-label={title}>
         {!story && <p>Loading…</p>}
         {story?.ok === false && <Problem text={story.message} />}
-        {story?.ok && what === 'readers' && <p>{namesText(story.value.readBy, story.value.readByCount) || 'Nobody yet.'}</p>}
+        {story?.ok && what === 'readers' && <p>{namesText(story.value.readBy, story.value.readByCount) || 'No one yet.'}</p>}
         {story?.ok && what === 'earlier' && story.value.earlier.map(({ body, at }) => (
           <div><p class="field-hint">{at && momentLabel(at)}</p><p class="as-typed" dir="auto">{body}</p></div>
         ))}
@@ -68,9 +68,9 @@ export function MessageDialog({ actions, rules, peer }: Pick<MessageDialogProps,
     case 'earlier':
     case 'readers': return <Story {...props} />;
     case 'retract':
-      return <ConfirmDialog title="Delete for everyone?" action="Delete" close={close} confirm={() => { actions.retract(asked.message); }} text="A note that it was deleted stays in its place. You can't undo this." />;
+      return <ConfirmDialog title="Delete for everyone?" action="Delete" close={close} confirm={() => { actions.retract(asked.message); }} text="It will be replaced with a note that it was deleted. You can't undo this." />;
     case 'hide':
       return <ConfirmDialog title="Delete this message?" action="Delete" close={close} confirm={() => { actions.hide(asked.message); }}
-        text={isSelf(peer) ? "You can't undo this." : `It disappears from your view for good. ${peer} keeps their copy.`} />;
+        text={isSelf(peer) ? "You can't undo this." : `It will be permanently deleted for you. ${peer} will still see it.`} />;
   }
 }

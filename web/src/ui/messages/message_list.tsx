@@ -148,7 +148,7 @@ function Start({ timeline, room }: MessageListProps) {
     <div class="log-start">
       <Avatar name={peer} id={timeline.peerId.value} size={56} gone={timeline.peerGone.value} room={room} />
       {room
-        ? <>{room.hidesPast ? 'You see what was written since you joined' : 'This is the beginning of'} <bdi>{peer}</bdi>.<AddPeopleButton room={room} /></>
+        ? <>{room.hidesPast ? 'You can see messages sent since you joined' : 'This is the beginning of'} <bdi>{peer}</bdi>.<AddPeopleButton room={room} /></>
         : isSelf(peer) ? 'Only you can see what you write here.' : `This is the beginning of your conversation with ${peer}.`}
     </div>
   );

@@ -4,6 +4,6 @@ import { Name } from '../controls/avatar';
 import { plainText, spansOf } from '../text/markdown';
 
 export function Quote({ of: { sender, senderId, text } }: { readonly of: Quoted }) {
-  if (sender === '') return <span class="quote-text">A message that is not here</span>;
+  if (sender === '') return <span class="quote-text">Message unavailable</span>;
   return <><b><Name name={sender} id={senderId} /></b> <span class="quote-text" dir="auto">{plainText(spansOf(text))}</span></>;
 }

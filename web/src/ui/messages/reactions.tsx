@@ -33,7 +33,7 @@ export function Picker(props: MessageDialogProps) {
     <Dialog title="React" class="menu" bare near={near} close={close}>
       <form onKeyDown={walk} onSubmit={(event) => { event.preventDefault(); close(); if (typed.trim() !== '') actions.react(message, typed.trim()); }}>
         <Emojis {...props} among={kEmojis} />
-        <Field label="Or type any emoji, then Enter" name="emoji" autocomplete="off" value={typed} change={setTyped} />
+        <Field label="Or type any emoji and press Enter" name="emoji" autocomplete="off" value={typed} change={setTyped} />
       </form>
     </Dialog>
   );

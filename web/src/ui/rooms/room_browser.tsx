@@ -44,9 +44,9 @@ export function RoomBrowser() {
             <Field label="Find a room" name="room" autocomplete="off" first value={typed} change={setTyped} />
             <button type="button" class="button" onClick={() => { dialog.value = 'new_room'; }}>Create a room</button>
           </div>
-          {all?.ok === false ? <Problem text={all.message} /> : found.length === 0 && <p role="status">{!all ? 'Loading…' : typed === '' ? 'There are no open rooms yet. Most teams begin with one called “general”.' : 'No room has such a name or topic.'}</p>}
+          {all?.ok === false ? <Problem text={all.message} /> : found.length === 0 && <p role="status">{!all ? 'Loading…' : typed === '' ? 'There are no public rooms yet. Most teams start with one called “general”.' : 'No matching rooms.'}</p>}
           <ul class="entries">{found.slice(0, kMostShown).map((room) => <RoomEntry key={room.id} room={room} />)}</ul>
-          {found.length > kMostShown && <p>Type a name to find the others.</p>}
+          {found.length > kMostShown && <p>Search by name to see more rooms.</p>}
         </section>
       </div>
     </Dialog>
@@ -57,8 +57,8 @@ export function RoomFields({ room, first = false, change }: { readonly room: Roo
   return (
     <>
       <Field label="Room name" name="room-name" autocomplete="off" prose first={first} value={room.name} change={(name) => { change({ name }); }} />
-      <Field label="Topic" name="topic" autocomplete="off" prose hint="What it is for. You can leave this empty." value={room.topic} change={(topic) => { change({ topic }); }} />
-      <Switch label="Private" hint="Only people whom an owner adds can see it. Otherwise anybody here can join." on={room.byInvitation} change={(byInvitation) => { change({ byInvitation }); }} />
+      <Field label="Topic" name="topic" autocomplete="off" prose hint="What this room is about (optional)." value={room.topic} change={(topic) => { change({ topic }); }} />
+      <Switch label="Private" hint="Only people added by an owner can see a private room. Anyone can join a public room." on={room.byInvitation} change={(byInvitation) => { change({ byInvitation }); }} />
     </>
   );
 }
@@ -93,9 +93,9 @@ export function RoomDoor({ peer }: { readonly peer: Peer }) {
   useEffect(() => { if (found) heading.current?.focus(); }, [found === undefined, view.composerFocus.value]);
   return (
     <div class="empty">
-      <h2 ref={heading} tabIndex={-1}>{found ? 'You are not in this room' : 'Loading…'}</h2>
+      <h2 ref={heading} tabIndex={-1}>{found ? "You're not in this room" : 'Loading…'}</h2>
       {found && (found.ok ? <ul class="entries steps"><RoomEntry room={found.value} /></ul> : <p>{found.message}</p>)}
-      <SmallButton click={() => { view.closeConversation(); }}>Back to the conversations</SmallButton>
+      <SmallButton click={() => { view.closeConversation(); }}>Back to conversations</SmallButton>
     </div>
   );
 }

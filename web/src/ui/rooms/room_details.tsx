@@ -18,7 +18,7 @@ function ForOwners({ room }: { readonly room: Room }) {
   const { run, problem } = useAction();
   return (
     <section class="section">
-      <h3>For owners</h3>
+      <h3>Owner settings</h3>
       <PictureChoice pictureId={room.pictureId} roomId={room.id}><Avatar name="#" room={room} size={40} /></PictureChoice>
       <form onSubmit={(event) => { event.preventDefault(); run(() => rooms.update(room.id, change), () => { setChange({}); }); }}>
         <RoomFields room={{ ...room, ...change }} change={(more) => { setChange({ ...change, ...more }); }} />
@@ -26,7 +26,7 @@ function ForOwners({ room }: { readonly room: Room }) {
       </form>
       <Problem text={problem} />
       <div class="entry">
-        <div><p>An archived room can be read and searched, but not written in.</p></div>
+        <div><p>An archived room is read-only, but can still be searched.</p></div>
         <SmallButton click={() => { run(() => rooms.update(room.id, { archived: !room.archived })); }}>{room.archived ? 'Unarchive' : 'Archive'}</SmallButton>
       </div>
     </section>
@@ -34,8 +34,8 @@ function ForOwners({ room }: { readonly room: Room }) {
 }
 
 function leavingText({ byInvitation, hidesPast, memberCount }: Room): string {
-  if (byInvitation && memberCount === 1) return 'You are its last member. Nobody will be able to read it again.';
-  return `${byInvitation ? 'Only an owner can add you again.' : 'You can join again at any time.'}${hidesPast ? ' You will not get its earlier messages back.' : ''}`;
+  if (byInvitation && memberCount === 1) return "You're the last member. No one will be able to read this room again.";
+  return `${byInvitation ? 'Only an owner can add you again.' : 'You can join again at any time.'}${hidesPast ? " You'll lose access to its earlier messages." : ''}`;
 }
 
 export function RoomDetails({ room }: { readonly room: Room }) {
@@ -55,10 +55,10 @@ export function RoomDetails({ room }: { readonly room: Room }) {
           <section class="section">
             {room.topic !== '' && <div dir="auto">{room.topic}</div>}
             <div class="entry">
-              <div><p>{room.byInvitation ? 'Private: only its members know of it.' : 'Anybody here can join.'} {room.hidesPast && "New members don't see earlier messages."}</p></div>
+              <div><p>{room.byInvitation ? 'Private: only members can see this room.' : 'Public: anyone can join.'} {room.hidesPast && "New members don't see earlier messages."}</p></div>
               <SmallButton click={() => { setLeaving(true); }}>Leave room</SmallButton>
             </div>
-            <Switch label="Mute" hint="No unread count, and only your own name notifies you." on={room.muted} change={(on) => { run(() => rooms.mute(room.id, on)); }} />
+            <Switch label="Mute" hint="Hide the unread count, and notify me only when I'm mentioned by name." on={room.muted} change={(on) => { run(() => rooms.mute(room.id, on)); }} />
             <Problem text={problem} />
           </section>
           <Members room={room} />

@@ -88,7 +88,7 @@ export function AddPeople({ room }: { readonly room: Room }) {
     <Dialog title={`Add people to #${room.name}`} class="tall" close={close}>
       <div class="dialog-body">
         <section class="section">
-          <Field label="Name, or a part of it" name="person" autocomplete="off" first value={typed} change={setTyped} />
+          <Field label="Search by name" name="person" autocomplete="off" first value={typed} change={setTyped} />
           <ul class="entries">
             {offered.map((person) => (
               <li key={person.id}>
@@ -100,7 +100,7 @@ export function AddPeople({ room }: { readonly room: Room }) {
             ))}
           </ul>
           {found.hasMore && found.people.length > 0 && <SmallButton click={found.more}>Show more</SmallButton>}
-          {members && !found.hasMore && outside.length === 0 && <p role="status">{found.trouble || (typed === '' ? 'Everybody who has an account is in this room.' : 'Nobody outside this room has such a name.')}</p>}
+          {members && !found.hasMore && outside.length === 0 && <p role="status">{found.trouble || (typed === '' ? 'Everyone is already in this room.' : 'No matching people to add.')}</p>}
           <HowOthersCome />
         </section>
       </div>

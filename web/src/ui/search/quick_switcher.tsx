@@ -110,7 +110,7 @@ function said(pattern: string, found: Found, count: number): string {
   const isAnswered = found.pattern === pattern;
   if (isAnswered && found.trouble !== '') return found.trouble;
   if (count > 0) return '';
-  return !isAnswered || found.hasMore ? 'Searching…' : pattern === '' ? 'Nobody else is here yet.' : `Nobody here is called “${pattern}”.`;
+  return !isAnswered || found.hasMore ? 'Searching…' : pattern === '' ? 'No one else is here yet.' : `No results for “${pattern}”.`;
 }
 
 export function Switcher() {
@@ -141,8 +141,8 @@ export function Switcher() {
     <Dialog title="Find people and conversations" class="switcher" bare close={close}>
       <div class="switcher-head">
         <SearchIcon />
-        <input data-first-focus type="text" role="combobox" aria-label="Name, or a part of it" aria-expanded="true" aria-controls={`${id}-list`} aria-autocomplete="list"
-          {...(choice !== undefined && { 'aria-activedescendant': `${id}-${String(at)}` })} placeholder="Name, or a part of it" autocomplete="off" autocapitalize="none" spellcheck={false}
+        <input data-first-focus type="text" role="combobox" aria-label="Search by name" aria-expanded="true" aria-controls={`${id}-list`} aria-autocomplete="list"
+          {...(choice !== undefined && { 'aria-activedescendant': `${id}-${String(at)}` })} placeholder="Search by name" autocomplete="off" autocapitalize="none" spellcheck={false}
           value={text} onKeyDown={keys} onInput={(event) => { setText(event.currentTarget.value); setChosen(null); setEntered(false); }} />
         <button type="button" class="icon-button" aria-label="Close" onClick={close}><CloseIcon /></button>
       </div>
@@ -161,7 +161,7 @@ export function Switcher() {
         {found.pattern === pattern && found.hasMore && <More key={`${pattern}-${String(found.people.length)}`} more={found.more} />}
       </div>
       <div class={message === '' ? 'switcher-foot with-keys' : 'switcher-foot'} role="status">
-        {message !== '' ? <span>{message}</span> : <><span><kbd class="kbd">↑</kbd> <kbd class="kbd">↓</kbd> choose</span><span><kbd class="kbd">Enter</kbd> open</span></>}
+        {message !== '' ? <span>{message}</span> : <><span><kbd class="kbd">↑</kbd> <kbd class="kbd">↓</kbd> select</span><span><kbd class="kbd">Enter</kbd> open</span></>}
       </div>
     </Dialog>
   );

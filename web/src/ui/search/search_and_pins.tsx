@@ -15,12 +15,12 @@ import { useTeam } from '../state/team_context';
 import { useView } from '../state/view_state';
 
 const kHints = [
-  ['"next week"', 'These words, in this order'],
-  ['plan*', 'Words that begin so'],
-  ['from:anna', 'Written by this account'],
+  ['"next week"', 'Exact phrase'],
+  ['plan*', 'Words that start with “plan”'],
+  ['from:anna', 'Sent by this person'],
   ['in:general\nin:"a room"', 'In a room'],
-  ['in:@anna', 'In your conversation with somebody'],
-  ['before:2026-12-24\nafter:2026-01-31', 'Before or after a day'],
+  ['in:@anna', 'In direct messages with this person'],
+  ['before:2026-12-24\nafter:2026-01-31', 'Before or after a date'],
 ] as const;
 
 function Context({ of }: { readonly of: Quoted | undefined }) {
@@ -67,11 +67,11 @@ export function Search() {
       <div class="dialog-body">
         {here && !text.includes('in:') && <p><button type="button" class="text-button" onClick={() => { narrow(here.room ? `in:"${here.room.name}"` : `in:@${here.peer}`); }}>Only {here.room ? 'in' : 'with'} <bdi>{here.peer}</bdi></button></p>}
         {query.value !== '' && (
-          <Listing key={turn} ask={(page) => messages.search(query.value, page)} about={[]} none="Nothing found. Whole words count: add a * to find longer ones."
+          <Listing key={turn} ask={(page) => messages.search(query.value, page)} about={[]} none="No results. Search matches whole words. Add * to match the start of a word."
             row={(hit) => <HitRow key={hit.message.key} hit={hit} query={query.value} />} />
         )}
         <details open={query.value === ''}>
-          <summary>Ways to search</summary>
+          <summary>Search tips</summary>
           <dl class="keys">{kHints.map(([typed, finds]) => <><dt class="mono">{typed}</dt><dd>{finds}</dd></>)}</dl>
         </details>
       </div>
@@ -85,7 +85,7 @@ export function Pins({ conversationId }: { readonly conversationId: bigint }) {
   return (
     <Dialog title="Pinned messages" close={() => { dialog.value = null; }}>
       <div class="dialog-body">
-        <Listing ask={(page) => messages.pinned(conversationId, page)} about={[conversationId]} none="Nothing is pinned. Choose “Pin” in a message's ⋯ menu to keep it at hand for everybody here."
+        <Listing ask={(page) => messages.pinned(conversationId, page)} about={[conversationId]} none="No pinned messages yet. Choose “Pin” in a message's ⋯ menu to pin it for everyone here."
           row={(hit) => <HitRow key={hit.message.key} hit={hit} />} />
       </div>
     </Dialog>

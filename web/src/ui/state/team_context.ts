@@ -10,7 +10,7 @@ export const TeamContext = createContext<Team | null>(null);
 
 export function useTeam(): Team {
   const team = useContext(TeamContext);
-  if (team === null) throw new Error('no team around this component');
+  if (team === null) throw new Error('useTeam() must be used inside a TeamContext');
   return team;
 }
 

@@ -152,6 +152,6 @@ export const ViewContext = createContext<View | null>(null);
 
 export function useView(): View {
   const view = useContext(ViewContext);
-  if (view === null) throw new Error('no view around this component');
+  if (view === null) throw new Error('useView() must be used inside a ViewContext');
   return view;
 }

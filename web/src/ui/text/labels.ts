@@ -7,7 +7,7 @@ export function markName(mark: Mark): string {
   switch (mark) {
     case 'queued': return 'Queued';
     case 'sending': return 'Sending';
-    case 'asking_again': return 'Sending again';
+    case 'asking_again': return 'Retrying';
     case 'committed': return 'Sent';
     case 'read': return 'Read';
     case 'failed': return 'Failed';
@@ -21,9 +21,9 @@ export function isUnsent({ mark }: { readonly mark?: Mark }): boolean {
 
 export function markMeaning(mark: Mark): string {
   switch (mark) {
-    case 'queued': return 'Waiting. It will be sent by itself.';
-    case 'sending': return 'Being sent…';
-    case 'asking_again': return 'No answer yet. Trying again; it arrives only once.';
+    case 'queued': return 'Queued. It will be sent automatically.';
+    case 'sending': return 'Sending…';
+    case 'asking_again': return 'No response yet. Retrying without creating a duplicate.';
     case 'committed': return 'Sent';
     case 'read': return 'Read';
     case 'failed': return 'Not sent';
@@ -43,7 +43,7 @@ export function roomSummary({ archived, byInvitation, memberCount }: Room): stri
   return `${archived ? 'Archived · ' : ''}${byInvitation ? 'Private · ' : ''}${plural(memberCount, 'member', 'members')}`;
 }
 
-const kKeepWriting = 'Keep writing. It will be sent later.';
+const kKeepWriting = 'You can keep writing. Messages will be sent later.';
 
 export interface BannerText {
   readonly tone: 'info' | 'warning';
@@ -62,7 +62,7 @@ export function bannerText(connection: Connection['kind']): BannerText | null {
     case 'read_only':
       return { tone: 'warning', headline: "Messages can't be sent right now.", detail: kKeepWriting };
     case 'offline':
-      return { tone: 'warning', headline: 'You are offline.', detail: kKeepWriting };
+      return { tone: 'warning', headline: "You're offline.", detail: kKeepWriting };
   }
 }
 
