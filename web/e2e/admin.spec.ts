@@ -73,7 +73,7 @@ test('an admin invites a user, resets the password, disables the account, and se
     await expect(guest.page).toHaveURL(/#\/$/);
   });
 
-  await test.step('neither a disabled account nor a used link opens the door', async () => {
+  await test.step('a disabled account cannot log in, and a used link is rejected', async () => {
     await press(manage, 'Disable…');
     await press(page, 'Disable');
     await guest.logIn('li.wei', 'one to be remembered');

@@ -109,7 +109,7 @@ test('a message is marked as read only when it is seen in a focused window with 
   await devtools.send('Emulation.setFocusEmulationEnabled', { enabled: true });
   await anns.page.bringToFront();
   await bens.expectMark('arrived behind her back', 'Read');
-  await expect(anns.page.locator('.new-line + [data-key]')).toContainText('arrived behind her back');
+  await expect(anns.page.locator('.unread-divider + [data-key]')).toContainText('arrived behind her back');
   await other.close();
 
   // With the setting off.

@@ -32,7 +32,7 @@ for (const [what, viewport, scale] of [
       await expectNoSidewaysScroll(page, view);
       await expectWithinReach(page, view);
     };
-    await check('the door');
+    await check('the login screen');
     await chat.logIn(ann.name);
     await chat.row(ben.name).click();
     await expect(chat.messages.first()).toBeVisible();

@@ -57,7 +57,7 @@ test('a team sets up display names, a room and its members, and gets mentions an
   await expect(bens.page).toHaveTitle('(2) Parley');
   await bens.room('Küche / 2').tap();
   await expect(saying(bens, 'Welcome')).toContainText('Anna Schmidt anna');
-  await expect(bens.page.locator('.message-calls .mention')).toHaveText('@ben');
+  await expect(bens.page.locator('.message-mentions-me .mention')).toHaveText('@ben');
   await expect.poll(async () => (await ben.room('Küche / 2')).seat?.unreadCount).toBe(0);
   await fromMenu(annas, 'Coffee', 'Read by');
   await expect(dialog(annas)).toContainText('ben');

@@ -126,7 +126,7 @@ test('a message is shown as retrying while its outcome is unknown', async () => 
   // The first attempts all end with an unknown outcome.
   cluster.refuseSend = () => (++attempts < 8 ? refusal(Code.Unavailable, 'GIVEN_UP', { outcome: 2 }) : undefined);
   timeline.send('hello');
-  await until(() => marks(timeline)[0] === 'asking_again');
+  await until(() => marks(timeline)[0] === 'retrying');
   await until(() => marks(timeline)[0] === 'committed');
   expect(new Set(cluster.sends).size).toBe(1);
 });

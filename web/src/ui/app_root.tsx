@@ -82,7 +82,7 @@ function fitKeyboard(): () => void {
   if (!seen || !matchMedia('(pointer: coarse)').matches) return () => undefined;
   const fit = (): void => {
     if (seen.scale !== 1) return; // The user has zoomed in.
-    document.documentElement.style.setProperty('--seen', `${String(seen.height)}px`);
+    document.documentElement.style.setProperty('--viewport-height', `${String(seen.height)}px`);
     window.scrollTo(0, 0);
   };
   for (const type of ['resize', 'scroll']) seen.addEventListener(type, fit);

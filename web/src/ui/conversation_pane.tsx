@@ -81,8 +81,8 @@ function Conversation({ opened, room }: { readonly opened: Opened; readonly room
       <Head {...props} />
       <MessageList {...props} />
       {!rules.isClosed && <Composer {...props} />}
-      {gone && timeline.conversationId.value !== undefined && <div class="gone">This account was deleted. You can still read the conversation.</div>}
-      {room?.archived && <div class="gone">This room is archived. An owner can unarchive it.</div>}
+      {gone && timeline.conversationId.value !== undefined && <div class="read-only-note">This account was deleted. You can still read the conversation.</div>}
+      {room?.archived && <div class="read-only-note">This room is archived. An owner can unarchive it.</div>}
       <MessageDialog actions={actions} rules={rules} peer={timeline.peer.value} />
       <OwnDialog {...props} />
     </>

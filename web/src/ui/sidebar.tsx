@@ -70,7 +70,7 @@ function Rows() {
   const { app, dialog } = useView();
   const rows = app.conversations.value;
   if (rows.length === 0 && !app.conversationsLoaded.value) {
-    return <div class="conversations" role="status" aria-label="Loading conversations">{[1, 2, 3, 4].map((index) => <div key={index} class="ghost"><i /><i /></div>)}</div>;
+    return <div class="conversations" role="status" aria-label="Loading conversations">{[1, 2, 3, 4].map((index) => <div key={index} class="skeleton"><i /><i /></div>)}</div>;
   }
   const rooms = rows.filter(({ room }) => room).sort((a, b) => Number(a.room?.archived) - Number(b.room?.archived));
   const direct = rows.filter(({ room }) => !room);
@@ -89,7 +89,7 @@ function Rows() {
         {direct.map((row) => <Row key={row.key} row={row} />)}
         {app.hasMoreConversations.value && <LoadMore key={`more-${String(rows.length)}`} />}
       </ul>
-      {rows.length === 0 && <div class="only-narrow beginning"><Beginning /></div>}
+      {rows.length === 0 && <div class="only-narrow onboarding"><Beginning /></div>}
     </div>
   );
 }
@@ -98,7 +98,7 @@ function Pulse() {
   const view = useView();
   const connection = view.app.connection.value;
   const words = { connecting: 'Connecting…', reconnecting: 'Reconnecting…', read_only: "Can't send right now", offline: 'Offline', live: 'Connected' }[connection.kind];
-  const lamp = connection.kind === 'live' ? 'lamp lamp-live' : connection.kind === 'connecting' ? 'lamp' : 'lamp lamp-warning';
+  const lamp = connection.kind === 'live' ? 'status-dot status-dot-live' : connection.kind === 'connecting' ? 'status-dot' : 'status-dot status-dot-warning';
   return (
     <button type="button" class="pulse" aria-label={`${words}. Show cluster status`} aria-pressed={view.clusterShown.value} onClick={() => { view.toggleCluster(); }}>
       <span class={lamp} /><span>{words}</span>

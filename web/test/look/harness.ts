@@ -49,7 +49,7 @@ export async function createStand(): Promise<Stand> {
       page.on('console', (message) => { if (message.type() === 'error' || message.type() === 'warning') said.push(message.text()); });
       page.on('pageerror', (error) => { said.push(error.message); });
       await page.goto(`${origin}/test/look/index.html${scene}`);
-      await page.waitForSelector('.shell, .door');
+      await page.waitForSelector('.shell, .login');
       return page;
     },
     troubles: () => {

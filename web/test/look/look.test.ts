@@ -29,8 +29,8 @@ async function audit(page: Page): Promise<string[]> {
 
 const sizes = [{ width: 360, height: 740 }, { width: 1480, height: 900 }];
 const views: [name: string, scene: string, act?: (page: Page) => Promise<void>][] = [
-  ['log in', '?scene=door'],
-  ['create an account, with errors', '?scene=door', async (page) => {
+  ['log in', '?scene=login'],
+  ['create an account, with errors', '?scene=login', async (page) => {
     await page.getByRole('button', { name: 'Create an account' }).click();
     await page.getByRole('button', { name: 'Create account' }).click();
   }],
@@ -71,7 +71,7 @@ test.each(sizes)('axe finds no violation in any view in either theme at $width p
     await act?.(page);
     for (const colorScheme of ['light', 'dark'] as const) {
       await page.emulateMedia({ colorScheme });
-      await page.waitForFunction((ground) => getComputedStyle(document.querySelector('.shell, .door') ?? document.body).color !== ground, colorScheme === 'light' ? 'rgb(231, 234, 240)' : 'rgb(22, 27, 38)');
+      await page.waitForFunction((ground) => getComputedStyle(document.querySelector('.shell, .login') ?? document.body).color !== ground, colorScheme === 'light' ? 'rgb(231, 234, 240)' : 'rgb(22, 27, 38)');
       found.push(...(await audit(page)).map((violation) => `${name}, ${colorScheme}: ${violation}`));
     }
     expect(await page.evaluate(() => document.documentElement.scrollWidth), `${name} fits into ${viewport.width}`).toBeLessThanOrEqual(viewport.width);

@@ -42,7 +42,7 @@ function everyday(timeline: ScriptedTimeline): void {
 function allMarks(timeline: ScriptedTimeline): void {
   const said = talk([
     ['me', 12, 'read', 'read'], ['me', 11, 'committed', 'committed'],
-    ['me', 0, 'The answer to this one was lost on the way.', 'asking_again'],
+    ['me', 0, 'The answer to this one was lost on the way.', 'retrying'],
     ['me', 0, 'And this one is on its way.', 'sending'],
     ['me', 0, 'Written while the cluster had no majority.', 'queued'],
     ['me', 0, 'This went to somebody who is no longer here.', 'failed'],
@@ -70,7 +70,7 @@ function stage(app: ScriptedApp, scene: string): void {
   app.totalUnread.value = 132;
   everyday(app.open({ name: 'amara', conversationId: 100n }));
   switch (scene) {
-    case 'door': app.session.value = { kind: 'signed_out' }; break;
+    case 'login': app.session.value = { kind: 'signed_out' }; break;
     case 'empty': app.conversations.value = []; app.totalUnread.value = 0; break;
     case 'marks':
       allMarks(app.open({ name: 'amara' }));

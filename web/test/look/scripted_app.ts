@@ -201,7 +201,7 @@ export class ScriptedApp implements App {
 export function talk(lines: readonly (readonly [who: 'me' | 'them', minutesAgo: number, body: string, mark?: Mark])[], now: Date): ShownMessage[] {
   return lines.map(([who, minutesAgo, body, mark], index) => {
     const mine = who === 'me';
-    const waiting = mark === 'queued' || mark === 'sending' || mark === 'failed' || mark === 'asking_again';
+    const waiting = mark === 'queued' || mark === 'sending' || mark === 'failed' || mark === 'retrying';
     return {
       key: `talk-${index}`, mine, senderId: mine ? 1n : 2n, body, unread: false,
       ...(waiting ? {} : { id: 184_000n + BigInt(index), at: new Date(now.getTime() - minutesAgo * kMinute_ms) }),

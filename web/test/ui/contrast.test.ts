@@ -19,28 +19,28 @@ function luminance(rgb: readonly number[]): number {
   return 0.2126 * red! + 0.7152 * green! + 0.0722 * blue!;
 }
 
-function contrast(text: string, ground: string, theme: Theme): number {
-  const [low, high] = [luminance(colour(text, theme)), luminance(colour(ground, theme))].sort((a, b) => a - b);
+function contrast(text: string, background: string, theme: Theme): number {
+  const [low, high] = [luminance(colour(text, theme)), luminance(colour(background, theme))].sort((a, b) => a - b);
   return (high! + 0.05) / (low! + 0.05);
 }
 
-const grounds = ['ground', 'pane', 'sheet', 'hover'];
+const backgrounds = ['background', 'pane', 'surface', 'hover'];
 const texts: [string, string[]][] = [
-  ['ink', [...grounds, 'chosen', 'mine', 'theirs', 'brass-ground', 'red-ground']],
-  ['ink-soft', [...grounds, 'chosen']],
-  ['ink-faint', ['ground', 'pane', 'sheet', 'theirs', 'hover']],
-  ['mine-ink-faint', ['mine']],
-  ['accent', [...grounds, 'chosen', 'mine', 'theirs']],
-  ['brass', ['ground', 'pane', 'sheet', 'mine', 'hover', 'brass-ground', 'chosen']],
-  ['red', ['ground', 'pane', 'sheet', 'red-ground']],
+  ['foreground', [...backgrounds, 'selected', 'mine', 'theirs', 'warning-background', 'red-background']],
+  ['foreground-soft', [...backgrounds, 'selected']],
+  ['foreground-faint', ['background', 'pane', 'surface', 'theirs', 'hover']],
+  ['mine-foreground-faint', ['mine']],
+  ['accent', [...backgrounds, 'selected', 'mine', 'theirs']],
+  ['warning', ['background', 'pane', 'surface', 'mine', 'hover', 'warning-background', 'selected']],
+  ['red', ['background', 'pane', 'surface', 'red-background']],
   ['on-accent', ['accent-fill', 'accent-fill-hover']],
-  ['on-brass', ['brass-fill']],
+  ['on-warning', ['warning-fill']],
   ['on-red', ['red-fill']],
   ['on-avatar', Array.from({ length: 12 }, (_, colour) => `avatar-${String(colour)}`)],
 ];
-const edges: [string, string[]][] = [['line-firm', ['ground', 'pane', 'sheet']], ['green', ['pane', 'sheet']], ['brass', ['pane', 'sheet']], ['accent', ['mine']]];
+const edges: [string, string[]][] = [['line-strong', ['background', 'pane', 'surface']], ['green', ['pane', 'surface']], ['warning', ['pane', 'surface']], ['accent', ['mine']]];
 
 test.each(['light', 'dark'] as const)('the colours of the %s theme are readable', (theme) => {
-  for (const [text, on] of texts) for (const ground of on) expect(contrast(text, ground, theme), `${text} on ${ground}`).toBeGreaterThanOrEqual(4.5);
-  for (const [edge, on] of edges) for (const ground of on) expect(contrast(edge, ground, theme), `${edge} on ${ground}`).toBeGreaterThanOrEqual(3);
+  for (const [text, on] of texts) for (const background of on) expect(contrast(text, background, theme), `${text} on ${background}`).toBeGreaterThanOrEqual(4.5);
+  for (const [edge, on] of edges) for (const background of on) expect(contrast(edge, background, theme), `${edge} on ${background}`).toBeGreaterThanOrEqual(3);
 });

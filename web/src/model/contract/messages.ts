@@ -7,11 +7,11 @@ import type { Outcome } from './common';
 // The delivery status of one of the user's own messages.
 // - queued: it waits in the outbox, for a connection or for earlier messages.
 // - sending: the first attempt is in flight.
-// - asking_again: an attempt got no response, so it is being retried with the same request id.
+// - retrying: an attempt got no response, so it is being retried with the same request id.
 // - committed: a response or an event has confirmed it, so it is on a majority of the disks.
 // - read: the recipient has read it.
 // - failed: it was refused or given up, and `failure` holds the reason.
-export type Mark = 'queued' | 'sending' | 'asking_again' | 'committed' | 'read' | 'failed';
+export type Mark = 'queued' | 'sending' | 'retrying' | 'committed' | 'read' | 'failed';
 
 // The beginning of a quoted message. `sender` is empty if that message no longer exists.
 export interface Quoted {

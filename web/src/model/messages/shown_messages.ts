@@ -63,7 +63,7 @@ export class ShownMessages {
   }
 
   ofEntry(entry: OutboxEntry): ShownMessage {
-    const mark: Mark = entry.state === 'asking' ? 'asking_again' : entry.state;
+    const mark: Mark = entry.state === 'asking' ? 'retrying' : entry.state;
     return {
       key: entry.key,
       ...(entry.requestId === undefined ? {} : { requestId: entry.requestId }),

@@ -86,7 +86,7 @@ function DoorForm({ mode, lead, typed, change, enter }: DoorFormProps) {
 function QuorumFigure() {
   const nodes = [{ x: 150, y: 40 }, { x: 262, y: 60 }, { x: 358, y: 112 }, { x: 262, y: 164 }, { x: 150, y: 184 }];
   return (
-    <svg class="door-figure" viewBox="0 0 400 224" role="img" aria-label="A message is sent to five servers. Two are down, but three have stored it, so it is safe.">
+    <svg class="login-figure" viewBox="0 0 400 224" role="img" aria-label="A message is sent to five servers. Two are down, but three have stored it, so it is safe.">
       {nodes.map((node, index) => <path key={index} class={index < 3 ? 'wire wire-stored' : 'wire'} stroke-dasharray={index < 3 ? 'none' : '3 5'} d={`M34 112 ${String(node.x)} ${String(node.y)}`} />)}
       <circle cx="34" cy="112" r="7" fill="#e9eefa" />
       {nodes.map((node, index) => (
@@ -102,7 +102,7 @@ function QuorumFigure() {
 const kNoEntry: Partial<Record<Registration, string>> = { invitation: 'Ask an admin for an invitation link.', closed: "This chat isn't accepting new accounts." };
 
 function OtherWay({ before, click, children }: { readonly before?: string; readonly click: () => void; readonly children: string }) {
-  return <p class="door-switch">{before} <button type="button" class="text-button" onClick={click}>{children}</button></p>;
+  return <p class="login-hint">{before} <button type="button" class="text-button" onClick={click}>{children}</button></p>;
 }
 
 interface WayProps extends Pick<DoorFormProps, 'typed' | 'change'> { readonly registration: Registration }
@@ -117,10 +117,10 @@ function WithoutTicket({ registration, ...form }: WayProps) {
     <>
       <DoorForm key={mode} mode={mode} lead={creating ? noEntry : undefined} {...form} enter={(name, password) => (creating ? app.register(name, password) : app.logIn(name, password))} />
       {creating ? <OtherWay before="Have an account?" click={() => { setCreating(false); }}>Log in</OtherWay> : (
-        <div class="door-ways">
-          {noEntry === undefined ? <OtherWay before="New here?" click={() => { setCreating(true); }}>Create an account</OtherWay> : <p class="door-switch">New here? {noEntry}</p>}
+        <div class="login-links">
+          {noEntry === undefined ? <OtherWay before="New here?" click={() => { setCreating(true); }}>Create an account</OtherWay> : <p class="login-hint">New here? {noEntry}</p>}
           <OtherWay click={() => { setForgot(!forgot); }}>Forgot your password?</OtherWay>
-          <p class="door-switch" role="status">{forgot && 'Ask an admin of this chat for a password reset link.'}</p>
+          <p class="login-hint" role="status">{forgot && 'Ask an admin of this chat for a password reset link.'}</p>
         </div>
       )}
     </>
@@ -193,15 +193,15 @@ export function Door() {
   // unnoticed.
   useLayoutEffect(() => { if (ticket) way.change({ password: '' }); }, [ticket]);
   return (
-    <div class="door">
-      <section class="door-about" aria-label="About Parley">
+    <div class="login">
+      <section class="login-about" aria-label="About Parley">
         <h2>Chat that keeps going.</h2>
         <QuorumFigure />
         <p>Every message is stored on several servers before it counts as sent. If some of them fail, nothing is lost and the conversation continues.</p>
       </section>
-      <main class="door-form">
+      <main class="login-form">
         <div class="door-card">
-          <div class="door-brand"><Logo size={30} />Parley</div>
+          <div class="login-brand"><Logo size={30} />Parley</div>
           {ticket === null && why !== undefined && <div class="notice" role="status">{why}</div>}
           {ticket === null ? <WithoutTicket {...way} /> : <WithTicket key={ticket.code} ticket={ticket} leave={(said) => { setLeft(said); view.dropTicket(); }} {...way} />}
         </div>

@@ -23,7 +23,7 @@ export function NotificationOffer() {
   const { app } = useView();
   if (app.notifications.permission.value !== 'default' || !app.settings.notify.value || app.conversations.value.length === 0) return null;
   return (
-    <div class="offer">
+    <div class="sidebar-prompt">
       <p>Get notified about new messages?</p>
       <SmallButton click={() => { void turn(app, true); }}>Notify me</SmallButton>
       <SmallButton click={() => { void turn(app, false); }}>No thanks</SmallButton>

@@ -36,5 +36,5 @@ export function ProfileDialog() {
 
 export function NameOffer() {
   const { dialog } = useView();
-  return useProfile(useTeam().me)?.displayName === '' ? <button type="button" class="text-button name-offer" onClick={() => { dialog.value = 'profile'; }}>Add your name</button> : null;
+  return useProfile(useTeam().me)?.displayName === '' ? <button type="button" class="text-button name-prompt" onClick={() => { dialog.value = 'profile'; }}>Add your name</button> : null;
 }

@@ -39,7 +39,7 @@ export function Manage({ part }: { readonly part: keyof typeof kParts }) {
 export function ManageButtons() {
   const { app, dialog } = useView();
   return app.access.admin.value === undefined ? null : (
-    <div class="offer">
+    <div class="sidebar-prompt">
       <SmallButton click={() => { dialog.value = 'invitations'; }}>Invite people</SmallButton>
       <SmallButton click={() => { dialog.value = 'people'; }}>Manage</SmallButton>
     </div>

@@ -25,7 +25,7 @@ export function MadeLink({ link }: { readonly link: NewLink }) {
   useEffect(() => { setSaid(''); button.current?.focus(); }, [link]);
   const copy = async (): Promise<void> => { setSaid(await copyText(address) ? 'Copied.' : 'Select the link and copy it.'); };
   return (
-    <div class="made-link">
+    <div class="created-link">
       <strong>{titleOf(link)}</strong>
       <code class="mono">{address}</code>
       <p>

@@ -24,7 +24,7 @@ function Powers({ admin, person, changed }: PersonProps & { readonly changed: (s
     ? { title: `Make ${name} an admin?`, text: 'Admins can invite people, reset passwords and disable any account, including yours.', action: 'Make admin' }
     : { title: `Disable ${name}?`, text: "They'll be logged out everywhere and can't log in until the account is enabled again. Their messages are kept.", action: 'Disable' };
   return (
-    <div class="section powers">
+    <div class="section entry-actions">
       <div class="buttons">
         {standing !== 'disabled' && (
           <>
@@ -58,7 +58,7 @@ function PersonRow({ admin, person }: PersonProps) {
         <BackIcon />
       </button>
       {isOpen && (isSelf
-        ? <p class="powers">Manage your password and sessions in Settings. Only another admin can remove your admin role.</p>
+        ? <p class="entry-actions">Manage your password and sessions in Settings. Only another admin can remove your admin role.</p>
         : <Powers admin={admin} person={{ ...person, standing }} changed={setStanding} />)}
     </li>
   );

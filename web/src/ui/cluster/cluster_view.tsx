@@ -38,7 +38,7 @@ function NodeCard({ node, view }: { readonly node: ClusterNode; readonly view: C
         <div class="node-addr">{node.httpAddr === '' ? node.peerAddr : node.httpAddr}</div>
       </div>
       <NodeValues node={node} view={view} />
-      <span class="node-state"><span class={node.healthy && !node.diskFull ? 'lamp lamp-live' : 'lamp lamp-warning'} />{stateName(node)}</span>
+      <span class="node-state"><span class={node.healthy && !node.diskFull ? 'status-dot status-dot-live' : 'status-dot status-dot-warning'} />{stateName(node)}</span>
     </li>
   );
 }
@@ -68,17 +68,17 @@ function Changes({ changes, now }: { readonly changes: readonly LeaderChange[]; 
   return (
     <section class="panel" aria-labelledby="changes-title">
       <h3 id="changes-title">Leader changes <span>time without writes</span></h3>
-      {changes.length === 0 ? <p class="told">None since this node started.</p> : <ol class="changes">{changes.slice(0, 8).map((change) => <Change key={String(change.term)} change={change} now={now} />)}</ol>}
+      {changes.length === 0 ? <p class="footnote">None since this node started.</p> : <ol class="changes">{changes.slice(0, 8).map((change) => <Change key={String(change.term)} change={change} now={now} />)}</ol>}
     </section>
   );
 }
 
 function Verdict({ view }: { readonly view: ClusterView | null }) {
   const verdict = verdictOf(view);
-  const lamp = { good: 'lamp lamp-live', warning: 'lamp lamp-warning', idle: 'lamp' }[verdict.tone];
+  const lamp = { good: 'status-dot status-dot-live', warning: 'status-dot status-dot-warning', idle: 'status-dot' }[verdict.tone];
   return (
-    <div class="verdict" role="status">
-      <div class="verdict-line"><span class={lamp} />{verdict.headline}</div>
+    <div class="summary" role="status">
+      <div class="summary-headline"><span class={lamp} />{verdict.headline}</div>
       {verdict.detail !== '' && <p>{verdict.detail}</p>}
     </div>
   );
@@ -109,7 +109,7 @@ function ClusterBody({ view }: { readonly view: ClusterView }) {
         <ul class="node-table">{view.nodes.map((node) => <NodeCard key={node.id} node={node} view={view} />)}</ul>
       </section>
       <Changes changes={view.leaderChanges} now={now} />
-      <p class="told">Reported by node {view.askedId} at <span class="mono">{view.askedNode.replace(/^https?:\/\//u, '')}</span>, Parley {view.version}, cluster <span class="mono">{view.clusterId}</span></p>
+      <p class="footnote">Reported by node {view.askedId} at <span class="mono">{view.askedNode.replace(/^https?:\/\//u, '')}</span>, Parley {view.version}, cluster <span class="mono">{view.clusterId}</span></p>
     </>
   );
 }

@@ -58,7 +58,7 @@ export function useMentioning(room: Room | undefined, text: Signal<string>, inpu
     },
     // Preventing the mousedown keeps the focus in the composer, and a phone's keyboard open.
     list: offers.length > 0 && (
-      <div class="mentioning" id={id} role="listbox" aria-label="People to mention" onMouseDown={(event) => { event.preventDefault(); }}>
+      <div class="mention-list" id={id} role="listbox" aria-label="People to mention" onMouseDown={(event) => { event.preventDefault(); }}>
         {offers.map((offer, index) => (
           <div key={offer.id} ref={index === at ? chosen : null} id={`${id}-${index}`} class="option" role="option" aria-selected={index === at} onClick={() => { pick(offer); }}>
             <Avatar name={offer.id ? offer.name : '#'} id={offer.id} size={28} />

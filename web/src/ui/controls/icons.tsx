@@ -59,7 +59,7 @@ const clock = (): ComponentChildren => <><circle cx="8" cy="8" r="5.3" /><path d
 const drawings: Readonly<Record<Mark, () => ComponentChildren>> = {
   queued: clock,
   sending: clock,
-  asking_again: clock,
+  retrying: clock,
   committed: () => <path d="m3.5 8.5 3 3 6-7" />,
   read: () => <path d="m1.3 8.5 3 3 6-7M7.3 11.2l.5.3 6-7" />,
   failed: () => <><circle cx="8" cy="8" r="5.5" /><path d="M8 5.2v3.3M8 10.7v.1" /></>,

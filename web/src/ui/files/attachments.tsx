@@ -43,7 +43,7 @@ export function UploadProgress({ message, cancel }: { readonly message: ShownMes
   const sent = useTeam().files.sentBytes(message.key);
   const total = totalBytes(message.files ?? []);
   return (
-    <div class="after" aria-live="off">
+    <div class="send-progress" aria-live="off">
       <span>{sent > 0 && `${sizeLabel(sent)} of ${sizeLabel(total)}`}</span>
       <progress aria-label="Upload" max={total} value={sent} />
       <button type="button" class="text-button" aria-label="Cancel upload" onClick={cancel}>Cancel</button>

@@ -8,5 +8,5 @@ export function frameOf({ width, height }: { readonly width: number; readonly he
   const [across, down] = width > 0 && height > 0 ? [width, height] : [300, 200];
   const factor = Math.min(1, kWidest_px / across, kHighest_px / down);
   const side = (length: number): number => Math.max(kLeast_px, Math.round(length * factor));
-  return { '--across': String(side(across)), '--down': String(side(down)) };
+  return { '--picture-width': String(side(across)), '--picture-height': String(side(down)) };
 }

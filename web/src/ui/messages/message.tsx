@@ -81,7 +81,7 @@ function After({ message, actions }: Pick<MessageProps, 'message' | 'actions'>) 
   if (message.files && message.mark === 'queued') return <UploadProgress message={message} cancel={() => { actions.discard(message.key); }} />;
   if (message.mark !== 'failed') return null;
   return (
-    <div class="after">
+    <div class="send-progress">
       <span>{message.failure ?? 'Not delivered.'}</span>
       {message.canRetry !== false && <button type="button" class="text-button" onClick={() => { actions.retry(message.key); }}>Retry</button>}
       <button type="button" class="text-button" onClick={() => { actions.discard(message.key); }}>Discard</button>
@@ -97,11 +97,11 @@ function MessageView(props: MessageProps) {
   const body = message.hasOnlyFiles ? '' : withLineBreaks(message.body);
   const classes = ['message'];
   if (message.mine) classes.push('message-mine');
-  if (isSigned) classes.push('message-signed');
+  if (isSigned) classes.push('message-with-sender');
   if (message.retracted) classes.push('message-retracted');
-  else if (mentions?.me) classes.push('message-calls');
-  if (beginsGroup) classes.push('message-begins');
-  if (endsGroup) classes.push('message-ends');
+  else if (mentions?.me) classes.push('message-mentions-me');
+  if (beginsGroup) classes.push('message-group-start');
+  if (endsGroup) classes.push('message-group-end');
   if (message.mark === 'failed') classes.push('message-failed');
   else if (isUnsent(message)) classes.push('message-waiting');
   return (

@@ -23,7 +23,7 @@ function drawSpan(span: Span): ComponentChild {
     case 'strong': return <strong>{span.spans.map(drawSpan)}</strong>;
     case 'link': return <a href={span.href} title={span.host} target="_blank" rel="noopener noreferrer">{span.text}</a>;
     // A link's text can be misleading, so the real host is shown beside it.
-    case 'named_link': return <a href={span.href} title={span.href} target="_blank" rel="noopener noreferrer">{span.text} <bdi class="target" dir="ltr">({span.host})</bdi></a>;
+    case 'named_link': return <a href={span.href} title={span.href} target="_blank" rel="noopener noreferrer">{span.text} <bdi class="link-host" dir="ltr">({span.host})</bdi></a>;
   }
 }
 

@@ -49,7 +49,7 @@ function Story({ what, message, close }: MessageDialogProps) {
         {story?.ok === false && <Problem text={story.message} />}
         {story?.ok && what === 'readers' && <p>{namesText(story.value.readBy, story.value.readByCount) || 'No one yet.'}</p>}
         {story?.ok && what === 'earlier' && story.value.earlier.map(({ body, at }) => (
-          <div><p class="field-hint">{at && momentLabel(at)}</p><p class="as-typed" dir="auto">{body}</p></div>
+          <div><p class="field-hint">{at && momentLabel(at)}</p><p class="preserve-spaces" dir="auto">{body}</p></div>
         ))}
       </div>
     </Dialog>

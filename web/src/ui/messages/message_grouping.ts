@@ -41,7 +41,7 @@ export function rowsOf(messages: readonly ShownMessage[], newLineBefore: string 
       newest_ms = 0;
     }
     newest_ms = Math.max(newest_ms, at.getTime());
-    if (message.key === newLineBefore) rows.push({ kind: 'new', key: 'new-line' });
+    if (message.key === newLineBefore) rows.push({ kind: 'new', key: 'unread-divider' });
     const before = messages[index - 1];
     const after = messages[index + 1];
     rows.push({

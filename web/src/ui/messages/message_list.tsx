@@ -130,7 +130,7 @@ function useFocusKept(active: string | null, messages: readonly ShownMessage[], 
 function RowView({ row, timeline, active, actions, rules }: MessageListProps & { readonly row: Row; readonly active: string | null }) {
   switch (row.kind) {
     case 'day': return <div class="day" role="separator" aria-label={row.label}><span>{row.label}</span></div>;
-    case 'new': return <div class="new-line" role="separator" aria-label="New messages"><span>New messages</span></div>;
+    case 'new': return <div class="unread-divider" role="separator" aria-label="New messages"><span>New messages</span></div>;
     case 'message':
       return <Message message={row.message} sender={row.message.mine ? 'You' : row.message.sender ?? timeline.peer.value} rules={rules} beginsGroup={row.beginsGroup} endsGroup={row.endsGroup} active={active === row.key} actions={actions} />;
   }
@@ -175,7 +175,7 @@ function usePlace(timeline: Timeline, keeper: ScrollKeeper, scroller: { readonly
     // The initial position is not final while only cached messages are shown. It is set again after the first
     // load.
     const isFirst = !isPlaced.current && messages.length > 0;
-    const line = scroller.current?.querySelector<HTMLElement>('.new-line');
+    const line = scroller.current?.querySelector<HTMLElement>('.unread-divider');
     if (line && (goal.current === 'first_unread' || (isFirst && keeper.atEnd))) keeper.show(line);
     else if (goal.current === 'newest' || (isFirst && newestKey.current === null) || isWritten) keeper.toEnd();
     else keeper.settle();
@@ -207,8 +207,8 @@ function useSought(timeline: Timeline, keeper: ScrollKeeper, scroller: { readonl
     if (!element) return;
     keeper.show(element);
     element.focus({ preventScroll: true });
-    element.toggleAttribute('data-sought', true);
-    return () => { element.removeAttribute('data-sought'); };
+    element.toggleAttribute('data-jump-target', true);
+    return () => { element.removeAttribute('data-jump-target'); };
   }, [reached]);
 }
 

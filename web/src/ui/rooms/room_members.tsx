@@ -38,7 +38,7 @@ function MemberEntry({ room, member }: { readonly room: Room; readonly member: R
         <BackIcon />
       </button>
       {isOpen && (
-        <div class="buttons powers">
+        <div class="buttons entry-actions">
           <SmallButton click={() => { view.open({ name, id }); }}>Message</SmallButton>
           {room.owner && <SmallButton click={change(member.owner ? 'make_member' : 'make_owner')}>{member.owner ? 'Make member' : 'Make owner'}</SmallButton>}
           {room.owner && id !== me && <SmallButton click={change('remove')}>Remove from room</SmallButton>}

@@ -33,7 +33,7 @@ function HitRow({ hit: { message, peer, before, after }, query = '' }: { readonl
   return (
     <li>
       <button type="button" class="hit" onClick={() => { view.open(peer, message.id); }}>
-        <span class="hit-place"><bdi>{isRoom(peer.name) ? peer.name : `With ${peer.name}`}</bdi>{message.at && momentLabel(message.at)}</span>
+        <span class="hit-header"><bdi>{isRoom(peer.name) ? peer.name : `With ${peer.name}`}</bdi>{message.at && momentLabel(message.at)}</span>
         <Context of={before} />
         <span class="hit-message">
           <Avatar {...sender} size={28} />

@@ -7,7 +7,7 @@ export function markName(mark: Mark): string {
   switch (mark) {
     case 'queued': return 'Queued';
     case 'sending': return 'Sending';
-    case 'asking_again': return 'Retrying';
+    case 'retrying': return 'Retrying';
     case 'committed': return 'Sent';
     case 'read': return 'Read';
     case 'failed': return 'Failed';
@@ -16,14 +16,14 @@ export function markName(mark: Mark): string {
 
 // Whether the message is queued or being sent.
 export function isUnsent({ mark }: { readonly mark?: Mark }): boolean {
-  return mark === 'queued' || mark === 'sending' || mark === 'asking_again';
+  return mark === 'queued' || mark === 'sending' || mark === 'retrying';
 }
 
 export function markMeaning(mark: Mark): string {
   switch (mark) {
     case 'queued': return 'Queued. It will be sent automatically.';
     case 'sending': return 'Sending…';
-    case 'asking_again': return 'No response yet. Retrying without creating a duplicate.';
+    case 'retrying': return 'No response yet. Retrying without creating a duplicate.';
     case 'committed': return 'Sent';
     case 'read': return 'Read';
     case 'failed': return 'Not sent';
