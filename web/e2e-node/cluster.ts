@@ -54,7 +54,7 @@ export class RealNode {
     this.isFrozen = false;
   }
 
-  get lastWords(): string {
+  get logTail(): string {
     return existsSync(this.log) ? readFileSync(this.log, 'utf8').split('\n').slice(-20).join('\n') : '';
   }
 
@@ -99,7 +99,7 @@ export class RealCluster {
         if (node.hasEnded) break;
         const answer = await fetch(`${node.origin}/readyz`).catch(() => undefined);
         if (answer?.ok) break;
-        if (Date.now() > deadline) throw new Error(`node ${String(node.id)} is not ready:\n${node.lastWords}`);
+        if (Date.now() > deadline) throw new Error(`node ${String(node.id)} is not ready:\n${node.logTail}`);
         await new Promise((resolve) => { setTimeout(resolve, 20); });
       }
     }

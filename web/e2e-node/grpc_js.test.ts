@@ -83,14 +83,14 @@ type Events = AsyncIterator<MessageShape<typeof watch.output>>;
 const eventsOf = (stream: ClientReadableStream<MessageShape<typeof watch.output>>): Events => stream[Symbol.asyncIterator]() as Events;
 
 // Returns the bodies of the next `count` messages.
-async function hear(events: Events, count: number): Promise<string[]> {
-  const heard: string[] = [];
-  while (heard.length < count) {
+async function receiveBodies(events: Events, count: number): Promise<string[]> {
+  const bodies: string[] = [];
+  while (bodies.length < count) {
     const next = await events.next();
     if (next.done === true) throw new Error('the stream ended');
-    if (next.value.event.case === 'message') heard.push(next.value.event.value.body);
+    if (next.value.event.case === 'message') bodies.push(next.value.event.value.body);
   }
-  return heard;
+  return bodies;
 }
 
 async function openStreams(): Promise<number> {
@@ -104,7 +104,7 @@ test('a message is sent and received through a watch', async () => {
   expect((await events.next()).value).toMatchObject({ event: { case: 'heartbeat' } });
   alice.metadata.set('trace-bin', Buffer.from([0, 255]));
   expect((await alice.send('grüß dich 👋', bob.name)).message?.recipient).toBe(bob.name);
-  expect(await hear(events, 1)).toEqual(['grüß dich 👋']);
+  expect(await receiveBodies(events, 1)).toEqual(['grüß dich 👋']);
   expect((await bob.call(getUnreadCounts, {})).total).toBe(1n);
 });
 
@@ -122,7 +122,7 @@ test('the node releases streams that were cancelled or have timed out', async ()
   await Promise.all(streams.map((stream) => eventsOf(stream).next()));
   expect(await openStreams()).toBe(before + streams.length);
   for (const stream of streams) stream.on('error', () => { /* The cancellation is expected. */ }).cancel();
-  expect(await errorOf(hear(eventsOf(alice.open(watch, {}, 500)), 1))).toMatchObject({ code: status.DEADLINE_EXCEEDED });
+  expect(await errorOf(receiveBodies(eventsOf(alice.open(watch, {}, 500)), 1))).toMatchObject({ code: status.DEADLINE_EXCEEDED });
   await expect.poll(openStreams, { timeout: kPatience_ms }).toBe(before);
 });
 
@@ -145,7 +145,7 @@ test('large responses are delivered, and oversized requests are refused', async 
   await Promise.all(sent.map((body) => alice.send(body)));
   expect((await alice.call(listMessages, { peer: alice.name, pageSize: 500 })).messages.length).toBeGreaterThan(60);
   const events = eventsOf(alice.open(watch, { afterPosition: start }));
-  expect((await hear(events, sent.length)).sort()).toEqual(sent.sort());
+  expect((await receiveBodies(events, sent.length)).sort()).toEqual(sent.sort());
   for (const [size_mb, reason] of [[1, 'INVALID_BODY'], [2, 'REQUEST_TOO_LARGE'], [20, 'REQUEST_TOO_LARGE']] as const) {
     expect(infoOf(await errorOf(alice.send('x'.repeat(size_mb * 1_000_000))))).toMatchObject({ reason });
   }
@@ -167,7 +167,7 @@ test('a stream survives many concurrent and cancelled calls on its channel', asy
   const bodies = Array.from({ length: 1_000 }, (_, number) => number.toString());
   const answers = await Promise.all(bodies.map((body) => alice.send(body)));
   expect(answers.map(({ message }) => message?.body)).toEqual(bodies);
-  expect((await hear(events, bodies.length)).sort()).toEqual(bodies.sort());
+  expect((await receiveBodies(events, bodies.length)).sort()).toEqual(bodies.sort());
 });
 
 test('a node that shuts down answers every pending call', async () => {
@@ -178,7 +178,7 @@ test('a node that shuts down answers every pending call', async () => {
   const underWay = Array.from({ length: 200 }, () => codeOf(alice.send('hello')));
   await cluster.node(0).stop('SIGTERM');
   for (const code of await Promise.all(underWay)) expect([status.OK, status.UNAVAILABLE]).toContain(code);
-  const ended = await errorOf(hear(events, underWay.length + 1));
+  const ended = await errorOf(receiveBodies(events, underWay.length + 1));
   expect([ended.code, infoOf(ended)?.reason]).toEqual([status.UNAVAILABLE, 'SHUTTING_DOWN']);
   cluster.node(0).start();
   await cluster.isReady();

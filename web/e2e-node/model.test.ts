@@ -5,7 +5,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import type { Connection } from '../src/model/contract/app';
 import type { Timeline } from '../src/model/contract/messages';
-import { bodies, FakeBrowser, marks, until, type Tab } from '../test/fake_browser';
+import { bodies, FakeBrowser, statuses, until, type Tab } from '../test/fake_browser';
 import { RealCluster } from './cluster';
 
 const kPassword = 'a password';
@@ -30,7 +30,7 @@ const kindsOf = (tab: Tab): Connection['kind'][] => {
   tab.app.connection.subscribe(({ kind }) => { if (kinds.at(-1) !== kind) kinds.push(kind); });
   return kinds;
 };
-const allCommitted = (timeline: Timeline): boolean => marks(timeline).every((mark) => mark === undefined || mark === 'committed' || mark === 'read');
+const allCommitted = (timeline: Timeline): boolean => statuses(timeline).every((mark) => mark === undefined || mark === 'committed' || mark === 'read');
 
 beforeEach(() => { tabs = []; });
 afterEach(async () => {
@@ -65,8 +65,8 @@ test('two users chat while the nodes are killed and restarted one after another'
   expect(bodies(b)).toEqual(said);
   expect(bodies(a)).toEqual(said);
   expect(bob.app.totalUnread.value).toBe(said.length);
-  b.seen(b.messages.value.map((message) => message.id!));
-  await until(() => marks(a).every((mark) => mark === 'read') && bob.app.totalUnread.value === 0, 'everything read', kLong_ms);
+  b.markSeen(b.messages.value.map((message) => message.id!));
+  await until(() => statuses(a).every((mark) => mark === 'read') && bob.app.totalUnread.value === 0, 'everything read', kLong_ms);
 });
 
 test('without a majority the model is read-only, and the outbox is sent in order after recovery', async () => {
@@ -80,7 +80,7 @@ test('without a majority the model is read-only, and the outbox is sent in order
   await Promise.all([cluster.node(1).stop(), cluster.node(2).stop()]);
   await until(() => alice.app.connection.value.kind === 'read_only', 'read-only', kLong_ms);
   for (const body of ['one', 'two', 'three']) a.send(body);
-  await until(() => marks(a).join() === 'committed,queued,queued,queued');
+  await until(() => statuses(a).join() === 'committed,queued,queued,queued');
   const again = await alice.open('bob'); // Reading still works.
   expect(bodies(again)).toEqual(['before', 'one', 'two', 'three']);
   // Reload while the messages are queued.
@@ -152,7 +152,7 @@ test('users can be found, passwords changed and accounts deleted', async () => {
   a.send('to bob');
   b.send('to alice');
   await until(() => bodies(a).length === 2 && bodies(b).length === 2 && allCommitted(a));
-  expect(await alice.app.searchPeople('B.O').more()).toMatchObject({ ok: true, value: [{ name: 'bob' }] });
+  expect(await alice.app.searchPeople('B.O').loadMore()).toMatchObject({ ok: true, value: [{ name: 'bob' }] });
   expect(await alice.app.changePassword('wrong password', 'another one')).toMatchObject({ ok: false, unknown: false, reason: 'WRONG_PASSWORD', field: 'password' });
   expect(alice.app.session.value.kind).toBe('signed_in');
   expect(await alice.app.changePassword(kPassword, 'another one')).toMatchObject({ ok: true });

@@ -18,10 +18,10 @@ for (const { colorScheme, viewport } of [
     const look = async (view: string): Promise<void> => {
       for (const line of await audit(page)) found.push(`${view}: ${line}`);
     };
-    await expect(chat.door).toBeVisible();
+    await expect(chat.loginScreen).toBeVisible();
     await look('log in');
     await page.getByRole('button', { name: 'Create an account' }).click();
-    await chat.fillDoor('bad name', 'short');
+    await chat.fillLoginForm('bad name', 'short');
     await page.getByRole('button', { name: 'Create account', exact: true }).click();
     await expect(page.getByRole('alert').first()).toBeVisible();
     await look('create an account, with errors');
@@ -35,8 +35,8 @@ for (const { colorScheme, viewport } of [
     await look('the list');
 
     await page.keyboard.press('Control+k');
-    await chat.palette.getByRole('combobox').fill('e');
-    await expect(chat.palette.getByRole('option').first()).toBeVisible();
+    await chat.switcher.getByRole('combobox').fill('e');
+    await expect(chat.switcher.getByRole('option').first()).toBeVisible();
     await look('the palette');
     await page.keyboard.press('Escape');
     await chat.row(ben.name).click();
@@ -65,7 +65,7 @@ for (const { colorScheme, viewport } of [
     await look('help');
     await page.keyboard.press('Escape');
 
-    await chat.pulse.click();
+    await chat.connectionIndicator.click();
     await expect(page.getByRole('complementary', { name: 'Cluster' })).toContainText('is the leader in term');
     await look('the cluster');
     await page.keyboard.press('Escape');
@@ -77,10 +77,10 @@ for (const { colorScheme, viewport } of [
     await chat.row(ben.name).click();
     await chat.send('waits for better times');
     await chat.send('so does this');
-    await chat.expectMark('so does this', 'Queued');
+    await chat.expectStatus('so does this', 'Queued');
     await look('no majority, with a queue');
     await toList();
-    await chat.pulse.click();
+    await chat.connectionIndicator.click();
     await expect(page.getByRole('complementary', { name: 'Cluster' })).toContainText('no majority');
     await look('the cluster without a majority');
     expect(found).toEqual([]);

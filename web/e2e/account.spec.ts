@@ -7,7 +7,7 @@ const kOther = 'another horse battery';
 test('a user registers, logs out and logs in again', async ({ open, consoles }) => {
   const name = freshName('ann');
   const chat = await open();
-  await expect(chat.door).toBeVisible();
+  await expect(chat.loginScreen).toBeVisible();
   await chat.register(name);
   await chat.expectLive();
   await expect(chat.page.getByText('No conversations yet.')).toBeVisible();
@@ -17,7 +17,7 @@ test('a user registers, logs out and logs in again', async ({ open, consoles }) 
   await expect(settings.getByText('This device')).toBeVisible();
   consoles.expectRefusal(401); // For the dialog's calls that are still in flight, and for the wrong password.
   await settings.getByRole('button', { name: 'Log out' }).click();
-  await expect(chat.door).toBeVisible();
+  await expect(chat.loginScreen).toBeVisible();
 
   await chat.logIn(name, 'not her password');
   await expect(chat.page.getByRole('alert')).toBeVisible();
@@ -37,7 +37,7 @@ test('a taken name, an invalid name and a short password are reported beside the
   const name = chat.page.getByLabel('Name', { exact: true });
   await expect(name).toHaveAttribute('aria-invalid', 'true');
   await expect(name).toHaveAccessibleDescription(/taken|exists/i);
-  await chat.fillDoor('no spaces please', 'short');
+  await chat.fillLoginForm('no spaces please', 'short');
   await chat.page.getByRole('button', { name: 'Create account', exact: true }).click();
   await expect(name).toHaveAttribute('aria-invalid', 'true');
   await expect(chat.page.getByLabel('Password', { exact: true })).toHaveAttribute('aria-invalid', 'true');
@@ -57,7 +57,7 @@ test('a change of password ends the other sessions', async ({ open, person, cons
   await settings.getByLabel('Current password').fill(kPassword);
   await settings.getByRole('button', { name: 'Change password' }).click();
   await expect(here.page.getByText('Password changed.')).toBeVisible();
-  await expect(there.door).toBeVisible();
+  await expect(there.loginScreen).toBeVisible();
   await there.logIn(ann.name, kPassword);
   await expect(there.page.getByRole('alert')).toBeVisible();
   await there.logIn(ann.name, kOther);
@@ -85,7 +85,7 @@ test('deleting an account requires its password, and the other party sees that i
   await expect(settings.getByLabel('Password', { exact: true })).toHaveAttribute('aria-invalid', 'true');
   await settings.getByLabel('Password', { exact: true }).fill(kPassword);
   await settings.getByRole('button', { name: 'Permanently delete account' }).click();
-  await expect(anns.door).toBeVisible();
+  await expect(anns.loginScreen).toBeVisible();
 
   await bens.expectBodies(['kept by ben']);
   await expect(bens.page.getByText('This account was deleted.')).toBeVisible();

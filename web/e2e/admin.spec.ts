@@ -38,7 +38,7 @@ test('an admin invites a user, resets the password, disables the account, and se
     await expect(door).toContainText(/for an invitation link.*for a password reset link/);
     await guest.page.goto(invitation);
     await expect(door).toContainText(`${boss.name} invited you`);
-    await guest.fillDoor('li.wei', 'soon to be forgotten');
+    await guest.fillLoginForm('li.wei', 'soon to be forgotten');
     await press(door, 'Create account');
     await guest.expectLive();
     await expect(guest.page).toHaveURL(/#\/$/);

@@ -9,8 +9,8 @@ test('the cluster view shows nodes, roles, term and indexes live, and a failover
   const [ann, ben] = [await person('ann'), await person('ben')];
   const own = await cluster.follower();
   const chat = await open({ as: ann, node: own });
-  await chat.brand();
-  await chat.pulse.click();
+  await chat.tagDocument();
+  await chat.connectionIndicator.click();
   const view = chat.page.getByRole('complementary', { name: 'Cluster' });
   const node = (id: number) => view.getByRole('listitem').filter({ hasText: `Node ${String(id)}:` });
   const fact = (name: string) => view.locator('dl > div').filter({ hasText: name }).first().locator('dd');

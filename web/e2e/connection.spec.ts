@@ -67,7 +67,7 @@ test('when the leader tab is suspended the other tab receives and sends, and bot
   await ben.send(ann.name, 'can you hear me?');
   await expect(second.message('can you hear me?')).toHaveCount(1, kSoon);
   await second.send('yes');
-  await expect(second.mark('yes')).toHaveAttribute('data-mark', /committed|read/, kSoon);
+  await expect(second.statusIcon('yes')).toHaveAttribute('data-mark', /committed|read/, kSoon);
   await setLifecycle(first, 'active');
   await first.expectBodies(['before', 'can you hear me?', 'yes']);
   await first.send('awake');
@@ -127,10 +127,10 @@ test('the quick switcher lists all users, recent conversations first, and accept
   const anns = await open({ as: ann });
   await anns.expectRow(other.name, 'You: hello');
   await anns.page.getByRole('button', { name: /^Find people/ }).click();
-  const options = anns.palette.getByRole('option');
+  const options = anns.switcher.getByRole('option');
   await expect(options.first()).toContainText(other.name);
   await expect(async () => { expect(await options.count()).toBeGreaterThan(2); }).toPass();
-  await anns.palette.getByRole('combobox').fill(ben.name.replace('li.wei-', 'Li Wei '));
+  await anns.switcher.getByRole('combobox').fill(ben.name.replace('li.wei-', 'Li Wei '));
   await expect(options).toHaveCount(1);
   await expect(options).toContainText(ben.name);
 });

@@ -1,7 +1,7 @@
 // Tests of direct conversations between two users in separate browsers.
 import { chromium, type Request } from '@playwright/test';
 
-import { kPatience_ms, until } from './support/wait';
+import { kTimeout_ms, until } from './support/wait';
 import { expect, test } from './support/test';
 
 const kMethod = /\/parley\.v1\.\w+\/(\w+)$/;
@@ -19,10 +19,10 @@ test('two browsers chat live through two different nodes, without polling', asyn
     const bens = await open({ as: ben, node: 2, in: second });
     await anns.open(ben.name);
     await anns.send('Are you there?');
-    await anns.expectMark('Are you there?', 'Sent');
+    await anns.expectStatus('Are you there?', 'Sent');
     await bens.expectRow(ann.name, 'Are you there?', 1);
     await bens.open(ann.name);
-    await anns.expectMark('Are you there?', 'Read');
+    await anns.expectStatus('Are you there?', 'Read');
 
     // An idle tab must receive only heartbeats, one every two seconds, and send no requests. Wait for such a
     // quiet period, because the tab still sends requests right after the user's actions and while there is no
@@ -34,7 +34,7 @@ test('two browsers chat live through two different nodes, without polling', asyn
     devtools.on('Network.dataReceived', () => { heard += 1; });
     bens.page.on('request', (request) => { asked.push(request); heard = 0; });
     bens.page.on('requestfinished', () => { heard = 0; }); // That data was a response, not a heartbeat.
-    await until(`${String(kQuiet)} heartbeats, and nothing is asked in between`, () => heard >= kQuiet, 2 * kPatience_ms);
+    await until(`${String(kQuiet)} heartbeats, and nothing is asked in between`, () => heard >= kQuiet, 2 * kTimeout_ms);
     asked.length = 0;
 
     const lines = ['one', 'two', 'three', 'four', 'five'];
@@ -46,7 +46,7 @@ test('two browsers chat live through two different nodes, without polling', asyn
     await bens.send('All five.');
     await expect(anns.message('All five.')).toBeVisible();
     await bens.expectCommitted('All five.');
-    for (const line of lines) await anns.expectMark(line, 'Read');
+    for (const line of lines) await anns.expectStatus(line, 'Read');
     // The only requests should result from reading and replying. If there is no leader or a node is slow, the
     // tab also retries and probes other nodes. A retried write has the same request id.
     const all = (wanted: string): Request[] => asked.filter((request) => methodOf(request) === wanted);
@@ -93,9 +93,9 @@ test('a message is marked as read only when it is seen in a focused window with 
   await bens.send('seen when opened');
   const anns = await open({ as: ann, node: 2 });
   await anns.expectRow(ben.name, 'seen when opened', 1);
-  await bens.expectMark('seen when opened', 'Sent');
+  await bens.expectStatus('seen when opened', 'Sent');
   await anns.open(ben.name);
-  await bens.expectMark('seen when opened', 'Read');
+  await bens.expectStatus('seen when opened', 'Read');
 
   // Without focus.
   const devtools = await anns.page.context().newCDPSession(anns.page);
@@ -105,10 +105,10 @@ test('a message is marked as read only when it is seen in a focused window with 
   await until('the window has no focus', () => anns.page.evaluate(() => !document.hasFocus()));
   await bens.send('arrived behind her back');
   await expect(anns.page).toHaveTitle('(1) Parley');
-  await bens.expectMark('arrived behind her back', 'Sent');
+  await bens.expectStatus('arrived behind her back', 'Sent');
   await devtools.send('Emulation.setFocusEmulationEnabled', { enabled: true });
   await anns.page.bringToFront();
-  await bens.expectMark('arrived behind her back', 'Read');
+  await bens.expectStatus('arrived behind her back', 'Read');
   await expect(anns.page.locator('.unread-divider + [data-key]')).toContainText('arrived behind her back');
   await other.close();
 
@@ -120,7 +120,7 @@ test('a message is marked as read only when it is seen in a focused window with 
   await expect(anns.message('seen in secret')).toBeVisible();
   await anns.send('an answer that comes after it');
   await expect(bens.message('an answer that comes after it')).toBeVisible();
-  await bens.expectMark('seen in secret', 'Sent');
+  await bens.expectStatus('seen in secret', 'Sent');
   expect(await ann.unread()).toBe(1);
   await anns.page.reload();
   await anns.expectLive();
@@ -128,7 +128,7 @@ test('a message is marked as read only when it is seen in a focused window with 
   await expect((await anns.openSettings()).getByRole('checkbox', { name: /^Mark messages/ })).not.toBeChecked();
   await anns.page.getByRole('checkbox', { name: /^Mark messages/ }).check();
   await anns.page.keyboard.press('Escape');
-  await bens.expectMark('seen in secret', 'Read');
+  await bens.expectStatus('seen in secret', 'Read');
 });
 
 test('users are found by part of their name or by a glob, and a conversation can be started', async ({ open, person }) => {
@@ -136,21 +136,21 @@ test('users are found by part of their name or by a glob, and a conversation can
   const [ann, first, second] = [await person('ann'), await person(`${stem}-first`), await person(`${stem}-second`)];
   const chat = await open({ as: ann });
   await chat.page.getByRole('button', { name: 'Find people' }).first().click();
-  const field = chat.palette.getByRole('combobox');
+  const field = chat.switcher.getByRole('combobox');
   await field.fill(stem.toUpperCase());
-  await expect(chat.palette.getByRole('option')).toHaveCount(2);
+  await expect(chat.switcher.getByRole('option')).toHaveCount(2);
   await field.fill(`${stem}-s*`);
-  await expect(chat.palette.getByRole('option')).toHaveCount(1);
-  await expect(chat.palette.getByRole('option')).toContainText(second.name);
+  await expect(chat.switcher.getByRole('option')).toHaveCount(1);
+  await expect(chat.switcher.getByRole('option')).toContainText(second.name);
   await field.fill(`${stem}-nobody`);
-  await expect(chat.palette.getByText(/No results for/)).toBeVisible();
+  await expect(chat.switcher.getByText(/No results for/)).toBeVisible();
   await field.fill(first.name);
-  await expect(chat.palette.getByRole('option')).toHaveCount(1);
+  await expect(chat.switcher.getByRole('option')).toHaveCount(1);
   await field.press('Enter');
   await expect(chat.log(first.name)).toBeVisible();
   await expect(chat.page.getByText('This is the beginning of your conversation')).toBeVisible();
   await chat.send('nice to find you');
-  await chat.expectMark('nice to find you', 'Sent');
+  await chat.expectStatus('nice to find you', 'Sent');
   await chat.expectRow(first.name, 'You: nice to find you');
   expect((await first.conversation(ann.name)).map((message) => message.body)).toEqual(['nice to find you']);
 });
@@ -185,16 +185,16 @@ test('an undeliverable message is marked as failed with its reason, and can be d
   const chat = await open({ as: ann });
   await chat.open(ben.name);
   await chat.send('while you were here');
-  await chat.expectMark('while you were here', 'Sent');
+  await chat.expectStatus('while you were here', 'Sent');
   consoles.wasOffline = true;
   consoles.expectRefusal(404);
   await chat.page.context().setOffline(true);
   await expect(chat.banner).toHaveAttribute('data-connection', 'offline');
   await chat.send('too late');
-  await chat.expectMark('too late', 'Queued');
+  await chat.expectStatus('too late', 'Queued');
   await ben.deleteAccount();
   await chat.page.context().setOffline(false);
-  await chat.expectMark('too late', 'Failed');
+  await chat.expectStatus('too late', 'Failed');
   await expect(chat.message('too late')).toContainText('This account no longer exists.');
   await chat.message('too late').getByRole('button', { name: 'Discard' }).click();
   await expect(chat.message('too late')).toHaveCount(0);
@@ -220,8 +220,8 @@ test('two tabs of one account show the same data and share one stream', async ({
   await second.open(ben.name);
   await expect(second.composer).toHaveValue('half a thou');
   await second.send('a whole thought');
-  await first.expectMark('a whole thought', 'Sent');
-  await second.expectMark('a whole thought', 'Sent');
+  await first.expectStatus('a whole thought', 'Sent');
+  await second.expectStatus('a whole thought', 'Sent');
   await expect(first.composer).toHaveValue('');
   await ben.send(ann.name, 'heard');
   await expect(first.message('heard')).toHaveCount(1);
@@ -245,6 +245,6 @@ test('two tabs of one account show the same data and share one stream', async ({
   const settings = await third.openSettings();
   consoles.expectRefusal(401); // For the dialog's calls that are still in flight.
   await settings.getByRole('button', { name: 'Log out' }).click();
-  await expect(third.door).toBeVisible();
-  await expect(second.door).toBeVisible();
+  await expect(third.loginScreen).toBeVisible();
+  await expect(second.loginScreen).toBeVisible();
 });

@@ -49,7 +49,7 @@ test('the time to the first paint is measured', { tag: '@long' }, async ({ open,
   const times: { first: number; painted: number; usable: number }[] = [];
   for (const id of cluster.ids) {
     const chat = await open({ node: id });
-    await expect(chat.door).toBeVisible();
+    await expect(chat.loginScreen).toBeVisible();
     // An element can be in the DOM before the first paint has been recorded.
     await chat.page.waitForFunction(() => performance.getEntriesByName('first-contentful-paint').length > 0);
     times.push(await chat.page.evaluate(() => {

@@ -18,7 +18,7 @@ for (const [moment, hold] of [['after it has committed it and before its answer 
     const own = await cluster.follower();
     const bens = await open({ as: ben, node: await cluster.follower([own]) });
     const anns = await open({ as: ann, node: own });
-    await anns.brand();
+    await anns.tagDocument();
     await anns.open(ben.name);
     await bens.open(ann.name);
     await anns.send('before');
@@ -53,13 +53,13 @@ test('killing the leader causes no reload, keeps the login, draft and scroll pos
     const killed = await cluster.leader();
     const anns = await open({ as: ann, node: own });
     const bens = await open({ as: ben, node: others });
-    await anns.brand();
+    await anns.tagDocument();
     await anns.open(ben.name);
     await bens.open(ann.name);
     await expect(anns.message('line 119')).toBeVisible();
     await anns.composer.fill('a draft that nobody');
     await anns.message('line 95').scrollIntoViewIfNeeded();
-    const place = await anns.placeOf('line 95');
+    const place = await anns.offsetOf('line 95');
     await cluster.kill(killed);
     await cluster.waitUntilWritable();
     const text = `through the failover ${String(round)}`;
@@ -68,7 +68,7 @@ test('killing the leader causes no reload, keeps the login, draft and scroll pos
     await expect(anns.row(ben.name)).toHaveAccessibleName(new RegExp(text));
     await expect(anns.composer).toHaveValue('a draft that nobody');
     await expect(anns.banner).toHaveCount(0);
-    expect(await anns.placeOf('line 95')).toBe(place);
+    expect(await anns.offsetOf('line 95')).toBe(place);
     await anns.composer.press('End');
     await anns.composer.pressSequentially(` loses ${String(round)}`);
     await anns.composer.press('Enter');
@@ -105,7 +105,7 @@ test('with three of five nodes down reading works and messages wait, and they ar
   const own = await cluster.follower();
   const dead = cluster.ids.filter((id) => id !== own).slice(0, 3);
   const anns = await open({ as: ann, node: own });
-  await anns.brand();
+  await anns.tagDocument();
   await anns.open(ben.name);
   await anns.send('all is well');
   await anns.expectCommitted('all is well');
@@ -115,14 +115,14 @@ test('with three of five nodes down reading works and messages wait, and they ar
   const queue = ['first in the queue', 'second in the queue', 'third in the queue'];
   for (const body of queue) await anns.send(body);
   await expect(anns.banner).toContainText('3 messages waiting');
-  for (const body of queue.slice(1)) await anns.expectMark(body, 'Queued');
+  for (const body of queue.slice(1)) await anns.expectStatus(body, 'Queued');
   // Reading still works, even after a reload.
   await anns.page.reload();
   await expect(anns.message('from better days')).toBeVisible();
   for (const body of queue) await expect(anns.message(body)).toHaveCount(1);
   await expect(anns.banner).toHaveAttribute('data-connection', 'read_only');
-  await anns.brand();
-  await expect(anns.pulse).toHaveAccessibleName(/^Can't send/);
+  await anns.tagDocument();
+  await expect(anns.connectionIndicator).toHaveAccessibleName(/^Can't send/);
 
   await cluster.heal();
   for (const body of queue) await anns.expectCommitted(body);
@@ -136,7 +136,7 @@ test('with three of five nodes down reading works and messages wait, and they ar
 test('the web app recovers by itself after all nodes are restarted', { tag: '@long' }, async ({ open, person, cluster }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   const anns = await open({ as: ann, node: 2 });
-  await anns.brand();
+  await anns.tagDocument();
   await anns.open(ben.name);
   await anns.send('good night');
   await anns.expectCommitted('good night');

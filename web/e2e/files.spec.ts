@@ -128,7 +128,7 @@ test('the outbox keeps a file while offline, and does not send cancelled or over
   for (const text of ['kept', 'cancelled']) {
     await chat.attach(kNotes);
     await chat.send(text);
-    await chat.expectMark(text, 'Queued');
+    await chat.expectStatus(text, 'Queued');
   }
   await page.reload();
   await button(chat.message('cancelled'), 'Cancel upload').click();

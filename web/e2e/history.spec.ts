@@ -96,10 +96,10 @@ test('a message that arrives while the list is scrolled up moves nothing, and sh
   await chat.open(ben.name);
   await expect(chat.page).toHaveTitle(/Parley/);
   await chat.message('line 20').scrollIntoViewIfNeeded();
-  const place = await chat.placeOf('line 20');
+  const place = await chat.offsetOf('line 20');
   await ben.send(ann.name, 'news');
   await expect(chat.page.getByRole('button', { name: /New messages/ })).toBeVisible();
-  expect(await chat.placeOf('line 20')).toBe(place);
+  expect(await chat.offsetOf('line 20')).toBe(place);
   await chat.page.getByRole('button', { name: /New messages/ }).click();
   await expect(chat.message('news')).toBeInViewport();
 });

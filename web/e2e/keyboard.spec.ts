@@ -9,9 +9,9 @@ test('Ctrl-K opens the switcher, Alt-Shift-arrows go to unread conversations, Es
   const chat = await open({ as: ann });
   const { keyboard } = chat.page;
   await keyboard.press('Control+k');
-  await expect(chat.palette.getByRole('combobox')).toBeFocused();
+  await expect(chat.switcher.getByRole('combobox')).toBeFocused();
   await keyboard.type(cleo.name);
-  await expect(chat.palette.getByRole('option')).toHaveCount(1);
+  await expect(chat.switcher.getByRole('option')).toHaveCount(1);
   await keyboard.press('Enter');
   await expect(chat.log(cleo.name)).toBeVisible();
   await expect(chat.composer).toBeFocused();
@@ -92,8 +92,8 @@ test('a room can be joined by keyboard, and the arrows move on from a link in a 
   const { keyboard } = chat.page;
   await expect(chat.room('leads')).toHaveAccessibleName(/private/);
   await keyboard.press('Control+k');
-  await chat.palette.getByRole('combobox').fill('garden');
-  await expect(chat.palette.getByRole('option').first()).toContainText('garden');
+  await chat.switcher.getByRole('combobox').fill('garden');
+  await expect(chat.switcher.getByRole('option').first()).toContainText('garden');
   await keyboard.press('Enter');
   await expect(chat.page.getByRole('heading', { name: "You're not in this room" })).toBeFocused();
   await keyboard.press('Tab');

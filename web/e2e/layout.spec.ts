@@ -55,7 +55,7 @@ for (const [what, viewport, scale] of [
     await page.getByRole('button', { name: 'Help' }).click();
     await check('the help');
     await page.keyboard.press('Escape');
-    await chat.pulse.click();
+    await chat.connectionIndicator.click();
     await expect(page.getByRole('complementary', { name: 'Cluster' })).toBeVisible();
     await expect(page.getByRole('complementary', { name: 'Cluster' })).toContainText('is the leader in term');
     await check('the cluster');

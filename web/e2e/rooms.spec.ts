@@ -28,7 +28,7 @@ async function fromMenu(chat: ChatPage, text: string, item: string): Promise<voi
 test('a team sets up display names, a room and its members, and gets mentions and unread counts', async ({ open, cluster }) => {
   const register = (name: string): Promise<Api> => Api.register(cluster.origin(1), name);
   const [anna, ben, dana] = await Promise.all([register('anna'), register('ben'), register('dana')]);
-  await dana.describe('דנה לוי', 'עיצוב, ימים א–ה');
+  await dana.setProfile('דנה לוי', 'עיצוב, ימים א–ה');
   const [annas, bens] = await Promise.all([open({ as: anna, ...kCalm }), open({ as: ben, node: 2, ...kPhone })]);
   const { page } = annas;
   await button(page, 'Add your name').click();
@@ -152,7 +152,7 @@ test('a reply in a room arrives once despite a lost response and a reload, and t
   const [node, other] = [await cluster.leader(), await cluster.follower()];
   const chat = await open({ as: ann, node, ...kCalm });
   await chat.page.keyboard.press('Control+k');
-  await chat.palette.getByRole('combobox').fill('#nig');
+  await chat.switcher.getByRole('combobox').fill('#nig');
   await chat.page.keyboard.press('Enter');
   await button(chat.page, 'Reply').click();
   const lost = cluster.loseOneReply('POST /parley.v1.MessageService/SendMessage');

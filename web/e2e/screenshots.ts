@@ -32,7 +32,7 @@ interface People {
 }
 
 async function talk({ lena, marta, jonas, kofi }: People): Promise<void> {
-  await Promise.all([lena.describe('Lena Fischer'), marta.describe('Marta Kowalska'), jonas.describe('Jonas Berg'), kofi.describe('Kofi Mensah')]);
+  await Promise.all([lena.setProfile('Lena Fischer'), marta.setProfile('Marta Kowalska'), jonas.setProfile('Jonas Berg'), kofi.setProfile('Kofi Mensah')]);
   const others = [lena, jonas, kofi];
   const general = await marta.makeRoom('general', others);
   await jonas.post(general, 'Cake in the kitchen at three');
@@ -86,7 +86,7 @@ test('screenshots', async ({ cluster, open }) => {
   // A failover under load.
   await page.emulateMedia({ colorScheme: 'light', reducedMotion: 'reduce' });
   await page.setViewportSize({ width: 1400, height: 900 });
-  await chat.pulse.click();
+  await chat.connectionIndicator.click();
   const view = page.getByRole('complementary', { name: 'Cluster' });
   await expect(view).toContainText('All 5 nodes are healthy');
   let isOver = false;

@@ -18,7 +18,7 @@ test('a conversation opens at the first of 80 unread messages, and can jump to t
   await expect(line).toBeInViewport();
   await expect(chat.message('unread 1')).toBeInViewport();
   await expect(chat.message('read yesterday')).toBeInViewport();
-  expect(await chat.placeOf('unread 1')).toBeGreaterThan(await chat.placeOf('read yesterday'));
+  expect(await chat.offsetOf('unread 1')).toBeGreaterThan(await chat.offsetOf('read yesterday'));
   await expect(chat.message('unread 80')).not.toBeInViewport();
   await expect(firstUnread).toHaveCount(0);
 

@@ -3,8 +3,8 @@ import { render } from 'preact';
 
 import { createApp } from './model/app';
 import { registerServiceWorker } from './model/browser/service_worker_registration';
-import { Page } from './ui/app_root';
+import { AppRoot } from './ui/app_root';
 
 const root = document.getElementById('app');
-if (root) render(<Page app={createApp()} />, root);
+if (root) render(<AppRoot app={createApp()} />, root);
 registerServiceWorker();

@@ -53,7 +53,7 @@ async function fromNetwork(request: Request): Promise<Response> {
 }
 
 // The web app has a single HTML document, which is cached under kRoot.
-async function answerDocument(request: Request): Promise<Response> {
+async function serveDocument(request: Request): Promise<Response> {
   const cache = await caches.open(kCacheName);
   try {
     const response = await fromNetwork(request);
@@ -65,16 +65,16 @@ async function answerDocument(request: Request): Promise<Response> {
   return (await cache.match(kRoot)) ?? Response.error();
 }
 
-async function answerAsset(request: Request): Promise<Response> {
+async function serveAsset(request: Request): Promise<Response> {
   const cache = await caches.open(kCacheName);
-  const kept = await cache.match(request, { ignoreVary: true });
-  if (kept && new URL(request.url).pathname.startsWith(kAssets)) return kept;
+  const cached = await cache.match(request, { ignoreVary: true });
+  if (cached && new URL(request.url).pathname.startsWith(kAssets)) return cached;
   try {
     const response = await fromNetwork(request);
     if (response.ok) await cache.put(request, response.clone());
     return response;
   } catch {
-    return kept ?? Response.error();
+    return cached ?? Response.error();
   }
 }
 
@@ -82,8 +82,8 @@ self.addEventListener('fetch', (event) => {
   const { request } = event;
   const url = new URL(request.url);
   if (request.method !== 'GET' || url.origin !== self.location.origin) return;
-  if (request.mode === 'navigate' && url.pathname === kRoot) event.respondWith(answerDocument(request));
-  else if (url.pathname.startsWith(kAssets) || kFiles.has(url.pathname)) event.respondWith(answerAsset(request));
+  if (request.mode === 'navigate' && url.pathname === kRoot) event.respondWith(serveDocument(request));
+  else if (url.pathname.startsWith(kAssets) || kFiles.has(url.pathname)) event.respondWith(serveAsset(request));
 });
 
 // Opens the conversation in the most recently focused tab, or in a new tab if there is none.

@@ -9,9 +9,9 @@ import { Nodes } from '../src/api/nodes';
 import { RequestIds } from '../src/api/request_ids';
 import { AccountService, ActionSchema, AuditEntrySchema, Standing } from '../src/gen/parley/v1/api_pb';
 import { createAccess } from '../src/model/accounts/access_and_admin';
-import { sentenceOf } from '../src/model/accounts/audit_log_text';
+import { describeAuditEntry } from '../src/model/accounts/audit_log_text';
 import type { Session } from '../src/model/contract/accounts';
-import { ticketOf } from '../src/ui/state/routes';
+import { parseAccountLink } from '../src/ui/state/routes';
 import { refusal } from './fake_cluster';
 
 const callerOf = (routes: (router: ConnectRouter) => unknown): Caller => new Caller(new Nodes('http://127.0.0.1:8081'), () => createRouterTransport(routes), new RequestIds());
@@ -24,7 +24,7 @@ test('registration is open at a node of an older release', async () => {
 test('admin rights do not carry over to the next user who logs in', async () => {
   const session = signal<Session>({ kind: 'signed_in', name: 'ann', id: 1n });
   const access = createAccess(callerOf((router) => router.rpc(AccountService.method.getAccount, () => ({ standing: Standing.ADMIN }))), session);
-  await access.checkStanding();
+  await access.refreshAdminStatus();
   expect(access.admin.value).toBeDefined();
   session.value = { kind: 'signed_in', name: 'ben', id: 2n };
   expect(access.admin.value).toBeUndefined();
@@ -40,11 +40,11 @@ test('a login rate limit stops the retries, even after an attempt without a resp
 });
 
 test('every audit log action has a distinct description', () => {
-  const sentences = ActionSchema.values.map(({ number }) => sentenceOf(create(AuditEntrySchema, { action: number, subject: 'ben' })));
+  const sentences = ActionSchema.values.map(({ number }) => describeAuditEntry(create(AuditEntrySchema, { action: number, subject: 'ben' })));
   expect(new Set(sentences).size).toBe(sentences.length);
   expect(sentences).toContain('The operator made ben an admin.');
 });
 
 test("a link's code is parsed without the trailing characters that an email program adds", () => {
-  expect(['#/invite/a-B_1).', '#/reset/x%20', '#/invite/', '#/with/invite/1'].map(ticketOf)).toEqual([{ kind: 'invite', code: 'a-B_1' }, { kind: 'reset', code: 'x' }, null, null]);
+  expect(['#/invite/a-B_1).', '#/reset/x%20', '#/invite/', '#/with/invite/1'].map(parseAccountLink)).toEqual([{ kind: 'invite', code: 'a-B_1' }, { kind: 'reset', code: 'x' }, null, null]);
 });

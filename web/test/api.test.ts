@@ -5,34 +5,34 @@ import { describe, expect, test } from 'vitest';
 
 import { Caller } from '../src/api/caller';
 import { CallError } from '../src/api/errors';
-import { Nodes, pageAddress } from '../src/api/nodes';
+import { Nodes, appAddress } from '../src/api/nodes';
 import { RequestIds } from '../src/api/request_ids';
 import { Watch } from '../src/api/watch';
 import { WriteProgress } from '../src/api/write_progress';
 import type { AttemptError } from '../src/api/errors';
-import { Reading } from '../src/model/common/cluster_reader';
+import { ClusterReader } from '../src/model/common/cluster_reader';
 import { ClusterService, ErrorInfoSchema, MessageService, Outcome } from '../src/gen/parley/v1/api_pb';
 
 describe('nodes', () => {
   test('the serving node comes first, localhost equals 127.0.0.1, and unlisted nodes are dropped', () => {
     const nodes = new Nodes('http://localhost:8080', ['http://127.0.0.1:9999']);
-    nodes.learn(['127.0.0.1:8080', '127.0.0.1:8081', '', '127.0.0.1:8082']);
+    nodes.update(['127.0.0.1:8080', '127.0.0.1:8081', '', '127.0.0.1:8082']);
     expect(nodes.origins()).toEqual(['http://localhost:8080', 'http://127.0.0.1:8081', 'http://127.0.0.1:8082']);
-    nodes.learn(['', '']);
+    nodes.update(['', '']);
     expect(nodes.count).toBe(3);
   });
 
   test('a node behind a proxy is identified by a URL, which may have a path', () => {
-    expect(pageAddress('https://example.org/#/with/bob')).toBe('https://example.org');
-    expect(pageAddress('https://example.org/chat/?a#/with/bob')).toBe('https://example.org/chat');
-    const nodes = new Nodes(pageAddress('https://example.org/chat/'));
-    nodes.learn(['https://example.org/chat/', 'https://two.example.org:8443', 'three.example.org:443', '[fd00::4]:8080']);
+    expect(appAddress('https://example.org/#/with/bob')).toBe('https://example.org');
+    expect(appAddress('https://example.org/chat/?a#/with/bob')).toBe('https://example.org/chat');
+    const nodes = new Nodes(appAddress('https://example.org/chat/'));
+    nodes.update(['https://example.org/chat/', 'https://two.example.org:8443', 'three.example.org:443', '[fd00::4]:8080']);
     expect(nodes.origins()).toEqual(['https://example.org/chat', 'https://two.example.org:8443', 'https://three.example.org', 'https://[fd00::4]:8080']);
   });
 
   test('loopback addresses are ignored if the web app came from another machine', () => {
     const nodes = new Nodes('http://chat.example.org');
-    nodes.learn(['127.0.0.1:8080', 'localhost:8081', '[::1]:8082', '192.0.2.4:8080']);
+    nodes.update(['127.0.0.1:8080', 'localhost:8081', '[::1]:8082', '192.0.2.4:8080']);
     expect(nodes.origins()).toEqual(['http://chat.example.org', 'http://192.0.2.4:8080']);
   });
 
@@ -58,7 +58,7 @@ test("request ids are unique UUIDv7 values that follow the server's time", () =>
   const before = ids.make();
   expect(before).toMatch(/^[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/);
   expect(parseInt(before.replace('-', '').slice(0, 12), 16)).toBe(now);
-  ids.learn(now - 86_400_000);
+  ids.setServerTime(now - 86_400_000);
   now += 5;
   expect(parseInt(ids.make().replace('-', '').slice(0, 12), 16)).toBe(1_700_000_000_000 - 86_400_000 + 5);
   expect(new Set(Array.from({ length: 1_000 }, () => ids.make())).size).toBe(1_000);
@@ -133,7 +133,7 @@ describe('a call belongs to the session in which it started', () => {
 
   test("the stale fallback of a read does not use a later session's token", async () => {
     const { caller, tokens } = begin();
-    const end = await endOf(new Reading(caller, () => false).read(MessageService.method.getUnreadCounts, (stale) => ({ stale })));
+    const end = await endOf(new ClusterReader(caller, () => false).read(MessageService.method.getUnreadCounts, (stale) => ({ stale })));
     expect(tokens).toEqual(['Bearer token-0']);
     expect(end).toMatchObject({ kind: 'unavailable', reason: 'SIGNED_OUT' });
   });
@@ -166,7 +166,7 @@ test('a watch leaves a hung node, even if the transport ignores the abort signal
   const nothing = (): void => { /* Ignored. */ };
   const watch = new Watch(caller, { clusterId: '' }, {
     onConnected: (node) => { connected.push(node); if (connected.length === 2) watch.stop(); },
-    onResponse: nothing, onResync: nothing, onTrouble: nothing, onEnd: nothing,
+    onResponse: nothing, onResync: nothing, onStreamFailed: nothing, onEnd: nothing,
   }, 50);
   await watch.ended;
   expect(connected).toEqual(['http://a:1', 'http://b:1']);

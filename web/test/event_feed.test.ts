@@ -9,9 +9,9 @@ import { Nodes } from '../src/api/nodes';
 import { RequestIds } from '../src/api/request_ids';
 import { WatchResponseSchema } from '../src/gen/parley/v1/api_pb';
 import type { Connection } from '../src/model/contract/app';
-import { Feed } from '../src/model/connection/event_feed';
-import { Tabs } from '../src/model/connection/leader_tab_election';
-import { bodies, FakeBrowser, marks, until, type Tab } from './fake_browser';
+import { EventFeed } from '../src/model/connection/event_feed';
+import { TabGroup } from '../src/model/connection/leader_tab_election';
+import { bodies, FakeBrowser, statuses, until, type Tab } from './fake_browser';
 import { FakeCluster, refusal } from './fake_cluster';
 
 let cluster: FakeCluster;
@@ -47,7 +47,7 @@ test('messages, read marks and deletions arrive live, and a new message causes n
   await until(() => bodies(timeline).join() === 'hello' && tab.app.totalUnread.value === 1);
   expect(tab.row('bob')).toMatchObject({ lastLine: 'hello', unread: 1, lastMine: false });
   expect(cluster.node(0).calls.length).toBe(calls);
-  timeline.seen([id]);
+  timeline.markSeen([id]);
   await until(() => tab.app.totalUnread.value === 0 && !timeline.messages.value[0]!.unread);
   cluster.deleteBy('alice', [id]);
   await until(() => timeline.messages.value.length === 0 && tab.row('bob') === undefined);
@@ -60,11 +60,11 @@ test('nothing is marked read while the setting is off', async () => {
   const timeline = await tab.open('bob');
   const { id } = cluster.sendFrom('bob', 'alice', 'hello');
   await until(() => timeline.messages.value.length === 1);
-  timeline.seen([id]);
+  timeline.markSeen([id]);
   cluster.sendFrom('bob', 'alice', 'another');
   await until(() => timeline.messages.value.length === 2);
   tab.app.settings.markRead.value = true;
-  timeline.seen([timeline.messages.value[1]!.id!]);
+  timeline.markSeen([timeline.messages.value[1]!.id!]);
   await until(() => cluster.messages[1]!.read);
   expect(cluster.messages[0]!.read).toBe(false);
 });
@@ -101,7 +101,7 @@ test('the stream leaves a frozen node when a call to that node times out', async
   await until(() => cluster.streams.get(cluster.node(0).origin) === 1);
   cluster.node(0).state = 'frozen';
   timeline.send('hello');
-  await until(() => marks(timeline)[0] === 'committed');
+  await until(() => statuses(timeline)[0] === 'committed');
   await until(() => cluster.streams.get(cluster.node(0).origin) === 0 && cluster.streamCount === 1);
   cluster.sendFrom('bob', 'alice', 'answer');
   await until(() => bodies(timeline).join() === 'hello,answer');
@@ -115,11 +115,11 @@ test('with all nodes down the state is reconnecting, and missed messages arrive 
   cluster.change(() => { for (const node of cluster.nodes) node.state = 'down'; });
   await until(() => tab.app.connection.value.kind === 'reconnecting');
   timeline.send('queued');
-  await until(() => marks(timeline)[0] === 'queued');
+  await until(() => statuses(timeline)[0] === 'queued');
   cluster.sendFrom('bob', 'alice', 'meanwhile');
   for (const node of cluster.nodes) node.state = 'up';
   await tab.isLive();
-  await until(() => bodies(timeline).join() === 'meanwhile,queued' && marks(timeline)[1] === 'committed');
+  await until(() => bodies(timeline).join() === 'meanwhile,queued' && statuses(timeline)[1] === 'committed');
   expect(kinds).toEqual(['live', 'reconnecting', 'live']);
 });
 
@@ -132,13 +132,13 @@ test('without a majority the state is read-only, reads work, and the outbox wait
   await until(() => tab.app.connection.value.kind === 'read_only');
   timeline.send('one');
   timeline.send('two');
-  await until(() => marks(timeline).join() === 'queued,queued');
+  await until(() => statuses(timeline).join() === 'queued,queued');
   const carol = await tab.open('carol'); // This is a stale read.
   expect(bodies(carol)).toEqual(['from before']);
   expect(cluster.sends).toEqual([]);
   cluster.change(() => { for (const node of cluster.nodes) node.writable = true; });
   await tab.isLive();
-  await until(() => marks(timeline).join() === 'committed,committed');
+  await until(() => statuses(timeline).join() === 'committed,committed');
   expect(cluster.messages.map((message) => message.body)).toEqual(['from before', 'one', 'two']);
 });
 
@@ -230,7 +230,7 @@ test('a write waits for a leader, and a brief election is not reported', async (
   cluster.refuseSend = () => (++refusals < 5 ? refusal(Code.Unavailable, 'NO_LEADER') : undefined);
   const kinds = kindsOf(tab);
   timeline.send('hello');
-  await until(() => marks(timeline)[0] === 'committed');
+  await until(() => statuses(timeline)[0] === 'committed');
   expect(kinds).toEqual(['live']);
 });
 
@@ -248,7 +248,7 @@ test('a suspended tab hands over its stream, sends nothing twice, and catches up
     return refusal(Code.Unavailable, 'GIVEN_UP', { outcome: 2 });
   };
   one.send('from the first');
-  await until(() => marks(two)[0] === 'committed');
+  await until(() => statuses(two)[0] === 'committed');
   two.send('from the second');
   cluster.sendFrom('bob', 'alice', 'an answer');
   const all = ['from the first', 'from the second', 'an answer'];
@@ -306,9 +306,9 @@ test('two tabs of one account agree, with one stream between them, and one takes
   const [one, two] = [await first.open('bob'), await second.open('bob')];
   expect(cluster.streamCount).toBe(1);
   one.send('from the first');
-  await until(() => marks(two).join() === 'committed');
+  await until(() => statuses(two).join() === 'committed');
   two.send('from the second');
-  await until(() => marks(one).join() === 'committed,committed' && marks(two).join() === 'committed,committed');
+  await until(() => statuses(one).join() === 'committed,committed' && statuses(two).join() === 'committed,committed');
   expect(one.messages.value.map((message) => message.key)).toEqual(two.messages.value.map((message) => message.key));
   cluster.sendFrom('bob', 'alice', 'an answer');
   await until(() => [one, two].every((timeline) => bodies(timeline).join() === 'from the first,from the second,an answer'));
@@ -319,7 +319,7 @@ test('two tabs of one account agree, with one stream between them, and one takes
   cluster.sendFrom('bob', 'alice', 'while the first closes');
   await until(() => bodies(two).length === 4);
   two.send('and on');
-  await until(() => marks(two).at(-1) === 'committed' && cluster.streamCount === 1);
+  await until(() => statuses(two).at(-1) === 'committed' && cluster.streamCount === 1);
   expect(bodies(two)).toEqual(['from the first', 'from the second', 'an answer', 'while the first closes', 'and on']);
   expect(second.app.totalUnread.value).toBe(2);
   expect(new Set(cluster.sends).size).toBe(cluster.sends.length);
@@ -344,7 +344,7 @@ test('the tab logs out when its session was ended elsewhere', async () => {
   cluster.people[0]!.gone = true;
   timeline.send('too late');
   await until(() => tab.app.session.value.kind === 'signed_out');
-  expect(tab.app.session.value).toMatchObject({ why: 'Your session has ended. Please log in again.' });
+  expect(tab.app.session.value).toMatchObject({ notice: 'Your session has ended. Please log in again.' });
 });
 
 test('node addresses are remembered, so a tab can start while its own node is dead', async () => {
@@ -363,16 +363,16 @@ test('the cluster view switches to another node when its node dies', async () =>
   await tab.signIn('alice');
   const { view, stop } = tab.app.cluster();
   await until(() => view.value !== null);
-  expect(view.value).toMatchObject({ leaderId: 1, askedNode: cluster.node(0).origin, reachable: true });
+  expect(view.value).toMatchObject({ leaderId: 1, reporterOrigin: cluster.node(0).origin, reachable: true });
   expect(view.value!.nodes.map((node) => [node.id, node.role])).toEqual([[1, 'leader'], [2, 'follower'], [3, 'follower']]);
   cluster.change(() => { cluster.node(0).state = 'down'; });
-  await until(() => view.value!.askedNode !== cluster.node(0).origin && view.value!.nodes[0]?.healthy === false);
+  await until(() => view.value!.reporterOrigin !== cluster.node(0).origin && view.value!.nodes[0]?.healthy === false);
   await until(() => view.value!.writesPerSecond.length > 0);
   stop();
 });
 
 // Kills the up-to-date node and removes the majority, so that reads go to the lagging node.
-const leaveTheLaggingNode = (): void => {
+const failOverToLaggingNode = (): void => {
   cluster.change(() => {
     for (const node of cluster.nodes) node.writable = false;
     cluster.node(0).state = 'down';
@@ -393,12 +393,12 @@ test('a conversation loaded from a lagging node is completed when the cluster re
   const tab = openTab();
   await tab.signIn('alice'); // The up-to-date node serves the login.
   await until(() => browser.knownNodes === 2 && cluster.streams.get(cluster.node(0).origin) === 1);
-  leaveTheLaggingNode();
+  failOverToLaggingNode();
   await until(() => tab.app.connection.value.kind === 'read_only');
   const timeline = await tab.open('bob');
   expect(bodies(timeline)).toEqual(['one']);
   // The divider does not wait for the missing messages.
-  await until(() => timeline.newLineBefore.value !== null);
+  await until(() => timeline.firstUnreadKey.value !== null);
   heal();
   await until(() => bodies(timeline).join() === 'one,two,three');
   cluster.sendFrom('bob', 'alice', 'four');
@@ -422,7 +422,7 @@ test('an older response rolls back neither the conversation list nor the unread 
     tab.app.conversations.subscribe(() => { lines.add(tab.row('bob')?.lastLine); }),
     timeline.messages.subscribe((messages) => {
       // Fail over when the event has arrived, but before the reload that it triggers.
-      if (messages.length === 2 && cluster.node(0).writable) leaveTheLaggingNode();
+      if (messages.length === 2 && cluster.node(0).writable) failOverToLaggingNode();
     }),
   ];
   cluster.deleteBy('alice', [three!.id]);
@@ -454,7 +454,7 @@ test('an older response does not roll back an open conversation', async () => {
   const lengths = new Set<number>();
   const stop = timeline.messages.subscribe((messages) => { lengths.add(messages.length); });
   cluster.onCall = (_, name) => {
-    if (name === 'listMessages' && cluster.node(0).writable) leaveTheLaggingNode();
+    if (name === 'listMessages' && cluster.node(0).writable) failOverToLaggingNode();
     return undefined;
   };
   const stale = cluster.node(1).staleReads;
@@ -474,12 +474,12 @@ test('the feed reports how far back its buffered events reach', () => {
   const caller = new Caller(new Nodes(origin), cluster.transport, new RequestIds());
   const resyncs: bigint[] = [];
   const handler = { onEvent: () => undefined, onSent: () => undefined, reload: (position: bigint) => { resyncs.push(position); }, onSessionEnd: () => undefined };
-  const others = new Tabs(platform, 'somebody');
-  const feed = new Feed(platform, caller, others, handler, () => undefined);
-  const hear = (position: bigint): void => { feed.onResponse(create(WatchResponseSchema, { position, event: { case: 'message', value: {} } }), position - 1n); };
+  const others = new TabGroup(platform, 'somebody');
+  const feed = new EventFeed(platform, caller, others, handler, () => undefined);
+  const receive = (position: bigint): void => { feed.onResponse(create(WatchResponseSchema, { position, event: { case: 'message', value: {} } }), position - 1n); };
   feed.startAt(100n, cluster.clusterId);
   expect([feed.hasAllSince(99n), feed.hasAllSince(100n)]).toEqual([false, true]);
-  for (let position = 101n; position <= 2_200n; ++position) hear(position);
+  for (let position = 101n; position <= 2_200n; ++position) receive(position);
   // The feed has dropped its oldest events, and hasAllSince() reflects that.
   const from = feed.since(0n)[0]!.position;
   expect(from).toBeGreaterThan(101n);
@@ -488,8 +488,8 @@ test('the feed reports how far back its buffered events reach', () => {
   expect([feed.hasAllSince(2_999n), feed.hasAllSince(3_000n), resyncs]).toEqual([false, true, [3_000n]]);
   // The lists are ahead of the feed, so the events in between are not buffered.
   feed.startAt(3_010n, cluster.clusterId);
-  hear(3_005n);
-  hear(3_011n);
+  receive(3_005n);
+  receive(3_011n);
   expect([feed.hasAllSince(3_009n), feed.hasAllSince(3_010n)]).toEqual([false, true]);
   feed.close();
   others.close();

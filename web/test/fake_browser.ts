@@ -7,8 +7,8 @@ import { signal } from '@preact/signals';
 import { createApp, type RunningApp } from '../src/model/app';
 import type { ConversationRow } from '../src/model/contract/app';
 import type { ShownMessage, Timeline } from '../src/model/contract/messages';
-import type { Notice } from '../src/model/browser/browser_notifications';
-import type { Channel, KeyValue, Platform } from '../src/model/browser/platform';
+import type { MessageNotification } from '../src/model/browser/browser_notifications';
+import type { Channel, KeyValueStore, Platform } from '../src/model/browser/platform';
 import type { FakeCluster } from './fake_cluster';
 
 export async function until(condition: () => boolean, what = 'the condition', deadline_ms = 60_000): Promise<void> {
@@ -28,9 +28,9 @@ export class FakeBrowser {
   private online = true;
   hasChannels = true; // If false, the tabs cannot communicate.
   hasDatabase = true;
-  inFront: Tab | undefined;
-  notices: Notice[] = []; // The notifications that are currently shown.
-  chimes = 0;
+  foregroundTab: Tab | undefined;
+  notifications: MessageNotification[] = []; // The notifications that are currently shown.
+  soundCount = 0;
 
   constructor(
     readonly transport: (origin: string) => Transport,
@@ -56,7 +56,7 @@ export class FakeBrowser {
   }
 
   platform(tab: Tab, origin: string): Platform {
-    const keyValue: KeyValue = {
+    const keyValue: KeyValueStore = {
       get: (name) => this.values.get(name) ?? null,
       set: (name, value) => {
         if (value === null) this.values.delete(name);
@@ -73,13 +73,13 @@ export class FakeBrowser {
       origin,
       keyValue,
       indexedDB: this.hasDatabase ? this.indexedDB : undefined,
-      notices: {
+      notifications: {
         permission: signal('granted' as const),
-        ask: () => Promise.resolve(),
-        chime: () => ++this.chimes > 0,
-        isInFront: () => this.inFront === tab,
-        show: (notice) => { this.notices.push(notice); },
-        close: (isOver) => { this.notices = this.notices.filter(({ conversationId }) => !isOver(conversationId)); },
+        requestPermission: () => Promise.resolve(),
+        playSound: () => ++this.soundCount > 0,
+        isInForeground: () => this.foregroundTab === tab,
+        show: (notice) => { this.notifications.push(notice); },
+        close: (isOver) => { this.notifications = this.notifications.filter(({ conversationId }) => !isOver(conversationId)); },
       },
       channel: (name) => new FakeChannel(this.hasChannels ? this.channels : new Map<string, Set<FakeChannel>>(), name),
       onSleep: (asleep, awake) => {
@@ -151,4 +151,4 @@ export class Tab {
 }
 
 export const bodies = (timeline: Timeline): string[] => timeline.messages.value.map((message) => message.body);
-export const marks = (timeline: Timeline): (ShownMessage['mark'])[] => timeline.messages.value.map((message) => message.mark);
+export const statuses = (timeline: Timeline): (ShownMessage['status'])[] => timeline.messages.value.map((message) => message.status);

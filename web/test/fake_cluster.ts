@@ -19,7 +19,7 @@ export interface FakeNode {
   readonly origin: string;
   state: 'up' | 'down' | 'frozen';
   writable: boolean;
-  loseAnswers: number; // This many of the next sends are executed, but their responses are lost.
+  responsesToLose: number; // This many of the next sends are executed, but their responses are lost.
   appliedTo: bigint | undefined; // If set, the node lags and has applied nothing after this position.
   calls: string[];
   staleReads: number; // Counts stale reads of messages, conversations and unread counts.
@@ -49,13 +49,13 @@ export class FakeCluster {
   private readonly results = new Map<string, bigint>();
   // The position at which each message was hidden, by account id and message id.
   private readonly hiddenFor = new Map<bigint, Map<bigint, bigint>>();
-  private readonly wakers = new Set<() => void>();
+  private readonly wakeListeners = new Set<() => void>();
   private readonly transports = new Map<string, Transport>();
   // The number of open streams, by origin.
   readonly streams = new Map<string, number>();
 
   constructor(count = 3) {
-    this.nodes = Array.from({ length: count }, (_, at) => ({ origin: `http://127.0.0.1:${(8081 + at).toString()}`, state: 'up' as const, writable: true, loseAnswers: 0, appliedTo: undefined, calls: [], staleReads: 0 }));
+    this.nodes = Array.from({ length: count }, (_, at) => ({ origin: `http://127.0.0.1:${(8081 + at).toString()}`, state: 'up' as const, writable: true, responsesToLose: 0, appliedTo: undefined, calls: [], staleReads: 0 }));
     for (const node of this.nodes) this.transports.set(node.origin, this.makeTransport(node));
   }
 
@@ -72,7 +72,7 @@ export class FakeCluster {
   // Runs `act`, and then wakes all streams so that they notice the change.
   change(act: () => void): void {
     act();
-    for (const wake of this.wakers) wake();
+    for (const wake of this.wakeListeners) wake();
   }
 
   addPerson(name: string, password = 'password'): Person {
@@ -143,7 +143,7 @@ export class FakeCluster {
   private emit(to: ReadonlySet<bigint>, author: bigint, requestId: string, event: NonNullable<MessageInitShape<typeof WatchResponseSchema>['event']>): void {
     this.position += 1n;
     this.log.push({ to, author, response: create(WatchResponseSchema, { position: this.position, requestId, event }) });
-    for (const wake of this.wakers) wake();
+    for (const wake of this.wakeListeners) wake();
   }
 
   private asOf(node: FakeNode): MessageInitShape<typeof import('../src/gen/parley/v1/api_pb').AsOfSchema> {
@@ -204,8 +204,8 @@ export class FakeCluster {
     }
     const message = before ?? this.append(sender, recipient!, request.body, request.requestId, request.fileIds);
     this.results.set(request.requestId, message.id);
-    if (node.loseAnswers > 0) {
-      node.loseAnswers -= 1;
+    if (node.responsesToLose > 0) {
+      node.responsesToLose -= 1;
       throw new TypeError('fetch failed');
     }
     const { details: _details, ...plain } = message;
@@ -374,12 +374,12 @@ export class FakeCluster {
     return new Promise((resolve) => {
       const wake = (): void => {
         clearTimeout(timer);
-        this.wakers.delete(wake);
+        this.wakeListeners.delete(wake);
         signal.removeEventListener('abort', wake);
         resolve();
       };
       const timer = setTimeout(wake, longest_ms);
-      this.wakers.add(wake);
+      this.wakeListeners.add(wake);
       signal.addEventListener('abort', wake);
     });
   }

@@ -2,25 +2,25 @@ import { gzipSync } from 'node:zlib';
 import { expect, test, vi } from 'vitest';
 
 import { sizeLabel } from '../src/model/common/file_types';
-import { blankLocation } from '../src/model/files/gps_removal';
+import { eraseLocation } from '../src/model/files/gps_removal';
 import { PictureCache } from '../src/model/files/picture_cache';
 import { exif, kLatitude } from './exif';
 
 test.each([false, true])('the GPS location is removed and the data before it is unchanged (little-endian: %s)', (order) => {
   const bytes = exif(order);
-  expect(blankLocation(bytes)).toBe('found');
+  expect(eraseLocation(bytes)).toBe('found');
   expect(bytes).toEqual(Buffer.concat([exif(order).subarray(0, 38)], bytes.length));
-  expect(blankLocation(bytes)).toBe('none');
+  expect(eraseLocation(bytes)).toBe('none');
 });
 
 test('truncated or compressed metadata is not reported as free of a location', () => {
-  expect(blankLocation(exif().subarray(0, -1))).toBe('unknown');
-  expect(blankLocation(Buffer.from('brobExif'))).toBe('unknown');
+  expect(eraseLocation(exif().subarray(0, -1))).toBe('unknown');
+  expect(eraseLocation(Buffer.from('brobExif'))).toBe('unknown');
 });
 
 test('the GPS location is removed from XMP', () => {
   const bytes = Buffer.from('<a exif:GPSLatitude="52,3N" dc:title="x"><exif:GPSLongitude>13E</exif:GPSLongitude><e:GPSLatitude xmlns:e="x">52N</e:GPSLatitude></a>');
-  expect(blankLocation(bytes)).toBe('found');
+  expect(eraseLocation(bytes)).toBe('found');
   expect(bytes.toString().replace(/ +/gu, ' ')).toBe('<a dc:title="x"> </a>');
 });
 
@@ -33,14 +33,14 @@ test.each([
   ['packed XMP', `iTXtXML:com.adobe.xmp\0\x01\0\0\0${kLatitude}`],
 ])('a position goes from %s in a PNG, whose checksum is right afterwards', (_name, chunk) => {
   const png = pngOf(chunk);
-  expect(blankLocation(png)).toBe('found');
+  expect(eraseLocation(png)).toBe('found');
   expect(png.includes(kLatitude)).toBe(false);
   // gzip's trailer contains the same CRC-32.
   expect(png.subarray(-4)).toEqual(gzipSync(png.subarray(12, -4)).subarray(-8, -4).reverse());
 });
 
 test("a screenshot's XMP is not mistaken for a location", () => {
-  expect(blankLocation(pngOf('iTXtXML:com.adobe.xmp\0\0\0\0\0<exif:UserComment>Screenshot</exif:UserComment>'))).toBe('none');
+  expect(eraseLocation(pngOf('iTXtXML:com.adobe.xmp\0\0\0\0\0<exif:UserComment>Screenshot</exif:UserComment>'))).toBe('none');
 });
 
 test('file sizes use decimal units', () => {

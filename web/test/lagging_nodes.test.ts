@@ -8,10 +8,10 @@ import {
   GetUnreadCountsResponseSchema, ListConversationsResponseSchema, ListMessagesResponseSchema, MessageSchema, WatchResponseSchema, type Message, type WatchResponse,
 } from '../src/gen/parley/v1/api_pb';
 import { Conversations } from '../src/model/conversations/conversation_list';
-import type { Reading } from '../src/model/common/cluster_reader';
+import type { ClusterReader } from '../src/model/common/cluster_reader';
 import { openStore } from '../src/model/storage/store';
-import { ConversationTimeline, type TimelineWorld } from '../src/model/messages/timeline';
-import { Unread } from '../src/model/conversations/unread_counts';
+import { ConversationTimeline, type TimelineContext } from '../src/model/messages/timeline';
+import { UnreadCounts } from '../src/model/conversations/unread_counts';
 import { bodies, FakeBrowser, until, type Tab } from './fake_browser';
 import { FakeCluster } from './fake_cluster';
 
@@ -33,7 +33,7 @@ const signIn = async (): Promise<void> => {
   await until(() => browser.knownNodes === 2 && cluster.streams.get(cluster.node(0).origin) === 1);
 };
 // Kills the up-to-date node and removes the majority.
-const leaveTheLaggingNode = (): void => {
+const failOverToLaggingNode = (): void => {
   cluster.change(() => {
     for (const node of cluster.nodes) node.writable = false;
     cluster.node(0).state = 'down';
@@ -71,7 +71,7 @@ test('an open conversation keeps the messages from events when an older response
     // A resync reloads the lists first, and then the messages.
     if (name === 'listMessages' && !wasLeft) {
       wasLeft = true;
-      leaveTheLaggingNode();
+      failOverToLaggingNode();
     }
     return undefined;
   };
@@ -112,7 +112,7 @@ test('a response from before a deletion leaves the lists unchanged, and is reque
   await until(() => tab.app.totalUnread.value === 2);
   const stop = timeline.messages.subscribe((messages) => {
     // Fail over when the event has arrived, but before the reload that it triggers.
-    if (messages.length === 2 && cluster.node(0).writable) leaveTheLaggingNode();
+    if (messages.length === 2 && cluster.node(0).writable) failOverToLaggingNode();
   });
   cluster.deleteBy('alice', [three!.id]);
   await until(() => cluster.node(1).staleReads >= 2);
@@ -141,7 +141,7 @@ test('a further page of conversations from a lagging node is corrected when the 
   cluster.deleteBy('alice', [secondOf('person-5')]); // This conversation is not on the first page.
   cluster.sendFrom('person-59', 'alice', 'third');
   await until(() => tab.row('person-59')?.lastLine === 'third');
-  leaveTheLaggingNode();
+  failOverToLaggingNode();
   await until(() => tab.app.connection.value.kind === 'read_only');
   await tab.app.loadMoreConversations();
   expect([tab.app.conversations.value.length, tab.row('person-59')?.lastLine]).toEqual([60, 'third']);
@@ -174,7 +174,7 @@ test('older messages from a lagging node are corrected when the cluster recovers
   cluster.sendFrom('alice', 'bob', 'newest');
   await until(() => bodies(timeline).at(-1) === 'newest');
   const newest = valuesOf(() => bodies(timeline).slice(-51).join(), timeline.messages);
-  leaveTheLaggingNode();
+  failOverToLaggingNode();
   await until(() => tab.app.connection.value.kind === 'read_only');
   await timeline.loadOlder();
   expect(bodies(timeline).slice(-52, -50)).toEqual(['100', '230']);
@@ -189,7 +189,7 @@ test('older messages from a lagging node are corrected when the cluster recovers
 });
 
 // Creates a fake feed that has all events after `from`, and a fake reader that returns `answer.value`.
-const makeWorld = () => {
+const makeFakes = () => {
   const known = { from: 100n, events: [] as WatchResponse[] };
   const answer: { value: unknown } = { value: undefined };
   const feed = {
@@ -199,7 +199,7 @@ const makeWorld = () => {
   return {
     feed,
     answer,
-    reading: { read: () => Promise.resolve(answer.value) } as unknown as Reading,
+    reader: { read: () => Promise.resolve(answer.value) } as unknown as ClusterReader,
     event: (position: bigint, event: MessageInitShape<typeof WatchResponseSchema>['event']): WatchResponse => {
       const made = create(WatchResponseSchema, { position, ...(event ? { event } : {}) });
       known.events.push(made);
@@ -211,29 +211,29 @@ const makeWorld = () => {
 const messageOf = (id: bigint): Message => create(MessageSchema, { id, conversationId: 7n, senderId: 2n, sender: 'bob', recipientId: 1n, body: id.toString() });
 
 const openAlone = async () => {
-  const world = makeWorld();
-  const say = (position: bigint, ids: readonly bigint[]): void => {
-    world.answer.value = create(ListMessagesResponseSchema, { messages: ids.map(messageOf).reverse(), asOf: { position } });
+  const fakes = makeFakes();
+  const respondWith = (position: bigint, ids: readonly bigint[]): void => {
+    fakes.answer.value = create(ListMessagesResponseSchema, { messages: ids.map(messageOf).reverse(), asOf: { position } });
   };
-  say(100n, [90n]);
+  respondWith(100n, [90n]);
   const rest = {
     account: 1n,
     store: await openStore(undefined),
     outbox: { entries: signal([]), keys: new Map() },
     conversations: { rows: signal([]), find: () => undefined },
     unread: () => new Map(),
-    rooms: { seat: () => undefined }, readMarks: { isWanted: signal(true), add: () => undefined },
+    rooms: { membership: () => undefined }, readMarks: { isEnabled: signal(true), add: () => undefined },
     draft: signal(''),
     onClose: () => undefined,
   };
-  const timeline = new ConversationTimeline({ ...world, ...rest } as unknown as TimelineWorld, { name: 'bob', id: 2n, conversationId: 7n });
+  const timeline = new ConversationTimeline({ ...fakes, ...rest } as unknown as TimelineContext, { name: 'bob', id: 2n, conversationId: 7n });
   await until(() => timeline.loading.value === null);
   const read = async (position: bigint, ids: readonly bigint[]) => {
-    say(position, ids);
+    respondWith(position, ids);
     await timeline.refresh();
     return timeline.messages.value.map(({ id }) => id);
   };
-  return { timeline, read, ...world };
+  return { timeline, read, ...fakes };
 };
 
 test('a conversation ignores a response that lacks a known event, but accepts one from within a gap', async () => {
@@ -251,7 +251,7 @@ test('a conversation ignores a response that lacks a known event, but accepts on
 
 test("a message confirmed by a send's response stays in the conversation until its event arrives", async () => {
   const { timeline, read, event } = await openAlone();
-  timeline.take(messageOf(106n));
+  timeline.addMessage(messageOf(106n));
   expect(await read(105n, [90n])).toEqual([90n, 106n]);
   timeline.apply(event(106n, { case: 'message', value: messageOf(106n) }));
   expect(await read(106n, [90n, 106n])).toEqual([90n, 106n]);
@@ -259,36 +259,36 @@ test("a message confirmed by a send's response stays in the conversation until i
 });
 
 test('the unread counts ignore a response that lacks a known event, but accept one from within a gap', async () => {
-  const { feed, reading, answer, event, resync } = makeWorld();
-  const unread = new Unread(reading, 1n, feed, await openStore(undefined));
+  const { feed, reader, answer, event, resync } = makeFakes();
+  const unread = new UnreadCounts(reader, 1n, feed, await openStore(undefined));
   const read = async (position: bigint, unreadCount: number) => {
     answer.value = create(GetUnreadCountsResponseSchema, { counts: [{ conversationId: 7n, unreadCount }], asOf: { position } });
-    const { isWhole } = await unread.load();
-    return [unread.total.value, isWhole];
+    const { isComplete } = await unread.load();
+    return [unread.total.value, isComplete];
   };
-  const hear = (id: bigint): void => { unread.apply(event(id, { case: 'message', value: messageOf(id) })); };
+  const receive = (id: bigint): void => { unread.apply(event(id, { case: 'message', value: messageOf(id) })); };
   expect(await read(100n, 1)).toEqual([1, true]);
-  hear(103n);
+  receive(103n);
   // The new count cannot be computed locally.
   expect(unread.apply(event(104n, { case: 'read', value: { messageIds: [90n] } }))).toBe(true);
   expect(await read(103n, 2)).toEqual([2, false]);
   expect(await read(104n, 1)).toEqual([1, true]);
-  for (const id of [105n, 106n]) hear(id);
+  for (const id of [105n, 106n]) receive(id);
   resync(200n);
-  hear(201n);
+  receive(201n);
   expect(await read(105n, 2)).toEqual([4, false]);
   expect(await read(150n, 4)).toEqual([5, false]);
   expect(await read(200n, 5)).toEqual([6, true]);
 });
 
 test('the conversation list ignores a response that lacks a known event, but accepts one from within a gap', async () => {
-  const { feed, reading, answer, event, resync } = makeWorld();
-  const none = { unread: () => new Map<bigint, number>(), entries: () => [], onBehind: () => undefined };
-  const list = new Conversations({ reading, feed, store: await openStore(undefined), account: 1n, ...none });
+  const { feed, reader, answer, event, resync } = makeFakes();
+  const none = { unread: () => new Map<bigint, number>(), entries: () => [], onIncomplete: () => undefined };
+  const list = new Conversations({ reader, feed, store: await openStore(undefined), account: 1n, ...none });
   const read = async (position: bigint, last: bigint) => {
     answer.value = create(ListConversationsResponseSchema, { conversations: [{ id: 7n, peer: 'bob', lastMessage: messageOf(last) }], asOf: { position } });
-    const { isWhole } = await list.load();
-    return [list.rows.value[0]!.lastLine, isWhole];
+    const { isComplete } = await list.load();
+    return [list.rows.value[0]!.lastLine, isComplete];
   };
   expect(await read(100n, 90n)).toEqual(['90', true]);
   for (const id of [103n, 104n]) list.apply(event(id, { case: 'message', value: messageOf(id) }));

@@ -2,9 +2,9 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
 import type { Channel, Platform } from '../src/model/browser/platform';
-import { kNext, Tabs, type Standing, type Turn } from '../src/model/connection/leader_tab_election';
+import { kTransitions, TabGroup, type TabRole, type ElectionEvent } from '../src/model/connection/leader_tab_election';
 
-interface Tab { readonly tabs: Tabs; suspend: () => void; wake: () => void; isMute: boolean }
+interface Tab { readonly tabs: TabGroup; suspend: () => void; wake: () => void; isMute: boolean }
 
 let channels: Set<{ readonly channel: Channel; readonly tab: () => Tab | undefined }>;
 let open: Tab[];
@@ -34,7 +34,7 @@ const openTab = (): Tab => {
       return entry.channel;
     },
   } as unknown as Platform;
-  const tab: Tab = { tabs: new Tabs(platform, 'ann'), suspend: () => { handlers.asleep(); }, wake: () => { handlers.awake(); }, isMute: false };
+  const tab: Tab = { tabs: new TabGroup(platform, 'ann'), suspend: () => { handlers.asleep(); }, wake: () => { handlers.awake(); }, isMute: false };
   made.tab = tab;
   open.push(tab);
   return tab;
@@ -53,12 +53,12 @@ afterEach(() => {
 });
 
 test('a suspended tab stays asleep until it wakes, and any other tab leads after a timeout', () => {
-  const turns: Turn[] = ['leader', 'rival', 'left', 'timeout', 'sleep'];
-  for (const turn of turns) expect(kNext.asleep[turn]).toBe('asleep');
-  for (const standing of ['seeking', 'following', 'leading'] satisfies Standing[]) {
-    expect(kNext[standing].sleep).toBe('asleep');
-    expect(kNext[standing].timeout).toBe('leading');
-    expect(kNext[standing].leader).toBe('following');
+  const turns: ElectionEvent[] = ['leader', 'rival', 'left', 'timeout', 'sleep'];
+  for (const turn of turns) expect(kTransitions.asleep[turn]).toBe('asleep');
+  for (const standing of ['seeking', 'following', 'leading'] satisfies TabRole[]) {
+    expect(kTransitions[standing].sleep).toBe('asleep');
+    expect(kTransitions[standing].timeout).toBe('leading');
+    expect(kTransitions[standing].leader).toBe('following');
   }
 });
 

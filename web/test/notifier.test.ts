@@ -12,8 +12,8 @@ let follower: Tab;
 
 async function shownAfterCarol(): Promise<string[]> {
   cluster.sendFrom('carol', 'alice', 'last');
-  await until(() => browser.notices.some(({ peer }) => peer === 'carol'));
-  return browser.notices.map(({ body }) => body);
+  await until(() => browser.notifications.some(({ peer }) => peer === 'carol'));
+  return browser.notifications.map(({ body }) => body);
 }
 
 beforeEach(async () => {
@@ -31,20 +31,20 @@ test('a conversation has one notification, which closes when it is read or the u
   const ids = ['one', 'two'].map((body) => cluster.sendFrom('bob', 'alice', body).id);
   cluster.sendFrom('alice', 'bob', 'my own');
   expect(await shownAfterCarol()).toEqual(['two', 'last']);
-  expect(browser.chimes).toBe(1);
+  expect(browser.soundCount).toBe(1);
   cluster.markReadBy('alice', ids);
-  await until(() => browser.notices.length === 1);
+  await until(() => browser.notifications.length === 1);
   await follower.app.logOut();
-  expect(browser.notices).toEqual([]);
+  expect(browser.notifications).toEqual([]);
 });
 
 test('there is no notification while any tab is in the foreground', async () => {
   for (const [index, tab] of [leader, follower].entries()) {
-    browser.inFront = tab;
+    browser.foregroundTab = tab;
     cluster.sendFrom('bob', 'alice', 'seen');
     await until(() => follower.app.totalUnread.value === index + 1);
   }
-  browser.inFront = undefined;
+  browser.foregroundTab = undefined;
   expect(await shownAfterCarol()).toEqual(['last']);
 });
 
@@ -58,10 +58,10 @@ test('old messages replayed by a new stream do not notify', async () => {
 test('sound and notifications can be switched off separately', async () => {
   follower.app.settings.sound.value = false;
   await shownAfterCarol();
-  expect([browser.chimes, browser.notices[0]?.silent]).toEqual([0, true]);
+  expect([browser.soundCount, browser.notifications[0]?.silent]).toEqual([0, true]);
   follower.app.settings.sound.value = true;
   follower.app.settings.notify.value = false;
   cluster.sendFrom('bob', 'alice', 'heard only');
-  await until(() => browser.chimes === 1);
-  expect(browser.notices).toHaveLength(1);
+  await until(() => browser.soundCount === 1);
+  expect(browser.notifications).toHaveLength(1);
 });

@@ -8,11 +8,11 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { Caller } from '../src/api/caller';
 import { Nodes } from '../src/api/nodes';
 import { RequestIds } from '../src/api/request_ids';
-import type { Mark } from '../src/model/contract/messages';
+import type { DeliveryStatus } from '../src/model/contract/messages';
 import { Outbox } from '../src/model/outbox/outbox';
 import { openStore, type OutboxEntry, type Store } from '../src/model/storage/store';
-import { Tabs } from '../src/model/connection/leader_tab_election';
-import { bodies, FakeBrowser, marks, until, type Tab } from './fake_browser';
+import { TabGroup } from '../src/model/connection/leader_tab_election';
+import { bodies, FakeBrowser, statuses, until, type Tab } from './fake_browser';
 import { FakeCluster, refusal } from './fake_cluster';
 
 let cluster: FakeCluster;
@@ -44,20 +44,20 @@ test('a message keeps its key from queued through committed to read', async () =
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
   const keys = new Set<string>();
-  const seen: (Mark | undefined)[] = [];
+  const seen: (DeliveryStatus | undefined)[] = [];
   timeline.messages.subscribe((messages) => {
     for (const message of messages) {
       keys.add(message.key);
-      if (seen.at(-1) !== message.mark) seen.push(message.mark);
-      expect(message.mark === 'committed' || message.mark === 'read').toBe(message.id !== undefined);
+      if (seen.at(-1) !== message.status) seen.push(message.status);
+      expect(message.status === 'committed' || message.status === 'read').toBe(message.id !== undefined);
     }
   });
   timeline.send('hello');
   expect(tab.app.hasUnsaved()).toBe(true);
-  await until(() => marks(timeline)[0] === 'committed');
+  await until(() => statuses(timeline)[0] === 'committed');
   expect(tab.app.hasUnsaved()).toBe(false);
   cluster.markReadBy('bob', cluster.messages.map((message) => message.id));
-  await until(() => marks(timeline)[0] === 'read');
+  await until(() => statuses(timeline)[0] === 'read');
   expect(keys.size).toBe(1);
   expect(seen).toEqual(['queued', 'sending', 'committed', 'read']);
   await until(() => tab.app.queuedCount.value === 0);
@@ -87,7 +87,7 @@ test('no tab ever shows a message twice, whichever of them sends it', async () =
   const texts = Array.from({ length: 30 }, (_, index) => `message ${String(index)}`);
   for (const [index, text] of texts.entries()) {
     timelines[index % 2]!.send(text);
-    await until(() => timelines.every((timeline) => marks(timeline)[index] === 'committed'));
+    await until(() => timelines.every((timeline) => statuses(timeline)[index] === 'committed'));
   }
   for (const timeline of timelines) expect(bodies(timeline)).toEqual(texts);
   expect([...doubled]).toEqual([]);
@@ -102,7 +102,7 @@ test('messages are sent in order, one at a time, and once each', async () => {
   await until(() => cluster.messages.length === 20 && tab.app.queuedCount.value === 0);
   expect(cluster.messages.map((message) => message.body)).toEqual(texts);
   expect(new Set(cluster.sends).size).toBe(20);
-  await until(() => marks(timeline).every((mark) => mark === 'committed'));
+  await until(() => statuses(timeline).every((mark) => mark === 'committed'));
   expect(bodies(timeline)).toEqual(texts);
 });
 
@@ -110,7 +110,7 @@ test('a send whose response was lost is retried without a duplicate', async () =
   const tab = openTab();
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
-  for (const node of cluster.nodes) node.loseAnswers = 1;
+  for (const node of cluster.nodes) node.responsesToLose = 1;
   timeline.send('one');
   timeline.send('two');
   await until(() => cluster.messages.length === 2 && tab.app.queuedCount.value === 0);
@@ -126,8 +126,8 @@ test('a message is shown as retrying while its outcome is unknown', async () => 
   // The first attempts all end with an unknown outcome.
   cluster.refuseSend = () => (++attempts < 8 ? refusal(Code.Unavailable, 'GIVEN_UP', { outcome: 2 }) : undefined);
   timeline.send('hello');
-  await until(() => marks(timeline)[0] === 'retrying');
-  await until(() => marks(timeline)[0] === 'committed');
+  await until(() => statuses(timeline)[0] === 'retrying');
+  await until(() => statuses(timeline)[0] === 'committed');
   expect(new Set(cluster.sends).size).toBe(1);
 });
 
@@ -136,11 +136,11 @@ test('a refusal without a position does not settle an earlier unknown outcome', 
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
   const answers = [refusal(Code.Unavailable, 'GIVEN_UP', { outcome: 2 }), refusal(Code.InvalidArgument, 'INVALID_BODY'), refusal(Code.NotFound, 'RECIPIENT_NOT_FOUND')];
-  const shown = new Set<Mark | undefined>();
-  timeline.messages.subscribe((messages) => { for (const message of messages) shown.add(message.mark); });
+  const shown = new Set<DeliveryStatus | undefined>();
+  timeline.messages.subscribe((messages) => { for (const message of messages) shown.add(message.status); });
   cluster.refuseSend = () => answers.shift();
   timeline.send('hello');
-  await until(() => marks(timeline)[0] === 'committed');
+  await until(() => statuses(timeline)[0] === 'committed');
   expect(shown.has('failed')).toBe(false);
   expect(new Set(cluster.sends).size).toBe(1);
   expect(cluster.sends.length).toBe(4);
@@ -158,11 +158,11 @@ test('a refused message fails with its reason, and does not block the next one',
   };
   timeline.send('bad');
   timeline.send('good');
-  await until(() => marks(timeline).includes('committed') && marks(timeline).includes('failed'));
-  const failed = timeline.messages.value.find((message) => message.mark === 'failed')!;
+  await until(() => statuses(timeline).includes('committed') && statuses(timeline).includes('failed'));
+  const failed = timeline.messages.value.find((message) => message.status === 'failed')!;
   expect(failed).toMatchObject({ body: 'bad', failure: 'INVALID_BODY', canRetry: true });
   timeline.retry(failed.key);
-  await until(() => marks(timeline).join() === 'committed,committed');
+  await until(() => statuses(timeline).join() === 'committed,committed');
   expect(new Set(cluster.sends).size).toBe(2); // The retry reused its request id.
 });
 
@@ -173,7 +173,7 @@ test("a message is not delivered to a new account that took the recipient's name
   cluster.people.find((person) => person.name === 'bob')!.gone = true;
   cluster.addPerson('bob');
   timeline.send('for the first bob only');
-  await until(() => marks(timeline)[0] === 'failed');
+  await until(() => statuses(timeline)[0] === 'failed');
   expect(timeline.messages.value[0]!.canRetry).toBe(false);
   expect(cluster.messages).toEqual([]);
   timeline.discard(timeline.messages.value[0]!.key);
@@ -188,7 +188,7 @@ test('a message with a forgotten request id is reported as unknown, and never re
   // been executed.
   cluster.refuseSend = () => refusal(Code.FailedPrecondition, 'REQUEST_ID_FORGOTTEN', { outcome: 2, serverTime: { seconds: BigInt(Math.floor(Date.now() / 1000)) } });
   timeline.send('hello');
-  await until(() => marks(timeline)[0] === 'failed');
+  await until(() => statuses(timeline)[0] === 'failed');
   const [message] = timeline.messages.value;
   expect(message!.failure).toMatch(/confirm whether/);
   expect(message!.canRetry).toBe(false);
@@ -211,7 +211,7 @@ test('five queued messages arrive once and in order despite a reload and a lost 
   const first = openTab();
   await first.signIn('alice');
   const timeline = await first.open('bob');
-  cluster.node(0).loseAnswers = 1;
+  cluster.node(0).responsesToLose = 1;
   const texts = ['one', 'two', 'three', 'four', 'five'];
   cluster.refuseSend = () => {
     // Close the tab during the first attempt.
@@ -225,7 +225,7 @@ test('five queued messages arrive once and in order despite a reload and a lost 
   await until(() => cluster.messages.length === 5 && second.app.queuedCount.value === 0);
   expect(cluster.messages.map((message) => message.body)).toEqual(texts);
   const again = await second.open('bob');
-  await until(() => marks(again).join() === 'committed,committed,committed,committed,committed');
+  await until(() => statuses(again).join() === 'committed,committed,committed,committed,committed');
   expect(bodies(again)).toEqual(texts);
 });
 
@@ -240,7 +240,7 @@ test('messages written offline survive a reload and are sent when back online', 
   expect(first.app.connection.value.kind).toBe('offline');
   timeline.send('one');
   timeline.send('two');
-  await until(() => marks(timeline).join() === 'committed,queued,queued');
+  await until(() => statuses(timeline).join() === 'committed,queued,queued');
   first.close();
 
   const second = openTab();
@@ -292,14 +292,14 @@ test('when tabs cannot communicate and all send, each message arrives once with 
   const timelines = [await first.open('bob'), await second.open('bob')];
   const texts = Array.from({ length: 50 }, (_, at) => `message ${at}`);
   for (const [at, text] of texts.entries()) {
-    if (at % 10 === 5) cluster.node(at % 3).loseAnswers = 1;
+    if (at % 10 === 5) cluster.node(at % 3).responsesToLose = 1;
     timelines[at % 2]!.send(text);
     await until(() => timelines.every((timeline) => bodies(timeline).includes(text)));
   }
   await until(() => tabs.every((tab) => tab.app.queuedCount.value === 0));
   expect(cluster.messages.map((message) => message.body).sort()).toEqual([...texts].sort());
   expect([...ids.values()].map((each) => each.size)).toEqual(texts.map(() => 1));
-  for (const timeline of timelines) await until(() => marks(timeline).length === 50 && marks(timeline).every((mark) => mark === 'committed'));
+  for (const timeline of timelines) await until(() => statuses(timeline).length === 50 && statuses(timeline).every((mark) => mark === 'committed'));
 });
 
 test('without IndexedDB each tab sends its own messages', async () => {
@@ -311,7 +311,7 @@ test('without IndexedDB each tab sends its own messages', async () => {
   for (const [tab, text] of [[first, 'first'], [second, 'second']] as const) {
     const timeline = await tab.open('bob');
     timeline.send(text);
-    await until(() => bodies(timeline).at(-1) === text && marks(timeline).at(-1) === 'committed');
+    await until(() => bodies(timeline).at(-1) === text && statuses(timeline).at(-1) === 'committed');
   }
   expect(cluster.messages.map((message) => message.body)).toEqual(['first', 'second']);
 });
@@ -364,7 +364,7 @@ test('a refused id that will soon be valid is kept while another tab may have it
   let calls = 0;
   const isTaken = (): boolean => {
     const [id] = [...(ids.get('hello') ?? [])];
-    return id !== undefined && new RequestIds(() => Date.now() + cluster.clockAhead_ms).untilTaken_ms(id) <= 0;
+    return id !== undefined && new RequestIds(() => Date.now() + cluster.clockAhead_ms).timeUntilAccepted_ms(id) <= 0;
   };
   cluster.onCall = (_, name) => {
     if (name !== 'sendMessage' || ++calls > 2) return undefined;
@@ -383,11 +383,11 @@ test('after a lost attempt, a refused id that will soon be valid is retried unti
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
   const answers = [() => refusal(Code.Unavailable, 'GIVEN_UP', { outcome: 2 }), ahead];
-  const shown = new Set<Mark | undefined>();
-  timeline.messages.subscribe((messages) => { for (const message of messages) shown.add(message.mark); });
+  const shown = new Set<DeliveryStatus | undefined>();
+  timeline.messages.subscribe((messages) => { for (const message of messages) shown.add(message.status); });
   cluster.refuseSend = ({ requestId }) => answers.shift()?.(requestId);
   timeline.send('hello');
-  await until(() => marks(timeline)[0] === 'committed');
+  await until(() => statuses(timeline)[0] === 'committed');
   expect(shown.has('failed')).toBe(false);
   expect(cluster.sends.length).toBe(3);
   expect(new Set(cluster.sends).size).toBe(1);
@@ -400,26 +400,26 @@ test('a refused id that no other tab has used is replaced at once, even if it wi
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
   timeline.send('hello');
-  await until(() => marks(timeline)[0] === 'committed');
+  await until(() => statuses(timeline)[0] === 'committed');
   expect(cluster.sends.length).toBe(2);
   expect(new Set(cluster.sends).size).toBe(2);
 });
 
-// Sends one message through an outbox. Just before the store's `number`th update, `beside` changes the entry
+// Sends one message through an outbox. Just before the store's `number`th update, `otherTabChange` changes the entry
 // as another tab would.
-const sendBeside = async (number: number, beside: (entry: OutboxEntry) => OutboxEntry, mayTry = signal(true)): Promise<Outbox> => {
+const sendWithOtherTab = async (number: number, otherTabChange: (entry: OutboxEntry) => OutboxEntry, mayTry = signal(true)): Promise<Outbox> => {
   const inner = await openStore(undefined);
   let updates = 0;
   const store: Store = Object.assign(Object.create(inner) as Store, {
     async update(...[sequence, change]: Parameters<Store['update']>) {
-      if (++updates === number) await inner.update(sequence, beside);
+      if (++updates === number) await inner.update(sequence, otherTabChange);
       return inner.update(sequence, change);
     },
   });
   const { origin } = cluster.node(0);
   const caller = new Caller(new Nodes(origin), cluster.transport, new RequestIds());
   caller.token = 'token-alice';
-  const lone = new Tabs(browser.platform(openTab(), origin), 'lone');
+  const lone = new TabGroup(browser.platform(openTab(), origin), 'lone');
   const outbox = new Outbox({ store, caller, tabs: lone, account: '101', mayTry, onCommitted: () => undefined, onNoLeader: () => undefined });
   stops.push(() => { outbox.close(); }, () => { lone.close(); });
   await outbox.add('bob', undefined, 'hello');
@@ -430,14 +430,14 @@ test("an entry that another tab has just started sending is retried only with th
   // This would cause a new request id if no other tab could have used the old one.
   cluster.clockAhead_ms = -3_600_000;
   const requestId = new RequestIds().make();
-  const outbox = await sendBeside(1, (entry) => ({ ...entry, requestId, state: 'sending' }));
+  const outbox = await sendWithOtherTab(1, (entry) => ({ ...entry, requestId, state: 'sending' }));
   await until(() => outbox.entries.value[0]?.state === 'failed');
   expect(outbox.entries.value[0]!.failure).toMatch(/confirm whether/);
   expect(cluster.sends).toEqual([requestId]);
 });
 
 test('an entry that another tab has just marked as failed is not sent', async () => {
-  const failed = await sendBeside(1, (entry) => ({ ...entry, requestId: 'theirs', state: 'failed', failure: 'refused', canRetry: true }));
+  const failed = await sendWithOtherTab(1, (entry) => ({ ...entry, requestId: 'theirs', state: 'failed', failure: 'refused', canRetry: true }));
   await until(() => failed.entries.value[0]?.state === 'failed');
   await failed.add('bob', undefined, 'next');
   await until(() => failed.entries.value.length === 1 && cluster.messages.length === 1);
@@ -448,7 +448,7 @@ test('an entry that another tab has just marked as failed is not sent', async ()
 test('a request id that another tab has replaced because of a wrong clock is adopted', async () => {
   cluster.clockAhead_ms = -3_600_000;
   const requestId = new RequestIds(() => Date.now() - 3_600_000).make();
-  const outbox = await sendBeside(3, (entry) => ({ ...entry, requestId, state: 'asking' }));
+  const outbox = await sendWithOtherTab(3, (entry) => ({ ...entry, requestId, state: 'asking' }));
   await until(() => cluster.messages.length === 1 && outbox.entries.value.length === 0);
   expect(cluster.sends.length).toBe(2);
   expect(cluster.messages[0]!.requestId).toBe(requestId);
@@ -457,7 +457,7 @@ test('a request id that another tab has replaced because of a wrong clock is ado
 test('a refused id that will soon be valid is kept if another tab starts sending with it', async () => {
   cluster.refuseSend = ({ requestId }) => (cluster.sends.length === 1 ? ahead(requestId) : undefined);
   // The other tab starts between the refusal and the replacement of the id.
-  await sendBeside(3, (entry) => ({ ...entry, state: 'asking' }));
+  await sendWithOtherTab(3, (entry) => ({ ...entry, state: 'asking' }));
   await until(() => cluster.messages.length === 1);
   expect(cluster.sends.length).toBe(2);
   expect(new Set(cluster.sends).size).toBe(1);
@@ -465,7 +465,7 @@ test('a refused id that will soon be valid is kept if another tab starts sending
 
 test('an entry that another tab changes just before an attempt is sent in its changed form', async () => {
   const requestId = new RequestIds().make();
-  const outbox = await sendBeside(2, (entry) => ({ ...entry, requestId }));
+  const outbox = await sendWithOtherTab(2, (entry) => ({ ...entry, requestId }));
   await until(() => cluster.messages.length === 1 && outbox.entries.value.length === 0);
   expect(cluster.sends).toEqual([requestId]);
 });
@@ -482,7 +482,7 @@ test('a refused attempt does not requeue an entry that another tab is sending wi
   };
   // The first three updates claim the entry: two before the refusal and one after. The fourth tries to
   // requeue it.
-  const outbox = await sendBeside(4, (entry) => ({ ...entry, requestId }), mayTry);
+  const outbox = await sendWithOtherTab(4, (entry) => ({ ...entry, requestId }), mayTry);
   await until(() => outbox.entries.value[0]?.requestId === requestId);
   expect(outbox.entries.value[0]!.state).toBe('sending');
   mayTry.value = true;

@@ -1,7 +1,7 @@
 // Tests of several clusters' web apps under one origin.
 import { expect, test } from 'vitest';
 
-import { apart } from '../src/model/browser/path_isolation';
+import { isolateByPath } from '../src/model/browser/path_isolation';
 import { openStore } from '../src/model/storage/store';
 import { FakeBrowser, type Tab } from './fake_browser';
 import { FakeCluster } from './fake_cluster';
@@ -10,7 +10,7 @@ test('storage and channels are shared between tabs at one path, but not across p
   const browser = FakeBrowser.of(new FakeCluster());
   const heard: string[] = [];
   const open = (path: string) => {
-    const page = apart(browser.platform({} as Tab, `https://example.org${path}`));
+    const page = isolateByPath(browser.platform({} as Tab, `https://example.org${path}`));
     const channel = page.channel('tabs');
     page.keyValue.onChange((name) => { heard.push(`${path}: ${name}`); });
     channel.onMessage = (message) => { heard.push(`${path}: ${String(message)}`); };
@@ -20,8 +20,8 @@ test('storage and channels are shared between tabs at one path, but not across p
   const [chat, , other] = pages;
   chat!.keyValue.set('session', 'of chat');
   chat!.post('hello');
-  await (await openStore(chat!.indexedDB)).keep('list', new Uint8Array([1]));
+  await (await openStore(chat!.indexedDB)).putCached('list', new Uint8Array([1]));
   expect(heard).toEqual(['/chat: session', '/chat: hello']);
   expect(pages.map((page) => page.keyValue.get('session'))).toEqual(['of chat', 'of chat', null]);
-  expect(await (await openStore(other!.indexedDB)).kept('list')).toBeUndefined();
+  expect(await (await openStore(other!.indexedDB)).getCached('list')).toBeUndefined();
 });

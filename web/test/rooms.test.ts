@@ -6,19 +6,19 @@ import { afterEach, expect, test, vi } from 'vitest';
 
 import type { Caller } from '../src/api/caller';
 import { ListRoomsResponseSchema, MemberChange, MessageSchema, WatchResponseSchema, type WatchResponse } from '../src/gen/parley/v1/api_pb';
-import type { Notice } from '../src/model/browser/browser_notifications';
-import { Notifier, type NotifierWorld } from '../src/model/notifier';
+import type { MessageNotification } from '../src/model/browser/browser_notifications';
+import { Notifier, type NotifierContext } from '../src/model/notifier';
 import { Profiles } from '../src/model/accounts/profiles_and_presence';
-import type { Reading } from '../src/model/common/cluster_reader';
+import type { ClusterReader } from '../src/model/common/cluster_reader';
 import { RoomList } from '../src/model/rooms/room_list';
-import { RoomMarks } from '../src/model/rooms/room_read_marks';
+import { RoomReadMarks } from '../src/model/rooms/room_read_marks';
 import { openStore } from '../src/model/storage/store';
 
 const kMe = 1n;
 afterEach(() => { vi.useRealTimers(); });
 
 // A reference model of three rooms on a node. An event's position is its one-based index in `log`.
-class Truth {
+class ReferenceModel {
   readonly log: WatchResponse[] = [];
   private readonly seats = new Map<bigint, { readUpTo: bigint; muted: boolean }>();
 
@@ -55,45 +55,45 @@ test('room counts match a reference model in any interleaving of responses and e
   for (let seed = 1; seed <= 300; ++seed) {
     let state = seed * 7_919;
     const below = (bound: number): number => (state = (state * 48_271) % 2_147_483_647) % bound;
-    const truth = new Truth();
-    const onTheWay: (() => void)[] = [];
-    let heard = 0;
-    const all = () => new Promise((resolve) => { onTheWay.push(resolve.bind(null, [truth.answer()])); });
+    const reference = new ReferenceModel();
+    const inFlight: (() => void)[] = [];
+    let delivered = 0;
+    const all = () => new Promise((resolve) => { inFlight.push(resolve.bind(null, [reference.answer()])); });
     const list = new RoomList({
-      reading: { all } as unknown as Reading, store: await openStore(undefined), account: kMe, entries: () => [], seen: () => new Map(),
-      feed: { since: (position) => truth.log.slice(Number(position), heard), hasAllSince: () => true },
+      reader: { readAllPages: all } as unknown as ClusterReader, store: await openStore(undefined), account: kMe, entries: () => [], localReadPositions: () => new Map(),
+      feed: { since: (position) => reference.log.slice(Number(position), delivered), hasAllSince: () => true },
     });
-    const load = (): void => { void list.load().then(({ isWhole }) => { if (!isWhole) load(); }); };
-    while (truth.log.length < 60 || heard < truth.log.length || onTheWay.length > 0) {
+    const load = (): void => { void list.load().then(({ isComplete }) => { if (!isComplete) load(); }); };
+    while (reference.log.length < 60 || delivered < reference.log.length || inFlight.length > 0) {
       const turn = below(20);
-      if (turn < 8 && truth.log.length < 60) truth.step(below);
-      else if (turn < 16) { if (heard < truth.log.length && list.apply(truth.log[heard++]!)) load(); }
+      if (turn < 8 && reference.log.length < 60) reference.step(below);
+      else if (turn < 16) { if (delivered < reference.log.length && list.apply(reference.log[delivered++]!)) load(); }
       else if (turn === 16) load();
-      else onTheWay.splice(below(onTheWay.length || 1), 1)[0]?.();
+      else inFlight.splice(below(inFlight.length || 1), 1)[0]?.();
       await new Promise(setImmediate);
     }
     expect(list.rows.value.map(({ id, unread, room }) => [id, unread, room?.mentions]), `seed ${seed}`)
-      .toEqual(truth.answer().rooms.map(({ id, seat }) => [id, seat?.muted ? 0 : seat?.unreadCount, seat?.mentionCount]));
+      .toEqual(reference.answer().rooms.map(({ id, seat }) => [id, seat?.muted ? 0 : seat?.unreadCount, seat?.mentionCount]));
     list.close();
   }
 });
 
 test('reading a busy room causes one write every few seconds, and the last waits for a writable cluster', async () => {
   vi.useFakeTimers();
-  const told: bigint[] = [];
+  const sent: bigint[] = [];
   const mayWrite = signal(true);
-  const write = (_method: unknown, request: () => { upTo: bigint }) => Promise.resolve(told.push(request().upTo));
-  const marks = new RoomMarks({ write } as unknown as Caller, mayWrite, new AbortController().signal);
+  const write = (_method: unknown, request: () => { upTo: bigint }) => Promise.resolve(sent.push(request().upTo));
+  const marks = new RoomReadMarks({ write } as unknown as Caller, mayWrite, new AbortController().signal);
   for (let id = 1n; id <= 100n; ++id) {
     marks.add(7n, id);
     await vi.advanceTimersByTimeAsync(100);
   }
   mayWrite.value = false;
   await vi.advanceTimersByTimeAsync(60_000);
-  expect(told).toHaveLength(4);
+  expect(sent).toHaveLength(4);
   mayWrite.value = true;
   await vi.advanceTimersByTimeAsync(60_000);
-  expect(told.slice(4)).toEqual([100n]);
+  expect(sent.slice(4)).toEqual([100n]);
 });
 
 test('only mentions notify in a room, and only mentions by name in a muted room', () => {
@@ -101,12 +101,12 @@ test('only mentions notify in a room, and only mentions by name in a muted room'
   const shown: string[] = [];
   const notifier = new Notifier({
     account: kMe, feed: {}, unread: signal(new Map()), tabs: { listen: vi.fn(), isLeader: signal(true) }, people: { profile: vi.fn() },
-    settings: { sound: signal(false), notify: signal(true) }, rooms: { seat: (id: bigint) => ({ muted: id === 8n, mentionCount: 1 }) },
-    notices: { isInFront: () => false, show: ({ title, body }: Notice) => shown.push(`${title}: ${body}`) },
-  } as unknown as NotifierWorld);
+    settings: { sound: signal(false), notify: signal(true) }, rooms: { membership: (id: bigint) => ({ muted: id === 8n, mentionCount: 1 }) },
+    notifications: { isInForeground: () => false, show: ({ title, body }: MessageNotification) => shown.push(`${title}: ${body}`) },
+  } as unknown as NotifierContext);
   for (const [roomId, room] of [[7n, 'loud'], [8n, 'muted']] as const) {
     for (const [body, details] of Object.entries({ other: { mentionedIds: [3n] }, all: { mentionsAll: true }, me: { mentionedIds: [kMe] } })) {
-      notifier.take(create(MessageSchema, { roomId, conversationId: roomId, sender: 'bob', senderId: 2n, body, details: { room, ...details } }));
+      notifier.onMessage(create(MessageSchema, { roomId, conversationId: roomId, sender: 'bob', senderId: 2n, body, details: { room, ...details } }));
       vi.runAllTimers();
     }
   }
@@ -120,7 +120,7 @@ test('profiles on screen are fetched, and an event changes the name but not the 
     asked.push(request().accountIds);
     return Promise.resolve({ profiles: [{ accountId: 2n, displayName: 'Old', online: true }], asOf: { position: 5n } });
   };
-  const people = new Profiles({} as Caller, { read } as unknown as Reading, await openStore(undefined), kMe);
+  const people = new Profiles({} as Caller, { read } as unknown as ClusterReader, await openStore(undefined), kMe);
   people.show([2n]);
   const hide = people.show([2n, 3n]);
   await vi.advanceTimersByTimeAsync(30_000);

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
 import type { Timeline } from '../src/model/contract/messages';
 import { openStore } from '../src/model/storage/store';
-import { bodies, FakeBrowser, marks, until, type Tab } from './fake_browser';
+import { bodies, FakeBrowser, statuses, until, type Tab } from './fake_browser';
 import { FakeCluster } from './fake_cluster';
 
 let cluster: FakeCluster;
@@ -132,7 +132,7 @@ test('a saved message waits for the database, does not block new messages, and i
   setOnline(true);
   timeline.send('in memory');
   await until(() => /storage isn't working/u.test(timeline.storageProblem.value ?? '') && received().length > 0, 'the warning', 20_000);
-  expect([received(), marks(timeline)]).toEqual([['in memory'], ['committed', 'queued']]);
+  expect([received(), statuses(timeline)]).toEqual([['in memory'], ['committed', 'queued']]);
   opens = 'normally';
   await expectReceived(['in memory', 'saved']);
   expect(timeline.storageProblem.value).toBeNull();

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { Caller } from '../src/api/caller';
 import type { Timeline } from '../src/model/contract/messages';
 import { ReadMarks } from '../src/model/conversations/read_marks';
-import { bodies, FakeBrowser, marks, until, type Tab } from './fake_browser';
+import { bodies, FakeBrowser, statuses, until, type Tab } from './fake_browser';
 import { FakeCluster } from './fake_cluster';
 
 let cluster: FakeCluster;
@@ -60,11 +60,11 @@ test('the "New messages" divider stays where it was when the conversation was op
   const first = cluster.sendFrom('bob', 'alice', 'new');
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
-  await until(() => timeline.newLineBefore.value !== null);
-  expect(timeline.newLineBefore.value).toBe(timeline.messages.value[1]!.key);
-  timeline.seen([first.id]);
+  await until(() => timeline.firstUnreadKey.value !== null);
+  expect(timeline.firstUnreadKey.value).toBe(timeline.messages.value[1]!.key);
+  timeline.markSeen([first.id]);
   await until(() => !timeline.messages.value[1]!.unread);
-  expect(timeline.newLineBefore.value).toBe(timeline.messages.value[1]!.key);
+  expect(timeline.firstUnreadKey.value).toBe(timeline.messages.value[1]!.key);
 });
 
 // Sends 600 messages, and marks the first `read` of them as read.
@@ -72,7 +72,7 @@ const sayManyTo = (name: string, read: number): void => {
   for (let number = 1; number <= 600; ++number) cluster.sendFrom('bob', name, number.toString());
   cluster.markReadBy(name, cluster.messages.slice(0, read).map((message) => message.id));
 };
-const bodyAtLine = (timeline: Timeline): string | undefined => timeline.messages.value.find((message) => message.key === timeline.newLineBefore.value)?.body;
+const bodyAtLine = (timeline: Timeline): string | undefined => timeline.messages.value.find((message) => message.key === timeline.firstUnreadKey.value)?.body;
 
 test('a conversation opens at its first unread message, and can jump to the newest and back', async () => {
   sayManyTo('alice', 120);
@@ -80,13 +80,13 @@ test('a conversation opens at its first unread message, and can jump to the newe
   const timeline = await tab.open('bob');
   expect([bodies(timeline)[0], bodyAtLine(timeline), timeline.hasNewer.value]).toEqual(['111', '121', true]);
   expect([timeline.unseen.value.above, timeline.unseen.value.shown.size, timeline.unseen.value.below]).toEqual([0, 290, 190]);
-  timeline.seen(timeline.messages.value.slice(10, 20).map((message) => message.id!));
+  timeline.markSeen(timeline.messages.value.slice(10, 20).map((message) => message.id!));
   expect(timeline.unseen.value.shown.size).toBe(280);
   await timeline.jumpToNewest();
   expect([bodies(timeline).at(-1), timeline.unseen.value.above, timeline.unseen.value.below]).toEqual(['600', 170, 0]);
   await timeline.jumpToFirstUnread();
   expect([bodyAtLine(timeline), bodies(timeline)[0]]).toEqual(['131', '111']);
-  timeline.skipUnread();
+  timeline.markAllSeen();
   expect([timeline.unseen.value.above, timeline.unseen.value.shown.size, timeline.unseen.value.below]).toEqual([0, 0, 0]);
   await until(() => tab.app.totalUnread.value === 0);
 });
@@ -96,7 +96,7 @@ test('marking all as read includes the messages above the loaded ones', async ()
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
   expect(tab.app.totalUnread.value).toBe(3_100);
-  timeline.skipUnread();
+  timeline.markAllSeen();
   await until(() => tab.app.totalUnread.value === 0);
 });
 
@@ -104,11 +104,11 @@ test('marking all as read completes despite partly read messages, a closed conve
   for (let number = 1; number <= 3_600; ++number) cluster.sendFrom('bob', 'alice', number.toString());
   await tab.signIn('alice');
   const first = await tab.open('bob');
-  first.seen(cluster.messages.slice(1_600, 1_700).map((message) => message.id));
+  first.markSeen(cluster.messages.slice(1_600, 1_700).map((message) => message.id));
   await until(() => tab.app.totalUnread.value === 3_500);
   first.close();
   const timeline = await tab.open('bob');
-  timeline.skipUnread();
+  timeline.markAllSeen();
   for (const node of cluster.nodes) cluster.change(() => { node.state = 'down'; });
   timeline.close();
   await until(() => tab.app.connection.value.kind !== 'live');
@@ -121,7 +121,7 @@ test('messages seen while marking as read was off count as unseen when it is swi
   await tab.signIn('alice');
   tab.app.settings.markRead.value = false;
   const timeline = await tab.open('bob');
-  timeline.seen(cluster.messages.map((message) => message.id));
+  timeline.markSeen(cluster.messages.map((message) => message.id));
   tab.app.settings.markRead.value = true;
   expect(timeline.unseen.value.shown.size).toBe(40);
 });
@@ -156,10 +156,10 @@ test('with marking as read off, a conversation opens at its end and only later m
   await tab.signIn('alice');
   tab.app.settings.markRead.value = false;
   const timeline = await tab.open('bob');
-  expect([bodies(timeline).at(-1), timeline.newLineBefore.value, timeline.unseen.value.shown.size]).toEqual(['600', null, 0]);
+  expect([bodies(timeline).at(-1), timeline.firstUnreadKey.value, timeline.unseen.value.shown.size]).toEqual(['600', null, 0]);
   const { id } = cluster.sendFrom('bob', 'alice', 'news');
   await until(() => timeline.unseen.value.shown.size === 1);
-  timeline.seen([id]);
+  timeline.markSeen([id]);
   expect(timeline.unseen.value.shown.size).toBe(0);
 });
 
@@ -178,7 +178,7 @@ test('the first message creates the conversation and its row', async () => {
   const timeline = await tab.open('bob');
   expect(timeline.key.value).toBe('pbob');
   timeline.send('hello');
-  await until(() => marks(timeline)[0] === 'committed');
+  await until(() => statuses(timeline)[0] === 'committed');
   expect(timeline.key.value).toBe(`c${timeline.conversationId.value!.toString()}`);
   await until(() => tab.row('bob')?.key === timeline.key.value);
   expect(tab.app.conversations.value.length).toBe(1);

@@ -8,8 +8,8 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { pause, type Caller } from '../src/api/caller';
 import type { Timeline } from '../src/model/contract/messages';
 import { kChunk_bytes } from '../src/model/common/file_types';
-import { Uplink } from '../src/model/files/chunk_uploader';
-import { bodies, FakeBrowser, marks, until, type Tab } from './fake_browser';
+import { ChunkUploader } from '../src/model/files/chunk_uploader';
+import { bodies, FakeBrowser, statuses, until, type Tab } from './fake_browser';
 import { FakeCluster } from './fake_cluster';
 
 const kContent = randomBytes(11 * kChunk_bytes + 7);
@@ -66,7 +66,7 @@ async function expectArrivedOnce(): Promise<void> {
 
 test('lost responses duplicate neither the file nor the message', async () => {
   cluster.files.loseCreations = 2;
-  for (const node of cluster.nodes) node.loseAnswers = 1;
+  for (const node of cluster.nodes) node.responsesToLose = 1;
   send();
   await expectArrivedOnce();
 });
@@ -74,7 +74,7 @@ test('lost responses duplicate neither the file nor the message', async () => {
 test("a message shows its files after the send's response, before its event arrives", async () => {
   for (const node of cluster.nodes) node.appliedTo = cluster.position;
   send();
-  await until(() => marks(timeline)[0] === 'committed');
+  await until(() => statuses(timeline)[0] === 'committed');
   expect(timeline.messages.value).toMatchObject([{ hasOnlyFiles: true, files: [{ id: 1n, name: 'big.bin' }] }]);
 });
 
@@ -127,7 +127,7 @@ test.each(['createFile', 'writeFile'])('cancelling during %s leaves no file or m
 test("exceeding the account's quota is reported, and a retry creates the file again", async () => {
   cluster.files.isFull = true;
   send();
-  await until(() => marks(timeline)[0] === 'failed');
+  await until(() => statuses(timeline)[0] === 'failed');
   expect(timeline.messages.value[0]!.failure).toMatch(/reached your storage limit/u);
   cluster.files.isFull = false;
   timeline.retry(timeline.messages.value[0]!.key);
@@ -153,14 +153,14 @@ test('a message is not sent if one of its files is rejected after Enter', async 
 
 test('a node that is behind does not make a file count as deleted', async () => {
   send(fileOf('new', 'x'));
-  await until(() => marks(timeline)[0] === 'committed');
+  await until(() => statuses(timeline)[0] === 'committed');
   const { files } = tabs[0]!.app.team.value!;
   const file = timeline.messages.value[0]!.files![0]!;
   cluster.files.isBehind = true;
-  expect([await files.address(file.id), files.isGone(file)]).toMatchObject([{ message: expect.stringMatching(/Try again/u) as string }, false]);
+  expect([await files.fetchUrl(file.id), files.isGone(file)]).toMatchObject([{ message: expect.stringMatching(/Try again/u) as string }, false]);
   cluster.files.isBehind = false;
   cluster.files.held.clear();
-  await files.address(file.id);
+  await files.fetchUrl(file.id);
   expect(files.isGone(file)).toBe(true);
 });
 
@@ -172,7 +172,7 @@ test('a file name that exceeds the byte limit is shortened before its extension'
 
 test.each([['image/png', true], ['image/svg+xml', false], ['text/html', false]])('%s gets a blob URL: %s', async (type, gets) => {
   send(fileOf('picture', 'x', type));
-  await until(() => marks(timeline)[0] === 'committed');
+  await until(() => statuses(timeline)[0] === 'committed');
   const url = await new Promise((show) => tabs[0]!.app.team.value!.files.picture({ file: timeline.messages.value[0]!.files![0]!, isPreview: false }, show));
   expect(url !== null).toBe(gets);
 });
@@ -187,6 +187,6 @@ test.each([[10, 3], [9_000, 1]])('chunks that take %i ms each are sent %i at a t
     flying -= 1;
   };
   const atHand = { size: kContent.length, slice: () => ({ arrayBuffer: () => new ArrayBuffer(kChunk_bytes) }) } as unknown as Blob;
-  await new Uplink({ read } as unknown as Caller).write(1n, atHand, 0, new AbortController().signal, () => undefined);
+  await new ChunkUploader({ read } as unknown as Caller).write(1n, atHand, 0, new AbortController().signal, () => undefined);
   expect(most).toBe(expected);
 });

@@ -3,8 +3,8 @@ import { create } from '@bufbuild/protobuf';
 import { expect, test } from 'vitest';
 
 import { ListAccountsResponseSchema, type ListAccountsRequest } from '../src/gen/parley/v1/api_pb';
-import { FoundPeople } from '../src/model/accounts/user_search';
-import type { Reading } from '../src/model/common/cluster_reader';
+import { AccountNameSearch } from '../src/model/accounts/user_search';
+import type { ClusterReader } from '../src/model/common/cluster_reader';
 
 const kSyllables = ['li', 'wei', 'an', 'na', 'bo', 'ra', 'mi', 'ko', 'te', 'su'];
 const crowd = Array.from({ length: 10_000 }, (_, number) => Array.from(number.toString().padStart(4, '0'), (digit) => kSyllables[Number(digit)]).join(number % 3 === 0 ? '.' : '')).sort();
@@ -12,7 +12,7 @@ const crowd = Array.from({ length: 10_000 }, (_, number) => Array.from(number.to
 // Responds like a node: in pages, sorted by name, and only to globs of at most 64 characters.
 const lookFor = (names: readonly string[]) => {
   const asked: string[] = [];
-  const reading = {
+  const reader = {
     read: (_method: unknown, request: (stale: boolean) => Pick<ListAccountsRequest, 'pattern' | 'pageSize' | 'pageToken'>) => {
       const { pattern, pageSize, pageToken } = request(false);
       asked.push(pattern);
@@ -23,18 +23,18 @@ const lookFor = (names: readonly string[]) => {
       const next = from + pageSize;
       return Promise.resolve(create(ListAccountsResponseSchema, { accounts: fitting.slice(from, next), nextPageToken: next < fitting.length ? next.toString() : '' }));
     },
-  } as unknown as Reading;
+  } as unknown as ClusterReader;
   const find = async (typed: string): Promise<string[]> => {
-    const search = new FoundPeople(reading, typed);
+    const search = new AccountNameSearch(reader, typed);
     const found: string[] = [];
     while (search.hasMore) {
-      const outcome = await search.more();
+      const outcome = await search.loadMore();
       if (!outcome.ok) throw new Error(outcome.message);
       found.push(...outcome.value.map(({ name }) => name));
     }
     return found;
   };
-  return { asked, reading, find };
+  return { asked, reader, find };
 };
 
 test('spaces, case, accents and punctuation do not matter', async () => {
@@ -50,9 +50,9 @@ test('spaces, case, accents and punctuation do not matter', async () => {
 });
 
 test('a stopped search requests no further page', async () => {
-  const { asked, reading } = lookFor(Array.from({ length: 5_000 }, (_, number) => `b-${number.toString()}-o`));
-  const search = new FoundPeople(reading, 'bo');
-  const looking = search.more();
+  const { asked, reader } = lookFor(Array.from({ length: 5_000 }, (_, number) => `b-${number.toString()}-o`));
+  const search = new AccountNameSearch(reader, 'bo');
+  const looking = search.loadMore();
   search.stop();
   expect(await looking).toMatchObject({ ok: true });
   expect(asked).toHaveLength(1);
@@ -77,8 +77,8 @@ test('a name is found in any a-z spelling, and with the family name first or las
 
 test('among ten thousand accounts the first results take at most two requests, and paging finds all', async () => {
   for (const [typed, most] of [['', 1], ['l', 1], ['li', 1], ['liwei', 1], ['Li.Wei.Li.Wei', 2], ['ra', 2], ['sutesu', 2]] as const) {
-    const { asked, reading, find } = lookFor(crowd);
-    const outcome = await new FoundPeople(reading, typed).more();
+    const { asked, reader, find } = lookFor(crowd);
+    const outcome = await new AccountNameSearch(reader, typed).loadMore();
     expect(outcome.ok && outcome.value.length, typed).toBeGreaterThan(0);
     expect(asked.length, typed).toBeLessThanOrEqual(most);
     const letters = typed.toLowerCase().replaceAll('.', '');

@@ -13,11 +13,11 @@ import { AccountService, ClusterService, MemberChange, MessageService, RoomServi
 export const kPassword = 'correct horse battery';
 const kPageSize = 500;
 const kTimeout_ms = 60_000;
-const kLook_ms = 10_000;
+const kStatusTimeout_ms = 10_000;
 const kBetweenAttempts_ms = 100;
 const kConcurrentSends = 48;
 // Temporary errors of a cluster that is busy or electing a leader.
-const kPassing: readonly Code[] = [Code.Unavailable, Code.DeadlineExceeded, Code.ResourceExhausted];
+const kTemporaryErrors: readonly Code[] = [Code.Unavailable, Code.DeadlineExceeded, Code.ResourceExhausted];
 
 export class Api {
   private constructor(
@@ -91,7 +91,7 @@ export class Api {
     await this.client(AccountService).deleteAccount({ password });
   }
 
-  async describe(displayName: string, about = ''): Promise<void> {
+  async setProfile(displayName: string, about = ''): Promise<void> {
     await this.client(AccountService).setProfile({ displayName, about });
   }
 
@@ -120,8 +120,8 @@ interface ClientOptions {
 }
 
 function clientOf<S extends DescService>(service: S, origin: string, { token, once = false }: ClientOptions = {}): Client<S> {
-  const interceptors = [...(token === undefined ? [] : [authorize(token)]), ...(once ? [] : [askAgain()])];
-  const transport = createConnectTransport({ baseUrl: origin, useBinaryFormat: true, interceptors, defaultTimeoutMs: once ? kLook_ms : kTimeout_ms });
+  const interceptors = [...(token === undefined ? [] : [authorize(token)]), ...(once ? [] : [retry()])];
+  const transport = createConnectTransport({ baseUrl: origin, useBinaryFormat: true, interceptors, defaultTimeoutMs: once ? kStatusTimeout_ms : kTimeout_ms });
   return createClient(service, transport);
 }
 
@@ -134,7 +134,7 @@ function authorize(token: string): Interceptor {
 
 // Retries temporary errors until the call times out. A write keeps its request id, so it is executed once. If
 // the id is refused because the node runs with an earlier date, a new id is created from the node's time.
-function askAgain(): Interceptor {
+function retry(): Interceptor {
   const ids = new RequestIds();
   return (next) => async (request) => {
     if (request.stream) return next(request);
@@ -146,9 +146,9 @@ function askAgain(): Interceptor {
       } catch (cause) {
         const error = toAttemptError(cause);
         if (error.info?.reason === 'REQUEST_ID_AHEAD') {
-          ids.learn(serverTime_ms(error) ?? Date.now());
+          ids.setServerTime(serverTime_ms(error) ?? Date.now());
           message.requestId = ids.make();
-        } else if (!kPassing.includes(error.code) || request.signal.aborted) {
+        } else if (!kTemporaryErrors.includes(error.code) || request.signal.aborted) {
           throw cause;
         }
         await pause(kBetweenAttempts_ms);

@@ -4,7 +4,7 @@ import { expect, type Locator, type Page } from '@playwright/test';
 import { kPassword } from './api';
 
 // The accessible names of the delivery statuses.
-export type MarkName = 'Queued' | 'Sending' | 'Retrying' | 'Sent' | 'Read' | 'Failed';
+export type StatusName = 'Queued' | 'Sending' | 'Retrying' | 'Sent' | 'Read' | 'Failed';
 
 const escaped = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|/-]/g, '\\$&');
 
@@ -20,23 +20,23 @@ export class ChatPage {
     await this.page.goto(`${this.origin}/${fragment}`);
   }
 
-  async fillDoor(name: string, password: string): Promise<void> {
+  async fillLoginForm(name: string, password: string): Promise<void> {
     await this.page.getByLabel('Name', { exact: true }).fill(name);
     await this.page.getByLabel('Password', { exact: true }).fill(password);
   }
 
   async register(name: string, password = kPassword): Promise<void> {
     await this.page.getByRole('button', { name: 'Create an account' }).click();
-    await this.fillDoor(name, password);
+    await this.fillLoginForm(name, password);
     await this.page.getByRole('button', { name: 'Create account', exact: true }).click();
   }
 
   async logIn(name: string, password = kPassword): Promise<void> {
-    await this.fillDoor(name, password);
+    await this.fillLoginForm(name, password);
     await this.page.getByRole('button', { name: 'Log in', exact: true }).click();
   }
 
-  get door(): Locator {
+  get loginScreen(): Locator {
     return this.page.getByRole('heading', { name: 'Log in' });
   }
 
@@ -63,13 +63,13 @@ export class ChatPage {
   // Opens a conversation through the quick switcher.
   async open(peer: string): Promise<void> {
     await this.page.keyboard.press('Control+k');
-    await this.palette.getByRole('combobox').fill(peer);
-    const option = this.palette.getByRole('option').filter({ has: this.page.getByText(peer, { exact: true }) });
+    await this.switcher.getByRole('combobox').fill(peer);
+    const option = this.switcher.getByRole('option').filter({ has: this.page.getByText(peer, { exact: true }) });
     await option.first().click();
     await expect(this.log(peer)).toBeVisible();
   }
 
-  get palette(): Locator {
+  get switcher(): Locator {
     return this.page.getByRole('dialog', { name: 'Find people and conversations' });
   }
 
@@ -79,12 +79,12 @@ export class ChatPage {
   }
 
   // The connection indicator at the bottom of the sidebar, which opens the cluster view.
-  get pulse(): Locator {
+  get connectionIndicator(): Locator {
     return this.page.getByRole('button', { name: /Show cluster status$/ });
   }
 
   async expectLive(): Promise<void> {
-    await expect(this.pulse).toHaveAccessibleName(/^Connected/);
+    await expect(this.connectionIndicator).toHaveAccessibleName(/^Connected/);
   }
 
   // ---- The open conversation ----
@@ -118,21 +118,21 @@ export class ChatPage {
   }
 
   // Returns the message's distance from the top of the message list, in pixels.
-  async placeOf(body: string): Promise<number> {
+  async offsetOf(body: string): Promise<number> {
     return this.message(body).evaluate((message) => message.getBoundingClientRect().top - message.closest('[role=log]')!.getBoundingClientRect().top);
   }
 
   // The delivery icon of one of the user's own messages.
-  mark(body: string): Locator {
+  statusIcon(body: string): Locator {
     return this.message(body).locator('[data-mark]');
   }
 
-  async expectMark(body: string, ...names: readonly MarkName[]): Promise<void> {
-    await expect(this.mark(body)).toHaveAccessibleName(new RegExp(`^(${names.map(escaped).join('|')})$`));
+  async expectStatus(body: string, ...names: readonly StatusName[]): Promise<void> {
+    await expect(this.statusIcon(body)).toHaveAccessibleName(new RegExp(`^(${names.map(escaped).join('|')})$`));
   }
 
   async expectCommitted(body: string): Promise<void> {
-    await this.expectMark(body, 'Sent', 'Read');
+    await this.expectStatus(body, 'Sent', 'Read');
   }
 
   // Returns the text of every rendered message, from top to bottom.
@@ -151,7 +151,7 @@ export class ChatPage {
   }
 
   // Sets an attribute on the document. A reload would remove it, which expectNoReload() detects.
-  async brand(): Promise<void> {
+  async tagDocument(): Promise<void> {
     await this.page.evaluate(() => { document.documentElement.dataset['brand'] = 'kept'; });
   }
 

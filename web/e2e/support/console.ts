@@ -7,16 +7,16 @@ import type { BrowserContext, ConsoleMessage } from '@playwright/test';
 
 import type { Cluster } from './cluster';
 
-const kNoAnswer = /^Failed to load resource: net::ERR_[A-Z_]+$/;
-const kNotNow = /^Failed to load resource: the server responded with a status of 50[34] \(.*\)$/;
+const kNetworkError = /^Failed to load resource: net::ERR_[A-Z_]+$/;
+const kUnavailable = /^Failed to load resource: the server responded with a status of 50[34] \(.*\)$/;
 const kRefused = /^Failed to load resource: the server responded with a status of (4\d\d) \(.*\)$/;
 
 // Chromium logs this for plain HTTP, where it ignores the header.
-const kUseless = /^The Cross-Origin-Opener-Policy header has been ignored/;
+const kIgnoredHeaderWarning = /^The Cross-Origin-Opener-Policy header has been ignored/;
 
 export class ConsoleWatch {
   private readonly found: string[] = [];
-  private readonly suspects: string[] = [];
+  private readonly networkErrors: string[] = [];
   private readonly refusals = new Set<number>();
   wasOffline = false;
 
@@ -34,17 +34,17 @@ export class ConsoleWatch {
 
   errors(): string[] {
     const excused = this.cluster.wasFaulty || this.wasOffline;
-    return [...this.found, ...(excused ? [] : this.suspects)];
+    return [...this.found, ...(excused ? [] : this.networkErrors)];
   }
 
   private onMessage(message: ConsoleMessage): void {
-    if (message.type() !== 'error' || kUseless.test(message.text())) return;
+    if (message.type() !== 'error' || kIgnoredHeaderWarning.test(message.text())) return;
     const { url } = message.location();
     const line = `console: ${message.text()} (${url})`;
     const toNode = url !== '' && this.cluster.isOrigin(url);
     const refused = Number(kRefused.exec(message.text())?.[1] ?? 0);
-    if (toNode && (this.refusals.has(refused) || kNotNow.test(message.text()))) return;
-    if (toNode && kNoAnswer.test(message.text())) this.suspects.push(line);
+    if (toNode && (this.refusals.has(refused) || kUnavailable.test(message.text()))) return;
+    if (toNode && kNetworkError.test(message.text())) this.networkErrors.push(line);
     else this.found.push(line);
   }
 }

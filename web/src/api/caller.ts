@@ -7,16 +7,16 @@ import { Code, type Transport } from '@connectrpc/connect';
 
 import type { AttemptError, CallErrorKind } from './errors';
 import { ClusterService } from '../gen/parley/v1/api_pb';
-import { CallError, isLeaderless, isSessionEnd, isWorthAnotherAttempt, serverTime_ms, toAttemptError } from './errors';
+import { CallError, isLeaderless, isSessionEnd, isRetryable, serverTime_ms, toAttemptError } from './errors';
 import type { Nodes } from './nodes';
 import type { RequestIds } from './request_ids';
 import { WriteProgress } from './write_progress';
 
-const kAttempt_ms = 2_500; // Doubles with each attempt.
-const kCall_ms = 10_000;
-const kLook_ms = 2_000;
+const kFirstAttemptTimeout_ms = 2_500; // Doubles with each attempt.
+const kCallTimeout_ms = 10_000;
+const kProbeTimeout_ms = 2_000;
 const kFirstPause_ms = 50;
-const kLongestPause_ms = 1_000;
+const kMaxPause_ms = 1_000;
 
 export interface CallOptions {
   readonly timeout_ms?: number;
@@ -27,10 +27,10 @@ export interface CallOptions {
 }
 
 // A call ends with its session, so that no attempt is sent with the token of a later session.
-const kSessionOver: AttemptError = { code: Code.Canceled, message: 'Your session has ended.' };
-const sessionOver = (kind: CallErrorKind): CallError => new CallError(kind, 'SIGNED_OUT', kSessionOver.message, kSessionOver);
+const kSessionEnded: AttemptError = { code: Code.Canceled, message: 'Your session has ended.' };
+const sessionEndedError = (kind: CallErrorKind): CallError => new CallError(kind, 'SIGNED_OUT', kSessionEnded.message, kSessionEnded);
 
-const kNobody: AttemptError = { code: Code.Unavailable, message: "Can't reach the server." };
+const kNoNodeReachable: AttemptError = { code: Code.Unavailable, message: "Can't reach the server." };
 
 export type Attempt<T> = { readonly ok: true; readonly value: T; readonly node: string } | { readonly ok: false; readonly error: AttemptError; readonly node: string };
 
@@ -49,25 +49,25 @@ export function pause(duration_ms: number, signal?: AbortSignal): Promise<void> 
 
 // Tracks the attempts of one call, and chooses the next node and the pause before trying it. There is no
 // pause until every node has been tried or a node has responded with an error.
-class Round {
+class AttemptTracker {
   readonly tried = new Set<string>();
-  made = 0;
-  answered = 0;
+  attemptCount = 0;
+  responseCount = 0;
 
   next(nodes: Nodes, found: string | undefined): string {
     if (this.tried.size >= nodes.count) this.tried.clear();
     const node = found ?? nodes.pick(this.tried);
     this.tried.add(node);
-    this.made += 1;
+    this.attemptCount += 1;
     return node;
   }
 
   pause_ms(nodes: Nodes, error: AttemptError): number {
-    const rounds = Math.floor(this.made / nodes.count);
+    const rounds = Math.floor(this.attemptCount / nodes.count);
     let pause = 0;
-    if (this.answered > 0 || rounds > 0) {
-      const doublings = Math.min(Math.max(this.answered - 1, rounds - 1, 0), 5);
-      pause = Math.min(kFirstPause_ms * 2 ** doublings, kLongestPause_ms) * (0.75 + Math.random() / 2);
+    if (this.responseCount > 0 || rounds > 0) {
+      const doublings = Math.min(Math.max(this.responseCount - 1, rounds - 1, 0), 5);
+      pause = Math.min(kFirstPause_ms * 2 ** doublings, kMaxPause_ms) * (0.75 + Math.random() / 2);
     }
     return Math.max(pause, error.info?.retryAfterMs ?? 0);
   }
@@ -82,7 +82,7 @@ export class Caller {
   // Called when a node did not respond or is shutting down.
   onNodeFailed: (node: string) => void = () => undefined;
   // Called when a call has tried every node and none has responded.
-  onNoAnswer: () => void = () => undefined;
+  onNoResponse: () => void = () => undefined;
   token: string | undefined;
 
   constructor(
@@ -106,22 +106,22 @@ export class Caller {
     request: MessageInitShape<I>,
     options: CallOptions = {},
   ): Promise<MessageShape<O>> {
-    const until = Date.now() + (options.timeout_ms ?? kCall_ms);
-    const round = new Round();
+    const deadline = Date.now() + (options.timeout_ms ?? kCallTimeout_ms);
+    const tracker = new AttemptTracker();
     const token = this.tokenOf(options);
     let leaderless: AttemptError | undefined;
     for (;;) {
-      if (this.token !== token) throw sessionOver('unavailable');
-      const attempt = await this.attempt(method, request, round, until, options);
+      if (this.token !== token) throw sessionEndedError('unavailable');
+      const attempt = await this.attempt(method, request, tracker, deadline, options);
       if (attempt.ok) return attempt.value;
       const { error } = attempt;
-      if (!isWorthAnotherAttempt(error)) throw new CallError('refused', error.info?.reason ?? '', error.message, error);
+      if (!isRetryable(error)) throw new CallError('refused', error.info?.reason ?? '', error.message, error);
       // A node waits for a leader before it reports NO_LEADER. So once every node has been tried, further
       // retries would not help.
       if (isLeaderless(error)) leaderless = error;
-      if (leaderless && round.made >= this.nodes.count) throw new CallError('unavailable', 'NO_LEADER', leaderless.message, leaderless);
-      if (!(await this.mayGoOn(round, error, until, options.signal))) {
-        throw new CallError('unavailable', error.info?.reason ?? 'UNAVAILABLE', error.info ? error.message : kNobody.message, error);
+      if (leaderless && tracker.attemptCount >= this.nodes.count) throw new CallError('unavailable', 'NO_LEADER', leaderless.message, leaderless);
+      if (!(await this.waitBeforeRetry(tracker, error, deadline, options.signal))) {
+        throw new CallError('unavailable', error.info?.reason ?? 'UNAVAILABLE', error.info ? error.message : kNoNodeReachable.message, error);
       }
     }
   }
@@ -134,71 +134,71 @@ export class Caller {
     request: (requestId: string) => MessageInitShape<I>,
     options: CallOptions = {},
   ): Promise<MessageShape<O>> {
-    const until = Date.now() + (options.timeout_ms ?? kCall_ms);
-    const round = new Round();
+    const deadline = Date.now() + (options.timeout_ms ?? kCallTimeout_ms);
+    const tracker = new AttemptTracker();
     const progress = new WriteProgress();
     const token = this.tokenOf(options);
     const leaderless = new Set<string>();
     let requestId = this.requestIds.make();
     // Do not probe before login. The probe needs a session, and browsers log the rejection to the console.
     // Besides, the node has just served the web app.
-    const mayBeDead = token !== undefined && token === this.token && !this.nodes.isWell;
-    let found = mayBeDead ? await this.find(leaderless) : undefined;
-    if (found === null) throw new CallError('refused', 'UNAVAILABLE', kNobody.message, kNobody);
+    const mayBeDead = token !== undefined && token === this.token && !this.nodes.hasRespondedRecently;
+    let found = mayBeDead ? await this.findLiveNode(leaderless) : undefined;
+    if (found === null) throw new CallError('refused', 'UNAVAILABLE', kNoNodeReachable.message, kNoNodeReachable);
     for (;;) {
-      if (this.token !== token) throw sessionOver(progress.isUnknown ? 'unknown' : 'refused');
-      const attempt = await this.attempt(method, request(requestId), round, until, options, found);
+      if (this.token !== token) throw sessionEndedError(progress.isUnknown ? 'unknown' : 'refused');
+      const attempt = await this.attempt(method, request(requestId), tracker, deadline, options, found);
       if (attempt.ok) return attempt.value;
       found = undefined;
       const { error, node } = attempt;
       const next = progress.onError(error);
       if (next === 'again_with_new_id') requestId = this.requestIds.make();
       if (isLeaderless(error) && !progress.isUnknown) {
-        found = await this.find(leaderless.add(node));
+        found = await this.findLiveNode(leaderless.add(node));
         if (found !== null) continue;
       }
-      if (found === null || next === 'stop' || !(await this.mayGoOn(round, error, until, options.signal))) {
+      if (found === null || next === 'stop' || !(await this.waitBeforeRetry(tracker, error, deadline, options.signal))) {
         const kind = progress.isUnknown ? 'unknown' : 'refused';
-        throw new CallError(kind, error.info?.reason ?? 'UNAVAILABLE', error.info ? error.message : kNobody.message, error);
+        throw new CallError(kind, error.info?.reason ?? 'UNAVAILABLE', error.info ? error.message : kNoNodeReachable.message, error);
       }
     }
   }
 
   // Probes the nodes in parallel, and returns the first that responds, or null. If `leaderless` lists nodes
   // that have reported NO_LEADER, only another node that accepts writes qualifies.
-  private async find(leaderless: ReadonlySet<string>): Promise<string | null> {
+  private async findLiveNode(leaderless: ReadonlySet<string>): Promise<string | null> {
     const found = new AbortController();
-    const looks = this.nodes.origins().filter((node) => !leaderless.has(node)).map(async (node) => {
-      const answer = await this.once(ClusterService.method.getStatus, {}, node, kLook_ms, found.signal);
+    const probes = this.nodes.origins().filter((node) => !leaderless.has(node)).map(async (node) => {
+      const result = await this.callOnce(ClusterService.method.getStatus, {}, node, kProbeTimeout_ms, found.signal);
       // An error, such as an ended session, still proves that the node is up.
-      const isGood = answer.ok ? leaderless.size === 0 || answer.value.writable : answer.error.info !== undefined && !isGoingAway(answer.error);
-      if (!isGood) throw new Error('the node is not usable');
+      const isUsable = result.ok ? leaderless.size === 0 || result.value.writable : result.error.info !== undefined && !isShuttingDown(result.error);
+      if (!isUsable) throw new Error('the node is not usable');
       return node;
     });
-    const node = await Promise.any(looks).catch(() => null);
+    const node = await Promise.any(probes).catch(() => null);
     found.abort();
     return node;
   }
 
   // Makes a single attempt at `node`, and records whether the node responded.
-  async once<I extends DescMessage, O extends DescMessage>(
+  async callOnce<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
     request: MessageInitShape<I>,
     node: string,
-    longest_ms: number,
+    attemptTimeout_ms: number,
     signal?: AbortSignal,
   ): Promise<Attempt<MessageShape<O>>> {
     const { token } = this;
     try {
       const message = create(method.input, request);
-      const response = await this.transport(node).unary(method, signal, longest_ms, this.headers(), message);
+      const response = await this.transport(node).unary(method, signal, attemptTimeout_ms, this.headers(), message);
       this.nodes.succeeded(node);
       return { ok: true, value: response.message, node };
     } catch (cause) {
       const error = toAttemptError(cause);
       const time = serverTime_ms(error);
-      if (time !== undefined) this.requestIds.learn(time);
-      if (error.info ? isGoingAway(error) : !signal?.aborted) {
+      if (time !== undefined) this.requestIds.setServerTime(time);
+      if (error.info ? isShuttingDown(error) : !signal?.aborted) {
         this.nodes.failed(node);
         this.onNodeFailed(node);
       }
@@ -214,29 +214,29 @@ export class Caller {
   private async attempt<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
     request: MessageInitShape<I>,
-    round: Round,
-    until: number,
-    { signal, attempt_ms = kAttempt_ms }: CallOptions,
+    tracker: AttemptTracker,
+    deadline: number,
+    { signal, attempt_ms = kFirstAttemptTimeout_ms }: CallOptions,
     found?: string,
   ): Promise<Attempt<MessageShape<O>>> {
-    const longest_ms = attempt_ms * 2 ** Math.min(round.made, 5);
-    const node = round.next(this.nodes, found);
-    const attempt = await this.once(method, request, node, Math.max(1, Math.min(longest_ms, until - Date.now())), signal);
-    if (!attempt.ok && attempt.error.info) round.answered += 1;
+    const attemptTimeout_ms = attempt_ms * 2 ** Math.min(tracker.attemptCount, 5);
+    const node = tracker.next(this.nodes, found);
+    const attempt = await this.callOnce(method, request, node, Math.max(1, Math.min(attemptTimeout_ms, deadline - Date.now())), signal);
+    if (!attempt.ok && attempt.error.info) tracker.responseCount += 1;
     return attempt;
   }
 
-  private async mayGoOn(round: Round, error: AttemptError, until: number, signal: AbortSignal | undefined): Promise<boolean> {
-    const pause_ms = round.pause_ms(this.nodes, error);
-    if (round.answered === 0 && round.made >= this.nodes.count) this.onNoAnswer();
-    if (!this.isOnline() && round.made >= this.nodes.count) return false;
-    if (signal?.aborted || Date.now() + pause_ms >= until) return false;
+  private async waitBeforeRetry(tracker: AttemptTracker, error: AttemptError, deadline: number, signal: AbortSignal | undefined): Promise<boolean> {
+    const pause_ms = tracker.pause_ms(this.nodes, error);
+    if (tracker.responseCount === 0 && tracker.attemptCount >= this.nodes.count) this.onNoResponse();
+    if (!this.isOnline() && tracker.attemptCount >= this.nodes.count) return false;
+    if (signal?.aborted || Date.now() + pause_ms >= deadline) return false;
     await pause(pause_ms, signal);
     return !signal?.aborted;
   }
 }
 
 // Whether the node responded only to report that it is shutting down.
-function isGoingAway(error: AttemptError): boolean {
+function isShuttingDown(error: AttemptError): boolean {
   return error.code === Code.Unavailable && error.info?.reason === 'SHUTTING_DOWN';
 }

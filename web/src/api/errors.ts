@@ -49,7 +49,7 @@ export function serverTime_ms(error: AttemptError): number | undefined {
 }
 
 // Whether a retry, at another node or at a later time, could get a different result.
-export function isWorthAnotherAttempt(error: AttemptError): boolean {
+export function isRetryable(error: AttemptError): boolean {
   if (!error.info) return true;
   switch (error.code) {
     case Code.Unavailable:

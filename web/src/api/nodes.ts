@@ -2,21 +2,21 @@
 // app: an origin, plus a path if a proxy serves it under one. The node that served the web app is preferred
 // at first, and later the node that responded last. A node that failed is avoided for a growing backoff
 // period.
-const kFirstRest_ms = 1_000;
-const kLongestRest_ms = 15_000;
-const kWell_ms = 5_000;
+const kFirstBackoff_ms = 1_000;
+const kMaxBackoff_ms = 15_000;
+const kRecentResponse_ms = 5_000;
 
 interface Health {
   failures: number; // Consecutive failures.
-  restsUntil_ms: number;
-  answered_ms?: number; // The time of the last response.
+  backoffUntil_ms: number;
+  respondedAt_ms?: number; // The time of the last response.
 }
 
 const withoutSlash = (url: URL): string => (url.origin + url.pathname).replace(/\/+$/u, '');
 
 // Returns the web app's base address for a document URL, such as 'https://example.org' or
 // 'https://example.org/chat'.
-export function pageAddress(document: string): string {
+export function appAddress(document: string): string {
   return withoutSlash(new URL('.', document));
 }
 
@@ -36,31 +36,31 @@ export class Nodes {
   private preferred: string;
 
   constructor(
-    private readonly home: string,
+    private readonly servingNode: string,
     known: readonly string[] = [],
     private readonly now: () => number = Date.now,
   ) {
-    this.preferred = home;
-    this.health.set(home, { failures: 0, restsUntil_ms: 0 });
-    this.learnOrigins(known);
+    this.preferred = servingNode;
+    this.health.set(servingNode, { failures: 0, backoffUntil_ms: 0 });
+    this.addOrigins(known);
   }
 
   // Replaces the known nodes with `addresses` from GetStatus, each HOST:PORT or a URL. The node that served
   // the web app is always kept.
-  learn(addresses: readonly string[]): void {
-    const home = new URL(this.home);
+  update(addresses: readonly string[]): void {
+    const servingNode = new URL(this.servingNode);
     const origins = addresses
       .filter((address) => address !== '')
-      .map((address) => new URL(address.includes('://') ? address : `${home.protocol}//${address}`))
+      .map((address) => new URL(address.includes('://') ? address : `${servingNode.protocol}//${address}`))
       // A node behind a proxy may announce 127.0.0.1, which a remote browser would take for its own machine.
-      .filter((url) => isThisMachine(home) || !isThisMachine(url))
+      .filter((url) => isThisMachine(servingNode) || !isThisMachine(url))
       .map(withoutSlash);
     if (origins.length === 0) return;
-    const named = new Set(origins.map(nodeKey).concat(nodeKey(this.home)));
+    const announced = new Set(origins.map(nodeKey).concat(nodeKey(this.servingNode)));
     for (const origin of [...this.health.keys()]) {
-      if (!named.has(nodeKey(origin))) this.health.delete(origin);
+      if (!announced.has(nodeKey(origin))) this.health.delete(origin);
     }
-    this.learnOrigins(origins);
+    this.addOrigins(origins);
   }
 
   origins(): readonly string[] {
@@ -75,45 +75,45 @@ export class Nodes {
   pick(tried: ReadonlySet<string> = new Set()): string {
     const now = this.now();
     const order = [this.preferred, ...this.health.keys()].filter((origin) => this.health.has(origin));
-    const fresh = order.filter((origin) => !tried.has(origin));
-    const candidates = fresh.length > 0 ? fresh : order;
-    const rested = candidates.find((origin) => (this.health.get(origin)?.restsUntil_ms ?? 0) <= now);
-    if (rested !== undefined) return rested;
+    const untried = order.filter((origin) => !tried.has(origin));
+    const candidates = untried.length > 0 ? untried : order;
+    const available = candidates.find((origin) => (this.health.get(origin)?.backoffUntil_ms ?? 0) <= now);
+    if (available !== undefined) return available;
     // All candidates are backing off, so choose the one whose backoff ends first.
-    const rest = (origin: string): number => this.health.get(origin)?.restsUntil_ms ?? 0;
-    return [...candidates].sort((a, b) => rest(a) - rest(b))[0] ?? this.home;
+    const backoffEnd = (origin: string): number => this.health.get(origin)?.backoffUntil_ms ?? 0;
+    return [...candidates].sort((a, b) => backoffEnd(a) - backoffEnd(b))[0] ?? this.servingNode;
   }
 
   succeeded(origin: string): void {
     if (!this.health.has(origin)) return;
-    this.health.set(origin, { failures: 0, restsUntil_ms: 0, answered_ms: this.now() });
+    this.health.set(origin, { failures: 0, backoffUntil_ms: 0, respondedAt_ms: this.now() });
     this.preferred = origin;
   }
 
   // Whether the node that would be called next has responded in the last few seconds.
-  get isWell(): boolean {
-    return this.now() - (this.health.get(this.pick())?.answered_ms ?? -Infinity) < kWell_ms;
+  get hasRespondedRecently(): boolean {
+    return this.now() - (this.health.get(this.pick())?.respondedAt_ms ?? -Infinity) < kRecentResponse_ms;
   }
 
   failed(origin: string): void {
     const health = this.health.get(origin);
     if (!health) return;
     health.failures += 1;
-    delete health.answered_ms;
-    health.restsUntil_ms = this.now() + Math.min(kFirstRest_ms * 2 ** (health.failures - 1), kLongestRest_ms);
+    delete health.respondedAt_ms;
+    health.backoffUntil_ms = this.now() + Math.min(kFirstBackoff_ms * 2 ** (health.failures - 1), kMaxBackoff_ms);
   }
 
   // Clears all failures. Called when the browser is back online.
-  forgive(): void {
-    for (const origin of this.health.keys()) this.health.set(origin, { failures: 0, restsUntil_ms: 0 });
+  clearFailures(): void {
+    for (const origin of this.health.keys()) this.health.set(origin, { failures: 0, backoffUntil_ms: 0 });
   }
 
-  private learnOrigins(origins: readonly string[]): void {
+  private addOrigins(origins: readonly string[]): void {
     const keys = new Set([...this.health.keys()].map(nodeKey));
     for (const origin of origins) {
       if (keys.has(nodeKey(origin))) continue;
       keys.add(nodeKey(origin));
-      this.health.set(origin, { failures: 0, restsUntil_ms: 0 });
+      this.health.set(origin, { failures: 0, backoffUntil_ms: 0 });
     }
   }
 }

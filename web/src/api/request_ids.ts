@@ -1,7 +1,7 @@
 // Creates request ids, which are UUIDv7 values and so contain the time of a write's first attempt. If a node
 // reports that this machine's clock is wrong (REQUEST_ID_AHEAD carries server_time), later ids use the node's
 // time.
-const kMostAhead_ms = 60_000; // The cluster refuses ids that are further ahead of its clock than this.
+const kMaxAhead_ms = 60_000; // The cluster refuses ids that are further ahead of its clock than this.
 
 export class RequestIds {
   private offset_ms = 0;
@@ -18,14 +18,14 @@ export class RequestIds {
     return [hex.slice(0, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20), hex.slice(20)].join('-');
   }
 
-  learn(serverTime_ms: number): void {
+  setServerTime(serverTime_ms: number): void {
     this.offset_ms = serverTime_ms - this.now();
   }
 
   // Estimates how long it will be until the cluster accepts `requestId`, from the last time that a node
   // reported. That report took a while to arrive, so the real wait may be shorter.
-  untilTaken_ms(requestId: string): number {
+  timeUntilAccepted_ms(requestId: string): number {
     const time_ms = parseInt(requestId.replace('-', '').slice(0, 12), 16);
-    return time_ms - (this.now() + this.offset_ms) - kMostAhead_ms;
+    return time_ms - (this.now() + this.offset_ms) - kMaxAhead_ms;
   }
 }

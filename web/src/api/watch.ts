@@ -5,12 +5,12 @@ import { Code, createContextValues } from '@connectrpc/connect';
 
 import { MessageService, WatchRequestSchema, type WatchResponse } from '../gen/parley/v1/api_pb';
 import { pause, type Caller } from './caller';
-import { isSessionEnd, isWorthAnotherAttempt, toAttemptError, type AttemptError } from './errors';
+import { isSessionEnd, isRetryable, toAttemptError, type AttemptError } from './errors';
 
-const kSilence_ms = 6_000; // Nodes send a heartbeat every 2 s.
+const kSilenceTimeout_ms = 6_000; // Nodes send a heartbeat every 2 s.
 const kFirstPause_ms = 100;
-const kLongestPause_ms = 2_000;
-const kAbortTakes_ms = 100; // After this long, assume that the transport has ignored the abort signal.
+const kMaxPause_ms = 2_000;
+const kAbortTimeout_ms = 100; // After this long, assume that the transport has ignored the abort signal.
 const kOfflinePause_ms = 8_000; // Can be long, because the browser's `online` event ends the pause.
 
 export interface WatchStart {
@@ -28,7 +28,7 @@ export interface WatchHandler {
   // must reload all its data. The new stream has already started at `position`, so there is no gap between
   // that data and the stream.
   onResync(position: bigint, clusterId: string): void;
-  onTrouble(node: string, error: AttemptError): void;
+  onStreamFailed(node: string, error: AttemptError): void;
   // Called when the watch fails with an error that retrying cannot fix, such as an ended session.
   onEnd(error: AttemptError): void;
 }
@@ -36,7 +36,7 @@ export interface WatchHandler {
 export class Watch {
   private readonly stopped = new AbortController();
   private stream: AbortController | undefined;
-  private resting: AbortController | undefined;
+  private backoff: AbortController | undefined;
   private resyncIsDue = false;
   private failures = 0; // Consecutive failures.
   readonly ended: Promise<void>;
@@ -45,7 +45,7 @@ export class Watch {
     private readonly caller: Caller,
     private readonly start: WatchStart,
     private readonly handler: WatchHandler,
-    private readonly silence_ms = kSilence_ms,
+    private readonly silence_ms = kSilenceTimeout_ms,
   ) {
     this.ended = this.run();
   }
@@ -56,13 +56,13 @@ export class Watch {
 
   stop(): void {
     this.stopped.abort();
-    this.move();
+    this.switchNode();
   }
 
   // Drops the current stream and resumes at another node immediately.
-  move(): void {
+  switchNode(): void {
     this.stream?.abort();
-    this.resting?.abort();
+    this.backoff?.abort();
   }
 
   private async run(): Promise<void> {
@@ -73,46 +73,46 @@ export class Watch {
       const node = nodes.pick(tried);
       tried.add(node);
       const failuresBefore = this.failures;
-      const why = await this.serve(node);
+      const streamEnd = await this.runStream(node);
       if (this.stopped.signal.aborted) return;
-      if (why === 'resync') {
+      if (streamEnd === 'resync') {
         tried.clear();
         continue;
       }
-      if (why.info && (isSessionEnd(why) || !isWorthAnotherAttempt(why))) {
-        this.handler.onEnd(why);
+      if (streamEnd.info && (isSessionEnd(streamEnd) || !isRetryable(streamEnd))) {
+        this.handler.onEnd(streamEnd);
         return;
       }
       if (failuresBefore > 0 && this.failures === 0) tried.clear();
       this.failures += 1;
       nodes.failed(node);
-      this.handler.onTrouble(node, why);
-      await this.rest(nodes.count);
+      this.handler.onStreamFailed(node, streamEnd);
+      await this.backOff(nodes.count);
     }
   }
 
   // Does not pause until every node has been tried once. After that, the pause grows with each round.
-  private async rest(nodeCount: number): Promise<void> {
+  private async backOff(nodeCount: number): Promise<void> {
     const rounds = Math.floor(this.failures / nodeCount);
     if (rounds === 0) return;
-    const longest = this.caller.isOnline() ? Math.min(kFirstPause_ms * 2 ** (rounds - 1), kLongestPause_ms) : kOfflinePause_ms;
-    this.resting = new AbortController();
-    await pause(longest * (0.5 + Math.random() / 2), this.resting.signal);
-    this.resting = undefined;
+    const maxPause_ms = this.caller.isOnline() ? Math.min(kFirstPause_ms * 2 ** (rounds - 1), kMaxPause_ms) : kOfflinePause_ms;
+    this.backoff = new AbortController();
+    await pause(maxPause_ms * (0.5 + Math.random() / 2), this.backoff.signal);
+    this.backoff = undefined;
   }
 
   // Reads one stream until it ends. Some transports ignore the abort signal once the response has started
   // (Node 20's fetch does after a garbage collection). The race keeps a hung node from blocking the watch in
   // that case.
-  private async serve(node: string): Promise<AttemptError | 'resync'> {
+  private async runStream(node: string): Promise<AttemptError | 'resync'> {
     const stream = new AbortController();
     this.stream = stream;
-    const unheeded = new Promise<AttemptError>((resolve) => {
+    const abortTimeout = new Promise<AttemptError>((resolve) => {
       stream.signal.addEventListener('abort', () => {
-        setTimeout(resolve, kAbortTakes_ms, { code: Code.Unavailable, message: 'the node stopped sending heartbeats' });
+        setTimeout(resolve, kAbortTimeout_ms, { code: Code.Unavailable, message: 'the node stopped sending heartbeats' });
       }, { once: true });
     });
-    return Promise.race([this.read(node, stream), unheeded]);
+    return Promise.race([this.read(node, stream), abortTimeout]);
   }
 
   private async read(node: string, stream: AbortController): Promise<AttemptError | 'resync'> {
@@ -140,7 +140,7 @@ export class Watch {
           stream.abort();
           return 'resync';
         }
-        if (isFirst) this.begun(node, response);
+        if (isFirst) this.onFirstResponse(node, response);
         isFirst = false;
         nodes.succeeded(node);
         this.deliver(response);
@@ -154,7 +154,7 @@ export class Watch {
     }
   }
 
-  private begun(node: string, first: WatchResponse): void {
+  private onFirstResponse(node: string, first: WatchResponse): void {
     this.failures = 0;
     const clusterId = first.event.case === 'heartbeat' ? (first.event.value.asOf?.clusterId ?? '') : '';
     if (clusterId !== '') this.start.clusterId = clusterId;

@@ -3,9 +3,9 @@
 // only to that one attempt.
 import { Code } from '@connectrpc/connect';
 
-import { isFinal, isRefused, isWorthAnotherAttempt, serverTime_ms, type AttemptError } from './errors';
+import { isFinal, isRefused, isRetryable, serverTime_ms, type AttemptError } from './errors';
 
-export type Next = 'again' | 'again_with_new_id' | 'stop';
+export type RetryDecision = 'again' | 'again_with_new_id' | 'stop';
 
 export class WriteProgress {
   private idWasChanged = false;
@@ -17,7 +17,7 @@ export class WriteProgress {
 
   // `isAcceptedSoon` is true if the id was refused as too far ahead, but will become valid while an earlier
   // attempt with it may still be in flight.
-  onError(error: AttemptError, isSoonTaken = false): Next {
+  onError(error: AttemptError, isAcceptedSoon = false): RetryDecision {
     // Detects a new id from a clock that is days behind. Such an id was never executed: a node that might
     // have forwarded the write twice would not have reported a position.
     const wasTooOldWhenMade = error.info?.reason === 'REQUEST_ID_FORGOTTEN' && isFinal(error);
@@ -32,7 +32,7 @@ export class WriteProgress {
     if (clockWasWrong) {
       // This attempt was not executed. A new id is safe only if no earlier attempt has taken effect or still
       // can.
-      if (this.isUnknown && isSoonTaken) return 'again';
+      if (this.isUnknown && isAcceptedSoon) return 'again';
       if (this.isUnknown || !this.mayChangeId || this.idWasChanged) return 'stop';
       this.idWasChanged = true;
       return 'again_with_new_id';
@@ -40,13 +40,13 @@ export class WriteProgress {
     if (isFinal(error)) return 'stop';
     // The user decides when to try a password again.
     if (error.info?.reason === 'TOO_MANY_GUESSES') return 'stop';
-    if (isWorthAnotherAttempt(error)) return 'again';
+    if (isRetryable(error)) return 'again';
     return this.isUnknown ? 'again' : 'stop';
   }
 
   // Records that the id could not be replaced. Another tab has started sending with it, so the outcome is now
   // unknown.
-  keepsId(): void {
+  onIdKept(): void {
     this.idWasChanged = false;
     this.isUnknown = true;
   }

@@ -8,32 +8,32 @@ import { CallError } from '../api/errors';
 import type { App } from './contract/app';
 import { Conversations } from './conversations/conversation_list';
 import { Drafts } from './messages/drafts';
-import { Feed, type FeedHandler } from './connection/event_feed';
+import { EventFeed, type FeedHandler } from './connection/event_feed';
 import { ClusterFiles } from './files/cluster_files';
 import { createMessages } from './messages/edit_react_pin_search';
 import { isRoom } from './common/names';
 import { Notifier } from './notifier';
 import { Outbox } from './outbox/outbox';
-import { channelToNobody, type Platform } from './browser/platform';
+import { disconnectedChannel, type Platform } from './browser/platform';
 import { Profiles } from './accounts/profiles_and_presence';
 import { ReadMarks } from './conversations/read_marks';
-import { earlier, Reading, type Read } from './common/cluster_reader';
+import { minPosition, ClusterReader, type LoadResult } from './common/cluster_reader';
 import { createRooms } from './rooms/room_actions';
 import { RoomList } from './rooms/room_list';
-import { RoomMarks } from './rooms/room_read_marks';
+import { RoomReadMarks } from './rooms/room_read_marks';
 import type { Store } from './storage/store';
-import { Tabs } from './connection/leader_tab_election';
+import { TabGroup } from './connection/leader_tab_election';
 import type { Team } from './contract/team';
 import { ConversationTimeline, type Peer } from './messages/timeline';
-import { Unread } from './conversations/unread_counts';
+import { UnreadCounts } from './conversations/unread_counts';
 
 const kFirstPause_ms = 200;
-const kLongestPause_ms = 2_000;
-const kGather_ms = 30;
+const kMaxPause_ms = 2_000;
+const kBatchDelay_ms = 30;
 
 type List = 'conversations' | 'unread' | 'rooms';
 
-export interface SignedInWorld {
+export interface AccountContext {
   readonly platform: Platform;
   readonly caller: Caller;
   readonly store: Store;
@@ -43,39 +43,39 @@ export interface SignedInWorld {
   readonly onSessionEnd: () => void;
 }
 
-export class SignedIn implements FeedHandler {
-  readonly feed: Feed;
+export class AccountModel implements FeedHandler {
+  readonly feed: EventFeed;
   readonly outbox: Outbox;
   readonly conversations: Conversations;
-  readonly unread: Unread;
+  readonly unread: UnreadCounts;
   readonly drafts: Drafts;
   readonly team: Team;
   readonly rows = computed(() => [...this.rooms.rows.value, ...this.conversations.rows.value]);
   readonly totalUnread = computed(() => this.unread.total.value + this.rooms.total.value);
   private readonly rooms: RoomList;
-  private readonly roomMarks: RoomMarks;
+  private readonly roomReadMarks: RoomReadMarks;
   private readonly profiles: Profiles;
   private readonly files: ClusterFiles;
-  private readonly tabs: Tabs;
-  private readonly reading: Reading;
+  private readonly tabs: TabGroup;
+  private readonly reader: ClusterReader;
   private readonly readMarks: ReadMarks;
   private readonly notifier: Notifier;
   private readonly timelines = new Set<ConversationTimeline>();
-  private readonly over = new AbortController();
+  private readonly lifetime = new AbortController();
   private readonly timers = new Map<List, ReturnType<typeof setTimeout>>();
   private readonly toRefresh = new Set<List>();
   private reloads = 0;
 
-  constructor(private readonly world: SignedInWorld) {
-    const { platform, caller, store, account, settings } = world;
+  constructor(private readonly context: AccountContext) {
+    const { platform, caller, store, account, settings } = context;
     // If the store is private to this tab, no other tab can send its messages, so this tab must be its own
     // leader.
-    this.tabs = new Tabs(store.isShared ? platform : { ...platform, channel: channelToNobody }, account.toString());
-    this.feed = new Feed(platform, caller, this.tabs, this, world.onStatus);
+    this.tabs = new TabGroup(store.isShared ? platform : { ...platform, channel: disconnectedChannel }, account.toString());
+    this.feed = new EventFeed(platform, caller, this.tabs, this, context.onStatus);
     caller.onNodeFailed = (node) => { this.feed.onNodeFailed(node); };
-    caller.onNoAnswer = () => { this.feed.onNoAnswer(); };
-    this.reading = new Reading(caller, () => this.feed.isReadOnly);
-    this.unread = new Unread(this.reading, account, this.feed, store);
+    caller.onNoResponse = () => { this.feed.onNoResponse(); };
+    this.reader = new ClusterReader(caller, () => this.feed.isReadOnly);
+    this.unread = new UnreadCounts(this.reader, account, this.feed, store);
     this.outbox = new Outbox({
       store,
       caller,
@@ -83,41 +83,41 @@ export class SignedIn implements FeedHandler {
       account: account.toString(),
       mayTry: computed(() => this.feed.mayWrite.value),
       onCommitted: (message) => { this.onSent(message); },
-      onNoLeader: () => { this.feed.suspect(); },
+      onNoLeader: () => { this.feed.reportNoLeader(); },
     });
     this.conversations = new Conversations({
-      reading: this.reading,
+      reader: this.reader,
       store,
       account,
       feed: this.feed,
-      onBehind: () => { this.refreshLater('conversations'); },
+      onIncomplete: () => { this.refreshLater('conversations'); },
       unread: () => this.unread.counts.value,
       entries: () => this.outbox.entries.value.filter((entry) => entry.roomId === undefined),
     });
     this.readMarks = new ReadMarks(caller, settings.markRead, this.feed.mayWrite, (ids) => {
       for (const timeline of this.timelines) timeline.markRead(ids);
     });
-    this.roomMarks = new RoomMarks(caller, this.feed.mayWrite, this.over.signal);
-    this.rooms = new RoomList({ reading: this.reading, store, account, feed: this.feed, entries: () => this.outbox.entries.value, seen: () => this.roomMarks.seen.value });
-    this.profiles = new Profiles(caller, this.reading, store, account);
-    this.files = new ClusterFiles(caller, this.reading, store, (key) => this.outbox.uploads.sentBytes.value.get(key) ?? 0);
+    this.roomReadMarks = new RoomReadMarks(caller, this.feed.mayWrite, this.lifetime.signal);
+    this.rooms = new RoomList({ reader: this.reader, store, account, feed: this.feed, entries: () => this.outbox.entries.value, localReadPositions: () => this.roomReadMarks.seen.value });
+    this.profiles = new Profiles(caller, this.reader, store, account);
+    this.files = new ClusterFiles(caller, this.reader, store, (key) => this.outbox.uploads.sentBytes.value.get(key) ?? 0);
     this.team = {
       me: account,
       files: this.files,
       people: this.profiles,
-      rooms: createRooms(caller, this.reading, this.rooms, this.profiles, () => this.look('rooms')),
-      messages: createMessages(caller, this.reading, account),
+      rooms: createRooms(caller, this.reader, this.rooms, this.profiles, () => this.loadList('rooms')),
+      messages: createMessages(caller, this.reader, account),
     };
-    this.notifier = new Notifier({ notices: platform.notices, tabs: this.tabs, feed: this.feed, account, settings, unread: this.unread.counts, rooms: this.rooms, people: this.profiles });
+    this.notifier = new Notifier({ notifications: platform.notifications, tabs: this.tabs, feed: this.feed, account, settings, unread: this.unread.counts, rooms: this.rooms, people: this.profiles });
     this.drafts = new Drafts(platform.keyValue, account.toString());
     void this.outbox.start();
-    void this.conversations.recall().catch(() => undefined);
-    void this.unread.recall().catch(() => undefined);
+    void this.conversations.loadCached().catch(() => undefined);
+    void this.unread.loadCached().catch(() => undefined);
     this.reload(0n);
   }
 
   close(): void {
-    this.over.abort();
+    this.lifetime.abort();
     for (const timer of this.timers.values()) clearTimeout(timer);
     for (const timeline of [...this.timelines]) timeline.close();
     this.conversations.close();
@@ -131,8 +131,8 @@ export class SignedIn implements FeedHandler {
     this.notifier.close();
     this.drafts.close();
     this.tabs.close();
-    this.world.caller.onNodeFailed = () => undefined;
-    this.world.caller.onNoAnswer = () => undefined;
+    this.context.caller.onNodeFailed = () => undefined;
+    this.context.caller.onNoResponse = () => undefined;
   }
 
   open(peer: Peer): ConversationTimeline {
@@ -140,15 +140,15 @@ export class SignedIn implements FeedHandler {
     const draftName = isRoom(peer.name) ? `#${String(peer.conversationId)}` : peer.name;
     const timeline = new ConversationTimeline(
       {
-        account: this.world.account,
-        caller: this.world.caller,
-        reading: this.reading,
-        store: this.world.store,
+        account: this.context.account,
+        caller: this.context.caller,
+        reader: this.reader,
+        store: this.context.store,
         outbox: this.outbox,
         conversations: this.conversations,
         readMarks: this.readMarks,
         rooms: this.rooms,
-        roomMarks: this.roomMarks,
+        roomReadMarks: this.roomReadMarks,
         unread: () => this.unread.counts.peek(),
         feed: this.feed,
         draft: this.drafts.of(draftName),
@@ -171,20 +171,20 @@ export class SignedIn implements FeedHandler {
       this.profiles.apply(event);
       for (const timeline of this.timelines) timeline.apply(event);
     });
-    if (event.event.case === 'message') this.notifier.take(event.event.value);
+    if (event.event.case === 'message') this.notifier.onMessage(event.event.value);
     const { requestId } = event;
     if (event.event.case === 'message' && requestId !== '' && this.tabs.isLeader.peek()) void this.outbox.settle(requestId);
   }
 
   onSent(message: Message): void {
     batch(() => {
-      this.conversations.take(message);
-      for (const timeline of this.timelines) timeline.take(message);
+      this.conversations.addMessage(message);
+      for (const timeline of this.timelines) timeline.addMessage(message);
     });
   }
 
   onSessionEnd(): void {
-    this.world.onSessionEnd();
+    this.context.onSessionEnd();
   }
 
   // Reloads all lists, and retries until they are current up to `notBefore` or later. The first reload also
@@ -192,24 +192,24 @@ export class SignedIn implements FeedHandler {
   reload(notBefore: bigint): void {
     const reload = ++this.reloads;
     void (async () => {
-      for (let failures = 0; reload === this.reloads && !this.over.signal.aborted; ++failures) {
+      for (let failures = 0; reload === this.reloads && !this.lifetime.signal.aborted; ++failures) {
         try {
           const [unread, conversations, rooms] = await Promise.all([this.unread.load(), this.conversations.load(), this.rooms.load()]);
-          const asOf = earlier(earlier(unread.position, conversations.position), rooms.position);
-          if (reload !== this.reloads || this.over.signal.aborted) return;
+          const asOf = minPosition(minPosition(unread.position, conversations.position), rooms.position);
+          if (reload !== this.reloads || this.lifetime.signal.aborted) return;
           if (asOf >= notBefore && this.feed.hasAllSince(asOf)) {
             this.feed.startAt(asOf, unread.clusterId);
             for (const timeline of this.timelines) void timeline.refresh();
-            if (!unread.isWhole) this.refreshLater('unread');
-            if (!conversations.isWhole) this.refreshLater('conversations');
-            if (!rooms.isWhole) this.refreshLater('rooms');
+            if (!unread.isComplete) this.refreshLater('unread');
+            if (!conversations.isComplete) this.refreshLater('conversations');
+            if (!rooms.isComplete) this.refreshLater('rooms');
             return;
           }
         } catch (error) {
           if (!(error instanceof CallError)) throw error;
-          this.feed.unreachable();
+          this.feed.reportUnreachable();
         }
-        await pause(Math.min(kFirstPause_ms * 2 ** failures, kLongestPause_ms), this.over.signal);
+        await pause(Math.min(kFirstPause_ms * 2 ** failures, kMaxPause_ms), this.lifetime.signal);
       }
     })();
   }
@@ -219,24 +219,24 @@ export class SignedIn implements FeedHandler {
     if (this.timers.has(list)) return;
     const timer = setTimeout(() => {
       this.timers.delete(list);
-      void this.look(list);
-    }, kGather_ms);
+      void this.loadList(list);
+    }, kBatchDelay_ms);
     this.timers.set(list, timer);
   }
 
   // Loads a list, and schedules a retry if the load fails or is incomplete.
-  private async look(list: List): Promise<void> {
-    const reading: Promise<Read> = this[list].load();
-    const isWhole = await reading.then((read) => read.isWhole, () => false);
-    if (!isWhole) this.refreshLater(list);
+  private async loadList(list: List): Promise<void> {
+    const reading: Promise<LoadResult> = this[list].load();
+    const isComplete = await reading.then((read) => read.isComplete, () => false);
+    if (!isComplete) this.refreshLater(list);
   }
 
   private refreshLater(list: List): void {
     if (this.toRefresh.has(list)) return;
     this.toRefresh.add(list);
-    void pause(kLongestPause_ms, this.over.signal).then(() => {
+    void pause(kMaxPause_ms, this.lifetime.signal).then(() => {
       this.toRefresh.delete(list);
-      if (!this.over.signal.aborted) this.refresh(list);
+      if (!this.lifetime.signal.aborted) this.refresh(list);
     });
   }
 }

@@ -7,39 +7,39 @@ import { Caller, pause } from '../api/caller';
 import { Nodes } from '../api/nodes';
 import { RequestIds } from '../api/request_ids';
 import { createAccess } from './accounts/access_and_admin';
-import { ClusterFeed } from './connection/cluster_status_poller';
-import { apart } from './browser/path_isolation';
+import { ClusterStatusPoller } from './connection/cluster_status_poller';
+import { isolateByPath } from './browser/path_isolation';
 import type { App, Connection, Theme } from './contract/app';
 import type { PeopleSearch } from './contract/accounts';
 import type { Timeline } from './contract/messages';
 import type { Outcome } from './contract/common';
-import { browserPlatform, type KeyValue, type Platform } from './browser/platform';
+import { browserPlatform, type KeyValueStore, type Platform } from './browser/platform';
 import { ignoreDatabaseError } from './storage/database';
 import { forgetDrafts } from './messages/drafts';
-import { FoundByEitherName } from './accounts/user_search';
-import { Reading } from './common/cluster_reader';
-import { SessionKeeper } from './accounts/login_session';
-import { SignedIn } from './account_model';
+import { UserSearch } from './accounts/user_search';
+import { ClusterReader } from './common/cluster_reader';
+import { SessionManager } from './accounts/login_session';
+import { AccountModel } from './account_model';
 import { openStore, type Store } from './storage/store';
 import type { Peer } from './messages/timeline';
 
-const kNodesName = 'parley.nodes';
-const kAskForNodes_ms = 1_000;
+const kNodesKey = 'parley.nodes';
+const kNodeDiscoveryInterval_ms = 1_000;
 
 export interface RunningApp extends App {
   close(): void;
 }
 
 export function createApp(platform: Platform = browserPlatform()): RunningApp {
-  return new ParleyApp(apart(platform));
+  return new ParleyApp(isolateByPath(platform));
 }
 
 class ParleyApp implements RunningApp {
   private readonly nodes: Nodes;
   private readonly caller: Caller;
-  private readonly keeper: SessionKeeper;
-  private readonly account = signal<SignedIn | undefined>(undefined);
-  private readonly over = new AbortController();
+  private readonly sessionManager: SessionManager;
+  private readonly account = signal<AccountModel | undefined>(undefined);
+  private readonly lifetime = new AbortController();
   private readonly stops: (() => void)[] = [];
   private readonly store: Promise<Store>;
   readonly settings;
@@ -55,7 +55,7 @@ class ParleyApp implements RunningApp {
   readonly queuedCount = computed(() => this.account.value?.outbox.waiting.value ?? 0);
 
   constructor(private readonly platform: Platform) {
-    this.nodes = new Nodes(platform.origin, readJson<string[]>(platform.keyValue, kNodesName, []));
+    this.nodes = new Nodes(platform.origin, readJson<string[]>(platform.keyValue, kNodesKey, []));
     this.caller = new Caller(this.nodes, (origin) => platform.transport(origin), new RequestIds());
     this.caller.isOnline = () => platform.isOnline();
     this.store = openStore(platform.indexedDB);
@@ -65,24 +65,24 @@ class ParleyApp implements RunningApp {
       notify: setting(platform.keyValue, 'parley.notify', true, this.stops),
       sound: setting(platform.keyValue, 'parley.sound', true, this.stops),
     };
-    this.notifications = platform.notices;
-    this.keeper = new SessionKeeper(platform.keyValue, this.caller, async (account, what) => {
+    this.notifications = platform.notifications;
+    this.sessionManager = new SessionManager(platform.keyValue, this.caller, async (account, scope) => {
       const store = await this.store;
-      await store.forgetKept(account).catch(ignoreDatabaseError);
-      if (what === 'everything') forgetDrafts(platform.keyValue, account);
+      await store.clearCache(account).catch(ignoreDatabaseError);
+      if (scope === 'everything') forgetDrafts(platform.keyValue, account);
       for (const entry of await store.list(account)) {
-        if (what === 'everything' || entry.files) await store.update(entry.sequence, () => undefined).catch(ignoreDatabaseError);
+        if (scope === 'everything' || entry.files) await store.update(entry.sequence, () => undefined).catch(ignoreDatabaseError);
       }
     });
-    this.session = this.keeper.session;
+    this.session = this.sessionManager.session;
     this.access = createAccess(this.caller, this.session);
-    void this.store.then((store) => { if (!this.over.signal.aborted) this.start(store); });
+    void this.store.then((store) => { if (!this.lifetime.signal.aborted) this.start(store); });
   }
 
   close(): void {
-    this.over.abort();
+    this.lifetime.abort();
     this.account.peek()?.close();
-    this.keeper.close();
+    this.sessionManager.close();
     for (const stop of this.stops) stop();
   }
 
@@ -95,23 +95,23 @@ class ParleyApp implements RunningApp {
   }
 
   register(name: string, password: string, invitation = ''): Promise<Outcome> {
-    return this.keeper.register(name, password, invitation);
+    return this.sessionManager.register(name, password, invitation);
   }
   logIn(name: string, password: string): Promise<Outcome> {
-    return this.keeper.logIn(name, password);
+    return this.sessionManager.logIn(name, password);
   }
   logOut(): Promise<Outcome> {
-    return this.keeper.logOut();
+    return this.sessionManager.logOut();
   }
   changePassword(oldPassword: string, newPassword: string): Promise<Outcome> {
-    return this.keeper.changePassword(oldPassword, newPassword);
+    return this.sessionManager.changePassword(oldPassword, newPassword);
   }
   deleteAccount(password: string): Promise<Outcome> {
-    return this.keeper.deleteAccount(password);
+    return this.sessionManager.deleteAccount(password);
   }
 
   searchPeople(typed: string): PeopleSearch {
-    return new FoundByEitherName(new Reading(this.caller, () => this.account.peek()?.feed.isReadOnly ?? false), typed);
+    return new UserSearch(new ClusterReader(this.caller, () => this.account.peek()?.feed.isReadOnly ?? false), typed);
   }
 
   open(peer: Peer): Timeline {
@@ -121,73 +121,73 @@ class ParleyApp implements RunningApp {
   }
 
   cluster() {
-    const feed = new ClusterFeed(this.caller, (status) => { this.learnNodes(status); });
+    const feed = new ClusterStatusPoller(this.caller, (status) => { this.saveNodes(status); });
     return { view: feed.view, stop: () => { feed.stop(); } };
   }
 
   private start(store: Store): void {
     this.stops.push(
       effect(() => {
-        const session = this.keeper.session.value;
+        const session = this.sessionManager.session.value;
         untracked(() => {
           this.account.peek()?.close();
           this.account.value = session.kind === 'signed_in' ? this.signIn(store, session.id) : undefined;
         });
       }),
     );
-    this.keeper.adopt();
+    this.sessionManager.loadStoredSession();
   }
 
-  private signIn(store: Store, account: bigint): SignedIn {
-    void this.askForNodes();
-    return new SignedIn({
+  private signIn(store: Store, account: bigint): AccountModel {
+    void this.discoverNodes();
+    return new AccountModel({
       platform: this.platform,
       caller: this.caller,
       store,
       account,
       settings: this.settings,
-      onStatus: (status) => { this.learnNodes(status); },
-      onSessionEnd: () => { this.keeper.end('Your session has ended. Please log in again.'); },
+      onStatus: (status) => { this.saveNodes(status); },
+      onSessionEnd: () => { this.sessionManager.end('Your session has ended. Please log in again.'); },
     });
   }
 
   // Polls GetStatus until the HTTP address of every node is known.
-  private async askForNodes(): Promise<void> {
-    while (!this.over.signal.aborted && this.caller.token !== undefined) {
+  private async discoverNodes(): Promise<void> {
+    while (!this.lifetime.signal.aborted && this.caller.token !== undefined) {
       try {
         const status = await this.caller.read(ClusterService.method.getStatus, {});
-        this.learnNodes(status);
+        this.saveNodes(status);
         if (status.nodes.every((node) => node.httpAddr !== '')) return;
       } catch {
         // Retry after the pause.
       }
-      await pause(kAskForNodes_ms, this.over.signal);
+      await pause(kNodeDiscoveryInterval_ms, this.lifetime.signal);
     }
   }
 
-  private learnNodes(status: GetStatusResponse): void {
-    this.nodes.learn(status.nodes.map((node) => node.httpAddr));
+  private saveNodes(status: GetStatusResponse): void {
+    this.nodes.update(status.nodes.map((node) => node.httpAddr));
     const origins = JSON.stringify(this.nodes.origins());
-    if (this.platform.keyValue.get(kNodesName) !== origins) this.platform.keyValue.set(kNodesName, origins);
+    if (this.platform.keyValue.get(kNodesKey) !== origins) this.platform.keyValue.set(kNodesKey, origins);
   }
 }
 
-function readJson<T>(keyValue: KeyValue, name: string, otherwise: T): T {
+function readJson<T>(keyValue: KeyValueStore, name: string, fallback: T): T {
   try {
-    return JSON.parse(keyValue.get(name) ?? 'null') as T ?? otherwise;
+    return JSON.parse(keyValue.get(name) ?? 'null') as T ?? fallback;
   } catch {
-    return otherwise;
+    return fallback;
   }
 }
 
 // Returns a signal for a setting that is saved in localStorage and synchronized between tabs.
-function setting<T>(keyValue: KeyValue, name: string, otherwise: T, stops: (() => void)[]): Signal<T> {
-  const value = signal<T>(readJson(keyValue, name, otherwise));
+function setting<T>(keyValue: KeyValueStore, name: string, fallback: T, stops: (() => void)[]): Signal<T> {
+  const value = signal<T>(readJson(keyValue, name, fallback));
   stops.push(
-    keyValue.onChange((changed) => { if (changed === name) value.value = readJson(keyValue, name, otherwise); }),
+    keyValue.onChange((changed) => { if (changed === name) value.value = readJson(keyValue, name, fallback); }),
     effect(() => {
       const text = JSON.stringify(value.value);
-      if (keyValue.get(name) !== text && !(keyValue.get(name) === null && value.value === otherwise)) keyValue.set(name, text);
+      if (keyValue.get(name) !== text && !(keyValue.get(name) === null && value.value === fallback)) keyValue.set(name, text);
     }),
   );
   return value;

@@ -6,23 +6,23 @@ import type { App } from '../model/contract/app';
 import { Banner } from './connection_banner';
 import { startClock } from './state/clock';
 import { ClusterPane } from './cluster/cluster_view';
-import { ListPane } from './sidebar';
+import { Sidebar } from './sidebar';
 import { MainPane } from './conversation_pane';
-import { Door, TicketInside } from './account/login_screen';
+import { LoginScreen, AccountLinkDialog } from './account/login_screen';
 import { filesOf } from './files/file_chooser';
-import { Help } from './help_dialog';
-import { isChoosing, isLetter, isQuestionMark, isText } from './controls/keyboard';
+import { HelpDialog } from './help_dialog';
+import { isComposingInput, isLetter, isQuestionMark, isTextInput } from './controls/keyboard';
 import { nextUnread } from './text/name_matching';
 import { tabTitle } from './text/labels';
-import { Manage } from './admin/admin_dialog';
+import { AdminDialog } from './admin/admin_dialog';
 import { ProfileDialog } from './account/profile_form';
 import { NewRoom, RoomBrowser } from './rooms/room_browser';
 import { Search } from './search/search_and_pins';
-import { Settings } from './account/settings_dialog';
+import { SettingsDialog } from './account/settings_dialog';
 import './styles/index.css';
-import { Switcher } from './search/quick_switcher';
+import { QuickSwitcher } from './search/quick_switcher';
 import { pollPresence, TeamContext, useTeam } from './state/team_context';
-import { Tip } from './controls/tooltip';
+import { Tooltip } from './controls/tooltip';
 import { createView, useView, ViewContext, type View } from './state/view_state';
 
 function isTyping(target: EventTarget | null): boolean {
@@ -41,7 +41,7 @@ function escape(view: View): void {
 function stepUnread(view: View, step: 1 | -1): void {
   const rows = view.app.conversations.peek();
   const row = nextUnread(rows, rows.findIndex((candidate) => view.isOpen(candidate)), step);
-  if (row === null) view.say('No unread messages.');
+  if (row === null) view.showToast('No unread messages.');
   else view.openRow(row);
 }
 
@@ -56,12 +56,12 @@ function handleKey(view: View, event: KeyboardEvent): void {
   } else if (event.altKey && event.shiftKey && (event.key === 'ArrowUp' || event.key === 'ArrowDown') && !modal) {
     event.preventDefault();
     stepUnread(view, event.key === 'ArrowUp' ? -1 : 1);
-  } else if (event.key === 'Escape' && !isChoosing(event)) {
+  } else if (event.key === 'Escape' && !isComposingInput(event)) {
     escape(view);
   } else if (isQuestionMark(event) && !modal && !isTyping(event.target)) {
     event.preventDefault();
     view.dialog.value = 'help';
-  } else if (!modal && !isTyping(event.target) && isText(event)) {
+  } else if (!modal && !isTyping(event.target) && isTextInput(event)) {
     // The browser then types the character into the composer.
     document.querySelector<HTMLTextAreaElement>('.composer textarea')?.focus();
   }
@@ -69,36 +69,36 @@ function handleKey(view: View, event: KeyboardEvent): void {
 
 // Rejects dropped or pasted files that no composer accepted. The browser would otherwise open them in place
 // of the web app.
-function refuseFiles(view: View, event: ClipboardEvent | DragEvent): void {
+function rejectStrayFiles(view: View, event: ClipboardEvent | DragEvent): void {
   if (event.defaultPrevented || !filesOf(event)) return;
   event.preventDefault();
-  if (event.type !== 'dragover') view.say('You can only attach files to a new message.');
+  if (event.type !== 'dragover') view.showToast('You can only attach files to a new message.');
 }
 
 // Resizes the app to the area above the on-screen keyboard. iOS overlays the keyboard on the page, and pushes
 // the header out of view.
 function fitKeyboard(): () => void {
-  const seen = window.visualViewport;
-  if (!seen || !matchMedia('(pointer: coarse)').matches) return () => undefined;
+  const viewport = window.visualViewport;
+  if (!viewport || !matchMedia('(pointer: coarse)').matches) return () => undefined;
   const fit = (): void => {
-    if (seen.scale !== 1) return; // The user has zoomed in.
-    document.documentElement.style.setProperty('--viewport-height', `${String(seen.height)}px`);
+    if (viewport.scale !== 1) return; // The user has zoomed in.
+    document.documentElement.style.setProperty('--viewport-height', `${String(viewport.height)}px`);
     window.scrollTo(0, 0);
   };
-  for (const type of ['resize', 'scroll']) seen.addEventListener(type, fit);
-  return () => { for (const type of ['resize', 'scroll']) seen.removeEventListener(type, fit); };
+  for (const type of ['resize', 'scroll']) viewport.addEventListener(type, fit);
+  return () => { for (const type of ['resize', 'scroll']) viewport.removeEventListener(type, fit); };
 }
 
-function OpenDialog() {
+function GlobalDialog() {
   const view = useView();
-  if (view.ticket.value !== null) return <TicketInside ticket={view.ticket.value} />;
+  if (view.accountLink.value !== null) return <AccountLinkDialog accountLink={view.accountLink.value} />;
   switch (view.dialog.value) {
-    case 'switcher': return <Switcher />;
-    case 'settings': return <Settings />;
-    case 'help': return <Help />;
+    case 'switcher': return <QuickSwitcher />;
+    case 'settings': return <SettingsDialog />;
+    case 'help': return <HelpDialog />;
     case 'invitations':
     case 'people':
-    case 'log': return <Manage part={view.dialog.value} />;
+    case 'log': return <AdminDialog tab={view.dialog.value} />;
     case 'profile': return <ProfileDialog />;
     case 'search': return <Search />;
     case 'rooms': return <RoomBrowser />;
@@ -119,34 +119,34 @@ function Shell() {
   // A follower tab gets a new connection object with every heartbeat. The computed value changes only with
   // the kind.
   const isLive = useComputed(() => view.app.connection.value.kind === 'live');
-  useSignalEffect(() => { if (isLive.value) void view.app.access.checkStanding(); });
+  useSignalEffect(() => { if (isLive.value) void view.app.access.refreshAdminStatus(); });
   useEffect(() => {
     const keys = (event: KeyboardEvent): void => { handleKey(view, event); };
-    const files = (event: ClipboardEvent | DragEvent): void => { refuseFiles(view, event); };
-    const over = new AbortController();
-    const { signal } = over;
+    const files = (event: ClipboardEvent | DragEvent): void => { rejectStrayFiles(view, event); };
+    const lifetime = new AbortController();
+    const { signal } = lifetime;
     document.addEventListener('keydown', keys, { signal });
     for (const type of ['paste', 'dragover', 'drop'] as const) document.addEventListener(type, files, { signal });
     // Warn before leaving, also right after a send: a message and its files take a moment to reach the
     // outbox.
     window.addEventListener('beforeunload', (event) => { if (team.files.hasStaged() || view.app.hasUnsaved()) event.preventDefault(); }, { signal });
-    return () => { over.abort(); };
+    return () => { lifetime.abort(); };
   }, [view, team]);
   return (
     <div class="shell" data-at={view.at.value} data-both={view.clusterShown.value && view.opened.value !== null}>
       <main class="panes">
         <h1 class="vh">Parley</h1>
         <Banner />
-        <ListPane />
+        <Sidebar />
         <MainPane />
       </main>
       {view.clusterShown.value && <ClusterPane />}
-      <OpenDialog />
+      <GlobalDialog />
     </div>
   );
 }
 
-function Everything() {
+function Screens() {
   const view = useView();
   const { app } = view;
   useSignalEffect(() => {
@@ -155,26 +155,26 @@ function Everything() {
     else document.documentElement.dataset['theme'] = theme;
   });
   useSignalEffect(() => { document.title = tabTitle(app.session.value.kind === 'signed_in' ? app.totalUnread.value : 0); });
-  useSignalEffect(() => { if (app.session.value.kind === 'signed_out') view.leave(); });
+  useSignalEffect(() => { if (app.session.value.kind === 'signed_out') view.reset(); });
   const session = app.session.value;
   const team = app.team.value;
   return (
     <>
-      {session.kind === 'loading' ? null : session.kind === 'signed_out' ? <Door /> : team && <TeamContext.Provider key={String(team.me)} value={team}><Shell /></TeamContext.Provider>}
+      {session.kind === 'loading' ? null : session.kind === 'signed_out' ? <LoginScreen /> : team && <TeamContext.Provider key={String(team.me)} value={team}><Shell /></TeamContext.Provider>}
       <div class="toast" role="status">{view.toast.value}</div>
-      <Tip />
+      <Tooltip />
     </>
   );
 }
 
-export function Page({ app }: { readonly app: App }) {
+export function AppRoot({ app }: { readonly app: App }) {
   const view = useMemo(() => createView(app), [app]);
   useEffect(startClock, []);
   useEffect(fitKeyboard, []);
   useLayoutEffect(() => {
-    const moved = (): void => { view.followAddress(); };
+    const moved = (): void => { view.syncFromUrl(); };
     window.addEventListener('popstate', moved);
     return () => { window.removeEventListener('popstate', moved); };
   }, [view]);
-  return <ViewContext.Provider value={view}><Everything /></ViewContext.Provider>;
+  return <ViewContext.Provider value={view}><Screens /></ViewContext.Provider>;
 }

@@ -3,12 +3,12 @@ import { useSignalEffect } from '@preact/signals';
 import { useEffect, useMemo } from 'preact/hooks';
 import { isRoom } from '../model/common/names';
 import type { Room } from '../model/contract/team';
-import { Beginning } from './account/onboarding';
+import { Onboarding } from './account/onboarding';
 import { Composer } from './composer/composer';
 import { Avatar, Name } from './controls/avatar';
 import { IconButton } from './controls/form_controls';
 import { SharedFiles } from './files/shared_files_dialog';
-import { Viewer } from './files/picture_viewer';
+import { PictureViewer } from './files/picture_viewer';
 import { BackIcon, ClusterIcon, FileIcon, Logo, PeopleIcon, PinIcon } from './controls/icons';
 import { kCommandKey } from './controls/keyboard';
 import { rulesOf } from './messages/message_permissions';
@@ -16,21 +16,21 @@ import { roomSummary } from './text/labels';
 import { actionsFor } from './messages/message_actions';
 import { MessageDialog } from './messages/message_dialogs';
 import { MessageList, type MessageListProps } from './messages/message_list';
-import { RoomDoor } from './rooms/room_browser';
+import { RoomPreview } from './rooms/room_browser';
 import { RoomDetails } from './rooms/room_details';
 import { AddPeople } from './rooms/room_members';
 import { Pins } from './search/search_and_pins';
 import { useProfile, useTeam } from './state/team_context';
-import { useView, type Opened } from './state/view_state';
+import { useView, type OpenConversation } from './state/view_state';
 
-function Head({ timeline, room }: MessageListProps) {
+function Header({ timeline, room }: MessageListProps) {
   const view = useView();
   const peer = { name: timeline.peer.value, id: timeline.peerId.value };
   const profile = useProfile(peer.id);
   const gone = timeline.peerGone.value;
   // Without a conversation id, the URL merely names an account that does not exist.
-  const wasHere = gone && timeline.conversationId.value !== undefined;
-  const state = room ? roomSummary(room) : wasHere ? 'Account deleted' : view.isSelf(peer.name) ? 'Notes to yourself' : profile?.online ? 'Online' : '';
+  const isDeleted = gone && timeline.conversationId.value !== undefined;
+  const state = room ? roomSummary(room) : isDeleted ? 'Account deleted' : view.isSelf(peer.name) ? 'Notes to yourself' : profile?.online ? 'Online' : '';
   const about = room?.topic ?? profile?.about ?? '';
   return (
     <header class="bar">
@@ -48,12 +48,12 @@ function Head({ timeline, room }: MessageListProps) {
   );
 }
 
-function OwnDialog({ timeline, room, actions: { viewed } }: MessageListProps) {
+function ConversationDialog({ timeline, room, actions: { viewed } }: MessageListProps) {
   const conversationId = timeline.conversationId.value;
   const { dialog } = useView();
   // Close this conversation's dialogs on leaving it, or they would reopen over the next conversation.
   useEffect(() => () => { if (['pins', 'files', 'room', 'add_people'].includes(dialog.peek() ?? '')) dialog.value = null; }, [dialog]);
-  if (viewed.value) return <Viewer first={viewed.value} among={timeline.messages.peek().flatMap(({ files = [] }) => files)} close={() => { viewed.value = null; }} />;
+  if (viewed.value) return <PictureViewer first={viewed.value} candidates={timeline.messages.peek().flatMap(({ files = [] }) => files)} close={() => { viewed.value = null; }} />;
   switch (dialog.value) {
     case 'pins': return conversationId === undefined ? null : <Pins conversationId={conversationId} />;
     case 'files': return conversationId === undefined ? null : <SharedFiles conversationId={conversationId} />;
@@ -63,7 +63,7 @@ function OwnDialog({ timeline, room, actions: { viewed } }: MessageListProps) {
   }
 }
 
-function Conversation({ opened, room }: { readonly opened: Opened; readonly room?: Room }) {
+function Conversation({ opened, room }: { readonly opened: OpenConversation; readonly room?: Room }) {
   const { messages } = useTeam();
   const view = useView();
   const timeline = useMemo(() => view.app.open(opened.peer), [view, opened.visit]);
@@ -74,24 +74,24 @@ function Conversation({ opened, room }: { readonly opened: Opened; readonly room
   useEffect(() => () => { timeline.close(); }, [timeline]);
   useSignalEffect(() => {
     const id = timeline.conversationId.value;
-    if (id !== undefined) view.adoptConversation(id);
+    if (id !== undefined) view.setConversationId(id);
   });
   return (
     <>
-      <Head {...props} />
+      <Header {...props} />
       <MessageList {...props} />
       {!rules.isClosed && <Composer {...props} />}
       {gone && timeline.conversationId.value !== undefined && <div class="read-only-note">This account was deleted. You can still read the conversation.</div>}
       {room?.archived && <div class="read-only-note">This room is archived. An owner can unarchive it.</div>}
       <MessageDialog actions={actions} rules={rules} peer={timeline.peer.value} />
-      <OwnDialog {...props} />
+      <ConversationDialog {...props} />
     </>
   );
 }
 
-function OpenRoom({ opened }: { readonly opened: Opened }) {
+function OpenRoom({ opened }: { readonly opened: OpenConversation }) {
   const room = useView().app.conversations.value.find((row) => row.id === opened.peer.conversationId)?.room;
-  return room ? <Conversation opened={opened} room={room} /> : <RoomDoor peer={opened.peer} />;
+  return room ? <Conversation opened={opened} room={room} /> : <RoomPreview peer={opened.peer} />;
 }
 
 function NothingOpen() {
@@ -101,7 +101,7 @@ function NothingOpen() {
     <div class="empty">
       <Logo size={44} />
       <h2>{isNew ? 'Welcome to Parley' : 'No conversation selected'}</h2>
-      {isNew ? <Beginning /> : <p>Choose one on the left<span class="with-keys">, or press <kbd class="kbd">{kCommandKey}</kbd> <kbd class="kbd">K</kbd> to find a room or a person</span>.</p>}
+      {isNew ? <Onboarding /> : <p>Choose one on the left<span class="with-keys">, or press <kbd class="kbd">{kCommandKey}</kbd> <kbd class="kbd">K</kbd> to find a room or a person</span>.</p>}
     </div>
   );
 }

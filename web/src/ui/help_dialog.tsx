@@ -1,25 +1,25 @@
 // The help dialog: keyboard shortcuts, formatting, and the meaning of the delivery icons.
-import type { Mark } from '../model/contract/messages';
+import type { DeliveryStatus } from '../model/contract/messages';
 import { Dialog } from './controls/dialog';
-import { MarkDrawing } from './controls/icons';
+import { StatusIcon } from './controls/icons';
 import { kCommandKey } from './controls/keyboard';
-import { markMeaning } from './text/labels';
+import { statusDescription } from './text/labels';
 import { useView } from './state/view_state';
 
-const keys: readonly { readonly keys: readonly string[]; readonly does: string }[] = [
-  { keys: [kCommandKey, 'K'], does: 'Jump to a room or person' },
-  { keys: [kCommandKey, 'Shift', 'F'], does: 'Search messages' },
-  { keys: ['Alt', 'Shift', '↑'], does: 'Previous unread conversation' },
-  { keys: ['Alt', 'Shift', '↓'], does: 'Next unread conversation' },
-  { keys: ['Enter'], does: 'Send' },
-  { keys: ['Shift', 'Enter'], does: 'New line' },
-  { keys: ['Ctrl', 'Enter'], does: 'Send on a tablet, where Enter adds a new line' },
-  { keys: ['↑'], does: 'Edit your last message (when the message box is empty)' },
-  { keys: ['↑', '↓'], does: 'Move between messages, then press Tab for their buttons' },
-  { keys: [kCommandKey, 'V'], does: 'Attach a copied screenshot or file' },
-  { keys: ['←', '→'], does: 'Previous or next picture in the viewer' },
-  { keys: ['Esc'], does: 'Close a dialog, or jump to the newest message' },
-  { keys: ['?'], does: 'Show this help' },
+const keys: readonly { readonly keys: readonly string[]; readonly description: string }[] = [
+  { keys: [kCommandKey, 'K'], description: 'Jump to a room or person' },
+  { keys: [kCommandKey, 'Shift', 'F'], description: 'Search messages' },
+  { keys: ['Alt', 'Shift', '↑'], description: 'Previous unread conversation' },
+  { keys: ['Alt', 'Shift', '↓'], description: 'Next unread conversation' },
+  { keys: ['Enter'], description: 'Send' },
+  { keys: ['Shift', 'Enter'], description: 'New line' },
+  { keys: ['Ctrl', 'Enter'], description: 'Send on a tablet, where Enter adds a new line' },
+  { keys: ['↑'], description: 'Edit your last message (when the message box is empty)' },
+  { keys: ['↑', '↓'], description: 'Move between messages, then press Tab for their buttons' },
+  { keys: [kCommandKey, 'V'], description: 'Attach a copied screenshot or file' },
+  { keys: ['←', '→'], description: 'Previous or next picture in the viewer' },
+  { keys: ['Esc'], description: 'Close a dialog, or jump to the newest message' },
+  { keys: ['?'], description: 'Show this help' },
 ];
 const formats: readonly (readonly [typed: string, gives: string])[] = [
   ['*word*', 'Italic'],
@@ -31,9 +31,9 @@ const formats: readonly (readonly [typed: string, gives: string])[] = [
   ['> words', 'Quote'],
   ['[name](https://…)', 'Link (its domain is shown too)'],
 ];
-const marks: readonly Mark[] = ['queued', 'committed', 'read', 'failed'];
+const statuses: readonly DeliveryStatus[] = ['queued', 'committed', 'read', 'failed'];
 
-export function Help() {
+export function HelpDialog() {
   const view = useView();
   return (
     <Dialog title="Help" close={() => { view.dialog.value = null; }}>
@@ -48,22 +48,22 @@ export function Help() {
             {keys.map((entry) => (
               <>
                 <dt>{entry.keys.map((key) => <kbd class="kbd" key={key}>{key}</kbd>)}</dt>
-                <dd>{entry.does}</dd>
+                <dd>{entry.description}</dd>
               </>
             ))}
           </dl>
         </section>
         <section class="section">
           <h3>Formatting</h3>
-          <dl class="keys">{formats.map(([typed, gives]) => <><dt class="mono">{typed}</dt><dd>{gives}</dd></>)}</dl>
+          <dl class="keys">{formats.map(([typed, description]) => <><dt class="mono">{typed}</dt><dd>{description}</dd></>)}</dl>
         </section>
         <section class="section">
           <h3>Message status</h3>
           <dl class="legend">
-            {marks.map((mark) => (
+            {statuses.map((status) => (
               <>
-                <dt><span class={`mark mark-${mark}`}><MarkDrawing mark={mark} /></span></dt>
-                <dd>{markMeaning(mark)}</dd>
+                <dt><span class={`mark mark-${status}`}><StatusIcon status={status} /></span></dt>
+                <dd>{statusDescription(status)}</dd>
               </>
             ))}
           </dl>

@@ -3,17 +3,17 @@ import { useEffect, useRef } from 'preact/hooks';
 import type { ConversationRow } from '../model/contract/app';
 import { pathOf } from '../model/common/names';
 import { Avatar, Name } from './controls/avatar';
-import { Beginning } from './account/onboarding';
+import { Onboarding } from './account/onboarding';
 import { IconButton } from './controls/form_controls';
-import { HelpIcon, Logo, MarkDrawing, PeopleIcon, PlusIcon, SearchIcon, SettingsIcon } from './controls/icons';
+import { HelpIcon, Logo, StatusIcon, PeopleIcon, PlusIcon, SearchIcon, SettingsIcon } from './controls/icons';
 import { nowSignal } from './state/clock';
 import { kCommandKey } from './controls/keyboard';
 import { plainText, spansOf } from './text/markdown';
 import { fullLabel, rowLabel } from './text/time_format';
 import { badgeText } from './text/labels';
-import { ManageButtons } from './admin/admin_dialog';
-import { NotificationOffer } from './account/notification_settings';
-import { NameOffer } from './account/profile_form';
+import { AdminButtons } from './admin/admin_dialog';
+import { NotificationPrompt } from './account/notification_settings';
+import { AddNamePrompt } from './account/profile_form';
 import { useView } from './state/view_state';
 
 // With more rooms than this, each takes only one line, to keep the direct conversations in view.
@@ -24,7 +24,7 @@ function Row({ row }: { readonly row: ConversationRow }) {
   const now = nowSignal.value;
   const { room } = row;
   const quiet = room?.archived ? 'archived' : room?.muted ? 'muted' : undefined;
-  const writer = row.lastMine ? 'You' : row.lastSender;
+  const sender = row.lastMine ? 'You' : row.lastSender;
   return (
     <li>
       <a
@@ -43,9 +43,9 @@ function Row({ row }: { readonly row: ConversationRow }) {
           {row.peerGone ? <span class="vh">, account deleted</span> : view.isSelf(row.peer) && <span class="row-self"> (you)</span>}
         </span>
         <span class="row-time">{row.lastAt !== undefined && <time dateTime={row.lastAt.toISOString()} title={fullLabel(row.lastAt)}>{rowLabel(row.lastAt, now)}</time>}</span>
-        <span class="row-line" dir="auto">{writer !== undefined && row.lastLine !== '' && <><bdi>{writer}:</bdi>{' '}</>}{plainText(spansOf(row.lastLine))}</span>
+        <span class="row-line" dir="auto">{sender !== undefined && row.lastLine !== '' && <><bdi>{sender}:</bdi>{' '}</>}{plainText(spansOf(row.lastLine))}</span>
         <span class="row-end">
-          {row.queued > 0 && <><MarkDrawing mark="queued" /><span class="vh">{row.queued} queued</span></>}
+          {row.queued > 0 && <><StatusIcon status="queued" /><span class="vh">{row.queued} queued</span></>}
           {room && room.mentions > 0 && <span class="badge badge-mention">{badgeText(room.mentions)}<span class="vh">{room.mentions === 1 ? ' mention' : ' mentions'}</span></span>}
           {row.unread > 0 && <span class="badge">{badgeText(row.unread)}<span class="vh"> unread</span></span>}
         </span>
@@ -89,24 +89,24 @@ function Rows() {
         {direct.map((row) => <Row key={row.key} row={row} />)}
         {app.hasMoreConversations.value && <LoadMore key={`more-${String(rows.length)}`} />}
       </ul>
-      {rows.length === 0 && <div class="only-narrow onboarding"><Beginning /></div>}
+      {rows.length === 0 && <div class="only-narrow onboarding"><Onboarding /></div>}
     </div>
   );
 }
 
-function Pulse() {
+function ConnectionIndicator() {
   const view = useView();
   const connection = view.app.connection.value;
-  const words = { connecting: 'Connecting…', reconnecting: 'Reconnecting…', read_only: "Can't send right now", offline: 'Offline', live: 'Connected' }[connection.kind];
-  const lamp = connection.kind === 'live' ? 'status-dot status-dot-live' : connection.kind === 'connecting' ? 'status-dot' : 'status-dot status-dot-warning';
+  const label = { connecting: 'Connecting…', reconnecting: 'Reconnecting…', read_only: "Can't send right now", offline: 'Offline', live: 'Connected' }[connection.kind];
+  const statusDot = connection.kind === 'live' ? 'status-dot status-dot-live' : connection.kind === 'connecting' ? 'status-dot' : 'status-dot status-dot-warning';
   return (
-    <button type="button" class="pulse" aria-label={`${words}. Show cluster status`} aria-pressed={view.clusterShown.value} onClick={() => { view.toggleCluster(); }}>
-      <span class={lamp} /><span>{words}</span>
+    <button type="button" class="pulse" aria-label={`${label}. Show cluster status`} aria-pressed={view.clusterShown.value} onClick={() => { view.toggleCluster(); }}>
+      <span class={statusDot} /><span>{label}</span>
     </button>
   );
 }
 
-export function ListPane() {
+export function Sidebar() {
   const view = useView();
   return (
     <nav class="list-pane" aria-label="Conversations">
@@ -120,9 +120,9 @@ export function ListPane() {
         <PeopleIcon /><span>Find people or rooms</span><kbd class="kbd with-keys" aria-hidden="true">{kCommandKey} K</kbd>
       </button>
       <Rows />
-      <NotificationOffer />
-      <ManageButtons />
-      <div class="foot"><Pulse /><NameOffer /></div>
+      <NotificationPrompt />
+      <AdminButtons />
+      <div class="foot"><ConnectionIndicator /><AddNamePrompt /></div>
     </nav>
   );
 }

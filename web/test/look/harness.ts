@@ -14,9 +14,9 @@ const kPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-sr
 const kTypes: Readonly<Record<string, string>> = { '.html': 'text/html', '.js': 'text/javascript', '.css': 'text/css', '.svg': 'image/svg+xml', '.webmanifest': 'application/manifest+json' };
 const kFlags = ['--no-sandbox', '--disable-gpu', '--disable-background-networking', '--disable-component-update', '--disable-sync', '--no-first-run'];
 
-export interface Stand {
+export interface Harness {
   open(scene: string, options?: BrowserContextOptions): Promise<Page>;
-  troubles(): readonly string[]; // Returns the console messages and page errors since the last call.
+  consoleErrors(): readonly string[]; // Returns the console messages and page errors since the last call.
   stop(): Promise<void>;
 }
 
@@ -34,27 +34,27 @@ async function serve(folder: string): Promise<Server> {
   return server;
 }
 
-export async function createStand(): Promise<Stand> {
+export async function createHarness(): Promise<Harness> {
   const folder = mkdtempSync(join(tmpdir(), 'parley-look-'));
   const input = join(web, 'test/look/index.html');
   await build({ root: web, configFile: false, logLevel: 'error', esbuild: { jsx: 'automatic', jsxImportSource: 'preact' }, build: { outDir: folder, emptyOutDir: true, target: 'es2022', cssCodeSplit: false, modulePreload: false, rollupOptions: { input } } });
   const server = await serve(folder);
   const browser: Browser = await chromium.launch({ executablePath: process.env['CHROMIUM'] ?? '/usr/bin/chromium', args: kFlags });
   const origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  let said: string[] = [];
+  let messages: string[] = [];
   return {
     open: async (scene, options) => {
       const context = await browser.newContext({ viewport: { width: 1280, height: 800 }, ...options });
       const page = await context.newPage();
-      page.on('console', (message) => { if (message.type() === 'error' || message.type() === 'warning') said.push(message.text()); });
-      page.on('pageerror', (error) => { said.push(error.message); });
+      page.on('console', (message) => { if (message.type() === 'error' || message.type() === 'warning') messages.push(message.text()); });
+      page.on('pageerror', (error) => { messages.push(error.message); });
       await page.goto(`${origin}/test/look/index.html${scene}`);
       await page.waitForSelector('.shell, .login');
       return page;
     },
-    troubles: () => {
-      const now = said;
-      said = [];
+    consoleErrors: () => {
+      const now = messages;
+      messages = [];
       return now;
     },
     stop: async () => {

@@ -5,16 +5,16 @@ import type { AxeResults } from 'axe-core';
 import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import type { ScriptedApp, ScriptedTimeline } from './scripted_app';
-import { createStand, type Stand } from './harness';
+import { createHarness, type Harness } from './harness';
 
 declare global {
   interface Window { scripted: ScriptedApp; axe: { run(): Promise<AxeResults> } }
 }
 
-let stand: Stand;
-beforeAll(async () => { stand = await createStand(); });
-afterAll(async () => { await stand.stop(); });
-afterEach(() => { expect(stand.troubles()).toEqual([]); });
+let harness: Harness;
+beforeAll(async () => { harness = await createHarness(); });
+afterAll(async () => { await harness.stop(); });
+afterEach(() => { expect(harness.consoleErrors()).toEqual([]); });
 
 async function audit(page: Page): Promise<string[]> {
   await page.evaluate(async () => {
@@ -67,7 +67,7 @@ const views: [name: string, scene: string, act?: (page: Page) => Promise<void>][
 test.each(sizes)('axe finds no violation in any view in either theme at $width pixels', async (viewport) => {
   const found: string[] = [];
   for (const [name, scene, act] of views) {
-    const page = await stand.open(scene, { viewport, colorScheme: 'light', reducedMotion: 'reduce' });
+    const page = await harness.open(scene, { viewport, colorScheme: 'light', reducedMotion: 'reduce' });
     await act?.(page);
     for (const colorScheme of ['light', 'dark'] as const) {
       await page.emulateMedia({ colorScheme });
@@ -97,7 +97,7 @@ const topOf = (key: string): number => {
 };
 
 test.each([1, 1.5, 2])('with 10,000 messages at most 300 are rendered, and loading older ones does not move the list (scale %s)', async (deviceScaleFactor) => {
-  const page = await stand.open('?scene=long#/with/amara/100', { deviceScaleFactor });
+  const page = await harness.open('?scene=long#/with/amara/100', { deviceScaleFactor });
   await page.waitForSelector('.message');
   for (let round = 0; round < 12; round += 1) {
     const before = await page.evaluate(async () => {
@@ -124,7 +124,7 @@ test.each([1, 1.5, 2])('with 10,000 messages at most 300 are rendered, and loadi
 
 test('every row of the message list is a whole number of pixels high', async () => {
   for (const scene of ['#/with/amara/100', '?scene=marks#/with/amara/100', '?scene=long#/with/amara/100', '?scene=gone#/with/ines/108']) {
-    const page = await stand.open(scene);
+    const page = await harness.open(scene);
     await page.waitForSelector('.message');
     expect(await page.evaluate(() => [...document.querySelectorAll('.log-content > *')].filter((row) => row.getBoundingClientRect().height % 1 !== 0).map((row) => row.outerHTML)), scene).toEqual([]);
     await page.context().close();
@@ -132,7 +132,7 @@ test('every row of the message list is a whole number of pixels high', async () 
 });
 
 test('the list follows new messages at its end, and stays in place when scrolled up', async () => {
-  const page = await stand.open('?scene=long#/with/amara/100');
+  const page = await harness.open('?scene=long#/with/amara/100');
   await page.waitForSelector('.message');
   const add = (key: string): Promise<void> => page.evaluate((name) => { window.scripted.timelines.get('amara')?.add({ key: name, id: 20_000n + BigInt(name.length), mine: false, senderId: 2n, body: `arrived ${name}`, unread: true, at: new Date() }); }, key);
   const fromEnd = (): Promise<number> => page.evaluate(() => { const box = document.querySelector('.log'); return box === null ? NaN : Math.abs(box.scrollHeight - box.clientHeight - box.scrollTop); });
@@ -154,7 +154,7 @@ test('the list follows new messages at its end, and stays in place when scrolled
 });
 
 test('a message counts as seen only once it is on screen', async () => {
-  const page = await stand.open('?scene=long#/with/amara/100');
+  const page = await harness.open('?scene=long#/with/amara/100');
   await page.waitForSelector('.message');
   const seen = (): Promise<string[]> => page.evaluate(() => (window.scripted.timelines.get('amara') as ScriptedTimeline).seenIds.map(String));
   await page.evaluate(() => { const box = document.querySelector('.log'); if (box) box.scrollTop -= 900; });
@@ -168,7 +168,7 @@ test('a message counts as seen only once it is on screen', async () => {
 });
 
 test('HTML in a message is shown as text', async () => {
-  const page = await stand.open('#/with/amara/100');
+  const page = await harness.open('#/with/amara/100');
   const body = '<img src=x onerror="document.title=1"> <script>document.title=2</script> javascript:alert(1) https://example.org/"onmouseover="x';
   await page.evaluate((text) => { window.scripted.timelines.get('amara')?.add({ key: 'evil', id: 9n, mine: false, senderId: 2n, body: text, unread: false, at: new Date() }); }, body);
   const message = page.locator('[data-key=evil] .body');
@@ -180,7 +180,7 @@ test('HTML in a message is shown as text', async () => {
 });
 
 test('Enter sends and Shift-Enter does not, and an overlong message is blocked with its excess shown', async () => {
-  const page = await stand.open('#/with/amara/100');
+  const page = await harness.open('#/with/amara/100');
   const box = page.getByRole('textbox', { name: 'Message to amara' });
   await box.fill('one');
   await box.press('Shift+Enter');
@@ -199,10 +199,10 @@ test('Enter sends and Shift-Enter does not, and an overlong message is blocked w
 });
 
 test('an unsent message reserves space for the current time, however long the tab has been open', async () => {
-  const page = await stand.open('#/with/amara/100', { locale: 'en-US' });
+  const page = await harness.open('#/with/amara/100', { locale: 'en-US' });
   const later = new Date(2031, 0, 5, 11, 59);
   await page.clock.setSystemTime(later);
-  await page.evaluate(() => { window.scripted.timelines.get('amara')?.add({ key: 'pending', mine: true, senderId: 1n, body: 'on its way', mark: 'sending', unread: false }); });
+  await page.evaluate(() => { window.scripted.timelines.get('amara')?.add({ key: 'pending', mine: true, senderId: 1n, body: 'on its way', status: 'sending', unread: false }); });
   const body = page.locator('[data-key=pending] .body');
   await body.waitFor();
   expect((await body.getAttribute('data-time'))?.replace('\u202f', ' ')).toBe('11:59 AM');
@@ -210,7 +210,7 @@ test('an unsent message reserves space for the current time, however long the ta
 });
 
 test('Ctrl-K, Alt-Shift-arrows, Esc and ? work, and a dialog restores the focus', async () => {
-  const page = await stand.open('#/with/amara/100');
+  const page = await harness.open('#/with/amara/100');
   const box = page.getByRole('textbox', { name: 'Message to amara' });
   await box.focus();
   await page.keyboard.press('Control+k');
@@ -242,7 +242,7 @@ test('Ctrl-K, Alt-Shift-arrows, Esc and ? work, and a dialog restores the focus'
 });
 
 test('the banner follows the connection state, and the title shows the unread count', async () => {
-  const page = await stand.open('?scene=marks#/with/amara/100');
+  const page = await harness.open('?scene=marks#/with/amara/100');
   await page.getByText("Messages can't be sent right now.").waitFor();
   expect(await page.title()).toBe('(132) Parley');
   await page.evaluate(() => { window.scripted.connection.value = { kind: 'live', node: 'http://x' }; });

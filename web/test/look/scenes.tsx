@@ -2,7 +2,7 @@
 import { render } from 'preact';
 import type { ConversationRow } from '../../src/model/contract/app';
 import type { ShownMessage } from '../../src/model/contract/messages';
-import { Page } from '../../src/ui/app_root';
+import { AppRoot } from '../../src/ui/app_root';
 import { clusterView, longTalk, people, ScriptedApp, talk, type ScriptedTimeline } from './scripted_app';
 
 const now = new Date();
@@ -36,7 +36,7 @@ function everyday(timeline: ScriptedTimeline): void {
     ['them', 2, 'Then the leader died and I did not even notice.'],
   ], now);
   timeline.fill(said.map((message): ShownMessage => (message.key === 'talk-12' ? { ...message, unread: true } : message)), 300);
-  timeline.newLineBefore.value = 'talk-12';
+  timeline.firstUnreadKey.value = 'talk-12';
 }
 
 function allMarks(timeline: ScriptedTimeline): void {
@@ -47,7 +47,7 @@ function allMarks(timeline: ScriptedTimeline): void {
     ['me', 0, 'Written while the cluster had no majority.', 'queued'],
     ['me', 0, 'This went to somebody who is no longer here.', 'failed'],
   ], now);
-  timeline.fill(said.map((message): ShownMessage => (message.mark === 'failed' ? { ...message, failure: 'Recipient does not exist.', canRetry: true } : message)), 300);
+  timeline.fill(said.map((message): ShownMessage => (message.status === 'failed' ? { ...message, failure: 'Recipient does not exist.', canRetry: true } : message)), 300);
 }
 
 // Right-to-left and mixed text, and messages that take unusual amounts of space.
@@ -62,7 +62,7 @@ function scripts(timeline: ScriptedTimeline): void {
 function manyUnread(timeline: ScriptedTimeline): void {
   const all = longTalk(120, now).map((message, index): ShownMessage => (index < 40 || message.mine ? message : { ...message, unread: true }));
   timeline.fill(all, 300);
-  timeline.newLineBefore.value = 'long-40';
+  timeline.firstUnreadKey.value = 'long-40';
 }
 
 function stage(app: ScriptedApp, scene: string): void {
@@ -101,4 +101,4 @@ const app = new ScriptedApp();
 stage(app, new URLSearchParams(location.search).get('scene') ?? '');
 Object.assign(window, { scripted: app });
 const root = document.getElementById('app');
-if (root) render(<Page app={app} />, root);
+if (root) render(<AppRoot app={app} />, root);

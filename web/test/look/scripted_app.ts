@@ -4,7 +4,7 @@ import { computed, signal, type Signal } from '@preact/signals';
 import type { App, Connection, ConversationRow, Theme } from '../../src/model/contract/app';
 import type { Access, PeopleSearch, Session } from '../../src/model/contract/accounts';
 import type { ClusterNode, ClusterView } from '../../src/model/contract/cluster';
-import type { Mark, ShownMessage, Timeline } from '../../src/model/contract/messages';
+import type { DeliveryStatus, ShownMessage, Timeline } from '../../src/model/contract/messages';
 import type { Outcome, Person } from '../../src/model/contract/common';
 import { kMaxShownMessages } from '../../src/model/contract/messages';
 import { lettersOf } from '../../src/model/common/names';
@@ -29,7 +29,7 @@ export class ScriptedTimeline implements Timeline {
   readonly unseen = computed(() => ({ above: 0, shown: new Set(this.messages.value.filter((message) => message.unread && !this.seenHere_.value.has(message.id ?? 0n)).map((message) => message.key)), below: this.newBelow.value }));
   readonly loading = signal<'older' | 'newer' | 'first' | null>(null);
   readonly error = signal<string | null>(null);
-  readonly newLineBefore = signal<string | null>(null);
+  readonly firstUnreadKey = signal<string | null>(null);
   readonly draft = signal('');
   readonly storageProblem = signal<string | null>(null);
   readonly tray = new DraftTray(refuse);
@@ -95,24 +95,24 @@ export class ScriptedTimeline implements Timeline {
     this.typed_ += 1;
     this.draft.value = '';
     const key = `typed-${this.typed_}`;
-    this.add({ key, mine: true, senderId: 1n, body, mark: 'sending', unread: false });
-    setTimeout(() => { this.change(key, { mark: 'committed', id: 900_000n + BigInt(this.typed_), at: new Date() }); }, 40);
+    this.add({ key, mine: true, senderId: 1n, body, status: 'sending', unread: false });
+    setTimeout(() => { this.change(key, { status: 'committed', id: 900_000n + BigInt(this.typed_), at: new Date() }); }, 40);
   }
-  retry(key: string): void { this.change(key, { mark: 'sending' }); }
+  retry(key: string): void { this.change(key, { status: 'sending' }); }
   discard(key: string): void { this.messages.value = this.messages.value.filter((message) => message.key !== key); }
   remove(keys: readonly string[]): Promise<Outcome> {
     this.messages.value = this.messages.value.filter((message) => !keys.includes(message.key));
     return Promise.resolve(ok);
   }
   jumpToFirstUnread(): Promise<void> {
-    this.newLineBefore.value = [...this.unseen.value.shown][0] ?? null;
+    this.firstUnreadKey.value = [...this.unseen.value.shown][0] ?? null;
     return Promise.resolve();
   }
-  seen(ids: readonly bigint[]): void {
+  markSeen(ids: readonly bigint[]): void {
     this.seenIds.push(...ids);
     this.seenHere_.value = new Set(this.seenIds);
   }
-  skipUnread(): void { this.seen(this.messages.value.flatMap((message) => (message.unread && message.id !== undefined ? [message.id] : []))); }
+  markAllSeen(): void { this.markSeen(this.messages.value.flatMap((message) => (message.unread && message.id !== undefined ? [message.id] : []))); }
   close(): void { /* Nothing to release. */ }
 }
 
@@ -120,14 +120,14 @@ export function clusterView(change: Partial<ClusterView> = {}, down: readonly nu
   const commit = 184_213n;
   const nodes: ClusterNode[] = [1, 2, 3, 4, 5].map((id) => ({
     id, role: down.includes(id) ? 'unknown' : id === leader ? 'leader' : 'follower', voter: true, peerAddr: `10.0.0.${id}:7701`, clientAddr: `10.0.0.${id}:7700`, httpAddr: `10.0.0.${id}:8080`,
-    matchIndex: down.includes(id) ? commit - 412n : commit - BigInt(id % 2), lag: down.includes(id) ? 412 : id % 2, healthy: !down.includes(id), asked: id === 1,
+    matchIndex: down.includes(id) ? commit - 412n : commit - BigInt(id % 2), lag: down.includes(id) ? 412 : id % 2, healthy: !down.includes(id), isReporter: id === 1,
     ...(down.includes(id) ? { lastContactMs: 7_400 } : { lastContactMs: 12 * id }),
   }));
   const writes = Array.from({ length: 60 }, (_, second) => Math.round(180 + 50 * Math.sin(second / 5) + 23 * Math.sin(second * 2.3)));
   return {
     clusterId: '5f0c2b7e91d34a6c', nodes, leaderId: leader, term: 7n, commitIndex: commit, appliedIndex: commit, writable: true, writesPerSecond: writes,
     leaderChanges: [{ term: 7n, leaderId: 2, at: new Date(Date.now() - 3 * 3_600_000), gapMs: 312 }, { term: 6n, leaderId: 1, at: new Date(Date.now() - 26 * 3_600_000), gapMs: 41 }],
-    askedNode: 'http://10.0.0.1:8080', askedId: 1, version: '0.2.0', reachable: true, ...change,
+    reporterOrigin: 'http://10.0.0.1:8080', reporterId: 1, version: '0.2.0', reachable: true, ...change,
   };
 }
 
@@ -136,10 +136,10 @@ const refuse = (): Promise<Outcome<never>> => Promise.resolve({ ok: false, unkno
 // Behaves like a release without rooms.
 const team: Team = {
   me: 1n,
-  files: { picture: () => () => undefined, isGone: () => false, sentBytes: () => 0, hasStaged: () => false, address: refuse, knownAddress: () => undefined, shared: refuse, uploads: refuse, remove: refuse, space: refuse, setLimits: refuse, setPicture: refuse },
-  people: { profile: () => undefined, show: () => () => undefined, refresh: () => undefined, describe: refuse },
+  files: { picture: () => () => undefined, isGone: () => false, sentBytes: () => 0, hasStaged: () => false, fetchUrl: refuse, cachedUrl: () => undefined, listShared: refuse, listUploads: refuse, remove: refuse, storageUsage: refuse, setLimits: refuse, setPicture: refuse },
+  people: { profile: () => undefined, show: () => () => undefined, refresh: () => undefined, updateProfile: refuse },
   rooms: { isLoaded: signal(true), changes: signal(0), refresh: () => Promise.resolve(), browse: refuse, find: refuse, members: refuse, create: refuse, update: refuse, join: refuse, leave: refuse, mute: refuse, changeMembers: refuse },
-  messages: { edit: refuse, retract: refuse, react: refuse, pin: refuse, story: refuse, pinned: refuse, search: refuse },
+  messages: { edit: refuse, retract: refuse, react: refuse, pin: refuse, history: refuse, pinned: refuse, search: refuse },
 };
 
 export class ScriptedApp implements App {
@@ -153,7 +153,7 @@ export class ScriptedApp implements App {
   readonly queuedCount = signal(0);
   readonly hasUnsaved = () => false;
   readonly settings = { markRead: signal(true), theme: signal<Theme>('system'), notify: signal(true), sound: signal(true) };
-  readonly notifications = { permission: signal('granted' as const), ask: () => Promise.resolve(), chime: () => true };
+  readonly notifications = { permission: signal('granted' as const), requestPermission: () => Promise.resolve(), playSound: () => true };
   readonly access: Access = {
     registration: () => Promise.resolve('open'),
     link: () => Promise.resolve({ ok: false, unknown: false, reason: 'LINK_NOT_FOUND', message: 'This link has expired.' }),
@@ -161,7 +161,7 @@ export class ScriptedApp implements App {
     sessions: () => Promise.resolve({ ok: true, value: { items: [{ id: '1', device: 'Firefox on Linux', address: '10.0.0.9', createdAt: new Date(), usedAt: new Date(), current: true }] } }),
     endSessions: () => Promise.resolve(ok),
     admin: signal(undefined),
-    checkStanding: () => Promise.resolve(),
+    refreshAdminStatus: () => Promise.resolve(),
   };
   readonly clusterSignal = signal<ClusterView | null>(clusterView());
   readonly timelines = new Map<string, ScriptedTimeline>();
@@ -181,7 +181,7 @@ export class ScriptedApp implements App {
     const search = {
       hasMore: true,
       stop: (): void => undefined,
-      more: (): Promise<Outcome<readonly Person[]>> => {
+      loadMore: (): Promise<Outcome<readonly Person[]>> => {
         search.hasMore = false;
         return Promise.resolve({ ok: true, value: people.filter((name) => lettersOf(name).includes(lettersOf(typed))).map((name) => ({ name, id: BigInt(people.indexOf(name) + 2) })) });
       },
@@ -198,14 +198,14 @@ export class ScriptedApp implements App {
   }
 }
 
-export function talk(lines: readonly (readonly [who: 'me' | 'them', minutesAgo: number, body: string, mark?: Mark])[], now: Date): ShownMessage[] {
-  return lines.map(([who, minutesAgo, body, mark], index) => {
+export function talk(lines: readonly (readonly [who: 'me' | 'them', minutesAgo: number, body: string, status?: DeliveryStatus])[], now: Date): ShownMessage[] {
+  return lines.map(([who, minutesAgo, body, status], index) => {
     const mine = who === 'me';
-    const waiting = mark === 'queued' || mark === 'sending' || mark === 'failed' || mark === 'retrying';
+    const waiting = status === 'queued' || status === 'sending' || status === 'failed' || status === 'retrying';
     return {
       key: `talk-${index}`, mine, senderId: mine ? 1n : 2n, body, unread: false,
       ...(waiting ? {} : { id: 184_000n + BigInt(index), at: new Date(now.getTime() - minutesAgo * kMinute_ms) }),
-      ...(mine && { mark: mark ?? 'read' }),
+      ...(mine && { status: status ?? 'read' }),
     };
   });
 }
@@ -215,6 +215,6 @@ export function longTalk(count: number, now: Date): ShownMessage[] {
   return Array.from({ length: count }, (_, index) => {
     const mine = index % 3 === 0;
     const body = `${index + 1}. ${Array.from({ length: 3 + ((index * 7) % 40) }, (_unused, at) => words[(index + at) % words.length]).join(' ')}`;
-    return { key: `long-${index}`, id: BigInt(index + 1), mine, senderId: mine ? 1n : 2n, body, unread: false, at: new Date(now.getTime() - (count - index) * 3 * kMinute_ms), ...(mine && { mark: 'read' as const }) };
+    return { key: `long-${index}`, id: BigInt(index + 1), mine, senderId: mine ? 1n : 2n, body, unread: false, at: new Date(now.getTime() - (count - index) * 3 * kMinute_ms), ...(mine && { status: 'read' as const }) };
   });
 }

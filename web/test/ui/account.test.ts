@@ -1,11 +1,11 @@
 // Tests of input in the account forms, and of shortcuts on non-English keyboards.
 import { expect, test } from 'vitest';
-import { nameOf, nameProblem, passwordProblem } from '../../src/ui/account/account_validation';
+import { normalizeName, nameProblem, passwordProblem } from '../../src/ui/account/account_validation';
 import { isLetter, isQuestionMark } from '../../src/ui/controls/keyboard';
 
 test('a name is normalized from the forms that phone keyboards produce', () => {
   for (const typed of ['bob', 'Bob ', ' bob', 'BOB\u00a0', '\tbob\n', '\u200ebob\u200b', '\uff22\uff4f\uff42']) {
-    expect(nameOf(typed), JSON.stringify(typed)).toBe('bob');
+    expect(normalizeName(typed), JSON.stringify(typed)).toBe('bob');
     expect(nameProblem(typed), JSON.stringify(typed)).toBeNull();
   }
 });

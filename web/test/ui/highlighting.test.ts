@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs';
 
 import { expect, test } from 'vitest';
 
-import { splitAtMentions, splitAtSought, typedMention } from '../../src/ui/text/highlighting';
-import { fragmentOf, placeOf } from '../../src/ui/state/routes';
+import { splitAtMentions, splitAtMatches, typedMention } from '../../src/ui/text/highlighting';
+import { fragmentOf, parseRoute } from '../../src/ui/state/routes';
 import { searchWords } from '../../src/ui/text/search_words';
 
 test('only mentioned users are highlighted, and an email address is not a mention', () => {
@@ -13,9 +13,9 @@ test('only mentioned users are highlighted, and an email address is not a mentio
 });
 
 test('search terms are highlighted regardless of accents, filters are not, and a long text is shortened', () => {
-  expect(splitAtSought('Café cafes: ann plans a room', 'CAFE plan* from:ann in:"a room"').join('|')).toBe('|Café| cafes: ann |plans| a room');
-  expect(splitAtSought('去北京', '京')).toEqual(['去北', '京', '']);
-  expect(splitAtSought(`${'hay '.repeat(500)}needle`, 'needle')).toEqual([`…${'hay '.repeat(20)}`, 'needle', '']);
+  expect(splitAtMatches('Café cafes: ann plans a room', 'CAFE plan* from:ann in:"a room"').join('|')).toBe('|Café| cafes: ann |plans| a room');
+  expect(splitAtMatches('去北京', '京')).toEqual(['去北', '京', '']);
+  expect(splitAtMatches(`${'hay '.repeat(500)}needle`, 'needle')).toEqual([`…${'hay '.repeat(20)}`, 'needle', '']);
 });
 
 test('the app splits a text into the same words as the node', () => {
@@ -33,11 +33,11 @@ test.each([
   ['C, C# and C++', 'c++', 'C, C# and |C++|'],
   ['next to next year', '"next year" year', 'next to |next year|'],
 ])('in %s, the query %s highlights what the node matched', (text, query, marked) => {
-  expect(splitAtSought(text, query).join('|')).toBe(marked);
+  expect(splitAtMatches(text, query).join('|')).toBe(marked);
 });
 
 test("a room's URL can hold any room name", () => {
   for (const peer of ['#cluster', '#a/b #100%', '#צוות']) {
-    for (const place of [{ peer, cluster: false }, { peer, conversationId: 7n, cluster: true }]) expect(placeOf(fragmentOf(place))).toEqual(place);
+    for (const place of [{ peer, cluster: false }, { peer, conversationId: 7n, cluster: true }]) expect(parseRoute(fragmentOf(place))).toEqual(place);
   }
 });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { ShownMessage } from '../../src/model/contract/messages';
-import { anchorsOf, correction, isAtEnd, isSeen } from '../../src/ui/messages/scroll_anchoring';
+import { anchorsOf, scrollCorrection, isAtEnd, isSeen } from '../../src/ui/messages/scroll_anchoring';
 import { rowsOf, type Row } from '../../src/ui/messages/message_grouping';
 import { dayLabel, durationLabel, msToNextDay, rowLabel } from '../../src/ui/text/time_format';
 
@@ -52,11 +52,11 @@ test('the scroll anchor is the first fully visible message, or the next one that
   const anchors = anchorsOf([{ key: 'a', top: -90, bottom: -10 }, { key: 'b', top: -8, bottom: 40 }, { key: 'c', top: 42, bottom: 90 }, { key: 'd', top: 92, bottom: 200 }, { key: 'e', top: 600, bottom: 640 }], 500);
   expect(anchors.map((anchor) => anchor.key)).toEqual(['c', 'd', 'b']);
   const all: Record<string, number> = { b: 992, c: 1_042, d: 1_092 };
-  expect(correction(anchors, (key) => all[key])).toBe(1_000);
+  expect(scrollCorrection(anchors, (key) => all[key])).toBe(1_000);
   const withoutC: Record<string, number> = { b: 992, d: 1_040 };
-  expect(correction(anchors, (key) => withoutC[key])).toBe(948);
-  expect(correction(anchors, () => undefined)).toBe(0);
-  expect(correction([], () => 5)).toBe(0);
+  expect(scrollCorrection(anchors, (key) => withoutC[key])).toBe(948);
+  expect(scrollCorrection(anchors, () => undefined)).toBe(0);
+  expect(scrollCorrection([], () => 5)).toBe(0);
 });
 
 test('the list counts as at its end only within 48 pixels of it', () => {

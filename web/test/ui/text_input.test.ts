@@ -1,7 +1,7 @@
 // Tests of typed and pasted text: line breaks from other programs, and the meaning of Enter.
 import { expect, test } from 'vitest';
 import { endsRightToLeft } from '../../src/ui/text/text_direction';
-import { isText, meaningOfEnter } from '../../src/ui/controls/keyboard';
+import { isTextInput, enterAction } from '../../src/ui/controls/keyboard';
 import { withLineBreaks } from '../../src/ui/text/line_breaks';
 
 test('the line breaks of other programs become newlines', () => {
@@ -18,21 +18,21 @@ test("the last line's direction decides on which side the time is shown", () => 
 const enter = { isComposing: false, keyCode: 13, shiftKey: false, altKey: false, ctrlKey: false, metaKey: false };
 
 test('Enter sends on a physical keyboard and adds a line on a touch screen, and Ctrl- or Cmd-Enter always sends', () => {
-  expect([meaningOfEnter(enter, false), meaningOfEnter(enter, true)]).toEqual(['send', 'new_line']);
-  for (const key of ['shiftKey', 'altKey'] as const) expect(meaningOfEnter({ ...enter, [key]: true }, false), key).toBe('new_line');
-  for (const key of ['ctrlKey', 'metaKey'] as const) expect(meaningOfEnter({ ...enter, [key]: true }, true), key).toBe('send');
+  expect([enterAction(enter, false), enterAction(enter, true)]).toEqual(['send', 'new_line']);
+  for (const key of ['shiftKey', 'altKey'] as const) expect(enterAction({ ...enter, [key]: true }, false), key).toBe('new_line');
+  for (const key of ['ctrlKey', 'metaKey'] as const) expect(enterAction({ ...enter, [key]: true }, true), key).toBe('send');
 });
 
 test('letters and pasting count as text input, and other keys do not', () => {
   const plain = { key: 'a', keyCode: 65, ctrlKey: false, metaKey: false, altKey: false };
-  for (const more of [{}, { key: 'é' }, { key: '漢' }, { key: 'Dead' }, { key: 'Process', keyCode: 229 }, { key: '@', ctrlKey: true, altKey: true }, { key: 'v', ctrlKey: true }, { key: 'V', metaKey: true }]) expect(isText({ ...plain, ...more }), JSON.stringify(more)).toBe(true);
-  for (const more of [{ key: ' ' }, { key: 'Tab' }, { key: 'Enter' }, { key: 'c', ctrlKey: true }, { key: 'ArrowUp' }, { key: 'F5' }]) expect(isText({ ...plain, ...more }), JSON.stringify(more)).toBe(false);
+  for (const more of [{}, { key: 'é' }, { key: '漢' }, { key: 'Dead' }, { key: 'Process', keyCode: 229 }, { key: '@', ctrlKey: true, altKey: true }, { key: 'v', ctrlKey: true }, { key: 'V', metaKey: true }]) expect(isTextInput({ ...plain, ...more }), JSON.stringify(more)).toBe(true);
+  for (const more of [{ key: ' ' }, { key: 'Tab' }, { key: 'Enter' }, { key: 'c', ctrlKey: true }, { key: 'ArrowUp' }, { key: 'F5' }]) expect(isTextInput({ ...plain, ...more }), JSON.stringify(more)).toBe(false);
 });
 
 test("the Enter that confirms an input method's composition does not send, including in Safari", () => {
   for (const isTouch of [true, false]) {
-    expect(meaningOfEnter({ ...enter, isComposing: true }, isTouch)).toBe('nothing');
-    expect(meaningOfEnter({ ...enter, keyCode: 229 }, isTouch)).toBe('nothing');
-    expect(meaningOfEnter({ ...enter, keyCode: 229, ctrlKey: true }, isTouch)).toBe('nothing');
+    expect(enterAction({ ...enter, isComposing: true }, isTouch)).toBe('nothing');
+    expect(enterAction({ ...enter, keyCode: 229 }, isTouch)).toBe('nothing');
+    expect(enterAction({ ...enter, keyCode: 229, ctrlKey: true }, isTouch)).toBe('nothing');
   }
 });

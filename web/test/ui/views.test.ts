@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import type { ConversationRow } from '../../src/model/contract/app';
-import { barsOf, ceilingOf, momentX, type Box } from '../../src/ui/cluster/chart_geometry';
-import { quorumOf, roleName, verdictOf } from '../../src/ui/cluster/cluster_summary';
-import { colourOf, initialsOf, kAvatarColours } from '../../src/ui/controls/avatar_initials';
-import { chosenAt, matchingRows, nextUnread, patternTest } from '../../src/ui/text/name_matching';
-import { fragmentOf, placeOf } from '../../src/ui/state/routes';
+import { barsOf, ceilingOf, timeToX, type Box } from '../../src/ui/cluster/chart_geometry';
+import { quorumOf, roleName, summarizeCluster } from '../../src/ui/cluster/cluster_summary';
+import { colorOf, initialsOf, kAvatarColors } from '../../src/ui/controls/avatar_initials';
+import { selectedIndex, matchingRows, nextUnread, patternTest } from '../../src/ui/text/name_matching';
+import { fragmentOf, parseRoute } from '../../src/ui/state/routes';
 import { bannerText, tabTitle, waitingText } from '../../src/ui/text/labels';
 import { clusterView } from '../look/scripted_app';
 
@@ -23,10 +23,10 @@ test('a pattern matches by substring or glob, and is never treated as a regular 
 test('Enter opens the manual selection, else an exact match, else the first choice once the search has settled', () => {
   const choice = (name: string, gone = false) => ({ key: `${name}${String(gone)}`, peer: { name }, gone });
   const choices = [choice('bobby'), choice('bob', true), choice('bob')];
-  expect([chosenAt(choices, 'bob', null, false), chosenAt(choices, '@bob', null, true), chosenAt(choices, 'bob', 'bobbyfalse', true)]).toEqual([2, 2, 0]);
-  expect([chosenAt(choices, 'bo', null, false), chosenAt(choices, 'bo', null, true), chosenAt([], 'bo', null, true)]).toEqual([-1, 0, -1]);
+  expect([selectedIndex(choices, 'bob', null, false), selectedIndex(choices, '@bob', null, true), selectedIndex(choices, 'bob', 'bobbyfalse', true)]).toEqual([2, 2, 0]);
+  expect([selectedIndex(choices, 'bo', null, false), selectedIndex(choices, 'bo', null, true), selectedIndex([], 'bo', null, true)]).toEqual([-1, 0, -1]);
   // The selection follows its choice to the new index.
-  expect(chosenAt([choice('carl'), ...choices], 'bo', 'bobbyfalse', true)).toBe(1);
+  expect(selectedIndex([choice('carl'), ...choices], 'bo', 'bobbyfalse', true)).toBe(1);
 });
 
 test('the next unread conversation is found in both directions, wrapping around', () => {
@@ -38,9 +38,9 @@ test('the next unread conversation is found in both directions, wrapping around'
 
 test('a route survives conversion to a URL fragment and back', () => {
   for (const place of [{ cluster: false }, { cluster: true }, { peer: 'bob', cluster: false }, { peer: 'cluster', cluster: false }, { peer: 'cluster', cluster: true }, { peer: 'a/ b%', conversationId: 18_446_744_073_709_551_615n, cluster: true }]) {
-    expect(placeOf(fragmentOf(place))).toEqual(place);
+    expect(parseRoute(fragmentOf(place))).toEqual(place);
   }
-  for (const odd of ['', '#', '#/x', '#/with', '#/with/', '#/with/%E0%A4%A']) expect(placeOf(odd)).toEqual({ cluster: false });
+  for (const odd of ['', '#', '#/x', '#/with', '#/with/', '#/with/%E0%A4%A']) expect(parseRoute(odd)).toEqual({ cluster: false });
 });
 
 test('the banner describes problems without jargon, and is absent while connected', () => {
@@ -52,12 +52,12 @@ test('the banner describes problems without jargon, and is absent while connecte
 });
 
 test('the cluster summary counts only voters, and states how many more may fail', () => {
-  expect(verdictOf(clusterView())).toMatchObject({ tone: 'good', detail: 'Node 2 is the leader in term 7. The cluster can tolerate 2 more failures.' });
-  expect(verdictOf(clusterView({}, [3, 4]))).toMatchObject({ tone: 'warning', detail: 'Node 2 is the leader in term 7. One more failure will stop sending.' });
-  expect(verdictOf(clusterView({ writable: false, leaderId: 0 }, [2, 3, 4]))).toMatchObject({ headline: 'Read-only: no majority' });
-  expect(verdictOf(clusterView({ writable: false, leaderId: 0 }, [2]))).toMatchObject({ headline: 'Electing a leader…' });
-  expect(verdictOf(clusterView({ writable: false, disksFull: true })).headline).toBe('Read-only: the disks are full');
-  expect(verdictOf(clusterView({ reachable: false })).headline).toBe('No node is responding');
+  expect(summarizeCluster(clusterView())).toMatchObject({ tone: 'good', detail: 'Node 2 is the leader in term 7. The cluster can tolerate 2 more failures.' });
+  expect(summarizeCluster(clusterView({}, [3, 4]))).toMatchObject({ tone: 'warning', detail: 'Node 2 is the leader in term 7. One more failure will stop sending.' });
+  expect(summarizeCluster(clusterView({ writable: false, leaderId: 0 }, [2, 3, 4]))).toMatchObject({ headline: 'Read-only: no majority' });
+  expect(summarizeCluster(clusterView({ writable: false, leaderId: 0 }, [2]))).toMatchObject({ headline: 'Electing a leader…' });
+  expect(summarizeCluster(clusterView({ writable: false, disksFull: true })).headline).toBe('Read-only: the disks are full');
+  expect(summarizeCluster(clusterView({ reachable: false })).headline).toBe('No node is responding');
   const nodes = clusterView().nodes.map((node) => ({ ...node, voter: node.id < 5 }));
   expect(quorumOf(nodes)).toEqual({ voters: 4, healthy: 4, needed: 3 });
 });
@@ -66,9 +66,9 @@ test('the cluster summary includes learners, both catching up and down', () => {
   const view = clusterView({}, [4, 5]);
   const [leader, fourth] = [view.nodes[1]!, view.nodes[3]!];
   const shrunk = { ...view, nodes: view.nodes.map((node) => ({ ...node, voter: node.id < 4 })) };
-  expect(verdictOf(shrunk)).toEqual({ tone: 'warning', headline: 'Degraded: 3 of 5 nodes are healthy', detail: 'Node 2 is the leader in term 7. The cluster can tolerate one more failure.' });
+  expect(summarizeCluster(shrunk)).toEqual({ tone: 'warning', headline: 'Degraded: 3 of 5 nodes are healthy', detail: 'Node 2 is the leader in term 7. The cluster can tolerate one more failure.' });
   const grown = { ...clusterView(), nodes: clusterView().nodes.map((node) => ({ ...node, voter: node.id < 5 })) };
-  expect(verdictOf(grown)).toEqual({ tone: 'good', headline: 'All 5 nodes are healthy', detail: 'Node 2 is the leader in term 7. The cluster can tolerate one more failure. Node 5 is catching up and is not a voter yet.' });
+  expect(summarizeCluster(grown)).toEqual({ tone: 'good', headline: 'All 5 nodes are healthy', detail: 'Node 2 is the leader in term 7. The cluster can tolerate one more failure. Node 5 is catching up and is not a voter yet.' });
   expect([leader, fourth, { ...fourth, voter: false }, { ...fourth, voter: false, healthy: true }].map(roleName)).toEqual(['Leader', 'Down', 'Down', 'Catching up']);
 });
 
@@ -79,16 +79,16 @@ test('the chart puts the newest second at the right edge and every bar inside it
   expect(bars.map((bar) => bar.height)).toEqual([0, 55, 110]);
   expect(bars[2]!.x + bars[2]!.width).toBeLessThanOrEqual(box.width - box.right);
   expect(barsOf(Array.from({ length: 90 }, () => 3), box)).toHaveLength(60);
-  expect([momentX(60_000, 60_000, box), momentX(0, 60_000, box), momentX(0, 60_001, box), momentX(70_000, 60_000, box)]).toEqual([630, 30, null, 630]);
+  expect([timeToX(60_000, 60_000, box), timeToX(0, 60_000, box), timeToX(0, 60_001, box), timeToX(70_000, 60_000, box)]).toEqual([630, 30, null, 630]);
 });
 
 test('initials work in any script, and similar names get different colours', () => {
   const initials = { ada: 'AD', 'li.wei': 'LW', 'grace-h': 'GH', eleni_p: 'EP', x: 'X', user17: 'U7', 'a-name-of-thirty-two-characters-1': 'A1', '42': '4', '.': '?', 'анна': 'АН', 'שרה כהן': 'ש', '王小明': '王', 'e\u0301mile': 'E\u0301M', 'ßa': 'ßA', 'محمد': 'م' };
   for (const [name, its] of Object.entries(initials)) expect(initialsOf(name), name).toBe(its);
   const names = Array.from({ length: 600 }, (_, index) => `user${String(index)}`);
-  const counts = names.reduce((all, name) => all.set(colourOf(name), (all.get(colourOf(name)) ?? 0) + 1), new Map<number, number>());
-  expect(counts.size).toBe(kAvatarColours);
-  expect(Math.max(...counts.values())).toBeLessThan(2 * (600 / kAvatarColours));
+  const counts = names.reduce((all, name) => all.set(colorOf(name), (all.get(colorOf(name)) ?? 0) + 1), new Map<number, number>());
+  expect(counts.size).toBe(kAvatarColors);
+  expect(Math.max(...counts.values())).toBeLessThan(2 * (600 / kAvatarColors));
   const team = ['amara', 'bjorn.larsen', 'chiamaka', 'dmitri', 'eleni_p', 'farid', 'grace-h', 'hiroshi', 'ines', 'jonas.w', 'kofi', 'lena'];
-  expect(new Set(team.map((name) => `${initialsOf(name)}${String(colourOf(name))}`)).size).toBe(team.length);
+  expect(new Set(team.map((name) => `${initialsOf(name)}${String(colorOf(name))}`)).size).toBe(team.length);
 });

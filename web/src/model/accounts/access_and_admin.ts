@@ -5,54 +5,54 @@ import { computed, signal, type ReadonlySignal } from '@preact/signals';
 
 import * as api from '../../gen/parley/v1/api_pb';
 import type { Caller } from '../../api/caller';
-import { sentenceOf } from './audit_log_text';
+import { describeAuditEntry } from './audit_log_text';
 import type { Access, Admin, Link, NewLink, Session } from '../contract/accounts';
 import type { Person } from '../contract/common';
 import { inLatinLetters, isGlob } from '../common/names';
 import { dateOf } from '../common/cluster_reader';
-import { answered, finished } from '../common/outcomes';
+import { toOutcome, toEmptyOutcome } from '../common/outcomes';
 
 const kPageSize = 50;
-const kMostGlobChars = 64;
+const kMaxGlobChars = 64;
 const kRegistrations = { open: api.Registration.OPEN, invitation: api.Registration.INVITATION, closed: api.Registration.CLOSED };
-const kStandings = { member: api.Standing.MEMBER, admin: api.Standing.ADMIN, disabled: api.Standing.DISABLED };
+const kAccountStatuses = { member: api.Standing.MEMBER, admin: api.Standing.ADMIN, disabled: api.Standing.DISABLED };
 const accounts = api.AccountService.method;
 const admins = api.AdminService.method;
 
 const keyOf = <K extends string, V>(table: Record<K, V>, value: V): K | undefined => (Object.keys(table) as K[]).find((key) => table[key] === value);
 
 // Sends the id too, because another account may have taken the name since the list was loaded.
-const named = (person: Person | undefined) => person && { name: person.name, accountId: person.id };
-const linkOf = (link = create(api.LinkSchema)): Link => ({ ...link, expiresAt: dateOf(link.expiresAt) });
+const accountRef = (person: Person | undefined) => person && { name: person.name, accountId: person.id };
+const linkOf = (link = create(api.LinkSchema)): Link => ({ ...link, resetsAccount: link.resets, expiresAt: dateOf(link.expiresAt) });
 const newLinkOf = ({ link, code }: api.CreateInvitationResponse | api.CreateResetLinkResponse): NewLink => ({ ...linkOf(link), code });
 
 // Turns typed text into a glob, so that "Li Wei" finds li.wei.
 function patternOf(typed: string): string {
-  return (isGlob(typed) ? typed.trim().toLowerCase() : inLatinLetters(` ${typed} `).replace(/[^\p{L}\d]+/gu, '*')).slice(0, kMostGlobChars);
+  return (isGlob(typed) ? typed.trim().toLowerCase() : inLatinLetters(` ${typed} `).replace(/[^\p{L}\d]+/gu, '*')).slice(0, kMaxGlobChars);
 }
 
 function readRegistration(caller: Caller, stale: boolean) {
-  return answered(caller.read(accounts.getRegistration, { stale }), ({ registration }) => keyOf(kRegistrations, registration) ?? 'open');
+  return toOutcome(caller.read(accounts.getRegistration, { stale }), ({ registration }) => keyOf(kRegistrations, registration) ?? 'open');
 }
 
 function createAdmin(caller: Caller): Admin {
   return {
     registration: () => readRegistration(caller, false),
-    setRegistration: (to) => finished(caller.write(admins.setRegistration, (requestId) => ({ registration: kRegistrations[to], requestId }))),
+    setRegistration: (to) => toEmptyOutcome(caller.write(admins.setRegistration, (requestId) => ({ registration: kRegistrations[to], requestId }))),
     // Like a login, this write has no request id and is retried like a read. A retry can leave an extra link
     // behind, which is harmless because its code was never shown.
-    invite: (uses, days) => answered(caller.read(admins.createInvitation, { uses, days }), newLinkOf),
-    resetLink: (person) => answered(caller.read(admins.createResetLink, { ...named(person) }), newLinkOf),
-    links: () => answered(caller.read(admins.listLinks, {}), ({ links }) => ({ items: links.map(linkOf) })),
-    revoke: (linkId) => finished(caller.write(admins.revokeLink, (requestId) => ({ linkId, requestId }))),
-    people: (typed, pageToken) => answered(caller.read(admins.listPeople, { pattern: patternOf(typed), pageSize: kPageSize, pageToken }), (answer) => ({
-      items: answer.people.flatMap(({ account, standing }) => (account ? { name: account.name, id: account.id, standing: keyOf(kStandings, standing) ?? 'member' } : [])),
-      next: answer.nextPageToken,
+    invite: (uses, days) => toOutcome(caller.read(admins.createInvitation, { uses, days }), newLinkOf),
+    resetLink: (person) => toOutcome(caller.read(admins.createResetLink, { ...accountRef(person) }), newLinkOf),
+    links: () => toOutcome(caller.read(admins.listLinks, {}), ({ links }) => ({ items: links.map(linkOf) })),
+    revoke: (linkId) => toEmptyOutcome(caller.write(admins.revokeLink, (requestId) => ({ linkId, requestId }))),
+    people: (typed, pageToken) => toOutcome(caller.read(admins.listPeople, { pattern: patternOf(typed), pageSize: kPageSize, pageToken }), (response) => ({
+      items: response.people.flatMap(({ account, standing }) => (account ? { name: account.name, id: account.id, status: keyOf(kAccountStatuses, standing) ?? 'member' } : [])),
+      next: response.nextPageToken,
     })),
-    setStanding: (person, to) => finished(caller.write(admins.setStanding, (requestId) => ({ ...named(person), standing: kStandings[to], requestId }))),
-    auditLog: (adminsOnly, pageToken) => answered(caller.read(admins.listAuditLog, { adminsOnly, pageSize: kPageSize, pageToken }), (answer) => ({
-      items: answer.entries.map((entry) => ({ sentence: sentenceOf(entry), at: dateOf(entry.at), device: entry.device, address: entry.address })),
-      next: answer.nextPageToken,
+    setStatus: (person, to) => toEmptyOutcome(caller.write(admins.setStanding, (requestId) => ({ ...accountRef(person), standing: kAccountStatuses[to], requestId }))),
+    auditLog: (adminsOnly, pageToken) => toOutcome(caller.read(admins.listAuditLog, { adminsOnly, pageSize: kPageSize, pageToken }), (response) => ({
+      items: response.entries.map((entry) => ({ description: describeAuditEntry(entry), at: dateOf(entry.at), device: entry.device, address: entry.address })),
+      next: response.nextPageToken,
     })),
   };
 }
@@ -63,18 +63,18 @@ export function createAccess(caller: Caller, session: ReadonlySignal<Session>): 
   return {
     // Nodes of older releases lack this method, and let anyone register.
     registration: () => readRegistration(caller, true).then((outcome) => (outcome.ok ? outcome.value : 'open')),
-    link: (code) => answered(caller.read(accounts.getLink, { code }), ({ link }) => linkOf(link)),
-    resetPassword: (code, newPassword) => finished(caller.write(accounts.resetPassword, (requestId) => ({ code, newPassword, requestId }))),
-    sessions: (of) => answered(caller.read(accounts.listSessions, { name: of?.name ?? '' }), ({ sessions }) => ({
+    link: (code) => toOutcome(caller.read(accounts.getLink, { code }), ({ link }) => linkOf(link)),
+    resetPassword: (code, newPassword) => toEmptyOutcome(caller.write(accounts.resetPassword, (requestId) => ({ code, newPassword, requestId }))),
+    sessions: (of) => toOutcome(caller.read(accounts.listSessions, { name: of?.name ?? '' }), ({ sessions }) => ({
       items: sessions.map((each) => ({ ...each, createdAt: dateOf(each.createdAt), usedAt: dateOf(each.usedAt) })).sort((a, b) => Number(b.current) - Number(a.current)),
     })),
-    endSessions: (of, sessionId = '') => finished(caller.write(accounts.endSessions, (requestId) => ({ ...named(of), sessionId, requestId }))),
+    endSessions: (of, sessionId = '') => toEmptyOutcome(caller.write(accounts.endSessions, (requestId) => ({ ...accountRef(of), sessionId, requestId }))),
     admin: computed(() => (adminSession.value === session.value ? admin : undefined)),
-    async checkStanding() {
-      const asked = session.peek();
-      if (asked.kind !== 'signed_in') return;
-      const isAdmin = await answered(caller.read(accounts.getAccount, { name: asked.name }), ({ standing }) => standing === api.Standing.ADMIN);
-      if (isAdmin.ok && asked === session.peek()) adminSession.value = isAdmin.value ? asked : undefined;
+    async refreshAdminStatus() {
+      const checkedSession = session.peek();
+      if (checkedSession.kind !== 'signed_in') return;
+      const isAdmin = await toOutcome(caller.read(accounts.getAccount, { name: checkedSession.name }), ({ standing }) => standing === api.Standing.ADMIN);
+      if (isAdmin.ok && checkedSession === session.peek()) adminSession.value = isAdmin.value ? checkedSession : undefined;
     },
   };
 }

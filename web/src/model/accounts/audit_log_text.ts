@@ -1,7 +1,7 @@
 // Describes an audit log entry in a sentence.
 import { Action, type AuditEntry } from '../../gen/parley/v1/api_pb';
 
-export function sentenceOf({ action, actor, subject, linkId }: AuditEntry): string {
+export function describeAuditEntry({ action, actor, subject, linkId }: AuditEntry): string {
   const who = actor || 'The operator';
   const owner = subject || actor;
   const link = `link ${linkId.toString()}`;

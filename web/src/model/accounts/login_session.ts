@@ -7,33 +7,33 @@ import type { Caller } from '../../api/caller';
 import { CallError } from '../../api/errors';
 import type { Session } from '../contract/accounts';
 import type { Outcome } from '../contract/common';
-import type { KeyValue } from '../browser/platform';
-import { done, failure } from '../common/outcomes';
+import type { KeyValueStore } from '../browser/platform';
+import { done, toFailure } from '../common/outcomes';
 
-const kLogOut_ms = 4_000;
-const kName = 'parley.session';
+const kLogOutTimeout_ms = 4_000;
+const kSessionKey = 'parley.session';
 
-interface Kept {
+interface StoredSession {
   readonly token: string;
   readonly name: string;
   readonly id: string;
 }
 
-export class SessionKeeper {
+export class SessionManager {
   private readonly current = signal<Session>({ kind: 'loading' });
   private readonly stop: () => void;
 
   constructor(
-    private readonly keyValue: KeyValue,
+    private readonly keyValue: KeyValueStore,
     private readonly caller: Caller,
     // Deletes an account's data from this browser. 'read' deletes the cached data and the unsent files.
     // 'everything' is for a deleted account, and also deletes the drafts and the whole outbox.
-    private readonly forget: (account: string, what: 'read' | 'everything') => Promise<void>,
+    private readonly forget: (account: string, scope: 'read' | 'everything') => Promise<void>,
   ) {
     caller.onSessionEnd = (token) => {
       if (token !== undefined && token === caller.token) this.end('Your session has ended. Please log in again.');
     };
-    this.stop = keyValue.onChange((name) => { if (name === kName) this.adopt(); });
+    this.stop = keyValue.onChange((name) => { if (name === kSessionKey) this.loadStoredSession(); });
   }
 
   get session(): ReadonlySignal<Session> {
@@ -41,9 +41,9 @@ export class SessionKeeper {
   }
 
   // Switches to the session in localStorage. Called at startup, and when another tab logs in or out.
-  adopt(): void {
-    const kept = this.kept();
-    if (kept) this.signIn(kept);
+  loadStoredSession(): void {
+    const stored = this.stored();
+    if (stored) this.signIn(stored);
     else if (this.current.peek().kind !== 'signed_out') this.signOut();
   }
 
@@ -53,23 +53,23 @@ export class SessionKeeper {
 
   // Ends the session of `token` in this browser. If another tab has logged in again meanwhile, switches to
   // that session.
-  end(why: string | undefined, token = this.caller.token): void {
-    const kept = this.kept();
-    if (kept && kept.token !== token) {
-      this.signIn(kept);
+  end(notice: string | undefined, token = this.caller.token): void {
+    const stored = this.stored();
+    if (stored && stored.token !== token) {
+      this.signIn(stored);
       return;
     }
-    this.keyValue.set(kName, null);
-    this.signOut(why);
+    this.keyValue.set(kSessionKey, null);
+    this.signOut(notice);
   }
 
   async register(name: string, password: string, invitation: string): Promise<Outcome> {
     try {
-      const answer = await this.caller.write(AccountService.method.createAccount, (requestId) => ({ name, password, invitation, requestId }));
-      this.begin(answer.account, answer.token);
+      const response = await this.caller.write(AccountService.method.createAccount, (requestId) => ({ name, password, invitation, requestId }));
+      this.begin(response.account, response.token);
       return done;
     } catch (error) {
-      return failure(error);
+      return toFailure(error);
     }
   }
 
@@ -77,11 +77,11 @@ export class SessionKeeper {
   // harmless.
   async logIn(name: string, password: string): Promise<Outcome> {
     try {
-      const answer = await this.caller.read(AccountService.method.logIn, { name, password });
-      this.begin(answer.account, answer.token);
+      const response = await this.caller.read(AccountService.method.logIn, { name, password });
+      this.begin(response.account, response.token);
       return done;
     } catch (error) {
-      return failure(error);
+      return toFailure(error);
     }
   }
 
@@ -91,12 +91,12 @@ export class SessionKeeper {
     const { token } = this.caller;
     const account = this.account();
     try {
-      await this.caller.write(AccountService.method.logOut, (requestId) => ({ requestId }), { timeout_ms: kLogOut_ms });
+      await this.caller.write(AccountService.method.logOut, (requestId) => ({ requestId }), { timeout_ms: kLogOutTimeout_ms });
     } catch (error) {
-      if (!(error instanceof CallError) || error.reason !== 'SESSION_ENDED') outcome = failure(error);
+      if (!(error instanceof CallError) || error.reason !== 'SESSION_ENDED') outcome = toFailure(error);
     }
-    const why = outcome.ok ? undefined : "You're logged out in this browser, but the server didn't confirm it. The session will expire within 30 days.";
-    this.end(why, token);
+    const notice = outcome.ok ? undefined : "You're logged out in this browser, but the server didn't confirm it. The session will expire within 30 days.";
+    this.end(notice, token);
     if (account !== undefined) await this.forget(account, 'read');
     return outcome;
   }
@@ -106,7 +106,7 @@ export class SessionKeeper {
       await this.caller.write(AccountService.method.changePassword, (requestId) => ({ password, newPassword, requestId }));
       return done;
     } catch (error) {
-      return failure(error);
+      return toFailure(error);
     }
   }
 
@@ -116,7 +116,7 @@ export class SessionKeeper {
     try {
       await this.caller.write(AccountService.method.deleteAccount, (requestId) => ({ password, requestId }));
     } catch (error) {
-      return failure(error);
+      return toFailure(error);
     }
     this.end('Your account has been deleted.', token);
     if (account !== undefined) await this.forget(account, 'everything');
@@ -125,21 +125,21 @@ export class SessionKeeper {
 
   private begin(account: Account | undefined, token: string): void {
     if (!account) throw new Error('the response has no account');
-    const kept: Kept = { token, name: account.name, id: account.id.toString() };
-    this.keyValue.set(kName, JSON.stringify(kept));
-    this.signIn(kept);
+    const stored: StoredSession = { token, name: account.name, id: account.id.toString() };
+    this.keyValue.set(kSessionKey, JSON.stringify(stored));
+    this.signIn(stored);
   }
 
-  private signIn(kept: Kept): void {
-    this.caller.token = kept.token;
+  private signIn(stored: StoredSession): void {
+    this.caller.token = stored.token;
     const now = this.current.peek();
-    const id = BigInt(kept.id);
-    if (now.kind !== 'signed_in' || now.id !== id) this.current.value = { kind: 'signed_in', name: kept.name, id };
+    const id = BigInt(stored.id);
+    if (now.kind !== 'signed_in' || now.id !== id) this.current.value = { kind: 'signed_in', name: stored.name, id };
   }
 
-  private signOut(why?: string): void {
+  private signOut(notice?: string): void {
     this.caller.token = undefined;
-    this.current.value = { kind: 'signed_out', ...(why === undefined ? {} : { why }) };
+    this.current.value = { kind: 'signed_out', ...(notice === undefined ? {} : { notice }) };
   }
 
   // Returns the id of the account that is logged in.
@@ -148,10 +148,10 @@ export class SessionKeeper {
     return now.kind === 'signed_in' ? now.id.toString() : undefined;
   }
 
-  private kept(): Kept | undefined {
+  private stored(): StoredSession | undefined {
     try {
-      const kept = JSON.parse(this.keyValue.get(kName) ?? 'null') as Partial<Kept> | null;
-      return kept?.token !== undefined && kept.name !== undefined && kept.id !== undefined ? { token: kept.token, name: kept.name, id: kept.id } : undefined;
+      const stored = JSON.parse(this.keyValue.get(kSessionKey) ?? 'null') as Partial<StoredSession> | null;
+      return stored?.token !== undefined && stored.name !== undefined && stored.id !== undefined ? { token: stored.token, name: stored.name, id: stored.id } : undefined;
     } catch {
       return undefined;
     }

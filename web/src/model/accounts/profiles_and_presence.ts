@@ -4,44 +4,44 @@ import { batch, signal, type Signal } from '@preact/signals';
 import * as api from '../../gen/parley/v1/api_pb';
 import type { Caller } from '../../api/caller';
 import type { Outcome } from '../contract/common';
-import { Kept } from '../storage/cached_list';
-import { positionAsOf, type Reading } from '../common/cluster_reader';
-import { finished } from '../common/outcomes';
+import { CachedList } from '../storage/cached_list';
+import { positionAsOf, type ClusterReader } from '../common/cluster_reader';
+import { toEmptyOutcome } from '../common/outcomes';
 import type { Store } from '../storage/store';
 import type { People, Profile } from '../contract/team';
 
-const kGather_ms = 20;
+const kBatchDelay_ms = 20;
 const kFresh_ms = 10_000;
-const kMostIds = 1_000;
+const kMaxIds = 1_000;
 
-interface Known {
+interface ProfileEntry {
   readonly profile: Signal<api.Profile | undefined>;
   asOf: bigint;
   views: number;
-  asked_ms: number;
+  fetched_ms: number;
 }
 
 export const profileOf = (profile: api.Profile): Profile => ({ ...profile, id: profile.accountId });
 
 export class Profiles implements People {
-  private readonly known = new Map<bigint, Known>();
-  private readonly kept;
+  private readonly known = new Map<bigint, ProfileEntry>();
+  private readonly cached;
   private timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(
     private readonly caller: Caller,
-    private readonly reading: Reading,
+    private readonly reader: ClusterReader,
     store: Store,
     private readonly account: bigint,
   ) {
-    const profiles = () => [...this.known.values()].sort((a, b) => b.asked_ms - a.asked_ms).slice(0, kMostIds).flatMap(({ profile }) => profile.peek() ?? []);
-    this.kept = new Kept(store, `${account.toString()}.profiles`, api.GetProfilesResponseSchema, () => ({ profiles: profiles() }));
-    void this.kept.recall().then((kept) => { for (const each of kept?.profiles ?? []) this.take(each, 0n); });
+    const profiles = () => [...this.known.values()].sort((a, b) => b.fetched_ms - a.fetched_ms).slice(0, kMaxIds).flatMap(({ profile }) => profile.peek() ?? []);
+    this.cached = new CachedList(store, `${account.toString()}.profiles`, api.GetProfilesResponseSchema, () => ({ profiles: profiles() }));
+    void this.cached.loadCached().then((cached) => { for (const each of cached?.profiles ?? []) this.record(each, 0n); });
   }
 
   close(): void {
     clearTimeout(this.timer);
-    this.kept.close();
+    this.cached.close();
   }
 
   profile(id: bigint): Profile | undefined {
@@ -57,47 +57,47 @@ export class Profiles implements People {
   }
 
   refresh(): void {
-    this.timer ??= setTimeout(() => { void this.ask(); }, kGather_ms);
+    this.timer ??= setTimeout(() => { void this.fetchDue(); }, kBatchDelay_ms);
   }
 
-  describe(change: Parameters<People['describe']>[0]): Promise<Outcome> {
-    return finished(this.caller.write(api.AccountService.method.setProfile, (requestId) => ({ ...change, requestId })));
+  updateProfile(change: Parameters<People['updateProfile']>[0]): Promise<Outcome> {
+    return toEmptyOutcome(this.caller.write(api.AccountService.method.setProfile, (requestId) => ({ ...change, requestId })));
   }
 
   apply({ event, position }: api.WatchResponse): void {
-    if (event.case === 'profileChanged' && this.known.has(event.value.accountId)) this.take(event.value, position);
+    if (event.case === 'profileChanged' && this.known.has(event.value.accountId)) this.record(event.value, position);
     // A user who has just sent a message is probably online now.
     if (event.case === 'message' && this.known.get(event.value.senderId)?.profile.peek()?.online === false) this.refresh();
   }
 
   // Records the profiles that came with any response.
-  learn(profiles: readonly api.Profile[], asOf: api.AsOf | undefined): void {
-    batch(() => { for (const each of profiles) this.take(each, positionAsOf(asOf), each.online || each.accountId === this.account); });
+  recordAll(profiles: readonly api.Profile[], asOf: api.AsOf | undefined): void {
+    batch(() => { for (const each of profiles) this.record(each, positionAsOf(asOf), each.online || each.accountId === this.account); });
   }
 
   // `online` is given only for profiles from a response, because events do not carry it.
-  private take(profile: api.Profile, asOf: bigint, online?: boolean): void {
+  private record(profile: api.Profile, asOf: bigint, online?: boolean): void {
     const entry = this.entry(profile.accountId);
-    const held = entry.profile.peek();
-    entry.profile.value = { ...(held && asOf < entry.asOf ? held : profile), online: online ?? held?.online ?? false };
+    const current = entry.profile.peek();
+    entry.profile.value = { ...(current && asOf < entry.asOf ? current : profile), online: online ?? current?.online ?? false };
     if (asOf > entry.asOf) entry.asOf = asOf;
-    this.kept.changed();
+    this.cached.changed();
   }
 
-  private entry(id: bigint): Known {
-    const entry = this.known.get(id) ?? { profile: signal(undefined), asOf: 0n, views: 0, asked_ms: 0 };
+  private entry(id: bigint): ProfileEntry {
+    const entry = this.known.get(id) ?? { profile: signal(undefined), asOf: 0n, views: 0, fetched_ms: 0 };
     this.known.set(id, entry);
     return entry;
   }
 
-  private async ask(): Promise<void> {
+  private async fetchDue(): Promise<void> {
     this.timer = undefined;
-    const due = [...this.known].filter(([, { views, asked_ms }]) => views > 0 && Math.abs(Date.now() - asked_ms) > kFresh_ms).slice(0, kMostIds);
+    const due = [...this.known].filter(([, { views, fetched_ms }]) => views > 0 && Math.abs(Date.now() - fetched_ms) > kFresh_ms).slice(0, kMaxIds);
     if (due.length === 0) return;
-    if (due.length === kMostIds) this.refresh();
-    for (const [, entry] of due) entry.asked_ms = Date.now();
+    if (due.length === kMaxIds) this.refresh();
+    for (const [, entry] of due) entry.fetched_ms = Date.now();
     // If the call fails, the views show account names until the next refresh.
-    const answer = await this.reading.read(api.AccountService.method.getProfiles, (stale) => ({ accountIds: due.map(([id]) => id), stale })).catch(() => undefined);
-    if (answer) this.learn(answer.profiles, answer.asOf);
+    const response = await this.reader.read(api.AccountService.method.getProfiles, (stale) => ({ accountIds: due.map(([id]) => id), stale })).catch(() => undefined);
+    if (response) this.recordAll(response.profiles, response.asOf);
   }
 }

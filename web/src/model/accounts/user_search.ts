@@ -4,96 +4,96 @@ import { AccountService, type Account } from '../../gen/parley/v1/api_pb';
 import type { PeopleSearch } from '../contract/accounts';
 import type { Outcome, Person } from '../contract/common';
 import { isGlob, lettersOf, spellingsOf } from '../common/names';
-import type { Reading } from '../common/cluster_reader';
-import { failure, isBeforeUpgrade } from '../common/outcomes';
+import type { ClusterReader } from '../common/cluster_reader';
+import { toFailure, isBeforeUpgrade } from '../common/outcomes';
 
-const kShownAtOnce = 50;
+const kResultsPerPage = 50;
 const kPageSize = 500;
-const kMostLetters = 31; // A glob may have at most 64 characters.
-const kMostPages = 20; // After this many pages, the matches found so far are returned.
+const kMaxLetters = 31; // A glob may have at most 64 characters.
+const kMaxPages = 20; // After this many pages, the matches found so far are returned.
 
-interface Question {
+interface GlobQuery {
   readonly pattern: string;
   readonly pageSize: number;
-  readonly fits: (name: string) => boolean;
+  readonly matches: (name: string) => boolean;
 }
 
 // Returns the queries in ranking order: names that start with the text, names that contain it, and then other
 // spellings.
-function questionsOf(typed: string): Question[] {
-  if (isGlob(typed)) return [{ pattern: typed.trim().toLowerCase(), pageSize: kShownAtOnce, fits: () => true }];
+function globQueriesFor(typed: string): GlobQuery[] {
+  if (isGlob(typed)) return [{ pattern: typed.trim().toLowerCase(), pageSize: kResultsPerPage, matches: () => true }];
   const [first = '', ...others] = spellingsOf(typed);
-  if (first === '') return [{ pattern: '*', pageSize: kShownAtOnce, fits: () => true }];
+  if (first === '') return [{ pattern: '*', pageSize: kResultsPerPage, matches: () => true }];
   if (!/^[a-z0-9]+$/u.test(first)) return []; // Account names cannot contain such letters.
-  const inOrder = (letters: string): string => `${Array.from(letters.slice(0, kMostLetters)).join('*')}*`;
+  const inOrder = (letters: string): string => `${Array.from(letters.slice(0, kMaxLetters)).join('*')}*`;
   // Agrees with the first glob. A name that starts with a dot is found by the second query.
   const begins = (name: string): boolean => name.startsWith(first.charAt(0)) && lettersOf(name).startsWith(first);
   return [
-    { pattern: inOrder(first), pageSize: kPageSize, fits: begins },
-    { pattern: `*${inOrder(first)}`, pageSize: kPageSize, fits: (name) => lettersOf(name).includes(first) && !begins(name) },
+    { pattern: inOrder(first), pageSize: kPageSize, matches: begins },
+    { pattern: `*${inOrder(first)}`, pageSize: kPageSize, matches: (name) => lettersOf(name).includes(first) && !begins(name) },
     ...others.map((spelling, index) => ({
       pattern: `*${inOrder(spelling)}`,
       pageSize: kPageSize,
-      fits: (name: string) => lettersOf(name).includes(spelling) && ![first, ...others.slice(0, index)].some((before) => lettersOf(name).includes(before)),
+      matches: (name: string) => lettersOf(name).includes(spelling) && ![first, ...others.slice(0, index)].some((before) => lettersOf(name).includes(before)),
     })),
   ];
 }
 
-export class FoundPeople implements PeopleSearch {
-  private readonly questions: Question[];
+export class AccountNameSearch implements PeopleSearch {
+  private readonly queries: GlobQuery[];
   private readonly found: Account[] = []; // Matches that have not been returned yet.
   private pageToken = '';
   private isStopped = false;
 
   constructor(
-    private readonly reading: Reading,
+    private readonly reader: ClusterReader,
     typed: string,
   ) {
-    this.questions = questionsOf(typed);
+    this.queries = globQueriesFor(typed);
   }
 
   get hasMore(): boolean {
-    return this.found.length > 0 || this.questions.length > 0;
+    return this.found.length > 0 || this.queries.length > 0;
   }
 
-  async more(): Promise<Outcome<readonly Person[]>> {
+  async loadMore(): Promise<Outcome<readonly Person[]>> {
     try {
-      for (let page = 0; page < kMostPages && this.found.length < kShownAtOnce && !this.isStopped; ++page) {
-        const [question] = this.questions;
-        if (!question) break;
-        await this.ask(question);
+      for (let page = 0; page < kMaxPages && this.found.length < kResultsPerPage && !this.isStopped; ++page) {
+        const [query] = this.queries;
+        if (!query) break;
+        await this.fetchPage(query);
       }
     } catch (error) {
-      return failure(error);
+      return toFailure(error);
     }
-    return { ok: true, value: this.found.splice(0, kShownAtOnce).map(({ name, id }) => ({ name, id })) };
+    return { ok: true, value: this.found.splice(0, kResultsPerPage).map(({ name, id }) => ({ name, id })) };
   }
 
   stop(): void {
     this.isStopped = true;
   }
 
-  private async ask({ pattern, pageSize, fits }: Question): Promise<void> {
+  private async fetchPage({ pattern, pageSize, matches }: GlobQuery): Promise<void> {
     const { pageToken } = this;
-    const answer = await this.reading.read(AccountService.method.listAccounts, (stale) => ({ pattern, pageSize, pageToken, stale }));
-    this.found.push(...answer.accounts.filter(({ name }) => fits(name)));
-    this.pageToken = answer.nextPageToken;
-    if (this.pageToken === '') this.questions.shift();
+    const response = await this.reader.read(AccountService.method.listAccounts, (stale) => ({ pattern, pageSize, pageToken, stale }));
+    this.found.push(...response.accounts.filter(({ name }) => matches(name)));
+    this.pageToken = response.nextPageToken;
+    if (this.pageToken === '') this.queries.shift();
   }
 }
 
 // Adds matches by display name to the search by account name. FindPeople alone is not enough: it supports
 // neither globs nor other spellings, does not rank prefix matches first, and is missing on older nodes.
-export class FoundByEitherName implements PeopleSearch {
-  private readonly byAccount: FoundPeople;
-  private readonly told = new Set<bigint>();
+export class UserSearch implements PeopleSearch {
+  private readonly byAccount: AccountNameSearch;
+  private readonly returnedIds = new Set<bigint>();
   private pageToken: string | undefined; // Undefined if there are no more pages.
 
   constructor(
-    private readonly reading: Reading,
+    private readonly reader: ClusterReader,
     private readonly query: string,
   ) {
-    this.byAccount = new FoundPeople(reading, query);
+    this.byAccount = new AccountNameSearch(reader, query);
     if (!isGlob(query) && /[\p{L}\p{N}]/u.test(query)) this.pageToken = '';
   }
 
@@ -101,11 +101,11 @@ export class FoundByEitherName implements PeopleSearch {
     return this.byAccount.hasMore || this.pageToken !== undefined;
   }
 
-  async more(): Promise<Outcome<readonly Person[]>> {
-    const [first, second] = await Promise.all([this.byAccount.more(), this.byDisplayName()]);
+  async loadMore(): Promise<Outcome<readonly Person[]>> {
+    const [first, second] = await Promise.all([this.byAccount.loadMore(), this.byDisplayName()]);
     if (!first.ok) return first;
     if (!second.ok) return second;
-    return { ok: true, value: [...first.value, ...second.value].filter(({ id }) => !this.told.has(id) && this.told.add(id)) };
+    return { ok: true, value: [...first.value, ...second.value].filter(({ id }) => !this.returnedIds.has(id) && this.returnedIds.add(id)) };
   }
 
   stop(): void {
@@ -117,11 +117,11 @@ export class FoundByEitherName implements PeopleSearch {
     if (pageToken === undefined) return { ok: true, value: [] };
     this.pageToken = undefined;
     try {
-      const answer = await this.reading.read(AccountService.method.findPeople, (stale) => ({ query, pageSize: kShownAtOnce, pageToken, stale }));
-      if (answer.nextPageToken !== '') this.pageToken = answer.nextPageToken;
-      return { ok: true, value: answer.profiles.map(({ name, accountId, displayName }) => ({ name, id: accountId, displayName })) };
+      const response = await this.reader.read(AccountService.method.findPeople, (stale) => ({ query, pageSize: kResultsPerPage, pageToken, stale }));
+      if (response.nextPageToken !== '') this.pageToken = response.nextPageToken;
+      return { ok: true, value: response.profiles.map(({ name, accountId, displayName }) => ({ name, id: accountId, displayName })) };
     } catch (error) {
-      return isBeforeUpgrade(error) ? { ok: true, value: [] } : failure(error);
+      return isBeforeUpgrade(error) ? { ok: true, value: [] } : toFailure(error);
     }
   }
 }

@@ -5,7 +5,7 @@ import { signal } from '@preact/signals';
 import type { Notifications, Permission } from '../contract/app';
 import { pathOf } from '../common/names';
 
-export interface Notice {
+export interface MessageNotification {
   readonly conversationId: bigint;
   readonly peer: string;
   readonly title: string;
@@ -13,23 +13,23 @@ export interface Notice {
   readonly silent: boolean;
 }
 
-export interface Notices extends Notifications {
-  isInFront(): boolean; // Whether this tab is visible and focused.
-  show(notice: Notice): void; // Replaces the conversation's previous notification.
-  close(isOver: (conversationId: bigint) => boolean): void;
+export interface NotificationCenter extends Notifications {
+  isInForeground(): boolean; // Whether this tab is visible and focused.
+  show(notice: MessageNotification): void; // Replaces the conversation's previous notification.
+  close(shouldClose: (conversationId: bigint) => boolean): void;
 }
 
-function permissionNow(): Permission {
+function currentPermission(): Permission {
   if (!isSecureContext) return 'insecure';
   return 'Notification' in window && 'serviceWorker' in navigator ? Notification.permission : 'unsupported';
 }
 
 function withWorker(act: (worker: ServiceWorkerRegistration) => Promise<void>): void {
-  if (permissionNow() === 'granted') navigator.serviceWorker.ready.then(act).catch(() => undefined);
+  if (currentPermission() === 'granted') navigator.serviceWorker.ready.then(act).catch(() => undefined);
 }
 
 // Plays two soft notes. Browsers allow no sound until the user has clicked or typed in the tab.
-function chime(): boolean {
+function playSound(): boolean {
   if (!navigator.userActivation.hasBeenActive) return false;
   const audio = new AudioContext();
   const tone = new OscillatorNode(audio, { frequency: 660 });
@@ -43,16 +43,16 @@ function chime(): boolean {
   return true;
 }
 
-export function browserNotices(): Notices {
-  const permission = signal(permissionNow());
-  const look = (): void => { permission.value = permissionNow(); };
+export function browserNotifications(): NotificationCenter {
+  const permission = signal(currentPermission());
+  const refreshPermission = (): void => { permission.value = currentPermission(); };
   // The user may have changed the permission in the browser's settings or in another tab.
-  addEventListener('focus', look);
+  addEventListener('focus', refreshPermission);
   return {
     permission,
-    chime,
-    ask: () => Notification.requestPermission().then(look),
-    isInFront: () => document.visibilityState === 'visible' && document.hasFocus(),
+    playSound,
+    requestPermission: () => Notification.requestPermission().then(refreshPermission),
+    isInForeground: () => document.visibilityState === 'visible' && document.hasFocus(),
     show({ conversationId, peer, title, body, silent }) {
       withWorker((worker) => {
         // The tag is the conversation's URL, which sw.ts opens when the notification is clicked.
@@ -61,9 +61,9 @@ export function browserNotices(): Notices {
         return worker.showNotification(title, options);
       });
     },
-    close(isOver) {
+    close(shouldClose) {
       withWorker(async (worker) => {
-        for (const shown of await worker.getNotifications()) if (isOver(BigInt(shown.data as string))) shown.close();
+        for (const shown of await worker.getNotifications()) if (shouldClose(BigInt(shown.data as string))) shown.close();
       });
     },
   };

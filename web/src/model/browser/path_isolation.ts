@@ -2,7 +2,7 @@
 // names of all storage and channels with the path, so that those apps do not share data.
 import type { Platform } from './platform';
 
-export function apart(platform: Platform): Platform {
+export function isolateByPath(platform: Platform): Platform {
   const { pathname } = new URL(platform.origin);
   if (pathname === '/') return platform;
   const prefix = `${pathname} `;

@@ -2,12 +2,12 @@
 import type { Transport } from '@connectrpc/connect';
 import { createConnectTransport } from '@connectrpc/connect-web';
 
-import { pageAddress } from '../../api/nodes';
-import type { Databases } from '../storage/database';
-import { browserNotices, type Notices } from './browser_notifications';
+import { appAddress } from '../../api/nodes';
+import type { DatabaseFactory } from '../storage/database';
+import { browserNotifications, type NotificationCenter } from './browser_notifications';
 
 // A string store that all tabs of one origin share. `onChange` reports changes made by other tabs.
-export interface KeyValue {
+export interface KeyValueStore {
   get(name: string): string | null;
   set(name: string, value: string | null): void;
   onChange(changed: (name: string) => void): () => void;
@@ -21,9 +21,9 @@ export interface Channel {
 
 export interface Platform {
   readonly origin: string;
-  readonly keyValue: KeyValue;
-  readonly indexedDB: Databases | undefined;
-  readonly notices: Notices;
+  readonly keyValue: KeyValueStore;
+  readonly indexedDB: DatabaseFactory | undefined;
+  readonly notifications: NotificationCenter;
   channel(name: string): Channel; // Opens a channel to the other tabs of this origin.
   // Calls `asleep` when the browser suspends this tab or navigates away, and `awake` when the tab resumes.
   onSleep(asleep: () => void, awake: () => void): () => void;
@@ -34,10 +34,10 @@ export interface Platform {
 
 export function browserPlatform(): Platform {
   return {
-    origin: pageAddress(document.baseURI),
+    origin: appAddress(document.baseURI),
     keyValue: keyValueOf(browserStorage()),
     indexedDB: typeof indexedDB === 'undefined' ? undefined : indexedDB,
-    notices: browserNotices(),
+    notifications: browserNotifications(),
     channel: openChannel,
     onSleep,
     isOnline: () => navigator.onLine,
@@ -62,7 +62,7 @@ function browserStorage(): Storage | undefined {
   }
 }
 
-function keyValueOf(storage: Storage | undefined): KeyValue {
+function keyValueOf(storage: Storage | undefined): KeyValueStore {
   const memory = new Map<string, string>();
   return {
     get: (name) => storage?.getItem(name) ?? memory.get(name) ?? null,
@@ -89,20 +89,20 @@ function keyValueOf(storage: Storage | undefined): KeyValue {
 // Chromium fires freeze and resume when it suspends a hidden tab. Browsers fire pagehide and pageshow when
 // the user leaves the page and returns to it with the Back button.
 function onSleep(asleep: () => void, awake: () => void): () => void {
-  const over = new AbortController();
-  const { signal } = over;
+  const lifetime = new AbortController();
+  const { signal } = lifetime;
   document.addEventListener('freeze', asleep, { signal });
   document.addEventListener('resume', awake, { signal });
   addEventListener('pagehide', asleep, { signal });
   addEventListener('pageshow', awake, { signal });
-  return () => { over.abort(); };
+  return () => { lifetime.abort(); };
 }
 
 // A channel that reaches no other tab. A tab that uses it becomes its own leader.
-export const channelToNobody = (): Channel => ({ post: () => undefined, onMessage: () => undefined, close: () => undefined });
+export const disconnectedChannel = (): Channel => ({ post: () => undefined, onMessage: () => undefined, close: () => undefined });
 
 function openChannel(name: string): Channel {
-  if (typeof BroadcastChannel === 'undefined') return channelToNobody();
+  if (typeof BroadcastChannel === 'undefined') return disconnectedChannel();
   const inner = new BroadcastChannel(name);
   const channel: Channel = {
     post: (message) => { inner.postMessage(message); },
@@ -114,10 +114,10 @@ function openChannel(name: string): Channel {
 }
 
 function transports(): (origin: string) => Transport {
-  const made = new Map<string, Transport>();
+  const cache = new Map<string, Transport>();
   return (origin) => {
-    const transport = made.get(origin) ?? createConnectTransport({ baseUrl: origin, useBinaryFormat: true });
-    made.set(origin, transport);
+    const transport = cache.get(origin) ?? createConnectTransport({ baseUrl: origin, useBinaryFormat: true });
+    cache.set(origin, transport);
     return transport;
   };
 }

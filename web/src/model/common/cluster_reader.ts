@@ -5,13 +5,13 @@ import { CallError } from '../../api/errors';
 import type { Caller, CallOptions } from '../../api/caller';
 import type { AsOf } from '../../gen/parley/v1/api_pb';
 
-const kFresh_ms = 4_000;
-const kStale_ms = 4_000;
-const kMostPageSize = 500;
+const kLinearizableTimeout_ms = 4_000;
+const kStaleTimeout_ms = 4_000;
+const kMaxPageSize = 500;
 
-export const kNewest = 2n ** 64n; // Greater than any log position.
+export const kMaxPosition = 2n ** 64n; // Greater than any log position.
 
-export class Reading {
+export class ClusterReader {
   constructor(
     private readonly caller: Caller,
     private readonly isReadOnly: () => boolean,
@@ -25,20 +25,20 @@ export class Reading {
     const { token } = this.caller;
     if (!this.isReadOnly()) {
       try {
-        return await this.caller.read(method, request(false), { timeout_ms: kFresh_ms, token, ...options });
+        return await this.caller.read(method, request(false), { timeout_ms: kLinearizableTimeout_ms, token, ...options });
       } catch (error) {
         if (!(error instanceof CallError) || error.kind !== 'unavailable') throw error;
       }
     }
-    return this.caller.read(method, request(true), { timeout_ms: kStale_ms, token, ...options });
+    return this.caller.read(method, request(true), { timeout_ms: kStaleTimeout_ms, token, ...options });
   }
 
   // Reads all pages of a list.
-  async all<I extends DescMessage, O extends DescMessage>(method: DescMethodUnary<I, O>, request: MessageInitShape<I>): Promise<MessageShape<O>[]> {
+  async readAllPages<I extends DescMessage, O extends DescMessage>(method: DescMethodUnary<I, O>, request: MessageInitShape<I>): Promise<MessageShape<O>[]> {
     const pages: MessageShape<O>[] = [];
     let pageToken = '';
     do {
-      const page = await this.read(method, (stale) => ({ ...request, pageSize: kMostPageSize, pageToken, stale }));
+      const page = await this.read(method, (stale) => ({ ...request, pageSize: kMaxPageSize, pageToken, stale }));
       pages.push(page);
       pageToken = (page as { nextPageToken?: string }).nextPageToken ?? '';
     } while (pageToken !== '');
@@ -48,14 +48,14 @@ export class Reading {
 
 // The result of loading a list. `isComplete` is true if all events after `position` were available and have
 // been applied to the list. Otherwise the list must be loaded again.
-export interface Read {
+export interface LoadResult {
   readonly position: bigint;
-  readonly isWhole: boolean;
+  readonly isComplete: boolean;
 }
 
 // Returns the smaller position. The pages of a list may come from different nodes, so the list is only as
 // current as its oldest page.
-export const earlier = (one: bigint | undefined, other: bigint): bigint => (one === undefined || other < one ? other : one);
+export const minPosition = (one: bigint | undefined, other: bigint): bigint => (one === undefined || other < one ? other : one);
 
 export const positionAsOf = (asOf: AsOf | undefined): bigint => asOf?.position ?? 0n;
 

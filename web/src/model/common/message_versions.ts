@@ -9,8 +9,8 @@ const kQuoteChars = 200;
 // The response to a send has no details, so any copy with details counts as newer.
 const versionOf = (message: Message): bigint => message.details?.version ?? -1n;
 
-export function newerCopy(held: Message, copy: Message): Message {
-  return held.id === copy.id && versionOf(copy) > versionOf(held) ? { ...copy, read: held.read || copy.read, requestId: held.requestId } : held;
+export function newerCopy(current: Message, copy: Message): Message {
+  return current.id === copy.id && versionOf(copy) > versionOf(current) ? { ...copy, read: current.read || copy.read, requestId: current.requestId } : current;
 }
 
 export function quoteOf({ id, sender, senderId, body, sentAt }: Message): Quote {
@@ -18,6 +18,6 @@ export function quoteOf({ id, sender, senderId, body, sentAt }: Message): Quote 
   return create(QuoteSchema, { messageId: id, sender, senderId, text, ...(sentAt && { sentAt }) });
 }
 
-export function withQuoteMended(reply: Message, changed: Message): Message {
+export function withQuoteUpdated(reply: Message, changed: Message): Message {
   return reply.details?.replyTo?.messageId === changed.id ? { ...reply, details: { ...reply.details, replyTo: quoteOf(changed) } } : reply;
 }

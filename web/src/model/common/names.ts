@@ -2,9 +2,9 @@
 // "Li Wei", "li-wei" and "@liwei" all match li.wei.
 
 const kGlob = /[*?[]/u;
-const kAside = /[\s\p{P}\p{Sk}\p{Cf}]/gu;
+const kIgnoredChars = /[\s\p{P}\p{Sk}\p{Cf}]/gu;
 // The usual a-z spelling of letters that Unicode does not decompose into a base letter and an accent.
-const kWritten: Readonly<Record<string, string>> = { ß: 'ss', æ: 'ae', œ: 'oe', ø: 'o', ł: 'l', đ: 'd', ð: 'd', þ: 'th', ı: 'i' };
+const kLatinSpellings: Readonly<Record<string, string>> = { ß: 'ss', æ: 'ae', œ: 'oe', ø: 'o', ł: 'l', đ: 'd', ð: 'd', þ: 'th', ı: 'i' };
 
 // An account name cannot start with #.
 export const isRoom = (peer: string): boolean => peer.startsWith('#');
@@ -15,17 +15,17 @@ export const pathOf = (peer: string): string => (isRoom(peer) ? `room/${encodeUR
 export const isGlob = (typed: string): boolean => kGlob.test(typed);
 
 export function inLatinLetters(name: string): string {
-  return name.normalize('NFKD').toLowerCase().replace(/\p{M}/gu, '').replace(/[^a-z0-9]/gu, (letter) => kWritten[letter] ?? letter);
+  return name.normalize('NFKD').toLowerCase().replace(/\p{M}/gu, '').replace(/[^a-z0-9]/gu, (letter) => kLatinSpellings[letter] ?? letter);
 }
 
 export function lettersOf(name: string): string {
-  return inLatinLetters(name).replace(kAside, '');
+  return inLatinLetters(name).replace(kIgnoredChars, '');
 }
 
 // Returns the likely account names for a real name. "Jürg Wyss" may be registered as jurg.wyss, as
 // juerg.wyss, or with the family name first.
 export function spellingsOf(typed: string): readonly string[] {
   const spelled = [typed, typed.normalize('NFC').replace(/[äöüø]/giu, '$&e')];
-  const turned = spelled.map((name) => name.trim().split(/\s+/u).reverse().join(''));
-  return [...new Set([...spelled, ...turned].map(lettersOf))];
+  const reversed = spelled.map((name) => name.trim().split(/\s+/u).reverse().join(''));
+  return [...new Set([...spelled, ...reversed].map(lettersOf))];
 }

@@ -7,7 +7,7 @@ const kTryLater = "Parley is temporarily unavailable. Try again in a moment.";
 const kAfterUpgrade = 'This feature will be available once the server upgrade is complete.';
 const kBusy = 'Parley is busy. Try again in a moment.';
 // The messages that the user sees for error reasons. For other reasons, the node's own message is shown.
-const kPlain: Readonly<Record<string, string>> = {
+const kErrorMessages: Readonly<Record<string, string>> = {
   UNAVAILABLE: "Can't reach Parley. Check your connection and try again.",
   OVERLOADED: kBusy, TOO_MANY_PASSWORDS: kBusy, TOO_MANY_LOOKUPS: kBusy, OUT_OF_MEMORY: kBusy,
   NO_LEADER: kTryLater, NOT_FOUNDED: kTryLater, SHUTTING_DOWN: kTryLater, STATE_FAILED: kTryLater, STATE_UNREADABLE: kTryLater,
@@ -23,24 +23,24 @@ const kPlain: Readonly<Record<string, string>> = {
   RECIPIENT_NOT_FOUND: 'This account no longer exists.',
 };
 
-export const plainWords = (error: { readonly reason: string; readonly message: string }): string => kPlain[error.reason] ?? error.message;
+export const errorMessage = (error: { readonly reason: string; readonly message: string }): string => kErrorMessages[error.reason] ?? error.message;
 
 // Converts a CallError into a failed Outcome. Rethrows any other error.
-export function failure(error: unknown): Outcome<never> {
+export function toFailure(error: unknown): Outcome<never> {
   if (!(error instanceof CallError)) throw error;
   const field = error.info?.field ?? '';
   return {
     ok: false,
     unknown: error.kind === 'unknown',
     reason: error.reason,
-    message: error.kind === 'unknown' ? "The server didn't respond, so this may or may not have worked. Check before trying again." : plainWords(error),
+    message: error.kind === 'unknown' ? "The server didn't respond, so this may or may not have worked. Check before trying again." : errorMessage(error),
     ...(field === '' ? {} : { field }),
   };
 }
 
 export const done: Outcome = { ok: true, value: undefined };
 
-export const answered = <A, T>(call: Promise<A>, shown: (answer: A) => T): Promise<Outcome<T>> => call.then((answer) => ({ ok: true, value: shown(answer) }), failure);
-export const finished = (call: Promise<unknown>): Promise<Outcome> => call.then(() => done, failure);
+export const toOutcome = <A, T>(call: Promise<A>, convert: (response: A) => T): Promise<Outcome<T>> => call.then((response) => ({ ok: true, value: convert(response) }), toFailure);
+export const toEmptyOutcome = (call: Promise<unknown>): Promise<Outcome> => call.then(() => done, toFailure);
 
 export const isBeforeUpgrade = (error: unknown): boolean => error instanceof CallError && ['NO_SUCH_METHOD', 'UPGRADE_UNFINISHED'].includes(error.reason);

@@ -7,9 +7,9 @@ import type { ClusterNode, ClusterView } from '../contract/cluster';
 import { dateOf } from '../common/cluster_reader';
 
 const kInterval_ms = 1_000;
-const kSilence_ms = 3_000;
+const kSilenceTimeout_ms = 3_000;
 const kSamples = 60;
-const kLongestPause_ms = 1_000;
+const kMaxPause_ms = 1_000;
 
 const kRoles: Readonly<Record<Role, ClusterNode['role']>> = {
   [Role.UNSPECIFIED]: 'unknown',
@@ -18,9 +18,9 @@ const kRoles: Readonly<Record<Role, ClusterNode['role']>> = {
   [Role.LEADER]: 'leader',
 };
 
-export class ClusterFeed {
+export class ClusterStatusPoller {
   private readonly shown = signal<ClusterView | null>(null);
-  private readonly over = new AbortController();
+  private readonly lifetime = new AbortController();
   private readonly samples: number[] = [];
   private lastCommit: { readonly index: bigint; readonly at_ms: number } | undefined;
 
@@ -36,7 +36,7 @@ export class ClusterFeed {
   }
 
   stop(): void {
-    this.over.abort();
+    this.lifetime.abort();
   }
 
   // Polls instead of streaming, because a stream in every tab would use up the browser's few connections per
@@ -44,16 +44,16 @@ export class ClusterFeed {
   private async run(): Promise<void> {
     const tried = new Set<string>();
     const { nodes } = this.caller;
-    for (let failures = 0; !this.over.signal.aborted; ) {
+    for (let failures = 0; !this.lifetime.signal.aborted; ) {
       if (tried.size >= nodes.count) tried.clear();
       const node = nodes.pick(tried);
-      const answer = await this.caller.once(ClusterService.method.getStatus, {}, node, kSilence_ms, this.over.signal);
-      if (this.over.signal.aborted) return;
-      if (answer.ok) {
+      const response = await this.caller.callOnce(ClusterService.method.getStatus, {}, node, kSilenceTimeout_ms, this.lifetime.signal);
+      if (this.lifetime.signal.aborted) return;
+      if (response.ok) {
         failures = 0;
         tried.clear();
-        this.show(node, answer.value);
-        await pause(kInterval_ms, this.over.signal);
+        this.show(node, response.value);
+        await pause(kInterval_ms, this.lifetime.signal);
         continue;
       }
       tried.add(node);
@@ -61,7 +61,7 @@ export class ClusterFeed {
       const view = this.shown.peek();
       if (view && failures >= 2) this.shown.value = { ...view, reachable: false };
       const rounds = Math.floor(failures / nodes.count);
-      if (rounds > 0) await pause(Math.min(100 * 2 ** rounds, kLongestPause_ms), this.over.signal);
+      if (rounds > 0) await pause(Math.min(100 * 2 ** rounds, kMaxPause_ms), this.lifetime.signal);
     }
   }
 
@@ -76,7 +76,7 @@ export class ClusterFeed {
     }));
     this.shown.value = {
       clusterId: status.clusterId,
-      nodes: status.nodes.map((each) => showNode(each, status)).sort((a, b) => a.id - b.id),
+      nodes: status.nodes.map((each) => toClusterNode(each, status)).sort((a, b) => a.id - b.id),
       leaderId: status.leaderId,
       term: status.term,
       commitIndex: status.commitIndex,
@@ -86,8 +86,8 @@ export class ClusterFeed {
       ...(status.asOf?.ageMs === undefined ? {} : { ageMs: status.asOf.ageMs }),
       writesPerSecond: [...this.samples],
       leaderChanges: changes.sort((a, b) => (b.term > a.term ? 1 : -1)),
-      askedNode: node,
-      askedId: status.nodeId,
+      reporterOrigin: node,
+      reporterId: status.nodeId,
       version: status.version,
       reachable: true,
     };
@@ -111,7 +111,7 @@ export class ClusterFeed {
   }
 }
 
-function showNode(node: Node, status: GetStatusResponse): ClusterNode {
+function toClusterNode(node: Node, status: GetStatusResponse): ClusterNode {
   const behind = status.commitIndex > node.matchIndex ? Number(status.commitIndex - node.matchIndex) : 0;
   return {
     id: node.id,
@@ -125,6 +125,6 @@ function showNode(node: Node, status: GetStatusResponse): ClusterNode {
     ...(node.lastContactMs === undefined ? {} : { lastContactMs: node.lastContactMs }),
     healthy: node.healthy,
     diskFull: node.diskFull,
-    asked: node.id === status.nodeId,
+    isReporter: node.id === status.nodeId,
   };
 }

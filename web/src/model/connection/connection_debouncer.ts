@@ -4,27 +4,27 @@ import { effect, signal, type ReadonlySignal } from '@preact/signals';
 
 import type { Connection } from '../contract/app';
 
-const kPatience_ms = 2_500;
+const kDebounce_ms = 2_500;
 
-export class Told {
-  private readonly told = signal<Connection>({ kind: 'connecting' });
+export class ConnectionDebouncer {
+  private readonly reported = signal<Connection>({ kind: 'connecting' });
   private readonly stopWatching: () => void;
   private timer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(state: ReadonlySignal<Connection>, patience_ms = kPatience_ms) {
+  constructor(state: ReadonlySignal<Connection>, debounce_ms = kDebounce_ms) {
     this.stopWatching = effect(() => {
       const now = state.value;
-      const mayPass = now.kind === 'reconnecting' || now.kind === 'read_only';
-      if (mayPass && this.told.peek().kind === 'live') {
-        this.timer ??= setTimeout(() => { this.tell(state.peek()); }, patience_ms);
+      const mayBeBrief = now.kind === 'reconnecting' || now.kind === 'read_only';
+      if (mayBeBrief && this.reported.peek().kind === 'live') {
+        this.timer ??= setTimeout(() => { this.report(state.peek()); }, debounce_ms);
       } else {
-        this.tell(now);
+        this.report(now);
       }
     });
   }
 
   get connection(): ReadonlySignal<Connection> {
-    return this.told;
+    return this.reported;
   }
 
   close(): void {
@@ -32,9 +32,9 @@ export class Told {
     clearTimeout(this.timer);
   }
 
-  private tell(connection: Connection): void {
+  private report(connection: Connection): void {
     clearTimeout(this.timer);
     this.timer = undefined;
-    this.told.value = connection;
+    this.reported.value = connection;
   }
 }

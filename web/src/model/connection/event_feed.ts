@@ -9,15 +9,15 @@ import { pause, type Caller } from '../../api/caller';
 import { Watch, type WatchHandler } from '../../api/watch';
 import type { Connection } from '../contract/app';
 import type { Platform } from '../browser/platform';
-import type { TabMessage, Tabs } from './leader_tab_election';
-import { Told } from './connection_debouncer';
+import type { TabMessage, TabGroup } from './leader_tab_election';
+import { ConnectionDebouncer } from './connection_debouncer';
 
 const kProbeEvery_ms = 500;
 const kProbeTimeout_ms = 1_500;
-const kMoveTime_ms = 1_000;
-const kFirstStream_ms = 4_000;
+const kFailoverGrace_ms = 1_000;
+const kFirstStreamTimeout_ms = 4_000;
 const kReplay_ms = 10_000;
-const kKeptEvents = 2_000;
+const kMaxBufferedEvents = 2_000;
 
 export interface FeedHandler {
   onEvent(event: WatchResponse): void; // Receives each event once, in order. Heartbeats are left out.
@@ -26,9 +26,9 @@ export interface FeedHandler {
   onSessionEnd(): void;
 }
 
-export class Feed implements WatchHandler {
+export class EventFeed implements WatchHandler {
   private readonly state = signal<Connection>({ kind: 'connecting' });
-  private readonly told = new Told(this.state);
+  private readonly debouncer = new ConnectionDebouncer(this.state);
   // Every event up to this position has been received, or is reflected in the loaded lists.
   private position: bigint | undefined;
   private clusterId = '';
@@ -37,17 +37,17 @@ export class Feed implements WatchHandler {
   private connected_ms = 0;
   private readonly recent: WatchResponse[] = []; // All events after position `recentFrom`.
   private recentFrom: bigint | undefined;
-  private readonly over = new AbortController();
+  private readonly lifetime = new AbortController();
   private readonly stopWatching: (() => void)[] = [];
   private probe: AbortController | undefined;
   private readonly hasStart = signal(false);
-  private trouble: ReturnType<typeof setTimeout> | undefined;
+  private failoverTimer: ReturnType<typeof setTimeout> | undefined;
   private readonly writable = signal(true);
 
   constructor(
     private readonly platform: Platform,
     private readonly caller: Caller,
-    private readonly tabs: Tabs,
+    private readonly tabs: TabGroup,
     private readonly handler: FeedHandler,
     private readonly onStatus: (status: GetStatusResponse) => void,
   ) {
@@ -60,17 +60,17 @@ export class Feed implements WatchHandler {
       }),
     );
     if (!platform.isOnline()) this.onOnlineChange();
-    void pause(kFirstStream_ms, this.over.signal).then(() => { this.onNoAnswer(); });
+    void pause(kFirstStreamTimeout_ms, this.lifetime.signal).then(() => { this.onNoResponse(); });
   }
 
   get connection(): ReadonlySignal<Connection> {
-    return this.told.connection;
+    return this.debouncer.connection;
   }
 
   close(): void {
-    this.over.abort();
+    this.lifetime.abort();
     this.endWatch();
-    this.told.close();
+    this.debouncer.close();
     for (const stop of this.stopWatching) stop();
   }
 
@@ -110,9 +110,9 @@ export class Feed implements WatchHandler {
   }
 
   // Reports that a write failed because the cluster had no leader.
-  suspect(): void {
+  reportNoLeader(): void {
     if (!this.tabs.isLeader.peek()) this.tabs.post({ kind: 'trouble' });
-    else if (this.state.peek().kind === 'live') this.notWritable();
+    else if (this.state.peek().kind === 'live') this.markReadOnly();
   }
 
   // ---- Only in the leader tab ----
@@ -124,8 +124,8 @@ export class Feed implements WatchHandler {
 
   // Called when this tab stops being the leader, or the feed is closed.
   private endWatch(): void {
-    clearTimeout(this.trouble);
-    this.trouble = undefined;
+    clearTimeout(this.failoverTimer);
+    this.failoverTimer = undefined;
     this.watch?.stop();
     this.watch = undefined;
     this.probe?.abort();
@@ -140,14 +140,14 @@ export class Feed implements WatchHandler {
   onResponse(response: WatchResponse, after: bigint): void {
     if (response.event.case === 'heartbeat') {
       const { writable } = response.event.value;
-      if (writable) this.live();
-      else this.notWritable();
+      if (writable) this.markLive();
+      else this.markReadOnly();
       // Send the state even if it is unchanged. Another tab may have changed its own state after failed
       // calls.
       this.tabs.post({ kind: 'connection', connection: this.state.peek() });
     }
     this.tabs.post({ kind: 'event', from: after, position: response.position, bytes: toBinary(WatchResponseSchema, response) });
-    this.take(response);
+    this.deliver(response);
   }
 
   onResync(position: bigint, clusterId: string): void {
@@ -156,9 +156,9 @@ export class Feed implements WatchHandler {
     this.resync(position);
   }
 
-  onTrouble(): void {
+  onStreamFailed(): void {
     // Wait before reporting trouble, because the stream usually resumes at another node right away.
-    this.trouble ??= setTimeout(() => { this.unreachable(); }, kMoveTime_ms);
+    this.failoverTimer ??= setTimeout(() => { this.reportUnreachable(); }, kFailoverGrace_ms);
   }
 
   onEnd(): void {
@@ -166,42 +166,42 @@ export class Feed implements WatchHandler {
   }
 
   // Reports that no node responds, or that the stream cannot be started at any node.
-  unreachable(): void {
+  reportUnreachable(): void {
     const { kind } = this.state.peek();
     if (kind === 'live' || kind === 'connecting' || kind === 'read_only') {
       this.writable.value = false;
-      this.set({ kind: 'reconnecting' });
+      this.setConnection({ kind: 'reconnecting' });
     }
     if (this.tabs.isLeader.peek()) this.beginProbe();
   }
 
   // Called when a call got no response from any node. This matters only before the first stream starts. After
   // that, the stream determines the connection state.
-  onNoAnswer(): void {
-    if (this.state.peek().kind === 'connecting' && !this.over.signal.aborted) this.unreachable();
+  onNoResponse(): void {
+    if (this.state.peek().kind === 'connecting' && !this.lifetime.signal.aborted) this.reportUnreachable();
   }
 
   // If a call fails at the node that serves the stream, move the stream now instead of waiting for its
   // timeout.
   onNodeFailed(node: string): void {
-    if (node === this.node) this.watch?.move();
+    if (node === this.node) this.watch?.switchNode();
   }
 
-  private live(): void {
-    clearTimeout(this.trouble);
-    this.trouble = undefined;
+  private markLive(): void {
+    clearTimeout(this.failoverTimer);
+    this.failoverTimer = undefined;
     this.probe?.abort();
     this.probe = undefined;
     this.writable.value = true;
     const now = this.state.peek();
-    if (now.kind !== 'live' || now.node !== this.node) this.set({ kind: 'live', node: this.node });
+    if (now.kind !== 'live' || now.node !== this.node) this.setConnection({ kind: 'live', node: this.node });
   }
 
-  private notWritable(): void {
-    clearTimeout(this.trouble);
-    this.trouble = undefined;
+  private markReadOnly(): void {
+    clearTimeout(this.failoverTimer);
+    this.failoverTimer = undefined;
     this.writable.value = false;
-    if (this.state.peek().kind !== 'read_only') this.set({ kind: 'read_only' });
+    if (this.state.peek().kind !== 'read_only') this.setConnection({ kind: 'read_only' });
     this.beginProbe();
   }
 
@@ -212,15 +212,15 @@ export class Feed implements WatchHandler {
     const probe = new AbortController();
     this.probe = probe;
     void (async () => {
-      for (let turn = 0; !probe.signal.aborted && !this.over.signal.aborted; ++turn) {
+      for (let round = 0; !probe.signal.aborted && !this.lifetime.signal.aborted; ++round) {
         await pause(kProbeEvery_ms, probe.signal);
         const origins = this.caller.nodes.origins();
-        const node = origins[turn % origins.length];
+        const node = origins[round % origins.length];
         if (node === undefined || probe.signal.aborted || !this.platform.isOnline()) continue;
-        const answer = await this.caller.once(ClusterService.method.getStatus, {}, node, kProbeTimeout_ms, probe.signal);
-        if (!answer.ok || probe.signal.aborted) continue;
-        this.onStatus(answer.value);
-        this.onProbed(node, answer.value);
+        const response = await this.caller.callOnce(ClusterService.method.getStatus, {}, node, kProbeTimeout_ms, probe.signal);
+        if (!response.ok || probe.signal.aborted) continue;
+        this.onStatus(response.value);
+        this.onProbed(node, response.value);
       }
     })();
   }
@@ -228,19 +228,19 @@ export class Feed implements WatchHandler {
   private onProbed(node: string, status: GetStatusResponse): void {
     const now = this.state.peek();
     if (!status.writable) {
-      if (now.kind === 'reconnecting' || now.kind === 'read_only') this.notWritable();
+      if (now.kind === 'reconnecting' || now.kind === 'read_only') this.markReadOnly();
       return;
     }
     if (now.kind === 'read_only' && node === this.node) {
-      this.live();
+      this.markLive();
       return;
     }
     this.writable.value = true;
     // The successful probe has made `node` the preferred node, so the stream moves there.
-    if (node !== this.node) this.watch?.move();
+    if (node !== this.node) this.watch?.switchNode();
   }
 
-  private set(connection: Connection): void {
+  private setConnection(connection: Connection): void {
     this.state.value = connection;
     if (this.tabs.isLeader.peek()) this.tabs.post({ kind: 'connection', connection });
   }
@@ -251,26 +251,26 @@ export class Feed implements WatchHandler {
       this.state.value = { kind: 'offline' };
       // A node on this machine is still reachable. If the stream resumes there, its heartbeat resets the
       // state.
-      this.watch?.move();
+      this.watch?.switchNode();
       return;
     }
-    this.caller.nodes.forgive();
+    this.caller.nodes.clearFailures();
     this.state.value = { kind: 'reconnecting' };
-    if (this.tabs.isLeader.peek()) this.watch?.move();
+    if (this.tabs.isLeader.peek()) this.watch?.switchNode();
     else this.tabs.post({ kind: 'hello' });
   }
 
   // ---- In every tab ----
 
   private onTabMessage(message: TabMessage): void {
-    const leads = this.tabs.isLeader.peek();
+    const isLeader = this.tabs.isLeader.peek();
     if (message.kind === 'hello' || message.kind === 'trouble') {
-      if (!leads) return;
-      if (message.kind === 'trouble') this.suspect();
+      if (!isLeader) return;
+      if (message.kind === 'trouble') this.reportNoLeader();
       this.tabs.post({ kind: 'connection', connection: this.state.peek() });
       return;
     }
-    if (leads) {
+    if (isLeader) {
       // Ignore events from a previous leader tab. This tab's own stream delivers them again.
       if (message.kind === 'outbox' && message.sent) this.handler.onSent(fromBinary(MessageSchema, message.sent));
       return;
@@ -281,7 +281,7 @@ export class Feed implements WatchHandler {
         this.writable.value = message.connection.kind === 'live';
         return;
       case 'event':
-        this.follow(message.from, fromBinary(WatchResponseSchema, message.bytes));
+        this.onForwardedEvent(message.from, fromBinary(WatchResponseSchema, message.bytes));
         return;
       case 'resync':
         this.resync(message.position);
@@ -297,18 +297,18 @@ export class Feed implements WatchHandler {
     }
   }
 
-  private follow(from: bigint, response: WatchResponse): void {
+  private onForwardedEvent(from: bigint, response: WatchResponse): void {
     if (this.position === undefined) return; // The lists are still loading, and will include this event.
     if (from > this.position) this.resync(response.position);
-    else this.take(response);
+    else this.deliver(response);
   }
 
-  private take(response: WatchResponse): void {
+  private deliver(response: WatchResponse): void {
     if (this.position !== undefined && response.position <= this.position) return;
     this.position = response.position;
     if (response.event.case === 'heartbeat' || response.event.case === undefined) return;
     this.recent.push(response);
-    if (this.recent.length > kKeptEvents) this.recentFrom = this.recent.splice(0, kKeptEvents / 2).at(-1)?.position;
+    if (this.recent.length > kMaxBufferedEvents) this.recentFrom = this.recent.splice(0, kMaxBufferedEvents / 2).at(-1)?.position;
     this.handler.onEvent(response);
   }
 

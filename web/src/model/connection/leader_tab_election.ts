@@ -25,7 +25,7 @@ export type TabMessage =
   | { readonly kind: 'beat' } // The leader tab's heartbeat. It has no content.
   | { readonly kind: 'left' }; // The leader tab is closing or being suspended.
 
-interface Letter {
+interface Envelope {
   readonly from: string; // The random id of the sending tab.
   // The highest term that the sender has seen. A tab that takes over starts the next term.
   readonly term: number;
@@ -33,16 +33,16 @@ interface Letter {
   readonly message: TabMessage;
 }
 
-export type Standing = 'seeking' | 'following' | 'leading' | 'asleep';
+export type TabRole = 'seeking' | 'following' | 'leading' | 'asleep';
 // The inputs of the election's state machine.
 // - leader: a message from a leader tab arrived.
 // - rival: this tab leads, and a message arrived from another leader that it outranks.
 // - left: the leader announced that it is leaving.
 // - timeout: none of the above happened within the current role's timeout.
 // - sleep, wake: the browser suspended or resumed this tab.
-export type Turn = 'leader' | 'rival' | 'left' | 'timeout' | 'sleep' | 'wake';
+export type ElectionEvent = 'leader' | 'rival' | 'left' | 'timeout' | 'sleep' | 'wake';
 
-export const kNext: Readonly<Record<Standing, Readonly<Record<Turn, Standing>>>> = {
+export const kTransitions: Readonly<Record<TabRole, Readonly<Record<ElectionEvent, TabRole>>>> = {
   seeking: { leader: 'following', rival: 'following', left: 'seeking', timeout: 'leading', sleep: 'asleep', wake: 'seeking' },
   following: { leader: 'following', rival: 'following', left: 'seeking', timeout: 'leading', sleep: 'asleep', wake: 'following' },
   leading: { leader: 'following', rival: 'leading', left: 'leading', timeout: 'leading', sleep: 'asleep', wake: 'leading' },
@@ -51,16 +51,16 @@ export const kNext: Readonly<Record<Standing, Readonly<Record<Turn, Standing>>>>
 
 // The leader also forwards each heartbeat of its watch, every 2 s. Unlike timers, those are not throttled in
 // hidden tabs.
-const kBeat_ms = 2_000;
-const kWait_ms: Readonly<Record<Standing, number>> = { seeking: 100, following: 5_000, leading: kBeat_ms, asleep: 0 };
+const kHeartbeat_ms = 2_000;
+const kTimeouts_ms: Readonly<Record<TabRole, number>> = { seeking: 100, following: 5_000, leading: kHeartbeat_ms, asleep: 0 };
 
-export class Tabs {
-  private readonly me = crypto.getRandomValues(new Uint32Array(2)).join('-');
+export class TabGroup {
+  private readonly tabId = crypto.getRandomValues(new Uint32Array(2)).join('-');
   private readonly leads = signal(false);
   private readonly listeners = new Set<(message: TabMessage) => void>();
-  private readonly wakers = new Set<() => void>();
+  private readonly wakeListeners = new Set<() => void>();
   private readonly stopWatching: () => void;
-  private standing: Standing = 'asleep';
+  private role: TabRole = 'asleep';
   private term = 0;
   private channel: Channel | undefined;
   private timer: ReturnType<typeof setTimeout> | undefined;
@@ -69,8 +69,8 @@ export class Tabs {
     private readonly platform: Pick<Platform, 'channel' | 'onSleep'>,
     private readonly account: string,
   ) {
-    this.stopWatching = platform.onSleep(() => { this.turn('sleep'); }, () => { this.turn('wake'); });
-    this.turn('wake');
+    this.stopWatching = platform.onSleep(() => { this.handle('sleep'); }, () => { this.handle('wake'); });
+    this.handle('wake');
   }
 
   get isLeader(): ReadonlySignal<boolean> {
@@ -84,68 +84,68 @@ export class Tabs {
   // Registers a callback for when the tab resumes. The tab has missed all messages sent while it was
   // suspended.
   onWake(woke: () => void): void {
-    this.wakers.add(woke);
+    this.wakeListeners.add(woke);
   }
 
   // Sends a message to all other tabs.
   post(message: TabMessage): void {
-    this.channel?.post({ from: this.me, term: this.term, leads: this.standing === 'leading', message } satisfies Letter);
+    this.channel?.post({ from: this.tabId, term: this.term, leads: this.role === 'leading', message } satisfies Envelope);
   }
 
   close(): void {
     this.listeners.clear();
-    this.wakers.clear();
+    this.wakeListeners.clear();
     this.stopWatching();
-    this.turn('sleep');
+    this.handle('sleep');
   }
 
-  private turn(turn: Turn): void {
-    const before = this.standing;
-    if (turn === 'wake' && before !== 'asleep') return; // Browsers also fire pageshow on the first load.
-    const next = kNext[before][turn];
-    if (next === 'asleep' && before !== 'asleep') this.leave(before);
-    this.standing = next;
-    if (before === 'asleep' && next !== 'asleep') this.enter();
+  private handle(event: ElectionEvent): void {
+    const before = this.role;
+    if (event === 'wake' && before !== 'asleep') return; // Browsers also fire pageshow on the first load.
+    const next = kTransitions[before][event];
+    if (next === 'asleep' && before !== 'asleep') this.closeChannel(before);
+    this.role = next;
+    if (before === 'asleep' && next !== 'asleep') this.openChannel();
     if (next === 'seeking' && before !== 'seeking') this.post({ kind: 'hello' });
     if (next === 'leading' && before !== 'leading') this.term += 1;
     // A leader sends a heartbeat when it takes over, then periodically, and in reply to a rival.
-    if (next === 'leading' && (before !== 'leading' || turn === 'timeout' || turn === 'rival')) this.post({ kind: 'beat' });
-    this.wait();
+    if (next === 'leading' && (before !== 'leading' || event === 'timeout' || event === 'rival')) this.post({ kind: 'beat' });
+    this.restartTimer();
     this.leads.value = next === 'leading';
   }
 
   // The timeout is randomized, so that tabs rarely take over at the same time.
-  private wait(): void {
+  private restartTimer(): void {
     clearTimeout(this.timer);
-    const wait_ms = kWait_ms[this.standing];
-    if (this.standing !== 'asleep') this.timer = setTimeout(() => { this.turn('timeout'); }, wait_ms * (1 + Math.random() / 2));
+    const wait_ms = kTimeouts_ms[this.role];
+    if (this.role !== 'asleep') this.timer = setTimeout(() => { this.handle('timeout'); }, wait_ms * (1 + Math.random() / 2));
   }
 
-  private enter(): void {
+  private openChannel(): void {
     // Releases without file support use another channel name. Their tabs miss events and cannot upload, so
     // they must not become this tab's leader.
     this.channel = this.platform.channel(`parley.tabs.files.${this.account}`);
-    this.channel.onMessage = (letter) => { this.hear(letter as Letter); };
-    for (const woke of this.wakers) woke();
+    this.channel.onMessage = (envelope) => { this.receive(envelope as Envelope); };
+    for (const woke of this.wakeListeners) woke();
   }
 
   // Closes the channel, so that messages do not pile up during suspension. It is reopened when the tab
   // resumes.
-  private leave(before: Standing): void {
+  private closeChannel(before: TabRole): void {
     if (before === 'leading') this.post({ kind: 'left' });
     this.channel?.close();
     this.channel = undefined;
   }
 
-  private hear({ from, term, leads, message }: Letter): void {
-    if (message.kind === 'left') this.turn('left');
-    else if (leads) this.turn(this.goesBefore(from, term) ? 'rival' : 'leader');
-    else if (message.kind === 'hello' && this.standing === 'leading') this.post({ kind: 'beat' });
+  private receive({ from, term, leads, message }: Envelope): void {
+    if (message.kind === 'left') this.handle('left');
+    else if (leads) this.handle(this.outranks(from, term) ? 'rival' : 'leader');
+    else if (message.kind === 'hello' && this.role === 'leading') this.post({ kind: 'beat' });
     this.term = Math.max(this.term, term);
     for (const listener of this.listeners) listener(message);
   }
 
-  private goesBefore(from: string, term: number): boolean {
-    return this.standing === 'leading' && (this.term > term || (this.term === term && this.me > from));
+  private outranks(from: string, term: number): boolean {
+    return this.role === 'leading' && (this.term > term || (this.term === term && this.tabId > from));
   }
 }

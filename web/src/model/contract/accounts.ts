@@ -1,30 +1,30 @@
 // The interface through which the views use accounts, sessions, links and admin actions.
 import type { ReadonlySignal } from '@preact/signals';
-import type { Outcome, Person, Listed } from './common';
+import type { Outcome, Person, ListPage } from './common';
 
 
 // A search for users by name, whose results are loaded page by page.
 export interface PeopleSearch {
   readonly hasMore: boolean;
-  more(): Promise<Outcome<readonly Person[]>>;
+  loadMore(): Promise<Outcome<readonly Person[]>>;
   stop(): void; // Call this when the results are no longer needed.
 }
 
 export type Session =
   | { readonly kind: 'loading' }
-  | { readonly kind: 'signed_out'; readonly why?: string }
+  | { readonly kind: 'signed_out'; readonly notice?: string }
   | { readonly kind: 'signed_in'; readonly name: string; readonly id: bigint };
 
 export type Registration = 'open' | 'invitation' | 'closed';
-export type Standing = 'member' | 'admin' | 'disabled';
+export type AccountStatus = 'member' | 'admin' | 'disabled';
 
-export interface Member extends Person {
-  readonly standing: Standing;
+export interface ManagedAccount extends Person {
+  readonly status: AccountStatus;
 }
 
 export interface Link {
   readonly id: bigint;
-  readonly resets: string; // The account whose password the link resets. Empty for an invitation.
+  readonly resetsAccount: string; // The account whose password the link resets. Empty for an invitation.
   readonly createdBy: string; // Empty if the operator created the link.
   readonly expiresAt: Date | undefined;
   readonly usesLeft: number;
@@ -44,7 +44,7 @@ export interface DeviceSession {
 }
 
 export interface AuditLine {
-  readonly sentence: string;
+  readonly description: string;
   readonly at: Date | undefined;
   readonly device: string;
   readonly address: string;
@@ -56,11 +56,11 @@ export interface Access {
   link(code: string): Promise<Outcome<Link>>;
   resetPassword(code: string, newPassword: string): Promise<Outcome>;
   // Lists the user's own sessions if `of` is absent.
-  sessions(of?: Person): Promise<Outcome<Listed<DeviceSession>>>;
+  sessions(of?: Person): Promise<Outcome<ListPage<DeviceSession>>>;
   // Without `sessionId`, ends every session except the current one.
   endSessions(of?: Person, sessionId?: string): Promise<Outcome>;
   readonly admin: ReadonlySignal<Admin | undefined>; // Defined while the account is known to be an admin.
-  checkStanding(): Promise<void>; // Refreshes `admin`. No event reports a change of the account's status.
+  refreshAdminStatus(): Promise<void>; // Refreshes `admin`. No event reports a change of the account's status.
 }
 
 export interface Admin {
@@ -68,9 +68,9 @@ export interface Admin {
   setRegistration(registration: Registration): Promise<Outcome>;
   invite(uses: number, days: number): Promise<Outcome<NewLink>>;
   resetLink(person: Person): Promise<Outcome<NewLink>>;
-  links(): Promise<Outcome<Listed<Link>>>;
+  links(): Promise<Outcome<ListPage<Link>>>;
   revoke(linkId: bigint): Promise<Outcome>;
-  people(typed: string, page: string): Promise<Outcome<Listed<Member>>>;
-  setStanding(person: Person, standing: Standing): Promise<Outcome>;
-  auditLog(adminsOnly: boolean, page: string): Promise<Outcome<Listed<AuditLine>>>;
+  people(typed: string, page: string): Promise<Outcome<ListPage<ManagedAccount>>>;
+  setStatus(person: Person, status: AccountStatus): Promise<Outcome>;
+  auditLog(adminsOnly: boolean, page: string): Promise<Outcome<ListPage<AuditLine>>>;
 }

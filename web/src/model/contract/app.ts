@@ -42,8 +42,8 @@ export type Permission = 'default' | 'granted' | 'denied' | 'insecure' | 'unsupp
 
 export interface Notifications {
   readonly permission: ReadonlySignal<Permission>;
-  ask(): Promise<void>; // Must be called from a click handler.
-  chime(): boolean; // Plays a sound. Returns false if the browser does not let this tab play sounds.
+  requestPermission(): Promise<void>; // Must be called from a click handler.
+  playSound(): boolean; // Plays a sound. Returns false if the browser does not let this tab play sounds.
 }
 
 export interface App {

@@ -14,7 +14,7 @@ export interface ClusterNode {
   readonly lastContactMs?: number;
   readonly healthy: boolean;
   readonly diskFull?: boolean; // As far as the reporting node knows.
-  readonly asked: boolean; // Whether this is the node that reported the status.
+  readonly isReporter: boolean; // Whether this is the node that reported the status.
 }
 
 export interface LeaderChange {
@@ -36,8 +36,8 @@ export interface ClusterView {
   readonly ageMs?: number;
   readonly writesPerSecond: readonly number[]; // Up to 60 samples, one per second, oldest first.
   readonly leaderChanges: readonly LeaderChange[]; // Newest first.
-  readonly askedNode: string; // The origin of the reporting node.
-  readonly askedId: number;
+  readonly reporterOrigin: string; // The origin of the reporting node.
+  readonly reporterId: number;
   readonly version: string;
   readonly reachable: boolean; // If false, no node responds and the other fields are the last known values.
 }

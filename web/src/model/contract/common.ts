@@ -15,8 +15,8 @@ export interface Person {
   readonly displayName?: string;
 }
 
-export interface Listed<T> {
+export interface ListPage<T> {
   readonly items: readonly T[];
   readonly next?: string; // The token of the next page. Empty or absent on the last page.
-  readonly caveat?: string; // Explains to the user why the list may be incomplete.
+  readonly warning?: string; // Explains to the user why the list may be incomplete.
 }

@@ -1,10 +1,10 @@
 // The interface through which the views use files and pictures.
 import type { ReadonlySignal, Signal } from '@preact/signals';
 
-import type { Listed, Outcome } from './common';
+import type { ListPage, Outcome } from './common';
 
 // A file's metadata. Only the size is verified. The other fields are whatever the sender claimed.
-export interface FileFacts {
+export interface FileMetadata {
   readonly name: string;
   readonly mediaType: string;
   readonly sizeBytes: number;
@@ -13,11 +13,11 @@ export interface FileFacts {
   readonly previewBytes: number;
 }
 
-export interface ShownFile extends FileFacts {
+export interface ShownFile extends FileMetadata {
   readonly id: bigint; // Zero while the file is in the outbox.
   readonly gone?: boolean;
   // While the file is in the outbox: the key of its entry, and its index among the entry's files.
-  readonly waits?: { readonly key: string; readonly index: number };
+  readonly outboxRef?: { readonly key: string; readonly index: number };
 }
 
 export interface SharedFile extends ShownFile {
@@ -28,18 +28,18 @@ export interface SharedFile extends ShownFile {
 
 // Whether a file contains a GPS location. 'found' means that it has one, which can be removed. 'unknown'
 // means that it may have one, which cannot be removed.
-export type Location = 'none' | 'found' | 'unknown';
+export type GpsStatus = 'none' | 'found' | 'unknown';
 
-export interface Staged {
+export interface StagedFile {
   readonly file: File;
   readonly previewUrl?: string | undefined;
-  readonly location?: Location;
-  readonly isLeaving?: boolean; // True while the file is being moved into the outbox.
+  readonly location?: GpsStatus;
+  readonly isSubmitting?: boolean; // True while the file is being moved into the outbox.
 }
 
 // The files attached to a draft.
 export interface Tray {
-  readonly items: ReadonlySignal<readonly Staged[]>;
+  readonly items: ReadonlySignal<readonly StagedFile[]>;
   readonly problems: Signal<readonly string[]>;
   readonly keepsLocation: Signal<boolean>;
   add(files: readonly File[]): void;
@@ -52,7 +52,7 @@ export interface FileLimits {
   readonly clusterBytes: bigint;
 }
 
-export interface Space extends FileLimits {
+export interface StorageUsage extends FileLimits {
   readonly accountUsedBytes: bigint;
   readonly clusterUsedBytes: bigint;
 }
@@ -68,14 +68,14 @@ export interface Files {
   sentBytes(messageKey: string): number; // Reactive: reads a signal.
   hasStaged(): boolean; // Whether any draft has attached files, which would be lost if the tab closed.
   // Fetches a download URL that points to a node that has just responded.
-  address(id: bigint): Promise<Outcome<string>>;
+  fetchUrl(id: bigint): Promise<Outcome<string>>;
   // Returns the link from an earlier `fetchUrl` call, pointed at the current node, unless it has expired.
   // Reactive: reads a signal.
-  knownAddress(id: bigint): string | undefined;
-  shared(conversationId: bigint, page: string): Promise<Outcome<Listed<SharedFile>>>;
-  uploads(page: string): Promise<Outcome<Listed<ShownFile>>>;
+  cachedUrl(id: bigint): string | undefined;
+  listShared(conversationId: bigint, page: string): Promise<Outcome<ListPage<SharedFile>>>;
+  listUploads(page: string): Promise<Outcome<ListPage<ShownFile>>>;
   remove(id: bigint): Promise<Outcome>;
-  space(): Promise<Outcome<Space>>;
+  storageUsage(): Promise<Outcome<StorageUsage>>;
   setLimits(limits: Partial<FileLimits>): Promise<Outcome>;
   // Without `roomId`, sets the user's own picture.
   setPicture(picture: Blob | null, roomId?: bigint): Promise<Outcome>;

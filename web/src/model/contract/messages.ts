@@ -11,10 +11,10 @@ import type { Outcome } from './common';
 // - committed: a response or an event has confirmed it, so it is on a majority of the disks.
 // - read: the recipient has read it.
 // - failed: it was refused or given up, and `failure` holds the reason.
-export type Mark = 'queued' | 'sending' | 'retrying' | 'committed' | 'read' | 'failed';
+export type DeliveryStatus = 'queued' | 'sending' | 'retrying' | 'committed' | 'read' | 'failed';
 
 // The beginning of a quoted message. `sender` is empty if that message no longer exists.
-export interface Quoted {
+export interface QuotedMessage {
   readonly messageId: bigint;
   readonly sender: string;
   readonly senderId: bigint;
@@ -37,12 +37,12 @@ export interface ShownMessage {
   readonly senderId: bigint;
   readonly body: string;
   readonly at?: Date; // The cluster's timestamp. Absent until the message is committed.
-  readonly mark?: Mark; // Only on the user's own messages.
+  readonly status?: DeliveryStatus; // Only on the user's own messages.
   readonly unread: boolean; // Only true for received messages.
   readonly failure?: string; // Why sending failed, as a sentence for the user.
   readonly canRetry?: boolean; // Whether a failed message can be retried.
   readonly sender?: string; // Absent until the message is committed.
-  readonly replyTo?: Quoted | undefined;
+  readonly replyTo?: QuotedMessage | undefined;
   readonly files?: readonly ShownFile[];
   readonly hasOnlyFiles?: boolean; // If true, `body` lists the file names.
   readonly edited?: boolean;
@@ -54,7 +54,7 @@ export interface ShownMessage {
 
 // The unread messages that the user has not yet had on screen. `above` and `below` count the loaded ones
 // before and after the message window.
-export interface Unseen {
+export interface UnseenMessages {
   readonly above: number;
   readonly shown: ReadonlySet<string>; // The keys of those inside the message window.
   readonly below: number;
@@ -72,14 +72,14 @@ export interface Timeline {
   readonly messages: ReadonlySignal<readonly ShownMessage[]>; // When one end grows, the other end is trimmed.
   readonly hasOlder: ReadonlySignal<boolean>;
   readonly hasNewer: ReadonlySignal<boolean>; // True if the window ends before the newest message.
-  readonly unseen: ReadonlySignal<Unseen>;
+  readonly unseen: ReadonlySignal<UnseenMessages>;
   readonly newBelow: ReadonlySignal<number>; // Equal to unseen.below.
   readonly loading: ReadonlySignal<'older' | 'newer' | 'first' | null>;
   // Why the last load failed. The load is retried automatically.
   readonly error: ReadonlySignal<string | null>;
   // The key of the message above which the "New messages" divider is drawn. This is the first message that was unread
   // on opening, or at the last jumpToFirstUnread().
-  readonly newLineBefore: ReadonlySignal<string | null>;
+  readonly firstUnreadKey: ReadonlySignal<string | null>;
   loadOlder(): Promise<void>;
   loadNewer(): Promise<void>;
   jumpToNewest(): Promise<void>;
@@ -88,14 +88,14 @@ export interface Timeline {
   jumpTo(id: bigint): Promise<Outcome>;
   // Sends `body`, untrimmed, with the tray's files, and clears the draft and the tray. Does nothing if both
   // are empty.
-  send(body: string, replyTo?: Quoted): void;
+  send(body: string, replyTo?: QuotedMessage): void;
   retry(key: string): void; // Queues a failed message again, with the same request id.
   discard(key: string): void; // Removes a failed or queued message from the outbox.
   remove(keys: readonly string[]): Promise<Outcome>; // Deletes messages for this account only.
   // Reports messages that are visible in a focused window. They are marked as read in batches, unless that
   // setting is off.
-  seen(ids: readonly bigint[]): void;
-  skipUnread(): void; // Treats all unseen messages as seen.
+  markSeen(ids: readonly bigint[]): void;
+  markAllSeen(): void; // Treats all unseen messages as seen.
   readonly draft: Signal<string>; // Saved per conversation. It survives reloads and is shared between tabs.
   readonly tray: Tray;
   // A warning if the browser cannot save or update the outbox, for any conversation.

@@ -2,8 +2,8 @@
 // to logout.
 import type { ReadonlySignal } from '@preact/signals';
 
-import type { Quoted, ShownMessage } from './messages';
-import type { Listed, Outcome, Person } from './common';
+import type { QuotedMessage, ShownMessage } from './messages';
+import type { ListPage, Outcome, Person } from './common';
 import type { Files } from './files';
 
 export interface Profile extends Person {
@@ -20,7 +20,7 @@ export interface People {
   show(ids: readonly bigint[]): () => void;
   refresh(): void; // Refetches the profiles on screen. No event reports who is online.
   // Changes the user's own profile.
-  describe(change: Partial<Pick<Profile, 'displayName' | 'about'>>): Promise<Outcome>;
+  updateProfile(change: Partial<Pick<Profile, 'displayName' | 'about'>>): Promise<Outcome>;
 }
 
 export interface RoomSettings {
@@ -64,28 +64,28 @@ export interface Rooms {
   changeMembers(id: bigint, change: MemberChange, people: readonly bigint[]): Promise<Outcome>;
 }
 
-export interface Story {
-  readonly earlier: readonly { readonly body: string; readonly at: Date | undefined }[];
+export interface MessageHistory {
+  readonly edits: readonly { readonly body: string; readonly at: Date | undefined }[];
   readonly readBy: readonly string[]; // The first 20 readers.
   readonly readByCount: number;
 }
 
 // A message that is shown outside its conversation, as a search result or a pin.
-export interface Hit {
+export interface SearchHit {
   readonly message: ShownMessage;
   readonly peer: { readonly name: string; readonly conversationId: bigint };
-  readonly before?: Quoted | undefined;
-  readonly after?: Quoted | undefined;
+  readonly before?: QuotedMessage | undefined;
+  readonly after?: QuotedMessage | undefined;
 }
 
 export interface Messages {
   edit(id: bigint, body: string): Promise<Outcome>;
   retract(id: bigint): Promise<Outcome>;
-  react(id: bigint, emoji: string, isWanted: boolean): Promise<Outcome>;
-  pin(id: bigint, isWanted: boolean): Promise<Outcome>;
-  story(id: bigint): Promise<Outcome<Story>>;
-  pinned(conversationId: bigint, page: string): Promise<Outcome<Listed<Hit>>>;
-  search(query: string, page: string): Promise<Outcome<Listed<Hit>>>;
+  react(id: bigint, emoji: string, isOn: boolean): Promise<Outcome>;
+  pin(id: bigint, isOn: boolean): Promise<Outcome>;
+  history(id: bigint): Promise<Outcome<MessageHistory>>;
+  pinned(conversationId: bigint, page: string): Promise<Outcome<ListPage<SearchHit>>>;
+  search(query: string, page: string): Promise<Outcome<ListPage<SearchHit>>>;
 }
 
 export interface Team {
@@ -96,5 +96,5 @@ export interface Team {
   readonly files: Files;
 }
 
-export const kEditTime_ms = 86_400_000;
-export const kMostAddedAtOnce = 200;
+export const kEditWindow_ms = 86_400_000;
+export const kMaxAddedAtOnce = 200;

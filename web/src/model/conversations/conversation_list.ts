@@ -6,23 +6,23 @@ import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { ConversationSchema, ListConversationsResponseSchema, MessageService, type Conversation, type ListConversationsResponse, type Message, type WatchResponse } from '../../gen/parley/v1/api_pb';
 import type { ConversationRow } from '../contract/app';
 import { newerCopy } from '../common/message_versions';
-import type { Feed } from '../connection/event_feed';
+import type { EventFeed } from '../connection/event_feed';
 import { textOf } from '../outbox/outbox_states';
-import { dateOf, positionAsOf, type Read, type Reading } from '../common/cluster_reader';
+import { dateOf, positionAsOf, type LoadResult, type ClusterReader } from '../common/cluster_reader';
 import type { OutboxEntry, Store } from '../storage/store';
 
 const kPageSize = 50;
-const kMostPageSize = 500;
-const kKeep_ms = 300;
+const kMaxPageSize = 500;
+const kCacheDelay_ms = 300;
 const kLastLineChars = 140;
 
-export interface ConversationsWorld {
-  readonly reading: Reading;
+export interface ConversationsContext {
+  readonly reader: ClusterReader;
   readonly store: Store;
   readonly account: bigint;
-  readonly feed: Pick<Feed, 'since' | 'hasAllSince'>;
+  readonly feed: Pick<EventFeed, 'since' | 'hasAllSince'>;
   // Called when a loaded page has missed events, so that the list must be reloaded.
-  readonly onBehind: () => void;
+  readonly onIncomplete: () => void;
   readonly unread: () => ReadonlyMap<bigint, number>;
   readonly entries: () => readonly OutboxEntry[];
 }
@@ -48,28 +48,28 @@ export const countWaiting = (entries: readonly OutboxEntry[]): number => entries
 export class Conversations {
   readonly hasMore = signal(false);
   readonly isLoaded = signal(false);
-  readonly rows = computed(() => this.show());
+  readonly rows = computed(() => this.buildRows());
   private readonly known = signal<ReadonlyMap<bigint, Conversation>>(new Map());
   private token = '';
   private asOf = 0n; // The log position up to which the list is current.
   private loads = 0;
-  private readonly stopKeeping: () => void;
-  private keepTimer: ReturnType<typeof setTimeout> | undefined;
+  private readonly stopCaching: () => void;
+  private cacheTimer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(private readonly world: ConversationsWorld) {
-    this.stopKeeping = effect(() => {
-      if (this.known.value.size > 0 || this.isLoaded.peek()) this.keepTimer ??= setTimeout(() => { this.keep(); }, kKeep_ms);
+  constructor(private readonly context: ConversationsContext) {
+    this.stopCaching = effect(() => {
+      if (this.known.value.size > 0 || this.isLoaded.peek()) this.cacheTimer ??= setTimeout(() => { this.saveToCache(); }, kCacheDelay_ms);
     });
   }
 
   close(): void {
-    this.stopKeeping();
-    if (this.keepTimer !== undefined) this.keep();
+    this.stopCaching();
+    if (this.cacheTimer !== undefined) this.saveToCache();
   }
 
   // Shows the list that was cached when the web app was last used.
-  async recall(): Promise<void> {
-    const bytes = await this.world.store.kept(this.keptName);
+  async loadCached(): Promise<void> {
+    const bytes = await this.context.store.getCached(this.cacheKey);
     if (!bytes || this.isLoaded.peek()) return;
     const { conversations } = fromBinary(ListConversationsResponseSchema, bytes);
     this.known.value = new Map(conversations.map((each) => [each.id, each]));
@@ -77,81 +77,81 @@ export class Conversations {
   }
 
   // Reloads as many conversations as are already loaded, and at least one page.
-  async load(): Promise<Read> {
+  async load(): Promise<LoadResult> {
     const load = ++this.loads;
-    const pageSize = Math.min(Math.max(kPageSize, this.known.peek().size), kMostPageSize);
-    const answer = await this.world.reading.read(MessageService.method.listConversations, (stale) => ({ pageSize, stale }));
-    const { known, position, isWhole } = this.carryOn(answer);
+    const pageSize = Math.min(Math.max(kPageSize, this.known.peek().size), kMaxPageSize);
+    const response = await this.context.reader.read(MessageService.method.listConversations, (stale) => ({ pageSize, stale }));
+    const { known, position, isComplete } = this.applyLaterEvents(response);
     // A later load has superseded this one. If that was `loadMore`, it does not reload these rows, so report
     // the result as incomplete.
-    if (load !== this.loads) return { position, isWhole: false };
+    if (load !== this.loads) return { position, isComplete: false };
     // An incomplete response that is no newer than the current list would only roll the list back.
-    if (position <= this.asOf && !isWhole) return { position, isWhole };
+    if (position <= this.asOf && !isComplete) return { position, isComplete };
     this.asOf = position;
-    for (const event of this.world.feed.since(position)) this.heard(event);
-    this.token = answer.nextPageToken;
+    for (const event of this.context.feed.since(position)) this.advancePosition(event);
+    this.token = response.nextPageToken;
     this.known.value = known;
     this.hasMore.value = this.token !== '';
     this.isLoaded.value = true;
-    return { position, isWhole };
+    return { position, isComplete };
   }
 
   async loadMore(): Promise<void> {
     if (this.token === '') return;
     const load = ++this.loads;
     const pageToken = this.token;
-    const answer = await this.world.reading.read(MessageService.method.listConversations, (stale) => ({ pageSize: kPageSize, pageToken, stale }));
+    const response = await this.context.reader.read(MessageService.method.listConversations, (stale) => ({ pageSize: kPageSize, pageToken, stale }));
     if (load !== this.loads) return;
-    const page = this.carryOn(answer);
+    const page = this.applyLaterEvents(response);
     const known = new Map(this.known.peek());
     // A conversation that is already listed has received a message meanwhile, so the listed copy is newer.
-    for (const each of answer.conversations) if (!known.has(each.id)) known.set(each.id, page.known.get(each.id) ?? each);
-    this.token = answer.nextPageToken;
-    if (!page.isWhole) this.world.onBehind();
+    for (const each of response.conversations) if (!known.has(each.id)) known.set(each.id, page.known.get(each.id) ?? each);
+    this.token = response.nextPageToken;
+    if (!page.isComplete) this.context.onIncomplete();
     this.known.value = known;
     this.hasMore.value = this.token !== '';
   }
 
   // Returns the conversations of a response, updated with the events that came after it.
-  private carryOn(answer: ListConversationsResponse): Read & { readonly known: Map<bigint, Conversation> } {
-    const known = new Map(answer.conversations.map((each) => [each.id, each]));
-    const position = positionAsOf(answer.asOf);
-    let isWhole = this.world.feed.hasAllSince(position);
-    for (const event of this.world.feed.since(position)) if (this.lay(known, event)) isWhole = false;
-    return { known, position, isWhole };
+  private applyLaterEvents(response: ListConversationsResponse): LoadResult & { readonly known: Map<bigint, Conversation> } {
+    const known = new Map(response.conversations.map((each) => [each.id, each]));
+    const position = positionAsOf(response.asOf);
+    let isComplete = this.context.feed.hasAllSince(position);
+    for (const event of this.context.feed.since(position)) if (this.applyEvent(known, event)) isComplete = false;
+    return { known, position, isComplete };
   }
 
   // Returns true if the event's effect cannot be computed locally, so that the list must be reloaded.
   apply(event: WatchResponse): boolean {
-    this.heard(event);
+    this.advancePosition(event);
     if (event.event.case === 'message') {
-      this.take(event.event.value);
+      this.addMessage(event.event.value);
       return false;
     }
     const known = new Map(this.known.peek());
-    if (event.event.case === 'messageChanged' && this.mend(known, event.event.value.message)) this.known.value = known;
-    return this.lay(known, event);
+    if (event.event.case === 'messageChanged' && this.updateLastMessage(known, event.event.value.message)) this.known.value = known;
+    return this.applyEvent(known, event);
   }
 
   // Records a committed message, from an event or from the response to a send.
-  take(message: Message): void {
+  addMessage(message: Message): void {
     const known = new Map(this.known.peek());
-    if (this.put(known, message)) this.known.value = known;
+    if (this.putMessage(known, message)) this.known.value = known;
   }
 
   // Advances `asOf` to the event's position, unless events in between were missed.
-  private heard(event: WatchResponse): void {
-    if (event.position > this.asOf && this.world.feed.hasAllSince(this.asOf)) this.asOf = event.position;
+  private advancePosition(event: WatchResponse): void {
+    if (event.position > this.asOf && this.context.feed.hasAllSince(this.asOf)) this.asOf = event.position;
   }
 
   // Applies the event to `known`. Returns true if its effect cannot be computed locally.
-  private lay(known: Map<bigint, Conversation>, event: WatchResponse): boolean {
+  private applyEvent(known: Map<bigint, Conversation>, event: WatchResponse): boolean {
     switch (event.event.case) {
       case 'message':
-        this.put(known, event.event.value);
+        this.putMessage(known, event.event.value);
         return false;
       case 'messageChanged':
-        this.mend(known, event.event.value.message);
+        this.updateLastMessage(known, event.event.value.message);
         return false;
       case 'deleted': {
         const deleted = new Set(event.event.value.messageIds);
@@ -166,20 +166,20 @@ export class Conversations {
     }
   }
 
-  private mend(known: Map<bigint, Conversation>, changed: Message | undefined): boolean {
+  private updateLastMessage(known: Map<bigint, Conversation>, changed: Message | undefined): boolean {
     const before = changed && known.get(changed.conversationId);
     if (!changed || before?.lastMessage?.id !== changed.id) return false;
     known.set(before.id, { ...before, lastMessage: newerCopy(before.lastMessage, changed) });
     return true;
   }
 
-  private put(known: Map<bigint, Conversation>, message: Message): boolean {
+  private putMessage(known: Map<bigint, Conversation>, message: Message): boolean {
     if (message.roomId !== 0n) return false;
     const before = known.get(message.conversationId);
     if (before?.lastMessage && before.lastMessage.id >= message.id) return false;
     known.set(message.conversationId, create(ConversationSchema, {
       id: message.conversationId,
-      peer: peerOf(message, this.world.account).name,
+      peer: peerOf(message, this.context.account).name,
       peerGone: before?.peerGone ?? false,
       lastMessage: message,
     }));
@@ -193,32 +193,32 @@ export class Conversations {
     return rows.find((row) => row.id !== undefined && row.peer === peer.name && !row.peerGone);
   }
 
-  private keep(): void {
-    clearTimeout(this.keepTimer);
-    this.keepTimer = undefined;
+  private saveToCache(): void {
+    clearTimeout(this.cacheTimer);
+    this.cacheTimer = undefined;
     const conversations = newestFirst(this.known.peek()).slice(0, kPageSize);
     const bytes = toBinary(ListConversationsResponseSchema, create(ListConversationsResponseSchema, { conversations }));
-    this.world.store.keep(this.keptName, bytes).catch(() => undefined);
+    this.context.store.putCached(this.cacheKey, bytes).catch(() => undefined);
   }
 
-  private get keptName(): string {
-    return `${this.world.account.toString()}.conversations`;
+  private get cacheKey(): string {
+    return `${this.context.account.toString()}.conversations`;
   }
 
   private peerIdOf(conversation: Conversation): bigint | undefined {
-    return conversation.lastMessage && peerOf(conversation.lastMessage, this.world.account).id;
+    return conversation.lastMessage && peerOf(conversation.lastMessage, this.context.account).id;
   }
 
-  private show(): readonly ConversationRow[] {
-    const unread = this.world.unread();
+  private buildRows(): readonly ConversationRow[] {
+    const unread = this.context.unread();
     const waiting = new Map<string, OutboxEntry[]>(); // Keyed by the recipient's name.
-    for (const entry of this.world.entries()) waiting.set(entry.recipient, [...(waiting.get(entry.recipient) ?? []), entry]);
+    for (const entry of this.context.entries()) waiting.set(entry.recipient, [...(waiting.get(entry.recipient) ?? []), entry]);
     const rows = newestFirst(this.known.value).map((each): ConversationRow => {
       const peerId = this.peerIdOf(each);
       const lastAt = dateOf(each.lastMessage?.sentAt);
-      const mine = waiting.get(each.peer);
-      if (mine && !each.peerGone) waiting.delete(each.peer);
-      const newest = each.peerGone ? undefined : mine?.at(-1);
+      const queued = waiting.get(each.peer);
+      if (queued && !each.peerGone) waiting.delete(each.peer);
+      const newest = each.peerGone ? undefined : queued?.at(-1);
       return {
         key: `c${each.id.toString()}`,
         id: each.id,
@@ -227,13 +227,13 @@ export class Conversations {
         peerGone: each.peerGone,
         lastLine: lastLine(textOf(newest) ?? each.lastMessage?.body ?? ''),
         ...(lastAt ? { lastAt } : {}),
-        lastMine: newest !== undefined || each.lastMessage?.senderId === this.world.account,
+        lastMine: newest !== undefined || each.lastMessage?.senderId === this.context.account,
         unread: unread.get(each.id) ?? 0,
-        queued: newest ? countWaiting(mine ?? []) : 0,
+        queued: newest ? countWaiting(queued ?? []) : 0,
       };
     });
     // Add rows for conversations whose first message is still in the outbox.
-    const begun = [...waiting].map(([peer, entries]): ConversationRow => ({
+    const unconfirmed = [...waiting].map(([peer, entries]): ConversationRow => ({
       key: `p${peer}`,
       peer,
       ...(entries[0]?.recipientId === undefined ? {} : { peerId: BigInt(entries[0].recipientId) }),
@@ -243,6 +243,6 @@ export class Conversations {
       unread: 0,
       queued: countWaiting(entries),
     }));
-    return [...begun, ...rows];
+    return [...unconfirmed, ...rows];
   }
 }

@@ -6,39 +6,39 @@ import { MessageService } from '../../gen/parley/v1/api_pb';
 import { pause, type Caller } from '../../api/caller';
 import { CallError } from '../../api/errors';
 
-const kGather_ms = 250;
-const kAgain_ms = 2_000;
-const kMostIds = 1_000;
+const kBatchDelay_ms = 250;
+const kRetryDelay_ms = 2_000;
+const kMaxIds = 1_000;
 
 export class ReadMarks {
   private readonly seen = new Set<bigint>();
-  private readonly over = new AbortController();
+  private readonly lifetime = new AbortController();
   private timer: ReturnType<typeof setTimeout> | undefined;
   private isSending = false;
   private readonly stopWatching: () => void;
 
   constructor(
     private readonly caller: Caller,
-    readonly isWanted: ReadonlySignal<boolean>,
+    readonly isEnabled: ReadonlySignal<boolean>,
     private readonly mayWrite: ReadonlySignal<boolean>,
     private readonly onMarked: (ids: readonly bigint[]) => void,
   ) {
     this.stopWatching = effect(() => {
-      if (!isWanted.value) this.seen.clear();
-      else if (mayWrite.value && this.seen.size > 0) this.later(kGather_ms);
+      if (!isEnabled.value) this.seen.clear();
+      else if (mayWrite.value && this.seen.size > 0) this.scheduleSend(kBatchDelay_ms);
     });
   }
 
   add(ids: readonly bigint[]): void {
-    if (!this.isWanted.peek()) return;
+    if (!this.isEnabled.peek()) return;
     for (const id of ids) this.seen.add(id);
-    if (this.seen.size > 0) this.later(kGather_ms);
+    if (this.seen.size > 0) this.scheduleSend(kBatchDelay_ms);
   }
 
   // Calls `more` until it returns undefined, and marks all ids that it returns. This continues after the user
   // leaves the conversation, and retries unless a call is refused.
   async addAll(more: () => Promise<readonly bigint[] | undefined>): Promise<void> {
-    while (!this.over.signal.aborted) {
+    while (!this.lifetime.signal.aborted) {
       try {
         const ids = await more();
         if (!ids) return;
@@ -46,7 +46,7 @@ export class ReadMarks {
       } catch (error) {
         if (!(error instanceof CallError)) throw error;
         if (error.kind === 'refused') return;
-        await pause(kAgain_ms, this.over.signal);
+        await pause(kRetryDelay_ms, this.lifetime.signal);
       }
     }
   }
@@ -57,12 +57,12 @@ export class ReadMarks {
   }
 
   close(): void {
-    this.over.abort();
+    this.lifetime.abort();
     this.stopWatching();
     clearTimeout(this.timer);
   }
 
-  private later(wait_ms: number): void {
+  private scheduleSend(wait_ms: number): void {
     this.timer ??= setTimeout(() => {
       this.timer = undefined;
       void this.send();
@@ -70,12 +70,12 @@ export class ReadMarks {
   }
 
   private async send(): Promise<void> {
-    if (this.isSending || this.over.signal.aborted || !this.mayWrite.peek()) return;
+    if (this.isSending || this.lifetime.signal.aborted || !this.mayWrite.peek()) return;
     this.isSending = true;
-    const messageIds = [...this.seen].slice(0, kMostIds);
+    const messageIds = [...this.seen].slice(0, kMaxIds);
     try {
       if (messageIds.length > 0) {
-        await this.caller.write(MessageService.method.markRead, (requestId) => ({ messageIds, requestId }), { signal: this.over.signal });
+        await this.caller.write(MessageService.method.markRead, (requestId) => ({ messageIds, requestId }), { signal: this.lifetime.signal });
         this.onMarked(messageIds);
       }
       for (const id of messageIds) this.seen.delete(id);
@@ -86,6 +86,6 @@ export class ReadMarks {
     } finally {
       this.isSending = false;
     }
-    if (this.seen.size > 0) this.later(kAgain_ms);
+    if (this.seen.size > 0) this.scheduleSend(kRetryDelay_ms);
   }
 }

@@ -2,92 +2,92 @@
 import { computed, signal } from '@preact/signals';
 
 import { GetUnreadCountsResponseSchema, MessageService, type Message, type WatchResponse } from '../../gen/parley/v1/api_pb';
-import type { Feed } from '../connection/event_feed';
-import { Kept } from '../storage/cached_list';
-import { earlier, positionAsOf, type Read, type Reading } from '../common/cluster_reader';
+import type { EventFeed } from '../connection/event_feed';
+import { CachedList } from '../storage/cached_list';
+import { minPosition, positionAsOf, type LoadResult, type ClusterReader } from '../common/cluster_reader';
 import type { Store } from '../storage/store';
 
 const kPageSize = 500;
-const kMostPages = 20;
+const kMaxPages = 20;
 
 const mayLower = (event: WatchResponse['event']): boolean => event.case === 'read' || event.case === 'deleted' || event.case === 'accountGone';
 
-export class Unread {
+export class UnreadCounts {
   readonly counts = signal<ReadonlyMap<bigint, number>>(new Map()); // Keyed by conversation id.
   readonly total = computed(() => [...this.counts.value.values()].reduce((sum, count) => sum + count, 0));
   private asOf = 0n; // The log position up to which the counts are current.
   private loads = 0;
-  private readonly kept;
+  private readonly cached;
 
   constructor(
-    private readonly reading: Reading,
+    private readonly reader: ClusterReader,
     private readonly account: bigint,
-    private readonly feed: Pick<Feed, 'since' | 'hasAllSince'>,
+    private readonly feed: Pick<EventFeed, 'since' | 'hasAllSince'>,
     store: Store,
   ) {
     const counts = () => [...this.counts.peek()].map(([conversationId, unreadCount]) => ({ conversationId, unreadCount }));
-    this.kept = new Kept(store, `${account.toString()}.unread`, GetUnreadCountsResponseSchema, () => ({ counts: counts() }));
+    this.cached = new CachedList(store, `${account.toString()}.unread`, GetUnreadCountsResponseSchema, () => ({ counts: counts() }));
   }
 
   close(): void {
-    this.kept.close();
+    this.cached.close();
   }
 
   // Shows the counts that were cached when the web app was last used.
-  async recall(): Promise<void> {
-    const kept = await this.kept.recall();
-    if (kept && this.asOf === 0n) this.counts.value = new Map(kept.counts.map((each) => [each.conversationId, each.unreadCount]));
+  async loadCached(): Promise<void> {
+    const cached = await this.cached.loadCached();
+    if (cached && this.asOf === 0n) this.counts.value = new Map(cached.counts.map((each) => [each.conversationId, each.unreadCount]));
   }
 
-  private show(counts: ReadonlyMap<bigint, number>): void {
+  private setCounts(counts: ReadonlyMap<bigint, number>): void {
     this.counts.value = counts;
-    this.kept.changed();
+    this.cached.changed();
   }
 
   // Loads all counts. The result includes the id of the cluster that served them.
-  async load(): Promise<Read & { readonly clusterId: string }> {
+  async load(): Promise<LoadResult & { readonly clusterId: string }> {
     const load = ++this.loads;
     const counts = new Map<bigint, number>();
     let token = '';
     let asOf: bigint | undefined;
     let clusterId = '';
-    for (let page = 0; page < kMostPages; ++page) {
+    for (let page = 0; page < kMaxPages; ++page) {
       const pageToken = token;
-      const answer = await this.reading.read(MessageService.method.getUnreadCounts, (stale) => ({ pageSize: kPageSize, pageToken, stale }));
-      asOf = earlier(asOf, positionAsOf(answer.asOf));
-      clusterId = answer.asOf?.clusterId ?? '';
-      for (const each of answer.counts) counts.set(each.conversationId, each.unreadCount);
-      token = answer.nextPageToken;
+      const response = await this.reader.read(MessageService.method.getUnreadCounts, (stale) => ({ pageSize: kPageSize, pageToken, stale }));
+      asOf = minPosition(asOf, positionAsOf(response.asOf));
+      clusterId = response.asOf?.clusterId ?? '';
+      for (const each of response.counts) counts.set(each.conversationId, each.unreadCount);
+      token = response.nextPageToken;
       if (token === '') break;
     }
     const position = asOf ?? 0n;
-    let isWhole = this.feed.hasAllSince(position);
+    let isComplete = this.feed.hasAllSince(position);
     const events = this.feed.since(position);
     for (const { event } of events) {
       if (event.case === 'message') this.count(counts, event.value);
-      else if (mayLower(event)) isWhole = false;
+      else if (mayLower(event)) isComplete = false;
     }
     // An incomplete response that is no newer than the current counts would only roll them back.
-    if (load === this.loads && (position > this.asOf || isWhole)) {
+    if (load === this.loads && (position > this.asOf || isComplete)) {
       this.asOf = position;
-      this.show(counts);
-      for (const event of events) this.heard(event);
+      this.setCounts(counts);
+      for (const event of events) this.advancePosition(event);
     }
-    return { position, clusterId, isWhole };
+    return { position, clusterId, isComplete };
   }
 
   // Returns true if the event's effect cannot be computed locally, so that the counts must be reloaded.
   apply(event: WatchResponse): boolean {
     if (event.position <= this.asOf) return false;
-    this.heard(event);
+    this.advancePosition(event);
     if (event.event.case !== 'message') return mayLower(event.event);
     const counts = new Map(this.counts.peek());
-    if (this.count(counts, event.event.value)) this.show(counts);
+    if (this.count(counts, event.event.value)) this.setCounts(counts);
     return false;
   }
 
   // Advances `asOf` to the event's position, unless events in between were missed.
-  private heard(event: WatchResponse): void {
+  private advancePosition(event: WatchResponse): void {
     if (event.position > this.asOf && this.feed.hasAllSince(this.asOf)) this.asOf = event.position;
   }
 

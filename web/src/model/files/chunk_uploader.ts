@@ -3,16 +3,16 @@
 import { FileService } from '../../gen/parley/v1/api_pb';
 import type { Caller, CallOptions } from '../../api/caller';
 import { kChunk_bytes } from '../common/file_types';
-import { Slots } from './concurrency_limiter';
+import { ConcurrencyLimiter } from './concurrency_limiter';
 
-const kMostAtOnce = 3;
-const kQuick_ms = 1_500;
+const kMaxConcurrentChunks = 3;
+const kFastChunk_ms = 1_500;
 
 // A chunk takes 9 s at 30 KB/s. The second attempt gets the full 30 s that a node allows for a request body.
-export const kChunkTimes: CallOptions = { attempt_ms: 15_000, timeout_ms: 45_000 };
+export const kChunkTimeouts: CallOptions = { attempt_ms: 15_000, timeout_ms: 45_000 };
 
-export class Uplink {
-  private readonly slots = new Slots(1);
+export class ChunkUploader {
+  private readonly limiter = new ConcurrencyLimiter(1);
 
   constructor(private readonly caller: Caller) {}
 
@@ -29,23 +29,23 @@ export class Uplink {
         onWritten(chunk.size);
       }
     };
-    await Promise.all(Array.from({ length: kMostAtOnce }, () => work().catch((error: unknown) => errors.push(error))));
+    await Promise.all(Array.from({ length: kMaxConcurrentChunks }, () => work().catch((error: unknown) => errors.push(error))));
     if (errors.length > 0) throw errors[0];
   }
 
-  writeChunk(place: { fileId: bigint; offsetBytes?: bigint; preview?: boolean }, chunk: Blob, signal: AbortSignal): Promise<void> {
-    return this.slots.run(async () => {
+  writeChunk(target: { fileId: bigint; offsetBytes?: bigint; preview?: boolean }, chunk: Blob, signal: AbortSignal): Promise<void> {
+    return this.limiter.run(async () => {
       const data = new Uint8Array(await chunk.arrayBuffer());
       signal.throwIfAborted();
-      const begun_ms = Date.now();
-      let { width } = this.slots;
+      const started_ms = Date.now();
+      let { limit } = this.limiter;
       try {
         // Writing a chunk is idempotent, so it is retried like a read.
-        await this.caller.read(FileService.method.writeFile, { ...place, data }, { ...kChunkTimes, signal });
-        if (data.length === kChunk_bytes) width = kMostAtOnce;
+        await this.caller.read(FileService.method.writeFile, { ...target, data }, { ...kChunkTimeouts, signal });
+        if (data.length === kChunk_bytes) limit = kMaxConcurrentChunks;
       } finally {
         // On a slow connection, parallel chunks would only delay each other and the messages.
-        this.slots.width = Date.now() - begun_ms < kQuick_ms ? width : 1;
+        this.limiter.limit = Date.now() - started_ms < kFastChunk_ms ? limit : 1;
       }
     });
   }

@@ -6,19 +6,19 @@ import { AdminService, FileService } from '../../gen/parley/v1/api_pb';
 import type { Caller, CallOptions } from '../../api/caller';
 import { CallError } from '../../api/errors';
 import type { Outcome } from '../contract/common';
-import { dateOf, type Reading } from '../common/cluster_reader';
-import { answered, finished } from '../common/outcomes';
+import { dateOf, type ClusterReader } from '../common/cluster_reader';
+import { toOutcome, toEmptyOutcome } from '../common/outcomes';
 import type { Store } from '../storage/store';
 import type { FileLimits, Files, PictureSource, ShownFile } from '../contract/files';
-import { isRaster, kChunk_bytes, kMostInMemory_bytes, shownFile } from '../common/file_types';
+import { isRaster, kChunk_bytes, kMaxInMemory_bytes, shownFile } from '../common/file_types';
 import { PictureCache } from './picture_cache';
 import { avatarOf } from './picture_scaling';
-import { Slots } from './concurrency_limiter';
+import { ConcurrencyLimiter } from './concurrency_limiter';
 import { DraftTray } from './draft_tray';
-import { kChunkTimes } from './chunk_uploader';
+import { kChunkTimeouts } from './chunk_uploader';
 
 const kPageSize = 30;
-const kReadsAtOnce = 2;
+const kMaxConcurrentReads = 2;
 // Half of a download ticket's one-hour lifetime. The other half is left for playing or resuming the file.
 const kLinkLifetime_ms = 30 * 60_000;
 const kJpeg = 'image/jpeg';
@@ -26,23 +26,23 @@ const methods = FileService.method;
 
 const isNotFound = (error: unknown): error is CallError => error instanceof CallError && error.reason === 'FILE_NOT_FOUND';
 
-interface Link {
+interface DownloadLink {
   readonly path: string; // Includes a download ticket, which every node accepts.
   readonly token: string | undefined; // The ticket is valid only as long as this session.
   readonly expires_ms: number;
 }
 
 export class ClusterFiles implements Files {
-  private readonly links = signal<ReadonlyMap<bigint, Link>>(new Map());
+  private readonly links = signal<ReadonlyMap<bigint, DownloadLink>>(new Map());
   // Files that this tab has found to be deleted. No event reports a deletion.
   private readonly gone = signal<ReadonlySet<bigint>>(new Set());
   private readonly cache = new PictureCache();
-  private readonly reads = new Slots(kReadsAtOnce);
+  private readonly reads = new ConcurrencyLimiter(kMaxConcurrentReads);
   private readonly trays = new Map<string, DraftTray>();
 
   constructor(
     private readonly caller: Caller,
-    private readonly reading: Reading,
+    private readonly reader: ClusterReader,
     private readonly store: Store,
     readonly sentBytes: Files['sentBytes'],
   ) {}
@@ -53,7 +53,7 @@ export class ClusterFiles implements Files {
   }
 
   trayOf(draftName: string): DraftTray {
-    const tray = this.trays.get(draftName) ?? new DraftTray(() => this.space());
+    const tray = this.trays.get(draftName) ?? new DraftTray(() => this.storageUsage());
     this.trays.set(draftName, tray);
     return tray;
   }
@@ -66,71 +66,71 @@ export class ClusterFiles implements Files {
     // Labelling every avatar as JPEG is harmless, because browsers detect raster formats from the content.
     if (typeof source === 'bigint') return this.cache.use(String(source), async (stop) => new Blob([await this.readChunk(source, 0, false, stop)], { type: kJpeg }), show);
     const { file, isPreview } = source;
-    return this.cache.use([file.id, file.waits?.key, file.waits?.index, isPreview].join(), (stop) => this.readPicture(file, isPreview, stop), show);
+    return this.cache.use([file.id, file.outboxRef?.key, file.outboxRef?.index, isPreview].join(), (stop) => this.readPicture(file, isPreview, stop), show);
   }
 
   isGone({ id, gone }: ShownFile): boolean {
     return gone === true || this.gone.value.has(id);
   }
 
-  address(fileId: bigint) {
+  fetchUrl(fileId: bigint) {
     const { token } = this.caller;
     const expires_ms = Date.now() + kLinkLifetime_ms;
-    return answered(this.read(methods.getFile, { fileId }), ({ path }) => {
+    return toOutcome(this.read(methods.getFile, { fileId }), ({ path }) => {
       const unexpired = [...this.links.peek()].filter(([, link]) => link.expires_ms > Date.now());
       this.links.value = new Map(unexpired).set(fileId, { path, token, expires_ms });
       return `${this.caller.nodes.pick()}/${path}`;
     });
   }
 
-  knownAddress(fileId: bigint): string | undefined {
+  cachedUrl(fileId: bigint): string | undefined {
     const link = this.links.value.get(fileId);
     return link && link.expires_ms > Date.now() && link.token === this.caller.token ? `${this.caller.nodes.pick()}/${link.path}` : undefined;
   }
 
-  shared(conversationId: bigint, pageToken: string) {
-    return answered(this.reading.read(methods.listFiles, (stale) => ({ conversationId, pageSize: kPageSize, pageToken, stale })), (answer) => ({
-      items: answer.messages.flatMap(({ id, sender, sentAt, details }) =>
+  listShared(conversationId: bigint, pageToken: string) {
+    return toOutcome(this.reader.read(methods.listFiles, (stale) => ({ conversationId, pageSize: kPageSize, pageToken, stale })), (response) => ({
+      items: response.messages.flatMap(({ id, sender, sentAt, details }) =>
         (details?.files ?? []).filter(({ gone }) => !gone).map((file) => ({ ...shownFile(file), messageId: id, sender, at: dateOf(sentAt) }))),
-      next: answer.nextPageToken,
+      next: response.nextPageToken,
     }));
   }
 
-  uploads(pageToken: string) {
-    return answered(this.reading.read(methods.listUploads, (stale) => ({ pageSize: kPageSize, pageToken, stale })), (answer) => ({ items: answer.files.map(shownFile), next: answer.nextPageToken }));
+  listUploads(pageToken: string) {
+    return toOutcome(this.reader.read(methods.listUploads, (stale) => ({ pageSize: kPageSize, pageToken, stale })), (response) => ({ items: response.files.map(shownFile), next: response.nextPageToken }));
   }
 
   remove(fileId: bigint): Promise<Outcome> {
-    return finished(this.about(fileId, this.caller.write(methods.deleteFile, (requestId) => ({ fileId, requestId }))).then(() => { this.noteGone(fileId); }));
+    return toEmptyOutcome(this.trackDeletion(fileId, this.caller.write(methods.deleteFile, (requestId) => ({ fileId, requestId }))).then(() => { this.markDeleted(fileId); }));
   }
 
-  space() {
-    return answered(this.reading.read(methods.getFileLimits, (stale) => ({ stale })), (answer) => answer);
+  storageUsage() {
+    return toOutcome(this.reader.read(methods.getFileLimits, (stale) => ({ stale })), (response) => response);
   }
 
   setLimits(limits: Partial<FileLimits>): Promise<Outcome> {
-    return finished(this.caller.write(AdminService.method.setFileLimits, (requestId) => ({ ...limits, requestId })));
+    return toEmptyOutcome(this.caller.write(AdminService.method.setFileLimits, (requestId) => ({ ...limits, requestId })));
   }
 
   async setPicture(picture: Blob | null, roomId = 0n): Promise<Outcome> {
     const set = (fileId: bigint) => this.caller.write(methods.setPicture, (requestId) => ({ roomId, fileId, requestId }));
-    if (!picture) return finished(set(0n));
+    if (!picture) return toEmptyOutcome(set(0n));
     const avatar = await avatarOf(picture);
     if (!avatar) return { ok: false, unknown: false, reason: 'NOT_A_PICTURE', message: "This image format isn't supported. Try a JPEG or PNG." };
-    return finished(this.writeAvatar(roomId ? 'Room picture.jpg' : 'Profile picture.jpg', avatar.jpeg).then(set));
+    return toEmptyOutcome(this.writeAvatar(roomId ? 'Room picture.jpg' : 'Profile picture.jpg', avatar.jpeg).then(set));
   }
 
   private async writeAvatar(name: string, jpeg: Blob): Promise<bigint> {
     const { fileId } = await this.caller.write(methods.createFile, (requestId) => ({ name, mediaType: kJpeg, sizeBytes: BigInt(jpeg.size), requestId }));
-    await this.caller.read(methods.writeFile, { fileId, data: new Uint8Array(await jpeg.arrayBuffer()) }, kChunkTimes);
+    await this.caller.read(methods.writeFile, { fileId, data: new Uint8Array(await jpeg.arrayBuffer()) }, kChunkTimeouts);
     return fileId;
   }
 
-  private async readPicture({ id, waits, mediaType, sizeBytes, previewBytes }: ShownFile, isPreview: boolean, stop: AbortSignal): Promise<Blob> {
+  private async readPicture({ id, outboxRef, mediaType, sizeBytes, previewBytes }: ShownFile, isPreview: boolean, stop: AbortSignal): Promise<Blob> {
     const [type, size] = isPreview ? [kJpeg, previewBytes] : [mediaType, sizeBytes];
-    if (!isRaster(type) || size > kMostInMemory_bytes) throw new Error('the file cannot be shown as a picture');
+    if (!isRaster(type) || size > kMaxInMemory_bytes) throw new Error('the file cannot be shown as a picture');
     const parts: BlobPart[] = [];
-    if (waits) parts.push((await this.store.attachments(waits.key))[waits.index]?.[isPreview ? 'preview' : 'data'] ?? '');
+    if (outboxRef) parts.push((await this.store.attachments(outboxRef.key))[outboxRef.index]?.[isPreview ? 'preview' : 'data'] ?? '');
     else for (let at = 0; at < size; at += kChunk_bytes) parts.push(await this.readChunk(id, at, isPreview, stop));
     return new Blob(parts, { type });
   }
@@ -138,28 +138,28 @@ export class ClusterFiles implements Files {
   private readChunk(fileId: bigint, at: number, preview: boolean, stop: AbortSignal): Promise<BlobPart> {
     return this.reads.run(async () => {
       stop.throwIfAborted();
-      return (await this.read(methods.readFile, { fileId, offsetBytes: BigInt(at), preview }, kChunkTimes)).data as BlobPart;
+      return (await this.read(methods.readFile, { fileId, offsetBytes: BigInt(at), preview }, kChunkTimeouts)).data as BlobPart;
     });
   }
 
   private read<I extends DescMessage, O extends DescMessage>(method: DescMethodUnary<I, O>, request: MessageInitShape<I> & { fileId: bigint }, options?: CallOptions) {
     let isStale = false;
-    const reading = this.reading.read(method, (stale) => ({ ...request, stale: (isStale = stale) }), options);
-    return this.about(request.fileId, reading.catch((error: unknown) => {
+    const reading = this.reader.read(method, (stale) => ({ ...request, stale: (isStale = stale) }), options);
+    return this.trackDeletion(request.fileId, reading.catch((error: unknown) => {
       // A stale read may come from a node that has not yet applied the file's creation, so "not found" does
       // not prove that the file was deleted.
       throw isStale && isNotFound(error) ? new CallError('unavailable', 'NO_LEADER', error.message, error.attempt) : error;
     }));
   }
 
-  private about<T>(fileId: bigint, call: Promise<T>): Promise<T> {
+  private trackDeletion<T>(fileId: bigint, call: Promise<T>): Promise<T> {
     return call.catch((error: unknown) => {
-      if (isNotFound(error)) this.noteGone(fileId);
+      if (isNotFound(error)) this.markDeleted(fileId);
       throw error;
     });
   }
 
-  private noteGone(fileId: bigint): void {
+  private markDeleted(fileId: bigint): void {
     this.gone.value = new Set(this.gone.peek()).add(fileId);
   }
 }

@@ -5,49 +5,49 @@ import { signal } from '@preact/signals';
 import { pause } from '../../api/caller';
 import type { Outcome } from '../contract/common';
 import type { Attachment } from '../storage/store';
-import type { FileLimits, Location, Staged, Tray } from '../contract/files';
-import { kMostInMemory_bytes, sizeLabel } from '../common/file_types';
-import { blankLocation } from './gps_removal';
+import type { FileLimits, GpsStatus, StagedFile, Tray } from '../contract/files';
+import { kMaxInMemory_bytes, sizeLabel } from '../common/file_types';
+import { eraseLocation } from './gps_removal';
 import { previewOf, type Scaled } from './picture_scaling';
 
-const kMostFiles = 10;
-const kLongestName_bytes = 255;
+const kMaxFiles = 10;
+const kMaxName_bytes = 255;
 // If the limits take longer to load, the file is accepted here and the cluster checks it later.
 const kWaitForLimits_ms = 2_000;
 
 interface Prepared {
-  readonly location?: Location;
-  readonly blanked?: Blob;
+  readonly location?: GpsStatus;
+  readonly withoutLocation?: Blob;
   readonly scaled?: Scaled | undefined;
 }
 
-type Item = Staged & Prepared;
+type Item = StagedFile & Prepared;
 
 async function prepare(file: File): Promise<Prepared> {
   await file.slice(0, 1).arrayBuffer(); // Throws for a folder, which looks like a file until it is read.
   // Some systems report no media type for HEIC, HEIF and DNG files.
   const isPhoto = /^image\/(?!svg)/u.test(file.type) || /\.(hei[cf]|dng)$/iu.test(file.name);
-  if (!isPhoto || file.size > kMostInMemory_bytes) return { location: isPhoto || file.type.startsWith('video/') ? 'unknown' : 'none' };
+  if (!isPhoto || file.size > kMaxInMemory_bytes) return { location: isPhoto || file.type.startsWith('video/') ? 'unknown' : 'none' };
   const bytes = new Uint8Array(await file.arrayBuffer());
-  const location = blankLocation(bytes);
-  return { location, ...(location !== 'none' && { blanked: new Blob([bytes]) }), scaled: await previewOf(file) };
+  const location = eraseLocation(bytes);
+  return { location, ...(location !== 'none' && { withoutLocation: new Blob([bytes]) }), scaled: await previewOf(file) };
 }
 
 // Shortens a name to the limit, keeping its extension. Windows and macOS limit names in characters, but a
 // node limits them in bytes.
-function fitting(name: string): string {
-  return new Blob([name]).size > kLongestName_bytes ? fitting(name.replace(/.(?=(\.\w{1,8})?$)/su, '')) : name;
+function shortenName(name: string): string {
+  return new Blob([name]).size > kMaxName_bytes ? shortenName(name.replace(/.(?=(\.\w{1,8})?$)/su, '')) : name;
 }
 
-function attachmentOf({ file, location, blanked = file, scaled }: Item, keepsLocation: boolean): Attachment {
+function attachmentOf({ file, location, withoutLocation = file, scaled }: Item, keepsLocation: boolean): Attachment {
   return {
-    facts: { name: fitting(file.name), mediaType: file.type, sizeBytes: file.size, width: scaled?.width ?? 0, height: scaled?.height ?? 0, previewBytes: scaled?.jpeg.size ?? 0 },
-    data: keepsLocation && location === 'found' ? file : blanked,
+    facts: { name: shortenName(file.name), mediaType: file.type, sizeBytes: file.size, width: scaled?.width ?? 0, height: scaled?.height ?? 0, previewBytes: scaled?.jpeg.size ?? 0 },
+    data: keepsLocation && location === 'found' ? file : withoutLocation,
     preview: scaled?.jpeg,
   };
 }
 
-function objectionTo({ size, type }: File, limits: Outcome<FileLimits> | undefined): string | undefined {
+function rejectionReason({ size, type }: File, limits: Outcome<FileLimits> | undefined): string | undefined {
   if (size === 0) return type === '' ? 'is empty or is a folder.' : 'is empty.';
   if (limits?.ok && size > limits.value.fileBytes) return `is too large (${sizeLabel(size)}). The limit is ${sizeLabel(limits.value.fileBytes)}.`;
   return undefined;
@@ -63,15 +63,15 @@ export class DraftTray implements Tray {
   constructor(private readonly limits: () => Promise<Outcome<FileLimits>>) {}
 
   get files(): File[] {
-    return this.items.peek().filter(({ isLeaving }) => !isLeaving).map(({ file }) => file);
+    return this.items.peek().filter(({ isSubmitting }) => !isSubmitting).map(({ file }) => file);
   }
 
   add(files: readonly File[]): void {
-    const taken = files.slice(0, Math.max(0, kMostFiles - this.files.length));
+    const accepted = files.slice(0, Math.max(0, kMaxFiles - this.files.length));
     const limits = Promise.race([this.limits(), pause(kWaitForLimits_ms).then(() => undefined)]);
-    this.problems.value = taken.length < files.length ? [`You can attach up to ${kMostFiles} files per message. Skipped ${files.length - taken.length}.`] : [];
-    this.items.value = [...this.items.peek(), ...taken.map((file) => ({ file }))];
-    for (const file of taken) this.prepared = this.prepared.then(async () => this.admit(file, await limits));
+    this.problems.value = accepted.length < files.length ? [`You can attach up to ${kMaxFiles} files per message. Skipped ${files.length - accepted.length}.`] : [];
+    this.items.value = [...this.items.peek(), ...accepted.map((file) => ({ file }))];
+    for (const file of accepted) this.prepared = this.prepared.then(async () => this.checkAndPrepare(file, await limits));
   }
 
   remove(file: File): void {
@@ -83,25 +83,25 @@ export class DraftTray implements Tray {
 
   // Passes all files to `save` and removes them from the tray. If a file is rejected, returns false and
   // passes none. The other files then stay in the tray, and `problems` holds the reason.
-  async handOver(keep: (attachments: readonly Attachment[]) => Promise<void>): Promise<boolean> {
+  async submit(save: (attachments: readonly Attachment[]) => Promise<void>): Promise<boolean> {
     const { files } = this;
     const keepsLocation = this.keepsLocation.peek();
     this.problems.value = [];
-    this.change(files, () => ({ isLeaving: true }));
+    this.change(files, () => ({ isSubmitting: true }));
     await this.prepared;
     const items = this.items.peek().filter(({ file }) => files.includes(file));
     try {
       if (items.length < files.length) return false;
-      await keep(items.map((item) => attachmentOf(item, keepsLocation)));
+      await save(items.map((item) => attachmentOf(item, keepsLocation)));
       for (const file of files) this.remove(file);
       return true;
     } finally {
-      this.change(files, () => ({ isLeaving: false }));
+      this.change(files, () => ({ isSubmitting: false }));
     }
   }
 
-  private async admit(file: File, limits: Outcome<FileLimits> | undefined): Promise<void> {
-    const result = objectionTo(file, limits) ?? await prepare(file).catch(() => "is a folder or can't be read. To send a folder, zip it first.");
+  private async checkAndPrepare(file: File, limits: Outcome<FileLimits> | undefined): Promise<void> {
+    const result = rejectionReason(file, limits) ?? await prepare(file).catch(() => "is a folder or can't be read. To send a folder, zip it first.");
     if (typeof result === 'string') {
       this.remove(file);
       this.problems.value = [...this.problems.peek(), `“\u2068${file.name}\u2069” ${result}`];

@@ -2,7 +2,7 @@
 // orientation and all offsets stay the same. EXIF and XMP blocks are found by their signatures, without
 // parsing the container. That works for JPEG, PNG, WebP, HEIC, AVIF and TIFF, and also for the extra pictures
 // and the short video that phones append to a photo.
-import type { Location } from '../contract/files';
+import type { GpsStatus } from '../contract/files';
 
 const kTiffHeader = /II\*\0|MM\0\*/gu;
 const kGpsDirectory = 0x8825;
@@ -10,19 +10,19 @@ const kGpsDirectory = 0x8825;
 const kCoordinates = [2, 4, 20, 22];
 const kEntry_bytes = 12;
 const kValue_bytes = [0, 1, 1, 2, 4, 8, 1, 1, 2, 4, 8, 4, 8]; // Indexed by TIFF field type.
-const kLongestValue_bytes = 1_024;
+const kMaxValue_bytes = 1_024;
 
 const kXmpName = String.raw`[\w-]{1,20}:(?:GPS\w*|Latitude|Longitude)`;
 const kXmpProperty = new RegExp(String.raw`\s${kXmpName}\s*=\s*(["'])[^\0<]*?\1|<(${kXmpName})(?:\s[^\0<>]*)?>[^\0<]*</\2>`, 'gi');
-const kFilmPlace = /©xyz[^]{4}[+-][\d.+-]{8,}/gu;
+const kVideoLocation = /©xyz[^]{4}[+-][\d.+-]{8,}/gu;
 // Matches PNG text chunks that are erased completely: ImageMagick's copies of single tags, and metadata that
 // is compressed or hex-encoded.
 const kPngText = /^(?:(?:tEX|zTX|iTX)t(?:\w+:GPS\w*itude|Raw profile type (?:exif|APP1|xmp))|zTXtXML:com\.adobe\.xmp|iTXtXML:com\.adobe\.xmp\0[^\0])/u;
-const kPacked = /brob(?:Exif|xml )/u; // A compressed metadata box in JPEG XL.
+const kCompressedMetadata = /brob(?:Exif|xml )/u; // A compressed metadata box in JPEG XL.
 
 const viewOf = (bytes: Uint8Array): DataView => new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 
-function blankExif(tiff: Uint8Array): Location {
+function eraseExifLocation(tiff: Uint8Array): GpsStatus {
   const view = viewOf(tiff);
   const isLittleEndian = tiff[0] === 0x49;
   const short = (at: number): number => (at + 2 <= tiff.length ? view.getUint16(at, isLittleEndian) : NaN);
@@ -38,7 +38,7 @@ function blankExif(tiff: Uint8Array): Location {
     return { tag: short(at), size, bytes: tiff.subarray(start, start + size) };
   });
   // The directory is damaged, so overwriting its values could destroy image data.
-  if (values.some(({ size, bytes }) => size !== bytes.length || size > kLongestValue_bytes)) return 'unknown';
+  if (values.some(({ size, bytes }) => size !== bytes.length || size > kMaxValue_bytes)) return 'unknown';
   if (!values.some(({ tag, bytes }) => kCoordinates.includes(tag) && bytes.some(Boolean))) return 'none';
   for (const { bytes } of values) bytes.fill(0);
   tiff.fill(0, directory, directory + 2 + values.length * kEntry_bytes);
@@ -56,9 +56,9 @@ function crc32(bytes: Uint8Array): number {
 
 // Erases the text chunks that may hold a location. Also recomputes the checksums, which covers the chunks
 // that were overwritten earlier.
-function blankPngTexts(png: Uint8Array, text: string): Location {
+function erasePngTexts(png: Uint8Array, text: string): GpsStatus {
   const view = viewOf(png);
-  let location: Location = 'none';
+  let location: GpsStatus = 'none';
   for (let at = 8; at + 12 <= png.length; ) {
     const end = at + 8 + view.getUint32(at);
     if (kPngText.test(text.slice(at + 4, end))) {
@@ -72,18 +72,18 @@ function blankPngTexts(png: Uint8Array, text: string): Location {
   return location;
 }
 
-export function blankLocation(bytes: Uint8Array): Location {
+export function eraseLocation(bytes: Uint8Array): GpsStatus {
   const text = new TextDecoder('latin1').decode(bytes); // One character per byte, so that indexes match.
-  const finds = [...text.matchAll(kTiffHeader)].map(({ index }) => blankExif(bytes.subarray(index)));
+  const results = [...text.matchAll(kTiffHeader)].map(({ index }) => eraseExifLocation(bytes.subarray(index)));
   for (const { index, 0: property } of text.matchAll(kXmpProperty)) {
     bytes.fill(0x20, index, index + property.length);
-    if (/itude|coordinates/iu.test(property)) finds.push('found');
+    if (/itude|coordinates/iu.test(property)) results.push('found');
   }
-  for (const { index, 0: box } of text.matchAll(kFilmPlace)) {
+  for (const { index, 0: box } of text.matchAll(kVideoLocation)) {
     bytes.set(new TextEncoder().encode('free'.padEnd(box.length, '\0')), index);
-    finds.push('found');
+    results.push('found');
   }
-  if (text.startsWith('PNG', 1)) finds.push(blankPngTexts(bytes, text));
-  if (finds.includes('unknown') || kPacked.test(text)) return 'unknown';
-  return finds.includes('found') ? 'found' : 'none';
+  if (text.startsWith('PNG', 1)) results.push(erasePngTexts(bytes, text));
+  if (results.includes('unknown') || kCompressedMetadata.test(text)) return 'unknown';
+  return results.includes('found') ? 'found' : 'none';
 }

@@ -3,15 +3,15 @@
 import { pause } from '../../api/caller';
 import { CallError } from '../../api/errors';
 
-const kMostUnused_bytes = 32_000_000;
+const kMaxUnused_bytes = 32_000_000;
 // The minimum size counted per picture, which also limits the number of pictures.
-const kLeast_bytes = 16_000;
-const kAgain_ms = 2_000;
+const kMinEntry_bytes = 16_000;
+const kRetryDelay_ms = 2_000;
 
 type Show = (url: string | null) => void;
 type Load = (signal: AbortSignal) => Promise<Blob>;
 
-interface Held {
+interface CacheEntry {
   readonly views: Set<Show>;
   readonly stop: AbortController;
   url?: string | null;
@@ -19,54 +19,54 @@ interface Held {
 }
 
 export class PictureCache {
-  private readonly held = new Map<string, Held>(); // Least recently used first.
+  private readonly entries = new Map<string, CacheEntry>(); // Least recently used first.
 
   use(key: string, load: Load, show: Show): () => void {
-    const known = this.held.get(key);
-    const held: Held = known ?? { views: new Set(), stop: new AbortController(), bytes: 0 };
-    this.held.set(key, held);
-    held.views.add(show);
-    if (!known) void this.fill(held, load);
-    else if (held.url !== undefined) show(held.url);
+    const known = this.entries.get(key);
+    const entry: CacheEntry = known ?? { views: new Set(), stop: new AbortController(), bytes: 0 };
+    this.entries.set(key, entry);
+    entry.views.add(show);
+    if (!known) void this.fill(entry, load);
+    else if (entry.url !== undefined) show(entry.url);
     return () => {
-      held.views.delete(show);
-      if (held.views.size > 0 || !this.held.delete(key)) return;
-      held.stop.abort();
-      if (held.url) this.held.set(key, held);
+      entry.views.delete(show);
+      if (entry.views.size > 0 || !this.entries.delete(key)) return;
+      entry.stop.abort();
+      if (entry.url) this.entries.set(key, entry);
       this.trim();
     };
   }
 
   close(): void {
-    for (const [key, held] of this.held) this.drop(key, held);
+    for (const [key, entry] of this.entries) this.drop(key, entry);
   }
 
-  private async fill(held: Held, load: Load): Promise<void> {
-    const { signal } = held.stop;
-    while (held.url === undefined && !signal.aborted) {
+  private async fill(entries: CacheEntry, load: Load): Promise<void> {
+    const { signal } = entries.stop;
+    while (entries.url === undefined && !signal.aborted) {
       try {
         const blob = await load(signal);
         signal.throwIfAborted();
-        held.url = URL.createObjectURL(blob);
-        held.bytes = Math.max(blob.size, kLeast_bytes);
+        entries.url = URL.createObjectURL(blob);
+        entries.bytes = Math.max(blob.size, kMinEntry_bytes);
       } catch (error) {
-        if (error instanceof CallError && error.kind === 'unavailable') await pause(kAgain_ms, signal);
-        else held.url = null;
+        if (error instanceof CallError && error.kind === 'unavailable') await pause(kRetryDelay_ms, signal);
+        else entries.url = null;
       }
     }
-    for (const show of held.views) show(held.url ?? null);
+    for (const show of entries.views) show(entries.url ?? null);
   }
 
   private trim(): void {
     let unused = 0;
-    for (const [key, held] of [...this.held].reverse()) {
-      if (held.views.size === 0 && (unused += held.bytes) > kMostUnused_bytes) this.drop(key, held);
+    for (const [key, entry] of [...this.entries].reverse()) {
+      if (entry.views.size === 0 && (unused += entry.bytes) > kMaxUnused_bytes) this.drop(key, entry);
     }
   }
 
-  private drop(key: string, { stop, url }: Held): void {
+  private drop(key: string, { stop, url }: CacheEntry): void {
     stop.abort();
     if (url) URL.revokeObjectURL(url);
-    this.held.delete(key);
+    this.entries.delete(key);
   }
 }

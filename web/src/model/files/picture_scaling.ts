@@ -16,15 +16,15 @@ async function scale(picture: Blob, frameFor: (width: number, height: number) =>
   try {
     const bitmap = await createImageBitmap(picture);
     const { width, height } = bitmap;
-    const [across, down] = frameFor(width, height);
-    const canvas = new OffscreenCanvas(across, down);
-    const pen = canvas.getContext('2d');
-    if (!pen) return undefined;
-    const factor = Math.max(across / width, down / height);
-    pen.fillStyle = '#fff'; // Otherwise transparent areas would turn black.
-    pen.fillRect(0, 0, across, down);
-    pen.imageSmoothingQuality = 'high';
-    pen.drawImage(bitmap, (across - width * factor) / 2, (down - height * factor) / 2, width * factor, height * factor);
+    const [frameWidth, frameHeight] = frameFor(width, height);
+    const canvas = new OffscreenCanvas(frameWidth, frameHeight);
+    const graphics = canvas.getContext('2d');
+    if (!graphics) return undefined;
+    const factor = Math.max(frameWidth / width, frameHeight / height);
+    graphics.fillStyle = '#fff'; // Otherwise transparent areas would turn black.
+    graphics.fillRect(0, 0, frameWidth, frameHeight);
+    graphics.imageSmoothingQuality = 'high';
+    graphics.drawImage(bitmap, (frameWidth - width * factor) / 2, (frameHeight - height * factor) / 2, width * factor, height * factor);
     bitmap.close();
     for (const quality of [0.85, 0.6, 0.3]) {
       const jpeg = await canvas.convertToBlob({ type: 'image/jpeg', quality });

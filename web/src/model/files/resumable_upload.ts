@@ -5,58 +5,58 @@ import { FileService } from '../../gen/parley/v1/api_pb';
 import type { Caller } from '../../api/caller';
 import { CallError } from '../../api/errors';
 import type { Attachment, OutboxFile } from '../storage/store';
-import type { Uplink } from './chunk_uploader';
+import type { ChunkUploader } from './chunk_uploader';
 
 const methods = FileService.method;
 
 export interface Upload {
   readonly caller: Caller;
-  readonly uplink: Uplink;
+  readonly uploader: ChunkUploader;
   readonly attachment: Attachment;
   readonly signal: AbortSignal;
   // Updates the file's record in the outbox and returns the result. Returns undefined if the message has left
   // the outbox.
-  readonly note: (change: (file: OutboxFile) => OutboxFile) => Promise<OutboxFile | undefined>;
+  readonly updateRecord: (change: (file: OutboxFile) => OutboxFile) => Promise<OutboxFile | undefined>;
   readonly onProgress: (sentBytes: number) => void;
 }
 
 // Deletes a file that will not be sent. If the call fails, the cluster deletes the file a day later.
-export function abandon(caller: Caller, fileId: bigint): void {
+export function deleteUnsentFile(caller: Caller, fileId: bigint): void {
   caller.write(methods.deleteFile, (requestId) => ({ fileId, requestId })).catch(() => undefined);
 }
 
-async function write({ caller, uplink, attachment: { data, preview }, signal, onProgress }: Upload, fileId: bigint, from?: number): Promise<void> {
+async function write({ caller, uploader, attachment: { data, preview }, signal, onProgress }: Upload, fileId: bigint, from?: number): Promise<void> {
   let sent = from ?? Number((await caller.read(methods.getFile, { fileId }, { signal })).writtenBytes);
   onProgress(sent);
-  await uplink.write(fileId, data, sent, signal, (bytes) => { onProgress(sent += bytes); });
-  if (preview) await uplink.writeChunk({ fileId, preview: true }, preview, signal);
+  await uploader.write(fileId, data, sent, signal, (bytes) => { onProgress(sent += bytes); });
+  if (preview) await uploader.writeChunk({ fileId, preview: true }, preview, signal);
 }
 
 export async function upload(job: Upload): Promise<void> {
   const { caller, attachment: { facts }, signal } = job;
-  const file = await job.note((stored) => ({ requestId: caller.requestIds.make(), ...stored }));
+  const file = await job.updateRecord((stored) => ({ requestId: caller.requestIds.make(), ...stored }));
   if (!file || file.isWritten || signal.aborted) return;
   const { requestId = '' } = file;
   // Leaves the record alone if another tab has restarted the upload with a new request id.
-  const note: Upload['note'] = (change) => job.note((stored) => (stored.requestId === requestId ? change(stored) : stored));
+  const updateRecord: Upload['updateRecord'] = (change) => job.updateRecord((stored) => (stored.requestId === requestId ? change(stored) : stored));
   let { id } = file;
   try {
     if (id === undefined) {
       // This call cannot be cancelled, because its response is the only way to learn which file to delete.
       const { fileId } = await caller.read(methods.createFile, { ...facts, sizeBytes: BigInt(facts.sizeBytes), requestId });
-      if (!(await note((stored) => ({ ...stored, id: fileId })))) {
+      if (!(await updateRecord((stored) => ({ ...stored, id: fileId })))) {
         // The message has left the outbox. If the file is incomplete, it was cancelled and not sent by
         // another tab.
-        if (!(await caller.read(methods.getFile, { fileId })).complete) abandon(caller, fileId);
+        if (!(await caller.read(methods.getFile, { fileId })).complete) deleteUnsentFile(caller, fileId);
         return;
       }
       id = fileId;
     }
     await write(job, id, file.id === undefined ? 0 : undefined);
-    await note((stored) => ({ ...stored, isWritten: true }));
+    await updateRecord((stored) => ({ ...stored, isWritten: true }));
   } catch (error) {
     // Forget the request id and the file id, because a retry with them would get the same refusal.
-    if (error instanceof CallError && error.kind === 'refused' && (id === undefined || error.reason === 'FILE_NOT_FOUND')) await note((stored) => (stored.id === id ? facts : stored));
+    if (error instanceof CallError && error.kind === 'refused' && (id === undefined || error.reason === 'FILE_NOT_FOUND')) await updateRecord((stored) => (stored.id === id ? facts : stored));
     throw error;
   }
 }

@@ -2,12 +2,12 @@
 // shared between tabs.
 import { effect, signal, type Signal } from '@preact/signals';
 
-import type { KeyValue } from '../browser/platform';
+import type { KeyValueStore } from '../browser/platform';
 
-const nameOf = (account: string): string => `parley.drafts.${account}`;
+const storageKeyOf = (account: string): string => `parley.drafts.${account}`;
 
-export function forgetDrafts(keyValue: KeyValue, account: string): void {
-  keyValue.set(nameOf(account), null);
+export function forgetDrafts(keyValue: KeyValueStore, account: string): void {
+  keyValue.set(storageKeyOf(account), null);
 }
 
 // An account can be named like an inherited property, such as `constructor` or `__proto__`.
@@ -19,10 +19,10 @@ export class Drafts {
   private readonly stop: () => void;
 
   constructor(
-    private readonly keyValue: KeyValue,
+    private readonly keyValue: KeyValueStore,
     account: string,
   ) {
-    this.name = nameOf(account);
+    this.name = storageKeyOf(account);
     this.stop = keyValue.onChange((name) => {
       if (name !== this.name) return;
       const all = this.all();
@@ -34,7 +34,7 @@ export class Drafts {
     const draft = this.open.get(peer) ?? signal(textOf(this.all(), peer));
     if (!this.open.has(peer)) {
       this.open.set(peer, draft);
-      effect(() => { this.keep(peer, draft.value); });
+      effect(() => { this.save(peer, draft.value); });
     }
     return draft;
   }
@@ -43,12 +43,12 @@ export class Drafts {
     this.stop();
   }
 
-  private keep(peer: string, text: string): void {
+  private save(peer: string, text: string): void {
     const all = this.all();
     if (textOf(all, peer) === text) return;
     const others = Object.entries(all).filter(([name]) => name !== peer);
-    const kept = text === '' ? others : [...others, [peer, text] as const];
-    this.keyValue.set(this.name, kept.length === 0 ? null : JSON.stringify(Object.fromEntries(kept)));
+    const remaining = text === '' ? others : [...others, [peer, text] as const];
+    this.keyValue.set(this.name, remaining.length === 0 ? null : JSON.stringify(Object.fromEntries(remaining)));
   }
 
   private all(): Record<string, string> {

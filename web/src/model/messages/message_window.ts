@@ -8,10 +8,10 @@ import { create } from '@bufbuild/protobuf';
 
 import { MessageSchema, type Message } from '../../gen/parley/v1/api_pb';
 import { kMaxShownMessages } from '../contract/messages';
-import { newerCopy, withQuoteMended } from '../common/message_versions';
+import { newerCopy, withQuoteUpdated } from '../common/message_versions';
 
 const kStep = 100; // The number of messages by which the shown range moves.
-const kBefore = 50; // The number of messages shown above the target of a jump.
+const kShownBeforeTarget = 50; // The number of messages shown above the target of a jump.
 
 export class MessageWindow {
   static readonly empty = new MessageWindow([], 0, 0, false);
@@ -46,7 +46,7 @@ export class MessageWindow {
 
   older(): MessageWindow {
     const first = Math.max(0, this.first - kStep);
-    return this.part(first, Math.min(this.last, first + kMaxShownMessages));
+    return this.withRange(first, Math.min(this.last, first + kMaxShownMessages));
   }
 
   newer(): MessageWindow {
@@ -61,8 +61,8 @@ export class MessageWindow {
   around(id: bigint): MessageWindow {
     const at = countUpTo(this.all, id - 1n);
     if (at >= this.first && at < this.last) return this;
-    const first = Math.max(0, at - kBefore);
-    return this.part(first, Math.min(this.all.length, first + kMaxShownMessages));
+    const first = Math.max(0, at - kShownBeforeTarget);
+    return this.withRange(first, Math.min(this.all.length, first + kMaxShownMessages));
   }
 
   // Replaces the messages after a reload, and keeps the shown range in place.
@@ -103,17 +103,17 @@ export class MessageWindow {
 
   // Applies a changed message. Replies that quote it are updated even if the message itself is not loaded.
   withChanged(copy: Message): MessageWindow {
-    const held = this.find(copy.id);
-    const changed = held ? newerCopy(held, copy) : copy;
-    const all = this.all.map((message) => (message === held ? changed : withQuoteMended(message, changed)));
+    const current = this.find(copy.id);
+    const changed = current ? newerCopy(current, copy) : copy;
+    const all = this.all.map((message) => (message === current ? changed : withQuoteUpdated(message, changed)));
     return all.every((message, at) => message === this.all[at]) ? this : new MessageWindow(all, this.first, this.last, this.hasOlderPages);
   }
 
   without(ids: ReadonlySet<bigint>): MessageWindow {
-    const goneBefore = (end: number): number => this.all.slice(0, end).filter((message) => ids.has(message.id)).length;
-    if (goneBefore(this.all.length) === 0) return this;
+    const removedBefore = (end: number): number => this.all.slice(0, end).filter((message) => ids.has(message.id)).length;
+    if (removedBefore(this.all.length) === 0) return this;
     const rest = this.all.filter((message) => !ids.has(message.id));
-    return new MessageWindow(rest, this.first - goneBefore(this.first), this.last - goneBefore(this.last), this.hasOlderPages);
+    return new MessageWindow(rest, this.first - removedBefore(this.first), this.last - removedBefore(this.last), this.hasOlderPages);
   }
 
   withRead(ids: ReadonlySet<bigint>): MessageWindow {
@@ -124,10 +124,10 @@ export class MessageWindow {
   }
 
   private endingAt(last: number): MessageWindow {
-    return this.part(Math.max(0, Math.min(this.first, last), last - kMaxShownMessages), last);
+    return this.withRange(Math.max(0, Math.min(this.first, last), last - kMaxShownMessages), last);
   }
 
-  private part(first: number, last: number): MessageWindow {
+  private withRange(first: number, last: number): MessageWindow {
     return first === this.first && last === this.last ? this : new MessageWindow(this.all, first, last, this.hasOlderPages);
   }
 }

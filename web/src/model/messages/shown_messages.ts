@@ -1,21 +1,21 @@
 // Converts committed messages and outbox entries into the form that the views display.
 import type { Message } from '../../gen/parley/v1/api_pb';
-import type { Mark, ShownMessage } from '../contract/messages';
+import type { DeliveryStatus, ShownMessage } from '../contract/messages';
 import { namesOf, shownFile } from '../common/file_types';
 import { textOf } from '../outbox/outbox_states';
-import { dateOf, kNewest } from '../common/cluster_reader';
+import { dateOf, kMaxPosition } from '../common/cluster_reader';
 import { mentions } from '../rooms/room_unread_counts';
 import type { OutboxEntry, OutboxFile } from '../storage/store';
 
 export class ShownMessages {
   // An unchanged message maps to the same object, so that the views render only what has changed.
-  private readonly made = new WeakMap<Message, ShownMessage>();
+  private readonly cache = new WeakMap<Message, ShownMessage>();
 
   // `keys` and `files` map the request ids of messages sent from this browser to their keys and files.
   constructor(
     private readonly account: bigint,
     private readonly keys: ReadonlyMap<string, string>,
-    private readonly readUpTo: () => bigint = () => kNewest, // The read position, for a room.
+    private readonly readUpTo: () => bigint = () => kMaxPosition, // The read position, for a room.
     private readonly files?: ReadonlyMap<string, readonly OutboxFile[]>,
   ) {}
 
@@ -29,7 +29,7 @@ export class ShownMessages {
   }
 
   ofMessage(message: Message): ShownMessage {
-    const before = this.made.get(message);
+    const before = this.cache.get(message);
     const key = this.keyOf(message);
     const unread = this.isUnread(message);
     if (before?.key === key && before.unread === unread) return before;
@@ -46,7 +46,7 @@ export class ShownMessages {
       body: message.body,
       ...(files.length > 0 && { files, hasOnlyFiles: message.body === '' || message.body === namesOf(files) }),
       ...(at ? { at } : {}),
-      ...(mine ? { mark: message.read ? ('read' as const) : ('committed' as const) } : {}),
+      ...(mine ? { status: message.read ? ('read' as const) : ('committed' as const) } : {}),
       unread,
       sender: message.sender,
       ...(details && {
@@ -58,21 +58,21 @@ export class ShownMessages {
         mentions: { ids: details.mentionedIds, all: details.mentionsAll, me: mentions(message, this.account) },
       }),
     };
-    this.made.set(message, shown);
+    this.cache.set(message, shown);
     return shown;
   }
 
   ofEntry(entry: OutboxEntry): ShownMessage {
-    const mark: Mark = entry.state === 'asking' ? 'retrying' : entry.state;
+    const status: DeliveryStatus = entry.state === 'asking' ? 'retrying' : entry.state;
     return {
       key: entry.key,
       ...(entry.requestId === undefined ? {} : { requestId: entry.requestId }),
       mine: true,
       senderId: this.account,
       body: textOf(entry) ?? '',
-      ...(entry.files && { files: entry.files.map((file, index) => ({ ...file, id: 0n, waits: { key: entry.key, index } })), hasOnlyFiles: entry.body === '' }),
+      ...(entry.files && { files: entry.files.map((file, index) => ({ ...file, id: 0n, outboxRef: { key: entry.key, index } })), hasOnlyFiles: entry.body === '' }),
       replyTo: entry.replyTo,
-      mark,
+      status,
       unread: false,
       ...(entry.failure === undefined ? {} : { failure: entry.failure, canRetry: entry.canRetry ?? false }),
     };

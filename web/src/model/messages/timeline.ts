@@ -8,44 +8,44 @@ import { AccountService, ListMessagesResponseSchema, MessageService, type Messag
 import type { Caller } from '../../api/caller';
 import { pause } from '../../api/caller';
 import { CallError } from '../../api/errors';
-import { kMaxShownMessages, type Quoted, type ShownMessage, type Timeline, type Unseen } from '../contract/messages';
+import { kMaxShownMessages, type QuotedMessage, type ShownMessage, type Timeline, type UnseenMessages } from '../contract/messages';
 import type { Outcome } from '../contract/common';
 import { peerOf, type Conversations } from '../conversations/conversation_list';
 import { Excerpt } from './excerpt';
-import type { Feed } from '../connection/event_feed';
+import type { EventFeed } from '../connection/event_feed';
 import type { DraftTray } from '../files/draft_tray';
 import { MessageWindow } from './message_window';
 import { isRoom } from '../common/names';
 import type { Outbox } from '../outbox/outbox';
 import type { ReadMarks } from '../conversations/read_marks';
-import { earlier, kNewest, positionAsOf, type Reading } from '../common/cluster_reader';
-import { done, failure, finished, plainWords } from '../common/outcomes';
+import { minPosition, kMaxPosition, positionAsOf, type ClusterReader } from '../common/cluster_reader';
+import { done, toFailure, toEmptyOutcome, errorMessage } from '../common/outcomes';
 import type { RoomList } from '../rooms/room_list';
-import type { RoomMarks } from '../rooms/room_read_marks';
+import type { RoomReadMarks } from '../rooms/room_read_marks';
 import { ShownMessages } from './shown_messages';
 import type { Attachment, OutboxEntry, Store } from '../storage/store';
 
 const kPageSize = 50;
-const kMostPageSize = 500;
+const kMaxPageSize = 500;
 const kOlderPageSize = 100;
-const kMostIds = 1_000;
-const kMostLoadedAtOpening = 2_000;
-const kAgain_ms = 1_500;
-const kLongestAgain_ms = 6_000;
-const kKeep_ms = 300;
+const kMaxIds = 1_000;
+const kMaxLoadedOnOpen = 2_000;
+const kRetryDelay_ms = 1_500;
+const kMaxRetryDelay_ms = 6_000;
+const kCacheDelay_ms = 300;
 
-export interface TimelineWorld {
+export interface TimelineContext {
   readonly account: bigint;
   readonly caller: Caller;
-  readonly reading: Reading;
+  readonly reader: ClusterReader;
   readonly store: Store;
   readonly outbox: Outbox;
   readonly conversations: Conversations;
   readonly readMarks: ReadMarks;
-  readonly rooms: Pick<RoomList, 'rows' | 'seat'>;
-  readonly roomMarks: RoomMarks;
+  readonly rooms: Pick<RoomList, 'rows' | 'membership'>;
+  readonly roomReadMarks: RoomReadMarks;
   readonly unread: () => ReadonlyMap<bigint, number>;
-  readonly feed: Pick<Feed, 'since' | 'hasAllSince'>;
+  readonly feed: Pick<EventFeed, 'since' | 'hasAllSince'>;
   readonly draft: Signal<string>;
   readonly tray: DraftTray;
   readonly onClose: (timeline: ConversationTimeline) => void;
@@ -64,7 +64,7 @@ export class ConversationTimeline implements Timeline {
   readonly key = computed(() => (this.conversationId.value === undefined ? `p${this.peer.value}` : `c${this.conversationId.value.toString()}`));
   readonly loading = signal<'older' | 'newer' | 'first' | null>('first');
   readonly error = signal<string | null>(null);
-  readonly newLineBefore = signal<string | null>(null);
+  readonly firstUnreadKey = signal<string | null>(null);
   readonly draft: Signal<string>;
   readonly tray: DraftTray;
   readonly storageProblem;
@@ -83,61 +83,61 @@ export class ConversationTimeline implements Timeline {
   // True if events were missed, so that only a reload can bring the messages up to date.
   private isBehind = false;
   private isCatchingUp = false;
-  private readonly over = new AbortController();
+  private readonly lifetime = new AbortController();
   private readonly stopWatching: () => void;
-  private readonly stopKeeping: () => void;
-  private readonly stopForgetting: () => void;
-  private keepTimer: ReturnType<typeof setTimeout> | undefined;
+  private readonly stopCaching: () => void;
+  private readonly stopResettingSeen: () => void;
+  private cacheTimer: ReturnType<typeof setTimeout> | undefined;
   readonly hasOlder = computed(() => (this.excerpt.window.value ?? this.window.value).hasOlder);
   readonly hasNewer = computed(() => this.excerpt.window.value !== undefined || this.window.value.hasNewer);
-  readonly messages = computed(() => this.show());
+  readonly messages = computed(() => this.buildShownMessages());
   readonly unseen = computed(() => this.countUnseen());
   readonly newBelow = computed(() => this.unseen.value.below);
 
   constructor(
-    private readonly world: TimelineWorld,
+    private readonly context: TimelineContext,
     peer: Peer,
   ) {
     this.peer = signal(peer.name);
-    this.draft = world.draft;
-    this.tray = world.tray;
-    this.storageProblem = world.outbox.storageProblem;
+    this.draft = context.draft;
+    this.tray = context.tray;
+    this.storageProblem = context.outbox.storageProblem;
     this.roomId = isRoom(peer.name) ? peer.conversationId : undefined;
-    const readUpTo = computed(() => world.rooms.seat(this.roomId ?? 0n)?.readUpTo ?? kNewest);
-    this.shown = new ShownMessages(world.account, world.outbox.keys, () => readUpTo.value, world.outbox.files);
+    const readUpTo = computed(() => context.rooms.membership(this.roomId ?? 0n)?.readUpTo ?? kMaxPosition);
+    this.shown = new ShownMessages(context.account, context.outbox.keys, () => readUpTo.value, context.outbox.files);
     this.excerpt = new Excerpt({
       end: this.window,
       page: (beyondId, newestFirst, pageSize) => this.page('', pageSize, beyondId, newestFirst),
-      onRead: (asOf) => { this.carryOn(asOf); },
-      onJoined: () => { this.olderToken = ''; },
+      onRead: (asOf) => { this.applyLaterEvents(asOf); },
+      onMerged: () => { this.olderToken = ''; },
     });
-    this.adopt(peer);
+    this.updatePeer(peer);
     // Follow the conversation's row in the list, which has the current name, and the id once a first message
     // exists.
     this.stopWatching = effect(() => {
       const id = this.conversationId.value;
-      const rows = (this.roomId === undefined ? world.conversations : world.rooms).rows.value;
+      const rows = (this.roomId === undefined ? context.conversations : context.rooms).rows.value;
       const row = id === undefined ? undefined : rows.find((each) => each.id === id);
-      this.adopt(row ? { name: row.peer, ...(row.peerId === undefined ? {} : { id: row.peerId }) } : { name: this.peer.peek() });
+      this.updatePeer(row ? { name: row.peer, ...(row.peerId === undefined ? {} : { id: row.peerId }) } : { name: this.peer.peek() });
       if (row?.peerGone) this.peerGone.value = true;
     });
-    this.stopKeeping = effect(() => {
+    this.stopCaching = effect(() => {
       const { all } = this.window.value;
-      if (this.loading.peek() !== 'first' || all.length > 0) this.keepSoon();
+      if (this.loading.peek() !== 'first' || all.length > 0) this.scheduleCacheWrite();
     });
     // When marking as read is switched on, the messages seen while it was off count as unseen again.
-    this.stopForgetting = effect(() => { if (this.world.readMarks.isWanted.value) this.seenHere.value = new Set(); });
+    this.stopResettingSeen = effect(() => { if (this.context.readMarks.isEnabled.value) this.seenHere.value = new Set(); });
     void this.refresh();
   }
 
   close(): void {
-    this.over.abort();
+    this.lifetime.abort();
     this.stopWatching();
-    this.stopKeeping();
-    this.stopForgetting();
-    if (this.keepTimer !== undefined) this.keep();
-    clearTimeout(this.keepTimer);
-    this.world.onClose(this);
+    this.stopCaching();
+    this.stopResettingSeen();
+    if (this.cacheTimer !== undefined) this.saveToCache();
+    clearTimeout(this.cacheTimer);
+    this.context.onClose(this);
   }
 
   // ---- Loading ----
@@ -155,7 +155,7 @@ export class ConversationTimeline implements Timeline {
   }
 
   jumpToNewest(): Promise<void> {
-    this.excerpt.leave();
+    this.excerpt.close();
     this.window.value = this.window.peek().newest();
     return Promise.resolve();
   }
@@ -167,9 +167,9 @@ export class ConversationTimeline implements Timeline {
   }
 
   async jumpTo(id: bigint): Promise<Outcome> {
-    if (this.window.peek().find(id)) this.excerpt.leave();
+    if (this.window.peek().find(id)) this.excerpt.close();
     else if (!this.excerpt.window.peek()?.find(id)) {
-      const outcome = await finished(this.excerpt.open(id));
+      const outcome = await toEmptyOutcome(this.excerpt.open(id));
       if (!outcome.ok) return outcome;
     }
     this.change((window) => (window.find(id) ? window.around(id) : window));
@@ -177,29 +177,29 @@ export class ConversationTimeline implements Timeline {
     return isShown ? done : { ok: false, unknown: false, reason: 'MESSAGE_NOT_FOUND', message: 'That message was deleted, or was sent before you joined.' };
   }
 
-  private async extendExcerpt(way: 'older' | 'newer'): Promise<void> {
+  private async extendExcerpt(direction: 'older' | 'newer'): Promise<void> {
     if (this.loading.peek() !== null) return;
-    this.loading.value = way;
-    const outcome = await finished(this.excerpt[way]());
+    this.loading.value = direction;
+    const outcome = await toEmptyOutcome(this.excerpt[direction]());
     this.error.value = outcome.ok ? null : outcome.message;
-    if (!outcome.ok) await pause(kAgain_ms, this.over.signal);
+    if (!outcome.ok) await pause(kRetryDelay_ms, this.lifetime.signal);
     this.loading.value = null;
   }
 
   private showFirstUnread(first: Message): void {
     batch(() => {
-      this.excerpt.leave();
+      this.excerpt.close();
       this.window.value = this.window.peek().around(first.id);
-      this.newLineBefore.value = this.shown.keyOf(first);
+      this.firstUnreadKey.value = this.shown.keyOf(first);
     });
   }
 
   // Reloads all loaded messages, and retries until a node responds.
   async refresh(): Promise<void> {
-    await this.recall().catch(() => undefined);
-    while (!this.over.signal.aborted && !(await this.reload())) {
-      await this.recall().catch(() => undefined);
-      await pause(kAgain_ms, this.over.signal);
+    await this.loadCached().catch(() => undefined);
+    while (!this.lifetime.signal.aborted && !(await this.reload())) {
+      await this.loadCached().catch(() => undefined);
+      await pause(kRetryDelay_ms, this.lifetime.signal);
     }
   }
 
@@ -208,20 +208,20 @@ export class ConversationTimeline implements Timeline {
   private async catchUp(): Promise<void> {
     if (this.isCatchingUp) return;
     this.isCatchingUp = true;
-    for (let turn = 0; this.isBehind && !this.over.signal.aborted; ++turn) {
-      await pause(Math.min(kAgain_ms * 2 ** turn, kLongestAgain_ms), this.over.signal);
+    for (let round = 0; this.isBehind && !this.lifetime.signal.aborted; ++round) {
+      await pause(Math.min(kRetryDelay_ms * 2 ** round, kMaxRetryDelay_ms), this.lifetime.signal);
       if (this.isBehind && this.loading.peek() !== 'older') await this.refresh();
     }
     this.isCatchingUp = false;
   }
 
-  private carryOn(asOf: bigint): void {
-    for (const event of this.world.feed.since(asOf)) this.apply(event);
-    this.noteAsOf(asOf);
+  private applyLaterEvents(asOf: bigint): void {
+    for (const event of this.context.feed.since(asOf)) this.apply(event);
+    this.catchUpIfIncomplete(asOf);
   }
 
-  private noteAsOf(position: bigint): void {
-    if (this.world.feed.hasAllSince(position)) return;
+  private catchUpIfIncomplete(position: bigint): void {
+    if (this.context.feed.hasAllSince(position)) return;
     this.isBehind = true;
     void this.catchUp();
   }
@@ -234,21 +234,21 @@ export class ConversationTimeline implements Timeline {
     // The first load ignores cached messages, which may be far from the end by now.
     const wanted = (): bigint | undefined => (this.openedAt === undefined ? undefined : this.window.peek().all[0]?.id);
     const unread = this.openedAt === undefined ? this.unreadCount : 0;
-    let pageSize = Math.min(Math.max(unread + 10, all.length, kPageSize), kMostPageSize);
+    let pageSize = Math.min(Math.max(unread + 10, all.length, kPageSize), kMaxPageSize);
     try {
       await this.findPeer();
       let token = '';
       let asOf: bigint | undefined;
       const messages: Message[] = [];
       do {
-        const answer = await this.page(token, pageSize);
-        if (load !== this.loads || this.over.signal.aborted) return this.isOvertaken();
-        asOf = earlier(asOf, positionAsOf(answer.asOf));
+        const response = await this.page(token, pageSize);
+        if (load !== this.loads || this.lifetime.signal.aborted) return this.onSuperseded();
+        asOf = minPosition(asOf, positionAsOf(response.asOf));
         if (this.isRollback(asOf)) return this.keepLoaded(asOf);
-        messages.push(...answer.messages);
-        token = answer.nextPageToken;
-        pageSize = kMostPageSize;
-      } while (token !== '' && ((messages.at(-1)?.id ?? 0n) > (wanted() ?? kNewest) || this.lacksUnread(messages, unread)));
+        messages.push(...response.messages);
+        token = response.nextPageToken;
+        pageSize = kMaxPageSize;
+      } while (token !== '' && ((messages.at(-1)?.id ?? 0n) > (wanted() ?? kMaxPosition) || this.lacksUnread(messages, unread)));
       this.replace(messages.reverse(), token, asOf ?? 0n);
       await this.excerpt.reload();
       return true;
@@ -261,21 +261,21 @@ export class ConversationTimeline implements Timeline {
   // unread, so the first unread message is not a useful place to open.
   private get unreadCount(): number {
     const id = this.conversationId.peek() ?? 0n;
-    return this.world.readMarks.isWanted.peek() ? (this.world.rooms.seat(id)?.unreadCount ?? this.world.unread().get(id) ?? 0) : 0;
+    return this.context.readMarks.isEnabled.peek() ? (this.context.rooms.membership(id)?.unreadCount ?? this.context.unread().get(id) ?? 0) : 0;
   }
 
   // Whether the first unread message may be older than `messages`, which are sorted newest first. It checks
   // the oldest received message too, because `count` may not have loaded yet.
   private lacksUnread(messages: readonly Message[], count: number): boolean {
-    if (this.openedAt !== undefined || !this.world.readMarks.isWanted.peek() || messages.length >= kMostLoadedAtOpening) return false;
-    const oldestReceived = messages.findLast((message) => message.senderId !== this.world.account);
+    if (this.openedAt !== undefined || !this.context.readMarks.isEnabled.peek() || messages.length >= kMaxLoadedOnOpen) return false;
+    const oldestReceived = messages.findLast((message) => message.senderId !== this.context.account);
     const found = messages.filter((message) => this.shown.isUnread(message)).length;
     return found < count || (oldestReceived !== undefined && this.shown.isUnread(oldestReceived));
   }
 
   // Called when a later load has superseded a reload. The later load may not cover the same messages, so
   // another reload is scheduled.
-  private isOvertaken(): true {
+  private onSuperseded(): true {
     this.isBehind = true;
     void this.catchUp();
     return true;
@@ -283,13 +283,13 @@ export class ConversationTimeline implements Timeline {
 
   // Whether a response from position `asOf` has missed events and is no newer than the loaded messages.
   private isRollback(asOf: bigint): boolean {
-    return this.asOf !== undefined && asOf <= this.asOf && !this.world.feed.hasAllSince(asOf);
+    return this.asOf !== undefined && asOf <= this.asOf && !this.context.feed.hasAllSince(asOf);
   }
 
   private keepLoaded(asOf: bigint): true {
     this.error.value = null;
     this.loading.value = null;
-    this.noteAsOf(asOf);
+    this.catchUpIfIncomplete(asOf);
     return true;
   }
 
@@ -297,23 +297,23 @@ export class ConversationTimeline implements Timeline {
     const load = ++this.loads;
     this.loading.value = 'older';
     try {
-      const answer = await this.page(this.olderToken, kOlderPageSize, this.olderToken === '' ? this.window.peek().all[0]?.id : 0n);
-      if (load !== this.loads || this.over.signal.aborted) return;
+      const response = await this.page(this.olderToken, kOlderPageSize, this.olderToken === '' ? this.window.peek().all[0]?.id : 0n);
+      if (load !== this.loads || this.lifetime.signal.aborted) return;
       batch(() => {
-        const older = answer.messages.reverse();
-        this.window.value = this.window.peek().withOlderPage(older, answer.nextPageToken !== '');
+        const older = response.messages.reverse();
+        this.window.value = this.window.peek().withOlderPage(older, response.nextPageToken !== '');
         // The first load stopped before the first unread message, so move the "New messages" divider up.
-        const first = this.newLineBefore.peek() === null ? undefined : older.find((message) => this.isUnseen(message));
-        if (first) this.newLineBefore.value = this.shown.keyOf(first);
-        this.olderToken = answer.nextPageToken;
+        const first = this.firstUnreadKey.peek() === null ? undefined : older.find((message) => this.isUnseen(message));
+        if (first) this.firstUnreadKey.value = this.shown.keyOf(first);
+        this.olderToken = response.nextPageToken;
         this.error.value = null;
       });
-      this.carryOn(positionAsOf(answer.asOf));
+      this.applyLaterEvents(positionAsOf(response.asOf));
     } catch (error) {
       if (!(error instanceof CallError)) throw error;
-      if (load === this.loads) this.error.value = plainWords(error);
+      if (load === this.loads) this.error.value = errorMessage(error);
       // The view retries immediately while the top of the list is visible.
-      await pause(kAgain_ms, this.over.signal);
+      await pause(kRetryDelay_ms, this.lifetime.signal);
     } finally {
       if (load === this.loads) this.loading.value = null;
     }
@@ -321,14 +321,14 @@ export class ConversationTimeline implements Timeline {
 
   private page(pageToken: string, pageSize: number, beyondId = 0n, newestFirst = true) {
     const conversationId = this.conversationId.peek();
-    const whose = conversationId === undefined ? { peer: this.peer.peek() } : { conversationId };
-    return this.world.reading.read(MessageService.method.listMessages, (stale) => ({ ...whose, newestFirst, beyondId, pageSize, pageToken, stale }));
+    const conversation = conversationId === undefined ? { peer: this.peer.peek() } : { conversationId };
+    return this.context.reader.read(MessageService.method.listMessages, (stale) => ({ ...conversation, newestFirst, beyondId, pageSize, pageToken, stale }));
   }
 
   private loadFailed(error: unknown, load: number): boolean {
     if (!(error instanceof CallError)) throw error;
-    if (load !== this.loads || this.over.signal.aborted) return this.isOvertaken();
-    this.error.value = plainWords(error);
+    if (load !== this.loads || this.lifetime.signal.aborted) return this.onSuperseded();
+    this.error.value = errorMessage(error);
     if (error.kind === 'unavailable') return false;
     // No account has this name, so there is nothing to show and no message can be sent.
     if (error.reason === 'ACCOUNT_NOT_FOUND') this.peerGone.value = true;
@@ -341,22 +341,22 @@ export class ConversationTimeline implements Timeline {
   private async findPeer(): Promise<void> {
     if (this.peerId.peek() !== undefined || this.conversationId.peek() !== undefined) return;
     const name = this.peer.peek();
-    const answer = await this.world.reading.read(AccountService.method.getAccount, (stale) => ({ name, stale }));
-    if (answer.account) this.adopt({ name: answer.account.name, id: answer.account.id });
+    const response = await this.context.reader.read(AccountService.method.getAccount, (stale) => ({ name, stale }));
+    if (response.account) this.updatePeer({ name: response.account.name, id: response.account.id });
   }
 
-  private adopt(peer: Peer): void {
+  private updatePeer(peer: Peer): void {
     batch(() => {
       this.peer.value = peer.name;
       const known = { ...peer, ...(this.peerId.peek() === undefined ? {} : { id: this.peerId.peek() as bigint }) };
-      const row = this.conversationId.peek() === undefined ? this.world.conversations.find(known) : undefined;
+      const row = this.conversationId.peek() === undefined ? this.context.conversations.find(known) : undefined;
       this.peerId.value = peer.id ?? this.peerId.peek() ?? row?.peerId;
       this.conversationId.value = peer.conversationId ?? this.conversationId.peek() ?? row?.id;
     });
   }
 
-  private replace(answer: readonly Message[], olderToken: string, asOf: bigint): void {
-    const messages = [...answer, ...this.newerThan(answer, asOf)];
+  private replace(response: readonly Message[], olderToken: string, asOf: bigint): void {
+    const messages = [...response, ...this.newerThan(response, asOf)];
     this.asOf = asOf;
     batch(() => {
       this.window.value = this.window.peek().replacedBy(messages, olderToken !== '');
@@ -365,70 +365,70 @@ export class ConversationTimeline implements Timeline {
       this.loading.value = null;
       const newest = messages.at(-1);
       if (newest) this.conversationId.value = newest.conversationId;
-      this.noteOpening();
-      for (const event of this.world.feed.since(asOf)) this.apply(event);
+      this.moveToFirstUnread();
+      for (const event of this.context.feed.since(asOf)) this.apply(event);
     });
     this.isBehind = false;
-    this.noteAsOf(asOf);
+    this.catchUpIfIncomplete(asOf);
   }
 
   // Returns the loaded messages that are newer than the response. A message that the user has just sent is
   // known from the send's response, possibly before its event arrives.
-  private newerThan(answer: readonly Message[], asOf: bigint): readonly Message[] {
+  private newerThan(response: readonly Message[], asOf: bigint): readonly Message[] {
     if (this.asOf === undefined || asOf < this.asOf) return [];
-    const newest = answer.at(-1)?.id ?? 0n;
+    const newest = response.at(-1)?.id ?? 0n;
     return this.window.peek().all.filter((message) => message.id > asOf && message.id > newest);
   }
 
   // After the first load, moves the window to the first unread message.
-  private noteOpening(): void {
+  private moveToFirstUnread(): void {
     if (this.openedAt !== undefined) return;
     const { all } = this.window.peek();
-    const first = this.world.readMarks.isWanted.peek() ? all.find((message) => this.shown.isUnread(message)) : undefined;
+    const first = this.context.readMarks.isEnabled.peek() ? all.find((message) => this.shown.isUnread(message)) : undefined;
     this.openedAt = all.at(-1)?.id ?? 0n;
     if (first) this.showFirstUnread(first);
   }
 
   // ---- The cache for starting while no node is reachable ----
 
-  private get keptName(): string | undefined {
+  private get cacheKey(): string | undefined {
     const id = this.conversationId.peek();
-    return id === undefined ? undefined : `${this.world.account.toString()}.c${id.toString()}`;
+    return id === undefined ? undefined : `${this.context.account.toString()}.c${id.toString()}`;
   }
 
-  private async recall(): Promise<void> {
-    const bytes = this.keptName === undefined ? undefined : await this.world.store.kept(this.keptName);
+  private async loadCached(): Promise<void> {
+    const bytes = this.cacheKey === undefined ? undefined : await this.context.store.getCached(this.cacheKey);
     if (!bytes || this.window.peek().all.length > 0 || this.loading.peek() !== 'first') return;
     this.window.value = MessageWindow.of(fromBinary(ListMessagesResponseSchema, bytes).messages, false);
   }
 
-  private keepSoon(): void {
-    this.keepTimer ??= setTimeout(() => {
-      this.keepTimer = undefined;
-      this.keep();
-    }, kKeep_ms);
+  private scheduleCacheWrite(): void {
+    this.cacheTimer ??= setTimeout(() => {
+      this.cacheTimer = undefined;
+      this.saveToCache();
+    }, kCacheDelay_ms);
   }
 
-  private keep(): void {
+  private saveToCache(): void {
     const messages = this.window.peek().all.slice(-kPageSize);
-    if (this.keptName === undefined) return;
+    if (this.cacheKey === undefined) return;
     const bytes = toBinary(ListMessagesResponseSchema, create(ListMessagesResponseSchema, { messages }));
-    this.world.store.keep(this.keptName, bytes).catch(() => undefined);
+    this.context.store.putCached(this.cacheKey, bytes).catch(() => undefined);
   }
 
   // ---- Events ----
 
   apply(event: WatchResponse): void {
-    this.lay(event);
+    this.applyEvent(event);
     // If no event was missed, the messages are now current up to this event. `asOf` keeps an older response
     // from rolling them back.
-    if (this.asOf !== undefined && event.position > this.asOf && this.world.feed.hasAllSince(this.asOf)) this.asOf = event.position;
+    if (this.asOf !== undefined && event.position > this.asOf && this.context.feed.hasAllSince(this.asOf)) this.asOf = event.position;
   }
 
-  private lay(event: WatchResponse): void {
+  private applyEvent(event: WatchResponse): void {
     switch (event.event.case) {
       case 'message':
-        this.take(event.event.value);
+        this.addMessage(event.event.value);
         return;
       case 'messageChanged': {
         const { message } = event.event.value;
@@ -445,7 +445,7 @@ export class ConversationTimeline implements Timeline {
         if (event.event.value.accountId !== this.peerId.peek()) return;
         this.peerGone.value = true;
         // Messages sent to a deleted account are hidden from the sender too.
-        this.drop(this.loaded.filter((message) => message.senderId === this.world.account).map((message) => message.id));
+        this.drop(this.loaded.filter((message) => message.senderId === this.context.account).map((message) => message.id));
         return;
       default:
         return;
@@ -453,9 +453,9 @@ export class ConversationTimeline implements Timeline {
   }
 
   // Adds a committed message, from an event or from the response to a send.
-  take(message: Message): void {
+  addMessage(message: Message): void {
     const id = this.conversationId.peek();
-    if (id === undefined ? peerOf(message, this.world.account).id !== this.peerId.peek() : id !== message.conversationId) return;
+    if (id === undefined ? peerOf(message, this.context.account).id !== this.peerId.peek() : id !== message.conversationId) return;
     const window = this.window.peek().with(message);
     if (window === this.window.peek()) return;
     batch(() => {
@@ -484,24 +484,24 @@ export class ConversationTimeline implements Timeline {
 
   // ---- What the view shows ----
 
-  private show(): readonly ShownMessage[] {
+  private buildShownMessages(): readonly ShownMessage[] {
     const window = this.excerpt.window.value ?? this.window.value;
     const shown = window.shown.map((message) => this.shown.ofMessage(message));
     if (this.hasNewer.value) return shown;
     const committed = new Set(window.all.slice(-kMaxShownMessages).map((message) => this.shown.keyOf(message)));
-    const waiting = this.world.outbox.entries.value
-      .filter((entry) => this.isOurs(entry) && !committed.has(entry.key))
+    const waiting = this.context.outbox.entries.value
+      .filter((entry) => this.belongsHere(entry) && !committed.has(entry.key))
       .map((entry) => this.shown.ofEntry(entry));
     return [...shown, ...waiting].slice(-kMaxShownMessages);
   }
 
   // If marking as read is off, only messages that arrived after opening count as unseen.
   private isUnseen(message: Message): boolean {
-    const isNew = this.world.readMarks.isWanted.value || message.id > (this.openedAt ?? kNewest);
+    const isNew = this.context.readMarks.isEnabled.value || message.id > (this.openedAt ?? kMaxPosition);
     return isNew && this.shown.isUnread(message) && !this.seenHere.value.has(message.id);
   }
 
-  private countUnseen(): Unseen {
+  private countUnseen(): UnseenMessages {
     const { all, first, last } = this.window.value;
     const count = (messages: readonly Message[]): number => messages.filter((message) => this.isUnseen(message)).length;
     if (this.excerpt.window.value) return { above: 0, shown: new Set(), below: count(all) };
@@ -509,7 +509,7 @@ export class ConversationTimeline implements Timeline {
     return { above: count(all.slice(0, first)), shown: new Set(shown), below: count(all.slice(last)) };
   }
 
-  private isOurs(entry: OutboxEntry): boolean {
+  private belongsHere(entry: OutboxEntry): boolean {
     if (entry.roomId !== undefined) return entry.roomId === this.roomId?.toString();
     const id = this.peerId.value;
     return entry.recipientId === undefined || id === undefined ? entry.recipient === this.peer.value && !this.peerGone.value : entry.recipientId === id.toString();
@@ -517,41 +517,41 @@ export class ConversationTimeline implements Timeline {
 
   // ---- User actions ----
 
-  send(body: string, replyTo?: Quoted): void {
+  send(body: string, replyTo?: QuotedMessage): void {
     const hasFiles = this.tray.files.length > 0;
     if (body === '' && !hasFiles) return;
     this.draft.value = '';
     void this.jumpToNewest();
-    const more = { ...(this.roomId !== undefined && { roomId: this.roomId.toString() }), ...(replyTo && { replyTo }) };
-    const add = (attachments?: readonly Attachment[]) => this.world.outbox.add(this.peer.peek(), this.peerId.peek(), body, more, attachments);
-    if (hasFiles) void this.tray.handOver(add).then((isKept) => { if (!isKept) this.draft.value = body + this.draft.peek(); });
+    const extras = { ...(this.roomId !== undefined && { roomId: this.roomId.toString() }), ...(replyTo && { replyTo }) };
+    const add = (attachments?: readonly Attachment[]) => this.context.outbox.add(this.peer.peek(), this.peerId.peek(), body, extras, attachments);
+    if (hasFiles) void this.tray.submit(add).then((isSaved) => { if (!isSaved) this.draft.value = body + this.draft.peek(); });
     else void add();
   }
 
   retry(key: string): void {
-    void this.world.outbox.retry(key);
+    void this.context.outbox.retry(key);
   }
 
   discard(key: string): void {
-    void this.world.outbox.discard(key);
+    void this.context.outbox.discard(key);
   }
 
   async remove(keys: readonly string[]): Promise<Outcome> {
     const wanted = new Set(keys);
     // All batches must use this session, even if another account logs in meanwhile.
-    const { token } = this.world.caller;
-    for (const key of keys) await this.world.outbox.discard(key);
+    const { token } = this.context.caller;
+    for (const key of keys) await this.context.outbox.discard(key);
     const ids = this.loaded.filter((message) => wanted.has(this.shown.keyOf(message))).map((message) => message.id);
-    for (let at = 0; at < ids.length; at += kMostIds) {
-      const messageIds = ids.slice(at, at + kMostIds);
-      this.world.readMarks.forget(messageIds);
+    for (let at = 0; at < ids.length; at += kMaxIds) {
+      const messageIds = ids.slice(at, at + kMaxIds);
+      this.context.readMarks.forget(messageIds);
       try {
-        await this.world.caller.write(MessageService.method.deleteMessages, (requestId) => ({ messageIds, requestId }), { token });
+        await this.context.caller.write(MessageService.method.deleteMessages, (requestId) => ({ messageIds, requestId }), { token });
       } catch (error) {
         // MESSAGES_NOT_FOUND means that another tab or device has already deleted them.
         if (!(error instanceof CallError) || error.reason !== 'MESSAGES_NOT_FOUND') {
-          this.seen(messageIds.filter((id) => this.seenHere.peek().has(id)));
-          return failure(error);
+          this.markSeen(messageIds.filter((id) => this.seenHere.peek().has(id)));
+          return toFailure(error);
         }
       }
       this.drop(messageIds);
@@ -559,23 +559,23 @@ export class ConversationTimeline implements Timeline {
     return done;
   }
 
-  seen(ids: readonly bigint[]): void {
+  markSeen(ids: readonly bigint[]): void {
     // Before the first load, the newest cached messages are shown. In a room, marking them would also mark
     // all earlier unread messages as read.
     if (this.roomId !== undefined && this.openedAt === undefined) return;
     const wanted = new Set(ids);
     const unread = this.loaded.filter((message) => wanted.has(message.id) && this.shown.isUnread(message)).map((message) => message.id);
     if (unread.some((id) => !this.seenHere.peek().has(id))) this.seenHere.value = new Set([...this.seenHere.peek(), ...unread]);
-    if (this.roomId === undefined) this.world.readMarks.add(unread);
-    else if (this.world.readMarks.isWanted.peek()) this.world.roomMarks.add(this.roomId, unread.at(-1) ?? 0n);
+    if (this.roomId === undefined) this.context.readMarks.add(unread);
+    else if (this.context.readMarks.isEnabled.peek()) this.context.roomReadMarks.add(this.roomId, unread.at(-1) ?? 0n);
   }
 
-  skipUnread(): void {
+  markAllSeen(): void {
     const { all } = this.window.peek();
     const isAbove = this.roomId === undefined && this.olderToken !== '' && this.mayBeUnreadAbove(all, this.unreadCount - this.countUnread(all));
     const above = isAbove ? this.unreadAbove() : undefined;
-    this.seen(all.filter((message) => this.isUnseen(message)).map((message) => message.id));
-    if (above) void this.world.readMarks.addAll(above);
+    this.markSeen(all.filter((message) => this.isUnseen(message)).map((message) => message.id));
+    if (above) void this.context.readMarks.addAll(above);
   }
 
   private countUnread(messages: readonly Message[]): number {
@@ -585,8 +585,8 @@ export class ConversationTimeline implements Timeline {
   // Whether there may be unread messages before `messages`. `left` is the number of unread messages that are
   // not yet accounted for.
   private mayBeUnreadAbove(messages: readonly Message[], left: number): boolean {
-    const oldestReceived = messages.find((message) => message.senderId !== this.world.account);
-    return this.world.readMarks.isWanted.peek() && (left > 0 || oldestReceived === undefined || this.shown.isUnread(oldestReceived));
+    const oldestReceived = messages.find((message) => message.senderId !== this.context.account);
+    return this.context.readMarks.isEnabled.peek() && (left > 0 || oldestReceived === undefined || this.shown.isUnread(oldestReceived));
   }
 
   // Returns a function that fetches the ids of the unread messages before the loaded ones, one page per call.
@@ -596,10 +596,10 @@ export class ConversationTimeline implements Timeline {
     let left = this.unreadCount - this.countUnread(this.window.peek().all);
     return async () => {
       if (token === '') return undefined;
-      const answer = await this.page(token, kMostPageSize);
-      const messages = answer.messages.reverse();
+      const response = await this.page(token, kMaxPageSize);
+      const messages = response.messages.reverse();
       left -= this.countUnread(messages);
-      token = this.mayBeUnreadAbove(messages, left) ? answer.nextPageToken : '';
+      token = this.mayBeUnreadAbove(messages, left) ? response.nextPageToken : '';
       return messages.filter((message) => this.shown.isUnread(message)).map((message) => message.id);
     };
   }

@@ -15,26 +15,26 @@ import { pause, type Caller } from '../../api/caller';
 import { isFinal, isRefused, isSessionEnd, type AttemptError } from '../../api/errors';
 import { WriteProgress } from '../../api/write_progress';
 import { ignoreDatabaseError } from '../storage/database';
-import { abandon } from '../files/resumable_upload';
-import { Uploads } from './upload_scheduler';
-import { awaitsFiles, isBegunElsewhere, isSendable, take } from './outbox_states';
-import { plainWords } from '../common/outcomes';
+import { deleteUnsentFile } from '../files/resumable_upload';
+import { UploadScheduler } from './upload_scheduler';
+import { awaitsFiles, isStartedElsewhere, isSendable, applyStep } from './outbox_states';
+import { errorMessage } from '../common/outcomes';
 import { isInMemory, type Attachment, type Change, type OutboxEntry, type OutboxFile, type Store } from '../storage/store';
-import type { Tabs } from '../connection/leader_tab_election';
+import type { TabGroup } from '../connection/leader_tab_election';
 
-const kFirstAttempt_ms = 2_500;
-const kLongestAttempt_ms = 10_000;
+const kFirstAttemptTimeout_ms = 2_500;
+const kMaxAttemptTimeout_ms = 10_000;
 // How long an earlier attempt could still take effect. This allows for the attempt itself, for the delay of a
 // response, and for the difference between two nodes' clocks.
-const kSoon_ms = 3 * kLongestAttempt_ms;
+const kInFlightWindow_ms = 3 * kMaxAttemptTimeout_ms;
 const kFirstPause_ms = 100;
-const kLongestPause_ms = 2_000;
+const kMaxPause_ms = 2_000;
 const kRetryStore_ms = 2_000;
 
-export interface OutboxWorld {
+export interface OutboxContext {
   readonly store: Store;
   readonly caller: Caller;
-  readonly tabs: Tabs;
+  readonly tabs: TabGroup;
   readonly account: string;
   // Whether sending is worth trying: the browser is online and the cluster accepts writes.
   readonly mayTry: ReadonlySignal<boolean>;
@@ -51,41 +51,41 @@ export class Outbox {
   readonly keys = new Map<string, string>();
   // Maps request ids to files, because the response to a send does not list the message's files.
   readonly files = new Map<string, readonly OutboxFile[]>();
-  readonly uploads: Uploads;
+  readonly uploads: UploadScheduler;
   readonly waiting = computed(() => this.entries.value.filter((entry) => entry.state !== 'failed').length);
   // A warning for the user if the browser's storage is failing, or null.
   readonly storageProblem = computed(() => {
     const waiting = this.entries.value.filter((entry) => entry.state !== 'failed');
     if (waiting.some(isInMemory)) return 'This browser could not save your message. Keep this tab open until the message has been sent.';
-    if (waiting.length > 0 && this.world.store.isFailing.value) return "Some messages can't be sent because this browser's storage isn't working. Parley keeps trying. Reloading the page may help.";
+    if (waiting.length > 0 && this.context.store.isFailing.value) return "Some messages can't be sent because this browser's storage isn't working. Parley keeps trying. Reloading the page may help.";
     return null;
   });
-  private readonly over = new AbortController();
-  private isPumping = false;
+  private readonly lifetime = new AbortController();
+  private isSending = false;
   private readonly stops: readonly (() => void)[];
   private adding = 0;
   private loads = 0;
   private shownLoad = 0;
 
-  constructor(private readonly world: OutboxWorld) {
-    this.uploads = new Uploads(world, () => this.changed());
-    world.tabs.listen((message) => {
+  constructor(private readonly context: OutboxContext) {
+    this.uploads = new UploadScheduler(context, () => this.changed());
+    context.tabs.listen((message) => {
       if (message.kind !== 'outbox') return;
       if (message.begun) this.keys.set(message.begun.requestId, message.begun.key);
       void this.reload();
     });
-    world.tabs.onWake(() => { void this.reload(); });
+    context.tabs.onWake(() => { void this.reload(); });
     this.stops = [
       // Reload on becoming the leader. The previous leader may have been suspended before it announced a
       // change.
-      effect(() => { if (world.tabs.isLeader.value) void this.reload(); }),
+      effect(() => { if (context.tabs.isLeader.value) void this.reload(); }),
       effect(() => {
-        if (this.entries.value.some((entry) => this.maySend(entry))) void this.pump();
+        if (this.entries.value.some((entry) => this.maySend(entry))) void this.sendAll();
       }),
-      effect(() => { this.uploads.workOn(this.entries.value.filter((entry) => this.maySend(entry))); }),
+      effect(() => { this.uploads.schedule(this.entries.value.filter((entry) => this.maySend(entry))); }),
       // While the store is failing, reload periodically. Each reload triggers the effects above.
       effect(() => {
-        const timer = world.store.isFailing.value ? setInterval(() => { void this.reload(); }, kRetryStore_ms) : undefined;
+        const timer = context.store.isFailing.value ? setInterval(() => { void this.reload(); }, kRetryStore_ms) : undefined;
         return () => { clearInterval(timer); };
       }),
     ];
@@ -96,18 +96,18 @@ export class Outbox {
   }
 
   close(): void {
-    this.over.abort();
+    this.lifetime.abort();
     for (const stop of this.stops) stop();
-    this.uploads.workOn([]);
+    this.uploads.schedule([]);
   }
 
-  async add(recipient: string, recipientId: bigint | undefined, body: string, more: Pick<OutboxEntry, 'roomId' | 'replyTo'> = {}, attachments?: readonly Attachment[]): Promise<void> {
+  async add(recipient: string, recipientId: bigint | undefined, body: string, extras: Pick<OutboxEntry, 'roomId' | 'replyTo'> = {}, attachments?: readonly Attachment[]): Promise<void> {
     const key = `o${crypto.getRandomValues(new Uint32Array(3)).join('-')}`;
-    const { account, store } = this.world;
+    const { account, store } = this.context;
     const id = recipientId === undefined ? {} : { recipientId: recipientId.toString() };
     const files = attachments && { files: attachments.map(({ facts }) => facts) };
     this.adding += 1;
-    await store.add({ key, account, recipient, ...id, ...more, ...files, body, state: 'queued' }, attachments);
+    await store.add({ key, account, recipient, ...id, ...extras, ...files, body, state: 'queued' }, attachments);
     await this.changed();
     this.adding -= 1;
   }
@@ -117,15 +117,15 @@ export class Outbox {
   }
 
   async retry(key: string): Promise<void> {
-    await this.change(key, (entry) => take('retry', entry));
+    await this.change(key, (entry) => applyStep('retry', entry));
   }
 
   async discard(key: string): Promise<void> {
-    const { before, after } = await this.change(key, (entry) => take('discard', entry)) ?? {};
+    const { before, after } = await this.change(key, (entry) => applyStep('discard', entry)) ?? {};
     // An entry that cannot be retried may have been sent after all, and its message would then need the
     // files.
     if (after || before?.canRetry === false) return;
-    for (const { id } of before?.files ?? []) if (id !== undefined) abandon(this.world.caller, id);
+    for (const { id } of before?.files ?? []) if (id !== undefined) deleteUnsentFile(this.context.caller, id);
   }
 
   // Removes the entry whose message has arrived as an event. It is committed even if the response was lost.
@@ -137,28 +137,28 @@ export class Outbox {
   private async change(key: string, change: (entry: OutboxEntry) => OutboxEntry | undefined): Promise<Change | undefined> {
     const entry = this.entries.value.find((each) => each.key === key);
     if (!entry) return undefined;
-    const result = await this.world.store.update(entry.sequence, change).catch(ignoreDatabaseError);
+    const result = await this.context.store.update(entry.sequence, change).catch(ignoreDatabaseError);
     await this.changed();
     return result;
   }
 
   private async changed(sent?: Message): Promise<void> {
-    this.world.tabs.post({ kind: 'outbox', ...(sent ? { sent: toBinary(MessageSchema, sent) } : {}) });
+    this.context.tabs.post({ kind: 'outbox', ...(sent ? { sent: toBinary(MessageSchema, sent) } : {}) });
     await this.reload();
   }
 
-  private async begins({ key, requestId }: OutboxEntry): Promise<void> {
+  private async announceAttempt({ key, requestId }: OutboxEntry): Promise<void> {
     if (requestId !== undefined) {
       this.keys.set(requestId, key);
-      this.world.tabs.post({ kind: 'outbox', begun: { key, requestId } });
+      this.context.tabs.post({ kind: 'outbox', begun: { key, requestId } });
     }
     await this.reload();
   }
 
   private async reload(): Promise<void> {
     const load = ++this.loads;
-    const entries = await this.world.store.list(this.world.account);
-    if (load < this.shownLoad || this.over.signal.aborted) return;
+    const entries = await this.context.store.list(this.context.account);
+    if (load < this.shownLoad || this.lifetime.signal.aborted) return;
     this.shownLoad = load;
     for (const { requestId, key, files } of entries) {
       if (requestId === undefined) continue;
@@ -169,12 +169,12 @@ export class Outbox {
   }
 
   private maySend(entry: OutboxEntry): boolean {
-    return !this.over.signal.aborted && this.world.mayTry.value && (this.world.tabs.isLeader.value || isInMemory(entry));
+    return !this.lifetime.signal.aborted && this.context.mayTry.value && (this.context.tabs.isLeader.value || isInMemory(entry));
   }
 
-  private async pump(): Promise<void> {
-    if (this.isPumping) return;
-    this.isPumping = true;
+  private async sendAll(): Promise<void> {
+    if (this.isSending) return;
+    this.isSending = true;
     // A saved entry cannot be sent while the database fails, because its request id must be saved first.
     // Entries in memory may then overtake it.
     let isDatabaseUsable = true;
@@ -182,19 +182,19 @@ export class Outbox {
     try {
       for (;;) {
         // Read the store again, because another tab may have added or discarded entries.
-        const entries = await this.world.store.list(this.world.account);
+        const entries = await this.context.store.list(this.context.account);
         const next = entries.find(isNext);
         const isSettled = next ? await this.send(next).catch(ignoreDatabaseError) : false;
         if (isSettled === false) break;
         if (isSettled === undefined) isDatabaseUsable = false;
       }
     } finally {
-      this.isPumping = false;
+      this.isSending = false;
     }
     // More entries may have become sendable while the loop was finishing.
     if (this.entries.peek().some(isNext)) {
-      await pause(kFirstPause_ms, this.over.signal);
-      void this.pump();
+      await pause(kFirstPause_ms, this.lifetime.signal);
+      void this.sendAll();
     }
   }
 
@@ -202,17 +202,17 @@ export class Outbox {
   private async send(entry: OutboxEntry): Promise<boolean> {
     const progress = new WriteProgress();
     const tried = new Set<string>();
-    const own = new Set<string>(); // The request ids with which this call has started sending.
+    const ownIds = new Set<string>(); // The request ids with which this call has started sending.
     let current: OutboxEntry | undefined;
-    for (let made = 0; ; ++made) {
-      current = await this.claim(entry, own, progress);
+    for (let attemptCount = 0; ; ++attemptCount) {
+      current = await this.claim(entry, ownIds, progress);
       if (!current) return true;
       if (!this.maySend(current)) break;
-      const attempt = await this.attempt(current, made, tried);
+      const attempt = await this.attempt(current, attemptCount, tried);
       if (attempt === 'committed') return true;
-      if (this.over.signal.aborted) return false;
-      const next = progress.onError(attempt, this.isSoonTaken(current, attempt));
-      if (attempt.info?.reason === 'NO_LEADER') this.world.onNoLeader();
+      if (this.lifetime.signal.aborted) return false;
+      const next = progress.onError(attempt, this.isAcceptedSoon(current, attempt));
+      if (attempt.info?.reason === 'NO_LEADER') this.context.onNoLeader();
       if (isSessionEnd(attempt)) break;
       if (next === 'stop') {
         if (attempt.info?.reason === 'FILE_NOT_FOUND' && isFinal(attempt)) await this.uploadAgain(current);
@@ -220,78 +220,78 @@ export class Outbox {
         return true;
       }
       if (next === 'again_with_new_id') {
-        if (await this.changeId(current, own, attempt)) continue;
-        progress.keepsId();
+        if (await this.changeId(current, ownIds, attempt)) continue;
+        progress.onIdKept();
       }
-      if (progress.isUnknown && current.state !== 'asking') await this.become(current, 'lose');
-      await this.rest(made, attempt, current);
+      if (progress.isUnknown && current.state !== 'asking') await this.saveStep(current, 'lose');
+      await this.backOff(attemptCount, attempt, current);
     }
     // No attempt can have taken effect, and none is possible now, so put the entry back in the queue.
-    if (!progress.isUnknown) await this.become(current, 'give_back');
+    if (!progress.isUnknown) await this.saveStep(current, 'give_back');
     return false;
   }
 
   // Marks the entry as being sent, and returns its stored version. This runs right before each attempt,
   // because another tab may have started sending the entry or changed its request id. Returns undefined if
   // the entry is gone or no longer sendable.
-  private async claim(entry: OutboxEntry, own: Set<string>, progress: WriteProgress): Promise<OutboxEntry | undefined> {
+  private async claim(entry: OutboxEntry, ownIds: Set<string>, progress: WriteProgress): Promise<OutboxEntry | undefined> {
     for (;;) {
-      const madeId = this.world.caller.requestIds.make();
-      const alone = progress.isUnknown ? 'ask' : 'try';
-      const { before, after } = await this.world.store.update(entry.sequence, (stored) => {
+      const newId = this.context.caller.requestIds.make();
+      const ownStep = progress.isUnknown ? 'ask' : 'try';
+      const { before, after } = await this.context.store.update(entry.sequence, (stored) => {
         if (awaitsFiles(stored)) return stored;
-        const begun = take(isBegunElsewhere(stored, own) ? 'join' : alone, stored);
-        return begun && begun.state !== 'failed' && begun.requestId === undefined ? { ...begun, requestId: madeId } : begun;
+        const begun = applyStep(isStartedElsewhere(stored, ownIds) ? 'join' : ownStep, stored);
+        return begun && begun.state !== 'failed' && begun.requestId === undefined ? { ...begun, requestId: newId } : begun;
       });
-      if (before && isBegunElsewhere(before, own)) progress.isUnknown = true;
+      if (before && isStartedElsewhere(before, ownIds)) progress.isUnknown = true;
       if (after && after === before && isSendable(after)) return after;
       if (!after || !isSendable(after)) {
         await this.changed();
         return undefined;
       }
-      own.add(after.requestId ?? '');
-      await this.begins(after);
+      ownIds.add(after.requestId ?? '');
+      await this.announceAttempt(after);
     }
   }
 
   // Whether the request id was refused as too far ahead, but will be valid soon. Another tab's attempt, or an
   // attempt whose response was lost, could then still be accepted with that id.
-  private isSoonTaken(entry: OutboxEntry, error: AttemptError): boolean {
-    return error.info?.reason === 'REQUEST_ID_AHEAD' && this.untilTaken_ms(entry) < kSoon_ms;
+  private isAcceptedSoon(entry: OutboxEntry, error: AttemptError): boolean {
+    return error.info?.reason === 'REQUEST_ID_AHEAD' && this.timeUntilAccepted_ms(entry) < kInFlightWindow_ms;
   }
 
-  private untilTaken_ms(entry: OutboxEntry): number {
-    return this.world.caller.requestIds.untilTaken_ms(entry.requestId ?? '');
+  private timeUntilAccepted_ms(entry: OutboxEntry): number {
+    return this.context.caller.requestIds.timeUntilAccepted_ms(entry.requestId ?? '');
   }
 
   // Replaces a request id that was created with a wrong clock. Returns false if the entry must keep its id.
   // If another tab has already replaced the id, that tab's id is used.
-  private async changeId(entry: OutboxEntry, own: Set<string>, error: AttemptError): Promise<boolean> {
-    const requestId = this.world.caller.requestIds.make();
-    own.add(requestId);
-    const { after } = await this.world.store.update(entry.sequence, (stored) => {
+  private async changeId(entry: OutboxEntry, ownIds: Set<string>, error: AttemptError): Promise<boolean> {
+    const requestId = this.context.caller.requestIds.make();
+    ownIds.add(requestId);
+    const { after } = await this.context.store.update(entry.sequence, (stored) => {
       if (stored.requestId !== entry.requestId) return stored;
       // Check again with the current time, because this tab may have been frozen since the response.
-      if (stored.state !== 'sending' && this.isSoonTaken(entry, error)) return stored;
-      const renewed = take('renew', stored);
+      if (stored.state !== 'sending' && this.isAcceptedSoon(entry, error)) return stored;
+      const renewed = applyStep('renew', stored);
       return renewed && { ...renewed, requestId };
     });
-    if (after) await this.begins(after);
+    if (after) await this.announceAttempt(after);
     else await this.changed();
     return after?.requestId !== entry.requestId;
   }
 
   // Applies `step`, unless another tab has replaced the request id and so has newer information.
-  private async become(entry: OutboxEntry, step: 'lose' | 'give_back'): Promise<void> {
-    await this.world.store.update(entry.sequence, (stored) => (stored.requestId === entry.requestId ? take(step, stored) : stored));
+  private async saveStep(entry: OutboxEntry, step: 'lose' | 'give_back'): Promise<void> {
+    await this.context.store.update(entry.sequence, (stored) => (stored.requestId === entry.requestId ? applyStep(step, stored) : stored));
     await this.changed();
   }
 
-  private async attempt(entry: OutboxEntry, made: number, tried: Set<string>): Promise<AttemptError | 'committed'> {
-    const { caller } = this.world;
+  private async attempt(entry: OutboxEntry, attemptCount: number, tried: Set<string>): Promise<AttemptError | 'committed'> {
+    const { caller } = this.context;
     if (tried.size >= caller.nodes.count) tried.clear();
     const node = caller.nodes.pick(tried);
-    const longest_ms = Math.min(kFirstAttempt_ms * 2 ** made, kLongestAttempt_ms);
+    const timeout_ms = Math.min(kFirstAttemptTimeout_ms * 2 ** attemptCount, kMaxAttemptTimeout_ms);
     const request = {
       ...(entry.roomId === undefined ? { recipient: entry.recipient } : { roomId: BigInt(entry.roomId) }),
       replyTo: entry.replyTo?.messageId ?? 0n,
@@ -300,14 +300,14 @@ export class Outbox {
       requestId: entry.requestId ?? '',
       recipientId: BigInt(entry.recipientId ?? 0),
     };
-    const attempt = await caller.once(MessageService.method.sendMessage, request, node, longest_ms, this.over.signal);
+    const attempt = await caller.callOnce(MessageService.method.sendMessage, request, node, timeout_ms, this.lifetime.signal);
     if (!attempt.ok) {
       tried.add(node);
       return attempt.error;
     }
     const { message } = attempt.value;
-    if (message) this.world.onCommitted(message);
-    await this.world.store.update(entry.sequence, () => undefined);
+    if (message) this.context.onCommitted(message);
+    await this.context.store.update(entry.sequence, () => undefined);
     await this.changed(message);
     return 'committed';
   }
@@ -315,7 +315,7 @@ export class Outbox {
   // Called when a file expired while its message was waiting. The refusal is final for this request id, so
   // sending with a new id cannot duplicate the message.
   private async uploadAgain(entry: OutboxEntry): Promise<void> {
-    await this.world.store.update(entry.sequence, (stored) => {
+    await this.context.store.update(entry.sequence, (stored) => {
       const { requestId, files = [], ...rest } = stored;
       return requestId === entry.requestId ? { ...rest, state: 'queued', files: files.map((file) => ({ ...file, isWritten: false })) } : stored;
     });
@@ -323,23 +323,23 @@ export class Outbox {
   }
 
   private async fail(entry: OutboxEntry, error: AttemptError, isUnknown: boolean): Promise<void> {
-    const words = plainWords({ reason: error.info?.reason ?? 'UNAVAILABLE', message: error.message });
-    const failure = isUnknown ? "Couldn't confirm whether this message was sent." : words;
+    const reasonText = errorMessage({ reason: error.info?.reason ?? 'UNAVAILABLE', message: error.message });
+    const failure = isUnknown ? "Couldn't confirm whether this message was sent." : reasonText;
     // If the result is final or the cluster has forgotten the id, a retry with this id would fail in the same
     // way.
     const canRetry = !isUnknown && isRefused(error) && !isFinal(error);
-    await this.world.store.update(entry.sequence, (stored) => {
-      const failed = stored.requestId === entry.requestId ? take('fail', stored) : undefined;
+    await this.context.store.update(entry.sequence, (stored) => {
+      const failed = stored.requestId === entry.requestId ? applyStep('fail', stored) : undefined;
       return failed ? { ...failed, failure, canRetry } : stored;
     });
     await this.changed();
   }
 
-  private async rest(made: number, error: AttemptError, entry: OutboxEntry): Promise<void> {
-    const rounds = Math.floor((made + 1) / this.world.caller.nodes.count);
-    const longest = error.info || rounds > 0 ? Math.min(kFirstPause_ms * 2 ** Math.min(made, 8), kLongestPause_ms) : 0;
-    const untilTaken_ms = this.isSoonTaken(entry, error) ? this.untilTaken_ms(entry) : 0;
-    const rest_ms = Math.max(longest * (0.5 + Math.random() / 2), error.info?.retryAfterMs ?? 0, untilTaken_ms);
-    if (rest_ms > 0) await pause(rest_ms, this.over.signal);
+  private async backOff(attemptCount: number, error: AttemptError, entry: OutboxEntry): Promise<void> {
+    const rounds = Math.floor((attemptCount + 1) / this.context.caller.nodes.count);
+    const maxPause_ms = error.info || rounds > 0 ? Math.min(kFirstPause_ms * 2 ** Math.min(attemptCount, 8), kMaxPause_ms) : 0;
+    const timeUntilAccepted_ms = this.isAcceptedSoon(entry, error) ? this.timeUntilAccepted_ms(entry) : 0;
+    const pause_ms = Math.max(maxPause_ms * (0.5 + Math.random() / 2), error.info?.retryAfterMs ?? 0, timeUntilAccepted_ms);
+    if (pause_ms > 0) await pause(pause_ms, this.lifetime.signal);
   }
 }

@@ -6,35 +6,35 @@ import { pause, type Caller } from '../../api/caller';
 import { CallError, isSessionEnd } from '../../api/errors';
 import { DatabaseError, ignoreDatabaseError } from '../storage/database';
 import { awaitsFiles } from './outbox_states';
-import { plainWords } from '../common/outcomes';
+import { errorMessage } from '../common/outcomes';
 import type { OutboxEntry, Store } from '../storage/store';
-import type { Tabs } from '../connection/leader_tab_election';
+import type { TabGroup } from '../connection/leader_tab_election';
 import { totalBytes } from '../common/file_types';
-import { Uplink } from '../files/chunk_uploader';
+import { ChunkUploader } from '../files/chunk_uploader';
 import { upload } from '../files/resumable_upload';
 
-const kAgain_ms = 500;
-const kTellEvery_ms = 200;
-const kBeginAnew = ['FILE_NOT_FOUND', 'REQUEST_ID_AHEAD', 'REQUEST_ID_FORGOTTEN'];
+const kRetryDelay_ms = 500;
+const kProgressInterval_ms = 200;
+const kRestartReasons = ['FILE_NOT_FOUND', 'REQUEST_ID_AHEAD', 'REQUEST_ID_FORGOTTEN'];
 
-const passes = (error: unknown): boolean => error instanceof CallError && (error.kind !== 'refused' || kBeginAnew.includes(error.reason) || isSessionEnd(error.attempt));
+const isTemporary = (error: unknown): boolean => error instanceof CallError && (error.kind !== 'refused' || kRestartReasons.includes(error.reason) || isSessionEnd(error.attempt));
 
-export class Uploads {
+export class UploadScheduler {
   // Upload progress by entry key. It is updated in every tab.
   readonly sentBytes = signal<ReadonlyMap<string, number>>(new Map());
   private readonly running = new Map<string, AbortController>();
-  private readonly uplink: Uplink;
+  private readonly uploader: ChunkUploader;
 
   constructor(
-    private readonly world: { readonly store: Store; readonly caller: Caller; readonly tabs: Tabs },
+    private readonly context: { readonly store: Store; readonly caller: Caller; readonly tabs: TabGroup },
     private readonly onChanged: () => Promise<void>,
   ) {
-    this.uplink = new Uplink(world.caller);
-    world.tabs.listen((message) => { if (message.kind === 'upload') this.show(message.key, message.sentBytes); });
+    this.uploader = new ChunkUploader(context.caller);
+    context.tabs.listen((message) => { if (message.kind === 'upload') this.setProgress(message.key, message.sentBytes); });
   }
 
   // Starts the uploads that are due among `entries`, and stops all others.
-  workOn(entries: readonly OutboxEntry[]): void {
+  schedule(entries: readonly OutboxEntry[]): void {
     const due = entries.filter(awaitsFiles).filter((entry, _at, all) => entry === all.find(({ recipient }) => recipient === entry.recipient));
     for (const [key, stop] of this.running) if (!due.some((entry) => entry.key === key)) stop.abort();
     for (const entry of due) if (!this.running.has(entry.key)) void this.run(entry);
@@ -46,7 +46,7 @@ export class Uploads {
     try {
       await this.uploadAll(entry, stop.signal);
     } catch (error) {
-      if (stop.signal.aborted || error instanceof DatabaseError || passes(error)) await pause(kAgain_ms, stop.signal);
+      if (stop.signal.aborted || error instanceof DatabaseError || isTemporary(error)) await pause(kRetryDelay_ms, stop.signal);
       else await this.fail(entry, error).catch(ignoreDatabaseError);
     }
     this.running.delete(entry.key);
@@ -54,23 +54,23 @@ export class Uploads {
   }
 
   private async uploadAll({ key, sequence, files = [] }: OutboxEntry, signal: AbortSignal): Promise<void> {
-    const { store, caller, tabs } = this.world;
+    const { store, caller, tabs } = this.context;
     const attachments = await store.attachments(key);
     if (attachments.length !== files.length) throw new Error('the attachments are lost');
-    let told_ms = 0;
+    let reported_ms = 0;
     for (const [index, attachment] of attachments.entries()) {
       await upload({
-        caller, uplink: this.uplink, attachment, signal,
-        note: async (change) => {
+        caller, uploader: this.uploader, attachment, signal,
+        updateRecord: async (change) => {
           const { after } = await store.update(sequence, (stored) =>
             (awaitsFiles(stored) ? { ...stored, files: (stored.files ?? []).map((file, at) => (at === index ? change(file) : file)) } : stored));
           return after?.files?.[index];
         },
         onProgress: (bytes) => {
-          if (bytes < attachment.data.size && Math.abs(Date.now() - told_ms) < kTellEvery_ms) return;
-          told_ms = Date.now();
+          if (bytes < attachment.data.size && Math.abs(Date.now() - reported_ms) < kProgressInterval_ms) return;
+          reported_ms = Date.now();
           const sentBytes = totalBytes(files.slice(0, index)) + bytes;
-          this.show(key, sentBytes);
+          this.setProgress(key, sentBytes);
           tabs.post({ kind: 'upload', key, sentBytes });
         },
       });
@@ -78,11 +78,11 @@ export class Uploads {
   }
 
   private async fail({ sequence }: OutboxEntry, error: unknown): Promise<void> {
-    const failure = error instanceof CallError ? plainWords(error) : "This file can no longer be read. Please attach it again.";
-    await this.world.store.update(sequence, (stored) => (awaitsFiles(stored) ? { ...stored, state: 'failed', failure, canRetry: true } : stored));
+    const failure = error instanceof CallError ? errorMessage(error) : "This file can no longer be read. Please attach it again.";
+    await this.context.store.update(sequence, (stored) => (awaitsFiles(stored) ? { ...stored, state: 'failed', failure, canRetry: true } : stored));
   }
 
-  private show(key: string, sentBytes: number): void {
+  private setProgress(key: string, sentBytes: number): void {
     this.sentBytes.value = new Map(this.sentBytes.peek()).set(key, sentBytes);
   }
 }

@@ -3,9 +3,9 @@
 import { MemberChange, type Message, type Room, type Seat, type SeatChanged, type WatchResponse } from '../../gen/parley/v1/api_pb';
 import { quoteOf } from '../common/message_versions';
 
-const kMostCounted = 1_000; // Nodes stop counting at the same limit.
+const kMaxCount = 1_000; // Nodes stop counting at the same limit.
 
-export interface Seated {
+export interface RoomMembership {
   readonly room: Room;
   readonly seat: Seat;
   readonly asOf: bigint;
@@ -15,7 +15,7 @@ export interface Seated {
   readonly listed: readonly { readonly id: bigint; readonly isMention: boolean }[];
 }
 
-export function seated(room: Room, seat: Seat, asOf: bigint): Seated {
+export function newMembership(room: Room, seat: Seat, asOf: bigint): RoomMembership {
   return { room, seat, asOf, listedAfter: seat.lastMessage?.messageId ?? 0n, listed: [] };
 }
 
@@ -33,17 +33,17 @@ export function roomIdOf({ event }: WatchResponse): bigint {
   }
 }
 
-function withMessage(before: Seated, message: Message, account: bigint): Seated {
+function withMessage(before: RoomMembership, message: Message, account: bigint): RoomMembership {
   const seat = { ...before.seat, lastMessage: quoteOf(message) };
   if (message.senderId === account) return { ...before, seat };
   const isMention = mentions(message, account);
-  seat.unreadCount = Math.min(seat.unreadCount + 1, kMostCounted);
-  seat.mentionCount = Math.min(seat.mentionCount + Number(isMention), kMostCounted);
-  if (before.listed.length === kMostCounted) return seated(before.room, seat, before.asOf);
+  seat.unreadCount = Math.min(seat.unreadCount + 1, kMaxCount);
+  seat.mentionCount = Math.min(seat.mentionCount + Number(isMention), kMaxCount);
+  if (before.listed.length === kMaxCount) return newMembership(before.room, seat, before.asOf);
   return { ...before, seat, listed: [...before.listed, { id: message.id, isMention }] };
 }
 
-export function withSeat(before: Seated, { readUpTo, muted }: Pick<SeatChanged, 'readUpTo' | 'muted'>): Seated {
+export function withReadPosition(before: RoomMembership, { readUpTo, muted }: Pick<SeatChanged, 'readUpTo' | 'muted'>): RoomMembership {
   const listed = before.listed.filter(({ id }) => id > readUpTo);
   const counts = readUpTo >= before.listedAfter && { unreadCount: listed.length, mentionCount: listed.filter(({ isMention }) => isMention).length };
   return { ...before, listed, seat: { ...before.seat, readUpTo, muted, ...counts } };
@@ -51,32 +51,32 @@ export function withSeat(before: Seated, { readUpTo, muted }: Pick<SeatChanged, 
 
 // Applies an event to `memberships`. Returns true if its effect cannot be computed locally, so that the room
 // list must be reloaded.
-export function lay(seats: Map<bigint, Seated>, response: WatchResponse, account: bigint): boolean {
+export function applyRoomEvent(memberships: Map<bigint, RoomMembership>, response: WatchResponse, account: bigint): boolean {
   const { event, position } = response;
   const id = roomIdOf(response);
-  const held = seats.get(id);
-  if (held && position <= held.asOf) return false;
+  const current = memberships.get(id);
+  if (current && position <= current.asOf) return false;
   const isOwn = event.case === 'roomChanged' && event.value.accountIds.includes(account);
   if (isOwn && event.value.change === MemberChange.REMOVE) {
-    seats.delete(id);
+    memberships.delete(id);
     return false;
   }
-  if (!held) return isOwn;
-  const now = { ...held, asOf: position };
+  if (!current) return isOwn;
+  const now = { ...current, asOf: position };
   switch (event.case) {
     case 'message':
-      seats.set(id, withMessage(now, event.value, account));
+      memberships.set(id, withMessage(now, event.value, account));
       return false;
     case 'messageChanged': {
       const { message } = event.value;
-      if (message && message.id === now.seat.lastMessage?.messageId) seats.set(id, { ...now, seat: { ...now.seat, lastMessage: quoteOf(message) } });
+      if (message && message.id === now.seat.lastMessage?.messageId) memberships.set(id, { ...now, seat: { ...now.seat, lastMessage: quoteOf(message) } });
       return false;
     }
     case 'seatChanged':
-      seats.set(id, withSeat(now, event.value));
-      return event.value.readUpTo !== held.seat.readUpTo && event.value.readUpTo < held.listedAfter;
+      memberships.set(id, withReadPosition(now, event.value));
+      return event.value.readUpTo !== current.seat.readUpTo && event.value.readUpTo < current.listedAfter;
     case 'roomChanged':
-      seats.set(id, { ...now, room: event.value.room ?? now.room });
+      memberships.set(id, { ...now, room: event.value.room ?? now.room });
       return isOwn;
     default:
       return false;

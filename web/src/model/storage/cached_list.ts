@@ -4,9 +4,9 @@ import { create, fromBinary, toBinary, type DescMessage, type MessageInitShape, 
 
 import type { Store } from './store';
 
-const kKeep_ms = 300;
+const kCacheDelay_ms = 300;
 
-export class Kept<D extends DescMessage> {
+export class CachedList<D extends DescMessage> {
   private timer: ReturnType<typeof setTimeout> | undefined;
   private isClosed = false;
 
@@ -17,12 +17,12 @@ export class Kept<D extends DescMessage> {
     private readonly content: () => MessageInitShape<D>,
   ) {}
 
-  recall(): Promise<MessageShape<D> | undefined> {
-    return this.store.kept(this.name).then((bytes) => bytes && fromBinary(this.schema, bytes)).catch(() => undefined);
+  loadCached(): Promise<MessageShape<D> | undefined> {
+    return this.store.getCached(this.name).then((bytes) => bytes && fromBinary(this.schema, bytes)).catch(() => undefined);
   }
 
   changed(): void {
-    if (!this.isClosed) this.timer ??= setTimeout(() => { this.write(); }, kKeep_ms);
+    if (!this.isClosed) this.timer ??= setTimeout(() => { this.write(); }, kCacheDelay_ms);
   }
 
   // Flushes a pending write and ignores later changes, so that a response that arrives after logout is not
@@ -35,6 +35,6 @@ export class Kept<D extends DescMessage> {
   private write(): void {
     clearTimeout(this.timer);
     this.timer = undefined;
-    this.store.keep(this.name, toBinary(this.schema, create(this.schema, this.content()))).catch(() => undefined);
+    this.store.putCached(this.name, toBinary(this.schema, create(this.schema, this.content()))).catch(() => undefined);
   }
 }

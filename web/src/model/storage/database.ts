@@ -1,7 +1,7 @@
 // A connection to an IndexedDB database that reopens itself. Browsers close connections at any time: Safari does so in background
 // tabs, and every browser does when the site's data is cleared.
 
-export type Databases = Pick<IDBFactory, 'open'>;
+export type DatabaseFactory = Pick<IDBFactory, 'open'>;
 
 // The database failed even on a new connection.
 export class DatabaseError extends Error {}
@@ -25,7 +25,7 @@ export class Database {
 
   // Runs `body` in one transaction. `body` returns a function, which is called after the commit to produce
   // the result. `body` may run twice, even if the first transaction was committed.
-  async transact<T>(stores: readonly string[], mode: IDBTransactionMode, act: (transaction: IDBTransaction) => () => T): Promise<T> {
+  async transact<T>(stores: readonly string[], mode: IDBTransactionMode, body: (transaction: IDBTransaction) => () => T): Promise<T> {
     const attempt = async (): Promise<T> => {
       const connection = this.connection ??= this.connect();
       const database = await connection;
@@ -33,7 +33,7 @@ export class Database {
       try {
         return await new Promise<T>((resolve, reject) => {
           const transaction = database.transaction([...stores], mode, { durability: 'strict' });
-          const result = act(transaction);
+          const result = body(transaction);
           transaction.oncomplete = () => { resolve(result()); };
           transaction.onabort = () => { reject(transaction.error ?? new Error('the transaction was aborted')); };
           // Chromium fires neither event for a transaction that is committing when the browser closes its connection.

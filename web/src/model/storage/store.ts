@@ -5,19 +5,19 @@
 // not change.
 import { computed, signal, type ReadonlySignal } from '@preact/signals';
 
-import type { Quoted } from '../contract/messages';
-import { Database, type Databases } from './database';
-import type { FileFacts } from '../contract/files';
+import type { QuotedMessage } from '../contract/messages';
+import { Database, type DatabaseFactory } from './database';
+import type { FileMetadata } from '../contract/files';
 
 // A file's content. It is stored separately from its outbox entry, which is rewritten at every step. Both are
 // added in one transaction, and deleted in one.
 export interface Attachment {
-  readonly facts: FileFacts;
+  readonly facts: FileMetadata;
   readonly data: Blob;
   readonly preview: Blob | undefined;
 }
 
-export interface OutboxFile extends FileFacts {
+export interface OutboxFile extends FileMetadata {
   readonly requestId?: string; // The request id of its CreateFile call.
   readonly id?: bigint;
   readonly isWritten?: boolean;
@@ -31,7 +31,7 @@ export interface OutboxEntry {
   readonly recipient: string;
   readonly recipientId?: string;
   readonly roomId?: string; // If set, `recipient` is only the room's name for display.
-  readonly replyTo?: Quoted;
+  readonly replyTo?: QuotedMessage;
   readonly body: string;
   readonly files?: readonly OutboxFile[];
   // Created and saved before the first attempt. Every retry, from any tab, uses the same id.
@@ -64,9 +64,9 @@ export interface Store {
   list(account: string): Promise<OutboxEntry[]>; // Returns the entries in sending order.
   // Replaces an existing entry with the result of `change`, or deletes it if that result is undefined.
   update(sequence: number, change: (entry: OutboxEntry) => OutboxEntry | undefined): Promise<Change>;
-  keep(name: string, bytes: Uint8Array): Promise<void>;
-  kept(name: string): Promise<Uint8Array | undefined>;
-  forgetKept(account: string): Promise<void>; // Deletes the account's cached data, but not its outbox.
+  putCached(name: string, bytes: Uint8Array): Promise<void>;
+  getCached(name: string): Promise<Uint8Array | undefined>;
+  clearCache(account: string): Promise<void>; // Deletes the account's cached data, but not its outbox.
 }
 
 const kDatabase = 'parley';
@@ -74,10 +74,10 @@ const kVersion = 1; // A higher version could not be opened while a tab still ru
 
 // Entries with files are stored under a different account key. A tab that runs an older release would
 // otherwise send their text without the files.
-const withFiles = (account: string): string => `${account}+files`;
-const attachmentsName = (key: string): string => `files.${key}`;
+const accountKeyForFiles = (account: string): string => `${account}+files`;
+const attachmentsKey = (key: string): string => `files.${key}`;
 
-export function openStore(factory: Databases | undefined): Promise<Store> {
+export function openStore(factory: DatabaseFactory | undefined): Promise<Store> {
   if (!factory) return Promise.resolve(new MemoryStore());
   return Promise.resolve(new FallbackStore(new DatabaseStore(new Database(() => factory.open(kDatabase, kVersion), createSchema))));
 }
@@ -97,10 +97,10 @@ class DatabaseStore {
   constructor(private readonly database: Database) {}
 
   add(entry: NewEntry, attachments: readonly Attachment[] = []): Promise<OutboxEntry> {
-    const account = entry.files ? withFiles(entry.account) : entry.account;
+    const account = entry.files ? accountKeyForFiles(entry.account) : entry.account;
     return this.database.transact(['outbox', 'kept'], 'readwrite', (transaction) => {
       const store = transaction.objectStore('outbox');
-      if (entry.files) transaction.objectStore('kept').put(attachments, attachmentsName(entry.key));
+      if (entry.files) transaction.objectStore('kept').put(attachments, attachmentsKey(entry.key));
       const adding = store.add({ ...entry, account });
       // This may be a retry of a transaction that committed just before its connection closed. If so, keep
       // the earlier copy and delete the new one.
@@ -112,12 +112,12 @@ class DatabaseStore {
   }
 
   async attachments(key: string): Promise<readonly Attachment[]> {
-    return await this.run<Attachment[] | undefined>('kept', 'readonly', (store) => store.get(attachmentsName(key))) ?? [];
+    return await this.run<Attachment[] | undefined>('kept', 'readonly', (store) => store.get(attachmentsKey(key))) ?? [];
   }
 
   async list(account: string): Promise<OutboxEntry[]> {
     // No other account id falls in this range, because + sorts before the digits.
-    const both = IDBKeyRange.bound(account, withFiles(account));
+    const both = IDBKeyRange.bound(account, accountKeyForFiles(account));
     const entries = await this.run<OutboxEntry[]>('outbox', 'readonly', (store) => store.index('account').getAll(both));
     return entries.sort((a, b) => a.sequence - b.sequence);
   }
@@ -131,7 +131,7 @@ class DatabaseStore {
       reading.onsuccess = () => {
         if (!reading.result) return;
         result = change(reading.result);
-        if (!result && reading.result.files) transaction.objectStore('kept').delete(attachmentsName(reading.result.key));
+        if (!result && reading.result.files) transaction.objectStore('kept').delete(attachmentsKey(reading.result.key));
         if (!result) store.delete(sequence);
         else if (result !== reading.result) store.put(result);
       };
@@ -139,15 +139,15 @@ class DatabaseStore {
     });
   }
 
-  async keep(name: string, bytes: Uint8Array): Promise<void> {
+  async putCached(name: string, bytes: Uint8Array): Promise<void> {
     await this.run('kept', 'readwrite', (store) => store.put(bytes, name));
   }
 
-  kept(name: string): Promise<Uint8Array | undefined> {
+  getCached(name: string): Promise<Uint8Array | undefined> {
     return this.run<Uint8Array | undefined>('kept', 'readonly', (store) => store.get(name));
   }
 
-  async forgetKept(account: string): Promise<void> {
+  async clearCache(account: string): Promise<void> {
     const range = IDBKeyRange.bound(`${account}.`, `${account}/`);
     await this.run('kept', 'readwrite', (store) => store.delete(range));
   }
@@ -206,16 +206,16 @@ class FallbackStore implements Store {
     }
   }
 
-  keep(name: string, bytes: Uint8Array): Promise<void> {
-    return this.saved.keep(name, bytes);
+  putCached(name: string, bytes: Uint8Array): Promise<void> {
+    return this.saved.putCached(name, bytes);
   }
 
-  kept(name: string): Promise<Uint8Array | undefined> {
-    return this.saved.kept(name);
+  getCached(name: string): Promise<Uint8Array | undefined> {
+    return this.saved.getCached(name);
   }
 
-  forgetKept(account: string): Promise<void> {
-    return this.saved.forgetKept(account);
+  clearCache(account: string): Promise<void> {
+    return this.saved.clearCache(account);
   }
 }
 
@@ -249,14 +249,14 @@ class MemoryStore implements Store {
     if (!changed) this.attached.delete(entry.key);
     return Promise.resolve({ before: entry, after: changed });
   }
-  keep(name: string, bytes: Uint8Array): Promise<void> {
+  putCached(name: string, bytes: Uint8Array): Promise<void> {
     this.bytes.set(name, bytes);
     return Promise.resolve();
   }
-  kept(name: string): Promise<Uint8Array | undefined> {
+  getCached(name: string): Promise<Uint8Array | undefined> {
     return Promise.resolve(this.bytes.get(name));
   }
-  forgetKept(account: string): Promise<void> {
+  clearCache(account: string): Promise<void> {
     for (const name of [...this.bytes.keys()]) if (name.startsWith(`${account}.`)) this.bytes.delete(name);
     return Promise.resolve();
   }

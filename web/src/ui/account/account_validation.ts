@@ -9,18 +9,18 @@ const kNameMax = 32;
 
 // Normalizes a typed name. Phone keyboards capitalize the first letter and add a space after a completed
 // word, Japanese keyboards produce full-width letters, and pasted text may contain invisible characters.
-export function nameOf(typed: string): string {
+export function normalizeName(typed: string): string {
   return typed.normalize('NFKC').replace(/\p{Cf}/gu, '').trim().toLowerCase();
 }
 
 export function nameProblem(typed: string): string | null {
-  const name = nameOf(typed);
+  const name = normalizeName(typed);
   if (name === '') return 'Enter a name.';
   const bad = /[^a-z0-9._-]/u.exec(name);
   if (bad !== null) {
-    const better = inLatinLetters(name).replace(/\s+/gu, '.').replace(/[^a-z0-9._-]/gu, '').slice(0, kNameMax);
+    const suggestion = inLatinLetters(name).replace(/\s+/gu, '.').replace(/[^a-z0-9._-]/gu, '').slice(0, kNameMax);
     const what = /\s/u.test(bad[0]) ? "can't contain spaces" : `can't contain “${bad[0]}”`;
-    return `Names ${what}. ${/[a-z0-9]/u.test(better) ? `Try “${better}”.` : 'Use only a–z, 0–9, dots, hyphens and underscores.'}`;
+    return `Names ${what}. ${/[a-z0-9]/u.test(suggestion) ? `Try “${suggestion}”.` : 'Use only a–z, 0–9, dots, hyphens and underscores.'}`;
   }
   return name.length > kNameMax ? `Names can have up to ${String(kNameMax)} characters. This one has ${String(name.length)}.` : null;
 }

@@ -2,13 +2,13 @@
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { Link, Registration } from '../../model/contract/accounts';
 import type { Outcome } from '../../model/contract/common';
-import { useAnswer } from '../state/query_hooks';
-import { Problem } from '../controls/form_controls';
+import { useQuery } from '../state/query_hooks';
+import { ErrorNotice } from '../controls/form_controls';
 import { Dialog } from '../controls/dialog';
 import { Field } from '../controls/text_field';
 import { Logo } from '../controls/icons';
-import { kNameRule, kPasswordRule, nameOf, nameProblem, passwordProblem } from './account_validation';
-import type { Ticket } from '../state/routes';
+import { kNameRule, kPasswordRule, normalizeName, nameProblem, passwordProblem } from './account_validation';
+import type { AccountLink } from '../state/routes';
 import { useView } from '../state/view_state';
 
 interface Problems { readonly name?: string; readonly password?: string; readonly form?: string }
@@ -19,24 +19,24 @@ function problemsOf(outcome: Extract<Outcome, { ok: false }>): Problems {
   return { form: outcome.message };
 }
 
-interface Typed { readonly name: string; readonly password: string }
+interface Credentials { readonly name: string; readonly password: string }
 
 const kForms = {
-  log_in: { title: 'Log in', action: 'Log in', acting: 'Logging in…' },
-  create: { title: 'Create an account', action: 'Create account', acting: 'Creating…' },
-  reset: { title: 'Choose a new password', action: 'Save and log in', acting: 'Saving…' },
+  log_in: { title: 'Log in', action: 'Log in', busyLabel: 'Logging in…' },
+  create: { title: 'Create an account', action: 'Create account', busyLabel: 'Creating…' },
+  reset: { title: 'Choose a new password', action: 'Save and log in', busyLabel: 'Saving…' },
 };
 
-interface DoorFormProps {
+interface LoginFormProps {
   readonly mode: keyof typeof kForms;
-  readonly lead: string | undefined;
-  readonly typed: Typed; // Owned by the parent, so that it survives a switch between the forms.
-  readonly change: (typed: Partial<Typed>) => void;
-  readonly enter: (name: string, password: string) => Promise<Outcome>;
+  readonly intro: string | undefined;
+  readonly typed: Credentials; // Owned by the parent, so that it survives a switch between the forms.
+  readonly change: (typed: Partial<Credentials>) => void;
+  readonly onSubmit: (name: string, password: string) => Promise<Outcome>;
 }
 
-function DoorForm({ mode, lead, typed, change, enter }: DoorFormProps) {
-  const { title, action, acting } = kForms[mode];
+function LoginForm({ mode, intro, typed, change, onSubmit }: LoginFormProps) {
+  const { title, action, busyLabel } = kForms[mode];
   const isNew = mode !== 'log_in'; // Whether the user is choosing a new password.
   const { name, password } = typed;
   const form = useRef<HTMLFormElement>(null);
@@ -46,18 +46,18 @@ function DoorForm({ mode, lead, typed, change, enter }: DoorFormProps) {
   const [busy, setBusy] = useState(false);
   const [attempts, setAttempts] = useState(0);
 
-  const checked = (): Problems => {
-    const aboutName = nameProblem(name);
-    const aboutPassword = isNew ? passwordProblem(password) : password === '' ? 'Enter your password.' : null;
-    return { ...(aboutName !== null && { name: aboutName }), ...(aboutPassword !== null && { password: aboutPassword }) };
+  const validate = (): Problems => {
+    const nameError = nameProblem(name);
+    const passwordError = isNew ? passwordProblem(password) : password === '' ? 'Enter your password.' : null;
+    return { ...(nameError !== null && { name: nameError }), ...(passwordError !== null && { password: passwordError }) };
   };
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     if (busy) return;
-    let found = checked();
+    let found = validate();
     if (Object.keys(found).length === 0) {
       setBusy(true);
-      const outcome = await enter(nameOf(name), password);
+      const outcome = await onSubmit(normalizeName(name), password);
       setBusy(false);
       if (outcome.ok) return;
       found = problemsOf(outcome);
@@ -68,8 +68,8 @@ function DoorForm({ mode, lead, typed, change, enter }: DoorFormProps) {
   return (
     <form ref={form} onSubmit={(event) => { void submit(event); }} noValidate>
       <h1>{title}</h1>
-      {lead !== undefined && <p>{lead}</p>}
-      <Problem text={problems.form} />
+      {intro !== undefined && <p>{intro}</p>}
+      <ErrorNotice text={problems.form} />
       {mode === 'reset' ? <input hidden readOnly name="username" autocomplete="username" value={name} /> /* For password managers. */ : (
         <Field label="Name" name="username" value={name} autocomplete="username" error={problems.name} {...(isNew && { hint: kNameRule })}
           focusRequest={problems.name !== undefined ? attempts : 0} change={(value) => { change({ name: value }); setProblems({}); }} />
@@ -77,7 +77,7 @@ function DoorForm({ mode, lead, typed, change, enter }: DoorFormProps) {
       <Field label={mode === 'reset' ? 'New password' : 'Password'} name="password" type="password" value={password} autocomplete={isNew ? 'new-password' : 'current-password'} error={problems.password}
         {...(isNew && { hint: kPasswordRule })} focusRequest={problems.name === undefined && problems.password !== undefined ? attempts : 0}
         change={(value) => { change({ password: value }); setProblems({}); }} />
-      <button type="submit" class="button button-main" disabled={busy}>{busy ? acting : action}</button>
+      <button type="submit" class="button button-main" disabled={busy}>{busy ? busyLabel : action}</button>
     </form>
   );
 }
@@ -99,27 +99,27 @@ function QuorumFigure() {
   );
 }
 
-const kNoEntry: Partial<Record<Registration, string>> = { invitation: 'Ask an admin for an invitation link.', closed: "This chat isn't accepting new accounts." };
+const kRegistrationHints: Partial<Record<Registration, string>> = { invitation: 'Ask an admin for an invitation link.', closed: "This chat isn't accepting new accounts." };
 
-function OtherWay({ before, click, children }: { readonly before?: string; readonly click: () => void; readonly children: string }) {
+function FormLink({ before, click, children }: { readonly before?: string; readonly click: () => void; readonly children: string }) {
   return <p class="login-hint">{before} <button type="button" class="text-button" onClick={click}>{children}</button></p>;
 }
 
-interface WayProps extends Pick<DoorFormProps, 'typed' | 'change'> { readonly registration: Registration }
+interface FormProps extends Pick<LoginFormProps, 'typed' | 'change'> { readonly registration: Registration }
 
-function WithoutTicket({ registration, ...form }: WayProps) {
+function LoginOrRegister({ registration, ...form }: FormProps) {
   const { app } = useView();
   const [creating, setCreating] = useState(false);
   const [forgot, setForgot] = useState(false);
-  const noEntry = kNoEntry[registration];
+  const registrationHint = kRegistrationHints[registration];
   const mode = creating ? 'create' : 'log_in';
   return (
     <>
-      <DoorForm key={mode} mode={mode} lead={creating ? noEntry : undefined} {...form} enter={(name, password) => (creating ? app.register(name, password) : app.logIn(name, password))} />
-      {creating ? <OtherWay before="Have an account?" click={() => { setCreating(false); }}>Log in</OtherWay> : (
+      <LoginForm key={mode} mode={mode} intro={creating ? registrationHint : undefined} {...form} onSubmit={(name, password) => (creating ? app.register(name, password) : app.logIn(name, password))} />
+      {creating ? <FormLink before="Have an account?" click={() => { setCreating(false); }}>Log in</FormLink> : (
         <div class="login-links">
-          {noEntry === undefined ? <OtherWay before="New here?" click={() => { setCreating(true); }}>Create an account</OtherWay> : <p class="login-hint">New here? {noEntry}</p>}
-          <OtherWay click={() => { setForgot(!forgot); }}>Forgot your password?</OtherWay>
+          {registrationHint === undefined ? <FormLink before="New here?" click={() => { setCreating(true); }}>Create an account</FormLink> : <p class="login-hint">New here? {registrationHint}</p>}
+          <FormLink click={() => { setForgot(!forgot); }}>Forgot your password?</FormLink>
           <p class="login-hint" role="status">{forgot && 'Ask an admin of this chat for a password reset link.'}</p>
         </div>
       )}
@@ -127,71 +127,71 @@ function WithoutTicket({ registration, ...form }: WayProps) {
   );
 }
 
-function leadOf(link: Link | undefined): string {
-  if (link?.resets) return `For ${link.resets}. Saving a new password logs you out on all other devices.`;
+function introFor(link: Link | undefined): string {
+  if (link?.resetsAccount) return `For ${link.resetsAccount}. Saving a new password logs you out on all other devices.`;
   return link?.createdBy ? `${link.createdBy} invited you to this chat.` : "You've been invited to this chat.";
 }
 
 // `leave` returns to the ordinary login form, optionally with a message to show there.
-function WithTicket({ ticket, leave, registration, typed, change }: WayProps & { readonly ticket: Ticket; readonly leave: (why?: string) => void }) {
+function AccountLinkForm({ accountLink, leave, registration, typed, change }: FormProps & { readonly accountLink: AccountLink; readonly leave: (notice?: string) => void }) {
   const { app } = useView();
   const [tries, setTries] = useState(0);
-  const answer = useAnswer(() => app.access.link(ticket.code), [tries]);
-  useEffect(() => { if (answer?.ok === false && answer.reason === 'LINK_NOT_FOUND') leave(answer.message); }, [answer]);
-  const link = answer?.ok ? answer.value : undefined;
-  const resets = link ? link.resets !== '' : ticket.kind === 'reset';
-  const enter = async (name: string, password: string): Promise<Outcome> => {
-    const outcome = await (resets ? app.access.resetPassword(ticket.code, password) : app.register(name, password, ticket.code));
+  const lookup = useQuery(() => app.access.link(accountLink.code), [tries]);
+  useEffect(() => { if (lookup?.ok === false && lookup.reason === 'LINK_NOT_FOUND') leave(lookup.message); }, [lookup]);
+  const link = lookup?.ok ? lookup.value : undefined;
+  const resets = link ? link.resetsAccount !== '' : accountLink.kind === 'reset';
+  const onSubmit = async (name: string, password: string): Promise<Outcome> => {
+    const outcome = await (resets ? app.access.resetPassword(accountLink.code, password) : app.register(name, password, accountLink.code));
     if (!outcome.ok) return outcome;
-    const isIn = !resets || (await app.logIn(name, password)).ok;
+    const isLoggedIn = !resets || (await app.logIn(name, password)).ok;
     change({ name });
-    leave(isIn ? undefined : 'Your password has been changed. Log in with the new password.');
+    leave(isLoggedIn ? undefined : 'Your password has been changed. Log in with the new password.');
     return outcome;
   };
   return (
     <>
       {link !== undefined || !resets
-        ? <DoorForm mode={resets ? 'reset' : 'create'} lead={!resets && registration === 'closed' ? kNoEntry.closed : leadOf(link)} typed={{ ...typed, name: link?.resets || typed.name }} change={change} enter={enter} />
-        : answer?.ok === false
-          ? <><Problem text={answer.message} /><OtherWay click={() => { setTries(tries + 1); }}>Try again</OtherWay></>
+        ? <LoginForm mode={resets ? 'reset' : 'create'} intro={!resets && registration === 'closed' ? kRegistrationHints.closed : introFor(link)} typed={{ ...typed, name: link?.resetsAccount || typed.name }} change={change} onSubmit={onSubmit} />
+        : lookup?.ok === false
+          ? <><ErrorNotice text={lookup.message} /><FormLink click={() => { setTries(tries + 1); }}>Try again</FormLink></>
           : <p role="status">Checking the link…</p>}
-      <OtherWay before={resets ? 'Know your password?' : 'Have an account?'} click={() => { leave(); }}>Log in</OtherWay>
+      <FormLink before={resets ? 'Know your password?' : 'Have an account?'} click={() => { leave(); }}>Log in</FormLink>
     </>
   );
 }
 
 // Shown when a logged-in user opens a link, for example the admin who created it.
-export function TicketInside({ ticket }: { readonly ticket: Ticket }) {
-  const { app, dropTicket } = useView();
+export function AccountLinkDialog({ accountLink }: { readonly accountLink: AccountLink }) {
+  const { app, dropAccountLink } = useView();
   const session = app.session.value;
-  const answer = useAnswer(() => app.access.link(ticket.code), [ticket.code]);
+  const lookup = useQuery(() => app.access.link(accountLink.code), [accountLink.code]);
   if (session.kind !== 'signed_in') return null;
-  const purpose = ticket.kind === 'invite' ? 'creates a new account' : `sets a new password${answer?.ok ? ` for ${answer.value.resets}` : ''}`;
+  const purpose = accountLink.kind === 'invite' ? 'creates a new account' : `sets a new password${lookup?.ok ? ` for ${lookup.value.resetsAccount}` : ''}`;
   return (
-    <Dialog title={`You're logged in as ${session.name}`} close={dropTicket}>
+    <Dialog title={`You're logged in as ${session.name}`} close={dropAccountLink}>
       <div class="dialog-body">
-        <p>{answer?.ok === false ? answer.message : `This link ${purpose}. To use it here, log out first.`}</p>
+        <p>{lookup?.ok === false ? lookup.message : `This link ${purpose}. To use it here, log out first.`}</p>
         <div class="dialog-actions">
-          <button type="button" class="button" data-first-focus onClick={dropTicket}>Stay logged in</button>
-          {answer?.ok !== false && <button type="button" class="button button-main" onClick={() => { void app.logOut(); }}>Log out and continue</button>}
+          <button type="button" class="button" data-first-focus onClick={dropAccountLink}>Stay logged in</button>
+          {lookup?.ok !== false && <button type="button" class="button button-main" onClick={() => { void app.logOut(); }}>Log out and continue</button>}
         </div>
       </div>
     </Dialog>
   );
 }
 
-export function Door() {
+export function LoginScreen() {
   const view = useView();
   const session = view.app.session.value;
-  const ticket = view.ticket.value;
-  const [typed, setTyped] = useState<Typed>({ name: '', password: '' });
-  const [left, setLeft] = useState<string>();
-  const registration = useAnswer(() => view.app.access.registration(), [ticket]) ?? 'open';
-  const way: WayProps = { registration, typed, change: (part) => { setTyped((before) => ({ ...before, ...part })); } };
-  const why = left ?? (session.kind === 'signed_out' ? session.why : undefined);
+  const accountLink = view.accountLink.value;
+  const [typed, setTyped] = useState<Credentials>({ name: '', password: '' });
+  const [leaveNotice, setLeaveNotice] = useState<string>();
+  const registration = useQuery(() => view.app.access.registration(), [accountLink]) ?? 'open';
+  const formProps: FormProps = { registration, typed, change: (part) => { setTyped((before) => ({ ...before, ...part })); } };
+  const notice = leaveNotice ?? (session.kind === 'signed_out' ? session.notice : undefined);
   // Clear the password when a link is opened, so that text typed earlier cannot become the new password
   // unnoticed.
-  useLayoutEffect(() => { if (ticket) way.change({ password: '' }); }, [ticket]);
+  useLayoutEffect(() => { if (accountLink) formProps.change({ password: '' }); }, [accountLink]);
   return (
     <div class="login">
       <section class="login-about" aria-label="About Parley">
@@ -202,8 +202,8 @@ export function Door() {
       <main class="login-form">
         <div class="door-card">
           <div class="login-brand"><Logo size={30} />Parley</div>
-          {ticket === null && why !== undefined && <div class="notice" role="status">{why}</div>}
-          {ticket === null ? <WithoutTicket {...way} /> : <WithTicket key={ticket.code} ticket={ticket} leave={(said) => { setLeft(said); view.dropTicket(); }} {...way} />}
+          {accountLink === null && notice !== undefined && <div class="notice" role="status">{notice}</div>}
+          {accountLink === null ? <LoginOrRegister {...formProps} /> : <AccountLinkForm key={accountLink.code} accountLink={accountLink} leave={(reason) => { setLeaveNotice(reason); view.dropAccountLink(); }} {...formProps} />}
         </div>
       </main>
     </div>

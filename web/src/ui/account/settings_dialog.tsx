@@ -1,7 +1,7 @@
 // The settings dialog: profile, appearance, notifications, files and account.
 import { useEffect, useState } from 'preact/hooks';
 import type { Theme } from '../../model/contract/app';
-import { Choices, Problem, Switch } from '../controls/form_controls';
+import { RadioGroup, ErrorNotice, Switch } from '../controls/form_controls';
 import { Dialog } from '../controls/dialog';
 import { Field } from '../controls/text_field';
 import { FileSettings } from '../files/storage_settings';
@@ -17,7 +17,7 @@ function Appearance() {
   return (
     <section class="section">
       <h3>Appearance</h3>
-      <Choices<Theme> label="Appearance" among={{ system: 'Match system', light: 'Light', dark: 'Dark' }} chosen={settings.theme.value} choose={(theme) => { settings.theme.value = theme; }} />
+      <RadioGroup<Theme> label="Appearance" options={{ system: 'Match system', light: 'Light', dark: 'Dark' }} chosen={settings.theme.value} choose={(theme) => { settings.theme.value = theme; }} />
       <h3>Reading</h3>
       <Switch label="Mark messages as read when I see them" hint="When this is off, messages stay unread and others can't see that you've read them."
         on={settings.markRead.value} change={(on) => { settings.markRead.value = on; }} />
@@ -36,8 +36,8 @@ function ChangePassword({ changed }: { readonly changed: () => void }) {
   const [attempts, setAttempts] = useState(0);
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
-    const aboutNext = passwordProblem(next);
-    let found: PasswordProblems = { ...(old === '' && { old: 'Enter your password.' }), ...(aboutNext !== null && { next: aboutNext }) };
+    const newPasswordError = passwordProblem(next);
+    let found: PasswordProblems = { ...(old === '' && { old: 'Enter your password.' }), ...(newPasswordError !== null && { next: newPasswordError }) };
     if (Object.keys(found).length === 0 && !busy) {
       setBusy(true);
       const outcome = await view.app.changePassword(old, next);
@@ -58,7 +58,7 @@ function ChangePassword({ changed }: { readonly changed: () => void }) {
     <section class="section">
       <h3>Change password</h3>
       <form onSubmit={(event) => { void submit(event); }} noValidate>
-        <Problem text={problems.form} />
+        <ErrorNotice text={problems.form} />
         <div role="status">{problems.done === true && <div class="notice">Password changed. You've been logged out on all other devices.</div>}</div>
         <Field label="Current password" name="password" type="password" autocomplete="current-password" value={old} error={problems.old} focusRequest={problems.old !== undefined ? attempts : 0}
           change={(value) => { setOld(value); setProblems({}); }} />
@@ -72,7 +72,7 @@ function ChangePassword({ changed }: { readonly changed: () => void }) {
 
 function DeleteAccount() {
   const view = useView();
-  const [asked, setAsked] = useState(false);
+  const [isConfirming, setConfirming] = useState(false);
   const [password, setPassword] = useState('');
   const [problem, setProblem] = useState<string | undefined>(undefined);
   const [busy, setBusy] = useState(false);
@@ -95,11 +95,11 @@ function DeleteAccount() {
     <section class="section">
       <h3>Delete account</h3>
       <p>This deletes every message you received, for both you and the sender. Recipients keep the messages you sent. You can't undo this.</p>
-      {!asked ? <div class="dialog-actions"><button type="button" class="button" onClick={() => { setAsked(true); }}>Delete account…</button></div> : (
+      {!isConfirming ? <div class="dialog-actions"><button type="button" class="button" onClick={() => { setConfirming(true); }}>Delete account…</button></div> : (
         <form onSubmit={(event) => { void submit(event); }} noValidate>
           <Field label="Password" name="delete-password" type="password" autocomplete="current-password" value={password} error={problem} focusRequest={attempts + 1} change={(value) => { setPassword(value); setProblem(undefined); }} />
           <div class="dialog-actions">
-            <button type="button" class="button" onClick={() => { setAsked(false); setPassword(''); setProblem(undefined); }}>Cancel</button>
+            <button type="button" class="button" onClick={() => { setConfirming(false); setPassword(''); setProblem(undefined); }}>Cancel</button>
             <button type="submit" class="button button-danger" disabled={busy}>{busy ? 'Deleting…' : 'Permanently delete account'}</button>
           </div>
         </form>
@@ -108,14 +108,14 @@ function DeleteAccount() {
   );
 }
 
-export function Settings() {
+export function SettingsDialog() {
   const view = useView();
   const session = view.app.session.value;
   const [busy, setBusy] = useState(false);
   const [problem, setProblem] = useState<string | undefined>(undefined);
   // Counts password changes. Each ends the other sessions, so the session list is reloaded.
-  const [passwords, setPasswords] = useState(0);
-  useEffect(() => { void view.app.access.checkStanding(); }, [view]);
+  const [passwordChanges, setPasswordChanges] = useState(0);
+  useEffect(() => { void view.app.access.refreshAdminStatus(); }, [view]);
   const logOut = async (): Promise<void> => {
     setBusy(true);
     const outcome = await view.app.logOut();
@@ -133,7 +133,7 @@ export function Settings() {
             <span class="who-name">{session.name}</span>
             <button type="button" class="button button-small" disabled={busy} onClick={() => { void logOut(); }}>{busy ? 'Logging out…' : 'Log out'}</button>
           </div>
-          <Problem text={problem} />
+          <ErrorNotice text={problem} />
           {view.app.queuedCount.value > 0 && <p>Some messages haven't been sent yet. If you log out, those with attachments will be discarded.</p>}
           <ProfileForm />
         </section>
@@ -142,9 +142,9 @@ export function Settings() {
         <FileSettings />
         <section class="section">
           <h3>Active sessions</h3>
-          <Sessions key={passwords} />
+          <Sessions key={passwordChanges} />
         </section>
-        <ChangePassword changed={() => { setPasswords(passwords + 1); }} />
+        <ChangePassword changed={() => { setPasswordChanges(passwordChanges + 1); }} />
         <DeleteAccount />
       </div>
     </Dialog>

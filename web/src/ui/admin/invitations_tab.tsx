@@ -1,53 +1,53 @@
 // The admin's "Invitations" tab: the registration policy, new invitations, and the active links.
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { Admin, Link, NewLink, Registration } from '../../model/contract/accounts';
-import { Entry, Listing } from '../controls/paged_list';
-import { useAction, useAnswer } from '../state/query_hooks';
-import { Choices, Problem, SmallButton } from '../controls/form_controls';
+import { Entry, PagedList } from '../controls/paged_list';
+import { useAction, useQuery } from '../state/query_hooks';
+import { RadioGroup, ErrorNotice, SmallButton } from '../controls/form_controls';
 import { copyText } from '../controls/clipboard';
-import { isThisMachine, pageAddress } from '../state/routes';
-import { momentLabel } from '../text/time_format';
+import { isThisMachine, appUrl } from '../state/routes';
+import { dateTimeLabel } from '../text/time_format';
 import { plural } from '../text/labels';
 
-const kMeanings: Readonly<Record<Registration, string>> = {
+const kRegistrationDescriptions: Readonly<Record<Registration, string>> = {
   open: 'Anyone who can reach this site can create an account without an invitation.',
   invitation: 'People can create an account only with an invitation link.',
   closed: "No one can create an account. Existing invitations won't work, and you can't create new ones.",
 };
 
 const people = (count: number): string => plural(count, 'person', 'people');
-const titleOf = ({ resets, usesLeft }: Link): string => (resets ? `Reset link for ${resets}` : `Invitation for ${people(usesLeft)}`);
+const titleOf = ({ resetsAccount, usesLeft }: Link): string => (resetsAccount ? `Reset link for ${resetsAccount}` : `Invitation for ${people(usesLeft)}`);
 
-export function MadeLink({ link }: { readonly link: NewLink }) {
-  const address = `${pageAddress()}#/${link.resets ? 'reset' : 'invite'}/${link.code}`;
-  const [said, setSaid] = useState(''); // Shown in place, because a toast would be hidden behind the dialog.
+export function CreatedLink({ link }: { readonly link: NewLink }) {
+  const address = `${appUrl()}#/${link.resetsAccount ? 'reset' : 'invite'}/${link.code}`;
+  const [copyStatus, setCopyStatus] = useState(''); // Shown in place, because a toast would be hidden behind the dialog.
   const button = useRef<HTMLButtonElement>(null);
-  useEffect(() => { setSaid(''); button.current?.focus(); }, [link]);
-  const copy = async (): Promise<void> => { setSaid(await copyText(address) ? 'Copied.' : 'Select the link and copy it.'); };
+  useEffect(() => { setCopyStatus(''); button.current?.focus(); }, [link]);
+  const copy = async (): Promise<void> => { setCopyStatus(await copyText(address) ? 'Copied.' : 'Select the link and copy it.'); };
   return (
     <div class="created-link">
       <strong>{titleOf(link)}</strong>
       <code class="mono">{address}</code>
       <p>
-        This link is shown only once{link.expiresAt && ` and expires on ${momentLabel(link.expiresAt)}`}.
-        {link.resets && ` Share it only with ${link.resets}. Anyone who has it can take over the account.`}
+        This link is shown only once{link.expiresAt && ` and expires on ${dateTimeLabel(link.expiresAt)}`}.
+        {link.resetsAccount && ` Share it only with ${link.resetsAccount}. Anyone who has it can take over the account.`}
         {isThisMachine() && ` It points to ${location.hostname}, so it works only on this computer.`}
       </p>
       <div class="buttons">
         <button ref={button} type="button" class="button button-small button-main" onClick={() => { void copy(); }}>Copy link</button>
-        <p role="status">{said}</p>
+        <p role="status">{copyStatus}</p>
       </div>
     </div>
   );
 }
 
-interface CountProps { readonly label: string; readonly among: readonly number[]; readonly words: (count: number) => string; readonly value: number; readonly change: (value: number) => void }
+interface CountSelectProps { readonly label: string; readonly options: readonly number[]; readonly format: (count: number) => string; readonly value: number; readonly change: (value: number) => void }
 
-function Count({ label, among, words, value, change }: CountProps) {
+function CountSelect({ label, options, format, value, change }: CountSelectProps) {
   return (
     <label>
       {label}
-      <select value={value} onChange={(event) => { change(Number(event.currentTarget.value)); }}>{among.map((count) => <option key={count} value={count}>{words(count)}</option>)}</select>
+      <select value={value} onChange={(event) => { change(Number(event.currentTarget.value)); }}>{options.map((count) => <option key={count} value={count}>{format(count)}</option>)}</select>
     </label>
   );
 }
@@ -56,37 +56,37 @@ export function Invitations({ admin }: { readonly admin: Admin }) {
   const [setting, inviting, revoking] = [useAction(), useAction(), useAction()];
   const [uses, setUses] = useState(1);
   const [days, setDays] = useState(7);
-  const [made, setMade] = useState<NewLink>();
-  const answer = useAnswer(() => admin.registration(), [setting.turns]);
+  const [createdLink, setCreatedLink] = useState<NewLink>();
+  const policy = useQuery(() => admin.registration(), [setting.finishedCount]);
   // Shows the admin's choice until the cluster's value has been reloaded.
   const [registration, setRegistration] = useState<Registration>();
-  useLayoutEffect(() => { setRegistration(answer?.ok ? answer.value : undefined); }, [answer]);
-  const revoke = (id: bigint): void => { revoking.run(() => admin.revoke(id), () => { if (made?.id === id) setMade(undefined); }); };
+  useLayoutEffect(() => { setRegistration(policy?.ok ? policy.value : undefined); }, [policy]);
+  const revoke = (id: bigint): void => { revoking.run(() => admin.revoke(id), () => { if (createdLink?.id === id) setCreatedLink(undefined); }); };
   return (
     <>
       <section class="section">
         <h3>Who can create an account</h3>
-        <Choices<Registration> label="Who can create an account" among={{ open: 'Anyone', invitation: 'Invited people', closed: 'No one' }} chosen={registration}
+        <RadioGroup<Registration> label="Who can create an account" options={{ open: 'Anyone', invitation: 'Invited people', closed: 'No one' }} chosen={registration}
           choose={(chosen) => { setRegistration(chosen); setting.run(() => admin.setRegistration(chosen)); }} />
-        <p role="status">{answer === undefined ? 'Loading…' : answer.ok ? kMeanings[answer.value] : answer.message}</p>
-        <Problem text={setting.problem} />
+        <p role="status">{policy === undefined ? 'Loading…' : policy.ok ? kRegistrationDescriptions[policy.value] : policy.message}</p>
+        <ErrorNotice text={setting.problem} />
       </section>
       <section class="section">
         <h3>Invite people</h3>
         <div class="buttons invite">
-          <Count label="For" among={[1, 5, 25, 100, 1_000]} words={people} value={uses} change={setUses} />
-          <Count label="Expires in" among={[1, 7, 30]} words={(count) => plural(count, 'day', 'days')} value={days} change={setDays} />
-          <button type="button" class={made ? 'button' : 'button button-main'} disabled={registration === 'closed'} onClick={() => { inviting.run(() => admin.invite(uses, days), setMade); }}>Create link</button>
+          <CountSelect label="For" options={[1, 5, 25, 100, 1_000]} format={people} value={uses} change={setUses} />
+          <CountSelect label="Expires in" options={[1, 7, 30]} format={(count) => plural(count, 'day', 'days')} value={days} change={setDays} />
+          <button type="button" class={createdLink ? 'button' : 'button button-main'} disabled={registration === 'closed'} onClick={() => { inviting.run(() => admin.invite(uses, days), setCreatedLink); }}>Create link</button>
         </div>
-        <Problem text={inviting.problem} />
-        {made && <MadeLink link={made} />}
+        <ErrorNotice text={inviting.problem} />
+        {createdLink && <CreatedLink link={createdLink} />}
       </section>
       <section class="section">
         <h3>Active links</h3>
-        <Problem text={revoking.problem} />
-        <Listing ask={() => admin.links()} about={[inviting.turns, revoking.turns]} none="No active links."
+        <ErrorNotice text={revoking.problem} />
+        <PagedList loadPage={() => admin.links()} deps={[inviting.finishedCount, revoking.finishedCount]} emptyText="No active links."
           row={(link) => (
-            <Entry key={link.id} title={titleOf(link)} details={[`Link ${String(link.id)} by ${link.createdBy || 'the operator'}`, link.expiresAt && `expires ${momentLabel(link.expiresAt)}`]}>
+            <Entry key={link.id} title={titleOf(link)} details={[`Link ${String(link.id)} by ${link.createdBy || 'the operator'}`, link.expiresAt && `expires ${dateTimeLabel(link.expiresAt)}`]}>
               <SmallButton click={() => { revoke(link.id); }}>Revoke</SmallButton>
             </Entry>
           )} />

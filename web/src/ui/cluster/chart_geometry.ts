@@ -18,17 +18,17 @@ export function ceilingOf(values: readonly number[]): number {
 export function barsOf(values: readonly number[], box: Box): Bar[] {
   const ceiling = ceilingOf(values);
   const slot = (box.width - box.left - box.right) / kSeconds;
-  const room = box.height - box.top - box.bottom;
+  const plotHeight = box.height - box.top - box.bottom;
   const shown = values.slice(-kSeconds);
   return shown.map((value, index) => {
-    const height = value <= 0 ? 0 : Math.max(1.5, (value / ceiling) * room);
-    return { x: box.left + slot * (kSeconds - shown.length + index), y: box.top + room - height, width: Math.max(1, slot - 1), height };
+    const height = value <= 0 ? 0 : Math.max(1.5, (value / ceiling) * plotHeight);
+    return { x: box.left + slot * (kSeconds - shown.length + index), y: box.top + plotHeight - height, width: Math.max(1, slot - 1), height };
   });
 }
 
 // Returns the x coordinate of a time, or null if it is too old for the chart. Times come from the cluster's
 // clock. If that clock is ahead, they are drawn at the right edge.
-export function momentX(atMs: number, nowMs: number, box: Box): number | null {
+export function timeToX(atMs: number, nowMs: number, box: Box): number | null {
   const ageS = Math.max(0, (nowMs - atMs) / 1_000);
   if (ageS > kSeconds) return null;
   return box.width - box.right - ((box.width - box.left - box.right) * ageS) / kSeconds;

@@ -4,7 +4,7 @@ import { durationLabel } from '../text/time_format';
 
 export type Tone = 'good' | 'warning' | 'idle';
 
-export interface Verdict {
+export interface ClusterSummary {
   readonly tone: Tone;
   readonly headline: string;
   readonly detail: string;
@@ -18,13 +18,13 @@ export interface Quorum {
 
 // The reporting node is evidently up, although it reports itself as unhealthy when it has no majority.
 export function isUp(node: ClusterNode): boolean {
-  return node.healthy || node.asked;
+  return node.healthy || node.isReporter;
 }
 
 export function stateName(node: ClusterNode): string {
   if (node.diskFull) return 'Disk full';
   if (node.healthy) return 'Healthy';
-  return node.asked ? 'No majority' : 'No contact';
+  return node.isReporter ? 'No majority' : 'No contact';
 }
 
 export function quorumOf(nodes: readonly ClusterNode[]): Quorum {
@@ -32,19 +32,19 @@ export function quorumOf(nodes: readonly ClusterNode[]): Quorum {
   return { voters: voters.length, healthy: voters.filter(isUp).length, needed: Math.floor(voters.length / 2) + 1 };
 }
 
-function reserve(spare: number): string {
+function describeTolerance(spare: number): string {
   if (spare <= 0) return 'One more failure will stop sending.';
   return spare === 1 ? 'The cluster can tolerate one more failure.' : `The cluster can tolerate ${String(spare)} more failures.`;
 }
 
 // Describes the nodes that are up but are not voters, because they are new or have been down.
-function latecomers(nodes: readonly ClusterNode[]): string {
+function describeLearners(nodes: readonly ClusterNode[]): string {
   const ids = nodes.filter((node) => isUp(node) && !node.voter).map((node) => String(node.id));
   if (ids.length === 0) return '';
   return ids.length === 1 ? ` Node ${ids.join('')} is catching up and is not a voter yet.` : ` Nodes ${ids.join(', ')} are catching up and are not voters yet.`;
 }
 
-export function verdictOf(view: ClusterView | null): Verdict {
+export function summarizeCluster(view: ClusterView | null): ClusterSummary {
   if (view === null) return { tone: 'idle', headline: 'Loading status…', detail: '' };
   const { voters, healthy, needed } = quorumOf(view.nodes);
   const count = `${String(healthy)} of ${String(voters)} voters are reachable, and ${String(needed)} are needed.`;
@@ -53,7 +53,7 @@ export function verdictOf(view: ClusterView | null): Verdict {
     const all = view.nodes.length; // Includes dead nodes that were demoted to learners.
     const up = view.nodes.filter(isUp).length;
     const headline = up === all ? (all === 1 ? 'The only node is healthy' : `All ${String(all)} nodes are healthy`) : `Degraded: ${String(up)} of ${String(all)} nodes are healthy`;
-    return { tone: up === all ? 'good' : 'warning', headline, detail: `Node ${String(view.leaderId)} is the leader in term ${view.term.toLocaleString('en')}. ${reserve(healthy - needed)}${latecomers(view.nodes)}` };
+    return { tone: up === all ? 'good' : 'warning', headline, detail: `Node ${String(view.leaderId)} is the leader in term ${view.term.toLocaleString('en')}. ${describeTolerance(healthy - needed)}${describeLearners(view.nodes)}` };
   }
   const age = view.ageMs === undefined ? '' : ` This node's data is ${durationLabel(view.ageMs)} old.`;
   if (healthy < needed) return { tone: 'warning', headline: 'Read-only: no majority', detail: `${count}${age}` };

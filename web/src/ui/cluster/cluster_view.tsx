@@ -4,14 +4,14 @@ import { useEffect, useMemo } from 'preact/hooks';
 import type { ClusterNode, ClusterView, LeaderChange } from '../../model/contract/cluster';
 import { ClusterChart } from './write_rate_chart';
 import { BackIcon, CloseIcon } from '../controls/icons';
-import { isUp, roleName, stateName, verdictOf } from './cluster_summary';
+import { isUp, roleName, stateName, summarizeCluster } from './cluster_summary';
 import { clockSecondsLabel, dayLabel, dayNumber, durationLabel } from '../text/time_format';
 import { plural } from '../text/labels';
 import { useView } from '../state/view_state';
 
 const indexLabel = (index: bigint): string => index.toLocaleString('en');
 // Only the leader knows the other nodes' progress, and only for nodes that have responded to it.
-const isKnown = (node: ClusterNode): boolean => node.asked || node.matchIndex > 0n;
+const isKnown = (node: ClusterNode): boolean => node.isReporter || node.matchIndex > 0n;
 const kHighLag = 100; // In log entries. A healthy follower trails by a few at most.
 
 function NodeValues({ node, view }: { readonly node: ClusterNode; readonly view: ClusterView }) {
@@ -19,8 +19,8 @@ function NodeValues({ node, view }: { readonly node: ClusterNode; readonly view:
     <dl class="node-values">
       <div><dt>Match</dt><dd>{isKnown(node) ? indexLabel(node.matchIndex) : '–'}</dd></div>
       <div><dt>Lag</dt><dd class={isKnown(node) && node.lag > kHighLag ? 'lag-high' : ''}>{isKnown(node) ? node.lag.toLocaleString('en') : '–'}</dd></div>
-      {node.asked && <div><dt>Applied</dt><dd>{indexLabel(view.appliedIndex)}</dd></div>}
-      <div><dt>Last contact</dt><dd>{node.asked ? 'this node' : node.lastContactMs === undefined ? '–' : `${durationLabel(node.lastContactMs)} ago`}</dd></div>
+      {node.isReporter && <div><dt>Applied</dt><dd>{indexLabel(view.appliedIndex)}</dd></div>}
+      <div><dt>Last contact</dt><dd>{node.isReporter ? 'this node' : node.lastContactMs === undefined ? '–' : `${durationLabel(node.lastContactMs)} ago`}</dd></div>
     </dl>
   );
 }
@@ -33,7 +33,7 @@ function NodeCard({ node, view }: { readonly node: ClusterNode; readonly view: C
       <span class="node-id" aria-hidden="true">{node.id}</span>
       <div class="node-title">
         <span><span class="vh">Node {node.id}: </span>{roleName(node)}</span>
-        {node.asked && <span class="node-tag">reporting</span>}
+        {node.isReporter && <span class="node-tag">reporting</span>}
         {!node.voter && <span class="node-tag">learner</span>}
         <div class="node-addr">{node.httpAddr === '' ? node.peerAddr : node.httpAddr}</div>
       </div>
@@ -73,18 +73,18 @@ function Changes({ changes, now }: { readonly changes: readonly LeaderChange[]; 
   );
 }
 
-function Verdict({ view }: { readonly view: ClusterView | null }) {
-  const verdict = verdictOf(view);
-  const lamp = { good: 'status-dot status-dot-live', warning: 'status-dot status-dot-warning', idle: 'status-dot' }[verdict.tone];
+function Summary({ view }: { readonly view: ClusterView | null }) {
+  const summary = summarizeCluster(view);
+  const statusDot = { good: 'status-dot status-dot-live', warning: 'status-dot status-dot-warning', idle: 'status-dot' }[summary.tone];
   return (
     <div class="summary" role="status">
-      <div class="summary-headline"><span class={lamp} />{verdict.headline}</div>
-      {verdict.detail !== '' && <p>{verdict.detail}</p>}
+      <div class="summary-headline"><span class={statusDot} />{summary.headline}</div>
+      {summary.detail !== '' && <p>{summary.detail}</p>}
     </div>
   );
 }
 
-function Facts({ view }: { readonly view: ClusterView }) {
+function KeyFigures({ view }: { readonly view: ClusterView }) {
   return (
     <dl class="facts">
       <div class="fact"><dt>Term</dt><dd>{indexLabel(view.term)}</dd></div>
@@ -99,7 +99,7 @@ function ClusterBody({ view }: { readonly view: ClusterView }) {
   const now = new Date(); // This component renders again with every status report, once a second.
   return (
     <>
-      <Facts view={view} />
+      <KeyFigures view={view} />
       <section class="panel" aria-labelledby="writes-title">
         <h3 id="writes-title">Acknowledged writes <span>per second</span></h3>
         <ClusterChart view={view} now={now} />
@@ -109,16 +109,16 @@ function ClusterBody({ view }: { readonly view: ClusterView }) {
         <ul class="node-table">{view.nodes.map((node) => <NodeCard key={node.id} node={node} view={view} />)}</ul>
       </section>
       <Changes changes={view.leaderChanges} now={now} />
-      <p class="footnote">Reported by node {view.askedId} at <span class="mono">{view.askedNode.replace(/^https?:\/\//u, '')}</span>, Parley {view.version}, cluster <span class="mono">{view.clusterId}</span></p>
+      <p class="footnote">Reported by node {view.reporterId} at <span class="mono">{view.reporterOrigin.replace(/^https?:\/\//u, '')}</span>, Parley {view.version}, cluster <span class="mono">{view.clusterId}</span></p>
     </>
   );
 }
 
 export function ClusterPane() {
   const ui = useView();
-  const feed = useMemo(() => ui.app.cluster(), [ui]);
-  useEffect(() => () => { feed.stop(); }, [feed]);
-  const view = feed.view.value;
+  const poller = useMemo(() => ui.app.cluster(), [ui]);
+  useEffect(() => () => { poller.stop(); }, [poller]);
+  const view = poller.view.value;
   return (
     <aside class="side-pane" aria-label="Cluster">
       <header class="bar">
@@ -128,7 +128,7 @@ export function ClusterPane() {
       </header>
       <div class="cluster" tabIndex={0} role="group" aria-label="Cluster status">
         <div class="cluster-body">
-          <Verdict view={view} />
+          <Summary view={view} />
           {view !== null && <ClusterBody view={view} />}
         </div>
       </div>

@@ -1,7 +1,7 @@
 // The chart of acknowledged writes in the last minute, with markers for leader changes.
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { ClusterView, LeaderChange } from '../../model/contract/cluster';
-import { barsOf, ceilingOf, kSeconds, momentX, type Box } from './chart_geometry';
+import { barsOf, ceilingOf, kSeconds, timeToX, type Box } from './chart_geometry';
 import { durationLabel } from '../text/time_format';
 import { plural } from '../text/labels';
 
@@ -23,7 +23,7 @@ function useWidth(): readonly [{ current: HTMLDivElement | null }, number] {
   return [element, width];
 }
 
-function said(values: readonly number[], changes: readonly LeaderChange[]): string {
+function describeChart(values: readonly number[], changes: readonly LeaderChange[]): string {
   const last = values.at(-1) ?? 0;
   const quiet = values.filter((value) => value === 0).length;
   const parts = [`Acknowledged writes in the last minute: ${plural(values.reduce((sum, value) => sum + value, 0), 'write', 'writes')}, ${String(last)} in the last second, none in ${plural(quiet, 'second', 'seconds')}.`];
@@ -50,7 +50,7 @@ export function ClusterChart({ view, now }: { readonly view: ClusterView; readon
   const frame: Box = { width, height: kHeight, left: 34, right: 4, top: 12, bottom: 20 };
   const floor = kHeight - frame.bottom;
   const recent = view.leaderChanges
-    .map((change) => ({ change, x: momentX(change.at.getTime(), now.getTime(), frame) }))
+    .map((change) => ({ change, x: timeToX(change.at.getTime(), now.getTime(), frame) }))
     .filter((item): item is { change: LeaderChange; x: number } => item.x !== null)
     .slice(0, 4);
   // Leave one line above the bars for each label.
@@ -58,7 +58,7 @@ export function ClusterChart({ view, now }: { readonly view: ClusterView; readon
   return (
     <div class="chart">
       <div ref={element}>
-        <svg viewBox={`0 0 ${String(width)} ${String(kHeight)}`} role="img" aria-label={said(values, recent.map((item) => item.change))}>
+        <svg viewBox={`0 0 ${String(width)} ${String(kHeight)}`} role="img" aria-label={describeChart(values, recent.map((item) => item.change))}>
           {[0, 0.5, 1].map((part) => <path key={part} class="chart-grid" d={`M${String(box.left)} ${String(floor - (floor - box.top) * part)}H${String(width - box.right)}`} />)}
           <text class="chart-axis" x={box.left - 6} y={box.top + 4} text-anchor="end">{ceiling.toLocaleString('en')}</text>
           <text class="chart-axis" x={box.left - 6} y={floor + 4} text-anchor="end">0</text>

@@ -3,17 +3,17 @@
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { useAction } from '../state/query_hooks';
 import { exactNow } from '../state/clock';
-import { IconButton, Problem } from '../controls/form_controls';
+import { IconButton, ErrorNotice } from '../controls/form_controls';
 import { AttachButtons, StagedFiles } from '../files/attachment_tray';
 import { CloseIcon, EditIcon, ReadIcon, ReplyIcon, SendIcon } from '../controls/icons';
 import { isBlank } from '../text/blank_text';
 import { bodySize } from '../text/text_limits';
-import { isChoosing, meaningOfEnter } from '../controls/keyboard';
+import { isComposingInput, enterAction } from '../controls/keyboard';
 import { withLineBreaks } from '../text/line_breaks';
-import { powersOver } from '../messages/message_permissions';
+import { allowedActions } from '../messages/message_permissions';
 import { plural } from '../text/labels';
-import { useMentioning } from './mention_autocomplete';
-import type { Task } from '../messages/message_actions';
+import { useMentionAutocomplete } from './mention_autocomplete';
+import type { ComposerTask } from '../messages/message_actions';
 import type { MessageListProps } from '../messages/message_list';
 import { Quote } from '../messages/quote';
 import { useTeam } from '../state/team_context';
@@ -23,7 +23,7 @@ const kProblemDelay_ms = 1_000;
 
 const isTouch = (): boolean => matchMedia('(pointer: coarse)').matches;
 
-function Note({ draft }: { readonly draft: string }) {
+function LengthNote({ draft }: { readonly draft: string }) {
   const size = bodySize(draft);
   if (size.kind === 'fits') return null;
   return size.kind === 'over'
@@ -38,14 +38,14 @@ function StorageProblem({ text }: { readonly text: string | null }) {
     const timer = setTimeout(() => { setShown(text ?? undefined); }, text === null ? 0 : kProblemDelay_ms);
     return () => { clearTimeout(timer); };
   }, [text]);
-  return <Problem text={shown} />;
+  return <ErrorNotice text={shown} />;
 }
 
-function TaskLine({ task, cancel }: { readonly task: Task; readonly cancel: () => void }) {
+function TaskBanner({ task, cancel }: { readonly task: ComposerTask; readonly cancel: () => void }) {
   return (
     <div class="task">
       {task.edited ? <EditIcon /> : <ReplyIcon />}
-      <div class="quote" id="composer-task">{task.edited ? <b>Editing your message</b> : <><span class="vh">Replying to </span><Quote of={task.about} /></>}</div>
+      <div class="quote" id="composer-task">{task.edited ? <b>Editing your message</b> : <><span class="vh">Replying to </span><Quote of={task.message} /></>}</div>
       <IconButton label="Cancel" click={cancel}><CloseIcon /></IconButton>
     </div>
   );
@@ -62,7 +62,7 @@ function typedText(box: HTMLTextAreaElement): string {
   return text;
 }
 
-function useBox(draft: string, task: Task | null) {
+function useTextarea(draft: string, task: ComposerTask | null) {
   const input = useRef<HTMLTextAreaElement>(null);
   const focusRequest = useView().composerFocus.value;
   // Grow the textarea with its text. Its height must be reset first, or scrollHeight would never shrink.
@@ -87,45 +87,45 @@ export function Composer({ timeline, room, actions, rules }: MessageListProps) {
   const task = actions.task.value;
   const text = task?.edited ?? timeline.draft;
   const draft = text.value;
-  const input = useBox(draft, task);
+  const input = useTextarea(draft, task);
   // An edit cannot add mentions.
-  const mentioning = useMentioning(task?.edited ? undefined : room, text, input);
+  const autocomplete = useMentionAutocomplete(task?.edited ? undefined : room, text, input);
   const saving = useAction();
-  const saved = useRef<Task | null>(null); // The edit that `saving.problem` refers to.
-  const over = bodySize(draft).kind === 'over';
+  const saved = useRef<ComposerTask | null>(null); // The edit that `saving.problem` refers to.
+  const isTooLong = bodySize(draft).kind === 'over';
   const tray = task?.edited ? undefined : timeline.tray;
-  const empty = isBlank(draft) && !tray?.items.value.some(({ isLeaving }) => !isLeaving);
+  const empty = isBlank(draft) && !tray?.items.value.some(({ isSubmitting }) => !isSubmitting);
   const verb = task?.edited ? 'Save' : 'Send';
 
-  const writeOn = (): void => { if (!isTouch()) input.current?.focus(); };
+  const refocus = (): void => { if (!isTouch()) input.current?.focus(); };
   const endTask = (): void => { if (actions.task.peek() === task) actions.task.value = null; input.current?.focus(); };
   const send = (): void => {
-    if (empty || over) return;
+    if (empty || isTooLong) return;
     if (task?.edited) {
       saved.current = task;
-      saving.run(() => messages.edit(task.about.messageId, draft), endTask);
+      saving.run(() => messages.edit(task.message.messageId, draft), endTask);
       return;
     }
-    timeline.send(isBlank(draft) ? '' : withLineBreaks(draft), task?.about);
+    timeline.send(isBlank(draft) ? '' : withLineBreaks(draft), task?.message);
     endTask();
   };
-  const takesForTask = ({ key, altKey }: KeyboardEvent): boolean => {
+  const handleTaskKey = ({ key, altKey }: KeyboardEvent): boolean => {
     const last = key === 'ArrowUp' && !altKey && draft === '' && !task ? timeline.messages.peek().findLast(({ mine }) => mine) : undefined;
-    if (last && powersOver(last, rules, exactNow()).edit) actions.edit(last);
+    if (last && allowedActions(last, rules, exactNow()).edit) actions.edit(last);
     else if (key === 'Escape' && task) endTask();
     else return false;
     return true;
   };
-  const keys = (event: KeyboardEvent & { readonly currentTarget: HTMLTextAreaElement }): void => {
-    const meaning = event.key === 'Enter' ? meaningOfEnter(event, isTouch()) : 'nothing';
+  const onKeyDown = (event: KeyboardEvent & { readonly currentTarget: HTMLTextAreaElement }): void => {
+    const action = event.key === 'Enter' ? enterAction(event, isTouch()) : 'nothing';
     const box = event.currentTarget;
-    if (!isChoosing(event) && (mentioning.takes(event) || takesForTask(event))) {
+    if (!isComposingInput(event) && (autocomplete.handleKey(event) || handleTaskKey(event))) {
       event.preventDefault();
       event.stopPropagation();
-    } else if (meaning === 'send') {
+    } else if (action === 'send') {
       event.preventDefault();
       send();
-    } else if (meaning === 'new_line' && event.altKey) {
+    } else if (action === 'new_line' && event.altKey) {
       // Not all browsers insert a line break for Alt-Enter.
       event.preventDefault();
       box.setRangeText('\n', box.selectionStart, box.selectionEnd, 'end');
@@ -135,19 +135,19 @@ export function Composer({ timeline, room, actions, rules }: MessageListProps) {
   return (
     <form class="composer" aria-label="Write a message" onSubmit={(event) => { event.preventDefault(); send(); }}>
       <StorageProblem text={timeline.storageProblem.value} />
-      {task && saved.current === task && <Problem text={saving.problem} />}
-      {task && <TaskLine task={task} cancel={endTask} />}
-      {tray && <StagedFiles tray={tray} done={writeOn} />}
-      <div class={over ? 'composer-box composer-over' : 'composer-box'}>
-        {mentioning.list}
-        <textarea ref={input} rows={1} value={draft} dir="auto" enterkeyhint={isTouch() ? 'enter' : 'send'} aria-label={`Message to ${timeline.peer.value}`} aria-describedby={task ? 'composer-task composer-note' : 'composer-note'} aria-invalid={over}
+      {task && saved.current === task && <ErrorNotice text={saving.problem} />}
+      {task && <TaskBanner task={task} cancel={endTask} />}
+      {tray && <StagedFiles tray={tray} done={refocus} />}
+      <div class={isTooLong ? 'composer-box composer-over' : 'composer-box'}>
+        {autocomplete.list}
+        <textarea ref={input} rows={1} value={draft} dir="auto" enterkeyhint={isTouch() ? 'enter' : 'send'} aria-label={`Message to ${timeline.peer.value}`} aria-describedby={task ? 'composer-task composer-note' : 'composer-note'} aria-invalid={isTooLong}
           placeholder={connection === 'live' || connection === 'connecting' ? `Message ${timeline.peer.value}` : 'You can keep writing. Messages will be sent later.'}
-          onKeyDown={keys} onInput={({ currentTarget: box }) => { text.value = typedText(box); mentioning.typedAt(box.selectionEnd); }}
-          onBlur={mentioning.close} onClick={mentioning.close} {...mentioning.attributes} />
-        {tray && <AttachButtons tray={tray} done={writeOn} peer={timeline.peer.value} hasCamera={isTouch()} />}
-        <button type="submit" class="send" aria-label={verb} data-tip={isTouch() ? verb : `${verb} (Enter)`} disabled={empty || over}>{task?.edited ? <ReadIcon /> : <SendIcon />}</button>
+          onKeyDown={onKeyDown} onInput={({ currentTarget: box }) => { text.value = typedText(box); autocomplete.typedAt(box.selectionEnd); }}
+          onBlur={autocomplete.close} onClick={autocomplete.close} {...autocomplete.attributes} />
+        {tray && <AttachButtons tray={tray} done={refocus} peer={timeline.peer.value} hasCamera={isTouch()} />}
+        <button type="submit" class="send" aria-label={verb} data-tip={isTouch() ? verb : `${verb} (Enter)`} disabled={empty || isTooLong}>{task?.edited ? <ReadIcon /> : <SendIcon />}</button>
       </div>
-      <div class="composer-note" id="composer-note" aria-live="polite"><Note draft={draft} /></div>
+      <div class="composer-note" id="composer-note" aria-live="polite"><LengthNote draft={draft} /></div>
     </form>
   );
 }

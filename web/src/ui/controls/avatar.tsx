@@ -4,7 +4,7 @@ import { isRoom } from '../../model/common/names';
 import type { Room } from '../../model/contract/team';
 import { useIsNear, usePicture } from '../state/picture_hooks';
 import { LockIcon } from './icons';
-import { colourOf, initialsOf } from './avatar_initials';
+import { colorOf, initialsOf } from './avatar_initials';
 import { useProfile } from '../state/team_context';
 
 interface Named { readonly name: string; readonly id?: bigint | undefined }
@@ -27,7 +27,7 @@ export function Avatar({ name, id, size, gone = false, room }: AvatarProps) {
   const locked = room?.byInvitation;
   if (isRoom(name)) return <span ref={element} class="avatar avatar-room" style={measures} data-initials={locked ? '' : '#'} aria-hidden="true">{picture}{locked && <LockIcon />}</span>;
   const state = gone ? ' avatar-gone' : profile?.online ? ' avatar-online' : '';
-  return <span ref={element} class={`avatar avatar-${String(colourOf(name))}${state}`} style={measures} data-initials={initialsOf(profile?.displayName || name)} aria-hidden="true">{picture}</span>;
+  return <span ref={element} class={`avatar avatar-${String(colorOf(name))}${state}`} style={measures} data-initials={initialsOf(profile?.displayName || name)} aria-hidden="true">{picture}</span>;
 }
 
 // Display names are not unique. So the account name is shown too, and is the last part to be truncated.

@@ -1,7 +1,7 @@
 // The default avatar: initials on a colored background. Both are derived from the name alone, so an account
 // looks the same everywhere.
 
-export const kAvatarColours = 12; // The number of --avatar-N colors in tokens.css.
+export const kAvatarColors = 12; // The number of --avatar-N colors in tokens.css.
 
 const kParts = /[\p{L}\p{M}]+|\p{N}+/gu;
 const kLetter = /[\p{L}\p{N}]\p{M}*/gu; // A letter or digit with its combining marks.
@@ -22,7 +22,7 @@ export function initialsOf(name: string): string {
 }
 
 // Uses FNV-1a with a final mixing step, so that similar names get unrelated colors.
-export function colourOf(name: string): number {
+export function colorOf(name: string): number {
   let hash = 0x811c9dc5;
   for (const character of name) {
     hash ^= character.codePointAt(0) ?? 0;
@@ -31,5 +31,5 @@ export function colourOf(name: string): number {
   hash ^= hash >>> 15;
   hash = Math.imul(hash, 0x2c1b3c6d);
   hash ^= hash >>> 12;
-  return (hash >>> 0) % kAvatarColours;
+  return (hash >>> 0) % kAvatarColors;
 }

@@ -21,18 +21,18 @@ export function Switch({ label, hint, on, disabled = false, change }: SwitchProp
   );
 }
 
-interface ChoicesProps<T extends string> {
+interface RadioGroupProps<T extends string> {
   readonly label: string;
-  readonly among: Readonly<Record<T, string>>; // The labels by value. The style sheet expects exactly three.
+  readonly options: Readonly<Record<T, string>>; // The labels by value. The style sheet expects exactly three.
   readonly chosen: T | undefined;
   readonly choose: (value: T) => void;
 }
 
-export function Choices<T extends string>({ label, among, chosen, choose }: ChoicesProps<T>) {
+export function RadioGroup<T extends string>({ label, options, chosen, choose }: RadioGroupProps<T>) {
   return (
     <div class="choices" role="radiogroup" aria-label={label}>
-      {(Object.keys(among) as T[]).map((value) => (
-        <label key={value}><input type="radio" name={label} value={value} checked={chosen === value} onChange={() => { choose(value); }} />{among[value]}</label>
+      {(Object.keys(options) as T[]).map((value) => (
+        <label key={value}><input type="radio" name={label} value={value} checked={chosen === value} onChange={() => { choose(value); }} />{options[value]}</label>
       ))}
     </div>
   );
@@ -46,6 +46,6 @@ export function IconButton({ label, children, click }: { readonly label: string;
   return <button type="button" class="icon-button" aria-label={label} data-tip={label} onClick={click}>{children}</button>;
 }
 
-export function Problem({ text }: { readonly text: string | undefined }) {
+export function ErrorNotice({ text }: { readonly text: string | undefined }) {
   return text === undefined ? null : <div class="notice notice-red" role="alert">{text}</div>;
 }

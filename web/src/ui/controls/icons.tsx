@@ -1,6 +1,6 @@
 // All icons. They are hidden from assistive technology, so the surrounding element must provide the label.
 import type { ComponentChildren } from 'preact';
-import type { Mark } from '../../model/contract/messages';
+import type { DeliveryStatus } from '../../model/contract/messages';
 
 interface StrokeProps { readonly size?: number; readonly class?: string; readonly children: ComponentChildren }
 
@@ -56,7 +56,7 @@ export const MoreIcon = () => <Stroke size={18}><path stroke-width="2.6" d="M4.5
 // All unsent states share one icon, because rapid changes between them would be distracting.
 const clock = (): ComponentChildren => <><circle cx="8" cy="8" r="5.3" /><path d="M8 5.2V8l1.8 1.4" /></>;
 
-const drawings: Readonly<Record<Mark, () => ComponentChildren>> = {
+const statusShapes: Readonly<Record<DeliveryStatus, () => ComponentChildren>> = {
   queued: clock,
   sending: clock,
   retrying: clock,
@@ -65,10 +65,10 @@ const drawings: Readonly<Record<Mark, () => ComponentChildren>> = {
   failed: () => <><circle cx="8" cy="8" r="5.5" /><path d="M8 5.2v3.3M8 10.7v.1" /></>,
 };
 
-export function MarkDrawing({ mark }: { readonly mark: Mark }) {
+export function StatusIcon({ status }: { readonly status: DeliveryStatus }) {
   return (
     <svg width="16" height="16" viewBox="0 0 16 16" fill="none" stroke="currentColor" stroke-width="1.5" stroke-linecap="round" stroke-linejoin="round" aria-hidden="true" focusable="false">
-      {drawings[mark]()}
+      {statusShapes[status]()}
     </svg>
   );
 }

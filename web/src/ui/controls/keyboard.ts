@@ -2,24 +2,24 @@
 // puts it (Dvorak, AZERTY). If the key produces no Latin letter (Russian, Greek, Hebrew, an input method),
 // its physical position is used.
 
-export interface Pressed { readonly key: string; readonly code: string }
+export interface KeyPress { readonly key: string; readonly code: string }
 
 const kLatinLetter = /^\p{Script=Latin}$/u;
 
-export function isLetter({ key, code }: Pressed, letter: string): boolean {
+export function isLetter({ key, code }: KeyPress, letter: string): boolean {
   return kLatinLetter.test(key) ? key.toLowerCase() === letter : code === `Key${letter.toUpperCase()}`;
 }
 
 // Matches by character, because the key's position varies between layouts and some scripts have their own
 // question mark.
-export function isQuestionMark({ key }: Pressed): boolean {
+export function isQuestionMark({ key }: KeyPress): boolean {
   return ['?', '؟', '？', '՞'].includes(key);
 }
 
 // Whether the key press types a character or pastes text. AltGr is reported as Ctrl with Alt.
-export function isText({ key, keyCode, ctrlKey, metaKey, altKey }: { readonly key: string; readonly keyCode: number; readonly ctrlKey: boolean; readonly metaKey: boolean; readonly altKey: boolean }): boolean {
+export function isTextInput({ key, keyCode, ctrlKey, metaKey, altKey }: { readonly key: string; readonly keyCode: number; readonly ctrlKey: boolean; readonly metaKey: boolean; readonly altKey: boolean }): boolean {
   if ((ctrlKey || metaKey) && !altKey) return key.toLowerCase() === 'v';
-  return key !== ' ' && (Array.from(key).length === 1 || key === 'Dead' || keyCode === kInputMethod);
+  return key !== ' ' && (Array.from(key).length === 1 || key === 'Dead' || keyCode === kInputMethodKeyCode);
 }
 
 // The label of the shortcut modifier on this platform's keyboard.
@@ -27,19 +27,19 @@ export const kCommandKey = typeof navigator !== 'undefined' && /Mac|iPhone|iPad/
 
 // The key code of a key press that an input method consumes. In Safari this is the only sign, because the
 // Enter that confirms a composition arrives after the composition has ended.
-const kInputMethod = 229;
+const kInputMethodKeyCode = 229;
 
-export function isChoosing({ isComposing, keyCode }: { readonly isComposing: boolean; readonly keyCode: number }): boolean {
-  return isComposing || keyCode === kInputMethod;
+export function isComposingInput({ isComposing, keyCode }: { readonly isComposing: boolean; readonly keyCode: number }): boolean {
+  return isComposing || keyCode === kInputMethodKeyCode;
 }
 
 // An on-screen keyboard has no Shift-Enter, so there Enter inserts a line break and the button sends. Touch
 // devices are detected by a coarse primary pointer, because phones report any-pointer and any-hover
 // unreliably. Ctrl-Enter and Cmd-Enter send on every device.
-export type EnterMeans = 'send' | 'new_line' | 'nothing';
+export type EnterAction = 'send' | 'new_line' | 'nothing';
 
-export function meaningOfEnter(event: { readonly isComposing: boolean; readonly keyCode: number; readonly shiftKey: boolean; readonly altKey: boolean; readonly ctrlKey: boolean; readonly metaKey: boolean }, isTouch: boolean): EnterMeans {
-  if (isChoosing(event)) return 'nothing';
+export function enterAction(event: { readonly isComposing: boolean; readonly keyCode: number; readonly shiftKey: boolean; readonly altKey: boolean; readonly ctrlKey: boolean; readonly metaKey: boolean }, isTouch: boolean): EnterAction {
+  if (isComposingInput(event)) return 'nothing';
   if (event.ctrlKey || event.metaKey) return 'send';
   // Alt-Enter inserts a line break, as in Excel and as Option-Enter does on a Mac.
   return event.shiftKey || event.altKey || isTouch ? 'new_line' : 'send';

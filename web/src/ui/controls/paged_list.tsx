@@ -1,40 +1,40 @@
 // A list that loads its items from the cluster page by page.
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import type { Listed, Outcome } from '../../model/contract/common';
-import { Problem, SmallButton } from './form_controls';
+import type { ListPage, Outcome } from '../../model/contract/common';
+import { ErrorNotice, SmallButton } from './form_controls';
 
-interface ListingProps<T> {
-  readonly ask: (page: string) => Promise<Outcome<Listed<T>>>;
-  readonly about: readonly unknown[]; // The list is reloaded from its first page when one of these changes.
-  readonly none: string;
+interface PagedListProps<T> {
+  readonly loadPage: (page: string) => Promise<Outcome<ListPage<T>>>;
+  readonly deps: readonly unknown[]; // The list is reloaded from its first page when one of these changes.
+  readonly emptyText: string;
   readonly row: (item: T) => ComponentChildren;
-  readonly after?: (items: readonly T[]) => ComponentChildren;
+  readonly footer?: (items: readonly T[]) => ComponentChildren;
 }
 
-export function Listing<T>({ ask, about, none, row, after }: ListingProps<T>) {
-  const [list, setList] = useState<Listed<T> & { readonly problem?: string }>();
+export function PagedList<T>({ loadPage, deps, emptyText, row, footer }: PagedListProps<T>) {
+  const [list, setList] = useState<ListPage<T> & { readonly problem?: string }>();
   const loads = useRef(0);
-  const load = (before: Listed<T>): void => {
-    const mine = ++loads.current;
-    void ask(before.next ?? '').then((outcome) => {
-      if (mine === loads.current) setList(outcome.ok ? { ...outcome.value, items: [...before.items, ...outcome.value.items] } : { ...before, problem: outcome.message });
+  const load = (before: ListPage<T>): void => {
+    const thisLoad = ++loads.current;
+    void loadPage(before.next ?? '').then((outcome) => {
+      if (thisLoad === loads.current) setList(outcome.ok ? { ...outcome.value, items: [...before.items, ...outcome.value.items] } : { ...before, problem: outcome.message });
     });
   };
   useLayoutEffect(() => {
     // Drop the page token, which belongs to the previous query.
     setList((old) => old && { items: old.items });
     load({ items: [] });
-  }, about);
+  }, deps);
   if (list === undefined) return <p>Loading…</p>;
   const more = list.problem !== undefined ? 'Try again' : list.next ? 'Show more' : undefined;
   return (
     <>
-      {list.caveat !== undefined && <div class="notice" role="status">{list.caveat}</div>}
-      {list.items.length > 0 ? <ul class="entries">{list.items.map(row)}</ul> : more === undefined && <p>{none}</p>}
-      <Problem text={list.problem} />
+      {list.warning !== undefined && <div class="notice" role="status">{list.warning}</div>}
+      {list.items.length > 0 ? <ul class="entries">{list.items.map(row)}</ul> : more === undefined && <p>{emptyText}</p>}
+      <ErrorNotice text={list.problem} />
       {more !== undefined && <SmallButton click={() => { load(list); }}>{more}</SmallButton>}
-      {after?.(list.items)}
+      {footer?.(list.items)}
     </>
   );
 }

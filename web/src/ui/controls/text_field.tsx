@@ -11,13 +11,13 @@ export interface FieldProps {
   readonly error?: string | undefined;
   readonly autocomplete: string; // Tells password managers what to fill in.
   // Natural language in any script: enables spell checking and automatic text direction.
-  readonly prose?: boolean;
+  readonly isProse?: boolean;
   readonly first?: boolean;
   readonly focusRequest?: number; // The input takes the focus whenever this number increases.
   readonly change: (value: string) => void;
 }
 
-export function Field({ label, name, type = 'text', value, hint, error, autocomplete, prose = false, first = false, focusRequest = 0, change }: FieldProps) {
+export function Field({ label, name, type = 'text', value, hint, error, autocomplete, isProse = false, first = false, focusRequest = 0, change }: FieldProps) {
   const id = useId();
   const input = useRef<HTMLInputElement>(null);
   // Whether a password is shown in plain text, so that the user can check it for typos.
@@ -30,7 +30,7 @@ export function Field({ label, name, type = 'text', value, hint, error, autocomp
       {hint !== undefined && <div class="field-hint" id={`${id}-hint`}>{hint}</div>}
       <div class="field-box">
         <input
-          ref={input} id={id} name={name} type={isShown ? 'text' : type} value={value} autocomplete={autocomplete} autocapitalize="none" autocorrect="off" spellcheck={prose} dir={prose ? 'auto' : undefined}
+          ref={input} id={id} name={name} type={isShown ? 'text' : type} value={value} autocomplete={autocomplete} autocapitalize="none" autocorrect="off" spellcheck={isProse} dir={isProse ? 'auto' : undefined}
           aria-invalid={error !== undefined} {...(described !== '' && { 'aria-describedby': described })} {...(first && { 'data-first-focus': true })}
           onInput={(event) => { change(event.currentTarget.value); }}
         />

@@ -13,7 +13,7 @@ function place(tip: HTMLElement, target: Element): void {
   tip.style.top = `${String(above < 8 ? spot.bottom + kGap : above)}px`;
 }
 
-export function Tip() {
+export function Tooltip() {
   const element = useRef<HTMLDivElement>(null);
   useEffect(() => {
     const tip = element.current;

@@ -1,21 +1,21 @@
 // The composer's attach buttons, and the tray that shows the attached files.
-import type { Location, Tray } from '../../model/contract/files';
+import type { GpsStatus, Tray } from '../../model/contract/files';
 import { sizeLabel } from '../../model/common/file_types';
 import { IconButton, Switch } from '../controls/form_controls';
 import { AttachIcon, CameraIcon, CloseIcon, FileIcon } from '../controls/icons';
 import { plural } from '../text/labels';
 import { FileName } from './file_card';
-import { Chooser, DropZone } from './file_chooser';
+import { FileChooser, DropZone } from './file_chooser';
 
 interface Props { readonly tray: Tray; readonly done: () => void }
 
 export function AttachButtons({ tray, done, peer, hasCamera }: Props & { readonly peer: string; readonly hasCamera: boolean }) {
-  const take = (files: File[]): void => { tray.add(files); done(); };
+  const attach = (files: File[]): void => { tray.add(files); done(); };
   return (
     <>
-      {hasCamera && <Chooser accept="image/*" capture="environment" take={take} button={(open) => <IconButton label="Take a photo" click={open}><CameraIcon /></IconButton>} />}
-      <Chooser multiple take={take} button={(open) => <IconButton label="Attach files" click={open}><AttachIcon /></IconButton>} />
-      <DropZone peer={peer} take={take} />
+      {hasCamera && <FileChooser accept="image/*" capture="environment" onFiles={attach} button={(open) => <IconButton label="Take a photo" click={open}><CameraIcon /></IconButton>} />}
+      <FileChooser multiple onFiles={attach} button={(open) => <IconButton label="Attach files" click={open}><AttachIcon /></IconButton>} />
+      <DropZone peer={peer} onFiles={attach} />
     </>
   );
 }
@@ -24,7 +24,7 @@ export function StagedFiles({ tray, done }: Props) {
   const items = tray.items.value;
   const problems = tray.problems.value;
   const keeps = tray.keepsLocation.value;
-  const named = (kind: Location): string => {
+  const named = (kind: GpsStatus): string => {
     const [first, ...others] = items.filter(({ location }) => location === kind);
     return first ? `\u2068${first.file.name}\u2069${others.length > 0 ? ` and ${others.length} more` : ''}` : '';
   };
@@ -38,11 +38,11 @@ export function StagedFiles({ tray, done }: Props) {
       )}
       {items.length > 0 && (
         <ul aria-label="Attached files">
-          {items.map(({ file, previewUrl, isLeaving }) => (
+          {items.map(({ file, previewUrl, isSubmitting }) => (
             <li key={file} class="file-open">
               <span class="file-icon">{previewUrl ? <img src={previewUrl} alt="" draggable={false} /> : <FileIcon />}</span>
-              <span><FileName name={file.name} /><small>{isLeaving ? 'Preparing…' : sizeLabel(file.size)}</small></span>
-              <button type="button" class="icon-button" aria-label={`Remove ${file.name}`} disabled={isLeaving} onClick={() => { tray.remove(file); done(); }}><CloseIcon /></button>
+              <span><FileName name={file.name} /><small>{isSubmitting ? 'Preparing…' : sizeLabel(file.size)}</small></span>
+              <button type="button" class="icon-button" aria-label={`Remove ${file.name}`} disabled={isSubmitting} onClick={() => { tray.remove(file); done(); }}><CloseIcon /></button>
             </li>
           ))}
         </ul>

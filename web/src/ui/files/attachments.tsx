@@ -3,7 +3,7 @@ import { useRef, useState } from 'preact/hooks';
 import type { ShownMessage } from '../../model/contract/messages';
 import type { ShownFile } from '../../model/contract/files';
 import { showsInline, sizeLabel, totalBytes } from '../../model/common/file_types';
-import { frameOf } from './picture_size';
+import { pictureSizeStyle } from './picture_size';
 import { useTeam } from '../state/team_context';
 import { FileCard, FileName } from './file_card';
 import { useIsNear, usePicture } from '../state/picture_hooks';
@@ -23,14 +23,14 @@ export function Thumbnail({ file, active, view }: Props & { readonly file: Shown
   );
 }
 
-export function Attached({ files: all, ...props }: Props & { readonly files: readonly ShownFile[] }) {
+export function Attachments({ files: all, ...props }: Props & { readonly files: readonly ShownFile[] }) {
   const { files } = useTeam();
   const pictures = all.filter((file) => showsInline(file) && !files.isGone(file));
   const only = pictures.length === 1 ? pictures[0] : undefined;
   return (
     <div class="attached">
       {pictures.length > 0 && (
-        <div class={only ? 'pictures' : 'pictures pictures-many'} style={only && frameOf(only)}>
+        <div class={only ? 'pictures' : 'pictures pictures-many'} style={only && pictureSizeStyle(only)}>
           {pictures.map((file) => <Thumbnail key={all.indexOf(file)} file={file} {...props} />)}
         </div>
       )}

@@ -2,27 +2,27 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { useAction } from '../state/query_hooks';
-import { Problem, SmallButton } from '../controls/form_controls';
+import { ErrorNotice, SmallButton } from '../controls/form_controls';
 import { useTeam } from '../state/team_context';
-import { Chooser } from './file_chooser';
+import { FileChooser } from './file_chooser';
 
-export function PictureChoice({ pictureId, roomId, children }: { readonly pictureId: bigint | undefined; readonly roomId?: bigint; readonly children?: ComponentChildren }) {
+export function AvatarPicker({ pictureId, roomId, children }: { readonly pictureId: bigint | undefined; readonly roomId?: bigint; readonly children?: ComponentChildren }) {
   const { files } = useTeam();
-  const { run, problem, turns } = useAction();
+  const { run, problem, finishedCount } = useAction();
   const [begunAt, setBegunAt] = useState<number>();
   const set = (picture: Blob | null): void => {
-    setBegunAt(turns);
+    setBegunAt(finishedCount);
     run(() => files.setPicture(picture, roomId));
   };
   return (
     <>
       <div class="buttons">
         {children}
-        <Chooser accept="image/*" take={([file]) => { if (file) set(file); }} button={(open) => <SmallButton click={open}>{pictureId ? 'Change picture' : 'Add a picture'}</SmallButton>} />
+        <FileChooser accept="image/*" onFiles={([file]) => { if (file) set(file); }} button={(open) => <SmallButton click={open}>{pictureId ? 'Change picture' : 'Add a picture'}</SmallButton>} />
         {Boolean(pictureId) && <SmallButton click={() => { set(null); }}>Remove picture</SmallButton>}
-        <p aria-live="polite">{begunAt === turns && 'Saving…'}</p>
+        <p aria-live="polite">{begunAt === finishedCount && 'Saving…'}</p>
       </div>
-      <Problem text={problem} />
+      <ErrorNotice text={problem} />
     </>
   );
 }

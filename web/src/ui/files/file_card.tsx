@@ -11,49 +11,49 @@ import { useIsNear } from '../state/picture_hooks';
 // A long name is truncated before its extension, so that the file type stays visible. Bidi controls are
 // removed, because they could make "fdp.exe" look like "exe.pdf".
 export function FileName({ name }: { readonly name: string }) {
-  const [stem, ending] = name.replace(/\p{Bidi_Control}/gu, '').split(/(?=\.\w{1,8}$)/u);
-  return <b class="file-name" title={name}><bdi>{stem}</bdi>{ending}</b>;
+  const [stem, extension] = name.replace(/\p{Bidi_Control}/gu, '').split(/(?=\.\w{1,8}$)/u);
+  return <b class="file-name" title={name}><bdi>{stem}</bdi>{extension}</b>;
 }
 
-const withDownload = (address: string, saves: boolean): string => (saves ? `${address}&download` : address);
+const withDownload = (address: string, isDownload: boolean): string => (isDownload ? `${address}&download` : address);
 
 // The attributes of a file's links. WebKit opens a tab only while a click is being handled, so the address, which holds a ticket,
 // is fetched beforehand. A file never opens in this tab: if its node has just failed, an error page would replace the chat.
 function useFileLinks(file: ShownFile, isNear: boolean) {
   const { files } = useTeam();
   const { run, problem } = useAction();
-  const prefetch = (): void => { if (file.id !== 0n && !files.isGone(file) && files.knownAddress(file.id) === undefined) void files.address(file.id); };
+  const prefetch = (): void => { if (file.id !== 0n && !files.isGone(file) && files.cachedUrl(file.id) === undefined) void files.fetchUrl(file.id); };
   useEffect(() => { if (isNear) prefetch(); }, [isNear, file.id]);
 
-  const openWhenKnown = (saves: boolean): void => {
+  const openWhenKnown = (isDownload: boolean): void => {
     run(async () => {
       const tab = window.open();
       if (!tab) return { ok: false, unknown: false, reason: 'TAB_BLOCKED', message: 'The browser blocked the new tab. Try again.' };
       tab.opener = null;
-      const outcome = await files.address(file.id);
-      if (outcome.ok) tab.location.replace(withDownload(outcome.value, saves));
+      const outcome = await files.fetchUrl(file.id);
+      if (outcome.ok) tab.location.replace(withDownload(outcome.value, isDownload));
       else tab.close();
       return outcome;
     });
   };
-  const linkTo = (saves: boolean) => {
+  const linkTo = (isDownload: boolean) => {
     if (file.id === 0n) return { role: 'link', 'aria-disabled': true } as const;
     const href = (): string => {
-      const address = files.knownAddress(file.id);
-      return address === undefined ? '#' : withDownload(address, saves);
+      const address = files.cachedUrl(file.id);
+      return address === undefined ? '#' : withDownload(address, isDownload);
     };
     // The ticket may have expired, or the node may have failed, since the link was rendered.
     const update = ({ currentTarget }: { readonly currentTarget: HTMLAnchorElement }): void => { currentTarget.href = href(); prefetch(); };
     const onClick = (event: MouseEvent & { readonly currentTarget: HTMLAnchorElement }): void => {
       event.currentTarget.href = href();
-      if (files.knownAddress(file.id) !== undefined) {
-        run(() => files.address(file.id)); // Finds out whether the file has been deleted.
+      if (files.cachedUrl(file.id) !== undefined) {
+        run(() => files.fetchUrl(file.id)); // Finds out whether the file has been deleted.
         return;
       }
       event.preventDefault();
-      openWhenKnown(saves);
+      openWhenKnown(isDownload);
     };
-    return { href: href(), target: '_blank', rel: 'noopener', ...(saves && { download: '' }), onClick, onFocus: update, onPointerEnter: update, onPointerDown: update };
+    return { href: href(), target: '_blank', rel: 'noopener', ...(isDownload && { download: '' }), onClick, onFocus: update, onPointerEnter: update, onPointerDown: update };
   };
   return { linkTo, problem };
 }

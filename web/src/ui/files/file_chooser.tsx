@@ -2,23 +2,23 @@
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 
-type Take = (files: File[]) => void;
+type OnFiles = (files: File[]) => void;
 
-interface ChooserProps {
+interface FileChooserProps {
   readonly multiple?: boolean;
   readonly accept?: string;
   readonly capture?: 'environment';
-  readonly take: Take;
+  readonly onFiles: OnFiles;
   readonly button: (open: () => void) => ComponentChildren;
 }
 
-export function Chooser({ take, button, ...wishes }: ChooserProps) {
+export function FileChooser({ onFiles, button, ...inputProps }: FileChooserProps) {
   const input = useRef<HTMLInputElement>(null);
   const chosen = (field: HTMLInputElement): void => {
-    take([...field.files ?? []]);
+    onFiles([...field.files ?? []]);
     field.value = ''; // Otherwise choosing the same file again would fire no event.
   };
-  return <>{button(() => input.current?.click())}<input ref={input} type="file" hidden {...wishes} onChange={({ currentTarget }) => { chosen(currentTarget); }} /></>;
+  return <>{button(() => input.current?.click())}<input ref={input} type="file" hidden {...inputProps} onChange={({ currentTarget }) => { chosen(currentTarget); }} /></>;
 }
 
 // Returns the event's files, or undefined if it has none. A paste that also has HTML and plain text counts as
@@ -30,19 +30,19 @@ export function filesOf(event: ClipboardEvent | DragEvent): File[] | undefined {
 }
 
 // Accepts dropped and pasted files anywhere in the window, unless a dialog is open.
-export function DropZone({ peer, take }: { readonly peer: string; readonly take: Take }) {
+export function DropZone({ peer, onFiles }: { readonly peer: string; readonly onFiles: OnFiles }) {
   const [isOver, setOver] = useState(false);
   useLayoutEffect(() => {
-    const over = new AbortController();
+    const lifetime = new AbortController();
     const handle = (event: ClipboardEvent | DragEvent): void => {
       const files = filesOf(event);
       if (!files || document.querySelector('dialog[open]')) return;
       event.preventDefault();
       setOver(event.type === 'dragover' || ('relatedTarget' in event && event.relatedTarget !== null));
-      if (event.type === 'drop' || event.type === 'paste') take(files);
+      if (event.type === 'drop' || event.type === 'paste') onFiles(files);
     };
-    for (const type of ['paste', 'dragover', 'dragleave', 'drop'] as const) document.addEventListener(type, handle, { signal: over.signal, capture: true });
-    return () => { over.abort(); };
-  }, [take]);
+    for (const type of ['paste', 'dragover', 'dragleave', 'drop'] as const) document.addEventListener(type, handle, { signal: lifetime.signal, capture: true });
+    return () => { lifetime.abort(); };
+  }, [onFiles]);
   return isOver ? <div class="drop-zone"><p>Drop files to share them with <bdi>{peer}</bdi></p></div> : null;
 }

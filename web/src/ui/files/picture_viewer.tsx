@@ -11,19 +11,19 @@ import { usePicture } from '../state/picture_hooks';
 const kSwipe_px = 50;
 
 // Shows the preview until the full picture has loaded, or if the browser cannot decode the full picture.
-function Large({ file, isZoomed }: { readonly file: ShownFile; readonly isZoomed: boolean }) {
+function FullPicture({ file, isZoomed }: { readonly file: ShownFile; readonly isZoomed: boolean }) {
   const preview = usePicture({ file, isPreview: true }, file.previewBytes > 0);
-  const whole = usePicture({ file, isPreview: false }, true);
+  const original = usePicture({ file, isPreview: false }, true);
   const [broken, setBroken] = useState<readonly string[]>([]);
-  const url = [whole, preview].find((each) => each && !broken.includes(each));
-  if (!url) return <p>{whole === undefined ? 'Loading…' : "This picture can't be shown."}</p>;
+  const url = [original, preview].find((each) => each && !broken.includes(each));
+  if (!url) return <p>{original === undefined ? 'Loading…' : "This picture can't be shown."}</p>;
   const size = file.width > 0 && file.height > 0 ? { width: isZoomed ? `${file.width}px` : `min(${file.width}px, 100cqw, 100cqh * ${file.width / file.height})` } : undefined;
   return <img src={url} alt={file.name} style={size} draggable={false} onError={() => { setBroken([...broken, url]); }} />;
 }
 
-export function Viewer({ first, among, close }: { readonly first: ShownFile; readonly among: readonly ShownFile[]; readonly close: () => void }) {
+export function PictureViewer({ first, candidates, close }: { readonly first: ShownFile; readonly candidates: readonly ShownFile[]; readonly close: () => void }) {
   const { files } = useTeam();
-  const [pictures] = useState(() => among.filter((file) => file.id !== 0n && showsInline(file) && !files.isGone(file)));
+  const [pictures] = useState(() => candidates.filter((file) => file.id !== 0n && showsInline(file) && !files.isGone(file)));
   const [at, setAt] = useState(pictures.indexOf(first));
   // The point to center while zoomed, as fractions of the width and height.
   const [zoom, setZoom] = useState<readonly [number, number]>();
@@ -54,16 +54,16 @@ export function Viewer({ first, among, close }: { readonly first: ShownFile; rea
   const arrow = (label: string, step: number) => pictures.length > 1 && (
     <button type="button" class="icon-button viewer-arrow" aria-label={label} aria-disabled={!pictures[at + step]} onClick={() => { go(step); }}><BackIcon /></button>
   );
-  const place = `${at + 1} of ${pictures.length}`;
+  const counter = `${at + 1} of ${pictures.length}`;
   return (
     <Dialog title="Pictures" class="viewer" bare close={close}>
-      <FileCard file={file} note={place}>
+      <FileCard file={file} note={counter}>
         <button type="button" class="icon-button" aria-label="Actual size" data-tip="Actual size" aria-pressed={zoom !== undefined} onClick={() => { setZoom(zoom ? undefined : [0.5, 0]); }}><ZoomIcon /></button>
         <button type="button" class="icon-button" aria-label="Close" data-first-focus onClick={close}><CloseIcon /></button>
       </FileCard>
-      <div class="vh" role="status">{file.name}, {place}</div>
+      <div class="vh" role="status">{file.name}, {counter}</div>
       <div ref={stage} class={zoom ? 'viewer-stage viewer-zoomed' : 'viewer-stage'} tabIndex={zoom ? 0 : -1} onPointerDown={({ clientX }) => { pressedAt.current = clientX; }} onPointerUp={released}>
-        <Large key={at} file={file} isZoomed={zoom !== undefined} />
+        <FullPicture key={at} file={file} isZoomed={zoom !== undefined} />
       </div>
       {arrow('Previous picture', -1)}
       {arrow('Next picture', 1)}

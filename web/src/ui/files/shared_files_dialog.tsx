@@ -2,34 +2,34 @@
 import { useState } from 'preact/hooks';
 import type { ShownFile } from '../../model/contract/files';
 import { showsInline } from '../../model/common/file_types';
-import { Listing } from '../controls/paged_list';
+import { PagedList } from '../controls/paged_list';
 import { IconButton } from '../controls/form_controls';
 import { Dialog } from '../controls/dialog';
 import { EyeIcon } from '../controls/icons';
-import { momentLabel } from '../text/time_format';
+import { dateTimeLabel } from '../text/time_format';
 import { useTeam } from '../state/team_context';
 import { useView } from '../state/view_state';
 import { Thumbnail } from './attachments';
 import { FileCard } from './file_card';
-import { Viewer } from './picture_viewer';
+import { PictureViewer } from './picture_viewer';
 
 export function SharedFiles({ conversationId }: { readonly conversationId: bigint }) {
-  const { dialog, sought } = useView();
+  const { dialog, jumpTarget } = useView();
   const { files } = useTeam();
   const [viewed, setViewed] = useState<ShownFile>();
   const close = (): void => { dialog.value = null; };
   return (
     <Dialog title="Pictures and files" close={close}>
       <div class="dialog-body">
-        <Listing ask={(page) => files.shared(conversationId, page)} about={[conversationId]} none="No files yet. Use the paper clip to attach one, or drop or paste it into the conversation."
+        <PagedList loadPage={(page) => files.listShared(conversationId, page)} deps={[conversationId]} emptyText="No files yet. Use the paper clip to attach one, or drop or paste it into the conversation."
           row={(file) => (
             <li>
-              <FileCard file={file} note={[file.sender, file.at && momentLabel(file.at)].join(' · ')} picture={showsInline(file) && <Thumbnail file={file} active view={setViewed} />}>
-                <IconButton label="Show in conversation" click={() => { close(); sought.value = file.messageId; }}><EyeIcon /></IconButton>
+              <FileCard file={file} note={[file.sender, file.at && dateTimeLabel(file.at)].join(' · ')} picture={showsInline(file) && <Thumbnail file={file} active view={setViewed} />}>
+                <IconButton label="Show in conversation" click={() => { close(); jumpTarget.value = file.messageId; }}><EyeIcon /></IconButton>
               </FileCard>
             </li>
           )}
-          after={(items) => viewed && <Viewer first={viewed} among={items} close={() => { setViewed(undefined); }} />} />
+          footer={(items) => viewed && <PictureViewer first={viewed} candidates={items} close={() => { setViewed(undefined); }} />} />
       </div>
     </Dialog>
   );

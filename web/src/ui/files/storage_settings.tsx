@@ -1,10 +1,10 @@
 // The "Files" section of the settings: the user's storage use and uploads, and for admins the limits.
 import { useState } from 'preact/hooks';
-import type { FileLimits, ShownFile, Space } from '../../model/contract/files';
+import type { FileLimits, ShownFile, StorageUsage } from '../../model/contract/files';
 import { sizeLabel } from '../../model/common/file_types';
-import { Listing } from '../controls/paged_list';
-import { useAction, useAnswer } from '../state/query_hooks';
-import { Problem } from '../controls/form_controls';
+import { PagedList } from '../controls/paged_list';
+import { useAction, useQuery } from '../state/query_hooks';
+import { ErrorNotice } from '../controls/form_controls';
 import { ConfirmDialog } from '../controls/dialog';
 import { Field } from '../controls/text_field';
 import { DeleteIcon } from '../controls/icons';
@@ -15,11 +15,11 @@ import { FileCard } from './file_card';
 const kLimits = [['fileBytes', 'Per file (MB)', 1e6], ['accountBytes', 'Per person (GB)', 1e9], ['clusterBytes', 'Total (GB)', 1e9]] as const;
 const isNumber = (text = '0'): boolean => /^\s*\d{1,7}(\.\d+)?\s*$/u.test(text);
 
-function Usage({ who, used, of }: { readonly who: string; readonly used: bigint; readonly of: bigint }) {
-  return <label class="usage field-hint">{who} {sizeLabel(used)} of {sizeLabel(of)}.<progress max={Number(of)} value={Number(used)} /></label>;
+function Usage({ label, used, of }: { readonly label: string; readonly used: bigint; readonly of: bigint }) {
+  return <label class="usage field-hint">{label} {sizeLabel(used)} of {sizeLabel(of)}.<progress max={Number(of)} value={Number(used)} /></label>;
 }
 
-function Limits({ space, changed }: { readonly space: Space; readonly changed: () => void }) {
+function Limits({ usage, changed }: { readonly usage: StorageUsage; readonly changed: () => void }) {
   const { files } = useTeam();
   // Only the edited limits are sent.
   const [typed, setTyped] = useState<Partial<Record<keyof FileLimits, string>>>({});
@@ -34,14 +34,14 @@ function Limits({ space, changed }: { readonly space: Space; readonly changed: (
   return (
     <form onSubmit={save}>
       <h3>File limits</h3>
-      <Usage who="Total used:" used={space.clusterUsedBytes} of={space.clusterBytes} />
+      <Usage label="Total used:" used={usage.clusterUsedBytes} of={usage.clusterBytes} />
       <div class="limits">
         {kLimits.map(([name, label, unit]) => (
-          <Field label={label} name={name} autocomplete="off" value={typed[name] ?? String(Number(space[name]) / unit)} error={isNumber(typed[name]) ? undefined : 'Enter a number, such as 2.5.'}
+          <Field label={label} name={name} autocomplete="off" value={typed[name] ?? String(Number(usage[name]) / unit)} error={isNumber(typed[name]) ? undefined : 'Enter a number, such as 2.5.'}
             change={(value) => { setTyped({ ...typed, [name]: value }); }} />
         ))}
       </div>
-      <Problem text={problem} />
+      <ErrorNotice text={problem} />
       <div class="dialog-actions"><p role="status">{stored === typed && 'Saved.'}</p><button type="submit" class="button" disabled={Object.keys(typed).length === 0}>Save limits</button></div>
     </form>
   );
@@ -50,16 +50,16 @@ function Limits({ space, changed }: { readonly space: Space; readonly changed: (
 // A deleted file keeps its row, so that the list does not move and the button keeps the focus.
 function OwnUpload({ file, changed }: { readonly file: ShownFile; readonly changed: () => void }) {
   const { files } = useTeam();
-  const [isAsked, setAsked] = useState(false);
+  const [isConfirming, setConfirming] = useState(false);
   const { run, problem } = useAction();
   const isGone = files.isGone(file);
   return (
     <li>
       <FileCard file={file}>
-        <button type="button" class="icon-button" aria-label={`Delete ${file.name}`} data-tip="Delete" aria-disabled={isGone} onClick={() => { setAsked(!isGone); }}><DeleteIcon /></button>
+        <button type="button" class="icon-button" aria-label={`Delete ${file.name}`} data-tip="Delete" aria-disabled={isGone} onClick={() => { setConfirming(!isGone); }}><DeleteIcon /></button>
       </FileCard>
-      <Problem text={problem} />
-      {isAsked && <ConfirmDialog title="Delete for everyone?" action="Delete" text={`No one will be able to open “${file.name}” again.`} confirm={() => { run(() => files.remove(file.id), changed); }} close={() => { setAsked(false); }} />}
+      <ErrorNotice text={problem} />
+      {isConfirming && <ConfirmDialog title="Delete for everyone?" action="Delete" text={`No one will be able to open “${file.name}” again.`} confirm={() => { run(() => files.remove(file.id), changed); }} close={() => { setConfirming(false); }} />}
     </li>
   );
 }
@@ -69,17 +69,17 @@ export function FileSettings() {
   const isAdmin = useView().app.access.admin.value !== undefined;
   const [changes, setChanges] = useState(0);
   const [isListed, setListed] = useState(false);
-  const space = useAnswer(() => files.space(), [changes]);
+  const usage = useQuery(() => files.storageUsage(), [changes]);
   const changed = (): void => { setChanges((count) => count + 1); };
   return (
     <section class="section">
       <h3>Files</h3>
-      {space?.ok ? <Usage who={`Up to ${sizeLabel(space.value.fileBytes)} per file. You've used`} used={space.value.accountUsedBytes} of={space.value.accountBytes} /> : <p class="usage">{space?.message ?? 'Loading…'}</p>}
+      {usage?.ok ? <Usage label={`Up to ${sizeLabel(usage.value.fileBytes)} per file. You've used`} used={usage.value.accountUsedBytes} of={usage.value.accountBytes} /> : <p class="usage">{usage?.message ?? 'Loading…'}</p>}
       <details onToggle={({ currentTarget }) => { setListed(currentTarget.open); }}>
         <summary class="text-button">Your uploads</summary>
-        {isListed && <Listing ask={(page) => files.uploads(page)} about={[]} none="No uploads yet." row={(file) => <OwnUpload file={file} changed={changed} />} />}
+        {isListed && <PagedList loadPage={(page) => files.listUploads(page)} deps={[]} emptyText="No uploads yet." row={(file) => <OwnUpload file={file} changed={changed} />} />}
       </details>
-      {isAdmin && space?.ok && <Limits space={space.value} changed={changed} />}
+      {isAdmin && usage?.ok && <Limits usage={usage.value} changed={changed} />}
     </section>
   );
 }

@@ -2,15 +2,15 @@
 import { Component, type ComponentChild } from 'preact';
 import type { ShownMessage } from '../../model/contract/messages';
 import { Avatar, Name } from '../controls/avatar';
-import { Body } from './message_body';
+import { MessageBody } from './message_body';
 import { exactNow } from '../state/clock';
-import { Attached, UploadProgress } from '../files/attachments';
-import { CloseIcon, CopyIcon, DeleteIcon, EditIcon, MarkDrawing, MoreIcon, PinIcon, ReactIcon, ReplyIcon } from '../controls/icons';
+import { Attachments, UploadProgress } from '../files/attachments';
+import { CloseIcon, CopyIcon, DeleteIcon, EditIcon, StatusIcon, MoreIcon, PinIcon, ReactIcon, ReplyIcon } from '../controls/icons';
 import { endsRightToLeft } from '../text/text_direction';
 import { withLineBreaks } from '../text/line_breaks';
-import { powersOver, type Rules } from './message_permissions';
+import { allowedActions, type ConversationRules } from './message_permissions';
 import { clockLabel, fullLabel } from '../text/time_format';
-import { isUnsent, markMeaning, markName } from '../text/labels';
+import { isUnsent, statusDescription, statusName } from '../text/labels';
 import type { MessageActions } from './message_actions';
 import { ReactionButtons } from './reactions';
 import { Quote } from './quote';
@@ -23,27 +23,27 @@ export interface MessageProps {
   readonly endsGroup: boolean;
   readonly active: boolean; // Whether its buttons are in the tab order.
   readonly actions: MessageActions;
-  readonly rules: Rules;
+  readonly rules: ConversationRules;
 }
 
-function Meta({ message }: { readonly message: ShownMessage }) {
-  const mark = message.mark;
+function TimeAndStatus({ message }: { readonly message: ShownMessage }) {
+  const status = message.status;
   return (
     <span class="meta">
       {message.at !== undefined && <time dateTime={message.at.toISOString()} data-tip={fullLabel(message.at)}>{clockLabel(message.at)}</time>}
-      {mark !== undefined && (
-        <span class={`mark mark-${mark}`} role="img" aria-label={markName(mark)} data-mark={mark}
-          data-tip={markMeaning(mark)}>
-          <MarkDrawing mark={mark} />
+      {status !== undefined && (
+        <span class={`mark mark-${status}`} role="img" aria-label={statusName(status)} data-mark={status}
+          data-tip={statusDescription(status)}>
+          <StatusIcon status={status} />
         </span>
       )}
     </span>
   );
 }
 
-function Tools({ message, active, actions, rules }: MessageProps) {
-  const isWaiting = message.mark === 'queued' && !message.files; // An upload has its own cancel button.
-  const may = powersOver(message, rules, exactNow());
+function Toolbar({ message, active, actions, rules }: MessageProps) {
+  const isWaiting = message.status === 'queued' && !message.files; // An upload has its own cancel button.
+  const allowed = allowedActions(message, rules, exactNow());
   const tool = (label: string, icon: ComponentChild, kind: string, act: (near: DOMRect) => void, tip = label) => (
     <button type="button" class={`icon-button ${kind}`} tabIndex={active ? 0 : -1} aria-label={label} data-tip={tip} onClick={(event) => { act(event.currentTarget.getBoundingClientRect()); }}>{icon}</button>
   );
@@ -51,19 +51,19 @@ function Tools({ message, active, actions, rules }: MessageProps) {
   return (
     <div class={isWaiting ? 'tools tools-waiting' : 'tools'}>
       {tool('Copy text', <CopyIcon />, '', () => { actions.copy(message); })}
-      {may.answer && tool('React', <ReactIcon />, 'tool-wide', (near) => { actions.ask('react', message, near); })}
-      {may.answer && tool('Reply', <ReplyIcon />, 'tool-wide', () => { actions.reply(message); })}
-      {may.hide
-        ? tool('Delete', <DeleteIcon />, 'tool-wide', () => { actions.ask('hide', message); }, 'Delete for me')
-        : may.edit && tool('Edit', <EditIcon />, 'tool-wide', () => { actions.edit(message); })}
-      {message.id !== undefined && tool('More', <MoreIcon />, '', (near) => { actions.ask('menu', message, near); })}
+      {allowed.reply && tool('React', <ReactIcon />, 'tool-wide', (near) => { actions.showDialog('react', message, near); })}
+      {allowed.reply && tool('Reply', <ReplyIcon />, 'tool-wide', () => { actions.reply(message); })}
+      {allowed.hide
+        ? tool('Delete', <DeleteIcon />, 'tool-wide', () => { actions.showDialog('hide', message); }, 'Delete for me')
+        : allowed.edit && tool('Edit', <EditIcon />, 'tool-wide', () => { actions.edit(message); })}
+      {message.id !== undefined && tool('More', <MoreIcon />, '', (near) => { actions.showDialog('menu', message, near); })}
       {isWaiting && tool('Discard', <CloseIcon />, 'discard', () => { actions.discard(message.key); }, "Don't send")}
     </div>
   );
 }
 
 // The line below a message with its reactions and its "Pinned" and "Edited" labels.
-function Notes({ message, active, actions, rules }: MessageProps) {
+function MessageFooter({ message, active, actions, rules }: MessageProps) {
   const { reactions = [], edited, pinned } = message;
   const tab = active ? 0 : -1;
   if (reactions.length === 0 && !edited && !pinned) return null;
@@ -71,15 +71,15 @@ function Notes({ message, active, actions, rules }: MessageProps) {
     <div class="notes">
       <ReactionButtons message={message} active={active} actions={actions} rules={rules} />
       {pinned && <span class="note"><PinIcon />Pinned</span>}
-      {edited && <button type="button" class="note" tabIndex={tab} data-tip="Show edit history" onClick={() => { actions.ask('earlier', message); }}>Edited</button>}
+      {edited && <button type="button" class="note" tabIndex={tab} data-tip="Show edit history" onClick={() => { actions.showDialog('earlier', message); }}>Edited</button>}
     </div>
   );
 }
 
 // Shown below an unsent message: its upload progress, or why it failed, with the matching buttons.
-function After({ message, actions }: Pick<MessageProps, 'message' | 'actions'>) {
-  if (message.files && message.mark === 'queued') return <UploadProgress message={message} cancel={() => { actions.discard(message.key); }} />;
-  if (message.mark !== 'failed') return null;
+function SendProgress({ message, actions }: Pick<MessageProps, 'message' | 'actions'>) {
+  if (message.files && message.status === 'queued') return <UploadProgress message={message} cancel={() => { actions.discard(message.key); }} />;
+  if (message.status !== 'failed') return null;
   return (
     <div class="send-progress">
       <span>{message.failure ?? 'Not delivered.'}</span>
@@ -93,32 +93,32 @@ function MessageView(props: MessageProps) {
   const { message, sender, beginsGroup, endsGroup, active, actions, rules } = props;
   const { mentions, replyTo, senderId } = message;
   const mentioned = [...useProfiles(mentions?.ids ?? []).map(({ name }) => name), ...(mentions?.all ? ['all'] : [])];
-  const isSigned = rules.inRoom && !message.mine;
+  const showsSender = rules.inRoom && !message.mine;
   const body = message.hasOnlyFiles ? '' : withLineBreaks(message.body);
   const classes = ['message'];
   if (message.mine) classes.push('message-mine');
-  if (isSigned) classes.push('message-with-sender');
+  if (showsSender) classes.push('message-with-sender');
   if (message.retracted) classes.push('message-retracted');
   else if (mentions?.me) classes.push('message-mentions-me');
   if (beginsGroup) classes.push('message-group-start');
   if (endsGroup) classes.push('message-group-end');
-  if (message.mark === 'failed') classes.push('message-failed');
+  if (message.status === 'failed') classes.push('message-failed');
   else if (isUnsent(message)) classes.push('message-waiting');
   return (
     <article class={classes.join(' ')} data-key={message.key} tabIndex={active ? 0 : -1}>
-      {isSigned && beginsGroup && <div class="sender"><Avatar name={sender} id={senderId} size={32} /><Name name={sender} id={senderId} /></div>}
+      {showsSender && beginsGroup && <div class="sender"><Avatar name={sender} id={senderId} size={32} /><Name name={sender} id={senderId} /></div>}
       <div class="line">
         <div class={endsRightToLeft(body) ? 'bubble bubble-rtl' : 'bubble'}>
-          {!(isSigned && beginsGroup) && <span class="vh">{sender}: </span>}
+          {!(showsSender && beginsGroup) && <span class="vh">{sender}: </span>}
           {replyTo && <button type="button" class="quote" tabIndex={active ? 0 : -1} onClick={() => { actions.jump(replyTo.messageId); }}><span class="vh">In reply to </span><Quote of={replyTo} /></button>}
-          {message.files && <Attached files={message.files} active={active} view={actions.view} />}
-          {!message.hasOnlyFiles && <Body text={body.trimEnd()} time={clockLabel(message.at ?? exactNow())} active={active} mentioned={mentioned} />}
-          <Meta message={message} />
+          {message.files && <Attachments files={message.files} active={active} view={actions.view} />}
+          {!message.hasOnlyFiles && <MessageBody text={body.trimEnd()} time={clockLabel(message.at ?? exactNow())} active={active} mentioned={mentioned} />}
+          <TimeAndStatus message={message} />
         </div>
-        <Tools {...props} />
+        <Toolbar {...props} />
       </div>
-      <Notes {...props} />
-      <After message={message} actions={actions} />
+      <MessageFooter {...props} />
+      <SendProgress message={message} actions={actions} />
     </article>
   );
 }

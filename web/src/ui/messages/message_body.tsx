@@ -6,8 +6,8 @@ import { splitAtMentions } from '../text/highlighting';
 
 // Collapsing depends on the text and not on the rendered height, so a message has its final size at the first
 // render.
-const kFoldLines = 24;
-const kFoldChars = 2_000;
+const kCollapseLines = 24;
+const kCollapseChars = 2_000;
 
 const Mentioned = createContext<readonly string[]>([]);
 
@@ -15,22 +15,22 @@ function WithMentions({ text }: { readonly text: string }) {
   return <>{splitAtMentions(text, useContext(Mentioned)).map((part, at) => (at % 2 ? <bdi class="mention">{part}</bdi> : part))}</>;
 }
 
-function drawSpan(span: Span): ComponentChild {
+function renderSpan(span: Span): ComponentChild {
   switch (span.kind) {
     case 'text': return span.text.includes('@') ? <WithMentions text={span.text} /> : span.text;
     case 'code': return <code>{span.text}</code>;
-    case 'em': return <em>{span.spans.map(drawSpan)}</em>;
-    case 'strong': return <strong>{span.spans.map(drawSpan)}</strong>;
+    case 'em': return <em>{span.spans.map(renderSpan)}</em>;
+    case 'strong': return <strong>{span.spans.map(renderSpan)}</strong>;
     case 'link': return <a href={span.href} title={span.host} target="_blank" rel="noopener noreferrer">{span.text}</a>;
     // A link's text can be misleading, so the real host is shown beside it.
     case 'named_link': return <a href={span.href} title={span.href} target="_blank" rel="noopener noreferrer">{span.text} <bdi class="link-host" dir="ltr">({span.host})</bdi></a>;
   }
 }
 
-function drawBlock(block: Block): ComponentChild {
+function renderBlock(block: Block): ComponentChild {
   switch (block.kind) {
-    case 'text': return block.spans.map(drawSpan);
-    case 'quote': return <blockquote dir="auto">{block.spans.map(drawSpan)}</blockquote>;
+    case 'text': return block.spans.map(renderSpan);
+    case 'quote': return <blockquote dir="auto">{block.spans.map(renderSpan)}</blockquote>;
     case 'code': return <pre dir="ltr">{block.text}</pre>;
     case 'list': {
       const List = block.items[0]?.number === undefined ? 'ul' : 'ol';
@@ -38,7 +38,7 @@ function drawBlock(block: Block): ComponentChild {
       return (
         <List dir="auto">
           {block.items.map(({ number, indent, spans }) => (
-            <li style={{ listStyleType: number === undefined ? 'disc' : `"${number} "`, marginInlineStart: `${indent + (number?.length ?? 2)}ch` }}>{spans.map(drawSpan)}</li>
+            <li style={{ listStyleType: number === undefined ? 'disc' : `"${number} "`, marginInlineStart: `${indent + (number?.length ?? 2)}ch` }}>{spans.map(renderSpan)}</li>
           ))}
         </List>
       );
@@ -48,11 +48,11 @@ function drawBlock(block: Block): ComponentChild {
 
 // Space for `time` is reserved after the last word, so the bubble keeps its size when the real timestamp
 // arrives.
-export function Body({ text, time, active, mentioned }: { readonly text: string; readonly time: string; readonly active: boolean; readonly mentioned: readonly string[] }) {
+export function MessageBody({ text, time, active, mentioned }: { readonly text: string; readonly time: string; readonly active: boolean; readonly mentioned: readonly string[] }) {
   const blocks = useMemo(() => blocksOf(text), [text]);
   const [isOpen, setOpen] = useState<boolean>();
   const button = useRef<HTMLButtonElement>(null);
-  const isLong = text.length > kFoldChars || text.split('\n').length > kFoldLines;
+  const isLong = text.length > kCollapseChars || text.split('\n').length > kCollapseLines;
   useLayoutEffect(() => {
     if (isOpen === undefined) return;
     if (!isOpen) button.current?.scrollIntoView({ block: 'nearest' });
@@ -63,7 +63,7 @@ export function Body({ text, time, active, mentioned }: { readonly text: string;
   return (
     <>
       <div class={isLong && !isOpen ? 'body body-folded' : 'body'} dir="auto" data-time={time} onFocusIn={() => { if (isLong) setOpen(true); }}>
-        <Mentioned.Provider value={mentioned}>{blocks.map(drawBlock)}</Mentioned.Provider>
+        <Mentioned.Provider value={mentioned}>{blocks.map(renderBlock)}</Mentioned.Provider>
       </div>
       {isLong && <button ref={button} type="button" class="text-button fold" tabIndex={active ? 0 : -1} aria-expanded={isOpen === true} onClick={() => { setOpen(!isOpen); }}>{isOpen ? 'Show less' : 'Show more'}</button>}
     </>

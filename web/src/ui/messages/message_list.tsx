@@ -6,14 +6,14 @@ import type { ShownMessage, Timeline } from '../../model/contract/messages';
 import type { Room } from '../../model/contract/team';
 import { exactNow } from '../state/clock';
 import { Avatar } from '../controls/avatar';
-import { Jumps, type Goal, type Sight } from './jump_buttons';
-import type { Rules } from './message_permissions';
+import { JumpButtons, type JumpTarget, type ScrollState } from './jump_buttons';
+import type { ConversationRules } from './message_permissions';
 import { rowsOf, type Row } from './message_grouping';
 import { isUnsent } from '../text/labels';
 import { Message } from './message';
 import type { MessageActions } from './message_actions';
 import { AddPeopleButton } from '../rooms/room_members';
-import { ScrollKeeper } from './scroll_controller';
+import { ScrollController } from './scroll_controller';
 import { SeenWatcher } from './seen_watcher';
 import { useView } from '../state/view_state';
 
@@ -21,7 +21,7 @@ const kLoadAhead = 1.5; // More messages are loaded within this many viewport he
 const kQuietAfterLoad_ms = 600;
 const kAway_px = 240; // Beyond this distance from the end, the "Newest" button appears.
 
-export interface MessageListProps { readonly timeline: Timeline; readonly room: Room | undefined; readonly actions: MessageActions; readonly rules: Rules }
+export interface MessageListProps { readonly timeline: Timeline; readonly room: Room | undefined; readonly actions: MessageActions; readonly rules: ConversationRules }
 
 // Whether screen readers should announce added messages. They should not announce the messages that are
 // loaded while scrolling.
@@ -50,27 +50,27 @@ function useLoading(timeline: Timeline, scroller: { readonly current: HTMLElemen
 function useSeen(timeline: Timeline, scroller: { readonly current: HTMLElement | null }, messages: readonly ShownMessage[]): void {
   const watcher = useRef<SeenWatcher | null>(null);
   // When this setting is switched on, the visible messages are reported again.
-  const isWanted = useView().app.settings.markRead.value;
+  const isMarkReadOn = useView().app.settings.markRead.value;
   const isLoaded = timeline.loading.value !== 'first'; // They are also reported again after the first load.
   // When the window regains the focus, put the "New messages" divider above the messages that arrived
   // meanwhile. This listener is added before the watcher's, which marks those messages as seen.
   useEffect(() => {
-    const over = new AbortController();
-    const { signal } = over;
+    const lifetime = new AbortController();
+    const { signal } = lifetime;
     let hadSeenAll = false;
     window.addEventListener('blur', () => {
       const { above, shown, below } = timeline.unseen.peek();
       hadSeenAll = above + shown.size + below === 0;
     }, { signal });
     window.addEventListener('focus', () => { if (hadSeenAll && timeline.unseen.peek().shown.size > 0) void timeline.jumpToFirstUnread(); }, { signal });
-    return () => { over.abort(); };
+    return () => { lifetime.abort(); };
   }, [timeline]);
   useEffect(() => {
     if (scroller.current === null) return;
-    const made = new SeenWatcher(scroller.current, (ids) => { timeline.seen(ids); });
-    watcher.current = made;
-    return () => { made.stop(); watcher.current = null; };
-  }, [timeline, scroller, isWanted, isLoaded]);
+    const created = new SeenWatcher(scroller.current, (ids) => { timeline.markSeen(ids); });
+    watcher.current = created;
+    return () => { created.stop(); watcher.current = null; };
+  }, [timeline, scroller, isMarkReadOn, isLoaded]);
   useEffect(() => {
     const unread = new Map<string, bigint>();
     for (const message of messages) if (message.unread && message.id !== undefined) unread.set(message.key, message.id);
@@ -82,12 +82,12 @@ function useSeen(timeline: Timeline, scroller: { readonly current: HTMLElement |
       }
     }
     watcher.current?.watch(elements);
-  }, [messages, scroller, isWanted, isLoaded]);
+  }, [messages, scroller, isMarkReadOn, isLoaded]);
 }
 
 // Lets the arrow keys move the focus between messages. Only the focused message's buttons are in the tab
 // order.
-function useWalk(scroller: { readonly current: HTMLElement | null }) {
+function useArrowNavigation(scroller: { readonly current: HTMLElement | null }) {
   const [active, setActive] = useState<string | null>(null);
   const keys = (event: KeyboardEvent): void => {
     const step = { ArrowUp: -1, ArrowDown: 1 }[event.key];
@@ -112,17 +112,17 @@ function useWalk(scroller: { readonly current: HTMLElement | null }) {
 }
 
 // Moves the focus to a neighboring message when the focused message is deleted.
-function useFocusKept(active: string | null, messages: readonly ShownMessage[], scroller: { readonly current: HTMLElement | null }): void {
+function useFocusAfterDelete(active: string | null, messages: readonly ShownMessage[], scroller: { readonly current: HTMLElement | null }): void {
   const before = useRef<readonly ShownMessage[]>([]);
   useLayoutEffect(() => {
     const old = before.current;
     before.current = messages;
-    const left = new Set(messages.map((message) => message.key));
-    if (active === null || left.has(active) || (document.activeElement !== null && document.activeElement !== document.body)) return;
+    const remaining = new Set(messages.map((message) => message.key));
+    if (active === null || remaining.has(active) || (document.activeElement !== null && document.activeElement !== document.body)) return;
     const at = old.findIndex((message) => message.key === active);
     if (at < 0) return;
-    const neighbour = [...old.slice(at + 1), ...old.slice(0, at).reverse()].find((message) => left.has(message.key));
-    const element = neighbour && scroller.current?.querySelector<HTMLElement>(`[data-key="${CSS.escape(neighbour.key)}"]`);
+    const neighbor = [...old.slice(at + 1), ...old.slice(0, at).reverse()].find((message) => remaining.has(message.key));
+    const element = neighbor && scroller.current?.querySelector<HTMLElement>(`[data-key="${CSS.escape(neighbor.key)}"]`);
     (element ?? scroller.current)?.focus({ preventScroll: true });
   }, [messages]);
 }
@@ -136,7 +136,7 @@ function RowView({ row, timeline, active, actions, rules }: MessageListProps & {
   }
 }
 
-function Start({ timeline, room }: MessageListProps) {
+function ListStart({ timeline, room }: MessageListProps) {
   const { isSelf } = useView();
   const loading = timeline.loading.value;
   const error = timeline.error.value;
@@ -156,56 +156,56 @@ function Start({ timeline, room }: MessageListProps) {
 
 // Shows below the last message how many messages are unsent. Its space is always reserved and its text
 // appears only after a second, so a quick send moves nothing.
-function Waiting({ messages }: { readonly messages: readonly ShownMessage[] }) {
+function UnsentCount({ messages }: { readonly messages: readonly ShownMessage[] }) {
   const waiting = messages.filter(isUnsent);
   return <div class="waiting">{waiting[0] !== undefined && <span key={waiting[0].key}>{waiting.length === 1 ? 'Not sent yet' : `${String(waiting.length)} messages not sent yet`}</span>}</div>;
 }
 
 // Sets the initial scroll position and preserves it across renders. Returns a function that scrolls to the
 // newest or the first unread message.
-function usePlace(timeline: Timeline, keeper: ScrollKeeper, scroller: { readonly current: HTMLElement | null }): (goal: Goal) => void {
+function useScrollPosition(timeline: Timeline, controller: ScrollController, scroller: { readonly current: HTMLElement | null }): (target: JumpTarget) => void {
   const isPlaced = useRef(false);
   const newestKey = useRef<string | null>(null);
-  const goal = useRef<Goal | null>(null);
-  const [, draw] = useState(0);
+  const target = useRef<JumpTarget | null>(null);
+  const [, rerender] = useState(0);
   useLayoutEffect(() => {
     const messages = timeline.messages.peek();
     const last = messages.at(-1);
-    const isWritten = last !== undefined && last.key !== newestKey.current && last.mine && last.id === undefined && !timeline.hasNewer.peek();
+    const isJustSent = last !== undefined && last.key !== newestKey.current && last.mine && last.id === undefined && !timeline.hasNewer.peek();
     // The initial position is not final while only cached messages are shown. It is set again after the first
     // load.
     const isFirst = !isPlaced.current && messages.length > 0;
     const line = scroller.current?.querySelector<HTMLElement>('.unread-divider');
-    if (line && (goal.current === 'first_unread' || (isFirst && keeper.atEnd))) keeper.show(line);
-    else if (goal.current === 'newest' || (isFirst && newestKey.current === null) || isWritten) keeper.toEnd();
-    else keeper.settle();
-    goal.current = null;
+    if (line && (target.current === 'first_unread' || (isFirst && controller.atEnd))) controller.scrollTo(line);
+    else if (target.current === 'newest' || (isFirst && newestKey.current === null) || isJustSent) controller.toEnd();
+    else controller.restore();
+    target.current = null;
     isPlaced.current ||= isFirst && timeline.loading.peek() !== 'first';
     newestKey.current = last?.key ?? null;
   });
   return (to) => {
     void (to === 'newest' ? timeline.jumpToNewest() : timeline.jumpToFirstUnread()).then(() => {
-      goal.current = to;
-      draw((count) => count + 1);
+      target.current = to;
+      rerender((count) => count + 1);
     });
   };
 }
 
 // Scrolls to the target of a search result, pin or quote, and highlights it.
-function useSought(timeline: Timeline, keeper: ScrollKeeper, scroller: { readonly current: HTMLElement | null }): void {
+function useJumpTarget(timeline: Timeline, controller: ScrollController, scroller: { readonly current: HTMLElement | null }): void {
   const view = useView();
-  const id = timeline.loading.value === 'first' ? null : view.sought.value;
+  const id = timeline.loading.value === 'first' ? null : view.jumpTarget.value;
   const [reached, setReached] = useState<{ readonly id: bigint }>();
   useEffect(() => {
     if (id === null) return;
-    view.sought.value = null;
-    void timeline.jumpTo(id).then((outcome) => { if (outcome.ok) setReached({ id }); else view.say(outcome.message); });
+    view.jumpTarget.value = null;
+    void timeline.jumpTo(id).then((outcome) => { if (outcome.ok) setReached({ id }); else view.showToast(outcome.message); });
   }, [id]);
   useLayoutEffect(() => {
     const key = reached && timeline.messages.peek().find((message) => message.id === reached.id)?.key;
     const element = key && scroller.current?.querySelector<HTMLElement>(`[data-key="${CSS.escape(key)}"]`);
     if (!element) return;
-    keeper.show(element);
+    controller.scrollTo(element);
     element.focus({ preventScroll: true });
     element.toggleAttribute('data-jump-target', true);
     return () => { element.removeAttribute('data-jump-target'); };
@@ -214,60 +214,60 @@ function useSought(timeline: Timeline, keeper: ScrollKeeper, scroller: { readonl
 
 // Tracks whether the list is scrolled away from its end, and how many unseen messages are outside the
 // viewport.
-function useSight(timeline: Timeline, keeper: ScrollKeeper, scroller: { readonly current: HTMLElement | null }) {
-  const [sight, setSight] = useState<Sight>({ isAway: false, above: 0, below: 0 });
-  const look = useCallback(() => {
+function useScrollState(timeline: Timeline, controller: ScrollController, scroller: { readonly current: HTMLElement | null }) {
+  const [scrollState, setScrollState] = useState<ScrollState>({ isAway: false, above: 0, below: 0 });
+  const updateScrollState = useCallback(() => {
     const box = scroller.current;
     if (box === null) return;
-    keeper.measure();
+    controller.measure();
     const unseen = timeline.unseen.peek();
-    const { above, below } = keeper.outside(unseen.shown);
+    const { above, below } = controller.countOutside(unseen.shown);
     const isAway = timeline.hasNewer.peek() || box.scrollHeight - box.clientHeight - box.scrollTop > kAway_px;
-    const now: Sight = { isAway, above: above + unseen.above, below: below + unseen.below };
-    setSight((before) => (before.isAway === now.isAway && before.above === now.above && before.below === now.below ? before : now));
-  }, [timeline, keeper, scroller]);
-  useSignalEffect(() => { if (timeline.unseen.value) look(); });
-  return { sight, look };
+    const now: ScrollState = { isAway, above: above + unseen.above, below: below + unseen.below };
+    setScrollState((before) => (before.isAway === now.isAway && before.above === now.above && before.below === now.below ? before : now));
+  }, [timeline, controller, scroller]);
+  useSignalEffect(() => { if (timeline.unseen.value) updateScrollState(); });
+  return { scrollState, updateScrollState };
 }
 
 export function MessageList(props: MessageListProps) {
   const { timeline, room } = props;
   const scroller = useRef<HTMLDivElement>(null);
   const content = useRef<HTMLDivElement>(null);
-  const keeper = useMemo(() => new ScrollKeeper(() => !timeline.hasNewer.peek()), [timeline]);
+  const controller = useMemo(() => new ScrollController(() => !timeline.hasNewer.peek()), [timeline]);
   const messages = timeline.messages.value;
   const hasNewer = timeline.hasNewer.value;
   const announced = useAnnounced(timeline);
   const load = useLoading(timeline, scroller);
-  const walk = useWalk(scroller);
-  const rows = rowsOf(messages, timeline.newLineBefore.value, exactNow());
-  keeper.measure(); // Must run before the DOM changes. See ScrollController.
+  const navigation = useArrowNavigation(scroller);
+  const rows = rowsOf(messages, timeline.firstUnreadKey.value, exactNow());
+  controller.measure(); // Must run before the DOM changes. See ScrollController.
 
-  useLayoutEffect(() => (scroller.current !== null && content.current !== null ? keeper.attach(scroller.current, content.current) : undefined), [keeper]);
-  const go = usePlace(timeline, keeper, scroller);
-  useSought(timeline, keeper, scroller);
-  const { sight, look } = useSight(timeline, keeper, scroller);
-  useEffect(look, [messages, look]);
+  useLayoutEffect(() => (scroller.current !== null && content.current !== null ? controller.attach(scroller.current, content.current) : undefined), [controller]);
+  const go = useScrollPosition(timeline, controller, scroller);
+  useJumpTarget(timeline, controller, scroller);
+  const { scrollState, updateScrollState } = useScrollState(timeline, controller, scroller);
+  useEffect(updateScrollState, [messages, updateScrollState]);
   useEffect(load, [messages, load]);
   useSignalEffect(() => { if (timeline.loading.value === null) load(); });
   useSeen(timeline, scroller, messages);
-  useFocusKept(walk.active, messages, scroller);
+  useFocusAfterDelete(navigation.active, messages, scroller);
 
   // The pressed jump button disappears, so move the focus to the list.
   const keepFocus = (): void => { if (document.activeElement?.matches('.jump') === true) scroller.current?.focus({ preventScroll: true }); };
-  const scrolled = (): void => { look(); load(); };
+  const scrolled = (): void => { updateScrollState(); load(); };
   return (
     <div class="log-frame">
       <div ref={scroller} class="log" role="log" aria-live={announced ? 'polite' : 'off'} aria-relevant="additions" aria-label={`Messages ${room ? 'in' : 'with'} ${timeline.peer.value}`} tabIndex={0}
-        onScroll={scrolled} onKeyDown={walk.keys} onFocusIn={walk.focused}>
+        onScroll={scrolled} onKeyDown={navigation.keys} onFocusIn={navigation.focused}>
         <div ref={content} class="log-content">
-          <Start {...props} />
-          {rows.map((row) => <RowView key={row.key} {...props} row={row} active={walk.active} />)}
-          {!hasNewer && <Waiting messages={messages} />}
+          <ListStart {...props} />
+          {rows.map((row) => <RowView key={row.key} {...props} row={row} active={navigation.active} />)}
+          {!hasNewer && <UnsentCount messages={messages} />}
           {hasNewer && <div class="log-edge">{timeline.loading.value === 'newer' ? 'Loading newer messages…' : timeline.error.value}</div>}
         </div>
       </div>
-      <Jumps sight={sight} go={(goal) => { keepFocus(); go(goal); }} skip={() => { keepFocus(); timeline.skipUnread(); }} />
+      <JumpButtons scrollState={scrollState} go={(target) => { keepFocus(); go(target); }} markAllRead={() => { keepFocus(); timeline.markAllSeen(); }} />
     </div>
   );
 }

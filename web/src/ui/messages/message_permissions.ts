@@ -1,21 +1,21 @@
 // Decides which actions to offer for a message. The cluster enforces the rules. This only hides the actions
 // that it would refuse.
 import type { ShownMessage } from '../../model/contract/messages';
-import { kEditTime_ms, type Room } from '../../model/contract/team';
+import { kEditWindow_ms, type Room } from '../../model/contract/team';
 
-export interface Rules {
+export interface ConversationRules {
   readonly inRoom: boolean;
   readonly isClosed: boolean; // The room is archived, or the other account was deleted.
-  readonly moderates: boolean;
+  readonly isModerator: boolean;
 }
 
-export function rulesOf(room: Room | undefined, peerGone: boolean): Rules {
-  return { inRoom: room !== undefined, isClosed: room?.archived ?? peerGone, moderates: room?.owner ?? false };
+export function rulesOf(room: Room | undefined, peerGone: boolean): ConversationRules {
+  return { inRoom: room !== undefined, isClosed: room?.archived ?? peerGone, isModerator: room?.owner ?? false };
 }
 
-export function powersOver(message: ShownMessage, rules: Rules, now: Date) {
+export function allowedActions(message: ShownMessage, rules: ConversationRules, now: Date) {
   // Also applies to reactions and pins.
-  const answer = message.id !== undefined && !message.retracted && !rules.isClosed;
-  const edit = answer && message.mine && now.getTime() - Number(message.at) < kEditTime_ms;
-  return { answer, edit, retract: edit || (answer && rules.moderates), hide: message.id !== undefined && !rules.inRoom };
+  const reply = message.id !== undefined && !message.retracted && !rules.isClosed;
+  const edit = reply && message.mine && now.getTime() - Number(message.at) < kEditWindow_ms;
+  return { reply, edit, retract: edit || (reply && rules.isModerator), hide: message.id !== undefined && !rules.inRoom };
 }

@@ -1,7 +1,7 @@
 // Arithmetic for scroll anchoring: a visible message stays at the same place in the viewport when other
 // messages are inserted, removed or resized. The message list does the measuring and scrolling.
 
-export interface Placed {
+export interface ItemPosition {
   readonly key: string;
   readonly top: number; // Pixels from the top of the viewport. May be negative.
   readonly bottom: number;
@@ -14,15 +14,15 @@ export interface Anchor {
 
 // Returns all visible items as anchors, starting with the topmost one that is not cut off at the top. If that
 // item is deleted, the next one serves as the anchor.
-export function anchorsOf(placed: readonly Placed[], viewportHeight: number): Anchor[] {
-  const visible = placed.filter((item) => item.bottom > 0 && item.top < viewportHeight);
+export function anchorsOf(positions: readonly ItemPosition[], viewportHeight: number): Anchor[] {
+  const visible = positions.filter((item) => item.bottom > 0 && item.top < viewportHeight);
   const whole = visible.filter((item) => item.top >= 0);
   const cut = visible.filter((item) => item.top < 0);
   return [...whole, ...cut].map(({ key, top }) => ({ key, top }));
 }
 
 // Returns the scroll distance that puts the first remaining anchor back at its old position.
-export function correction(anchors: readonly Anchor[], topNow: (key: string) => number | undefined): number {
+export function scrollCorrection(anchors: readonly Anchor[], topNow: (key: string) => number | undefined): number {
   for (const anchor of anchors) {
     const now = topNow(anchor.key);
     if (now !== undefined) return now - anchor.top;
@@ -30,11 +30,11 @@ export function correction(anchors: readonly Anchor[], topNow: (key: string) => 
   return 0;
 }
 
-export interface Outside { readonly above: number; readonly below: number }
+export interface OutsideCounts { readonly above: number; readonly below: number }
 
 // Counts the items above and below the viewport.
-export function outside(placed: readonly Placed[], viewportHeight: number): Outside {
-  return { above: placed.filter((item) => item.bottom <= 0).length, below: placed.filter((item) => item.top >= viewportHeight).length };
+export function countOutside(positions: readonly ItemPosition[], viewportHeight: number): OutsideCounts {
+  return { above: positions.filter((item) => item.bottom <= 0).length, below: positions.filter((item) => item.top >= viewportHeight).length };
 }
 
 // Within this many pixels of the end, the list scrolls along with new messages.

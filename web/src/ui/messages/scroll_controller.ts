@@ -3,13 +3,13 @@
 // correction twice.
 //
 // The list's render function runs before the DOM changes, and calls `measure` to record where the messages
-// are. After the DOM has changed, but before the frame is painted, `settle` scrolls by the difference.
-import { anchorsOf, correction, isAtEnd, outside, type Anchor, type Outside, type Placed } from './scroll_anchoring';
+// are. After the DOM has changed, but before the frame is painted, `restore` scrolls by the difference.
+import { anchorsOf, scrollCorrection, isAtEnd, countOutside, type Anchor, type OutsideCounts, type ItemPosition } from './scroll_anchoring';
 
-export class ScrollKeeper {
+export class ScrollController {
   private scroller_: HTMLElement | null = null;
   private anchors_: Anchor[] = [];
-  private placed_: readonly Placed[] = [];
+  private positions_: readonly ItemPosition[] = [];
   private atEnd_ = true;
   private resized_: ResizeObserver | null = null;
 
@@ -23,7 +23,7 @@ export class ScrollKeeper {
   // render.
   attach(scroller: HTMLElement, content: HTMLElement): () => void {
     this.scroller_ = scroller;
-    this.resized_ = new ResizeObserver(() => { this.settle(); });
+    this.resized_ = new ResizeObserver(() => { this.restore(); });
     this.resized_.observe(scroller);
     this.resized_.observe(content);
     return () => {
@@ -37,19 +37,19 @@ export class ScrollKeeper {
     if (scroller === null) return;
     this.atEnd_ = isAtEnd(scroller.scrollTop, scroller.clientHeight, scroller.scrollHeight);
     const edge = scroller.getBoundingClientRect().top;
-    this.placed_ = [...scroller.querySelectorAll<HTMLElement>('[data-key]')].map((element) => {
+    this.positions_ = [...scroller.querySelectorAll<HTMLElement>('[data-key]')].map((element) => {
       const box = element.getBoundingClientRect();
       return { key: element.dataset['key'] ?? '', top: box.top - edge, bottom: box.bottom - edge };
     });
-    this.anchors_ = anchorsOf(this.placed_, scroller.clientHeight);
+    this.anchors_ = anchorsOf(this.positions_, scroller.clientHeight);
   }
 
   // Counts the given messages that were above and below the viewport at the last measurement.
-  outside(keys: ReadonlySet<string>): Outside {
-    return outside(this.placed_.filter(({ key }) => keys.has(key)), this.scroller_?.clientHeight ?? 0);
+  countOutside(keys: ReadonlySet<string>): OutsideCounts {
+    return countOutside(this.positions_.filter(({ key }) => keys.has(key)), this.scroller_?.clientHeight ?? 0);
   }
 
-  settle(): void {
+  restore(): void {
     const scroller = this.scroller_;
     if (scroller === null) return;
     if (this.atEnd_ && this.reachesNewest_()) {
@@ -57,7 +57,7 @@ export class ScrollKeeper {
       return;
     }
     const edge = scroller.getBoundingClientRect().top;
-    const moved = correction(this.anchors_, (key) => {
+    const moved = scrollCorrection(this.anchors_, (key) => {
       const element = this.element_(key);
       return element === null ? undefined : element.getBoundingClientRect().top - edge;
     });
@@ -71,7 +71,7 @@ export class ScrollKeeper {
   }
 
   // Scrolls an element to a third of the viewport's height, so that some context is visible above it.
-  show(element: HTMLElement): void {
+  scrollTo(element: HTMLElement): void {
     const scroller = this.scroller_;
     if (scroller === null) return;
     scroller.scrollTop += element.getBoundingClientRect().top - scroller.getBoundingClientRect().top - Math.round(scroller.clientHeight / 3);

@@ -10,8 +10,8 @@ export class SeenWatcher {
   private watched_ = new Set<Element>();
   private readonly observer_: IntersectionObserver;
 
-  constructor(private readonly root_: HTMLElement, private readonly tell_: (ids: readonly bigint[]) => void) {
-    this.observer_ = new IntersectionObserver((entries) => { this.notice_(entries); }, { root: root_, threshold: kSteps });
+  constructor(private readonly root_: HTMLElement, private readonly onSeen_: (ids: readonly bigint[]) => void) {
+    this.observer_ = new IntersectionObserver((entries) => { this.onIntersection_(entries); }, { root: root_, threshold: kSteps });
     document.addEventListener('visibilitychange', this.flush_);
     window.addEventListener('focus', this.flush_);
   }
@@ -38,7 +38,7 @@ export class SeenWatcher {
     window.removeEventListener('focus', this.flush_);
   }
 
-  private notice_(entries: readonly IntersectionObserverEntry[]): void {
+  private onIntersection_(entries: readonly IntersectionObserverEntry[]): void {
     for (const entry of entries) {
       const id = this.ids_.get(entry.target);
       if (id === undefined) continue;
@@ -50,6 +50,6 @@ export class SeenWatcher {
 
   private readonly flush_ = (): void => {
     if (this.inView_.size === 0 || document.visibilityState !== 'visible' || !document.hasFocus()) return;
-    this.tell_([...this.inView_]);
+    this.onSeen_([...this.inView_]);
   };
 }

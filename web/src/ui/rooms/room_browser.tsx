@@ -1,9 +1,9 @@
 // The ways to enter a room: browsing all rooms, creating one, or opening its URL.
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Room, RoomSettings } from '../../model/contract/team';
-import { useAction, useAnswer } from '../state/query_hooks';
+import { useAction, useQuery } from '../state/query_hooks';
 import { Avatar } from '../controls/avatar';
-import { Problem, SmallButton, Switch } from '../controls/form_controls';
+import { ErrorNotice, SmallButton, Switch } from '../controls/form_controls';
 import { Dialog } from '../controls/dialog';
 import { Field } from '../controls/text_field';
 import { patternTest } from '../text/name_matching';
@@ -11,20 +11,20 @@ import { roomSummary } from '../text/labels';
 import { useTeam } from '../state/team_context';
 import { peerOfRoom, useView, type Peer } from '../state/view_state';
 
-const kMostShown = 100;
+const kMaxShown = 100;
 
 function RoomEntry({ room }: { readonly room: Room }) {
   const view = useView();
   const { rooms } = useTeam();
   const { run, problem } = useAction();
-  const isIn = view.app.conversations.value.some((row) => row.id === room.id);
-  const verb = isIn ? 'Open' : 'Join';
+  const isMember = view.app.conversations.value.some((row) => row.id === room.id);
+  const verb = isMember ? 'Open' : 'Join';
   const open = (): void => { view.open(peerOfRoom(room)); };
   return (
     <li class="entry">
       <Avatar name="#" size={32} room={room} />
-      <div><b><bdi>{room.name}</bdi></b><p>{roomSummary(room)}{room.topic !== '' && <> · <bdi>{room.topic}</bdi></>}</p><Problem text={problem} /></div>
-      <button type="button" class={isIn ? 'button button-small' : 'button button-small button-main'} aria-label={`${verb} ${room.name}`} onClick={() => { if (isIn) open(); else run(() => rooms.join(room.id), open); }}>{verb}</button>
+      <div><b><bdi>{room.name}</bdi></b><p>{roomSummary(room)}{room.topic !== '' && <> · <bdi>{room.topic}</bdi></>}</p><ErrorNotice text={problem} /></div>
+      <button type="button" class={isMember ? 'button button-small' : 'button button-small button-main'} aria-label={`${verb} ${room.name}`} onClick={() => { if (isMember) open(); else run(() => rooms.join(room.id), open); }}>{verb}</button>
     </li>
   );
 }
@@ -33,9 +33,9 @@ export function RoomBrowser() {
   const { dialog } = useView();
   const { rooms } = useTeam();
   const [typed, setTyped] = useState('');
-  const all = useAnswer(() => rooms.browse(), []);
-  const fits = patternTest(typed.trim());
-  const found = (all?.ok ? all.value : []).filter(({ name, topic }) => fits(name) || fits(topic)).sort((a, b) => Number(a.archived) - Number(b.archived) || b.memberCount - a.memberCount);
+  const all = useQuery(() => rooms.browse(), []);
+  const matches = patternTest(typed.trim());
+  const found = (all?.ok ? all.value : []).filter(({ name, topic }) => matches(name) || matches(topic)).sort((a, b) => Number(a.archived) - Number(b.archived) || b.memberCount - a.memberCount);
   return (
     <Dialog title="Rooms" class="tall" close={() => { dialog.value = null; }}>
       <div class="dialog-body">
@@ -44,9 +44,9 @@ export function RoomBrowser() {
             <Field label="Find a room" name="room" autocomplete="off" first value={typed} change={setTyped} />
             <button type="button" class="button" onClick={() => { dialog.value = 'new_room'; }}>Create a room</button>
           </div>
-          {all?.ok === false ? <Problem text={all.message} /> : found.length === 0 && <p role="status">{!all ? 'Loading…' : typed === '' ? 'There are no public rooms yet. Most teams start with one called “general”.' : 'No matching rooms.'}</p>}
-          <ul class="entries">{found.slice(0, kMostShown).map((room) => <RoomEntry key={room.id} room={room} />)}</ul>
-          {found.length > kMostShown && <p>Search by name to see more rooms.</p>}
+          {all?.ok === false ? <ErrorNotice text={all.message} /> : found.length === 0 && <p role="status">{!all ? 'Loading…' : typed === '' ? 'There are no public rooms yet. Most teams start with one called “general”.' : 'No matching rooms.'}</p>}
+          <ul class="entries">{found.slice(0, kMaxShown).map((room) => <RoomEntry key={room.id} room={room} />)}</ul>
+          {found.length > kMaxShown && <p>Search by name to see more rooms.</p>}
         </section>
       </div>
     </Dialog>
@@ -56,8 +56,8 @@ export function RoomBrowser() {
 export function RoomFields({ room, first = false, change }: { readonly room: RoomSettings; readonly first?: boolean; readonly change: (change: Partial<RoomSettings>) => void }) {
   return (
     <>
-      <Field label="Room name" name="room-name" autocomplete="off" prose first={first} value={room.name} change={(name) => { change({ name }); }} />
-      <Field label="Topic" name="topic" autocomplete="off" prose hint="What this room is about (optional)." value={room.topic} change={(topic) => { change({ topic }); }} />
+      <Field label="Room name" name="room-name" autocomplete="off" isProse first={first} value={room.name} change={(name) => { change({ name }); }} />
+      <Field label="Topic" name="topic" autocomplete="off" isProse hint="What this room is about (optional)." value={room.topic} change={(topic) => { change({ topic }); }} />
       <Switch label="Private" hint="Only people added by an owner can see a private room. Anyone can join a public room." on={room.byInvitation} change={(byInvitation) => { change({ byInvitation }); }} />
     </>
   );
@@ -73,7 +73,7 @@ export function NewRoom() {
       <form class="dialog-body" onSubmit={(event) => { event.preventDefault(); run(() => rooms.create(room), (id) => { view.open(peerOfRoom({ ...room, id })); }); }}>
         <RoomFields room={room} first change={(change) => { setRoom({ ...room, ...change }); }} />
         <Switch label="New members don't see earlier messages" hint="This can't be changed later." on={room.hidesPast} change={(hidesPast) => { setRoom({ ...room, hidesPast }); }} />
-        <Problem text={problem} />
+        <ErrorNotice text={problem} />
         <div class="dialog-actions"><button type="submit" class="button button-main" disabled={room.name.trim() === ''}>Create room</button></div>
       </form>
     </Dialog>
@@ -81,12 +81,12 @@ export function NewRoom() {
 }
 
 // Shown instead of the conversation if the user is not a member of the room.
-export function RoomDoor({ peer }: { readonly peer: Peer }) {
+export function RoomPreview({ peer }: { readonly peer: Peer }) {
   const view = useView();
   const { rooms } = useTeam();
   const isLoaded = rooms.isLoaded.value;
-  const found = useAnswer(() => (isLoaded ? rooms.find(peer.name.slice(1), peer.conversationId) : undefined), [isLoaded, view.app.connection.value.kind]);
-  useEffect(() => { if (found?.ok) view.adoptConversation(found.value.id); }, [found]);
+  const found = useQuery(() => (isLoaded ? rooms.find(peer.name.slice(1), peer.conversationId) : undefined), [isLoaded, view.app.connection.value.kind]);
+  useEffect(() => { if (found?.ok) view.setConversationId(found.value.id); }, [found]);
   // Focus the heading and not the Join button. A user who is removed while typing would otherwise press Join
   // by accident.
   const heading = useRef<HTMLHeadingElement>(null);

@@ -3,15 +3,15 @@ import { useEffect, useState } from 'preact/hooks';
 import type { Room, RoomSettings } from '../../model/contract/team';
 import { useAction } from '../state/query_hooks';
 import { Avatar } from '../controls/avatar';
-import { Problem, SmallButton, Switch } from '../controls/form_controls';
+import { ErrorNotice, SmallButton, Switch } from '../controls/form_controls';
 import { ConfirmDialog, Dialog } from '../controls/dialog';
-import { PictureChoice } from '../files/avatar_picker';
+import { AvatarPicker } from '../files/avatar_picker';
 import { RoomFields } from './room_browser';
 import { Members } from './room_members';
 import { useTeam } from '../state/team_context';
 import { useView } from '../state/view_state';
 
-function ForOwners({ room }: { readonly room: Room }) {
+function OwnerSettings({ room }: { readonly room: Room }) {
   const { rooms } = useTeam();
   // Only the edited fields are sent, because another owner may change the others meanwhile.
   const [change, setChange] = useState<Partial<RoomSettings>>({});
@@ -19,12 +19,12 @@ function ForOwners({ room }: { readonly room: Room }) {
   return (
     <section class="section">
       <h3>Owner settings</h3>
-      <PictureChoice pictureId={room.pictureId} roomId={room.id}><Avatar name="#" room={room} size={40} /></PictureChoice>
+      <AvatarPicker pictureId={room.pictureId} roomId={room.id}><Avatar name="#" room={room} size={40} /></AvatarPicker>
       <form onSubmit={(event) => { event.preventDefault(); run(() => rooms.update(room.id, change), () => { setChange({}); }); }}>
         <RoomFields room={{ ...room, ...change }} change={(more) => { setChange({ ...change, ...more }); }} />
         <div class="dialog-actions"><button type="submit" class="button" disabled={Object.keys(change).length === 0}>Save changes</button></div>
       </form>
-      <Problem text={problem} />
+      <ErrorNotice text={problem} />
       <div class="entry">
         <div><p>An archived room is read-only, but can still be searched.</p></div>
         <SmallButton click={() => { run(() => rooms.update(room.id, { archived: !room.archived })); }}>{room.archived ? 'Unarchive' : 'Archive'}</SmallButton>
@@ -46,7 +46,7 @@ export function RoomDetails({ room }: { readonly room: Room }) {
   useEffect(() => { void rooms.refresh(); }, [rooms, room.memberCount]);
   const leave = (): void => {
     view.closeConversation();
-    void rooms.leave(room.id).then((outcome) => { view.say(outcome.ok ? `You left #${room.name}.` : outcome.message); });
+    void rooms.leave(room.id).then((outcome) => { view.showToast(outcome.ok ? `You left #${room.name}.` : outcome.message); });
   };
   return (
     <>
@@ -59,10 +59,10 @@ export function RoomDetails({ room }: { readonly room: Room }) {
               <SmallButton click={() => { setLeaving(true); }}>Leave room</SmallButton>
             </div>
             <Switch label="Mute" hint="Hide the unread count, and notify me only when I'm mentioned by name." on={room.muted} change={(on) => { run(() => rooms.mute(room.id, on)); }} />
-            <Problem text={problem} />
+            <ErrorNotice text={problem} />
           </section>
           <Members room={room} />
-          {room.owner && <ForOwners room={room} />}
+          {room.owner && <OwnerSettings room={room} />}
         </div>
       </Dialog>
       {isLeaving && <ConfirmDialog title="Leave this room?" action="Leave" text={leavingText(room)} confirm={leave} close={() => { setLeaving(false); }} />}

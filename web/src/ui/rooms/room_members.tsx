@@ -1,21 +1,21 @@
 // A room's member list, and the dialog for adding members.
 import { useState } from 'preact/hooks';
 import type { Person } from '../../model/contract/common';
-import { kMostAddedAtOnce, type MemberChange, type Room, type RoomMember } from '../../model/contract/team';
+import { kMaxAddedAtOnce, type MemberChange, type Room, type RoomMember } from '../../model/contract/team';
 import { useAction } from '../state/query_hooks';
 import { Avatar, Name } from '../controls/avatar';
-import { HowOthersCome } from '../account/onboarding';
-import { Problem, SmallButton } from '../controls/form_controls';
+import { InviteHint } from '../account/onboarding';
+import { ErrorNotice, SmallButton } from '../controls/form_controls';
 import { Dialog } from '../controls/dialog';
 import { Field } from '../controls/text_field';
 import { BackIcon } from '../controls/icons';
 import { patternTest } from '../text/name_matching';
 import { plural } from '../text/labels';
-import { useSearch } from '../search/quick_switcher';
+import { useUserSearch } from '../search/quick_switcher';
 import { useMembers, useProfile, useTeam } from '../state/team_context';
 import { useView } from '../state/view_state';
 
-const kShownAtOnce = 20;
+const kResultsPerPage = 20;
 
 export function AddPeopleButton({ room }: { readonly room: Room }) {
   const { dialog } = useView();
@@ -42,7 +42,7 @@ function MemberEntry({ room, member }: { readonly room: Room; readonly member: R
           <SmallButton click={() => { view.open({ name, id }); }}>Message</SmallButton>
           {room.owner && <SmallButton click={change(member.owner ? 'make_member' : 'make_owner')}>{member.owner ? 'Make member' : 'Make owner'}</SmallButton>}
           {room.owner && id !== me && <SmallButton click={change('remove')}>Remove from room</SmallButton>}
-          <Problem text={problem} />
+          <ErrorNotice text={problem} />
         </div>
       )}
     </li>
@@ -52,17 +52,17 @@ function MemberEntry({ room, member }: { readonly room: Room; readonly member: R
 export function Members({ room }: { readonly room: Room }) {
   const members = useMembers(room.id);
   const [typed, setTyped] = useState('');
-  const [most, setMost] = useState(kShownAtOnce);
-  const fits = patternTest(typed.trim());
-  const found = (members?.ok ? members.value : []).filter(({ name, displayName }) => fits(name) || fits(displayName))
+  const [shownCount, setShownCount] = useState(kResultsPerPage);
+  const matches = patternTest(typed.trim());
+  const found = (members?.ok ? members.value : []).filter(({ name, displayName }) => matches(name) || matches(displayName))
     .sort((a, b) => Number(b.owner) - Number(a.owner) || (a.displayName || a.name).localeCompare(b.displayName || b.name));
   return (
     <section class="section">
       <div class="who"><h3 class="who-name">{plural(room.memberCount, 'member', 'members')}</h3><AddPeopleButton room={room} /></div>
-      {(room.memberCount > kShownAtOnce || typed !== '') && <Field label="Find a member" name="member" autocomplete="off" value={typed} change={setTyped} />}
-      {members?.ok === false && <Problem text={members.message} />}
-      <ul class="entries">{found.slice(0, most).map((member) => <MemberEntry key={member.id} room={room} member={member} />)}</ul>
-      {found.length > most && <SmallButton click={() => { setMost(most * 2); }}>Show more</SmallButton>}
+      {(room.memberCount > kResultsPerPage || typed !== '') && <Field label="Find a member" name="member" autocomplete="off" value={typed} change={setTyped} />}
+      {members?.ok === false && <ErrorNotice text={members.message} />}
+      <ul class="entries">{found.slice(0, shownCount).map((member) => <MemberEntry key={member.id} room={room} member={member} />)}</ul>
+      {found.length > shownCount && <SmallButton click={() => { setShownCount(shownCount * 2); }}>Show more</SmallButton>}
     </section>
   );
 }
@@ -73,17 +73,17 @@ export function AddPeople({ room }: { readonly room: Room }) {
   const [typed, setTyped] = useState('');
   const [chosen, setChosen] = useState<readonly Person[]>([]);
   const { run, problem } = useAction();
-  const found = useSearch(typed.trim().toLowerCase());
+  const found = useUserSearch(typed.trim().toLowerCase());
   const members = useMembers(room.id);
-  const inside = new Set(members?.ok ? members.value.map(({ id }) => id) : []);
-  const outside = members ? found.people.filter(({ id }) => !inside.has(id)) : [];
+  const memberIds = new Set(members?.ok ? members.value.map(({ id }) => id) : []);
+  const nonMembers = members ? found.people.filter(({ id }) => !memberIds.has(id)) : [];
   const without = (people: readonly Person[], those: readonly Person[]): Person[] => people.filter(({ id }) => !those.some((each) => each.id === id));
   // Selected users stay in the list even if they no longer match the search.
-  const offered = [...outside, ...without(chosen, outside)];
-  const choose = (people: readonly Person[]): void => { setChosen([...chosen, ...without(people, chosen)].slice(0, kMostAddedAtOnce)); };
+  const offered = [...nonMembers, ...without(chosen, nonMembers)];
+  const choose = (people: readonly Person[]): void => { setChosen([...chosen, ...without(people, chosen)].slice(0, kMaxAddedAtOnce)); };
   const close = (): void => { view.dialog.value = null; };
   const count = plural(chosen.length, 'person', 'people');
-  const add = (): void => { run(() => rooms.changeMembers(room.id, 'add', chosen.map(({ id }) => id)), () => { close(); view.say(`Added ${count}.`); }); };
+  const add = (): void => { run(() => rooms.changeMembers(room.id, 'add', chosen.map(({ id }) => id)), () => { close(); view.showToast(`Added ${count}.`); }); };
   return (
     <Dialog title={`Add people to #${room.name}`} class="tall" close={close}>
       <div class="dialog-body">
@@ -100,13 +100,13 @@ export function AddPeople({ room }: { readonly room: Room }) {
             ))}
           </ul>
           {found.hasMore && found.people.length > 0 && <SmallButton click={found.more}>Show more</SmallButton>}
-          {members && !found.hasMore && outside.length === 0 && <p role="status">{found.trouble || (typed === '' ? 'Everyone is already in this room.' : 'No matching people to add.')}</p>}
-          <HowOthersCome />
+          {members && !found.hasMore && nonMembers.length === 0 && <p role="status">{found.error || (typed === '' ? 'Everyone is already in this room.' : 'No matching people to add.')}</p>}
+          <InviteHint />
         </section>
       </div>
       <div class="dialog-actions dialog-foot">
-        <Problem text={problem} />
-        {outside.length > 1 && <button type="button" class="button" onClick={() => { choose(outside); }}>Select all</button>}
+        <ErrorNotice text={problem} />
+        {nonMembers.length > 1 && <button type="button" class="button" onClick={() => { choose(nonMembers); }}>Select all</button>}
         <button type="button" class="button button-main" disabled={chosen.length === 0} onClick={add}>{chosen.length === 0 ? 'Add' : `Add ${count}`}</button>
       </div>
     </Dialog>

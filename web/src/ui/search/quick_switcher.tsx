@@ -3,58 +3,58 @@
 import { useEffect, useId, useRef, useState } from 'preact/hooks';
 import type { ConversationRow } from '../../model/contract/app';
 import type { Person } from '../../model/contract/common';
-import { useAnswer } from '../state/query_hooks';
+import { useQuery } from '../state/query_hooks';
 import { Dialog } from '../controls/dialog';
 import { Avatar, Name } from '../controls/avatar';
 import { CloseIcon, SearchIcon } from '../controls/icons';
-import { isChoosing } from '../controls/keyboard';
-import { chosenAt, matchingRows, patternTest } from '../text/name_matching';
+import { isComposingInput } from '../controls/keyboard';
+import { selectedIndex, matchingRows, patternTest } from '../text/name_matching';
 import { badgeText } from '../text/labels';
 import { useTeam } from '../state/team_context';
 import { peerOfRoom, peerOfRow, useView, type Peer } from '../state/view_state';
 
-const kPatience_ms = 120;
-const kLongestPatience_ms = 1_000;
-const kMostToJoin = 5;
+const kDebounce_ms = 120;
+const kSettleTimeout_ms = 1_000;
+const kMaxRoomsToJoin = 5;
 const kGroups = ['Conversations', 'People', 'Rooms to join'] as const;
 
 interface Choice { readonly key: string; readonly peer: Peer; readonly room?: ConversationRow['room']; readonly note: string; readonly unread: number; readonly gone: boolean; readonly group: (typeof kGroups)[number] }
 
-interface Found {
+interface SearchResults {
   readonly pattern: string; // The pattern that these results belong to.
   readonly people: readonly Person[];
   readonly hasMore: boolean;
-  readonly trouble: string; // The error message if loading failed, or empty.
+  readonly error: string; // The error message if loading failed, or empty.
 }
 
 // Searches for users that match `pattern`. The previous results stay until the new ones arrive. `isSettled`
 // becomes true when they have arrived, or when the search has taken more than a second.
-export function useSearch(pattern: string): Found & { readonly isSettled: boolean; readonly more: () => void } {
+export function useUserSearch(pattern: string): SearchResults & { readonly isSettled: boolean; readonly more: () => void } {
   const { app } = useView();
-  const [found, setFound] = useState<Found>({ pattern: '', people: [], hasMore: true, trouble: '' });
+  const [found, setFound] = useState<SearchResults>({ pattern: '', people: [], hasMore: true, error: '' });
   const [late, setLate] = useState(''); // The last pattern for which the wait has expired.
   const more = useRef<() => void>(() => undefined);
   useEffect(() => {
     const search = app.searchPeople(pattern);
     let isCurrent = true;
-    let isAsking = false;
+    let isLoading = false;
     let people: readonly Person[] = [];
     more.current = () => {
-      if (isAsking || !search.hasMore) return;
-      isAsking = true;
-      void search.more().then((outcome) => {
-        isAsking = false;
+      if (isLoading || !search.hasMore) return;
+      isLoading = true;
+      void search.loadMore().then((outcome) => {
+        isLoading = false;
         if (!isCurrent) return;
         if (outcome.ok) people = [...people, ...outcome.value];
-        setFound({ pattern, people, hasMore: outcome.ok && search.hasMore, trouble: outcome.ok ? '' : outcome.message });
+        setFound({ pattern, people, hasMore: outcome.ok && search.hasMore, error: outcome.ok ? '' : outcome.message });
       });
     };
     const timer = setTimeout(() => {
       if (search.hasMore) more.current();
-      else setFound({ pattern, people, hasMore: false, trouble: '' });
-    }, pattern === '' ? 0 : kPatience_ms);
-    const patience = setTimeout(() => { setLate(pattern); }, kLongestPatience_ms);
-    return () => { isCurrent = false; search.stop(); clearTimeout(timer); clearTimeout(patience); };
+      else setFound({ pattern, people, hasMore: false, error: '' });
+    }, pattern === '' ? 0 : kDebounce_ms);
+    const settleTimer = setTimeout(() => { setLate(pattern); }, kSettleTimeout_ms);
+    return () => { isCurrent = false; search.stop(); clearTimeout(timer); clearTimeout(settleTimer); };
   }, [pattern, app]);
   return { ...found, isSettled: found.pattern === pattern || late === pattern, more: () => { more.current(); } };
 }
@@ -62,7 +62,7 @@ export function useSearch(pattern: string): Found & { readonly isSettled: boolea
 function useChoices(pattern: string, people: readonly Person[]): Choice[] {
   const { app, isSelf } = useView();
   const { rooms } = useTeam();
-  const known = useAnswer(() => rooms.browse(), []);
+  const known = useQuery(() => rooms.browse(), []);
   const used_ms = (row: ConversationRow): number => row.lastAt?.getTime() ?? (row.room ? 0 : Date.now());
   const own = [...app.conversations.value].sort((a, b) => used_ms(b) - used_ms(a));
   const rows = matchingRows(own, pattern);
@@ -71,13 +71,13 @@ function useChoices(pattern: string, people: readonly Person[]): Choice[] {
     peer: peerOfRow(row),
   }));
   const listed = new Set(rows.filter((row) => !row.peerGone).map((row) => row.peer));
-  const fits = patternTest(pattern); // `people` may still hold the results of an earlier pattern.
+  const matches = patternTest(pattern); // `people` may still hold the results of an earlier pattern.
   for (const person of people) {
-    if (listed.has(person.name) || !(fits(person.name) || fits(person.displayName ?? person.name))) continue;
+    if (listed.has(person.name) || !(matches(person.name) || matches(person.displayName ?? person.name))) continue;
     choices.push({ key: `person-${String(person.id)}`, group: 'People', unread: 0, gone: false, note: isSelf(person.name) ? 'Notes to yourself' : '', peer: { name: person.name, id: person.id } });
   }
-  const toJoin = known?.ok && pattern !== '' ? known.value.filter((room) => fits(room.name) && !own.some((row) => row.id === room.id)) : [];
-  for (const room of toJoin.slice(0, kMostToJoin)) choices.push({ key: `room-${String(room.id)}`, group: 'Rooms to join', room, unread: 0, gone: false, note: '', peer: peerOfRoom(room) });
+  const toJoin = known?.ok && pattern !== '' ? known.value.filter((room) => matches(room.name) && !own.some((row) => row.id === room.id)) : [];
+  for (const room of toJoin.slice(0, kMaxRoomsToJoin)) choices.push({ key: `room-${String(room.id)}`, group: 'Rooms to join', room, unread: 0, gone: false, note: '', peer: peerOfRoom(room) });
   return choices;
 }
 
@@ -106,14 +106,14 @@ function OptionRow({ choice, id, chosen, pick, point }: { readonly choice: Choic
   );
 }
 
-function said(pattern: string, found: Found, count: number): string {
+function statusText(pattern: string, found: SearchResults, count: number): string {
   const isAnswered = found.pattern === pattern;
-  if (isAnswered && found.trouble !== '') return found.trouble;
+  if (isAnswered && found.error !== '') return found.error;
   if (count > 0) return '';
   return !isAnswered || found.hasMore ? 'Searching…' : pattern === '' ? 'No one else is here yet.' : `No results for “${pattern}”.`;
 }
 
-export function Switcher() {
+export function QuickSwitcher() {
   const view = useView();
   const [text, setText] = useState('');
   // The key of the choice that the user selected with the arrows or the pointer.
@@ -122,21 +122,21 @@ export function Switcher() {
   const [isEntered, setEntered] = useState(false);
   const id = useId();
   const pattern = text.trim().toLowerCase();
-  const found = useSearch(pattern);
+  const found = useUserSearch(pattern);
   const choices = useChoices(pattern, found.people);
-  const at = chosenAt(choices, pattern, chosen, found.isSettled);
+  const at = selectedIndex(choices, pattern, chosen, found.isSettled);
   const choice = choices[at];
   const close = (): void => { view.dialog.value = null; };
   useEffect(() => { if (isEntered && choice !== undefined) view.open(choice.peer); }, [isEntered, choice, view]);
   const keys = (event: KeyboardEvent): void => {
-    if (isChoosing(event)) return;
+    if (isComposingInput(event)) return;
     const step = event.key === 'ArrowDown' ? 1 : event.key === 'ArrowUp' ? -1 : 0;
     if (step !== 0 && choices.length > 0) setChosen(choices.at((Math.max(at, step < 0 ? 0 : -1) + step) % choices.length)?.key ?? null);
     else if (event.key === 'Enter') setEntered(true);
     else return;
     event.preventDefault();
   };
-  const message = said(pattern, found, choices.length);
+  const message = statusText(pattern, found, choices.length);
   return (
     <Dialog title="Find people and conversations" class="switcher" bare close={close}>
       <div class="switcher-head">

@@ -1,16 +1,16 @@
 // The dialogs for message search and pinned messages. A click on a result opens the message in its
 // conversation.
 import { useRef, useState } from 'preact/hooks';
-import type { Quoted } from '../../model/contract/messages';
+import type { QuotedMessage } from '../../model/contract/messages';
 import { isRoom } from '../../model/common/names';
-import type { Hit } from '../../model/contract/team';
-import { Listing } from '../controls/paged_list';
+import type { SearchHit } from '../../model/contract/team';
+import { PagedList } from '../controls/paged_list';
 import { Avatar, Name } from '../controls/avatar';
 import { Dialog } from '../controls/dialog';
 import { CloseIcon, SearchIcon } from '../controls/icons';
 import { plainText, spansOf } from '../text/markdown';
-import { splitAtSought } from '../text/highlighting';
-import { momentLabel } from '../text/time_format';
+import { splitAtMatches } from '../text/highlighting';
+import { dateTimeLabel } from '../text/time_format';
 import { useTeam } from '../state/team_context';
 import { useView } from '../state/view_state';
 
@@ -23,22 +23,22 @@ const kHints = [
   ['before:2026-12-24\nafter:2026-01-31', 'Before or after a date'],
 ] as const;
 
-function Context({ of }: { readonly of: Quoted | undefined }) {
+function Context({ of }: { readonly of: QuotedMessage | undefined }) {
   return of?.sender ? <span class="quote-text">{of.sender}: <bdi>{plainText(spansOf(of.text))}</bdi></span> : null;
 }
 
-function HitRow({ hit: { message, peer, before, after }, query = '' }: { readonly hit: Hit; readonly query?: string }) {
+function HitRow({ hit: { message, peer, before, after }, query = '' }: { readonly hit: SearchHit; readonly query?: string }) {
   const view = useView();
   const sender = { name: message.sender ?? '', id: message.senderId };
   return (
     <li>
       <button type="button" class="hit" onClick={() => { view.open(peer, message.id); }}>
-        <span class="hit-header"><bdi>{isRoom(peer.name) ? peer.name : `With ${peer.name}`}</bdi>{message.at && momentLabel(message.at)}</span>
+        <span class="hit-header"><bdi>{isRoom(peer.name) ? peer.name : `With ${peer.name}`}</bdi>{message.at && dateTimeLabel(message.at)}</span>
         <Context of={before} />
         <span class="hit-message">
           <Avatar {...sender} size={28} />
           <b><Name {...sender} /></b>
-          <span dir="auto">{splitAtSought(plainText(spansOf(message.body)), query).map((part, at) => (at % 2 ? <mark>{part}</mark> : part))}</span>
+          <span dir="auto">{splitAtMatches(plainText(spansOf(message.body)), query).map((part, at) => (at % 2 ? <mark>{part}</mark> : part))}</span>
         </span>
         <Context of={after} />
       </button>
@@ -50,14 +50,14 @@ export function Search() {
   const { dialog, query, opened, app } = useView();
   const { messages } = useTeam();
   const [text, setText] = useState(query.peek());
-  const [turn, setTurn] = useState(0);
+  const [searchCount, setSearchCount] = useState(0);
   const input = useRef<HTMLInputElement>(null);
   const close = (): void => { dialog.value = null; };
-  const here = opened.value && app.conversations.value.find((row) => row.id === opened.value?.peer.conversationId);
+  const currentRow = opened.value && app.conversations.value.find((row) => row.id === opened.value?.peer.conversationId);
   const narrow = (filter: string): void => { setText(`${filter} ${text}`); input.current?.focus(); };
   return (
     <Dialog title="Search messages" class="search" bare close={close}>
-      <form class="switcher-head" role="search" onSubmit={(event) => { event.preventDefault(); query.value = text.trim(); setTurn(turn + 1); }}>
+      <form class="switcher-head" role="search" onSubmit={(event) => { event.preventDefault(); query.value = text.trim(); setSearchCount(searchCount + 1); }}>
         <SearchIcon />
         <input ref={input} data-first-focus type="text" dir="auto" enterkeyhint="search" aria-label="Search messages" placeholder="Search messages" autocomplete="off" autocapitalize="none"
           value={text} onInput={({ currentTarget: { value } }) => { setText(value); if (value === '') query.value = ''; }} />
@@ -65,9 +65,9 @@ export function Search() {
         <button type="button" class="icon-button" aria-label="Close" onClick={close}><CloseIcon /></button>
       </form>
       <div class="dialog-body">
-        {here && !text.includes('in:') && <p><button type="button" class="text-button" onClick={() => { narrow(here.room ? `in:"${here.room.name}"` : `in:@${here.peer}`); }}>Only {here.room ? 'in' : 'with'} <bdi>{here.peer}</bdi></button></p>}
+        {currentRow && !text.includes('in:') && <p><button type="button" class="text-button" onClick={() => { narrow(currentRow.room ? `in:"${currentRow.room.name}"` : `in:@${currentRow.peer}`); }}>Only {currentRow.room ? 'in' : 'with'} <bdi>{currentRow.peer}</bdi></button></p>}
         {query.value !== '' && (
-          <Listing key={turn} ask={(page) => messages.search(query.value, page)} about={[]} none="No results. Search matches whole words. Add * to match the start of a word."
+          <PagedList key={searchCount} loadPage={(page) => messages.search(query.value, page)} deps={[]} emptyText="No results. Search matches whole words. Add * to match the start of a word."
             row={(hit) => <HitRow key={hit.message.key} hit={hit} query={query.value} />} />
         )}
         <details open={query.value === ''}>
@@ -85,7 +85,7 @@ export function Pins({ conversationId }: { readonly conversationId: bigint }) {
   return (
     <Dialog title="Pinned messages" close={() => { dialog.value = null; }}>
       <div class="dialog-body">
-        <Listing ask={(page) => messages.pinned(conversationId, page)} about={[conversationId]} none="No pinned messages yet. Choose “Pin” in a message's ⋯ menu to pin it for everyone here."
+        <PagedList loadPage={(page) => messages.pinned(conversationId, page)} deps={[conversationId]} emptyText="No pinned messages yet. Choose “Pin” in a message's ⋯ menu to pin it for everyone here."
           row={(hit) => <HitRow key={hit.message.key} hit={hit} />} />
       </div>
     </Dialog>

@@ -11,16 +11,16 @@ export const exactNow = (): Date => new Date(Math.max(Date.now(), nowSignal.valu
 
 export function startClock(): () => void {
   let timer = 0;
-  const turn = (): void => {
+  const tick = (): void => {
     nowSignal.value = new Date();
     clearTimeout(timer);
-    timer = window.setTimeout(turn, msToNextDay(nowSignal.value) + 50);
+    timer = window.setTimeout(tick, msToNextDay(nowSignal.value) + 50);
   };
-  const look = (): void => { if (document.visibilityState === 'visible') turn(); };
-  document.addEventListener('visibilitychange', look);
-  turn();
+  const onVisibilityChange = (): void => { if (document.visibilityState === 'visible') tick(); };
+  document.addEventListener('visibilitychange', onVisibilityChange);
+  tick();
   return () => {
     clearTimeout(timer);
-    document.removeEventListener('visibilitychange', look);
+    document.removeEventListener('visibilitychange', onVisibilityChange);
   };
 }

@@ -2,7 +2,7 @@
 import { createContext } from 'preact';
 import { useContext, useEffect } from 'preact/hooks';
 import type { People, Profile, Team } from '../../model/contract/team';
-import { useAnswer } from './query_hooks';
+import { useQuery } from './query_hooks';
 
 const kPresenceEvery_ms = 30_000;
 
@@ -25,12 +25,12 @@ export const useProfile = (id: bigint | undefined): Profile | undefined => usePr
 // Makes no call if `roomId` is undefined.
 export function useMembers(roomId: bigint | undefined) {
   const { rooms } = useTeam();
-  return useAnswer(() => (roomId === undefined ? undefined : rooms.members(roomId)), [roomId, rooms.changes.value]);
+  return useQuery(() => (roomId === undefined ? undefined : rooms.members(roomId)), [roomId, rooms.changes.value]);
 }
 
 export function pollPresence(people: People): () => void {
-  const look = (): void => { if (document.visibilityState === 'visible') people.refresh(); };
-  const timer = setInterval(look, kPresenceEvery_ms);
-  document.addEventListener('visibilitychange', look);
-  return () => { clearInterval(timer); document.removeEventListener('visibilitychange', look); };
+  const refreshIfVisible = (): void => { if (document.visibilityState === 'visible') people.refresh(); };
+  const timer = setInterval(refreshIfVisible, kPresenceEvery_ms);
+  document.addEventListener('visibilitychange', refreshIfVisible);
+  return () => { clearInterval(timer); document.removeEventListener('visibilitychange', refreshIfVisible); };
 }

@@ -5,7 +5,7 @@ import { batch, computed, signal, type ReadonlySignal, type Signal } from '@prea
 import { createContext } from 'preact';
 import { useContext } from 'preact/hooks';
 import type { App, ConversationRow } from '../../model/contract/app';
-import { fragmentOf, placeOf, ticketOf, type Place, type Ticket } from './routes';
+import { fragmentOf, parseRoute, parseAccountLink, type Route, type AccountLink } from './routes';
 
 export type DialogName = 'switcher' | 'settings' | 'help' | 'invitations' | 'people' | 'log' | 'profile' | 'search' | 'rooms' | 'new_room' | 'room' | 'add_people' | 'pins' | 'files';
 
@@ -13,38 +13,38 @@ export interface Peer { readonly name: string; readonly id?: bigint; readonly co
 
 // `visit` identifies one opening of a conversation. The conversation's components are recreated only when it
 // changes.
-export interface Opened { readonly visit: number; readonly peer: Peer }
+export interface OpenConversation { readonly visit: number; readonly peer: Peer }
 
 export interface View {
   readonly app: App;
-  readonly opened: ReadonlySignal<Opened | null>;
+  readonly opened: ReadonlySignal<OpenConversation | null>;
   readonly clusterShown: ReadonlySignal<boolean>;
   readonly dialog: Signal<DialogName | null>;
   readonly toast: ReadonlySignal<string>;
   readonly composerFocus: Signal<number>; // Increment it to move the focus to the composer.
-  readonly sought: Signal<bigint | null>; // The message that the open conversation should jump to.
+  readonly jumpTarget: Signal<bigint | null>; // The message that the open conversation should jump to.
   readonly query: Signal<string>; // The last search query, kept so that the user can return to its results.
   readonly at: ReadonlySignal<'list' | 'conversation' | 'cluster'>;
-  readonly ticket: ReadonlySignal<Ticket | null>;
+  readonly accountLink: ReadonlySignal<AccountLink | null>;
   // Removes the link's code from the URL, once the link has been used or declined.
-  readonly dropTicket: () => void;
+  readonly dropAccountLink: () => void;
   isOpen(row: ConversationRow): boolean;
   readonly isSelf: (peer: string) => boolean;
   open(peer: Peer, messageId?: bigint): void;
   openRow(row: ConversationRow): void;
-  adoptConversation(id: bigint): void; // Adds the open conversation's id to the URL, once the id is known.
+  setConversationId(id: bigint): void; // Adds the open conversation's id to the URL, once the id is known.
   closeConversation(): void;
   toggleCluster(shown?: boolean): void;
-  say(text: string): void;
-  followAddress(): void;
-  leave(): void; // Closes everything at logout, so that the next user does not see it.
+  showToast(text: string): void;
+  syncFromUrl(): void;
+  reset(): void; // Closes everything at logout, so that the next user does not see it.
 }
 
 const kToast_ms = 2_600;
 
-function peerOf(place: Place): Peer | null {
-  if (place.peer === undefined) return null;
-  return place.conversationId === undefined ? { name: place.peer } : { name: place.peer, conversationId: place.conversationId };
+function peerOf(route: Route): Peer | null {
+  if (route.peer === undefined) return null;
+  return route.conversationId === undefined ? { name: route.peer } : { name: route.peer, conversationId: route.conversationId };
 }
 
 function samePeer(left: Peer | undefined, right: Peer): boolean {
@@ -67,15 +67,15 @@ export function peerOfRow(row: ConversationRow): Peer {
   return { name: row.peer, ...(row.id !== undefined && { conversationId: row.id }), ...(row.peerId !== undefined && { id: row.peerId }) };
 }
 
-function createToast(): { readonly toast: ReadonlySignal<string>; readonly say: (text: string) => void } {
+function createToast(): { readonly toast: ReadonlySignal<string>; readonly showToast: (text: string) => void } {
   const toast = signal('');
   let timer = 0;
-  const say = (text: string): void => {
+  const showToast = (text: string): void => {
     toast.value = text;
     clearTimeout(timer);
     timer = window.setTimeout(() => { toast.value = ''; }, kToast_ms);
   };
-  return { toast, say };
+  return { toast, showToast };
 }
 
 function addressOf(peer: Peer | undefined, cluster: boolean): string {
@@ -83,17 +83,17 @@ function addressOf(peer: Peer | undefined, cluster: boolean): string {
 }
 
 export function createView(app: App): View {
-  const start = placeOf(location.hash);
+  const start = parseRoute(location.hash);
   const startPeer = peerOf(start);
   let visits = 1;
-  const opened = signal<Opened | null>(startPeer === null ? null : { visit: visits, peer: startPeer });
+  const opened = signal<OpenConversation | null>(startPeer === null ? null : { visit: visits, peer: startPeer });
   const clusterShown = signal(start.cluster);
   const dialog = signal<DialogName | null>(null);
-  const { toast, say } = createToast();
+  const { toast, showToast } = createToast();
   const composerFocus = signal(0);
-  const sought = signal<bigint | null>(null);
+  const jumpTarget = signal<bigint | null>(null);
   const query = signal('');
-  const ticket = signal(ticketOf(location.hash));
+  const accountLink = signal(parseAccountLink(location.hash));
 
   const address = (): string => addressOf(opened.peek()?.peer, clusterShown.peek());
   const go = (): void => {
@@ -107,7 +107,7 @@ export function createView(app: App): View {
     batch(() => {
       show(withDetails(app, peer));
       dialog.value = null;
-      sought.value = messageId ?? null;
+      jumpTarget.value = messageId ?? null;
       if (messageId === undefined) composerFocus.value += 1;
       // If the window is too narrow for both, the conversation replaces the cluster view.
       if (!matchMedia('(min-width: 78em)').matches) clusterShown.value = false;
@@ -116,13 +116,13 @@ export function createView(app: App): View {
   };
 
   return {
-    app, opened, clusterShown, dialog, toast, composerFocus, open, say, ticket, sought, query,
-    dropTicket: () => { ticket.value = null; history.replaceState(null, '', address()); },
+    app, opened, clusterShown, dialog, toast, composerFocus, open, showToast, accountLink, jumpTarget, query,
+    dropAccountLink: () => { accountLink.value = null; history.replaceState(null, '', address()); },
     at: computed(() => (clusterShown.value ? 'cluster' : opened.value === null ? 'list' : 'conversation')),
     isOpen: (row) => samePeer(opened.value?.peer, peerOfRow(row)),
     isSelf: (peer) => app.session.value.kind === 'signed_in' && app.session.value.name === peer,
     openRow: (row) => { open(peerOfRow(row)); },
-    adoptConversation: (id) => {
+    setConversationId: (id) => {
       const now = opened.peek();
       if (now === null || now.peer.conversationId === id) return;
       opened.value = { visit: now.visit, peer: { ...now.peer, conversationId: id } };
@@ -130,19 +130,19 @@ export function createView(app: App): View {
     },
     closeConversation: () => { opened.value = null; go(); },
     toggleCluster: (shown) => { clusterShown.value = shown ?? !clusterShown.peek(); go(); },
-    leave: () => {
+    reset: () => {
       query.value = '';
       if (opened.peek() === null && !clusterShown.peek() && dialog.peek() === null) return;
       batch(() => { opened.value = null; clusterShown.value = false; dialog.value = null; });
-      if (ticket.peek() === null) history.replaceState(null, '', address());
+      if (accountLink.peek() === null) history.replaceState(null, '', address());
     },
-    followAddress: () => {
-      const place = placeOf(location.hash);
-      const peer = peerOf(place);
+    syncFromUrl: () => {
+      const route = parseRoute(location.hash);
+      const peer = peerOf(route);
       batch(() => {
         show(peer === null ? null : withDetails(app, peer));
-        clusterShown.value = place.cluster;
-        ticket.value = ticketOf(location.hash);
+        clusterShown.value = route.cluster;
+        accountLink.value = parseAccountLink(location.hash);
       });
     },
   };

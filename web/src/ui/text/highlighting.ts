@@ -13,14 +13,14 @@ const kExcerptChars = 400;
 // `marked` returns how many leading characters of a match to highlight.
 function split(text: string, pattern: RegExp, marked: (match: string) => number): string[] {
   const parts: string[] = [];
-  let taken = 0;
+  let consumed = 0;
   for (const match of text.matchAll(pattern)) {
     const length = marked(match[0]);
     if (length === 0) continue;
-    parts.push(text.slice(taken, match.index), match[0].slice(0, length));
-    taken = match.index + length;
+    parts.push(text.slice(consumed, match.index), match[0].slice(0, length));
+    consumed = match.index + length;
   }
-  return [...parts, text.slice(taken)];
+  return [...parts, text.slice(consumed)];
 }
 
 export function splitAtMentions(text: string, names: readonly string[]): string[] {
@@ -33,24 +33,24 @@ export const typedMention = (beforeCursor: string): string | undefined => kTyped
 // Splits `text` at the places where the words of one of the query's terms follow each other.
 function splitAtTerms(text: string, query: string): string[] {
   const words = searchWords(text);
-  const phrases = Array.from(query.replace(kFilter, ' ').matchAll(kTerm), ([term]) => ({ sought: searchWords(term), isPrefix: /\*["“”„«»]?$/u.test(term) }));
+  const phrases = Array.from(query.replace(kFilter, ' ').matchAll(kTerm), ([term]) => ({ termWords: searchWords(term), isPrefix: /\*["“”„«»]?$/u.test(term) }));
   const parts: string[] = [];
-  let taken = 0;
+  let consumed = 0;
   words.forEach(({ start }, at) => {
-    const matching = phrases.filter(({ sought, isPrefix }) => sought.length > 0 && sought.every(({ word }, offset) => {
+    const matching = phrases.filter(({ termWords, isPrefix }) => termWords.length > 0 && termWords.every(({ word }, offset) => {
       const found = words[at + offset]?.word;
-      return isPrefix && offset === sought.length - 1 ? found?.startsWith(word) : found === word;
+      return isPrefix && offset === termWords.length - 1 ? found?.startsWith(word) : found === word;
     }));
-    const end = Math.max(0, ...matching.map(({ sought }) => words[at + sought.length - 1]?.end ?? 0));
-    if (end <= taken) return;
-    parts.push(text.slice(taken, start), text.slice(Math.max(taken, start), end));
-    taken = end;
+    const end = Math.max(0, ...matching.map(({ termWords }) => words[at + termWords.length - 1]?.end ?? 0));
+    if (end <= consumed) return;
+    parts.push(text.slice(consumed, start), text.slice(Math.max(consumed, start), end));
+    consumed = end;
   });
-  return [...parts, text.slice(taken)];
+  return [...parts, text.slice(consumed)];
 }
 
 // Splits a search result at the query's terms. A long text is shortened to the part around the first match.
-export function splitAtSought(text: string, query: string): string[] {
+export function splitAtMatches(text: string, query: string): string[] {
   const [lead = '', first] = splitAtTerms(text, query);
   const letters = Array.from(text);
   const from = first === undefined || letters.length <= kExcerptChars ? 0 : Math.max(0, Array.from(lead).length - kLeadChars);

@@ -1,10 +1,10 @@
 // Texts that several views share.
 import type { Connection } from '../../model/contract/app';
-import type { Mark } from '../../model/contract/messages';
+import type { DeliveryStatus } from '../../model/contract/messages';
 import type { Room } from '../../model/contract/team';
 
-export function markName(mark: Mark): string {
-  switch (mark) {
+export function statusName(status: DeliveryStatus): string {
+  switch (status) {
     case 'queued': return 'Queued';
     case 'sending': return 'Sending';
     case 'retrying': return 'Retrying';
@@ -15,12 +15,12 @@ export function markName(mark: Mark): string {
 }
 
 // Whether the message is queued or being sent.
-export function isUnsent({ mark }: { readonly mark?: Mark }): boolean {
-  return mark === 'queued' || mark === 'sending' || mark === 'retrying';
+export function isUnsent({ status }: { readonly status?: DeliveryStatus }): boolean {
+  return status === 'queued' || status === 'sending' || status === 'retrying';
 }
 
-export function markMeaning(mark: Mark): string {
-  switch (mark) {
+export function statusDescription(status: DeliveryStatus): string {
+  switch (status) {
     case 'queued': return 'Queued. It will be sent automatically.';
     case 'sending': return 'Sending…';
     case 'retrying': return 'No response yet. Retrying without creating a duplicate.';

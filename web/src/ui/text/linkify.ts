@@ -45,15 +45,15 @@ export const hostOf = (url: URL): string => (url.protocol === 'mailto:' ? url.pa
 
 export function linkify(text: string): TextPiece[] {
   const pieces: TextPiece[] = [];
-  let taken = 0;
+  let consumed = 0;
   for (const match of text.matchAll(kCandidate)) {
     const shown = match[0].slice(0, trimmedLength(match[0]));
     const url = safeHref(/^www\./iu.test(shown) ? `https://${shown}` : shown);
     if (url === null) continue;
-    if (match.index > taken) pieces.push({ kind: 'text', text: text.slice(taken, match.index) });
+    if (match.index > consumed) pieces.push({ kind: 'text', text: text.slice(consumed, match.index) });
     pieces.push({ kind: 'link', text: shown, href: url.href, host: hostOf(url) });
-    taken = match.index + shown.length;
+    consumed = match.index + shown.length;
   }
-  if (taken < text.length) pieces.push({ kind: 'text', text: text.slice(taken) });
+  if (consumed < text.length) pieces.push({ kind: 'text', text: text.slice(consumed) });
   return pieces;
 }

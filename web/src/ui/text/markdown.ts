@@ -44,19 +44,19 @@ function joined(parts: readonly (Span | string)[]): Span[] {
   return runs.flatMap((run) => (typeof run === 'string' ? linkify(run) : run));
 }
 
-function stressed(stars: number, spans: readonly Span[]): Span {
-  return { kind: stars === 1 ? 'em' : 'strong', spans: stars === 3 ? [stressed(1, spans)] : spans };
+function emphasized(stars: number, spans: readonly Span[]): Span {
+  return { kind: stars === 1 ? 'em' : 'strong', spans: stars === 3 ? [emphasized(1, spans)] : spans };
 }
 
 export function spansOf(text: string): Span[] {
   const parts: (Span | string)[] = [];
   // Open emphasis markers. There is at most one of each length, which limits the nesting depth.
   let open: { readonly stars: number; readonly at: number }[] = [];
-  let taken = 0;
+  let consumed = 0;
   for (const match of text.matchAll(kToken)) {
     const [token, , code, name, address = ''] = match;
-    parts.push(text.slice(taken, match.index));
-    taken = match.index + token.length;
+    parts.push(text.slice(consumed, match.index));
+    consumed = match.index + token.length;
     if (code !== undefined) {
       parts.push({ kind: 'code', text: code });
     } else if (name !== undefined) {
@@ -71,7 +71,7 @@ export function spansOf(text: string): Span[] {
       // Three asterisks can close both an open * and an open **.
       const closed = !isAt(kCloses, text, match.index) ? [] : same ? [same] : stars === 3 && open.length === 2 ? [...open].reverse() : [];
       for (const each of closed) {
-        parts.push(stressed(each.stars, joined(parts.splice(each.at).slice(1))));
+        parts.push(emphasized(each.stars, joined(parts.splice(each.at).slice(1))));
         open = open.filter(({ at }) => at < each.at);
       }
       if (closed.length > 0) continue;
@@ -79,7 +79,7 @@ export function spansOf(text: string): Span[] {
       parts.push(token);
     }
   }
-  return joined([...parts, text.slice(taken)]);
+  return joined([...parts, text.slice(consumed)]);
 }
 
 export const plainText = (spans: readonly Span[]): string => spans.map((span) => ('spans' in span ? plainText(span.spans) : span.text)).join('');
@@ -94,7 +94,7 @@ export function blocksOf(text: string): Block[] {
   const endsFence = lines.map((line) => line.trimEnd() === '```');
   const lastFence = endsFence.lastIndexOf(true);
   const blocks: Block[] = [];
-  let taken = 0;
+  let consumed = 0;
   let at = 0;
   const run = (pattern: RegExp): string[] => {
     let end = at;
@@ -102,9 +102,9 @@ export function blocksOf(text: string): Block[] {
     return lines.slice(at, end);
   };
   const add = (block: Block, count: number): void => {
-    if (taken < at) blocks.push({ kind: 'text', spans: spansOf(`${lines.slice(taken, at).join('\n')}\n`) });
+    if (consumed < at) blocks.push({ kind: 'text', spans: spansOf(`${lines.slice(consumed, at).join('\n')}\n`) });
     blocks.push(block);
-    taken = at += count;
+    consumed = at += count;
   };
   while (at < lines.length) {
     const line = lines[at] ?? '';
@@ -122,6 +122,6 @@ export function blocksOf(text: string): Block[] {
       at += 1;
     }
   }
-  if (taken < at) blocks.push({ kind: 'text', spans: spansOf(lines.slice(taken).join('\n')) });
+  if (consumed < at) blocks.push({ kind: 'text', spans: spansOf(lines.slice(consumed).join('\n')) });
   return blocks;
 }

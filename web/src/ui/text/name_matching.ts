@@ -50,13 +50,13 @@ export function nextUnread(rows: readonly ConversationRow[], from: number, step:
   return null;
 }
 
-export interface Choosable { readonly key: string; readonly peer: { readonly name: string }; readonly gone: boolean }
+export interface Selectable { readonly key: string; readonly peer: { readonly name: string }; readonly gone: boolean }
 
 // Returns the index of the choice that Enter would open, or -1 if there is none yet. A manual selection wins,
 // even if the list has been reordered. Next comes an exact name match. The first choice is the default only
 // once the search has settled, because an exact match might still arrive.
-export function chosenAt(choices: readonly Choosable[], pattern: string, byHand: string | null, isSettled: boolean): number {
-  const chosen = choices.findIndex(({ key }) => key === byHand);
+export function selectedIndex(choices: readonly Selectable[], pattern: string, selectedKey: string | null, isSettled: boolean): number {
+  const chosen = choices.findIndex(({ key }) => key === selectedKey);
   if (chosen >= 0) return chosen;
   const named = choices.findIndex(({ peer, gone }) => !gone && peer.name === pattern.replace(/^@/u, ''));
   return named >= 0 || !isSettled ? named : Math.min(0, choices.length - 1);

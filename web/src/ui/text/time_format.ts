@@ -14,12 +14,12 @@ const formats = new Map<string, Intl.DateTimeFormat>();
 
 // Formats are cached, because creating one costs more than using it a hundred times.
 function format(key: string, options: Intl.DateTimeFormatOptions): Intl.DateTimeFormat {
-  let made = formats.get(key);
-  if (made === undefined) {
-    made = new Intl.DateTimeFormat(locale(), options);
-    formats.set(key, made);
+  let formatter = formats.get(key);
+  if (formatter === undefined) {
+    formatter = new Intl.DateTimeFormat(locale(), options);
+    formats.set(key, formatter);
   }
-  return made;
+  return formatter;
 }
 
 // Returns a sequential number for the local calendar day.
@@ -40,7 +40,7 @@ export function fullLabel(at: Date): string {
 }
 
 // For example "25 Dec 2026, 09:41".
-export function momentLabel(at: Date): string {
+export function dateTimeLabel(at: Date): string {
   return format('moment', { dateStyle: 'medium', timeStyle: 'short' }).format(at);
 }
 
