@@ -4,7 +4,12 @@ import ts from 'typescript-eslint';
 // Imports may only point down: ui -> model -> api. `layer` lists the modules that a layer must not import.
 const layer = (files, forbidden) => ({
   files,
-  rules: { 'no-restricted-imports': ['error', { patterns: [{ group: forbidden, message: 'imports go down only: ui, model, api' }] }] },
+  rules: {
+    'no-restricted-imports': [
+      'error',
+      { patterns: [{ group: forbidden, message: 'imports go down only: ui, model, api' }] },
+    ],
+  },
 });
 const globals = (names) => names.map((name) => ({ name, message: 'belongs to src/api or src/model' }));
 
@@ -13,12 +18,17 @@ export default ts.config(
   js.configs.recommended,
   ...ts.configs.strictTypeChecked,
   {
-    languageOptions: { parserOptions: { projectService: { allowDefaultProject: ['eslint.config.js', 'tools/*.mjs'] } } },
+    languageOptions: {
+      parserOptions: { projectService: { allowDefaultProject: ['eslint.config.js', 'tools/*.mjs'] } },
+    },
     rules: {
       'max-lines': ['error', 800],
       'max-lines-per-function': ['error', { max: 70, skipBlankLines: false }],
       '@typescript-eslint/restrict-template-expressions': ['error', { allowNumber: true }],
-      '@typescript-eslint/switch-exhaustiveness-check': ['error', { considerDefaultExhaustiveForUnions: true }],
+      '@typescript-eslint/switch-exhaustiveness-check': [
+        'error',
+        { considerDefaultExhaustiveForUnions: true },
+      ],
       // This rule cannot see changes that happen during an await, such as an abort or an incremented counter.
       '@typescript-eslint/no-unnecessary-condition': 'off',
       '@typescript-eslint/no-unused-vars': ['error', { varsIgnorePattern: '^_', argsIgnorePattern: '^_' }],
@@ -29,8 +39,23 @@ export default ts.config(
   layer(['src/ui/**'], ['**/api/**', '**/gen/**', '@connectrpc/*', '@bufbuild/*']),
   {
     files: ['src/ui/**'],
-    rules: { 'no-restricted-globals': ['error', ...globals(['fetch', 'localStorage', 'sessionStorage', 'indexedDB', 'BroadcastChannel'])] },
+    rules: {
+      'no-restricted-globals': [
+        'error',
+        ...globals(['fetch', 'localStorage', 'sessionStorage', 'indexedDB', 'BroadcastChannel']),
+      ],
+    },
   },
-  { files: ['test/**', 'e2e/**', 'e2e-node/**'], rules: { 'max-lines-per-function': 'off', '@typescript-eslint/no-non-null-assertion': 'off' } },
-  { files: ['eslint.config.js', 'tools/*.mjs'], ...ts.configs.disableTypeChecked, languageOptions: { ...ts.configs.disableTypeChecked.languageOptions, globals: { process: 'readonly', console: 'readonly', URL: 'readonly' } } },
+  {
+    files: ['test/**', 'e2e/**', 'e2e-node/**'],
+    rules: { 'max-lines-per-function': 'off', '@typescript-eslint/no-non-null-assertion': 'off' },
+  },
+  {
+    files: ['eslint.config.js', 'tools/*.mjs'],
+    ...ts.configs.disableTypeChecked,
+    languageOptions: {
+      ...ts.configs.disableTypeChecked.languageOptions,
+      globals: { process: 'readonly', console: 'readonly', URL: 'readonly' },
+    },
+  },
 );

@@ -14,10 +14,14 @@ function listFilesInServiceWorker(): Plugin {
     generateBundle(_options, bundle) {
       const worker = bundle['sw.js'];
       if (worker?.type !== 'chunk') throw new Error('the build made no sw.js');
-      const files = Object.keys(bundle).filter((name) => name.startsWith('assets/')).concat(readdirSync('public'));
-      for (const kind of ['.js', '.css']) if (!files.some((name) => name.endsWith(kind))) throw new Error(`no ${kind} for sw.js`);
+      const files = Object.keys(bundle)
+        .filter((name) => name.startsWith('assets/'))
+        .concat(readdirSync('public'));
+      for (const kind of ['.js', '.css'])
+        if (!files.some((name) => name.endsWith(kind))) throw new Error(`no ${kind} for sw.js`);
       const listed = JSON.stringify(['', ...files.sort()]);
-      if (!worker.code.includes('__PAGE_FILES__')) throw new Error('sw.js has no place for its list of files');
+      if (!worker.code.includes('__PAGE_FILES__'))
+        throw new Error('sw.js has no place for its list of files');
       worker.code = worker.code.replace('__PAGE_FILES__', () => listed);
     },
   };
@@ -31,7 +35,9 @@ function leaveOutProtobufJson(): Plugin {
     apply: 'build',
     transform(code, id) {
       if (!/@bufbuild\/protobuf\/dist\/esm\/(?:from|to)-json\.js$/u.test(id)) return null;
-      return (code.match(/^export function \w+/gmu) ?? []).map((head) => `${head}() { throw new Error('built without protobuf JSON'); }`).join('\n');
+      return (code.match(/^export function \w+/gmu) ?? [])
+        .map((head) => `${head}() { throw new Error('built without protobuf JSON'); }`)
+        .join('\n');
     },
   };
 }
@@ -42,7 +48,10 @@ function dropUnusedProtobufEnums(): Plugin {
   return {
     name: 'drop-unused-protobuf-enums',
     apply: 'build',
-    transform: (code, id) => (id.includes('/@bufbuild/protobuf/') ? code.replace(compiledEnum, 'export var $1 = /*@__PURE__*/ (function ($1) {\n$2return $1;\n})({});') : null),
+    transform: (code, id) =>
+      id.includes('/@bufbuild/protobuf/')
+        ? code.replace(compiledEnum, 'export var $1 = /*@__PURE__*/ (function ($1) {\n$2return $1;\n})({});')
+        : null,
   };
 }
 
@@ -52,7 +61,13 @@ function spellOutDescriptor(): Plugin {
   return {
     name: 'spell-out-descriptor',
     apply: 'build',
-    transform: (code, id) => (id.endsWith('/api_pb.ts') ? code.replace(/fileDesc\("([^"]+)"/u, (_call, base64: string) => `fileDesc(btoa(${JSON.stringify(atob(base64))})`) : null),
+    transform: (code, id) =>
+      id.endsWith('/api_pb.ts')
+        ? code.replace(
+            /fileDesc\("([^"]+)"/u,
+            (_call, base64: string) => `fileDesc(btoa(${JSON.stringify(atob(base64))})`,
+          )
+        : null,
   };
 }
 
@@ -61,7 +76,12 @@ const node = process.env['PARLEY_NODE'] ?? 'http://127.0.0.1:8080';
 
 export default defineConfig({
   base: './', // A proxy may serve the web app under a path.
-  plugins: [listFilesInServiceWorker(), leaveOutProtobufJson(), dropUnusedProtobufEnums(), spellOutDescriptor()],
+  plugins: [
+    listFilesInServiceWorker(),
+    leaveOutProtobufJson(),
+    dropUnusedProtobufEnums(),
+    spellOutDescriptor(),
+  ],
   esbuild: { jsx: 'automatic', jsxImportSource: 'preact' },
   server: { proxy: { '^/(parley\\.v1\\.|files/)': { target: node, changeOrigin: true } } },
   build: {

@@ -10,9 +10,12 @@ import { fileURLToPath } from 'node:url';
 import { freePort } from './free_port';
 import { freeze } from './freeze';
 
-const program = process.env['PARLEYD'] ?? fileURLToPath(new URL('../../build/release/parleyd', import.meta.url));
+const program =
+  process.env['PARLEYD'] ?? fileURLToPath(new URL('../../build/release/parleyd', import.meta.url));
 const running = new Set<ChildProcess>();
-process.once('exit', () => { for (const child of running) child.kill('SIGKILL'); });
+process.once('exit', () => {
+  for (const child of running) child.kill('SIGKILL');
+});
 
 export class RealNode {
   private child: ChildProcess | undefined;
@@ -38,7 +41,9 @@ export class RealNode {
     const { child } = this;
     if (!child || child.exitCode !== null || child.signalCode !== null) return;
     this.thaw();
-    const gone = new Promise((resolve) => { child.once('exit', resolve); });
+    const gone = new Promise((resolve) => {
+      child.once('exit', resolve);
+    });
     child.kill(how);
     await gone;
   }
@@ -78,7 +83,20 @@ export class RealCluster {
     const members = Array.from({ length: count }, (_, at) => `${String(at + 1)}=${address(at, 1)}`).join(',');
     const nodes = Array.from({ length: count }, (_, at) => {
       const id = String(at + 1);
-      const flags = ['--id', id, '--data', join(folder, `node-${id}`), '--client', address(at, 0), '--peer', address(at, 1), '--http', address(at, 2), '--cluster', members];
+      const flags = [
+        '--id',
+        id,
+        '--data',
+        join(folder, `node-${id}`),
+        '--client',
+        address(at, 0),
+        '--peer',
+        address(at, 1),
+        '--http',
+        address(at, 2),
+        '--cluster',
+        members,
+      ];
       return new RealNode(at + 1, `http://${address(at, 2)}`, flags, join(folder, `node-${id}.log`));
     });
     const cluster = new RealCluster(nodes, folder);
@@ -100,7 +118,9 @@ export class RealCluster {
         const answer = await fetch(`${node.origin}/readyz`).catch(() => undefined);
         if (answer?.ok) break;
         if (Date.now() > deadline) throw new Error(`node ${String(node.id)} is not ready:\n${node.logTail}`);
-        await new Promise((resolve) => { setTimeout(resolve, 20); });
+        await new Promise((resolve) => {
+          setTimeout(resolve, 20);
+        });
       }
     }
   }

@@ -2,13 +2,39 @@
 // details, deadlines, cancelling a stream, and resuming it at another node.
 import { randomBytes } from 'node:crypto';
 
-import { Code, ConnectError, createClient, type Client, type Interceptor, type Transport } from '@connectrpc/connect';
-import { createConnectTransport as createNodeTransport, createGrpcTransport, createGrpcWebTransport as createNodeGrpcWebTransport } from '@connectrpc/connect-node';
-import { createConnectTransport as createWebTransport, createGrpcWebTransport } from '@connectrpc/connect-web';
+import {
+  Code,
+  ConnectError,
+  createClient,
+  type Client,
+  type Interceptor,
+  type Transport,
+} from '@connectrpc/connect';
+import {
+  createConnectTransport as createNodeTransport,
+  createGrpcTransport,
+  createGrpcWebTransport as createNodeGrpcWebTransport,
+} from '@connectrpc/connect-node';
+import {
+  createConnectTransport as createWebTransport,
+  createGrpcWebTransport,
+} from '@connectrpc/connect-web';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 import { RequestIds } from '../src/api/request_ids';
-import { AccountService, ClusterService, ErrorInfoSchema, FileService, MemberChange, MessageService, Outcome, Registration, Role, RoomService, type ErrorInfo } from '../src/gen/parley/v1/api_pb';
+import {
+  AccountService,
+  ClusterService,
+  ErrorInfoSchema,
+  FileService,
+  MemberChange,
+  MessageService,
+  Outcome,
+  Registration,
+  Role,
+  RoomService,
+  type ErrorInfo,
+} from '../src/gen/parley/v1/api_pb';
 import { RealCluster } from './cluster';
 
 let cluster: RealCluster;
@@ -17,7 +43,9 @@ beforeAll(async () => {
   cluster = await RealCluster.start(3);
   await signUp('gRPC, proto'); // The first account is the admin, and the last admin cannot be deleted.
 });
-afterAll(async () => { await cluster.stop(); });
+afterAll(async () => {
+  await cluster.stop();
+});
 
 interface Clients {
   accounts: Client<typeof AccountService>;
@@ -28,15 +56,22 @@ interface Clients {
 }
 
 const kinds = {
-  'connect-web, JSON': (baseUrl, interceptors) => createWebTransport({ baseUrl, useBinaryFormat: false, interceptors }),
-  'connect-web, proto': (baseUrl, interceptors) => createWebTransport({ baseUrl, useBinaryFormat: true, interceptors }),
-  'connect-node, JSON': (baseUrl, interceptors) => createNodeTransport({ baseUrl, httpVersion: '1.1', useBinaryFormat: false, interceptors }),
-  'connect-node, proto': (baseUrl, interceptors) => createNodeTransport({ baseUrl, httpVersion: '1.1', useBinaryFormat: true, interceptors }),
-  'connect-node, HTTP/2': (baseUrl, interceptors) => createNodeTransport({ baseUrl, httpVersion: '2', interceptors }),
+  'connect-web, JSON': (baseUrl, interceptors) =>
+    createWebTransport({ baseUrl, useBinaryFormat: false, interceptors }),
+  'connect-web, proto': (baseUrl, interceptors) =>
+    createWebTransport({ baseUrl, useBinaryFormat: true, interceptors }),
+  'connect-node, JSON': (baseUrl, interceptors) =>
+    createNodeTransport({ baseUrl, httpVersion: '1.1', useBinaryFormat: false, interceptors }),
+  'connect-node, proto': (baseUrl, interceptors) =>
+    createNodeTransport({ baseUrl, httpVersion: '1.1', useBinaryFormat: true, interceptors }),
+  'connect-node, HTTP/2': (baseUrl, interceptors) =>
+    createNodeTransport({ baseUrl, httpVersion: '2', interceptors }),
   'gRPC, proto': (baseUrl, interceptors) => createGrpcTransport({ baseUrl, interceptors }),
-  'gRPC, JSON': (baseUrl, interceptors) => createGrpcTransport({ baseUrl, useBinaryFormat: false, interceptors }),
+  'gRPC, JSON': (baseUrl, interceptors) =>
+    createGrpcTransport({ baseUrl, useBinaryFormat: false, interceptors }),
   'gRPC-Web, as browsers': (baseUrl, interceptors) => createGrpcWebTransport({ baseUrl, interceptors }),
-  'gRPC-Web, HTTP/2': (baseUrl, interceptors) => createNodeGrpcWebTransport({ baseUrl, httpVersion: '2', interceptors }),
+  'gRPC-Web, HTTP/2': (baseUrl, interceptors) =>
+    createNodeGrpcWebTransport({ baseUrl, httpVersion: '2', interceptors }),
 } satisfies Record<string, (baseUrl: string, interceptors: Interceptor[]) => Transport>;
 
 function clients(kind: keyof typeof kinds, at: number, token = '', called?: Set<string>): Clients {
@@ -46,19 +81,34 @@ function clients(kind: keyof typeof kinds, at: number, token = '', called?: Set<
     return next(request);
   };
   const transport = kinds[kind](cluster.node(at).origin, [authorize]);
-  return { accounts: createClient(AccountService, transport), messages: createClient(MessageService, transport), rooms: createClient(RoomService, transport), files: createClient(FileService, transport), cluster: createClient(ClusterService, transport) };
+  return {
+    accounts: createClient(AccountService, transport),
+    messages: createClient(MessageService, transport),
+    rooms: createClient(RoomService, transport),
+    files: createClient(FileService, transport),
+    cluster: createClient(ClusterService, transport),
+  };
 }
 
 let names = 0;
 const newName = (): string => `person-${(++names).toString()}`;
 
-async function signUp(kind: keyof typeof kinds, at = 0): Promise<Clients & { name: string; id: bigint; token: string }> {
+async function signUp(
+  kind: keyof typeof kinds,
+  at = 0,
+): Promise<Clients & { name: string; id: bigint; token: string }> {
   const name = newName();
-  const { account, token } = await clients(kind, at).accounts.createAccount({ name, password: 'a password', requestId: ids.make() });
+  const { account, token } = await clients(kind, at).accounts.createAccount({
+    name,
+    password: 'a password',
+    requestId: ids.make(),
+  });
   return { ...clients(kind, at, token), name, id: account!.id, token };
 }
 
-async function errorOf(call: Promise<unknown>): Promise<{ code: Code; info: ErrorInfo | undefined; message: string }> {
+async function errorOf(
+  call: Promise<unknown>,
+): Promise<{ code: Code; info: ErrorInfo | undefined; message: string }> {
   try {
     await call;
   } catch (error) {
@@ -85,21 +135,38 @@ async function callAccess(nobody: Clients, { accounts }: Clients): Promise<void>
   expect((await nobody.accounts.getRegistration({})).registration).toBe(Registration.OPEN);
   const code = '0'.repeat(32);
   expect((await errorOf(nobody.accounts.getLink({ code }))).info?.reason).toBe('LINK_NOT_FOUND');
-  expect((await errorOf(nobody.accounts.resetPassword({ code, newPassword: 'another one', requestId: ids.make() }))).info?.reason).toBe('LINK_NOT_FOUND');
+  expect(
+    (
+      await errorOf(
+        nobody.accounts.resetPassword({ code, newPassword: 'another one', requestId: ids.make() }),
+      )
+    ).info?.reason,
+  ).toBe('LINK_NOT_FOUND');
   await accounts.endSessions({ requestId: ids.make() });
   expect((await accounts.listSessions({})).sessions).toMatchObject([{ current: true }]);
 }
 
-async function callRooms(guest: Clients, { accounts, rooms, messages }: Clients, guestId: bigint): Promise<void> {
+async function callRooms(
+  guest: Clients,
+  { accounts, rooms, messages }: Clients,
+  guestId: bigint,
+): Promise<void> {
   const displayName = `Zoë ${newName()}`;
   await guest.accounts.setProfile({ displayName, requestId: ids.make() });
   expect((await accounts.getProfiles({ accountIds: [guestId] })).profiles).toMatchObject([{ displayName }]);
-  expect((await accounts.findPeople({ query: displayName })).profiles).toMatchObject([{ accountId: guestId }]);
+  expect((await accounts.findPeople({ query: displayName })).profiles).toMatchObject([
+    { accountId: guestId },
+  ]);
 
   const { roomId } = await rooms.createRoom({ name: newName(), requestId: ids.make() });
   await rooms.updateRoom({ roomId, topic: 'plans', requestId: ids.make() });
   await guest.rooms.joinRoom({ roomId, requestId: ids.make() });
-  await rooms.changeMembers({ roomId, change: MemberChange.MAKE_OWNER, accountIds: [guestId], requestId: ids.make() });
+  await rooms.changeMembers({
+    roomId,
+    change: MemberChange.MAKE_OWNER,
+    accountIds: [guestId],
+    requestId: ids.make(),
+  });
   expect((await rooms.listMembers({ roomId })).members).toMatchObject([{ owner: true }, { owner: true }]);
 
   const { position: messageId } = await messages.sendMessage({ roomId, body: 'May', requestId: ids.make() });
@@ -107,22 +174,39 @@ async function callRooms(guest: Clients, { accounts, rooms, messages }: Clients,
   await messages.react({ messageId, emoji: '👍', requestId: ids.make() });
   await messages.pinMessage({ messageId, requestId: ids.make() });
   await guest.rooms.markRoomRead({ roomId, requestId: ids.make() });
-  expect(await messages.getMessage({ messageId })).toMatchObject({ message: { details: { pinned: true, reactions: [{ mine: true }] } }, earlier: [{ body: 'May' }], readByCount: 1 });
-  await expect.poll(async () => (await messages.searchMessages({ query: 'june' })).hits, { timeout: 20_000 }).toHaveLength(1);
+  expect(await messages.getMessage({ messageId })).toMatchObject({
+    message: { details: { pinned: true, reactions: [{ mine: true }] } },
+    earlier: [{ body: 'May' }],
+    readByCount: 1,
+  });
+  await expect
+    .poll(async () => (await messages.searchMessages({ query: 'june' })).hits, { timeout: 20_000 })
+    .toHaveLength(1);
   await messages.retractMessage({ messageId, requestId: ids.make() });
 
   await rooms.muteRoom({ roomId, muted: true, requestId: ids.make() });
   await guest.rooms.leaveRoom({ roomId, requestId: ids.make() });
-  expect((await rooms.getRoom({ roomId })).room).toMatchObject({ topic: 'plans', memberCount: 1, seat: { muted: true } });
+  expect((await rooms.getRoom({ roomId })).room).toMatchObject({
+    topic: 'plans',
+    memberCount: 1,
+    seat: { muted: true },
+  });
   expect((await guest.rooms.listRooms({ joinedOnly: true })).rooms).toEqual([]);
 }
 
 async function callFiles({ files, messages }: Clients, guest: Clients, recipient: string): Promise<void> {
   const data = randomBytes(262_144);
-  const { fileId } = await files.createFile({ name: 'a.png', sizeBytes: BigInt(data.length), requestId: ids.make() });
+  const { fileId } = await files.createFile({
+    name: 'a.png',
+    sizeBytes: BigInt(data.length),
+    requestId: ids.make(),
+  });
   await files.writeFile({ fileId, data });
   await messages.sendMessage({ recipient, fileIds: [fileId], requestId: ids.make() });
-  expect(await guest.files.getFile({ fileId })).toMatchObject({ complete: true, file: { mediaType: 'image/png' } });
+  expect(await guest.files.getFile({ fileId })).toMatchObject({
+    complete: true,
+    file: { mediaType: 'image/png' },
+  });
   expect(data.equals((await guest.files.readFile({ fileId })).data)).toBe(true);
   expect((await guest.files.listFiles({})).messages).toMatchObject([{ body: 'a.png' }]);
   await files.setPicture({ fileId, requestId: ids.make() });
@@ -136,14 +220,23 @@ describe.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s', (kind) => {
     const called = new Set<string>();
     const nobody = clients(kind, 0, '', called);
     const [alice, bob] = [newName(), newName()];
-    const created = await nobody.accounts.createAccount({ name: alice, password: 'a password', requestId: ids.make() });
+    const created = await nobody.accounts.createAccount({
+      name: alice,
+      password: 'a password',
+      requestId: ids.make(),
+    });
     expect(created.account).toMatchObject({ name: alice });
     expect(created.position > 0n && created.expiresAt !== undefined && created.token !== '').toBe(true);
     await nobody.accounts.createAccount({ name: bob, password: 'a password', requestId: ids.make() });
     const login = await nobody.accounts.logIn({ name: alice, password: 'a password' });
     const a = clients(kind, 1, created.token, called);
     const other = clients(kind, 2, login.token, called);
-    const b = clients(kind, 2, (await nobody.accounts.logIn({ name: bob, password: 'a password' })).token, called);
+    const b = clients(
+      kind,
+      2,
+      (await nobody.accounts.logIn({ name: bob, password: 'a password' })).token,
+      called,
+    );
 
     expect((await a.accounts.getAccount({ name: bob })).account).toMatchObject({ name: bob });
     const found = await a.accounts.listAccounts({ pattern: alice, pageSize: 5 });
@@ -160,38 +253,71 @@ describe.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s', (kind) => {
     const body = 'grüß dich 👋 <b>';
     const requestId = ids.make();
     const sent = await a.messages.sendMessage({ recipient: bob, body, requestId });
-    expect(sent.message).toMatchObject({ sender: alice, recipient: bob, body, read: false, requestId, id: sent.position });
+    expect(sent.message).toMatchObject({
+      sender: alice,
+      recipient: bob,
+      body,
+      read: false,
+      requestId,
+      id: sent.position,
+    });
     expect((await a.messages.sendMessage({ recipient: bob, body, requestId })).position).toBe(sent.position);
     const many = await a.messages.sendMessages({
       messages: ['one', 'two'].map((text) => ({ recipient: alice, body: text, requestId: ids.make() })),
     });
-    expect(many.results.map((result) => [result.position > sent.position, result.failure])).toEqual([[true, undefined], [true, undefined]]);
+    expect(many.results.map((result) => [result.position > sent.position, result.failure])).toEqual([
+      [true, undefined],
+      [true, undefined],
+    ]);
     const event = await nextOf(events, ({ event: each }) => each.case !== 'heartbeat');
-    expect(event).toMatchObject({ position: sent.position, requestId: '', event: { case: 'message', value: { body, sender: alice, requestId: '' } } });
+    expect(event).toMatchObject({
+      position: sent.position,
+      requestId: '',
+      event: { case: 'message', value: { body, sender: alice, requestId: '' } },
+    });
     end.abort();
 
     const page = await b.messages.listMessages({ peer: alice, newestFirst: true, pageSize: 10 });
     expect(page.messages.map((message) => message.id)).toEqual([sent.position]);
     const conversations = await b.messages.listConversations({ pageSize: 10 });
-    expect(conversations.conversations).toMatchObject([{ peer: alice, peerGone: false, unreadCount: 1, lastMessage: { body } }]);
+    expect(conversations.conversations).toMatchObject([
+      { peer: alice, peerGone: false, unreadCount: 1, lastMessage: { body } },
+    ]);
     const unread = await b.messages.getUnreadCounts({});
     expect([unread.total, unread.counts.map((count) => count.unreadCount)]).toEqual([1n, [1]]);
-    expect((await b.messages.markRead({ messageIds: [sent.position], requestId: ids.make() })).messageIds).toEqual([sent.position]);
+    expect(
+      (await b.messages.markRead({ messageIds: [sent.position], requestId: ids.make() })).messageIds,
+    ).toEqual([sent.position]);
     expect((await b.messages.getUnreadCounts({})).total).toBe(0n);
-    expect((await a.messages.listMessages({ conversationId: sent.message!.conversationId })).messages[0]?.read).toBe(true);
-    expect((await b.messages.deleteMessages({ messageIds: [sent.position], requestId: ids.make() })).messageIds).toEqual([sent.position]);
+    expect(
+      (await a.messages.listMessages({ conversationId: sent.message!.conversationId })).messages[0]?.read,
+    ).toBe(true);
+    expect(
+      (await b.messages.deleteMessages({ messageIds: [sent.position], requestId: ids.make() })).messageIds,
+    ).toEqual([sent.position]);
     expect((await b.messages.listMessages({ peer: alice })).messages).toEqual([]);
 
     // The nodes of a new cluster announce their addresses through the log, shortly after they start serving.
-    const addresses = async (): Promise<string[]> => (await a.cluster.getStatus({})).nodes.map((node) => node.httpAddr);
-    await expect.poll(addresses, { timeout: 20_000 }).toEqual(cluster.nodes.map((node) => node.origin.replace('http://', '')));
+    const addresses = async (): Promise<string[]> =>
+      (await a.cluster.getStatus({})).nodes.map((node) => node.httpAddr);
+    await expect
+      .poll(addresses, { timeout: 20_000 })
+      .toEqual(cluster.nodes.map((node) => node.origin.replace('http://', '')));
     // Poll, because during an election there is no leader and the leader id is 0.
     const namesWhoLeads = async (): Promise<boolean> => {
       const { nodes, leaderId } = await a.cluster.getStatus({});
-      return nodes.filter((node) => node.role === Role.LEADER).map((node) => node.id).join() === leaderId.toString();
+      return (
+        nodes
+          .filter((node) => node.role === Role.LEADER)
+          .map((node) => node.id)
+          .join() === leaderId.toString()
+      );
     };
     await expect.poll(namesWhoLeads, { timeout: 60_000 }).toBe(true);
-    const watched = await first(a.cluster.watchStatus({ intervalMs: 100 }), ({ status: each }) => (each?.commitIndex ?? 0n) >= sent.position);
+    const watched = await first(
+      a.cluster.watchStatus({ intervalMs: 100 }),
+      ({ status: each }) => (each?.commitIndex ?? 0n) >= sent.position,
+    );
     expect(watched.status?.nodeId).toBe(2);
 
     const admin = [
@@ -211,58 +337,104 @@ describe.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s', (kind) => {
     await callRooms(a, b, created.account!.id);
     await callFiles(a, b, bob);
 
-    await a.accounts.changePassword({ password: 'a password', newPassword: 'another one', requestId: ids.make() });
+    await a.accounts.changePassword({
+      password: 'a password',
+      newPassword: 'another one',
+      requestId: ids.make(),
+    });
     expect((await errorOf(other.accounts.getAccount({ name: bob }))).info?.reason).toBe('SESSION_ENDED');
     await b.accounts.logOut({ requestId: ids.make() });
     expect((await errorOf(b.messages.getUnreadCounts({}))).code).toBe(Code.Unauthenticated);
     await a.accounts.deleteAccount({ password: 'another one', requestId: ids.make() });
-    expect((await errorOf(nobody.accounts.logIn({ name: alice, password: 'another one' }))).info?.reason).toBe('WRONG_NAME_OR_PASSWORD');
+    expect(
+      (await errorOf(nobody.accounts.logIn({ name: alice, password: 'another one' }))).info?.reason,
+    ).toBe('WRONG_NAME_OR_PASSWORD');
 
-    const all = [AccountService, MessageService, RoomService, FileService, ClusterService].flatMap((service) => service.methods.map((method) => `${service.typeName}/${method.name}`));
+    const all = [AccountService, MessageService, RoomService, FileService, ClusterService].flatMap(
+      (service) => service.methods.map((method) => `${service.typeName}/${method.name}`),
+    );
     expect([...called].sort()).toEqual(all.sort());
   });
 
   test('errors carry their details', async () => {
     const alice = await signUp(kind);
     const nobody = clients(kind, 1);
-    expect(await errorOf(alice.messages.sendMessage({ recipient: 'nobody-at-all', body: 'hello', requestId: ids.make() }))).toMatchObject({
+    expect(
+      await errorOf(
+        alice.messages.sendMessage({ recipient: 'nobody-at-all', body: 'hello', requestId: ids.make() }),
+      ),
+    ).toMatchObject({
       code: Code.NotFound,
       message: 'Recipient does not exist.',
       info: { reason: 'RECIPIENT_NOT_FOUND', outcome: Outcome.REFUSED, field: 'recipient' },
     });
-    const final = await errorOf(nobody.accounts.createAccount({ name: alice.name, password: 'another one', requestId: ids.make() }));
-    expect(final).toMatchObject({ code: Code.AlreadyExists, info: { reason: 'NAME_TAKEN', outcome: Outcome.REFUSED } });
-    const bad = await errorOf(alice.messages.sendMessage({ recipient: alice.name, body: 'x'.repeat(20_000), requestId: ids.make() }));
-    expect(bad).toMatchObject({ code: Code.InvalidArgument, info: { reason: 'INVALID_BODY', field: 'body', position: 0n } });
+    const final = await errorOf(
+      nobody.accounts.createAccount({ name: alice.name, password: 'another one', requestId: ids.make() }),
+    );
+    expect(final).toMatchObject({
+      code: Code.AlreadyExists,
+      info: { reason: 'NAME_TAKEN', outcome: Outcome.REFUSED },
+    });
+    const bad = await errorOf(
+      alice.messages.sendMessage({ recipient: alice.name, body: 'x'.repeat(20_000), requestId: ids.make() }),
+    );
+    expect(bad).toMatchObject({
+      code: Code.InvalidArgument,
+      info: { reason: 'INVALID_BODY', field: 'body', position: 0n },
+    });
     expect(bad.info?.limit).not.toBe('');
-    expect(await errorOf(nobody.messages.getUnreadCounts({}))).toMatchObject({ code: Code.Unauthenticated, info: { reason: 'TOKEN_MISSING' } });
-    expect(await errorOf(clients(kind, 2, 'rubbish').messages.getUnreadCounts({}))).toMatchObject({ code: Code.Unauthenticated, info: { reason: 'TOKEN_MALFORMED' } });
+    expect(await errorOf(nobody.messages.getUnreadCounts({}))).toMatchObject({
+      code: Code.Unauthenticated,
+      info: { reason: 'TOKEN_MISSING' },
+    });
+    expect(await errorOf(clients(kind, 2, 'rubbish').messages.getUnreadCounts({}))).toMatchObject({
+      code: Code.Unauthenticated,
+      info: { reason: 'TOKEN_MALFORMED' },
+    });
     const hourAhead = new RequestIds(() => Date.now() + 3_600_000);
-    const sendAhead = (): ReturnType<typeof errorOf> => errorOf(alice.messages.sendMessage({ recipient: alice.name, body: 'hello', requestId: hourAhead.make() }));
+    const sendAhead = (): ReturnType<typeof errorOf> =>
+      errorOf(
+        alice.messages.sendMessage({ recipient: alice.name, body: 'hello', requestId: hourAhead.make() }),
+      );
     let ahead = await sendAhead();
     // The outcome is unknown if the node had to forward the write to a second leader, because the first may
     // have received it.
     while (ahead.info?.outcome === Outcome.UNKNOWN) ahead = await sendAhead();
-    expect(ahead).toMatchObject({ code: Code.FailedPrecondition, info: { reason: 'REQUEST_ID_AHEAD', outcome: Outcome.REFUSED } });
+    expect(ahead).toMatchObject({
+      code: Code.FailedPrecondition,
+      info: { reason: 'REQUEST_ID_AHEAD', outcome: Outcome.REFUSED },
+    });
     expect(Math.abs(Number(ahead.info?.serverTime?.seconds) * 1000 - Date.now()) < 30_000).toBe(true);
     // A stream's error arrives in its last envelope.
-    expect(await errorOf(first(nobody.messages.watch({}), () => true))).toMatchObject({ code: Code.Unauthenticated, info: { reason: 'TOKEN_MISSING' } });
-    expect(await errorOf(first(alice.cluster.watchStatus({ intervalMs: 1 }), () => true))).toMatchObject({ code: Code.InvalidArgument, info: { reason: 'INVALID_INTERVAL', field: 'interval_ms' } });
+    expect(await errorOf(first(nobody.messages.watch({}), () => true))).toMatchObject({
+      code: Code.Unauthenticated,
+      info: { reason: 'TOKEN_MISSING' },
+    });
+    expect(await errorOf(first(alice.cluster.watchStatus({ intervalMs: 1 }), () => true))).toMatchObject({
+      code: Code.InvalidArgument,
+      info: { reason: 'INVALID_INTERVAL', field: 'interval_ms' },
+    });
   });
 
   test('cancelling a stream leaves the connection usable', async () => {
     const alice = await signUp(kind);
     for (let turn = 0; turn < 20; ++turn) {
       const end = new AbortController();
-      const ended = await errorOf((async () => {
-        for await (const response of alice.messages.watch({}, { signal: end.signal })) {
-          expect(response.event.case).toBe('heartbeat');
-          end.abort();
-        }
-      })());
+      const ended = await errorOf(
+        (async () => {
+          for await (const response of alice.messages.watch({}, { signal: end.signal })) {
+            expect(response.event.case).toBe('heartbeat');
+            end.abort();
+          }
+        })(),
+      );
       expect(ended.code).toBe(Code.Canceled);
     }
-    const sent = await alice.messages.sendMessage({ recipient: alice.name, body: 'still here', requestId: ids.make() });
+    const sent = await alice.messages.sendMessage({
+      recipient: alice.name,
+      body: 'still here',
+      requestId: ids.make(),
+    });
     expect(sent.message?.read).toBe(true);
   });
 
@@ -271,7 +443,16 @@ describe.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s', (kind) => {
     const bob = await signUp(kind, 1);
     const sent: bigint[] = [];
     const send = async (count: number): Promise<void> => {
-      for (let number = 0; number < count; ++number) sent.push((await alice.messages.sendMessage({ recipient: bob.name, body: number.toString(), requestId: ids.make() })).position);
+      for (let number = 0; number < count; ++number)
+        sent.push(
+          (
+            await alice.messages.sendMessage({
+              recipient: bob.name,
+              body: number.toString(),
+              requestId: ids.make(),
+            })
+          ).position,
+        );
     };
     const start = await first(bob.messages.watch({}), (response) => response.event.case === 'heartbeat');
     const clusterId = start.event.case === 'heartbeat' ? start.event.value.asOf!.clusterId : '';
@@ -283,15 +464,20 @@ describe.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s', (kind) => {
       const sending = send(5); // Some of these are committed while no stream is open.
       const end = new AbortController();
       const messages = clients(kind, turn % 3, bob.token).messages;
-      await errorOf((async () => {
-        for await (const response of messages.watch({ afterPosition: position, clusterId }, { signal: end.signal })) {
-          isOrdered &&= response.position >= position;
-          position = response.position;
-          if (response.event.case !== 'message') continue;
-          heard.push(response.event.value.id);
-          if (heard.length % 10 === 7) end.abort();
-        }
-      })());
+      await errorOf(
+        (async () => {
+          for await (const response of messages.watch(
+            { afterPosition: position, clusterId },
+            { signal: end.signal },
+          )) {
+            isOrdered &&= response.position >= position;
+            position = response.position;
+            if (response.event.case !== 'message') continue;
+            heard.push(response.event.value.id);
+            if (heard.length % 10 === 7) end.abort();
+          }
+        })(),
+      );
       await sending;
     }
     await first(bob.messages.watch({ afterPosition: position, clusterId }), (response) => {
@@ -300,7 +486,10 @@ describe.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s', (kind) => {
     });
     expect(heard).toEqual(sent);
     expect(isOrdered).toBe(true);
-    const resync = await first(bob.messages.watch({ afterPosition: position, clusterId: 'another cluster' }), () => true);
+    const resync = await first(
+      bob.messages.watch({ afterPosition: position, clusterId: 'another cluster' }),
+      () => true,
+    );
     expect(resync.event.case).toBe('resync');
   });
 });
@@ -310,37 +499,55 @@ describe('deadlines', () => {
   const raw = (origin: string, token: string, timeout: string, body: unknown): Promise<Response> =>
     fetch(`${origin}/parley.v1.MessageService/SendMessage`, {
       method: 'POST',
-      headers: { 'content-type': 'application/json', 'connect-protocol-version': '1', 'connect-timeout-ms': timeout, authorization: `Bearer ${token}` },
+      headers: {
+        'content-type': 'application/json',
+        'connect-protocol-version': '1',
+        'connect-timeout-ms': timeout,
+        authorization: `Bearer ${token}`,
+      },
       body: JSON.stringify(body),
     });
 
-  test.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s: a write that cannot be committed fails at its deadline', async (kind) => {
-    const alice = await signUp(kind);
-    const request = { recipient: alice.name, body: 'hello', requestId: ids.make() };
-    for (let wasQuick = false; !wasQuick;) {
-      const start_ms = Date.now();
-      try {
-        for (const node of cluster.nodes.slice(1)) await node.freeze();
-        const failed = await errorOf(alice.messages.sendMessage(request, { timeoutMs: 400 }));
-        // Use a raw request without a client-side timeout, to see the node's own response at the deadline.
-        const answer = await raw(cluster.node(0).origin, alice.token, '400', request);
-        const said: unknown = await answer.json();
-        // After this long without a leader, a node refuses at once instead. Then the test tries again.
-        wasQuick = Date.now() - start_ms < 2_000;
-        if (wasQuick) expect([failed.code, answer.status, said]).toMatchObject([Code.DeadlineExceeded, 504, { code: 'deadline_exceeded' }]);
-      } finally {
-        for (const node of cluster.nodes) node.thaw();
+  test.each(Object.keys(kinds) as (keyof typeof kinds)[])(
+    '%s: a write that cannot be committed fails at its deadline',
+    async (kind) => {
+      const alice = await signUp(kind);
+      const request = { recipient: alice.name, body: 'hello', requestId: ids.make() };
+      for (let wasQuick = false; !wasQuick; ) {
+        const start_ms = Date.now();
+        try {
+          for (const node of cluster.nodes.slice(1)) await node.freeze();
+          const failed = await errorOf(alice.messages.sendMessage(request, { timeoutMs: 400 }));
+          // Use a raw request without a client-side timeout, to see the node's own response at the deadline.
+          const answer = await raw(cluster.node(0).origin, alice.token, '400', request);
+          const said: unknown = await answer.json();
+          // After this long without a leader, a node refuses at once instead. Then the test tries again.
+          wasQuick = Date.now() - start_ms < 2_000;
+          if (wasQuick)
+            expect([failed.code, answer.status, said]).toMatchObject([
+              Code.DeadlineExceeded,
+              504,
+              { code: 'deadline_exceeded' },
+            ]);
+        } finally {
+          for (const node of cluster.nodes) node.thaw();
+        }
+        await cluster.isReady();
       }
-      await cluster.isReady();
-    }
-    // A retry with the same request id settles the unknown outcome, and the message exists once.
-    await expect.poll(async () => (await alice.messages.sendMessage(request)).position > 0n, { timeout: 20_000 }).toBe(true);
-    expect((await alice.messages.listMessages({ peer: alice.name })).messages.length).toBe(1);
-  });
+      // A retry with the same request id settles the unknown outcome, and the message exists once.
+      await expect
+        .poll(async () => (await alice.messages.sendMessage(request)).position > 0n, { timeout: 20_000 })
+        .toBe(true);
+      expect((await alice.messages.listMessages({ peer: alice.name })).messages.length).toBe(1);
+    },
+  );
 
   test('a timeout header that is not a number is refused', async () => {
     const alice = await signUp('connect-web, JSON');
-    const answer = await raw(cluster.node(0).origin, alice.token, '1s', { recipient: alice.name, body: 'hello' });
+    const answer = await raw(cluster.node(0).origin, alice.token, '1s', {
+      recipient: alice.name,
+      body: 'hello',
+    });
     expect([answer.status, await answer.json()]).toMatchObject([400, { code: 'invalid_argument' }]);
   });
 });

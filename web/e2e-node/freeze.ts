@@ -17,8 +17,15 @@ export async function freeze(child: ChildProcess | undefined): Promise<void> {
   if (!child?.kill('SIGSTOP')) return; // The process has exited.
   const tasks = `/proc/${String(child.pid)}/task`;
   const deadline = Date.now() + 30_000;
-  while (child.exitCode === null && child.signalCode === null && readdirSync(tasks).some((id) => stillRuns(tasks, id))) {
-    if (Date.now() > deadline) throw new Error(`process ${String(child.pid)} did not stop within 30 s of SIGSTOP`);
-    await new Promise((resolve) => { setTimeout(resolve, 2); });
+  while (
+    child.exitCode === null &&
+    child.signalCode === null &&
+    readdirSync(tasks).some((id) => stillRuns(tasks, id))
+  ) {
+    if (Date.now() > deadline)
+      throw new Error(`process ${String(child.pid)} did not stop within 30 s of SIGSTOP`);
+    await new Promise((resolve) => {
+      setTimeout(resolve, 2);
+    });
   }
 }

@@ -2,9 +2,27 @@
 import { once } from 'node:events';
 import { connect } from 'node:http2';
 
-import { create, fromBinary, toBinary, type DescMessage, type DescMethodServerStreaming, type DescMethodUnary, type MessageInitShape, type MessageShape } from '@bufbuild/protobuf';
+import {
+  create,
+  fromBinary,
+  toBinary,
+  type DescMessage,
+  type DescMethodServerStreaming,
+  type DescMethodUnary,
+  type MessageInitShape,
+  type MessageShape,
+} from '@bufbuild/protobuf';
 import { findTrailerError } from '@connectrpc/connect/protocol-grpc';
-import { Client, compressionAlgorithms, credentials, Metadata, status, type ClientOptions, type ClientReadableStream, type ServiceError } from '@grpc/grpc-js';
+import {
+  Client,
+  compressionAlgorithms,
+  credentials,
+  Metadata,
+  status,
+  type ClientOptions,
+  type ClientReadableStream,
+  type ServiceError,
+} from '@grpc/grpc-js';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { AccountService, ErrorInfoSchema, MessageService, type ErrorInfo } from '../src/gen/parley/v1/api_pb';
@@ -13,8 +31,12 @@ import { RealCluster } from './cluster';
 const kPatience_ms = 120_000;
 const kLongest = 16_384; // The largest message body, in bytes.
 let cluster: RealCluster;
-beforeAll(async () => { cluster = await RealCluster.start(1); });
-afterAll(async () => { await cluster.stop(); });
+beforeAll(async () => {
+  cluster = await RealCluster.start(1);
+});
+afterAll(async () => {
+  await cluster.stop();
+});
 
 const { sendMessage, listMessages, getUnreadCounts, watch } = MessageService.method;
 let names = 0;
@@ -26,17 +48,27 @@ class Person {
   readonly client: Client;
 
   constructor(options: ClientOptions = {}) {
-    this.client = new Client(new URL(cluster.node(0).origin).host, credentials.createInsecure(), { 'grpc.use_local_subchannel_pool': 1, ...options });
+    this.client = new Client(new URL(cluster.node(0).origin).host, credentials.createInsecure(), {
+      'grpc.use_local_subchannel_pool': 1,
+      ...options,
+    });
   }
 
   async signUp(): Promise<this> {
-    const { token } = await this.call(AccountService.method.createAccount, { name: this.name, password: 'a password' });
+    const { token } = await this.call(AccountService.method.createAccount, {
+      name: this.name,
+      password: 'a password',
+    });
     this.metadata.set('authorization', `Bearer ${token}`);
     return this;
   }
 
   // With `cancel`, the call is cancelled right after it starts.
-  call<I extends DescMessage, O extends DescMessage>(method: DescMethodUnary<I, O>, request: MessageInitShape<I>, cancel = false): Promise<MessageShape<O>> {
+  call<I extends DescMessage, O extends DescMessage>(
+    method: DescMethodUnary<I, O>,
+    request: MessageInitShape<I>,
+    cancel = false,
+  ): Promise<MessageShape<O>> {
     return new Promise((resolve, reject) => {
       const call = this.client.makeUnaryRequest(
         pathOf(method),
@@ -45,13 +77,20 @@ class Person {
         create(method.input, request),
         this.metadata,
         { deadline: Date.now() + kPatience_ms },
-        (error, answer) => { if (answer) resolve(answer); else reject(error as Error); },
+        (error, answer) => {
+          if (answer) resolve(answer);
+          else reject(error as Error);
+        },
       );
       if (cancel) call.cancel();
     });
   }
 
-  open<I extends DescMessage, O extends DescMessage>(method: DescMethodServerStreaming<I, O>, request: MessageInitShape<I>, timeout_ms = kPatience_ms): ClientReadableStream<MessageShape<O>> {
+  open<I extends DescMessage, O extends DescMessage>(
+    method: DescMethodServerStreaming<I, O>,
+    request: MessageInitShape<I>,
+    timeout_ms = kPatience_ms,
+  ): ClientReadableStream<MessageShape<O>> {
     return this.client.makeServerStreamRequest(
       pathOf(method),
       (message: MessageShape<I>) => Buffer.from(toBinary(method.input, message)),
@@ -67,10 +106,16 @@ class Person {
   }
 }
 
-const pathOf = (method: { parent: { typeName: string }; name: string }): string => `/${method.parent.typeName}/${method.name}`;
+const pathOf = (method: { parent: { typeName: string }; name: string }): string =>
+  `/${method.parent.typeName}/${method.name}`;
 
 async function errorOf(call: Promise<unknown>): Promise<ServiceError> {
-  return call.then(() => { throw new Error('there was no error'); }, (error: unknown) => error as ServiceError);
+  return call.then(
+    () => {
+      throw new Error('there was no error');
+    },
+    (error: unknown) => error as ServiceError,
+  );
 }
 
 function infoOf({ metadata }: ServiceError): ErrorInfo | undefined {
@@ -80,7 +125,8 @@ function infoOf({ metadata }: ServiceError): ErrorInfo | undefined {
 }
 
 type Events = AsyncIterator<MessageShape<typeof watch.output>>;
-const eventsOf = (stream: ClientReadableStream<MessageShape<typeof watch.output>>): Events => stream[Symbol.asyncIterator]() as Events;
+const eventsOf = (stream: ClientReadableStream<MessageShape<typeof watch.output>>): Events =>
+  stream[Symbol.asyncIterator]() as Events;
 
 // Returns the bodies of the next `count` messages.
 async function receiveBodies(events: Events, count: number): Promise<string[]> {
@@ -121,20 +167,36 @@ test('the node releases streams that were cancelled or have timed out', async ()
   const streams = Array.from({ length: 10 }, () => alice.open(watch, {}));
   await Promise.all(streams.map((stream) => eventsOf(stream).next()));
   expect(await openStreams()).toBe(before + streams.length);
-  for (const stream of streams) stream.on('error', () => { /* The cancellation is expected. */ }).cancel();
-  expect(await errorOf(receiveBodies(eventsOf(alice.open(watch, {}, 500)), 1))).toMatchObject({ code: status.DEADLINE_EXCEEDED });
+  for (const stream of streams)
+    stream
+      .on('error', () => {
+        /* The cancellation is expected. */
+      })
+      .cancel();
+  expect(await errorOf(receiveBodies(eventsOf(alice.open(watch, {}, 500)), 1))).toMatchObject({
+    code: status.DEADLINE_EXCEEDED,
+  });
   await expect.poll(openStreams, { timeout: kPatience_ms }).toBe(before);
 });
 
 test('pings are answered, and frequent keepalives do not close the connection', async () => {
-  const alice = await new Person({ 'grpc.keepalive_time_ms': 10, 'grpc.keepalive_timeout_ms': kPatience_ms }).signUp();
+  const alice = await new Person({
+    'grpc.keepalive_time_ms': 10,
+    'grpc.keepalive_timeout_ms': kPatience_ms,
+  }).signUp();
   const events = eventsOf(alice.open(watch, {}));
   // Heartbeats are 2 s apart.
   for (let heartbeats = 0; heartbeats < 3; ++heartbeats) expect((await events.next()).done).toBe(false);
   const session = connect(cluster.node(0).origin);
   await once(session, 'connect');
   const word = Buffer.from('12345678');
-  expect(await new Promise((resolve) => { session.ping(word, (error, _, echo) => { resolve(error ?? echo); }); })).toEqual(word);
+  expect(
+    await new Promise((resolve) => {
+      session.ping(word, (error, _, echo) => {
+        resolve(error ?? echo);
+      });
+    }),
+  ).toEqual(word);
   session.close();
 });
 
@@ -143,10 +205,16 @@ test('large responses are delivered, and oversized requests are refused', async 
   const sent = Array.from({ length: 200 }, (_, number) => `${number.toString()} `.padEnd(kLongest, 'x'));
   const start = (await alice.call(getUnreadCounts, {})).asOf!.position;
   await Promise.all(sent.map((body) => alice.send(body)));
-  expect((await alice.call(listMessages, { peer: alice.name, pageSize: 500 })).messages.length).toBeGreaterThan(60);
+  expect(
+    (await alice.call(listMessages, { peer: alice.name, pageSize: 500 })).messages.length,
+  ).toBeGreaterThan(60);
   const events = eventsOf(alice.open(watch, { afterPosition: start }));
   expect((await receiveBodies(events, sent.length)).sort()).toEqual(sent.sort());
-  for (const [size_mb, reason] of [[1, 'INVALID_BODY'], [2, 'REQUEST_TOO_LARGE'], [20, 'REQUEST_TOO_LARGE']] as const) {
+  for (const [size_mb, reason] of [
+    [1, 'INVALID_BODY'],
+    [2, 'REQUEST_TOO_LARGE'],
+    [20, 'REQUEST_TOO_LARGE'],
+  ] as const) {
     expect(infoOf(await errorOf(alice.send('x'.repeat(size_mb * 1_000_000))))).toMatchObject({ reason });
   }
 });
@@ -163,7 +231,9 @@ test('a stream survives many concurrent and cancelled calls on its channel', asy
   const events = eventsOf(alice.open(watch, {}));
   await events.next();
   const cancelled = Array.from({ length: 1_300 }, () => errorOf(alice.call(getUnreadCounts, {}, true)));
-  expect(new Set((await Promise.all(cancelled)).map((error) => error.code))).toEqual(new Set([status.CANCELLED]));
+  expect(new Set((await Promise.all(cancelled)).map((error) => error.code))).toEqual(
+    new Set([status.CANCELLED]),
+  );
   const bodies = Array.from({ length: 1_000 }, (_, number) => number.toString());
   const answers = await Promise.all(bodies.map((body) => alice.send(body)));
   expect(answers.map(({ message }) => message?.body)).toEqual(bodies);
@@ -174,7 +244,11 @@ test('a node that shuts down answers every pending call', async () => {
   const alice = await new Person().signUp();
   const events = eventsOf(alice.open(watch, {}));
   await events.next();
-  const codeOf = (call: Promise<unknown>): Promise<status> => call.then(() => status.OK, (error: unknown) => (error as ServiceError).code);
+  const codeOf = (call: Promise<unknown>): Promise<status> =>
+    call.then(
+      () => status.OK,
+      (error: unknown) => (error as ServiceError).code,
+    );
   const underWay = Array.from({ length: 200 }, () => codeOf(alice.send('hello')));
   await cluster.node(0).stop('SIGTERM');
   for (const code of await Promise.all(underWay)) expect([status.OK, status.UNAVAILABLE]).toContain(code);

@@ -27,12 +27,17 @@ async function signUp(name: string, at: number): Promise<{ tab: Tab; browser: Fa
 
 const kindsOf = (tab: Tab): Connection['kind'][] => {
   const kinds: Connection['kind'][] = [];
-  tab.app.connection.subscribe(({ kind }) => { if (kinds.at(-1) !== kind) kinds.push(kind); });
+  tab.app.connection.subscribe(({ kind }) => {
+    if (kinds.at(-1) !== kind) kinds.push(kind);
+  });
   return kinds;
 };
-const allCommitted = (timeline: Timeline): boolean => statuses(timeline).every((mark) => mark === undefined || mark === 'committed' || mark === 'read');
+const allCommitted = (timeline: Timeline): boolean =>
+  statuses(timeline).every((mark) => mark === undefined || mark === 'committed' || mark === 'read');
 
-beforeEach(() => { tabs = []; });
+beforeEach(() => {
+  tabs = [];
+});
 afterEach(async () => {
   for (const tab of tabs) tab.close();
   await cluster.stop();
@@ -49,7 +54,9 @@ test('two users chat while the nodes are killed and restarted one after another'
       const body = `message ${said.length}`;
       said.push(body);
       a.send(body);
-      await new Promise((resolve) => { setTimeout(resolve, 10); });
+      await new Promise((resolve) => {
+        setTimeout(resolve, 10);
+      });
     }
   };
   await talk(20);
@@ -57,7 +64,11 @@ test('two users chat while the nodes are killed and restarted one after another'
     const sending = talk(60);
     await node.stop();
     await sending;
-    await until(() => bodies(b).length === said.length, `all that was said after node ${node.id} was killed`, kLong_ms);
+    await until(
+      () => bodies(b).length === said.length,
+      `all that was said after node ${node.id} was killed`,
+      kLong_ms,
+    );
     node.start();
     await cluster.isReady();
   }
@@ -66,7 +77,11 @@ test('two users chat while the nodes are killed and restarted one after another'
   expect(bodies(a)).toEqual(said);
   expect(bob.app.totalUnread.value).toBe(said.length);
   b.markSeen(b.messages.value.map((message) => message.id!));
-  await until(() => statuses(a).every((mark) => mark === 'read') && bob.app.totalUnread.value === 0, 'everything read', kLong_ms);
+  await until(
+    () => statuses(a).every((mark) => mark === 'read') && bob.app.totalUnread.value === 0,
+    'everything read',
+    kLong_ms,
+  );
 });
 
 test('without a majority the model is read-only, and the outbox is sent in order after recovery', async () => {
@@ -87,7 +102,11 @@ test('without a majority the model is read-only, and the outbox is sent in order
   alice.close();
   const reloaded = browser.openTab();
   tabs.push(reloaded);
-  await until(() => reloaded.app.connection.value.kind === 'read_only', 'read-only after the reload', kLong_ms);
+  await until(
+    () => reloaded.app.connection.value.kind === 'read_only',
+    'read-only after the reload',
+    kLong_ms,
+  );
   expect(reloaded.app.queuedCount.value).toBe(3);
   cluster.node(1).start();
   await until(() => bodies(b).length === 4, 'the outbox at its end', kLong_ms);
@@ -109,7 +128,11 @@ test('sends and events continue through another node when one is frozen', async 
   await cluster.node(2).freeze();
   a.send('one');
   a.send('two');
-  await until(() => bodies(b).join() === 'before,one,two' && allCommitted(a), 'messages past the frozen node', kLong_ms);
+  await until(
+    () => bodies(b).join() === 'before,one,two' && allCommitted(a),
+    'messages past the frozen node',
+    kLong_ms,
+  );
   b.send('answer');
   await until(() => bodies(a).at(-1) === 'answer', 'the answer', kLong_ms);
   cluster.node(2).thaw();
@@ -140,7 +163,11 @@ test('all messages survive a restart of the whole cluster and a reload', async (
   const again = await reloaded.open('bob');
   await until(() => bodies(again).join() === 'before,while all is down', 'all of it', kLong_ms);
   const { view, stop } = reloaded.app.cluster();
-  await until(() => view.value?.nodes.find((node) => node.id === 1)?.healthy === false && view.value.leaderId !== 1, 'the dead node in the view', kLong_ms);
+  await until(
+    () => view.value?.nodes.find((node) => node.id === 1)?.healthy === false && view.value.leaderId !== 1,
+    'the dead node in the view',
+    kLong_ms,
+  );
   stop();
 });
 
@@ -152,17 +179,31 @@ test('users can be found, passwords changed and accounts deleted', async () => {
   a.send('to bob');
   b.send('to alice');
   await until(() => bodies(a).length === 2 && bodies(b).length === 2 && allCommitted(a));
-  expect(await alice.app.searchPeople('B.O').loadMore()).toMatchObject({ ok: true, value: [{ name: 'bob' }] });
-  expect(await alice.app.changePassword('wrong password', 'another one')).toMatchObject({ ok: false, unknown: false, reason: 'WRONG_PASSWORD', field: 'password' });
+  expect(await alice.app.searchPeople('B.O').loadMore()).toMatchObject({
+    ok: true,
+    value: [{ name: 'bob' }],
+  });
+  expect(await alice.app.changePassword('wrong password', 'another one')).toMatchObject({
+    ok: false,
+    unknown: false,
+    reason: 'WRONG_PASSWORD',
+    field: 'password',
+  });
   expect(alice.app.session.value.kind).toBe('signed_in');
   expect(await alice.app.changePassword(kPassword, 'another one')).toMatchObject({ ok: true });
-  expect(await bob.app.deleteAccount('wrong password')).toMatchObject({ ok: false, reason: 'WRONG_PASSWORD' });
+  expect(await bob.app.deleteAccount('wrong password')).toMatchObject({
+    ok: false,
+    reason: 'WRONG_PASSWORD',
+  });
   expect(await bob.app.deleteAccount(kPassword)).toMatchObject({ ok: true });
   expect(bob.app.session.value).toMatchObject({ kind: 'signed_out' });
   await until(() => a.peerGone.value && bodies(a).join() === 'to alice', 'the account to be gone');
   await until(() => alice.row('bob')?.peerGone === true);
   expect(await alice.app.logOut()).toMatchObject({ ok: true });
-  expect(await alice.app.logIn('alice', kPassword)).toMatchObject({ ok: false, reason: 'WRONG_NAME_OR_PASSWORD' });
+  expect(await alice.app.logIn('alice', kPassword)).toMatchObject({
+    ok: false,
+    reason: 'WRONG_NAME_OR_PASSWORD',
+  });
   expect(await alice.app.logIn('alice', 'another one')).toMatchObject({ ok: true });
   await alice.isLive();
   expect(bodies(await alice.open('bob'))).toEqual([]);

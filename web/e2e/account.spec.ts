@@ -29,7 +29,11 @@ test('a user registers, logs out and logs in again', async ({ open, consoles }) 
   expect(chat.page.url()).not.toMatch(/token|=/);
 });
 
-test('a taken name, an invalid name and a short password are reported beside their fields', async ({ open, person, consoles }) => {
+test('a taken name, an invalid name and a short password are reported beside their fields', async ({
+  open,
+  person,
+  consoles,
+}) => {
   const taken = await person('taken');
   const chat = await open();
   consoles.expectRefusal(409);
@@ -66,7 +70,11 @@ test('a change of password ends the other sessions', async ({ open, person, cons
   await here.expectLive();
 });
 
-test('deleting an account requires its password, and the other party sees that it is deleted', async ({ open, person, consoles }) => {
+test('deleting an account requires its password, and the other party sees that it is deleted', async ({
+  open,
+  person,
+  consoles,
+}) => {
   const ann = await person('ann');
   const ben = await person('ben');
   await ann.send(ben.name, 'kept by ben');

@@ -8,10 +8,16 @@ import { expect, test } from './support/test';
 // This test has its own cluster, because it restricts registration.
 test.use({ clusterOptions: { nodes: 1, proxied: false } });
 
-const press = (within: Page | Locator, name: string): Promise<void> => within.getByRole('button', { name, exact: true }).first().click();
-const choose = (within: Locator, name: string): Promise<void> => within.getByRole('radio', { name, exact: true }).click();
+const press = (within: Page | Locator, name: string): Promise<void> =>
+  within.getByRole('button', { name, exact: true }).first().click();
+const choose = (within: Locator, name: string): Promise<void> =>
+  within.getByRole('radio', { name, exact: true }).click();
 
-test('an admin invites a user, resets the password, disables the account, and sees it all in the audit log', async ({ open, cluster, consoles }) => {
+test('an admin invites a user, resets the password, disables the account, and sees it all in the audit log', async ({
+  open,
+  cluster,
+  consoles,
+}) => {
   for (const status of [401, 403, 404] as const) consoles.expectRefusal(status);
   const boss = await cluster.admin();
   const { page } = await open({ as: boss, permissions: ['clipboard-read', 'clipboard-write'] });
@@ -90,5 +96,14 @@ test('an admin invites a user, resets the password, disables the account, and se
   await choose(manage, 'Audit log');
   await expect(manage).toContainText(/li\.wei created an account with link \d+\./);
   await manage.getByLabel('Admin actions only').check();
-  await expect(manage.getByRole('listitem')).toHaveText([/made li.wei an admin/, /made li.wei a member/, /disabled li.wei's account/, /reset link for li.wei/, /an invitation/, /revoked link/, /an invitation/, /to invited people/]);
+  await expect(manage.getByRole('listitem')).toHaveText([
+    /made li.wei an admin/,
+    /made li.wei a member/,
+    /disabled li.wei's account/,
+    /reset link for li.wei/,
+    /an invitation/,
+    /revoked link/,
+    /an invitation/,
+    /to invited people/,
+  ]);
 });

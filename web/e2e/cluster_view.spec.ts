@@ -5,7 +5,11 @@ test.use({ clusterOptions: { nodes: 5, proxied: true } });
 
 const kSoon = { timeout: 3_000 }; // The view is updated once a second.
 
-test('the cluster view shows nodes, roles, term and indexes live, and a failover with its duration', async ({ open, person, cluster }) => {
+test('the cluster view shows nodes, roles, term and indexes live, and a failover with its duration', async ({
+  open,
+  person,
+  cluster,
+}) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   const own = await cluster.follower();
   const chat = await open({ as: ann, node: own });
@@ -15,19 +19,27 @@ test('the cluster view shows nodes, roles, term and indexes live, and a failover
   const node = (id: number) => view.getByRole('listitem').filter({ hasText: `Node ${String(id)}:` });
   const fact = (name: string) => view.locator('dl > div').filter({ hasText: name }).first().locator('dd');
   await expect(view.getByRole('status')).toContainText('All 5 nodes are healthy');
-  for (const id of cluster.ids) await expect(node(id)).toContainText(cluster.origin(id).replace('http://', ''));
+  for (const id of cluster.ids)
+    await expect(node(id)).toContainText(cluster.origin(id).replace('http://', ''));
   // On a busy machine the leader can change at any time, so look it up again on each try.
   let leader = 0;
   await expect(async () => {
     leader = await cluster.leader();
     const { term } = await cluster.status(leader);
-    await expect(view.getByRole('status')).toContainText(`Node ${String(leader)} is the leader in term ${term.toLocaleString('en')}.`, kSoon);
-    for (const id of cluster.ids) await expect(node(id)).toContainText(id === leader ? 'Leader' : 'Follower', kSoon);
+    await expect(view.getByRole('status')).toContainText(
+      `Node ${String(leader)} is the leader in term ${term.toLocaleString('en')}.`,
+      kSoon,
+    );
+    for (const id of cluster.ids)
+      await expect(node(id)).toContainText(id === leader ? 'Leader' : 'Follower', kSoon);
     await expect(fact('Term')).toHaveText(term.toLocaleString('en'), kSoon);
   }).toPass();
 
   // The commit index is updated live.
-  await ann.sendMany(ben.name, Array.from({ length: 200 }, (_, index) => `load ${String(index)}`));
+  await ann.sendMany(
+    ben.name,
+    Array.from({ length: 200 }, (_, index) => `load ${String(index)}`),
+  );
   await expect(async () => {
     const { commitIndex } = await cluster.status(own);
     await expect(fact('Committed')).toHaveText(commitIndex.toLocaleString('en'), kSoon);
@@ -41,7 +53,9 @@ test('the cluster view shows nodes, roles, term and indexes live, and a failover
     const { term } = await cluster.status(next);
     await expect(view.getByRole('status')).toContainText(`Node ${String(next)} is the leader`, kSoon);
     await expect(node(next)).toContainText('Leader', kSoon);
-    await expect(view.getByText(`Node ${String(next)} took over, term ${term.toLocaleString('en')}`, { exact: true })).toBeVisible(kSoon);
+    await expect(
+      view.getByText(`Node ${String(next)} took over, term ${term.toLocaleString('en')}`, { exact: true }),
+    ).toBeVisible(kSoon);
   }).toPass();
   await cluster.heal();
   await expect(view.getByRole('status')).toContainText('All 5 nodes are healthy');
@@ -49,7 +63,9 @@ test('the cluster view shows nodes, roles, term and indexes live, and a failover
 
   // Kill the reporting node, so that another takes over. That is usually the node that served the web app,
   // unless it was slow to respond.
-  const here = Number(await view.getByRole('listitem').filter({ hasText: 'reporting' }).getAttribute('data-node'));
+  const here = Number(
+    await view.getByRole('listitem').filter({ hasText: 'reporting' }).getAttribute('data-node'),
+  );
   await cluster.kill(here);
   await expect(node(here)).toContainText(/Down|No contact/);
   await expect(node(here)).not.toContainText('reporting');

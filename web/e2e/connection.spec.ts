@@ -21,17 +21,28 @@ async function setLifecycle({ page }: ChatPage, state: 'frozen' | 'active'): Pro
 
 // Waits until the conversation list and the unread counts are cached, which happens shortly after they load.
 async function expectKept({ page }: ChatPage): Promise<void> {
-  const names = (): Promise<string[]> => page.evaluate(() => new Promise<string[]>((resolve) => {
-    const opening = indexedDB.open('parley');
-    opening.onsuccess = () => {
-      const reading = opening.result.transaction('kept').objectStore('kept').getAllKeys();
-      reading.onsuccess = () => { opening.result.close(); resolve((reading.result as string[]).map((key) => key.replace(/^\d+\./, ''))); };
-    };
-  }));
+  const names = (): Promise<string[]> =>
+    page.evaluate(
+      () =>
+        new Promise<string[]>((resolve) => {
+          const opening = indexedDB.open('parley');
+          opening.onsuccess = () => {
+            const reading = opening.result.transaction('kept').objectStore('kept').getAllKeys();
+            reading.onsuccess = () => {
+              opening.result.close();
+              resolve((reading.result as string[]).map((key) => key.replace(/^\d+\./, '')));
+            };
+          };
+        }),
+    );
   await expect.poll(names).toEqual(expect.arrayContaining(['conversations', 'unread']));
 }
 
-test('ten leaders are killed in a row without the web app showing a banner', async ({ open, person, cluster }) => {
+test('ten leaders are killed in a row without the web app showing a banner', async ({
+  open,
+  person,
+  cluster,
+}) => {
   test.setTimeout(300_000);
   const [ann, ben] = [await person('ann'), await person('ben')];
   const anns = await open({ as: ann });
@@ -55,7 +66,10 @@ test('ten leaders are killed in a row without the web app showing a banner', asy
   await anns.expectBodies(texts);
 });
 
-test('when the leader tab is suspended the other tab receives and sends, and both agree afterwards', async ({ open, person }) => {
+test('when the leader tab is suspended the other tab receives and sends, and both agree afterwards', async ({
+  open,
+  person,
+}) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   const first = await open({ as: ann });
   const second = await openTab(first);
@@ -76,7 +90,12 @@ test('when the leader tab is suspended the other tab receives and sends, and bot
   expect(held.map((message) => message.body)).toEqual(['before', 'can you hear me?', 'yes', 'awake']);
 });
 
-test('without a majority an action is refused promptly with a plain message, and has no effect', async ({ open, person, cluster, consoles }) => {
+test('without a majority an action is refused promptly with a plain message, and has no effect', async ({
+  open,
+  person,
+  cluster,
+  consoles,
+}) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   await ben.send(ann.name, 'stays');
   const own = await cluster.follower();
@@ -88,27 +107,39 @@ test('without a majority an action is refused promptly with a plain message, and
   await expect(anns.banner).toContainText("Messages can't be sent right now.");
   consoles.expectRefusal(401);
   await stranger.logIn(ben.name);
-  await expect(stranger.page.getByRole('alert')).toHaveText("Parley is temporarily unavailable. Try again in a moment.", kSoon);
+  await expect(stranger.page.getByRole('alert')).toHaveText(
+    'Parley is temporarily unavailable. Try again in a moment.',
+    kSoon,
+  );
   const settings = await anns.openSettings();
   await settings.getByRole('button', { name: 'Delete account…' }).click();
   await settings.getByLabel('Password', { exact: true }).fill(kPassword);
   await settings.getByRole('button', { name: 'Permanently delete account' }).click();
   // Match only this form's alert, because the session list above it may show the same error.
-  await expect(settings.locator('form', { hasText: 'Permanently delete account' }).getByRole('alert')).toHaveText("Parley is temporarily unavailable. Try again in a moment.", kSoon);
+  await expect(
+    settings.locator('form', { hasText: 'Permanently delete account' }).getByRole('alert'),
+  ).toHaveText('Parley is temporarily unavailable. Try again in a moment.', kSoon);
   await cluster.heal();
   await stranger.logIn(ben.name);
   await stranger.expectLive();
   expect((await ann.conversation(ben.name)).map((message) => message.body)).toEqual(['stays']);
 });
 
-test('a reload while all nodes are dead shows the banner at once, and the cached data', async ({ open, person, cluster }) => {
+test('a reload while all nodes are dead shows the banner at once, and the cached data', async ({
+  open,
+  person,
+  cluster,
+}) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   await ben.send(ann.name, 'not read yet');
   const anns = await open({ as: ann, host: 'localhost' });
   await anns.expectRow(ben.name, 'not read yet', 1);
   await anns.page.evaluate(async () => {
     await navigator.serviceWorker.ready;
-    if (!navigator.serviceWorker.controller) await new Promise((resolve) => { navigator.serviceWorker.addEventListener('controllerchange', resolve); });
+    if (!navigator.serviceWorker.controller)
+      await new Promise((resolve) => {
+        navigator.serviceWorker.addEventListener('controllerchange', resolve);
+      });
   });
   await expectKept(anns);
   await Promise.all(cluster.ids.map((id) => cluster.kill(id)));
@@ -121,7 +152,10 @@ test('a reload while all nodes are dead shows the banner at once, and the cached
   await expect(anns.banner).toHaveCount(0);
 });
 
-test('the quick switcher lists all users, recent conversations first, and accepts real-name spellings', async ({ open, person }) => {
+test('the quick switcher lists all users, recent conversations first, and accepts real-name spellings', async ({
+  open,
+  person,
+}) => {
   const [ann, ben, other] = [await person('ann'), await person('li.wei'), await person('zoe')];
   await ann.send(other.name, 'hello');
   const anns = await open({ as: ann });
@@ -129,7 +163,9 @@ test('the quick switcher lists all users, recent conversations first, and accept
   await anns.page.getByRole('button', { name: /^Find people/ }).click();
   const options = anns.switcher.getByRole('option');
   await expect(options.first()).toContainText(other.name);
-  await expect(async () => { expect(await options.count()).toBeGreaterThan(2); }).toPass();
+  await expect(async () => {
+    expect(await options.count()).toBeGreaterThan(2);
+  }).toPass();
   await anns.switcher.getByRole('combobox').fill(ben.name.replace('li.wei-', 'Li Wei '));
   await expect(options).toHaveCount(1);
   await expect(options).toContainText(ben.name);

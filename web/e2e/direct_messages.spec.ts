@@ -1,15 +1,19 @@
 // Tests of direct conversations between two users in separate browsers.
 import { chromium, type Request } from '@playwright/test';
 
-import { kTimeout_ms, until } from './support/wait';
 import { expect, test } from './support/test';
+import { kTimeout_ms, until } from './support/wait';
 
 const kMethod = /\/parley\.v1\.\w+\/(\w+)$/;
 const kQuiet = 6; // In heartbeats, which makes at least ten seconds.
 
 const methodOf = (request: Request): string => kMethod.exec(request.url())?.[1] ?? request.url();
 
-test('two browsers chat live through two different nodes, without polling', async ({ open, person, launchOptions }) => {
+test('two browsers chat live through two different nodes, without polling', async ({
+  open,
+  person,
+  launchOptions,
+}) => {
   test.slow();
   const ann = await person('ann');
   const ben = await person('ben');
@@ -31,10 +35,21 @@ test('two browsers chat live through two different nodes, without polling', asyn
     await devtools.send('Network.enable');
     let heard = 0;
     const asked: Request[] = [];
-    devtools.on('Network.dataReceived', () => { heard += 1; });
-    bens.page.on('request', (request) => { asked.push(request); heard = 0; });
-    bens.page.on('requestfinished', () => { heard = 0; }); // That data was a response, not a heartbeat.
-    await until(`${String(kQuiet)} heartbeats, and nothing is asked in between`, () => heard >= kQuiet, 2 * kTimeout_ms);
+    devtools.on('Network.dataReceived', () => {
+      heard += 1;
+    });
+    bens.page.on('request', (request) => {
+      asked.push(request);
+      heard = 0;
+    });
+    bens.page.on('requestfinished', () => {
+      heard = 0;
+    }); // That data was a response, not a heartbeat.
+    await until(
+      `${String(kQuiet)} heartbeats, and nothing is asked in between`,
+      () => heard >= kQuiet,
+      2 * kTimeout_ms,
+    );
     asked.length = 0;
 
     const lines = ['one', 'two', 'three', 'four', 'five'];
@@ -50,9 +65,18 @@ test('two browsers chat live through two different nodes, without polling', asyn
     // The only requests should result from reading and replying. If there is no leader or a node is slow, the
     // tab also retries and probes other nodes. A retried write has the same request id.
     const all = (wanted: string): Request[] => asked.filter((request) => methodOf(request) === wanted);
-    const writes = (wanted: string): number => new Set(all(wanted).map((request) => request.postDataBuffer()?.toString('latin1'))).size;
+    const writes = (wanted: string): number =>
+      new Set(all(wanted).map((request) => request.postDataBuffer()?.toString('latin1'))).size;
     // GetProfiles polls the online status, for which there is no event.
-    const expected = ['MarkRead', 'GetUnreadCounts', 'SendMessage', 'GetStatus', 'Watch', 'GetAccount', 'GetProfiles'];
+    const expected = [
+      'MarkRead',
+      'GetUnreadCounts',
+      'SendMessage',
+      'GetStatus',
+      'Watch',
+      'GetAccount',
+      'GetProfiles',
+    ];
     expect(asked.map(methodOf).filter((method) => !expected.includes(method))).toEqual([]);
     expect(writes('SendMessage')).toBe(1);
     expect(writes('MarkRead')).toBeLessThanOrEqual(lines.length);
@@ -64,7 +88,10 @@ test('two browsers chat live through two different nodes, without polling', asyn
   }
 });
 
-test('unread messages show in the badge, the preview and the title until they are seen', async ({ open, person }) => {
+test('unread messages show in the badge, the preview and the title until they are seen', async ({
+  open,
+  person,
+}) => {
   const [ann, ben, cleo] = [await person('ann'), await person('ben'), await person('cleo')];
   await ben.send(ann.name, 'first from ben');
   const chat = await open({ as: ann });
@@ -75,7 +102,9 @@ test('unread messages show in the badge, the preview and the title until they ar
   await chat.expectRow(ben.name, 'second from ben', 2);
   await chat.expectRow(cleo.name, 'hello from cleo', 1);
   // The newest conversation is on top.
-  await expect(chat.list.getByRole('listitem').getByRole('link').first()).toHaveAccessibleName(new RegExp(`^${cleo.name}`));
+  await expect(chat.list.getByRole('listitem').getByRole('link').first()).toHaveAccessibleName(
+    new RegExp(`^${cleo.name}`),
+  );
 
   await chat.open(ben.name);
   await expect(chat.page.getByRole('separator', { name: 'New messages' })).toBeVisible();
@@ -86,7 +115,10 @@ test('unread messages show in the badge, the preview and the title until they ar
   expect(await ann.unread()).toBe(0);
 });
 
-test('a message is marked as read only when it is seen in a focused window with the setting on', async ({ open, person }) => {
+test('a message is marked as read only when it is seen in a focused window with the setting on', async ({
+  open,
+  person,
+}) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   const bens = await open({ as: ben });
   await bens.open(ann.name);
@@ -125,15 +157,24 @@ test('a message is marked as read only when it is seen in a focused window with 
   await anns.page.reload();
   await anns.expectLive();
   await expect(anns.message('seen in secret')).toBeVisible();
-  await expect((await anns.openSettings()).getByRole('checkbox', { name: /^Mark messages/ })).not.toBeChecked();
+  await expect(
+    (await anns.openSettings()).getByRole('checkbox', { name: /^Mark messages/ }),
+  ).not.toBeChecked();
   await anns.page.getByRole('checkbox', { name: /^Mark messages/ }).check();
   await anns.page.keyboard.press('Escape');
   await bens.expectStatus('seen in secret', 'Read');
 });
 
-test('users are found by part of their name or by a glob, and a conversation can be started', async ({ open, person }) => {
+test('users are found by part of their name or by a glob, and a conversation can be started', async ({
+  open,
+  person,
+}) => {
   const stem = `z${Date.now().toString(36)}`;
-  const [ann, first, second] = [await person('ann'), await person(`${stem}-first`), await person(`${stem}-second`)];
+  const [ann, first, second] = [
+    await person('ann'),
+    await person(`${stem}-first`),
+    await person(`${stem}-second`),
+  ];
   const chat = await open({ as: ann });
   await chat.page.getByRole('button', { name: 'Find people' }).first().click();
   const field = chat.switcher.getByRole('combobox');
@@ -173,14 +214,21 @@ test('a message can be copied, and deleted for one user only', async ({ open, pe
   const doomed = chat.message('goes away');
   await doomed.hover();
   await doomed.getByRole('button', { name: 'Delete' }).click();
-  await chat.page.getByRole('dialog', { name: 'Delete this message?' }).getByRole('button', { name: 'Delete', exact: true }).click();
+  await chat.page
+    .getByRole('dialog', { name: 'Delete this message?' })
+    .getByRole('button', { name: 'Delete', exact: true })
+    .click();
   await expect(doomed).toHaveCount(0);
   await chat.expectBodies([text]);
   expect((await ann.conversation(ben.name)).map((message) => message.body)).toEqual([text]);
   expect((await ben.conversation(ann.name)).map((message) => message.body)).toEqual([text, 'goes away']);
 });
 
-test('an undeliverable message is marked as failed with its reason, and can be discarded', async ({ open, person, consoles }) => {
+test('an undeliverable message is marked as failed with its reason, and can be discarded', async ({
+  open,
+  person,
+  consoles,
+}) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   const chat = await open({ as: ann });
   await chat.open(ben.name);
@@ -200,14 +248,24 @@ test('an undeliverable message is marked as failed with its reason, and can be d
   await expect(chat.message('too late')).toHaveCount(0);
 });
 
-test('two tabs of one account show the same data and share one stream', async ({ open, person, consoles }) => {
+test('two tabs of one account show the same data and share one stream', async ({
+  open,
+  person,
+  consoles,
+}) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   const first = await open();
   const context = first.page.context();
   const streams = new Set<Request>();
-  context.on('request', (request) => { if (request.url().endsWith('/Watch')) streams.add(request); });
-  context.on('requestfinished', (request) => { streams.delete(request); });
-  context.on('requestfailed', (request) => { streams.delete(request); });
+  context.on('request', (request) => {
+    if (request.url().endsWith('/Watch')) streams.add(request);
+  });
+  context.on('requestfinished', (request) => {
+    streams.delete(request);
+  });
+  context.on('requestfailed', (request) => {
+    streams.delete(request);
+  });
   await first.logIn(ann.name);
   await first.expectLive();
   const page = await context.newPage();

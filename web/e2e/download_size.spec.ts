@@ -13,9 +13,15 @@ test('the whole web app is smaller than 125 KB when compressed', async ({ cluste
   };
   const document = await sizeOf('/');
   const worker = await sizeOf('/sw.js');
-  const named = [...`${document.text} ${worker.text}`.matchAll(/["'](?:\.\/)?([\w/-][\w./-]*\.(?:js|css|svg|png|ico|webmanifest))["']/g)].map((match) => `/${match[1] ?? ''}`);
+  const named = [
+    ...`${document.text} ${worker.text}`.matchAll(
+      /["'](?:\.\/)?([\w/-][\w./-]*\.(?:js|css|svg|png|ico|webmanifest))["']/g,
+    ),
+  ].map((match) => `/${match[1] ?? ''}`);
   const files = new Set(named.filter((path) => path !== '/sw.js'));
-  expect([...files].some((path) => path.endsWith('.js')) && [...files].some((path) => path.endsWith('.css'))).toBe(true);
+  expect(
+    [...files].some((path) => path.endsWith('.js')) && [...files].some((path) => path.endsWith('.css')),
+  ).toBe(true);
   let total = document.size + worker.size;
   for (const path of files) {
     const { size } = await sizeOf(path);
@@ -26,7 +32,11 @@ test('the whole web app is smaller than 125 KB when compressed', async ({ cluste
   expect(total).toBeLessThan(kMost_bytes);
 });
 
-test('the web app loads only from the cluster, and its assets are compressed and cacheable', async ({ open, person, cluster }) => {
+test('the web app loads only from the cluster, and its assets are compressed and cacheable', async ({
+  open,
+  person,
+  cluster,
+}) => {
   const ann = await person('ann');
   const chat = await open({ as: ann });
   const devtools = await chat.page.context().newCDPSession(chat.page);
@@ -34,7 +44,9 @@ test('the web app loads only from the cluster, and its assets are compressed and
   await devtools.send('Network.setCacheDisabled', { cacheDisabled: false });
   const origins = cluster.ids.map((id) => cluster.origin(id));
   const elsewhere: string[] = [];
-  chat.page.on('request', (request) => { if (!origins.includes(new URL(request.url()).origin)) elsewhere.push(request.url()); });
+  chat.page.on('request', (request) => {
+    if (!origins.includes(new URL(request.url()).origin)) elsewhere.push(request.url());
+  });
   await chat.page.reload();
   await chat.expectLive();
   expect(elsewhere, 'nothing comes from anywhere else').toEqual([]);
@@ -52,12 +64,18 @@ test('the time to the first paint is measured', { tag: '@long' }, async ({ open,
     await expect(chat.loginScreen).toBeVisible();
     // An element can be in the DOM before the first paint has been recorded.
     await chat.page.waitForFunction(() => performance.getEntriesByName('first-contentful-paint').length > 0);
-    times.push(await chat.page.evaluate(() => {
-      const paint = performance.getEntriesByName('first-contentful-paint')[0]?.startTime ?? NaN;
-      const [navigation] = performance.getEntriesByType('navigation');
-      const entry = navigation as PerformanceNavigationTiming | undefined;
-      return { first: Math.round(entry?.responseStart ?? NaN), painted: Math.round(paint), usable: Math.round(entry?.loadEventEnd ?? NaN) };
-    }));
+    times.push(
+      await chat.page.evaluate(() => {
+        const paint = performance.getEntriesByName('first-contentful-paint')[0]?.startTime ?? NaN;
+        const [navigation] = performance.getEntriesByType('navigation');
+        const entry = navigation as PerformanceNavigationTiming | undefined;
+        return {
+          first: Math.round(entry?.responseStart ?? NaN),
+          painted: Math.round(paint),
+          usable: Math.round(entry?.loadEventEnd ?? NaN),
+        };
+      }),
+    );
     await chat.page.context().close();
   }
   const chat = await open({ as: ann });
@@ -65,6 +83,8 @@ test('the time to the first paint is measured', { tag: '@long' }, async ({ open,
   await chat.page.reload();
   await chat.expectLive();
   const painted = times.map((time) => time.painted).sort((a, b) => a - b);
-  console.log(`  first view after ${painted.join(', ')} ms (empty cache), first byte after ${times.map((time) => time.first).join(', ')} ms; a reload is live after ${String(Date.now() - started)} ms`);
+  console.log(
+    `  first view after ${painted.join(', ')} ms (empty cache), first byte after ${times.map((time) => time.first).join(', ')} ms; a reload is live after ${String(Date.now() - started)} ms`,
+  );
   for (const each of painted) expect(each).toBeGreaterThan(0);
 });

@@ -12,43 +12,63 @@ async function expectHeld(person: Api, peer: Api, bodies: readonly string[]): Pr
   expect(held.map((message) => message.body)).toEqual(bodies);
 }
 
-for (const [moment, hold] of [['after it has committed it and before its answer arrives', false], ['before it has taken it', true]] as const) {
-  test(`a message arrives once if the serving node is killed ${moment}`, { tag: hold ? '@long' : [] }, async ({ open, person, cluster }) => {
-    const [ann, ben] = [await person('ann'), await person('ben')];
-    const own = await cluster.follower();
-    const bens = await open({ as: ben, node: await cluster.follower([own]) });
-    const anns = await open({ as: ann, node: own });
-    await anns.tagDocument();
-    await anns.open(ben.name);
-    await bens.open(ann.name);
-    await anns.send('before');
-    await anns.expectCommitted('before');
-    await anns.composer.fill('in the middle');
-    const lost = cluster.loseOneReply(kSend, { hold });
-    // A held request is shown as "sending" for at most 2.5 s. Wait for that inside the browser, because a
-    // slow test process could miss it. A committed message may skip that state, since its event can arrive
-    // without the response.
-    const underWay = hold ? anns.page.waitForFunction(() => document.querySelector('[data-mark="sending"]') !== null) : lost.answered;
-    await Promise.all([underWay, anns.composer.press('Enter')]);
-    await cluster.kill(await lost.asked);
-    await anns.expectCommitted('in the middle');
-    await expect(anns.message('in the middle')).toHaveCount(1);
-    await expect(bens.message('in the middle')).toHaveCount(1);
-    await bens.send('and on it goes');
-    await expect(anns.message('and on it goes')).toHaveCount(1);
-    await anns.expectBodies(['before', 'in the middle', 'and on it goes']);
-    await anns.expectNoReload();
-    await expectHeld(ann.at(cluster.origin(await cluster.leader())), ben, ['before', 'in the middle', 'and on it goes']);
-  });
+for (const [moment, hold] of [
+  ['after it has committed it and before its answer arrives', false],
+  ['before it has taken it', true],
+] as const) {
+  test(
+    `a message arrives once if the serving node is killed ${moment}`,
+    { tag: hold ? '@long' : [] },
+    async ({ open, person, cluster }) => {
+      const [ann, ben] = [await person('ann'), await person('ben')];
+      const own = await cluster.follower();
+      const bens = await open({ as: ben, node: await cluster.follower([own]) });
+      const anns = await open({ as: ann, node: own });
+      await anns.tagDocument();
+      await anns.open(ben.name);
+      await bens.open(ann.name);
+      await anns.send('before');
+      await anns.expectCommitted('before');
+      await anns.composer.fill('in the middle');
+      const lost = cluster.loseOneReply(kSend, { hold });
+      // A held request is shown as "sending" for at most 2.5 s. Wait for that inside the browser, because a
+      // slow test process could miss it. A committed message may skip that state, since its event can arrive
+      // without the response.
+      const underWay = hold
+        ? anns.page.waitForFunction(() => document.querySelector('[data-mark="sending"]') !== null)
+        : lost.answered;
+      await Promise.all([underWay, anns.composer.press('Enter')]);
+      await cluster.kill(await lost.asked);
+      await anns.expectCommitted('in the middle');
+      await expect(anns.message('in the middle')).toHaveCount(1);
+      await expect(bens.message('in the middle')).toHaveCount(1);
+      await bens.send('and on it goes');
+      await expect(anns.message('and on it goes')).toHaveCount(1);
+      await anns.expectBodies(['before', 'in the middle', 'and on it goes']);
+      await anns.expectNoReload();
+      await expectHeld(ann.at(cluster.origin(await cluster.leader())), ben, [
+        'before',
+        'in the middle',
+        'and on it goes',
+      ]);
+    },
+  );
 }
 
-test('killing the leader causes no reload, keeps the login, draft and scroll position, and loses no message', async ({ open, person, cluster }) => {
+test('killing the leader causes no reload, keeps the login, draft and scroll position, and loses no message', async ({
+  open,
+  person,
+  cluster,
+}) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   const lines = Array.from({ length: 120 }, (_, index) => `line ${String(index)}`);
   for (const line of lines) await ben.send(ann.name, line);
   const leader = await cluster.leader();
   const follower = await cluster.follower();
-  for (const [own, others, round] of [[leader, follower, 1], [follower, await cluster.follower([follower]), 2]] as const) {
+  for (const [own, others, round] of [
+    [leader, follower, 1],
+    [follower, await cluster.follower([follower]), 2],
+  ] as const) {
     await cluster.heal();
     const killed = await cluster.leader();
     const anns = await open({ as: ann, node: own });
@@ -80,7 +100,10 @@ test('killing the leader causes no reload, keeps the login, draft and scroll pos
     await anns.page.context().close();
     await bens.page.context().close();
   }
-  const two = [1, 2].flatMap((round) => [`through the failover ${String(round)}`, `a draft that nobody loses ${String(round)}`]);
+  const two = [1, 2].flatMap((round) => [
+    `through the failover ${String(round)}`,
+    `a draft that nobody loses ${String(round)}`,
+  ]);
   await expectHeld(ann.at(cluster.origin(await cluster.leader())), ben, [...lines, ...two]);
 });
 
@@ -99,7 +122,11 @@ test('the web app moves to another node when its node freezes', async ({ open, p
   await expect(bens.message('yes')).toHaveCount(1);
 });
 
-test('with three of five nodes down reading works and messages wait, and they are sent in order after recovery', async ({ open, person, cluster }) => {
+test('with three of five nodes down reading works and messages wait, and they are sent in order after recovery', async ({
+  open,
+  person,
+  cluster,
+}) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   await ben.send(ann.name, 'from better days');
   const own = await cluster.follower();
@@ -130,22 +157,30 @@ test('with three of five nodes down reading works and messages wait, and they ar
   await anns.expectLive();
   await anns.expectBodies(['from better days', 'all is well', ...queue]);
   await anns.expectNoReload();
-  await expectHeld(ann.at(cluster.origin(await cluster.leader())), ben, ['from better days', 'all is well', ...queue]);
+  await expectHeld(ann.at(cluster.origin(await cluster.leader())), ben, [
+    'from better days',
+    'all is well',
+    ...queue,
+  ]);
 });
 
-test('the web app recovers by itself after all nodes are restarted', { tag: '@long' }, async ({ open, person, cluster }) => {
-  const [ann, ben] = [await person('ann'), await person('ben')];
-  const anns = await open({ as: ann, node: 2 });
-  await anns.tagDocument();
-  await anns.open(ben.name);
-  await anns.send('good night');
-  await anns.expectCommitted('good night');
-  await Promise.all(cluster.ids.map((id) => cluster.kill(id)));
-  await expect(anns.banner).toHaveAttribute('data-connection', 'reconnecting');
-  await anns.send('nobody is there');
-  await cluster.heal();
-  await anns.expectCommitted('nobody is there');
-  await expect(anns.banner).toHaveCount(0);
-  await anns.expectNoReload();
-  await expectHeld(ann, ben, ['good night', 'nobody is there']);
-});
+test(
+  'the web app recovers by itself after all nodes are restarted',
+  { tag: '@long' },
+  async ({ open, person, cluster }) => {
+    const [ann, ben] = [await person('ann'), await person('ben')];
+    const anns = await open({ as: ann, node: 2 });
+    await anns.tagDocument();
+    await anns.open(ben.name);
+    await anns.send('good night');
+    await anns.expectCommitted('good night');
+    await Promise.all(cluster.ids.map((id) => cluster.kill(id)));
+    await expect(anns.banner).toHaveAttribute('data-connection', 'reconnecting');
+    await anns.send('nobody is there');
+    await cluster.heal();
+    await anns.expectCommitted('nobody is there');
+    await expect(anns.banner).toHaveCount(0);
+    await anns.expectNoReload();
+    await expectHeld(ann, ben, ['good night', 'nobody is there']);
+  },
+);

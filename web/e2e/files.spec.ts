@@ -15,11 +15,19 @@ import { expect, test, type ChatPage } from './support/test';
 test.use({ clusterOptions: { nodes: 5, proxied: false } });
 
 const kCalm = { reducedMotion: 'reduce' } as const;
-const kPhone = { ...kCalm, viewport: { width: 390, height: 760 }, hasTouch: true, isMobile: true, colorScheme: 'dark' } as const;
+const kPhone = {
+  ...kCalm,
+  viewport: { width: 390, height: 760 },
+  hasTouch: true,
+  isMobile: true,
+  colorScheme: 'dark',
+} as const;
 const kNotes = { name: 'הערות <b>.txt', mimeType: 'text/plain', buffer: Buffer.from('<script>Grüße') };
 
-const button = (within: Page | Locator, name: string | RegExp): Locator => within.getByRole('button', { name, exact: true }).last();
-const link = (within: Page | Locator, name: string | RegExp): Locator => within.getByRole('link', { name, exact: true }).last();
+const button = (within: Page | Locator, name: string | RegExp): Locator =>
+  within.getByRole('button', { name, exact: true }).last();
+const link = (within: Page | Locator, name: string | RegExp): Locator =>
+  within.getByRole('link', { name, exact: true }).last();
 const uploadsOf = async (who: Api): Promise<Sent[]> => (await who.client(FileService).listUploads({})).files;
 
 async function bytesOf(who: Api, origin: string, file: Sent | undefined): Promise<Buffer> {
@@ -27,22 +35,45 @@ async function bytesOf(who: Api, origin: string, file: Sent | undefined): Promis
   return Buffer.from(await (await fetch(`${origin}/${path}`)).arrayBuffer());
 }
 
-async function bring({ composer }: ChatPage, how: 'paste' | 'drop', { name, mimeType, buffer }: { name: string; mimeType: string; buffer: Buffer }): Promise<void> {
-  await composer.evaluate((field, given) => {
-    const data = new DataTransfer();
-    data.items.add(new File([Uint8Array.from(atob(given.bytes), (each) => each.charCodeAt(0))], given.name, { type: given.mimeType }));
-    const flags = { bubbles: true, cancelable: true };
-    field.dispatchEvent(given.how === 'drop' ? new DragEvent('drop', { ...flags, dataTransfer: data }) : new ClipboardEvent('paste', { ...flags, clipboardData: data }));
-  }, { how, name, mimeType, bytes: buffer.toString('base64') });
+async function bring(
+  { composer }: ChatPage,
+  how: 'paste' | 'drop',
+  { name, mimeType, buffer }: { name: string; mimeType: string; buffer: Buffer },
+): Promise<void> {
+  await composer.evaluate(
+    (field, given) => {
+      const data = new DataTransfer();
+      data.items.add(
+        new File([Uint8Array.from(atob(given.bytes), (each) => each.charCodeAt(0))], given.name, {
+          type: given.mimeType,
+        }),
+      );
+      const flags = { bubbles: true, cancelable: true };
+      field.dispatchEvent(
+        given.how === 'drop'
+          ? new DragEvent('drop', { ...flags, dataTransfer: data })
+          : new ClipboardEvent('paste', { ...flags, clipboardData: data }),
+      );
+    },
+    { how, name, mimeType, bytes: buffer.toString('base64') },
+  );
 }
 
 async function expectAccessible({ page }: ChatPage): Promise<void> {
   expect.soft(await audit(page)).toEqual([]);
 }
 
-test('pasted, dropped and photographed files can be viewed, opened and saved through another node', async ({ open, person, cluster, consoles }) => {
+test('pasted, dropped and photographed files can be viewed, opened and saved through another node', async ({
+  open,
+  person,
+  cluster,
+  consoles,
+}) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
-  const [anns, bens] = await Promise.all([open({ as: ann, ...kCalm }), open({ as: ben, node: 2, ...kPhone })]);
+  const [anns, bens] = await Promise.all([
+    open({ as: ann, ...kCalm }),
+    open({ as: ben, node: 2, ...kPhone }),
+  ]);
   const { page } = anns;
   await anns.open(ben.name);
   await bring(anns, 'paste', { name: 'screen.png', mimeType: 'image/png', buffer: await chart(page) });
@@ -56,13 +87,19 @@ test('pasted, dropped and photographed files can be viewed, opened and saved thr
 
   const photo = withExif(await chart(page, 'image/jpeg'));
   for (const keeps of [false, true]) {
-    await bens.attach({ name: `${String(keeps)}.jpg`, mimeType: 'image/jpeg', buffer: photo }, 'Take a photo');
+    await bens.attach(
+      { name: `${String(keeps)}.jpg`, mimeType: 'image/jpeg', buffer: photo },
+      'Take a photo',
+    );
     await bens.page.getByRole('checkbox', { name: 'Include location' }).setChecked(keeps);
     if (keeps) await expectAccessible(bens);
     await button(bens.page, 'Send').click();
     await expect(button(page, `View ${String(keeps)}.jpg`)).toBeVisible();
     const [sent] = await uploadsOf(ben);
-    expect([sent?.width, (await bytesOf(ann, cluster.origin(3), sent)).includes(kLatitude)]).toEqual([360, keeps]);
+    expect([sent?.width, (await bytesOf(ann, cluster.origin(3), sent)).includes(kLatitude)]).toEqual([
+      360,
+      keeps,
+    ]);
   }
   await anns.expectBodies(['three things']);
 
@@ -79,7 +116,10 @@ test('pasted, dropped and photographed files can be viewed, opened and saved thr
   await button(page, 'Pictures and files').click();
   const list = page.getByRole('dialog');
   await expect(link(list, /^Open .*txt/)).toHaveAttribute('href', /ticket=/);
-  const [saved] = await Promise.all([page.waitForEvent('download'), link(list, `Download ${kNotes.name}`).click()]);
+  const [saved] = await Promise.all([
+    page.waitForEvent('download'),
+    link(list, `Download ${kNotes.name}`).click(),
+  ]);
   expect(readFileSync(await saved.path())).toEqual(kNotes.buffer);
   await expectAccessible(anns);
   consoles.expectRefusal(404); // The new tab requests a favicon.
@@ -108,7 +148,12 @@ test('a file opens when its link has expired', async ({ open, person, consoles }
   expect(tab.url()).not.toBe(expired);
 });
 
-test('the outbox keeps a file while offline, and does not send cancelled or oversized files', async ({ open, person, consoles, cluster }) => {
+test('the outbox keeps a file while offline, and does not send cancelled or oversized files', async ({
+  open,
+  person,
+  consoles,
+  cluster,
+}) => {
   await (await cluster.admin()).client(AdminService).setFileLimits({ fileBytes: 1_000n });
   const ann = await person('ann');
   const chat = await open({ as: ann, host: 'localhost', ...kCalm });
@@ -136,14 +181,22 @@ test('the outbox keeps a file while offline, and does not send cancelled or over
   await expectAccessible(chat);
   await page.context().setOffline(false);
   await chat.expectCommitted('kept');
-  expect(await Promise.all((await uploadsOf(ann)).map((file) => bytesOf(ann, cluster.origin(2), file)))).toEqual([kNotes.buffer]);
+  expect(
+    await Promise.all((await uploadsOf(ann)).map((file) => bytesOf(ann, cluster.origin(2), file))),
+  ).toEqual([kNotes.buffer]);
 });
 
-test('the web app warns before closing with files that are not yet in the outbox', async ({ open, person }) => {
+test('the web app warns before closing with files that are not yet in the outbox', async ({
+  open,
+  person,
+}) => {
   const ann = await person('ann');
   const chat = await open({ as: ann });
   const asked: string[] = [];
-  chat.page.on('dialog', (dialog) => { asked.push(dialog.type()); void dialog.accept(); });
+  chat.page.on('dialog', (dialog) => {
+    asked.push(dialog.type());
+    void dialog.accept();
+  });
   await chat.open(ann.name);
   await chat.attach(kNotes);
   await chat.send('kept');
@@ -173,23 +226,38 @@ test('a picture larger than the window can be seen at its own size', async ({ op
   await expect(picture).toHaveJSProperty('width', 600);
 });
 
-test('on a phone a narrow picture is centered in its bubble, and the upload progress fits on one line', async ({ open, person, consoles }) => {
+test('on a phone a narrow picture is centered in its bubble, and the upload progress fits on one line', async ({
+  open,
+  person,
+  consoles,
+}) => {
   const ann = await person('ann');
   const chat = await open({ as: ann, ...kPhone, viewport: { width: 340, height: 700 } });
   const { page } = chat;
-  const middleOf = (element: Locator): Promise<number[]> => element.evaluate((each) => {
-    const { x, y, width, height } = each.getBoundingClientRect();
-    return [x + width / 2, y + height / 2];
-  });
+  const middleOf = (element: Locator): Promise<number[]> =>
+    element.evaluate((each) => {
+      const { x, y, width, height } = each.getBoundingClientRect();
+      return [x + width / 2, y + height / 2];
+    });
   await chat.open(ann.name);
   consoles.wasOffline = true;
-  await page.route('**/WriteFile', (route) => (route.request().postDataBuffer()!.includes('held') ? undefined : route.continue()));
+  await page.route('**/WriteFile', (route) =>
+    route.request().postDataBuffer()!.includes('held') ? undefined : route.continue(),
+  );
   const upright = withExif(await chart(page, 'image/jpeg'));
-  await chat.attach([{ name: 'upright.jpg', mimeType: 'image/jpeg', buffer: upright }, { ...kNotes, buffer: Buffer.alloc(1_230_000, 'held') }]);
+  await chat.attach([
+    { name: 'upright.jpg', mimeType: 'image/jpeg', buffer: upright },
+    { ...kNotes, buffer: Buffer.alloc(1_230_000, 'held') },
+  ]);
   await button(page, 'Send').click();
   const progress = page.getByText(/KB of 1.2\d MB/);
-  expect.soft((await middleOf(progress))[1]).toBeCloseTo((await middleOf(button(page, 'Cancel upload')))[1]!, -1);
-  expect((await middleOf(chat.log().locator('img')))[0]).toBeCloseTo((await middleOf(chat.log().locator('.bubble')))[0]!, -1);
+  expect
+    .soft((await middleOf(progress))[1])
+    .toBeCloseTo((await middleOf(button(page, 'Cancel upload')))[1]!, -1);
+  expect((await middleOf(chat.log().locator('img')))[0]).toBeCloseTo(
+    (await middleOf(chat.log().locator('.bubble')))[0]!,
+    -1,
+  );
 });
 
 test('people and rooms have pictures, and a file can be deleted', async ({ open, person, cluster }) => {
@@ -221,35 +289,52 @@ test('people and rooms have pictures, and a file can be deleted', async ({ open,
   await expect(bens.message('soon gone')).toContainText('This file was deleted.');
 });
 
-test('a 200 MB upload survives a killed node, a reload and a killed leader', { tag: '@long' }, async ({ open, person, cluster }) => {
-  test.slow();
-  const content = randomBytes(200_000_000);
-  writeFileSync(join(cluster.folder, 'large.bin'), content);
-  await (await cluster.admin()).client(AdminService).setFileLimits({ fileBytes: BigInt(content.length) });
-  const [ann, own] = [await person('ann'), await cluster.follower()];
-  const chat = await open({ as: ann, node: own, host: 'localhost' });
-  const { page } = chat;
-  await page.evaluate(() => navigator.serviceWorker.ready);
-  await chat.open(ann.name);
-  await chat.attach(join(cluster.folder, 'large.bin'));
-  await chat.send('large');
-  const beyond = async (bytes: number): Promise<number> => Number(await (await page.waitForFunction((least) => {
-    const sent = document.querySelector('progress')?.value ?? 0;
-    return sent > least && sent;
-  }, bytes, { timeout: 120_000 })).jsonValue());
-  await beyond(0);
-  await chat.send('text does not wait');
-  await chat.expectCommitted('text does not wait');
-  await cluster.kill(own);
-  const sent = await beyond(await beyond(0) + 20e6);
-  await page.reload();
-  expect(await beyond(0)).toBeGreaterThan(sent / 2);
-  await cluster.kill(await cluster.leader());
-  await expect(page.getByRole('progressbar')).toHaveCount(0, { timeout: 200_000 });
-  await chat.expectCommitted('large');
-  await cluster.heal();
-  expect((await ann.conversation(ann.name)).map(({ body }) => body)).toEqual(['text does not wait', 'large']);
-  const files = await uploadsOf(ann);
-  expect(files).toHaveLength(1);
-  for (const id of cluster.ids) expect((await bytesOf(ann, cluster.origin(id), files[0])).equals(content)).toBe(true);
-});
+test(
+  'a 200 MB upload survives a killed node, a reload and a killed leader',
+  { tag: '@long' },
+  async ({ open, person, cluster }) => {
+    test.slow();
+    const content = randomBytes(200_000_000);
+    writeFileSync(join(cluster.folder, 'large.bin'), content);
+    await (await cluster.admin()).client(AdminService).setFileLimits({ fileBytes: BigInt(content.length) });
+    const [ann, own] = [await person('ann'), await cluster.follower()];
+    const chat = await open({ as: ann, node: own, host: 'localhost' });
+    const { page } = chat;
+    await page.evaluate(() => navigator.serviceWorker.ready);
+    await chat.open(ann.name);
+    await chat.attach(join(cluster.folder, 'large.bin'));
+    await chat.send('large');
+    const beyond = async (bytes: number): Promise<number> =>
+      Number(
+        await (
+          await page.waitForFunction(
+            (least) => {
+              const sent = document.querySelector('progress')?.value ?? 0;
+              return sent > least && sent;
+            },
+            bytes,
+            { timeout: 120_000 },
+          )
+        ).jsonValue(),
+      );
+    await beyond(0);
+    await chat.send('text does not wait');
+    await chat.expectCommitted('text does not wait');
+    await cluster.kill(own);
+    const sent = await beyond((await beyond(0)) + 20e6);
+    await page.reload();
+    expect(await beyond(0)).toBeGreaterThan(sent / 2);
+    await cluster.kill(await cluster.leader());
+    await expect(page.getByRole('progressbar')).toHaveCount(0, { timeout: 200_000 });
+    await chat.expectCommitted('large');
+    await cluster.heal();
+    expect((await ann.conversation(ann.name)).map(({ body }) => body)).toEqual([
+      'text does not wait',
+      'large',
+    ]);
+    const files = await uploadsOf(ann);
+    expect(files).toHaveLength(1);
+    for (const id of cluster.ids)
+      expect((await bytesOf(ann, cluster.origin(id), files[0])).equals(content)).toBe(true);
+  },
+);

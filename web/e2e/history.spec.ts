@@ -1,8 +1,8 @@
 // Tests of long conversations.
 import { existsSync, readdirSync } from 'node:fs';
 
-import { ChatPage } from './support/chat_page';
 import { Api, kPassword } from './support/api';
+import { ChatPage } from './support/chat_page';
 import { Cluster } from './support/cluster';
 import { expect, freshName, test } from './support/test';
 
@@ -33,10 +33,11 @@ async function climb(chat: ChatPage): Promise<Climb> {
       mostShown = Math.max(mostShown, shown.length);
     };
     // Measure relative to the list, because the web app preserves positions within the list.
-    const topOf = (element: Element): number => element.getBoundingClientRect().top - log.getBoundingClientRect().top;
+    const topOf = (element: Element): number =>
+      element.getBoundingClientRect().top - log.getBoundingClientRect().top;
     const isStart = (): boolean => log.textContent.includes('This is the beginning of your conversation');
     take();
-    for (let idle = 0; idle < 600;) {
+    for (let idle = 0; idle < 600; ) {
       // Stop short of the top, where a clamped scroll position would look like a preserved one.
       log.scrollTop = Math.min(log.scrollTop, 150);
       const edge = log.getBoundingClientRect().top;
@@ -61,10 +62,17 @@ async function climb(chat: ChatPage): Promise<Climb> {
   });
 }
 
-test('with 3,000 messages at most 300 are rendered, and loading older ones does not move the list', async ({ open, person }) => {
+test('with 3,000 messages at most 300 are rendered, and loading older ones does not move the list', async ({
+  open,
+  person,
+}) => {
   test.slow();
   const [ann, ben] = [await person('ann'), await person('ben')];
-  const bodies = Array.from({ length: kMany }, (_, index) => `message ${String(index)}${index % 7 === 0 ? `\nwith ${'a longer text '.repeat(index % 40)}` : ''}`);
+  const bodies = Array.from(
+    { length: kMany },
+    (_, index) =>
+      `message ${String(index)}${index % 7 === 0 ? `\nwith ${'a longer text '.repeat(index % 40)}` : ''}`,
+  );
   await ben.sendMany(ann.name, bodies);
   const chat = await open({ as: ann });
   // With marking as read off, the conversation opens at its end.
@@ -74,7 +82,9 @@ test('with 3,000 messages at most 300 are rendered, and loading older ones does 
   await expect(chat.messages.first()).toBeVisible();
   expect(await chat.messages.count()).toBeLessThanOrEqual(kMostShown);
   const found = await climb(chat);
-  console.log(`  ${String(kMany)} messages: ${String(found.loads)} loads of older ones, at most ${String(found.mostShown)} in the document, moved by ${String(found.furthest_px)} px`);
+  console.log(
+    `  ${String(kMany)} messages: ${String(found.loads)} loads of older ones, at most ${String(found.mostShown)} in the document, moved by ${String(found.furthest_px)} px`,
+  );
   expect(found.seen).toBe(kMany);
   expect(found.mostShown).toBeLessThanOrEqual(kMostShown);
   // Chromium scrolls by whole pixels, so an error below half a pixel is unavoidable.
@@ -89,7 +99,10 @@ test('with 3,000 messages at most 300 are rendered, and loading older ones does 
   expect(await chat.messages.count()).toBeLessThanOrEqual(kMostShown);
 });
 
-test('a message that arrives while the list is scrolled up moves nothing, and shows a button', async ({ open, person }) => {
+test('a message that arrives while the list is scrolled up moves nothing, and shows a button', async ({
+  open,
+  person,
+}) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   for (let index = 0; index < 60; ++index) await ben.send(ann.name, `line ${String(index)}`);
   const chat = await open({ as: ann });
@@ -106,13 +119,18 @@ test('a message that arrives while the list is scrolled up moves nothing, and sh
 
 // The cluster first runs with yesterday's date, and is then restarted with today's.
 test('messages from different days have day separators', async ({ browser, consoles }) => {
-  const library = readdirSync('/usr/lib').map((name) => `/usr/lib/${name}/faketime/libfaketime.so.1`).find((path) => existsSync(path));
+  const library = readdirSync('/usr/lib')
+    .map((name) => `/usr/lib/${name}/faketime/libfaketime.so.1`)
+    .find((path) => existsSync(path));
   expect(library, 'faketime is installed').toBeDefined();
   const yesterday = { LD_PRELOAD: library!, FAKETIME: '-1d', FAKETIME_DONT_FAKE_MONOTONIC: '1' };
   const cluster = await Cluster.start({ nodes: 1, proxied: false }, yesterday);
   try {
     const [annName, benName] = [freshName('ann'), freshName('ben')];
-    const [ann, ben] = [await Api.register(cluster.origin(1), annName), await Api.register(cluster.origin(1), benName)];
+    const [ann, ben] = [
+      await Api.register(cluster.origin(1), annName),
+      await Api.register(cluster.origin(1), benName),
+    ];
     await ben.send(ann.name, 'said yesterday');
     await ann.send(ben.name, 'answered yesterday');
     await cluster.stop(1);
@@ -128,7 +146,13 @@ test('messages from different days have day separators', async ({ browser, conso
     await chat.open(benName);
     await chat.expectBodies(['said yesterday', 'answered yesterday', 'said today']);
     const order = await chat.log().locator('article .body, [role=separator]').allTextContents();
-    expect(order.filter((text) => text !== 'New messages')).toEqual(['Yesterday', 'said yesterday', 'answered yesterday', 'Today', 'said today']);
+    expect(order.filter((text) => text !== 'New messages')).toEqual([
+      'Yesterday',
+      'said yesterday',
+      'answered yesterday',
+      'Today',
+      'said today',
+    ]);
     await context.close();
   } finally {
     await cluster.close();

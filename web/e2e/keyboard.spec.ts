@@ -1,8 +1,16 @@
 // Tests of using the web app without a mouse.
 import { expect, test } from './support/test';
 
-test('Ctrl-K opens the switcher, Alt-Shift-arrows go to unread conversations, Esc closes, and ? opens help', async ({ open, person }) => {
-  const [ann, ben, cleo, dora] = [await person('ann'), await person('ben'), await person('cleo'), await person('dora')];
+test('Ctrl-K opens the switcher, Alt-Shift-arrows go to unread conversations, Esc closes, and ? opens help', async ({
+  open,
+  person,
+}) => {
+  const [ann, ben, cleo, dora] = [
+    await person('ann'),
+    await person('ben'),
+    await person('cleo'),
+    await person('dora'),
+  ];
   await ben.send(ann.name, 'unread from ben');
   await cleo.send(ann.name, 'to be read');
   await dora.send(ann.name, 'unread from dora');
@@ -51,7 +59,11 @@ test('Ctrl-K opens the switcher, Alt-Shift-arrows go to unread conversations, Es
   await keyboard.press('Control+k');
   for (let step = 0; step < 12; ++step) {
     await keyboard.press('Tab');
-    expect(await chat.page.evaluate(() => document.activeElement === document.body || document.activeElement?.closest('dialog') !== null)).toBe(true);
+    expect(
+      await chat.page.evaluate(
+        () => document.activeElement === document.body || document.activeElement?.closest('dialog') !== null,
+      ),
+    ).toBe(true);
   }
   await keyboard.press('Escape');
   await expect(chat.composer).toBeFocused();
@@ -69,20 +81,33 @@ test('the focus is always visible, and Tab reaches every control', async ({ open
       const element = document.activeElement;
       if (!element || element === document.body) return null;
       const style = getComputedStyle(element);
-      const around = [element, element.parentElement].filter((each) => each !== null).map((each) => getComputedStyle(each));
-      const seen = around.some((each) => (each.outlineStyle !== 'none' && parseFloat(each.outlineWidth) >= 1) || each.boxShadow !== 'none');
-      return { name: element.getAttribute('aria-label') ?? element.textContent.trim(), seen, style: `${style.outline} ${style.boxShadow}` };
+      const around = [element, element.parentElement]
+        .filter((each) => each !== null)
+        .map((each) => getComputedStyle(each));
+      const seen = around.some(
+        (each) =>
+          (each.outlineStyle !== 'none' && parseFloat(each.outlineWidth) >= 1) || each.boxShadow !== 'none',
+      );
+      return {
+        name: element.getAttribute('aria-label') ?? element.textContent.trim(),
+        seen,
+        style: `${style.outline} ${style.boxShadow}`,
+      };
     });
     if (!focus) continue;
     expect(focus.seen, `the focus on "${focus.name}" shows: ${focus.style}`).toBe(true);
     reached.add(focus.name);
   }
-  for (const name of ['Help', 'Settings', `Message to ${ben.name}`, `Messages with ${ben.name}`, 'Cluster']) expect([...reached]).toContain(name);
+  for (const name of ['Help', 'Settings', `Message to ${ben.name}`, `Messages with ${ben.name}`, 'Cluster'])
+    expect([...reached]).toContain(name);
   expect([...reached].some((name) => name.startsWith('Find people'))).toBe(true);
   expect([...reached].some((name) => name.startsWith(ben.name))).toBe(true);
 });
 
-test('a room can be joined by keyboard, and the arrows move on from a link in a message', async ({ open, person }) => {
+test('a room can be joined by keyboard, and the arrows move on from a link in a message', async ({
+  open,
+  person,
+}) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   await ben.makeRoom('leads', [ann], { byInvitation: true });
   const roomId = await ben.makeRoom('garden', [await person('cleo')]);

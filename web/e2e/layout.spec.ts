@@ -4,17 +4,25 @@ import type { Page } from '@playwright/test';
 import { expect, test } from './support/test';
 
 async function expectNoSidewaysScroll(page: Page, what: string): Promise<void> {
-  const width = await page.evaluate(() => ({ content: document.documentElement.scrollWidth, window: window.innerWidth }));
+  const width = await page.evaluate(() => ({
+    content: document.documentElement.scrollWidth,
+    window: window.innerWidth,
+  }));
   expect(width.content, what).toBeLessThanOrEqual(width.window);
 }
 
 // Expects every visible control to be within the window's width.
 async function expectWithinReach(page: Page, what: string): Promise<void> {
-  const outside = await page.evaluate(() => [...document.querySelectorAll<HTMLElement>('button, a[href], input, textarea')]
-    .filter((element) => element.checkVisibility({ visibilityProperty: true }))
-    .map((element) => ({ name: element.getAttribute('aria-label') ?? element.textContent, box: element.getBoundingClientRect() }))
-    .filter(({ box }) => box.width > 0 && (box.left < -0.5 || box.right > window.innerWidth + 0.5))
-    .map(({ name }) => name));
+  const outside = await page.evaluate(() =>
+    [...document.querySelectorAll<HTMLElement>('button, a[href], input, textarea')]
+      .filter((element) => element.checkVisibility({ visibilityProperty: true }))
+      .map((element) => ({
+        name: element.getAttribute('aria-label') ?? element.textContent,
+        box: element.getBoundingClientRect(),
+      }))
+      .filter(({ box }) => box.width > 0 && (box.left < -0.5 || box.right > window.innerWidth + 0.5))
+      .map(({ name }) => name),
+  );
   expect(outside, what).toEqual([]);
 }
 
@@ -25,7 +33,10 @@ for (const [what, viewport, scale] of [
 ] as const) {
   test(`the web app works ${what}`, async ({ open, person }) => {
     const [ann, ben] = [await person('ann'), await person('ben')];
-    await ben.send(ann.name, `a long word: ${'Donaudampfschifffahrtsgesellschaft'.repeat(8)} and a long line ${'of words '.repeat(60)}`);
+    await ben.send(
+      ann.name,
+      `a long word: ${'Donaudampfschifffahrtsgesellschaft'.repeat(8)} and a long line ${'of words '.repeat(60)}`,
+    );
     const chat = await open({ viewport, deviceScaleFactor: scale });
     const { page } = chat;
     const check = async (view: string): Promise<void> => {
@@ -64,28 +75,46 @@ for (const [what, viewport, scale] of [
   });
 }
 
-test('nothing is animated if the user prefers reduced motion', { tag: '@long' }, async ({ open, person, cluster }) => {
-  const [ann, ben] = [await person('ann'), await person('ben')];
-  const chat = await open({ as: ann, reducedMotion: 'reduce', node: await cluster.follower() });
-  const moving = (): Promise<string[]> => chat.page.evaluate(() => document.getAnimations()
-    .filter((animation) => animation.playState === 'running' && Number(animation.effect?.getComputedTiming().duration ?? 0) > 50)
-    .map((animation) => (animation.effect instanceof KeyframeEffect ? animation.effect.target?.className ?? '' : '')));
-  await chat.open(ben.name);
-  await chat.send('hello');
-  expect(await moving()).toEqual([]);
-  await chat.openSettings();
-  expect(await moving()).toEqual([]);
-  await chat.page.keyboard.press('Escape');
-  await Promise.all(cluster.ids.map((id) => cluster.kill(id)));
-  await expect(chat.banner).toBeVisible();
-  await chat.send('waits');
-  expect(await moving()).toEqual([]);
-});
+test(
+  'nothing is animated if the user prefers reduced motion',
+  { tag: '@long' },
+  async ({ open, person, cluster }) => {
+    const [ann, ben] = [await person('ann'), await person('ben')];
+    const chat = await open({ as: ann, reducedMotion: 'reduce', node: await cluster.follower() });
+    const moving = (): Promise<string[]> =>
+      chat.page.evaluate(() =>
+        document
+          .getAnimations()
+          .filter(
+            (animation) =>
+              animation.playState === 'running' &&
+              Number(animation.effect?.getComputedTiming().duration ?? 0) > 50,
+          )
+          .map((animation) =>
+            animation.effect instanceof KeyframeEffect ? (animation.effect.target?.className ?? '') : '',
+          ),
+      );
+    await chat.open(ben.name);
+    await chat.send('hello');
+    expect(await moving()).toEqual([]);
+    await chat.openSettings();
+    expect(await moving()).toEqual([]);
+    await chat.page.keyboard.press('Escape');
+    await Promise.all(cluster.ids.map((id) => cluster.kill(id)));
+    await expect(chat.banner).toBeVisible();
+    await chat.send('waits');
+    expect(await moving()).toEqual([]);
+  },
+);
 
-test('the theme follows the system until the user chooses one, and the choice persists', async ({ open, person }) => {
+test('the theme follows the system until the user chooses one, and the choice persists', async ({
+  open,
+  person,
+}) => {
   const ann = await person('ann');
   const chat = await open({ as: ann, colorScheme: 'dark' });
-  const background = (): Promise<string> => chat.page.evaluate(() => getComputedStyle(document.body).backgroundColor);
+  const background = (): Promise<string> =>
+    chat.page.evaluate(() => getComputedStyle(document.body).backgroundColor);
   const dark = await background();
   const settings = await chat.openSettings();
   await settings.getByRole('radio', { name: 'Light' }).check();

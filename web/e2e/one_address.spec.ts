@@ -21,7 +21,8 @@ let folder: string;
 let origin: string;
 let browser: Browser;
 
-const run = (program: string, ...words: string[]): string => execFileSync(program, words, { cwd: folder, encoding: 'utf8', stdio: 'pipe' });
+const run = (program: string, ...words: string[]): string =>
+  execFileSync(program, words, { cwd: folder, encoding: 'utf8', stdio: 'pipe' });
 const parley = (...words: string[]): string => run(join(dirname(kParleyd), 'parley'), ...words);
 
 async function startNodes(): Promise<void> {
@@ -29,12 +30,36 @@ async function startNodes(): Promise<void> {
   origin = `https://${kName}:${http}`;
   parley('cluster', 'init-tls', 'tls', '--domain', kName);
   for (const [index, host] of kHosts.entries()) {
-    nodes.set(host, spawn('setpriv', [
-      '--pdeathsig', 'KILL', kParleyd, '--id', String(index + 1), '--data', host, '--tls', 'tls', '--client', `${host}:${client}`,
-      '--http', `${host}:${http}`, '--advertise-http', origin, '--cluster', kHosts.map((each, at) => `${String(at + 1)}=${each}:${peer}`).join(','),
-    ], { cwd: folder, stdio: 'ignore' }));
+    nodes.set(
+      host,
+      spawn(
+        'setpriv',
+        [
+          '--pdeathsig',
+          'KILL',
+          kParleyd,
+          '--id',
+          String(index + 1),
+          '--data',
+          host,
+          '--tls',
+          'tls',
+          '--client',
+          `${host}:${client}`,
+          '--http',
+          `${host}:${http}`,
+          '--advertise-http',
+          origin,
+          '--cluster',
+          kHosts.map((each, at) => `${String(at + 1)}=${each}:${peer}`).join(','),
+        ],
+        { cwd: folder, stdio: 'ignore' },
+      ),
+    );
   }
-  await until('every node takes writes', () => kHosts.every((host) => parley('--json', 'cluster', 'status', '--data', host).includes('"writable":true')));
+  await until('every node takes writes', () =>
+    kHosts.every((host) => parley('--json', 'cluster', 'status', '--data', host).includes('"writable":true')),
+  );
 }
 
 // Starts Chromium with its own home folder and /etc/hosts. Its built-in resolver is disabled, because it
@@ -46,7 +71,11 @@ function startBrowser(): Promise<Browser> {
   run('certutil', '-d', 'sql:.pki/nssdb', '-A', '-t', 'C,,', '-n', 'parley', '-i', 'tls/authority.crt');
   writeFileSync(join(folder, 'hosts'), kHosts.map((host) => `${host} ${kName}\n`).join(''));
   const unshare = process.getuid?.() === 0 ? 'unshare --mount' : 'unshare --mount --map-root-user';
-  writeFileSync(join(folder, 'browser'), `#!/bin/sh\nexec ${unshare} sh -c 'mount --bind ~/hosts /etc/hosts && exec "$CHROMIUM" "$@"' sh "$@"\n`, { mode: 0o700 });
+  writeFileSync(
+    join(folder, 'browser'),
+    `#!/bin/sh\nexec ${unshare} sh -c 'mount --bind ~/hosts /etc/hosts && exec "$CHROMIUM" "$@"' sh "$@"\n`,
+    { mode: 0o700 },
+  );
   return chromium.launch({
     executablePath: join(folder, 'browser'),
     args: [...(launch?.args ?? []), '--disable-features=AsyncDns', '--no-proxy-server'],
@@ -67,11 +96,17 @@ test.afterAll(async () => {
 });
 
 test('at one HTTPS address all features work, and nothing is lost when the serving node dies', async () => {
-  const context = await browser.newContext({ permissions: ['clipboard-read', 'clipboard-write', 'notifications'] });
+  const context = await browser.newContext({
+    permissions: ['clipboard-read', 'clipboard-write', 'notifications'],
+  });
   const page = await context.newPage();
   const chat = new ChatPage(page, origin);
   const served = await (await page.goto(origin))?.serverAddr();
-  expect(await page.evaluate(() => (performance.getEntriesByType('navigation')[0] as PerformanceNavigationTiming).nextHopProtocol)).toBe('h2');
+  expect(
+    await page.evaluate(
+      () => (performance.getEntriesByType('navigation')[0] as PerformanceNavigationTiming).nextHopProtocol,
+    ),
+  ).toBe('h2');
   await chat.register('ann');
   await chat.expectLive();
   await chat.visit('#/with/ann');
@@ -83,24 +118,38 @@ test('at one HTTPS address all features work, and nothing is lost when the servi
   await expect.poll(() => page.evaluate(() => navigator.clipboard.readText())).toBe('before');
 
   await test.step('a message notifies, a click leads to it, and reading closes it', async () => {
-    const shown = (): Promise<string[]> => page.evaluate(async () => (await (await navigator.serviceWorker.ready).getNotifications()).map(({ title, body }) => `${title}: ${body}`));
+    const shown = (): Promise<string[]> =>
+      page.evaluate(async () =>
+        (await (await navigator.serviceWorker.ready).getNotifications()).map(
+          ({ title, body }) => `${title}: ${body}`,
+        ),
+      );
     const ben = new ChatPage(await browser.newPage(), origin);
     await ben.visit();
     await ben.register('ben');
     await ben.expectLive();
     await ben.visit('#/with/ann');
     // Under automation every tab reports that it has the focus.
-    await page.evaluate(() => { document.hasFocus = () => false; });
+    await page.evaluate(() => {
+      document.hasFocus = () => false;
+    });
     const notify = async (body: string): Promise<void> => {
       await ben.send(body);
       await expect.poll(shown).toEqual([`ben: ${body}`]);
     };
     await notify('lunch?');
     await notify('at noon');
-    await context.serviceWorkers()[0]!.evaluate(`registration.getNotifications().then(([notification]) => dispatchEvent(new NotificationEvent('notificationclick', { notification })))`);
+    await context
+      .serviceWorkers()[0]!
+      .evaluate(
+        `registration.getNotifications().then(([notification]) => dispatchEvent(new NotificationEvent('notificationclick', { notification })))`,
+      );
     await expect(chat.log('ben')).toBeVisible();
     await notify('or later');
-    await page.evaluate(() => { document.hasFocus = () => true; dispatchEvent(new Event('focus')); });
+    await page.evaluate(() => {
+      document.hasFocus = () => true;
+      dispatchEvent(new Event('focus'));
+    });
     await expect.poll(shown).toEqual([]);
     await ben.page.close();
     await chat.row('ann').click();

@@ -21,11 +21,19 @@ async function goOffline(chat: ChatPage): Promise<void> {
 async function waitForServiceWorker(chat: ChatPage): Promise<void> {
   await chat.page.evaluate(async () => {
     await navigator.serviceWorker.ready;
-    if (!navigator.serviceWorker.controller) await new Promise((resolve) => { navigator.serviceWorker.addEventListener('controllerchange', resolve); });
+    if (!navigator.serviceWorker.controller)
+      await new Promise((resolve) => {
+        navigator.serviceWorker.addEventListener('controllerchange', resolve);
+      });
   });
 }
 
-test('five queued messages arrive once and in order despite a reload and a lost response', async ({ open, person, cluster, consoles }) => {
+test('five queued messages arrive once and in order despite a reload and a lost response', async ({
+  open,
+  person,
+  cluster,
+  consoles,
+}) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   consoles.wasOffline = true;
   const bens = await open({ as: ben, node: 2 });
@@ -67,7 +75,11 @@ test('a message arrives once if the tab reloads during its send', async ({ open,
   await expectHeld(ben, ann, ['sent and asked again', 'behind it']);
 });
 
-test('while offline loaded messages stay and new ones wait, and missed messages appear afterwards', async ({ open, person, consoles }) => {
+test('while offline loaded messages stay and new ones wait, and missed messages appear afterwards', async ({
+  open,
+  person,
+  consoles,
+}) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   consoles.wasOffline = true;
   await ben.send(ann.name, 'before');
@@ -88,7 +100,11 @@ test('while offline loaded messages stay and new ones wait, and missed messages 
   await anns.expectNoReload();
 });
 
-test('a reload while offline shows the web app, the conversations and the queued messages', async ({ open, person, consoles }) => {
+test('a reload while offline shows the web app, the conversations and the queued messages', async ({
+  open,
+  person,
+  consoles,
+}) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   consoles.wasOffline = true;
   await ben.send(ann.name, 'kept in the list');
@@ -144,7 +160,11 @@ test('a queued message can be discarded', async ({ open, person, consoles }) => 
   await expectHeld(ben, ann, ['rather this']);
 });
 
-test('sending goes on after the browser closes its database, and the composer warns when nothing can be saved', async ({ open, person, consoles }) => {
+test('sending goes on after the browser closes its database, and the composer warns when nothing can be saved', async ({
+  open,
+  person,
+  consoles,
+}) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   const anns = await open({ as: ann });
   const { page } = anns;
@@ -152,12 +172,17 @@ test('sending goes on after the browser closes its database, and the composer wa
   await anns.send('before');
   await anns.expectCommitted('before');
   const devtools = await page.context().newCDPSession(page);
-  const clearDatabase = () => devtools.send('Storage.clearDataForOrigin', { origin: anns.origin, storageTypes: 'indexeddb' });
+  const clearDatabase = () =>
+    devtools.send('Storage.clearDataForOrigin', { origin: anns.origin, storageTypes: 'indexeddb' });
   await clearDatabase();
   await anns.send('reopened');
   await anns.expectCommitted('reopened');
 
-  await page.evaluate(() => { indexedDB.open = () => { throw new DOMException('Connection lost', 'UnknownError'); }; });
+  await page.evaluate(() => {
+    indexedDB.open = () => {
+      throw new DOMException('Connection lost', 'UnknownError');
+    };
+  });
   await clearDatabase();
   consoles.wasOffline = true;
   await goOffline(anns);

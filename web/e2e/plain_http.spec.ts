@@ -9,7 +9,10 @@ const launch = config.use?.launchOptions;
 
 test.use({
   clusterOptions: { nodes: 3, proxied: false, name: kHost },
-  launchOptions: { ...launch, args: [...(launch?.args ?? []), `--host-resolver-rules=MAP ${kHost} 127.0.0.1`] },
+  launchOptions: {
+    ...launch,
+    args: [...(launch?.args ?? []), `--host-resolver-rules=MAP ${kHost} 127.0.0.1`],
+  },
 });
 
 test('eight tabs all receive and send, even while they show the cluster view', async ({ open, person }) => {

@@ -10,11 +10,19 @@ import { expect, test } from './support/test';
 test.use({ clusterOptions: { nodes: 3, proxied: true } });
 
 const kCalm = { reducedMotion: 'reduce' } as const;
-const kPhone = { ...kCalm, viewport: { width: 390, height: 760 }, hasTouch: true, isMobile: true, colorScheme: 'dark' } as const;
+const kPhone = {
+  ...kCalm,
+  viewport: { width: 390, height: 760 },
+  hasTouch: true,
+  isMobile: true,
+  colorScheme: 'dark',
+} as const;
 
-const button = (within: Page | Locator, name: string | RegExp): Locator => within.getByRole('button', { name, exact: true }).last();
+const button = (within: Page | Locator, name: string | RegExp): Locator =>
+  within.getByRole('button', { name, exact: true }).last();
 const dialog = ({ page }: ChatPage): Locator => page.getByRole('dialog').last();
-const saying = (chat: ChatPage, text: string): Locator => chat.messages.filter({ has: chat.page.locator('.body', { hasText: text }) });
+const saying = (chat: ChatPage, text: string): Locator =>
+  chat.messages.filter({ has: chat.page.locator('.body', { hasText: text }) });
 
 async function expectAccessible(chat: ChatPage): Promise<void> {
   expect.soft(await audit(chat.page)).toEqual([]);
@@ -25,11 +33,17 @@ async function fromMenu(chat: ChatPage, text: string, item: string): Promise<voi
   await button(dialog(chat), item).click();
 }
 
-test('a team sets up display names, a room and its members, and gets mentions and unread counts', async ({ open, cluster }) => {
+test('a team sets up display names, a room and its members, and gets mentions and unread counts', async ({
+  open,
+  cluster,
+}) => {
   const register = (name: string): Promise<Api> => Api.register(cluster.origin(1), name);
   const [anna, ben, dana] = await Promise.all([register('anna'), register('ben'), register('dana')]);
   await dana.setProfile('דנה לוי', 'עיצוב, ימים א–ה');
-  const [annas, bens] = await Promise.all([open({ as: anna, ...kCalm }), open({ as: ben, node: 2, ...kPhone })]);
+  const [annas, bens] = await Promise.all([
+    open({ as: anna, ...kCalm }),
+    open({ as: ben, node: 2, ...kPhone }),
+  ]);
   const { page } = annas;
   await button(page, 'Add your name').click();
   await page.getByLabel('Display name').fill('Anna Schmidt');
@@ -64,7 +78,12 @@ test('a team sets up display names, a room and its members, and gets mentions an
   await page.keyboard.press('Escape');
 
   await bens.composer.fill('a draft');
-  await expect.poll(async () => (await anna.client(AccountService).getProfiles({ accountIds: [ben.id] })).profiles[0]?.online).toBe(true);
+  await expect
+    .poll(
+      async () =>
+        (await anna.client(AccountService).getProfiles({ accountIds: [ben.id] })).profiles[0]?.online,
+    )
+    .toBe(true);
   await button(page, 'Members and details').click();
   await page.getByLabel('Room name').fill('kitchen');
   await button(page, 'Save changes').click();
@@ -89,14 +108,22 @@ test('a team sets up display names, a room and its members, and gets mentions an
   await expect(page.getByText("You haven't joined any rooms yet.")).toBeVisible();
 });
 
-test('messages can be replied to, edited, reacted to, pinned, found and deleted', async ({ open, person }) => {
+test('messages can be replied to, edited, reacted to, pinned, found and deleted', async ({
+  open,
+  person,
+}) => {
   const [ann, ben] = await Promise.all([person('ann'), person('ben')]);
   const roomId = await ann.makeRoom('plans', [ben]);
   await ann.post(roomId, 'שלום לכולם, מה התוכנית?');
   await ann.post(roomId, 'The Café opens in May');
-  await ann.client(MessageService).sendMessages({ messages: Array.from({ length: 200 }, (_, at) => ({ roomId, body: `note ${at}` })) });
+  await ann
+    .client(MessageService)
+    .sendMessages({ messages: Array.from({ length: 200 }, (_, at) => ({ roomId, body: `note ${at}` })) });
   await ann.send(ben.name, 'Lunch at one?');
-  const [anns, bens] = await Promise.all([open({ as: ann, ...kCalm }), open({ as: ben, node: 2, ...kPhone })]);
+  const [anns, bens] = await Promise.all([
+    open({ as: ann, ...kCalm }),
+    open({ as: ben, node: 2, ...kPhone }),
+  ]);
   const { page } = anns;
   await anns.row(ben.name).click();
   await bens.row(ann.name).tap();
@@ -145,7 +172,11 @@ test('messages can be replied to, edited, reacted to, pinned, found and deleted'
   await expect(saying(anns, 'Café')).toBeInViewport();
 });
 
-test('a reply in a room arrives once despite a lost response and a reload, and two tabs survive a failover', async ({ open, person, cluster }) => {
+test('a reply in a room arrives once despite a lost response and a reload, and two tabs survive a failover', async ({
+  open,
+  person,
+  cluster,
+}) => {
   const [ann, ben] = await Promise.all([person('ann'), person('ben')]);
   const roomId = await ben.makeRoom('night', [ann]);
   const question = await ben.post(roomId, 'Who is on call?');
@@ -171,7 +202,14 @@ test('a reply in a room arrives once despite a lost response and a reload, and t
   await survivor.post(roomId, 'A node is down');
   await second.send('Seen');
   await second.expectCommitted('Seen');
-  for (const tab of [chat, second]) await tab.expectBodies(['Who is on call?', 'I am', 'Until six', 'A node is down', 'Seen']);
+  for (const tab of [chat, second])
+    await tab.expectBodies(['Who is on call?', 'I am', 'Until six', 'A node is down', 'Seen']);
   const { messages } = await survivor.client(MessageService).listMessages({ conversationId: roomId });
-  expect(messages.map(({ details }) => details?.replyTo?.messageId)).toEqual([undefined, question, question, undefined, undefined]);
+  expect(messages.map(({ details }) => details?.replyTo?.messageId)).toEqual([
+    undefined,
+    question,
+    question,
+    undefined,
+    undefined,
+  ]);
 });

@@ -32,7 +32,12 @@ interface People {
 }
 
 async function talk({ lena, marta, jonas, kofi }: People): Promise<void> {
-  await Promise.all([lena.setProfile('Lena Fischer'), marta.setProfile('Marta Kowalska'), jonas.setProfile('Jonas Berg'), kofi.setProfile('Kofi Mensah')]);
+  await Promise.all([
+    lena.setProfile('Lena Fischer'),
+    marta.setProfile('Marta Kowalska'),
+    jonas.setProfile('Jonas Berg'),
+    kofi.setProfile('Kofi Mensah'),
+  ]);
   const others = [lena, jonas, kofi];
   const general = await marta.makeRoom('general', others);
   await jonas.post(general, 'Cake in the kitchen at three');
@@ -41,8 +46,16 @@ async function talk({ lena, marta, jonas, kofi }: People): Promise<void> {
   await lena.post(await marta.makeRoom('hiring', [lena], { byInvitation: true }), 'Two interviews next week');
   const room = await marta.makeRoom('operations', others, { topic: 'Machines, releases and who is on call' });
   const news = await marta.post(room, 'The new machine is in the rack. It runs **node five** now.');
-  for (const [who, emoji] of [[lena, '🎉'], [jonas, '🎉'], [kofi, '🚀']] as const) await who.client(MessageService).react({ messageId: news, emoji });
-  const plan = await jonas.post(room, 'The drill for today:\n1. Pull the plug of the leader\n2. Keep talking');
+  for (const [who, emoji] of [
+    [lena, '🎉'],
+    [jonas, '🎉'],
+    [kofi, '🚀'],
+  ] as const)
+    await who.client(MessageService).react({ messageId: news, emoji });
+  const plan = await jonas.post(
+    room,
+    'The drill for today:\n1. Pull the plug of the leader\n2. Keep talking',
+  );
   await jonas.client(MessageService).pinMessage({ messageId: plan });
   await lena.post(room, 'Go ahead. That is what it is for.');
   await kofi.post(room, 'The plug is out. @lena are you still there?', plan);
@@ -58,12 +71,24 @@ async function goOn(chat: ChatPage, body: string): Promise<void> {
 
 test('screenshots', async ({ cluster, open }) => {
   const register = (name: string): Promise<Api> => Api.register(cluster.origin(1), name);
-  const people: People = { lena: await register('lena'), marta: await register('marta'), jonas: await register('jonas'), kofi: await register('kofi') };
+  const people: People = {
+    lena: await register('lena'),
+    marta: await register('marta'),
+    jonas: await register('jonas'),
+    kofi: await register('kofi'),
+  };
   await talk(people);
   const own = await cluster.follower();
   // Log in Marta, so that she appears as online.
   await open({ as: people.marta, node: await cluster.follower([own]) });
-  const chat = await open({ as: people.lena, node: own, permissions: ['notifications'], viewport: kSize, colorScheme: 'light', reducedMotion: 'reduce' });
+  const chat = await open({
+    as: people.lena,
+    node: own,
+    permissions: ['notifications'],
+    viewport: kSize,
+    colorScheme: 'light',
+    reducedMotion: 'reduce',
+  });
   const { page } = chat;
   await chat.room('operations').click();
   await chat.attach({ name: 'load.png', mimeType: 'image/png', buffer: await chart(page) });
@@ -73,7 +98,17 @@ test('screenshots', async ({ cluster, open }) => {
   await page.emulateMedia({ colorScheme: 'dark', reducedMotion: 'reduce' });
   await picture(page, 'page-dark');
 
-  const phone = await open({ as: people.lena, node: own, permissions: ['notifications'], viewport: { width: 390, height: 760 }, colorScheme: 'light', hasTouch: true, isMobile: true, deviceScaleFactor: 1.5, reducedMotion: 'reduce' });
+  const phone = await open({
+    as: people.lena,
+    node: own,
+    permissions: ['notifications'],
+    viewport: { width: 390, height: 760 },
+    colorScheme: 'light',
+    hasTouch: true,
+    isMobile: true,
+    deviceScaleFactor: 1.5,
+    reducedMotion: 'reduce',
+  });
   await phone.page.mouse.move(0, 0);
   await expect(phone.row('Kofi Mensah')).toBeVisible();
   await picture(phone.page, 'page-phone-list');
@@ -91,7 +126,11 @@ test('screenshots', async ({ cluster, open }) => {
   await expect(view).toContainText('All 5 nodes are healthy');
   let isOver = false;
   const load = (async (): Promise<void> => {
-    for (let count = 0; !isOver; ++count) await people.jonas.at(cluster.origin(own)).send('kofi', `note ${String(count)}`).catch(() => undefined);
+    for (let count = 0; !isOver; ++count)
+      await people.jonas
+        .at(cluster.origin(own))
+        .send('kofi', `note ${String(count)}`)
+        .catch(() => undefined);
   })();
   const leader = await cluster.leader();
   const begun = (await cluster.status(own)).commitIndex;

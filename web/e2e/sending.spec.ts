@@ -19,8 +19,14 @@ async function watchHeights(chat: ChatPage): Promise<() => Promise<Record<string
   return () => chat.page.evaluate(() => (window as unknown as { heights: Record<string, number[]> }).heights);
 }
 
-for (const viewport of [{ width: 1280, height: 800 }, { width: 360, height: 640 }]) {
-  test(`a message keeps its height while it is sent, ${String(viewport.width)} px wide, also with a slow node`, async ({ open, person }) => {
+for (const viewport of [
+  { width: 1280, height: 800 },
+  { width: 360, height: 640 },
+]) {
+  test(`a message keeps its height while it is sent, ${String(viewport.width)} px wide, also with a slow node`, async ({
+    open,
+    person,
+  }) => {
     const [ann, ben] = [await person('ann'), await person('ben')];
     const chat = await open({ as: ann, viewport, locale: 'en-US' });
     await chat.visit(`#/with/${ben.name}`);
@@ -28,11 +34,16 @@ for (const viewport of [{ width: 1280, height: 800 }, { width: 360, height: 640 
     await chat.expectCommitted('first');
     const heights = await watchHeights(chat);
     // Use lengths near the end of a line, where one more pixel would cause a wrap.
-    const bodies = Array.from({ length: 12 }, (_, index) => `${'wide words '.repeat(2)}${'i'.repeat(index * 2 + 1)}`);
+    const bodies = Array.from(
+      { length: 12 },
+      (_, index) => `${'wide words '.repeat(2)}${'i'.repeat(index * 2 + 1)}`,
+    );
     for (const body of bodies) await chat.send(body);
     for (const body of bodies) await chat.expectCommitted(body);
     let answer = (): void => undefined;
-    const isToldToWait = new Promise<void>((resolve) => { answer = resolve; });
+    const isToldToWait = new Promise<void>((resolve) => {
+      answer = resolve;
+    });
     await chat.page.route('**/parley.v1.MessageService/SendMessage', async (route) => {
       await isToldToWait;
       await route.continue().catch(() => undefined); // The web app may have abandoned this attempt meanwhile.

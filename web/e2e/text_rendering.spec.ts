@@ -5,7 +5,7 @@ import { expect, test } from './support/test';
 const kHostile = [
   '<img src=x onerror="document.title=\'owned\'">',
   '<script>document.title="owned"</script>',
-  '"><svg onload=document.title=\'owned\'>',
+  "\"><svg onload=document.title='owned'>",
   '&lt;b&gt;not bold&lt;/b&gt; <b>nor this</b>',
   '{{constructor.constructor("document.title=1")()}} ${document.title}',
   'right-to-left \u202E gnp.exe and a null-like \uFFFD',
@@ -27,12 +27,22 @@ test('HTML in a message is shown as text', async ({ open, person }) => {
 
 test('only http, https and mailto URLs become links, and they send no referrer', async ({ open, person }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
-  await ben.send(ann.name, 'see https://example.org/a?b=1, (http://example.net/x_(y)) or mailto:ann@example.org.');
-  await ben.send(ann.name, 'not javascript:alert(1) data:text/html,hi file:///etc/passwd vbscript:x ftp://example.org JAVASCRIPT:alert(1)');
+  await ben.send(
+    ann.name,
+    'see https://example.org/a?b=1, (http://example.net/x_(y)) or mailto:ann@example.org.',
+  );
+  await ben.send(
+    ann.name,
+    'not javascript:alert(1) data:text/html,hi file:///etc/passwd vbscript:x ftp://example.org JAVASCRIPT:alert(1)',
+  );
   const chat = await open({ as: ann });
   await chat.open(ben.name);
   const links = chat.messages.first().getByRole('link');
-  await expect(links).toHaveText(['https://example.org/a?b=1', 'http://example.net/x_(y)', 'mailto:ann@example.org']);
+  await expect(links).toHaveText([
+    'https://example.org/a?b=1',
+    'http://example.net/x_(y)',
+    'mailto:ann@example.org',
+  ]);
   for (const link of await links.all()) {
     await expect(link).toHaveAttribute('rel', 'noopener noreferrer');
     await expect(link).toHaveAttribute('target', '_blank');
@@ -40,13 +50,28 @@ test('only http, https and mailto URLs become links, and they send no referrer',
   await expect(chat.messages.nth(1).getByRole('link')).toHaveCount(0);
 });
 
-test('Markdown is rendered, and expanding a long message keeps the scroll position', async ({ open, person }) => {
+test('Markdown is rendered, and expanding a long message keeps the scroll position', async ({
+  open,
+  person,
+}) => {
   const ann = await person('ann');
-  await ann.send(ann.name, '*So* **far** `good`: [the plan](https://example.org/plan)\n> asked\n- one\n- two\n```\n  <b>*x*</b>\n```');
+  await ann.send(
+    ann.name,
+    '*So* **far** `good`: [the plan](https://example.org/plan)\n> asked\n- one\n- two\n```\n  <b>*x*</b>\n```',
+  );
   await ann.send(ann.name, 'line\n'.repeat(80));
   const chat = await open({ as: ann });
   await chat.row(ann.name).click();
-  await expect(chat.messages.locator('em, strong, code, a, blockquote, li, pre')).toHaveText(['So', 'far', 'good', 'the plan (example.org)', 'asked', 'one', 'two', '<b>*x*</b>']);
+  await expect(chat.messages.locator('em, strong, code, a, blockquote, li, pre')).toHaveText([
+    'So',
+    'far',
+    'good',
+    'the plan (example.org)',
+    'asked',
+    'one',
+    'two',
+    '<b>*x*</b>',
+  ]);
   expect(await audit(chat.page)).toEqual([]);
   await chat.page.getByRole('button', { name: 'Show more' }).click();
   await expect(chat.page.locator('.to-newest')).toBeVisible();
@@ -55,7 +80,10 @@ test('Markdown is rendered, and expanding a long message keeps the scroll positi
   await expect(chat.messages.last()).toBeInViewport({ ratio: 1 });
 });
 
-test('the largest allowed message is sent, and a larger one is blocked with an explanation', async ({ open, person }) => {
+test('the largest allowed message is sent, and a larger one is blocked with an explanation', async ({
+  open,
+  person,
+}) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   const chat = await open({ as: ann });
   await chat.open(ben.name);

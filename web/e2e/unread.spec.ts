@@ -4,7 +4,10 @@ import { expect, test } from './support/test';
 const kUnread = 80;
 const unread = Array.from({ length: kUnread }, (_, index) => `unread ${String(index + 1)}`);
 
-test('a conversation opens at the first of 80 unread messages, and can jump to the newest and back', async ({ open, person }) => {
+test('a conversation opens at the first of 80 unread messages, and can jump to the newest and back', async ({
+  open,
+  person,
+}) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   for (const body of ['read long ago', 'read yesterday']) await ben.send(ann.name, body);
   await ann.markRead((await ann.conversation(ben.name)).map((message) => message.id));
@@ -40,10 +43,12 @@ test('a conversation opens at the first of 80 unread messages, and can jump to t
 
   // Scrolling to the end marks all the others as read.
   await chat.log().focus();
-  await expect.poll(async () => {
-    await chat.page.keyboard.press('PageDown');
-    return ann.unread();
-  }).toBe(0);
+  await expect
+    .poll(async () => {
+      await chat.page.keyboard.press('PageDown');
+      return ann.unread();
+    })
+    .toBe(0);
   await expect(firstUnread).toHaveCount(0);
   await expect(chat.page).toHaveTitle('Parley');
 });
@@ -62,7 +67,10 @@ test('"Mark all as read" clears all unread messages', async ({ open, person }) =
 
 test('a conversation opened by its URL also starts at its first unread message', async ({ open, person }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
-  await ben.sendMany(ann.name, Array.from({ length: 400 }, (_, index) => `line ${String(index)}`));
+  await ben.sendMany(
+    ann.name,
+    Array.from({ length: 400 }, (_, index) => `line ${String(index)}`),
+  );
   const chat = await open({ as: ann });
   const first = (await ann.conversation(ben.name))[0]?.body ?? '';
   await chat.visit(`#/with/${ben.name}`);

@@ -44,7 +44,9 @@ self.addEventListener('activate', (event) => {
 
 async function fromNetwork(request: Request): Promise<Response> {
   const abort = new AbortController();
-  const timer = setTimeout(() => { abort.abort(); }, kNetworkTimeout_ms);
+  const timer = setTimeout(() => {
+    abort.abort();
+  }, kNetworkTimeout_ms);
   try {
     return await fetch(request, { signal: abort.signal });
   } finally {
@@ -83,7 +85,8 @@ self.addEventListener('fetch', (event) => {
   const url = new URL(request.url);
   if (request.method !== 'GET' || url.origin !== self.location.origin) return;
   if (request.mode === 'navigate' && url.pathname === kRoot) event.respondWith(serveDocument(request));
-  else if (url.pathname.startsWith(kAssets) || kFiles.has(url.pathname)) event.respondWith(serveAsset(request));
+  else if (url.pathname.startsWith(kAssets) || kFiles.has(url.pathname))
+    event.respondWith(serveAsset(request));
 });
 
 // Opens the conversation in the most recently focused tab, or in a new tab if there is none.

@@ -14,16 +14,24 @@ import type { Session } from '../src/model/contract/accounts';
 import { parseAccountLink } from '../src/ui/state/routes';
 import { refusal } from './fake_cluster';
 
-const callerOf = (routes: (router: ConnectRouter) => unknown): Caller => new Caller(new Nodes('http://127.0.0.1:8081'), () => createRouterTransport(routes), new RequestIds());
+const callerOf = (routes: (router: ConnectRouter) => unknown): Caller =>
+  new Caller(new Nodes('http://127.0.0.1:8081'), () => createRouterTransport(routes), new RequestIds());
 
 test('registration is open at a node of an older release', async () => {
-  const caller = callerOf((router) => router.rpc(AccountService.method.getRegistration, () => { throw refusal(Code.Unimplemented, 'NO_SUCH_METHOD'); }));
+  const caller = callerOf((router) =>
+    router.rpc(AccountService.method.getRegistration, () => {
+      throw refusal(Code.Unimplemented, 'NO_SUCH_METHOD');
+    }),
+  );
   expect(await createAccess(caller, signal<Session>({ kind: 'signed_out' })).registration()).toBe('open');
 });
 
 test('admin rights do not carry over to the next user who logs in', async () => {
   const session = signal<Session>({ kind: 'signed_in', name: 'ann', id: 1n });
-  const access = createAccess(callerOf((router) => router.rpc(AccountService.method.getAccount, () => ({ standing: Standing.ADMIN }))), session);
+  const access = createAccess(
+    callerOf((router) => router.rpc(AccountService.method.getAccount, () => ({ standing: Standing.ADMIN }))),
+    session,
+  );
   await access.refreshAdminStatus();
   expect(access.admin.value).toBeDefined();
   session.value = { kind: 'signed_in', name: 'ben', id: 2n };
@@ -32,19 +40,32 @@ test('admin rights do not carry over to the next user who logs in', async () => 
 
 test('a login rate limit stops the retries, even after an attempt without a response', async () => {
   let calls = 0;
-  const caller = callerOf((router) => router.rpc(AccountService.method.changePassword, () => {
-    throw ++calls === 1 ? new TypeError('fetch failed') : refusal(Code.ResourceExhausted, 'TOO_MANY_GUESSES', { field: 'password' });
-  }));
-  await expect(caller.write(AccountService.method.changePassword, (requestId) => ({ requestId }))).rejects.toMatchObject({ reason: 'TOO_MANY_GUESSES' });
+  const caller = callerOf((router) =>
+    router.rpc(AccountService.method.changePassword, () => {
+      throw ++calls === 1
+        ? new TypeError('fetch failed')
+        : refusal(Code.ResourceExhausted, 'TOO_MANY_GUESSES', { field: 'password' });
+    }),
+  );
+  await expect(
+    caller.write(AccountService.method.changePassword, (requestId) => ({ requestId })),
+  ).rejects.toMatchObject({ reason: 'TOO_MANY_GUESSES' });
   expect(calls).toBe(2);
 });
 
 test('every audit log action has a distinct description', () => {
-  const sentences = ActionSchema.values.map(({ number }) => describeAuditEntry(create(AuditEntrySchema, { action: number, subject: 'ben' })));
+  const sentences = ActionSchema.values.map(({ number }) =>
+    describeAuditEntry(create(AuditEntrySchema, { action: number, subject: 'ben' })),
+  );
   expect(new Set(sentences).size).toBe(sentences.length);
   expect(sentences).toContain('The operator made ben an admin.');
 });
 
 test("a link's code is parsed without the trailing characters that an email program adds", () => {
-  expect(['#/invite/a-B_1).', '#/reset/x%20', '#/invite/', '#/with/invite/1'].map(parseAccountLink)).toEqual([{ kind: 'invite', code: 'a-B_1' }, { kind: 'reset', code: 'x' }, null, null]);
+  expect(['#/invite/a-B_1).', '#/reset/x%20', '#/invite/', '#/with/invite/1'].map(parseAccountLink)).toEqual([
+    { kind: 'invite', code: 'a-B_1' },
+    { kind: 'reset', code: 'x' },
+    null,
+    null,
+  ]);
 });

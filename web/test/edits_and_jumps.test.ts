@@ -8,10 +8,18 @@ import { bodies, FakeBrowser, until } from './fake_browser';
 import { FakeCluster } from './fake_cluster';
 
 test('the newest copy of a message wins in any order of arrival, including in quotes', () => {
-  const copy = (body: string, version?: bigint) => create(MessageSchema, { id: 1n, body, ...(version !== undefined && { details: { version } }) });
+  const copy = (body: string, version?: bigint) =>
+    create(MessageSchema, { id: 1n, body, ...(version !== undefined && { details: { version } }) });
   const [answer, event, edited] = [copy('answer'), copy('event', 0n), copy('edited', 5n)];
-  const reply = MessageWindow.of([create(MessageSchema, { id: 2n, details: { replyTo: { messageId: 1n } } })], false);
-  for (const [older, newer] of [[answer, event], [event, edited], [answer, edited]] as const) {
+  const reply = MessageWindow.of(
+    [create(MessageSchema, { id: 2n, details: { replyTo: { messageId: 1n } } })],
+    false,
+  );
+  for (const [older, newer] of [
+    [answer, event],
+    [event, edited],
+    [answer, edited],
+  ] as const) {
     for (const { all } of [reply.with(older).with(newer), reply.with(newer).with(older)]) {
       expect([all[0]?.body, all[1]?.details?.replyTo?.text]).toEqual([newer.body, newer.body]);
     }
@@ -24,7 +32,9 @@ test('a jump loads only the surrounding messages, and scrolling from there reach
   for (const name of ['alice', 'bob']) cluster.addPerson(name);
   const ids = Array.from({ length: 1_500 }, (_, at) => cluster.sendFrom('alice', 'bob', String(at)).id);
   const tab = FakeBrowser.of(cluster).openTab();
-  onTestFinished(() => { tab.close(); });
+  onTestFinished(() => {
+    tab.close();
+  });
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
   expect(await timeline.jumpTo(1n)).toMatchObject({ reason: 'MESSAGE_NOT_FOUND' });
@@ -33,7 +43,10 @@ test('a jump loads only the surrounding messages, and scrolling from there reach
   cluster.sendFrom('bob', 'alice', '1500');
   await until(() => timeline.newBelow.value === 1);
   await timeline.loadOlder();
-  for (const [has, load, end] of [['hasNewer', 'loadNewer', '1500'], ['hasOlder', 'loadOlder', '0']] as const) {
+  for (const [has, load, end] of [
+    ['hasNewer', 'loadNewer', '1500'],
+    ['hasOlder', 'loadOlder', '0'],
+  ] as const) {
     while (timeline[has].value) {
       await timeline[load]();
       expect(bodies(timeline).every((body, at, all) => Number(body) === Number(all[0]) + at)).toBe(true);

@@ -8,9 +8,9 @@ import { Caller } from '../src/api/caller';
 import { Nodes } from '../src/api/nodes';
 import { RequestIds } from '../src/api/request_ids';
 import { WatchResponseSchema } from '../src/gen/parley/v1/api_pb';
-import type { Connection } from '../src/model/contract/app';
 import { EventFeed } from '../src/model/connection/event_feed';
 import { TabGroup } from '../src/model/connection/leader_tab_election';
+import type { Connection } from '../src/model/contract/app';
 import { bodies, FakeBrowser, statuses, until, type Tab } from './fake_browser';
 import { FakeCluster, refusal } from './fake_cluster';
 
@@ -25,7 +25,9 @@ const openTab = (): Tab => {
 };
 const kindsOf = (tab: Tab): Connection['kind'][] => {
   const kinds: Connection['kind'][] = [];
-  tab.app.connection.subscribe(({ kind }) => { if (kinds.at(-1) !== kind) kinds.push(kind); });
+  tab.app.connection.subscribe(({ kind }) => {
+    if (kinds.at(-1) !== kind) kinds.push(kind);
+  });
   return kinds;
 };
 
@@ -35,7 +37,9 @@ beforeEach(() => {
   browser = FakeBrowser.of(cluster);
   tabs = [];
 });
-afterEach(() => { for (const tab of tabs) tab.close(); });
+afterEach(() => {
+  for (const tab of tabs) tab.close();
+});
 
 test('messages, read marks and deletions arrive live, and a new message causes no reload', async () => {
   const tab = openTab();
@@ -85,7 +89,9 @@ test('when the serving node dies, the stream resumes at another node without a g
       cluster.change(() => {
         for (const node of cluster.nodes) node.state = node === serving ? 'down' : 'up';
       });
-      await until(() => cluster.nodes.some((node) => node !== serving && (cluster.streams.get(node.origin) ?? 0) > 0));
+      await until(() =>
+        cluster.nodes.some((node) => node !== serving && (cluster.streams.get(node.origin) ?? 0) > 0),
+      );
     }
   }
   await until(() => timeline.messages.value.length >= sent.length);
@@ -112,7 +118,9 @@ test('with all nodes down the state is reconnecting, and missed messages arrive 
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
   const kinds = kindsOf(tab);
-  cluster.change(() => { for (const node of cluster.nodes) node.state = 'down'; });
+  cluster.change(() => {
+    for (const node of cluster.nodes) node.state = 'down';
+  });
   await until(() => tab.app.connection.value.kind === 'reconnecting');
   timeline.send('queued');
   await until(() => statuses(timeline)[0] === 'queued');
@@ -128,7 +136,9 @@ test('without a majority the state is read-only, reads work, and the outbox wait
   await tab.signIn('alice');
   cluster.sendFrom('carol', 'alice', 'from before');
   const timeline = await tab.open('bob');
-  cluster.change(() => { for (const node of cluster.nodes) node.writable = false; });
+  cluster.change(() => {
+    for (const node of cluster.nodes) node.writable = false;
+  });
   await until(() => tab.app.connection.value.kind === 'read_only');
   timeline.send('one');
   timeline.send('two');
@@ -136,7 +146,9 @@ test('without a majority the state is read-only, reads work, and the outbox wait
   const carol = await tab.open('carol'); // This is a stale read.
   expect(bodies(carol)).toEqual(['from before']);
   expect(cluster.sends).toEqual([]);
-  cluster.change(() => { for (const node of cluster.nodes) node.writable = true; });
+  cluster.change(() => {
+    for (const node of cluster.nodes) node.writable = true;
+  });
   await tab.isLive();
   await until(() => statuses(timeline).join() === 'committed,committed');
   expect(cluster.messages.map((message) => message.body)).toEqual(['from before', 'one', 'two']);
@@ -155,16 +167,32 @@ test('without a majority every action is refused without effect, even if the pre
   await until(() => cluster.streams.get(cluster.node(0).origin) === 0 && cluster.streamCount === 1);
   const stranger = new FakeBrowser(cluster.transport, cluster.node(1).origin).openTab();
   tabs.push(stranger);
-  const refused = { ok: false, unknown: false, reason: 'NO_LEADER', message: "Parley is temporarily unavailable. Try again in a moment." };
+  const refused = {
+    ok: false,
+    unknown: false,
+    reason: 'NO_LEADER',
+    message: 'Parley is temporarily unavailable. Try again in a moment.',
+  };
   expect(await timeline.remove(timeline.messages.value.map((message) => message.key))).toMatchObject(refused);
   expect(await stranger.app.logIn('carol', 'password')).toMatchObject(refused);
   expect(await stranger.app.register('dave', 'password')).toMatchObject(refused);
   for (const method of ['deleteMessages', 'logIn', 'createAccount']) {
-    expect(cluster.nodes.map((node) => node.calls.filter((call) => call === method).length).every((count) => count <= (method === 'logIn' ? 2 : 1)), method).toBe(true);
+    expect(
+      cluster.nodes
+        .map((node) => node.calls.filter((call) => call === method).length)
+        .every((count) => count <= (method === 'logIn' ? 2 : 1)),
+      method,
+    ).toBe(true);
   }
-  cluster.change(() => { for (const node of cluster.nodes) node.state = 'down'; });
+  cluster.change(() => {
+    for (const node of cluster.nodes) node.state = 'down';
+  });
   await until(() => cluster.streamCount === 0);
-  expect(await timeline.remove(timeline.messages.value.map((message) => message.key))).toMatchObject({ ok: false, unknown: false, reason: 'UNAVAILABLE' });
+  expect(await timeline.remove(timeline.messages.value.map((message) => message.key))).toMatchObject({
+    ok: false,
+    unknown: false,
+    reason: 'UNAVAILABLE',
+  });
   expect(bodies(timeline)).toEqual(['hello']);
 });
 
@@ -175,16 +203,22 @@ test('an action goes to the majority side of a partition', async () => {
   const timeline = await tab.open('bob');
   await until(() => browser.knownNodes === 3 && timeline.messages.value.length === 1);
   for (const node of [cluster.node(0), cluster.node(1)]) node.writable = false;
-  expect(await timeline.remove(timeline.messages.value.map((message) => message.key))).toMatchObject({ ok: true });
+  expect(await timeline.remove(timeline.messages.value.map((message) => message.key))).toMatchObject({
+    ok: true,
+  });
   expect(cluster.node(2).calls).toContain('deleteMessages');
 });
 
 test('the state changes from read-only to reconnecting when all nodes die, and back when one returns', async () => {
   const tab = openTab();
   await tab.signIn('alice');
-  cluster.change(() => { for (const node of cluster.nodes) node.writable = false; });
+  cluster.change(() => {
+    for (const node of cluster.nodes) node.writable = false;
+  });
   await until(() => tab.app.connection.value.kind === 'read_only');
-  cluster.change(() => { for (const node of cluster.nodes) node.state = 'down'; });
+  cluster.change(() => {
+    for (const node of cluster.nodes) node.state = 'down';
+  });
   await until(() => tab.app.connection.value.kind === 'reconnecting');
   cluster.node(1).state = 'up';
   await until(() => tab.app.connection.value.kind === 'read_only');
@@ -197,12 +231,16 @@ test('the stream moves from a minority node to a writable one without a gap or a
   await until(() => cluster.streams.get(cluster.node(0).origin) === 1);
   cluster.sendFrom('bob', 'alice', 'before');
   await until(() => bodies(timeline).join() === 'before');
-  cluster.change(() => { for (const node of [cluster.node(0), cluster.node(1)]) node.writable = false; });
+  cluster.change(() => {
+    for (const node of [cluster.node(0), cluster.node(1)]) node.writable = false;
+  });
   const kinds = kindsOf(tab);
   cluster.sendFrom('bob', 'alice', 'on the other side');
   await until(() => cluster.streams.get(cluster.node(2).origin) === 1);
   await until(() => bodies(timeline).join() === 'before,on the other side');
-  cluster.change(() => { for (const node of cluster.nodes) node.writable = true; });
+  cluster.change(() => {
+    for (const node of cluster.nodes) node.writable = true;
+  });
   cluster.sendFrom('bob', 'alice', 'after');
   await until(() => bodies(timeline).join() === 'before,on the other side,after');
   expect(cluster.streamCount).toBe(1);
@@ -212,13 +250,18 @@ test('the stream moves from a minority node to a writable one without a gap or a
 test('while no node has a majority, the stream stays open and the nodes are polled', async () => {
   const tab = openTab();
   await tab.signIn('alice');
-  const count = (method: string): number => cluster.nodes.flatMap((node) => node.calls).filter((call) => call === method).length;
-  cluster.change(() => { for (const node of cluster.nodes) node.writable = false; });
+  const count = (method: string): number =>
+    cluster.nodes.flatMap((node) => node.calls).filter((call) => call === method).length;
+  cluster.change(() => {
+    for (const node of cluster.nodes) node.writable = false;
+  });
   await until(() => tab.app.connection.value.kind === 'read_only');
   const [streams, asked] = [count('watch'), count('getStatus')];
   await until(() => count('getStatus') >= asked + 4);
   expect(count('watch')).toBe(streams);
-  cluster.change(() => { for (const node of cluster.nodes) node.writable = true; });
+  cluster.change(() => {
+    for (const node of cluster.nodes) node.writable = true;
+  });
   await tab.isLive();
 });
 
@@ -281,7 +324,9 @@ test('everything is reloaded if the position is too old or the cluster has chang
   const tab = openTab();
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
-  cluster.change(() => { for (const node of cluster.nodes) node.state = 'down'; });
+  cluster.change(() => {
+    for (const node of cluster.nodes) node.state = 'down';
+  });
   await until(() => tab.app.connection.value.kind === 'reconnecting');
   cluster.sendFrom('bob', 'alice', 'one');
   cluster.horizon = cluster.sendFrom('bob', 'alice', 'two').id;
@@ -290,7 +335,9 @@ test('everything is reloaded if the position is too old or the cluster has chang
   cluster.sendFrom('bob', 'alice', 'three');
   await until(() => bodies(timeline).join() === 'one,two,three' && tab.app.totalUnread.value === 3);
   cluster.clusterId = 'cluster-2';
-  cluster.change(() => { for (const node of cluster.nodes) node.state = 'down'; });
+  cluster.change(() => {
+    for (const node of cluster.nodes) node.state = 'down';
+  });
   await until(() => tab.app.connection.value.kind === 'reconnecting');
   for (const node of cluster.nodes) node.state = 'up';
   await tab.isLive();
@@ -308,10 +355,16 @@ test('two tabs of one account agree, with one stream between them, and one takes
   one.send('from the first');
   await until(() => statuses(two).join() === 'committed');
   two.send('from the second');
-  await until(() => statuses(one).join() === 'committed,committed' && statuses(two).join() === 'committed,committed');
-  expect(one.messages.value.map((message) => message.key)).toEqual(two.messages.value.map((message) => message.key));
+  await until(
+    () => statuses(one).join() === 'committed,committed' && statuses(two).join() === 'committed,committed',
+  );
+  expect(one.messages.value.map((message) => message.key)).toEqual(
+    two.messages.value.map((message) => message.key),
+  );
   cluster.sendFrom('bob', 'alice', 'an answer');
-  await until(() => [one, two].every((timeline) => bodies(timeline).join() === 'from the first,from the second,an answer'));
+  await until(() =>
+    [one, two].every((timeline) => bodies(timeline).join() === 'from the first,from the second,an answer'),
+  );
   two.draft.value = 'half a';
   await until(() => one.draft.value === 'half a');
 
@@ -320,7 +373,13 @@ test('two tabs of one account agree, with one stream between them, and one takes
   await until(() => bodies(two).length === 4);
   two.send('and on');
   await until(() => statuses(two).at(-1) === 'committed' && cluster.streamCount === 1);
-  expect(bodies(two)).toEqual(['from the first', 'from the second', 'an answer', 'while the first closes', 'and on']);
+  expect(bodies(two)).toEqual([
+    'from the first',
+    'from the second',
+    'an answer',
+    'while the first closes',
+    'and on',
+  ]);
   expect(second.app.totalUnread.value).toBe(2);
   expect(new Set(cluster.sends).size).toBe(cluster.sends.length);
 });
@@ -364,9 +423,17 @@ test('the cluster view switches to another node when its node dies', async () =>
   const { view, stop } = tab.app.cluster();
   await until(() => view.value !== null);
   expect(view.value).toMatchObject({ leaderId: 1, reporterOrigin: cluster.node(0).origin, reachable: true });
-  expect(view.value!.nodes.map((node) => [node.id, node.role])).toEqual([[1, 'leader'], [2, 'follower'], [3, 'follower']]);
-  cluster.change(() => { cluster.node(0).state = 'down'; });
-  await until(() => view.value!.reporterOrigin !== cluster.node(0).origin && view.value!.nodes[0]?.healthy === false);
+  expect(view.value!.nodes.map((node) => [node.id, node.role])).toEqual([
+    [1, 'leader'],
+    [2, 'follower'],
+    [3, 'follower'],
+  ]);
+  cluster.change(() => {
+    cluster.node(0).state = 'down';
+  });
+  await until(
+    () => view.value!.reporterOrigin !== cluster.node(0).origin && view.value!.nodes[0]?.healthy === false,
+  );
   await until(() => view.value!.writesPerSecond.length > 0);
   stop();
 });
@@ -380,7 +447,8 @@ const failOverToLaggingNode = (): void => {
 };
 const heal = (): void => {
   cluster.change(() => {
-    for (const node of cluster.nodes) Object.assign(node, { writable: true, state: 'up', appliedTo: undefined });
+    for (const node of cluster.nodes)
+      Object.assign(node, { writable: true, state: 'up', appliedTo: undefined });
   });
 };
 
@@ -418,8 +486,12 @@ test('an older response rolls back neither the conversation list nor the unread 
   const counts = new Set<number>();
   const lines = new Set<string | undefined>();
   const stops = [
-    tab.app.totalUnread.subscribe((count) => { counts.add(count); }),
-    tab.app.conversations.subscribe(() => { lines.add(tab.row('bob')?.lastLine); }),
+    tab.app.totalUnread.subscribe((count) => {
+      counts.add(count);
+    }),
+    tab.app.conversations.subscribe(() => {
+      lines.add(tab.row('bob')?.lastLine);
+    }),
     timeline.messages.subscribe((messages) => {
       // Fail over when the event has arrived, but before the reload that it triggers.
       if (messages.length === 2 && cluster.node(0).writable) failOverToLaggingNode();
@@ -430,7 +502,11 @@ test('an older response rolls back neither the conversation list nor the unread 
   heal();
   await until(() => tab.app.totalUnread.value === 2 && tab.row('bob')?.lastLine === 'two');
   for (const stop of stops) stop();
-  expect([[...counts], [...lines], bodies(timeline)]).toEqual([[3, 2], ['three', 'two'], ['one', 'two']]);
+  expect([[...counts], [...lines], bodies(timeline)]).toEqual([
+    [3, 2],
+    ['three', 'two'],
+    ['one', 'two'],
+  ]);
 });
 
 test('an older response does not roll back an open conversation', async () => {
@@ -444,7 +520,9 @@ test('an older response does not roll back an open conversation', async () => {
   await until(() => browser.knownNodes === 2);
   before.close();
   let release: () => void = () => undefined;
-  const shown = new Promise<void>((resolve) => { release = resolve; });
+  const shown = new Promise<void>((resolve) => {
+    release = resolve;
+  });
   // Delay the lists until the messages have loaded. The messages are then reloaded, this time from the
   // lagging node.
   cluster.onCall = (_, name) => (name === 'getUnreadCounts' ? shown : undefined);
@@ -452,7 +530,9 @@ test('an older response does not roll back an open conversation', async () => {
   await until(() => tab.app.session.value.kind === 'signed_in');
   const timeline = await tab.open('bob');
   const lengths = new Set<number>();
-  const stop = timeline.messages.subscribe((messages) => { lengths.add(messages.length); });
+  const stop = timeline.messages.subscribe((messages) => {
+    lengths.add(messages.length);
+  });
   cluster.onCall = (_, name) => {
     if (name === 'listMessages' && cluster.node(0).writable) failOverToLaggingNode();
     return undefined;
@@ -473,17 +553,33 @@ test('the feed reports how far back its buffered events reach', () => {
   const platform = browser.platform(tab, origin);
   const caller = new Caller(new Nodes(origin), cluster.transport, new RequestIds());
   const resyncs: bigint[] = [];
-  const handler = { onEvent: () => undefined, onSent: () => undefined, reload: (position: bigint) => { resyncs.push(position); }, onSessionEnd: () => undefined };
+  const handler = {
+    onEvent: () => undefined,
+    onSent: () => undefined,
+    reload: (position: bigint) => {
+      resyncs.push(position);
+    },
+    onSessionEnd: () => undefined,
+  };
   const others = new TabGroup(platform, 'somebody');
   const feed = new EventFeed(platform, caller, others, handler, () => undefined);
-  const receive = (position: bigint): void => { feed.onResponse(create(WatchResponseSchema, { position, event: { case: 'message', value: {} } }), position - 1n); };
+  const receive = (position: bigint): void => {
+    feed.onResponse(
+      create(WatchResponseSchema, { position, event: { case: 'message', value: {} } }),
+      position - 1n,
+    );
+  };
   feed.startAt(100n, cluster.clusterId);
   expect([feed.hasAllSince(99n), feed.hasAllSince(100n)]).toEqual([false, true]);
   for (let position = 101n; position <= 2_200n; ++position) receive(position);
   // The feed has dropped its oldest events, and hasAllSince() reflects that.
   const from = feed.since(0n)[0]!.position;
   expect(from).toBeGreaterThan(101n);
-  expect([feed.hasAllSince(100n), feed.hasAllSince(from - 2n), feed.hasAllSince(from - 1n)]).toEqual([false, false, true]);
+  expect([feed.hasAllSince(100n), feed.hasAllSince(from - 2n), feed.hasAllSince(from - 1n)]).toEqual([
+    false,
+    false,
+    true,
+  ]);
   feed.onResync(3_000n, cluster.clusterId);
   expect([feed.hasAllSince(2_999n), feed.hasAllSince(3_000n), resyncs]).toEqual([false, true, [3_000n]]);
   // The lists are ahead of the feed, so the events in between are not buffered.
@@ -500,10 +596,13 @@ test('a retried logout does not end a session that another tab has started', asy
   await first.signIn('alice');
   await second.isLive();
   // The logout gets no response.
-  cluster.onCall = (_, name) => (name === 'logOut' ? Promise.reject(new TypeError('fetch failed')) : undefined);
+  cluster.onCall = (_, name) =>
+    name === 'logOut' ? Promise.reject(new TypeError('fetch failed')) : undefined;
   const leaving = first.app.logOut();
   expect(await second.app.logIn('bob', 'password')).toMatchObject({ ok: true });
-  await until(() => tabs.every((tab) => tab.app.session.value.kind === 'signed_in' && tab.app.session.value.name === 'bob'));
+  await until(() =>
+    tabs.every((tab) => tab.app.session.value.kind === 'signed_in' && tab.app.session.value.name === 'bob'),
+  );
   cluster.onCall = undefined;
   expect(await leaving).toMatchObject({ ok: false, reason: 'SIGNED_OUT' });
   await second.isLive();
@@ -537,12 +636,17 @@ test('a deletion in several batches stops when another account logs in', async (
     return undefined;
   };
   for (let number = 0; number < 1_001; ++number) cluster.sendFrom('bob', 'alice', number.toString());
-  cluster.markReadBy('alice', cluster.messages.map((message) => message.id));
+  cluster.markReadBy(
+    'alice',
+    cluster.messages.map((message) => message.id),
+  );
   const tab = openTab();
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
   const keys = new Set<string>();
-  const note = (): void => { for (const message of timeline.messages.value) keys.add(message.key); };
+  const note = (): void => {
+    for (const message of timeline.messages.value) keys.add(message.key);
+  };
   note();
   while (timeline.hasOlder.value) {
     await timeline.loadOlder();

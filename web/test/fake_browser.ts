@@ -5,17 +5,23 @@ import type { Transport } from '@connectrpc/connect';
 import { signal } from '@preact/signals';
 
 import { createApp, type RunningApp } from '../src/model/app';
-import type { ConversationRow } from '../src/model/contract/app';
-import type { ShownMessage, Timeline } from '../src/model/contract/messages';
 import type { MessageNotification } from '../src/model/browser/browser_notifications';
 import type { Channel, KeyValueStore, Platform } from '../src/model/browser/platform';
+import type { ConversationRow } from '../src/model/contract/app';
+import type { ShownMessage, Timeline } from '../src/model/contract/messages';
 import type { FakeCluster } from './fake_cluster';
 
-export async function until(condition: () => boolean, what = 'the condition', deadline_ms = 60_000): Promise<void> {
+export async function until(
+  condition: () => boolean,
+  what = 'the condition',
+  deadline_ms = 60_000,
+): Promise<void> {
   const end = Date.now() + deadline_ms;
   while (!condition()) {
     if (Date.now() > end) throw new Error(`not in time: ${what}`);
-    await new Promise((resolve) => { setTimeout(resolve, 5); });
+    await new Promise((resolve) => {
+      setTimeout(resolve, 5);
+    });
   }
 }
 
@@ -61,7 +67,12 @@ export class FakeBrowser {
       set: (name, value) => {
         if (value === null) this.values.delete(name);
         else this.values.set(name, value);
-        for (const [other, listeners] of this.changes) if (other !== tab) for (const changed of listeners) queueMicrotask(() => { changed(name); });
+        for (const [other, listeners] of this.changes)
+          if (other !== tab)
+            for (const changed of listeners)
+              queueMicrotask(() => {
+                changed(name);
+              });
       },
       onChange: (changed) => {
         const listeners = this.changes.get(tab) ?? new Set();
@@ -78,10 +89,15 @@ export class FakeBrowser {
         requestPermission: () => Promise.resolve(),
         playSound: () => ++this.soundCount > 0,
         isInForeground: () => this.foregroundTab === tab,
-        show: (notice) => { this.notifications.push(notice); },
-        close: (isOver) => { this.notifications = this.notifications.filter(({ conversationId }) => !isOver(conversationId)); },
+        show: (notice) => {
+          this.notifications.push(notice);
+        },
+        close: (isOver) => {
+          this.notifications = this.notifications.filter(({ conversationId }) => !isOver(conversationId));
+        },
       },
-      channel: (name) => new FakeChannel(this.hasChannels ? this.channels : new Map<string, Set<FakeChannel>>(), name),
+      channel: (name) =>
+        new FakeChannel(this.hasChannels ? this.channels : new Map<string, Set<FakeChannel>>(), name),
       onSleep: (asleep, awake) => {
         Object.assign(tab, { suspend: asleep, wake: awake });
         return () => undefined;
@@ -107,7 +123,10 @@ class FakeChannel implements Channel {
   post(message: unknown): void {
     for (const other of this.all.get(this.name) ?? []) {
       const copy: unknown = structuredClone(message);
-      if (other !== this) queueMicrotask(() => { other.onMessage(copy); });
+      if (other !== this)
+        queueMicrotask(() => {
+          other.onMessage(copy);
+        });
     }
   }
   close(): void {
@@ -132,7 +151,10 @@ export class Tab {
   }
 
   async isLive(): Promise<void> {
-    await until(() => this.app.connection.value.kind === 'live' && this.app.conversationsLoaded.value, 'a live connection');
+    await until(
+      () => this.app.connection.value.kind === 'live' && this.app.conversationsLoaded.value,
+      'a live connection',
+    );
   }
 
   async open(name: string): Promise<Timeline> {
@@ -150,5 +172,7 @@ export class Tab {
   }
 }
 
-export const bodies = (timeline: Timeline): string[] => timeline.messages.value.map((message) => message.body);
-export const statuses = (timeline: Timeline): (ShownMessage['status'])[] => timeline.messages.value.map((message) => message.status);
+export const bodies = (timeline: Timeline): string[] =>
+  timeline.messages.value.map((message) => message.body);
+export const statuses = (timeline: Timeline): ShownMessage['status'][] =>
+  timeline.messages.value.map((message) => message.status);

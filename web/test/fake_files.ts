@@ -33,7 +33,8 @@ export class FakeFiles {
     rpc(methods.createFile, async ({ requestId, name, mediaType, sizeBytes }, context) => {
       await arrive('createFile', context);
       const id = this.results.get(requestId) ?? BigInt(this.isFull ? 0 : this.results.size + 1);
-      if (id !== 0n && !this.results.has(requestId)) this.held.set(id, { file: create(FileSchema, { id, name, mediaType, sizeBytes }), chunks: [] });
+      if (id !== 0n && !this.results.has(requestId))
+        this.held.set(id, { file: create(FileSchema, { id, name, mediaType, sizeBytes }), chunks: [] });
       this.results.set(requestId, id);
       if (id === 0n) throw this.refusal(Code.FailedPrecondition, 'ACCOUNT_FULL');
       if (this.loseCreations-- > 0) throw new TypeError('fetch failed');
@@ -46,10 +47,15 @@ export class FakeFiles {
       return {};
     });
     rpc(methods.getFile, ({ fileId, stale }) => {
-      if (this.isBehind) throw stale ? this.refusal(Code.NotFound, 'FILE_NOT_FOUND') : this.refusal(Code.Unavailable, 'NO_LEADER');
+      if (this.isBehind)
+        throw stale
+          ? this.refusal(Code.NotFound, 'FILE_NOT_FOUND')
+          : this.refusal(Code.Unavailable, 'NO_LEADER');
       return { writtenBytes: BigInt(this.bytes(fileId).length), complete: this.isComplete(fileId) };
     });
-    rpc(methods.readFile, ({ fileId, offsetBytes }) => ({ data: this.find(fileId).chunks[Number(offsetBytes) / kChunk_bytes]! }));
+    rpc(methods.readFile, ({ fileId, offsetBytes }) => ({
+      data: this.find(fileId).chunks[Number(offsetBytes) / kChunk_bytes]!,
+    }));
     rpc(methods.deleteFile, ({ fileId }) => {
       this.held.delete(fileId);
       return {};

@@ -5,13 +5,19 @@ import { signal } from '@preact/signals';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import {
-  GetUnreadCountsResponseSchema, ListConversationsResponseSchema, ListMessagesResponseSchema, MessageSchema, WatchResponseSchema, type Message, type WatchResponse,
+  GetUnreadCountsResponseSchema,
+  ListConversationsResponseSchema,
+  ListMessagesResponseSchema,
+  MessageSchema,
+  WatchResponseSchema,
+  type Message,
+  type WatchResponse,
 } from '../src/gen/parley/v1/api_pb';
-import { Conversations } from '../src/model/conversations/conversation_list';
 import type { ClusterReader } from '../src/model/common/cluster_reader';
-import { openStore } from '../src/model/storage/store';
-import { ConversationTimeline, type TimelineContext } from '../src/model/messages/timeline';
+import { Conversations } from '../src/model/conversations/conversation_list';
 import { UnreadCounts } from '../src/model/conversations/unread_counts';
+import { ConversationTimeline, type TimelineContext } from '../src/model/messages/timeline';
+import { openStore } from '../src/model/storage/store';
 import { bodies, FakeBrowser, until, type Tab } from './fake_browser';
 import { FakeCluster } from './fake_cluster';
 
@@ -26,7 +32,9 @@ beforeEach(() => {
   browser = FakeBrowser.of(cluster);
   tab = browser.openTab();
 });
-afterEach(() => { tab.close(); });
+afterEach(() => {
+  tab.close();
+});
 
 const signIn = async (): Promise<void> => {
   await tab.signIn('alice');
@@ -42,19 +50,24 @@ const failOverToLaggingNode = (): void => {
 };
 const heal = (): void => {
   cluster.change(() => {
-    for (const node of cluster.nodes) Object.assign(node, { writable: true, state: 'up', appliedTo: undefined });
+    for (const node of cluster.nodes)
+      Object.assign(node, { writable: true, state: 'up', appliedTo: undefined });
   });
 };
 // Ends the stream and moves the replay horizon, so that resuming it forces a resync.
 const cutTheStream = async (body: string): Promise<void> => {
-  cluster.change(() => { for (const node of cluster.nodes) node.state = 'down'; });
+  cluster.change(() => {
+    for (const node of cluster.nodes) node.state = 'down';
+  });
   await until(() => tab.app.connection.value.kind === 'reconnecting');
   cluster.horizon = cluster.sendFrom('bob', 'alice', body).id;
 };
 // Records the sequence of distinct values that `read` returns.
 const valuesOf = <T>(read: () => T, source: { subscribe(changed: () => void): () => void }): T[] => {
   const values: T[] = [];
-  source.subscribe(() => { if (values.at(-1) !== read()) values.push(read()); });
+  source.subscribe(() => {
+    if (values.at(-1) !== read()) values.push(read());
+  });
   return values;
 };
 
@@ -76,7 +89,9 @@ test('an open conversation keeps the messages from events when an older response
     return undefined;
   };
   const stale = cluster.node(1).staleReads;
-  cluster.change(() => { cluster.node(0).state = 'up'; });
+  cluster.change(() => {
+    cluster.node(0).state = 'up';
+  });
   await until(() => cluster.node(1).staleReads > stale);
   heal();
   await until(() => bodies(timeline).length === 4);
@@ -94,11 +109,16 @@ test('the lists keep the changes from events when older responses follow a resyn
   const lagging = cluster.node(1);
   const read = (): number => lagging.calls.filter((name) => name === 'listConversations').length;
   const before = read();
-  cluster.change(() => { lagging.state = 'up'; });
+  cluster.change(() => {
+    lagging.state = 'up';
+  });
   await until(() => read() >= before + 3); // At least two of these calls have completed.
   heal();
   await until(() => tab.app.totalUnread.value === 4 && tab.row('bob')?.lastLine === 'four');
-  expect([lines, counts]).toEqual([['three', 'four'], [3, 4]]);
+  expect([lines, counts]).toEqual([
+    ['three', 'four'],
+    [3, 4],
+  ]);
 });
 
 test('a response from before a deletion leaves the lists unchanged, and is requested again', async () => {
@@ -119,7 +139,10 @@ test('a response from before a deletion leaves the lists unchanged, and is reque
   stop();
   heal();
   await until(() => tab.app.totalUnread.value === 1 && tab.row('bob')?.lastLine === 'two');
-  expect([lines, counts]).toEqual([['three', 'two'], [3, 2, 1]]);
+  expect([lines, counts]).toEqual([
+    ['three', 'two'],
+    [3, 2, 1],
+  ]);
 });
 
 // Creates more conversations than fit on one page.
@@ -131,7 +154,8 @@ const manyConversations = (): string[] => {
   }
   return names;
 };
-const secondOf = (name: string): bigint => cluster.messages.find((message) => message.sender === name && message.body === 'second')!.id;
+const secondOf = (name: string): bigint =>
+  cluster.messages.find((message) => message.sender === name && message.body === 'second')!.id;
 
 test('a further page of conversations from a lagging node is corrected when the cluster recovers', async () => {
   manyConversations();
@@ -155,7 +179,8 @@ test('a reload of the list is repeated if loading a further page superseded it',
   await signIn();
   await until(() => tab.app.hasMoreConversations.value);
   let reads = 0;
-  cluster.onCall = (_, name) => (name === 'listConversations' && ++reads === 1 ? until(() => reads > 1) : undefined);
+  cluster.onCall = (_, name) =>
+    name === 'listConversations' && ++reads === 1 ? until(() => reads > 1) : undefined;
   cluster.deleteBy('alice', [secondOf('person-59')]);
   await until(() => reads === 1);
   await tab.app.loadMoreConversations();
@@ -184,7 +209,10 @@ test('older messages from a lagging node are corrected when the cluster recovers
   heal();
   await until(() => bodies(timeline).includes('229') && !bodies(timeline).includes('80'));
   while (timeline.hasOlder.value) await timeline.loadOlder();
-  expect(bodies(timeline)).toEqual([...all.map((_, at) => at.toString()).filter((body) => body !== '80' && body !== '90'), 'newest']);
+  expect(bodies(timeline)).toEqual([
+    ...all.map((_, at) => at.toString()).filter((body) => body !== '80' && body !== '90'),
+    'newest',
+  ]);
   expect(newest.length).toBe(1);
 });
 
@@ -200,20 +228,36 @@ const makeFakes = () => {
     feed,
     answer,
     reader: { read: () => Promise.resolve(answer.value) } as unknown as ClusterReader,
-    event: (position: bigint, event: MessageInitShape<typeof WatchResponseSchema>['event']): WatchResponse => {
+    event: (
+      position: bigint,
+      event: MessageInitShape<typeof WatchResponseSchema>['event'],
+    ): WatchResponse => {
       const made = create(WatchResponseSchema, { position, ...(event ? { event } : {}) });
       known.events.push(made);
       return made;
     },
-    resync: (position: bigint) => { Object.assign(known, { from: position, events: [] }); },
+    resync: (position: bigint) => {
+      Object.assign(known, { from: position, events: [] });
+    },
   };
 };
-const messageOf = (id: bigint): Message => create(MessageSchema, { id, conversationId: 7n, senderId: 2n, sender: 'bob', recipientId: 1n, body: id.toString() });
+const messageOf = (id: bigint): Message =>
+  create(MessageSchema, {
+    id,
+    conversationId: 7n,
+    senderId: 2n,
+    sender: 'bob',
+    recipientId: 1n,
+    body: id.toString(),
+  });
 
 const openAlone = async () => {
   const fakes = makeFakes();
   const respondWith = (position: bigint, ids: readonly bigint[]): void => {
-    fakes.answer.value = create(ListMessagesResponseSchema, { messages: ids.map(messageOf).reverse(), asOf: { position } });
+    fakes.answer.value = create(ListMessagesResponseSchema, {
+      messages: ids.map(messageOf).reverse(),
+      asOf: { position },
+    });
   };
   respondWith(100n, [90n]);
   const rest = {
@@ -222,11 +266,16 @@ const openAlone = async () => {
     outbox: { entries: signal([]), keys: new Map() },
     conversations: { rows: signal([]), find: () => undefined },
     unread: () => new Map(),
-    rooms: { membership: () => undefined }, readMarks: { isEnabled: signal(true), add: () => undefined },
+    rooms: { membership: () => undefined },
+    readMarks: { isEnabled: signal(true), add: () => undefined },
     draft: signal(''),
     onClose: () => undefined,
   };
-  const timeline = new ConversationTimeline({ ...fakes, ...rest } as unknown as TimelineContext, { name: 'bob', id: 2n, conversationId: 7n });
+  const timeline = new ConversationTimeline({ ...fakes, ...rest } as unknown as TimelineContext, {
+    name: 'bob',
+    id: 2n,
+    conversationId: 7n,
+  });
   await until(() => timeline.loading.value === null);
   const read = async (position: bigint, ids: readonly bigint[]) => {
     respondWith(position, ids);
@@ -262,11 +311,16 @@ test('the unread counts ignore a response that lacks a known event, but accept o
   const { feed, reader, answer, event, resync } = makeFakes();
   const unread = new UnreadCounts(reader, 1n, feed, await openStore(undefined));
   const read = async (position: bigint, unreadCount: number) => {
-    answer.value = create(GetUnreadCountsResponseSchema, { counts: [{ conversationId: 7n, unreadCount }], asOf: { position } });
+    answer.value = create(GetUnreadCountsResponseSchema, {
+      counts: [{ conversationId: 7n, unreadCount }],
+      asOf: { position },
+    });
     const { isComplete } = await unread.load();
     return [unread.total.value, isComplete];
   };
-  const receive = (id: bigint): void => { unread.apply(event(id, { case: 'message', value: messageOf(id) })); };
+  const receive = (id: bigint): void => {
+    unread.apply(event(id, { case: 'message', value: messageOf(id) }));
+  };
   expect(await read(100n, 1)).toEqual([1, true]);
   receive(103n);
   // The new count cannot be computed locally.
@@ -286,7 +340,10 @@ test('the conversation list ignores a response that lacks a known event, but acc
   const none = { unread: () => new Map<bigint, number>(), entries: () => [], onIncomplete: () => undefined };
   const list = new Conversations({ reader, feed, store: await openStore(undefined), account: 1n, ...none });
   const read = async (position: bigint, last: bigint) => {
-    answer.value = create(ListConversationsResponseSchema, { conversations: [{ id: 7n, peer: 'bob', lastMessage: messageOf(last) }], asOf: { position } });
+    answer.value = create(ListConversationsResponseSchema, {
+      conversations: [{ id: 7n, peer: 'bob', lastMessage: messageOf(last) }],
+      asOf: { position },
+    });
     const { isComplete } = await list.load();
     return [list.rows.value[0]!.lastLine, isComplete];
   };

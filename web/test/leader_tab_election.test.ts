@@ -2,9 +2,19 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
 import type { Channel, Platform } from '../src/model/browser/platform';
-import { kTransitions, TabGroup, type TabRole, type ElectionEvent } from '../src/model/connection/leader_tab_election';
+import {
+  kTransitions,
+  TabGroup,
+  type TabRole,
+  type ElectionEvent,
+} from '../src/model/connection/leader_tab_election';
 
-interface Tab { readonly tabs: TabGroup; suspend: () => void; wake: () => void; isMute: boolean }
+interface Tab {
+  readonly tabs: TabGroup;
+  suspend: () => void;
+  wake: () => void;
+  isMute: boolean;
+}
 
 let channels: Set<{ readonly channel: Channel; readonly tab: () => Tab | undefined }>;
 let open: Tab[];
@@ -25,16 +35,31 @@ const openTab = (): Tab => {
           onMessage: () => undefined,
           post: (message: unknown) => {
             if (made.tab?.isMute) return;
-            for (const other of channels) if (other !== entry && !other.tab()?.isMute) queueMicrotask(() => { other.channel.onMessage(message); });
+            for (const other of channels)
+              if (other !== entry && !other.tab()?.isMute)
+                queueMicrotask(() => {
+                  other.channel.onMessage(message);
+                });
           },
-          close: () => { channels.delete(entry); },
+          close: () => {
+            channels.delete(entry);
+          },
         } as Channel,
       };
       channels.add(entry);
       return entry.channel;
     },
   } as unknown as Platform;
-  const tab: Tab = { tabs: new TabGroup(platform, 'ann'), suspend: () => { handlers.asleep(); }, wake: () => { handlers.awake(); }, isMute: false };
+  const tab: Tab = {
+    tabs: new TabGroup(platform, 'ann'),
+    suspend: () => {
+      handlers.asleep();
+    },
+    wake: () => {
+      handlers.awake();
+    },
+    isMute: false,
+  };
   made.tab = tab;
   open.push(tab);
   return tab;

@@ -5,18 +5,25 @@ import { expect, test } from 'vitest';
 import { MessageSchema, type Message } from '../src/gen/parley/v1/api_pb';
 import { MessageWindow } from '../src/model/messages/message_window';
 
-const messages = (from: number, to: number): Message[] => Array.from({ length: to - from + 1 }, (_, at) => create(MessageSchema, { id: BigInt(from + at) }));
+const messages = (from: number, to: number): Message[] =>
+  Array.from({ length: to - from + 1 }, (_, at) => create(MessageSchema, { id: BigInt(from + at) }));
 const one = (id: number): Message => create(MessageSchema, { id: BigInt(id) });
 const ids = (...all: readonly number[]): Set<bigint> => new Set(all.map(BigInt));
 // Formats a range of messages as "first–last".
-const range = (of: readonly Message[]): string => (of.length === 0 ? 'nothing' : `${String(of[0]?.id)}–${String(of.at(-1)?.id)}`);
+const range = (of: readonly Message[]): string =>
+  of.length === 0 ? 'nothing' : `${String(of[0]?.id)}–${String(of.at(-1)?.id)}`;
 const look = (window: MessageWindow): string => `${range(window.shown)} of ${range(window.all)}`;
 
 test('a window starts at the newest message and shows at most 300', () => {
   expect(look(MessageWindow.empty)).toBe('nothing of nothing');
   expect(look(MessageWindow.of(messages(1, 50), false))).toBe('1–50 of 1–50');
   const long = MessageWindow.of(messages(1, 1_000), true);
-  expect([look(long), long.hasOlder, long.hasNewer, long.needsOlderPage]).toEqual(['701–1000 of 1–1000', true, false, false]);
+  expect([look(long), long.hasOlder, long.hasNewer, long.needsOlderPage]).toEqual([
+    '701–1000 of 1–1000',
+    true,
+    false,
+    false,
+  ]);
 });
 
 test('the shown range moves in steps of 100 messages', () => {

@@ -25,7 +25,10 @@ beforeEach(async () => {
   follower = browser.openTab();
   await follower.isLive();
 });
-afterEach(() => { leader.close(); follower.close(); });
+afterEach(() => {
+  leader.close();
+  follower.close();
+});
 
 test('a conversation has one notification, which closes when it is read or the user logs out', async () => {
   const ids = ['one', 'two'].map((body) => cluster.sendFrom('bob', 'alice', body).id);

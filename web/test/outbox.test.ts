@@ -8,10 +8,10 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { Caller } from '../src/api/caller';
 import { Nodes } from '../src/api/nodes';
 import { RequestIds } from '../src/api/request_ids';
+import { TabGroup } from '../src/model/connection/leader_tab_election';
 import type { DeliveryStatus } from '../src/model/contract/messages';
 import { Outbox } from '../src/model/outbox/outbox';
 import { openStore, type OutboxEntry, type Store } from '../src/model/storage/store';
-import { TabGroup } from '../src/model/connection/leader_tab_election';
 import { bodies, FakeBrowser, statuses, until, type Tab } from './fake_browser';
 import { FakeCluster, refusal } from './fake_cluster';
 
@@ -56,7 +56,10 @@ test('a message keeps its key from queued through committed to read', async () =
   expect(tab.app.hasUnsaved()).toBe(true);
   await until(() => statuses(timeline)[0] === 'committed');
   expect(tab.app.hasUnsaved()).toBe(false);
-  cluster.markReadBy('bob', cluster.messages.map((message) => message.id));
+  cluster.markReadBy(
+    'bob',
+    cluster.messages.map((message) => message.id),
+  );
   await until(() => statuses(timeline)[0] === 'read');
   expect(keys.size).toBe(1);
   expect(seen).toEqual(['queued', 'sending', 'committed', 'read']);
@@ -69,10 +72,14 @@ test('no tab ever shows a message twice, whichever of them sends it', async () =
   const list = Reflect.get(stored, 'list') as (this: Store, account: string) => Promise<OutboxEntry[]>;
   const late = vi.spyOn(stored, 'list').mockImplementation(async function (this: Store, account) {
     const entries = await list.call(this, account);
-    await new Promise((resolve) => { setTimeout(resolve, 20 * Math.random()); });
+    await new Promise((resolve) => {
+      setTimeout(resolve, 20 * Math.random());
+    });
     return entries;
   });
-  stops.push(() => { late.mockRestore(); });
+  stops.push(() => {
+    late.mockRestore();
+  });
   const [first, second] = [openTab(), openTab()];
   await first.signIn('alice');
   await until(() => second.app.session.value.kind === 'signed_in');
@@ -124,7 +131,8 @@ test('a message is shown as retrying while its outcome is unknown', async () => 
   const timeline = await tab.open('bob');
   let attempts = 0;
   // The first attempts all end with an unknown outcome.
-  cluster.refuseSend = () => (++attempts < 8 ? refusal(Code.Unavailable, 'GIVEN_UP', { outcome: 2 }) : undefined);
+  cluster.refuseSend = () =>
+    ++attempts < 8 ? refusal(Code.Unavailable, 'GIVEN_UP', { outcome: 2 }) : undefined;
   timeline.send('hello');
   await until(() => statuses(timeline)[0] === 'retrying');
   await until(() => statuses(timeline)[0] === 'committed');
@@ -135,9 +143,15 @@ test('a refusal without a position does not settle an earlier unknown outcome', 
   const tab = openTab();
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
-  const answers = [refusal(Code.Unavailable, 'GIVEN_UP', { outcome: 2 }), refusal(Code.InvalidArgument, 'INVALID_BODY'), refusal(Code.NotFound, 'RECIPIENT_NOT_FOUND')];
+  const answers = [
+    refusal(Code.Unavailable, 'GIVEN_UP', { outcome: 2 }),
+    refusal(Code.InvalidArgument, 'INVALID_BODY'),
+    refusal(Code.NotFound, 'RECIPIENT_NOT_FOUND'),
+  ];
   const shown = new Set<DeliveryStatus | undefined>();
-  timeline.messages.subscribe((messages) => { for (const message of messages) shown.add(message.status); });
+  timeline.messages.subscribe((messages) => {
+    for (const message of messages) shown.add(message.status);
+  });
   cluster.refuseSend = () => answers.shift();
   timeline.send('hello');
   await until(() => statuses(timeline)[0] === 'committed');
@@ -186,7 +200,11 @@ test('a message with a forgotten request id is reported as unknown, and never re
   const timeline = await tab.open('bob');
   // The error has no position, so the node may have forwarded the write twice, and the first copy may have
   // been executed.
-  cluster.refuseSend = () => refusal(Code.FailedPrecondition, 'REQUEST_ID_FORGOTTEN', { outcome: 2, serverTime: { seconds: BigInt(Math.floor(Date.now() / 1000)) } });
+  cluster.refuseSend = () =>
+    refusal(Code.FailedPrecondition, 'REQUEST_ID_FORGOTTEN', {
+      outcome: 2,
+      serverTime: { seconds: BigInt(Math.floor(Date.now() / 1000)) },
+    });
   timeline.send('hello');
   await until(() => statuses(timeline)[0] === 'failed');
   const [message] = timeline.messages.value;
@@ -215,7 +233,10 @@ test('five queued messages arrive once and in order despite a reload and a lost 
   const texts = ['one', 'two', 'three', 'four', 'five'];
   cluster.refuseSend = () => {
     // Close the tab during the first attempt.
-    if (cluster.sends.length === 1) queueMicrotask(() => { first.close(); });
+    if (cluster.sends.length === 1)
+      queueMicrotask(() => {
+        first.close();
+      });
     return undefined;
   };
   for (const text of texts) timeline.send(text);
@@ -299,7 +320,10 @@ test('when tabs cannot communicate and all send, each message arrives once with 
   await until(() => tabs.every((tab) => tab.app.queuedCount.value === 0));
   expect(cluster.messages.map((message) => message.body).sort()).toEqual([...texts].sort());
   expect([...ids.values()].map((each) => each.size)).toEqual(texts.map(() => 1));
-  for (const timeline of timelines) await until(() => statuses(timeline).length === 50 && statuses(timeline).every((mark) => mark === 'committed'));
+  for (const timeline of timelines)
+    await until(
+      () => statuses(timeline).length === 50 && statuses(timeline).every((mark) => mark === 'committed'),
+    );
 });
 
 test('without IndexedDB each tab sends its own messages', async () => {
@@ -308,7 +332,10 @@ test('without IndexedDB each tab sends its own messages', async () => {
   await first.signIn('alice');
   const second = openTab();
   await second.isLive();
-  for (const [tab, text] of [[first, 'first'], [second, 'second']] as const) {
+  for (const [tab, text] of [
+    [first, 'first'],
+    [second, 'second'],
+  ] as const) {
     const timeline = await tab.open('bob');
     timeline.send(text);
     await until(() => bodies(timeline).at(-1) === text && statuses(timeline).at(-1) === 'committed');
@@ -344,14 +371,18 @@ test('when tabs cannot communicate, a wrong clock causes one new request id, not
     await until(() => [first, second].every((tab) => tab.app.queuedCount.value === 0));
     first.close();
     second.close();
-    expect(cluster.messages.map((message) => message.body)).toEqual(Array.from({ length: turn }, (_, at) => `message ${at + 1}`));
+    expect(cluster.messages.map((message) => message.body)).toEqual(
+      Array.from({ length: turn }, (_, at) => `message ${at + 1}`),
+    );
     expect(ids.get(`message ${turn}`)!.size).toBe(2); // The refused id and its replacement.
   }
 });
 
 // Refuses an id as too far ahead, with a server time at which it becomes valid 200 ms later.
 const ahead = (requestId: string): ConnectError =>
-  refusal(Code.FailedPrecondition, 'REQUEST_ID_AHEAD', { serverTime: timestampFromMs(parseInt(requestId.replace('-', '').slice(0, 12), 16) - 60_200) });
+  refusal(Code.FailedPrecondition, 'REQUEST_ID_AHEAD', {
+    serverTime: timestampFromMs(parseInt(requestId.replace('-', '').slice(0, 12), 16) - 60_200),
+  });
 
 test('a refused id that will soon be valid is kept while another tab may have it in flight', async () => {
   browser.hasChannels = false;
@@ -364,7 +395,10 @@ test('a refused id that will soon be valid is kept while another tab may have it
   let calls = 0;
   const isTaken = (): boolean => {
     const [id] = [...(ids.get('hello') ?? [])];
-    return id !== undefined && new RequestIds(() => Date.now() + cluster.clockAhead_ms).timeUntilAccepted_ms(id) <= 0;
+    return (
+      id !== undefined &&
+      new RequestIds(() => Date.now() + cluster.clockAhead_ms).timeUntilAccepted_ms(id) <= 0
+    );
   };
   cluster.onCall = (_, name) => {
     if (name !== 'sendMessage' || ++calls > 2) return undefined;
@@ -384,7 +418,9 @@ test('after a lost attempt, a refused id that will soon be valid is retried unti
   const timeline = await tab.open('bob');
   const answers = [() => refusal(Code.Unavailable, 'GIVEN_UP', { outcome: 2 }), ahead];
   const shown = new Set<DeliveryStatus | undefined>();
-  timeline.messages.subscribe((messages) => { for (const message of messages) shown.add(message.status); });
+  timeline.messages.subscribe((messages) => {
+    for (const message of messages) shown.add(message.status);
+  });
   cluster.refuseSend = ({ requestId }) => answers.shift()?.(requestId);
   timeline.send('hello');
   await until(() => statuses(timeline)[0] === 'committed');
@@ -405,9 +441,13 @@ test('a refused id that no other tab has used is replaced at once, even if it wi
   expect(new Set(cluster.sends).size).toBe(2);
 });
 
-// Sends one message through an outbox. Just before the store's `number`th update, `otherTabChange` changes the entry
-// as another tab would.
-const sendWithOtherTab = async (number: number, otherTabChange: (entry: OutboxEntry) => OutboxEntry, mayTry = signal(true)): Promise<Outbox> => {
+// Sends one message through an outbox. Just before the store's `number`th update, `otherTabChange` changes
+// the entry as another tab would.
+const sendWithOtherTab = async (
+  number: number,
+  otherTabChange: (entry: OutboxEntry) => OutboxEntry,
+  mayTry = signal(true),
+): Promise<Outbox> => {
   const inner = await openStore(undefined);
   let updates = 0;
   const store: Store = Object.assign(Object.create(inner) as Store, {
@@ -420,8 +460,23 @@ const sendWithOtherTab = async (number: number, otherTabChange: (entry: OutboxEn
   const caller = new Caller(new Nodes(origin), cluster.transport, new RequestIds());
   caller.token = 'token-alice';
   const lone = new TabGroup(browser.platform(openTab(), origin), 'lone');
-  const outbox = new Outbox({ store, caller, tabs: lone, account: '101', mayTry, onCommitted: () => undefined, onNoLeader: () => undefined });
-  stops.push(() => { outbox.close(); }, () => { lone.close(); });
+  const outbox = new Outbox({
+    store,
+    caller,
+    tabs: lone,
+    account: '101',
+    mayTry,
+    onCommitted: () => undefined,
+    onNoLeader: () => undefined,
+  });
+  stops.push(
+    () => {
+      outbox.close();
+    },
+    () => {
+      lone.close();
+    },
+  );
   await outbox.add('bob', undefined, 'hello');
   return outbox;
 };
@@ -437,7 +492,13 @@ test("an entry that another tab has just started sending is retried only with th
 });
 
 test('an entry that another tab has just marked as failed is not sent', async () => {
-  const failed = await sendWithOtherTab(1, (entry) => ({ ...entry, requestId: 'theirs', state: 'failed', failure: 'refused', canRetry: true }));
+  const failed = await sendWithOtherTab(1, (entry) => ({
+    ...entry,
+    requestId: 'theirs',
+    state: 'failed',
+    failure: 'refused',
+    canRetry: true,
+  }));
   await until(() => failed.entries.value[0]?.state === 'failed');
   await failed.add('bob', undefined, 'next');
   await until(() => failed.entries.value.length === 1 && cluster.messages.length === 1);

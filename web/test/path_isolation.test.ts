@@ -12,8 +12,12 @@ test('storage and channels are shared between tabs at one path, but not across p
   const open = (path: string) => {
     const page = isolateByPath(browser.platform({} as Tab, `https://example.org${path}`));
     const channel = page.channel('tabs');
-    page.keyValue.onChange((name) => { heard.push(`${path}: ${name}`); });
-    channel.onMessage = (message) => { heard.push(`${path}: ${String(message)}`); };
+    page.keyValue.onChange((name) => {
+      heard.push(`${path}: ${name}`);
+    });
+    channel.onMessage = (message) => {
+      heard.push(`${path}: ${String(message)}`);
+    };
     return { ...page, path, post: channel.post.bind(channel) };
   };
   const pages = [open('/chat'), open('/chat'), open('/test')];

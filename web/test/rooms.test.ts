@@ -5,17 +5,25 @@ import { signal } from '@preact/signals';
 import { afterEach, expect, test, vi } from 'vitest';
 
 import type { Caller } from '../src/api/caller';
-import { ListRoomsResponseSchema, MemberChange, MessageSchema, WatchResponseSchema, type WatchResponse } from '../src/gen/parley/v1/api_pb';
-import type { MessageNotification } from '../src/model/browser/browser_notifications';
-import { Notifier, type NotifierContext } from '../src/model/notifier';
+import {
+  ListRoomsResponseSchema,
+  MemberChange,
+  MessageSchema,
+  WatchResponseSchema,
+  type WatchResponse,
+} from '../src/gen/parley/v1/api_pb';
 import { Profiles } from '../src/model/accounts/profiles_and_presence';
+import type { MessageNotification } from '../src/model/browser/browser_notifications';
 import type { ClusterReader } from '../src/model/common/cluster_reader';
+import { Notifier, type NotifierContext } from '../src/model/notifier';
 import { RoomList } from '../src/model/rooms/room_list';
 import { RoomReadMarks } from '../src/model/rooms/room_read_marks';
 import { openStore } from '../src/model/storage/store';
 
 const kMe = 1n;
-afterEach(() => { vi.useRealTimers(); });
+afterEach(() => {
+  vi.useRealTimers();
+});
 
 // A reference model of three rooms on a node. An event's position is its one-based index in `log`.
 class ReferenceModel {
@@ -24,30 +32,64 @@ class ReferenceModel {
 
   step(below: (bound: number) => number): void {
     const [roomId, position, kind] = [BigInt(1 + below(3)), BigInt(this.log.length + 1), below(20)];
-    const emit = (event: NonNullable<MessageInitShape<typeof WatchResponseSchema>['event']>) => this.log.push(create(WatchResponseSchema, { position, event }));
+    const emit = (event: NonNullable<MessageInitShape<typeof WatchResponseSchema>['event']>) =>
+      this.log.push(create(WatchResponseSchema, { position, event }));
     const seat = this.seats.get(roomId);
     if (!seat || kind === 0) {
       if (!this.seats.delete(roomId)) this.seats.set(roomId, { readUpTo: position, muted: false });
-      emit({ case: 'roomChanged', value: { room: { id: roomId, name: String(roomId) }, change: seat ? MemberChange.REMOVE : MemberChange.ADD, accountIds: [kMe] } });
+      emit({
+        case: 'roomChanged',
+        value: {
+          room: { id: roomId, name: String(roomId) },
+          change: seat ? MemberChange.REMOVE : MemberChange.ADD,
+          accountIds: [kMe],
+        },
+      });
     } else if (kind < 5) {
-      Object.assign(seat, { readUpTo: this.after(roomId, seat.readUpTo)[below(4)]?.id ?? seat.readUpTo, muted: kind === 1 });
+      Object.assign(seat, {
+        readUpTo: this.after(roomId, seat.readUpTo)[below(4)]?.id ?? seat.readUpTo,
+        muted: kind === 1,
+      });
       emit({ case: 'seatChanged', value: { roomId, ...seat } });
     } else {
-      emit({ case: 'message', value: { id: position, roomId, senderId: BigInt(1 + below(3)), details: { mentionsAll: kind === 5, mentionedIds: [BigInt(below(3))] } } });
+      emit({
+        case: 'message',
+        value: {
+          id: position,
+          roomId,
+          senderId: BigInt(1 + below(3)),
+          details: { mentionsAll: kind === 5, mentionedIds: [BigInt(below(3))] },
+        },
+      });
     }
   }
 
   answer() {
-    const rooms = [...this.seats].sort(([a], [b]) => Number(a - b)).map(([id, seat]) => {
-      const unread = this.after(id, seat.readUpTo).filter(({ senderId }) => senderId !== kMe);
-      const mentionCount = unread.filter(({ details }) => details!.mentionsAll || details!.mentionedIds[0] === kMe).length;
-      return { id, name: String(id), seat: { ...seat, unreadCount: unread.length, mentionCount, lastMessage: { messageId: this.after(id, 0n).at(-1)?.id ?? 0n } } };
-    });
+    const rooms = [...this.seats]
+      .sort(([a], [b]) => Number(a - b))
+      .map(([id, seat]) => {
+        const unread = this.after(id, seat.readUpTo).filter(({ senderId }) => senderId !== kMe);
+        const mentionCount = unread.filter(
+          ({ details }) => details!.mentionsAll || details!.mentionedIds[0] === kMe,
+        ).length;
+        return {
+          id,
+          name: String(id),
+          seat: {
+            ...seat,
+            unreadCount: unread.length,
+            mentionCount,
+            lastMessage: { messageId: this.after(id, 0n).at(-1)?.id ?? 0n },
+          },
+        };
+      });
     return create(ListRoomsResponseSchema, { rooms, asOf: { position: BigInt(this.log.length) } });
   }
 
   private after(roomId: bigint, position: bigint) {
-    return this.log.slice(Number(position)).flatMap(({ event }) => (event.case === 'message' && event.value.roomId === roomId ? event.value : []));
+    return this.log
+      .slice(Number(position))
+      .flatMap(({ event }) => (event.case === 'message' && event.value.roomId === roomId ? event.value : []));
   }
 }
 
@@ -58,22 +100,43 @@ test('room counts match a reference model in any interleaving of responses and e
     const reference = new ReferenceModel();
     const inFlight: (() => void)[] = [];
     let delivered = 0;
-    const all = () => new Promise((resolve) => { inFlight.push(resolve.bind(null, [reference.answer()])); });
+    const all = () =>
+      new Promise((resolve) => {
+        inFlight.push(resolve.bind(null, [reference.answer()]));
+      });
     const list = new RoomList({
-      reader: { readAllPages: all } as unknown as ClusterReader, store: await openStore(undefined), account: kMe, entries: () => [], localReadPositions: () => new Map(),
-      feed: { since: (position) => reference.log.slice(Number(position), delivered), hasAllSince: () => true },
+      reader: { readAllPages: all } as unknown as ClusterReader,
+      store: await openStore(undefined),
+      account: kMe,
+      entries: () => [],
+      localReadPositions: () => new Map(),
+      feed: {
+        since: (position) => reference.log.slice(Number(position), delivered),
+        hasAllSince: () => true,
+      },
     });
-    const load = (): void => { void list.load().then(({ isComplete }) => { if (!isComplete) load(); }); };
+    const load = (): void => {
+      void list.load().then(({ isComplete }) => {
+        if (!isComplete) load();
+      });
+    };
     while (reference.log.length < 60 || delivered < reference.log.length || inFlight.length > 0) {
       const turn = below(20);
       if (turn < 8 && reference.log.length < 60) reference.step(below);
-      else if (turn < 16) { if (delivered < reference.log.length && list.apply(reference.log[delivered++]!)) load(); }
-      else if (turn === 16) load();
+      else if (turn < 16) {
+        if (delivered < reference.log.length && list.apply(reference.log[delivered++]!)) load();
+      } else if (turn === 16) load();
       else inFlight.splice(below(inFlight.length || 1), 1)[0]?.();
       await new Promise(setImmediate);
     }
-    expect(list.rows.value.map(({ id, unread, room }) => [id, unread, room?.mentions]), `seed ${seed}`)
-      .toEqual(reference.answer().rooms.map(({ id, seat }) => [id, seat?.muted ? 0 : seat?.unreadCount, seat?.mentionCount]));
+    expect(
+      list.rows.value.map(({ id, unread, room }) => [id, unread, room?.mentions]),
+      `seed ${seed}`,
+    ).toEqual(
+      reference
+        .answer()
+        .rooms.map(({ id, seat }) => [id, seat?.muted ? 0 : seat?.unreadCount, seat?.mentionCount]),
+    );
     list.close();
   }
 });
@@ -82,7 +145,8 @@ test('reading a busy room causes one write every few seconds, and the last waits
   vi.useFakeTimers();
   const sent: bigint[] = [];
   const mayWrite = signal(true);
-  const write = (_method: unknown, request: () => { upTo: bigint }) => Promise.resolve(sent.push(request().upTo));
+  const write = (_method: unknown, request: () => { upTo: bigint }) =>
+    Promise.resolve(sent.push(request().upTo));
   const marks = new RoomReadMarks({ write } as unknown as Caller, mayWrite, new AbortController().signal);
   for (let id = 1n; id <= 100n; ++id) {
     marks.add(7n, id);
@@ -100,13 +164,37 @@ test('only mentions notify in a room, and only mentions by name in a muted room'
   vi.useFakeTimers();
   const shown: string[] = [];
   const notifier = new Notifier({
-    account: kMe, feed: {}, unread: signal(new Map()), tabs: { listen: vi.fn(), isLeader: signal(true) }, people: { profile: vi.fn() },
-    settings: { sound: signal(false), notify: signal(true) }, rooms: { membership: (id: bigint) => ({ muted: id === 8n, mentionCount: 1 }) },
-    notifications: { isInForeground: () => false, show: ({ title, body }: MessageNotification) => shown.push(`${title}: ${body}`) },
+    account: kMe,
+    feed: {},
+    unread: signal(new Map()),
+    tabs: { listen: vi.fn(), isLeader: signal(true) },
+    people: { profile: vi.fn() },
+    settings: { sound: signal(false), notify: signal(true) },
+    rooms: { membership: (id: bigint) => ({ muted: id === 8n, mentionCount: 1 }) },
+    notifications: {
+      isInForeground: () => false,
+      show: ({ title, body }: MessageNotification) => shown.push(`${title}: ${body}`),
+    },
   } as unknown as NotifierContext);
-  for (const [roomId, room] of [[7n, 'loud'], [8n, 'muted']] as const) {
-    for (const [body, details] of Object.entries({ other: { mentionedIds: [3n] }, all: { mentionsAll: true }, me: { mentionedIds: [kMe] } })) {
-      notifier.onMessage(create(MessageSchema, { roomId, conversationId: roomId, sender: 'bob', senderId: 2n, body, details: { room, ...details } }));
+  for (const [roomId, room] of [
+    [7n, 'loud'],
+    [8n, 'muted'],
+  ] as const) {
+    for (const [body, details] of Object.entries({
+      other: { mentionedIds: [3n] },
+      all: { mentionsAll: true },
+      me: { mentionedIds: [kMe] },
+    })) {
+      notifier.onMessage(
+        create(MessageSchema, {
+          roomId,
+          conversationId: roomId,
+          sender: 'bob',
+          senderId: 2n,
+          body,
+          details: { room, ...details },
+        }),
+      );
       vi.runAllTimers();
     }
   }
@@ -118,13 +206,26 @@ test('profiles on screen are fetched, and an event changes the name but not the 
   const asked: bigint[][] = [];
   const read = (_method: unknown, request: () => { accountIds: bigint[] }) => {
     asked.push(request().accountIds);
-    return Promise.resolve({ profiles: [{ accountId: 2n, displayName: 'Old', online: true }], asOf: { position: 5n } });
+    return Promise.resolve({
+      profiles: [{ accountId: 2n, displayName: 'Old', online: true }],
+      asOf: { position: 5n },
+    });
   };
-  const people = new Profiles({} as Caller, { read } as unknown as ClusterReader, await openStore(undefined), kMe);
+  const people = new Profiles(
+    {} as Caller,
+    { read } as unknown as ClusterReader,
+    await openStore(undefined),
+    kMe,
+  );
   people.show([2n]);
   const hide = people.show([2n, 3n]);
   await vi.advanceTimersByTimeAsync(30_000);
-  people.apply(create(WatchResponseSchema, { position: 6n, event: { case: 'profileChanged', value: { accountId: 2n, displayName: 'New' } } }));
+  people.apply(
+    create(WatchResponseSchema, {
+      position: 6n,
+      event: { case: 'profileChanged', value: { accountId: 2n, displayName: 'New' } },
+    }),
+  );
   expect(people.profile(2n)?.online).toBe(true);
   hide();
   people.refresh();

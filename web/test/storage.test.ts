@@ -24,10 +24,13 @@ beforeEach(async () => {
   opens = 'normally';
   const open = browser.indexedDB.open.bind(browser.indexedDB);
   browser.indexedDB.open = (name, version) => {
-    if (opens === 'with_an_error') throw new DOMException('Connection to Indexed Database server lost', 'UnknownError');
+    if (opens === 'with_an_error')
+      throw new DOMException('Connection to Indexed Database server lost', 'UnknownError');
     if (opens === 'never') return {} as IDBOpenDBRequest;
     const opening = open(name, version);
-    opening.addEventListener('success', () => { connections.push(opening.result); });
+    opening.addEventListener('success', () => {
+      connections.push(opening.result);
+    });
     return opening;
   };
   tabs = [browser.openTab()];
@@ -57,7 +60,11 @@ function breakDatabase(): void {
 }
 
 async function expectReceived(expected: readonly string[]): Promise<void> {
-  await until(() => received().length >= expected.length && tabs.every(({ app }) => app.queuedCount.value === 0), 'all messages are sent', 20_000);
+  await until(
+    () => received().length >= expected.length && tabs.every(({ app }) => app.queuedCount.value === 0),
+    'all messages are sent',
+    20_000,
+  );
   expect(received()).toEqual(expected);
 }
 
@@ -82,12 +89,19 @@ test('a closed connection is reopened, and the message survives a reload', async
 
 test('the answer to a message from before the database was cleared does not remove a newer message', async () => {
   const release = await new Promise<() => void>((held) => {
-    cluster.onCall = (_node, name) => (name === 'sendMessage' ? new Promise((resume) => { held(resume); }) : undefined);
+    cluster.onCall = (_node, name) =>
+      name === 'sendMessage'
+        ? new Promise((resume) => {
+            held(resume);
+          })
+        : undefined;
     timeline.send('before');
   });
   cluster.onCall = () => undefined;
   closeConnections();
-  await new Promise((resolve) => { browser.indexedDB.deleteDatabase('parley').onsuccess = resolve; });
+  await new Promise((resolve) => {
+    browser.indexedDB.deleteDatabase('parley').onsuccess = resolve;
+  });
   timeline.send('after');
   await until(() => bodies(timeline).includes('after'), 'the message is queued', 20_000);
   release();
@@ -101,7 +115,9 @@ test('a message is sent once if the connection closes during its commit', async 
     const transaction = begin(stores, mode);
     if (mode !== 'readwrite' || !transaction.objectStoreNames.contains('outbox')) return transaction;
     // As in Chromium, the transaction reports no outcome.
-    transaction.addEventListener('complete', () => { forceCloseDatabase(connection as never); });
+    transaction.addEventListener('complete', () => {
+      forceCloseDatabase(connection as never);
+    });
     return Object.defineProperty(transaction, 'oncomplete', { get: () => null, set: () => undefined });
   };
   timeline.send('once');
@@ -131,7 +147,11 @@ test('a saved message waits for the database, does not block new messages, and i
   breakDatabase();
   setOnline(true);
   timeline.send('in memory');
-  await until(() => /storage isn't working/u.test(timeline.storageProblem.value ?? '') && received().length > 0, 'the warning', 20_000);
+  await until(
+    () => /storage isn't working/u.test(timeline.storageProblem.value ?? '') && received().length > 0,
+    'the warning',
+    20_000,
+  );
   expect([received(), statuses(timeline)]).toEqual([['in memory'], ['committed', 'queued']]);
   opens = 'normally';
   await expectReceived(['in memory', 'saved']);
@@ -139,7 +159,10 @@ test('a saved message waits for the database, does not block new messages, and i
 });
 
 test('an upload continues after the database was unavailable', async () => {
-  cluster.onCall = (_node, name) => { if (name === 'createFile' && cluster.files.held.size === 0) breakDatabase(); return undefined; };
+  cluster.onCall = (_node, name) => {
+    if (name === 'createFile' && cluster.files.held.size === 0) breakDatabase();
+    return undefined;
+  };
   timeline.tray.add([new NodeFile(['x'], 'notes.txt') as unknown as File]);
   timeline.send('');
   await until(() => timeline.storageProblem.value !== null, 'the warning', 20_000);
@@ -150,7 +173,9 @@ test('an upload continues after the database was unavailable', async () => {
 
 test('a follower tab sends a file that the database refuses', async () => {
   const following = await openFollowingTab();
-  vi.spyOn(IDBObjectStore.prototype, 'put').mockImplementation(() => { throw new DOMException('Error preparing Blob/File data', 'UnknownError'); });
+  vi.spyOn(IDBObjectStore.prototype, 'put').mockImplementation(() => {
+    throw new DOMException('Error preparing Blob/File data', 'UnknownError');
+  });
   following.tray.add([new NodeFile(['hello'], 'notes.txt') as unknown as File]);
   following.send('');
   await expectReceived(['notes.txt']);
@@ -166,7 +191,9 @@ test('a database that never opens delays a message only until the timeout', asyn
   tabs.pop()!.close();
   opens = 'never';
   vi.useFakeTimers();
-  const adding = openStore(browser.indexedDB).then((store) => store.add({ key: 'k', account: '1', recipient: 'bob', body: 'text', state: 'queued' }));
+  const adding = openStore(browser.indexedDB).then((store) =>
+    store.add({ key: 'k', account: '1', recipient: 'bob', body: 'text', state: 'queued' }),
+  );
   await vi.advanceTimersByTimeAsync(5_000);
   expect(await adding).toMatchObject({ body: 'text' });
 });

@@ -19,11 +19,21 @@ beforeEach(() => {
   browser = FakeBrowser.of(cluster);
   tab = browser.openTab();
 });
-afterEach(() => { tab.close(); });
+afterEach(() => {
+  tab.close();
+});
 
 test('a window of at most 300 messages scrolls through 10,000 without missing any', async () => {
-  for (let number = 0; number < 10_000; ++number) cluster.sendFrom(number % 2 === 0 ? 'alice' : 'bob', number % 2 === 0 ? 'bob' : 'alice', number.toString());
-  cluster.markReadBy('alice', cluster.messages.map((message) => message.id));
+  for (let number = 0; number < 10_000; ++number)
+    cluster.sendFrom(
+      number % 2 === 0 ? 'alice' : 'bob',
+      number % 2 === 0 ? 'bob' : 'alice',
+      number.toString(),
+    );
+  cluster.markReadBy(
+    'alice',
+    cluster.messages.map((message) => message.id),
+  );
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
   const seen = new Set(bodies(timeline));
@@ -48,7 +58,11 @@ test('a window of at most 300 messages scrolls through 10,000 without missing an
   expect(timeline.messages.value.length).toBe(300);
   await timeline.jumpToNewest();
   expect(bodies(timeline).at(-1)).toBe('new');
-  expect([timeline.newBelow.value, timeline.hasNewer.value, timeline.messages.value.length]).toEqual([0, false, 300]);
+  expect([timeline.newBelow.value, timeline.hasNewer.value, timeline.messages.value.length]).toEqual([
+    0,
+    false,
+    300,
+  ]);
   cluster.sendFrom('bob', 'alice', 'newer');
   await until(() => bodies(timeline).at(-1) === 'newer');
   expect(timeline.messages.value.length).toBe(300);
@@ -56,7 +70,10 @@ test('a window of at most 300 messages scrolls through 10,000 without missing an
 
 test('the "New messages" divider stays where it was when the conversation was opened', async () => {
   cluster.sendFrom('bob', 'alice', 'old');
-  cluster.markReadBy('alice', cluster.messages.map((message) => message.id));
+  cluster.markReadBy(
+    'alice',
+    cluster.messages.map((message) => message.id),
+  );
   const first = cluster.sendFrom('bob', 'alice', 'new');
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
@@ -70,24 +87,40 @@ test('the "New messages" divider stays where it was when the conversation was op
 // Sends 600 messages, and marks the first `read` of them as read.
 const sayManyTo = (name: string, read: number): void => {
   for (let number = 1; number <= 600; ++number) cluster.sendFrom('bob', name, number.toString());
-  cluster.markReadBy(name, cluster.messages.slice(0, read).map((message) => message.id));
+  cluster.markReadBy(
+    name,
+    cluster.messages.slice(0, read).map((message) => message.id),
+  );
 };
-const bodyAtLine = (timeline: Timeline): string | undefined => timeline.messages.value.find((message) => message.key === timeline.firstUnreadKey.value)?.body;
+const bodyAtLine = (timeline: Timeline): string | undefined =>
+  timeline.messages.value.find((message) => message.key === timeline.firstUnreadKey.value)?.body;
 
 test('a conversation opens at its first unread message, and can jump to the newest and back', async () => {
   sayManyTo('alice', 120);
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
   expect([bodies(timeline)[0], bodyAtLine(timeline), timeline.hasNewer.value]).toEqual(['111', '121', true]);
-  expect([timeline.unseen.value.above, timeline.unseen.value.shown.size, timeline.unseen.value.below]).toEqual([0, 290, 190]);
+  expect([
+    timeline.unseen.value.above,
+    timeline.unseen.value.shown.size,
+    timeline.unseen.value.below,
+  ]).toEqual([0, 290, 190]);
   timeline.markSeen(timeline.messages.value.slice(10, 20).map((message) => message.id!));
   expect(timeline.unseen.value.shown.size).toBe(280);
   await timeline.jumpToNewest();
-  expect([bodies(timeline).at(-1), timeline.unseen.value.above, timeline.unseen.value.below]).toEqual(['600', 170, 0]);
+  expect([bodies(timeline).at(-1), timeline.unseen.value.above, timeline.unseen.value.below]).toEqual([
+    '600',
+    170,
+    0,
+  ]);
   await timeline.jumpToFirstUnread();
   expect([bodyAtLine(timeline), bodies(timeline)[0]]).toEqual(['131', '111']);
   timeline.markAllSeen();
-  expect([timeline.unseen.value.above, timeline.unseen.value.shown.size, timeline.unseen.value.below]).toEqual([0, 0, 0]);
+  expect([
+    timeline.unseen.value.above,
+    timeline.unseen.value.shown.size,
+    timeline.unseen.value.below,
+  ]).toEqual([0, 0, 0]);
   await until(() => tab.app.totalUnread.value === 0);
 });
 
@@ -109,10 +142,16 @@ test('marking all as read completes despite partly read messages, a closed conve
   first.close();
   const timeline = await tab.open('bob');
   timeline.markAllSeen();
-  for (const node of cluster.nodes) cluster.change(() => { node.state = 'down'; });
+  for (const node of cluster.nodes)
+    cluster.change(() => {
+      node.state = 'down';
+    });
   timeline.close();
   await until(() => tab.app.connection.value.kind !== 'live');
-  for (const node of cluster.nodes) cluster.change(() => { node.state = 'up'; });
+  for (const node of cluster.nodes)
+    cluster.change(() => {
+      node.state = 'up';
+    });
   await until(() => tab.app.totalUnread.value === 0);
 });
 
@@ -134,7 +173,8 @@ test('a conversation with an outdated cache loads only its newest messages', asy
   for (let number = 0; number < 5_000; ++number) cluster.sendFrom('alice', 'bob', 'since');
   tab = browser.openTab();
   await tab.isLive();
-  const calls = (): number => cluster.nodes.flatMap((node) => node.calls).filter((name) => name === 'listMessages').length;
+  const calls = (): number =>
+    cluster.nodes.flatMap((node) => node.calls).filter((name) => name === 'listMessages').length;
   const before = calls();
   await tab.open('bob');
   expect(calls() - before).toBeLessThan(3);
@@ -145,7 +185,10 @@ test('a failed load of older messages is not retried immediately', async () => {
   await tab.signIn('alice');
   const timeline = await tab.open('bob');
   browser.setOnline(false);
-  for (const node of cluster.nodes) cluster.change(() => { node.state = 'down'; });
+  for (const node of cluster.nodes)
+    cluster.change(() => {
+      node.state = 'down';
+    });
   void timeline.loadOlder();
   await until(() => timeline.error.value !== null);
   expect(timeline.loading.value).toBe('older');
@@ -156,7 +199,11 @@ test('with marking as read off, a conversation opens at its end and only later m
   await tab.signIn('alice');
   tab.app.settings.markRead.value = false;
   const timeline = await tab.open('bob');
-  expect([bodies(timeline).at(-1), timeline.firstUnreadKey.value, timeline.unseen.value.shown.size]).toEqual(['600', null, 0]);
+  expect([bodies(timeline).at(-1), timeline.firstUnreadKey.value, timeline.unseen.value.shown.size]).toEqual([
+    '600',
+    null,
+    0,
+  ]);
   const { id } = cluster.sendFrom('bob', 'alice', 'news');
   await until(() => timeline.unseen.value.shown.size === 1);
   timeline.markSeen([id]);
@@ -214,7 +261,8 @@ test('drafts survive a reload, even for account names such as __proto__', async 
   tab.close();
   tab = browser.openTab();
   await tab.isLive();
-  for (const name of ['bob', 'constructor', '__proto__']) expect((await tab.open(name)).draft.value).toBe(`to ${name}`);
+  for (const name of ['bob', 'constructor', '__proto__'])
+    expect((await tab.open(name)).draft.value).toBe(`to ${name}`);
   const timeline = await tab.open('bob');
   timeline.send(timeline.draft.value);
   expect(timeline.draft.value).toBe('');
@@ -222,8 +270,17 @@ test('drafts survive a reload, even for account names such as __proto__', async 
 
 test('a wrong password or a taken name is reported and logs no one in', async () => {
   await until(() => tab.app.session.value.kind === 'signed_out');
-  expect(await tab.app.logIn('alice', 'wrong')).toMatchObject({ ok: false, unknown: false, reason: 'WRONG_NAME_OR_PASSWORD' });
-  expect(await tab.app.register('alice', 'password')).toMatchObject({ ok: false, unknown: false, reason: 'NAME_TAKEN', field: 'name' });
+  expect(await tab.app.logIn('alice', 'wrong')).toMatchObject({
+    ok: false,
+    unknown: false,
+    reason: 'WRONG_NAME_OR_PASSWORD',
+  });
+  expect(await tab.app.register('alice', 'password')).toMatchObject({
+    ok: false,
+    unknown: false,
+    reason: 'NAME_TAKEN',
+    field: 'name',
+  });
   expect(tab.app.session.value.kind).toBe('signed_out');
   expect(await tab.app.register('dave', 'password')).toMatchObject({ ok: true });
   expect(tab.app.session.value).toMatchObject({ kind: 'signed_in', name: 'dave' });
@@ -231,7 +288,12 @@ test('a wrong password or a taken name is reported and logs no one in', async ()
 
 test('a message that is deleted before its read mark is sent is left out of the batch', async () => {
   const marked: (readonly bigint[])[] = [];
-  const caller = { write: (_method: unknown, request: (id: string) => { messageIds: readonly bigint[] }) => { marked.push(request('').messageIds); return Promise.resolve(); } };
+  const caller = {
+    write: (_method: unknown, request: (id: string) => { messageIds: readonly bigint[] }) => {
+      marked.push(request('').messageIds);
+      return Promise.resolve();
+    },
+  };
   const readMarks = new ReadMarks(caller as unknown as Caller, signal(true), signal(true), () => undefined);
   readMarks.add([1n, 2n, 3n]);
   readMarks.forget([1n, 3n]);

@@ -6,14 +6,15 @@ import { randomBytes } from 'node:crypto';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
 import { pause, type Caller } from '../src/api/caller';
-import type { Timeline } from '../src/model/contract/messages';
 import { kChunk_bytes } from '../src/model/common/file_types';
+import type { Timeline } from '../src/model/contract/messages';
 import { ChunkUploader } from '../src/model/files/chunk_uploader';
 import { bodies, FakeBrowser, statuses, until, type Tab } from './fake_browser';
 import { FakeCluster } from './fake_cluster';
 
 const kContent = randomBytes(11 * kChunk_bytes + 7);
-const fileOf = (name: string, content: Buffer | string = kContent, type = ''): File => new NodeFile([content], name, { type }) as unknown as File;
+const fileOf = (name: string, content: Buffer | string = kContent, type = ''): File =>
+  new NodeFile([content], name, { type }) as unknown as File;
 
 let cluster: FakeCluster;
 let browser: FakeBrowser;
@@ -41,7 +42,12 @@ function send(file = fileOf('big.bin'), to = timeline): void {
 // Sends a file, and blocks the `count`th call of method `name` until the returned function is called.
 function sendUpTo(name: string, count = 1): Promise<() => void> {
   return new Promise((held) => {
-    cluster.onCall = (_node, called) => (called === name && --count === 0 ? new Promise((release) => { held(release); }) : undefined);
+    cluster.onCall = (_node, called) =>
+      called === name && --count === 0
+        ? new Promise((release) => {
+            held(release);
+          })
+        : undefined;
     send();
   });
 }
@@ -50,11 +56,14 @@ function sendUpTo(name: string, count = 1): Promise<() => void> {
 function stored(ask: (transaction: IDBTransaction) => IDBRequest<IDBValidKey[]>): Promise<IDBValidKey[]> {
   return new Promise((resolve) => {
     browser.indexedDB.open('parley', 1).onsuccess = function () {
-      ask(this.result.transaction(['outbox', 'kept'])).onsuccess = function () { resolve(this.result); };
+      ask(this.result.transaction(['outbox', 'kept'])).onsuccess = function () {
+        resolve(this.result);
+      };
     };
   });
 }
-const storedFiles = () => stored((all) => all.objectStore('kept').getAllKeys(IDBKeyRange.lowerBound('files')));
+const storedFiles = () =>
+  stored((all) => all.objectStore('kept').getAllKeys(IDBKeyRange.lowerBound('files')));
 
 async function expectArrivedOnce(): Promise<void> {
   await until(() => cluster.messages.length > 0);
@@ -75,7 +84,9 @@ test("a message shows its files after the send's response, before its event arri
   for (const node of cluster.nodes) node.appliedTo = cluster.position;
   send();
   await until(() => statuses(timeline)[0] === 'committed');
-  expect(timeline.messages.value).toMatchObject([{ hasOnlyFiles: true, files: [{ id: 1n, name: 'big.bin' }] }]);
+  expect(timeline.messages.value).toMatchObject([
+    { hasOnlyFiles: true, files: [{ id: 1n, name: 'big.bin' }] },
+  ]);
 });
 
 test('after a reload an upload resumes at the first missing chunk', async () => {
@@ -86,15 +97,18 @@ test('after a reload an upload resumes at the first missing chunk', async () => 
   expect(cluster.files.writes).toBeLessThan(18);
 });
 
-test.each(['createFile', 'writeFile'])('a file arrives once if a second leader tab overtakes the first during %s', async (name) => {
-  const release = await sendUpTo(name);
-  browser.hasChannels = false;
-  tabs.push(browser.openTab());
-  await expectArrivedOnce();
-  release();
-  await until(() => tabs.every(({ app }) => app.queuedCount.value === 0));
-  await expectArrivedOnce();
-});
+test.each(['createFile', 'writeFile'])(
+  'a file arrives once if a second leader tab overtakes the first during %s',
+  async (name) => {
+    const release = await sendUpTo(name);
+    browser.hasChannels = false;
+    tabs.push(browser.openTab());
+    await expectArrivedOnce();
+    release();
+    await until(() => tabs.every(({ app }) => app.queuedCount.value === 0));
+    await expectArrivedOnce();
+  },
+);
 
 test.each(['writeFile', 'sendMessage'])('an upload restarts if the file has expired at %s', async (name) => {
   const release = await sendUpTo(name);
@@ -114,15 +128,18 @@ test("texts and other conversations overtake an upload, but one conversation's f
   expect(cluster.messages.map(({ body }) => body)).toEqual(['text', 'elsewhere', 'big.bin', 'second']);
 });
 
-test.each(['createFile', 'writeFile'])('cancelling during %s leaves no file or message behind', async (name) => {
-  const deleted = vi.spyOn(cluster.files.held, 'delete');
-  const release = await sendUpTo(name);
-  timeline.discard(timeline.messages.value[0]!.key);
-  await until(() => bodies(timeline).length === 0);
-  release();
-  await until(() => deleted.mock.calls.length > 0);
-  expect([cluster.files.held.size, cluster.messages, await storedFiles()]).toEqual([0, [], []]);
-});
+test.each(['createFile', 'writeFile'])(
+  'cancelling during %s leaves no file or message behind',
+  async (name) => {
+    const deleted = vi.spyOn(cluster.files.held, 'delete');
+    const release = await sendUpTo(name);
+    timeline.discard(timeline.messages.value[0]!.key);
+    await until(() => bodies(timeline).length === 0);
+    release();
+    await until(() => deleted.mock.calls.length > 0);
+    expect([cluster.files.held.size, cluster.messages, await storedFiles()]).toEqual([0, [], []]);
+  },
+);
 
 test("exceeding the account's quota is reported, and a retry creates the file again", async () => {
   cluster.files.isFull = true;
@@ -143,7 +160,11 @@ test('an older release does not see a queued file, and logging out removes it', 
 });
 
 test('a message is not sent if one of its files is rejected after Enter', async () => {
-  timeline.tray.add([fileOf('empty', ''), fileOf('large', Buffer.alloc(25_000_001)), ...Array.from({ length: 9 }, () => fileOf('fine', 'x'))]);
+  timeline.tray.add([
+    fileOf('empty', ''),
+    fileOf('large', Buffer.alloc(25_000_001)),
+    ...Array.from({ length: 9 }, () => fileOf('fine', 'x')),
+  ]);
   expect(timeline.tray.problems.value.join()).toMatch(/up to 10 files per message\. Skipped 1/u);
   timeline.send('all of them');
   await until(() => timeline.draft.value === 'all of them');
@@ -157,7 +178,10 @@ test('a node that is behind does not make a file count as deleted', async () => 
   const { files } = tabs[0]!.app.team.value!;
   const file = timeline.messages.value[0]!.files![0]!;
   cluster.files.isBehind = true;
-  expect([await files.fetchUrl(file.id), files.isGone(file)]).toMatchObject([{ message: expect.stringMatching(/Try again/u) as string }, false]);
+  expect([await files.fetchUrl(file.id), files.isGone(file)]).toMatchObject([
+    { message: expect.stringMatching(/Try again/u) as string },
+    false,
+  ]);
   cluster.files.isBehind = false;
   cluster.files.held.clear();
   await files.fetchUrl(file.id);
@@ -170,14 +194,26 @@ test('a file name that exceeds the byte limit is shortened before its extension'
   expect(cluster.messages[0]!.body).toBe(`${'議'.repeat(83)}.docx`);
 });
 
-test.each([['image/png', true], ['image/svg+xml', false], ['text/html', false]])('%s gets a blob URL: %s', async (type, gets) => {
+test.each([
+  ['image/png', true],
+  ['image/svg+xml', false],
+  ['text/html', false],
+])('%s gets a blob URL: %s', async (type, gets) => {
   send(fileOf('picture', 'x', type));
   await until(() => statuses(timeline)[0] === 'committed');
-  const url = await new Promise((show) => tabs[0]!.app.team.value!.files.picture({ file: timeline.messages.value[0]!.files![0]!, isPreview: false }, show));
+  const url = await new Promise((show) =>
+    tabs[0]!.app.team.value!.files.picture(
+      { file: timeline.messages.value[0]!.files![0]!, isPreview: false },
+      show,
+    ),
+  );
   expect(url !== null).toBe(gets);
 });
 
-test.each([[10, 3], [9_000, 1]])('chunks that take %i ms each are sent %i at a time', async (each_ms, expected) => {
+test.each([
+  [10, 3],
+  [9_000, 1],
+])('chunks that take %i ms each are sent %i at a time', async (each_ms, expected) => {
   let [now_ms, flying, most] = [Date.now(), 0, 0];
   vi.spyOn(Date, 'now').mockImplementation(() => now_ms);
   const read = async (): Promise<void> => {
@@ -186,7 +222,16 @@ test.each([[10, 3], [9_000, 1]])('chunks that take %i ms each are sent %i at a t
     now_ms += each_ms;
     flying -= 1;
   };
-  const atHand = { size: kContent.length, slice: () => ({ arrayBuffer: () => new ArrayBuffer(kChunk_bytes) }) } as unknown as Blob;
-  await new ChunkUploader({ read } as unknown as Caller).write(1n, atHand, 0, new AbortController().signal, () => undefined);
+  const atHand = {
+    size: kContent.length,
+    slice: () => ({ arrayBuffer: () => new ArrayBuffer(kChunk_bytes) }),
+  } as unknown as Blob;
+  await new ChunkUploader({ read } as unknown as Caller).write(
+    1n,
+    atHand,
+    0,
+    new AbortController().signal,
+    () => undefined,
+  );
   expect(most).toBe(expected);
 });

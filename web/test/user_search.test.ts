@@ -7,21 +7,38 @@ import { AccountNameSearch } from '../src/model/accounts/user_search';
 import type { ClusterReader } from '../src/model/common/cluster_reader';
 
 const kSyllables = ['li', 'wei', 'an', 'na', 'bo', 'ra', 'mi', 'ko', 'te', 'su'];
-const crowd = Array.from({ length: 10_000 }, (_, number) => Array.from(number.toString().padStart(4, '0'), (digit) => kSyllables[Number(digit)]).join(number % 3 === 0 ? '.' : '')).sort();
+const crowd = Array.from({ length: 10_000 }, (_, number) =>
+  Array.from(number.toString().padStart(4, '0'), (digit) => kSyllables[Number(digit)]).join(
+    number % 3 === 0 ? '.' : '',
+  ),
+).sort();
 
 // Responds like a node: in pages, sorted by name, and only to globs of at most 64 characters.
 const lookFor = (names: readonly string[]) => {
   const asked: string[] = [];
   const reader = {
-    read: (_method: unknown, request: (stale: boolean) => Pick<ListAccountsRequest, 'pattern' | 'pageSize' | 'pageToken'>) => {
+    read: (
+      _method: unknown,
+      request: (stale: boolean) => Pick<ListAccountsRequest, 'pattern' | 'pageSize' | 'pageToken'>,
+    ) => {
       const { pattern, pageSize, pageToken } = request(false);
       asked.push(pattern);
       expect(pattern.length).toBeLessThanOrEqual(64);
-      const glob = new RegExp(`^${pattern.replaceAll('.', '\\.').replaceAll('*', '.*').replaceAll('?', '.')}$`, 'u');
+      const glob = new RegExp(
+        `^${pattern.replaceAll('.', '\\.').replaceAll('*', '.*').replaceAll('?', '.')}$`,
+        'u',
+      );
       const from = Number(pageToken);
-      const fitting = names.map((name, id) => ({ name, id: BigInt(id + 1) })).filter(({ name }) => glob.test(name));
+      const fitting = names
+        .map((name, id) => ({ name, id: BigInt(id + 1) }))
+        .filter(({ name }) => glob.test(name));
       const next = from + pageSize;
-      return Promise.resolve(create(ListAccountsResponseSchema, { accounts: fitting.slice(from, next), nextPageToken: next < fitting.length ? next.toString() : '' }));
+      return Promise.resolve(
+        create(ListAccountsResponseSchema, {
+          accounts: fitting.slice(from, next),
+          nextPageToken: next < fitting.length ? next.toString() : '',
+        }),
+      );
     },
   } as unknown as ClusterReader;
   const find = async (typed: string): Promise<string[]> => {
@@ -46,7 +63,8 @@ test('spaces, case, accents and punctuation do not matter', async () => {
   for (const typed of ['', ' ', '.', '@']) expect(await find(typed), typed).toHaveLength(7);
   expect(await find('li?wei')).toEqual(['li.wei']);
   expect(await find('*2')).toEqual(['li_wei-2']);
-  for (const nobody of ['李伟', '😀', 'bob@example.org', 'zzz', 'a'.repeat(80)]) expect(await find(nobody), nobody).toEqual([]);
+  for (const nobody of ['李伟', '😀', 'bob@example.org', 'zzz', 'a'.repeat(80)])
+    expect(await find(nobody), nobody).toEqual([]);
 });
 
 test('a stopped search requests no further page', async () => {
@@ -66,7 +84,16 @@ test('a name that begins with punctuation is found once, by its letters', async 
 });
 
 test('a name is found in any a-z spelling, and with the family name first or last', async () => {
-  const { find } = lookFor(['joerg.mueller', 'jorg.muller', 'li.wei', 'lukasz', 'mueller.joerg', 'soeren', 'soren', 'weiss']);
+  const { find } = lookFor([
+    'joerg.mueller',
+    'jorg.muller',
+    'li.wei',
+    'lukasz',
+    'mueller.joerg',
+    'soeren',
+    'soren',
+    'weiss',
+  ]);
   expect(await find('Müller')).toEqual(['jorg.muller', 'joerg.mueller', 'mueller.joerg']);
   expect(await find('Jörg Müller')).toEqual(['jorg.muller', 'joerg.mueller', 'mueller.joerg']);
   expect(await find(' Wei  Li ')).toEqual(['li.wei']);
@@ -76,7 +103,15 @@ test('a name is found in any a-z spelling, and with the family name first or las
 });
 
 test('among ten thousand accounts the first results take at most two requests, and paging finds all', async () => {
-  for (const [typed, most] of [['', 1], ['l', 1], ['li', 1], ['liwei', 1], ['Li.Wei.Li.Wei', 2], ['ra', 2], ['sutesu', 2]] as const) {
+  for (const [typed, most] of [
+    ['', 1],
+    ['l', 1],
+    ['li', 1],
+    ['liwei', 1],
+    ['Li.Wei.Li.Wei', 2],
+    ['ra', 2],
+    ['sutesu', 2],
+  ] as const) {
     const { asked, reader, find } = lookFor(crowd);
     const outcome = await new AccountNameSearch(reader, typed).loadMore();
     expect(outcome.ok && outcome.value.length, typed).toBeGreaterThan(0);

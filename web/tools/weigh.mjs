@@ -6,7 +6,9 @@ import { fileURLToPath } from 'node:url';
 
 const budget_bytes = 125_000;
 const dist = fileURLToPath(new URL('../../build/web/dist/', import.meta.url));
-const files = readdirSync(dist, { recursive: true }).filter((name) => statSync(dist + name).isFile()).sort();
+const files = readdirSync(dist, { recursive: true })
+  .filter((name) => statSync(dist + name).isFile())
+  .sort();
 
 let gzip = 0;
 let brotli = 0;
@@ -17,7 +19,9 @@ for (const name of files) {
   brotli += sizes[2];
   console.log(`${name.padEnd(40)} ${sizes.map((size) => String(size).padStart(8)).join(' ')}`);
 }
-console.log(`${'all, bytes: plain, gzip, brotli'.padEnd(49)} ${String(gzip).padStart(8)} ${String(brotli).padStart(8)}`);
+console.log(
+  `${'all, bytes: plain, gzip, brotli'.padEnd(49)} ${String(gzip).padStart(8)} ${String(brotli).padStart(8)}`,
+);
 if (gzip > budget_bytes) {
   console.error(`the web app is ${gzip} bytes with gzip, which exceeds the limit of ${budget_bytes}`);
   process.exit(1);

@@ -8,7 +8,16 @@ import type { DescService } from '@bufbuild/protobuf';
 
 import { serverTime_ms, toAttemptError } from '../../src/api/errors';
 import { RequestIds } from '../../src/api/request_ids';
-import { AccountService, ClusterService, MemberChange, MessageService, RoomService, type GetStatusResponse, type Message, type Room } from '../../src/gen/parley/v1/api_pb';
+import {
+  AccountService,
+  ClusterService,
+  MemberChange,
+  MessageService,
+  RoomService,
+  type GetStatusResponse,
+  type Message,
+  type Room,
+} from '../../src/gen/parley/v1/api_pb';
 
 export const kPassword = 'correct horse battery';
 const kPageSize = 500;
@@ -62,7 +71,8 @@ export class Api {
     const client = this.client(MessageService);
     let next = 0;
     const worker = async (): Promise<void> => {
-      for (let body = bodies[next++]; body !== undefined; body = bodies[next++]) await client.sendMessage({ recipient, body });
+      for (let body = bodies[next++]; body !== undefined; body = bodies[next++])
+        await client.sendMessage({ recipient, body });
     };
     await Promise.all(Array.from({ length: kConcurrentSends }, worker));
   }
@@ -95,9 +105,17 @@ export class Api {
     await this.client(AccountService).setProfile({ displayName, about });
   }
 
-  async makeRoom(name: string, members: readonly Api[], more: { topic?: string; byInvitation?: boolean } = {}): Promise<bigint> {
+  async makeRoom(
+    name: string,
+    members: readonly Api[],
+    more: { topic?: string; byInvitation?: boolean } = {},
+  ): Promise<bigint> {
     const { roomId } = await this.client(RoomService).createRoom({ name, ...more });
-    await this.client(RoomService).changeMembers({ roomId, change: MemberChange.ADD, accountIds: members.map(({ id }) => id) });
+    await this.client(RoomService).changeMembers({
+      roomId,
+      change: MemberChange.ADD,
+      accountIds: members.map(({ id }) => id),
+    });
     return roomId;
   }
 
@@ -119,9 +137,18 @@ interface ClientOptions {
   readonly once?: boolean; // Disables retries.
 }
 
-function clientOf<S extends DescService>(service: S, origin: string, { token, once = false }: ClientOptions = {}): Client<S> {
+function clientOf<S extends DescService>(
+  service: S,
+  origin: string,
+  { token, once = false }: ClientOptions = {},
+): Client<S> {
   const interceptors = [...(token === undefined ? [] : [authorize(token)]), ...(once ? [] : [retry()])];
-  const transport = createConnectTransport({ baseUrl: origin, useBinaryFormat: true, interceptors, defaultTimeoutMs: once ? kStatusTimeout_ms : kTimeout_ms });
+  const transport = createConnectTransport({
+    baseUrl: origin,
+    useBinaryFormat: true,
+    interceptors,
+    defaultTimeoutMs: once ? kStatusTimeout_ms : kTimeout_ms,
+  });
   return createClient(service, transport);
 }
 

@@ -15,5 +15,10 @@ export async function audit(page: Page): Promise<string[]> {
   const results = await page.evaluate(() => axe.run(document, { resultTypes: ['violations'] }));
   return results.violations
     .filter(({ impact }) => impact === 'serious' || impact === 'critical')
-    .flatMap(({ id, impact, nodes }) => nodes.map((node) => `${impact ?? ''} ${id}: ${node.html.slice(0, 200)}: ${(node.failureSummary ?? '').replaceAll('\n', ' ')}`));
+    .flatMap(({ id, impact, nodes }) =>
+      nodes.map(
+        (node) =>
+          `${impact ?? ''} ${id}: ${node.html.slice(0, 200)}: ${(node.failureSummary ?? '').replaceAll('\n', ' ')}`,
+      ),
+    );
 }

@@ -57,14 +57,18 @@ export class ChatPage {
   // Expects a conversation's preview line and unread count. The user's own message starts with "You: ".
   async expectRow(peer: string, line: string, unread = 0): Promise<void> {
     const count = unread === 0 ? '' : ` ${String(unread)} unread`;
-    await expect(this.row(peer)).toHaveAccessibleName(new RegExp(`^${escaped(peer)}( \\d\\d:\\d\\d)? ${escaped(line)}${count}$`));
+    await expect(this.row(peer)).toHaveAccessibleName(
+      new RegExp(`^${escaped(peer)}( \\d\\d:\\d\\d)? ${escaped(line)}${count}$`),
+    );
   }
 
   // Opens a conversation through the quick switcher.
   async open(peer: string): Promise<void> {
     await this.page.keyboard.press('Control+k');
     await this.switcher.getByRole('combobox').fill(peer);
-    const option = this.switcher.getByRole('option').filter({ has: this.page.getByText(peer, { exact: true }) });
+    const option = this.switcher
+      .getByRole('option')
+      .filter({ has: this.page.getByText(peer, { exact: true }) });
     await option.first().click();
     await expect(this.log(peer)).toBeVisible();
   }
@@ -90,7 +94,9 @@ export class ChatPage {
   // ---- The open conversation ----
 
   log(peer?: string): Locator {
-    return peer === undefined ? this.page.getByRole('log') : this.page.getByRole('log', { name: `Messages with ${peer}` });
+    return peer === undefined
+      ? this.page.getByRole('log')
+      : this.page.getByRole('log', { name: `Messages with ${peer}` });
   }
 
   get composer(): Locator {
@@ -104,7 +110,10 @@ export class ChatPage {
   }
 
   async attach(files: Parameters<Locator['setInputFiles']>[0], by = 'Attach files'): Promise<void> {
-    const [chooser] = await Promise.all([this.page.waitForEvent('filechooser'), this.page.getByRole('button', { name: by }).click()]);
+    const [chooser] = await Promise.all([
+      this.page.waitForEvent('filechooser'),
+      this.page.getByRole('button', { name: by }).click(),
+    ]);
     await chooser.setFiles(files);
   }
 
@@ -119,7 +128,10 @@ export class ChatPage {
 
   // Returns the message's distance from the top of the message list, in pixels.
   async offsetOf(body: string): Promise<number> {
-    return this.message(body).evaluate((message) => message.getBoundingClientRect().top - message.closest('[role=log]')!.getBoundingClientRect().top);
+    return this.message(body).evaluate(
+      (message) =>
+        message.getBoundingClientRect().top - message.closest('[role=log]')!.getBoundingClientRect().top,
+    );
   }
 
   // The delivery icon of one of the user's own messages.
@@ -128,7 +140,9 @@ export class ChatPage {
   }
 
   async expectStatus(body: string, ...names: readonly StatusName[]): Promise<void> {
-    await expect(this.statusIcon(body)).toHaveAccessibleName(new RegExp(`^(${names.map(escaped).join('|')})$`));
+    await expect(this.statusIcon(body)).toHaveAccessibleName(
+      new RegExp(`^(${names.map(escaped).join('|')})$`),
+    );
   }
 
   async expectCommitted(body: string): Promise<void> {
@@ -152,7 +166,9 @@ export class ChatPage {
 
   // Sets an attribute on the document. A reload would remove it, which expectNoReload() detects.
   async tagDocument(): Promise<void> {
-    await this.page.evaluate(() => { document.documentElement.dataset['brand'] = 'kept'; });
+    await this.page.evaluate(() => {
+      document.documentElement.dataset['brand'] = 'kept';
+    });
   }
 
   async expectNoReload(): Promise<void> {

@@ -1,7 +1,16 @@
 // Runs real parleyd processes on free loopback ports, with their data in a temporary folder. They exit with
 // the test process, even if it is killed.
 import { spawn, type ChildProcess } from 'node:child_process';
-import { closeSync, existsSync, mkdirSync, mkdtempSync, openSync, readFileSync, readdirSync, rmSync } from 'node:fs';
+import {
+  closeSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  openSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -13,7 +22,8 @@ import { Api } from './api';
 import { loseOneReply, LossyProxy, type LostReply } from './lossy_proxy';
 import { until } from './wait';
 
-export const kParleyd = process.env['PARLEYD'] ?? fileURLToPath(new URL('../../../build/release/parleyd', import.meta.url));
+export const kParleyd =
+  process.env['PARLEYD'] ?? fileURLToPath(new URL('../../../build/release/parleyd', import.meta.url));
 
 export interface ClusterOptions {
   readonly nodes: number;
@@ -47,12 +57,21 @@ export class Cluster {
   ) {}
 
   static async start(options: ClusterOptions, environment: NodeJS.ProcessEnv = {}): Promise<Cluster> {
-    if (!existsSync(kParleyd)) throw new Error(`there is no ${kParleyd}: build it first (./dev build), or name it in PARLEYD`);
+    if (!existsSync(kParleyd))
+      throw new Error(`there is no ${kParleyd}: build it first (./dev build), or name it in PARLEYD`);
     const nodes: Node[] = [];
     for (let id = 1; id <= options.nodes; ++id) {
       const http = await freePort();
       const proxy = options.proxied ? new LossyProxy(id, await freePort(), http) : undefined;
-      nodes.push({ id, client: await freePort(), peer: await freePort(), http, proxy, process: undefined, frozen: false });
+      nodes.push({
+        id,
+        client: await freePort(),
+        peer: await freePort(),
+        http,
+        proxy,
+        process: undefined,
+        frozen: false,
+      });
     }
     const cluster = new Cluster(nodes, options.host ?? '127.0.0.1', options.name);
     for (const node of nodes) await cluster.startNode(node.id, environment);
@@ -75,7 +94,11 @@ export class Cluster {
   }
 
   isOrigin(url: string): boolean {
-    return this.ids.some((id) => [this.origin(id), this.origin(id, 'localhost'), this.origin(id, this.name)].includes(new URL(url).origin));
+    return this.ids.some((id) =>
+      [this.origin(id), this.origin(id, 'localhost'), this.origin(id, this.name)].includes(
+        new URL(url).origin,
+      ),
+    );
   }
 
   // Applies to all nodes, because after a slow response the web app may have moved away from the node that
@@ -88,7 +111,7 @@ export class Cluster {
 
   // Returns the first account, which is the admin.
   async admin(): Promise<Api> {
-    return this.observer ??= await this.makeObserver();
+    return (this.observer ??= await this.makeObserver());
   }
 
   logFile(id: number): string {
@@ -103,21 +126,42 @@ export class Cluster {
     const data = join(this.folder, `node-${String(id)}`);
     mkdirSync(data, { recursive: true });
     const words = [
-      '--id', String(id), '--data', data, '--client', address(node.client), '--peer', address(node.peer), '--http', address(node.http),
-      '--cluster', this.nodes.map((each) => `${String(each.id)}=${address(each.peer)}`).join(','),
-      ...(node.proxy || this.name !== undefined ? ['--advertise-http', new URL(this.origin(id, this.name)).host] : []),
+      '--id',
+      String(id),
+      '--data',
+      data,
+      '--client',
+      address(node.client),
+      '--peer',
+      address(node.peer),
+      '--http',
+      address(node.http),
+      '--cluster',
+      this.nodes.map((each) => `${String(each.id)}=${address(each.peer)}`).join(','),
+      ...(node.proxy || this.name !== undefined
+        ? ['--advertise-http', new URL(this.origin(id, this.name)).host]
+        : []),
     ];
     // setpriv makes the node exit with this process, even if this process is killed.
-    const started = spawn('setpriv', ['--pdeathsig', 'KILL', kParleyd, ...words], { stdio: ['ignore', log, log], env: { ...process.env, ...environment } });
+    const started = spawn('setpriv', ['--pdeathsig', 'KILL', kParleyd, ...words], {
+      stdio: ['ignore', log, log],
+      env: { ...process.env, ...environment },
+    });
     closeSync(log);
     node.process = started;
     node.frozen = false;
     started.once('exit', (code, signal) => {
       if (node.process !== started) return;
       node.process = undefined;
-      console.error(`node ${String(id)} ended by itself: code ${String(code)}, signal ${String(signal)}\n${this.endOfLog(id)}`);
+      console.error(
+        `node ${String(id)} ended by itself: code ${String(code)}, signal ${String(signal)}\n${this.endOfLog(id)}`,
+      );
     });
-    await until(`node ${String(id)} answers /healthz`, async () => (await fetch(`http://${address(node.http)}/healthz`, { signal: AbortSignal.timeout(2_000) })).ok);
+    await until(
+      `node ${String(id)} answers /healthz`,
+      async () =>
+        (await fetch(`http://${address(node.http)}/healthz`, { signal: AbortSignal.timeout(2_000) })).ok,
+    );
     await node.proxy?.open();
   }
 
@@ -162,15 +206,22 @@ export class Cluster {
   async waitUntilWritable(): Promise<number> {
     const { running } = this;
     await until('every node is ready', async () => {
-      const ready = await Promise.all(running.map((id) => fetch(`${this.directOrigin(id)}/readyz`, { signal: AbortSignal.timeout(2_000) })));
+      const ready = await Promise.all(
+        running.map((id) => fetch(`${this.directOrigin(id)}/readyz`, { signal: AbortSignal.timeout(2_000) })),
+      );
       return ready.every((response) => response.ok);
     });
     return until('every node follows one leader', async () => {
       await this.admin(); // Otherwise each of the concurrent calls below would create an account.
       const statuses = await Promise.all(running.map((id) => this.status(id)));
       const [first] = statuses;
-      const agree = statuses.every((status) => status.writable && status.leaderId === first?.leaderId && status.term === first.term
-        && status.nodes.every((node) => node.httpAddr !== ''));
+      const agree = statuses.every(
+        (status) =>
+          status.writable &&
+          status.leaderId === first?.leaderId &&
+          status.term === first.term &&
+          status.nodes.every((node) => node.httpAddr !== ''),
+      );
       return agree && first && running.includes(first.leaderId) && first.leaderId;
     });
   }
@@ -192,7 +243,9 @@ export class Cluster {
   }
 
   logFiles(): string[] {
-    return readdirSync(this.folder).filter((name) => name.endsWith('.log')).map((name) => join(this.folder, name));
+    return readdirSync(this.folder)
+      .filter((name) => name.endsWith('.log'))
+      .map((name) => join(this.folder, name));
   }
 
   async close(): Promise<void> {
@@ -205,7 +258,11 @@ export class Cluster {
     const { process: running } = node;
     if (!running) return;
     node.process = undefined;
-    const ended = new Promise<void>((resolve) => { running.once('exit', () => { resolve(); }); });
+    const ended = new Promise<void>((resolve) => {
+      running.once('exit', () => {
+        resolve();
+      });
+    });
     if (running.exitCode === null && running.signalCode === null) {
       running.kill(signal);
       if (node.frozen) running.kill('SIGCONT');

@@ -23,8 +23,12 @@ export class ConsoleWatch {
   constructor(private readonly cluster: Cluster) {}
 
   watch(context: BrowserContext): void {
-    context.on('console', (message) => { this.onMessage(message); });
-    context.on('weberror', (error) => { this.found.push(`exception: ${String(error.error().stack ?? error.error())}`); });
+    context.on('console', (message) => {
+      this.onMessage(message);
+    });
+    context.on('weberror', (error) => {
+      this.found.push(`exception: ${String(error.error().stack ?? error.error())}`);
+    });
   }
 
   // Allows responses with this status in the current test.

@@ -20,12 +20,20 @@ export interface LostReply {
 // Drops the response to the next request that contains `needle`, such as "/SendMessage", at any of the
 // proxies. All later responses on that connection are dropped too. With `hold`, the request never reaches the
 // node.
-export function loseOneReply(proxies: readonly LossyProxy[], needle: string, { hold = false } = {}): LostReply {
+export function loseOneReply(
+  proxies: readonly LossyProxy[],
+  needle: string,
+  { hold = false } = {},
+): LostReply {
   let asked: Loss['asked'] = () => undefined;
   let answered: Loss['answered'] = () => undefined;
   const lost = {
-    asked: new Promise<number>((resolve) => { asked = resolve; }),
-    answered: new Promise<void>((resolve) => { answered = resolve; }),
+    asked: new Promise<number>((resolve) => {
+      asked = resolve;
+    }),
+    answered: new Promise<void>((resolve) => {
+      answered = resolve;
+    }),
   };
   const loss = { taken: false, needle, hold, asked, answered };
   for (const proxy of proxies) proxy.expect(loss);
@@ -46,7 +54,9 @@ export class LossyProxy {
   // The proxy listens only while its node runs, so that connections to a dead node are refused.
   async open(): Promise<void> {
     if (this.server) return;
-    const server = createServer((client) => { this.serve(client); });
+    const server = createServer((client) => {
+      this.serve(client);
+    });
     this.server = server;
     await new Promise<void>((resolve, reject) => {
       server.once('error', reject);
@@ -58,7 +68,10 @@ export class LossyProxy {
     const { server } = this;
     this.server = undefined;
     for (const socket of this.sockets) socket.destroy();
-    if (server) await new Promise((resolve) => { server.close(resolve); });
+    if (server)
+      await new Promise((resolve) => {
+        server.close(resolve);
+      });
   }
 
   expect(loss: Loss): void {

@@ -9,13 +9,21 @@ export async function listenUnderPath(port: number, path: string, node: URL): Pr
       answer.writeHead(404).end('nothing of the chat');
       return;
     }
-    const passedOn = request(new URL(url.slice(path.length - 1), node), { method, headers: { ...headers, host: node.host } }, (response) => {
-      answer.writeHead(response.statusCode ?? 502, response.headers);
-      answer.flushHeaders();
-      response.pipe(answer);
+    const passedOn = request(
+      new URL(url.slice(path.length - 1), node),
+      { method, headers: { ...headers, host: node.host } },
+      (response) => {
+        answer.writeHead(response.statusCode ?? 502, response.headers);
+        answer.flushHeaders();
+        response.pipe(answer);
+      },
+    );
+    passedOn.on('error', () => {
+      answer.destroy();
     });
-    passedOn.on('error', () => { answer.destroy(); });
-    answer.on('close', () => { passedOn.destroy(); });
+    answer.on('close', () => {
+      passedOn.destroy();
+    });
     incoming.pipe(passedOn);
   });
   await new Promise<void>((resolve, reject) => {

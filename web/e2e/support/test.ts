@@ -38,7 +38,10 @@ export function freshName(kind: string): string {
 }
 
 export const test = base.extend<TestFixtures, WorkerFixtures>({
-  clusterOptions: [{ nodes: 3, proxied: false }, { option: true, scope: 'worker' }],
+  clusterOptions: [
+    { nodes: 3, proxied: false },
+    { option: true, scope: 'worker' },
+  ],
 
   cluster: [
     async ({ clusterOptions }, use) => {
@@ -59,7 +62,8 @@ export const test = base.extend<TestFixtures, WorkerFixtures>({
       const watch = new ConsoleWatch(cluster);
       await use(watch);
       if (testInfo.status !== testInfo.expectedStatus) {
-        for (const path of cluster.logFiles()) await testInfo.attach(path.split('/').at(-1) ?? path, { path });
+        for (const path of cluster.logFiles())
+          await testInfo.attach(path.split('/').at(-1) ?? path, { path });
       }
       expect(watch.errors(), 'errors on consoles').toEqual([]);
     },

@@ -6,7 +6,11 @@ const kPollInterval_ms = 20;
 
 // Polls `check`, and returns its first result that is neither false nor undefined. An exception counts as
 // "not yet".
-export async function until<T>(what: string, check: () => Promise<T | false | undefined> | T | false | undefined, timeout_ms = kTimeout_ms): Promise<T> {
+export async function until<T>(
+  what: string,
+  check: () => Promise<T | false | undefined> | T | false | undefined,
+  timeout_ms = kTimeout_ms,
+): Promise<T> {
   const deadline = Date.now() + timeout_ms;
   let last = '';
   for (;;) {
@@ -16,7 +20,8 @@ export async function until<T>(what: string, check: () => Promise<T | false | un
     } catch (error) {
       last = `: ${String(error)}`;
     }
-    if (Date.now() > deadline) throw new Error(`waited ${String(timeout_ms / 1000)} s in vain: ${what}${last}`);
+    if (Date.now() > deadline)
+      throw new Error(`waited ${String(timeout_ms / 1000)} s in vain: ${what}${last}`);
     await pause(kPollInterval_ms);
   }
 }

@@ -5,8 +5,8 @@ import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } fro
 import { create } from '@bufbuild/protobuf';
 import { Code, type Transport } from '@connectrpc/connect';
 
-import type { AttemptError, CallErrorKind } from './errors';
 import { ClusterService } from '../gen/parley/v1/api_pb';
+import type { AttemptError, CallErrorKind } from './errors';
 import { CallError, isLeaderless, isSessionEnd, isRetryable, serverTime_ms, toAttemptError } from './errors';
 import type { Nodes } from './nodes';
 import type { RequestIds } from './request_ids';
@@ -28,11 +28,14 @@ export interface CallOptions {
 
 // A call ends with its session, so that no attempt is sent with the token of a later session.
 const kSessionEnded: AttemptError = { code: Code.Canceled, message: 'Your session has ended.' };
-const sessionEndedError = (kind: CallErrorKind): CallError => new CallError(kind, 'SIGNED_OUT', kSessionEnded.message, kSessionEnded);
+const sessionEndedError = (kind: CallErrorKind): CallError =>
+  new CallError(kind, 'SIGNED_OUT', kSessionEnded.message, kSessionEnded);
 
 const kNoNodeReachable: AttemptError = { code: Code.Unavailable, message: "Can't reach the server." };
 
-export type Attempt<T> = { readonly ok: true; readonly value: T; readonly node: string } | { readonly ok: false; readonly error: AttemptError; readonly node: string };
+export type Attempt<T> =
+  | { readonly ok: true; readonly value: T; readonly node: string }
+  | { readonly ok: false; readonly error: AttemptError; readonly node: string };
 
 export function pause(duration_ms: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
@@ -119,9 +122,15 @@ export class Caller {
       // A node waits for a leader before it reports NO_LEADER. So once every node has been tried, further
       // retries would not help.
       if (isLeaderless(error)) leaderless = error;
-      if (leaderless && tracker.attemptCount >= this.nodes.count) throw new CallError('unavailable', 'NO_LEADER', leaderless.message, leaderless);
+      if (leaderless && tracker.attemptCount >= this.nodes.count)
+        throw new CallError('unavailable', 'NO_LEADER', leaderless.message, leaderless);
       if (!(await this.waitBeforeRetry(tracker, error, deadline, options.signal))) {
-        throw new CallError('unavailable', error.info?.reason ?? 'UNAVAILABLE', error.info ? error.message : kNoNodeReachable.message, error);
+        throw new CallError(
+          'unavailable',
+          error.info?.reason ?? 'UNAVAILABLE',
+          error.info ? error.message : kNoNodeReachable.message,
+          error,
+        );
       }
     }
   }
@@ -144,7 +153,8 @@ export class Caller {
     // Besides, the node has just served the web app.
     const mayBeDead = token !== undefined && token === this.token && !this.nodes.hasRespondedRecently;
     let found = mayBeDead ? await this.findLiveNode(leaderless) : undefined;
-    if (found === null) throw new CallError('refused', 'UNAVAILABLE', kNoNodeReachable.message, kNoNodeReachable);
+    if (found === null)
+      throw new CallError('refused', 'UNAVAILABLE', kNoNodeReachable.message, kNoNodeReachable);
     for (;;) {
       if (this.token !== token) throw sessionEndedError(progress.isUnknown ? 'unknown' : 'refused');
       const attempt = await this.attempt(method, request(requestId), tracker, deadline, options, found);
@@ -157,9 +167,18 @@ export class Caller {
         found = await this.findLiveNode(leaderless.add(node));
         if (found !== null) continue;
       }
-      if (found === null || next === 'stop' || !(await this.waitBeforeRetry(tracker, error, deadline, options.signal))) {
+      if (
+        found === null ||
+        next === 'stop' ||
+        !(await this.waitBeforeRetry(tracker, error, deadline, options.signal))
+      ) {
         const kind = progress.isUnknown ? 'unknown' : 'refused';
-        throw new CallError(kind, error.info?.reason ?? 'UNAVAILABLE', error.info ? error.message : kNoNodeReachable.message, error);
+        throw new CallError(
+          kind,
+          error.info?.reason ?? 'UNAVAILABLE',
+          error.info ? error.message : kNoNodeReachable.message,
+          error,
+        );
       }
     }
   }
@@ -168,13 +187,24 @@ export class Caller {
   // that have reported NO_LEADER, only another node that accepts writes qualifies.
   private async findLiveNode(leaderless: ReadonlySet<string>): Promise<string | null> {
     const found = new AbortController();
-    const probes = this.nodes.origins().filter((node) => !leaderless.has(node)).map(async (node) => {
-      const result = await this.callOnce(ClusterService.method.getStatus, {}, node, kProbeTimeout_ms, found.signal);
-      // An error, such as an ended session, still proves that the node is up.
-      const isUsable = result.ok ? leaderless.size === 0 || result.value.writable : result.error.info !== undefined && !isShuttingDown(result.error);
-      if (!isUsable) throw new Error('the node is not usable');
-      return node;
-    });
+    const probes = this.nodes
+      .origins()
+      .filter((node) => !leaderless.has(node))
+      .map(async (node) => {
+        const result = await this.callOnce(
+          ClusterService.method.getStatus,
+          {},
+          node,
+          kProbeTimeout_ms,
+          found.signal,
+        );
+        // An error, such as an ended session, still proves that the node is up.
+        const isUsable = result.ok
+          ? leaderless.size === 0 || result.value.writable
+          : result.error.info !== undefined && !isShuttingDown(result.error);
+        if (!isUsable) throw new Error('the node is not usable');
+        return node;
+      });
     const node = await Promise.any(probes).catch(() => null);
     found.abort();
     return node;
@@ -191,7 +221,13 @@ export class Caller {
     const { token } = this;
     try {
       const message = create(method.input, request);
-      const response = await this.transport(node).unary(method, signal, attemptTimeout_ms, this.headers(), message);
+      const response = await this.transport(node).unary(
+        method,
+        signal,
+        attemptTimeout_ms,
+        this.headers(),
+        message,
+      );
       this.nodes.succeeded(node);
       return { ok: true, value: response.message, node };
     } catch (cause) {
@@ -221,12 +257,23 @@ export class Caller {
   ): Promise<Attempt<MessageShape<O>>> {
     const attemptTimeout_ms = attempt_ms * 2 ** Math.min(tracker.attemptCount, 5);
     const node = tracker.next(this.nodes, found);
-    const attempt = await this.callOnce(method, request, node, Math.max(1, Math.min(attemptTimeout_ms, deadline - Date.now())), signal);
+    const attempt = await this.callOnce(
+      method,
+      request,
+      node,
+      Math.max(1, Math.min(attemptTimeout_ms, deadline - Date.now())),
+      signal,
+    );
     if (!attempt.ok && attempt.error.info) tracker.responseCount += 1;
     return attempt;
   }
 
-  private async waitBeforeRetry(tracker: AttemptTracker, error: AttemptError, deadline: number, signal: AbortSignal | undefined): Promise<boolean> {
+  private async waitBeforeRetry(
+    tracker: AttemptTracker,
+    error: AttemptError,
+    deadline: number,
+    signal: AbortSignal | undefined,
+  ): Promise<boolean> {
     const pause_ms = tracker.pause_ms(this.nodes, error);
     if (tracker.responseCount === 0 && tracker.attemptCount >= this.nodes.count) this.onNoResponse();
     if (!this.isOnline() && tracker.attemptCount >= this.nodes.count) return false;

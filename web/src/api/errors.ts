@@ -39,7 +39,8 @@ export function toAttemptError(error: unknown): AttemptError {
 }
 
 // Whether the result was decided in the log. A retry with the same request id would get the same result.
-export const isFinal = (error: AttemptError): boolean => error.info !== undefined && error.info.position !== 0n;
+export const isFinal = (error: AttemptError): boolean =>
+  error.info !== undefined && error.info.position !== 0n;
 
 export const isRefused = (error: AttemptError): boolean => error.info?.outcome === Outcome.REFUSED;
 
@@ -72,5 +73,8 @@ export const isLeaderless = (error: AttemptError): boolean => error.info?.reason
 
 // Whether the session token was rejected, as opposed to a password. Every node would reject the same token.
 export function isSessionEnd(error: AttemptError): boolean {
-  return error.code === Code.Unauthenticated && ['SESSION_ENDED', 'TOKEN_MALFORMED', 'TOKEN_MISSING'].includes(error.info?.reason ?? '');
+  return (
+    error.code === Code.Unauthenticated &&
+    ['SESSION_ENDED', 'TOKEN_MALFORMED', 'TOKEN_MISSING'].includes(error.info?.reason ?? '')
+  );
 }

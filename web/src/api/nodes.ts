@@ -100,7 +100,8 @@ export class Nodes {
     if (!health) return;
     health.failures += 1;
     delete health.respondedAt_ms;
-    health.backoffUntil_ms = this.now() + Math.min(kFirstBackoff_ms * 2 ** (health.failures - 1), kMaxBackoff_ms);
+    health.backoffUntil_ms =
+      this.now() + Math.min(kFirstBackoff_ms * 2 ** (health.failures - 1), kMaxBackoff_ms);
   }
 
   // Clears all failures. Called when the browser is back online.

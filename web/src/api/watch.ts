@@ -95,7 +95,9 @@ export class Watch {
   private async backOff(nodeCount: number): Promise<void> {
     const rounds = Math.floor(this.failures / nodeCount);
     if (rounds === 0) return;
-    const maxPause_ms = this.caller.isOnline() ? Math.min(kFirstPause_ms * 2 ** (rounds - 1), kMaxPause_ms) : kOfflinePause_ms;
+    const maxPause_ms = this.caller.isOnline()
+      ? Math.min(kFirstPause_ms * 2 ** (rounds - 1), kMaxPause_ms)
+      : kOfflinePause_ms;
     this.backoff = new AbortController();
     await pause(maxPause_ms * (0.5 + Math.random() / 2), this.backoff.signal);
     this.backoff = undefined;
@@ -108,16 +110,25 @@ export class Watch {
     const stream = new AbortController();
     this.stream = stream;
     const abortTimeout = new Promise<AttemptError>((resolve) => {
-      stream.signal.addEventListener('abort', () => {
-        setTimeout(resolve, kAbortTimeout_ms, { code: Code.Unavailable, message: 'the node stopped sending heartbeats' });
-      }, { once: true });
+      stream.signal.addEventListener(
+        'abort',
+        () => {
+          setTimeout(resolve, kAbortTimeout_ms, {
+            code: Code.Unavailable,
+            message: 'the node stopped sending heartbeats',
+          });
+        },
+        { once: true },
+      );
     });
     return Promise.race([this.read(node, stream), abortTimeout]);
   }
 
   private async read(node: string, stream: AbortController): Promise<AttemptError | 'resync'> {
     const { nodes } = this.caller;
-    let timer = setTimeout(() => { stream.abort(); }, this.silence_ms);
+    let timer = setTimeout(() => {
+      stream.abort();
+    }, this.silence_ms);
     const request = create(WatchRequestSchema, {
       ...(this.start.position === undefined ? {} : { afterPosition: this.start.position }),
       clusterId: this.start.clusterId,
@@ -128,12 +139,21 @@ export class Watch {
     }
     try {
       const transport = this.caller.transportOf(node);
-      const answer = await transport.stream(MessageService.method.watch, stream.signal, undefined, this.caller.headers(), requests(), createContextValues());
+      const answer = await transport.stream(
+        MessageService.method.watch,
+        stream.signal,
+        undefined,
+        this.caller.headers(),
+        requests(),
+        createContextValues(),
+      );
       let isFirst = true;
       for await (const response of answer.message) {
         clearTimeout(timer);
         if (stream.signal.aborted || this.stopped.signal.aborted) break;
-        timer = setTimeout(() => { stream.abort(); }, this.silence_ms);
+        timer = setTimeout(() => {
+          stream.abort();
+        }, this.silence_ms);
         if (response.event.case === 'resync') {
           delete this.start.position;
           this.resyncIsDue = true;

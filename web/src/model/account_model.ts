@@ -2,30 +2,30 @@
 // and closed at logout.
 import { batch, computed } from '@preact/signals';
 
-import type { GetStatusResponse, Message, WatchResponse } from '../gen/parley/v1/api_pb';
 import { pause, type Caller } from '../api/caller';
 import { CallError } from '../api/errors';
-import type { App } from './contract/app';
-import { Conversations } from './conversations/conversation_list';
-import { Drafts } from './messages/drafts';
-import { EventFeed, type FeedHandler } from './connection/event_feed';
-import { ClusterFiles } from './files/cluster_files';
-import { createMessages } from './messages/edit_react_pin_search';
+import type { GetStatusResponse, Message, WatchResponse } from '../gen/parley/v1/api_pb';
+import { Profiles } from './accounts/profiles_and_presence';
+import { disconnectedChannel, type Platform } from './browser/platform';
+import { minPosition, ClusterReader, type LoadResult } from './common/cluster_reader';
 import { isRoom } from './common/names';
+import { EventFeed, type FeedHandler } from './connection/event_feed';
+import { TabGroup } from './connection/leader_tab_election';
+import type { App } from './contract/app';
+import type { Team } from './contract/team';
+import { Conversations } from './conversations/conversation_list';
+import { ReadMarks } from './conversations/read_marks';
+import { UnreadCounts } from './conversations/unread_counts';
+import { ClusterFiles } from './files/cluster_files';
+import { Drafts } from './messages/drafts';
+import { createMessages } from './messages/edit_react_pin_search';
+import { ConversationTimeline, type Peer } from './messages/timeline';
 import { Notifier } from './notifier';
 import { Outbox } from './outbox/outbox';
-import { disconnectedChannel, type Platform } from './browser/platform';
-import { Profiles } from './accounts/profiles_and_presence';
-import { ReadMarks } from './conversations/read_marks';
-import { minPosition, ClusterReader, type LoadResult } from './common/cluster_reader';
 import { createRooms } from './rooms/room_actions';
 import { RoomList } from './rooms/room_list';
 import { RoomReadMarks } from './rooms/room_read_marks';
 import type { Store } from './storage/store';
-import { TabGroup } from './connection/leader_tab_election';
-import type { Team } from './contract/team';
-import { ConversationTimeline, type Peer } from './messages/timeline';
-import { UnreadCounts } from './conversations/unread_counts';
 
 const kFirstPause_ms = 200;
 const kMaxPause_ms = 2_000;
@@ -70,10 +70,17 @@ export class AccountModel implements FeedHandler {
     const { platform, caller, store, account, settings } = context;
     // If the store is private to this tab, no other tab can send its messages, so this tab must be its own
     // leader.
-    this.tabs = new TabGroup(store.isShared ? platform : { ...platform, channel: disconnectedChannel }, account.toString());
+    this.tabs = new TabGroup(
+      store.isShared ? platform : { ...platform, channel: disconnectedChannel },
+      account.toString(),
+    );
     this.feed = new EventFeed(platform, caller, this.tabs, this, context.onStatus);
-    caller.onNodeFailed = (node) => { this.feed.onNodeFailed(node); };
-    caller.onNoResponse = () => { this.feed.onNoResponse(); };
+    caller.onNodeFailed = (node) => {
+      this.feed.onNodeFailed(node);
+    };
+    caller.onNoResponse = () => {
+      this.feed.onNoResponse();
+    };
     this.reader = new ClusterReader(caller, () => this.feed.isReadOnly);
     this.unread = new UnreadCounts(this.reader, account, this.feed, store);
     this.outbox = new Outbox({
@@ -82,15 +89,21 @@ export class AccountModel implements FeedHandler {
       tabs: this.tabs,
       account: account.toString(),
       mayTry: computed(() => this.feed.mayWrite.value),
-      onCommitted: (message) => { this.onSent(message); },
-      onNoLeader: () => { this.feed.reportNoLeader(); },
+      onCommitted: (message) => {
+        this.onSent(message);
+      },
+      onNoLeader: () => {
+        this.feed.reportNoLeader();
+      },
     });
     this.conversations = new Conversations({
       reader: this.reader,
       store,
       account,
       feed: this.feed,
-      onIncomplete: () => { this.refreshLater('conversations'); },
+      onIncomplete: () => {
+        this.refreshLater('conversations');
+      },
       unread: () => this.unread.counts.value,
       entries: () => this.outbox.entries.value.filter((entry) => entry.roomId === undefined),
     });
@@ -98,9 +111,21 @@ export class AccountModel implements FeedHandler {
       for (const timeline of this.timelines) timeline.markRead(ids);
     });
     this.roomReadMarks = new RoomReadMarks(caller, this.feed.mayWrite, this.lifetime.signal);
-    this.rooms = new RoomList({ reader: this.reader, store, account, feed: this.feed, entries: () => this.outbox.entries.value, localReadPositions: () => this.roomReadMarks.seen.value });
+    this.rooms = new RoomList({
+      reader: this.reader,
+      store,
+      account,
+      feed: this.feed,
+      entries: () => this.outbox.entries.value,
+      localReadPositions: () => this.roomReadMarks.seen.value,
+    });
     this.profiles = new Profiles(caller, this.reader, store, account);
-    this.files = new ClusterFiles(caller, this.reader, store, (key) => this.outbox.uploads.sentBytes.value.get(key) ?? 0);
+    this.files = new ClusterFiles(
+      caller,
+      this.reader,
+      store,
+      (key) => this.outbox.uploads.sentBytes.value.get(key) ?? 0,
+    );
     this.team = {
       me: account,
       files: this.files,
@@ -108,7 +133,16 @@ export class AccountModel implements FeedHandler {
       rooms: createRooms(caller, this.reader, this.rooms, this.profiles, () => this.loadList('rooms')),
       messages: createMessages(caller, this.reader, account),
     };
-    this.notifier = new Notifier({ notifications: platform.notifications, tabs: this.tabs, feed: this.feed, account, settings, unread: this.unread.counts, rooms: this.rooms, people: this.profiles });
+    this.notifier = new Notifier({
+      notifications: platform.notifications,
+      tabs: this.tabs,
+      feed: this.feed,
+      account,
+      settings,
+      unread: this.unread.counts,
+      rooms: this.rooms,
+      people: this.profiles,
+    });
     this.drafts = new Drafts(platform.keyValue, account.toString());
     void this.outbox.start();
     void this.conversations.loadCached().catch(() => undefined);
@@ -153,7 +187,9 @@ export class AccountModel implements FeedHandler {
         feed: this.feed,
         draft: this.drafts.of(draftName),
         tray: this.files.trayOf(draftName),
-        onClose: (closed) => { this.timelines.delete(closed); },
+        onClose: (closed) => {
+          this.timelines.delete(closed);
+        },
       },
       peer,
     );
@@ -173,7 +209,8 @@ export class AccountModel implements FeedHandler {
     });
     if (event.event.case === 'message') this.notifier.onMessage(event.event.value);
     const { requestId } = event;
-    if (event.event.case === 'message' && requestId !== '' && this.tabs.isLeader.peek()) void this.outbox.settle(requestId);
+    if (event.event.case === 'message' && requestId !== '' && this.tabs.isLeader.peek())
+      void this.outbox.settle(requestId);
   }
 
   onSent(message: Message): void {
@@ -194,7 +231,11 @@ export class AccountModel implements FeedHandler {
     void (async () => {
       for (let failures = 0; reload === this.reloads && !this.lifetime.signal.aborted; ++failures) {
         try {
-          const [unread, conversations, rooms] = await Promise.all([this.unread.load(), this.conversations.load(), this.rooms.load()]);
+          const [unread, conversations, rooms] = await Promise.all([
+            this.unread.load(),
+            this.conversations.load(),
+            this.rooms.load(),
+          ]);
           const asOf = minPosition(minPosition(unread.position, conversations.position), rooms.position);
           if (reload !== this.reloads || this.lifetime.signal.aborted) return;
           if (asOf >= notBefore && this.feed.hasAllSince(asOf)) {
@@ -227,7 +268,10 @@ export class AccountModel implements FeedHandler {
   // Loads a list, and schedules a retry if the load fails or is incomplete.
   private async loadList(list: List): Promise<void> {
     const reading: Promise<LoadResult> = this[list].load();
-    const isComplete = await reading.then((read) => read.isComplete, () => false);
+    const isComplete = await reading.then(
+      (read) => read.isComplete,
+      () => false,
+    );
     if (!isComplete) this.refreshLater(list);
   }
 

@@ -2,26 +2,26 @@
 // to the views as an `App`.
 import { computed, effect, signal, untracked, type Signal } from '@preact/signals';
 
-import { type GetStatusResponse, ClusterService } from '../gen/parley/v1/api_pb';
 import { Caller, pause } from '../api/caller';
 import { Nodes } from '../api/nodes';
 import { RequestIds } from '../api/request_ids';
-import { createAccess } from './accounts/access_and_admin';
-import { ClusterStatusPoller } from './connection/cluster_status_poller';
-import { isolateByPath } from './browser/path_isolation';
-import type { App, Connection, Theme } from './contract/app';
-import type { PeopleSearch } from './contract/accounts';
-import type { Timeline } from './contract/messages';
-import type { Outcome } from './contract/common';
-import { browserPlatform, type KeyValueStore, type Platform } from './browser/platform';
-import { ignoreDatabaseError } from './storage/database';
-import { forgetDrafts } from './messages/drafts';
-import { UserSearch } from './accounts/user_search';
-import { ClusterReader } from './common/cluster_reader';
-import { SessionManager } from './accounts/login_session';
+import { type GetStatusResponse, ClusterService } from '../gen/parley/v1/api_pb';
 import { AccountModel } from './account_model';
-import { openStore, type Store } from './storage/store';
+import { createAccess } from './accounts/access_and_admin';
+import { SessionManager } from './accounts/login_session';
+import { UserSearch } from './accounts/user_search';
+import { isolateByPath } from './browser/path_isolation';
+import { browserPlatform, type KeyValueStore, type Platform } from './browser/platform';
+import { ClusterReader } from './common/cluster_reader';
+import { ClusterStatusPoller } from './connection/cluster_status_poller';
+import type { PeopleSearch } from './contract/accounts';
+import type { App, Connection, Theme } from './contract/app';
+import type { Outcome } from './contract/common';
+import type { Timeline } from './contract/messages';
+import { forgetDrafts } from './messages/drafts';
 import type { Peer } from './messages/timeline';
+import { ignoreDatabaseError } from './storage/database';
+import { openStore, type Store } from './storage/store';
 
 const kNodesKey = 'parley.nodes';
 const kNodeDiscoveryInterval_ms = 1_000;
@@ -46,7 +46,9 @@ class ParleyApp implements RunningApp {
   readonly notifications;
   readonly session;
   readonly access;
-  readonly connection = computed((): Connection => this.account.value?.feed.connection.value ?? { kind: 'connecting' });
+  readonly connection = computed(
+    (): Connection => this.account.value?.feed.connection.value ?? { kind: 'connecting' },
+  );
   readonly conversations = computed(() => this.account.value?.rows.value ?? []);
   readonly conversationsLoaded = computed(() => this.account.value?.conversations.isLoaded.value ?? false);
   readonly hasMoreConversations = computed(() => this.account.value?.conversations.hasMore.value ?? false);
@@ -71,12 +73,15 @@ class ParleyApp implements RunningApp {
       await store.clearCache(account).catch(ignoreDatabaseError);
       if (scope === 'everything') forgetDrafts(platform.keyValue, account);
       for (const entry of await store.list(account)) {
-        if (scope === 'everything' || entry.files) await store.update(entry.sequence, () => undefined).catch(ignoreDatabaseError);
+        if (scope === 'everything' || entry.files)
+          await store.update(entry.sequence, () => undefined).catch(ignoreDatabaseError);
       }
     });
     this.session = this.sessionManager.session;
     this.access = createAccess(this.caller, this.session);
-    void this.store.then((store) => { if (!this.lifetime.signal.aborted) this.start(store); });
+    void this.store.then((store) => {
+      if (!this.lifetime.signal.aborted) this.start(store);
+    });
   }
 
   close(): void {
@@ -87,7 +92,10 @@ class ParleyApp implements RunningApp {
   }
 
   async loadMoreConversations(): Promise<void> {
-    await this.account.peek()?.conversations.loadMore().catch(() => undefined);
+    await this.account
+      .peek()
+      ?.conversations.loadMore()
+      .catch(() => undefined);
   }
 
   hasUnsaved(): boolean {
@@ -111,7 +119,10 @@ class ParleyApp implements RunningApp {
   }
 
   searchPeople(typed: string): PeopleSearch {
-    return new UserSearch(new ClusterReader(this.caller, () => this.account.peek()?.feed.isReadOnly ?? false), typed);
+    return new UserSearch(
+      new ClusterReader(this.caller, () => this.account.peek()?.feed.isReadOnly ?? false),
+      typed,
+    );
   }
 
   open(peer: Peer): Timeline {
@@ -121,8 +132,15 @@ class ParleyApp implements RunningApp {
   }
 
   cluster() {
-    const feed = new ClusterStatusPoller(this.caller, (status) => { this.saveNodes(status); });
-    return { view: feed.view, stop: () => { feed.stop(); } };
+    const feed = new ClusterStatusPoller(this.caller, (status) => {
+      this.saveNodes(status);
+    });
+    return {
+      view: feed.view,
+      stop: () => {
+        feed.stop();
+      },
+    };
   }
 
   private start(store: Store): void {
@@ -146,8 +164,12 @@ class ParleyApp implements RunningApp {
       store,
       account,
       settings: this.settings,
-      onStatus: (status) => { this.saveNodes(status); },
-      onSessionEnd: () => { this.sessionManager.end('Your session has ended. Please log in again.'); },
+      onStatus: (status) => {
+        this.saveNodes(status);
+      },
+      onSessionEnd: () => {
+        this.sessionManager.end('Your session has ended. Please log in again.');
+      },
     });
   }
 
@@ -174,7 +196,7 @@ class ParleyApp implements RunningApp {
 
 function readJson<T>(keyValue: KeyValueStore, name: string, fallback: T): T {
   try {
-    return JSON.parse(keyValue.get(name) ?? 'null') as T ?? fallback;
+    return (JSON.parse(keyValue.get(name) ?? 'null') as T) ?? fallback;
   } catch {
     return fallback;
   }
@@ -184,10 +206,13 @@ function readJson<T>(keyValue: KeyValueStore, name: string, fallback: T): T {
 function setting<T>(keyValue: KeyValueStore, name: string, fallback: T, stops: (() => void)[]): Signal<T> {
   const value = signal<T>(readJson(keyValue, name, fallback));
   stops.push(
-    keyValue.onChange((changed) => { if (changed === name) value.value = readJson(keyValue, name, fallback); }),
+    keyValue.onChange((changed) => {
+      if (changed === name) value.value = readJson(keyValue, name, fallback);
+    }),
     effect(() => {
       const text = JSON.stringify(value.value);
-      if (keyValue.get(name) !== text && !(keyValue.get(name) === null && value.value === fallback)) keyValue.set(name, text);
+      if (keyValue.get(name) !== text && !(keyValue.get(name) === null && value.value === fallback))
+        keyValue.set(name, text);
     }),
   );
   return value;

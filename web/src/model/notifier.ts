@@ -3,15 +3,15 @@
 import { computed, effect, type ReadonlySignal } from '@preact/signals';
 
 import type { Message } from '../gen/parley/v1/api_pb';
-import type { App } from './contract/app';
-import { lastLine, peerOf } from './conversations/conversation_list';
-import type { EventFeed } from './connection/event_feed';
 import type { NotificationCenter } from './browser/browser_notifications';
 import { dateOf } from './common/cluster_reader';
+import type { EventFeed } from './connection/event_feed';
+import type { TabGroup } from './connection/leader_tab_election';
+import type { App } from './contract/app';
+import type { People } from './contract/team';
+import { lastLine, peerOf } from './conversations/conversation_list';
 import type { RoomList } from './rooms/room_list';
 import { mentions } from './rooms/room_unread_counts';
-import type { TabGroup } from './connection/leader_tab_election';
-import type { People } from './contract/team';
 
 const kBatchDelay_ms = 400;
 const kReplayAge_ms = 120_000;
@@ -42,11 +42,16 @@ export class Notifier {
 
   constructor(private readonly context: NotifierContext) {
     const { tabs, unread, notifications, rooms } = context;
-    const roomsWithMentions = computed(() => (rooms.isLoaded.value ? rooms.rows.value.filter(({ room }) => room?.mentions).length : undefined));
-    tabs.listen((message) => { if (message.kind === 'in_front') this.waiting.clear(); });
+    const roomsWithMentions = computed(() =>
+      rooms.isLoaded.value ? rooms.rows.value.filter(({ room }) => room?.mentions).length : undefined,
+    );
+    tabs.listen((message) => {
+      if (message.kind === 'in_front') this.waiting.clear();
+    });
     const notLoaded = unread.peek();
     this.stopWatching = effect(() => {
-      if (tabs.isLeader.value && unread.value !== notLoaded && roomsWithMentions.value !== undefined) notifications.close((id) => this.isRead(id));
+      if (tabs.isLeader.value && unread.value !== notLoaded && roomsWithMentions.value !== undefined)
+        notifications.close((id) => this.isRead(id));
     });
   }
 
@@ -63,7 +68,9 @@ export class Notifier {
       tabs.post({ kind: 'in_front' });
     } else if (tabs.isLeader.peek() && !this.isReplayed(message)) {
       this.waiting.set(message.conversationId, message);
-      this.timer ??= setTimeout(() => { this.flush(); }, kBatchDelay_ms);
+      this.timer ??= setTimeout(() => {
+        this.flush();
+      }, kBatchDelay_ms);
     }
   }
 
@@ -74,7 +81,10 @@ export class Notifier {
   }
 
   private isRead(conversationId: bigint): boolean {
-    return !this.context.unread.peek().get(conversationId) && !this.context.rooms.membership(conversationId)?.mentionCount;
+    return (
+      !this.context.unread.peek().get(conversationId) &&
+      !this.context.rooms.membership(conversationId)?.mentionCount
+    );
   }
 
   private flush(): void {
@@ -89,7 +99,8 @@ export class Notifier {
       const displayName = people.profile(message.senderId)?.displayName;
       const sender = displayName ? `${displayName} (${message.sender})` : message.sender;
       const title = message.roomId === 0n ? sender : `${sender} in ${peer}`;
-      if (settings.notify.peek()) notifications.show({ conversationId, peer, title, body: lastLine(message.body), silent });
+      if (settings.notify.peek())
+        notifications.show({ conversationId, peer, title, body: lastLine(message.body), silent });
     }
     this.waiting.clear();
     this.timer = undefined;

@@ -3,8 +3,8 @@ import type { DeliveryStatus } from '../model/contract/messages';
 import { Dialog } from './controls/dialog';
 import { StatusIcon } from './controls/icons';
 import { kCommandKey } from './controls/keyboard';
-import { statusDescription } from './text/labels';
 import { useView } from './state/view_state';
+import { statusDescription } from './text/labels';
 
 const keys: readonly { readonly keys: readonly string[]; readonly description: string }[] = [
   { keys: [kCommandKey, 'K'], description: 'Jump to a room or person' },
@@ -36,7 +36,12 @@ const statuses: readonly DeliveryStatus[] = ['queued', 'committed', 'read', 'fai
 export function HelpDialog() {
   const view = useView();
   return (
-    <Dialog title="Help" close={() => { view.dialog.value = null; }}>
+    <Dialog
+      title="Help"
+      close={() => {
+        view.dialog.value = null;
+      }}
+    >
       <div class="dialog-body" tabIndex={0} role="group" aria-label="Help">
         <section class="section with-touch">
           <h3>Messages</h3>
@@ -47,7 +52,13 @@ export function HelpDialog() {
           <dl class="keys">
             {keys.map((entry) => (
               <>
-                <dt>{entry.keys.map((key) => <kbd class="kbd" key={key}>{key}</kbd>)}</dt>
+                <dt>
+                  {entry.keys.map((key) => (
+                    <kbd class="kbd" key={key}>
+                      {key}
+                    </kbd>
+                  ))}
+                </dt>
                 <dd>{entry.description}</dd>
               </>
             ))}
@@ -55,14 +66,25 @@ export function HelpDialog() {
         </section>
         <section class="section">
           <h3>Formatting</h3>
-          <dl class="keys">{formats.map(([typed, description]) => <><dt class="mono">{typed}</dt><dd>{description}</dd></>)}</dl>
+          <dl class="keys">
+            {formats.map(([typed, description]) => (
+              <>
+                <dt class="mono">{typed}</dt>
+                <dd>{description}</dd>
+              </>
+            ))}
+          </dl>
         </section>
         <section class="section">
           <h3>Message status</h3>
           <dl class="legend">
             {statuses.map((status) => (
               <>
-                <dt><span class={`mark mark-${status}`}><StatusIcon status={status} /></span></dt>
+                <dt>
+                  <span class={`mark mark-${status}`}>
+                    <StatusIcon status={status} />
+                  </span>
+                </dt>
                 <dd>{statusDescription(status)}</dd>
               </>
             ))}

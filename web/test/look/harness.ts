@@ -10,9 +10,23 @@ import { chromium, type Browser, type BrowserContextOptions, type Page } from 'p
 import { build } from 'vite';
 
 const web = fileURLToPath(new URL('../../', import.meta.url));
-const kPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; manifest-src 'self'; worker-src 'self'";
-const kTypes: Readonly<Record<string, string>> = { '.html': 'text/html', '.js': 'text/javascript', '.css': 'text/css', '.svg': 'image/svg+xml', '.webmanifest': 'application/manifest+json' };
-const kFlags = ['--no-sandbox', '--disable-gpu', '--disable-background-networking', '--disable-component-update', '--disable-sync', '--no-first-run'];
+const kPolicy =
+  "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; manifest-src 'self'; worker-src 'self'";
+const kTypes: Readonly<Record<string, string>> = {
+  '.html': 'text/html',
+  '.js': 'text/javascript',
+  '.css': 'text/css',
+  '.svg': 'image/svg+xml',
+  '.webmanifest': 'application/manifest+json',
+};
+const kFlags = [
+  '--no-sandbox',
+  '--disable-gpu',
+  '--disable-background-networking',
+  '--disable-component-update',
+  '--disable-sync',
+  '--no-first-run',
+];
 
 export interface Harness {
   open(scene: string, options?: BrowserContextOptions): Promise<Page>;
@@ -27,7 +41,10 @@ async function serve(folder: string): Promise<Server> {
       response.writeHead(404).end();
       return;
     }
-    response.writeHead(200, { 'content-type': kTypes[extname(file)] ?? 'application/octet-stream', 'content-security-policy': kPolicy });
+    response.writeHead(200, {
+      'content-type': kTypes[extname(file)] ?? 'application/octet-stream',
+      'content-security-policy': kPolicy,
+    });
     response.end(readFileSync(file));
   });
   await new Promise<void>((done) => server.listen(0, '127.0.0.1', done));
@@ -37,17 +54,37 @@ async function serve(folder: string): Promise<Server> {
 export async function createHarness(): Promise<Harness> {
   const folder = mkdtempSync(join(tmpdir(), 'parley-look-'));
   const input = join(web, 'test/look/index.html');
-  await build({ root: web, configFile: false, logLevel: 'error', esbuild: { jsx: 'automatic', jsxImportSource: 'preact' }, build: { outDir: folder, emptyOutDir: true, target: 'es2022', cssCodeSplit: false, modulePreload: false, rollupOptions: { input } } });
+  await build({
+    root: web,
+    configFile: false,
+    logLevel: 'error',
+    esbuild: { jsx: 'automatic', jsxImportSource: 'preact' },
+    build: {
+      outDir: folder,
+      emptyOutDir: true,
+      target: 'es2022',
+      cssCodeSplit: false,
+      modulePreload: false,
+      rollupOptions: { input },
+    },
+  });
   const server = await serve(folder);
-  const browser: Browser = await chromium.launch({ executablePath: process.env['CHROMIUM'] ?? '/usr/bin/chromium', args: kFlags });
+  const browser: Browser = await chromium.launch({
+    executablePath: process.env['CHROMIUM'] ?? '/usr/bin/chromium',
+    args: kFlags,
+  });
   const origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   let messages: string[] = [];
   return {
     open: async (scene, options) => {
       const context = await browser.newContext({ viewport: { width: 1280, height: 800 }, ...options });
       const page = await context.newPage();
-      page.on('console', (message) => { if (message.type() === 'error' || message.type() === 'warning') messages.push(message.text()); });
-      page.on('pageerror', (error) => { messages.push(error.message); });
+      page.on('console', (message) => {
+        if (message.type() === 'error' || message.type() === 'warning') messages.push(message.text());
+      });
+      page.on('pageerror', (error) => {
+        messages.push(error.message);
+      });
       await page.goto(`${origin}/test/look/index.html${scene}`);
       await page.waitForSelector('.shell, .login');
       return page;

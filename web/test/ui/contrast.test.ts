@@ -15,12 +15,16 @@ function colour(name: string, theme: Theme): number[] {
 }
 
 function luminance(rgb: readonly number[]): number {
-  const [red, green, blue] = rgb.map((value) => (value / 255 <= 0.04045 ? value / 255 / 12.92 : ((value / 255 + 0.055) / 1.055) ** 2.4));
+  const [red, green, blue] = rgb.map((value) =>
+    value / 255 <= 0.04045 ? value / 255 / 12.92 : ((value / 255 + 0.055) / 1.055) ** 2.4,
+  );
   return 0.2126 * red! + 0.7152 * green! + 0.0722 * blue!;
 }
 
 function contrast(text: string, background: string, theme: Theme): number {
-  const [low, high] = [luminance(colour(text, theme)), luminance(colour(background, theme))].sort((a, b) => a - b);
+  const [low, high] = [luminance(colour(text, theme)), luminance(colour(background, theme))].sort(
+    (a, b) => a - b,
+  );
   return (high! + 0.05) / (low! + 0.05);
 }
 
@@ -38,9 +42,18 @@ const texts: [string, string[]][] = [
   ['on-red', ['red-fill']],
   ['on-avatar', Array.from({ length: 12 }, (_, colour) => `avatar-${String(colour)}`)],
 ];
-const edges: [string, string[]][] = [['line-strong', ['background', 'pane', 'surface']], ['green', ['pane', 'surface']], ['warning', ['pane', 'surface']], ['accent', ['mine']]];
+const edges: [string, string[]][] = [
+  ['line-strong', ['background', 'pane', 'surface']],
+  ['green', ['pane', 'surface']],
+  ['warning', ['pane', 'surface']],
+  ['accent', ['mine']],
+];
 
 test.each(['light', 'dark'] as const)('the colours of the %s theme are readable', (theme) => {
-  for (const [text, on] of texts) for (const background of on) expect(contrast(text, background, theme), `${text} on ${background}`).toBeGreaterThanOrEqual(4.5);
-  for (const [edge, on] of edges) for (const background of on) expect(contrast(edge, background, theme), `${edge} on ${background}`).toBeGreaterThanOrEqual(3);
+  for (const [text, on] of texts)
+    for (const background of on)
+      expect(contrast(text, background, theme), `${text} on ${background}`).toBeGreaterThanOrEqual(4.5);
+  for (const [edge, on] of edges)
+    for (const background of on)
+      expect(contrast(edge, background, theme), `${edge} on ${background}`).toBeGreaterThanOrEqual(3);
 });

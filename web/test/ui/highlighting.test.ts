@@ -3,25 +3,42 @@ import { readFileSync } from 'node:fs';
 
 import { expect, test } from 'vitest';
 
-import { splitAtMentions, splitAtMatches, typedMention } from '../../src/ui/text/highlighting';
 import { fragmentOf, parseRoute } from '../../src/ui/state/routes';
+import { splitAtMentions, splitAtMatches, typedMention } from '../../src/ui/text/highlighting';
 import { searchWords } from '../../src/ui/text/search_words';
 
 test('only mentioned users are highlighted, and an email address is not a mention', () => {
-  expect(splitAtMentions('Ask @Ann. Not @anna, x@ann or /@ann', ['ann'])).toEqual(['Ask ', '@Ann', '. Not @anna, x@ann or /@ann']);
+  expect(splitAtMentions('Ask @Ann. Not @anna, x@ann or /@ann', ['ann'])).toEqual([
+    'Ask ',
+    '@Ann',
+    '. Not @anna, x@ann or /@ann',
+  ]);
   expect(['hi @', '(@jö', 'a@b', '@ann '].map(typedMention)).toEqual(['', 'jö', undefined, undefined]);
 });
 
 test('search terms are highlighted regardless of accents, filters are not, and a long text is shortened', () => {
-  expect(splitAtMatches('Café cafes: ann plans a room', 'CAFE plan* from:ann in:"a room"').join('|')).toBe('|Café| cafes: ann |plans| a room');
+  expect(splitAtMatches('Café cafes: ann plans a room', 'CAFE plan* from:ann in:"a room"').join('|')).toBe(
+    '|Café| cafes: ann |plans| a room',
+  );
   expect(splitAtMatches('去北京', '京')).toEqual(['去北', '京', '']);
-  expect(splitAtMatches(`${'hay '.repeat(500)}needle`, 'needle')).toEqual([`…${'hay '.repeat(20)}`, 'needle', '']);
+  expect(splitAtMatches(`${'hay '.repeat(500)}needle`, 'needle')).toEqual([
+    `…${'hay '.repeat(20)}`,
+    'needle',
+    '',
+  ]);
 });
 
 test('the app splits a text into the same words as the node', () => {
-  const examples = readFileSync(new URL('../../../tests/chat/search_words.tsv', import.meta.url), 'utf8').split('\n').filter((line) => line.includes('\t'));
+  const examples = readFileSync(new URL('../../../tests/chat/search_words.tsv', import.meta.url), 'utf8')
+    .split('\n')
+    .filter((line) => line.includes('\t'));
   expect(examples.length).toBeGreaterThan(10);
-  for (const [text = '', words] of examples.map((line) => line.split('\t'))) expect(searchWords(text).map(({ word }) => word).join(' ')).toBe(words);
+  for (const [text = '', words] of examples.map((line) => line.split('\t')))
+    expect(
+      searchWords(text)
+        .map(({ word }) => word)
+        .join(' '),
+    ).toBe(words);
 });
 
 test.each([
@@ -38,6 +55,10 @@ test.each([
 
 test("a room's URL can hold any room name", () => {
   for (const peer of ['#cluster', '#a/b #100%', '#צוות']) {
-    for (const place of [{ peer, cluster: false }, { peer, conversationId: 7n, cluster: true }]) expect(parseRoute(fragmentOf(place))).toEqual(place);
+    for (const place of [
+      { peer, cluster: false },
+      { peer, conversationId: 7n, cluster: true },
+    ])
+      expect(parseRoute(fragmentOf(place))).toEqual(place);
   }
 });

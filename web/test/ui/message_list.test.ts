@@ -1,38 +1,94 @@
 import { expect, test } from 'vitest';
 import type { ShownMessage } from '../../src/model/contract/messages';
-import { anchorsOf, scrollCorrection, isAtEnd, isSeen } from '../../src/ui/messages/scroll_anchoring';
 import { rowsOf, type Row } from '../../src/ui/messages/message_grouping';
+import { anchorsOf, scrollCorrection, isAtEnd, isSeen } from '../../src/ui/messages/scroll_anchoring';
 import { dayLabel, durationLabel, msToNextDay, rowLabel } from '../../src/ui/text/time_format';
 
 const now = new Date(2026, 10, 21, 12, 0, 0);
 const at = (day: number, hour: number, minute = 0): Date => new Date(2026, 10, day, hour, minute);
-const message = (key: string, sent: Date | undefined, mine = false): ShownMessage => ({ key, mine, senderId: mine ? 1n : 2n, body: key, unread: false, ...(sent && { at: sent }) });
-const shape = (rows: readonly Row[]): string => rows.map((row) => (row.kind === 'day' ? `|${row.label}|` : row.kind === 'new' ? 'NEW' : `${row.beginsGroup ? '(' : ''}${row.key}${row.endsGroup ? ')' : ''}`)).join(' ');
+const message = (key: string, sent: Date | undefined, mine = false): ShownMessage => ({
+  key,
+  mine,
+  senderId: mine ? 1n : 2n,
+  body: key,
+  unread: false,
+  ...(sent && { at: sent }),
+});
+const shape = (rows: readonly Row[]): string =>
+  rows
+    .map((row) =>
+      row.kind === 'day'
+        ? `|${row.label}|`
+        : row.kind === 'new'
+          ? 'NEW'
+          : `${row.beginsGroup ? '(' : ''}${row.key}${row.endsGroup ? ')' : ''}`,
+    )
+    .join(' ');
 
 test('messages of one sender within five minutes are one group', () => {
-  expect(shape(rowsOf([message('a', at(21, 9)), message('b', at(21, 9, 5)), message('c', at(21, 9, 11)), message('d', at(21, 9, 12), true)], null, now))).toBe('|Today| (a b) (c) (d)');
+  expect(
+    shape(
+      rowsOf(
+        [
+          message('a', at(21, 9)),
+          message('b', at(21, 9, 5)),
+          message('c', at(21, 9, 11)),
+          message('d', at(21, 9, 12), true),
+        ],
+        null,
+        now,
+      ),
+    ),
+  ).toBe('|Today| (a b) (c) (d)');
 });
 
 test('a new day gets a separator and starts a new group', () => {
-  expect(shape(rowsOf([message('a', at(20, 23, 59)), message('b', at(21, 0, 1))], null, now))).toBe('|Yesterday| (a) |Today| (b)');
+  expect(shape(rowsOf([message('a', at(20, 23, 59)), message('b', at(21, 0, 1))], null, now))).toBe(
+    '|Yesterday| (a) |Today| (b)',
+  );
 });
 
 test('the "New messages" divider precedes its message and splits the group', () => {
-  expect(shape(rowsOf([message('a', at(21, 9)), message('b', at(21, 9, 1))], 'b', now))).toBe('|Today| (a) NEW (b)');
+  expect(shape(rowsOf([message('a', at(21, 9)), message('b', at(21, 9, 1))], 'b', now))).toBe(
+    '|Today| (a) NEW (b)',
+  );
 });
 
 test('queued messages count as sent now, and a small clock skew does not repeat a day separator', () => {
-  expect(shape(rowsOf([message('a', at(21, 9), true), message('q', undefined, true)], null, now))).toBe('|Today| (a) (q)');
-  const backwards = rowsOf([message('a', at(21, 0, 1)), message('b', at(20, 23, 59)), message('c', at(21, 0, 2))], null, now);
+  expect(shape(rowsOf([message('a', at(21, 9), true), message('q', undefined, true)], null, now))).toBe(
+    '|Today| (a) (q)',
+  );
+  const backwards = rowsOf(
+    [message('a', at(21, 0, 1)), message('b', at(20, 23, 59)), message('c', at(21, 0, 2))],
+    null,
+    now,
+  );
   expect(shape(backwards)).toBe('|Today| (a) (b) (c)');
-  const alternating = [message('a', at(21, 0, 1)), message('b', at(20, 23, 58)), message('c', at(20, 23, 59)), message('d', at(21, 0, 2))];
+  const alternating = [
+    message('a', at(21, 0, 1)),
+    message('b', at(20, 23, 58)),
+    message('c', at(20, 23, 59)),
+    message('d', at(21, 0, 2)),
+  ];
   expect(shape(rowsOf(alternating, null, now))).toBe('|Today| (a) (b c) (d)');
 });
 
 test('after a timestamp far in the future each day gets its separator again, with unique keys', () => {
   const ahead = new Date(2027, 10, 21, 9);
-  const rows = rowsOf([message('a', at(21, 8)), message('b', ahead), message('c', at(21, 9)), message('d', at(21, 10)), message('e', ahead)], null, now);
-  expect(shape(rows)).toMatch(/^\|Today\| \(a\) \|[^|]*2027\| \(b\) \|Today\| \(c\) \(d\) \|[^|]*2027\| \(e\)$/u);
+  const rows = rowsOf(
+    [
+      message('a', at(21, 8)),
+      message('b', ahead),
+      message('c', at(21, 9)),
+      message('d', at(21, 10)),
+      message('e', ahead),
+    ],
+    null,
+    now,
+  );
+  expect(shape(rows)).toMatch(
+    /^\|Today\| \(a\) \|[^|]*2027\| \(b\) \|Today\| \(c\) \(d\) \|[^|]*2027\| \(e\)$/u,
+  );
   expect(new Set(rows.map((row) => row.key)).size).toBe(rows.length);
   expect(rowLabel(ahead, now)).toContain('2027');
 });
@@ -44,12 +100,29 @@ test('days and times are labelled relative to now', () => {
   expect(dayLabel(new Date(2025, 0, 2), now)).toContain('2025');
   expect(rowLabel(at(20, 23), now)).toBe('Yesterday');
   expect(rowLabel(at(16, 23), now)).toBe('Mon');
-  expect([0, 41, 999, 1_500, 61_000, 600_000, 9e6].map(durationLabel)).toEqual(['0 ms', '41 ms', '999 ms', '1.5 s', '61 s', '10 min', '3 h']);
+  expect([0, 41, 999, 1_500, 61_000, 600_000, 9e6].map(durationLabel)).toEqual([
+    '0 ms',
+    '41 ms',
+    '999 ms',
+    '1.5 s',
+    '61 s',
+    '10 min',
+    '3 h',
+  ]);
   expect(msToNextDay(new Date(2026, 10, 21, 23, 59, 59))).toBe(1_000);
 });
 
 test('the scroll anchor is the first fully visible message, or the next one that still exists', () => {
-  const anchors = anchorsOf([{ key: 'a', top: -90, bottom: -10 }, { key: 'b', top: -8, bottom: 40 }, { key: 'c', top: 42, bottom: 90 }, { key: 'd', top: 92, bottom: 200 }, { key: 'e', top: 600, bottom: 640 }], 500);
+  const anchors = anchorsOf(
+    [
+      { key: 'a', top: -90, bottom: -10 },
+      { key: 'b', top: -8, bottom: 40 },
+      { key: 'c', top: 42, bottom: 90 },
+      { key: 'd', top: 92, bottom: 200 },
+      { key: 'e', top: 600, bottom: 640 },
+    ],
+    500,
+  );
   expect(anchors.map((anchor) => anchor.key)).toEqual(['c', 'd', 'b']);
   const all: Record<string, number> = { b: 992, c: 1_042, d: 1_092 };
   expect(scrollCorrection(anchors, (key) => all[key])).toBe(1_000);
@@ -60,9 +133,19 @@ test('the scroll anchor is the first fully visible message, or the next one that
 });
 
 test('the list counts as at its end only within 48 pixels of it', () => {
-  expect([isAtEnd(952, 500, 1_500), isAtEnd(951, 500, 1_500), isAtEnd(0, 500, 300)]).toEqual([true, false, true]);
+  expect([isAtEnd(952, 500, 1_500), isAtEnd(951, 500, 1_500), isAtEnd(0, 500, 300)]).toEqual([
+    true,
+    false,
+    true,
+  ]);
 });
 
 test('a message is seen if half of it is visible or it fills half of the viewport', () => {
-  expect([isSeen(20, 40, 500), isSeen(19, 40, 500), isSeen(250, 4_000, 500), isSeen(249, 4_000, 500), isSeen(0, 0, 500)]).toEqual([true, false, true, false, false]);
+  expect([
+    isSeen(20, 40, 500),
+    isSeen(19, 40, 500),
+    isSeen(250, 4_000, 500),
+    isSeen(249, 4_000, 500),
+    isSeen(0, 0, 500),
+  ]).toEqual([true, false, true, false, false]);
 });

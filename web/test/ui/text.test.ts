@@ -1,29 +1,66 @@
 import { expect, test } from 'vitest';
-import { bodySize, kBodyLimitBytes, sizeBytes } from '../../src/ui/text/text_limits';
 import { linkify, safeHref, type TextPiece } from '../../src/ui/text/linkify';
+import { bodySize, kBodyLimitBytes, sizeBytes } from '../../src/ui/text/text_limits';
 
-const links = (text: string): string[] => linkify(text).flatMap((piece) => (piece.kind === 'link' ? [piece.text] : []));
+const links = (text: string): string[] =>
+  linkify(text).flatMap((piece) => (piece.kind === 'link' ? [piece.text] : []));
 const joined = (pieces: readonly TextPiece[]): string => pieces.map((piece) => piece.text).join('');
 
 test('http, https and mailto become links, everything else stays text', () => {
-  expect(links('see https://example.org/a?b=c#d and http://x.test, or mailto:ada@example.org.')).toEqual(['https://example.org/a?b=c#d', 'http://x.test', 'mailto:ada@example.org']);
-  for (const text of ['javascript:alert(1)', 'JAVASCRIPT://x%0aalert(1)', 'data:text/html,<b>x</b>', 'file:///etc/passwd', 'vbscript:x', 'www.', 'www. x', 'https://', 'http:// x', 'mailto:nobody']) {
+  expect(links('see https://example.org/a?b=c#d and http://x.test, or mailto:ada@example.org.')).toEqual([
+    'https://example.org/a?b=c#d',
+    'http://x.test',
+    'mailto:ada@example.org',
+  ]);
+  for (const text of [
+    'javascript:alert(1)',
+    'JAVASCRIPT://x%0aalert(1)',
+    'data:text/html,<b>x</b>',
+    'file:///etc/passwd',
+    'vbscript:x',
+    'www.',
+    'www. x',
+    'https://',
+    'http:// x',
+    'mailto:nobody',
+  ]) {
     expect(links(text), text).toEqual([]);
   }
   expect(safeHref('javascript:alert(1)//http://x')).toBeNull();
 });
 
 test('no piece of a text is lost or changed', () => {
-  for (const text of ['', 'a', ' https://a.b ', 'x(https://a.b/(c))y', '<a href="https://a.b">z</a>', 'https://a.b\u202ehttps://c.d', '“https://a.b”', 'https://a.b,https://c.d', '\nhttp://a.b\n\n']) {
+  for (const text of [
+    '',
+    'a',
+    ' https://a.b ',
+    'x(https://a.b/(c))y',
+    '<a href="https://a.b">z</a>',
+    'https://a.b\u202ehttps://c.d',
+    '“https://a.b”',
+    'https://a.b,https://c.d',
+    '\nhttp://a.b\n\n',
+  ]) {
     expect(joined(linkify(text)), text).toBe(text);
   }
 });
 
 test('punctuation after a link belongs to the sentence', () => {
   expect(links('(https://a.b/c)')).toEqual(['https://a.b/c']);
-  expect(links('https://en.wikipedia.org/wiki/Raft_(algorithm).')).toEqual(['https://en.wikipedia.org/wiki/Raft_(algorithm)']);
+  expect(links('https://en.wikipedia.org/wiki/Raft_(algorithm).')).toEqual([
+    'https://en.wikipedia.org/wiki/Raft_(algorithm)',
+  ]);
   expect(links('Is it https://a.b/c?!')).toEqual(['https://a.b/c']);
-  for (const text of ['“https://a.b/c”', '„https://a.b/c“', '«https://a.b/c»', '见https://a.b/c，谢谢', 'https://a.b/c。', 'https://a.b/c،', 'https://a.b/c…']) expect(links(text), text).toEqual(['https://a.b/c']);
+  for (const text of [
+    '“https://a.b/c”',
+    '„https://a.b/c“',
+    '«https://a.b/c»',
+    '见https://a.b/c，谢谢',
+    'https://a.b/c。',
+    'https://a.b/c،',
+    'https://a.b/c…',
+  ])
+    expect(links(text), text).toEqual(['https://a.b/c']);
   expect(linkify('see www.sbb.ch.')[1]).toMatchObject({ text: 'www.sbb.ch', href: 'https://www.sbb.ch/' });
 });
 

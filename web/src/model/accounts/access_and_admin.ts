@@ -3,57 +3,110 @@
 import { create } from '@bufbuild/protobuf';
 import { computed, signal, type ReadonlySignal } from '@preact/signals';
 
-import * as api from '../../gen/parley/v1/api_pb';
 import type { Caller } from '../../api/caller';
-import { describeAuditEntry } from './audit_log_text';
+import * as api from '../../gen/parley/v1/api_pb';
+import { dateOf } from '../common/cluster_reader';
+import { inLatinLetters, isGlob } from '../common/names';
+import { toOutcome, toEmptyOutcome } from '../common/outcomes';
 import type { Access, Admin, Link, NewLink, Session } from '../contract/accounts';
 import type { Person } from '../contract/common';
-import { inLatinLetters, isGlob } from '../common/names';
-import { dateOf } from '../common/cluster_reader';
-import { toOutcome, toEmptyOutcome } from '../common/outcomes';
+import { describeAuditEntry } from './audit_log_text';
 
 const kPageSize = 50;
 const kMaxGlobChars = 64;
-const kRegistrations = { open: api.Registration.OPEN, invitation: api.Registration.INVITATION, closed: api.Registration.CLOSED };
-const kAccountStatuses = { member: api.Standing.MEMBER, admin: api.Standing.ADMIN, disabled: api.Standing.DISABLED };
+const kRegistrations = {
+  open: api.Registration.OPEN,
+  invitation: api.Registration.INVITATION,
+  closed: api.Registration.CLOSED,
+};
+const kAccountStatuses = {
+  member: api.Standing.MEMBER,
+  admin: api.Standing.ADMIN,
+  disabled: api.Standing.DISABLED,
+};
 const accounts = api.AccountService.method;
 const admins = api.AdminService.method;
 
-const keyOf = <K extends string, V>(table: Record<K, V>, value: V): K | undefined => (Object.keys(table) as K[]).find((key) => table[key] === value);
+const keyOf = <K extends string, V>(table: Record<K, V>, value: V): K | undefined =>
+  (Object.keys(table) as K[]).find((key) => table[key] === value);
 
 // Sends the id too, because another account may have taken the name since the list was loaded.
 const accountRef = (person: Person | undefined) => person && { name: person.name, accountId: person.id };
-const linkOf = (link = create(api.LinkSchema)): Link => ({ ...link, resetsAccount: link.resets, expiresAt: dateOf(link.expiresAt) });
-const newLinkOf = ({ link, code }: api.CreateInvitationResponse | api.CreateResetLinkResponse): NewLink => ({ ...linkOf(link), code });
+const linkOf = (link = create(api.LinkSchema)): Link => ({
+  ...link,
+  resetsAccount: link.resets,
+  expiresAt: dateOf(link.expiresAt),
+});
+const newLinkOf = ({ link, code }: api.CreateInvitationResponse | api.CreateResetLinkResponse): NewLink => ({
+  ...linkOf(link),
+  code,
+});
 
 // Turns typed text into a glob, so that "Li Wei" finds li.wei.
 function patternOf(typed: string): string {
-  return (isGlob(typed) ? typed.trim().toLowerCase() : inLatinLetters(` ${typed} `).replace(/[^\p{L}\d]+/gu, '*')).slice(0, kMaxGlobChars);
+  return (
+    isGlob(typed) ? typed.trim().toLowerCase() : inLatinLetters(` ${typed} `).replace(/[^\p{L}\d]+/gu, '*')
+  ).slice(0, kMaxGlobChars);
 }
 
 function readRegistration(caller: Caller, stale: boolean) {
-  return toOutcome(caller.read(accounts.getRegistration, { stale }), ({ registration }) => keyOf(kRegistrations, registration) ?? 'open');
+  return toOutcome(
+    caller.read(accounts.getRegistration, { stale }),
+    ({ registration }) => keyOf(kRegistrations, registration) ?? 'open',
+  );
 }
 
 function createAdmin(caller: Caller): Admin {
   return {
     registration: () => readRegistration(caller, false),
-    setRegistration: (to) => toEmptyOutcome(caller.write(admins.setRegistration, (requestId) => ({ registration: kRegistrations[to], requestId }))),
+    setRegistration: (to) =>
+      toEmptyOutcome(
+        caller.write(admins.setRegistration, (requestId) => ({
+          registration: kRegistrations[to],
+          requestId,
+        })),
+      ),
     // Like a login, this write has no request id and is retried like a read. A retry can leave an extra link
     // behind, which is harmless because its code was never shown.
     invite: (uses, days) => toOutcome(caller.read(admins.createInvitation, { uses, days }), newLinkOf),
-    resetLink: (person) => toOutcome(caller.read(admins.createResetLink, { ...accountRef(person) }), newLinkOf),
+    resetLink: (person) =>
+      toOutcome(caller.read(admins.createResetLink, { ...accountRef(person) }), newLinkOf),
     links: () => toOutcome(caller.read(admins.listLinks, {}), ({ links }) => ({ items: links.map(linkOf) })),
-    revoke: (linkId) => toEmptyOutcome(caller.write(admins.revokeLink, (requestId) => ({ linkId, requestId }))),
-    people: (typed, pageToken) => toOutcome(caller.read(admins.listPeople, { pattern: patternOf(typed), pageSize: kPageSize, pageToken }), (response) => ({
-      items: response.people.flatMap(({ account, standing }) => (account ? { name: account.name, id: account.id, status: keyOf(kAccountStatuses, standing) ?? 'member' } : [])),
-      next: response.nextPageToken,
-    })),
-    setStatus: (person, to) => toEmptyOutcome(caller.write(admins.setStanding, (requestId) => ({ ...accountRef(person), standing: kAccountStatuses[to], requestId }))),
-    auditLog: (adminsOnly, pageToken) => toOutcome(caller.read(admins.listAuditLog, { adminsOnly, pageSize: kPageSize, pageToken }), (response) => ({
-      items: response.entries.map((entry) => ({ description: describeAuditEntry(entry), at: dateOf(entry.at), device: entry.device, address: entry.address })),
-      next: response.nextPageToken,
-    })),
+    revoke: (linkId) =>
+      toEmptyOutcome(caller.write(admins.revokeLink, (requestId) => ({ linkId, requestId }))),
+    people: (typed, pageToken) =>
+      toOutcome(
+        caller.read(admins.listPeople, { pattern: patternOf(typed), pageSize: kPageSize, pageToken }),
+        (response) => ({
+          items: response.people.flatMap(({ account, standing }) =>
+            account
+              ? { name: account.name, id: account.id, status: keyOf(kAccountStatuses, standing) ?? 'member' }
+              : [],
+          ),
+          next: response.nextPageToken,
+        }),
+      ),
+    setStatus: (person, to) =>
+      toEmptyOutcome(
+        caller.write(admins.setStanding, (requestId) => ({
+          ...accountRef(person),
+          standing: kAccountStatuses[to],
+          requestId,
+        })),
+      ),
+    auditLog: (adminsOnly, pageToken) =>
+      toOutcome(
+        caller.read(admins.listAuditLog, { adminsOnly, pageSize: kPageSize, pageToken }),
+        (response) => ({
+          items: response.entries.map((entry) => ({
+            description: describeAuditEntry(entry),
+            at: dateOf(entry.at),
+            device: entry.device,
+            address: entry.address,
+          })),
+          next: response.nextPageToken,
+        }),
+      ),
   };
 }
 
@@ -62,19 +115,31 @@ export function createAccess(caller: Caller, session: ReadonlySignal<Session>): 
   const adminSession = signal<Session | undefined>(undefined);
   return {
     // Nodes of older releases lack this method, and let anyone register.
-    registration: () => readRegistration(caller, true).then((outcome) => (outcome.ok ? outcome.value : 'open')),
+    registration: () =>
+      readRegistration(caller, true).then((outcome) => (outcome.ok ? outcome.value : 'open')),
     link: (code) => toOutcome(caller.read(accounts.getLink, { code }), ({ link }) => linkOf(link)),
-    resetPassword: (code, newPassword) => toEmptyOutcome(caller.write(accounts.resetPassword, (requestId) => ({ code, newPassword, requestId }))),
-    sessions: (of) => toOutcome(caller.read(accounts.listSessions, { name: of?.name ?? '' }), ({ sessions }) => ({
-      items: sessions.map((each) => ({ ...each, createdAt: dateOf(each.createdAt), usedAt: dateOf(each.usedAt) })).sort((a, b) => Number(b.current) - Number(a.current)),
-    })),
-    endSessions: (of, sessionId = '') => toEmptyOutcome(caller.write(accounts.endSessions, (requestId) => ({ ...accountRef(of), sessionId, requestId }))),
+    resetPassword: (code, newPassword) =>
+      toEmptyOutcome(caller.write(accounts.resetPassword, (requestId) => ({ code, newPassword, requestId }))),
+    sessions: (of) =>
+      toOutcome(caller.read(accounts.listSessions, { name: of?.name ?? '' }), ({ sessions }) => ({
+        items: sessions
+          .map((each) => ({ ...each, createdAt: dateOf(each.createdAt), usedAt: dateOf(each.usedAt) }))
+          .sort((a, b) => Number(b.current) - Number(a.current)),
+      })),
+    endSessions: (of, sessionId = '') =>
+      toEmptyOutcome(
+        caller.write(accounts.endSessions, (requestId) => ({ ...accountRef(of), sessionId, requestId })),
+      ),
     admin: computed(() => (adminSession.value === session.value ? admin : undefined)),
     async refreshAdminStatus() {
       const checkedSession = session.peek();
       if (checkedSession.kind !== 'signed_in') return;
-      const isAdmin = await toOutcome(caller.read(accounts.getAccount, { name: checkedSession.name }), ({ standing }) => standing === api.Standing.ADMIN);
-      if (isAdmin.ok && checkedSession === session.peek()) adminSession.value = isAdmin.value ? checkedSession : undefined;
+      const isAdmin = await toOutcome(
+        caller.read(accounts.getAccount, { name: checkedSession.name }),
+        ({ standing }) => standing === api.Standing.ADMIN,
+      );
+      if (isAdmin.ok && checkedSession === session.peek())
+        adminSession.value = isAdmin.value ? checkedSession : undefined;
     },
   };
 }

@@ -2,13 +2,13 @@
 // address. The token is valid at every node. It is stored in localStorage and never appears in a URL.
 import { signal, type ReadonlySignal } from '@preact/signals';
 
-import { AccountService, type Account } from '../../gen/parley/v1/api_pb';
 import type { Caller } from '../../api/caller';
 import { CallError } from '../../api/errors';
-import type { Session } from '../contract/accounts';
-import type { Outcome } from '../contract/common';
+import { AccountService, type Account } from '../../gen/parley/v1/api_pb';
 import type { KeyValueStore } from '../browser/platform';
 import { done, toFailure } from '../common/outcomes';
+import type { Session } from '../contract/accounts';
+import type { Outcome } from '../contract/common';
 
 const kLogOutTimeout_ms = 4_000;
 const kSessionKey = 'parley.session';
@@ -31,9 +31,12 @@ export class SessionManager {
     private readonly forget: (account: string, scope: 'read' | 'everything') => Promise<void>,
   ) {
     caller.onSessionEnd = (token) => {
-      if (token !== undefined && token === caller.token) this.end('Your session has ended. Please log in again.');
+      if (token !== undefined && token === caller.token)
+        this.end('Your session has ended. Please log in again.');
     };
-    this.stop = keyValue.onChange((name) => { if (name === kSessionKey) this.loadStoredSession(); });
+    this.stop = keyValue.onChange((name) => {
+      if (name === kSessionKey) this.loadStoredSession();
+    });
   }
 
   get session(): ReadonlySignal<Session> {
@@ -65,7 +68,12 @@ export class SessionManager {
 
   async register(name: string, password: string, invitation: string): Promise<Outcome> {
     try {
-      const response = await this.caller.write(AccountService.method.createAccount, (requestId) => ({ name, password, invitation, requestId }));
+      const response = await this.caller.write(AccountService.method.createAccount, (requestId) => ({
+        name,
+        password,
+        invitation,
+        requestId,
+      }));
       this.begin(response.account, response.token);
       return done;
     } catch (error) {
@@ -91,11 +99,15 @@ export class SessionManager {
     const { token } = this.caller;
     const account = this.account();
     try {
-      await this.caller.write(AccountService.method.logOut, (requestId) => ({ requestId }), { timeout_ms: kLogOutTimeout_ms });
+      await this.caller.write(AccountService.method.logOut, (requestId) => ({ requestId }), {
+        timeout_ms: kLogOutTimeout_ms,
+      });
     } catch (error) {
       if (!(error instanceof CallError) || error.reason !== 'SESSION_ENDED') outcome = toFailure(error);
     }
-    const notice = outcome.ok ? undefined : "You're logged out in this browser, but the server didn't confirm it. The session will expire within 30 days.";
+    const notice = outcome.ok
+      ? undefined
+      : "You're logged out in this browser, but the server didn't confirm it. The session will expire within 30 days.";
     this.end(notice, token);
     if (account !== undefined) await this.forget(account, 'read');
     return outcome;
@@ -103,7 +115,11 @@ export class SessionManager {
 
   async changePassword(password: string, newPassword: string): Promise<Outcome> {
     try {
-      await this.caller.write(AccountService.method.changePassword, (requestId) => ({ password, newPassword, requestId }));
+      await this.caller.write(AccountService.method.changePassword, (requestId) => ({
+        password,
+        newPassword,
+        requestId,
+      }));
       return done;
     } catch (error) {
       return toFailure(error);
@@ -134,7 +150,8 @@ export class SessionManager {
     this.caller.token = stored.token;
     const now = this.current.peek();
     const id = BigInt(stored.id);
-    if (now.kind !== 'signed_in' || now.id !== id) this.current.value = { kind: 'signed_in', name: stored.name, id };
+    if (now.kind !== 'signed_in' || now.id !== id)
+      this.current.value = { kind: 'signed_in', name: stored.name, id };
   }
 
   private signOut(notice?: string): void {
@@ -151,7 +168,9 @@ export class SessionManager {
   private stored(): StoredSession | undefined {
     try {
       const stored = JSON.parse(this.keyValue.get(kSessionKey) ?? 'null') as Partial<StoredSession> | null;
-      return stored?.token !== undefined && stored.name !== undefined && stored.id !== undefined ? { token: stored.token, name: stored.name, id: stored.id } : undefined;
+      return stored?.token !== undefined && stored.name !== undefined && stored.id !== undefined
+        ? { token: stored.token, name: stored.name, id: stored.id }
+        : undefined;
     } catch {
       return undefined;
     }

@@ -1,14 +1,14 @@
 // Users' profiles and online status. The profiles that are on screen are fetched together in one call.
 import { batch, signal, type Signal } from '@preact/signals';
 
-import * as api from '../../gen/parley/v1/api_pb';
 import type { Caller } from '../../api/caller';
-import type { Outcome } from '../contract/common';
-import { CachedList } from '../storage/cached_list';
+import * as api from '../../gen/parley/v1/api_pb';
 import { positionAsOf, type ClusterReader } from '../common/cluster_reader';
 import { toEmptyOutcome } from '../common/outcomes';
-import type { Store } from '../storage/store';
+import type { Outcome } from '../contract/common';
 import type { People, Profile } from '../contract/team';
+import { CachedList } from '../storage/cached_list';
+import type { Store } from '../storage/store';
 
 const kBatchDelay_ms = 20;
 const kFresh_ms = 10_000;
@@ -34,9 +34,20 @@ export class Profiles implements People {
     store: Store,
     private readonly account: bigint,
   ) {
-    const profiles = () => [...this.known.values()].sort((a, b) => b.fetched_ms - a.fetched_ms).slice(0, kMaxIds).flatMap(({ profile }) => profile.peek() ?? []);
-    this.cached = new CachedList(store, `${account.toString()}.profiles`, api.GetProfilesResponseSchema, () => ({ profiles: profiles() }));
-    void this.cached.loadCached().then((cached) => { for (const each of cached?.profiles ?? []) this.record(each, 0n); });
+    const profiles = () =>
+      [...this.known.values()]
+        .sort((a, b) => b.fetched_ms - a.fetched_ms)
+        .slice(0, kMaxIds)
+        .flatMap(({ profile }) => profile.peek() ?? []);
+    this.cached = new CachedList(
+      store,
+      `${account.toString()}.profiles`,
+      api.GetProfilesResponseSchema,
+      () => ({ profiles: profiles() }),
+    );
+    void this.cached.loadCached().then((cached) => {
+      for (const each of cached?.profiles ?? []) this.record(each, 0n);
+    });
   }
 
   close(): void {
@@ -53,33 +64,47 @@ export class Profiles implements People {
     const entries = ids.map((id) => this.entry(id));
     if (entries.some(({ views }) => views === 0)) this.refresh();
     for (const entry of entries) entry.views += 1;
-    return () => { for (const entry of entries) entry.views -= 1; };
+    return () => {
+      for (const entry of entries) entry.views -= 1;
+    };
   }
 
   refresh(): void {
-    this.timer ??= setTimeout(() => { void this.fetchDue(); }, kBatchDelay_ms);
+    this.timer ??= setTimeout(() => {
+      void this.fetchDue();
+    }, kBatchDelay_ms);
   }
 
   updateProfile(change: Parameters<People['updateProfile']>[0]): Promise<Outcome> {
-    return toEmptyOutcome(this.caller.write(api.AccountService.method.setProfile, (requestId) => ({ ...change, requestId })));
+    return toEmptyOutcome(
+      this.caller.write(api.AccountService.method.setProfile, (requestId) => ({ ...change, requestId })),
+    );
   }
 
   apply({ event, position }: api.WatchResponse): void {
-    if (event.case === 'profileChanged' && this.known.has(event.value.accountId)) this.record(event.value, position);
+    if (event.case === 'profileChanged' && this.known.has(event.value.accountId))
+      this.record(event.value, position);
     // A user who has just sent a message is probably online now.
-    if (event.case === 'message' && this.known.get(event.value.senderId)?.profile.peek()?.online === false) this.refresh();
+    if (event.case === 'message' && this.known.get(event.value.senderId)?.profile.peek()?.online === false)
+      this.refresh();
   }
 
   // Records the profiles that came with any response.
   recordAll(profiles: readonly api.Profile[], asOf: api.AsOf | undefined): void {
-    batch(() => { for (const each of profiles) this.record(each, positionAsOf(asOf), each.online || each.accountId === this.account); });
+    batch(() => {
+      for (const each of profiles)
+        this.record(each, positionAsOf(asOf), each.online || each.accountId === this.account);
+    });
   }
 
   // `online` is given only for profiles from a response, because events do not carry it.
   private record(profile: api.Profile, asOf: bigint, online?: boolean): void {
     const entry = this.entry(profile.accountId);
     const current = entry.profile.peek();
-    entry.profile.value = { ...(current && asOf < entry.asOf ? current : profile), online: online ?? current?.online ?? false };
+    entry.profile.value = {
+      ...(current && asOf < entry.asOf ? current : profile),
+      online: online ?? current?.online ?? false,
+    };
     if (asOf > entry.asOf) entry.asOf = asOf;
     this.cached.changed();
   }
@@ -92,12 +117,16 @@ export class Profiles implements People {
 
   private async fetchDue(): Promise<void> {
     this.timer = undefined;
-    const due = [...this.known].filter(([, { views, fetched_ms }]) => views > 0 && Math.abs(Date.now() - fetched_ms) > kFresh_ms).slice(0, kMaxIds);
+    const due = [...this.known]
+      .filter(([, { views, fetched_ms }]) => views > 0 && Math.abs(Date.now() - fetched_ms) > kFresh_ms)
+      .slice(0, kMaxIds);
     if (due.length === 0) return;
     if (due.length === kMaxIds) this.refresh();
     for (const [, entry] of due) entry.fetched_ms = Date.now();
     // If the call fails, the views show account names until the next refresh.
-    const response = await this.reader.read(api.AccountService.method.getProfiles, (stale) => ({ accountIds: due.map(([id]) => id), stale })).catch(() => undefined);
+    const response = await this.reader
+      .read(api.AccountService.method.getProfiles, (stale) => ({ accountIds: due.map(([id]) => id), stale }))
+      .catch(() => undefined);
     if (response) this.recordAll(response.profiles, response.asOf);
   }
 }

@@ -1,11 +1,11 @@
 // Searches for users by name. The API matches only globs. So the search requests all names that contain the
 // typed letters in order, and filters the results locally.
 import { AccountService, type Account } from '../../gen/parley/v1/api_pb';
+import type { ClusterReader } from '../common/cluster_reader';
+import { isGlob, lettersOf, spellingsOf } from '../common/names';
+import { toFailure, isBeforeUpgrade } from '../common/outcomes';
 import type { PeopleSearch } from '../contract/accounts';
 import type { Outcome, Person } from '../contract/common';
-import { isGlob, lettersOf, spellingsOf } from '../common/names';
-import type { ClusterReader } from '../common/cluster_reader';
-import { toFailure, isBeforeUpgrade } from '../common/outcomes';
 
 const kResultsPerPage = 50;
 const kPageSize = 500;
@@ -21,20 +21,28 @@ interface GlobQuery {
 // Returns the queries in ranking order: names that start with the text, names that contain it, and then other
 // spellings.
 function globQueriesFor(typed: string): GlobQuery[] {
-  if (isGlob(typed)) return [{ pattern: typed.trim().toLowerCase(), pageSize: kResultsPerPage, matches: () => true }];
+  if (isGlob(typed))
+    return [{ pattern: typed.trim().toLowerCase(), pageSize: kResultsPerPage, matches: () => true }];
   const [first = '', ...others] = spellingsOf(typed);
   if (first === '') return [{ pattern: '*', pageSize: kResultsPerPage, matches: () => true }];
   if (!/^[a-z0-9]+$/u.test(first)) return []; // Account names cannot contain such letters.
   const inOrder = (letters: string): string => `${Array.from(letters.slice(0, kMaxLetters)).join('*')}*`;
   // Agrees with the first glob. A name that starts with a dot is found by the second query.
-  const begins = (name: string): boolean => name.startsWith(first.charAt(0)) && lettersOf(name).startsWith(first);
+  const begins = (name: string): boolean =>
+    name.startsWith(first.charAt(0)) && lettersOf(name).startsWith(first);
   return [
     { pattern: inOrder(first), pageSize: kPageSize, matches: begins },
-    { pattern: `*${inOrder(first)}`, pageSize: kPageSize, matches: (name) => lettersOf(name).includes(first) && !begins(name) },
+    {
+      pattern: `*${inOrder(first)}`,
+      pageSize: kPageSize,
+      matches: (name) => lettersOf(name).includes(first) && !begins(name),
+    },
     ...others.map((spelling, index) => ({
       pattern: `*${inOrder(spelling)}`,
       pageSize: kPageSize,
-      matches: (name: string) => lettersOf(name).includes(spelling) && ![first, ...others.slice(0, index)].some((before) => lettersOf(name).includes(before)),
+      matches: (name: string) =>
+        lettersOf(name).includes(spelling) &&
+        ![first, ...others.slice(0, index)].some((before) => lettersOf(name).includes(before)),
     })),
   ];
 }
@@ -75,7 +83,12 @@ export class AccountNameSearch implements PeopleSearch {
 
   private async fetchPage({ pattern, pageSize, matches }: GlobQuery): Promise<void> {
     const { pageToken } = this;
-    const response = await this.reader.read(AccountService.method.listAccounts, (stale) => ({ pattern, pageSize, pageToken, stale }));
+    const response = await this.reader.read(AccountService.method.listAccounts, (stale) => ({
+      pattern,
+      pageSize,
+      pageToken,
+      stale,
+    }));
     this.found.push(...response.accounts.filter(({ name }) => matches(name)));
     this.pageToken = response.nextPageToken;
     if (this.pageToken === '') this.queries.shift();
@@ -105,7 +118,12 @@ export class UserSearch implements PeopleSearch {
     const [first, second] = await Promise.all([this.byAccount.loadMore(), this.byDisplayName()]);
     if (!first.ok) return first;
     if (!second.ok) return second;
-    return { ok: true, value: [...first.value, ...second.value].filter(({ id }) => !this.returnedIds.has(id) && this.returnedIds.add(id)) };
+    return {
+      ok: true,
+      value: [...first.value, ...second.value].filter(
+        ({ id }) => !this.returnedIds.has(id) && this.returnedIds.add(id),
+      ),
+    };
   }
 
   stop(): void {
@@ -117,9 +135,21 @@ export class UserSearch implements PeopleSearch {
     if (pageToken === undefined) return { ok: true, value: [] };
     this.pageToken = undefined;
     try {
-      const response = await this.reader.read(AccountService.method.findPeople, (stale) => ({ query, pageSize: kResultsPerPage, pageToken, stale }));
+      const response = await this.reader.read(AccountService.method.findPeople, (stale) => ({
+        query,
+        pageSize: kResultsPerPage,
+        pageToken,
+        stale,
+      }));
       if (response.nextPageToken !== '') this.pageToken = response.nextPageToken;
-      return { ok: true, value: response.profiles.map(({ name, accountId, displayName }) => ({ name, id: accountId, displayName })) };
+      return {
+        ok: true,
+        value: response.profiles.map(({ name, accountId, displayName }) => ({
+          name,
+          id: accountId,
+          displayName,
+        })),
+      };
     } catch (error) {
       return isBeforeUpgrade(error) ? { ok: true, value: [] } : toFailure(error);
     }

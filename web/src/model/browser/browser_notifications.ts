@@ -2,8 +2,8 @@
 // because Android supports no others.
 import { signal } from '@preact/signals';
 
-import type { Notifications, Permission } from '../contract/app';
 import { pathOf } from '../common/names';
+import type { Notifications, Permission } from '../contract/app';
 
 export interface MessageNotification {
   readonly conversationId: bigint;
@@ -35,17 +35,24 @@ function playSound(): boolean {
   const tone = new OscillatorNode(audio, { frequency: 660 });
   const volume = audio.createGain();
   tone.frequency.setValueAtTime(880, 0.12);
-  volume.gain.setValueAtTime(0, 0).linearRampToValueAtTime(0.2, 0.02).exponentialRampToValueAtTime(0.001, 0.7);
+  volume.gain
+    .setValueAtTime(0, 0)
+    .linearRampToValueAtTime(0.2, 0.02)
+    .exponentialRampToValueAtTime(0.001, 0.7);
   tone.connect(volume).connect(audio.destination);
   tone.start();
   tone.stop(0.7);
-  setTimeout(() => { void audio.close(); }, 2_000);
+  setTimeout(() => {
+    void audio.close();
+  }, 2_000);
   return true;
 }
 
 export function browserNotifications(): NotificationCenter {
   const permission = signal(currentPermission());
-  const refreshPermission = (): void => { permission.value = currentPermission(); };
+  const refreshPermission = (): void => {
+    permission.value = currentPermission();
+  };
   // The user may have changed the permission in the browser's settings or in another tab.
   addEventListener('focus', refreshPermission);
   return {
@@ -57,13 +64,21 @@ export function browserNotifications(): NotificationCenter {
       withWorker((worker) => {
         // The tag is the conversation's URL, which sw.ts opens when the notification is clicked.
         const data = conversationId.toString();
-        const options = { tag: `${worker.scope}#/${pathOf(peer)}/${data}`, data, body, silent, renotify: true, icon: 'icon.svg' };
+        const options = {
+          tag: `${worker.scope}#/${pathOf(peer)}/${data}`,
+          data,
+          body,
+          silent,
+          renotify: true,
+          icon: 'icon.svg',
+        };
         return worker.showNotification(title, options);
       });
     },
     close(shouldClose) {
       withWorker(async (worker) => {
-        for (const shown of await worker.getNotifications()) if (shouldClose(BigInt(shown.data as string))) shown.close();
+        for (const shown of await worker.getNotifications())
+          if (shouldClose(BigInt(shown.data as string))) shown.close();
       });
     },
   };

@@ -11,8 +11,13 @@ export function isolateByPath(platform: Platform): Platform {
     ...platform,
     keyValue: {
       get: (name) => keyValue.get(prefix + name),
-      set: (name, value) => { keyValue.set(prefix + name, value); },
-      onChange: (changed) => keyValue.onChange((name) => { if (name.startsWith(prefix)) changed(name.slice(prefix.length)); }),
+      set: (name, value) => {
+        keyValue.set(prefix + name, value);
+      },
+      onChange: (changed) =>
+        keyValue.onChange((name) => {
+          if (name.startsWith(prefix)) changed(name.slice(prefix.length));
+        }),
     },
     indexedDB: indexedDB && { open: (name, version) => indexedDB.open(prefix + name, version) },
     channel: (name) => platform.channel(prefix + name),

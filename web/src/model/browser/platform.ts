@@ -81,7 +81,9 @@ function keyValueOf(storage: Storage | undefined): KeyValueStore {
         if (event.key !== null) changed(event.key);
       };
       addEventListener('storage', listener);
-      return () => { removeEventListener('storage', listener); };
+      return () => {
+        removeEventListener('storage', listener);
+      };
     },
   };
 }
@@ -95,21 +97,33 @@ function onSleep(asleep: () => void, awake: () => void): () => void {
   document.addEventListener('resume', awake, { signal });
   addEventListener('pagehide', asleep, { signal });
   addEventListener('pageshow', awake, { signal });
-  return () => { lifetime.abort(); };
+  return () => {
+    lifetime.abort();
+  };
 }
 
 // A channel that reaches no other tab. A tab that uses it becomes its own leader.
-export const disconnectedChannel = (): Channel => ({ post: () => undefined, onMessage: () => undefined, close: () => undefined });
+export const disconnectedChannel = (): Channel => ({
+  post: () => undefined,
+  onMessage: () => undefined,
+  close: () => undefined,
+});
 
 function openChannel(name: string): Channel {
   if (typeof BroadcastChannel === 'undefined') return disconnectedChannel();
   const inner = new BroadcastChannel(name);
   const channel: Channel = {
-    post: (message) => { inner.postMessage(message); },
+    post: (message) => {
+      inner.postMessage(message);
+    },
     onMessage: () => undefined,
-    close: () => { inner.close(); },
+    close: () => {
+      inner.close();
+    },
   };
-  inner.onmessage = (event: MessageEvent<unknown>) => { channel.onMessage(event.data); };
+  inner.onmessage = (event: MessageEvent<unknown>) => {
+    channel.onMessage(event.data);
+  };
   return channel;
 }
 

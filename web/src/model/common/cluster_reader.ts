@@ -1,8 +1,8 @@
 // Reads from the cluster. It tries a linearizable read first, and falls back to a stale read if no majority
 // is reachable.
 import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
-import { CallError } from '../../api/errors';
 import type { Caller, CallOptions } from '../../api/caller';
+import { CallError } from '../../api/errors';
 import type { AsOf } from '../../gen/parley/v1/api_pb';
 
 const kLinearizableTimeout_ms = 4_000;
@@ -25,7 +25,11 @@ export class ClusterReader {
     const { token } = this.caller;
     if (!this.isReadOnly()) {
       try {
-        return await this.caller.read(method, request(false), { timeout_ms: kLinearizableTimeout_ms, token, ...options });
+        return await this.caller.read(method, request(false), {
+          timeout_ms: kLinearizableTimeout_ms,
+          token,
+          ...options,
+        });
       } catch (error) {
         if (!(error instanceof CallError) || error.kind !== 'unavailable') throw error;
       }
@@ -34,11 +38,19 @@ export class ClusterReader {
   }
 
   // Reads all pages of a list.
-  async readAllPages<I extends DescMessage, O extends DescMessage>(method: DescMethodUnary<I, O>, request: MessageInitShape<I>): Promise<MessageShape<O>[]> {
+  async readAllPages<I extends DescMessage, O extends DescMessage>(
+    method: DescMethodUnary<I, O>,
+    request: MessageInitShape<I>,
+  ): Promise<MessageShape<O>[]> {
     const pages: MessageShape<O>[] = [];
     let pageToken = '';
     do {
-      const page = await this.read(method, (stale) => ({ ...request, pageSize: kMaxPageSize, pageToken, stale }));
+      const page = await this.read(method, (stale) => ({
+        ...request,
+        pageSize: kMaxPageSize,
+        pageToken,
+        stale,
+      }));
       pages.push(page);
       pageToken = (page as { nextPageToken?: string }).nextPageToken ?? '';
     } while (pageToken !== '');
@@ -55,9 +67,12 @@ export interface LoadResult {
 
 // Returns the smaller position. The pages of a list may come from different nodes, so the list is only as
 // current as its oldest page.
-export const minPosition = (one: bigint | undefined, other: bigint): bigint => (one === undefined || other < one ? other : one);
+export const minPosition = (one: bigint | undefined, other: bigint): bigint =>
+  one === undefined || other < one ? other : one;
 
 export const positionAsOf = (asOf: AsOf | undefined): bigint => asOf?.position ?? 0n;
 
-export const dateOf = (time: { readonly seconds: bigint; readonly nanos: number } | undefined): Date | undefined =>
+export const dateOf = (
+  time: { readonly seconds: bigint; readonly nanos: number } | undefined,
+): Date | undefined =>
   time ? new Date(Number(time.seconds) * 1000 + Math.floor(time.nanos / 1e6)) : undefined;

@@ -7,16 +7,21 @@ export const kMaxInMemory_bytes = 64_000_000; // A picture must be decoded in on
 const kMaxInline_bytes = 10_000_000;
 
 // A blob: URL has the web app's origin, so a format that can contain scripts must never get one.
-export const isRaster = (mediaType: string): boolean => /^image\/(png|jpeg|gif|webp|avif|bmp)$/u.test(mediaType);
+export const isRaster = (mediaType: string): boolean =>
+  /^image\/(png|jpeg|gif|webp|avif|bmp)$/u.test(mediaType);
 
-export const showsInline = (file: FileMetadata): boolean => file.previewBytes > 0 || (isRaster(file.mediaType) && file.sizeBytes <= kMaxInline_bytes);
+export const showsInline = (file: FileMetadata): boolean =>
+  file.previewBytes > 0 || (isRaster(file.mediaType) && file.sizeBytes <= kMaxInline_bytes);
 
-export const opensInTab = ({ mediaType }: FileMetadata): boolean => isRaster(mediaType) || /^(audio\/|video\/|text\/(?!html|xml)|application\/(ogg|pdf)$)/u.test(mediaType);
+export const opensInTab = ({ mediaType }: FileMetadata): boolean =>
+  isRaster(mediaType) || /^(audio\/|video\/|text\/(?!html|xml)|application\/(ogg|pdf)$)/u.test(mediaType);
 
 // Returns the text that stands in for a message that has only files.
-export const namesOf = (files: readonly FileMetadata[] = []): string => files.map(({ name }) => name).join(', ');
+export const namesOf = (files: readonly FileMetadata[] = []): string =>
+  files.map(({ name }) => name).join(', ');
 
-export const totalBytes = (files: readonly FileMetadata[]): number => files.reduce((sum, file) => sum + file.sizeBytes, 0);
+export const totalBytes = (files: readonly FileMetadata[]): number =>
+  files.reduce((sum, file) => sum + file.sizeBytes, 0);
 
 export const shownFile = (file: File): ShownFile => ({ ...file, sizeBytes: Number(file.sizeBytes) });
 

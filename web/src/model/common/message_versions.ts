@@ -10,14 +10,20 @@ const kQuoteChars = 200;
 const versionOf = (message: Message): bigint => message.details?.version ?? -1n;
 
 export function newerCopy(current: Message, copy: Message): Message {
-  return current.id === copy.id && versionOf(copy) > versionOf(current) ? { ...copy, read: current.read || copy.read, requestId: current.requestId } : current;
+  return current.id === copy.id && versionOf(copy) > versionOf(current)
+    ? { ...copy, read: current.read || copy.read, requestId: current.requestId }
+    : current;
 }
 
 export function quoteOf({ id, sender, senderId, body, sentAt }: Message): Quote {
-  const text = Array.from(body.slice(0, 2 * kQuoteChars)).slice(0, kQuoteChars).join('');
+  const text = Array.from(body.slice(0, 2 * kQuoteChars))
+    .slice(0, kQuoteChars)
+    .join('');
   return create(QuoteSchema, { messageId: id, sender, senderId, text, ...(sentAt && { sentAt }) });
 }
 
 export function withQuoteUpdated(reply: Message, changed: Message): Message {
-  return reply.details?.replyTo?.messageId === changed.id ? { ...reply, details: { ...reply.details, replyTo: quoteOf(changed) } } : reply;
+  return reply.details?.replyTo?.messageId === changed.id
+    ? { ...reply, details: { ...reply.details, replyTo: quoteOf(changed) } }
+    : reply;
 }

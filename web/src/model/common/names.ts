@@ -4,18 +4,33 @@
 const kGlob = /[*?[]/u;
 const kIgnoredChars = /[\s\p{P}\p{Sk}\p{Cf}]/gu;
 // The usual a-z spelling of letters that Unicode does not decompose into a base letter and an accent.
-const kLatinSpellings: Readonly<Record<string, string>> = { ß: 'ss', æ: 'ae', œ: 'oe', ø: 'o', ł: 'l', đ: 'd', ð: 'd', þ: 'th', ı: 'i' };
+const kLatinSpellings: Readonly<Record<string, string>> = {
+  ß: 'ss',
+  æ: 'ae',
+  œ: 'oe',
+  ø: 'o',
+  ł: 'l',
+  đ: 'd',
+  ð: 'd',
+  þ: 'th',
+  ı: 'i',
+};
 
 // An account name cannot start with #.
 export const isRoom = (peer: string): boolean => peer.startsWith('#');
 
 // Returns the conversation's path in the URL fragment.
-export const pathOf = (peer: string): string => (isRoom(peer) ? `room/${encodeURIComponent(peer.slice(1))}` : `with/${encodeURIComponent(peer)}`);
+export const pathOf = (peer: string): string =>
+  isRoom(peer) ? `room/${encodeURIComponent(peer.slice(1))}` : `with/${encodeURIComponent(peer)}`;
 
 export const isGlob = (typed: string): boolean => kGlob.test(typed);
 
 export function inLatinLetters(name: string): string {
-  return name.normalize('NFKD').toLowerCase().replace(/\p{M}/gu, '').replace(/[^a-z0-9]/gu, (letter) => kLatinSpellings[letter] ?? letter);
+  return name
+    .normalize('NFKD')
+    .toLowerCase()
+    .replace(/\p{M}/gu, '')
+    .replace(/[^a-z0-9]/gu, (letter) => kLatinSpellings[letter] ?? letter);
 }
 
 export function lettersOf(name: string): string {

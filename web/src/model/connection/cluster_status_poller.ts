@@ -1,10 +1,16 @@
 // Polls the cluster's status once a second for the cluster view, from whichever node responds.
 import { signal, type ReadonlySignal } from '@preact/signals';
 
-import { ClusterService, Role, Suffrage, type GetStatusResponse, type Node } from '../../gen/parley/v1/api_pb';
 import { pause, type Caller } from '../../api/caller';
-import type { ClusterNode, ClusterView } from '../contract/cluster';
+import {
+  ClusterService,
+  Role,
+  Suffrage,
+  type GetStatusResponse,
+  type Node,
+} from '../../gen/parley/v1/api_pb';
 import { dateOf } from '../common/cluster_reader';
+import type { ClusterNode, ClusterView } from '../contract/cluster';
 
 const kInterval_ms = 1_000;
 const kSilenceTimeout_ms = 3_000;
@@ -47,7 +53,13 @@ export class ClusterStatusPoller {
     for (let failures = 0; !this.lifetime.signal.aborted; ) {
       if (tried.size >= nodes.count) tried.clear();
       const node = nodes.pick(tried);
-      const response = await this.caller.callOnce(ClusterService.method.getStatus, {}, node, kSilenceTimeout_ms, this.lifetime.signal);
+      const response = await this.caller.callOnce(
+        ClusterService.method.getStatus,
+        {},
+        node,
+        kSilenceTimeout_ms,
+        this.lifetime.signal,
+      );
       if (this.lifetime.signal.aborted) return;
       if (response.ok) {
         failures = 0;

@@ -4,13 +4,20 @@
 import { effect, signal, type ReadonlySignal } from '@preact/signals';
 import { fromBinary, toBinary } from '@bufbuild/protobuf';
 
-import { ClusterService, MessageSchema, WatchResponseSchema, type GetStatusResponse, type Message, type WatchResponse } from '../../gen/parley/v1/api_pb';
 import { pause, type Caller } from '../../api/caller';
 import { Watch, type WatchHandler } from '../../api/watch';
-import type { Connection } from '../contract/app';
+import {
+  ClusterService,
+  MessageSchema,
+  WatchResponseSchema,
+  type GetStatusResponse,
+  type Message,
+  type WatchResponse,
+} from '../../gen/parley/v1/api_pb';
 import type { Platform } from '../browser/platform';
-import type { TabMessage, TabGroup } from './leader_tab_election';
+import type { Connection } from '../contract/app';
 import { ConnectionDebouncer } from './connection_debouncer';
+import type { TabMessage, TabGroup } from './leader_tab_election';
 
 const kProbeEvery_ms = 500;
 const kProbeTimeout_ms = 1_500;
@@ -51,16 +58,22 @@ export class EventFeed implements WatchHandler {
     private readonly handler: FeedHandler,
     private readonly onStatus: (status: GetStatusResponse) => void,
   ) {
-    tabs.listen((message) => { this.onTabMessage(message); });
+    tabs.listen((message) => {
+      this.onTabMessage(message);
+    });
     this.stopWatching.push(
-      platform.onOnlineChange(() => { this.onOnlineChange(); }),
+      platform.onOnlineChange(() => {
+        this.onOnlineChange();
+      }),
       effect(() => {
         if (!tabs.isLeader.value) this.endWatch();
         else if (this.hasStart.value && !this.watch) this.beginWatch();
       }),
     );
     if (!platform.isOnline()) this.onOnlineChange();
-    void pause(kFirstStreamTimeout_ms, this.lifetime.signal).then(() => { this.onNoResponse(); });
+    void pause(kFirstStreamTimeout_ms, this.lifetime.signal).then(() => {
+      this.onNoResponse();
+    });
   }
 
   get connection(): ReadonlySignal<Connection> {
@@ -118,7 +131,10 @@ export class EventFeed implements WatchHandler {
   // ---- Only in the leader tab ----
 
   private beginWatch(): void {
-    const start = { ...(this.position === undefined ? {} : { position: this.position }), clusterId: this.clusterId };
+    const start = {
+      ...(this.position === undefined ? {} : { position: this.position }),
+      clusterId: this.clusterId,
+    };
     this.watch = new Watch(this.caller, start, this);
   }
 
@@ -146,7 +162,12 @@ export class EventFeed implements WatchHandler {
       // calls.
       this.tabs.post({ kind: 'connection', connection: this.state.peek() });
     }
-    this.tabs.post({ kind: 'event', from: after, position: response.position, bytes: toBinary(WatchResponseSchema, response) });
+    this.tabs.post({
+      kind: 'event',
+      from: after,
+      position: response.position,
+      bytes: toBinary(WatchResponseSchema, response),
+    });
     this.deliver(response);
   }
 
@@ -158,7 +179,9 @@ export class EventFeed implements WatchHandler {
 
   onStreamFailed(): void {
     // Wait before reporting trouble, because the stream usually resumes at another node right away.
-    this.failoverTimer ??= setTimeout(() => { this.reportUnreachable(); }, kFailoverGrace_ms);
+    this.failoverTimer ??= setTimeout(() => {
+      this.reportUnreachable();
+    }, kFailoverGrace_ms);
   }
 
   onEnd(): void {
@@ -217,7 +240,13 @@ export class EventFeed implements WatchHandler {
         const origins = this.caller.nodes.origins();
         const node = origins[round % origins.length];
         if (node === undefined || probe.signal.aborted || !this.platform.isOnline()) continue;
-        const response = await this.caller.callOnce(ClusterService.method.getStatus, {}, node, kProbeTimeout_ms, probe.signal);
+        const response = await this.caller.callOnce(
+          ClusterService.method.getStatus,
+          {},
+          node,
+          kProbeTimeout_ms,
+          probe.signal,
+        );
         if (!response.ok || probe.signal.aborted) continue;
         this.onStatus(response.value);
         this.onProbed(node, response.value);
@@ -272,7 +301,8 @@ export class EventFeed implements WatchHandler {
     }
     if (isLeader) {
       // Ignore events from a previous leader tab. This tab's own stream delivers them again.
-      if (message.kind === 'outbox' && message.sent) this.handler.onSent(fromBinary(MessageSchema, message.sent));
+      if (message.kind === 'outbox' && message.sent)
+        this.handler.onSent(fromBinary(MessageSchema, message.sent));
       return;
     }
     switch (message.kind) {
@@ -308,7 +338,8 @@ export class EventFeed implements WatchHandler {
     this.position = response.position;
     if (response.event.case === 'heartbeat' || response.event.case === undefined) return;
     this.recent.push(response);
-    if (this.recent.length > kMaxBufferedEvents) this.recentFrom = this.recent.splice(0, kMaxBufferedEvents / 2).at(-1)?.position;
+    if (this.recent.length > kMaxBufferedEvents)
+      this.recentFrom = this.recent.splice(0, kMaxBufferedEvents / 2).at(-1)?.position;
     this.handler.onEvent(response);
   }
 
@@ -319,4 +350,3 @@ export class EventFeed implements WatchHandler {
     this.handler.reload(position);
   }
 }
-

@@ -4,8 +4,8 @@
 // make safe. The tab that took over later then remains the leader.
 import { signal, type ReadonlySignal } from '@preact/signals';
 
-import type { Connection } from '../contract/app';
 import type { Channel, Platform } from '../browser/platform';
+import type { Connection } from '../contract/app';
 
 // The messages that tabs exchange. Byte arrays hold a protobuf WatchResponse or Message. Tabs may run
 // different releases, so the field names and values must not change.
@@ -18,7 +18,11 @@ export type TabMessage =
   | { readonly kind: 'hello' } // A tab has opened or resumed. The leader replies with the connection state.
   // The outbox has changed. `begun` names the entry and request id of the next attempt. `sent` is the message
   // that has just been committed.
-  | { readonly kind: 'outbox'; readonly begun?: { readonly key: string; readonly requestId: string }; readonly sent?: Uint8Array }
+  | {
+      readonly kind: 'outbox';
+      readonly begun?: { readonly key: string; readonly requestId: string };
+      readonly sent?: Uint8Array;
+    }
   | { readonly kind: 'upload'; readonly key: string; readonly sentBytes: number }
   | { readonly kind: 'trouble' } // A write failed because the cluster has no leader.
   | { readonly kind: 'in_front' } // A message arrived while the sending tab was in the foreground.
@@ -43,16 +47,49 @@ export type TabRole = 'seeking' | 'following' | 'leading' | 'asleep';
 export type ElectionEvent = 'leader' | 'rival' | 'left' | 'timeout' | 'sleep' | 'wake';
 
 export const kTransitions: Readonly<Record<TabRole, Readonly<Record<ElectionEvent, TabRole>>>> = {
-  seeking: { leader: 'following', rival: 'following', left: 'seeking', timeout: 'leading', sleep: 'asleep', wake: 'seeking' },
-  following: { leader: 'following', rival: 'following', left: 'seeking', timeout: 'leading', sleep: 'asleep', wake: 'following' },
-  leading: { leader: 'following', rival: 'leading', left: 'leading', timeout: 'leading', sleep: 'asleep', wake: 'leading' },
-  asleep: { leader: 'asleep', rival: 'asleep', left: 'asleep', timeout: 'asleep', sleep: 'asleep', wake: 'seeking' },
+  seeking: {
+    leader: 'following',
+    rival: 'following',
+    left: 'seeking',
+    timeout: 'leading',
+    sleep: 'asleep',
+    wake: 'seeking',
+  },
+  following: {
+    leader: 'following',
+    rival: 'following',
+    left: 'seeking',
+    timeout: 'leading',
+    sleep: 'asleep',
+    wake: 'following',
+  },
+  leading: {
+    leader: 'following',
+    rival: 'leading',
+    left: 'leading',
+    timeout: 'leading',
+    sleep: 'asleep',
+    wake: 'leading',
+  },
+  asleep: {
+    leader: 'asleep',
+    rival: 'asleep',
+    left: 'asleep',
+    timeout: 'asleep',
+    sleep: 'asleep',
+    wake: 'seeking',
+  },
 };
 
 // The leader also forwards each heartbeat of its watch, every 2 s. Unlike timers, those are not throttled in
 // hidden tabs.
 const kHeartbeat_ms = 2_000;
-const kTimeouts_ms: Readonly<Record<TabRole, number>> = { seeking: 100, following: 5_000, leading: kHeartbeat_ms, asleep: 0 };
+const kTimeouts_ms: Readonly<Record<TabRole, number>> = {
+  seeking: 100,
+  following: 5_000,
+  leading: kHeartbeat_ms,
+  asleep: 0,
+};
 
 export class TabGroup {
   private readonly tabId = crypto.getRandomValues(new Uint32Array(2)).join('-');
@@ -69,7 +106,14 @@ export class TabGroup {
     private readonly platform: Pick<Platform, 'channel' | 'onSleep'>,
     private readonly account: string,
   ) {
-    this.stopWatching = platform.onSleep(() => { this.handle('sleep'); }, () => { this.handle('wake'); });
+    this.stopWatching = platform.onSleep(
+      () => {
+        this.handle('sleep');
+      },
+      () => {
+        this.handle('wake');
+      },
+    );
     this.handle('wake');
   }
 
@@ -89,7 +133,12 @@ export class TabGroup {
 
   // Sends a message to all other tabs.
   post(message: TabMessage): void {
-    this.channel?.post({ from: this.tabId, term: this.term, leads: this.role === 'leading', message } satisfies Envelope);
+    this.channel?.post({
+      from: this.tabId,
+      term: this.term,
+      leads: this.role === 'leading',
+      message,
+    } satisfies Envelope);
   }
 
   close(): void {
@@ -109,7 +158,8 @@ export class TabGroup {
     if (next === 'seeking' && before !== 'seeking') this.post({ kind: 'hello' });
     if (next === 'leading' && before !== 'leading') this.term += 1;
     // A leader sends a heartbeat when it takes over, then periodically, and in reply to a rival.
-    if (next === 'leading' && (before !== 'leading' || event === 'timeout' || event === 'rival')) this.post({ kind: 'beat' });
+    if (next === 'leading' && (before !== 'leading' || event === 'timeout' || event === 'rival'))
+      this.post({ kind: 'beat' });
     this.restartTimer();
     this.leads.value = next === 'leading';
   }
@@ -118,14 +168,22 @@ export class TabGroup {
   private restartTimer(): void {
     clearTimeout(this.timer);
     const wait_ms = kTimeouts_ms[this.role];
-    if (this.role !== 'asleep') this.timer = setTimeout(() => { this.handle('timeout'); }, wait_ms * (1 + Math.random() / 2));
+    if (this.role !== 'asleep')
+      this.timer = setTimeout(
+        () => {
+          this.handle('timeout');
+        },
+        wait_ms * (1 + Math.random() / 2),
+      );
   }
 
   private openChannel(): void {
     // Releases without file support use another channel name. Their tabs miss events and cannot upload, so
     // they must not become this tab's leader.
     this.channel = this.platform.channel(`parley.tabs.files.${this.account}`);
-    this.channel.onMessage = (envelope) => { this.receive(envelope as Envelope); };
+    this.channel.onMessage = (envelope) => {
+      this.receive(envelope as Envelope);
+    };
     for (const woke of this.wakeListeners) woke();
   }
 

@@ -2,7 +2,6 @@
 import type { ReadonlySignal } from '@preact/signals';
 import type { Outcome, Person, ListPage } from './common';
 
-
 // A search for users by name, whose results are loaded page by page.
 export interface PeopleSearch {
   readonly hasMore: boolean;

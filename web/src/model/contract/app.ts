@@ -1,11 +1,11 @@
 // The interface between the model and the views. Views read its signals and call its methods. `createApp()`
 // creates the implementation, once per tab.
 import type { ReadonlySignal, Signal } from '@preact/signals';
-import type { Room, Team } from './team';
+import type { PeopleSearch, Session, Access } from './accounts';
+import type { ClusterView } from './cluster';
 import type { Outcome } from './common';
 import type { Timeline } from './messages';
-import type { ClusterView } from './cluster';
-import type { PeopleSearch, Session, Access } from './accounts';
+import type { Room, Team } from './team';
 
 export interface ConversationRow {
   readonly key: string;
@@ -59,7 +59,12 @@ export interface App {
   readonly queuedCount: ReadonlySignal<number>;
   // Whether a submitted message exists only in memory, and would be lost if the tab closed.
   hasUnsaved(): boolean;
-  readonly settings: { readonly markRead: Signal<boolean>; readonly theme: Signal<Theme>; readonly notify: Signal<boolean>; readonly sound: Signal<boolean> };
+  readonly settings: {
+    readonly markRead: Signal<boolean>;
+    readonly theme: Signal<Theme>;
+    readonly notify: Signal<boolean>;
+    readonly sound: Signal<boolean>;
+  };
   readonly notifications: Notifications;
   readonly access: Access;
   readonly team: ReadonlySignal<Team | undefined>; // Defined while a user is logged in.

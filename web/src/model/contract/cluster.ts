@@ -1,7 +1,5 @@
 // The cluster's status, as the cluster view shows it.
 
-
-
 export interface ClusterNode {
   readonly id: number;
   readonly role: 'leader' | 'follower' | 'candidate' | 'unknown';

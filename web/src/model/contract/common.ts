@@ -1,13 +1,17 @@
 // Types that all parts of the interface between the model and the views share.
 
-
-
 // The result of a user action. On failure, `unknown` means that the action may still have taken effect.
 // `reason` is the reason from ErrorInfo, or one that the web app sets, such as UNAVAILABLE or SIGNED_OUT.
 // `message` is a sentence for the user, and `field` names the invalid input.
 export type Outcome<T = undefined> =
   | { readonly ok: true; readonly value: T }
-  | { readonly ok: false; readonly unknown: boolean; readonly reason: string; readonly message: string; readonly field?: string };
+  | {
+      readonly ok: false;
+      readonly unknown: boolean;
+      readonly reason: string;
+      readonly message: string;
+      readonly field?: string;
+    };
 
 export interface Person {
   readonly name: string;

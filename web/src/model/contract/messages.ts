@@ -1,8 +1,7 @@
 // The interface through which the views show a conversation and send messages.
 import type { ReadonlySignal, Signal } from '@preact/signals';
-import type { ShownFile, Tray } from './files';
 import type { Outcome } from './common';
-
+import type { ShownFile, Tray } from './files';
 
 // The delivery status of one of the user's own messages.
 // - queued: it waits in the outbox, for a connection or for earlier messages.
@@ -77,8 +76,8 @@ export interface Timeline {
   readonly loading: ReadonlySignal<'older' | 'newer' | 'first' | null>;
   // Why the last load failed. The load is retried automatically.
   readonly error: ReadonlySignal<string | null>;
-  // The key of the message above which the "New messages" divider is drawn. This is the first message that was unread
-  // on opening, or at the last jumpToFirstUnread().
+  // The key of the message above which the "New messages" divider is drawn. This is the first message that
+  // was unread on opening, or at the last jumpToFirstUnread().
   readonly firstUnreadKey: ReadonlySignal<string | null>;
   loadOlder(): Promise<void>;
   loadNewer(): Promise<void>;

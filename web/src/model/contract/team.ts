@@ -2,9 +2,9 @@
 // to logout.
 import type { ReadonlySignal } from '@preact/signals';
 
-import type { QuotedMessage, ShownMessage } from './messages';
 import type { ListPage, Outcome, Person } from './common';
 import type { Files } from './files';
+import type { QuotedMessage, ShownMessage } from './messages';
 
 export interface Profile extends Person {
   readonly displayName: string; // May be empty, and need not be unique.

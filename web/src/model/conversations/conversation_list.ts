@@ -3,12 +3,20 @@
 import { computed, effect, signal } from '@preact/signals';
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 
-import { ConversationSchema, ListConversationsResponseSchema, MessageService, type Conversation, type ListConversationsResponse, type Message, type WatchResponse } from '../../gen/parley/v1/api_pb';
-import type { ConversationRow } from '../contract/app';
+import {
+  ConversationSchema,
+  ListConversationsResponseSchema,
+  MessageService,
+  type Conversation,
+  type ListConversationsResponse,
+  type Message,
+  type WatchResponse,
+} from '../../gen/parley/v1/api_pb';
+import { dateOf, positionAsOf, type LoadResult, type ClusterReader } from '../common/cluster_reader';
 import { newerCopy } from '../common/message_versions';
 import type { EventFeed } from '../connection/event_feed';
+import type { ConversationRow } from '../contract/app';
 import { textOf } from '../outbox/outbox_states';
-import { dateOf, positionAsOf, type LoadResult, type ClusterReader } from '../common/cluster_reader';
 import type { OutboxEntry, Store } from '../storage/store';
 
 const kPageSize = 50;
@@ -37,13 +45,18 @@ export function peerOf(message: Message, account: bigint): { readonly name: stri
 }
 
 export function lastLine(body: string): string {
-  return body.slice(0, 4 * kLastLineChars).replace(/[\s\u0085]+/g, ' ').trim().slice(0, kLastLineChars);
+  return body
+    .slice(0, 4 * kLastLineChars)
+    .replace(/[\s\u0085]+/g, ' ')
+    .trim()
+    .slice(0, kLastLineChars);
 }
 
 const newestFirst = (known: ReadonlyMap<bigint, Conversation>): Conversation[] =>
   [...known.values()].sort((a, b) => ((b.lastMessage?.id ?? 0n) > (a.lastMessage?.id ?? 0n) ? 1 : -1));
 
-export const countWaiting = (entries: readonly OutboxEntry[]): number => entries.filter((entry) => entry.state !== 'failed').length;
+export const countWaiting = (entries: readonly OutboxEntry[]): number =>
+  entries.filter((entry) => entry.state !== 'failed').length;
 
 export class Conversations {
   readonly hasMore = signal(false);
@@ -58,7 +71,10 @@ export class Conversations {
 
   constructor(private readonly context: ConversationsContext) {
     this.stopCaching = effect(() => {
-      if (this.known.value.size > 0 || this.isLoaded.peek()) this.cacheTimer ??= setTimeout(() => { this.saveToCache(); }, kCacheDelay_ms);
+      if (this.known.value.size > 0 || this.isLoaded.peek())
+        this.cacheTimer ??= setTimeout(() => {
+          this.saveToCache();
+        }, kCacheDelay_ms);
     });
   }
 
@@ -80,7 +96,10 @@ export class Conversations {
   async load(): Promise<LoadResult> {
     const load = ++this.loads;
     const pageSize = Math.min(Math.max(kPageSize, this.known.peek().size), kMaxPageSize);
-    const response = await this.context.reader.read(MessageService.method.listConversations, (stale) => ({ pageSize, stale }));
+    const response = await this.context.reader.read(MessageService.method.listConversations, (stale) => ({
+      pageSize,
+      stale,
+    }));
     const { known, position, isComplete } = this.applyLaterEvents(response);
     // A later load has superseded this one. If that was `loadMore`, it does not reload these rows, so report
     // the result as incomplete.
@@ -100,12 +119,17 @@ export class Conversations {
     if (this.token === '') return;
     const load = ++this.loads;
     const pageToken = this.token;
-    const response = await this.context.reader.read(MessageService.method.listConversations, (stale) => ({ pageSize: kPageSize, pageToken, stale }));
+    const response = await this.context.reader.read(MessageService.method.listConversations, (stale) => ({
+      pageSize: kPageSize,
+      pageToken,
+      stale,
+    }));
     if (load !== this.loads) return;
     const page = this.applyLaterEvents(response);
     const known = new Map(this.known.peek());
     // A conversation that is already listed has received a message meanwhile, so the listed copy is newer.
-    for (const each of response.conversations) if (!known.has(each.id)) known.set(each.id, page.known.get(each.id) ?? each);
+    for (const each of response.conversations)
+      if (!known.has(each.id)) known.set(each.id, page.known.get(each.id) ?? each);
     this.token = response.nextPageToken;
     if (!page.isComplete) this.context.onIncomplete();
     this.known.value = known;
@@ -113,11 +137,14 @@ export class Conversations {
   }
 
   // Returns the conversations of a response, updated with the events that came after it.
-  private applyLaterEvents(response: ListConversationsResponse): LoadResult & { readonly known: Map<bigint, Conversation> } {
+  private applyLaterEvents(
+    response: ListConversationsResponse,
+  ): LoadResult & { readonly known: Map<bigint, Conversation> } {
     const known = new Map(response.conversations.map((each) => [each.id, each]));
     const position = positionAsOf(response.asOf);
     let isComplete = this.context.feed.hasAllSince(position);
-    for (const event of this.context.feed.since(position)) if (this.applyEvent(known, event)) isComplete = false;
+    for (const event of this.context.feed.since(position))
+      if (this.applyEvent(known, event)) isComplete = false;
     return { known, position, isComplete };
   }
 
@@ -129,7 +156,8 @@ export class Conversations {
       return false;
     }
     const known = new Map(this.known.peek());
-    if (event.event.case === 'messageChanged' && this.updateLastMessage(known, event.event.value.message)) this.known.value = known;
+    if (event.event.case === 'messageChanged' && this.updateLastMessage(known, event.event.value.message))
+      this.known.value = known;
     return this.applyEvent(known, event);
   }
 
@@ -155,7 +183,9 @@ export class Conversations {
         return false;
       case 'deleted': {
         const deleted = new Set(event.event.value.messageIds);
-        return [...known.values()].some((each) => each.lastMessage !== undefined && deleted.has(each.lastMessage.id));
+        return [...known.values()].some(
+          (each) => each.lastMessage !== undefined && deleted.has(each.lastMessage.id),
+        );
       }
       case 'accountGone': {
         const { accountId } = event.event.value;
@@ -177,16 +207,23 @@ export class Conversations {
     if (message.roomId !== 0n) return false;
     const before = known.get(message.conversationId);
     if (before?.lastMessage && before.lastMessage.id >= message.id) return false;
-    known.set(message.conversationId, create(ConversationSchema, {
-      id: message.conversationId,
-      peer: peerOf(message, this.context.account).name,
-      peerGone: before?.peerGone ?? false,
-      lastMessage: message,
-    }));
+    known.set(
+      message.conversationId,
+      create(ConversationSchema, {
+        id: message.conversationId,
+        peer: peerOf(message, this.context.account).name,
+        peerGone: before?.peerGone ?? false,
+        lastMessage: message,
+      }),
+    );
     return true;
   }
 
-  find(peer: { readonly name?: string; readonly id?: bigint; readonly conversationId?: bigint }): ConversationRow | undefined {
+  find(peer: {
+    readonly name?: string;
+    readonly id?: bigint;
+    readonly conversationId?: bigint;
+  }): ConversationRow | undefined {
     const rows = this.rows.peek();
     if (peer.conversationId !== undefined) return rows.find((row) => row.id === peer.conversationId);
     if (peer.id !== undefined) return rows.find((row) => row.id !== undefined && row.peerId === peer.id);
@@ -197,7 +234,10 @@ export class Conversations {
     clearTimeout(this.cacheTimer);
     this.cacheTimer = undefined;
     const conversations = newestFirst(this.known.peek()).slice(0, kPageSize);
-    const bytes = toBinary(ListConversationsResponseSchema, create(ListConversationsResponseSchema, { conversations }));
+    const bytes = toBinary(
+      ListConversationsResponseSchema,
+      create(ListConversationsResponseSchema, { conversations }),
+    );
     this.context.store.putCached(this.cacheKey, bytes).catch(() => undefined);
   }
 
@@ -212,7 +252,8 @@ export class Conversations {
   private buildRows(): readonly ConversationRow[] {
     const unread = this.context.unread();
     const waiting = new Map<string, OutboxEntry[]>(); // Keyed by the recipient's name.
-    for (const entry of this.context.entries()) waiting.set(entry.recipient, [...(waiting.get(entry.recipient) ?? []), entry]);
+    for (const entry of this.context.entries())
+      waiting.set(entry.recipient, [...(waiting.get(entry.recipient) ?? []), entry]);
     const rows = newestFirst(this.known.value).map((each): ConversationRow => {
       const peerId = this.peerIdOf(each);
       const lastAt = dateOf(each.lastMessage?.sentAt);
@@ -233,16 +274,18 @@ export class Conversations {
       };
     });
     // Add rows for conversations whose first message is still in the outbox.
-    const unconfirmed = [...waiting].map(([peer, entries]): ConversationRow => ({
-      key: `p${peer}`,
-      peer,
-      ...(entries[0]?.recipientId === undefined ? {} : { peerId: BigInt(entries[0].recipientId) }),
-      peerGone: false,
-      lastLine: lastLine(textOf(entries.at(-1)) ?? ''),
-      lastMine: true,
-      unread: 0,
-      queued: countWaiting(entries),
-    }));
+    const unconfirmed = [...waiting].map(
+      ([peer, entries]): ConversationRow => ({
+        key: `p${peer}`,
+        peer,
+        ...(entries[0]?.recipientId === undefined ? {} : { peerId: BigInt(entries[0].recipientId) }),
+        peerGone: false,
+        lastLine: lastLine(textOf(entries.at(-1)) ?? ''),
+        lastMine: true,
+        unread: 0,
+        queued: countWaiting(entries),
+      }),
+    );
     return [...unconfirmed, ...rows];
   }
 }

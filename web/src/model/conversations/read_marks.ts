@@ -2,9 +2,9 @@
 // is retried.
 import { effect, type ReadonlySignal } from '@preact/signals';
 
-import { MessageService } from '../../gen/parley/v1/api_pb';
 import { pause, type Caller } from '../../api/caller';
 import { CallError } from '../../api/errors';
+import { MessageService } from '../../gen/parley/v1/api_pb';
 
 const kBatchDelay_ms = 250;
 const kRetryDelay_ms = 2_000;
@@ -75,14 +75,17 @@ export class ReadMarks {
     const messageIds = [...this.seen].slice(0, kMaxIds);
     try {
       if (messageIds.length > 0) {
-        await this.caller.write(MessageService.method.markRead, (requestId) => ({ messageIds, requestId }), { signal: this.lifetime.signal });
+        await this.caller.write(MessageService.method.markRead, (requestId) => ({ messageIds, requestId }), {
+          signal: this.lifetime.signal,
+        });
         this.onMarked(messageIds);
       }
       for (const id of messageIds) this.seen.delete(id);
     } catch (error) {
       if (!(error instanceof CallError)) throw error;
       // If none of the messages exists any more, drop the ids. After any other error, a retry is harmless.
-      if (error.kind === 'refused' && error.reason === 'MESSAGES_NOT_FOUND') for (const id of messageIds) this.seen.delete(id);
+      if (error.kind === 'refused' && error.reason === 'MESSAGES_NOT_FOUND')
+        for (const id of messageIds) this.seen.delete(id);
     } finally {
       this.isSending = false;
     }

@@ -1,16 +1,22 @@
 // The unread count of each direct conversation. The counts are loaded from a node and then updated by events.
 import { computed, signal } from '@preact/signals';
 
-import { GetUnreadCountsResponseSchema, MessageService, type Message, type WatchResponse } from '../../gen/parley/v1/api_pb';
+import {
+  GetUnreadCountsResponseSchema,
+  MessageService,
+  type Message,
+  type WatchResponse,
+} from '../../gen/parley/v1/api_pb';
+import { minPosition, positionAsOf, type LoadResult, type ClusterReader } from '../common/cluster_reader';
 import type { EventFeed } from '../connection/event_feed';
 import { CachedList } from '../storage/cached_list';
-import { minPosition, positionAsOf, type LoadResult, type ClusterReader } from '../common/cluster_reader';
 import type { Store } from '../storage/store';
 
 const kPageSize = 500;
 const kMaxPages = 20;
 
-const mayLower = (event: WatchResponse['event']): boolean => event.case === 'read' || event.case === 'deleted' || event.case === 'accountGone';
+const mayLower = (event: WatchResponse['event']): boolean =>
+  event.case === 'read' || event.case === 'deleted' || event.case === 'accountGone';
 
 export class UnreadCounts {
   readonly counts = signal<ReadonlyMap<bigint, number>>(new Map()); // Keyed by conversation id.
@@ -25,8 +31,14 @@ export class UnreadCounts {
     private readonly feed: Pick<EventFeed, 'since' | 'hasAllSince'>,
     store: Store,
   ) {
-    const counts = () => [...this.counts.peek()].map(([conversationId, unreadCount]) => ({ conversationId, unreadCount }));
-    this.cached = new CachedList(store, `${account.toString()}.unread`, GetUnreadCountsResponseSchema, () => ({ counts: counts() }));
+    const counts = () =>
+      [...this.counts.peek()].map(([conversationId, unreadCount]) => ({ conversationId, unreadCount }));
+    this.cached = new CachedList(
+      store,
+      `${account.toString()}.unread`,
+      GetUnreadCountsResponseSchema,
+      () => ({ counts: counts() }),
+    );
   }
 
   close(): void {
@@ -36,7 +48,8 @@ export class UnreadCounts {
   // Shows the counts that were cached when the web app was last used.
   async loadCached(): Promise<void> {
     const cached = await this.cached.loadCached();
-    if (cached && this.asOf === 0n) this.counts.value = new Map(cached.counts.map((each) => [each.conversationId, each.unreadCount]));
+    if (cached && this.asOf === 0n)
+      this.counts.value = new Map(cached.counts.map((each) => [each.conversationId, each.unreadCount]));
   }
 
   private setCounts(counts: ReadonlyMap<bigint, number>): void {
@@ -53,7 +66,11 @@ export class UnreadCounts {
     let clusterId = '';
     for (let page = 0; page < kMaxPages; ++page) {
       const pageToken = token;
-      const response = await this.reader.read(MessageService.method.getUnreadCounts, (stale) => ({ pageSize: kPageSize, pageToken, stale }));
+      const response = await this.reader.read(MessageService.method.getUnreadCounts, (stale) => ({
+        pageSize: kPageSize,
+        pageToken,
+        stale,
+      }));
       asOf = minPosition(asOf, positionAsOf(response.asOf));
       clusterId = response.asOf?.clusterId ?? '';
       for (const each of response.counts) counts.set(each.conversationId, each.unreadCount);
@@ -92,7 +109,8 @@ export class UnreadCounts {
   }
 
   private count(counts: Map<bigint, number>, message: Message): boolean {
-    if (message.recipientId !== this.account || message.senderId === this.account || message.read) return false;
+    if (message.recipientId !== this.account || message.senderId === this.account || message.read)
+      return false;
     counts.set(message.conversationId, (counts.get(message.conversationId) ?? 0) + 1);
     return true;
   }

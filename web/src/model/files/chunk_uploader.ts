@@ -1,7 +1,7 @@
 // Sends the chunks of all uploads. It sends one at a time on a slow connection, and several at once on a fast
 // one.
-import { FileService } from '../../gen/parley/v1/api_pb';
 import type { Caller, CallOptions } from '../../api/caller';
+import { FileService } from '../../gen/parley/v1/api_pb';
 import { kChunk_bytes } from '../common/file_types';
 import { ConcurrencyLimiter } from './concurrency_limiter';
 
@@ -17,7 +17,13 @@ export class ChunkUploader {
   constructor(private readonly caller: Caller) {}
 
   // Uploads `blob` from byte `from` on. After an error, waits for the chunks in flight and then throws.
-  async write(fileId: bigint, blob: Blob, from: number, signal: AbortSignal, onWritten: (bytes: number) => void): Promise<void> {
+  async write(
+    fileId: bigint,
+    blob: Blob,
+    from: number,
+    signal: AbortSignal,
+    onWritten: (bytes: number) => void,
+  ): Promise<void> {
     const errors: unknown[] = [];
     let next = from;
     const work = async (): Promise<void> => {
@@ -29,11 +35,19 @@ export class ChunkUploader {
         onWritten(chunk.size);
       }
     };
-    await Promise.all(Array.from({ length: kMaxConcurrentChunks }, () => work().catch((error: unknown) => errors.push(error))));
+    await Promise.all(
+      Array.from({ length: kMaxConcurrentChunks }, () =>
+        work().catch((error: unknown) => errors.push(error)),
+      ),
+    );
     if (errors.length > 0) throw errors[0];
   }
 
-  writeChunk(target: { fileId: bigint; offsetBytes?: bigint; preview?: boolean }, chunk: Blob, signal: AbortSignal): Promise<void> {
+  writeChunk(
+    target: { fileId: bigint; offsetBytes?: bigint; preview?: boolean },
+    chunk: Blob,
+    signal: AbortSignal,
+  ): Promise<void> {
     return this.limiter.run(async () => {
       const data = new Uint8Array(await chunk.arrayBuffer());
       signal.throwIfAborted();
@@ -41,7 +55,11 @@ export class ChunkUploader {
       let { limit } = this.limiter;
       try {
         // Writing a chunk is idempotent, so it is retried like a read.
-        await this.caller.read(FileService.method.writeFile, { ...target, data }, { ...kChunkTimeouts, signal });
+        await this.caller.read(
+          FileService.method.writeFile,
+          { ...target, data },
+          { ...kChunkTimeouts, signal },
+        );
         if (data.length === kChunk_bytes) limit = kMaxConcurrentChunks;
       } finally {
         // On a slow connection, parallel chunks would only delay each other and the messages.

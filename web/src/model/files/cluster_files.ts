@@ -2,20 +2,20 @@
 import { signal } from '@preact/signals';
 import type { DescMessage, DescMethodUnary, MessageInitShape } from '@bufbuild/protobuf';
 
-import { AdminService, FileService } from '../../gen/parley/v1/api_pb';
 import type { Caller, CallOptions } from '../../api/caller';
 import { CallError } from '../../api/errors';
-import type { Outcome } from '../contract/common';
+import { AdminService, FileService } from '../../gen/parley/v1/api_pb';
 import { dateOf, type ClusterReader } from '../common/cluster_reader';
-import { toOutcome, toEmptyOutcome } from '../common/outcomes';
-import type { Store } from '../storage/store';
-import type { FileLimits, Files, PictureSource, ShownFile } from '../contract/files';
 import { isRaster, kChunk_bytes, kMaxInMemory_bytes, shownFile } from '../common/file_types';
-import { PictureCache } from './picture_cache';
-import { avatarOf } from './picture_scaling';
+import { toOutcome, toEmptyOutcome } from '../common/outcomes';
+import type { Outcome } from '../contract/common';
+import type { FileLimits, Files, PictureSource, ShownFile } from '../contract/files';
+import type { Store } from '../storage/store';
+import { kChunkTimeouts } from './chunk_uploader';
 import { ConcurrencyLimiter } from './concurrency_limiter';
 import { DraftTray } from './draft_tray';
-import { kChunkTimeouts } from './chunk_uploader';
+import { PictureCache } from './picture_cache';
+import { avatarOf } from './picture_scaling';
 
 const kPageSize = 30;
 const kMaxConcurrentReads = 2;
@@ -24,7 +24,8 @@ const kLinkLifetime_ms = 30 * 60_000;
 const kJpeg = 'image/jpeg';
 const methods = FileService.method;
 
-const isNotFound = (error: unknown): error is CallError => error instanceof CallError && error.reason === 'FILE_NOT_FOUND';
+const isNotFound = (error: unknown): error is CallError =>
+  error instanceof CallError && error.reason === 'FILE_NOT_FOUND';
 
 interface DownloadLink {
   readonly path: string; // Includes a download ticket, which every node accepts.
@@ -64,9 +65,18 @@ export class ClusterFiles implements Files {
 
   picture(source: PictureSource, show: (url: string | null) => void): () => void {
     // Labelling every avatar as JPEG is harmless, because browsers detect raster formats from the content.
-    if (typeof source === 'bigint') return this.cache.use(String(source), async (stop) => new Blob([await this.readChunk(source, 0, false, stop)], { type: kJpeg }), show);
+    if (typeof source === 'bigint')
+      return this.cache.use(
+        String(source),
+        async (stop) => new Blob([await this.readChunk(source, 0, false, stop)], { type: kJpeg }),
+        show,
+      );
     const { file, isPreview } = source;
-    return this.cache.use([file.id, file.outboxRef?.key, file.outboxRef?.index, isPreview].join(), (stop) => this.readPicture(file, isPreview, stop), show);
+    return this.cache.use(
+      [file.id, file.outboxRef?.key, file.outboxRef?.index, isPreview].join(),
+      (stop) => this.readPicture(file, isPreview, stop),
+      show,
+    );
   }
 
   isGone({ id, gone }: ShownFile): boolean {
@@ -85,71 +95,138 @@ export class ClusterFiles implements Files {
 
   cachedUrl(fileId: bigint): string | undefined {
     const link = this.links.value.get(fileId);
-    return link && link.expires_ms > Date.now() && link.token === this.caller.token ? `${this.caller.nodes.pick()}/${link.path}` : undefined;
+    return link && link.expires_ms > Date.now() && link.token === this.caller.token
+      ? `${this.caller.nodes.pick()}/${link.path}`
+      : undefined;
   }
 
   listShared(conversationId: bigint, pageToken: string) {
-    return toOutcome(this.reader.read(methods.listFiles, (stale) => ({ conversationId, pageSize: kPageSize, pageToken, stale })), (response) => ({
-      items: response.messages.flatMap(({ id, sender, sentAt, details }) =>
-        (details?.files ?? []).filter(({ gone }) => !gone).map((file) => ({ ...shownFile(file), messageId: id, sender, at: dateOf(sentAt) }))),
-      next: response.nextPageToken,
-    }));
+    return toOutcome(
+      this.reader.read(methods.listFiles, (stale) => ({
+        conversationId,
+        pageSize: kPageSize,
+        pageToken,
+        stale,
+      })),
+      (response) => ({
+        items: response.messages.flatMap(({ id, sender, sentAt, details }) =>
+          (details?.files ?? [])
+            .filter(({ gone }) => !gone)
+            .map((file) => ({ ...shownFile(file), messageId: id, sender, at: dateOf(sentAt) })),
+        ),
+        next: response.nextPageToken,
+      }),
+    );
   }
 
   listUploads(pageToken: string) {
-    return toOutcome(this.reader.read(methods.listUploads, (stale) => ({ pageSize: kPageSize, pageToken, stale })), (response) => ({ items: response.files.map(shownFile), next: response.nextPageToken }));
+    return toOutcome(
+      this.reader.read(methods.listUploads, (stale) => ({ pageSize: kPageSize, pageToken, stale })),
+      (response) => ({ items: response.files.map(shownFile), next: response.nextPageToken }),
+    );
   }
 
   remove(fileId: bigint): Promise<Outcome> {
-    return toEmptyOutcome(this.trackDeletion(fileId, this.caller.write(methods.deleteFile, (requestId) => ({ fileId, requestId }))).then(() => { this.markDeleted(fileId); }));
+    return toEmptyOutcome(
+      this.trackDeletion(
+        fileId,
+        this.caller.write(methods.deleteFile, (requestId) => ({ fileId, requestId })),
+      ).then(() => {
+        this.markDeleted(fileId);
+      }),
+    );
   }
 
   storageUsage() {
-    return toOutcome(this.reader.read(methods.getFileLimits, (stale) => ({ stale })), (response) => response);
+    return toOutcome(
+      this.reader.read(methods.getFileLimits, (stale) => ({ stale })),
+      (response) => response,
+    );
   }
 
   setLimits(limits: Partial<FileLimits>): Promise<Outcome> {
-    return toEmptyOutcome(this.caller.write(AdminService.method.setFileLimits, (requestId) => ({ ...limits, requestId })));
+    return toEmptyOutcome(
+      this.caller.write(AdminService.method.setFileLimits, (requestId) => ({ ...limits, requestId })),
+    );
   }
 
   async setPicture(picture: Blob | null, roomId = 0n): Promise<Outcome> {
-    const set = (fileId: bigint) => this.caller.write(methods.setPicture, (requestId) => ({ roomId, fileId, requestId }));
+    const set = (fileId: bigint) =>
+      this.caller.write(methods.setPicture, (requestId) => ({ roomId, fileId, requestId }));
     if (!picture) return toEmptyOutcome(set(0n));
     const avatar = await avatarOf(picture);
-    if (!avatar) return { ok: false, unknown: false, reason: 'NOT_A_PICTURE', message: "This image format isn't supported. Try a JPEG or PNG." };
-    return toEmptyOutcome(this.writeAvatar(roomId ? 'Room picture.jpg' : 'Profile picture.jpg', avatar.jpeg).then(set));
+    if (!avatar)
+      return {
+        ok: false,
+        unknown: false,
+        reason: 'NOT_A_PICTURE',
+        message: "This image format isn't supported. Try a JPEG or PNG.",
+      };
+    return toEmptyOutcome(
+      this.writeAvatar(roomId ? 'Room picture.jpg' : 'Profile picture.jpg', avatar.jpeg).then(set),
+    );
   }
 
   private async writeAvatar(name: string, jpeg: Blob): Promise<bigint> {
-    const { fileId } = await this.caller.write(methods.createFile, (requestId) => ({ name, mediaType: kJpeg, sizeBytes: BigInt(jpeg.size), requestId }));
-    await this.caller.read(methods.writeFile, { fileId, data: new Uint8Array(await jpeg.arrayBuffer()) }, kChunkTimeouts);
+    const { fileId } = await this.caller.write(methods.createFile, (requestId) => ({
+      name,
+      mediaType: kJpeg,
+      sizeBytes: BigInt(jpeg.size),
+      requestId,
+    }));
+    await this.caller.read(
+      methods.writeFile,
+      { fileId, data: new Uint8Array(await jpeg.arrayBuffer()) },
+      kChunkTimeouts,
+    );
     return fileId;
   }
 
-  private async readPicture({ id, outboxRef, mediaType, sizeBytes, previewBytes }: ShownFile, isPreview: boolean, stop: AbortSignal): Promise<Blob> {
+  private async readPicture(
+    { id, outboxRef, mediaType, sizeBytes, previewBytes }: ShownFile,
+    isPreview: boolean,
+    stop: AbortSignal,
+  ): Promise<Blob> {
     const [type, size] = isPreview ? [kJpeg, previewBytes] : [mediaType, sizeBytes];
-    if (!isRaster(type) || size > kMaxInMemory_bytes) throw new Error('the file cannot be shown as a picture');
+    if (!isRaster(type) || size > kMaxInMemory_bytes)
+      throw new Error('the file cannot be shown as a picture');
     const parts: BlobPart[] = [];
-    if (outboxRef) parts.push((await this.store.attachments(outboxRef.key))[outboxRef.index]?.[isPreview ? 'preview' : 'data'] ?? '');
-    else for (let at = 0; at < size; at += kChunk_bytes) parts.push(await this.readChunk(id, at, isPreview, stop));
+    if (outboxRef)
+      parts.push(
+        (await this.store.attachments(outboxRef.key))[outboxRef.index]?.[isPreview ? 'preview' : 'data'] ??
+          '',
+      );
+    else
+      for (let at = 0; at < size; at += kChunk_bytes)
+        parts.push(await this.readChunk(id, at, isPreview, stop));
     return new Blob(parts, { type });
   }
 
   private readChunk(fileId: bigint, at: number, preview: boolean, stop: AbortSignal): Promise<BlobPart> {
     return this.reads.run(async () => {
       stop.throwIfAborted();
-      return (await this.read(methods.readFile, { fileId, offsetBytes: BigInt(at), preview }, kChunkTimeouts)).data as BlobPart;
+      return (await this.read(methods.readFile, { fileId, offsetBytes: BigInt(at), preview }, kChunkTimeouts))
+        .data as BlobPart;
     });
   }
 
-  private read<I extends DescMessage, O extends DescMessage>(method: DescMethodUnary<I, O>, request: MessageInitShape<I> & { fileId: bigint }, options?: CallOptions) {
+  private read<I extends DescMessage, O extends DescMessage>(
+    method: DescMethodUnary<I, O>,
+    request: MessageInitShape<I> & { fileId: bigint },
+    options?: CallOptions,
+  ) {
     let isStale = false;
     const reading = this.reader.read(method, (stale) => ({ ...request, stale: (isStale = stale) }), options);
-    return this.trackDeletion(request.fileId, reading.catch((error: unknown) => {
-      // A stale read may come from a node that has not yet applied the file's creation, so "not found" does
-      // not prove that the file was deleted.
-      throw isStale && isNotFound(error) ? new CallError('unavailable', 'NO_LEADER', error.message, error.attempt) : error;
-    }));
+    return this.trackDeletion(
+      request.fileId,
+      reading.catch((error: unknown) => {
+        // A stale read may come from a node that has not yet applied the file's creation, so "not found" does
+        // not prove that the file was deleted.
+        throw isStale && isNotFound(error)
+          ? new CallError('unavailable', 'NO_LEADER', error.message, error.attempt)
+          : error;
+      }),
+    );
   }
 
   private trackDeletion<T>(fileId: bigint, call: Promise<T>): Promise<T> {

@@ -3,10 +3,10 @@
 import { signal } from '@preact/signals';
 
 import { pause } from '../../api/caller';
-import type { Outcome } from '../contract/common';
-import type { Attachment } from '../storage/store';
-import type { FileLimits, GpsStatus, StagedFile, Tray } from '../contract/files';
 import { kMaxInMemory_bytes, sizeLabel } from '../common/file_types';
+import type { Outcome } from '../contract/common';
+import type { FileLimits, GpsStatus, StagedFile, Tray } from '../contract/files';
+import type { Attachment } from '../storage/store';
 import { eraseLocation } from './gps_removal';
 import { previewOf, type Scaled } from './picture_scaling';
 
@@ -27,21 +27,38 @@ async function prepare(file: File): Promise<Prepared> {
   await file.slice(0, 1).arrayBuffer(); // Throws for a folder, which looks like a file until it is read.
   // Some systems report no media type for HEIC, HEIF and DNG files.
   const isPhoto = /^image\/(?!svg)/u.test(file.type) || /\.(hei[cf]|dng)$/iu.test(file.name);
-  if (!isPhoto || file.size > kMaxInMemory_bytes) return { location: isPhoto || file.type.startsWith('video/') ? 'unknown' : 'none' };
+  if (!isPhoto || file.size > kMaxInMemory_bytes)
+    return { location: isPhoto || file.type.startsWith('video/') ? 'unknown' : 'none' };
   const bytes = new Uint8Array(await file.arrayBuffer());
   const location = eraseLocation(bytes);
-  return { location, ...(location !== 'none' && { withoutLocation: new Blob([bytes]) }), scaled: await previewOf(file) };
+  return {
+    location,
+    ...(location !== 'none' && { withoutLocation: new Blob([bytes]) }),
+    scaled: await previewOf(file),
+  };
 }
 
 // Shortens a name to the limit, keeping its extension. Windows and macOS limit names in characters, but a
 // node limits them in bytes.
 function shortenName(name: string): string {
-  return new Blob([name]).size > kMaxName_bytes ? shortenName(name.replace(/.(?=(\.\w{1,8})?$)/su, '')) : name;
+  return new Blob([name]).size > kMaxName_bytes
+    ? shortenName(name.replace(/.(?=(\.\w{1,8})?$)/su, ''))
+    : name;
 }
 
-function attachmentOf({ file, location, withoutLocation = file, scaled }: Item, keepsLocation: boolean): Attachment {
+function attachmentOf(
+  { file, location, withoutLocation = file, scaled }: Item,
+  keepsLocation: boolean,
+): Attachment {
   return {
-    facts: { name: shortenName(file.name), mediaType: file.type, sizeBytes: file.size, width: scaled?.width ?? 0, height: scaled?.height ?? 0, previewBytes: scaled?.jpeg.size ?? 0 },
+    facts: {
+      name: shortenName(file.name),
+      mediaType: file.type,
+      sizeBytes: file.size,
+      width: scaled?.width ?? 0,
+      height: scaled?.height ?? 0,
+      previewBytes: scaled?.jpeg.size ?? 0,
+    },
     data: keepsLocation && location === 'found' ? file : withoutLocation,
     preview: scaled?.jpeg,
   };
@@ -49,7 +66,8 @@ function attachmentOf({ file, location, withoutLocation = file, scaled }: Item, 
 
 function rejectionReason({ size, type }: File, limits: Outcome<FileLimits> | undefined): string | undefined {
   if (size === 0) return type === '' ? 'is empty or is a folder.' : 'is empty.';
-  if (limits?.ok && size > limits.value.fileBytes) return `is too large (${sizeLabel(size)}). The limit is ${sizeLabel(limits.value.fileBytes)}.`;
+  if (limits?.ok && size > limits.value.fileBytes)
+    return `is too large (${sizeLabel(size)}). The limit is ${sizeLabel(limits.value.fileBytes)}.`;
   return undefined;
 }
 
@@ -63,15 +81,22 @@ export class DraftTray implements Tray {
   constructor(private readonly limits: () => Promise<Outcome<FileLimits>>) {}
 
   get files(): File[] {
-    return this.items.peek().filter(({ isSubmitting }) => !isSubmitting).map(({ file }) => file);
+    return this.items
+      .peek()
+      .filter(({ isSubmitting }) => !isSubmitting)
+      .map(({ file }) => file);
   }
 
   add(files: readonly File[]): void {
     const accepted = files.slice(0, Math.max(0, kMaxFiles - this.files.length));
     const limits = Promise.race([this.limits(), pause(kWaitForLimits_ms).then(() => undefined)]);
-    this.problems.value = accepted.length < files.length ? [`You can attach up to ${kMaxFiles} files per message. Skipped ${files.length - accepted.length}.`] : [];
+    this.problems.value =
+      accepted.length < files.length
+        ? [`You can attach up to ${kMaxFiles} files per message. Skipped ${files.length - accepted.length}.`]
+        : [];
     this.items.value = [...this.items.peek(), ...accepted.map((file) => ({ file }))];
-    for (const file of accepted) this.prepared = this.prepared.then(async () => this.checkAndPrepare(file, await limits));
+    for (const file of accepted)
+      this.prepared = this.prepared.then(async () => this.checkAndPrepare(file, await limits));
   }
 
   remove(file: File): void {
@@ -101,16 +126,23 @@ export class DraftTray implements Tray {
   }
 
   private async checkAndPrepare(file: File, limits: Outcome<FileLimits> | undefined): Promise<void> {
-    const result = rejectionReason(file, limits) ?? await prepare(file).catch(() => "is a folder or can't be read. To send a folder, zip it first.");
+    const result =
+      rejectionReason(file, limits) ??
+      (await prepare(file).catch(() => "is a folder or can't be read. To send a folder, zip it first."));
     if (typeof result === 'string') {
       this.remove(file);
       this.problems.value = [...this.problems.peek(), `“\u2068${file.name}\u2069” ${result}`];
     } else {
-      this.change([file], () => ({ ...result, previewUrl: result.scaled && URL.createObjectURL(result.scaled.jpeg) }));
+      this.change([file], () => ({
+        ...result,
+        previewUrl: result.scaled && URL.createObjectURL(result.scaled.jpeg),
+      }));
     }
   }
 
   private change(files: readonly File[], more: () => Partial<Item>): void {
-    this.items.value = this.items.peek().map((item) => (files.includes(item.file) ? { ...item, ...more() } : item));
+    this.items.value = this.items
+      .peek()
+      .map((item) => (files.includes(item.file) ? { ...item, ...more() } : item));
   }
 }

@@ -13,11 +13,15 @@ const kValue_bytes = [0, 1, 1, 2, 4, 8, 1, 1, 2, 4, 8, 4, 8]; // Indexed by TIFF
 const kMaxValue_bytes = 1_024;
 
 const kXmpName = String.raw`[\w-]{1,20}:(?:GPS\w*|Latitude|Longitude)`;
-const kXmpProperty = new RegExp(String.raw`\s${kXmpName}\s*=\s*(["'])[^\0<]*?\1|<(${kXmpName})(?:\s[^\0<>]*)?>[^\0<]*</\2>`, 'gi');
+const kXmpProperty = new RegExp(
+  String.raw`\s${kXmpName}\s*=\s*(["'])[^\0<]*?\1|<(${kXmpName})(?:\s[^\0<>]*)?>[^\0<]*</\2>`,
+  'gi',
+);
 const kVideoLocation = /©xyz[^]{4}[+-][\d.+-]{8,}/gu;
 // Matches PNG text chunks that are erased completely: ImageMagick's copies of single tags, and metadata that
 // is compressed or hex-encoded.
-const kPngText = /^(?:(?:tEX|zTX|iTX)t(?:\w+:GPS\w*itude|Raw profile type (?:exif|APP1|xmp))|zTXtXML:com\.adobe\.xmp|iTXtXML:com\.adobe\.xmp\0[^\0])/u;
+const kPngText =
+  /^(?:(?:tEX|zTX|iTX)t(?:\w+:GPS\w*itude|Raw profile type (?:exif|APP1|xmp))|zTXtXML:com\.adobe\.xmp|iTXtXML:com\.adobe\.xmp\0[^\0])/u;
 const kCompressedMetadata = /brob(?:Exif|xml )/u; // A compressed metadata box in JPEG XL.
 
 const viewOf = (bytes: Uint8Array): DataView => new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
@@ -27,7 +31,8 @@ function eraseExifLocation(tiff: Uint8Array): GpsStatus {
   const isLittleEndian = tiff[0] === 0x49;
   const short = (at: number): number => (at + 2 <= tiff.length ? view.getUint16(at, isLittleEndian) : NaN);
   const long = (at: number): number => (at + 4 <= tiff.length ? view.getUint32(at, isLittleEndian) : NaN);
-  const entriesAt = (at: number): number[] => Array.from({ length: short(at) }, (_, index) => at + 2 + index * kEntry_bytes);
+  const entriesAt = (at: number): number[] =>
+    Array.from({ length: short(at) }, (_, index) => at + 2 + index * kEntry_bytes);
 
   const pointer = entriesAt(long(4)).find((at) => short(at) === kGpsDirectory && long(at + 4) === 1);
   if (pointer === undefined) return 'none';
@@ -66,7 +71,8 @@ function erasePngTexts(png: Uint8Array, text: string): GpsStatus {
       png.fill(0, at + 4, end).set(new TextEncoder().encode('frEe'), at + 4);
       location = 'found';
     }
-    if (end + 4 <= png.length && !text.startsWith('IDAT', at + 4)) view.setInt32(end, crc32(png.subarray(at + 4, end)));
+    if (end + 4 <= png.length && !text.startsWith('IDAT', at + 4))
+      view.setInt32(end, crc32(png.subarray(at + 4, end)));
     at = end + 4;
   }
   return location;
@@ -74,7 +80,9 @@ function erasePngTexts(png: Uint8Array, text: string): GpsStatus {
 
 export function eraseLocation(bytes: Uint8Array): GpsStatus {
   const text = new TextDecoder('latin1').decode(bytes); // One character per byte, so that indexes match.
-  const results = [...text.matchAll(kTiffHeader)].map(({ index }) => eraseExifLocation(bytes.subarray(index)));
+  const results = [...text.matchAll(kTiffHeader)].map(({ index }) =>
+    eraseExifLocation(bytes.subarray(index)),
+  );
   for (const { index, 0: property } of text.matchAll(kXmpProperty)) {
     bytes.fill(0x20, index, index + property.length);
     if (/itude|coordinates/iu.test(property)) results.push('found');

@@ -12,7 +12,10 @@ export interface Scaled {
 }
 
 // Scales the picture to cover the frame, centered and cropped.
-async function scale(picture: Blob, frameFor: (width: number, height: number) => readonly [number, number]): Promise<Scaled | undefined> {
+async function scale(
+  picture: Blob,
+  frameFor: (width: number, height: number) => readonly [number, number],
+): Promise<Scaled | undefined> {
   try {
     const bitmap = await createImageBitmap(picture);
     const { width, height } = bitmap;
@@ -24,7 +27,13 @@ async function scale(picture: Blob, frameFor: (width: number, height: number) =>
     graphics.fillStyle = '#fff'; // Otherwise transparent areas would turn black.
     graphics.fillRect(0, 0, frameWidth, frameHeight);
     graphics.imageSmoothingQuality = 'high';
-    graphics.drawImage(bitmap, (frameWidth - width * factor) / 2, (frameHeight - height * factor) / 2, width * factor, height * factor);
+    graphics.drawImage(
+      bitmap,
+      (frameWidth - width * factor) / 2,
+      (frameHeight - height * factor) / 2,
+      width * factor,
+      height * factor,
+    );
     bitmap.close();
     for (const quality of [0.85, 0.6, 0.3]) {
       const jpeg = await canvas.convertToBlob({ type: 'image/jpeg', quality });
@@ -36,9 +45,11 @@ async function scale(picture: Blob, frameFor: (width: number, height: number) =>
   return undefined;
 }
 
-export const previewOf = (picture: Blob): Promise<Scaled | undefined> => scale(picture, (width, height) => {
-  const factor = Math.min(1, kPreview_px / Math.max(width, height));
-  return [Math.ceil(width * factor), Math.ceil(height * factor)];
-});
+export const previewOf = (picture: Blob): Promise<Scaled | undefined> =>
+  scale(picture, (width, height) => {
+    const factor = Math.min(1, kPreview_px / Math.max(width, height));
+    return [Math.ceil(width * factor), Math.ceil(height * factor)];
+  });
 
-export const avatarOf = (picture: Blob): Promise<Scaled | undefined> => scale(picture, () => [kAvatar_px, kAvatar_px]);
+export const avatarOf = (picture: Blob): Promise<Scaled | undefined> =>
+  scale(picture, () => [kAvatar_px, kAvatar_px]);

@@ -1,9 +1,9 @@
 // Uploads one file from the outbox. The request id and the file id are saved before they are used, and the
 // cluster records how much it has received. So any tab can resume another tab's upload, and two tabs that
 // upload at once write to the same file.
-import { FileService } from '../../gen/parley/v1/api_pb';
 import type { Caller } from '../../api/caller';
 import { CallError } from '../../api/errors';
+import { FileService } from '../../gen/parley/v1/api_pb';
 import type { Attachment, OutboxFile } from '../storage/store';
 import type { ChunkUploader } from './chunk_uploader';
 
@@ -25,25 +25,40 @@ export function deleteUnsentFile(caller: Caller, fileId: bigint): void {
   caller.write(methods.deleteFile, (requestId) => ({ fileId, requestId })).catch(() => undefined);
 }
 
-async function write({ caller, uploader, attachment: { data, preview }, signal, onProgress }: Upload, fileId: bigint, from?: number): Promise<void> {
+async function write(
+  { caller, uploader, attachment: { data, preview }, signal, onProgress }: Upload,
+  fileId: bigint,
+  from?: number,
+): Promise<void> {
   let sent = from ?? Number((await caller.read(methods.getFile, { fileId }, { signal })).writtenBytes);
   onProgress(sent);
-  await uploader.write(fileId, data, sent, signal, (bytes) => { onProgress(sent += bytes); });
+  await uploader.write(fileId, data, sent, signal, (bytes) => {
+    onProgress((sent += bytes));
+  });
   if (preview) await uploader.writeChunk({ fileId, preview: true }, preview, signal);
 }
 
 export async function upload(job: Upload): Promise<void> {
-  const { caller, attachment: { facts }, signal } = job;
+  const {
+    caller,
+    attachment: { facts },
+    signal,
+  } = job;
   const file = await job.updateRecord((stored) => ({ requestId: caller.requestIds.make(), ...stored }));
   if (!file || file.isWritten || signal.aborted) return;
   const { requestId = '' } = file;
   // Leaves the record alone if another tab has restarted the upload with a new request id.
-  const updateRecord: Upload['updateRecord'] = (change) => job.updateRecord((stored) => (stored.requestId === requestId ? change(stored) : stored));
+  const updateRecord: Upload['updateRecord'] = (change) =>
+    job.updateRecord((stored) => (stored.requestId === requestId ? change(stored) : stored));
   let { id } = file;
   try {
     if (id === undefined) {
       // This call cannot be cancelled, because its response is the only way to learn which file to delete.
-      const { fileId } = await caller.read(methods.createFile, { ...facts, sizeBytes: BigInt(facts.sizeBytes), requestId });
+      const { fileId } = await caller.read(methods.createFile, {
+        ...facts,
+        sizeBytes: BigInt(facts.sizeBytes),
+        requestId,
+      });
       if (!(await updateRecord((stored) => ({ ...stored, id: fileId })))) {
         // The message has left the outbox. If the file is incomplete, it was cancelled and not sent by
         // another tab.
@@ -56,7 +71,12 @@ export async function upload(job: Upload): Promise<void> {
     await updateRecord((stored) => ({ ...stored, isWritten: true }));
   } catch (error) {
     // Forget the request id and the file id, because a retry with them would get the same refusal.
-    if (error instanceof CallError && error.kind === 'refused' && (id === undefined || error.reason === 'FILE_NOT_FOUND')) await updateRecord((stored) => (stored.id === id ? facts : stored));
+    if (
+      error instanceof CallError &&
+      error.kind === 'refused' &&
+      (id === undefined || error.reason === 'FILE_NOT_FOUND')
+    )
+      await updateRecord((stored) => (stored.id === id ? facts : stored));
     throw error;
   }
 }

@@ -11,7 +11,8 @@ export function forgetDrafts(keyValue: KeyValueStore, account: string): void {
 }
 
 // An account can be named like an inherited property, such as `constructor` or `__proto__`.
-const textOf = (all: Record<string, string>, peer: string): string => (Object.hasOwn(all, peer) ? (all[peer] ?? '') : '');
+const textOf = (all: Record<string, string>, peer: string): string =>
+  Object.hasOwn(all, peer) ? (all[peer] ?? '') : '';
 
 export class Drafts {
   private readonly name: string;
@@ -34,7 +35,9 @@ export class Drafts {
     const draft = this.open.get(peer) ?? signal(textOf(this.all(), peer));
     if (!this.open.has(peer)) {
       this.open.set(peer, draft);
-      effect(() => { this.save(peer, draft.value); });
+      effect(() => {
+        this.save(peer, draft.value);
+      });
     }
     return draft;
   }
@@ -48,7 +51,10 @@ export class Drafts {
     if (textOf(all, peer) === text) return;
     const others = Object.entries(all).filter(([name]) => name !== peer);
     const remaining = text === '' ? others : [...others, [peer, text] as const];
-    this.keyValue.set(this.name, remaining.length === 0 ? null : JSON.stringify(Object.fromEntries(remaining)));
+    this.keyValue.set(
+      this.name,
+      remaining.length === 0 ? null : JSON.stringify(Object.fromEntries(remaining)),
+    );
   }
 
   private all(): Record<string, string> {

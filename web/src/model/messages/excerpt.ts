@@ -4,8 +4,8 @@
 import { batch, signal, type Signal } from '@preact/signals';
 
 import type { ListMessagesResponse } from '../../gen/parley/v1/api_pb';
-import { MessageWindow } from './message_window';
 import { positionAsOf } from '../common/cluster_reader';
+import { MessageWindow } from './message_window';
 
 const kMessagesAroundTarget = 50;
 const kPageSize = 100;
@@ -32,23 +32,48 @@ export class Excerpt {
   // Opens the excerpt around message `id`. Does nothing if that message is not found.
   async open(id: bigint): Promise<void> {
     const startedIn = ++this.generation;
-    const [older, newer] = await Promise.all([this.context.page(id + 1n, true, kMessagesAroundTarget), this.context.page(id, false, kMessagesAroundTarget)]);
+    const [older, newer] = await Promise.all([
+      this.context.page(id + 1n, true, kMessagesAroundTarget),
+      this.context.page(id, false, kMessagesAroundTarget),
+    ]);
     if (older.messages[0]?.id !== id) return;
-    this.applyPages(startedIn, [older, newer], MessageWindow.of([...older.messages.reverse(), ...newer.messages], older.nextPageToken !== ''));
+    this.applyPages(
+      startedIn,
+      [older, newer],
+      MessageWindow.of([...older.messages.reverse(), ...newer.messages], older.nextPageToken !== ''),
+    );
   }
 
   async older(): Promise<void> {
     const [startedIn, before] = [this.generation, this.window.peek()];
-    if (!before?.needsOlderPage) { this.window.value = before?.older(); return; }
+    if (!before?.needsOlderPage) {
+      this.window.value = before?.older();
+      return;
+    }
     const page = await this.context.page(before.all[0]?.id ?? 0n, true, kPageSize);
-    this.applyPages(startedIn, [page], this.window.peek()?.withOlderPage(page.messages.reverse(), page.nextPageToken !== '').older());
+    this.applyPages(
+      startedIn,
+      [page],
+      this.window
+        .peek()
+        ?.withOlderPage(page.messages.reverse(), page.nextPageToken !== '')
+        .older(),
+    );
   }
 
   async newer(): Promise<void> {
     const [startedIn, before] = [this.generation, this.window.peek()];
-    if (!before || before.hasNewer) { this.window.value = before?.newer(); return; }
+    if (!before || before.hasNewer) {
+      this.window.value = before?.newer();
+      return;
+    }
     const page = await this.context.page(before.all.at(-1)?.id ?? 0n, false, kPageSize);
-    this.applyPages(startedIn, [page], this.window.peek()?.followedBy(page.messages).newer(), page.nextPageToken === '');
+    this.applyPages(
+      startedIn,
+      [page],
+      this.window.peek()?.followedBy(page.messages).newer(),
+      page.nextPageToken === '',
+    );
   }
 
   // Reloads the shown messages and drops the others. Called after events were missed.
@@ -57,10 +82,16 @@ export class Excerpt {
     const first = before?.shown[0];
     if (!before || !first) return;
     const page = await this.context.page(first.id - 1n, false, before.shown.length);
-    if (startedIn === this.generation) this.applyPages(++this.generation, [page], MessageWindow.of(page.messages, before.hasOlder));
+    if (startedIn === this.generation)
+      this.applyPages(++this.generation, [page], MessageWindow.of(page.messages, before.hasOlder));
   }
 
-  private applyPages(startedIn: number, pages: readonly ListMessagesResponse[], window: MessageWindow | undefined, isAtEnd = false): void {
+  private applyPages(
+    startedIn: number,
+    pages: readonly ListMessagesResponse[],
+    window: MessageWindow | undefined,
+    isAtEnd = false,
+  ): void {
     if (startedIn !== this.generation || !window) return;
     const { end, onRead, onMerged } = this.context;
     batch(() => {

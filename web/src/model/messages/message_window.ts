@@ -7,8 +7,8 @@
 import { create } from '@bufbuild/protobuf';
 
 import { MessageSchema, type Message } from '../../gen/parley/v1/api_pb';
-import { kMaxShownMessages } from '../contract/messages';
 import { newerCopy, withQuoteUpdated } from '../common/message_versions';
+import { kMaxShownMessages } from '../contract/messages';
 
 const kStep = 100; // The number of messages by which the shown range moves.
 const kShownBeforeTarget = 50; // The number of messages shown above the target of a jump.
@@ -77,7 +77,12 @@ export class MessageWindow {
   withOlderPage(page: readonly Message[], hasOlderPages: boolean): MessageWindow {
     const known = new Set(this.all.map((message) => message.id));
     const older = page.filter((message) => !known.has(message.id));
-    return new MessageWindow([...older, ...this.all], this.first + older.length, this.last + older.length, hasOlderPages);
+    return new MessageWindow(
+      [...older, ...this.all],
+      this.first + older.length,
+      this.last + older.length,
+      hasOlderPages,
+    );
   }
 
   with(message: Message): MessageWindow {
@@ -85,7 +90,12 @@ export class MessageWindow {
     if (this.all[at - 1]?.id === message.id) return this.withChanged(message);
     // The message is older than all loaded ones, so it will arrive with an older page.
     if (at === 0 && this.hasOlderPages) return this;
-    const more = new MessageWindow([...this.all.slice(0, at), message, ...this.all.slice(at)], this.first, this.last, this.hasOlderPages);
+    const more = new MessageWindow(
+      [...this.all.slice(0, at), message, ...this.all.slice(at)],
+      this.first,
+      this.last,
+      this.hasOlderPages,
+    );
     if (!this.hasNewer) return more.newest();
     return at < this.last ? more.endingAt(this.last + 1) : more;
   }
@@ -93,7 +103,12 @@ export class MessageWindow {
   // Appends `later`, which must overlap the loaded messages or follow them without a gap.
   followedBy(later: readonly Message[]): MessageWindow {
     const all = later[0] ? [...this.all.slice(0, countUpTo(this.all, later[0].id - 1n)), ...later] : this.all;
-    return new MessageWindow(all, Math.min(this.first, all.length), Math.min(this.last, all.length), this.hasOlderPages);
+    return new MessageWindow(
+      all,
+      Math.min(this.first, all.length),
+      Math.min(this.last, all.length),
+      this.hasOlderPages,
+    );
   }
 
   find(id: bigint): Message | undefined {
@@ -105,21 +120,33 @@ export class MessageWindow {
   withChanged(copy: Message): MessageWindow {
     const current = this.find(copy.id);
     const changed = current ? newerCopy(current, copy) : copy;
-    const all = this.all.map((message) => (message === current ? changed : withQuoteUpdated(message, changed)));
-    return all.every((message, at) => message === this.all[at]) ? this : new MessageWindow(all, this.first, this.last, this.hasOlderPages);
+    const all = this.all.map((message) =>
+      message === current ? changed : withQuoteUpdated(message, changed),
+    );
+    return all.every((message, at) => message === this.all[at])
+      ? this
+      : new MessageWindow(all, this.first, this.last, this.hasOlderPages);
   }
 
   without(ids: ReadonlySet<bigint>): MessageWindow {
-    const removedBefore = (end: number): number => this.all.slice(0, end).filter((message) => ids.has(message.id)).length;
+    const removedBefore = (end: number): number =>
+      this.all.slice(0, end).filter((message) => ids.has(message.id)).length;
     if (removedBefore(this.all.length) === 0) return this;
     const rest = this.all.filter((message) => !ids.has(message.id));
-    return new MessageWindow(rest, this.first - removedBefore(this.first), this.last - removedBefore(this.last), this.hasOlderPages);
+    return new MessageWindow(
+      rest,
+      this.first - removedBefore(this.first),
+      this.last - removedBefore(this.last),
+      this.hasOlderPages,
+    );
   }
 
   withRead(ids: ReadonlySet<bigint>): MessageWindow {
     const becomesRead = (message: Message): boolean => !message.read && ids.has(message.id);
     if (!this.all.some(becomesRead)) return this;
-    const all = this.all.map((message) => (becomesRead(message) ? create(MessageSchema, { ...message, read: true }) : message));
+    const all = this.all.map((message) =>
+      becomesRead(message) ? create(MessageSchema, { ...message, read: true }) : message,
+    );
     return new MessageWindow(all, this.first, this.last, this.hasOlderPages);
   }
 
@@ -128,7 +155,9 @@ export class MessageWindow {
   }
 
   private withRange(first: number, last: number): MessageWindow {
-    return first === this.first && last === this.last ? this : new MessageWindow(this.all, first, last, this.hasOlderPages);
+    return first === this.first && last === this.last
+      ? this
+      : new MessageWindow(this.all, first, last, this.hasOlderPages);
   }
 }
 

@@ -1,9 +1,9 @@
 // Converts committed messages and outbox entries into the form that the views display.
 import type { Message } from '../../gen/parley/v1/api_pb';
-import type { DeliveryStatus, ShownMessage } from '../contract/messages';
-import { namesOf, shownFile } from '../common/file_types';
-import { textOf } from '../outbox/outbox_states';
 import { dateOf, kMaxPosition } from '../common/cluster_reader';
+import { namesOf, shownFile } from '../common/file_types';
+import type { DeliveryStatus, ShownMessage } from '../contract/messages';
+import { textOf } from '../outbox/outbox_states';
 import { mentions } from '../rooms/room_unread_counts';
 import type { OutboxEntry, OutboxFile } from '../storage/store';
 
@@ -36,7 +36,10 @@ export class ShownMessages {
     const { details } = message;
     const mine = message.senderId === this.account;
     const at = dateOf(message.sentAt);
-    const files = details?.files.map(shownFile) ?? this.files?.get(message.requestId)?.map((file) => ({ id: 0n, ...file })) ?? [];
+    const files =
+      details?.files.map(shownFile) ??
+      this.files?.get(message.requestId)?.map((file) => ({ id: 0n, ...file })) ??
+      [];
     const shown: ShownMessage = {
       key,
       id: message.id,
@@ -44,7 +47,10 @@ export class ShownMessages {
       mine,
       senderId: message.senderId,
       body: message.body,
-      ...(files.length > 0 && { files, hasOnlyFiles: message.body === '' || message.body === namesOf(files) }),
+      ...(files.length > 0 && {
+        files,
+        hasOnlyFiles: message.body === '' || message.body === namesOf(files),
+      }),
       ...(at ? { at } : {}),
       ...(mine ? { status: message.read ? ('read' as const) : ('committed' as const) } : {}),
       unread,
@@ -55,7 +61,11 @@ export class ShownMessages {
         retracted: details.retracted,
         pinned: details.pinned,
         reactions: details.reactions,
-        mentions: { ids: details.mentionedIds, all: details.mentionsAll, me: mentions(message, this.account) },
+        mentions: {
+          ids: details.mentionedIds,
+          all: details.mentionsAll,
+          me: mentions(message, this.account),
+        },
       }),
     };
     this.cache.set(message, shown);
@@ -70,7 +80,10 @@ export class ShownMessages {
       mine: true,
       senderId: this.account,
       body: textOf(entry) ?? '',
-      ...(entry.files && { files: entry.files.map((file, index) => ({ ...file, id: 0n, outboxRef: { key: entry.key, index } })), hasOnlyFiles: entry.body === '' }),
+      ...(entry.files && {
+        files: entry.files.map((file, index) => ({ ...file, id: 0n, outboxRef: { key: entry.key, index } })),
+        hasOnlyFiles: entry.body === '',
+      }),
       replyTo: entry.replyTo,
       status,
       unread: false,

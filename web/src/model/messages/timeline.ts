@@ -4,26 +4,38 @@
 import { batch, computed, effect, signal, type Signal } from '@preact/signals';
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 
-import { AccountService, ListMessagesResponseSchema, MessageService, type Message, type WatchResponse } from '../../gen/parley/v1/api_pb';
 import type { Caller } from '../../api/caller';
 import { pause } from '../../api/caller';
 import { CallError } from '../../api/errors';
-import { kMaxShownMessages, type QuotedMessage, type ShownMessage, type Timeline, type UnseenMessages } from '../contract/messages';
-import type { Outcome } from '../contract/common';
-import { peerOf, type Conversations } from '../conversations/conversation_list';
-import { Excerpt } from './excerpt';
-import type { EventFeed } from '../connection/event_feed';
-import type { DraftTray } from '../files/draft_tray';
-import { MessageWindow } from './message_window';
-import { isRoom } from '../common/names';
-import type { Outbox } from '../outbox/outbox';
-import type { ReadMarks } from '../conversations/read_marks';
+import {
+  AccountService,
+  ListMessagesResponseSchema,
+  MessageService,
+  type Message,
+  type WatchResponse,
+} from '../../gen/parley/v1/api_pb';
 import { minPosition, kMaxPosition, positionAsOf, type ClusterReader } from '../common/cluster_reader';
+import { isRoom } from '../common/names';
 import { done, toFailure, toEmptyOutcome, errorMessage } from '../common/outcomes';
+import type { EventFeed } from '../connection/event_feed';
+import type { Outcome } from '../contract/common';
+import {
+  kMaxShownMessages,
+  type QuotedMessage,
+  type ShownMessage,
+  type Timeline,
+  type UnseenMessages,
+} from '../contract/messages';
+import { peerOf, type Conversations } from '../conversations/conversation_list';
+import type { ReadMarks } from '../conversations/read_marks';
+import type { DraftTray } from '../files/draft_tray';
+import type { Outbox } from '../outbox/outbox';
 import type { RoomList } from '../rooms/room_list';
 import type { RoomReadMarks } from '../rooms/room_read_marks';
-import { ShownMessages } from './shown_messages';
 import type { Attachment, OutboxEntry, Store } from '../storage/store';
+import { Excerpt } from './excerpt';
+import { MessageWindow } from './message_window';
+import { ShownMessages } from './shown_messages';
 
 const kPageSize = 50;
 const kMaxPageSize = 500;
@@ -61,7 +73,11 @@ export class ConversationTimeline implements Timeline {
   readonly peer;
   readonly peerGone = signal(false);
   readonly conversationId = signal<bigint | undefined>(undefined);
-  readonly key = computed(() => (this.conversationId.value === undefined ? `p${this.peer.value}` : `c${this.conversationId.value.toString()}`));
+  readonly key = computed(() =>
+    this.conversationId.value === undefined
+      ? `p${this.peer.value}`
+      : `c${this.conversationId.value.toString()}`,
+  );
   readonly loading = signal<'older' | 'newer' | 'first' | null>('first');
   readonly error = signal<string | null>(null);
   readonly firstUnreadKey = signal<string | null>(null);
@@ -104,12 +120,21 @@ export class ConversationTimeline implements Timeline {
     this.storageProblem = context.outbox.storageProblem;
     this.roomId = isRoom(peer.name) ? peer.conversationId : undefined;
     const readUpTo = computed(() => context.rooms.membership(this.roomId ?? 0n)?.readUpTo ?? kMaxPosition);
-    this.shown = new ShownMessages(context.account, context.outbox.keys, () => readUpTo.value, context.outbox.files);
+    this.shown = new ShownMessages(
+      context.account,
+      context.outbox.keys,
+      () => readUpTo.value,
+      context.outbox.files,
+    );
     this.excerpt = new Excerpt({
       end: this.window,
       page: (beyondId, newestFirst, pageSize) => this.page('', pageSize, beyondId, newestFirst),
-      onRead: (asOf) => { this.applyLaterEvents(asOf); },
-      onMerged: () => { this.olderToken = ''; },
+      onRead: (asOf) => {
+        this.applyLaterEvents(asOf);
+      },
+      onMerged: () => {
+        this.olderToken = '';
+      },
     });
     this.updatePeer(peer);
     // Follow the conversation's row in the list, which has the current name, and the id once a first message
@@ -118,7 +143,11 @@ export class ConversationTimeline implements Timeline {
       const id = this.conversationId.value;
       const rows = (this.roomId === undefined ? context.conversations : context.rooms).rows.value;
       const row = id === undefined ? undefined : rows.find((each) => each.id === id);
-      this.updatePeer(row ? { name: row.peer, ...(row.peerId === undefined ? {} : { id: row.peerId }) } : { name: this.peer.peek() });
+      this.updatePeer(
+        row
+          ? { name: row.peer, ...(row.peerId === undefined ? {} : { id: row.peerId }) }
+          : { name: this.peer.peek() },
+      );
       if (row?.peerGone) this.peerGone.value = true;
     });
     this.stopCaching = effect(() => {
@@ -126,7 +155,9 @@ export class ConversationTimeline implements Timeline {
       if (this.loading.peek() !== 'first' || all.length > 0) this.scheduleCacheWrite();
     });
     // When marking as read is switched on, the messages seen while it was off count as unseen again.
-    this.stopResettingSeen = effect(() => { if (this.context.readMarks.isEnabled.value) this.seenHere.value = new Set(); });
+    this.stopResettingSeen = effect(() => {
+      if (this.context.readMarks.isEnabled.value) this.seenHere.value = new Set();
+    });
     void this.refresh();
   }
 
@@ -174,7 +205,14 @@ export class ConversationTimeline implements Timeline {
     }
     this.change((window) => (window.find(id) ? window.around(id) : window));
     const isShown = this.messages.peek().some((message) => message.id === id);
-    return isShown ? done : { ok: false, unknown: false, reason: 'MESSAGE_NOT_FOUND', message: 'That message was deleted, or was sent before you joined.' };
+    return isShown
+      ? done
+      : {
+          ok: false,
+          unknown: false,
+          reason: 'MESSAGE_NOT_FOUND',
+          message: 'That message was deleted, or was sent before you joined.',
+        };
   }
 
   private async extendExcerpt(direction: 'older' | 'newer'): Promise<void> {
@@ -232,7 +270,8 @@ export class ConversationTimeline implements Timeline {
     const load = ++this.loads;
     const { all } = this.window.peek();
     // The first load ignores cached messages, which may be far from the end by now.
-    const wanted = (): bigint | undefined => (this.openedAt === undefined ? undefined : this.window.peek().all[0]?.id);
+    const wanted = (): bigint | undefined =>
+      this.openedAt === undefined ? undefined : this.window.peek().all[0]?.id;
     const unread = this.openedAt === undefined ? this.unreadCount : 0;
     let pageSize = Math.min(Math.max(unread + 10, all.length, kPageSize), kMaxPageSize);
     try {
@@ -248,7 +287,10 @@ export class ConversationTimeline implements Timeline {
         messages.push(...response.messages);
         token = response.nextPageToken;
         pageSize = kMaxPageSize;
-      } while (token !== '' && ((messages.at(-1)?.id ?? 0n) > (wanted() ?? kMaxPosition) || this.lacksUnread(messages, unread)));
+      } while (
+        token !== '' &&
+        ((messages.at(-1)?.id ?? 0n) > (wanted() ?? kMaxPosition) || this.lacksUnread(messages, unread))
+      );
       this.replace(messages.reverse(), token, asOf ?? 0n);
       await this.excerpt.reload();
       return true;
@@ -261,13 +303,20 @@ export class ConversationTimeline implements Timeline {
   // unread, so the first unread message is not a useful place to open.
   private get unreadCount(): number {
     const id = this.conversationId.peek() ?? 0n;
-    return this.context.readMarks.isEnabled.peek() ? (this.context.rooms.membership(id)?.unreadCount ?? this.context.unread().get(id) ?? 0) : 0;
+    return this.context.readMarks.isEnabled.peek()
+      ? (this.context.rooms.membership(id)?.unreadCount ?? this.context.unread().get(id) ?? 0)
+      : 0;
   }
 
   // Whether the first unread message may be older than `messages`, which are sorted newest first. It checks
   // the oldest received message too, because `count` may not have loaded yet.
   private lacksUnread(messages: readonly Message[], count: number): boolean {
-    if (this.openedAt !== undefined || !this.context.readMarks.isEnabled.peek() || messages.length >= kMaxLoadedOnOpen) return false;
+    if (
+      this.openedAt !== undefined ||
+      !this.context.readMarks.isEnabled.peek() ||
+      messages.length >= kMaxLoadedOnOpen
+    )
+      return false;
     const oldestReceived = messages.findLast((message) => message.senderId !== this.context.account);
     const found = messages.filter((message) => this.shown.isUnread(message)).length;
     return found < count || (oldestReceived !== undefined && this.shown.isUnread(oldestReceived));
@@ -297,13 +346,18 @@ export class ConversationTimeline implements Timeline {
     const load = ++this.loads;
     this.loading.value = 'older';
     try {
-      const response = await this.page(this.olderToken, kOlderPageSize, this.olderToken === '' ? this.window.peek().all[0]?.id : 0n);
+      const response = await this.page(
+        this.olderToken,
+        kOlderPageSize,
+        this.olderToken === '' ? this.window.peek().all[0]?.id : 0n,
+      );
       if (load !== this.loads || this.lifetime.signal.aborted) return;
       batch(() => {
         const older = response.messages.reverse();
         this.window.value = this.window.peek().withOlderPage(older, response.nextPageToken !== '');
         // The first load stopped before the first unread message, so move the "New messages" divider up.
-        const first = this.firstUnreadKey.peek() === null ? undefined : older.find((message) => this.isUnseen(message));
+        const first =
+          this.firstUnreadKey.peek() === null ? undefined : older.find((message) => this.isUnseen(message));
         if (first) this.firstUnreadKey.value = this.shown.keyOf(first);
         this.olderToken = response.nextPageToken;
         this.error.value = null;
@@ -322,7 +376,14 @@ export class ConversationTimeline implements Timeline {
   private page(pageToken: string, pageSize: number, beyondId = 0n, newestFirst = true) {
     const conversationId = this.conversationId.peek();
     const conversation = conversationId === undefined ? { peer: this.peer.peek() } : { conversationId };
-    return this.context.reader.read(MessageService.method.listMessages, (stale) => ({ ...conversation, newestFirst, beyondId, pageSize, pageToken, stale }));
+    return this.context.reader.read(MessageService.method.listMessages, (stale) => ({
+      ...conversation,
+      newestFirst,
+      beyondId,
+      pageSize,
+      pageToken,
+      stale,
+    }));
   }
 
   private loadFailed(error: unknown, load: number): boolean {
@@ -341,15 +402,22 @@ export class ConversationTimeline implements Timeline {
   private async findPeer(): Promise<void> {
     if (this.peerId.peek() !== undefined || this.conversationId.peek() !== undefined) return;
     const name = this.peer.peek();
-    const response = await this.context.reader.read(AccountService.method.getAccount, (stale) => ({ name, stale }));
+    const response = await this.context.reader.read(AccountService.method.getAccount, (stale) => ({
+      name,
+      stale,
+    }));
     if (response.account) this.updatePeer({ name: response.account.name, id: response.account.id });
   }
 
   private updatePeer(peer: Peer): void {
     batch(() => {
       this.peer.value = peer.name;
-      const known = { ...peer, ...(this.peerId.peek() === undefined ? {} : { id: this.peerId.peek() as bigint }) };
-      const row = this.conversationId.peek() === undefined ? this.context.conversations.find(known) : undefined;
+      const known = {
+        ...peer,
+        ...(this.peerId.peek() === undefined ? {} : { id: this.peerId.peek() as bigint }),
+      };
+      const row =
+        this.conversationId.peek() === undefined ? this.context.conversations.find(known) : undefined;
       this.peerId.value = peer.id ?? this.peerId.peek() ?? row?.peerId;
       this.conversationId.value = peer.conversationId ?? this.conversationId.peek() ?? row?.id;
     });
@@ -384,7 +452,9 @@ export class ConversationTimeline implements Timeline {
   private moveToFirstUnread(): void {
     if (this.openedAt !== undefined) return;
     const { all } = this.window.peek();
-    const first = this.context.readMarks.isEnabled.peek() ? all.find((message) => this.shown.isUnread(message)) : undefined;
+    const first = this.context.readMarks.isEnabled.peek()
+      ? all.find((message) => this.shown.isUnread(message))
+      : undefined;
     this.openedAt = all.at(-1)?.id ?? 0n;
     if (first) this.showFirstUnread(first);
   }
@@ -422,7 +492,8 @@ export class ConversationTimeline implements Timeline {
     this.applyEvent(event);
     // If no event was missed, the messages are now current up to this event. `asOf` keeps an older response
     // from rolling them back.
-    if (this.asOf !== undefined && event.position > this.asOf && this.context.feed.hasAllSince(this.asOf)) this.asOf = event.position;
+    if (this.asOf !== undefined && event.position > this.asOf && this.context.feed.hasAllSince(this.asOf))
+      this.asOf = event.position;
   }
 
   private applyEvent(event: WatchResponse): void {
@@ -432,7 +503,8 @@ export class ConversationTimeline implements Timeline {
         return;
       case 'messageChanged': {
         const { message } = event.event.value;
-        if (message && message.conversationId === this.conversationId.peek()) this.change((window) => window.withChanged(message));
+        if (message && message.conversationId === this.conversationId.peek())
+          this.change((window) => window.withChanged(message));
         return;
       }
       case 'read':
@@ -445,7 +517,11 @@ export class ConversationTimeline implements Timeline {
         if (event.event.value.accountId !== this.peerId.peek()) return;
         this.peerGone.value = true;
         // Messages sent to a deleted account are hidden from the sender too.
-        this.drop(this.loaded.filter((message) => message.senderId === this.context.account).map((message) => message.id));
+        this.drop(
+          this.loaded
+            .filter((message) => message.senderId === this.context.account)
+            .map((message) => message.id),
+        );
         return;
       default:
         return;
@@ -455,7 +531,12 @@ export class ConversationTimeline implements Timeline {
   // Adds a committed message, from an event or from the response to a send.
   addMessage(message: Message): void {
     const id = this.conversationId.peek();
-    if (id === undefined ? peerOf(message, this.context.account).id !== this.peerId.peek() : id !== message.conversationId) return;
+    if (
+      id === undefined
+        ? peerOf(message, this.context.account).id !== this.peerId.peek()
+        : id !== message.conversationId
+    )
+      return;
     const window = this.window.peek().with(message);
     if (window === this.window.peek()) return;
     batch(() => {
@@ -488,7 +569,9 @@ export class ConversationTimeline implements Timeline {
     const window = this.excerpt.window.value ?? this.window.value;
     const shown = window.shown.map((message) => this.shown.ofMessage(message));
     if (this.hasNewer.value) return shown;
-    const committed = new Set(window.all.slice(-kMaxShownMessages).map((message) => this.shown.keyOf(message)));
+    const committed = new Set(
+      window.all.slice(-kMaxShownMessages).map((message) => this.shown.keyOf(message)),
+    );
     const waiting = this.context.outbox.entries.value
       .filter((entry) => this.belongsHere(entry) && !committed.has(entry.key))
       .map((entry) => this.shown.ofEntry(entry));
@@ -503,16 +586,22 @@ export class ConversationTimeline implements Timeline {
 
   private countUnseen(): UnseenMessages {
     const { all, first, last } = this.window.value;
-    const count = (messages: readonly Message[]): number => messages.filter((message) => this.isUnseen(message)).length;
+    const count = (messages: readonly Message[]): number =>
+      messages.filter((message) => this.isUnseen(message)).length;
     if (this.excerpt.window.value) return { above: 0, shown: new Set(), below: count(all) };
-    const shown = all.slice(first, last).filter((message) => this.isUnseen(message)).map((message) => this.shown.keyOf(message));
+    const shown = all
+      .slice(first, last)
+      .filter((message) => this.isUnseen(message))
+      .map((message) => this.shown.keyOf(message));
     return { above: count(all.slice(0, first)), shown: new Set(shown), below: count(all.slice(last)) };
   }
 
   private belongsHere(entry: OutboxEntry): boolean {
     if (entry.roomId !== undefined) return entry.roomId === this.roomId?.toString();
     const id = this.peerId.value;
-    return entry.recipientId === undefined || id === undefined ? entry.recipient === this.peer.value && !this.peerGone.value : entry.recipientId === id.toString();
+    return entry.recipientId === undefined || id === undefined
+      ? entry.recipient === this.peer.value && !this.peerGone.value
+      : entry.recipientId === id.toString();
   }
 
   // ---- User actions ----
@@ -522,9 +611,16 @@ export class ConversationTimeline implements Timeline {
     if (body === '' && !hasFiles) return;
     this.draft.value = '';
     void this.jumpToNewest();
-    const extras = { ...(this.roomId !== undefined && { roomId: this.roomId.toString() }), ...(replyTo && { replyTo }) };
-    const add = (attachments?: readonly Attachment[]) => this.context.outbox.add(this.peer.peek(), this.peerId.peek(), body, extras, attachments);
-    if (hasFiles) void this.tray.submit(add).then((isSaved) => { if (!isSaved) this.draft.value = body + this.draft.peek(); });
+    const extras = {
+      ...(this.roomId !== undefined && { roomId: this.roomId.toString() }),
+      ...(replyTo && { replyTo }),
+    };
+    const add = (attachments?: readonly Attachment[]) =>
+      this.context.outbox.add(this.peer.peek(), this.peerId.peek(), body, extras, attachments);
+    if (hasFiles)
+      void this.tray.submit(add).then((isSaved) => {
+        if (!isSaved) this.draft.value = body + this.draft.peek();
+      });
     else void add();
   }
 
@@ -541,12 +637,18 @@ export class ConversationTimeline implements Timeline {
     // All batches must use this session, even if another account logs in meanwhile.
     const { token } = this.context.caller;
     for (const key of keys) await this.context.outbox.discard(key);
-    const ids = this.loaded.filter((message) => wanted.has(this.shown.keyOf(message))).map((message) => message.id);
+    const ids = this.loaded
+      .filter((message) => wanted.has(this.shown.keyOf(message)))
+      .map((message) => message.id);
     for (let at = 0; at < ids.length; at += kMaxIds) {
       const messageIds = ids.slice(at, at + kMaxIds);
       this.context.readMarks.forget(messageIds);
       try {
-        await this.context.caller.write(MessageService.method.deleteMessages, (requestId) => ({ messageIds, requestId }), { token });
+        await this.context.caller.write(
+          MessageService.method.deleteMessages,
+          (requestId) => ({ messageIds, requestId }),
+          { token },
+        );
       } catch (error) {
         // MESSAGES_NOT_FOUND means that another tab or device has already deleted them.
         if (!(error instanceof CallError) || error.reason !== 'MESSAGES_NOT_FOUND') {
@@ -564,15 +666,22 @@ export class ConversationTimeline implements Timeline {
     // all earlier unread messages as read.
     if (this.roomId !== undefined && this.openedAt === undefined) return;
     const wanted = new Set(ids);
-    const unread = this.loaded.filter((message) => wanted.has(message.id) && this.shown.isUnread(message)).map((message) => message.id);
-    if (unread.some((id) => !this.seenHere.peek().has(id))) this.seenHere.value = new Set([...this.seenHere.peek(), ...unread]);
+    const unread = this.loaded
+      .filter((message) => wanted.has(message.id) && this.shown.isUnread(message))
+      .map((message) => message.id);
+    if (unread.some((id) => !this.seenHere.peek().has(id)))
+      this.seenHere.value = new Set([...this.seenHere.peek(), ...unread]);
     if (this.roomId === undefined) this.context.readMarks.add(unread);
-    else if (this.context.readMarks.isEnabled.peek()) this.context.roomReadMarks.add(this.roomId, unread.at(-1) ?? 0n);
+    else if (this.context.readMarks.isEnabled.peek())
+      this.context.roomReadMarks.add(this.roomId, unread.at(-1) ?? 0n);
   }
 
   markAllSeen(): void {
     const { all } = this.window.peek();
-    const isAbove = this.roomId === undefined && this.olderToken !== '' && this.mayBeUnreadAbove(all, this.unreadCount - this.countUnread(all));
+    const isAbove =
+      this.roomId === undefined &&
+      this.olderToken !== '' &&
+      this.mayBeUnreadAbove(all, this.unreadCount - this.countUnread(all));
     const above = isAbove ? this.unreadAbove() : undefined;
     this.markSeen(all.filter((message) => this.isUnseen(message)).map((message) => message.id));
     if (above) void this.context.readMarks.addAll(above);
@@ -586,7 +695,10 @@ export class ConversationTimeline implements Timeline {
   // not yet accounted for.
   private mayBeUnreadAbove(messages: readonly Message[], left: number): boolean {
     const oldestReceived = messages.find((message) => message.senderId !== this.context.account);
-    return this.context.readMarks.isEnabled.peek() && (left > 0 || oldestReceived === undefined || this.shown.isUnread(oldestReceived));
+    return (
+      this.context.readMarks.isEnabled.peek() &&
+      (left > 0 || oldestReceived === undefined || this.shown.isUnread(oldestReceived))
+    );
   }
 
   // Returns a function that fetches the ids of the unread messages before the loaded ones, one page per call.

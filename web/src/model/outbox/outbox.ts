@@ -10,17 +10,24 @@
 import { computed, effect, signal, type ReadonlySignal } from '@preact/signals';
 import { toBinary } from '@bufbuild/protobuf';
 
-import { MessageSchema, MessageService, type Message } from '../../gen/parley/v1/api_pb';
 import { pause, type Caller } from '../../api/caller';
 import { isFinal, isRefused, isSessionEnd, type AttemptError } from '../../api/errors';
 import { WriteProgress } from '../../api/write_progress';
-import { ignoreDatabaseError } from '../storage/database';
-import { deleteUnsentFile } from '../files/resumable_upload';
-import { UploadScheduler } from './upload_scheduler';
-import { awaitsFiles, isStartedElsewhere, isSendable, applyStep } from './outbox_states';
+import { MessageSchema, MessageService, type Message } from '../../gen/parley/v1/api_pb';
 import { errorMessage } from '../common/outcomes';
-import { isInMemory, type Attachment, type Change, type OutboxEntry, type OutboxFile, type Store } from '../storage/store';
 import type { TabGroup } from '../connection/leader_tab_election';
+import { deleteUnsentFile } from '../files/resumable_upload';
+import { ignoreDatabaseError } from '../storage/database';
+import {
+  isInMemory,
+  type Attachment,
+  type Change,
+  type OutboxEntry,
+  type OutboxFile,
+  type Store,
+} from '../storage/store';
+import { awaitsFiles, isStartedElsewhere, isSendable, applyStep } from './outbox_states';
+import { UploadScheduler } from './upload_scheduler';
 
 const kFirstAttemptTimeout_ms = 2_500;
 const kMaxAttemptTimeout_ms = 10_000;
@@ -56,8 +63,10 @@ export class Outbox {
   // A warning for the user if the browser's storage is failing, or null.
   readonly storageProblem = computed(() => {
     const waiting = this.entries.value.filter((entry) => entry.state !== 'failed');
-    if (waiting.some(isInMemory)) return 'This browser could not save your message. Keep this tab open until the message has been sent.';
-    if (waiting.length > 0 && this.context.store.isFailing.value) return "Some messages can't be sent because this browser's storage isn't working. Parley keeps trying. Reloading the page may help.";
+    if (waiting.some(isInMemory))
+      return 'This browser could not save your message. Keep this tab open until the message has been sent.';
+    if (waiting.length > 0 && this.context.store.isFailing.value)
+      return "Some messages can't be sent because this browser's storage isn't working. Parley keeps trying. Reloading the page may help.";
     return null;
   });
   private readonly lifetime = new AbortController();
@@ -74,19 +83,31 @@ export class Outbox {
       if (message.begun) this.keys.set(message.begun.requestId, message.begun.key);
       void this.reload();
     });
-    context.tabs.onWake(() => { void this.reload(); });
+    context.tabs.onWake(() => {
+      void this.reload();
+    });
     this.stops = [
       // Reload on becoming the leader. The previous leader may have been suspended before it announced a
       // change.
-      effect(() => { if (context.tabs.isLeader.value) void this.reload(); }),
+      effect(() => {
+        if (context.tabs.isLeader.value) void this.reload();
+      }),
       effect(() => {
         if (this.entries.value.some((entry) => this.maySend(entry))) void this.sendAll();
       }),
-      effect(() => { this.uploads.schedule(this.entries.value.filter((entry) => this.maySend(entry))); }),
+      effect(() => {
+        this.uploads.schedule(this.entries.value.filter((entry) => this.maySend(entry)));
+      }),
       // While the store is failing, reload periodically. Each reload triggers the effects above.
       effect(() => {
-        const timer = context.store.isFailing.value ? setInterval(() => { void this.reload(); }, kRetryStore_ms) : undefined;
-        return () => { clearInterval(timer); };
+        const timer = context.store.isFailing.value
+          ? setInterval(() => {
+              void this.reload();
+            }, kRetryStore_ms)
+          : undefined;
+        return () => {
+          clearInterval(timer);
+        };
       }),
     ];
   }
@@ -101,13 +122,22 @@ export class Outbox {
     this.uploads.schedule([]);
   }
 
-  async add(recipient: string, recipientId: bigint | undefined, body: string, extras: Pick<OutboxEntry, 'roomId' | 'replyTo'> = {}, attachments?: readonly Attachment[]): Promise<void> {
+  async add(
+    recipient: string,
+    recipientId: bigint | undefined,
+    body: string,
+    extras: Pick<OutboxEntry, 'roomId' | 'replyTo'> = {},
+    attachments?: readonly Attachment[],
+  ): Promise<void> {
     const key = `o${crypto.getRandomValues(new Uint32Array(3)).join('-')}`;
     const { account, store } = this.context;
     const id = recipientId === undefined ? {} : { recipientId: recipientId.toString() };
     const files = attachments && { files: attachments.map(({ facts }) => facts) };
     this.adding += 1;
-    await store.add({ key, account, recipient, ...id, ...extras, ...files, body, state: 'queued' }, attachments);
+    await store.add(
+      { key, account, recipient, ...id, ...extras, ...files, body, state: 'queued' },
+      attachments,
+    );
     await this.changed();
     this.adding -= 1;
   }
@@ -121,7 +151,7 @@ export class Outbox {
   }
 
   async discard(key: string): Promise<void> {
-    const { before, after } = await this.change(key, (entry) => applyStep('discard', entry)) ?? {};
+    const { before, after } = (await this.change(key, (entry) => applyStep('discard', entry))) ?? {};
     // An entry that cannot be retried may have been sent after all, and its message would then need the
     // files.
     if (after || before?.canRetry === false) return;
@@ -134,7 +164,10 @@ export class Outbox {
     if (entry) await this.change(entry.key, () => undefined);
   }
 
-  private async change(key: string, change: (entry: OutboxEntry) => OutboxEntry | undefined): Promise<Change | undefined> {
+  private async change(
+    key: string,
+    change: (entry: OutboxEntry) => OutboxEntry | undefined,
+  ): Promise<Change | undefined> {
     const entry = this.entries.value.find((each) => each.key === key);
     if (!entry) return undefined;
     const result = await this.context.store.update(entry.sequence, change).catch(ignoreDatabaseError);
@@ -169,7 +202,11 @@ export class Outbox {
   }
 
   private maySend(entry: OutboxEntry): boolean {
-    return !this.lifetime.signal.aborted && this.context.mayTry.value && (this.context.tabs.isLeader.value || isInMemory(entry));
+    return (
+      !this.lifetime.signal.aborted &&
+      this.context.mayTry.value &&
+      (this.context.tabs.isLeader.value || isInMemory(entry))
+    );
   }
 
   private async sendAll(): Promise<void> {
@@ -178,7 +215,8 @@ export class Outbox {
     // A saved entry cannot be sent while the database fails, because its request id must be saved first.
     // Entries in memory may then overtake it.
     let isDatabaseUsable = true;
-    const isNext = (entry: OutboxEntry): boolean => this.maySend(entry) && isSendable(entry) && (isDatabaseUsable || isInMemory(entry));
+    const isNext = (entry: OutboxEntry): boolean =>
+      this.maySend(entry) && isSendable(entry) && (isDatabaseUsable || isInMemory(entry));
     try {
       for (;;) {
         // Read the store again, because another tab may have added or discarded entries.
@@ -234,14 +272,20 @@ export class Outbox {
   // Marks the entry as being sent, and returns its stored version. This runs right before each attempt,
   // because another tab may have started sending the entry or changed its request id. Returns undefined if
   // the entry is gone or no longer sendable.
-  private async claim(entry: OutboxEntry, ownIds: Set<string>, progress: WriteProgress): Promise<OutboxEntry | undefined> {
+  private async claim(
+    entry: OutboxEntry,
+    ownIds: Set<string>,
+    progress: WriteProgress,
+  ): Promise<OutboxEntry | undefined> {
     for (;;) {
       const newId = this.context.caller.requestIds.make();
       const ownStep = progress.isUnknown ? 'ask' : 'try';
       const { before, after } = await this.context.store.update(entry.sequence, (stored) => {
         if (awaitsFiles(stored)) return stored;
         const begun = applyStep(isStartedElsewhere(stored, ownIds) ? 'join' : ownStep, stored);
-        return begun && begun.state !== 'failed' && begun.requestId === undefined ? { ...begun, requestId: newId } : begun;
+        return begun && begun.state !== 'failed' && begun.requestId === undefined
+          ? { ...begun, requestId: newId }
+          : begun;
       });
       if (before && isStartedElsewhere(before, ownIds)) progress.isUnknown = true;
       if (after && after === before && isSendable(after)) return after;
@@ -283,11 +327,17 @@ export class Outbox {
 
   // Applies `step`, unless another tab has replaced the request id and so has newer information.
   private async saveStep(entry: OutboxEntry, step: 'lose' | 'give_back'): Promise<void> {
-    await this.context.store.update(entry.sequence, (stored) => (stored.requestId === entry.requestId ? applyStep(step, stored) : stored));
+    await this.context.store.update(entry.sequence, (stored) =>
+      stored.requestId === entry.requestId ? applyStep(step, stored) : stored,
+    );
     await this.changed();
   }
 
-  private async attempt(entry: OutboxEntry, attemptCount: number, tried: Set<string>): Promise<AttemptError | 'committed'> {
+  private async attempt(
+    entry: OutboxEntry,
+    attemptCount: number,
+    tried: Set<string>,
+  ): Promise<AttemptError | 'committed'> {
     const { caller } = this.context;
     if (tried.size >= caller.nodes.count) tried.clear();
     const node = caller.nodes.pick(tried);
@@ -300,7 +350,13 @@ export class Outbox {
       requestId: entry.requestId ?? '',
       recipientId: BigInt(entry.recipientId ?? 0),
     };
-    const attempt = await caller.callOnce(MessageService.method.sendMessage, request, node, timeout_ms, this.lifetime.signal);
+    const attempt = await caller.callOnce(
+      MessageService.method.sendMessage,
+      request,
+      node,
+      timeout_ms,
+      this.lifetime.signal,
+    );
     if (!attempt.ok) {
       tried.add(node);
       return attempt.error;
@@ -317,7 +373,9 @@ export class Outbox {
   private async uploadAgain(entry: OutboxEntry): Promise<void> {
     await this.context.store.update(entry.sequence, (stored) => {
       const { requestId, files = [], ...rest } = stored;
-      return requestId === entry.requestId ? { ...rest, state: 'queued', files: files.map((file) => ({ ...file, isWritten: false })) } : stored;
+      return requestId === entry.requestId
+        ? { ...rest, state: 'queued', files: files.map((file) => ({ ...file, isWritten: false })) }
+        : stored;
     });
     await this.changed();
   }
@@ -337,9 +395,14 @@ export class Outbox {
 
   private async backOff(attemptCount: number, error: AttemptError, entry: OutboxEntry): Promise<void> {
     const rounds = Math.floor((attemptCount + 1) / this.context.caller.nodes.count);
-    const maxPause_ms = error.info || rounds > 0 ? Math.min(kFirstPause_ms * 2 ** Math.min(attemptCount, 8), kMaxPause_ms) : 0;
+    const maxPause_ms =
+      error.info || rounds > 0 ? Math.min(kFirstPause_ms * 2 ** Math.min(attemptCount, 8), kMaxPause_ms) : 0;
     const timeUntilAccepted_ms = this.isAcceptedSoon(entry, error) ? this.timeUntilAccepted_ms(entry) : 0;
-    const pause_ms = Math.max(maxPause_ms * (0.5 + Math.random() / 2), error.info?.retryAfterMs ?? 0, timeUntilAccepted_ms);
+    const pause_ms = Math.max(
+      maxPause_ms * (0.5 + Math.random() / 2),
+      error.info?.retryAfterMs ?? 0,
+      timeUntilAccepted_ms,
+    );
     if (pause_ms > 0) await pause(pause_ms, this.lifetime.signal);
   }
 }

@@ -18,22 +18,64 @@ export type Step =
   | 'discard';
 
 export const kTransitions: Readonly<Record<State, Readonly<Record<Step, State | 'gone'>>>> = {
-  queued: { try: 'sending', ask: 'asking', join: 'asking', lose: 'asking', give_back: 'queued', renew: 'sending', fail: 'failed', retry: 'queued', discard: 'gone' },
-  sending: { try: 'sending', ask: 'sending', join: 'asking', lose: 'asking', give_back: 'queued', renew: 'sending', fail: 'failed', retry: 'sending', discard: 'sending' },
-  asking: { try: 'asking', ask: 'asking', join: 'asking', lose: 'asking', give_back: 'asking', renew: 'sending', fail: 'failed', retry: 'asking', discard: 'asking' },
-  failed: { try: 'failed', ask: 'failed', join: 'failed', lose: 'failed', give_back: 'failed', renew: 'sending', fail: 'failed', retry: 'queued', discard: 'gone' },
+  queued: {
+    try: 'sending',
+    ask: 'asking',
+    join: 'asking',
+    lose: 'asking',
+    give_back: 'queued',
+    renew: 'sending',
+    fail: 'failed',
+    retry: 'queued',
+    discard: 'gone',
+  },
+  sending: {
+    try: 'sending',
+    ask: 'sending',
+    join: 'asking',
+    lose: 'asking',
+    give_back: 'queued',
+    renew: 'sending',
+    fail: 'failed',
+    retry: 'sending',
+    discard: 'sending',
+  },
+  asking: {
+    try: 'asking',
+    ask: 'asking',
+    join: 'asking',
+    lose: 'asking',
+    give_back: 'asking',
+    renew: 'sending',
+    fail: 'failed',
+    retry: 'asking',
+    discard: 'asking',
+  },
+  failed: {
+    try: 'failed',
+    ask: 'failed',
+    join: 'failed',
+    lose: 'failed',
+    give_back: 'failed',
+    renew: 'sending',
+    fail: 'failed',
+    retry: 'queued',
+    discard: 'gone',
+  },
 };
 
 // `ownIds` holds the request ids with which this tab has started sending.
 export const isStartedElsewhere = (entry: OutboxEntry, ownIds: ReadonlySet<string>): boolean =>
   (entry.state === 'sending' || entry.state === 'asking') && !ownIds.has(entry.requestId ?? '');
 
-export const awaitsFiles = ({ state, files = [] }: OutboxEntry): boolean => state === 'queued' && files.some((file) => !file.isWritten);
+export const awaitsFiles = ({ state, files = [] }: OutboxEntry): boolean =>
+  state === 'queued' && files.some((file) => !file.isWritten);
 
 export const isSendable = (entry: OutboxEntry): boolean => entry.state !== 'failed' && !awaitsFiles(entry);
 
 // Returns the text that the recipients will see.
-export const textOf = (entry: OutboxEntry | undefined): string | undefined => entry && (entry.body || namesOf(entry.files));
+export const textOf = (entry: OutboxEntry | undefined): string | undefined =>
+  entry && (entry.body || namesOf(entry.files));
 
 // Returns the entry after `step`: the same object if nothing changes, or undefined if the entry is removed.
 export function applyStep(step: Step, entry: OutboxEntry): OutboxEntry | undefined {

@@ -4,20 +4,22 @@ import { signal } from '@preact/signals';
 
 import { pause, type Caller } from '../../api/caller';
 import { CallError, isSessionEnd } from '../../api/errors';
-import { DatabaseError, ignoreDatabaseError } from '../storage/database';
-import { awaitsFiles } from './outbox_states';
-import { errorMessage } from '../common/outcomes';
-import type { OutboxEntry, Store } from '../storage/store';
-import type { TabGroup } from '../connection/leader_tab_election';
 import { totalBytes } from '../common/file_types';
+import { errorMessage } from '../common/outcomes';
+import type { TabGroup } from '../connection/leader_tab_election';
 import { ChunkUploader } from '../files/chunk_uploader';
 import { upload } from '../files/resumable_upload';
+import { DatabaseError, ignoreDatabaseError } from '../storage/database';
+import type { OutboxEntry, Store } from '../storage/store';
+import { awaitsFiles } from './outbox_states';
 
 const kRetryDelay_ms = 500;
 const kProgressInterval_ms = 200;
 const kRestartReasons = ['FILE_NOT_FOUND', 'REQUEST_ID_AHEAD', 'REQUEST_ID_FORGOTTEN'];
 
-const isTemporary = (error: unknown): boolean => error instanceof CallError && (error.kind !== 'refused' || kRestartReasons.includes(error.reason) || isSessionEnd(error.attempt));
+const isTemporary = (error: unknown): boolean =>
+  error instanceof CallError &&
+  (error.kind !== 'refused' || kRestartReasons.includes(error.reason) || isSessionEnd(error.attempt));
 
 export class UploadScheduler {
   // Upload progress by entry key. It is updated in every tab.
@@ -30,12 +32,16 @@ export class UploadScheduler {
     private readonly onChanged: () => Promise<void>,
   ) {
     this.uploader = new ChunkUploader(context.caller);
-    context.tabs.listen((message) => { if (message.kind === 'upload') this.setProgress(message.key, message.sentBytes); });
+    context.tabs.listen((message) => {
+      if (message.kind === 'upload') this.setProgress(message.key, message.sentBytes);
+    });
   }
 
   // Starts the uploads that are due among `entries`, and stops all others.
   schedule(entries: readonly OutboxEntry[]): void {
-    const due = entries.filter(awaitsFiles).filter((entry, _at, all) => entry === all.find(({ recipient }) => recipient === entry.recipient));
+    const due = entries
+      .filter(awaitsFiles)
+      .filter((entry, _at, all) => entry === all.find(({ recipient }) => recipient === entry.recipient));
     for (const [key, stop] of this.running) if (!due.some((entry) => entry.key === key)) stop.abort();
     for (const entry of due) if (!this.running.has(entry.key)) void this.run(entry);
   }
@@ -46,7 +52,8 @@ export class UploadScheduler {
     try {
       await this.uploadAll(entry, stop.signal);
     } catch (error) {
-      if (stop.signal.aborted || error instanceof DatabaseError || isTemporary(error)) await pause(kRetryDelay_ms, stop.signal);
+      if (stop.signal.aborted || error instanceof DatabaseError || isTemporary(error))
+        await pause(kRetryDelay_ms, stop.signal);
       else await this.fail(entry, error).catch(ignoreDatabaseError);
     }
     this.running.delete(entry.key);
@@ -60,14 +67,24 @@ export class UploadScheduler {
     let reported_ms = 0;
     for (const [index, attachment] of attachments.entries()) {
       await upload({
-        caller, uploader: this.uploader, attachment, signal,
+        caller,
+        uploader: this.uploader,
+        attachment,
+        signal,
         updateRecord: async (change) => {
           const { after } = await store.update(sequence, (stored) =>
-            (awaitsFiles(stored) ? { ...stored, files: (stored.files ?? []).map((file, at) => (at === index ? change(file) : file)) } : stored));
+            awaitsFiles(stored)
+              ? {
+                  ...stored,
+                  files: (stored.files ?? []).map((file, at) => (at === index ? change(file) : file)),
+                }
+              : stored,
+          );
           return after?.files?.[index];
         },
         onProgress: (bytes) => {
-          if (bytes < attachment.data.size && Math.abs(Date.now() - reported_ms) < kProgressInterval_ms) return;
+          if (bytes < attachment.data.size && Math.abs(Date.now() - reported_ms) < kProgressInterval_ms)
+            return;
           reported_ms = Date.now();
           const sentBytes = totalBytes(files.slice(0, index)) + bytes;
           this.setProgress(key, sentBytes);
@@ -78,8 +95,13 @@ export class UploadScheduler {
   }
 
   private async fail({ sequence }: OutboxEntry, error: unknown): Promise<void> {
-    const failure = error instanceof CallError ? errorMessage(error) : "This file can no longer be read. Please attach it again.";
-    await this.context.store.update(sequence, (stored) => (awaitsFiles(stored) ? { ...stored, state: 'failed', failure, canRetry: true } : stored));
+    const failure =
+      error instanceof CallError
+        ? errorMessage(error)
+        : 'This file can no longer be read. Please attach it again.';
+    await this.context.store.update(sequence, (stored) =>
+      awaitsFiles(stored) ? { ...stored, state: 'failed', failure, canRetry: true } : stored,
+    );
   }
 
   private setProgress(key: string, sentBytes: number): void {

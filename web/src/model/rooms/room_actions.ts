@@ -1,35 +1,76 @@
 // Implements the `Rooms` interface: browsing, creating, joining and managing rooms.
 import { create } from '@bufbuild/protobuf';
 
-import { MemberChange, RoomSchema, RoomService } from '../../gen/parley/v1/api_pb';
 import type { Caller } from '../../api/caller';
+import { MemberChange, RoomSchema, RoomService } from '../../gen/parley/v1/api_pb';
 import { profileOf, type Profiles } from '../accounts/profiles_and_presence';
 import type { ClusterReader } from '../common/cluster_reader';
 import { toOutcome, toEmptyOutcome } from '../common/outcomes';
-import { roomOf, type RoomList } from './room_list';
 import type { Rooms } from '../contract/team';
+import { roomOf, type RoomList } from './room_list';
 
-const kChanges = { add: MemberChange.ADD, remove: MemberChange.REMOVE, make_owner: MemberChange.MAKE_OWNER, make_member: MemberChange.MAKE_MEMBER };
+const kChanges = {
+  add: MemberChange.ADD,
+  remove: MemberChange.REMOVE,
+  make_owner: MemberChange.MAKE_OWNER,
+  make_member: MemberChange.MAKE_MEMBER,
+};
 const rooms = RoomService.method;
 
-export function createRooms(caller: Caller, reader: ClusterReader, list: RoomList, profiles: Profiles, refresh: () => Promise<void>): Rooms {
+export function createRooms(
+  caller: Caller,
+  reader: ClusterReader,
+  list: RoomList,
+  profiles: Profiles,
+  refresh: () => Promise<void>,
+): Rooms {
   // Reload the room list before returning, because the view may open the room before its event arrives.
   const afterRefresh = <T>(response: T): Promise<T> => refresh().then(() => response);
   return {
     isLoaded: list.isLoaded,
     changes: list.changes,
     refresh,
-    browse: () => toOutcome(reader.readAllPages(rooms.listRooms, {}), (pages) => pages.flatMap((page) => page.rooms.map((room) => roomOf(room)))),
-    find: (name, roomId) => toOutcome(reader.read(rooms.getRoom, (stale) => (roomId ? { roomId, stale } : { name, stale })), ({ room }) => roomOf(room ?? create(RoomSchema))),
-    members: (roomId) => toOutcome(reader.readAllPages(rooms.listMembers, { roomId }), (pages) => pages.flatMap(({ members, asOf }) => {
-      profiles.recordAll(members.flatMap(({ profile }) => profile ?? []), asOf);
-      return members.flatMap(({ profile, owner }) => (profile && !profile.gone ? { ...profileOf(profile), owner } : []));
-    })),
-    create: (room) => toOutcome(caller.write(rooms.createRoom, (requestId) => ({ ...room, requestId })).then(afterRefresh), ({ roomId }) => roomId),
-    update: (roomId, change) => toEmptyOutcome(caller.write(rooms.updateRoom, (requestId) => ({ roomId, ...change, requestId }))),
-    join: (roomId) => toEmptyOutcome(caller.write(rooms.joinRoom, (requestId) => ({ roomId, requestId })).then(afterRefresh)),
+    browse: () =>
+      toOutcome(reader.readAllPages(rooms.listRooms, {}), (pages) =>
+        pages.flatMap((page) => page.rooms.map((room) => roomOf(room))),
+      ),
+    find: (name, roomId) =>
+      toOutcome(
+        reader.read(rooms.getRoom, (stale) => (roomId ? { roomId, stale } : { name, stale })),
+        ({ room }) => roomOf(room ?? create(RoomSchema)),
+      ),
+    members: (roomId) =>
+      toOutcome(reader.readAllPages(rooms.listMembers, { roomId }), (pages) =>
+        pages.flatMap(({ members, asOf }) => {
+          profiles.recordAll(
+            members.flatMap(({ profile }) => profile ?? []),
+            asOf,
+          );
+          return members.flatMap(({ profile, owner }) =>
+            profile && !profile.gone ? { ...profileOf(profile), owner } : [],
+          );
+        }),
+      ),
+    create: (room) =>
+      toOutcome(
+        caller.write(rooms.createRoom, (requestId) => ({ ...room, requestId })).then(afterRefresh),
+        ({ roomId }) => roomId,
+      ),
+    update: (roomId, change) =>
+      toEmptyOutcome(caller.write(rooms.updateRoom, (requestId) => ({ roomId, ...change, requestId }))),
+    join: (roomId) =>
+      toEmptyOutcome(caller.write(rooms.joinRoom, (requestId) => ({ roomId, requestId })).then(afterRefresh)),
     leave: (roomId) => toEmptyOutcome(caller.write(rooms.leaveRoom, (requestId) => ({ roomId, requestId }))),
-    mute: (roomId, muted) => toEmptyOutcome(caller.write(rooms.muteRoom, (requestId) => ({ roomId, muted, requestId }))),
-    changeMembers: (roomId, change, people) => toEmptyOutcome(caller.write(rooms.changeMembers, (requestId) => ({ roomId, change: kChanges[change], accountIds: [...people], requestId }))),
+    mute: (roomId, muted) =>
+      toEmptyOutcome(caller.write(rooms.muteRoom, (requestId) => ({ roomId, muted, requestId }))),
+    changeMembers: (roomId, change, people) =>
+      toEmptyOutcome(
+        caller.write(rooms.changeMembers, (requestId) => ({
+          roomId,
+          change: kChanges[change],
+          accountIds: [...people],
+          requestId,
+        })),
+      ),
   };
 }

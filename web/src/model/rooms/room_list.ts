@@ -3,16 +3,29 @@
 import { batch, computed, signal } from '@preact/signals';
 
 import * as api from '../../gen/parley/v1/api_pb';
-import type { ConversationRow } from '../contract/app';
-import { countWaiting, lastLine } from '../conversations/conversation_list';
-import type { EventFeed } from '../connection/event_feed';
-import { CachedList } from '../storage/cached_list';
-import { textOf } from '../outbox/outbox_states';
-import { dateOf, minPosition, kMaxPosition, positionAsOf, type LoadResult, type ClusterReader } from '../common/cluster_reader';
+import {
+  dateOf,
+  minPosition,
+  kMaxPosition,
+  positionAsOf,
+  type LoadResult,
+  type ClusterReader,
+} from '../common/cluster_reader';
 import { isBeforeUpgrade } from '../common/outcomes';
-import { applyRoomEvent, roomIdOf, newMembership, withReadPosition, type RoomMembership } from './room_unread_counts';
-import type { OutboxEntry, Store } from '../storage/store';
+import type { EventFeed } from '../connection/event_feed';
+import type { ConversationRow } from '../contract/app';
 import type { Room } from '../contract/team';
+import { countWaiting, lastLine } from '../conversations/conversation_list';
+import { textOf } from '../outbox/outbox_states';
+import { CachedList } from '../storage/cached_list';
+import type { OutboxEntry, Store } from '../storage/store';
+import {
+  applyRoomEvent,
+  roomIdOf,
+  newMembership,
+  withReadPosition,
+  type RoomMembership,
+} from './room_unread_counts';
 
 export interface RoomListContext {
   readonly reader: ClusterReader;
@@ -25,18 +38,35 @@ export interface RoomListContext {
 }
 
 export function roomOf(room: api.Room, seat = room.seat): Room {
-  return { ...room, owner: seat?.owner ?? false, muted: seat?.muted ?? false, mentions: seat?.mentionCount ?? 0 };
+  return {
+    ...room,
+    owner: seat?.owner ?? false,
+    muted: seat?.muted ?? false,
+    mentions: seat?.mentionCount ?? 0,
+  };
 }
 
 function membershipsOf(pages: readonly api.ListRoomsResponse[]): Map<bigint, RoomMembership> {
-  return new Map(pages.flatMap(({ rooms, asOf }) => rooms.flatMap((room) => (room.seat ? [[room.id, newMembership(room, room.seat, positionAsOf(asOf))] as const] : []))));
+  return new Map(
+    pages.flatMap(({ rooms, asOf }) =>
+      rooms.flatMap((room) =>
+        room.seat ? [[room.id, newMembership(room, room.seat, positionAsOf(asOf))] as const] : [],
+      ),
+    ),
+  );
 }
 
 export class RoomList {
   readonly isLoaded = signal(false);
   readonly changes = signal(0);
-  readonly rows = computed(() => [...this.memberships.value.values()].map((each) => this.buildRow(each)).sort((a, b) => a.peer.localeCompare(b.peer)));
-  readonly total = computed(() => this.rows.value.reduce((sum, row) => sum + Math.max(row.unread, row.room?.mentions ?? 0), 0));
+  readonly rows = computed(() =>
+    [...this.memberships.value.values()]
+      .map((each) => this.buildRow(each))
+      .sort((a, b) => a.peer.localeCompare(b.peer)),
+  );
+  readonly total = computed(() =>
+    this.rows.value.reduce((sum, row) => sum + Math.max(row.unread, row.room?.mentions ?? 0), 0),
+  );
   private readonly memberships = signal<ReadonlyMap<bigint, RoomMembership>>(new Map());
   private readonly cached;
   private asOf = 0n; // The position of the last response that was used.
@@ -45,8 +75,15 @@ export class RoomList {
 
   constructor(private readonly context: RoomListContext) {
     const rooms = () => [...this.memberships.peek().values()].map(({ room, seat }) => ({ ...room, seat }));
-    this.cached = new CachedList(context.store, `${context.account.toString()}.rooms`, api.ListRoomsResponseSchema, () => ({ rooms: rooms() }));
-    void this.cached.loadCached().then((cached) => { if (cached && this.shownLoad === 0) this.memberships.value = membershipsOf([cached]); });
+    this.cached = new CachedList(
+      context.store,
+      `${context.account.toString()}.rooms`,
+      api.ListRoomsResponseSchema,
+      () => ({ rooms: rooms() }),
+    );
+    void this.cached.loadCached().then((cached) => {
+      if (cached && this.shownLoad === 0) this.memberships.value = membershipsOf([cached]);
+    });
   }
 
   close(): void {
@@ -62,14 +99,20 @@ export class RoomList {
     const { reader, feed, account } = this.context;
     const load = ++this.loads;
     // Rooms cannot exist until every node has been upgraded. An event will announce the first one.
-    const pages = await reader.readAllPages(api.RoomService.method.listRooms, { joinedOnly: true }).catch((error: unknown) => {
-      if (isBeforeUpgrade(error)) return [];
-      throw error;
-    });
-    const position = pages.reduce((oldest, { asOf }) => minPosition(oldest, positionAsOf(asOf)), kMaxPosition);
+    const pages = await reader
+      .readAllPages(api.RoomService.method.listRooms, { joinedOnly: true })
+      .catch((error: unknown) => {
+        if (isBeforeUpgrade(error)) return [];
+        throw error;
+      });
+    const position = pages.reduce(
+      (oldest, { asOf }) => minPosition(oldest, positionAsOf(asOf)),
+      kMaxPosition,
+    );
     const memberships = membershipsOf(pages);
     let isComplete = feed.hasAllSince(position);
-    for (const event of feed.since(position)) if (applyRoomEvent(memberships, event, account)) isComplete = false;
+    for (const event of feed.since(position))
+      if (applyRoomEvent(memberships, event, account)) isComplete = false;
     batch(() => {
       this.isLoaded.value = true;
       // An incomplete response that is no newer than the current list would only roll the list back.
@@ -95,7 +138,11 @@ export class RoomList {
 
   private withLocalReadPosition(current: RoomMembership): api.Seat {
     const readUpTo = this.context.localReadPositions().get(current.room.id) ?? 0n;
-    return (readUpTo > current.seat.readUpTo ? withReadPosition(current, { readUpTo, muted: current.seat.muted }) : current).seat;
+    return (
+      readUpTo > current.seat.readUpTo
+        ? withReadPosition(current, { readUpTo, muted: current.seat.muted })
+        : current
+    ).seat;
   }
 
   private buildRow(current: RoomMembership): ConversationRow {

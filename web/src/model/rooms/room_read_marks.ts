@@ -2,8 +2,8 @@
 // first is sent promptly. Later ones are sent at most once every few seconds.
 import { signal, type ReadonlySignal } from '@preact/signals';
 
-import { RoomService } from '../../gen/parley/v1/api_pb';
 import { pause, type Caller } from '../../api/caller';
+import { RoomService } from '../../gen/parley/v1/api_pb';
 import { toEmptyOutcome } from '../common/outcomes';
 
 const kBatchDelay_ms = 250;
@@ -38,7 +38,11 @@ export class RoomReadMarks {
     while (sentUpTo < this.upTo(roomId) && !this.lifetime.aborted) {
       const upTo = this.upTo(roomId);
       if (this.mayWrite.peek()) {
-        const outcome = await toEmptyOutcome(this.caller.write(RoomService.method.markRoomRead, (requestId) => ({ roomId, upTo, requestId }), { signal: this.lifetime }));
+        const outcome = await toEmptyOutcome(
+          this.caller.write(RoomService.method.markRoomRead, (requestId) => ({ roomId, upTo, requestId }), {
+            signal: this.lifetime,
+          }),
+        );
         if (outcome.ok || kNotAMemberReasons.includes(outcome.reason)) sentUpTo = upTo;
       }
       await pause(kWriteInterval_ms, this.lifetime);

@@ -1,6 +1,13 @@
 // Pure functions that apply events to the user's membership of a room, including its unread and mention
 // counts.
-import { MemberChange, type Message, type Room, type Seat, type SeatChanged, type WatchResponse } from '../../gen/parley/v1/api_pb';
+import {
+  MemberChange,
+  type Message,
+  type Room,
+  type Seat,
+  type SeatChanged,
+  type WatchResponse,
+} from '../../gen/parley/v1/api_pb';
 import { quoteOf } from '../common/message_versions';
 
 const kMaxCount = 1_000; // Nodes stop counting at the same limit.
@@ -20,16 +27,24 @@ export function newMembership(room: Room, seat: Seat, asOf: bigint): RoomMembers
 }
 
 export function mentions({ details, senderId }: Message, account: bigint, countsAll = true): boolean {
-  return details !== undefined && senderId !== account && (details.mentionedIds.includes(account) || (countsAll && details.mentionsAll));
+  return (
+    details !== undefined &&
+    senderId !== account &&
+    (details.mentionedIds.includes(account) || (countsAll && details.mentionsAll))
+  );
 }
 
 export function roomIdOf({ event }: WatchResponse): bigint {
   switch (event.case) {
     case 'message':
-    case 'seatChanged': return event.value.roomId;
-    case 'messageChanged': return event.value.message?.roomId ?? 0n;
-    case 'roomChanged': return event.value.room?.id ?? 0n;
-    default: return 0n;
+    case 'seatChanged':
+      return event.value.roomId;
+    case 'messageChanged':
+      return event.value.message?.roomId ?? 0n;
+    case 'roomChanged':
+      return event.value.room?.id ?? 0n;
+    default:
+      return 0n;
   }
 }
 
@@ -43,15 +58,25 @@ function withMessage(before: RoomMembership, message: Message, account: bigint):
   return { ...before, seat, listed: [...before.listed, { id: message.id, isMention }] };
 }
 
-export function withReadPosition(before: RoomMembership, { readUpTo, muted }: Pick<SeatChanged, 'readUpTo' | 'muted'>): RoomMembership {
+export function withReadPosition(
+  before: RoomMembership,
+  { readUpTo, muted }: Pick<SeatChanged, 'readUpTo' | 'muted'>,
+): RoomMembership {
   const listed = before.listed.filter(({ id }) => id > readUpTo);
-  const counts = readUpTo >= before.listedAfter && { unreadCount: listed.length, mentionCount: listed.filter(({ isMention }) => isMention).length };
+  const counts = readUpTo >= before.listedAfter && {
+    unreadCount: listed.length,
+    mentionCount: listed.filter(({ isMention }) => isMention).length,
+  };
   return { ...before, listed, seat: { ...before.seat, readUpTo, muted, ...counts } };
 }
 
 // Applies an event to `memberships`. Returns true if its effect cannot be computed locally, so that the room
 // list must be reloaded.
-export function applyRoomEvent(memberships: Map<bigint, RoomMembership>, response: WatchResponse, account: bigint): boolean {
+export function applyRoomEvent(
+  memberships: Map<bigint, RoomMembership>,
+  response: WatchResponse,
+  account: bigint,
+): boolean {
   const { event, position } = response;
   const id = roomIdOf(response);
   const current = memberships.get(id);
@@ -69,7 +94,8 @@ export function applyRoomEvent(memberships: Map<bigint, RoomMembership>, respons
       return false;
     case 'messageChanged': {
       const { message } = event.value;
-      if (message && message.id === now.seat.lastMessage?.messageId) memberships.set(id, { ...now, seat: { ...now.seat, lastMessage: quoteOf(message) } });
+      if (message && message.id === now.seat.lastMessage?.messageId)
+        memberships.set(id, { ...now, seat: { ...now.seat, lastMessage: quoteOf(message) } });
       return false;
     }
     case 'seatChanged':

@@ -1,6 +1,13 @@
 // Caches a protobuf message in the store, so that the web app can start while no node is reachable. A burst
 // of changes results in a single write.
-import { create, fromBinary, toBinary, type DescMessage, type MessageInitShape, type MessageShape } from '@bufbuild/protobuf';
+import {
+  create,
+  fromBinary,
+  toBinary,
+  type DescMessage,
+  type MessageInitShape,
+  type MessageShape,
+} from '@bufbuild/protobuf';
 
 import type { Store } from './store';
 
@@ -18,11 +25,17 @@ export class CachedList<D extends DescMessage> {
   ) {}
 
   loadCached(): Promise<MessageShape<D> | undefined> {
-    return this.store.getCached(this.name).then((bytes) => bytes && fromBinary(this.schema, bytes)).catch(() => undefined);
+    return this.store
+      .getCached(this.name)
+      .then((bytes) => bytes && fromBinary(this.schema, bytes))
+      .catch(() => undefined);
   }
 
   changed(): void {
-    if (!this.isClosed) this.timer ??= setTimeout(() => { this.write(); }, kCacheDelay_ms);
+    if (!this.isClosed)
+      this.timer ??= setTimeout(() => {
+        this.write();
+      }, kCacheDelay_ms);
   }
 
   // Flushes a pending write and ignores later changes, so that a response that arrives after logout is not
@@ -35,6 +48,8 @@ export class CachedList<D extends DescMessage> {
   private write(): void {
     clearTimeout(this.timer);
     this.timer = undefined;
-    this.store.putCached(this.name, toBinary(this.schema, create(this.schema, this.content()))).catch(() => undefined);
+    this.store
+      .putCached(this.name, toBinary(this.schema, create(this.schema, this.content())))
+      .catch(() => undefined);
   }
 }

@@ -1,5 +1,5 @@
-// A connection to an IndexedDB database that reopens itself. Browsers close connections at any time: Safari does so in background
-// tabs, and every browser does when the site's data is cleared.
+// A connection to an IndexedDB database that reopens itself. Browsers close connections at any time: Safari
+// does so in background tabs, and every browser does when the site's data is cleared.
 
 export type DatabaseFactory = Pick<IDBFactory, 'open'>;
 
@@ -25,19 +25,34 @@ export class Database {
 
   // Runs `body` in one transaction. `body` returns a function, which is called after the commit to produce
   // the result. `body` may run twice, even if the first transaction was committed.
-  async transact<T>(stores: readonly string[], mode: IDBTransactionMode, body: (transaction: IDBTransaction) => () => T): Promise<T> {
+  async transact<T>(
+    stores: readonly string[],
+    mode: IDBTransactionMode,
+    body: (transaction: IDBTransaction) => () => T,
+  ): Promise<T> {
     const attempt = async (): Promise<T> => {
-      const connection = this.connection ??= this.connect();
+      const connection = (this.connection ??= this.connect());
       const database = await connection;
       const ended = new AbortController();
       try {
         return await new Promise<T>((resolve, reject) => {
           const transaction = database.transaction([...stores], mode, { durability: 'strict' });
           const result = body(transaction);
-          transaction.oncomplete = () => { resolve(result()); };
-          transaction.onabort = () => { reject(transaction.error ?? new Error('the transaction was aborted')); };
-          // Chromium fires neither event for a transaction that is committing when the browser closes its connection.
-          database.addEventListener('close', () => { reject(new Error('the connection was closed')); }, { signal: ended.signal });
+          transaction.oncomplete = () => {
+            resolve(result());
+          };
+          transaction.onabort = () => {
+            reject(transaction.error ?? new Error('the transaction was aborted'));
+          };
+          // Chromium fires neither event for a transaction that is committing when the browser closes its
+          // connection.
+          database.addEventListener(
+            'close',
+            () => {
+              reject(new Error('the connection was closed'));
+            },
+            { signal: ended.signal },
+          );
         });
       } catch (error) {
         if (this.connection === connection) this.connection = undefined;
@@ -47,28 +62,49 @@ export class Database {
         ended.abort();
       }
     };
-    return attempt().catch(attempt).catch((cause: unknown) => { throw new DatabaseError('IndexedDB failed', { cause }); });
+    return attempt()
+      .catch(attempt)
+      .catch((cause: unknown) => {
+        throw new DatabaseError('IndexedDB failed', { cause });
+      });
   }
 
   // If opening times out, later operations fail immediately until the browser completes the request.
   private connect(): Promise<IDBDatabase> {
     const opened = new Promise<IDBDatabase>((resolve, reject) => {
       const opening = this.open();
-      opening.onupgradeneeded = () => { this.createSchema(opening.result); };
-      opening.onsuccess = () => { resolve(opening.result); };
-      opening.onerror = () => { reject(opening.error ?? new Error('the database cannot be opened')); };
+      opening.onupgradeneeded = () => {
+        this.createSchema(opening.result);
+      };
+      opening.onsuccess = () => {
+        resolve(opening.result);
+      };
+      opening.onerror = () => {
+        reject(opening.error ?? new Error('the database cannot be opened'));
+      };
     });
     return new Promise((resolve, reject) => {
-      const timer = setTimeout(() => { reject(new Error('the database did not open in time')); }, kOpenTimeout_ms);
-      opened.then((database) => {
-        // An open connection would block a tab that deletes or upgrades the database.
-        database.onversionchange = () => { database.close(); };
-        this.connection = opened;
-        resolve(database);
-      }, (cause: unknown) => {
-        this.connection = undefined;
-        reject(new Error('the database cannot be opened', { cause }));
-      }).finally(() => { clearTimeout(timer); });
+      const timer = setTimeout(() => {
+        reject(new Error('the database did not open in time'));
+      }, kOpenTimeout_ms);
+      opened
+        .then(
+          (database) => {
+            // An open connection would block a tab that deletes or upgrades the database.
+            database.onversionchange = () => {
+              database.close();
+            };
+            this.connection = opened;
+            resolve(database);
+          },
+          (cause: unknown) => {
+            this.connection = undefined;
+            reject(new Error('the database cannot be opened', { cause }));
+          },
+        )
+        .finally(() => {
+          clearTimeout(timer);
+        });
     });
   }
 }

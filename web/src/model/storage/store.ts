@@ -5,9 +5,9 @@
 // not change.
 import { computed, signal, type ReadonlySignal } from '@preact/signals';
 
+import type { FileMetadata } from '../contract/files';
 import type { QuotedMessage } from '../contract/messages';
 import { Database, type DatabaseFactory } from './database';
-import type { FileMetadata } from '../contract/files';
 
 // A file's content. It is stored separately from its outbox entry, which is rewritten at every step. Both are
 // added in one transaction, and deleted in one.
@@ -79,15 +79,17 @@ const attachmentsKey = (key: string): string => `files.${key}`;
 
 export function openStore(factory: DatabaseFactory | undefined): Promise<Store> {
   if (!factory) return Promise.resolve(new MemoryStore());
-  return Promise.resolve(new FallbackStore(new DatabaseStore(new Database(() => factory.open(kDatabase, kVersion), createSchema))));
+  return Promise.resolve(
+    new FallbackStore(new DatabaseStore(new Database(() => factory.open(kDatabase, kVersion), createSchema))),
+  );
 }
 
 function createSchema(database: IDBDatabase): void {
   const outbox = database.createObjectStore('outbox', { keyPath: 'sequence', autoIncrement: true });
   outbox.createIndex('account', 'account');
   database.createObjectStore('kept');
-  // A tab may still be sending an entry of a database that was just cleared. Its sequence number must not be given to a new entry,
-  // so the numbers start at the current time.
+  // A tab may still be sending an entry of a database that was just cleared. Its sequence number must not be
+  // given to a new entry, so the numbers start at the current time.
   const sequence = Date.now();
   outbox.add({ sequence });
   outbox.delete(sequence);
@@ -105,20 +107,29 @@ class DatabaseStore {
       // This may be a retry of a transaction that committed just before its connection closed. If so, keep
       // the earlier copy and delete the new one.
       const reading = store.index('account').getAll(account) as IDBRequest<OutboxEntry[]>;
-      const first = (): number => reading.result.find(({ key }) => key === entry.key)?.sequence ?? Number(adding.result);
-      reading.onsuccess = () => { if (first() !== adding.result) store.delete(adding.result); };
+      const first = (): number =>
+        reading.result.find(({ key }) => key === entry.key)?.sequence ?? Number(adding.result);
+      reading.onsuccess = () => {
+        if (first() !== adding.result) store.delete(adding.result);
+      };
       return () => ({ ...entry, sequence: first() });
     });
   }
 
   async attachments(key: string): Promise<readonly Attachment[]> {
-    return await this.run<Attachment[] | undefined>('kept', 'readonly', (store) => store.get(attachmentsKey(key))) ?? [];
+    return (
+      (await this.run<Attachment[] | undefined>('kept', 'readonly', (store) =>
+        store.get(attachmentsKey(key)),
+      )) ?? []
+    );
   }
 
   async list(account: string): Promise<OutboxEntry[]> {
     // No other account id falls in this range, because + sorts before the digits.
     const both = IDBKeyRange.bound(account, accountKeyForFiles(account));
-    const entries = await this.run<OutboxEntry[]>('outbox', 'readonly', (store) => store.index('account').getAll(both));
+    const entries = await this.run<OutboxEntry[]>('outbox', 'readonly', (store) =>
+      store.index('account').getAll(both),
+    );
     return entries.sort((a, b) => a.sequence - b.sequence);
   }
 
@@ -131,7 +142,8 @@ class DatabaseStore {
       reading.onsuccess = () => {
         if (!reading.result) return;
         result = change(reading.result);
-        if (!result && reading.result.files) transaction.objectStore('kept').delete(attachmentsKey(reading.result.key));
+        if (!result && reading.result.files)
+          transaction.objectStore('kept').delete(attachmentsKey(reading.result.key));
         if (!result) store.delete(sequence);
         else if (result !== reading.result) store.put(result);
       };
@@ -152,7 +164,11 @@ class DatabaseStore {
     await this.run('kept', 'readwrite', (store) => store.delete(range));
   }
 
-  private run<T>(name: string, mode: IDBTransactionMode, act: (store: IDBObjectStore) => IDBRequest): Promise<T> {
+  private run<T>(
+    name: string,
+    mode: IDBTransactionMode,
+    act: (store: IDBObjectStore) => IDBRequest,
+  ): Promise<T> {
     return this.database.transact([name], mode, (transaction) => {
       const request = act(transaction.objectStore(name));
       return () => request.result as T;
@@ -160,8 +176,9 @@ class DatabaseStore {
   }
 }
 
-// Saves entries in the database where possible, and otherwise in memory: the database may be unavailable or full, and a private
-// window of WebKit stores no Blobs. A saved entry never moves to memory, because another tab could then send it a second time.
+// Saves entries in the database where possible, and otherwise in memory: the database may be unavailable or
+// full, and a private window of WebKit stores no Blobs. A saved entry never moves to memory, because another
+// tab could then send it a second time.
 class FallbackStore implements Store {
   readonly isShared = true;
   readonly isFailing = computed(() => this.listFailed.value || this.entryFailed.value);
@@ -176,7 +193,9 @@ class FallbackStore implements Store {
   async add(entry: NewEntry, attachments?: readonly Attachment[]): Promise<OutboxEntry> {
     // Saved entries are sent before those in memory. To keep the order, a text goes to memory if an earlier
     // text is there, and likewise for messages with files.
-    const mustFollow = (await this.memory.list(entry.account)).some(({ state, files }) => state !== 'failed' && !files === !entry.files);
+    const mustFollow = (await this.memory.list(entry.account)).some(
+      ({ state, files }) => state !== 'failed' && !files === !entry.files,
+    );
     const added = mustFollow ? undefined : await this.saved.add(entry, attachments).catch(() => undefined);
     return added ?? this.memory.add(entry, attachments);
   }
@@ -191,7 +210,7 @@ class FallbackStore implements Store {
     this.listFailed.value = !listed;
     if (listed) this.lastListed.set(account, listed);
     if (listed?.length === 0) this.entryFailed.value = false;
-    return [...this.lastListed.get(account) ?? [], ...await this.memory.list(account)];
+    return [...(this.lastListed.get(account) ?? []), ...(await this.memory.list(account))];
   }
 
   async update(sequence: number, change: (entry: OutboxEntry) => OutboxEntry | undefined): Promise<Change> {

@@ -2,16 +2,20 @@
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { Link, Registration } from '../../model/contract/accounts';
 import type { Outcome } from '../../model/contract/common';
-import { useQuery } from '../state/query_hooks';
-import { ErrorNotice } from '../controls/form_controls';
 import { Dialog } from '../controls/dialog';
-import { Field } from '../controls/text_field';
+import { ErrorNotice } from '../controls/form_controls';
 import { Logo } from '../controls/icons';
-import { kNameRule, kPasswordRule, normalizeName, nameProblem, passwordProblem } from './account_validation';
+import { Field } from '../controls/text_field';
+import { useQuery } from '../state/query_hooks';
 import type { AccountLink } from '../state/routes';
 import { useView } from '../state/view_state';
+import { kNameRule, kPasswordRule, normalizeName, nameProblem, passwordProblem } from './account_validation';
 
-interface Problems { readonly name?: string; readonly password?: string; readonly form?: string }
+interface Problems {
+  readonly name?: string;
+  readonly password?: string;
+  readonly form?: string;
+}
 
 function problemsOf(outcome: Extract<Outcome, { ok: false }>): Problems {
   if (outcome.reason === 'ALREADY_EXISTS' || outcome.field === 'name') return { name: outcome.message };
@@ -19,7 +23,10 @@ function problemsOf(outcome: Extract<Outcome, { ok: false }>): Problems {
   return { form: outcome.message };
 }
 
-interface Credentials { readonly name: string; readonly password: string }
+interface Credentials {
+  readonly name: string;
+  readonly password: string;
+}
 
 const kForms = {
   log_in: { title: 'Log in', action: 'Log in', busyLabel: 'Logging in…' },
@@ -41,7 +48,10 @@ function LoginForm({ mode, intro, typed, change, onSubmit }: LoginFormProps) {
   const { name, password } = typed;
   const form = useRef<HTMLFormElement>(null);
   // Do not take the focus on a phone, where the keyboard would cover half of the page.
-  useEffect(() => { if (matchMedia('(hover: hover)').matches) form.current?.querySelector<HTMLElement>('input:not([hidden])')?.focus(); }, []);
+  useEffect(() => {
+    if (matchMedia('(hover: hover)').matches)
+      form.current?.querySelector<HTMLElement>('input:not([hidden])')?.focus();
+  }, []);
   const [problems, setProblems] = useState<Problems>({});
   const [busy, setBusy] = useState(false);
   const [attempts, setAttempts] = useState(0);
@@ -49,7 +59,10 @@ function LoginForm({ mode, intro, typed, change, onSubmit }: LoginFormProps) {
   const validate = (): Problems => {
     const nameError = nameProblem(name);
     const passwordError = isNew ? passwordProblem(password) : password === '' ? 'Enter your password.' : null;
-    return { ...(nameError !== null && { name: nameError }), ...(passwordError !== null && { password: passwordError }) };
+    return {
+      ...(nameError !== null && { name: nameError }),
+      ...(passwordError !== null && { password: passwordError }),
+    };
   };
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
@@ -66,46 +79,130 @@ function LoginForm({ mode, intro, typed, change, onSubmit }: LoginFormProps) {
     setAttempts((count) => count + 1);
   };
   return (
-    <form ref={form} onSubmit={(event) => { void submit(event); }} noValidate>
+    <form
+      ref={form}
+      onSubmit={(event) => {
+        void submit(event);
+      }}
+      noValidate
+    >
       <h1>{title}</h1>
       {intro !== undefined && <p>{intro}</p>}
       <ErrorNotice text={problems.form} />
-      {mode === 'reset' ? <input hidden readOnly name="username" autocomplete="username" value={name} /> /* For password managers. */ : (
-        <Field label="Name" name="username" value={name} autocomplete="username" error={problems.name} {...(isNew && { hint: kNameRule })}
-          focusRequest={problems.name !== undefined ? attempts : 0} change={(value) => { change({ name: value }); setProblems({}); }} />
+      {mode === 'reset' ? (
+        <input
+          hidden
+          readOnly
+          name="username"
+          autocomplete="username"
+          value={name}
+        /> /* For password managers. */
+      ) : (
+        <Field
+          label="Name"
+          name="username"
+          value={name}
+          autocomplete="username"
+          error={problems.name}
+          {...(isNew && { hint: kNameRule })}
+          focusRequest={problems.name !== undefined ? attempts : 0}
+          change={(value) => {
+            change({ name: value });
+            setProblems({});
+          }}
+        />
       )}
-      <Field label={mode === 'reset' ? 'New password' : 'Password'} name="password" type="password" value={password} autocomplete={isNew ? 'new-password' : 'current-password'} error={problems.password}
-        {...(isNew && { hint: kPasswordRule })} focusRequest={problems.name === undefined && problems.password !== undefined ? attempts : 0}
-        change={(value) => { change({ password: value }); setProblems({}); }} />
-      <button type="submit" class="button button-main" disabled={busy}>{busy ? busyLabel : action}</button>
+      <Field
+        label={mode === 'reset' ? 'New password' : 'Password'}
+        name="password"
+        type="password"
+        value={password}
+        autocomplete={isNew ? 'new-password' : 'current-password'}
+        error={problems.password}
+        {...(isNew && { hint: kPasswordRule })}
+        focusRequest={problems.name === undefined && problems.password !== undefined ? attempts : 0}
+        change={(value) => {
+          change({ password: value });
+          setProblems({});
+        }}
+      />
+      <button type="submit" class="button button-main" disabled={busy}>
+        {busy ? busyLabel : action}
+      </button>
     </form>
   );
 }
 
 // Illustrates what "sent" means: three of five nodes have stored the message.
 function QuorumFigure() {
-  const nodes = [{ x: 150, y: 40 }, { x: 262, y: 60 }, { x: 358, y: 112 }, { x: 262, y: 164 }, { x: 150, y: 184 }];
+  const nodes = [
+    { x: 150, y: 40 },
+    { x: 262, y: 60 },
+    { x: 358, y: 112 },
+    { x: 262, y: 164 },
+    { x: 150, y: 184 },
+  ];
   return (
-    <svg class="login-figure" viewBox="0 0 400 224" role="img" aria-label="A message is sent to five servers. Two are down, but three have stored it, so it is safe.">
-      {nodes.map((node, index) => <path key={index} class={index < 3 ? 'wire wire-stored' : 'wire'} stroke-dasharray={index < 3 ? 'none' : '3 5'} d={`M34 112 ${String(node.x)} ${String(node.y)}`} />)}
+    <svg
+      class="login-figure"
+      viewBox="0 0 400 224"
+      role="img"
+      aria-label="A message is sent to five servers. Two are down, but three have stored it, so it is safe."
+    >
+      {nodes.map((node, index) => (
+        <path
+          key={index}
+          class={index < 3 ? 'wire wire-stored' : 'wire'}
+          stroke-dasharray={index < 3 ? 'none' : '3 5'}
+          d={`M34 112 ${String(node.x)} ${String(node.y)}`}
+        />
+      ))}
       <circle cx="34" cy="112" r="7" fill="#e9eefa" />
       {nodes.map((node, index) => (
         <g key={index}>
-          <circle class={index < 3 ? 'ring-stored' : 'ring'} cx={node.x} cy={node.y} r="15" stroke-dasharray={index < 3 ? 'none' : '3 4'} />
-          {index < 3 && <path class="tick" d={`m${String(node.x - 5)} ${String(node.y + 0.5)} 3.5 3.5 6.5-7.5`} />}
+          <circle
+            class={index < 3 ? 'ring-stored' : 'ring'}
+            cx={node.x}
+            cy={node.y}
+            r="15"
+            stroke-dasharray={index < 3 ? 'none' : '3 4'}
+          />
+          {index < 3 && (
+            <path class="tick" d={`m${String(node.x - 5)} ${String(node.y + 0.5)} 3.5 3.5 6.5-7.5`} />
+          )}
         </g>
       ))}
     </svg>
   );
 }
 
-const kRegistrationHints: Partial<Record<Registration, string>> = { invitation: 'Ask an admin for an invitation link.', closed: "This chat isn't accepting new accounts." };
+const kRegistrationHints: Partial<Record<Registration, string>> = {
+  invitation: 'Ask an admin for an invitation link.',
+  closed: "This chat isn't accepting new accounts.",
+};
 
-function FormLink({ before, click, children }: { readonly before?: string; readonly click: () => void; readonly children: string }) {
-  return <p class="login-hint">{before} <button type="button" class="text-button" onClick={click}>{children}</button></p>;
+function FormLink({
+  before,
+  click,
+  children,
+}: {
+  readonly before?: string;
+  readonly click: () => void;
+  readonly children: string;
+}) {
+  return (
+    <p class="login-hint">
+      {before}{' '}
+      <button type="button" class="text-button" onClick={click}>
+        {children}
+      </button>
+    </p>
+  );
 }
 
-interface FormProps extends Pick<LoginFormProps, 'typed' | 'change'> { readonly registration: Registration }
+interface FormProps extends Pick<LoginFormProps, 'typed' | 'change'> {
+  readonly registration: Registration;
+}
 
 function LoginOrRegister({ registration, ...form }: FormProps) {
   const { app } = useView();
@@ -115,12 +212,46 @@ function LoginOrRegister({ registration, ...form }: FormProps) {
   const mode = creating ? 'create' : 'log_in';
   return (
     <>
-      <LoginForm key={mode} mode={mode} intro={creating ? registrationHint : undefined} {...form} onSubmit={(name, password) => (creating ? app.register(name, password) : app.logIn(name, password))} />
-      {creating ? <FormLink before="Have an account?" click={() => { setCreating(false); }}>Log in</FormLink> : (
+      <LoginForm
+        key={mode}
+        mode={mode}
+        intro={creating ? registrationHint : undefined}
+        {...form}
+        onSubmit={(name, password) => (creating ? app.register(name, password) : app.logIn(name, password))}
+      />
+      {creating ? (
+        <FormLink
+          before="Have an account?"
+          click={() => {
+            setCreating(false);
+          }}
+        >
+          Log in
+        </FormLink>
+      ) : (
         <div class="login-links">
-          {registrationHint === undefined ? <FormLink before="New here?" click={() => { setCreating(true); }}>Create an account</FormLink> : <p class="login-hint">New here? {registrationHint}</p>}
-          <FormLink click={() => { setForgot(!forgot); }}>Forgot your password?</FormLink>
-          <p class="login-hint" role="status">{forgot && 'Ask an admin of this chat for a password reset link.'}</p>
+          {registrationHint === undefined ? (
+            <FormLink
+              before="New here?"
+              click={() => {
+                setCreating(true);
+              }}
+            >
+              Create an account
+            </FormLink>
+          ) : (
+            <p class="login-hint">New here? {registrationHint}</p>
+          )}
+          <FormLink
+            click={() => {
+              setForgot(!forgot);
+            }}
+          >
+            Forgot your password?
+          </FormLink>
+          <p class="login-hint" role="status">
+            {forgot && 'Ask an admin of this chat for a password reset link.'}
+          </p>
         </div>
       )}
     </>
@@ -128,20 +259,33 @@ function LoginOrRegister({ registration, ...form }: FormProps) {
 }
 
 function introFor(link: Link | undefined): string {
-  if (link?.resetsAccount) return `For ${link.resetsAccount}. Saving a new password logs you out on all other devices.`;
-  return link?.createdBy ? `${link.createdBy} invited you to this chat.` : "You've been invited to this chat.";
+  if (link?.resetsAccount)
+    return `For ${link.resetsAccount}. Saving a new password logs you out on all other devices.`;
+  return link?.createdBy
+    ? `${link.createdBy} invited you to this chat.`
+    : "You've been invited to this chat.";
 }
 
 // `leave` returns to the ordinary login form, optionally with a message to show there.
-function AccountLinkForm({ accountLink, leave, registration, typed, change }: FormProps & { readonly accountLink: AccountLink; readonly leave: (notice?: string) => void }) {
+function AccountLinkForm({
+  accountLink,
+  leave,
+  registration,
+  typed,
+  change,
+}: FormProps & { readonly accountLink: AccountLink; readonly leave: (notice?: string) => void }) {
   const { app } = useView();
   const [tries, setTries] = useState(0);
   const lookup = useQuery(() => app.access.link(accountLink.code), [tries]);
-  useEffect(() => { if (lookup?.ok === false && lookup.reason === 'LINK_NOT_FOUND') leave(lookup.message); }, [lookup]);
+  useEffect(() => {
+    if (lookup?.ok === false && lookup.reason === 'LINK_NOT_FOUND') leave(lookup.message);
+  }, [lookup]);
   const link = lookup?.ok ? lookup.value : undefined;
   const resets = link ? link.resetsAccount !== '' : accountLink.kind === 'reset';
   const onSubmit = async (name: string, password: string): Promise<Outcome> => {
-    const outcome = await (resets ? app.access.resetPassword(accountLink.code, password) : app.register(name, password, accountLink.code));
+    const outcome = await (resets
+      ? app.access.resetPassword(accountLink.code, password)
+      : app.register(name, password, accountLink.code));
     if (!outcome.ok) return outcome;
     const isLoggedIn = !resets || (await app.logIn(name, password)).ok;
     change({ name });
@@ -150,12 +294,36 @@ function AccountLinkForm({ accountLink, leave, registration, typed, change }: Fo
   };
   return (
     <>
-      {link !== undefined || !resets
-        ? <LoginForm mode={resets ? 'reset' : 'create'} intro={!resets && registration === 'closed' ? kRegistrationHints.closed : introFor(link)} typed={{ ...typed, name: link?.resetsAccount || typed.name }} change={change} onSubmit={onSubmit} />
-        : lookup?.ok === false
-          ? <><ErrorNotice text={lookup.message} /><FormLink click={() => { setTries(tries + 1); }}>Try again</FormLink></>
-          : <p role="status">Checking the link…</p>}
-      <FormLink before={resets ? 'Know your password?' : 'Have an account?'} click={() => { leave(); }}>Log in</FormLink>
+      {link !== undefined || !resets ? (
+        <LoginForm
+          mode={resets ? 'reset' : 'create'}
+          intro={!resets && registration === 'closed' ? kRegistrationHints.closed : introFor(link)}
+          typed={{ ...typed, name: link?.resetsAccount || typed.name }}
+          change={change}
+          onSubmit={onSubmit}
+        />
+      ) : lookup?.ok === false ? (
+        <>
+          <ErrorNotice text={lookup.message} />
+          <FormLink
+            click={() => {
+              setTries(tries + 1);
+            }}
+          >
+            Try again
+          </FormLink>
+        </>
+      ) : (
+        <p role="status">Checking the link…</p>
+      )}
+      <FormLink
+        before={resets ? 'Know your password?' : 'Have an account?'}
+        click={() => {
+          leave();
+        }}
+      >
+        Log in
+      </FormLink>
     </>
   );
 }
@@ -166,14 +334,31 @@ export function AccountLinkDialog({ accountLink }: { readonly accountLink: Accou
   const session = app.session.value;
   const lookup = useQuery(() => app.access.link(accountLink.code), [accountLink.code]);
   if (session.kind !== 'signed_in') return null;
-  const purpose = accountLink.kind === 'invite' ? 'creates a new account' : `sets a new password${lookup?.ok ? ` for ${lookup.value.resetsAccount}` : ''}`;
+  const purpose =
+    accountLink.kind === 'invite'
+      ? 'creates a new account'
+      : `sets a new password${lookup?.ok ? ` for ${lookup.value.resetsAccount}` : ''}`;
   return (
     <Dialog title={`You're logged in as ${session.name}`} close={dropAccountLink}>
       <div class="dialog-body">
-        <p>{lookup?.ok === false ? lookup.message : `This link ${purpose}. To use it here, log out first.`}</p>
+        <p>
+          {lookup?.ok === false ? lookup.message : `This link ${purpose}. To use it here, log out first.`}
+        </p>
         <div class="dialog-actions">
-          <button type="button" class="button" data-first-focus onClick={dropAccountLink}>Stay logged in</button>
-          {lookup?.ok !== false && <button type="button" class="button button-main" onClick={() => { void app.logOut(); }}>Log out and continue</button>}
+          <button type="button" class="button" data-first-focus onClick={dropAccountLink}>
+            Stay logged in
+          </button>
+          {lookup?.ok !== false && (
+            <button
+              type="button"
+              class="button button-main"
+              onClick={() => {
+                void app.logOut();
+              }}
+            >
+              Log out and continue
+            </button>
+          )}
         </div>
       </div>
     </Dialog>
@@ -187,23 +372,53 @@ export function LoginScreen() {
   const [typed, setTyped] = useState<Credentials>({ name: '', password: '' });
   const [leaveNotice, setLeaveNotice] = useState<string>();
   const registration = useQuery(() => view.app.access.registration(), [accountLink]) ?? 'open';
-  const formProps: FormProps = { registration, typed, change: (part) => { setTyped((before) => ({ ...before, ...part })); } };
+  const formProps: FormProps = {
+    registration,
+    typed,
+    change: (part) => {
+      setTyped((before) => ({ ...before, ...part }));
+    },
+  };
   const notice = leaveNotice ?? (session.kind === 'signed_out' ? session.notice : undefined);
   // Clear the password when a link is opened, so that text typed earlier cannot become the new password
   // unnoticed.
-  useLayoutEffect(() => { if (accountLink) formProps.change({ password: '' }); }, [accountLink]);
+  useLayoutEffect(() => {
+    if (accountLink) formProps.change({ password: '' });
+  }, [accountLink]);
   return (
     <div class="login">
       <section class="login-about" aria-label="About Parley">
         <h2>Chat that keeps going.</h2>
         <QuorumFigure />
-        <p>Every message is stored on several servers before it counts as sent. If some of them fail, nothing is lost and the conversation continues.</p>
+        <p>
+          Every message is stored on several servers before it counts as sent. If some of them fail, nothing
+          is lost and the conversation continues.
+        </p>
       </section>
       <main class="login-form">
         <div class="door-card">
-          <div class="login-brand"><Logo size={30} />Parley</div>
-          {accountLink === null && notice !== undefined && <div class="notice" role="status">{notice}</div>}
-          {accountLink === null ? <LoginOrRegister {...formProps} /> : <AccountLinkForm key={accountLink.code} accountLink={accountLink} leave={(reason) => { setLeaveNotice(reason); view.dropAccountLink(); }} {...formProps} />}
+          <div class="login-brand">
+            <Logo size={30} />
+            Parley
+          </div>
+          {accountLink === null && notice !== undefined && (
+            <div class="notice" role="status">
+              {notice}
+            </div>
+          )}
+          {accountLink === null ? (
+            <LoginOrRegister {...formProps} />
+          ) : (
+            <AccountLinkForm
+              key={accountLink.code}
+              accountLink={accountLink}
+              leave={(reason) => {
+                setLeaveNotice(reason);
+                view.dropAccountLink();
+              }}
+              {...formProps}
+            />
+          )}
         </div>
       </main>
     </div>

@@ -21,12 +21,29 @@ async function setNotifications({ notifications, settings }: App, on: boolean): 
 // Appears once the user has a conversation.
 export function NotificationPrompt() {
   const { app } = useView();
-  if (app.notifications.permission.value !== 'default' || !app.settings.notify.value || app.conversations.value.length === 0) return null;
+  if (
+    app.notifications.permission.value !== 'default' ||
+    !app.settings.notify.value ||
+    app.conversations.value.length === 0
+  )
+    return null;
   return (
     <div class="sidebar-prompt">
       <p>Get notified about new messages?</p>
-      <SmallButton click={() => { void setNotifications(app, true); }}>Notify me</SmallButton>
-      <SmallButton click={() => { void setNotifications(app, false); }}>No thanks</SmallButton>
+      <SmallButton
+        click={() => {
+          void setNotifications(app, true);
+        }}
+      >
+        Notify me
+      </SmallButton>
+      <SmallButton
+        click={() => {
+          void setNotifications(app, false);
+        }}
+      >
+        No thanks
+      </SmallButton>
     </div>
   );
 }
@@ -40,8 +57,23 @@ export function NotificationSettings() {
     <section class="section">
       <h3>Notifications</h3>
       <p>Get notified about new messages while Parley is open in the background.</p>
-      <Switch label="Show notifications" hint={blockedReason ?? ''} on={notify.value && permission === 'granted'} disabled={blockedReason !== undefined} change={(on) => { void setNotifications(app, on); }} />
-      <Switch label="Play a sound" on={sound.value} change={(on) => { sound.value = on; if (on) app.notifications.playSound(); }} />
+      <Switch
+        label="Show notifications"
+        hint={blockedReason ?? ''}
+        on={notify.value && permission === 'granted'}
+        disabled={blockedReason !== undefined}
+        change={(on) => {
+          void setNotifications(app, on);
+        }}
+      />
+      <Switch
+        label="Play a sound"
+        on={sound.value}
+        change={(on) => {
+          sound.value = on;
+          if (on) app.notifications.playSound();
+        }}
+      />
     </section>
   );
 }

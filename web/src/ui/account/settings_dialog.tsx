@@ -1,31 +1,49 @@
 // The settings dialog: profile, appearance, notifications, files and account.
 import { useEffect, useState } from 'preact/hooks';
 import type { Theme } from '../../model/contract/app';
-import { RadioGroup, ErrorNotice, Switch } from '../controls/form_controls';
+import { Avatar } from '../controls/avatar';
 import { Dialog } from '../controls/dialog';
+import { RadioGroup, ErrorNotice, Switch } from '../controls/form_controls';
 import { Field } from '../controls/text_field';
 import { FileSettings } from '../files/storage_settings';
-import { Avatar } from '../controls/avatar';
+import { useView } from '../state/view_state';
 import { kPasswordRule, passwordProblem } from './account_validation';
 import { NotificationSettings } from './notification_settings';
 import { ProfileForm } from './profile_form';
 import { Sessions } from './session_list';
-import { useView } from '../state/view_state';
 
 function Appearance() {
   const { settings } = useView().app;
   return (
     <section class="section">
       <h3>Appearance</h3>
-      <RadioGroup<Theme> label="Appearance" options={{ system: 'Match system', light: 'Light', dark: 'Dark' }} chosen={settings.theme.value} choose={(theme) => { settings.theme.value = theme; }} />
+      <RadioGroup<Theme>
+        label="Appearance"
+        options={{ system: 'Match system', light: 'Light', dark: 'Dark' }}
+        chosen={settings.theme.value}
+        choose={(theme) => {
+          settings.theme.value = theme;
+        }}
+      />
       <h3>Reading</h3>
-      <Switch label="Mark messages as read when I see them" hint="When this is off, messages stay unread and others can't see that you've read them."
-        on={settings.markRead.value} change={(on) => { settings.markRead.value = on; }} />
+      <Switch
+        label="Mark messages as read when I see them"
+        hint="When this is off, messages stay unread and others can't see that you've read them."
+        on={settings.markRead.value}
+        change={(on) => {
+          settings.markRead.value = on;
+        }}
+      />
     </section>
   );
 }
 
-interface PasswordProblems { readonly old?: string; readonly next?: string; readonly form?: string; readonly done?: true }
+interface PasswordProblems {
+  readonly old?: string;
+  readonly next?: string;
+  readonly form?: string;
+  readonly done?: true;
+}
 
 function ChangePassword({ changed }: { readonly changed: () => void }) {
   const view = useView();
@@ -37,7 +55,10 @@ function ChangePassword({ changed }: { readonly changed: () => void }) {
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
     const newPasswordError = passwordProblem(next);
-    let found: PasswordProblems = { ...(old === '' && { old: 'Enter your password.' }), ...(newPasswordError !== null && { next: newPasswordError }) };
+    let found: PasswordProblems = {
+      ...(old === '' && { old: 'Enter your password.' }),
+      ...(newPasswordError !== null && { next: newPasswordError }),
+    };
     if (Object.keys(found).length === 0 && !busy) {
       setBusy(true);
       const outcome = await view.app.changePassword(old, next);
@@ -49,7 +70,14 @@ function ChangePassword({ changed }: { readonly changed: () => void }) {
         changed();
         return;
       }
-      found = outcome.field === 'new_password' ? { next: outcome.message } : outcome.field === 'password' || outcome.reason === 'UNAUTHENTICATED' || outcome.reason === 'WRONG_PASSWORD' ? { old: outcome.message } : { form: outcome.message };
+      found =
+        outcome.field === 'new_password'
+          ? { next: outcome.message }
+          : outcome.field === 'password' ||
+              outcome.reason === 'UNAUTHENTICATED' ||
+              outcome.reason === 'WRONG_PASSWORD'
+            ? { old: outcome.message }
+            : { form: outcome.message };
     }
     setProblems(found);
     setAttempts((count) => count + 1);
@@ -57,14 +85,50 @@ function ChangePassword({ changed }: { readonly changed: () => void }) {
   return (
     <section class="section">
       <h3>Change password</h3>
-      <form onSubmit={(event) => { void submit(event); }} noValidate>
+      <form
+        onSubmit={(event) => {
+          void submit(event);
+        }}
+        noValidate
+      >
         <ErrorNotice text={problems.form} />
-        <div role="status">{problems.done === true && <div class="notice">Password changed. You've been logged out on all other devices.</div>}</div>
-        <Field label="Current password" name="password" type="password" autocomplete="current-password" value={old} error={problems.old} focusRequest={problems.old !== undefined ? attempts : 0}
-          change={(value) => { setOld(value); setProblems({}); }} />
-        <Field label="New password" name="new-password" type="password" autocomplete="new-password" hint={kPasswordRule} value={next} error={problems.next}
-          focusRequest={problems.old === undefined && problems.next !== undefined ? attempts : 0} change={(value) => { setNext(value); setProblems({}); }} />
-        <div class="dialog-actions"><button type="submit" class="button" disabled={busy}>{busy ? 'Changing…' : 'Change password'}</button></div>
+        <div role="status">
+          {problems.done === true && (
+            <div class="notice">Password changed. You've been logged out on all other devices.</div>
+          )}
+        </div>
+        <Field
+          label="Current password"
+          name="password"
+          type="password"
+          autocomplete="current-password"
+          value={old}
+          error={problems.old}
+          focusRequest={problems.old !== undefined ? attempts : 0}
+          change={(value) => {
+            setOld(value);
+            setProblems({});
+          }}
+        />
+        <Field
+          label="New password"
+          name="new-password"
+          type="password"
+          autocomplete="new-password"
+          hint={kPasswordRule}
+          value={next}
+          error={problems.next}
+          focusRequest={problems.old === undefined && problems.next !== undefined ? attempts : 0}
+          change={(value) => {
+            setNext(value);
+            setProblems({});
+          }}
+        />
+        <div class="dialog-actions">
+          <button type="submit" class="button" disabled={busy}>
+            {busy ? 'Changing…' : 'Change password'}
+          </button>
+        </div>
       </form>
     </section>
   );
@@ -85,7 +149,10 @@ function DeleteAccount() {
       setBusy(true);
       const outcome = await view.app.deleteAccount(password);
       setBusy(false);
-      if (outcome.ok) { view.dialog.value = null; return; }
+      if (outcome.ok) {
+        view.dialog.value = null;
+        return;
+      }
       found = outcome.message;
     }
     setProblem(found);
@@ -94,13 +161,57 @@ function DeleteAccount() {
   return (
     <section class="section">
       <h3>Delete account</h3>
-      <p>This deletes every message you received, for both you and the sender. Recipients keep the messages you sent. You can't undo this.</p>
-      {!isConfirming ? <div class="dialog-actions"><button type="button" class="button" onClick={() => { setConfirming(true); }}>Delete account…</button></div> : (
-        <form onSubmit={(event) => { void submit(event); }} noValidate>
-          <Field label="Password" name="delete-password" type="password" autocomplete="current-password" value={password} error={problem} focusRequest={attempts + 1} change={(value) => { setPassword(value); setProblem(undefined); }} />
+      <p>
+        This deletes every message you received, for both you and the sender. Recipients keep the messages you
+        sent. You can't undo this.
+      </p>
+      {!isConfirming ? (
+        <div class="dialog-actions">
+          <button
+            type="button"
+            class="button"
+            onClick={() => {
+              setConfirming(true);
+            }}
+          >
+            Delete account…
+          </button>
+        </div>
+      ) : (
+        <form
+          onSubmit={(event) => {
+            void submit(event);
+          }}
+          noValidate
+        >
+          <Field
+            label="Password"
+            name="delete-password"
+            type="password"
+            autocomplete="current-password"
+            value={password}
+            error={problem}
+            focusRequest={attempts + 1}
+            change={(value) => {
+              setPassword(value);
+              setProblem(undefined);
+            }}
+          />
           <div class="dialog-actions">
-            <button type="button" class="button" onClick={() => { setConfirming(false); setPassword(''); setProblem(undefined); }}>Cancel</button>
-            <button type="submit" class="button button-danger" disabled={busy}>{busy ? 'Deleting…' : 'Permanently delete account'}</button>
+            <button
+              type="button"
+              class="button"
+              onClick={() => {
+                setConfirming(false);
+                setPassword('');
+                setProblem(undefined);
+              }}
+            >
+              Cancel
+            </button>
+            <button type="submit" class="button button-danger" disabled={busy}>
+              {busy ? 'Deleting…' : 'Permanently delete account'}
+            </button>
           </div>
         </form>
       )}
@@ -115,7 +226,9 @@ export function SettingsDialog() {
   const [problem, setProblem] = useState<string | undefined>(undefined);
   // Counts password changes. Each ends the other sessions, so the session list is reloaded.
   const [passwordChanges, setPasswordChanges] = useState(0);
-  useEffect(() => { void view.app.access.refreshAdminStatus(); }, [view]);
+  useEffect(() => {
+    void view.app.access.refreshAdminStatus();
+  }, [view]);
   const logOut = async (): Promise<void> => {
     setBusy(true);
     const outcome = await view.app.logOut();
@@ -125,16 +238,34 @@ export function SettingsDialog() {
   };
   if (session.kind !== 'signed_in') return null;
   return (
-    <Dialog title="Settings" close={() => { view.dialog.value = null; }}>
+    <Dialog
+      title="Settings"
+      close={() => {
+        view.dialog.value = null;
+      }}
+    >
       <div class="dialog-body">
         <section class="section">
           <div class="who">
             <Avatar name={session.name} id={session.id} size={40} />
             <span class="who-name">{session.name}</span>
-            <button type="button" class="button button-small" disabled={busy} onClick={() => { void logOut(); }}>{busy ? 'Logging out…' : 'Log out'}</button>
+            <button
+              type="button"
+              class="button button-small"
+              disabled={busy}
+              onClick={() => {
+                void logOut();
+              }}
+            >
+              {busy ? 'Logging out…' : 'Log out'}
+            </button>
           </div>
           <ErrorNotice text={problem} />
-          {view.app.queuedCount.value > 0 && <p>Some messages haven't been sent yet. If you log out, those with attachments will be discarded.</p>}
+          {view.app.queuedCount.value > 0 && (
+            <p>
+              Some messages haven't been sent yet. If you log out, those with attachments will be discarded.
+            </p>
+          )}
           <ProfileForm />
         </section>
         <Appearance />
@@ -144,7 +275,11 @@ export function SettingsDialog() {
           <h3>Active sessions</h3>
           <Sessions key={passwordChanges} />
         </section>
-        <ChangePassword changed={() => { setPasswordChanges(passwordChanges + 1); }} />
+        <ChangePassword
+          changed={() => {
+            setPasswordChanges(passwordChanges + 1);
+          }}
+        />
         <DeleteAccount />
       </div>
     </Dialog>

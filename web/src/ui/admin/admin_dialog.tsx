@@ -1,13 +1,13 @@
 // The admin dialog, with tabs for invitations, users and the audit log.
 import { useEffect, useState } from 'preact/hooks';
 import type { Admin } from '../../model/contract/accounts';
-import { Entry, PagedList } from '../controls/paged_list';
-import { RadioGroup, SmallButton, Switch } from '../controls/form_controls';
 import { Dialog } from '../controls/dialog';
+import { RadioGroup, SmallButton, Switch } from '../controls/form_controls';
+import { Entry, PagedList } from '../controls/paged_list';
+import { useView } from '../state/view_state';
 import { dateTimeLabel } from '../text/time_format';
 import { Invitations } from './invitations_tab';
 import { People } from './people_tab';
-import { useView } from '../state/view_state';
 
 const kTabs = { invitations: 'Invitations', people: 'People', log: 'Audit log' };
 
@@ -16,21 +16,47 @@ function AuditLog({ admin }: { readonly admin: Admin }) {
   return (
     <section class="section">
       <Switch label="Admin actions only" on={adminsOnly} change={setAdminsOnly} />
-      <PagedList loadPage={(page) => admin.auditLog(adminsOnly, page)} deps={[adminsOnly]} emptyText="No entries yet."
-        row={({ description, at, device, address }) => <Entry title={description} details={[at && dateTimeLabel(at), device, address]} />} />
+      <PagedList
+        loadPage={(page) => admin.auditLog(adminsOnly, page)}
+        deps={[adminsOnly]}
+        emptyText="No entries yet."
+        row={({ description, at, device, address }) => (
+          <Entry title={description} details={[at && dateTimeLabel(at), device, address]} />
+        )}
+      />
     </section>
   );
 }
 
 export function AdminDialog({ tab }: { readonly tab: keyof typeof kTabs }) {
-  const { app: { access }, dialog } = useView();
-  useEffect(() => { void access.refreshAdminStatus(); }, [access, tab]);
+  const {
+    app: { access },
+    dialog,
+  } = useView();
+  useEffect(() => {
+    void access.refreshAdminStatus();
+  }, [access, tab]);
   const admin = access.admin.value;
   const Tab = { invitations: Invitations, people: People, log: AuditLog }[tab];
   return (
-    <Dialog title="Manage this chat" class="manage" close={() => { dialog.value = null; }}>
-      <RadioGroup label="Section" options={kTabs} chosen={tab} choose={(chosen) => { dialog.value = chosen; }} />
-      <div class="dialog-body" key={tab}>{admin ? <Tab admin={admin} /> : <p>You're no longer an admin.</p>}</div>
+    <Dialog
+      title="Manage this chat"
+      class="manage"
+      close={() => {
+        dialog.value = null;
+      }}
+    >
+      <RadioGroup
+        label="Section"
+        options={kTabs}
+        chosen={tab}
+        choose={(chosen) => {
+          dialog.value = chosen;
+        }}
+      />
+      <div class="dialog-body" key={tab}>
+        {admin ? <Tab admin={admin} /> : <p>You're no longer an admin.</p>}
+      </div>
     </Dialog>
   );
 }
@@ -40,8 +66,20 @@ export function AdminButtons() {
   const { app, dialog } = useView();
   return app.access.admin.value === undefined ? null : (
     <div class="sidebar-prompt">
-      <SmallButton click={() => { dialog.value = 'invitations'; }}>Invite people</SmallButton>
-      <SmallButton click={() => { dialog.value = 'people'; }}>Manage</SmallButton>
+      <SmallButton
+        click={() => {
+          dialog.value = 'invitations';
+        }}
+      >
+        Invite people
+      </SmallButton>
+      <SmallButton
+        click={() => {
+          dialog.value = 'people';
+        }}
+      >
+        Manage
+      </SmallButton>
     </div>
   );
 }

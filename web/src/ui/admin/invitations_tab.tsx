@@ -1,13 +1,13 @@
 // The admin's "Invitations" tab: the registration policy, new invitations, and the active links.
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { Admin, Link, NewLink, Registration } from '../../model/contract/accounts';
+import { copyText } from '../controls/clipboard';
+import { RadioGroup, ErrorNotice, SmallButton } from '../controls/form_controls';
 import { Entry, PagedList } from '../controls/paged_list';
 import { useAction, useQuery } from '../state/query_hooks';
-import { RadioGroup, ErrorNotice, SmallButton } from '../controls/form_controls';
-import { copyText } from '../controls/clipboard';
 import { isThisMachine, appUrl } from '../state/routes';
-import { dateTimeLabel } from '../text/time_format';
 import { plural } from '../text/labels';
+import { dateTimeLabel } from '../text/time_format';
 
 const kRegistrationDescriptions: Readonly<Record<Registration, string>> = {
   open: 'Anyone who can reach this site can create an account without an invitation.',
@@ -16,38 +16,71 @@ const kRegistrationDescriptions: Readonly<Record<Registration, string>> = {
 };
 
 const people = (count: number): string => plural(count, 'person', 'people');
-const titleOf = ({ resetsAccount, usesLeft }: Link): string => (resetsAccount ? `Reset link for ${resetsAccount}` : `Invitation for ${people(usesLeft)}`);
+const titleOf = ({ resetsAccount, usesLeft }: Link): string =>
+  resetsAccount ? `Reset link for ${resetsAccount}` : `Invitation for ${people(usesLeft)}`;
 
 export function CreatedLink({ link }: { readonly link: NewLink }) {
   const address = `${appUrl()}#/${link.resetsAccount ? 'reset' : 'invite'}/${link.code}`;
   const [copyStatus, setCopyStatus] = useState(''); // Shown in place, because a toast would be hidden behind the dialog.
   const button = useRef<HTMLButtonElement>(null);
-  useEffect(() => { setCopyStatus(''); button.current?.focus(); }, [link]);
-  const copy = async (): Promise<void> => { setCopyStatus(await copyText(address) ? 'Copied.' : 'Select the link and copy it.'); };
+  useEffect(() => {
+    setCopyStatus('');
+    button.current?.focus();
+  }, [link]);
+  const copy = async (): Promise<void> => {
+    setCopyStatus((await copyText(address)) ? 'Copied.' : 'Select the link and copy it.');
+  };
   return (
     <div class="created-link">
       <strong>{titleOf(link)}</strong>
       <code class="mono">{address}</code>
       <p>
         This link is shown only once{link.expiresAt && ` and expires on ${dateTimeLabel(link.expiresAt)}`}.
-        {link.resetsAccount && ` Share it only with ${link.resetsAccount}. Anyone who has it can take over the account.`}
+        {link.resetsAccount &&
+          ` Share it only with ${link.resetsAccount}. Anyone who has it can take over the account.`}
         {isThisMachine() && ` It points to ${location.hostname}, so it works only on this computer.`}
       </p>
       <div class="buttons">
-        <button ref={button} type="button" class="button button-small button-main" onClick={() => { void copy(); }}>Copy link</button>
+        <button
+          ref={button}
+          type="button"
+          class="button button-small button-main"
+          onClick={() => {
+            void copy();
+          }}
+        >
+          Copy link
+        </button>
         <p role="status">{copyStatus}</p>
       </div>
     </div>
   );
 }
 
-interface CountSelectProps { readonly label: string; readonly options: readonly number[]; readonly format: (count: number) => string; readonly value: number; readonly change: (value: number) => void }
+interface CountSelectProps {
+  readonly label: string;
+  readonly options: readonly number[];
+  readonly format: (count: number) => string;
+  readonly value: number;
+  readonly change: (value: number) => void;
+}
 
 function CountSelect({ label, options, format, value, change }: CountSelectProps) {
   return (
     <label>
       {label}
-      <select value={value} onChange={(event) => { change(Number(event.currentTarget.value)); }}>{options.map((count) => <option key={count} value={count}>{format(count)}</option>)}</select>
+      <select
+        value={value}
+        onChange={(event) => {
+          change(Number(event.currentTarget.value));
+        }}
+      >
+        {options.map((count) => (
+          <option key={count} value={count}>
+            {format(count)}
+          </option>
+        ))}
+      </select>
     </label>
   );
 }
@@ -60,23 +93,66 @@ export function Invitations({ admin }: { readonly admin: Admin }) {
   const policy = useQuery(() => admin.registration(), [setting.finishedCount]);
   // Shows the admin's choice until the cluster's value has been reloaded.
   const [registration, setRegistration] = useState<Registration>();
-  useLayoutEffect(() => { setRegistration(policy?.ok ? policy.value : undefined); }, [policy]);
-  const revoke = (id: bigint): void => { revoking.run(() => admin.revoke(id), () => { if (createdLink?.id === id) setCreatedLink(undefined); }); };
+  useLayoutEffect(() => {
+    setRegistration(policy?.ok ? policy.value : undefined);
+  }, [policy]);
+  const revoke = (id: bigint): void => {
+    revoking.run(
+      () => admin.revoke(id),
+      () => {
+        if (createdLink?.id === id) setCreatedLink(undefined);
+      },
+    );
+  };
   return (
     <>
       <section class="section">
         <h3>Who can create an account</h3>
-        <RadioGroup<Registration> label="Who can create an account" options={{ open: 'Anyone', invitation: 'Invited people', closed: 'No one' }} chosen={registration}
-          choose={(chosen) => { setRegistration(chosen); setting.run(() => admin.setRegistration(chosen)); }} />
-        <p role="status">{policy === undefined ? 'Loading…' : policy.ok ? kRegistrationDescriptions[policy.value] : policy.message}</p>
+        <RadioGroup<Registration>
+          label="Who can create an account"
+          options={{ open: 'Anyone', invitation: 'Invited people', closed: 'No one' }}
+          chosen={registration}
+          choose={(chosen) => {
+            setRegistration(chosen);
+            setting.run(() => admin.setRegistration(chosen));
+          }}
+        />
+        <p role="status">
+          {policy === undefined
+            ? 'Loading…'
+            : policy.ok
+              ? kRegistrationDescriptions[policy.value]
+              : policy.message}
+        </p>
         <ErrorNotice text={setting.problem} />
       </section>
       <section class="section">
         <h3>Invite people</h3>
         <div class="buttons invite">
-          <CountSelect label="For" options={[1, 5, 25, 100, 1_000]} format={people} value={uses} change={setUses} />
-          <CountSelect label="Expires in" options={[1, 7, 30]} format={(count) => plural(count, 'day', 'days')} value={days} change={setDays} />
-          <button type="button" class={createdLink ? 'button' : 'button button-main'} disabled={registration === 'closed'} onClick={() => { inviting.run(() => admin.invite(uses, days), setCreatedLink); }}>Create link</button>
+          <CountSelect
+            label="For"
+            options={[1, 5, 25, 100, 1_000]}
+            format={people}
+            value={uses}
+            change={setUses}
+          />
+          <CountSelect
+            label="Expires in"
+            options={[1, 7, 30]}
+            format={(count) => plural(count, 'day', 'days')}
+            value={days}
+            change={setDays}
+          />
+          <button
+            type="button"
+            class={createdLink ? 'button' : 'button button-main'}
+            disabled={registration === 'closed'}
+            onClick={() => {
+              inviting.run(() => admin.invite(uses, days), setCreatedLink);
+            }}
+          >
+            Create link
+          </button>
         </div>
         <ErrorNotice text={inviting.problem} />
         {createdLink && <CreatedLink link={createdLink} />}
@@ -84,12 +160,29 @@ export function Invitations({ admin }: { readonly admin: Admin }) {
       <section class="section">
         <h3>Active links</h3>
         <ErrorNotice text={revoking.problem} />
-        <PagedList loadPage={() => admin.links()} deps={[inviting.finishedCount, revoking.finishedCount]} emptyText="No active links."
+        <PagedList
+          loadPage={() => admin.links()}
+          deps={[inviting.finishedCount, revoking.finishedCount]}
+          emptyText="No active links."
           row={(link) => (
-            <Entry key={link.id} title={titleOf(link)} details={[`Link ${String(link.id)} by ${link.createdBy || 'the operator'}`, link.expiresAt && `expires ${dateTimeLabel(link.expiresAt)}`]}>
-              <SmallButton click={() => { revoke(link.id); }}>Revoke</SmallButton>
+            <Entry
+              key={link.id}
+              title={titleOf(link)}
+              details={[
+                `Link ${String(link.id)} by ${link.createdBy || 'the operator'}`,
+                link.expiresAt && `expires ${dateTimeLabel(link.expiresAt)}`,
+              ]}
+            >
+              <SmallButton
+                click={() => {
+                  revoke(link.id);
+                }}
+              >
+                Revoke
+              </SmallButton>
             </Entry>
-          )} />
+          )}
+        />
       </section>
     </>
   );

@@ -1,8 +1,20 @@
 // The geometry of the write rate chart: one bar per second with the newest on the right, and markers for
 // leader changes.
 
-export interface Box { readonly width: number; readonly height: number; readonly left: number; readonly right: number; readonly top: number; readonly bottom: number }
-export interface Bar { readonly x: number; readonly y: number; readonly width: number; readonly height: number }
+export interface Box {
+  readonly width: number;
+  readonly height: number;
+  readonly left: number;
+  readonly right: number;
+  readonly top: number;
+  readonly bottom: number;
+}
+export interface Bar {
+  readonly x: number;
+  readonly y: number;
+  readonly width: number;
+  readonly height: number;
+}
 
 export const kSeconds = 60;
 
@@ -22,7 +34,12 @@ export function barsOf(values: readonly number[], box: Box): Bar[] {
   const shown = values.slice(-kSeconds);
   return shown.map((value, index) => {
     const height = value <= 0 ? 0 : Math.max(1.5, (value / ceiling) * plotHeight);
-    return { x: box.left + slot * (kSeconds - shown.length + index), y: box.top + plotHeight - height, width: Math.max(1, slot - 1), height };
+    return {
+      x: box.left + slot * (kSeconds - shown.length + index),
+      y: box.top + plotHeight - height,
+      width: Math.max(1, slot - 1),
+      height,
+    };
   });
 }
 

@@ -29,44 +29,72 @@ export function stateName(node: ClusterNode): string {
 
 export function quorumOf(nodes: readonly ClusterNode[]): Quorum {
   const voters = nodes.filter((node) => node.voter);
-  return { voters: voters.length, healthy: voters.filter(isUp).length, needed: Math.floor(voters.length / 2) + 1 };
+  return {
+    voters: voters.length,
+    healthy: voters.filter(isUp).length,
+    needed: Math.floor(voters.length / 2) + 1,
+  };
 }
 
 function describeTolerance(spare: number): string {
   if (spare <= 0) return 'One more failure will stop sending.';
-  return spare === 1 ? 'The cluster can tolerate one more failure.' : `The cluster can tolerate ${String(spare)} more failures.`;
+  return spare === 1
+    ? 'The cluster can tolerate one more failure.'
+    : `The cluster can tolerate ${String(spare)} more failures.`;
 }
 
 // Describes the nodes that are up but are not voters, because they are new or have been down.
 function describeLearners(nodes: readonly ClusterNode[]): string {
   const ids = nodes.filter((node) => isUp(node) && !node.voter).map((node) => String(node.id));
   if (ids.length === 0) return '';
-  return ids.length === 1 ? ` Node ${ids.join('')} is catching up and is not a voter yet.` : ` Nodes ${ids.join(', ')} are catching up and are not voters yet.`;
+  return ids.length === 1
+    ? ` Node ${ids.join('')} is catching up and is not a voter yet.`
+    : ` Nodes ${ids.join(', ')} are catching up and are not voters yet.`;
 }
 
 export function summarizeCluster(view: ClusterView | null): ClusterSummary {
   if (view === null) return { tone: 'idle', headline: 'Loading status…', detail: '' };
   const { voters, healthy, needed } = quorumOf(view.nodes);
   const count = `${String(healthy)} of ${String(voters)} voters are reachable, and ${String(needed)} are needed.`;
-  if (!view.reachable) return { tone: 'warning', headline: 'No node is responding', detail: 'Showing the last known status.' };
+  if (!view.reachable)
+    return { tone: 'warning', headline: 'No node is responding', detail: 'Showing the last known status.' };
   if (view.writable) {
     const all = view.nodes.length; // Includes dead nodes that were demoted to learners.
     const up = view.nodes.filter(isUp).length;
-    const headline = up === all ? (all === 1 ? 'The only node is healthy' : `All ${String(all)} nodes are healthy`) : `Degraded: ${String(up)} of ${String(all)} nodes are healthy`;
-    return { tone: up === all ? 'good' : 'warning', headline, detail: `Node ${String(view.leaderId)} is the leader in term ${view.term.toLocaleString('en')}. ${describeTolerance(healthy - needed)}${describeLearners(view.nodes)}` };
+    const headline =
+      up === all
+        ? all === 1
+          ? 'The only node is healthy'
+          : `All ${String(all)} nodes are healthy`
+        : `Degraded: ${String(up)} of ${String(all)} nodes are healthy`;
+    return {
+      tone: up === all ? 'good' : 'warning',
+      headline,
+      detail: `Node ${String(view.leaderId)} is the leader in term ${view.term.toLocaleString('en')}. ${describeTolerance(healthy - needed)}${describeLearners(view.nodes)}`,
+    };
   }
   const age = view.ageMs === undefined ? '' : ` This node's data is ${durationLabel(view.ageMs)} old.`;
-  if (healthy < needed) return { tone: 'warning', headline: 'Read-only: no majority', detail: `${count}${age}` };
-  if (view.disksFull) return { tone: 'warning', headline: 'Read-only: the disks are full', detail: 'Sending will resume once there is free space.' };
+  if (healthy < needed)
+    return { tone: 'warning', headline: 'Read-only: no majority', detail: `${count}${age}` };
+  if (view.disksFull)
+    return {
+      tone: 'warning',
+      headline: 'Read-only: the disks are full',
+      detail: 'Sending will resume once there is free space.',
+    };
   return { tone: 'warning', headline: 'Electing a leader…', detail: `${count} Writes are paused briefly.` };
 }
 
 export function roleName(node: ClusterNode): string {
   if (!isUp(node)) return 'Down';
   switch (node.role) {
-    case 'leader': return 'Leader';
-    case 'candidate': return 'Candidate';
-    case 'follower': return node.voter ? 'Follower' : 'Catching up';
-    case 'unknown': return node.voter ? 'Voter' : 'Catching up';
+    case 'leader':
+      return 'Leader';
+    case 'candidate':
+      return 'Candidate';
+    case 'follower':
+      return node.voter ? 'Follower' : 'Catching up';
+    case 'unknown':
+      return node.voter ? 'Voter' : 'Catching up';
   }
 }

@@ -2,12 +2,12 @@
 // the duration of recent failovers.
 import { useEffect, useMemo } from 'preact/hooks';
 import type { ClusterNode, ClusterView, LeaderChange } from '../../model/contract/cluster';
-import { ClusterChart } from './write_rate_chart';
 import { BackIcon, CloseIcon } from '../controls/icons';
-import { isUp, roleName, stateName, summarizeCluster } from './cluster_summary';
-import { clockSecondsLabel, dayLabel, dayNumber, durationLabel } from '../text/time_format';
-import { plural } from '../text/labels';
 import { useView } from '../state/view_state';
+import { plural } from '../text/labels';
+import { clockSecondsLabel, dayLabel, dayNumber, durationLabel } from '../text/time_format';
+import { isUp, roleName, stateName, summarizeCluster } from './cluster_summary';
+import { ClusterChart } from './write_rate_chart';
 
 const indexLabel = (index: bigint): string => index.toLocaleString('en');
 // Only the leader knows the other nodes' progress, and only for nodes that have responded to it.
@@ -17,28 +17,64 @@ const kHighLag = 100; // In log entries. A healthy follower trails by a few at m
 function NodeValues({ node, view }: { readonly node: ClusterNode; readonly view: ClusterView }) {
   return (
     <dl class="node-values">
-      <div><dt>Match</dt><dd>{isKnown(node) ? indexLabel(node.matchIndex) : '–'}</dd></div>
-      <div><dt>Lag</dt><dd class={isKnown(node) && node.lag > kHighLag ? 'lag-high' : ''}>{isKnown(node) ? node.lag.toLocaleString('en') : '–'}</dd></div>
-      {node.isReporter && <div><dt>Applied</dt><dd>{indexLabel(view.appliedIndex)}</dd></div>}
-      <div><dt>Last contact</dt><dd>{node.isReporter ? 'this node' : node.lastContactMs === undefined ? '–' : `${durationLabel(node.lastContactMs)} ago`}</dd></div>
+      <div>
+        <dt>Match</dt>
+        <dd>{isKnown(node) ? indexLabel(node.matchIndex) : '–'}</dd>
+      </div>
+      <div>
+        <dt>Lag</dt>
+        <dd class={isKnown(node) && node.lag > kHighLag ? 'lag-high' : ''}>
+          {isKnown(node) ? node.lag.toLocaleString('en') : '–'}
+        </dd>
+      </div>
+      {node.isReporter && (
+        <div>
+          <dt>Applied</dt>
+          <dd>{indexLabel(view.appliedIndex)}</dd>
+        </div>
+      )}
+      <div>
+        <dt>Last contact</dt>
+        <dd>
+          {node.isReporter
+            ? 'this node'
+            : node.lastContactMs === undefined
+              ? '–'
+              : `${durationLabel(node.lastContactMs)} ago`}
+        </dd>
+      </div>
     </dl>
   );
 }
 
 function NodeCard({ node, view }: { readonly node: ClusterNode; readonly view: ClusterView }) {
   const leads = node.role === 'leader' && node.healthy;
-  const classes = ['node', leads ? 'node-leader' : '', isUp(node) ? '' : 'node-down'].filter((name) => name !== '').join(' ');
+  const classes = ['node', leads ? 'node-leader' : '', isUp(node) ? '' : 'node-down']
+    .filter((name) => name !== '')
+    .join(' ');
   return (
     <li class={classes} data-node={node.id}>
-      <span class="node-id" aria-hidden="true">{node.id}</span>
+      <span class="node-id" aria-hidden="true">
+        {node.id}
+      </span>
       <div class="node-title">
-        <span><span class="vh">Node {node.id}: </span>{roleName(node)}</span>
+        <span>
+          <span class="vh">Node {node.id}: </span>
+          {roleName(node)}
+        </span>
         {node.isReporter && <span class="node-tag">reporting</span>}
         {!node.voter && <span class="node-tag">learner</span>}
         <div class="node-addr">{node.httpAddr === '' ? node.peerAddr : node.httpAddr}</div>
       </div>
       <NodeValues node={node} view={view} />
-      <span class="node-state"><span class={node.healthy && !node.diskFull ? 'status-dot status-dot-live' : 'status-dot status-dot-warning'} />{stateName(node)}</span>
+      <span class="node-state">
+        <span
+          class={
+            node.healthy && !node.diskFull ? 'status-dot status-dot-live' : 'status-dot status-dot-warning'
+          }
+        />
+        {stateName(node)}
+      </span>
     </li>
   );
 }
@@ -57,9 +93,23 @@ function Change({ change, now }: { readonly change: LeaderChange; readonly now: 
   const today = dayNumber(change.at) === dayNumber(now);
   return (
     <li class="change">
-      <time dateTime={change.at.toISOString()}>{today ? clockSecondsLabel(change.at) : dayLabel(change.at, now)}</time>
-      <span>{change.leaderId === 0 ? 'No leader' : `Node ${String(change.leaderId)} took over`}, term {indexLabel(change.term)}</span>
-      <span class="change-gap">{change.gapMs === undefined ? <span class="vh">downtime unknown</span> : <><GapBar gapMs={change.gapMs} /><span class="gap-text">{durationLabel(change.gapMs)}</span></>}</span>
+      <time dateTime={change.at.toISOString()}>
+        {today ? clockSecondsLabel(change.at) : dayLabel(change.at, now)}
+      </time>
+      <span>
+        {change.leaderId === 0 ? 'No leader' : `Node ${String(change.leaderId)} took over`}, term{' '}
+        {indexLabel(change.term)}
+      </span>
+      <span class="change-gap">
+        {change.gapMs === undefined ? (
+          <span class="vh">downtime unknown</span>
+        ) : (
+          <>
+            <GapBar gapMs={change.gapMs} />
+            <span class="gap-text">{durationLabel(change.gapMs)}</span>
+          </>
+        )}
+      </span>
     </li>
   );
 }
@@ -67,18 +117,35 @@ function Change({ change, now }: { readonly change: LeaderChange; readonly now: 
 function Changes({ changes, now }: { readonly changes: readonly LeaderChange[]; readonly now: Date }) {
   return (
     <section class="panel" aria-labelledby="changes-title">
-      <h3 id="changes-title">Leader changes <span>time without writes</span></h3>
-      {changes.length === 0 ? <p class="footnote">None since this node started.</p> : <ol class="changes">{changes.slice(0, 8).map((change) => <Change key={String(change.term)} change={change} now={now} />)}</ol>}
+      <h3 id="changes-title">
+        Leader changes <span>time without writes</span>
+      </h3>
+      {changes.length === 0 ? (
+        <p class="footnote">None since this node started.</p>
+      ) : (
+        <ol class="changes">
+          {changes.slice(0, 8).map((change) => (
+            <Change key={String(change.term)} change={change} now={now} />
+          ))}
+        </ol>
+      )}
     </section>
   );
 }
 
 function Summary({ view }: { readonly view: ClusterView | null }) {
   const summary = summarizeCluster(view);
-  const statusDot = { good: 'status-dot status-dot-live', warning: 'status-dot status-dot-warning', idle: 'status-dot' }[summary.tone];
+  const statusDot = {
+    good: 'status-dot status-dot-live',
+    warning: 'status-dot status-dot-warning',
+    idle: 'status-dot',
+  }[summary.tone];
   return (
     <div class="summary" role="status">
-      <div class="summary-headline"><span class={statusDot} />{summary.headline}</div>
+      <div class="summary-headline">
+        <span class={statusDot} />
+        {summary.headline}
+      </div>
       {summary.detail !== '' && <p>{summary.detail}</p>}
     </div>
   );
@@ -87,10 +154,22 @@ function Summary({ view }: { readonly view: ClusterView | null }) {
 function KeyFigures({ view }: { readonly view: ClusterView }) {
   return (
     <dl class="facts">
-      <div class="fact"><dt>Term</dt><dd>{indexLabel(view.term)}</dd></div>
-      <div class="fact"><dt>Committed</dt><dd>{indexLabel(view.commitIndex)}</dd></div>
-      <div class="fact"><dt>Applied</dt><dd>{indexLabel(view.appliedIndex)}</dd></div>
-      <div class="fact"><dt>Writes/s</dt><dd>{(view.writesPerSecond.at(-1) ?? 0).toLocaleString('en')}</dd></div>
+      <div class="fact">
+        <dt>Term</dt>
+        <dd>{indexLabel(view.term)}</dd>
+      </div>
+      <div class="fact">
+        <dt>Committed</dt>
+        <dd>{indexLabel(view.commitIndex)}</dd>
+      </div>
+      <div class="fact">
+        <dt>Applied</dt>
+        <dd>{indexLabel(view.appliedIndex)}</dd>
+      </div>
+      <div class="fact">
+        <dt>Writes/s</dt>
+        <dd>{(view.writesPerSecond.at(-1) ?? 0).toLocaleString('en')}</dd>
+      </div>
     </dl>
   );
 }
@@ -101,15 +180,27 @@ function ClusterBody({ view }: { readonly view: ClusterView }) {
     <>
       <KeyFigures view={view} />
       <section class="panel" aria-labelledby="writes-title">
-        <h3 id="writes-title">Acknowledged writes <span>per second</span></h3>
+        <h3 id="writes-title">
+          Acknowledged writes <span>per second</span>
+        </h3>
         <ClusterChart view={view} now={now} />
       </section>
       <section class="panel" aria-labelledby="nodes-title">
-        <h3 id="nodes-title">Nodes <span>{plural(view.nodes.length, 'member', 'members')}</span></h3>
-        <ul class="node-table">{view.nodes.map((node) => <NodeCard key={node.id} node={node} view={view} />)}</ul>
+        <h3 id="nodes-title">
+          Nodes <span>{plural(view.nodes.length, 'member', 'members')}</span>
+        </h3>
+        <ul class="node-table">
+          {view.nodes.map((node) => (
+            <NodeCard key={node.id} node={node} view={view} />
+          ))}
+        </ul>
       </section>
       <Changes changes={view.leaderChanges} now={now} />
-      <p class="footnote">Reported by node {view.reporterId} at <span class="mono">{view.reporterOrigin.replace(/^https?:\/\//u, '')}</span>, Parley {view.version}, cluster <span class="mono">{view.clusterId}</span></p>
+      <p class="footnote">
+        Reported by node {view.reporterId} at{' '}
+        <span class="mono">{view.reporterOrigin.replace(/^https?:\/\//u, '')}</span>, Parley {view.version},
+        cluster <span class="mono">{view.clusterId}</span>
+      </p>
     </>
   );
 }
@@ -117,14 +208,40 @@ function ClusterBody({ view }: { readonly view: ClusterView }) {
 export function ClusterPane() {
   const ui = useView();
   const poller = useMemo(() => ui.app.cluster(), [ui]);
-  useEffect(() => () => { poller.stop(); }, [poller]);
+  useEffect(
+    () => () => {
+      poller.stop();
+    },
+    [poller],
+  );
   const view = poller.view.value;
   return (
     <aside class="side-pane" aria-label="Cluster">
       <header class="bar">
-        <button type="button" class="icon-button only-narrow" aria-label="Back" onClick={() => { ui.toggleCluster(false); }}><BackIcon /></button>
-        <div class="bar-title"><h2>Cluster</h2></div>
-        <button type="button" class="icon-button" aria-label="Close cluster status" data-tip="Close (Esc)" onClick={() => { ui.toggleCluster(false); }}><CloseIcon /></button>
+        <button
+          type="button"
+          class="icon-button only-narrow"
+          aria-label="Back"
+          onClick={() => {
+            ui.toggleCluster(false);
+          }}
+        >
+          <BackIcon />
+        </button>
+        <div class="bar-title">
+          <h2>Cluster</h2>
+        </div>
+        <button
+          type="button"
+          class="icon-button"
+          aria-label="Close cluster status"
+          data-tip="Close (Esc)"
+          onClick={() => {
+            ui.toggleCluster(false);
+          }}
+        >
+          <CloseIcon />
+        </button>
       </header>
       <div class="cluster" tabIndex={0} role="group" aria-label="Cluster status">
         <div class="cluster-body">

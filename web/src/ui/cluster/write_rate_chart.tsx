@@ -1,9 +1,9 @@
 // The chart of acknowledged writes in the last minute, with markers for leader changes.
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { ClusterView, LeaderChange } from '../../model/contract/cluster';
-import { barsOf, ceilingOf, kSeconds, timeToX, type Box } from './chart_geometry';
-import { durationLabel } from '../text/time_format';
 import { plural } from '../text/labels';
+import { durationLabel } from '../text/time_format';
+import { barsOf, ceilingOf, kSeconds, timeToX, type Box } from './chart_geometry';
 
 const kHeight = 168;
 
@@ -18,7 +18,9 @@ function useWidth(): readonly [{ current: HTMLDivElement | null }, number] {
       if (measured !== undefined && measured > 0) setWidth(Math.round(measured));
     });
     observer.observe(element.current);
-    return () => { observer.disconnect(); };
+    return () => {
+      observer.disconnect();
+    };
   }, []);
   return [element, width];
 }
@@ -26,19 +28,45 @@ function useWidth(): readonly [{ current: HTMLDivElement | null }, number] {
 function describeChart(values: readonly number[], changes: readonly LeaderChange[]): string {
   const last = values.at(-1) ?? 0;
   const quiet = values.filter((value) => value === 0).length;
-  const parts = [`Acknowledged writes in the last minute: ${plural(values.reduce((sum, value) => sum + value, 0), 'write', 'writes')}, ${String(last)} in the last second, none in ${plural(quiet, 'second', 'seconds')}.`];
+  const parts = [
+    `Acknowledged writes in the last minute: ${plural(
+      values.reduce((sum, value) => sum + value, 0),
+      'write',
+      'writes',
+    )}, ${String(last)} in the last second, none in ${plural(quiet, 'second', 'seconds')}.`,
+  ];
   if (changes.length > 0) parts.push(`${plural(changes.length, 'leader change', 'leader changes')}.`);
   return parts.join(' ');
 }
 
-function ChangeLine({ change, x, box, row }: { readonly change: LeaderChange; readonly x: number; readonly box: Box; readonly row: number }) {
+function ChangeLine({
+  change,
+  x,
+  box,
+  row,
+}: {
+  readonly change: LeaderChange;
+  readonly x: number;
+  readonly box: Box;
+  readonly row: number;
+}) {
   const text = `Node ${String(change.leaderId)}${change.gapMs === undefined ? '' : ` · ${durationLabel(change.gapMs)}`}`;
   const toLeft = x > box.width - box.right - 96;
   return (
     <g>
-      <path class="chart-change" d={`M${String(x)} ${String(4 + row * 14)}V${String(box.height - box.bottom)}`} />
+      <path
+        class="chart-change"
+        d={`M${String(x)} ${String(4 + row * 14)}V${String(box.height - box.bottom)}`}
+      />
       <circle class="chart-change-dot" cx={x} cy={box.height - box.bottom} r="3.5" />
-      <text class="chart-change-label" x={x + (toLeft ? -6 : 6)} y={12 + row * 14} text-anchor={toLeft ? 'end' : 'start'}>{text}</text>
+      <text
+        class="chart-change-label"
+        x={x + (toLeft ? -6 : 6)}
+        y={12 + row * 14}
+        text-anchor={toLeft ? 'end' : 'start'}
+      >
+        {text}
+      </text>
     </g>
   );
 }
@@ -58,16 +86,51 @@ export function ClusterChart({ view, now }: { readonly view: ClusterView; readon
   return (
     <div class="chart">
       <div ref={element}>
-        <svg viewBox={`0 0 ${String(width)} ${String(kHeight)}`} role="img" aria-label={describeChart(values, recent.map((item) => item.change))}>
-          {[0, 0.5, 1].map((part) => <path key={part} class="chart-grid" d={`M${String(box.left)} ${String(floor - (floor - box.top) * part)}H${String(width - box.right)}`} />)}
-          <text class="chart-axis" x={box.left - 6} y={box.top + 4} text-anchor="end">{ceiling.toLocaleString('en')}</text>
-          <text class="chart-axis" x={box.left - 6} y={floor + 4} text-anchor="end">0</text>
-          {barsOf(values, box).map((bar, index) => bar.height === 0
-            ? <rect key={index} class="chart-zero" x={bar.x} y={floor - 1} width={bar.width} height="1" />
-            : <rect key={index} class="chart-bar" x={bar.x} y={bar.y} width={bar.width} height={bar.height} rx="1" />)}
-          <text class="chart-axis" x={box.left} y={kHeight - 4}>{kSeconds} s ago</text>
-          <text class="chart-axis" x={width - box.right} y={kHeight - 4} text-anchor="end">now</text>
-          {recent.map(({ change, x }, index) => <ChangeLine key={String(change.term)} change={change} x={x} box={box} row={index} />)}
+        <svg
+          viewBox={`0 0 ${String(width)} ${String(kHeight)}`}
+          role="img"
+          aria-label={describeChart(
+            values,
+            recent.map((item) => item.change),
+          )}
+        >
+          {[0, 0.5, 1].map((part) => (
+            <path
+              key={part}
+              class="chart-grid"
+              d={`M${String(box.left)} ${String(floor - (floor - box.top) * part)}H${String(width - box.right)}`}
+            />
+          ))}
+          <text class="chart-axis" x={box.left - 6} y={box.top + 4} text-anchor="end">
+            {ceiling.toLocaleString('en')}
+          </text>
+          <text class="chart-axis" x={box.left - 6} y={floor + 4} text-anchor="end">
+            0
+          </text>
+          {barsOf(values, box).map((bar, index) =>
+            bar.height === 0 ? (
+              <rect key={index} class="chart-zero" x={bar.x} y={floor - 1} width={bar.width} height="1" />
+            ) : (
+              <rect
+                key={index}
+                class="chart-bar"
+                x={bar.x}
+                y={bar.y}
+                width={bar.width}
+                height={bar.height}
+                rx="1"
+              />
+            ),
+          )}
+          <text class="chart-axis" x={box.left} y={kHeight - 4}>
+            {kSeconds} s ago
+          </text>
+          <text class="chart-axis" x={width - box.right} y={kHeight - 4} text-anchor="end">
+            now
+          </text>
+          {recent.map(({ change, x }, index) => (
+            <ChangeLine key={String(change.term)} change={change} x={x} box={box} row={index} />
+          ))}
         </svg>
       </div>
     </div>

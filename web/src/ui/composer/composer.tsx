@@ -1,23 +1,23 @@
 // The composer, in which the user writes a message. The model owns the draft, so it survives this view, a
 // reload and a failover.
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { useAction } from '../state/query_hooks';
-import { exactNow } from '../state/clock';
 import { IconButton, ErrorNotice } from '../controls/form_controls';
-import { AttachButtons, StagedFiles } from '../files/attachment_tray';
 import { CloseIcon, EditIcon, ReadIcon, ReplyIcon, SendIcon } from '../controls/icons';
-import { isBlank } from '../text/blank_text';
-import { bodySize } from '../text/text_limits';
 import { isComposingInput, enterAction } from '../controls/keyboard';
-import { withLineBreaks } from '../text/line_breaks';
-import { allowedActions } from '../messages/message_permissions';
-import { plural } from '../text/labels';
-import { useMentionAutocomplete } from './mention_autocomplete';
+import { AttachButtons, StagedFiles } from '../files/attachment_tray';
 import type { ComposerTask } from '../messages/message_actions';
 import type { MessageListProps } from '../messages/message_list';
+import { allowedActions } from '../messages/message_permissions';
 import { Quote } from '../messages/quote';
+import { exactNow } from '../state/clock';
+import { useAction } from '../state/query_hooks';
 import { useTeam } from '../state/team_context';
 import { useView } from '../state/view_state';
+import { isBlank } from '../text/blank_text';
+import { plural } from '../text/labels';
+import { withLineBreaks } from '../text/line_breaks';
+import { bodySize } from '../text/text_limits';
+import { useMentionAutocomplete } from './mention_autocomplete';
 
 const kProblemDelay_ms = 1_000;
 
@@ -26,17 +26,28 @@ const isTouch = (): boolean => matchMedia('(pointer: coarse)').matches;
 function LengthNote({ draft }: { readonly draft: string }) {
   const size = bodySize(draft);
   if (size.kind === 'fits') return null;
-  return size.kind === 'over'
-    ? <span class="composer-note-over">Too long by {plural(size.overCharacters, 'character', 'characters')}. Split it into shorter messages.</span>
-    : <span>{plural(size.leftCharacters, 'character', 'characters')} left</span>;
+  return size.kind === 'over' ? (
+    <span class="composer-note-over">
+      Too long by {plural(size.overCharacters, 'character', 'characters')}. Split it into shorter messages.
+    </span>
+  ) : (
+    <span>{plural(size.leftCharacters, 'character', 'characters')} left</span>
+  );
 }
 
 // A message that is sent at once needs no warning, so a problem appears only after it has lasted.
 function StorageProblem({ text }: { readonly text: string | null }) {
   const [shown, setShown] = useState<string>();
   useEffect(() => {
-    const timer = setTimeout(() => { setShown(text ?? undefined); }, text === null ? 0 : kProblemDelay_ms);
-    return () => { clearTimeout(timer); };
+    const timer = setTimeout(
+      () => {
+        setShown(text ?? undefined);
+      },
+      text === null ? 0 : kProblemDelay_ms,
+    );
+    return () => {
+      clearTimeout(timer);
+    };
   }, [text]);
   return <ErrorNotice text={shown} />;
 }
@@ -45,8 +56,19 @@ function TaskBanner({ task, cancel }: { readonly task: ComposerTask; readonly ca
   return (
     <div class="task">
       {task.edited ? <EditIcon /> : <ReplyIcon />}
-      <div class="quote" id="composer-task">{task.edited ? <b>Editing your message</b> : <><span class="vh">Replying to </span><Quote of={task.message} /></>}</div>
-      <IconButton label="Cancel" click={cancel}><CloseIcon /></IconButton>
+      <div class="quote" id="composer-task">
+        {task.edited ? (
+          <b>Editing your message</b>
+        ) : (
+          <>
+            <span class="vh">Replying to </span>
+            <Quote of={task.message} />
+          </>
+        )}
+      </div>
+      <IconButton label="Cancel" click={cancel}>
+        <CloseIcon />
+      </IconButton>
     </div>
   );
 }
@@ -76,8 +98,12 @@ function useTextarea(draft: string, task: ComposerTask | null) {
     box.form.style.height = '';
   }, [draft]);
   // Do not take the focus on a phone, where the keyboard would cover half of the conversation.
-  useEffect(() => { if (matchMedia('(hover: hover)').matches) input.current?.focus(); }, [focusRequest]);
-  useLayoutEffect(() => { if (task) input.current?.focus(); }, [task]);
+  useEffect(() => {
+    if (matchMedia('(hover: hover)').matches) input.current?.focus();
+  }, [focusRequest]);
+  useLayoutEffect(() => {
+    if (task) input.current?.focus();
+  }, [task]);
   return input;
 }
 
@@ -97,8 +123,13 @@ export function Composer({ timeline, room, actions, rules }: MessageListProps) {
   const empty = isBlank(draft) && !tray?.items.value.some(({ isSubmitting }) => !isSubmitting);
   const verb = task?.edited ? 'Save' : 'Send';
 
-  const refocus = (): void => { if (!isTouch()) input.current?.focus(); };
-  const endTask = (): void => { if (actions.task.peek() === task) actions.task.value = null; input.current?.focus(); };
+  const refocus = (): void => {
+    if (!isTouch()) input.current?.focus();
+  };
+  const endTask = (): void => {
+    if (actions.task.peek() === task) actions.task.value = null;
+    input.current?.focus();
+  };
   const send = (): void => {
     if (empty || isTooLong) return;
     if (task?.edited) {
@@ -110,7 +141,10 @@ export function Composer({ timeline, room, actions, rules }: MessageListProps) {
     endTask();
   };
   const handleTaskKey = ({ key, altKey }: KeyboardEvent): boolean => {
-    const last = key === 'ArrowUp' && !altKey && draft === '' && !task ? timeline.messages.peek().findLast(({ mine }) => mine) : undefined;
+    const last =
+      key === 'ArrowUp' && !altKey && draft === '' && !task
+        ? timeline.messages.peek().findLast(({ mine }) => mine)
+        : undefined;
     if (last && allowedActions(last, rules, exactNow()).edit) actions.edit(last);
     else if (key === 'Escape' && task) endTask();
     else return false;
@@ -133,21 +167,59 @@ export function Composer({ timeline, room, actions, rules }: MessageListProps) {
     }
   };
   return (
-    <form class="composer" aria-label="Write a message" onSubmit={(event) => { event.preventDefault(); send(); }}>
+    <form
+      class="composer"
+      aria-label="Write a message"
+      onSubmit={(event) => {
+        event.preventDefault();
+        send();
+      }}
+    >
       <StorageProblem text={timeline.storageProblem.value} />
       {task && saved.current === task && <ErrorNotice text={saving.problem} />}
       {task && <TaskBanner task={task} cancel={endTask} />}
       {tray && <StagedFiles tray={tray} done={refocus} />}
       <div class={isTooLong ? 'composer-box composer-over' : 'composer-box'}>
         {autocomplete.list}
-        <textarea ref={input} rows={1} value={draft} dir="auto" enterkeyhint={isTouch() ? 'enter' : 'send'} aria-label={`Message to ${timeline.peer.value}`} aria-describedby={task ? 'composer-task composer-note' : 'composer-note'} aria-invalid={isTooLong}
-          placeholder={connection === 'live' || connection === 'connecting' ? `Message ${timeline.peer.value}` : 'You can keep writing. Messages will be sent later.'}
-          onKeyDown={onKeyDown} onInput={({ currentTarget: box }) => { text.value = typedText(box); autocomplete.typedAt(box.selectionEnd); }}
-          onBlur={autocomplete.close} onClick={autocomplete.close} {...autocomplete.attributes} />
-        {tray && <AttachButtons tray={tray} done={refocus} peer={timeline.peer.value} hasCamera={isTouch()} />}
-        <button type="submit" class="send" aria-label={verb} data-tip={isTouch() ? verb : `${verb} (Enter)`} disabled={empty || isTooLong}>{task?.edited ? <ReadIcon /> : <SendIcon />}</button>
+        <textarea
+          ref={input}
+          rows={1}
+          value={draft}
+          dir="auto"
+          enterkeyhint={isTouch() ? 'enter' : 'send'}
+          aria-label={`Message to ${timeline.peer.value}`}
+          aria-describedby={task ? 'composer-task composer-note' : 'composer-note'}
+          aria-invalid={isTooLong}
+          placeholder={
+            connection === 'live' || connection === 'connecting'
+              ? `Message ${timeline.peer.value}`
+              : 'You can keep writing. Messages will be sent later.'
+          }
+          onKeyDown={onKeyDown}
+          onInput={({ currentTarget: box }) => {
+            text.value = typedText(box);
+            autocomplete.typedAt(box.selectionEnd);
+          }}
+          onBlur={autocomplete.close}
+          onClick={autocomplete.close}
+          {...autocomplete.attributes}
+        />
+        {tray && (
+          <AttachButtons tray={tray} done={refocus} peer={timeline.peer.value} hasCamera={isTouch()} />
+        )}
+        <button
+          type="submit"
+          class="send"
+          aria-label={verb}
+          data-tip={isTouch() ? verb : `${verb} (Enter)`}
+          disabled={empty || isTooLong}
+        >
+          {task?.edited ? <ReadIcon /> : <SendIcon />}
+        </button>
       </div>
-      <div class="composer-note" id="composer-note" aria-live="polite"><LengthNote draft={draft} /></div>
+      <div class="composer-note" id="composer-note" aria-live="polite">
+        <LengthNote draft={draft} />
+      </div>
     </form>
   );
 }

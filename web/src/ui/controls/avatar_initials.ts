@@ -7,7 +7,8 @@ const kParts = /[\p{L}\p{M}]+|\p{N}+/gu;
 const kLetter = /[\p{L}\p{N}]\p{M}*/gu; // A letter or digit with its combining marks.
 
 const hasCase = (letter: string): boolean => letter.toLowerCase() !== letter.toUpperCase();
-const capital = (letter: string): string => (letter.toUpperCase().length === letter.length ? letter.toUpperCase() : letter);
+const capital = (letter: string): string =>
+  letter.toUpperCase().length === letter.length ? letter.toUpperCase() : letter;
 
 // Returns LW for "li.wei", AD for "ada" and U7 for "user17". Scripts without capitals get one letter, because
 // two would join up or overfill the circle.

@@ -17,7 +17,8 @@ const kEdge_px = 8;
 
 function placeNear(dialog: HTMLElement, button: DOMRect): void {
   const { offsetWidth, offsetHeight, style } = dialog;
-  const top = button.bottom + offsetHeight + kEdge_px < innerHeight ? button.bottom : button.top - offsetHeight;
+  const top =
+    button.bottom + offsetHeight + kEdge_px < innerHeight ? button.bottom : button.top - offsetHeight;
   style.setProperty('--top', `${Math.max(kEdge_px, top)}px`);
   style.setProperty('--left', `${Math.min(button.left, innerWidth - offsetWidth - kEdge_px)}px`);
 }
@@ -44,14 +45,23 @@ export function Dialog({ title, class: name, bare = false, near, close, children
       ref={element}
       class={name}
       {...(bare ? { 'aria-label': title } : { 'aria-labelledby': titleId })}
-      onCancel={(event) => { event.preventDefault(); close(); }}
-      onPointerDown={(event) => { pressed.current = event.target; }}
-      onClick={(event) => { if (event.target === element.current && pressed.current === element.current) close(); }}
+      onCancel={(event) => {
+        event.preventDefault();
+        close();
+      }}
+      onPointerDown={(event) => {
+        pressed.current = event.target;
+      }}
+      onClick={(event) => {
+        if (event.target === element.current && pressed.current === element.current) close();
+      }}
     >
       {!bare && (
         <div class="dialog-head">
           <h2 id={titleId}>{title}</h2>
-          <button type="button" class="icon-button" aria-label="Close" onClick={close}><CloseIcon /></button>
+          <button type="button" class="icon-button" aria-label="Close" onClick={close}>
+            <CloseIcon />
+          </button>
         </div>
       )}
       {children}
@@ -73,8 +83,20 @@ export function ConfirmDialog({ title, text, action, confirm, close }: ConfirmPr
       <div class="dialog-body">
         <p>{text}</p>
         <div class="dialog-actions">
-          <button type="button" class="button" onClick={close}>Cancel</button>
-          <button type="button" class="button button-danger" data-first-focus onClick={() => { confirm(); close(); }}>{action}</button>
+          <button type="button" class="button" onClick={close}>
+            Cancel
+          </button>
+          <button
+            type="button"
+            class="button button-danger"
+            data-first-focus
+            onClick={() => {
+              confirm();
+              close();
+            }}
+          >
+            {action}
+          </button>
         </div>
       </div>
     </Dialog>

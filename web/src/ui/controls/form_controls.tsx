@@ -14,9 +14,19 @@ export function Switch({ label, hint, on, disabled = false, change }: SwitchProp
   const id = useId();
   return (
     <label class="switch">
-      <input type="checkbox" checked={on} disabled={disabled} aria-describedby={id} onChange={(event) => { change(event.currentTarget.checked); }} />
+      <input
+        type="checkbox"
+        checked={on}
+        disabled={disabled}
+        aria-describedby={id}
+        onChange={(event) => {
+          change(event.currentTarget.checked);
+        }}
+      />
       <span>{label}</span>
-      <span class="field-hint" id={id}>{hint}</span>
+      <span class="field-hint" id={id}>
+        {hint}
+      </span>
     </label>
   );
 }
@@ -32,20 +42,51 @@ export function RadioGroup<T extends string>({ label, options, chosen, choose }:
   return (
     <div class="choices" role="radiogroup" aria-label={label}>
       {(Object.keys(options) as T[]).map((value) => (
-        <label key={value}><input type="radio" name={label} value={value} checked={chosen === value} onChange={() => { choose(value); }} />{options[value]}</label>
+        <label key={value}>
+          <input
+            type="radio"
+            name={label}
+            value={value}
+            checked={chosen === value}
+            onChange={() => {
+              choose(value);
+            }}
+          />
+          {options[value]}
+        </label>
       ))}
     </div>
   );
 }
 
 export function SmallButton({ children, click }: { readonly children: string; readonly click: () => void }) {
-  return <button type="button" class="button button-small" onClick={click}>{children}</button>;
+  return (
+    <button type="button" class="button button-small" onClick={click}>
+      {children}
+    </button>
+  );
 }
 
-export function IconButton({ label, children, click }: { readonly label: string; readonly children: ComponentChild; readonly click: () => void }) {
-  return <button type="button" class="icon-button" aria-label={label} data-tip={label} onClick={click}>{children}</button>;
+export function IconButton({
+  label,
+  children,
+  click,
+}: {
+  readonly label: string;
+  readonly children: ComponentChild;
+  readonly click: () => void;
+}) {
+  return (
+    <button type="button" class="icon-button" aria-label={label} data-tip={label} onClick={click}>
+      {children}
+    </button>
+  );
 }
 
 export function ErrorNotice({ text }: { readonly text: string | undefined }) {
-  return text === undefined ? null : <div class="notice notice-red" role="alert">{text}</div>;
+  return text === undefined ? null : (
+    <div class="notice notice-red" role="alert">
+      {text}
+    </div>
+  );
 }

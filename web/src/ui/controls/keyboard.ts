@@ -2,7 +2,10 @@
 // puts it (Dvorak, AZERTY). If the key produces no Latin letter (Russian, Greek, Hebrew, an input method),
 // its physical position is used.
 
-export interface KeyPress { readonly key: string; readonly code: string }
+export interface KeyPress {
+  readonly key: string;
+  readonly code: string;
+}
 
 const kLatinLetter = /^\p{Script=Latin}$/u;
 
@@ -17,19 +20,38 @@ export function isQuestionMark({ key }: KeyPress): boolean {
 }
 
 // Whether the key press types a character or pastes text. AltGr is reported as Ctrl with Alt.
-export function isTextInput({ key, keyCode, ctrlKey, metaKey, altKey }: { readonly key: string; readonly keyCode: number; readonly ctrlKey: boolean; readonly metaKey: boolean; readonly altKey: boolean }): boolean {
+export function isTextInput({
+  key,
+  keyCode,
+  ctrlKey,
+  metaKey,
+  altKey,
+}: {
+  readonly key: string;
+  readonly keyCode: number;
+  readonly ctrlKey: boolean;
+  readonly metaKey: boolean;
+  readonly altKey: boolean;
+}): boolean {
   if ((ctrlKey || metaKey) && !altKey) return key.toLowerCase() === 'v';
   return key !== ' ' && (Array.from(key).length === 1 || key === 'Dead' || keyCode === kInputMethodKeyCode);
 }
 
 // The label of the shortcut modifier on this platform's keyboard.
-export const kCommandKey = typeof navigator !== 'undefined' && /Mac|iPhone|iPad/u.test(navigator.userAgent) ? '⌘' : 'Ctrl';
+export const kCommandKey =
+  typeof navigator !== 'undefined' && /Mac|iPhone|iPad/u.test(navigator.userAgent) ? '⌘' : 'Ctrl';
 
 // The key code of a key press that an input method consumes. In Safari this is the only sign, because the
 // Enter that confirms a composition arrives after the composition has ended.
 const kInputMethodKeyCode = 229;
 
-export function isComposingInput({ isComposing, keyCode }: { readonly isComposing: boolean; readonly keyCode: number }): boolean {
+export function isComposingInput({
+  isComposing,
+  keyCode,
+}: {
+  readonly isComposing: boolean;
+  readonly keyCode: number;
+}): boolean {
   return isComposing || keyCode === kInputMethodKeyCode;
 }
 
@@ -38,7 +60,17 @@ export function isComposingInput({ isComposing, keyCode }: { readonly isComposin
 // unreliably. Ctrl-Enter and Cmd-Enter send on every device.
 export type EnterAction = 'send' | 'new_line' | 'nothing';
 
-export function enterAction(event: { readonly isComposing: boolean; readonly keyCode: number; readonly shiftKey: boolean; readonly altKey: boolean; readonly ctrlKey: boolean; readonly metaKey: boolean }, isTouch: boolean): EnterAction {
+export function enterAction(
+  event: {
+    readonly isComposing: boolean;
+    readonly keyCode: number;
+    readonly shiftKey: boolean;
+    readonly altKey: boolean;
+    readonly ctrlKey: boolean;
+    readonly metaKey: boolean;
+  },
+  isTouch: boolean,
+): EnterAction {
   if (isComposingInput(event)) return 'nothing';
   if (event.ctrlKey || event.metaKey) return 'send';
   // Alt-Enter inserts a line break, as in Excel and as Option-Enter does on a Mac.

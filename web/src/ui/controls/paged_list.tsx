@@ -18,7 +18,12 @@ export function PagedList<T>({ loadPage, deps, emptyText, row, footer }: PagedLi
   const load = (before: ListPage<T>): void => {
     const thisLoad = ++loads.current;
     void loadPage(before.next ?? '').then((outcome) => {
-      if (thisLoad === loads.current) setList(outcome.ok ? { ...outcome.value, items: [...before.items, ...outcome.value.items] } : { ...before, problem: outcome.message });
+      if (thisLoad === loads.current)
+        setList(
+          outcome.ok
+            ? { ...outcome.value, items: [...before.items, ...outcome.value.items] }
+            : { ...before, problem: outcome.message },
+        );
     });
   };
   useLayoutEffect(() => {
@@ -30,15 +35,47 @@ export function PagedList<T>({ loadPage, deps, emptyText, row, footer }: PagedLi
   const more = list.problem !== undefined ? 'Try again' : list.next ? 'Show more' : undefined;
   return (
     <>
-      {list.warning !== undefined && <div class="notice" role="status">{list.warning}</div>}
-      {list.items.length > 0 ? <ul class="entries">{list.items.map(row)}</ul> : more === undefined && <p>{emptyText}</p>}
+      {list.warning !== undefined && (
+        <div class="notice" role="status">
+          {list.warning}
+        </div>
+      )}
+      {list.items.length > 0 ? (
+        <ul class="entries">{list.items.map(row)}</ul>
+      ) : (
+        more === undefined && <p>{emptyText}</p>
+      )}
       <ErrorNotice text={list.problem} />
-      {more !== undefined && <SmallButton click={() => { load(list); }}>{more}</SmallButton>}
+      {more !== undefined && (
+        <SmallButton
+          click={() => {
+            load(list);
+          }}
+        >
+          {more}
+        </SmallButton>
+      )}
       {footer?.(list.items)}
     </>
   );
 }
 
-export function Entry({ title, details, children }: { readonly title: string; readonly details: readonly (string | undefined)[]; readonly children?: ComponentChildren }) {
-  return <li class="entry"><div>{title}<p>{details.filter(Boolean).join(' · ')}</p></div>{children}</li>;
+export function Entry({
+  title,
+  details,
+  children,
+}: {
+  readonly title: string;
+  readonly details: readonly (string | undefined)[];
+  readonly children?: ComponentChildren;
+}) {
+  return (
+    <li class="entry">
+      <div>
+        {title}
+        <p>{details.filter(Boolean).join(' · ')}</p>
+      </div>
+      {children}
+    </li>
+  );
 }

@@ -17,28 +17,77 @@ export interface FieldProps {
   readonly change: (value: string) => void;
 }
 
-export function Field({ label, name, type = 'text', value, hint, error, autocomplete, isProse = false, first = false, focusRequest = 0, change }: FieldProps) {
+export function Field({
+  label,
+  name,
+  type = 'text',
+  value,
+  hint,
+  error,
+  autocomplete,
+  isProse = false,
+  first = false,
+  focusRequest = 0,
+  change,
+}: FieldProps) {
   const id = useId();
   const input = useRef<HTMLInputElement>(null);
   // Whether a password is shown in plain text, so that the user can check it for typos.
   const [isShown, setShown] = useState(false);
-  useEffect(() => { if (focusRequest > 0) input.current?.focus(); }, [focusRequest]);
-  const described = [hint === undefined ? '' : `${id}-hint`, error === undefined ? '' : `${id}-error`].filter((part) => part !== '').join(' ');
+  useEffect(() => {
+    if (focusRequest > 0) input.current?.focus();
+  }, [focusRequest]);
+  const described = [hint === undefined ? '' : `${id}-hint`, error === undefined ? '' : `${id}-error`]
+    .filter((part) => part !== '')
+    .join(' ');
   return (
     <div class="field">
       <label for={id}>{label}</label>
-      {hint !== undefined && <div class="field-hint" id={`${id}-hint`}>{hint}</div>}
+      {hint !== undefined && (
+        <div class="field-hint" id={`${id}-hint`}>
+          {hint}
+        </div>
+      )}
       <div class="field-box">
         <input
-          ref={input} id={id} name={name} type={isShown ? 'text' : type} value={value} autocomplete={autocomplete} autocapitalize="none" autocorrect="off" spellcheck={isProse} dir={isProse ? 'auto' : undefined}
-          aria-invalid={error !== undefined} {...(described !== '' && { 'aria-describedby': described })} {...(first && { 'data-first-focus': true })}
-          onInput={(event) => { change(event.currentTarget.value); }}
+          ref={input}
+          id={id}
+          name={name}
+          type={isShown ? 'text' : type}
+          value={value}
+          autocomplete={autocomplete}
+          autocapitalize="none"
+          autocorrect="off"
+          spellcheck={isProse}
+          dir={isProse ? 'auto' : undefined}
+          aria-invalid={error !== undefined}
+          {...(described !== '' && { 'aria-describedby': described })}
+          {...(first && { 'data-first-focus': true })}
+          onInput={(event) => {
+            change(event.currentTarget.value);
+          }}
         />
         {type === 'password' && (
-          <button type="button" class="icon-button" aria-label="Show password" aria-pressed={isShown} data-tip={isShown ? 'Hide' : 'Show'} onClick={() => { setShown(!isShown); }}><EyeIcon /></button>
+          <button
+            type="button"
+            class="icon-button"
+            aria-label="Show password"
+            aria-pressed={isShown}
+            data-tip={isShown ? 'Hide' : 'Show'}
+            onClick={() => {
+              setShown(!isShown);
+            }}
+          >
+            <EyeIcon />
+          </button>
         )}
       </div>
-      {error !== undefined && <div class="field-error" id={`${id}-error`} role="alert"><WarningIcon size={16} /><span>{error}</span></div>}
+      {error !== undefined && (
+        <div class="field-error" id={`${id}-error`} role="alert">
+          <WarningIcon size={16} />
+          <span>{error}</span>
+        </div>
+      )}
     </div>
   );
 }

@@ -1,23 +1,46 @@
 // A message's attachments: thumbnails for pictures, cards for other files, and the upload progress.
 import { useRef, useState } from 'preact/hooks';
-import type { ShownMessage } from '../../model/contract/messages';
-import type { ShownFile } from '../../model/contract/files';
 import { showsInline, sizeLabel, totalBytes } from '../../model/common/file_types';
-import { pictureSizeStyle } from './picture_size';
+import type { ShownFile } from '../../model/contract/files';
+import type { ShownMessage } from '../../model/contract/messages';
+import { useIsNear, usePicture } from '../state/picture_hooks';
 import { useTeam } from '../state/team_context';
 import { FileCard, FileName } from './file_card';
-import { useIsNear, usePicture } from '../state/picture_hooks';
+import { pictureSizeStyle } from './picture_size';
 
-interface Props { readonly active: boolean; readonly view: (file: ShownFile) => void }
+interface Props {
+  readonly active: boolean;
+  readonly view: (file: ShownFile) => void;
+}
 
 export function Thumbnail({ file, active, view }: Props & { readonly file: ShownFile }) {
   const element = useRef<HTMLButtonElement>(null);
   const url = usePicture({ file, isPreview: file.previewBytes > 0 }, useIsNear(element));
   const [broken, setBroken] = useState<string>();
   return (
-    <button ref={element} type="button" class={file.width > 0 ? 'thumbnail' : 'thumbnail thumbnail-unmeasured'} tabIndex={active ? 0 : -1} disabled={file.id === 0n}
-      aria-label={`View ${file.name}`} onClick={() => { view(file); }}>
-      {url && url !== broken ? <img src={url} alt="" draggable={false} onError={() => { setBroken(url); }} /> : <FileName name={file.name} />}
+    <button
+      ref={element}
+      type="button"
+      class={file.width > 0 ? 'thumbnail' : 'thumbnail thumbnail-unmeasured'}
+      tabIndex={active ? 0 : -1}
+      disabled={file.id === 0n}
+      aria-label={`View ${file.name}`}
+      onClick={() => {
+        view(file);
+      }}
+    >
+      {url && url !== broken ? (
+        <img
+          src={url}
+          alt=""
+          draggable={false}
+          onError={() => {
+            setBroken(url);
+          }}
+        />
+      ) : (
+        <FileName name={file.name} />
+      )}
       {file.mediaType === 'image/gif' && <span class="tag">GIF</span>}
     </button>
   );
@@ -31,7 +54,9 @@ export function Attachments({ files: all, ...props }: Props & { readonly files: 
     <div class="attached">
       {pictures.length > 0 && (
         <div class={only ? 'pictures' : 'pictures pictures-many'} style={only && pictureSizeStyle(only)}>
-          {pictures.map((file) => <Thumbnail key={all.indexOf(file)} file={file} {...props} />)}
+          {pictures.map((file) => (
+            <Thumbnail key={all.indexOf(file)} file={file} {...props} />
+          ))}
         </div>
       )}
       {all.map((file) => !pictures.includes(file) && <FileCard file={file} active={props.active} />)}
@@ -39,14 +64,22 @@ export function Attachments({ files: all, ...props }: Props & { readonly files: 
   );
 }
 
-export function UploadProgress({ message, cancel }: { readonly message: ShownMessage; readonly cancel: () => void }) {
+export function UploadProgress({
+  message,
+  cancel,
+}: {
+  readonly message: ShownMessage;
+  readonly cancel: () => void;
+}) {
   const sent = useTeam().files.sentBytes(message.key);
   const total = totalBytes(message.files ?? []);
   return (
     <div class="send-progress" aria-live="off">
       <span>{sent > 0 && `${sizeLabel(sent)} of ${sizeLabel(total)}`}</span>
       <progress aria-label="Upload" max={total} value={sent} />
-      <button type="button" class="text-button" aria-label="Cancel upload" onClick={cancel}>Cancel</button>
+      <button type="button" class="text-button" aria-label="Cancel upload" onClick={cancel}>
+        Cancel
+      </button>
     </div>
   );
 }

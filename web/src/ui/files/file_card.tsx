@@ -1,34 +1,52 @@
 // A card with a file's name and size, and links to open and download it.
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
-import type { ShownFile } from '../../model/contract/files';
 import { opensInTab, sizeLabel } from '../../model/common/file_types';
-import { useAction } from '../state/query_hooks';
+import type { ShownFile } from '../../model/contract/files';
 import { DownloadIcon, FileIcon } from '../controls/icons';
-import { useTeam } from '../state/team_context';
 import { useIsNear } from '../state/picture_hooks';
+import { useAction } from '../state/query_hooks';
+import { useTeam } from '../state/team_context';
 
 // A long name is truncated before its extension, so that the file type stays visible. Bidi controls are
 // removed, because they could make "fdp.exe" look like "exe.pdf".
 export function FileName({ name }: { readonly name: string }) {
   const [stem, extension] = name.replace(/\p{Bidi_Control}/gu, '').split(/(?=\.\w{1,8}$)/u);
-  return <b class="file-name" title={name}><bdi>{stem}</bdi>{extension}</b>;
+  return (
+    <b class="file-name" title={name}>
+      <bdi>{stem}</bdi>
+      {extension}
+    </b>
+  );
 }
 
-const withDownload = (address: string, isDownload: boolean): string => (isDownload ? `${address}&download` : address);
+const withDownload = (address: string, isDownload: boolean): string =>
+  isDownload ? `${address}&download` : address;
 
-// The attributes of a file's links. WebKit opens a tab only while a click is being handled, so the address, which holds a ticket,
-// is fetched beforehand. A file never opens in this tab: if its node has just failed, an error page would replace the chat.
+// The attributes of a file's links. WebKit opens a tab only while a click is being handled, so the address,
+// which holds a ticket, is fetched beforehand. A file never opens in this tab: if its node has just failed,
+// an error page would replace the chat.
 function useFileLinks(file: ShownFile, isNear: boolean) {
   const { files } = useTeam();
   const { run, problem } = useAction();
-  const prefetch = (): void => { if (file.id !== 0n && !files.isGone(file) && files.cachedUrl(file.id) === undefined) void files.fetchUrl(file.id); };
-  useEffect(() => { if (isNear) prefetch(); }, [isNear, file.id]);
+  const prefetch = (): void => {
+    if (file.id !== 0n && !files.isGone(file) && files.cachedUrl(file.id) === undefined)
+      void files.fetchUrl(file.id);
+  };
+  useEffect(() => {
+    if (isNear) prefetch();
+  }, [isNear, file.id]);
 
   const openWhenKnown = (isDownload: boolean): void => {
     run(async () => {
       const tab = window.open();
-      if (!tab) return { ok: false, unknown: false, reason: 'TAB_BLOCKED', message: 'The browser blocked the new tab. Try again.' };
+      if (!tab)
+        return {
+          ok: false,
+          unknown: false,
+          reason: 'TAB_BLOCKED',
+          message: 'The browser blocked the new tab. Try again.',
+        };
       tab.opener = null;
       const outcome = await files.fetchUrl(file.id);
       if (outcome.ok) tab.location.replace(withDownload(outcome.value, isDownload));
@@ -43,7 +61,10 @@ function useFileLinks(file: ShownFile, isNear: boolean) {
       return address === undefined ? '#' : withDownload(address, isDownload);
     };
     // The ticket may have expired, or the node may have failed, since the link was rendered.
-    const update = ({ currentTarget }: { readonly currentTarget: HTMLAnchorElement }): void => { currentTarget.href = href(); prefetch(); };
+    const update = ({ currentTarget }: { readonly currentTarget: HTMLAnchorElement }): void => {
+      currentTarget.href = href();
+      prefetch();
+    };
     const onClick = (event: MouseEvent & { readonly currentTarget: HTMLAnchorElement }): void => {
       event.currentTarget.href = href();
       if (files.cachedUrl(file.id) !== undefined) {
@@ -53,7 +74,16 @@ function useFileLinks(file: ShownFile, isNear: boolean) {
       event.preventDefault();
       openWhenKnown(isDownload);
     };
-    return { href: href(), target: '_blank', rel: 'noopener', ...(isDownload && { download: '' }), onClick, onFocus: update, onPointerEnter: update, onPointerDown: update };
+    return {
+      href: href(),
+      target: '_blank',
+      rel: 'noopener',
+      ...(isDownload && { download: '' }),
+      onClick,
+      onFocus: update,
+      onPointerEnter: update,
+      onPointerDown: update,
+    };
   };
   return { linkTo, problem };
 }
@@ -76,19 +106,46 @@ export function FileCard({ file, note, active = true, picture, children }: CardP
   const tabIndex = active && file.id !== 0n ? 0 : -1;
   return (
     <div ref={card} class="file-card">
-      {isGone ? <span class="file-gone" role={problem === undefined ? undefined : 'alert'}><FileIcon />This file was deleted.</span> : (
+      {isGone ? (
+        <span class="file-gone" role={problem === undefined ? undefined : 'alert'}>
+          <FileIcon />
+          This file was deleted.
+        </span>
+      ) : (
         <>
           {picture}
           <a class="file-open" tabIndex={tabIndex} {...linkTo(!opens)}>
             <span class="vh">{opens ? 'Open' : 'Save'}</span>
-            {!picture && <span class="file-icon"><FileIcon /></span>}
-            <span><FileName name={file.name} /><small>{size}{note && ` · ${note}`}</small></span>
+            {!picture && (
+              <span class="file-icon">
+                <FileIcon />
+              </span>
+            )}
+            <span>
+              <FileName name={file.name} />
+              <small>
+                {size}
+                {note && ` · ${note}`}
+              </small>
+            </span>
           </a>
-          <a class="icon-button" aria-label={`Download ${file.name}`} data-tip="Download" tabIndex={tabIndex} {...linkTo(true)}><DownloadIcon /></a>
+          <a
+            class="icon-button"
+            aria-label={`Download ${file.name}`}
+            data-tip="Download"
+            tabIndex={tabIndex}
+            {...linkTo(true)}
+          >
+            <DownloadIcon />
+          </a>
         </>
       )}
       {children}
-      {!isGone && problem !== undefined && <div class="field-error" role="alert">{problem}</div>}
+      {!isGone && problem !== undefined && (
+        <div class="field-error" role="alert">
+          {problem}
+        </div>
+      )}
     </div>
   );
 }

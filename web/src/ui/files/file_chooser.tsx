@@ -15,10 +15,23 @@ interface FileChooserProps {
 export function FileChooser({ onFiles, button, ...inputProps }: FileChooserProps) {
   const input = useRef<HTMLInputElement>(null);
   const chosen = (field: HTMLInputElement): void => {
-    onFiles([...field.files ?? []]);
+    onFiles([...(field.files ?? [])]);
     field.value = ''; // Otherwise choosing the same file again would fire no event.
   };
-  return <>{button(() => input.current?.click())}<input ref={input} type="file" hidden {...inputProps} onChange={({ currentTarget }) => { chosen(currentTarget); }} /></>;
+  return (
+    <>
+      {button(() => input.current?.click())}
+      <input
+        ref={input}
+        type="file"
+        hidden
+        {...inputProps}
+        onChange={({ currentTarget }) => {
+          chosen(currentTarget);
+        }}
+      />
+    </>
+  );
 }
 
 // Returns the event's files, or undefined if it has none. A paste that also has HTML and plain text counts as
@@ -26,7 +39,9 @@ export function FileChooser({ onFiles, button, ...inputProps }: FileChooserProps
 export function filesOf(event: ClipboardEvent | DragEvent): File[] | undefined {
   const data = 'dataTransfer' in event ? event.dataTransfer : event.clipboardData;
   if (!data?.types.includes('Files')) return undefined;
-  return event.type === 'paste' && data.types.includes('text/html') && data.types.includes('text/plain') ? undefined : [...data.files];
+  return event.type === 'paste' && data.types.includes('text/html') && data.types.includes('text/plain')
+    ? undefined
+    : [...data.files];
 }
 
 // Accepts dropped and pasted files anywhere in the window, unless a dialog is open.
@@ -41,8 +56,17 @@ export function DropZone({ peer, onFiles }: { readonly peer: string; readonly on
       setOver(event.type === 'dragover' || ('relatedTarget' in event && event.relatedTarget !== null));
       if (event.type === 'drop' || event.type === 'paste') onFiles(files);
     };
-    for (const type of ['paste', 'dragover', 'dragleave', 'drop'] as const) document.addEventListener(type, handle, { signal: lifetime.signal, capture: true });
-    return () => { lifetime.abort(); };
+    for (const type of ['paste', 'dragover', 'dragleave', 'drop'] as const)
+      document.addEventListener(type, handle, { signal: lifetime.signal, capture: true });
+    return () => {
+      lifetime.abort();
+    };
   }, [onFiles]);
-  return isOver ? <div class="drop-zone"><p>Drop files to share them with <bdi>{peer}</bdi></p></div> : null;
+  return isOver ? (
+    <div class="drop-zone">
+      <p>
+        Drop files to share them with <bdi>{peer}</bdi>
+      </p>
+    </div>
+  ) : null;
 }

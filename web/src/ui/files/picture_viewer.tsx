@@ -1,12 +1,12 @@
 // The full-window picture viewer. Arrow keys, buttons and swipes move between pictures, and a click zooms in.
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import type { ShownFile } from '../../model/contract/files';
 import { showsInline } from '../../model/common/file_types';
+import type { ShownFile } from '../../model/contract/files';
 import { Dialog } from '../controls/dialog';
 import { BackIcon, CloseIcon, ZoomIcon } from '../controls/icons';
+import { usePicture } from '../state/picture_hooks';
 import { useTeam } from '../state/team_context';
 import { FileCard } from './file_card';
-import { usePicture } from '../state/picture_hooks';
 
 const kSwipe_px = 50;
 
@@ -17,52 +17,133 @@ function FullPicture({ file, isZoomed }: { readonly file: ShownFile; readonly is
   const [broken, setBroken] = useState<readonly string[]>([]);
   const url = [original, preview].find((each) => each && !broken.includes(each));
   if (!url) return <p>{original === undefined ? 'Loading…' : "This picture can't be shown."}</p>;
-  const size = file.width > 0 && file.height > 0 ? { width: isZoomed ? `${file.width}px` : `min(${file.width}px, 100cqw, 100cqh * ${file.width / file.height})` } : undefined;
-  return <img src={url} alt={file.name} style={size} draggable={false} onError={() => { setBroken([...broken, url]); }} />;
+  const size =
+    file.width > 0 && file.height > 0
+      ? {
+          width: isZoomed
+            ? `${file.width}px`
+            : `min(${file.width}px, 100cqw, 100cqh * ${file.width / file.height})`,
+        }
+      : undefined;
+  return (
+    <img
+      src={url}
+      alt={file.name}
+      style={size}
+      draggable={false}
+      onError={() => {
+        setBroken([...broken, url]);
+      }}
+    />
+  );
 }
 
-export function PictureViewer({ first, candidates, close }: { readonly first: ShownFile; readonly candidates: readonly ShownFile[]; readonly close: () => void }) {
+export function PictureViewer({
+  first,
+  candidates,
+  close,
+}: {
+  readonly first: ShownFile;
+  readonly candidates: readonly ShownFile[];
+  readonly close: () => void;
+}) {
   const { files } = useTeam();
-  const [pictures] = useState(() => candidates.filter((file) => file.id !== 0n && showsInline(file) && !files.isGone(file)));
+  const [pictures] = useState(() =>
+    candidates.filter((file) => file.id !== 0n && showsInline(file) && !files.isGone(file)),
+  );
   const [at, setAt] = useState(pictures.indexOf(first));
   // The point to center while zoomed, as fractions of the width and height.
   const [zoom, setZoom] = useState<readonly [number, number]>();
   const stage = useRef<HTMLDivElement>(null);
   const pressedAt = useRef(0);
   const file = pictures[at] ?? first;
-  const go = (step: number): void => { setAt((now) => (pictures[now + step] ? now + step : now)); };
-  useLayoutEffect(() => { setZoom(undefined); }, [at]);
+  const go = (step: number): void => {
+    setAt((now) => (pictures[now + step] ? now + step : now));
+  };
+  useLayoutEffect(() => {
+    setZoom(undefined);
+  }, [at]);
   useLayoutEffect(() => {
     const box = stage.current;
     if (zoom && box) {
-      box.scrollTo(zoom[0] * box.scrollWidth - box.clientWidth / 2, zoom[1] * box.scrollHeight - box.clientHeight / 2);
+      box.scrollTo(
+        zoom[0] * box.scrollWidth - box.clientWidth / 2,
+        zoom[1] * box.scrollHeight - box.clientHeight / 2,
+      );
       box.focus(); // While zoomed, the arrow keys scroll the picture.
       return undefined;
     }
-    const keys = ({ key, altKey }: KeyboardEvent): void => { if (!altKey) go({ ArrowLeft: -1, ArrowRight: 1 }[key] ?? 0); };
+    const keys = ({ key, altKey }: KeyboardEvent): void => {
+      if (!altKey) go({ ArrowLeft: -1, ArrowRight: 1 }[key] ?? 0);
+    };
     document.addEventListener('keydown', keys);
-    return () => { document.removeEventListener('keydown', keys); };
+    return () => {
+      document.removeEventListener('keydown', keys);
+    };
   }, [zoom]);
-  const released = ({ clientX, offsetX, offsetY, pointerType, target, currentTarget, button }: PointerEvent): void => {
+  const released = ({
+    clientX,
+    offsetX,
+    offsetY,
+    pointerType,
+    target,
+    currentTarget,
+    button,
+  }: PointerEvent): void => {
     const moved = pressedAt.current - clientX;
     const isClick = pointerType === 'mouse' && button === 0;
     if (Math.abs(moved) > kSwipe_px) go(zoom ? 0 : Math.sign(moved));
-    else if (isClick && target instanceof HTMLImageElement) setZoom(zoom ? undefined : [offsetX / target.width, offsetY / target.height]);
+    else if (isClick && target instanceof HTMLImageElement)
+      setZoom(zoom ? undefined : [offsetX / target.width, offsetY / target.height]);
     else if (isClick && target === currentTarget && !zoom) close();
   };
   // Uses aria-disabled at either end, because a disabled button would lose the focus.
-  const arrow = (label: string, step: number) => pictures.length > 1 && (
-    <button type="button" class="icon-button viewer-arrow" aria-label={label} aria-disabled={!pictures[at + step]} onClick={() => { go(step); }}><BackIcon /></button>
-  );
+  const arrow = (label: string, step: number) =>
+    pictures.length > 1 && (
+      <button
+        type="button"
+        class="icon-button viewer-arrow"
+        aria-label={label}
+        aria-disabled={!pictures[at + step]}
+        onClick={() => {
+          go(step);
+        }}
+      >
+        <BackIcon />
+      </button>
+    );
   const counter = `${at + 1} of ${pictures.length}`;
   return (
     <Dialog title="Pictures" class="viewer" bare close={close}>
       <FileCard file={file} note={counter}>
-        <button type="button" class="icon-button" aria-label="Actual size" data-tip="Actual size" aria-pressed={zoom !== undefined} onClick={() => { setZoom(zoom ? undefined : [0.5, 0]); }}><ZoomIcon /></button>
-        <button type="button" class="icon-button" aria-label="Close" data-first-focus onClick={close}><CloseIcon /></button>
+        <button
+          type="button"
+          class="icon-button"
+          aria-label="Actual size"
+          data-tip="Actual size"
+          aria-pressed={zoom !== undefined}
+          onClick={() => {
+            setZoom(zoom ? undefined : [0.5, 0]);
+          }}
+        >
+          <ZoomIcon />
+        </button>
+        <button type="button" class="icon-button" aria-label="Close" data-first-focus onClick={close}>
+          <CloseIcon />
+        </button>
       </FileCard>
-      <div class="vh" role="status">{file.name}, {counter}</div>
-      <div ref={stage} class={zoom ? 'viewer-stage viewer-zoomed' : 'viewer-stage'} tabIndex={zoom ? 0 : -1} onPointerDown={({ clientX }) => { pressedAt.current = clientX; }} onPointerUp={released}>
+      <div class="vh" role="status">
+        {file.name}, {counter}
+      </div>
+      <div
+        ref={stage}
+        class={zoom ? 'viewer-stage viewer-zoomed' : 'viewer-stage'}
+        tabIndex={zoom ? 0 : -1}
+        onPointerDown={({ clientX }) => {
+          pressedAt.current = clientX;
+        }}
+        onPointerUp={released}
+      >
         <FullPicture key={at} file={file} isZoomed={zoom !== undefined} />
       </div>
       {arrow('Previous picture', -1)}

@@ -1,14 +1,14 @@
 // The dialog that lists all files of a conversation, newest first.
 import { useState } from 'preact/hooks';
-import type { ShownFile } from '../../model/contract/files';
 import { showsInline } from '../../model/common/file_types';
-import { PagedList } from '../controls/paged_list';
-import { IconButton } from '../controls/form_controls';
+import type { ShownFile } from '../../model/contract/files';
 import { Dialog } from '../controls/dialog';
+import { IconButton } from '../controls/form_controls';
 import { EyeIcon } from '../controls/icons';
-import { dateTimeLabel } from '../text/time_format';
+import { PagedList } from '../controls/paged_list';
 import { useTeam } from '../state/team_context';
 import { useView } from '../state/view_state';
+import { dateTimeLabel } from '../text/time_format';
 import { Thumbnail } from './attachments';
 import { FileCard } from './file_card';
 import { PictureViewer } from './picture_viewer';
@@ -17,19 +17,47 @@ export function SharedFiles({ conversationId }: { readonly conversationId: bigin
   const { dialog, jumpTarget } = useView();
   const { files } = useTeam();
   const [viewed, setViewed] = useState<ShownFile>();
-  const close = (): void => { dialog.value = null; };
+  const close = (): void => {
+    dialog.value = null;
+  };
   return (
     <Dialog title="Pictures and files" close={close}>
       <div class="dialog-body">
-        <PagedList loadPage={(page) => files.listShared(conversationId, page)} deps={[conversationId]} emptyText="No files yet. Use the paper clip to attach one, or drop or paste it into the conversation."
+        <PagedList
+          loadPage={(page) => files.listShared(conversationId, page)}
+          deps={[conversationId]}
+          emptyText="No files yet. Use the paper clip to attach one, or drop or paste it into the conversation."
           row={(file) => (
             <li>
-              <FileCard file={file} note={[file.sender, file.at && dateTimeLabel(file.at)].join(' · ')} picture={showsInline(file) && <Thumbnail file={file} active view={setViewed} />}>
-                <IconButton label="Show in conversation" click={() => { close(); jumpTarget.value = file.messageId; }}><EyeIcon /></IconButton>
+              <FileCard
+                file={file}
+                note={[file.sender, file.at && dateTimeLabel(file.at)].join(' · ')}
+                picture={showsInline(file) && <Thumbnail file={file} active view={setViewed} />}
+              >
+                <IconButton
+                  label="Show in conversation"
+                  click={() => {
+                    close();
+                    jumpTarget.value = file.messageId;
+                  }}
+                >
+                  <EyeIcon />
+                </IconButton>
               </FileCard>
             </li>
           )}
-          footer={(items) => viewed && <PictureViewer first={viewed} candidates={items} close={() => { setViewed(undefined); }} />} />
+          footer={(items) =>
+            viewed && (
+              <PictureViewer
+                first={viewed}
+                candidates={items}
+                close={() => {
+                  setViewed(undefined);
+                }}
+              />
+            )
+          }
+        />
       </div>
     </Dialog>
   );

@@ -1,8 +1,8 @@
 // Renders a message's Markdown as elements and text nodes, never as raw HTML. A long message is collapsed.
 import { createContext, type ComponentChild } from 'preact';
 import { useContext, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { blocksOf, type Block, type Span } from '../text/markdown';
 import { splitAtMentions } from '../text/highlighting';
+import { blocksOf, type Block, type Span } from '../text/markdown';
 
 // Collapsing depends on the text and not on the rendered height, so a message has its final size at the first
 // render.
@@ -12,33 +12,66 @@ const kCollapseChars = 2_000;
 const Mentioned = createContext<readonly string[]>([]);
 
 function WithMentions({ text }: { readonly text: string }) {
-  return <>{splitAtMentions(text, useContext(Mentioned)).map((part, at) => (at % 2 ? <bdi class="mention">{part}</bdi> : part))}</>;
+  return (
+    <>
+      {splitAtMentions(text, useContext(Mentioned)).map((part, at) =>
+        at % 2 ? <bdi class="mention">{part}</bdi> : part,
+      )}
+    </>
+  );
 }
 
 function renderSpan(span: Span): ComponentChild {
   switch (span.kind) {
-    case 'text': return span.text.includes('@') ? <WithMentions text={span.text} /> : span.text;
-    case 'code': return <code>{span.text}</code>;
-    case 'em': return <em>{span.spans.map(renderSpan)}</em>;
-    case 'strong': return <strong>{span.spans.map(renderSpan)}</strong>;
-    case 'link': return <a href={span.href} title={span.host} target="_blank" rel="noopener noreferrer">{span.text}</a>;
+    case 'text':
+      return span.text.includes('@') ? <WithMentions text={span.text} /> : span.text;
+    case 'code':
+      return <code>{span.text}</code>;
+    case 'em':
+      return <em>{span.spans.map(renderSpan)}</em>;
+    case 'strong':
+      return <strong>{span.spans.map(renderSpan)}</strong>;
+    case 'link':
+      return (
+        <a href={span.href} title={span.host} target="_blank" rel="noopener noreferrer">
+          {span.text}
+        </a>
+      );
     // A link's text can be misleading, so the real host is shown beside it.
-    case 'named_link': return <a href={span.href} title={span.href} target="_blank" rel="noopener noreferrer">{span.text} <bdi class="link-host" dir="ltr">({span.host})</bdi></a>;
+    case 'named_link':
+      return (
+        <a href={span.href} title={span.href} target="_blank" rel="noopener noreferrer">
+          {span.text}{' '}
+          <bdi class="link-host" dir="ltr">
+            ({span.host})
+          </bdi>
+        </a>
+      );
   }
 }
 
 function renderBlock(block: Block): ComponentChild {
   switch (block.kind) {
-    case 'text': return block.spans.map(renderSpan);
-    case 'quote': return <blockquote dir="auto">{block.spans.map(renderSpan)}</blockquote>;
-    case 'code': return <pre dir="ltr">{block.text}</pre>;
+    case 'text':
+      return block.spans.map(renderSpan);
+    case 'quote':
+      return <blockquote dir="auto">{block.spans.map(renderSpan)}</blockquote>;
+    case 'code':
+      return <pre dir="ltr">{block.text}</pre>;
     case 'list': {
       const List = block.items[0]?.number === undefined ? 'ul' : 'ol';
       // Show the numbers as they were typed.
       return (
         <List dir="auto">
           {block.items.map(({ number, indent, spans }) => (
-            <li style={{ listStyleType: number === undefined ? 'disc' : `"${number} "`, marginInlineStart: `${indent + (number?.length ?? 2)}ch` }}>{spans.map(renderSpan)}</li>
+            <li
+              style={{
+                listStyleType: number === undefined ? 'disc' : `"${number} "`,
+                marginInlineStart: `${indent + (number?.length ?? 2)}ch`,
+              }}
+            >
+              {spans.map(renderSpan)}
+            </li>
           ))}
         </List>
       );
@@ -48,7 +81,17 @@ function renderBlock(block: Block): ComponentChild {
 
 // Space for `time` is reserved after the last word, so the bubble keeps its size when the real timestamp
 // arrives.
-export function MessageBody({ text, time, active, mentioned }: { readonly text: string; readonly time: string; readonly active: boolean; readonly mentioned: readonly string[] }) {
+export function MessageBody({
+  text,
+  time,
+  active,
+  mentioned,
+}: {
+  readonly text: string;
+  readonly time: string;
+  readonly active: boolean;
+  readonly mentioned: readonly string[];
+}) {
   const blocks = useMemo(() => blocksOf(text), [text]);
   const [isOpen, setOpen] = useState<boolean>();
   const button = useRef<HTMLButtonElement>(null);
@@ -62,10 +105,30 @@ export function MessageBody({ text, time, active, mentioned }: { readonly text: 
   }, [isOpen]);
   return (
     <>
-      <div class={isLong && !isOpen ? 'body body-folded' : 'body'} dir="auto" data-time={time} onFocusIn={() => { if (isLong) setOpen(true); }}>
+      <div
+        class={isLong && !isOpen ? 'body body-folded' : 'body'}
+        dir="auto"
+        data-time={time}
+        onFocusIn={() => {
+          if (isLong) setOpen(true);
+        }}
+      >
         <Mentioned.Provider value={mentioned}>{blocks.map(renderBlock)}</Mentioned.Provider>
       </div>
-      {isLong && <button ref={button} type="button" class="text-button fold" tabIndex={active ? 0 : -1} aria-expanded={isOpen === true} onClick={() => { setOpen(!isOpen); }}>{isOpen ? 'Show less' : 'Show more'}</button>}
+      {isLong && (
+        <button
+          ref={button}
+          type="button"
+          class="text-button fold"
+          tabIndex={active ? 0 : -1}
+          aria-expanded={isOpen === true}
+          onClick={() => {
+            setOpen(!isOpen);
+          }}
+        >
+          {isOpen ? 'Show less' : 'Show more'}
+        </button>
+      )}
     </>
   );
 }

@@ -1,16 +1,16 @@
 // The dialogs of a message: its menu, its edit history and readers, and the delete confirmations.
 import type { ComponentChild } from 'preact';
-import { useQuery } from '../state/query_hooks';
-import { exactNow } from '../state/clock';
-import { ErrorNotice } from '../controls/form_controls';
 import { ConfirmDialog, Dialog } from '../controls/dialog';
+import { ErrorNotice } from '../controls/form_controls';
 import { CopyIcon, DeleteIcon, EditIcon, EyeIcon, PinIcon, ReactIcon, ReplyIcon } from '../controls/icons';
-import { allowedActions } from './message_permissions';
-import { dateTimeLabel } from '../text/time_format';
-import { namesText } from '../text/labels';
-import type { OpenDialog, MessageActions, MessageDialogProps } from './message_actions';
+import { exactNow } from '../state/clock';
+import { useQuery } from '../state/query_hooks';
 import { useTeam } from '../state/team_context';
 import { useView } from '../state/view_state';
+import { namesText } from '../text/labels';
+import { dateTimeLabel } from '../text/time_format';
+import type { OpenDialog, MessageActions, MessageDialogProps } from './message_actions';
+import { allowedActions } from './message_permissions';
 import { kEmojis, kEmojisPerRow, EmojiGrid, moveFocusWithArrows, ReactionPicker } from './reactions';
 
 function Menu(props: MessageDialogProps) {
@@ -19,7 +19,20 @@ function Menu(props: MessageDialogProps) {
   // The action runs after the menu has closed. Copying and the composer need the focus, which a modal dialog
   // does not give up.
   const item = (icon: ComponentChild, label: string, act: OpenDialog['kind'] | MessageActions['copy']) => (
-    <button type="button" class="menu-item" onClick={() => { close(); setTimeout(() => { if (typeof act === 'string') actions.showDialog(act, message, near); else act(message); }); }}>{icon}{label}</button>
+    <button
+      type="button"
+      class="menu-item"
+      onClick={() => {
+        close();
+        setTimeout(() => {
+          if (typeof act === 'string') actions.showDialog(act, message, near);
+          else act(message);
+        });
+      }}
+    >
+      {icon}
+      {label}
+    </button>
   );
   return (
     <Dialog title="Message" class="menu" bare near={near} close={close}>
@@ -47,30 +60,71 @@ function HistoryDialog({ kind, message, close }: MessageDialogProps) {
       <div class="dialog-body" tabIndex={0} role="status" aria-label={title}>
         {!history && <p>Loading…</p>}
         {history?.ok === false && <ErrorNotice text={history.message} />}
-        {history?.ok && kind === 'readers' && <p>{namesText(history.value.readBy, history.value.readByCount) || 'No one yet.'}</p>}
-        {history?.ok && kind === 'earlier' && history.value.edits.map(({ body, at }) => (
-          <div><p class="field-hint">{at && dateTimeLabel(at)}</p><p class="preserve-spaces" dir="auto">{body}</p></div>
-        ))}
+        {history?.ok && kind === 'readers' && (
+          <p>{namesText(history.value.readBy, history.value.readByCount) || 'No one yet.'}</p>
+        )}
+        {history?.ok &&
+          kind === 'earlier' &&
+          history.value.edits.map(({ body, at }) => (
+            <div>
+              <p class="field-hint">{at && dateTimeLabel(at)}</p>
+              <p class="preserve-spaces" dir="auto">
+                {body}
+              </p>
+            </div>
+          ))}
       </div>
     </Dialog>
   );
 }
 
-export function MessageDialog({ actions, rules, peer }: Pick<MessageDialogProps, 'actions' | 'rules'> & { readonly peer: string }) {
+export function MessageDialog({
+  actions,
+  rules,
+  peer,
+}: Pick<MessageDialogProps, 'actions' | 'rules'> & { readonly peer: string }) {
   const { isSelf } = useView();
   const openDialog = actions.openDialog.value;
   if (openDialog === null) return null;
-  const close = (): void => { actions.openDialog.value = null; };
+  const close = (): void => {
+    actions.openDialog.value = null;
+  };
   const props = { ...openDialog, actions, rules, close };
   switch (openDialog.kind) {
-    case 'menu': return <Menu {...props} />;
-    case 'react': return <ReactionPicker {...props} />;
+    case 'menu':
+      return <Menu {...props} />;
+    case 'react':
+      return <ReactionPicker {...props} />;
     case 'earlier':
-    case 'readers': return <HistoryDialog {...props} />;
+    case 'readers':
+      return <HistoryDialog {...props} />;
     case 'retract':
-      return <ConfirmDialog title="Delete for everyone?" action="Delete" close={close} confirm={() => { actions.retract(openDialog.message); }} text="It will be replaced with a note that it was deleted. You can't undo this." />;
+      return (
+        <ConfirmDialog
+          title="Delete for everyone?"
+          action="Delete"
+          close={close}
+          confirm={() => {
+            actions.retract(openDialog.message);
+          }}
+          text="It will be replaced with a note that it was deleted. You can't undo this."
+        />
+      );
     case 'hide':
-      return <ConfirmDialog title="Delete this message?" action="Delete" close={close} confirm={() => { actions.hide(openDialog.message); }}
-        text={isSelf(peer) ? "You can't undo this." : `It will be permanently deleted for you. ${peer} will still see it.`} />;
+      return (
+        <ConfirmDialog
+          title="Delete this message?"
+          action="Delete"
+          close={close}
+          confirm={() => {
+            actions.hide(openDialog.message);
+          }}
+          text={
+            isSelf(peer)
+              ? "You can't undo this."
+              : `It will be permanently deleted for you. ${peer} will still see it.`
+          }
+        />
+      );
   }
 }

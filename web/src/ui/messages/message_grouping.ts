@@ -18,7 +18,9 @@ function continuesGroup(earlier: ShownMessage, later: ShownMessage, now: Date): 
   if (earlier.mine !== later.mine || earlier.senderId !== later.senderId) return false;
   const earlierAt = earlier.at ?? now;
   const laterAt = later.at ?? now;
-  return dayNumber(earlierAt) === dayNumber(laterAt) && laterAt.getTime() - earlierAt.getTime() <= kGroupGap_ms;
+  return (
+    dayNumber(earlierAt) === dayNumber(laterAt) && laterAt.getTime() - earlierAt.getTime() <= kGroupGap_ms
+  );
 }
 
 // A message in the outbox has no timestamp yet, and is treated as sent now.
@@ -35,7 +37,13 @@ export function rowsOf(messages: readonly ShownMessage[], firstUnreadKey: string
     const behind_ms = newest_ms - at.getTime();
     const isSkew = behind_ms > 0 && behind_ms < kSkew_ms;
     if (day === null || (messageDay !== day && !isSkew)) {
-      rows.push({ kind: 'day', key: opened.has(messageDay) ? `day-${String(messageDay)}-${message.key}` : `day-${String(messageDay)}`, label: dayLabel(at, now) });
+      rows.push({
+        kind: 'day',
+        key: opened.has(messageDay)
+          ? `day-${String(messageDay)}-${message.key}`
+          : `day-${String(messageDay)}`,
+        label: dayLabel(at, now),
+      });
       opened.add(messageDay);
       day = messageDay;
       newest_ms = 0;
@@ -48,7 +56,8 @@ export function rowsOf(messages: readonly ShownMessage[], firstUnreadKey: string
       kind: 'message',
       key: message.key,
       message,
-      beginsGroup: before === undefined || message.key === firstUnreadKey || !continuesGroup(before, message, now),
+      beginsGroup:
+        before === undefined || message.key === firstUnreadKey || !continuesGroup(before, message, now),
       endsGroup: after === undefined || after.key === firstUnreadKey || !continuesGroup(message, after, now),
     });
   });

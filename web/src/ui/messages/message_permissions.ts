@@ -10,12 +10,21 @@ export interface ConversationRules {
 }
 
 export function rulesOf(room: Room | undefined, peerGone: boolean): ConversationRules {
-  return { inRoom: room !== undefined, isClosed: room?.archived ?? peerGone, isModerator: room?.owner ?? false };
+  return {
+    inRoom: room !== undefined,
+    isClosed: room?.archived ?? peerGone,
+    isModerator: room?.owner ?? false,
+  };
 }
 
 export function allowedActions(message: ShownMessage, rules: ConversationRules, now: Date) {
   // Also applies to reactions and pins.
   const reply = message.id !== undefined && !message.retracted && !rules.isClosed;
   const edit = reply && message.mine && now.getTime() - Number(message.at) < kEditWindow_ms;
-  return { reply, edit, retract: edit || (reply && rules.isModerator), hide: message.id !== undefined && !rules.inRoom };
+  return {
+    reply,
+    edit,
+    retract: edit || (reply && rules.isModerator),
+    hide: message.id !== undefined && !rules.inRoom,
+  };
 }

@@ -5,5 +5,14 @@ import { plainText, spansOf } from '../text/markdown';
 
 export function Quote({ of: { sender, senderId, text } }: { readonly of: QuotedMessage }) {
   if (sender === '') return <span class="quote-text">Message unavailable</span>;
-  return <><b><Name name={sender} id={senderId} /></b> <span class="quote-text" dir="auto">{plainText(spansOf(text))}</span></>;
+  return (
+    <>
+      <b>
+        <Name name={sender} id={senderId} />
+      </b>{' '}
+      <span class="quote-text" dir="auto">
+        {plainText(spansOf(text))}
+      </span>
+    </>
+  );
 }

@@ -1,19 +1,41 @@
 // Emoji reactions: the buttons below a message, and the picker.
 import { useState } from 'preact/hooks';
 import type { ShownMessage } from '../../model/contract/messages';
-import { namesText } from '../text/labels';
 import { Dialog } from '../controls/dialog';
 import { Field } from '../controls/text_field';
-import type { ConversationRules } from './message_permissions';
+import { namesText } from '../text/labels';
 import type { MessageActions, MessageDialogProps } from './message_actions';
-
+import type { ConversationRules } from './message_permissions';
 
 export const kEmojis = '👍 ❤️ 😂 🎉 👀 ✅ 🙏 👏 🙌 🔥 🚀 💯 😊 😮 😢 🤔 😅 👎 👋 💪 💡 ☕ ❓ ❌'.split(' ');
 export const kEmojisPerRow = 6;
 
-export function EmojiGrid({ emojis, message, actions, close }: MessageDialogProps & { readonly emojis: readonly string[] }) {
-  const isMine = (emoji: string): boolean => message.reactions?.some((each) => each.emoji === emoji && each.mine) ?? false;
-  return <div class="emojis">{emojis.map((emoji) => <button key={emoji} type="button" class="icon-button" aria-pressed={isMine(emoji)} onClick={() => { close(); actions.react(message, emoji); }}>{emoji}</button>)}</div>;
+export function EmojiGrid({
+  emojis,
+  message,
+  actions,
+  close,
+}: MessageDialogProps & { readonly emojis: readonly string[] }) {
+  const isMine = (emoji: string): boolean =>
+    message.reactions?.some((each) => each.emoji === emoji && each.mine) ?? false;
+  return (
+    <div class="emojis">
+      {emojis.map((emoji) => (
+        <button
+          key={emoji}
+          type="button"
+          class="icon-button"
+          aria-pressed={isMine(emoji)}
+          onClick={() => {
+            close();
+            actions.react(message, emoji);
+          }}
+        >
+          {emoji}
+        </button>
+      ))}
+    </div>
+  );
 }
 
 export function moveFocusWithArrows(event: KeyboardEvent & { readonly currentTarget: HTMLElement }): void {
@@ -31,9 +53,22 @@ export function ReactionPicker(props: MessageDialogProps) {
   const [typed, setTyped] = useState('');
   return (
     <Dialog title="React" class="menu" bare near={near} close={close}>
-      <form onKeyDown={moveFocusWithArrows} onSubmit={(event) => { event.preventDefault(); close(); if (typed.trim() !== '') actions.react(message, typed.trim()); }}>
+      <form
+        onKeyDown={moveFocusWithArrows}
+        onSubmit={(event) => {
+          event.preventDefault();
+          close();
+          if (typed.trim() !== '') actions.react(message, typed.trim());
+        }}
+      >
         <EmojiGrid {...props} emojis={kEmojis} />
-        <Field label="Or type any emoji and press Enter" name="emoji" autocomplete="off" value={typed} change={setTyped} />
+        <Field
+          label="Or type any emoji and press Enter"
+          name="emoji"
+          autocomplete="off"
+          value={typed}
+          change={setTyped}
+        />
       </form>
     </Dialog>
   );
@@ -51,8 +86,21 @@ export function ReactionButtons({ message, active, actions, rules }: ReactionBut
   return (
     <>
       {message.reactions?.map(({ emoji, count, names, mine }) => (
-        <button key={emoji} type="button" class="reaction" tabIndex={active ? 0 : -1} disabled={rules.isClosed} aria-pressed={mine} aria-label={`${emoji} ${count}: ${namesText(names, count)}`} data-tip={namesText(names, count)}
-          onClick={() => { actions.react(message, emoji); }}><span class="emoji">{emoji}</span> {count}</button>
+        <button
+          key={emoji}
+          type="button"
+          class="reaction"
+          tabIndex={active ? 0 : -1}
+          disabled={rules.isClosed}
+          aria-pressed={mine}
+          aria-label={`${emoji} ${count}: ${namesText(names, count)}`}
+          data-tip={namesText(names, count)}
+          onClick={() => {
+            actions.react(message, emoji);
+          }}
+        >
+          <span class="emoji">{emoji}</span> {count}
+        </button>
       ))}
     </>
   );

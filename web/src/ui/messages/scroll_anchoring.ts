@@ -22,7 +22,10 @@ export function anchorsOf(positions: readonly ItemPosition[], viewportHeight: nu
 }
 
 // Returns the scroll distance that puts the first remaining anchor back at its old position.
-export function scrollCorrection(anchors: readonly Anchor[], topNow: (key: string) => number | undefined): number {
+export function scrollCorrection(
+  anchors: readonly Anchor[],
+  topNow: (key: string) => number | undefined,
+): number {
   for (const anchor of anchors) {
     const now = topNow(anchor.key);
     if (now !== undefined) return now - anchor.top;
@@ -30,11 +33,17 @@ export function scrollCorrection(anchors: readonly Anchor[], topNow: (key: strin
   return 0;
 }
 
-export interface OutsideCounts { readonly above: number; readonly below: number }
+export interface OutsideCounts {
+  readonly above: number;
+  readonly below: number;
+}
 
 // Counts the items above and below the viewport.
 export function countOutside(positions: readonly ItemPosition[], viewportHeight: number): OutsideCounts {
-  return { above: positions.filter((item) => item.bottom <= 0).length, below: positions.filter((item) => item.top >= viewportHeight).length };
+  return {
+    above: positions.filter((item) => item.bottom <= 0).length,
+    below: positions.filter((item) => item.top >= viewportHeight).length,
+  };
 }
 
 // Within this many pixels of the end, the list scrolls along with new messages.

@@ -4,7 +4,15 @@
 //
 // The list's render function runs before the DOM changes, and calls `measure` to record where the messages
 // are. After the DOM has changed, but before the frame is painted, `restore` scrolls by the difference.
-import { anchorsOf, scrollCorrection, isAtEnd, countOutside, type Anchor, type OutsideCounts, type ItemPosition } from './scroll_anchoring';
+import {
+  anchorsOf,
+  scrollCorrection,
+  isAtEnd,
+  countOutside,
+  type Anchor,
+  type OutsideCounts,
+  type ItemPosition,
+} from './scroll_anchoring';
 
 export class ScrollController {
   private scroller_: HTMLElement | null = null;
@@ -17,13 +25,17 @@ export class ScrollController {
   // list stick to its end.
   constructor(private readonly reachesNewest_: () => boolean) {}
 
-  get atEnd(): boolean { return this.atEnd_; }
+  get atEnd(): boolean {
+    return this.atEnd_;
+  }
 
   // Also watches for resizes, because rewrapped text or a growing composer moves the messages without a
   // render.
   attach(scroller: HTMLElement, content: HTMLElement): () => void {
     this.scroller_ = scroller;
-    this.resized_ = new ResizeObserver(() => { this.restore(); });
+    this.resized_ = new ResizeObserver(() => {
+      this.restore();
+    });
     this.resized_.observe(scroller);
     this.resized_.observe(content);
     return () => {
@@ -46,7 +58,10 @@ export class ScrollController {
 
   // Counts the given messages that were above and below the viewport at the last measurement.
   countOutside(keys: ReadonlySet<string>): OutsideCounts {
-    return countOutside(this.positions_.filter(({ key }) => keys.has(key)), this.scroller_?.clientHeight ?? 0);
+    return countOutside(
+      this.positions_.filter(({ key }) => keys.has(key)),
+      this.scroller_?.clientHeight ?? 0,
+    );
   }
 
   restore(): void {
@@ -74,7 +89,10 @@ export class ScrollController {
   scrollTo(element: HTMLElement): void {
     const scroller = this.scroller_;
     if (scroller === null) return;
-    scroller.scrollTop += element.getBoundingClientRect().top - scroller.getBoundingClientRect().top - Math.round(scroller.clientHeight / 3);
+    scroller.scrollTop +=
+      element.getBoundingClientRect().top -
+      scroller.getBoundingClientRect().top -
+      Math.round(scroller.clientHeight / 3);
     this.measure();
   }
 

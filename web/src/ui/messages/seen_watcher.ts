@@ -10,8 +10,16 @@ export class SeenWatcher {
   private watched_ = new Set<Element>();
   private readonly observer_: IntersectionObserver;
 
-  constructor(private readonly root_: HTMLElement, private readonly onSeen_: (ids: readonly bigint[]) => void) {
-    this.observer_ = new IntersectionObserver((entries) => { this.onIntersection_(entries); }, { root: root_, threshold: kSteps });
+  constructor(
+    private readonly root_: HTMLElement,
+    private readonly onSeen_: (ids: readonly bigint[]) => void,
+  ) {
+    this.observer_ = new IntersectionObserver(
+      (entries) => {
+        this.onIntersection_(entries);
+      },
+      { root: root_, threshold: kSteps },
+    );
     document.addEventListener('visibilitychange', this.flush_);
     window.addEventListener('focus', this.flush_);
   }
@@ -42,7 +50,8 @@ export class SeenWatcher {
     for (const entry of entries) {
       const id = this.ids_.get(entry.target);
       if (id === undefined) continue;
-      if (isSeen(entry.intersectionRect.height, entry.boundingClientRect.height, this.root_.clientHeight)) this.inView_.add(id);
+      if (isSeen(entry.intersectionRect.height, entry.boundingClientRect.height, this.root_.clientHeight))
+        this.inView_.add(id);
       else this.inView_.delete(id);
     }
     this.flush_();

@@ -1,15 +1,15 @@
 // The ways to enter a room: browsing all rooms, creating one, or opening its URL.
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Room, RoomSettings } from '../../model/contract/team';
-import { useAction, useQuery } from '../state/query_hooks';
 import { Avatar } from '../controls/avatar';
-import { ErrorNotice, SmallButton, Switch } from '../controls/form_controls';
 import { Dialog } from '../controls/dialog';
+import { ErrorNotice, SmallButton, Switch } from '../controls/form_controls';
 import { Field } from '../controls/text_field';
-import { patternTest } from '../text/name_matching';
-import { roomSummary } from '../text/labels';
+import { useAction, useQuery } from '../state/query_hooks';
 import { useTeam } from '../state/team_context';
 import { peerOfRoom, useView, type Peer } from '../state/view_state';
+import { roomSummary } from '../text/labels';
+import { patternTest } from '../text/name_matching';
 
 const kMaxShown = 100;
 
@@ -19,12 +19,38 @@ function RoomEntry({ room }: { readonly room: Room }) {
   const { run, problem } = useAction();
   const isMember = view.app.conversations.value.some((row) => row.id === room.id);
   const verb = isMember ? 'Open' : 'Join';
-  const open = (): void => { view.open(peerOfRoom(room)); };
+  const open = (): void => {
+    view.open(peerOfRoom(room));
+  };
   return (
     <li class="entry">
       <Avatar name="#" size={32} room={room} />
-      <div><b><bdi>{room.name}</bdi></b><p>{roomSummary(room)}{room.topic !== '' && <> · <bdi>{room.topic}</bdi></>}</p><ErrorNotice text={problem} /></div>
-      <button type="button" class={isMember ? 'button button-small' : 'button button-small button-main'} aria-label={`${verb} ${room.name}`} onClick={() => { if (isMember) open(); else run(() => rooms.join(room.id), open); }}>{verb}</button>
+      <div>
+        <b>
+          <bdi>{room.name}</bdi>
+        </b>
+        <p>
+          {roomSummary(room)}
+          {room.topic !== '' && (
+            <>
+              {' '}
+              · <bdi>{room.topic}</bdi>
+            </>
+          )}
+        </p>
+        <ErrorNotice text={problem} />
+      </div>
+      <button
+        type="button"
+        class={isMember ? 'button button-small' : 'button button-small button-main'}
+        aria-label={`${verb} ${room.name}`}
+        onClick={() => {
+          if (isMember) open();
+          else run(() => rooms.join(room.id), open);
+        }}
+      >
+        {verb}
+      </button>
     </li>
   );
 }
@@ -35,17 +61,49 @@ export function RoomBrowser() {
   const [typed, setTyped] = useState('');
   const all = useQuery(() => rooms.browse(), []);
   const matches = patternTest(typed.trim());
-  const found = (all?.ok ? all.value : []).filter(({ name, topic }) => matches(name) || matches(topic)).sort((a, b) => Number(a.archived) - Number(b.archived) || b.memberCount - a.memberCount);
+  const found = (all?.ok ? all.value : [])
+    .filter(({ name, topic }) => matches(name) || matches(topic))
+    .sort((a, b) => Number(a.archived) - Number(b.archived) || b.memberCount - a.memberCount);
   return (
-    <Dialog title="Rooms" class="tall" close={() => { dialog.value = null; }}>
+    <Dialog
+      title="Rooms"
+      class="tall"
+      close={() => {
+        dialog.value = null;
+      }}
+    >
       <div class="dialog-body">
         <section class="section">
           <div class="buttons invite">
             <Field label="Find a room" name="room" autocomplete="off" first value={typed} change={setTyped} />
-            <button type="button" class="button" onClick={() => { dialog.value = 'new_room'; }}>Create a room</button>
+            <button
+              type="button"
+              class="button"
+              onClick={() => {
+                dialog.value = 'new_room';
+              }}
+            >
+              Create a room
+            </button>
           </div>
-          {all?.ok === false ? <ErrorNotice text={all.message} /> : found.length === 0 && <p role="status">{!all ? 'Loading…' : typed === '' ? 'There are no public rooms yet. Most teams start with one called “general”.' : 'No matching rooms.'}</p>}
-          <ul class="entries">{found.slice(0, kMaxShown).map((room) => <RoomEntry key={room.id} room={room} />)}</ul>
+          {all?.ok === false ? (
+            <ErrorNotice text={all.message} />
+          ) : (
+            found.length === 0 && (
+              <p role="status">
+                {!all
+                  ? 'Loading…'
+                  : typed === ''
+                    ? 'There are no public rooms yet. Most teams start with one called “general”.'
+                    : 'No matching rooms.'}
+              </p>
+            )
+          )}
+          <ul class="entries">
+            {found.slice(0, kMaxShown).map((room) => (
+              <RoomEntry key={room.id} room={room} />
+            ))}
+          </ul>
           {found.length > kMaxShown && <p>Search by name to see more rooms.</p>}
         </section>
       </div>
@@ -53,12 +111,47 @@ export function RoomBrowser() {
   );
 }
 
-export function RoomFields({ room, first = false, change }: { readonly room: RoomSettings; readonly first?: boolean; readonly change: (change: Partial<RoomSettings>) => void }) {
+export function RoomFields({
+  room,
+  first = false,
+  change,
+}: {
+  readonly room: RoomSettings;
+  readonly first?: boolean;
+  readonly change: (change: Partial<RoomSettings>) => void;
+}) {
   return (
     <>
-      <Field label="Room name" name="room-name" autocomplete="off" isProse first={first} value={room.name} change={(name) => { change({ name }); }} />
-      <Field label="Topic" name="topic" autocomplete="off" isProse hint="What this room is about (optional)." value={room.topic} change={(topic) => { change({ topic }); }} />
-      <Switch label="Private" hint="Only people added by an owner can see a private room. Anyone can join a public room." on={room.byInvitation} change={(byInvitation) => { change({ byInvitation }); }} />
+      <Field
+        label="Room name"
+        name="room-name"
+        autocomplete="off"
+        isProse
+        first={first}
+        value={room.name}
+        change={(name) => {
+          change({ name });
+        }}
+      />
+      <Field
+        label="Topic"
+        name="topic"
+        autocomplete="off"
+        isProse
+        hint="What this room is about (optional)."
+        value={room.topic}
+        change={(topic) => {
+          change({ topic });
+        }}
+      />
+      <Switch
+        label="Private"
+        hint="Only people added by an owner can see a private room. Anyone can join a public room."
+        on={room.byInvitation}
+        change={(byInvitation) => {
+          change({ byInvitation });
+        }}
+      />
     </>
   );
 }
@@ -69,12 +162,45 @@ export function NewRoom() {
   const [room, setRoom] = useState({ name: '', topic: '', byInvitation: false, hidesPast: false });
   const { run, problem } = useAction();
   return (
-    <Dialog title="Create a room" close={() => { view.dialog.value = null; }}>
-      <form class="dialog-body" onSubmit={(event) => { event.preventDefault(); run(() => rooms.create(room), (id) => { view.open(peerOfRoom({ ...room, id })); }); }}>
-        <RoomFields room={room} first change={(change) => { setRoom({ ...room, ...change }); }} />
-        <Switch label="New members don't see earlier messages" hint="This can't be changed later." on={room.hidesPast} change={(hidesPast) => { setRoom({ ...room, hidesPast }); }} />
+    <Dialog
+      title="Create a room"
+      close={() => {
+        view.dialog.value = null;
+      }}
+    >
+      <form
+        class="dialog-body"
+        onSubmit={(event) => {
+          event.preventDefault();
+          run(
+            () => rooms.create(room),
+            (id) => {
+              view.open(peerOfRoom({ ...room, id }));
+            },
+          );
+        }}
+      >
+        <RoomFields
+          room={room}
+          first
+          change={(change) => {
+            setRoom({ ...room, ...change });
+          }}
+        />
+        <Switch
+          label="New members don't see earlier messages"
+          hint="This can't be changed later."
+          on={room.hidesPast}
+          change={(hidesPast) => {
+            setRoom({ ...room, hidesPast });
+          }}
+        />
         <ErrorNotice text={problem} />
-        <div class="dialog-actions"><button type="submit" class="button button-main" disabled={room.name.trim() === ''}>Create room</button></div>
+        <div class="dialog-actions">
+          <button type="submit" class="button button-main" disabled={room.name.trim() === ''}>
+            Create room
+          </button>
+        </div>
       </form>
     </Dialog>
   );
@@ -85,17 +211,39 @@ export function RoomPreview({ peer }: { readonly peer: Peer }) {
   const view = useView();
   const { rooms } = useTeam();
   const isLoaded = rooms.isLoaded.value;
-  const found = useQuery(() => (isLoaded ? rooms.find(peer.name.slice(1), peer.conversationId) : undefined), [isLoaded, view.app.connection.value.kind]);
-  useEffect(() => { if (found?.ok) view.setConversationId(found.value.id); }, [found]);
+  const found = useQuery(
+    () => (isLoaded ? rooms.find(peer.name.slice(1), peer.conversationId) : undefined),
+    [isLoaded, view.app.connection.value.kind],
+  );
+  useEffect(() => {
+    if (found?.ok) view.setConversationId(found.value.id);
+  }, [found]);
   // Focus the heading and not the Join button. A user who is removed while typing would otherwise press Join
   // by accident.
   const heading = useRef<HTMLHeadingElement>(null);
-  useEffect(() => { if (found) heading.current?.focus(); }, [found === undefined, view.composerFocus.value]);
+  useEffect(() => {
+    if (found) heading.current?.focus();
+  }, [found === undefined, view.composerFocus.value]);
   return (
     <div class="empty">
-      <h2 ref={heading} tabIndex={-1}>{found ? "You're not in this room" : 'Loading…'}</h2>
-      {found && (found.ok ? <ul class="entries steps"><RoomEntry room={found.value} /></ul> : <p>{found.message}</p>)}
-      <SmallButton click={() => { view.closeConversation(); }}>Back to conversations</SmallButton>
+      <h2 ref={heading} tabIndex={-1}>
+        {found ? "You're not in this room" : 'Loading…'}
+      </h2>
+      {found &&
+        (found.ok ? (
+          <ul class="entries steps">
+            <RoomEntry room={found.value} />
+          </ul>
+        ) : (
+          <p>{found.message}</p>
+        ))}
+      <SmallButton
+        click={() => {
+          view.closeConversation();
+        }}
+      >
+        Back to conversations
+      </SmallButton>
     </div>
   );
 }

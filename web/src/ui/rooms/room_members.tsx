@@ -2,24 +2,32 @@
 import { useState } from 'preact/hooks';
 import type { Person } from '../../model/contract/common';
 import { kMaxAddedAtOnce, type MemberChange, type Room, type RoomMember } from '../../model/contract/team';
-import { useAction } from '../state/query_hooks';
-import { Avatar, Name } from '../controls/avatar';
 import { InviteHint } from '../account/onboarding';
-import { ErrorNotice, SmallButton } from '../controls/form_controls';
+import { Avatar, Name } from '../controls/avatar';
 import { Dialog } from '../controls/dialog';
-import { Field } from '../controls/text_field';
+import { ErrorNotice, SmallButton } from '../controls/form_controls';
 import { BackIcon } from '../controls/icons';
-import { patternTest } from '../text/name_matching';
-import { plural } from '../text/labels';
+import { Field } from '../controls/text_field';
 import { useUserSearch } from '../search/quick_switcher';
+import { useAction } from '../state/query_hooks';
 import { useMembers, useProfile, useTeam } from '../state/team_context';
 import { useView } from '../state/view_state';
+import { plural } from '../text/labels';
+import { patternTest } from '../text/name_matching';
 
 const kResultsPerPage = 20;
 
 export function AddPeopleButton({ room }: { readonly room: Room }) {
   const { dialog } = useView();
-  return room.owner || !room.byInvitation ? <SmallButton click={() => { dialog.value = 'add_people'; }}>Add people</SmallButton> : null;
+  return room.owner || !room.byInvitation ? (
+    <SmallButton
+      click={() => {
+        dialog.value = 'add_people';
+      }}
+    >
+      Add people
+    </SmallButton>
+  ) : null;
 }
 
 function MemberEntry({ room, member }: { readonly room: Room; readonly member: RoomMember }) {
@@ -28,19 +36,47 @@ function MemberEntry({ room, member }: { readonly room: Room; readonly member: R
   const { name, id, online, about } = useProfile(member.id) ?? member;
   const [isOpen, setOpen] = useState(false);
   const { run, problem } = useAction();
-  const change = (to: MemberChange) => (): void => { run(() => rooms.changeMembers(room.id, to, [id])); };
+  const change = (to: MemberChange) => (): void => {
+    run(() => rooms.changeMembers(room.id, to, [id]));
+  };
   return (
     <li>
-      <button type="button" class="entry" aria-expanded={isOpen} onClick={() => { setOpen(!isOpen); }}>
+      <button
+        type="button"
+        class="entry"
+        aria-expanded={isOpen}
+        onClick={() => {
+          setOpen(!isOpen);
+        }}
+      >
         <Avatar name={name} id={id} size={32} />
-        <div><b><Name name={name} id={id} /></b><p>{online && 'Online'}{online && about !== '' && ' · '}<bdi>{about}</bdi></p></div>
+        <div>
+          <b>
+            <Name name={name} id={id} />
+          </b>
+          <p>
+            {online && 'Online'}
+            {online && about !== '' && ' · '}
+            <bdi>{about}</bdi>
+          </p>
+        </div>
         {member.owner && <span class="tag">Owner</span>}
         <BackIcon />
       </button>
       {isOpen && (
         <div class="buttons entry-actions">
-          <SmallButton click={() => { view.open({ name, id }); }}>Message</SmallButton>
-          {room.owner && <SmallButton click={change(member.owner ? 'make_member' : 'make_owner')}>{member.owner ? 'Make member' : 'Make owner'}</SmallButton>}
+          <SmallButton
+            click={() => {
+              view.open({ name, id });
+            }}
+          >
+            Message
+          </SmallButton>
+          {room.owner && (
+            <SmallButton click={change(member.owner ? 'make_member' : 'make_owner')}>
+              {member.owner ? 'Make member' : 'Make owner'}
+            </SmallButton>
+          )}
           {room.owner && id !== me && <SmallButton click={change('remove')}>Remove from room</SmallButton>}
           <ErrorNotice text={problem} />
         </div>
@@ -54,15 +90,36 @@ export function Members({ room }: { readonly room: Room }) {
   const [typed, setTyped] = useState('');
   const [shownCount, setShownCount] = useState(kResultsPerPage);
   const matches = patternTest(typed.trim());
-  const found = (members?.ok ? members.value : []).filter(({ name, displayName }) => matches(name) || matches(displayName))
-    .sort((a, b) => Number(b.owner) - Number(a.owner) || (a.displayName || a.name).localeCompare(b.displayName || b.name));
+  const found = (members?.ok ? members.value : [])
+    .filter(({ name, displayName }) => matches(name) || matches(displayName))
+    .sort(
+      (a, b) =>
+        Number(b.owner) - Number(a.owner) || (a.displayName || a.name).localeCompare(b.displayName || b.name),
+    );
   return (
     <section class="section">
-      <div class="who"><h3 class="who-name">{plural(room.memberCount, 'member', 'members')}</h3><AddPeopleButton room={room} /></div>
-      {(room.memberCount > kResultsPerPage || typed !== '') && <Field label="Find a member" name="member" autocomplete="off" value={typed} change={setTyped} />}
+      <div class="who">
+        <h3 class="who-name">{plural(room.memberCount, 'member', 'members')}</h3>
+        <AddPeopleButton room={room} />
+      </div>
+      {(room.memberCount > kResultsPerPage || typed !== '') && (
+        <Field label="Find a member" name="member" autocomplete="off" value={typed} change={setTyped} />
+      )}
       {members?.ok === false && <ErrorNotice text={members.message} />}
-      <ul class="entries">{found.slice(0, shownCount).map((member) => <MemberEntry key={member.id} room={room} member={member} />)}</ul>
-      {found.length > shownCount && <SmallButton click={() => { setShownCount(shownCount * 2); }}>Show more</SmallButton>}
+      <ul class="entries">
+        {found.slice(0, shownCount).map((member) => (
+          <MemberEntry key={member.id} room={room} member={member} />
+        ))}
+      </ul>
+      {found.length > shownCount && (
+        <SmallButton
+          click={() => {
+            setShownCount(shownCount * 2);
+          }}
+        >
+          Show more
+        </SmallButton>
+      )}
     </section>
   );
 }
@@ -77,37 +134,93 @@ export function AddPeople({ room }: { readonly room: Room }) {
   const members = useMembers(room.id);
   const memberIds = new Set(members?.ok ? members.value.map(({ id }) => id) : []);
   const nonMembers = members ? found.people.filter(({ id }) => !memberIds.has(id)) : [];
-  const without = (people: readonly Person[], those: readonly Person[]): Person[] => people.filter(({ id }) => !those.some((each) => each.id === id));
+  const without = (people: readonly Person[], those: readonly Person[]): Person[] =>
+    people.filter(({ id }) => !those.some((each) => each.id === id));
   // Selected users stay in the list even if they no longer match the search.
   const offered = [...nonMembers, ...without(chosen, nonMembers)];
-  const choose = (people: readonly Person[]): void => { setChosen([...chosen, ...without(people, chosen)].slice(0, kMaxAddedAtOnce)); };
-  const close = (): void => { view.dialog.value = null; };
+  const choose = (people: readonly Person[]): void => {
+    setChosen([...chosen, ...without(people, chosen)].slice(0, kMaxAddedAtOnce));
+  };
+  const close = (): void => {
+    view.dialog.value = null;
+  };
   const count = plural(chosen.length, 'person', 'people');
-  const add = (): void => { run(() => rooms.changeMembers(room.id, 'add', chosen.map(({ id }) => id)), () => { close(); view.showToast(`Added ${count}.`); }); };
+  const add = (): void => {
+    run(
+      () =>
+        rooms.changeMembers(
+          room.id,
+          'add',
+          chosen.map(({ id }) => id),
+        ),
+      () => {
+        close();
+        view.showToast(`Added ${count}.`);
+      },
+    );
+  };
   return (
     <Dialog title={`Add people to #${room.name}`} class="tall" close={close}>
       <div class="dialog-body">
         <section class="section">
-          <Field label="Search by name" name="person" autocomplete="off" first value={typed} change={setTyped} />
+          <Field
+            label="Search by name"
+            name="person"
+            autocomplete="off"
+            first
+            value={typed}
+            change={setTyped}
+          />
           <ul class="entries">
             {offered.map((person) => (
               <li key={person.id}>
                 <label class="entry">
-                  <input type="checkbox" checked={chosen.some(({ id }) => id === person.id)} onChange={(event) => { if (event.currentTarget.checked) choose([person]); else setChosen(without(chosen, [person])); }} />
-                  <Avatar {...person} size={32} /><div><b><Name {...person} /></b></div>
+                  <input
+                    type="checkbox"
+                    checked={chosen.some(({ id }) => id === person.id)}
+                    onChange={(event) => {
+                      if (event.currentTarget.checked) choose([person]);
+                      else setChosen(without(chosen, [person]));
+                    }}
+                  />
+                  <Avatar {...person} size={32} />
+                  <div>
+                    <b>
+                      <Name {...person} />
+                    </b>
+                  </div>
                 </label>
               </li>
             ))}
           </ul>
-          {found.hasMore && found.people.length > 0 && <SmallButton click={found.more}>Show more</SmallButton>}
-          {members && !found.hasMore && nonMembers.length === 0 && <p role="status">{found.error || (typed === '' ? 'Everyone is already in this room.' : 'No matching people to add.')}</p>}
+          {found.hasMore && found.people.length > 0 && (
+            <SmallButton click={found.more}>Show more</SmallButton>
+          )}
+          {members && !found.hasMore && nonMembers.length === 0 && (
+            <p role="status">
+              {found.error ||
+                (typed === '' ? 'Everyone is already in this room.' : 'No matching people to add.')}
+            </p>
+          )}
           <InviteHint />
         </section>
       </div>
       <div class="dialog-actions dialog-foot">
         <ErrorNotice text={problem} />
-        {nonMembers.length > 1 && <button type="button" class="button" onClick={() => { choose(nonMembers); }}>Select all</button>}
-        <button type="button" class="button button-main" disabled={chosen.length === 0} onClick={add}>{chosen.length === 0 ? 'Add' : `Add ${count}`}</button>
+        {nonMembers.length > 1 && (
+          <button
+            type="button"
+            class="button"
+            onClick={() => {
+              choose(nonMembers);
+            }}
+          >
+            Select all
+          </button>
+        )}
+        <button type="button" class="button button-main" disabled={chosen.length === 0} onClick={add}>
+          {chosen.length === 0 ? 'Add' : `Add ${count}`}
+        </button>
       </div>
     </Dialog>
   );

@@ -1,18 +1,18 @@
 // The dialogs for message search and pinned messages. A click on a result opens the message in its
 // conversation.
 import { useRef, useState } from 'preact/hooks';
-import type { QuotedMessage } from '../../model/contract/messages';
 import { isRoom } from '../../model/common/names';
+import type { QuotedMessage } from '../../model/contract/messages';
 import type { SearchHit } from '../../model/contract/team';
-import { PagedList } from '../controls/paged_list';
 import { Avatar, Name } from '../controls/avatar';
 import { Dialog } from '../controls/dialog';
 import { CloseIcon, SearchIcon } from '../controls/icons';
-import { plainText, spansOf } from '../text/markdown';
-import { splitAtMatches } from '../text/highlighting';
-import { dateTimeLabel } from '../text/time_format';
+import { PagedList } from '../controls/paged_list';
 import { useTeam } from '../state/team_context';
 import { useView } from '../state/view_state';
+import { splitAtMatches } from '../text/highlighting';
+import { plainText, spansOf } from '../text/markdown';
+import { dateTimeLabel } from '../text/time_format';
 
 const kHints = [
   ['"next week"', 'Exact phrase'],
@@ -24,21 +24,46 @@ const kHints = [
 ] as const;
 
 function Context({ of }: { readonly of: QuotedMessage | undefined }) {
-  return of?.sender ? <span class="quote-text">{of.sender}: <bdi>{plainText(spansOf(of.text))}</bdi></span> : null;
+  return of?.sender ? (
+    <span class="quote-text">
+      {of.sender}: <bdi>{plainText(spansOf(of.text))}</bdi>
+    </span>
+  ) : null;
 }
 
-function HitRow({ hit: { message, peer, before, after }, query = '' }: { readonly hit: SearchHit; readonly query?: string }) {
+function HitRow({
+  hit: { message, peer, before, after },
+  query = '',
+}: {
+  readonly hit: SearchHit;
+  readonly query?: string;
+}) {
   const view = useView();
   const sender = { name: message.sender ?? '', id: message.senderId };
   return (
     <li>
-      <button type="button" class="hit" onClick={() => { view.open(peer, message.id); }}>
-        <span class="hit-header"><bdi>{isRoom(peer.name) ? peer.name : `With ${peer.name}`}</bdi>{message.at && dateTimeLabel(message.at)}</span>
+      <button
+        type="button"
+        class="hit"
+        onClick={() => {
+          view.open(peer, message.id);
+        }}
+      >
+        <span class="hit-header">
+          <bdi>{isRoom(peer.name) ? peer.name : `With ${peer.name}`}</bdi>
+          {message.at && dateTimeLabel(message.at)}
+        </span>
         <Context of={before} />
         <span class="hit-message">
           <Avatar {...sender} size={28} />
-          <b><Name {...sender} /></b>
-          <span dir="auto">{splitAtMatches(plainText(spansOf(message.body)), query).map((part, at) => (at % 2 ? <mark>{part}</mark> : part))}</span>
+          <b>
+            <Name {...sender} />
+          </b>
+          <span dir="auto">
+            {splitAtMatches(plainText(spansOf(message.body)), query).map((part, at) =>
+              at % 2 ? <mark>{part}</mark> : part,
+            )}
+          </span>
         </span>
         <Context of={after} />
       </button>
@@ -52,27 +77,83 @@ export function Search() {
   const [text, setText] = useState(query.peek());
   const [searchCount, setSearchCount] = useState(0);
   const input = useRef<HTMLInputElement>(null);
-  const close = (): void => { dialog.value = null; };
-  const currentRow = opened.value && app.conversations.value.find((row) => row.id === opened.value?.peer.conversationId);
-  const narrow = (filter: string): void => { setText(`${filter} ${text}`); input.current?.focus(); };
+  const close = (): void => {
+    dialog.value = null;
+  };
+  const currentRow =
+    opened.value && app.conversations.value.find((row) => row.id === opened.value?.peer.conversationId);
+  const narrow = (filter: string): void => {
+    setText(`${filter} ${text}`);
+    input.current?.focus();
+  };
   return (
     <Dialog title="Search messages" class="search" bare close={close}>
-      <form class="switcher-head" role="search" onSubmit={(event) => { event.preventDefault(); query.value = text.trim(); setSearchCount(searchCount + 1); }}>
+      <form
+        class="switcher-head"
+        role="search"
+        onSubmit={(event) => {
+          event.preventDefault();
+          query.value = text.trim();
+          setSearchCount(searchCount + 1);
+        }}
+      >
         <SearchIcon />
-        <input ref={input} data-first-focus type="text" dir="auto" enterkeyhint="search" aria-label="Search messages" placeholder="Search messages" autocomplete="off" autocapitalize="none"
-          value={text} onInput={({ currentTarget: { value } }) => { setText(value); if (value === '') query.value = ''; }} />
-        <button type="submit" class="button button-small">Search</button>
-        <button type="button" class="icon-button" aria-label="Close" onClick={close}><CloseIcon /></button>
+        <input
+          ref={input}
+          data-first-focus
+          type="text"
+          dir="auto"
+          enterkeyhint="search"
+          aria-label="Search messages"
+          placeholder="Search messages"
+          autocomplete="off"
+          autocapitalize="none"
+          value={text}
+          onInput={({ currentTarget: { value } }) => {
+            setText(value);
+            if (value === '') query.value = '';
+          }}
+        />
+        <button type="submit" class="button button-small">
+          Search
+        </button>
+        <button type="button" class="icon-button" aria-label="Close" onClick={close}>
+          <CloseIcon />
+        </button>
       </form>
       <div class="dialog-body">
-        {currentRow && !text.includes('in:') && <p><button type="button" class="text-button" onClick={() => { narrow(currentRow.room ? `in:"${currentRow.room.name}"` : `in:@${currentRow.peer}`); }}>Only {currentRow.room ? 'in' : 'with'} <bdi>{currentRow.peer}</bdi></button></p>}
+        {currentRow && !text.includes('in:') && (
+          <p>
+            <button
+              type="button"
+              class="text-button"
+              onClick={() => {
+                narrow(currentRow.room ? `in:"${currentRow.room.name}"` : `in:@${currentRow.peer}`);
+              }}
+            >
+              Only {currentRow.room ? 'in' : 'with'} <bdi>{currentRow.peer}</bdi>
+            </button>
+          </p>
+        )}
         {query.value !== '' && (
-          <PagedList key={searchCount} loadPage={(page) => messages.search(query.value, page)} deps={[]} emptyText="No results. Search matches whole words. Add * to match the start of a word."
-            row={(hit) => <HitRow key={hit.message.key} hit={hit} query={query.value} />} />
+          <PagedList
+            key={searchCount}
+            loadPage={(page) => messages.search(query.value, page)}
+            deps={[]}
+            emptyText="No results. Search matches whole words. Add * to match the start of a word."
+            row={(hit) => <HitRow key={hit.message.key} hit={hit} query={query.value} />}
+          />
         )}
         <details open={query.value === ''}>
           <summary>Search tips</summary>
-          <dl class="keys">{kHints.map(([typed, finds]) => <><dt class="mono">{typed}</dt><dd>{finds}</dd></>)}</dl>
+          <dl class="keys">
+            {kHints.map(([typed, finds]) => (
+              <>
+                <dt class="mono">{typed}</dt>
+                <dd>{finds}</dd>
+              </>
+            ))}
+          </dl>
         </details>
       </div>
     </Dialog>
@@ -83,10 +164,19 @@ export function Pins({ conversationId }: { readonly conversationId: bigint }) {
   const { dialog } = useView();
   const { messages } = useTeam();
   return (
-    <Dialog title="Pinned messages" close={() => { dialog.value = null; }}>
+    <Dialog
+      title="Pinned messages"
+      close={() => {
+        dialog.value = null;
+      }}
+    >
       <div class="dialog-body">
-        <PagedList loadPage={(page) => messages.pinned(conversationId, page)} deps={[conversationId]} emptyText="No pinned messages yet. Choose “Pin” in a message's ⋯ menu to pin it for everyone here."
-          row={(hit) => <HitRow key={hit.message.key} hit={hit} />} />
+        <PagedList
+          loadPage={(page) => messages.pinned(conversationId, page)}
+          deps={[conversationId]}
+          emptyText="No pinned messages yet. Choose “Pin” in a message's ⋯ menu to pin it for everyone here."
+          row={(hit) => <HitRow key={hit.message.key} hit={hit} />}
+        />
       </div>
     </Dialog>
   );

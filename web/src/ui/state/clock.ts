@@ -16,7 +16,9 @@ export function startClock(): () => void {
     clearTimeout(timer);
     timer = window.setTimeout(tick, msToNextDay(nowSignal.value) + 50);
   };
-  const onVisibilityChange = (): void => { if (document.visibilityState === 'visible') tick(); };
+  const onVisibilityChange = (): void => {
+    if (document.visibilityState === 'visible') tick();
+  };
   document.addEventListener('visibilitychange', onVisibilityChange);
   tick();
   return () => {

@@ -9,9 +9,16 @@ export function useIsNear(element: RefObject<Element>, isWatched = true): boolea
   useEffect(() => {
     if (!isWatched || !element.current) return undefined;
     const root = element.current.closest('.log, .dialog-body');
-    const watcher = new IntersectionObserver((changes) => { setNear(changes.at(-1)?.isIntersecting ?? false); }, { root, rootMargin: '400px' });
+    const watcher = new IntersectionObserver(
+      (changes) => {
+        setNear(changes.at(-1)?.isIntersecting ?? false);
+      },
+      { root, rootMargin: '400px' },
+    );
     watcher.observe(element.current);
-    return () => { watcher.disconnect(); };
+    return () => {
+      watcher.disconnect();
+    };
   }, [element, isWatched]);
   return isNear;
 }

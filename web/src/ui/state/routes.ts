@@ -22,7 +22,8 @@ export function fragmentOf(route: Route): string {
 export function parseRoute(fragment: string): Route {
   const parts = fragment.replace(/^#\/?/u, '').split('/');
   const cluster = parts.at(-1) === 'cluster' && parts.length !== 2;
-  if ((parts[0] !== 'with' && parts[0] !== 'room') || parts[1] === undefined || parts[1] === '') return { cluster };
+  if ((parts[0] !== 'with' && parts[0] !== 'room') || parts[1] === undefined || parts[1] === '')
+    return { cluster };
   let peer: string;
   try {
     peer = (parts[0] === 'room' ? '#' : '') + decodeURIComponent(parts[1]);
@@ -30,11 +31,16 @@ export function parseRoute(fragment: string): Route {
     return { cluster: false };
   }
   const id = parts[2];
-  return id !== undefined && /^[1-9][0-9]{0,19}$/u.test(id) ? { peer, conversationId: BigInt(id), cluster } : { peer, cluster };
+  return id !== undefined && /^[1-9][0-9]{0,19}$/u.test(id)
+    ? { peer, conversationId: BigInt(id), cluster }
+    : { peer, cluster };
 }
 
 // An invitation link ("#/invite/CODE") or a password reset link ("#/reset/CODE").
-export interface AccountLink { readonly kind: 'invite' | 'reset'; readonly code: string }
+export interface AccountLink {
+  readonly kind: 'invite' | 'reset';
+  readonly code: string;
+}
 
 // Ignores trailing characters, because email programs often include a following full stop or bracket in the
 // link.

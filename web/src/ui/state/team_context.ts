@@ -25,12 +25,20 @@ export const useProfile = (id: bigint | undefined): Profile | undefined => usePr
 // Makes no call if `roomId` is undefined.
 export function useMembers(roomId: bigint | undefined) {
   const { rooms } = useTeam();
-  return useQuery(() => (roomId === undefined ? undefined : rooms.members(roomId)), [roomId, rooms.changes.value]);
+  return useQuery(
+    () => (roomId === undefined ? undefined : rooms.members(roomId)),
+    [roomId, rooms.changes.value],
+  );
 }
 
 export function pollPresence(people: People): () => void {
-  const refreshIfVisible = (): void => { if (document.visibilityState === 'visible') people.refresh(); };
+  const refreshIfVisible = (): void => {
+    if (document.visibilityState === 'visible') people.refresh();
+  };
   const timer = setInterval(refreshIfVisible, kPresenceEvery_ms);
   document.addEventListener('visibilitychange', refreshIfVisible);
-  return () => { clearInterval(timer); document.removeEventListener('visibilitychange', refreshIfVisible); };
+  return () => {
+    clearInterval(timer);
+    document.removeEventListener('visibilitychange', refreshIfVisible);
+  };
 }

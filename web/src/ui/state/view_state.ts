@@ -7,13 +7,34 @@ import { useContext } from 'preact/hooks';
 import type { App, ConversationRow } from '../../model/contract/app';
 import { fragmentOf, parseRoute, parseAccountLink, type Route, type AccountLink } from './routes';
 
-export type DialogName = 'switcher' | 'settings' | 'help' | 'invitations' | 'people' | 'log' | 'profile' | 'search' | 'rooms' | 'new_room' | 'room' | 'add_people' | 'pins' | 'files';
+export type DialogName =
+  | 'switcher'
+  | 'settings'
+  | 'help'
+  | 'invitations'
+  | 'people'
+  | 'log'
+  | 'profile'
+  | 'search'
+  | 'rooms'
+  | 'new_room'
+  | 'room'
+  | 'add_people'
+  | 'pins'
+  | 'files';
 
-export interface Peer { readonly name: string; readonly id?: bigint; readonly conversationId?: bigint }
+export interface Peer {
+  readonly name: string;
+  readonly id?: bigint;
+  readonly conversationId?: bigint;
+}
 
 // `visit` identifies one opening of a conversation. The conversation's components are recreated only when it
 // changes.
-export interface OpenConversation { readonly visit: number; readonly peer: Peer }
+export interface OpenConversation {
+  readonly visit: number;
+  readonly peer: Peer;
+}
 
 export interface View {
   readonly app: App;
@@ -44,11 +65,14 @@ const kToast_ms = 2_600;
 
 function peerOf(route: Route): Peer | null {
   if (route.peer === undefined) return null;
-  return route.conversationId === undefined ? { name: route.peer } : { name: route.peer, conversationId: route.conversationId };
+  return route.conversationId === undefined
+    ? { name: route.peer }
+    : { name: route.peer, conversationId: route.conversationId };
 }
 
 function samePeer(left: Peer | undefined, right: Peer): boolean {
-  if (left?.conversationId !== undefined && right.conversationId !== undefined) return left.conversationId === right.conversationId;
+  if (left?.conversationId !== undefined && right.conversationId !== undefined)
+    return left.conversationId === right.conversationId;
   if (left?.id !== undefined && right.id !== undefined) return left.id === right.id;
   return left?.name === right.name;
 }
@@ -56,37 +80,66 @@ function samePeer(left: Peer | undefined, right: Peer): boolean {
 // Adds the ids that the conversation list has for this peer. Messages are loaded by conversation id and sent
 // to an account id.
 function withDetails(app: App, peer: Peer): Peer {
-  const row = app.conversations.peek().find((candidate) =>
-    peer.conversationId !== undefined ? candidate.id === peer.conversationId : peer.id !== undefined ? candidate.peerId === peer.id : candidate.peer === peer.name && !candidate.peerGone);
-  return { ...peer, ...(row?.id !== undefined && { conversationId: row.id }), ...(row?.peerId !== undefined && { id: row.peerId }) };
+  const row = app.conversations
+    .peek()
+    .find((candidate) =>
+      peer.conversationId !== undefined
+        ? candidate.id === peer.conversationId
+        : peer.id !== undefined
+          ? candidate.peerId === peer.id
+          : candidate.peer === peer.name && !candidate.peerGone,
+    );
+  return {
+    ...peer,
+    ...(row?.id !== undefined && { conversationId: row.id }),
+    ...(row?.peerId !== undefined && { id: row.peerId }),
+  };
 }
 
-export const peerOfRoom = ({ name, id }: { readonly name: string; readonly id: bigint }): Peer => ({ name: `#${name}`, conversationId: id });
+export const peerOfRoom = ({ name, id }: { readonly name: string; readonly id: bigint }): Peer => ({
+  name: `#${name}`,
+  conversationId: id,
+});
 
 export function peerOfRow(row: ConversationRow): Peer {
-  return { name: row.peer, ...(row.id !== undefined && { conversationId: row.id }), ...(row.peerId !== undefined && { id: row.peerId }) };
+  return {
+    name: row.peer,
+    ...(row.id !== undefined && { conversationId: row.id }),
+    ...(row.peerId !== undefined && { id: row.peerId }),
+  };
 }
 
-function createToast(): { readonly toast: ReadonlySignal<string>; readonly showToast: (text: string) => void } {
+function createToast(): {
+  readonly toast: ReadonlySignal<string>;
+  readonly showToast: (text: string) => void;
+} {
   const toast = signal('');
   let timer = 0;
   const showToast = (text: string): void => {
     toast.value = text;
     clearTimeout(timer);
-    timer = window.setTimeout(() => { toast.value = ''; }, kToast_ms);
+    timer = window.setTimeout(() => {
+      toast.value = '';
+    }, kToast_ms);
   };
   return { toast, showToast };
 }
 
 function addressOf(peer: Peer | undefined, cluster: boolean): string {
-  return fragmentOf({ cluster, ...(peer && { peer: peer.name }), ...(peer?.conversationId !== undefined && { conversationId: peer.conversationId }) });
+  return fragmentOf({
+    cluster,
+    ...(peer && { peer: peer.name }),
+    ...(peer?.conversationId !== undefined && { conversationId: peer.conversationId }),
+  });
 }
 
 export function createView(app: App): View {
   const start = parseRoute(location.hash);
   const startPeer = peerOf(start);
   let visits = 1;
-  const opened = signal<OpenConversation | null>(startPeer === null ? null : { visit: visits, peer: startPeer });
+  const opened = signal<OpenConversation | null>(
+    startPeer === null ? null : { visit: visits, peer: startPeer },
+  );
   const clusterShown = signal(start.cluster);
   const dialog = signal<DialogName | null>(null);
   const { toast, showToast } = createToast();
@@ -116,24 +169,49 @@ export function createView(app: App): View {
   };
 
   return {
-    app, opened, clusterShown, dialog, toast, composerFocus, open, showToast, accountLink, jumpTarget, query,
-    dropAccountLink: () => { accountLink.value = null; history.replaceState(null, '', address()); },
+    app,
+    opened,
+    clusterShown,
+    dialog,
+    toast,
+    composerFocus,
+    open,
+    showToast,
+    accountLink,
+    jumpTarget,
+    query,
+    dropAccountLink: () => {
+      accountLink.value = null;
+      history.replaceState(null, '', address());
+    },
     at: computed(() => (clusterShown.value ? 'cluster' : opened.value === null ? 'list' : 'conversation')),
     isOpen: (row) => samePeer(opened.value?.peer, peerOfRow(row)),
     isSelf: (peer) => app.session.value.kind === 'signed_in' && app.session.value.name === peer,
-    openRow: (row) => { open(peerOfRow(row)); },
+    openRow: (row) => {
+      open(peerOfRow(row));
+    },
     setConversationId: (id) => {
       const now = opened.peek();
       if (now === null || now.peer.conversationId === id) return;
       opened.value = { visit: now.visit, peer: { ...now.peer, conversationId: id } };
       history.replaceState(null, '', address());
     },
-    closeConversation: () => { opened.value = null; go(); },
-    toggleCluster: (shown) => { clusterShown.value = shown ?? !clusterShown.peek(); go(); },
+    closeConversation: () => {
+      opened.value = null;
+      go();
+    },
+    toggleCluster: (shown) => {
+      clusterShown.value = shown ?? !clusterShown.peek();
+      go();
+    },
     reset: () => {
       query.value = '';
       if (opened.peek() === null && !clusterShown.peek() && dialog.peek() === null) return;
-      batch(() => { opened.value = null; clusterShown.value = false; dialog.value = null; });
+      batch(() => {
+        opened.value = null;
+        clusterShown.value = false;
+        dialog.value = null;
+      });
       if (accountLink.peek() === null) history.replaceState(null, '', address());
     },
     syncFromUrl: () => {

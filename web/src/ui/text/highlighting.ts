@@ -24,23 +24,38 @@ function split(text: string, pattern: RegExp, marked: (match: string) => number)
 }
 
 export function splitAtMentions(text: string, names: readonly string[]): string[] {
-  return split(text, kMention, (typed) => [typed, typed.replace(/(?<![._-])[._-]+$/u, '')].find((each) => names.includes(each.slice(1).toLowerCase()))?.length ?? 0);
+  return split(
+    text,
+    kMention,
+    (typed) =>
+      [typed, typed.replace(/(?<![._-])[._-]+$/u, '')].find((each) =>
+        names.includes(each.slice(1).toLowerCase()),
+      )?.length ?? 0,
+  );
 }
 
 // Returns the partial name between an @ and the cursor, or undefined if the cursor is not in a mention.
-export const typedMention = (beforeCursor: string): string | undefined => kTypedMention.exec(beforeCursor)?.[1];
+export const typedMention = (beforeCursor: string): string | undefined =>
+  kTypedMention.exec(beforeCursor)?.[1];
 
 // Splits `text` at the places where the words of one of the query's terms follow each other.
 function splitAtTerms(text: string, query: string): string[] {
   const words = searchWords(text);
-  const phrases = Array.from(query.replace(kFilter, ' ').matchAll(kTerm), ([term]) => ({ termWords: searchWords(term), isPrefix: /\*["“”„«»]?$/u.test(term) }));
+  const phrases = Array.from(query.replace(kFilter, ' ').matchAll(kTerm), ([term]) => ({
+    termWords: searchWords(term),
+    isPrefix: /\*["“”„«»]?$/u.test(term),
+  }));
   const parts: string[] = [];
   let consumed = 0;
   words.forEach(({ start }, at) => {
-    const matching = phrases.filter(({ termWords, isPrefix }) => termWords.length > 0 && termWords.every(({ word }, offset) => {
-      const found = words[at + offset]?.word;
-      return isPrefix && offset === termWords.length - 1 ? found?.startsWith(word) : found === word;
-    }));
+    const matching = phrases.filter(
+      ({ termWords, isPrefix }) =>
+        termWords.length > 0 &&
+        termWords.every(({ word }, offset) => {
+          const found = words[at + offset]?.word;
+          return isPrefix && offset === termWords.length - 1 ? found?.startsWith(word) : found === word;
+        }),
+    );
     const end = Math.max(0, ...matching.map(({ termWords }) => words[at + termWords.length - 1]?.end ?? 0));
     if (end <= consumed) return;
     parts.push(text.slice(consumed, start), text.slice(Math.max(consumed, start), end));
@@ -53,7 +68,13 @@ function splitAtTerms(text: string, query: string): string[] {
 export function splitAtMatches(text: string, query: string): string[] {
   const [lead = '', first] = splitAtTerms(text, query);
   const letters = Array.from(text);
-  const from = first === undefined || letters.length <= kExcerptChars ? 0 : Math.max(0, Array.from(lead).length - kLeadChars);
+  const from =
+    first === undefined || letters.length <= kExcerptChars
+      ? 0
+      : Math.max(0, Array.from(lead).length - kLeadChars);
   const to = from + kExcerptChars;
-  return splitAtTerms(`${from > 0 ? '…' : ''}${letters.slice(from, to).join('')}${to < letters.length ? '…' : ''}`, query);
+  return splitAtTerms(
+    `${from > 0 ? '…' : ''}${letters.slice(from, to).join('')}${to < letters.length ? '…' : ''}`,
+    query,
+  );
 }

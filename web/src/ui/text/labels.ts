@@ -5,12 +5,18 @@ import type { Room } from '../../model/contract/team';
 
 export function statusName(status: DeliveryStatus): string {
   switch (status) {
-    case 'queued': return 'Queued';
-    case 'sending': return 'Sending';
-    case 'retrying': return 'Retrying';
-    case 'committed': return 'Sent';
-    case 'read': return 'Read';
-    case 'failed': return 'Failed';
+    case 'queued':
+      return 'Queued';
+    case 'sending':
+      return 'Sending';
+    case 'retrying':
+      return 'Retrying';
+    case 'committed':
+      return 'Sent';
+    case 'read':
+      return 'Read';
+    case 'failed':
+      return 'Failed';
   }
 }
 
@@ -21,12 +27,18 @@ export function isUnsent({ status }: { readonly status?: DeliveryStatus }): bool
 
 export function statusDescription(status: DeliveryStatus): string {
   switch (status) {
-    case 'queued': return 'Queued. It will be sent automatically.';
-    case 'sending': return 'Sending…';
-    case 'retrying': return 'No response yet. Retrying without creating a duplicate.';
-    case 'committed': return 'Sent';
-    case 'read': return 'Read';
-    case 'failed': return 'Not sent';
+    case 'queued':
+      return 'Queued. It will be sent automatically.';
+    case 'sending':
+      return 'Sending…';
+    case 'retrying':
+      return 'No response yet. Retrying without creating a duplicate.';
+    case 'committed':
+      return 'Sent';
+    case 'read':
+      return 'Read';
+    case 'failed':
+      return 'Not sent';
   }
 }
 
@@ -36,7 +48,9 @@ export function plural(count: number, one: string, many: string): string {
 
 // `names` holds the first of `count` users.
 export function namesText(names: readonly string[], count: number): string {
-  return names.join(', ') + (count > names.length ? ` and ${plural(count - names.length, 'other', 'others')}` : '');
+  return (
+    names.join(', ') + (count > names.length ? ` and ${plural(count - names.length, 'other', 'others')}` : '')
+  );
 }
 
 export function roomSummary({ archived, byInvitation, memberCount }: Room): string {

@@ -1,18 +1,26 @@
 // Splits message text into plain text and links. The views render each piece as a text node, never as HTML.
 // Only http, https and mailto URLs become links.
 
-export type TextPiece = { kind: 'text'; text: string } | { kind: 'link'; text: string; href: string; host: string };
+export type TextPiece =
+  | { kind: 'text'; text: string }
+  | { kind: 'link'; text: string; href: string; host: string };
 
 const kAllowedSchemes: ReadonlySet<string> = new Set(['http:', 'https:', 'mailto:']);
 // A URL also ends at quotation marks, and at the commas and full stops of other scripts.
-const kCandidate = /\b(?:https?:\/\/|mailto:|www\.(?=[\p{L}\p{N}]))[^\s<>"'`“”„«»…،؛\u3000-\u303f\uff01-\uff0f\uff1a-\uff1f\p{Cc}\u200e\u200f\u202a-\u202e\u2066-\u2069]+/giu;
+const kCandidate =
+  /\b(?:https?:\/\/|mailto:|www\.(?=[\p{L}\p{N}]))[^\s<>"'`“”„«»…،؛\u3000-\u303f\uff01-\uff0f\uff1a-\uff1f\p{Cc}\u200e\u200f\u202a-\u202e\u2066-\u2069]+/giu;
 const kClosing: Readonly<Record<string, string>> = { ')': '(', ']': '[', '}': '{' };
 const kTrailingPunctuation = '.,;:!?*_~';
 
 // Returns the URL's length without trailing punctuation, which belongs to the sentence. A closing bracket is
 // kept only if the URL contains its opening bracket.
 function trimmedLength(candidate: string): number {
-  const unopened = new Map(Object.entries(kClosing).map(([closing, opening]) => [closing, candidate.split(closing).length - candidate.split(opening).length]));
+  const unopened = new Map(
+    Object.entries(kClosing).map(([closing, opening]) => [
+      closing,
+      candidate.split(closing).length - candidate.split(opening).length,
+    ]),
+  );
   let end = candidate.length;
   while (end > 0) {
     const last = candidate.charAt(end - 1);

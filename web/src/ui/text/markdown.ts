@@ -9,7 +9,11 @@ export type Span =
   | { readonly kind: 'named_link'; readonly text: string; readonly href: string; readonly host: string }
   | { readonly kind: 'em' | 'strong'; readonly spans: readonly Span[] };
 
-export interface Item { readonly number: string | undefined; readonly indent: number; readonly spans: readonly Span[] }
+export interface Item {
+  readonly number: string | undefined;
+  readonly indent: number;
+  readonly spans: readonly Span[];
+}
 
 export type Block =
   | { readonly kind: 'text' | 'quote'; readonly spans: readonly Span[] }
@@ -61,7 +65,9 @@ export function spansOf(text: string): Span[] {
       parts.push({ kind: 'code', text: code });
     } else if (name !== undefined) {
       const url = safeHref(address);
-      parts.push(url === null ? token : { kind: 'named_link', text: name, href: url.href, host: hostOf(url) });
+      parts.push(
+        url === null ? token : { kind: 'named_link', text: name, href: url.href, host: hostOf(url) },
+      );
     } else if (token === '\n') {
       open = [];
       parts.push(token);
@@ -69,20 +75,28 @@ export function spansOf(text: string): Span[] {
       const stars = token.length;
       const same = open.find((each) => each.stars === stars);
       // Three asterisks can close both an open * and an open **.
-      const closed = !isAt(kCloses, text, match.index) ? [] : same ? [same] : stars === 3 && open.length === 2 ? [...open].reverse() : [];
+      const closed = !isAt(kCloses, text, match.index)
+        ? []
+        : same
+          ? [same]
+          : stars === 3 && open.length === 2
+            ? [...open].reverse()
+            : [];
       for (const each of closed) {
         parts.push(emphasized(each.stars, joined(parts.splice(each.at).slice(1))));
         open = open.filter(({ at }) => at < each.at);
       }
       if (closed.length > 0) continue;
-      if (isAt(kOpens, text, match.index)) open = [...open.filter((each) => each !== same), { stars, at: parts.length }];
+      if (isAt(kOpens, text, match.index))
+        open = [...open.filter((each) => each !== same), { stars, at: parts.length }];
       parts.push(token);
     }
   }
   return joined([...parts, text.slice(consumed)]);
 }
 
-export const plainText = (spans: readonly Span[]): string => spans.map((span) => ('spans' in span ? plainText(span.spans) : span.text)).join('');
+export const plainText = (spans: readonly Span[]): string =>
+  spans.map((span) => ('spans' in span ? plainText(span.spans) : span.text)).join('');
 
 function itemOf(line: string): Item {
   const [head = '', indent = '', number] = kItem.exec(line) ?? [];
@@ -102,7 +116,8 @@ export function blocksOf(text: string): Block[] {
     return lines.slice(at, end);
   };
   const add = (block: Block, count: number): void => {
-    if (consumed < at) blocks.push({ kind: 'text', spans: spansOf(`${lines.slice(consumed, at).join('\n')}\n`) });
+    if (consumed < at)
+      blocks.push({ kind: 'text', spans: spansOf(`${lines.slice(consumed, at).join('\n')}\n`) });
     blocks.push(block);
     consumed = at += count;
   };

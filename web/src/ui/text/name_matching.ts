@@ -1,7 +1,7 @@
 // Filters and ranks the loaded conversations for the quick switcher. It follows the server's glob rules, but
 // runs locally so that results appear immediately.
-import type { ConversationRow } from '../../model/contract/app';
 import { isGlob, lettersOf, spellingsOf } from '../../model/common/names';
+import type { ConversationRow } from '../../model/contract/app';
 
 // A pattern with `*`, `?` or `[...]` is a glob. Any other pattern matches part of a name, comparing only
 // letters and digits.
@@ -33,29 +33,53 @@ export function patternTest(pattern: string): (name: string) => boolean {
 
 // Names that start with the pattern come before names that only contain it. Otherwise the rows keep their
 // order.
-export function matchingRows(rows: readonly ConversationRow[], pattern: string, limit = 8): ConversationRow[] {
+export function matchingRows(
+  rows: readonly ConversationRow[],
+  pattern: string,
+  limit = 8,
+): ConversationRow[] {
   const letters = lettersOf(pattern);
   const rank = (row: ConversationRow): number => (lettersOf(row.peer).startsWith(letters) ? 0 : 1);
   const test = patternTest(pattern);
-  return rows.filter((row) => test(row.peer)).map((row, index) => ({ row, index })).sort((a, b) => rank(a.row) - rank(b.row) || a.index - b.index).slice(0, limit).map(({ row }) => row);
+  return rows
+    .filter((row) => test(row.peer))
+    .map((row, index) => ({ row, index }))
+    .sort((a, b) => rank(a.row) - rank(b.row) || a.index - b.index)
+    .slice(0, limit)
+    .map(({ row }) => row);
 }
 
 // Returns the next unread conversation in the given direction, wrapping around, or null if there is none.
-export function nextUnread(rows: readonly ConversationRow[], from: number, step: 1 | -1): ConversationRow | null {
+export function nextUnread(
+  rows: readonly ConversationRow[],
+  from: number,
+  step: 1 | -1,
+): ConversationRow | null {
   for (let tried = 1; tried <= rows.length; tried += 1) {
-    const index = (((from < 0 && step === -1 ? rows.length : from) + step * tried) % rows.length + rows.length) % rows.length;
+    const index =
+      ((((from < 0 && step === -1 ? rows.length : from) + step * tried) % rows.length) + rows.length) %
+      rows.length;
     const row = rows[index];
     if (row !== undefined && index !== from && (row.unread > 0 || row.room?.mentions)) return row;
   }
   return null;
 }
 
-export interface Selectable { readonly key: string; readonly peer: { readonly name: string }; readonly gone: boolean }
+export interface Selectable {
+  readonly key: string;
+  readonly peer: { readonly name: string };
+  readonly gone: boolean;
+}
 
 // Returns the index of the choice that Enter would open, or -1 if there is none yet. A manual selection wins,
 // even if the list has been reordered. Next comes an exact name match. The first choice is the default only
 // once the search has settled, because an exact match might still arrive.
-export function selectedIndex(choices: readonly Selectable[], pattern: string, selectedKey: string | null, isSettled: boolean): number {
+export function selectedIndex(
+  choices: readonly Selectable[],
+  pattern: string,
+  selectedKey: string | null,
+  isSettled: boolean,
+): number {
   const chosen = choices.findIndex(({ key }) => key === selectedKey);
   if (chosen >= 0) return chosen;
   const named = choices.findIndex(({ peer, gone }) => !gone && peer.name === pattern.replace(/^@/u, ''));

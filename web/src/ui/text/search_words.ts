@@ -8,25 +8,48 @@ export interface SearchWord {
 }
 
 const kSpellings: Readonly<Record<string, string>> = {
-  ß: 'ss', æ: 'ae', œ: 'oe', þ: 'th', ð: 'd', đ: 'd', ħ: 'h', ł: 'l', ø: 'o', ŧ: 't', ς: 'σ', '♯': '#',
-  '\u06a9': '\u0643', '\u06cc': '\u064a', '\u0649': '\u064a', '\u0629': '\u0647', '\u06c1': '\u0647', '\u06c3': '\u0647', '\u06d5': '\u0647', '\u0671': '\u0627',
+  ß: 'ss',
+  æ: 'ae',
+  œ: 'oe',
+  þ: 'th',
+  ð: 'd',
+  đ: 'd',
+  ħ: 'h',
+  ł: 'l',
+  ø: 'o',
+  ŧ: 't',
+  ς: 'σ',
+  '♯': '#',
+  '\u06a9': '\u0643',
+  '\u06cc': '\u064a',
+  '\u0649': '\u064a',
+  '\u0629': '\u0647',
+  '\u06c1': '\u0647',
+  '\u06c3': '\u0647',
+  '\u06d5': '\u0647',
+  '\u0671': '\u0627',
 };
-// A character with everything that normalization may compose with it: marks, Hangul vowels and finals, half-width voicing marks.
+// A character with everything that normalization may compose with it: marks, Hangul vowels and finals,
+// half-width voicing marks.
 const kCluster = /.(?:\p{M}|[\u1160-\u11ff\uff9e\uff9f])*/gsu;
-const kOptionalMark = /\u0640|(?<![иу](?=\u0306)|і(?=\u0308)|[гк](?=\u0301))(?=[\u0300-\u036f]|[\u0591-\u06ff])\p{M}/gu;
+const kOptionalMark =
+  /\u0640|(?<![иу](?=\u0306)|і(?=\u0308)|[гк](?=\u0301))(?=[\u0300-\u036f]|[\u0591-\u06ff])\p{M}/gu;
 const kSuperscriptOrSubscript = /^[²³¹\u2070-\u2089]/u;
 
 const kUnspaced = String.raw`[\u0e00-\u0eff\u1000-\u109f\u1100-\u11ff\u1780-\u17ff\u3005-\u9fff\uac00-\ud7ff\uf900-\ufaff\u{20000}-\u{3ffff}]`;
 const kPictograph = String.raw`[\p{So}\u{1f000}-\u{1faff}]`;
 const kWordChar = String.raw`(?![\u02b9-\u02bf])[\p{L}\p{M}\p{N}]`;
 const kSpacedChar = `(?:(?!${kUnspaced})${kWordChar})`;
-const kWord = new RegExp([
-  String.raw`\p{Regional_Indicator}{2}|${kPictograph}`,
-  String.raw`(?=${kUnspaced})${kWordChar}\p{M}*`,
-  String.raw`[a-z](?:\+\+|\+(?!${kSpacedChar})|#(?!(?!\d)${kSpacedChar}))`, // C++, A+, C#
-  `${kSpacedChar}+`,
-  String.raw`\+\+`, // Counts only directly after a word.
-].join('|'), 'gu');
+const kWord = new RegExp(
+  [
+    String.raw`\p{Regional_Indicator}{2}|${kPictograph}`,
+    String.raw`(?=${kUnspaced})${kWordChar}\p{M}*`,
+    String.raw`[a-z](?:\+\+|\+(?!${kSpacedChar})|#(?!(?!\d)${kSpacedChar}))`, // C++, A+, C#
+    `${kSpacedChar}+`,
+    String.raw`\+\+`, // Counts only directly after a word.
+  ].join('|'),
+  'gu',
+);
 
 // Unicode encodes the decimal digits of each script as a run from 0 to 9. Some runs are adjacent.
 function asciiDigit(digit: string): string {
@@ -38,9 +61,18 @@ function asciiDigit(digit: string): string {
 
 function normalized(cluster: string): string {
   // Converting to upper case first approximates Unicode case folding.
-  const folded = cluster.normalize('NFKD').toUpperCase().toLowerCase().replace(/\p{Default_Ignorable_Code_Point}/gu, '');
-  const plain = Array.from(folded.replace(kOptionalMark, '').replace(/\p{Decimal_Number}/gu, asciiDigit), (char) => kSpellings[char] ?? char).join('');
-  const isSign = /^\p{No}/u.test(cluster) ? !kSuperscriptOrSubscript.test(cluster) : /^[\p{So}\p{Sc}]/u.test(cluster) && Array.from(plain).length > 1;
+  const folded = cluster
+    .normalize('NFKD')
+    .toUpperCase()
+    .toLowerCase()
+    .replace(/\p{Default_Ignorable_Code_Point}/gu, '');
+  const plain = Array.from(
+    folded.replace(kOptionalMark, '').replace(/\p{Decimal_Number}/gu, asciiDigit),
+    (char) => kSpellings[char] ?? char,
+  ).join('');
+  const isSign = /^\p{No}/u.test(cluster)
+    ? !kSuperscriptOrSubscript.test(cluster)
+    : /^[\p{So}\p{Sc}]/u.test(cluster) && Array.from(plain).length > 1;
   return (isSign || cluster.startsWith('\u200b') ? ` ${plain} ` : plain).normalize('NFC');
 }
 

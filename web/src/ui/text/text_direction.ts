@@ -2,7 +2,8 @@
 // directional mark.
 
 const kFirstLetter = /[\p{L}\u{1f1e6}-\u{1f1ff}\u061c\u200e\u200f]/u;
-const kRightToLeft = /[\u061c\u200f\p{Script=Hebrew}\p{Script=Arabic}\p{Script=Syriac}\p{Script=Thaana}\p{Script=Nko}\p{Script=Samaritan}\p{Script=Mandaic}\p{Script=Adlam}\p{Script=Hanifi_Rohingya}]/u;
+const kRightToLeft =
+  /[\u061c\u200f\p{Script=Hebrew}\p{Script=Arabic}\p{Script=Syriac}\p{Script=Thaana}\p{Script=Nko}\p{Script=Samaritan}\p{Script=Mandaic}\p{Script=Adlam}\p{Script=Hanifi_Rohingya}]/u;
 
 // Each line has its own direction. The last line's direction decides on which side a message's time is shown.
 export function endsRightToLeft(text: string): boolean {

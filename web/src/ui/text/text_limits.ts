@@ -23,5 +23,8 @@ export function bodySize(text: string): BodySize {
   if (read < text.length) return { kind: 'over', overCharacters: Array.from(text.slice(read)).length };
   const size = sizeBytes(text);
   if (size < kBodyLimitBytes * 0.9) return { kind: 'fits' };
-  return { kind: 'near', leftCharacters: Math.floor(((kBodyLimitBytes - size) * Array.from(text).length) / size) };
+  return {
+    kind: 'near',
+    leftCharacters: Math.floor(((kBodyLimitBytes - size) * Array.from(text).length) / size),
+  };
 }

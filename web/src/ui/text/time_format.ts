@@ -36,7 +36,15 @@ export function clockSecondsLabel(at: Date): string {
 }
 
 export function fullLabel(at: Date): string {
-  return format('full', { weekday: 'long', day: 'numeric', month: 'long', year: 'numeric', hour: '2-digit', minute: '2-digit', second: '2-digit' }).format(at);
+  return format('full', {
+    weekday: 'long',
+    day: 'numeric',
+    month: 'long',
+    year: 'numeric',
+    hour: '2-digit',
+    minute: '2-digit',
+    second: '2-digit',
+  }).format(at);
 }
 
 // For example "25 Dec 2026, 09:41".
@@ -50,7 +58,8 @@ export function dayLabel(at: Date, now: Date): string {
   if (ago === 0) return 'Today';
   if (ago === 1) return 'Yesterday';
   if (ago > 1 && ago < 7) return format('weekday', { weekday: 'long' }).format(at);
-  if (at.getFullYear() === now.getFullYear()) return format('day', { weekday: 'long', day: 'numeric', month: 'long' }).format(at);
+  if (at.getFullYear() === now.getFullYear())
+    return format('day', { weekday: 'long', day: 'numeric', month: 'long' }).format(at);
   return format('day_year', { day: 'numeric', month: 'long', year: 'numeric' }).format(at);
 }
 
@@ -60,7 +69,8 @@ export function rowLabel(at: Date, now: Date): string {
   if (ago === 0) return clockLabel(at);
   if (ago === 1) return 'Yesterday';
   if (ago > 1 && ago < 7) return format('weekday_short', { weekday: 'short' }).format(at);
-  if (at.getFullYear() === now.getFullYear()) return format('day_short', { day: 'numeric', month: 'short' }).format(at);
+  if (at.getFullYear() === now.getFullYear())
+    return format('day_short', { day: 'numeric', month: 'short' }).format(at);
   return format('day_year_short', { day: 'numeric', month: 'short', year: 'numeric' }).format(at);
 }
 
