@@ -1,17 +1,51 @@
 import js from '@eslint/js';
 import ts from 'typescript-eslint';
 
+import imports from './tools/import_rules.mjs';
+
+// All folders of src/, lowest first. web/src/README.md describes them.
+const folderOrder = [
+  'gen/parley/v1',
+  'api',
+  'model/contract',
+  'model/common',
+  'model/storage',
+  'model/browser',
+  'model/connection',
+  'model/files',
+  'model/outbox',
+  'model/accounts',
+  'model/conversations',
+  'model/rooms',
+  'model/messages',
+  'model',
+  'ui/text',
+  'ui/state',
+  'ui/controls',
+  'ui/files',
+  'ui/account',
+  'ui/admin',
+  'ui/cluster',
+  'ui/search',
+  'ui/rooms',
+  'ui/messages',
+  'ui/composer',
+  'ui',
+  '.',
+];
+
 // Imports may only point down: ui -> model -> api. `layer` lists the modules that a layer must not import.
 const layer = (files, forbidden) => ({
   files,
   rules: {
     'no-restricted-imports': [
       'error',
-      { patterns: [{ group: forbidden, message: 'imports go down only: ui, model, api' }] },
+      { patterns: [{ group: forbidden, message: 'Imports may only point down: ui, model, api.' }] },
     ],
   },
 });
-const globals = (names) => names.map((name) => ({ name, message: 'belongs to src/api or src/model' }));
+const globals = (names) =>
+  names.map((name) => ({ name, message: 'Only src/api and src/model may use the network and storage.' }));
 
 export default ts.config(
   { ignores: ['src/gen', 'node_modules'] },
@@ -33,6 +67,11 @@ export default ts.config(
       '@typescript-eslint/no-unnecessary-condition': 'off',
       '@typescript-eslint/no-unused-vars': ['error', { varsIgnorePattern: '^_', argsIgnorePattern: '^_' }],
     },
+  },
+  {
+    files: ['src/**/*.{ts,tsx}'],
+    plugins: { imports },
+    rules: { 'imports/no-cycle': 'error', 'imports/folder-order': ['error', folderOrder] },
   },
   layer(['src/api/**'], ['**/model/**', '**/ui/**', 'preact', 'preact/*', '@preact/*']),
   layer(['src/model/**'], ['**/ui/**', 'preact', 'preact/*']),
