@@ -57,6 +57,8 @@ export default ts.config(
     },
     rules: {
       'max-lines': ['error', 800],
+      // Allows `onClick={() => close()}`, which would otherwise take three lines.
+      '@typescript-eslint/no-confusing-void-expression': ['error', { ignoreArrowShorthand: true }],
       'max-lines-per-function': ['error', { max: 70, skipBlankLines: false }],
       '@typescript-eslint/restrict-template-expressions': ['error', { allowNumber: true }],
       '@typescript-eslint/switch-exhaustiveness-check': [

@@ -44,9 +44,7 @@ self.addEventListener('activate', (event) => {
 
 async function fromNetwork(request: Request): Promise<Response> {
   const abort = new AbortController();
-  const timer = setTimeout(() => {
-    abort.abort();
-  }, kNetworkTimeout_ms);
+  const timer = setTimeout(() => abort.abort(), kNetworkTimeout_ms);
   try {
     return await fetch(request, { signal: abort.signal });
   } finally {

@@ -126,9 +126,7 @@ export class Watch {
 
   private async read(node: string, stream: AbortController): Promise<AttemptError | 'resync'> {
     const { nodes } = this.caller;
-    let timer = setTimeout(() => {
-      stream.abort();
-    }, this.silence_ms);
+    let timer = setTimeout(() => stream.abort(), this.silence_ms);
     const request = create(WatchRequestSchema, {
       ...(this.start.position === undefined ? {} : { afterPosition: this.start.position }),
       clusterId: this.start.clusterId,
@@ -151,9 +149,7 @@ export class Watch {
       for await (const response of answer.message) {
         clearTimeout(timer);
         if (stream.signal.aborted || this.stopped.signal.aborted) break;
-        timer = setTimeout(() => {
-          stream.abort();
-        }, this.silence_ms);
+        timer = setTimeout(() => stream.abort(), this.silence_ms);
         if (response.event.case === 'resync') {
           delete this.start.position;
           this.resyncIsDue = true;

@@ -83,27 +83,13 @@ export class AccountModel implements FeedHandler {
     };
     this.reader = new ClusterReader(caller, () => this.feed.isReadOnly);
     this.unread = new UnreadCounts(this.reader, account, this.feed, store);
-    this.outbox = new Outbox({
-      store,
-      caller,
-      tabs: this.tabs,
-      account: account.toString(),
-      mayTry: computed(() => this.feed.mayWrite.value),
-      onCommitted: (message) => {
-        this.onSent(message);
-      },
-      onNoLeader: () => {
-        this.feed.reportNoLeader();
-      },
-    });
+    this.outbox = this.createOutbox();
     this.conversations = new Conversations({
       reader: this.reader,
       store,
       account,
       feed: this.feed,
-      onIncomplete: () => {
-        this.refreshLater('conversations');
-      },
+      onIncomplete: () => this.refreshLater('conversations'),
       unread: () => this.unread.counts.value,
       entries: () => this.outbox.entries.value.filter((entry) => entry.roomId === undefined),
     });
@@ -148,6 +134,19 @@ export class AccountModel implements FeedHandler {
     void this.conversations.loadCached().catch(() => undefined);
     void this.unread.loadCached().catch(() => undefined);
     this.reload(0n);
+  }
+
+  private createOutbox(): Outbox {
+    const { caller, store, account } = this.context;
+    return new Outbox({
+      store,
+      caller,
+      tabs: this.tabs,
+      account: account.toString(),
+      mayTry: computed(() => this.feed.mayWrite.value),
+      onCommitted: (message) => this.onSent(message),
+      onNoLeader: () => this.feed.reportNoLeader(),
+    });
   }
 
   close(): void {

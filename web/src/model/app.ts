@@ -137,9 +137,7 @@ class ParleyApp implements RunningApp {
     });
     return {
       view: feed.view,
-      stop: () => {
-        feed.stop();
-      },
+      stop: () => feed.stop(),
     };
   }
 
@@ -164,12 +162,8 @@ class ParleyApp implements RunningApp {
       store,
       account,
       settings: this.settings,
-      onStatus: (status) => {
-        this.saveNodes(status);
-      },
-      onSessionEnd: () => {
-        this.sessionManager.end('Your session has ended. Please log in again.');
-      },
+      onStatus: (status) => this.saveNodes(status),
+      onSessionEnd: () => this.sessionManager.end('Your session has ended. Please log in again.'),
     });
   }
 

@@ -68,9 +68,7 @@ export class Notifier {
       tabs.post({ kind: 'in_front' });
     } else if (tabs.isLeader.peek() && !this.isReplayed(message)) {
       this.waiting.set(message.conversationId, message);
-      this.timer ??= setTimeout(() => {
-        this.flush();
-      }, kBatchDelay_ms);
+      this.timer ??= setTimeout(() => this.flush(), kBatchDelay_ms);
     }
   }
 

@@ -1,4 +1,5 @@
 // The open conversation: its header, message list and composer.
+import type { ComponentChild } from 'preact';
 import { useSignalEffect } from '@preact/signals';
 import { useEffect, useMemo } from 'preact/hooks';
 import { isRoom } from '../model/common/names';
@@ -20,7 +21,7 @@ import { RoomDetails } from './rooms/room_details';
 import { AddPeople } from './rooms/room_members';
 import { Pins } from './search/search_and_pins';
 import { useProfile, useTeam } from './state/team_context';
-import { useView, type OpenConversation } from './state/view_state';
+import { useView, type DialogName, type OpenConversation } from './state/view_state';
 import { roomSummary } from './text/labels';
 
 function Header({ timeline, room }: MessageListProps) {
@@ -40,15 +41,24 @@ function Header({ timeline, room }: MessageListProps) {
           ? 'Online'
           : '';
   const about = room?.topic ?? profile?.about ?? '';
+  const hasMessages = timeline.conversationId.value !== undefined;
+  const dialogButton = (label: string, name: DialogName, icon: ComponentChild) => (
+    <IconButton
+      label={label}
+      click={() => {
+        view.dialog.value = name;
+      }}
+    >
+      {icon}
+    </IconButton>
+  );
   return (
     <header class="bar">
       <button
         type="button"
         class="icon-button only-narrow"
         aria-label="Back to conversations"
-        onClick={() => {
-          view.closeConversation();
-        }}
+        onClick={() => view.closeConversation()}
       >
         <BackIcon />
       </button>
@@ -63,45 +73,16 @@ function Header({ timeline, room }: MessageListProps) {
           <bdi>{about}</bdi>
         </div>
       </div>
-      {timeline.conversationId.value !== undefined && (
-        <IconButton
-          label="Pinned messages"
-          click={() => {
-            view.dialog.value = 'pins';
-          }}
-        >
-          <PinIcon />
-        </IconButton>
-      )}
-      {timeline.conversationId.value !== undefined && (
-        <IconButton
-          label="Pictures and files"
-          click={() => {
-            view.dialog.value = 'files';
-          }}
-        >
-          <FileIcon />
-        </IconButton>
-      )}
-      {room && (
-        <IconButton
-          label="Members and details"
-          click={() => {
-            view.dialog.value = 'room';
-          }}
-        >
-          <PeopleIcon />
-        </IconButton>
-      )}
+      {hasMessages && dialogButton('Pinned messages', 'pins', <PinIcon />)}
+      {hasMessages && dialogButton('Pictures and files', 'files', <FileIcon />)}
+      {room && dialogButton('Members and details', 'room', <PeopleIcon />)}
       <button
         type="button"
         class="icon-button"
         aria-label="Cluster"
         data-tip="Cluster status"
         aria-pressed={view.clusterShown.value}
-        onClick={() => {
-          view.toggleCluster();
-        }}
+        onClick={() => view.toggleCluster()}
       >
         <ClusterIcon />
       </button>

@@ -19,6 +19,32 @@ import { fullLabel, rowLabel } from './text/time_format';
 // With more rooms than this, each takes only one line, to keep the direct conversations in view.
 const kManyRooms = 5;
 
+function RowBadges({ row }: { readonly row: ConversationRow }) {
+  const { room } = row;
+  return (
+    <span class="row-end">
+      {row.queued > 0 && (
+        <>
+          <StatusIcon status="queued" />
+          <span class="vh">{row.queued} queued</span>
+        </>
+      )}
+      {room && room.mentions > 0 && (
+        <span class="badge badge-mention">
+          {badgeText(room.mentions)}
+          <span class="vh">{room.mentions === 1 ? ' mention' : ' mentions'}</span>
+        </span>
+      )}
+      {row.unread > 0 && (
+        <span class="badge">
+          {badgeText(row.unread)}
+          <span class="vh"> unread</span>
+        </span>
+      )}
+    </span>
+  );
+}
+
 function Row({ row }: { readonly row: ConversationRow }) {
   const view = useView();
   const now = nowSignal.value;
@@ -69,26 +95,7 @@ function Row({ row }: { readonly row: ConversationRow }) {
           )}
           {plainText(spansOf(row.lastLine))}
         </span>
-        <span class="row-end">
-          {row.queued > 0 && (
-            <>
-              <StatusIcon status="queued" />
-              <span class="vh">{row.queued} queued</span>
-            </>
-          )}
-          {room && room.mentions > 0 && (
-            <span class="badge badge-mention">
-              {badgeText(room.mentions)}
-              <span class="vh">{room.mentions === 1 ? ' mention' : ' mentions'}</span>
-            </span>
-          )}
-          {row.unread > 0 && (
-            <span class="badge">
-              {badgeText(row.unread)}
-              <span class="vh"> unread</span>
-            </span>
-          )}
-        </span>
+        <RowBadges row={row} />
       </a>
     </li>
   );
@@ -205,9 +212,7 @@ function ConnectionIndicator() {
       class="pulse"
       aria-label={`${label}. Show cluster status`}
       aria-pressed={view.clusterShown.value}
-      onClick={() => {
-        view.toggleCluster();
-      }}
+      onClick={() => view.toggleCluster()}
     >
       <span class={statusDot} />
       <span>{label}</span>

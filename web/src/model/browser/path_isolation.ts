@@ -11,9 +11,7 @@ export function isolateByPath(platform: Platform): Platform {
     ...platform,
     keyValue: {
       get: (name) => keyValue.get(prefix + name),
-      set: (name, value) => {
-        keyValue.set(prefix + name, value);
-      },
+      set: (name, value) => keyValue.set(prefix + name, value),
       onChange: (changed) =>
         keyValue.onChange((name) => {
           if (name.startsWith(prefix)) changed(name.slice(prefix.length));

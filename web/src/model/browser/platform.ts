@@ -113,13 +113,9 @@ function openChannel(name: string): Channel {
   if (typeof BroadcastChannel === 'undefined') return disconnectedChannel();
   const inner = new BroadcastChannel(name);
   const channel: Channel = {
-    post: (message) => {
-      inner.postMessage(message);
-    },
+    post: (message) => inner.postMessage(message),
     onMessage: () => undefined,
-    close: () => {
-      inner.close();
-    },
+    close: () => inner.close(),
   };
   inner.onmessage = (event: MessageEvent<unknown>) => {
     channel.onMessage(event.data);

@@ -16,9 +16,7 @@ export class ConnectionDebouncer {
       const now = state.value;
       const mayBeBrief = now.kind === 'reconnecting' || now.kind === 'read_only';
       if (mayBeBrief && this.reported.peek().kind === 'live') {
-        this.timer ??= setTimeout(() => {
-          this.report(state.peek());
-        }, debounce_ms);
+        this.timer ??= setTimeout(() => this.report(state.peek()), debounce_ms);
       } else {
         this.report(now);
       }

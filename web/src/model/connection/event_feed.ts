@@ -58,22 +58,16 @@ export class EventFeed implements WatchHandler {
     private readonly handler: FeedHandler,
     private readonly onStatus: (status: GetStatusResponse) => void,
   ) {
-    tabs.listen((message) => {
-      this.onTabMessage(message);
-    });
+    tabs.listen((message) => this.onTabMessage(message));
     this.stopWatching.push(
-      platform.onOnlineChange(() => {
-        this.onOnlineChange();
-      }),
+      platform.onOnlineChange(() => this.onOnlineChange()),
       effect(() => {
         if (!tabs.isLeader.value) this.endWatch();
         else if (this.hasStart.value && !this.watch) this.beginWatch();
       }),
     );
     if (!platform.isOnline()) this.onOnlineChange();
-    void pause(kFirstStreamTimeout_ms, this.lifetime.signal).then(() => {
-      this.onNoResponse();
-    });
+    void pause(kFirstStreamTimeout_ms, this.lifetime.signal).then(() => this.onNoResponse());
   }
 
   get connection(): ReadonlySignal<Connection> {
@@ -179,9 +173,7 @@ export class EventFeed implements WatchHandler {
 
   onStreamFailed(): void {
     // Wait before reporting trouble, because the stream usually resumes at another node right away.
-    this.failoverTimer ??= setTimeout(() => {
-      this.reportUnreachable();
-    }, kFailoverGrace_ms);
+    this.failoverTimer ??= setTimeout(() => this.reportUnreachable(), kFailoverGrace_ms);
   }
 
   onEnd(): void {

@@ -107,12 +107,8 @@ export class TabGroup {
     private readonly account: string,
   ) {
     this.stopWatching = platform.onSleep(
-      () => {
-        this.handle('sleep');
-      },
-      () => {
-        this.handle('wake');
-      },
+      () => this.handle('sleep'),
+      () => this.handle('wake'),
     );
     this.handle('wake');
   }
@@ -169,12 +165,7 @@ export class TabGroup {
     clearTimeout(this.timer);
     const wait_ms = kTimeouts_ms[this.role];
     if (this.role !== 'asleep')
-      this.timer = setTimeout(
-        () => {
-          this.handle('timeout');
-        },
-        wait_ms * (1 + Math.random() / 2),
-      );
+      this.timer = setTimeout(() => this.handle('timeout'), wait_ms * (1 + Math.random() / 2));
   }
 
   private openChannel(): void {

@@ -72,9 +72,7 @@ export class Conversations {
   constructor(private readonly context: ConversationsContext) {
     this.stopCaching = effect(() => {
       if (this.known.value.size > 0 || this.isLoaded.peek())
-        this.cacheTimer ??= setTimeout(() => {
-          this.saveToCache();
-        }, kCacheDelay_ms);
+        this.cacheTimer ??= setTimeout(() => this.saveToCache(), kCacheDelay_ms);
     });
   }
 

@@ -131,9 +131,7 @@ export class ClusterFiles implements Files {
       this.trackDeletion(
         fileId,
         this.caller.write(methods.deleteFile, (requestId) => ({ fileId, requestId })),
-      ).then(() => {
-        this.markDeleted(fileId);
-      }),
+      ).then(() => this.markDeleted(fileId)),
     );
   }
 

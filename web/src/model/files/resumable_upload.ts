@@ -32,9 +32,7 @@ async function write(
 ): Promise<void> {
   let sent = from ?? Number((await caller.read(methods.getFile, { fileId }, { signal })).writtenBytes);
   onProgress(sent);
-  await uploader.write(fileId, data, sent, signal, (bytes) => {
-    onProgress((sent += bytes));
-  });
+  await uploader.write(fileId, data, sent, signal, (bytes) => onProgress((sent += bytes)));
   if (preview) await uploader.writeChunk({ fileId, preview: true }, preview, signal);
 }
 

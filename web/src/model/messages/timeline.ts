@@ -129,9 +129,7 @@ export class ConversationTimeline implements Timeline {
     this.excerpt = new Excerpt({
       end: this.window,
       page: (beyondId, newestFirst, pageSize) => this.page('', pageSize, beyondId, newestFirst),
-      onRead: (asOf) => {
-        this.applyLaterEvents(asOf);
-      },
+      onRead: (asOf) => this.applyLaterEvents(asOf),
       onMerged: () => {
         this.olderToken = '';
       },

@@ -32,10 +32,7 @@ export class CachedList<D extends DescMessage> {
   }
 
   changed(): void {
-    if (!this.isClosed)
-      this.timer ??= setTimeout(() => {
-        this.write();
-      }, kCacheDelay_ms);
+    if (!this.isClosed) this.timer ??= setTimeout(() => this.write(), kCacheDelay_ms);
   }
 
   // Flushes a pending write and ignores later changes, so that a response that arrives after logout is not

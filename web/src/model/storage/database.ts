@@ -46,13 +46,9 @@ export class Database {
           };
           // Chromium fires neither event for a transaction that is committing when the browser closes its
           // connection.
-          database.addEventListener(
-            'close',
-            () => {
-              reject(new Error('the connection was closed'));
-            },
-            { signal: ended.signal },
-          );
+          database.addEventListener('close', () => reject(new Error('the connection was closed')), {
+            signal: ended.signal,
+          });
         });
       } catch (error) {
         if (this.connection === connection) this.connection = undefined;
@@ -84,9 +80,7 @@ export class Database {
       };
     });
     return new Promise((resolve, reject) => {
-      const timer = setTimeout(() => {
-        reject(new Error('the database did not open in time'));
-      }, kOpenTimeout_ms);
+      const timer = setTimeout(() => reject(new Error('the database did not open in time')), kOpenTimeout_ms);
       opened
         .then(
           (database) => {
@@ -102,9 +96,7 @@ export class Database {
             reject(new Error('the database cannot be opened', { cause }));
           },
         )
-        .finally(() => {
-          clearTimeout(timer);
-        });
+        .finally(() => clearTimeout(timer));
     });
   }
 }

@@ -42,6 +42,37 @@ interface LoginFormProps {
   readonly onSubmit: (name: string, password: string) => Promise<Outcome>;
 }
 
+function validate({ name, password }: Credentials, isNew: boolean): Problems {
+  const nameError = nameProblem(name);
+  const passwordError = isNew ? passwordProblem(password) : password === '' ? 'Enter your password.' : null;
+  return {
+    ...(nameError !== null && { name: nameError }),
+    ...(passwordError !== null && { password: passwordError }),
+  };
+}
+
+// Validates and submits the form. `attempts` counts the failures, each of which moves the focus to a field.
+function useLoginSubmit({ typed, onSubmit }: Pick<LoginFormProps, 'typed' | 'onSubmit'>, isNew: boolean) {
+  const [problems, setProblems] = useState<Problems>({});
+  const [busy, setBusy] = useState(false);
+  const [attempts, setAttempts] = useState(0);
+  const submit = async (event: Event): Promise<void> => {
+    event.preventDefault();
+    if (busy) return;
+    let found = validate(typed, isNew);
+    if (Object.keys(found).length === 0) {
+      setBusy(true);
+      const outcome = await onSubmit(normalizeName(typed.name), typed.password);
+      setBusy(false);
+      if (outcome.ok) return;
+      found = problemsOf(outcome);
+    }
+    setProblems(found);
+    setAttempts((count) => count + 1);
+  };
+  return { problems, setProblems, busy, attempts, submit };
+}
+
 function LoginForm({ mode, intro, typed, change, onSubmit }: LoginFormProps) {
   const { title, action, busyLabel } = kForms[mode];
   const isNew = mode !== 'log_in'; // Whether the user is choosing a new password.
@@ -52,32 +83,7 @@ function LoginForm({ mode, intro, typed, change, onSubmit }: LoginFormProps) {
     if (matchMedia('(hover: hover)').matches)
       form.current?.querySelector<HTMLElement>('input:not([hidden])')?.focus();
   }, []);
-  const [problems, setProblems] = useState<Problems>({});
-  const [busy, setBusy] = useState(false);
-  const [attempts, setAttempts] = useState(0);
-
-  const validate = (): Problems => {
-    const nameError = nameProblem(name);
-    const passwordError = isNew ? passwordProblem(password) : password === '' ? 'Enter your password.' : null;
-    return {
-      ...(nameError !== null && { name: nameError }),
-      ...(passwordError !== null && { password: passwordError }),
-    };
-  };
-  const submit = async (event: Event): Promise<void> => {
-    event.preventDefault();
-    if (busy) return;
-    let found = validate();
-    if (Object.keys(found).length === 0) {
-      setBusy(true);
-      const outcome = await onSubmit(normalizeName(name), password);
-      setBusy(false);
-      if (outcome.ok) return;
-      found = problemsOf(outcome);
-    }
-    setProblems(found);
-    setAttempts((count) => count + 1);
-  };
+  const { problems, setProblems, busy, attempts, submit } = useLoginSubmit({ typed, onSubmit }, isNew);
   return (
     <form
       ref={form}
@@ -90,13 +96,8 @@ function LoginForm({ mode, intro, typed, change, onSubmit }: LoginFormProps) {
       {intro !== undefined && <p>{intro}</p>}
       <ErrorNotice text={problems.form} />
       {mode === 'reset' ? (
-        <input
-          hidden
-          readOnly
-          name="username"
-          autocomplete="username"
-          value={name}
-        /> /* For password managers. */
+        // The hidden name is for password managers.
+        <input hidden readOnly name="username" autocomplete="username" value={name} />
       ) : (
         <Field
           label="Name"
@@ -220,35 +221,19 @@ function LoginOrRegister({ registration, ...form }: FormProps) {
         onSubmit={(name, password) => (creating ? app.register(name, password) : app.logIn(name, password))}
       />
       {creating ? (
-        <FormLink
-          before="Have an account?"
-          click={() => {
-            setCreating(false);
-          }}
-        >
+        <FormLink before="Have an account?" click={() => setCreating(false)}>
           Log in
         </FormLink>
       ) : (
         <div class="login-links">
           {registrationHint === undefined ? (
-            <FormLink
-              before="New here?"
-              click={() => {
-                setCreating(true);
-              }}
-            >
+            <FormLink before="New here?" click={() => setCreating(true)}>
               Create an account
             </FormLink>
           ) : (
             <p class="login-hint">New here? {registrationHint}</p>
           )}
-          <FormLink
-            click={() => {
-              setForgot(!forgot);
-            }}
-          >
-            Forgot your password?
-          </FormLink>
+          <FormLink click={() => setForgot(!forgot)}>Forgot your password?</FormLink>
           <p class="login-hint" role="status">
             {forgot && 'Ask an admin of this chat for a password reset link.'}
           </p>
@@ -305,23 +290,12 @@ function AccountLinkForm({
       ) : lookup?.ok === false ? (
         <>
           <ErrorNotice text={lookup.message} />
-          <FormLink
-            click={() => {
-              setTries(tries + 1);
-            }}
-          >
-            Try again
-          </FormLink>
+          <FormLink click={() => setTries(tries + 1)}>Try again</FormLink>
         </>
       ) : (
         <p role="status">Checking the link…</p>
       )}
-      <FormLink
-        before={resets ? 'Know your password?' : 'Have an account?'}
-        click={() => {
-          leave();
-        }}
-      >
+      <FormLink before={resets ? 'Know your password?' : 'Have an account?'} click={() => leave()}>
         Log in
       </FormLink>
     </>
@@ -375,9 +349,7 @@ export function LoginScreen() {
   const formProps: FormProps = {
     registration,
     typed,
-    change: (part) => {
-      setTyped((before) => ({ ...before, ...part }));
-    },
+    change: (part) => setTyped((before) => ({ ...before, ...part })),
   };
   const notice = leaveNotice ?? (session.kind === 'signed_out' ? session.notice : undefined);
   // Clear the password when a link is opened, so that text typed earlier cannot become the new password

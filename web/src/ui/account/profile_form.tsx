@@ -40,9 +40,7 @@ export function ProfileForm({ saved }: { readonly saved?: () => void }) {
         first={saved !== undefined}
         hint="Shown next to your account name."
         value={displayName}
-        change={(value) => {
-          setTyped({ ...typed, displayName: value });
-        }}
+        change={(value) => setTyped({ ...typed, displayName: value })}
       />
       <Field
         label="About you"
@@ -51,9 +49,7 @@ export function ProfileForm({ saved }: { readonly saved?: () => void }) {
         isProse
         hint="A short line about what you do or when you're available."
         value={about}
-        change={(value) => {
-          setTyped({ ...typed, about: value });
-        }}
+        change={(value) => setTyped({ ...typed, about: value })}
       />
       <ErrorNotice text={problem} />
       <div class="dialog-actions">

@@ -33,24 +33,14 @@ export function Sessions({ of }: { readonly of?: Person }) {
             {current ? (
               <span class="tag">This device</span>
             ) : (
-              <SmallButton
-                click={() => {
-                  end(id);
-                }}
-              >
-                End session
-              </SmallButton>
+              <SmallButton click={() => end(id)}>End session</SmallButton>
             )}
           </Entry>
         )}
         footer={(items) =>
           items.length > 1 && (
             <div class="dialog-actions">
-              <SmallButton
-                click={() => {
-                  end();
-                }}
-              >
+              <SmallButton click={() => end()}>
                 {of ? 'End all sessions' : 'End all other sessions'}
               </SmallButton>
             </div>

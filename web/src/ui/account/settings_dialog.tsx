@@ -1,6 +1,7 @@
 // The settings dialog: profile, appearance, notifications, files and account.
 import { useEffect, useState } from 'preact/hooks';
 import type { Theme } from '../../model/contract/app';
+import type { Outcome } from '../../model/contract/common';
 import { Avatar } from '../controls/avatar';
 import { Dialog } from '../controls/dialog';
 import { RadioGroup, ErrorNotice, Switch } from '../controls/form_controls';
@@ -45,7 +46,22 @@ interface PasswordProblems {
   readonly done?: true;
 }
 
-function ChangePassword({ changed }: { readonly changed: () => void }) {
+// Assigns the cluster's error to the field that it concerns.
+function passwordProblemsOf({ field, reason, message }: Extract<Outcome, { ok: false }>): PasswordProblems {
+  if (field === 'new_password') return { next: message };
+  const isOldPassword = field === 'password' || reason === 'UNAUTHENTICATED' || reason === 'WRONG_PASSWORD';
+  return isOldPassword ? { old: message } : { form: message };
+}
+
+function validatePasswords(old: string, next: string): PasswordProblems {
+  const newPasswordError = passwordProblem(next);
+  return {
+    ...(old === '' && { old: 'Enter your password.' }),
+    ...(newPasswordError !== null && { next: newPasswordError }),
+  };
+}
+
+function usePasswordChange(changed: () => void) {
   const view = useView();
   const [old, setOld] = useState('');
   const [next, setNext] = useState('');
@@ -54,11 +70,7 @@ function ChangePassword({ changed }: { readonly changed: () => void }) {
   const [attempts, setAttempts] = useState(0);
   const submit = async (event: Event): Promise<void> => {
     event.preventDefault();
-    const newPasswordError = passwordProblem(next);
-    let found: PasswordProblems = {
-      ...(old === '' && { old: 'Enter your password.' }),
-      ...(newPasswordError !== null && { next: newPasswordError }),
-    };
+    let found = validatePasswords(old, next);
     if (Object.keys(found).length === 0 && !busy) {
       setBusy(true);
       const outcome = await view.app.changePassword(old, next);
@@ -70,18 +82,17 @@ function ChangePassword({ changed }: { readonly changed: () => void }) {
         changed();
         return;
       }
-      found =
-        outcome.field === 'new_password'
-          ? { next: outcome.message }
-          : outcome.field === 'password' ||
-              outcome.reason === 'UNAUTHENTICATED' ||
-              outcome.reason === 'WRONG_PASSWORD'
-            ? { old: outcome.message }
-            : { form: outcome.message };
+      found = passwordProblemsOf(outcome);
     }
     setProblems(found);
     setAttempts((count) => count + 1);
   };
+  return { old, setOld, next, setNext, problems, setProblems, busy, attempts, submit };
+}
+
+function ChangePassword({ changed }: { readonly changed: () => void }) {
+  const { old, setOld, next, setNext, problems, setProblems, busy, attempts, submit } =
+    usePasswordChange(changed);
   return (
     <section class="section">
       <h3>Change password</h3>
@@ -134,9 +145,8 @@ function ChangePassword({ changed }: { readonly changed: () => void }) {
   );
 }
 
-function DeleteAccount() {
+function DeleteAccountForm({ cancel }: { readonly cancel: () => void }) {
   const view = useView();
-  const [isConfirming, setConfirming] = useState(false);
   const [password, setPassword] = useState('');
   const [problem, setProblem] = useState<string | undefined>(undefined);
   const [busy, setBusy] = useState(false);
@@ -159,6 +169,40 @@ function DeleteAccount() {
     setAttempts((count) => count + 1);
   };
   return (
+    <form
+      onSubmit={(event) => {
+        void submit(event);
+      }}
+      noValidate
+    >
+      <Field
+        label="Password"
+        name="delete-password"
+        type="password"
+        autocomplete="current-password"
+        value={password}
+        error={problem}
+        focusRequest={attempts + 1}
+        change={(value) => {
+          setPassword(value);
+          setProblem(undefined);
+        }}
+      />
+      <div class="dialog-actions">
+        <button type="button" class="button" onClick={cancel}>
+          Cancel
+        </button>
+        <button type="submit" class="button button-danger" disabled={busy}>
+          {busy ? 'Deleting…' : 'Permanently delete account'}
+        </button>
+      </div>
+    </form>
+  );
+}
+
+function DeleteAccount() {
+  const [isConfirming, setConfirming] = useState(false);
+  return (
     <section class="section">
       <h3>Delete account</h3>
       <p>
@@ -167,53 +211,12 @@ function DeleteAccount() {
       </p>
       {!isConfirming ? (
         <div class="dialog-actions">
-          <button
-            type="button"
-            class="button"
-            onClick={() => {
-              setConfirming(true);
-            }}
-          >
+          <button type="button" class="button" onClick={() => setConfirming(true)}>
             Delete account…
           </button>
         </div>
       ) : (
-        <form
-          onSubmit={(event) => {
-            void submit(event);
-          }}
-          noValidate
-        >
-          <Field
-            label="Password"
-            name="delete-password"
-            type="password"
-            autocomplete="current-password"
-            value={password}
-            error={problem}
-            focusRequest={attempts + 1}
-            change={(value) => {
-              setPassword(value);
-              setProblem(undefined);
-            }}
-          />
-          <div class="dialog-actions">
-            <button
-              type="button"
-              class="button"
-              onClick={() => {
-                setConfirming(false);
-                setPassword('');
-                setProblem(undefined);
-              }}
-            >
-              Cancel
-            </button>
-            <button type="submit" class="button button-danger" disabled={busy}>
-              {busy ? 'Deleting…' : 'Permanently delete account'}
-            </button>
-          </div>
-        </form>
+        <DeleteAccountForm cancel={() => setConfirming(false)} />
       )}
     </section>
   );
@@ -275,11 +278,7 @@ export function SettingsDialog() {
           <h3>Active sessions</h3>
           <Sessions key={passwordChanges} />
         </section>
-        <ChangePassword
-          changed={() => {
-            setPasswordChanges(passwordChanges + 1);
-          }}
-        />
+        <ChangePassword changed={() => setPasswordChanges(passwordChanges + 1)} />
         <DeleteAccount />
       </div>
     </Dialog>

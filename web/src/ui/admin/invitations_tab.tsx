@@ -69,12 +69,7 @@ function CountSelect({ label, options, format, value, change }: CountSelectProps
   return (
     <label>
       {label}
-      <select
-        value={value}
-        onChange={(event) => {
-          change(Number(event.currentTarget.value));
-        }}
-      >
+      <select value={value} onChange={(event) => change(Number(event.currentTarget.value))}>
         {options.map((count) => (
           <option key={count} value={count}>
             {format(count)}
@@ -85,17 +80,60 @@ function CountSelect({ label, options, format, value, change }: CountSelectProps
   );
 }
 
-export function Invitations({ admin }: { readonly admin: Admin }) {
-  const [setting, inviting, revoking] = [useAction(), useAction(), useAction()];
-  const [uses, setUses] = useState(1);
-  const [days, setDays] = useState(7);
-  const [createdLink, setCreatedLink] = useState<NewLink>();
+function LinkEntry({ link, revoke }: { readonly link: Link; readonly revoke: (id: bigint) => void }) {
+  return (
+    <Entry
+      title={titleOf(link)}
+      details={[
+        `Link ${String(link.id)} by ${link.createdBy || 'the operator'}`,
+        link.expiresAt && `expires ${dateTimeLabel(link.expiresAt)}`,
+      ]}
+    >
+      <SmallButton click={() => revoke(link.id)}>Revoke</SmallButton>
+    </Entry>
+  );
+}
+
+// Returns the registration policy, and the section in which the admin chooses it.
+function useRegistrationPolicy(admin: Admin) {
+  const setting = useAction();
   const policy = useQuery(() => admin.registration(), [setting.finishedCount]);
   // Shows the admin's choice until the cluster's value has been reloaded.
   const [registration, setRegistration] = useState<Registration>();
   useLayoutEffect(() => {
     setRegistration(policy?.ok ? policy.value : undefined);
   }, [policy]);
+  const section = (
+    <section class="section">
+      <h3>Who can create an account</h3>
+      <RadioGroup<Registration>
+        label="Who can create an account"
+        options={{ open: 'Anyone', invitation: 'Invited people', closed: 'No one' }}
+        chosen={registration}
+        choose={(chosen) => {
+          setRegistration(chosen);
+          setting.run(() => admin.setRegistration(chosen));
+        }}
+      />
+      <p role="status">
+        {policy === undefined
+          ? 'Loading…'
+          : policy.ok
+            ? kRegistrationDescriptions[policy.value]
+            : policy.message}
+      </p>
+      <ErrorNotice text={setting.problem} />
+    </section>
+  );
+  return { registration, section };
+}
+
+export function Invitations({ admin }: { readonly admin: Admin }) {
+  const [inviting, revoking] = [useAction(), useAction()];
+  const [uses, setUses] = useState(1);
+  const [days, setDays] = useState(7);
+  const [createdLink, setCreatedLink] = useState<NewLink>();
+  const policy = useRegistrationPolicy(admin);
   const revoke = (id: bigint): void => {
     revoking.run(
       () => admin.revoke(id),
@@ -106,26 +144,7 @@ export function Invitations({ admin }: { readonly admin: Admin }) {
   };
   return (
     <>
-      <section class="section">
-        <h3>Who can create an account</h3>
-        <RadioGroup<Registration>
-          label="Who can create an account"
-          options={{ open: 'Anyone', invitation: 'Invited people', closed: 'No one' }}
-          chosen={registration}
-          choose={(chosen) => {
-            setRegistration(chosen);
-            setting.run(() => admin.setRegistration(chosen));
-          }}
-        />
-        <p role="status">
-          {policy === undefined
-            ? 'Loading…'
-            : policy.ok
-              ? kRegistrationDescriptions[policy.value]
-              : policy.message}
-        </p>
-        <ErrorNotice text={setting.problem} />
-      </section>
+      {policy.section}
       <section class="section">
         <h3>Invite people</h3>
         <div class="buttons invite">
@@ -146,10 +165,8 @@ export function Invitations({ admin }: { readonly admin: Admin }) {
           <button
             type="button"
             class={createdLink ? 'button' : 'button button-main'}
-            disabled={registration === 'closed'}
-            onClick={() => {
-              inviting.run(() => admin.invite(uses, days), setCreatedLink);
-            }}
+            disabled={policy.registration === 'closed'}
+            onClick={() => inviting.run(() => admin.invite(uses, days), setCreatedLink)}
           >
             Create link
           </button>
@@ -164,24 +181,7 @@ export function Invitations({ admin }: { readonly admin: Admin }) {
           loadPage={() => admin.links()}
           deps={[inviting.finishedCount, revoking.finishedCount]}
           emptyText="No active links."
-          row={(link) => (
-            <Entry
-              key={link.id}
-              title={titleOf(link)}
-              details={[
-                `Link ${String(link.id)} by ${link.createdBy || 'the operator'}`,
-                link.expiresAt && `expires ${dateTimeLabel(link.expiresAt)}`,
-              ]}
-            >
-              <SmallButton
-                click={() => {
-                  revoke(link.id);
-                }}
-              >
-                Revoke
-              </SmallButton>
-            </Entry>
-          )}
+          row={(link) => <LinkEntry key={link.id} link={link} revoke={revoke} />}
         />
       </section>
     </>

@@ -52,11 +52,7 @@ function AccountActions({
       <div class="buttons">
         {status !== 'disabled' && (
           <>
-            <SmallButton
-              click={() => {
-                run(() => admin.resetLink(person), setCreatedLink);
-              }}
-            >
+            <SmallButton click={() => run(() => admin.resetLink(person), setCreatedLink)}>
               Create reset link
             </SmallButton>
             <SmallButton
@@ -83,15 +79,7 @@ function AccountActions({
       <h3>Active sessions</h3>
       <Sessions key={status} of={person} />
       {confirming && (
-        <ConfirmDialog
-          {...question}
-          confirm={() => {
-            set(confirming);
-          }}
-          close={() => {
-            setConfirming(undefined);
-          }}
-        />
+        <ConfirmDialog {...question} confirm={() => set(confirming)} close={() => setConfirming(undefined)} />
       )}
     </div>
   );
@@ -107,14 +95,7 @@ function PersonRow({ admin, person }: PersonProps) {
   }, [person]);
   return (
     <li>
-      <button
-        type="button"
-        class="entry"
-        aria-expanded={isOpen}
-        onClick={() => {
-          setOpen(!isOpen);
-        }}
-      >
+      <button type="button" class="entry" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
         <Avatar name={person.name} id={person.id} size={32} gone={status === 'disabled'} />
         <span class="who-name">
           <Name name={person.name} id={person.id} />

@@ -222,9 +222,7 @@ export function ClusterPane() {
           type="button"
           class="icon-button only-narrow"
           aria-label="Back"
-          onClick={() => {
-            ui.toggleCluster(false);
-          }}
+          onClick={() => ui.toggleCluster(false)}
         >
           <BackIcon />
         </button>
@@ -236,9 +234,7 @@ export function ClusterPane() {
           class="icon-button"
           aria-label="Close cluster status"
           data-tip="Close (Esc)"
-          onClick={() => {
-            ui.toggleCluster(false);
-          }}
+          onClick={() => ui.toggleCluster(false)}
         >
           <CloseIcon />
         </button>

@@ -39,12 +39,7 @@ function LengthNote({ draft }: { readonly draft: string }) {
 function StorageProblem({ text }: { readonly text: string | null }) {
   const [shown, setShown] = useState<string>();
   useEffect(() => {
-    const timer = setTimeout(
-      () => {
-        setShown(text ?? undefined);
-      },
-      text === null ? 0 : kProblemDelay_ms,
-    );
+    const timer = setTimeout(() => setShown(text ?? undefined), text === null ? 0 : kProblemDelay_ms);
     return () => {
       clearTimeout(timer);
     };
@@ -107,8 +102,8 @@ function useTextarea(draft: string, task: ComposerTask | null) {
   return input;
 }
 
-export function Composer({ timeline, room, actions, rules }: MessageListProps) {
-  const connection = useView().app.connection.value.kind;
+// The composer's state, and the actions that send a message or end a reply or edit.
+function useComposer({ timeline, room, actions }: MessageListProps) {
   const { messages } = useTeam();
   const task = actions.task.value;
   const text = task?.edited ?? timeline.draft;
@@ -121,11 +116,6 @@ export function Composer({ timeline, room, actions, rules }: MessageListProps) {
   const isTooLong = bodySize(draft).kind === 'over';
   const tray = task?.edited ? undefined : timeline.tray;
   const empty = isBlank(draft) && !tray?.items.value.some(({ isSubmitting }) => !isSubmitting);
-  const verb = task?.edited ? 'Save' : 'Send';
-
-  const refocus = (): void => {
-    if (!isTouch()) input.current?.focus();
-  };
   const endTask = (): void => {
     if (actions.task.peek() === task) actions.task.value = null;
     input.current?.focus();
@@ -140,6 +130,15 @@ export function Composer({ timeline, room, actions, rules }: MessageListProps) {
     timeline.send(isBlank(draft) ? '' : withLineBreaks(draft), task?.message);
     endTask();
   };
+  const editProblem = task && saved.current === task ? saving.problem : undefined;
+  return { task, text, input, autocomplete, isTooLong, tray, empty, editProblem, endTask, send };
+}
+
+function keyHandlerFor(
+  { timeline, actions, rules }: MessageListProps,
+  { task, text, autocomplete, endTask, send }: ReturnType<typeof useComposer>,
+) {
+  const draft = text.value;
   const handleTaskKey = ({ key, altKey }: KeyboardEvent): boolean => {
     const last =
       key === 'ArrowUp' && !altKey && draft === '' && !task
@@ -150,7 +149,7 @@ export function Composer({ timeline, room, actions, rules }: MessageListProps) {
     else return false;
     return true;
   };
-  const onKeyDown = (event: KeyboardEvent & { readonly currentTarget: HTMLTextAreaElement }): void => {
+  return (event: KeyboardEvent & { readonly currentTarget: HTMLTextAreaElement }): void => {
     const action = event.key === 'Enter' ? enterAction(event, isTouch()) : 'nothing';
     const box = event.currentTarget;
     if (!isComposingInput(event) && (autocomplete.handleKey(event) || handleTaskKey(event))) {
@@ -166,6 +165,32 @@ export function Composer({ timeline, room, actions, rules }: MessageListProps) {
       text.value = box.value;
     }
   };
+}
+
+function SendButton({ isEdit, disabled }: { readonly isEdit: boolean; readonly disabled: boolean }) {
+  const verb = isEdit ? 'Save' : 'Send';
+  return (
+    <button
+      type="submit"
+      class="send"
+      aria-label={verb}
+      data-tip={isTouch() ? verb : `${verb} (Enter)`}
+      disabled={disabled}
+    >
+      {isEdit ? <ReadIcon /> : <SendIcon />}
+    </button>
+  );
+}
+
+export function Composer(props: MessageListProps) {
+  const { timeline } = props;
+  const connection = useView().app.connection.value.kind;
+  const composer = useComposer(props);
+  const { task, text, input, autocomplete, isTooLong, tray, empty, editProblem, endTask, send } = composer;
+  const draft = text.value;
+  const refocus = (): void => {
+    if (!isTouch()) input.current?.focus();
+  };
   return (
     <form
       class="composer"
@@ -176,7 +201,7 @@ export function Composer({ timeline, room, actions, rules }: MessageListProps) {
       }}
     >
       <StorageProblem text={timeline.storageProblem.value} />
-      {task && saved.current === task && <ErrorNotice text={saving.problem} />}
+      <ErrorNotice text={editProblem} />
       {task && <TaskBanner task={task} cancel={endTask} />}
       {tray && <StagedFiles tray={tray} done={refocus} />}
       <div class={isTooLong ? 'composer-box composer-over' : 'composer-box'}>
@@ -195,7 +220,7 @@ export function Composer({ timeline, room, actions, rules }: MessageListProps) {
               ? `Message ${timeline.peer.value}`
               : 'You can keep writing. Messages will be sent later.'
           }
-          onKeyDown={onKeyDown}
+          onKeyDown={keyHandlerFor(props, composer)}
           onInput={({ currentTarget: box }) => {
             text.value = typedText(box);
             autocomplete.typedAt(box.selectionEnd);
@@ -207,15 +232,7 @@ export function Composer({ timeline, room, actions, rules }: MessageListProps) {
         {tray && (
           <AttachButtons tray={tray} done={refocus} peer={timeline.peer.value} hasCamera={isTouch()} />
         )}
-        <button
-          type="submit"
-          class="send"
-          aria-label={verb}
-          data-tip={isTouch() ? verb : `${verb} (Enter)`}
-          disabled={empty || isTooLong}
-        >
-          {task?.edited ? <ReadIcon /> : <SendIcon />}
-        </button>
+        <SendButton isEdit={task?.edited !== undefined} disabled={empty || isTooLong} />
       </div>
       <div class="composer-note" id="composer-note" aria-live="polite">
         <LengthNote draft={draft} />

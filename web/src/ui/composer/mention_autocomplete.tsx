@@ -32,6 +32,18 @@ function useSuggestions(room: Room | undefined, typed: string | undefined): Sugg
   return [...people.sort(byRank).slice(0, kMaxSuggestions), ...all].sort(byRank);
 }
 
+function SuggestionLabel({ suggestion }: { readonly suggestion: Suggestion }) {
+  return (
+    <>
+      <Avatar name={suggestion.id ? suggestion.name : '#'} id={suggestion.id} size={28} />
+      <span class="option-name">
+        <Name {...suggestion} />
+      </span>
+      {!suggestion.id && <span class="option-note">Everyone in this room</span>}
+    </>
+  );
+}
+
 export function useMentionAutocomplete(
   room: Room | undefined,
   text: Signal<string>,
@@ -81,9 +93,7 @@ export function useMentionAutocomplete(
         id={id}
         role="listbox"
         aria-label="People to mention"
-        onMouseDown={(event) => {
-          event.preventDefault();
-        }}
+        onMouseDown={(event) => event.preventDefault()}
       >
         {suggestions.map((suggestion, index) => (
           <div
@@ -93,15 +103,9 @@ export function useMentionAutocomplete(
             class="option"
             role="option"
             aria-selected={index === at}
-            onClick={() => {
-              pick(suggestion);
-            }}
+            onClick={() => pick(suggestion)}
           >
-            <Avatar name={suggestion.id ? suggestion.name : '#'} id={suggestion.id} size={28} />
-            <span class="option-name">
-              <Name {...suggestion} />
-            </span>
-            {!suggestion.id && <span class="option-note">Everyone in this room</span>}
+            <SuggestionLabel suggestion={suggestion} />
           </div>
         ))}
       </div>

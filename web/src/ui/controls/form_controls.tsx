@@ -19,9 +19,7 @@ export function Switch({ label, hint, on, disabled = false, change }: SwitchProp
         checked={on}
         disabled={disabled}
         aria-describedby={id}
-        onChange={(event) => {
-          change(event.currentTarget.checked);
-        }}
+        onChange={(event) => change(event.currentTarget.checked)}
       />
       <span>{label}</span>
       <span class="field-hint" id={id}>
@@ -48,9 +46,7 @@ export function RadioGroup<T extends string>({ label, options, chosen, choose }:
             name={label}
             value={value}
             checked={chosen === value}
-            onChange={() => {
-              choose(value);
-            }}
+            onChange={() => choose(value)}
           />
           {options[value]}
         </label>

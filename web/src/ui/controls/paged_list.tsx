@@ -46,15 +46,7 @@ export function PagedList<T>({ loadPage, deps, emptyText, row, footer }: PagedLi
         more === undefined && <p>{emptyText}</p>
       )}
       <ErrorNotice text={list.problem} />
-      {more !== undefined && (
-        <SmallButton
-          click={() => {
-            load(list);
-          }}
-        >
-          {more}
-        </SmallButton>
-      )}
+      {more !== undefined && <SmallButton click={() => load(list)}>{more}</SmallButton>}
       {footer?.(list.items)}
     </>
   );

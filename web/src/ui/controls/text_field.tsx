@@ -17,6 +17,15 @@ export interface FieldProps {
   readonly change: (value: string) => void;
 }
 
+function FieldError({ id, text }: { readonly id: string; readonly text: string }) {
+  return (
+    <div class="field-error" id={id} role="alert">
+      <WarningIcon size={16} />
+      <span>{text}</span>
+    </div>
+  );
+}
+
 export function Field({
   label,
   name,
@@ -63,9 +72,7 @@ export function Field({
           aria-invalid={error !== undefined}
           {...(described !== '' && { 'aria-describedby': described })}
           {...(first && { 'data-first-focus': true })}
-          onInput={(event) => {
-            change(event.currentTarget.value);
-          }}
+          onInput={(event) => change(event.currentTarget.value)}
         />
         {type === 'password' && (
           <button
@@ -74,20 +81,13 @@ export function Field({
             aria-label="Show password"
             aria-pressed={isShown}
             data-tip={isShown ? 'Hide' : 'Show'}
-            onClick={() => {
-              setShown(!isShown);
-            }}
+            onClick={() => setShown(!isShown)}
           >
             <EyeIcon />
           </button>
         )}
       </div>
-      {error !== undefined && (
-        <div class="field-error" id={`${id}-error`} role="alert">
-          <WarningIcon size={16} />
-          <span>{error}</span>
-        </div>
-      )}
+      {error !== undefined && <FieldError id={`${id}-error`} text={error} />}
     </div>
   );
 }

@@ -50,9 +50,31 @@ export function AttachButtons({
   );
 }
 
+function TrayProblems({ tray, done }: Props) {
+  const problems = tray.problems.value;
+  if (problems.length === 0) return null;
+  return (
+    <div class="notice notice-red">
+      <div role="alert">
+        {problems.map((problem) => (
+          <p>{problem}</p>
+        ))}
+      </div>
+      <IconButton
+        label="Dismiss"
+        click={() => {
+          tray.problems.value = [];
+          done();
+        }}
+      >
+        <CloseIcon />
+      </IconButton>
+    </div>
+  );
+}
+
 export function StagedFiles({ tray, done }: Props) {
   const items = tray.items.value;
-  const problems = tray.problems.value;
   const keeps = tray.keepsLocation.value;
   const named = (kind: GpsStatus): string => {
     const [first, ...others] = items.filter(({ location }) => location === kind);
@@ -62,24 +84,7 @@ export function StagedFiles({ tray, done }: Props) {
   };
   return (
     <div class="tray">
-      {problems.length > 0 && (
-        <div class="notice notice-red">
-          <div role="alert">
-            {problems.map((problem) => (
-              <p>{problem}</p>
-            ))}
-          </div>
-          <IconButton
-            label="Dismiss"
-            click={() => {
-              tray.problems.value = [];
-              done();
-            }}
-          >
-            <CloseIcon />
-          </IconButton>
-        </div>
-      )}
+      <TrayProblems tray={tray} done={done} />
       {items.length > 0 && (
         <ul aria-label="Attached files">
           {items.map(({ file, previewUrl, isSubmitting }) => (

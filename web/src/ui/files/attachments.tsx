@@ -25,19 +25,10 @@ export function Thumbnail({ file, active, view }: Props & { readonly file: Shown
       tabIndex={active ? 0 : -1}
       disabled={file.id === 0n}
       aria-label={`View ${file.name}`}
-      onClick={() => {
-        view(file);
-      }}
+      onClick={() => view(file)}
     >
       {url && url !== broken ? (
-        <img
-          src={url}
-          alt=""
-          draggable={false}
-          onError={() => {
-            setBroken(url);
-          }}
-        />
+        <img src={url} alt="" draggable={false} onError={() => setBroken(url)} />
       ) : (
         <FileName name={file.name} />
       )}

@@ -35,15 +35,7 @@ export function AvatarPicker({
             <SmallButton click={open}>{pictureId ? 'Change picture' : 'Add a picture'}</SmallButton>
           )}
         />
-        {Boolean(pictureId) && (
-          <SmallButton
-            click={() => {
-              set(null);
-            }}
-          >
-            Remove picture
-          </SmallButton>
-        )}
+        {Boolean(pictureId) && <SmallButton click={() => set(null)}>Remove picture</SmallButton>}
         <p aria-live="polite">{begunAt === finishedCount && 'Saving…'}</p>
       </div>
       <ErrorNotice text={problem} />

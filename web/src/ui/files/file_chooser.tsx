@@ -26,9 +26,7 @@ export function FileChooser({ onFiles, button, ...inputProps }: FileChooserProps
         type="file"
         hidden
         {...inputProps}
-        onChange={({ currentTarget }) => {
-          chosen(currentTarget);
-        }}
+        onChange={({ currentTarget }) => chosen(currentTarget)}
       />
     </>
   );

@@ -31,32 +31,19 @@ function FullPicture({ file, isZoomed }: { readonly file: ShownFile; readonly is
       alt={file.name}
       style={size}
       draggable={false}
-      onError={() => {
-        setBroken([...broken, url]);
-      }}
+      onError={() => setBroken([...broken, url])}
     />
   );
 }
 
-export function PictureViewer({
-  first,
-  candidates,
-  close,
-}: {
-  readonly first: ShownFile;
-  readonly candidates: readonly ShownFile[];
-  readonly close: () => void;
-}) {
-  const { files } = useTeam();
-  const [pictures] = useState(() =>
-    candidates.filter((file) => file.id !== 0n && showsInline(file) && !files.isGone(file)),
-  );
+// Tracks the current picture and its zoom. Returns the props of the element that shows the picture, which
+// handle clicks and swipes.
+function useViewerControls(pictures: readonly ShownFile[], first: ShownFile, close: () => void) {
   const [at, setAt] = useState(pictures.indexOf(first));
   // The point to center while zoomed, as fractions of the width and height.
   const [zoom, setZoom] = useState<readonly [number, number]>();
   const stage = useRef<HTMLDivElement>(null);
   const pressedAt = useRef(0);
-  const file = pictures[at] ?? first;
   const go = (step: number): void => {
     setAt((now) => (pictures[now + step] ? now + step : now));
   };
@@ -81,15 +68,11 @@ export function PictureViewer({
       document.removeEventListener('keydown', keys);
     };
   }, [zoom]);
-  const released = ({
-    clientX,
-    offsetX,
-    offsetY,
-    pointerType,
-    target,
-    currentTarget,
-    button,
-  }: PointerEvent): void => {
+  const onPointerDown = ({ clientX }: PointerEvent): void => {
+    pressedAt.current = clientX;
+  };
+  const onPointerUp = (event: PointerEvent): void => {
+    const { clientX, offsetX, offsetY, pointerType, target, currentTarget, button } = event;
     const moved = pressedAt.current - clientX;
     const isClick = pointerType === 'mouse' && button === 0;
     if (Math.abs(moved) > kSwipe_px) go(zoom ? 0 : Math.sign(moved));
@@ -97,6 +80,24 @@ export function PictureViewer({
       setZoom(zoom ? undefined : [offsetX / target.width, offsetY / target.height]);
     else if (isClick && target === currentTarget && !zoom) close();
   };
+  return { at, go, zoom, setZoom, stageProps: { ref: stage, onPointerDown, onPointerUp } };
+}
+
+export function PictureViewer({
+  first,
+  candidates,
+  close,
+}: {
+  readonly first: ShownFile;
+  readonly candidates: readonly ShownFile[];
+  readonly close: () => void;
+}) {
+  const { files } = useTeam();
+  const [pictures] = useState(() =>
+    candidates.filter((file) => file.id !== 0n && showsInline(file) && !files.isGone(file)),
+  );
+  const { at, go, zoom, setZoom, stageProps } = useViewerControls(pictures, first, close);
+  const file = pictures[at] ?? first;
   // Uses aria-disabled at either end, because a disabled button would lose the focus.
   const arrow = (label: string, step: number) =>
     pictures.length > 1 && (
@@ -105,9 +106,7 @@ export function PictureViewer({
         class="icon-button viewer-arrow"
         aria-label={label}
         aria-disabled={!pictures[at + step]}
-        onClick={() => {
-          go(step);
-        }}
+        onClick={() => go(step)}
       >
         <BackIcon />
       </button>
@@ -122,9 +121,7 @@ export function PictureViewer({
           aria-label="Actual size"
           data-tip="Actual size"
           aria-pressed={zoom !== undefined}
-          onClick={() => {
-            setZoom(zoom ? undefined : [0.5, 0]);
-          }}
+          onClick={() => setZoom(zoom ? undefined : [0.5, 0])}
         >
           <ZoomIcon />
         </button>
@@ -136,13 +133,9 @@ export function PictureViewer({
         {file.name}, {counter}
       </div>
       <div
-        ref={stage}
         class={zoom ? 'viewer-stage viewer-zoomed' : 'viewer-stage'}
         tabIndex={zoom ? 0 : -1}
-        onPointerDown={({ clientX }) => {
-          pressedAt.current = clientX;
-        }}
-        onPointerUp={released}
+        {...stageProps}
       >
         <FullPicture key={at} file={file} isZoomed={zoom !== undefined} />
       </div>

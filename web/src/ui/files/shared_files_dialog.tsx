@@ -47,15 +47,7 @@ export function SharedFiles({ conversationId }: { readonly conversationId: bigin
             </li>
           )}
           footer={(items) =>
-            viewed && (
-              <PictureViewer
-                first={viewed}
-                candidates={items}
-                close={() => {
-                  setViewed(undefined);
-                }}
-              />
-            )
+            viewed && <PictureViewer first={viewed} candidates={items} close={() => setViewed(undefined)} />
           }
         />
       </div>

@@ -61,9 +61,7 @@ function Limits({ usage, changed }: { readonly usage: StorageUsage; readonly cha
             autocomplete="off"
             value={typed[name] ?? String(Number(usage[name]) / unit)}
             error={isNumber(typed[name]) ? undefined : 'Enter a number, such as 2.5.'}
-            change={(value) => {
-              setTyped({ ...typed, [name]: value });
-            }}
+            change={(value) => setTyped({ ...typed, [name]: value })}
           />
         ))}
       </div>
@@ -93,9 +91,7 @@ function OwnUpload({ file, changed }: { readonly file: ShownFile; readonly chang
           aria-label={`Delete ${file.name}`}
           data-tip="Delete"
           aria-disabled={isGone}
-          onClick={() => {
-            setConfirming(!isGone);
-          }}
+          onClick={() => setConfirming(!isGone)}
         >
           <DeleteIcon />
         </button>
@@ -106,12 +102,8 @@ function OwnUpload({ file, changed }: { readonly file: ShownFile; readonly chang
           title="Delete for everyone?"
           action="Delete"
           text={`No one will be able to open “${file.name}” again.`}
-          confirm={() => {
-            run(() => files.remove(file.id), changed);
-          }}
-          close={() => {
-            setConfirming(false);
-          }}
+          confirm={() => run(() => files.remove(file.id), changed)}
+          close={() => setConfirming(false)}
         />
       )}
     </li>
@@ -139,11 +131,7 @@ export function FileSettings() {
       ) : (
         <p class="usage">{usage?.message ?? 'Loading…'}</p>
       )}
-      <details
-        onToggle={({ currentTarget }) => {
-          setListed(currentTarget.open);
-        }}
-      >
+      <details onToggle={({ currentTarget }) => setListed(currentTarget.open)}>
         <summary class="text-button">Your uploads</summary>
         {isListed && (
           <PagedList

@@ -25,13 +25,7 @@ export function JumpButtons({
     <>
       {scrollState.above > 0 && (
         <div class="to-unread">
-          <button
-            type="button"
-            class="jump"
-            onClick={() => {
-              go('first_unread');
-            }}
-          >
+          <button type="button" class="jump" onClick={() => go('first_unread')}>
             <UpIcon />
             <span class="badge">{badgeText(scrollState.above)}</span>First unread
           </button>
@@ -49,13 +43,7 @@ export function JumpButtons({
         </div>
       )}
       {scrollState.isAway && (
-        <button
-          type="button"
-          class="jump to-newest"
-          onClick={() => {
-            go('newest');
-          }}
-        >
+        <button type="button" class="jump to-newest" onClick={() => go('newest')}>
           <DownIcon />
           {scrollState.below > 0 ? (
             <>

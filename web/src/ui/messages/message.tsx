@@ -76,9 +76,7 @@ function Toolbar({ message, active, actions, rules }: MessageProps) {
       tabIndex={active ? 0 : -1}
       aria-label={label}
       data-tip={tip}
-      onClick={(event) => {
-        act(event.currentTarget.getBoundingClientRect());
-      }}
+      onClick={(event) => act(event.currentTarget.getBoundingClientRect())}
     >
       {icon}
     </button>
@@ -86,45 +84,23 @@ function Toolbar({ message, active, actions, rules }: MessageProps) {
   // The toolbar has a fixed width, so the bubble's width does not depend on which buttons are shown.
   return (
     <div class={isWaiting ? 'tools tools-waiting' : 'tools'}>
-      {tool('Copy text', <CopyIcon />, '', () => {
-        actions.copy(message);
-      })}
+      {tool('Copy text', <CopyIcon />, '', () => actions.copy(message))}
       {allowed.reply &&
-        tool('React', <ReactIcon />, 'tool-wide', (near) => {
-          actions.showDialog('react', message, near);
-        })}
-      {allowed.reply &&
-        tool('Reply', <ReplyIcon />, 'tool-wide', () => {
-          actions.reply(message);
-        })}
+        tool('React', <ReactIcon />, 'tool-wide', (near) => actions.showDialog('react', message, near))}
+      {allowed.reply && tool('Reply', <ReplyIcon />, 'tool-wide', () => actions.reply(message))}
       {allowed.hide
         ? tool(
             'Delete',
             <DeleteIcon />,
             'tool-wide',
-            () => {
-              actions.showDialog('hide', message);
-            },
+            () => actions.showDialog('hide', message),
             'Delete for me',
           )
-        : allowed.edit &&
-          tool('Edit', <EditIcon />, 'tool-wide', () => {
-            actions.edit(message);
-          })}
+        : allowed.edit && tool('Edit', <EditIcon />, 'tool-wide', () => actions.edit(message))}
       {message.id !== undefined &&
-        tool('More', <MoreIcon />, '', (near) => {
-          actions.showDialog('menu', message, near);
-        })}
+        tool('More', <MoreIcon />, '', (near) => actions.showDialog('menu', message, near))}
       {isWaiting &&
-        tool(
-          'Discard',
-          <CloseIcon />,
-          'discard',
-          () => {
-            actions.discard(message.key);
-          },
-          "Don't send",
-        )}
+        tool('Discard', <CloseIcon />, 'discard', () => actions.discard(message.key), "Don't send")}
     </div>
   );
 }
@@ -149,9 +125,7 @@ function MessageFooter({ message, active, actions, rules }: MessageProps) {
           class="note"
           tabIndex={tab}
           data-tip="Show edit history"
-          onClick={() => {
-            actions.showDialog('earlier', message);
-          }}
+          onClick={() => actions.showDialog('earlier', message)}
         >
           Edited
         </button>
@@ -163,36 +137,17 @@ function MessageFooter({ message, active, actions, rules }: MessageProps) {
 // Shown below an unsent message: its upload progress, or why it failed, with the matching buttons.
 function SendProgress({ message, actions }: Pick<MessageProps, 'message' | 'actions'>) {
   if (message.files && message.status === 'queued')
-    return (
-      <UploadProgress
-        message={message}
-        cancel={() => {
-          actions.discard(message.key);
-        }}
-      />
-    );
+    return <UploadProgress message={message} cancel={() => actions.discard(message.key)} />;
   if (message.status !== 'failed') return null;
   return (
     <div class="send-progress">
       <span>{message.failure ?? 'Not delivered.'}</span>
       {message.canRetry !== false && (
-        <button
-          type="button"
-          class="text-button"
-          onClick={() => {
-            actions.retry(message.key);
-          }}
-        >
+        <button type="button" class="text-button" onClick={() => actions.retry(message.key)}>
           Retry
         </button>
       )}
-      <button
-        type="button"
-        class="text-button"
-        onClick={() => {
-          actions.discard(message.key);
-        }}
-      >
+      <button type="button" class="text-button" onClick={() => actions.discard(message.key)}>
         Discard
       </button>
     </div>
@@ -233,9 +188,7 @@ function MessageView(props: MessageProps) {
               type="button"
               class="quote"
               tabIndex={active ? 0 : -1}
-              onClick={() => {
-                actions.jump(replyTo.messageId);
-              }}
+              onClick={() => actions.jump(replyTo.messageId)}
             >
               <span class="vh">In reply to </span>
               <Quote of={replyTo} />

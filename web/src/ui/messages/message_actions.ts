@@ -34,9 +34,7 @@ export function actionsFor(view: View, messages: Messages, timeline: Timeline) {
   const task = signal<ComposerTask | null>(null);
   const viewed = signal<ShownFile | null>(null);
   const reportOutcome = (action: Promise<Outcome>, success = ''): void => {
-    void action.then((outcome) => {
-      view.showToast(outcome.ok ? success : outcome.message);
-    });
+    void action.then((outcome) => view.showToast(outcome.ok ? success : outcome.message));
   };
   return {
     openDialog,
@@ -61,27 +59,17 @@ export function actionsFor(view: View, messages: Messages, timeline: Timeline) {
     edit: (message: ShownMessage) => {
       task.value = { message: quoted(message), edited: signal(message.hasOnlyFiles ? '' : message.body) };
     },
-    react: ({ id = 0n, reactions }: ShownMessage, emoji: string) => {
-      reportOutcome(messages.react(id, emoji, !reactions?.some((each) => each.emoji === emoji && each.mine)));
-    },
-    pin: ({ id = 0n, pinned }: ShownMessage) => {
-      reportOutcome(messages.pin(id, !pinned), pinned ? 'Unpinned.' : 'Pinned.');
-    },
-    retract: ({ id = 0n }: ShownMessage) => {
-      reportOutcome(messages.retract(id), 'Deleted for everyone.');
-    },
-    hide: ({ key }: ShownMessage) => {
-      reportOutcome(timeline.remove([key]), 'Deleted for you.');
-    },
+    react: ({ id = 0n, reactions }: ShownMessage, emoji: string) =>
+      reportOutcome(messages.react(id, emoji, !reactions?.some((each) => each.emoji === emoji && each.mine))),
+    pin: ({ id = 0n, pinned }: ShownMessage) =>
+      reportOutcome(messages.pin(id, !pinned), pinned ? 'Unpinned.' : 'Pinned.'),
+    retract: ({ id = 0n }: ShownMessage) => reportOutcome(messages.retract(id), 'Deleted for everyone.'),
+    hide: ({ key }: ShownMessage) => reportOutcome(timeline.remove([key]), 'Deleted for you.'),
     jump: (id: bigint) => {
       view.jumpTarget.value = id;
     },
-    retry: (key: string) => {
-      timeline.retry(key);
-    },
-    discard: (key: string) => {
-      timeline.discard(key);
-    },
+    retry: (key: string) => timeline.retry(key),
+    discard: (key: string) => timeline.discard(key),
   };
 }
 

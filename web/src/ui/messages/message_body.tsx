@@ -122,9 +122,7 @@ export function MessageBody({
           class="text-button fold"
           tabIndex={active ? 0 : -1}
           aria-expanded={isOpen === true}
-          onClick={() => {
-            setOpen(!isOpen);
-          }}
+          onClick={() => setOpen(!isOpen)}
         >
           {isOpen ? 'Show less' : 'Show more'}
         </button>

@@ -104,9 +104,7 @@ export function MessageDialog({
           title="Delete for everyone?"
           action="Delete"
           close={close}
-          confirm={() => {
-            actions.retract(openDialog.message);
-          }}
+          confirm={() => actions.retract(openDialog.message)}
           text="It will be replaced with a note that it was deleted. You can't undo this."
         />
       );
@@ -116,9 +114,7 @@ export function MessageDialog({
           title="Delete this message?"
           action="Delete"
           close={close}
-          confirm={() => {
-            actions.hide(openDialog.message);
-          }}
+          confirm={() => actions.hide(openDialog.message)}
           text={
             isSelf(peer)
               ? "You can't undo this."

@@ -38,9 +38,7 @@ function useAnnounced(timeline: Timeline): boolean {
       setQuiet(true);
       return;
     }
-    const timer = setTimeout(() => {
-      setQuiet(false);
-    }, kQuietAfterLoad_ms);
+    const timer = setTimeout(() => setQuiet(false), kQuietAfterLoad_ms);
     return () => {
       clearTimeout(timer);
     };
@@ -354,19 +352,12 @@ function useScrollState(
   return { scrollState, updateScrollState };
 }
 
-export function MessageList(props: MessageListProps) {
-  const { timeline, room } = props;
+// Creates the list's ScrollController, and records the positions before each render changes the DOM.
+function useScrollController(timeline: Timeline) {
   const scroller = useRef<HTMLDivElement>(null);
   const content = useRef<HTMLDivElement>(null);
   const controller = useMemo(() => new ScrollController(() => !timeline.hasNewer.peek()), [timeline]);
-  const messages = timeline.messages.value;
-  const hasNewer = timeline.hasNewer.value;
-  const announced = useAnnounced(timeline);
-  const load = useLoading(timeline, scroller);
-  const navigation = useArrowNavigation(scroller);
-  const rows = rowsOf(messages, timeline.firstUnreadKey.value, exactNow());
-  controller.measure(); // Must run before the DOM changes. See ScrollController.
-
+  controller.measure();
   useLayoutEffect(
     () =>
       scroller.current !== null && content.current !== null
@@ -374,6 +365,19 @@ export function MessageList(props: MessageListProps) {
         : undefined,
     [controller],
   );
+  return { scroller, content, controller };
+}
+
+export function MessageList(props: MessageListProps) {
+  const { timeline, room } = props;
+  const { scroller, content, controller } = useScrollController(timeline);
+  const messages = timeline.messages.value;
+  const hasNewer = timeline.hasNewer.value;
+  const announced = useAnnounced(timeline);
+  const load = useLoading(timeline, scroller);
+  const navigation = useArrowNavigation(scroller);
+  const rows = rowsOf(messages, timeline.firstUnreadKey.value, exactNow());
+
   const go = useScrollPosition(timeline, controller, scroller);
   useJumpTarget(timeline, controller, scroller);
   const { scrollState, updateScrollState } = useScrollState(timeline, controller, scroller);

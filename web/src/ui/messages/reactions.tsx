@@ -95,9 +95,7 @@ export function ReactionButtons({ message, active, actions, rules }: ReactionBut
           aria-pressed={mine}
           aria-label={`${emoji} ${count}: ${namesText(names, count)}`}
           data-tip={namesText(names, count)}
-          onClick={() => {
-            actions.react(message, emoji);
-          }}
+          onClick={() => actions.react(message, emoji)}
         >
           <span class="emoji">{emoji}</span> {count}
         </button>

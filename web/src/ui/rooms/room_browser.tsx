@@ -129,9 +129,7 @@ export function RoomFields({
         isProse
         first={first}
         value={room.name}
-        change={(name) => {
-          change({ name });
-        }}
+        change={(name) => change({ name })}
       />
       <Field
         label="Topic"
@@ -140,17 +138,13 @@ export function RoomFields({
         isProse
         hint="What this room is about (optional)."
         value={room.topic}
-        change={(topic) => {
-          change({ topic });
-        }}
+        change={(topic) => change({ topic })}
       />
       <Switch
         label="Private"
         hint="Only people added by an owner can see a private room. Anyone can join a public room."
         on={room.byInvitation}
-        change={(byInvitation) => {
-          change({ byInvitation });
-        }}
+        change={(byInvitation) => change({ byInvitation })}
       />
     </>
   );
@@ -174,26 +168,16 @@ export function NewRoom() {
           event.preventDefault();
           run(
             () => rooms.create(room),
-            (id) => {
-              view.open(peerOfRoom({ ...room, id }));
-            },
+            (id) => view.open(peerOfRoom({ ...room, id })),
           );
         }}
       >
-        <RoomFields
-          room={room}
-          first
-          change={(change) => {
-            setRoom({ ...room, ...change });
-          }}
-        />
+        <RoomFields room={room} first change={(change) => setRoom({ ...room, ...change })} />
         <Switch
           label="New members don't see earlier messages"
           hint="This can't be changed later."
           on={room.hidesPast}
-          change={(hidesPast) => {
-            setRoom({ ...room, hidesPast });
-          }}
+          change={(hidesPast) => setRoom({ ...room, hidesPast })}
         />
         <ErrorNotice text={problem} />
         <div class="dialog-actions">
@@ -237,13 +221,7 @@ export function RoomPreview({ peer }: { readonly peer: Peer }) {
         ) : (
           <p>{found.message}</p>
         ))}
-      <SmallButton
-        click={() => {
-          view.closeConversation();
-        }}
-      >
-        Back to conversations
-      </SmallButton>
+      <SmallButton click={() => view.closeConversation()}>Back to conversations</SmallButton>
     </div>
   );
 }

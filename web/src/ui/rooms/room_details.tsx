@@ -27,18 +27,11 @@ function OwnerSettings({ room }: { readonly room: Room }) {
           event.preventDefault();
           run(
             () => rooms.update(room.id, change),
-            () => {
-              setChange({});
-            },
+            () => setChange({}),
           );
         }}
       >
-        <RoomFields
-          room={{ ...room, ...change }}
-          change={(more) => {
-            setChange({ ...change, ...more });
-          }}
-        />
+        <RoomFields room={{ ...room, ...change }} change={(more) => setChange({ ...change, ...more })} />
         <div class="dialog-actions">
           <button type="submit" class="button" disabled={Object.keys(change).length === 0}>
             Save changes
@@ -50,11 +43,7 @@ function OwnerSettings({ room }: { readonly room: Room }) {
         <div>
           <p>An archived room is read-only, but can still be searched.</p>
         </div>
-        <SmallButton
-          click={() => {
-            run(() => rooms.update(room.id, { archived: !room.archived }));
-          }}
-        >
+        <SmallButton click={() => run(() => rooms.update(room.id, { archived: !room.archived }))}>
           {room.archived ? 'Unarchive' : 'Archive'}
         </SmallButton>
       </div>
@@ -78,9 +67,9 @@ export function RoomDetails({ room }: { readonly room: Room }) {
   }, [rooms, room.memberCount]);
   const leave = (): void => {
     view.closeConversation();
-    void rooms.leave(room.id).then((outcome) => {
-      view.showToast(outcome.ok ? `You left #${room.name}.` : outcome.message);
-    });
+    void rooms
+      .leave(room.id)
+      .then((outcome) => view.showToast(outcome.ok ? `You left #${room.name}.` : outcome.message));
   };
   return (
     <>
@@ -103,21 +92,13 @@ export function RoomDetails({ room }: { readonly room: Room }) {
                   {room.hidesPast && "New members don't see earlier messages."}
                 </p>
               </div>
-              <SmallButton
-                click={() => {
-                  setLeaving(true);
-                }}
-              >
-                Leave room
-              </SmallButton>
+              <SmallButton click={() => setLeaving(true)}>Leave room</SmallButton>
             </div>
             <Switch
               label="Mute"
               hint="Hide the unread count, and notify me only when I'm mentioned by name."
               on={room.muted}
-              change={(on) => {
-                run(() => rooms.mute(room.id, on));
-              }}
+              change={(on) => run(() => rooms.mute(room.id, on))}
             />
             <ErrorNotice text={problem} />
           </section>
@@ -131,9 +112,7 @@ export function RoomDetails({ room }: { readonly room: Room }) {
           action="Leave"
           text={leavingText(room)}
           confirm={leave}
-          close={() => {
-            setLeaving(false);
-          }}
+          close={() => setLeaving(false)}
         />
       )}
     </>

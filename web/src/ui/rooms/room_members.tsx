@@ -41,14 +41,7 @@ function MemberEntry({ room, member }: { readonly room: Room; readonly member: R
   };
   return (
     <li>
-      <button
-        type="button"
-        class="entry"
-        aria-expanded={isOpen}
-        onClick={() => {
-          setOpen(!isOpen);
-        }}
-      >
+      <button type="button" class="entry" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
         <Avatar name={name} id={id} size={32} />
         <div>
           <b>
@@ -65,13 +58,7 @@ function MemberEntry({ room, member }: { readonly room: Room; readonly member: R
       </button>
       {isOpen && (
         <div class="buttons entry-actions">
-          <SmallButton
-            click={() => {
-              view.open({ name, id });
-            }}
-          >
-            Message
-          </SmallButton>
+          <SmallButton click={() => view.open({ name, id })}>Message</SmallButton>
           {room.owner && (
             <SmallButton click={change(member.owner ? 'make_member' : 'make_owner')}>
               {member.owner ? 'Make member' : 'Make owner'}
@@ -112,47 +99,72 @@ export function Members({ room }: { readonly room: Room }) {
         ))}
       </ul>
       {found.length > shownCount && (
-        <SmallButton
-          click={() => {
-            setShownCount(shownCount * 2);
-          }}
-        >
-          Show more
-        </SmallButton>
+        <SmallButton click={() => setShownCount(shownCount * 2)}>Show more</SmallButton>
       )}
     </section>
   );
 }
 
-export function AddPeople({ room }: { readonly room: Room }) {
-  const view = useView();
-  const { rooms } = useTeam();
+const without = (people: readonly Person[], removed: readonly Person[]): Person[] =>
+  people.filter(({ id }) => !removed.some((each) => each.id === id));
+
+interface PersonCheckboxProps {
+  readonly person: Person;
+  readonly checked: boolean;
+  readonly change: (checked: boolean) => void;
+}
+
+function PersonCheckbox({ person, checked, change }: PersonCheckboxProps) {
+  return (
+    <li>
+      <label class="entry">
+        <input type="checkbox" checked={checked} onChange={(event) => change(event.currentTarget.checked)} />
+        <Avatar {...person} size={32} />
+        <div>
+          <b>
+            <Name {...person} />
+          </b>
+        </div>
+      </label>
+    </li>
+  );
+}
+
+// Tracks the search for users who are not yet members, and which of them are selected.
+function useCandidates(room: Room) {
   const [typed, setTyped] = useState('');
   const [chosen, setChosen] = useState<readonly Person[]>([]);
-  const { run, problem } = useAction();
   const found = useUserSearch(typed.trim().toLowerCase());
   const members = useMembers(room.id);
   const memberIds = new Set(members?.ok ? members.value.map(({ id }) => id) : []);
   const nonMembers = members ? found.people.filter(({ id }) => !memberIds.has(id)) : [];
-  const without = (people: readonly Person[], those: readonly Person[]): Person[] =>
-    people.filter(({ id }) => !those.some((each) => each.id === id));
   // Selected users stay in the list even if they no longer match the search.
   const offered = [...nonMembers, ...without(chosen, nonMembers)];
   const choose = (people: readonly Person[]): void => {
     setChosen([...chosen, ...without(people, chosen)].slice(0, kMaxAddedAtOnce));
   };
+  const toggle = (person: Person, checked: boolean): void => {
+    if (checked) choose([person]);
+    else setChosen(without(chosen, [person]));
+  };
+  const isEmpty = members !== undefined && !found.hasMore && nonMembers.length === 0;
+  return { typed, setTyped, found, nonMembers, offered, chosen, choose, toggle, isEmpty };
+}
+
+export function AddPeople({ room }: { readonly room: Room }) {
+  const view = useView();
+  const { rooms } = useTeam();
+  const { run, problem } = useAction();
+  const { typed, setTyped, found, nonMembers, offered, chosen, choose, toggle, isEmpty } =
+    useCandidates(room);
   const close = (): void => {
     view.dialog.value = null;
   };
   const count = plural(chosen.length, 'person', 'people');
   const add = (): void => {
+    const ids = chosen.map(({ id }) => id);
     run(
-      () =>
-        rooms.changeMembers(
-          room.id,
-          'add',
-          chosen.map(({ id }) => id),
-        ),
+      () => rooms.changeMembers(room.id, 'add', ids),
       () => {
         close();
         view.showToast(`Added ${count}.`);
@@ -173,30 +185,18 @@ export function AddPeople({ room }: { readonly room: Room }) {
           />
           <ul class="entries">
             {offered.map((person) => (
-              <li key={person.id}>
-                <label class="entry">
-                  <input
-                    type="checkbox"
-                    checked={chosen.some(({ id }) => id === person.id)}
-                    onChange={(event) => {
-                      if (event.currentTarget.checked) choose([person]);
-                      else setChosen(without(chosen, [person]));
-                    }}
-                  />
-                  <Avatar {...person} size={32} />
-                  <div>
-                    <b>
-                      <Name {...person} />
-                    </b>
-                  </div>
-                </label>
-              </li>
+              <PersonCheckbox
+                key={person.id}
+                person={person}
+                checked={chosen.some(({ id }) => id === person.id)}
+                change={(checked) => toggle(person, checked)}
+              />
             ))}
           </ul>
           {found.hasMore && found.people.length > 0 && (
             <SmallButton click={found.more}>Show more</SmallButton>
           )}
-          {members && !found.hasMore && nonMembers.length === 0 && (
+          {isEmpty && (
             <p role="status">
               {found.error ||
                 (typed === '' ? 'Everyone is already in this room.' : 'No matching people to add.')}
@@ -208,13 +208,7 @@ export function AddPeople({ room }: { readonly room: Room }) {
       <div class="dialog-actions dialog-foot">
         <ErrorNotice text={problem} />
         {nonMembers.length > 1 && (
-          <button
-            type="button"
-            class="button"
-            onClick={() => {
-              choose(nonMembers);
-            }}
-          >
+          <button type="button" class="button" onClick={() => choose(nonMembers)}>
             Select all
           </button>
         )}

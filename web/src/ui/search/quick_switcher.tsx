@@ -71,9 +71,7 @@ export function useUserSearch(
       },
       pattern === '' ? 0 : kDebounce_ms,
     );
-    const settleTimer = setTimeout(() => {
-      setLate(pattern);
-    }, kSettleTimeout_ms);
+    const settleTimer = setTimeout(() => setLate(pattern), kSettleTimeout_ms);
     return () => {
       isCurrent = false;
       search.stop();
@@ -84,9 +82,7 @@ export function useUserSearch(
   return {
     ...found,
     isSettled: found.pattern === pattern || late === pattern,
-    more: () => {
-      more.current();
-    },
+    more: () => more.current(),
   };
 }
 
@@ -210,6 +206,64 @@ function statusText(pattern: string, found: SearchResults, count: number): strin
       : `No results for “${pattern}”.`;
 }
 
+interface ChoiceGroupsProps {
+  readonly id: string; // The prefix of the options' element ids.
+  readonly choices: readonly Choice[];
+  readonly at: number; // The index of the selected choice.
+  readonly select: (key: string) => void;
+}
+
+function ChoiceGroups({ id, choices, at, select }: ChoiceGroupsProps) {
+  const view = useView();
+  return (
+    <>
+      {kGroups.map((group) => {
+        const mine = choices
+          .map((each, index) => ({ choice: each, index }))
+          .filter((item) => item.choice.group === group);
+        return (
+          mine.length > 0 && (
+            <div key={group} role="group" aria-label={group}>
+              <div class="switcher-group" aria-hidden="true">
+                {group}
+              </div>
+              {mine.map(({ choice: each, index }) => (
+                <OptionRow
+                  key={each.key}
+                  id={`${id}-${String(index)}`}
+                  choice={each}
+                  chosen={index === at}
+                  pick={() => view.open(each.peer)}
+                  point={() => select(each.key)}
+                />
+              ))}
+            </div>
+          )
+        );
+      })}
+    </>
+  );
+}
+
+function SwitcherFooter({ message }: { readonly message: string }) {
+  return (
+    <div class={message === '' ? 'switcher-foot with-keys' : 'switcher-foot'} role="status">
+      {message !== '' ? (
+        <span>{message}</span>
+      ) : (
+        <>
+          <span>
+            <kbd class="kbd">↑</kbd> <kbd class="kbd">↓</kbd> select
+          </span>
+          <span>
+            <kbd class="kbd">Enter</kbd> open
+          </span>
+        </>
+      )}
+    </div>
+  );
+}
+
 export function QuickSwitcher() {
   const view = useView();
   const [text, setText] = useState('');
@@ -238,7 +292,6 @@ export function QuickSwitcher() {
     else return;
     event.preventDefault();
   };
-  const message = statusText(pattern, found, choices.length);
   return (
     <Dialog title="Find people and conversations" class="switcher" bare close={close}>
       <div class="switcher-head">
@@ -269,52 +322,12 @@ export function QuickSwitcher() {
         </button>
       </div>
       <div class="switcher-list" id={`${id}-list`} role="listbox" aria-label="Matches">
-        {kGroups.map((group) => {
-          const mine = choices
-            .map((each, index) => ({ choice: each, index }))
-            .filter((item) => item.choice.group === group);
-          return (
-            mine.length > 0 && (
-              <div key={group} role="group" aria-label={group}>
-                <div class="switcher-group" aria-hidden="true">
-                  {group}
-                </div>
-                {mine.map(({ choice: each, index }) => (
-                  <OptionRow
-                    key={each.key}
-                    id={`${id}-${String(index)}`}
-                    choice={each}
-                    chosen={index === at}
-                    pick={() => {
-                      view.open(each.peer);
-                    }}
-                    point={() => {
-                      setChosen(each.key);
-                    }}
-                  />
-                ))}
-              </div>
-            )
-          );
-        })}
+        <ChoiceGroups id={id} choices={choices} at={at} select={setChosen} />
         {found.pattern === pattern && found.hasMore && (
           <More key={`${pattern}-${String(found.people.length)}`} more={found.more} />
         )}
       </div>
-      <div class={message === '' ? 'switcher-foot with-keys' : 'switcher-foot'} role="status">
-        {message !== '' ? (
-          <span>{message}</span>
-        ) : (
-          <>
-            <span>
-              <kbd class="kbd">↑</kbd> <kbd class="kbd">↓</kbd> select
-            </span>
-            <span>
-              <kbd class="kbd">Enter</kbd> open
-            </span>
-          </>
-        )}
-      </div>
+      <SwitcherFooter message={statusText(pattern, found, choices.length)} />
     </Dialog>
   );
 }

@@ -42,13 +42,7 @@ function HitRow({
   const sender = { name: message.sender ?? '', id: message.senderId };
   return (
     <li>
-      <button
-        type="button"
-        class="hit"
-        onClick={() => {
-          view.open(peer, message.id);
-        }}
-      >
+      <button type="button" class="hit" onClick={() => view.open(peer, message.id)}>
         <span class="hit-header">
           <bdi>{isRoom(peer.name) ? peer.name : `With ${peer.name}`}</bdi>
           {message.at && dateTimeLabel(message.at)}
@@ -71,8 +65,43 @@ function HitRow({
   );
 }
 
+function SearchTips({ open }: { readonly open: boolean }) {
+  return (
+    <details open={open}>
+      <summary>Search tips</summary>
+      <dl class="keys">
+        {kHints.map(([typed, finds]) => (
+          <>
+            <dt class="mono">{typed}</dt>
+            <dd>{finds}</dd>
+          </>
+        ))}
+      </dl>
+    </details>
+  );
+}
+
+// Offers to restrict the search to the open conversation.
+function NarrowButton({ narrow }: { readonly narrow: (filter: string) => void }) {
+  const { opened, app } = useView();
+  const currentRow =
+    opened.value && app.conversations.value.find((row) => row.id === opened.value?.peer.conversationId);
+  if (!currentRow) return null;
+  return (
+    <p>
+      <button
+        type="button"
+        class="text-button"
+        onClick={() => narrow(currentRow.room ? `in:"${currentRow.room.name}"` : `in:@${currentRow.peer}`)}
+      >
+        Only {currentRow.room ? 'in' : 'with'} <bdi>{currentRow.peer}</bdi>
+      </button>
+    </p>
+  );
+}
+
 export function Search() {
-  const { dialog, query, opened, app } = useView();
+  const { dialog, query } = useView();
   const { messages } = useTeam();
   const [text, setText] = useState(query.peek());
   const [searchCount, setSearchCount] = useState(0);
@@ -80,8 +109,6 @@ export function Search() {
   const close = (): void => {
     dialog.value = null;
   };
-  const currentRow =
-    opened.value && app.conversations.value.find((row) => row.id === opened.value?.peer.conversationId);
   const narrow = (filter: string): void => {
     setText(`${filter} ${text}`);
     input.current?.focus();
@@ -122,19 +149,7 @@ export function Search() {
         </button>
       </form>
       <div class="dialog-body">
-        {currentRow && !text.includes('in:') && (
-          <p>
-            <button
-              type="button"
-              class="text-button"
-              onClick={() => {
-                narrow(currentRow.room ? `in:"${currentRow.room.name}"` : `in:@${currentRow.peer}`);
-              }}
-            >
-              Only {currentRow.room ? 'in' : 'with'} <bdi>{currentRow.peer}</bdi>
-            </button>
-          </p>
-        )}
+        {!text.includes('in:') && <NarrowButton narrow={narrow} />}
         {query.value !== '' && (
           <PagedList
             key={searchCount}
@@ -144,17 +159,7 @@ export function Search() {
             row={(hit) => <HitRow key={hit.message.key} hit={hit} query={query.value} />}
           />
         )}
-        <details open={query.value === ''}>
-          <summary>Search tips</summary>
-          <dl class="keys">
-            {kHints.map(([typed, finds]) => (
-              <>
-                <dt class="mono">{typed}</dt>
-                <dd>{finds}</dd>
-              </>
-            ))}
-          </dl>
-        </details>
+        <SearchTips open={query.value === ''} />
       </div>
     </Dialog>
   );

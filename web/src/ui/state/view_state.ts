@@ -133,7 +133,8 @@ function addressOf(peer: Peer | undefined, cluster: boolean): string {
   });
 }
 
-export function createView(app: App): View {
+// The part of the state that is mirrored in the URL, with the functions that update the URL.
+function createRouter(app: App) {
   const start = parseRoute(location.hash);
   const startPeer = peerOf(start);
   let visits = 1;
@@ -141,21 +142,37 @@ export function createView(app: App): View {
     startPeer === null ? null : { visit: visits, peer: startPeer },
   );
   const clusterShown = signal(start.cluster);
+  const accountLink = signal(parseAccountLink(location.hash));
+
+  const address = (): string => addressOf(opened.peek()?.peer, clusterShown.peek());
+  const pushUrl = (): void => {
+    if (address() !== (location.hash === '' ? '#/' : location.hash)) history.pushState(null, '', address());
+  };
+  const replaceUrl = (): void => history.replaceState(null, '', address());
+  const show = (peer: Peer | null): void => {
+    if (peer === null) opened.value = null;
+    else if (!samePeer(opened.peek()?.peer, peer)) opened.value = { visit: ++visits, peer };
+  };
+  const syncFromUrl = (): void => {
+    const route = parseRoute(location.hash);
+    const peer = peerOf(route);
+    batch(() => {
+      show(peer === null ? null : withDetails(app, peer));
+      clusterShown.value = route.cluster;
+      accountLink.value = parseAccountLink(location.hash);
+    });
+  };
+  return { opened, clusterShown, accountLink, pushUrl, replaceUrl, show, syncFromUrl };
+}
+
+export function createView(app: App): View {
+  const { opened, clusterShown, accountLink, pushUrl, replaceUrl, show, syncFromUrl } = createRouter(app);
   const dialog = signal<DialogName | null>(null);
   const { toast, showToast } = createToast();
   const composerFocus = signal(0);
   const jumpTarget = signal<bigint | null>(null);
   const query = signal('');
-  const accountLink = signal(parseAccountLink(location.hash));
 
-  const address = (): string => addressOf(opened.peek()?.peer, clusterShown.peek());
-  const go = (): void => {
-    if (address() !== (location.hash === '' ? '#/' : location.hash)) history.pushState(null, '', address());
-  };
-  const show = (peer: Peer | null): void => {
-    if (peer === null) opened.value = null;
-    else if (!samePeer(opened.peek()?.peer, peer)) opened.value = { visit: ++visits, peer };
-  };
   const open = (peer: Peer, messageId?: bigint): void => {
     batch(() => {
       show(withDetails(app, peer));
@@ -165,7 +182,7 @@ export function createView(app: App): View {
       // If the window is too narrow for both, the conversation replaces the cluster view.
       if (!matchMedia('(min-width: 78em)').matches) clusterShown.value = false;
     });
-    go();
+    pushUrl();
   };
 
   return {
@@ -182,27 +199,25 @@ export function createView(app: App): View {
     query,
     dropAccountLink: () => {
       accountLink.value = null;
-      history.replaceState(null, '', address());
+      replaceUrl();
     },
     at: computed(() => (clusterShown.value ? 'cluster' : opened.value === null ? 'list' : 'conversation')),
     isOpen: (row) => samePeer(opened.value?.peer, peerOfRow(row)),
     isSelf: (peer) => app.session.value.kind === 'signed_in' && app.session.value.name === peer,
-    openRow: (row) => {
-      open(peerOfRow(row));
-    },
+    openRow: (row) => open(peerOfRow(row)),
     setConversationId: (id) => {
       const now = opened.peek();
       if (now === null || now.peer.conversationId === id) return;
       opened.value = { visit: now.visit, peer: { ...now.peer, conversationId: id } };
-      history.replaceState(null, '', address());
+      replaceUrl();
     },
     closeConversation: () => {
       opened.value = null;
-      go();
+      pushUrl();
     },
     toggleCluster: (shown) => {
       clusterShown.value = shown ?? !clusterShown.peek();
-      go();
+      pushUrl();
     },
     reset: () => {
       query.value = '';
@@ -212,17 +227,9 @@ export function createView(app: App): View {
         clusterShown.value = false;
         dialog.value = null;
       });
-      if (accountLink.peek() === null) history.replaceState(null, '', address());
+      if (accountLink.peek() === null) replaceUrl();
     },
-    syncFromUrl: () => {
-      const route = parseRoute(location.hash);
-      const peer = peerOf(route);
-      batch(() => {
-        show(peer === null ? null : withDetails(app, peer));
-        clusterShown.value = route.cluster;
-        accountLink.value = parseAccountLink(location.hash);
-      });
-    },
+    syncFromUrl,
   };
 }
 
