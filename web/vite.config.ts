@@ -42,6 +42,25 @@ function leaveOutProtobufJson(): Plugin {
   };
 }
 
+// Removes two more code paths that the libraries choose at run time and the web app never takes: protobuf's
+// fallback for engines without BigInt, which the app needs anyway, and Connect's support for GET requests.
+function leaveOutUnusedFallbacks(): Plugin {
+  const conditions = [
+    ['/@bufbuild/protobuf/dist/esm/proto-int64.js', 'if (ok) {', 'if (true) {'],
+    ['/@connectrpc/connect-web/dist/esm/connect-transport.js', 'if (useGet) {', 'if (false) {'],
+  ] as const;
+  return {
+    name: 'leave-out-unused-fallbacks',
+    apply: 'build',
+    transform(code, id) {
+      const [, condition, constant] = conditions.find(([file]) => id.endsWith(file)) ?? [];
+      if (condition === undefined || constant === undefined) return null;
+      if (!code.includes(condition)) throw new Error(`${id} no longer contains "${condition}"`);
+      return code.replace(condition, constant);
+    },
+  };
+}
+
 // TypeScript compiles an enum to a call that Rollup must keep. Marked as pure, the unused enums of protobuf's own types are dropped.
 function dropUnusedProtobufEnums(): Plugin {
   const compiledEnum = /^export var (\w+);\n\(function \(\1\) \{\n([^]*?)^\}\)\(\1 \|\| \(\1 = \{\}\)\);$/gmu;
@@ -79,6 +98,7 @@ export default defineConfig({
   plugins: [
     listFilesInServiceWorker(),
     leaveOutProtobufJson(),
+    leaveOutUnusedFallbacks(),
     dropUnusedProtobufEnums(),
     spellOutDescriptor(),
   ],
@@ -89,6 +109,8 @@ export default defineConfig({
     emptyOutDir: true,
     target: 'es2022',
     minify: 'terser',
+    // Vite's defaults run one pass and emit syntax for older browsers than `target` requires.
+    terserOptions: { ecma: 2020, safari10: false, compress: { passes: 3 } },
     assetsInlineLimit: 0,
     cssCodeSplit: false,
     modulePreload: false,
