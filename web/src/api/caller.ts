@@ -111,11 +111,11 @@ export class Caller {
   ): Promise<MessageShape<O>> {
     const deadline = Date.now() + (options.timeout_ms ?? kCallTimeout_ms);
     const tracker = new AttemptTracker();
-    const token = this.tokenOf(options);
+    const token = this.#tokenOf(options);
     let leaderless: AttemptError | undefined;
     for (;;) {
       if (this.token !== token) throw sessionEndedError('unavailable');
-      const attempt = await this.attempt(method, request, tracker, deadline, options);
+      const attempt = await this.#attempt(method, request, tracker, deadline, options);
       if (attempt.ok) return attempt.value;
       const { error } = attempt;
       if (!isRetryable(error)) throw new CallError('refused', error.info?.reason ?? '', error.message, error);
@@ -124,7 +124,7 @@ export class Caller {
       if (isLeaderless(error)) leaderless = error;
       if (leaderless && tracker.attemptCount >= this.nodes.count)
         throw new CallError('unavailable', 'NO_LEADER', leaderless.message, leaderless);
-      if (!(await this.waitBeforeRetry(tracker, error, deadline, options.signal))) {
+      if (!(await this.#waitBeforeRetry(tracker, error, deadline, options.signal))) {
         throw new CallError(
           'unavailable',
           error.info?.reason ?? 'UNAVAILABLE',
@@ -146,31 +146,31 @@ export class Caller {
     const deadline = Date.now() + (options.timeout_ms ?? kCallTimeout_ms);
     const tracker = new AttemptTracker();
     const progress = new WriteProgress();
-    const token = this.tokenOf(options);
+    const token = this.#tokenOf(options);
     const leaderless = new Set<string>();
     let requestId = this.requestIds.make();
     // Do not probe before login. The probe needs a session, and browsers log the rejection to the console.
     // Besides, the node has just served the web app.
     const mayBeDead = token !== undefined && token === this.token && !this.nodes.hasRespondedRecently;
-    let found = mayBeDead ? await this.findLiveNode(leaderless) : undefined;
+    let found = mayBeDead ? await this.#findLiveNode(leaderless) : undefined;
     if (found === null)
       throw new CallError('refused', 'UNAVAILABLE', kNoNodeReachable.message, kNoNodeReachable);
     for (;;) {
       if (this.token !== token) throw sessionEndedError(progress.isUnknown ? 'unknown' : 'refused');
-      const attempt = await this.attempt(method, request(requestId), tracker, deadline, options, found);
+      const attempt = await this.#attempt(method, request(requestId), tracker, deadline, options, found);
       if (attempt.ok) return attempt.value;
       found = undefined;
       const { error, node } = attempt;
       const next = progress.onError(error);
       if (next === 'again_with_new_id') requestId = this.requestIds.make();
       if (isLeaderless(error) && !progress.isUnknown) {
-        found = await this.findLiveNode(leaderless.add(node));
+        found = await this.#findLiveNode(leaderless.add(node));
         if (found !== null) continue;
       }
       if (
         found === null ||
         next === 'stop' ||
-        !(await this.waitBeforeRetry(tracker, error, deadline, options.signal))
+        !(await this.#waitBeforeRetry(tracker, error, deadline, options.signal))
       ) {
         const kind = progress.isUnknown ? 'unknown' : 'refused';
         throw new CallError(
@@ -185,7 +185,7 @@ export class Caller {
 
   // Probes the nodes in parallel, and returns the first that responds, or null. If `leaderless` lists nodes
   // that have reported NO_LEADER, only another node that accepts writes qualifies.
-  private async findLiveNode(leaderless: ReadonlySet<string>): Promise<string | null> {
+  async #findLiveNode(leaderless: ReadonlySet<string>): Promise<string | null> {
     const found = new AbortController();
     const probes = this.nodes
       .origins()
@@ -243,11 +243,11 @@ export class Caller {
     }
   }
 
-  private tokenOf(options: CallOptions): string | undefined {
+  #tokenOf(options: CallOptions): string | undefined {
     return 'token' in options ? options.token : this.token;
   }
 
-  private async attempt<I extends DescMessage, O extends DescMessage>(
+  async #attempt<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
     request: MessageInitShape<I>,
     tracker: AttemptTracker,
@@ -268,7 +268,7 @@ export class Caller {
     return attempt;
   }
 
-  private async waitBeforeRetry(
+  async #waitBeforeRetry(
     tracker: AttemptTracker,
     error: AttemptError,
     deadline: number,

@@ -42,7 +42,7 @@ export class Nodes {
   ) {
     this.preferred = servingNode;
     this.health.set(servingNode, { failures: 0, backoffUntil_ms: 0 });
-    this.addOrigins(known);
+    this.#addOrigins(known);
   }
 
   // Replaces the known nodes with `addresses` from GetStatus, each HOST:PORT or a URL. The node that served
@@ -60,7 +60,7 @@ export class Nodes {
     for (const origin of [...this.health.keys()]) {
       if (!announced.has(nodeKey(origin))) this.health.delete(origin);
     }
-    this.addOrigins(origins);
+    this.#addOrigins(origins);
   }
 
   origins(): readonly string[] {
@@ -109,7 +109,7 @@ export class Nodes {
     for (const origin of this.health.keys()) this.health.set(origin, { failures: 0, backoffUntil_ms: 0 });
   }
 
-  private addOrigins(origins: readonly string[]): void {
+  #addOrigins(origins: readonly string[]): void {
     const keys = new Set([...this.health.keys()].map(nodeKey));
     for (const origin of origins) {
       if (keys.has(nodeKey(origin))) continue;

@@ -47,7 +47,7 @@ export class Watch {
     private readonly handler: WatchHandler,
     private readonly silence_ms = kSilenceTimeout_ms,
   ) {
-    this.ended = this.run();
+    this.ended = this.#run();
   }
 
   get position(): bigint | undefined {
@@ -65,7 +65,7 @@ export class Watch {
     this.backoff?.abort();
   }
 
-  private async run(): Promise<void> {
+  async #run(): Promise<void> {
     const tried = new Set<string>();
     while (!this.stopped.signal.aborted) {
       const { nodes } = this.caller;
@@ -73,7 +73,7 @@ export class Watch {
       const node = nodes.pick(tried);
       tried.add(node);
       const failuresBefore = this.failures;
-      const streamEnd = await this.runStream(node);
+      const streamEnd = await this.#runStream(node);
       if (this.stopped.signal.aborted) return;
       if (streamEnd === 'resync') {
         tried.clear();
@@ -87,12 +87,12 @@ export class Watch {
       this.failures += 1;
       nodes.failed(node);
       this.handler.onStreamFailed(node, streamEnd);
-      await this.backOff(nodes.count);
+      await this.#backOff(nodes.count);
     }
   }
 
   // Does not pause until every node has been tried once. After that, the pause grows with each round.
-  private async backOff(nodeCount: number): Promise<void> {
+  async #backOff(nodeCount: number): Promise<void> {
     const rounds = Math.floor(this.failures / nodeCount);
     if (rounds === 0) return;
     const maxPause_ms = this.caller.isOnline()
@@ -106,7 +106,7 @@ export class Watch {
   // Reads one stream until it ends. Some transports ignore the abort signal once the response has started
   // (Node 20's fetch does after a garbage collection). The race keeps a hung node from blocking the watch in
   // that case.
-  private async runStream(node: string): Promise<AttemptError | 'resync'> {
+  async #runStream(node: string): Promise<AttemptError | 'resync'> {
     const stream = new AbortController();
     this.stream = stream;
     const abortTimeout = new Promise<AttemptError>((resolve) => {
@@ -121,10 +121,10 @@ export class Watch {
         { once: true },
       );
     });
-    return Promise.race([this.read(node, stream), abortTimeout]);
+    return Promise.race([this.#read(node, stream), abortTimeout]);
   }
 
-  private async read(node: string, stream: AbortController): Promise<AttemptError | 'resync'> {
+  async #read(node: string, stream: AbortController): Promise<AttemptError | 'resync'> {
     const { nodes } = this.caller;
     let timer = setTimeout(() => stream.abort(), this.silence_ms);
     const request = create(WatchRequestSchema, {
@@ -156,10 +156,10 @@ export class Watch {
           stream.abort();
           return 'resync';
         }
-        if (isFirst) this.onFirstResponse(node, response);
+        if (isFirst) this.#onFirstResponse(node, response);
         isFirst = false;
         nodes.succeeded(node);
-        this.deliver(response);
+        this.#deliver(response);
       }
       return { code: Code.Unavailable, message: 'the stream ended' };
     } catch (error) {
@@ -170,7 +170,7 @@ export class Watch {
     }
   }
 
-  private onFirstResponse(node: string, first: WatchResponse): void {
+  #onFirstResponse(node: string, first: WatchResponse): void {
     this.failures = 0;
     const clusterId = first.event.case === 'heartbeat' ? (first.event.value.asOf?.clusterId ?? '') : '';
     if (clusterId !== '') this.start.clusterId = clusterId;
@@ -181,7 +181,7 @@ export class Watch {
     this.handler.onResync(first.position, this.start.clusterId);
   }
 
-  private deliver(response: WatchResponse): void {
+  #deliver(response: WatchResponse): void {
     const after = this.start.position ?? response.position;
     const isNew = this.start.position === undefined || response.position > after;
     if (!isNew && response.event.case !== 'heartbeat') return;

@@ -83,13 +83,13 @@ export class AccountModel implements FeedHandler {
     };
     this.reader = new ClusterReader(caller, () => this.feed.isReadOnly);
     this.unread = new UnreadCounts(this.reader, account, this.feed, store);
-    this.outbox = this.createOutbox();
+    this.outbox = this.#createOutbox();
     this.conversations = new Conversations({
       reader: this.reader,
       store,
       account,
       feed: this.feed,
-      onIncomplete: () => this.refreshLater('conversations'),
+      onIncomplete: () => this.#refreshLater('conversations'),
       unread: () => this.unread.counts.value,
       entries: () => this.outbox.entries.value.filter((entry) => entry.roomId === undefined),
     });
@@ -116,7 +116,7 @@ export class AccountModel implements FeedHandler {
       me: account,
       files: this.files,
       people: this.profiles,
-      rooms: createRooms(caller, this.reader, this.rooms, this.profiles, () => this.loadList('rooms')),
+      rooms: createRooms(caller, this.reader, this.rooms, this.profiles, () => this.#loadList('rooms')),
       messages: createMessages(caller, this.reader, account),
     };
     this.notifier = new Notifier({
@@ -136,7 +136,7 @@ export class AccountModel implements FeedHandler {
     this.reload(0n);
   }
 
-  private createOutbox(): Outbox {
+  #createOutbox(): Outbox {
     const { caller, store, account } = this.context;
     return new Outbox({
       store,
@@ -200,9 +200,9 @@ export class AccountModel implements FeedHandler {
 
   onEvent(event: WatchResponse): void {
     batch(() => {
-      if (this.conversations.apply(event)) this.refresh('conversations');
-      if (this.unread.apply(event)) this.refresh('unread');
-      if (this.rooms.apply(event)) this.refresh('rooms');
+      if (this.conversations.apply(event)) this.#refresh('conversations');
+      if (this.unread.apply(event)) this.#refresh('unread');
+      if (this.rooms.apply(event)) this.#refresh('rooms');
       this.profiles.apply(event);
       for (const timeline of this.timelines) timeline.apply(event);
     });
@@ -240,9 +240,9 @@ export class AccountModel implements FeedHandler {
           if (asOf >= notBefore && this.feed.hasAllSince(asOf)) {
             this.feed.startAt(asOf, unread.clusterId);
             for (const timeline of this.timelines) void timeline.refresh();
-            if (!unread.isComplete) this.refreshLater('unread');
-            if (!conversations.isComplete) this.refreshLater('conversations');
-            if (!rooms.isComplete) this.refreshLater('rooms');
+            if (!unread.isComplete) this.#refreshLater('unread');
+            if (!conversations.isComplete) this.#refreshLater('conversations');
+            if (!rooms.isComplete) this.#refreshLater('rooms');
             return;
           }
         } catch (error) {
@@ -255,31 +255,31 @@ export class AccountModel implements FeedHandler {
   }
 
   // Reloads a list after a short delay, so that a burst of events causes only one reload.
-  private refresh(list: List): void {
+  #refresh(list: List): void {
     if (this.timers.has(list)) return;
     const timer = setTimeout(() => {
       this.timers.delete(list);
-      void this.loadList(list);
+      void this.#loadList(list);
     }, kBatchDelay_ms);
     this.timers.set(list, timer);
   }
 
   // Loads a list, and schedules a retry if the load fails or is incomplete.
-  private async loadList(list: List): Promise<void> {
+  async #loadList(list: List): Promise<void> {
     const reading: Promise<LoadResult> = this[list].load();
     const isComplete = await reading.then(
       (read) => read.isComplete,
       () => false,
     );
-    if (!isComplete) this.refreshLater(list);
+    if (!isComplete) this.#refreshLater(list);
   }
 
-  private refreshLater(list: List): void {
+  #refreshLater(list: List): void {
     if (this.toRefresh.has(list)) return;
     this.toRefresh.add(list);
     void pause(kMaxPause_ms, this.lifetime.signal).then(() => {
       this.toRefresh.delete(list);
-      if (!this.lifetime.signal.aborted) this.refresh(list);
+      if (!this.lifetime.signal.aborted) this.#refresh(list);
     });
   }
 }

@@ -80,7 +80,7 @@ class ParleyApp implements RunningApp {
     this.session = this.sessionManager.session;
     this.access = createAccess(this.caller, this.session);
     void this.store.then((store) => {
-      if (!this.lifetime.signal.aborted) this.start(store);
+      if (!this.lifetime.signal.aborted) this.#start(store);
     });
   }
 
@@ -133,7 +133,7 @@ class ParleyApp implements RunningApp {
 
   cluster() {
     const feed = new ClusterStatusPoller(this.caller, (status) => {
-      this.saveNodes(status);
+      this.#saveNodes(status);
     });
     return {
       view: feed.view,
@@ -141,38 +141,38 @@ class ParleyApp implements RunningApp {
     };
   }
 
-  private start(store: Store): void {
+  #start(store: Store): void {
     this.stops.push(
       effect(() => {
         const session = this.sessionManager.session.value;
         untracked(() => {
           this.account.peek()?.close();
-          this.account.value = session.kind === 'signed_in' ? this.signIn(store, session.id) : undefined;
+          this.account.value = session.kind === 'signed_in' ? this.#signIn(store, session.id) : undefined;
         });
       }),
     );
     this.sessionManager.loadStoredSession();
   }
 
-  private signIn(store: Store, account: bigint): AccountModel {
-    void this.discoverNodes();
+  #signIn(store: Store, account: bigint): AccountModel {
+    void this.#discoverNodes();
     return new AccountModel({
       platform: this.platform,
       caller: this.caller,
       store,
       account,
       settings: this.settings,
-      onStatus: (status) => this.saveNodes(status),
+      onStatus: (status) => this.#saveNodes(status),
       onSessionEnd: () => this.sessionManager.end('Your session has ended. Please log in again.'),
     });
   }
 
   // Polls GetStatus until the HTTP address of every node is known.
-  private async discoverNodes(): Promise<void> {
+  async #discoverNodes(): Promise<void> {
     while (!this.lifetime.signal.aborted && this.caller.token !== undefined) {
       try {
         const status = await this.caller.read(ClusterService.method.getStatus, {});
-        this.saveNodes(status);
+        this.#saveNodes(status);
         if (status.nodes.every((node) => node.httpAddr !== '')) return;
       } catch {
         // Retry after the pause.
@@ -181,7 +181,7 @@ class ParleyApp implements RunningApp {
     }
   }
 
-  private saveNodes(status: GetStatusResponse): void {
+  #saveNodes(status: GetStatusResponse): void {
     this.nodes.update(status.nodes.map((node) => node.httpAddr));
     const origins = JSON.stringify(this.nodes.origins());
     if (this.platform.keyValue.get(kNodesKey) !== origins) this.platform.keyValue.set(kNodesKey, origins);

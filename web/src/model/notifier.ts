@@ -51,7 +51,7 @@ export class Notifier {
     const notLoaded = unread.peek();
     this.stopWatching = effect(() => {
       if (tabs.isLeader.value && unread.value !== notLoaded && roomsWithMentions.value !== undefined)
-        notifications.close((id) => this.isRead(id));
+        notifications.close((id) => this.#isRead(id));
     });
   }
 
@@ -66,29 +66,29 @@ export class Notifier {
     if (!shouldNotify(message, this.context)) return;
     if (notifications.isInForeground()) {
       tabs.post({ kind: 'in_front' });
-    } else if (tabs.isLeader.peek() && !this.isReplayed(message)) {
+    } else if (tabs.isLeader.peek() && !this.#isReplayed(message)) {
       this.waiting.set(message.conversationId, message);
-      this.timer ??= setTimeout(() => this.flush(), kBatchDelay_ms);
+      this.timer ??= setTimeout(() => this.#flush(), kBatchDelay_ms);
     }
   }
 
   // Whether the message is an old one that a resumed stream is replaying. Its age alone is not enough,
   // because this machine's clock may be wrong.
-  private isReplayed(message: Message): boolean {
+  #isReplayed(message: Message): boolean {
     return this.context.feed.mayReplay && Date.now() - Number(dateOf(message.sentAt)) > kReplayAge_ms;
   }
 
-  private isRead(conversationId: bigint): boolean {
+  #isRead(conversationId: bigint): boolean {
     return (
       !this.context.unread.peek().get(conversationId) &&
       !this.context.rooms.membership(conversationId)?.mentionCount
     );
   }
 
-  private flush(): void {
+  #flush(): void {
     const { notifications, settings, people, account } = this.context;
     for (const [conversationId, message] of this.waiting) {
-      if (this.isRead(conversationId) || notifications.isInForeground()) continue;
+      if (this.#isRead(conversationId) || notifications.isInForeground()) continue;
       const playsSound = settings.sound.peek() && Date.now() - this.sounded_ms > kMinSoundInterval_ms;
       if (playsSound) this.sounded_ms = Date.now();
       // If this tab may not play the sound, let the system play its notification sound.

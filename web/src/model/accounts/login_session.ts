@@ -45,9 +45,9 @@ export class SessionManager {
 
   // Switches to the session in localStorage. Called at startup, and when another tab logs in or out.
   loadStoredSession(): void {
-    const stored = this.stored();
-    if (stored) this.signIn(stored);
-    else if (this.current.peek().kind !== 'signed_out') this.signOut();
+    const stored = this.#stored();
+    if (stored) this.#signIn(stored);
+    else if (this.current.peek().kind !== 'signed_out') this.#signOut();
   }
 
   close(): void {
@@ -57,13 +57,13 @@ export class SessionManager {
   // Ends the session of `token` in this browser. If another tab has logged in again meanwhile, switches to
   // that session.
   end(notice: string | undefined, token = this.caller.token): void {
-    const stored = this.stored();
+    const stored = this.#stored();
     if (stored && stored.token !== token) {
-      this.signIn(stored);
+      this.#signIn(stored);
       return;
     }
     this.keyValue.set(kSessionKey, null);
-    this.signOut(notice);
+    this.#signOut(notice);
   }
 
   async register(name: string, password: string, invitation: string): Promise<Outcome> {
@@ -74,7 +74,7 @@ export class SessionManager {
         invitation,
         requestId,
       }));
-      this.begin(response.account, response.token);
+      this.#begin(response.account, response.token);
       return done;
     } catch (error) {
       return toFailure(error);
@@ -86,7 +86,7 @@ export class SessionManager {
   async logIn(name: string, password: string): Promise<Outcome> {
     try {
       const response = await this.caller.read(AccountService.method.logIn, { name, password });
-      this.begin(response.account, response.token);
+      this.#begin(response.account, response.token);
       return done;
     } catch (error) {
       return toFailure(error);
@@ -97,7 +97,7 @@ export class SessionManager {
   async logOut(): Promise<Outcome> {
     let outcome: Outcome = done;
     const { token } = this.caller;
-    const account = this.account();
+    const account = this.#account();
     try {
       await this.caller.write(AccountService.method.logOut, (requestId) => ({ requestId }), {
         timeout_ms: kLogOutTimeout_ms,
@@ -128,7 +128,7 @@ export class SessionManager {
 
   async deleteAccount(password: string): Promise<Outcome> {
     const { token } = this.caller;
-    const account = this.account();
+    const account = this.#account();
     try {
       await this.caller.write(AccountService.method.deleteAccount, (requestId) => ({ password, requestId }));
     } catch (error) {
@@ -139,14 +139,14 @@ export class SessionManager {
     return done;
   }
 
-  private begin(account: Account | undefined, token: string): void {
+  #begin(account: Account | undefined, token: string): void {
     if (!account) throw new Error('the response has no account');
     const stored: StoredSession = { token, name: account.name, id: account.id.toString() };
     this.keyValue.set(kSessionKey, JSON.stringify(stored));
-    this.signIn(stored);
+    this.#signIn(stored);
   }
 
-  private signIn(stored: StoredSession): void {
+  #signIn(stored: StoredSession): void {
     this.caller.token = stored.token;
     const now = this.current.peek();
     const id = BigInt(stored.id);
@@ -154,18 +154,18 @@ export class SessionManager {
       this.current.value = { kind: 'signed_in', name: stored.name, id };
   }
 
-  private signOut(notice?: string): void {
+  #signOut(notice?: string): void {
     this.caller.token = undefined;
     this.current.value = { kind: 'signed_out', ...(notice === undefined ? {} : { notice }) };
   }
 
   // Returns the id of the account that is logged in.
-  private account(): string | undefined {
+  #account(): string | undefined {
     const now = this.current.peek();
     return now.kind === 'signed_in' ? now.id.toString() : undefined;
   }
 
-  private stored(): StoredSession | undefined {
+  #stored(): StoredSession | undefined {
     try {
       const stored = JSON.parse(this.keyValue.get(kSessionKey) ?? 'null') as Partial<StoredSession> | null;
       return stored?.token !== undefined && stored.name !== undefined && stored.id !== undefined

@@ -46,7 +46,7 @@ export class Profiles implements People {
       () => ({ profiles: profiles() }),
     );
     void this.cached.loadCached().then((cached) => {
-      for (const each of cached?.profiles ?? []) this.record(each, 0n);
+      for (const each of cached?.profiles ?? []) this.#record(each, 0n);
     });
   }
 
@@ -56,12 +56,12 @@ export class Profiles implements People {
   }
 
   profile(id: bigint): Profile | undefined {
-    const profile = this.entry(id).profile.value;
+    const profile = this.#entry(id).profile.value;
     return profile && profileOf(profile);
   }
 
   show(ids: readonly bigint[]): () => void {
-    const entries = ids.map((id) => this.entry(id));
+    const entries = ids.map((id) => this.#entry(id));
     if (entries.some(({ views }) => views === 0)) this.refresh();
     for (const entry of entries) entry.views += 1;
     return () => {
@@ -71,7 +71,7 @@ export class Profiles implements People {
 
   refresh(): void {
     this.timer ??= setTimeout(() => {
-      void this.fetchDue();
+      void this.#fetchDue();
     }, kBatchDelay_ms);
   }
 
@@ -83,7 +83,7 @@ export class Profiles implements People {
 
   apply({ event, position }: api.WatchResponse): void {
     if (event.case === 'profileChanged' && this.known.has(event.value.accountId))
-      this.record(event.value, position);
+      this.#record(event.value, position);
     // A user who has just sent a message is probably online now.
     if (event.case === 'message' && this.known.get(event.value.senderId)?.profile.peek()?.online === false)
       this.refresh();
@@ -93,13 +93,13 @@ export class Profiles implements People {
   recordAll(profiles: readonly api.Profile[], asOf: api.AsOf | undefined): void {
     batch(() => {
       for (const each of profiles)
-        this.record(each, positionAsOf(asOf), each.online || each.accountId === this.account);
+        this.#record(each, positionAsOf(asOf), each.online || each.accountId === this.account);
     });
   }
 
   // `online` is given only for profiles from a response, because events do not carry it.
-  private record(profile: api.Profile, asOf: bigint, online?: boolean): void {
-    const entry = this.entry(profile.accountId);
+  #record(profile: api.Profile, asOf: bigint, online?: boolean): void {
+    const entry = this.#entry(profile.accountId);
     const current = entry.profile.peek();
     entry.profile.value = {
       ...(current && asOf < entry.asOf ? current : profile),
@@ -109,13 +109,13 @@ export class Profiles implements People {
     this.cached.changed();
   }
 
-  private entry(id: bigint): ProfileEntry {
+  #entry(id: bigint): ProfileEntry {
     const entry = this.known.get(id) ?? { profile: signal(undefined), asOf: 0n, views: 0, fetched_ms: 0 };
     this.known.set(id, entry);
     return entry;
   }
 
-  private async fetchDue(): Promise<void> {
+  async #fetchDue(): Promise<void> {
     this.timer = undefined;
     const due = [...this.known]
       .filter(([, { views, fetched_ms }]) => views > 0 && Math.abs(Date.now() - fetched_ms) > kFresh_ms)

@@ -69,7 +69,7 @@ export class AccountNameSearch implements PeopleSearch {
       for (let page = 0; page < kMaxPages && this.found.length < kResultsPerPage && !this.isStopped; ++page) {
         const [query] = this.queries;
         if (!query) break;
-        await this.fetchPage(query);
+        await this.#fetchPage(query);
       }
     } catch (error) {
       return toFailure(error);
@@ -81,7 +81,7 @@ export class AccountNameSearch implements PeopleSearch {
     this.isStopped = true;
   }
 
-  private async fetchPage({ pattern, pageSize, matches }: GlobQuery): Promise<void> {
+  async #fetchPage({ pattern, pageSize, matches }: GlobQuery): Promise<void> {
     const { pageToken } = this;
     const response = await this.reader.read(AccountService.method.listAccounts, (stale) => ({
       pattern,
@@ -115,7 +115,7 @@ export class UserSearch implements PeopleSearch {
   }
 
   async loadMore(): Promise<Outcome<readonly Person[]>> {
-    const [first, second] = await Promise.all([this.byAccount.loadMore(), this.byDisplayName()]);
+    const [first, second] = await Promise.all([this.byAccount.loadMore(), this.#byDisplayName()]);
     if (!first.ok) return first;
     if (!second.ok) return second;
     return {
@@ -130,7 +130,7 @@ export class UserSearch implements PeopleSearch {
     this.byAccount.stop();
   }
 
-  private async byDisplayName(): Promise<Outcome<readonly Person[]>> {
+  async #byDisplayName(): Promise<Outcome<readonly Person[]>> {
     const { query, pageToken } = this;
     if (pageToken === undefined) return { ok: true, value: [] };
     this.pageToken = undefined;

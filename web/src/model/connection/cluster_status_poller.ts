@@ -34,7 +34,7 @@ export class ClusterStatusPoller {
     private readonly caller: Caller,
     private readonly onStatus: (status: GetStatusResponse) => void,
   ) {
-    void this.run();
+    void this.#run();
   }
 
   get view(): ReadonlySignal<ClusterView | null> {
@@ -47,7 +47,7 @@ export class ClusterStatusPoller {
 
   // Polls instead of streaming, because a stream in every tab would use up the browser's few connections per
   // host.
-  private async run(): Promise<void> {
+  async #run(): Promise<void> {
     const tried = new Set<string>();
     const { nodes } = this.caller;
     for (let failures = 0; !this.lifetime.signal.aborted; ) {
@@ -64,7 +64,7 @@ export class ClusterStatusPoller {
       if (response.ok) {
         failures = 0;
         tried.clear();
-        this.show(node, response.value);
+        this.#show(node, response.value);
         await pause(kInterval_ms, this.lifetime.signal);
         continue;
       }
@@ -77,9 +77,9 @@ export class ClusterStatusPoller {
     }
   }
 
-  private show(node: string, status: GetStatusResponse): void {
+  #show(node: string, status: GetStatusResponse): void {
     this.onStatus(status);
-    this.sample(status.commitIndex);
+    this.#sample(status.commitIndex);
     const changes = status.leaderChanges.map((change) => ({
       term: change.term,
       leaderId: change.leaderId,
@@ -108,7 +108,7 @@ export class ClusterStatusPoller {
   // Derives the cluster's write rate from the commit index, because a node counts only the writes that it
   // acknowledged itself. A sample from a node that lags behind the previous one is skipped, to avoid a
   // negative rate.
-  private sample(commitIndex: bigint): void {
+  #sample(commitIndex: bigint): void {
     const at_ms = performance.now();
     const before = this.lastCommit;
     if (before && commitIndex < before.index) return;

@@ -16,9 +16,9 @@ export class ConnectionDebouncer {
       const now = state.value;
       const mayBeBrief = now.kind === 'reconnecting' || now.kind === 'read_only';
       if (mayBeBrief && this.reported.peek().kind === 'live') {
-        this.timer ??= setTimeout(() => this.report(state.peek()), debounce_ms);
+        this.timer ??= setTimeout(() => this.#report(state.peek()), debounce_ms);
       } else {
-        this.report(now);
+        this.#report(now);
       }
     });
   }
@@ -32,7 +32,7 @@ export class ConnectionDebouncer {
     clearTimeout(this.timer);
   }
 
-  private report(connection: Connection): void {
+  #report(connection: Connection): void {
     clearTimeout(this.timer);
     this.timer = undefined;
     this.reported.value = connection;

@@ -58,15 +58,15 @@ export class EventFeed implements WatchHandler {
     private readonly handler: FeedHandler,
     private readonly onStatus: (status: GetStatusResponse) => void,
   ) {
-    tabs.listen((message) => this.onTabMessage(message));
+    tabs.listen((message) => this.#onTabMessage(message));
     this.stopWatching.push(
-      platform.onOnlineChange(() => this.onOnlineChange()),
+      platform.onOnlineChange(() => this.#onOnlineChange()),
       effect(() => {
-        if (!tabs.isLeader.value) this.endWatch();
-        else if (this.hasStart.value && !this.watch) this.beginWatch();
+        if (!tabs.isLeader.value) this.#endWatch();
+        else if (this.hasStart.value && !this.watch) this.#beginWatch();
       }),
     );
-    if (!platform.isOnline()) this.onOnlineChange();
+    if (!platform.isOnline()) this.#onOnlineChange();
     void pause(kFirstStreamTimeout_ms, this.lifetime.signal).then(() => this.onNoResponse());
   }
 
@@ -76,7 +76,7 @@ export class EventFeed implements WatchHandler {
 
   close(): void {
     this.lifetime.abort();
-    this.endWatch();
+    this.#endWatch();
     this.debouncer.close();
     for (const stop of this.stopWatching) stop();
   }
@@ -119,12 +119,12 @@ export class EventFeed implements WatchHandler {
   // Reports that a write failed because the cluster had no leader.
   reportNoLeader(): void {
     if (!this.tabs.isLeader.peek()) this.tabs.post({ kind: 'trouble' });
-    else if (this.state.peek().kind === 'live') this.markReadOnly();
+    else if (this.state.peek().kind === 'live') this.#markReadOnly();
   }
 
   // ---- Only in the leader tab ----
 
-  private beginWatch(): void {
+  #beginWatch(): void {
     const start = {
       ...(this.position === undefined ? {} : { position: this.position }),
       clusterId: this.clusterId,
@@ -133,7 +133,7 @@ export class EventFeed implements WatchHandler {
   }
 
   // Called when this tab stops being the leader, or the feed is closed.
-  private endWatch(): void {
+  #endWatch(): void {
     clearTimeout(this.failoverTimer);
     this.failoverTimer = undefined;
     this.watch?.stop();
@@ -150,8 +150,8 @@ export class EventFeed implements WatchHandler {
   onResponse(response: WatchResponse, after: bigint): void {
     if (response.event.case === 'heartbeat') {
       const { writable } = response.event.value;
-      if (writable) this.markLive();
-      else this.markReadOnly();
+      if (writable) this.#markLive();
+      else this.#markReadOnly();
       // Send the state even if it is unchanged. Another tab may have changed its own state after failed
       // calls.
       this.tabs.post({ kind: 'connection', connection: this.state.peek() });
@@ -162,13 +162,13 @@ export class EventFeed implements WatchHandler {
       position: response.position,
       bytes: toBinary(WatchResponseSchema, response),
     });
-    this.deliver(response);
+    this.#deliver(response);
   }
 
   onResync(position: bigint, clusterId: string): void {
     this.clusterId = clusterId;
     this.tabs.post({ kind: 'resync', position });
-    this.resync(position);
+    this.#resync(position);
   }
 
   onStreamFailed(): void {
@@ -185,9 +185,9 @@ export class EventFeed implements WatchHandler {
     const { kind } = this.state.peek();
     if (kind === 'live' || kind === 'connecting' || kind === 'read_only') {
       this.writable.value = false;
-      this.setConnection({ kind: 'reconnecting' });
+      this.#setConnection({ kind: 'reconnecting' });
     }
-    if (this.tabs.isLeader.peek()) this.beginProbe();
+    if (this.tabs.isLeader.peek()) this.#beginProbe();
   }
 
   // Called when a call got no response from any node. This matters only before the first stream starts. After
@@ -202,27 +202,27 @@ export class EventFeed implements WatchHandler {
     if (node === this.node) this.watch?.switchNode();
   }
 
-  private markLive(): void {
+  #markLive(): void {
     clearTimeout(this.failoverTimer);
     this.failoverTimer = undefined;
     this.probe?.abort();
     this.probe = undefined;
     this.writable.value = true;
     const now = this.state.peek();
-    if (now.kind !== 'live' || now.node !== this.node) this.setConnection({ kind: 'live', node: this.node });
+    if (now.kind !== 'live' || now.node !== this.node) this.#setConnection({ kind: 'live', node: this.node });
   }
 
-  private markReadOnly(): void {
+  #markReadOnly(): void {
     clearTimeout(this.failoverTimer);
     this.failoverTimer = undefined;
     this.writable.value = false;
-    if (this.state.peek().kind !== 'read_only') this.setConnection({ kind: 'read_only' });
-    this.beginProbe();
+    if (this.state.peek().kind !== 'read_only') this.#setConnection({ kind: 'read_only' });
+    this.#beginProbe();
   }
 
   // While writes are failing, polls the status of each node in turn. This notices a recovery sooner than the
   // heartbeats, which come every two seconds. It also finds a node on the majority's side of a partition.
-  private beginProbe(): void {
+  #beginProbe(): void {
     if (this.probe) return;
     const probe = new AbortController();
     this.probe = probe;
@@ -241,19 +241,19 @@ export class EventFeed implements WatchHandler {
         );
         if (!response.ok || probe.signal.aborted) continue;
         this.onStatus(response.value);
-        this.onProbed(node, response.value);
+        this.#onProbed(node, response.value);
       }
     })();
   }
 
-  private onProbed(node: string, status: GetStatusResponse): void {
+  #onProbed(node: string, status: GetStatusResponse): void {
     const now = this.state.peek();
     if (!status.writable) {
-      if (now.kind === 'reconnecting' || now.kind === 'read_only') this.markReadOnly();
+      if (now.kind === 'reconnecting' || now.kind === 'read_only') this.#markReadOnly();
       return;
     }
     if (now.kind === 'read_only' && node === this.node) {
-      this.markLive();
+      this.#markLive();
       return;
     }
     this.writable.value = true;
@@ -261,12 +261,12 @@ export class EventFeed implements WatchHandler {
     if (node !== this.node) this.watch?.switchNode();
   }
 
-  private setConnection(connection: Connection): void {
+  #setConnection(connection: Connection): void {
     this.state.value = connection;
     if (this.tabs.isLeader.peek()) this.tabs.post({ kind: 'connection', connection });
   }
 
-  private onOnlineChange(): void {
+  #onOnlineChange(): void {
     if (!this.platform.isOnline()) {
       this.writable.value = false;
       this.state.value = { kind: 'offline' };
@@ -283,7 +283,7 @@ export class EventFeed implements WatchHandler {
 
   // ---- In every tab ----
 
-  private onTabMessage(message: TabMessage): void {
+  #onTabMessage(message: TabMessage): void {
     const isLeader = this.tabs.isLeader.peek();
     if (message.kind === 'hello' || message.kind === 'trouble') {
       if (!isLeader) return;
@@ -303,10 +303,10 @@ export class EventFeed implements WatchHandler {
         this.writable.value = message.connection.kind === 'live';
         return;
       case 'event':
-        this.onForwardedEvent(message.from, fromBinary(WatchResponseSchema, message.bytes));
+        this.#onForwardedEvent(message.from, fromBinary(WatchResponseSchema, message.bytes));
         return;
       case 'resync':
-        this.resync(message.position);
+        this.#resync(message.position);
         return;
       case 'outbox':
         if (message.sent) this.handler.onSent(fromBinary(MessageSchema, message.sent));
@@ -319,13 +319,13 @@ export class EventFeed implements WatchHandler {
     }
   }
 
-  private onForwardedEvent(from: bigint, response: WatchResponse): void {
+  #onForwardedEvent(from: bigint, response: WatchResponse): void {
     if (this.position === undefined) return; // The lists are still loading, and will include this event.
-    if (from > this.position) this.resync(response.position);
-    else this.deliver(response);
+    if (from > this.position) this.#resync(response.position);
+    else this.#deliver(response);
   }
 
-  private deliver(response: WatchResponse): void {
+  #deliver(response: WatchResponse): void {
     if (this.position !== undefined && response.position <= this.position) return;
     this.position = response.position;
     if (response.event.case === 'heartbeat' || response.event.case === undefined) return;
@@ -335,7 +335,7 @@ export class EventFeed implements WatchHandler {
     this.handler.onEvent(response);
   }
 
-  private resync(position: bigint): void {
+  #resync(position: bigint): void {
     this.position = position;
     this.recentFrom = position;
     this.recent.length = 0;

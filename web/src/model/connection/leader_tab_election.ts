@@ -107,10 +107,10 @@ export class TabGroup {
     private readonly account: string,
   ) {
     this.stopWatching = platform.onSleep(
-      () => this.handle('sleep'),
-      () => this.handle('wake'),
+      () => this.#handle('sleep'),
+      () => this.#handle('wake'),
     );
-    this.handle('wake');
+    this.#handle('wake');
   }
 
   get isLeader(): ReadonlySignal<boolean> {
@@ -141,60 +141,60 @@ export class TabGroup {
     this.listeners.clear();
     this.wakeListeners.clear();
     this.stopWatching();
-    this.handle('sleep');
+    this.#handle('sleep');
   }
 
-  private handle(event: ElectionEvent): void {
+  #handle(event: ElectionEvent): void {
     const before = this.role;
     if (event === 'wake' && before !== 'asleep') return; // Browsers also fire pageshow on the first load.
     const next = kTransitions[before][event];
-    if (next === 'asleep' && before !== 'asleep') this.closeChannel(before);
+    if (next === 'asleep' && before !== 'asleep') this.#closeChannel(before);
     this.role = next;
-    if (before === 'asleep' && next !== 'asleep') this.openChannel();
+    if (before === 'asleep' && next !== 'asleep') this.#openChannel();
     if (next === 'seeking' && before !== 'seeking') this.post({ kind: 'hello' });
     if (next === 'leading' && before !== 'leading') this.term += 1;
     // A leader sends a heartbeat when it takes over, then periodically, and in reply to a rival.
     if (next === 'leading' && (before !== 'leading' || event === 'timeout' || event === 'rival'))
       this.post({ kind: 'beat' });
-    this.restartTimer();
+    this.#restartTimer();
     this.leads.value = next === 'leading';
   }
 
   // The timeout is randomized, so that tabs rarely take over at the same time.
-  private restartTimer(): void {
+  #restartTimer(): void {
     clearTimeout(this.timer);
     const wait_ms = kTimeouts_ms[this.role];
     if (this.role !== 'asleep')
-      this.timer = setTimeout(() => this.handle('timeout'), wait_ms * (1 + Math.random() / 2));
+      this.timer = setTimeout(() => this.#handle('timeout'), wait_ms * (1 + Math.random() / 2));
   }
 
-  private openChannel(): void {
+  #openChannel(): void {
     // Releases without file support use another channel name. Their tabs miss events and cannot upload, so
     // they must not become this tab's leader.
     this.channel = this.platform.channel(`parley.tabs.files.${this.account}`);
     this.channel.onMessage = (envelope) => {
-      this.receive(envelope as Envelope);
+      this.#receive(envelope as Envelope);
     };
     for (const woke of this.wakeListeners) woke();
   }
 
   // Closes the channel, so that messages do not pile up during suspension. It is reopened when the tab
   // resumes.
-  private closeChannel(before: TabRole): void {
+  #closeChannel(before: TabRole): void {
     if (before === 'leading') this.post({ kind: 'left' });
     this.channel?.close();
     this.channel = undefined;
   }
 
-  private receive({ from, term, leads, message }: Envelope): void {
-    if (message.kind === 'left') this.handle('left');
-    else if (leads) this.handle(this.outranks(from, term) ? 'rival' : 'leader');
+  #receive({ from, term, leads, message }: Envelope): void {
+    if (message.kind === 'left') this.#handle('left');
+    else if (leads) this.#handle(this.#outranks(from, term) ? 'rival' : 'leader');
     else if (message.kind === 'hello' && this.role === 'leading') this.post({ kind: 'beat' });
     this.term = Math.max(this.term, term);
     for (const listener of this.listeners) listener(message);
   }
 
-  private outranks(from: string, term: number): boolean {
+  #outranks(from: string, term: number): boolean {
     return this.role === 'leading' && (this.term > term || (this.term === term && this.tabId > from));
   }
 }

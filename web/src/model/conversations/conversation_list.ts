@@ -61,7 +61,7 @@ export const countWaiting = (entries: readonly OutboxEntry[]): number =>
 export class Conversations {
   readonly hasMore = signal(false);
   readonly isLoaded = signal(false);
-  readonly rows = computed(() => this.buildRows());
+  readonly rows = computed(() => this.#buildRows());
   private readonly known = signal<ReadonlyMap<bigint, Conversation>>(new Map());
   private token = '';
   private asOf = 0n; // The log position up to which the list is current.
@@ -72,18 +72,18 @@ export class Conversations {
   constructor(private readonly context: ConversationsContext) {
     this.stopCaching = effect(() => {
       if (this.known.value.size > 0 || this.isLoaded.peek())
-        this.cacheTimer ??= setTimeout(() => this.saveToCache(), kCacheDelay_ms);
+        this.cacheTimer ??= setTimeout(() => this.#saveToCache(), kCacheDelay_ms);
     });
   }
 
   close(): void {
     this.stopCaching();
-    if (this.cacheTimer !== undefined) this.saveToCache();
+    if (this.cacheTimer !== undefined) this.#saveToCache();
   }
 
   // Shows the list that was cached when the web app was last used.
   async loadCached(): Promise<void> {
-    const bytes = await this.context.store.getCached(this.cacheKey);
+    const bytes = await this.context.store.getCached(this.#cacheKey);
     if (!bytes || this.isLoaded.peek()) return;
     const { conversations } = fromBinary(ListConversationsResponseSchema, bytes);
     this.known.value = new Map(conversations.map((each) => [each.id, each]));
@@ -98,14 +98,14 @@ export class Conversations {
       pageSize,
       stale,
     }));
-    const { known, position, isComplete } = this.applyLaterEvents(response);
+    const { known, position, isComplete } = this.#applyLaterEvents(response);
     // A later load has superseded this one. If that was `loadMore`, it does not reload these rows, so report
     // the result as incomplete.
     if (load !== this.loads) return { position, isComplete: false };
     // An incomplete response that is no newer than the current list would only roll the list back.
     if (position <= this.asOf && !isComplete) return { position, isComplete };
     this.asOf = position;
-    for (const event of this.context.feed.since(position)) this.advancePosition(event);
+    for (const event of this.context.feed.since(position)) this.#advancePosition(event);
     this.token = response.nextPageToken;
     this.known.value = known;
     this.hasMore.value = this.token !== '';
@@ -123,7 +123,7 @@ export class Conversations {
       stale,
     }));
     if (load !== this.loads) return;
-    const page = this.applyLaterEvents(response);
+    const page = this.#applyLaterEvents(response);
     const known = new Map(this.known.peek());
     // A conversation that is already listed has received a message meanwhile, so the listed copy is newer.
     for (const each of response.conversations)
@@ -135,49 +135,49 @@ export class Conversations {
   }
 
   // Returns the conversations of a response, updated with the events that came after it.
-  private applyLaterEvents(
+  #applyLaterEvents(
     response: ListConversationsResponse,
   ): LoadResult & { readonly known: Map<bigint, Conversation> } {
     const known = new Map(response.conversations.map((each) => [each.id, each]));
     const position = positionAsOf(response.asOf);
     let isComplete = this.context.feed.hasAllSince(position);
     for (const event of this.context.feed.since(position))
-      if (this.applyEvent(known, event)) isComplete = false;
+      if (this.#applyEvent(known, event)) isComplete = false;
     return { known, position, isComplete };
   }
 
   // Returns true if the event's effect cannot be computed locally, so that the list must be reloaded.
   apply(event: WatchResponse): boolean {
-    this.advancePosition(event);
+    this.#advancePosition(event);
     if (event.event.case === 'message') {
       this.addMessage(event.event.value);
       return false;
     }
     const known = new Map(this.known.peek());
-    if (event.event.case === 'messageChanged' && this.updateLastMessage(known, event.event.value.message))
+    if (event.event.case === 'messageChanged' && this.#updateLastMessage(known, event.event.value.message))
       this.known.value = known;
-    return this.applyEvent(known, event);
+    return this.#applyEvent(known, event);
   }
 
   // Records a committed message, from an event or from the response to a send.
   addMessage(message: Message): void {
     const known = new Map(this.known.peek());
-    if (this.putMessage(known, message)) this.known.value = known;
+    if (this.#putMessage(known, message)) this.known.value = known;
   }
 
   // Advances `asOf` to the event's position, unless events in between were missed.
-  private advancePosition(event: WatchResponse): void {
+  #advancePosition(event: WatchResponse): void {
     if (event.position > this.asOf && this.context.feed.hasAllSince(this.asOf)) this.asOf = event.position;
   }
 
   // Applies the event to `known`. Returns true if its effect cannot be computed locally.
-  private applyEvent(known: Map<bigint, Conversation>, event: WatchResponse): boolean {
+  #applyEvent(known: Map<bigint, Conversation>, event: WatchResponse): boolean {
     switch (event.event.case) {
       case 'message':
-        this.putMessage(known, event.event.value);
+        this.#putMessage(known, event.event.value);
         return false;
       case 'messageChanged':
-        this.updateLastMessage(known, event.event.value.message);
+        this.#updateLastMessage(known, event.event.value.message);
         return false;
       case 'deleted': {
         const deleted = new Set(event.event.value.messageIds);
@@ -187,21 +187,21 @@ export class Conversations {
       }
       case 'accountGone': {
         const { accountId } = event.event.value;
-        return [...known.values()].some((each) => this.peerIdOf(each) === accountId);
+        return [...known.values()].some((each) => this.#peerIdOf(each) === accountId);
       }
       default:
         return false;
     }
   }
 
-  private updateLastMessage(known: Map<bigint, Conversation>, changed: Message | undefined): boolean {
+  #updateLastMessage(known: Map<bigint, Conversation>, changed: Message | undefined): boolean {
     const before = changed && known.get(changed.conversationId);
     if (!changed || before?.lastMessage?.id !== changed.id) return false;
     known.set(before.id, { ...before, lastMessage: newerCopy(before.lastMessage, changed) });
     return true;
   }
 
-  private putMessage(known: Map<bigint, Conversation>, message: Message): boolean {
+  #putMessage(known: Map<bigint, Conversation>, message: Message): boolean {
     if (message.roomId !== 0n) return false;
     const before = known.get(message.conversationId);
     if (before?.lastMessage && before.lastMessage.id >= message.id) return false;
@@ -228,7 +228,7 @@ export class Conversations {
     return rows.find((row) => row.id !== undefined && row.peer === peer.name && !row.peerGone);
   }
 
-  private saveToCache(): void {
+  #saveToCache(): void {
     clearTimeout(this.cacheTimer);
     this.cacheTimer = undefined;
     const conversations = newestFirst(this.known.peek()).slice(0, kPageSize);
@@ -236,24 +236,24 @@ export class Conversations {
       ListConversationsResponseSchema,
       create(ListConversationsResponseSchema, { conversations }),
     );
-    this.context.store.putCached(this.cacheKey, bytes).catch(() => undefined);
+    this.context.store.putCached(this.#cacheKey, bytes).catch(() => undefined);
   }
 
-  private get cacheKey(): string {
+  get #cacheKey(): string {
     return `${this.context.account.toString()}.conversations`;
   }
 
-  private peerIdOf(conversation: Conversation): bigint | undefined {
+  #peerIdOf(conversation: Conversation): bigint | undefined {
     return conversation.lastMessage && peerOf(conversation.lastMessage, this.context.account).id;
   }
 
-  private buildRows(): readonly ConversationRow[] {
+  #buildRows(): readonly ConversationRow[] {
     const unread = this.context.unread();
     const waiting = new Map<string, OutboxEntry[]>(); // Keyed by the recipient's name.
     for (const entry of this.context.entries())
       waiting.set(entry.recipient, [...(waiting.get(entry.recipient) ?? []), entry]);
     const rows = newestFirst(this.known.value).map((each): ConversationRow => {
-      const peerId = this.peerIdOf(each);
+      const peerId = this.#peerIdOf(each);
       const lastAt = dateOf(each.lastMessage?.sentAt);
       const queued = waiting.get(each.peer);
       if (queued && !each.peerGone) waiting.delete(each.peer);

@@ -25,14 +25,14 @@ export class ReadMarks {
   ) {
     this.stopWatching = effect(() => {
       if (!isEnabled.value) this.seen.clear();
-      else if (mayWrite.value && this.seen.size > 0) this.scheduleSend(kBatchDelay_ms);
+      else if (mayWrite.value && this.seen.size > 0) this.#scheduleSend(kBatchDelay_ms);
     });
   }
 
   add(ids: readonly bigint[]): void {
     if (!this.isEnabled.peek()) return;
     for (const id of ids) this.seen.add(id);
-    if (this.seen.size > 0) this.scheduleSend(kBatchDelay_ms);
+    if (this.seen.size > 0) this.#scheduleSend(kBatchDelay_ms);
   }
 
   // Calls `more` until it returns undefined, and marks all ids that it returns. This continues after the user
@@ -62,14 +62,14 @@ export class ReadMarks {
     clearTimeout(this.timer);
   }
 
-  private scheduleSend(wait_ms: number): void {
+  #scheduleSend(wait_ms: number): void {
     this.timer ??= setTimeout(() => {
       this.timer = undefined;
-      void this.send();
+      void this.#send();
     }, wait_ms);
   }
 
-  private async send(): Promise<void> {
+  async #send(): Promise<void> {
     if (this.isSending || this.lifetime.signal.aborted || !this.mayWrite.peek()) return;
     this.isSending = true;
     const messageIds = [...this.seen].slice(0, kMaxIds);
@@ -89,6 +89,6 @@ export class ReadMarks {
     } finally {
       this.isSending = false;
     }
-    if (this.seen.size > 0) this.scheduleSend(kRetryDelay_ms);
+    if (this.seen.size > 0) this.#scheduleSend(kRetryDelay_ms);
   }
 }

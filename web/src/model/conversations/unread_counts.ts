@@ -52,7 +52,7 @@ export class UnreadCounts {
       this.counts.value = new Map(cached.counts.map((each) => [each.conversationId, each.unreadCount]));
   }
 
-  private setCounts(counts: ReadonlyMap<bigint, number>): void {
+  #setCounts(counts: ReadonlyMap<bigint, number>): void {
     this.counts.value = counts;
     this.cached.changed();
   }
@@ -81,14 +81,14 @@ export class UnreadCounts {
     let isComplete = this.feed.hasAllSince(position);
     const events = this.feed.since(position);
     for (const { event } of events) {
-      if (event.case === 'message') this.count(counts, event.value);
+      if (event.case === 'message') this.#count(counts, event.value);
       else if (mayLower(event)) isComplete = false;
     }
     // An incomplete response that is no newer than the current counts would only roll them back.
     if (load === this.loads && (position > this.asOf || isComplete)) {
       this.asOf = position;
-      this.setCounts(counts);
-      for (const event of events) this.advancePosition(event);
+      this.#setCounts(counts);
+      for (const event of events) this.#advancePosition(event);
     }
     return { position, clusterId, isComplete };
   }
@@ -96,19 +96,19 @@ export class UnreadCounts {
   // Returns true if the event's effect cannot be computed locally, so that the counts must be reloaded.
   apply(event: WatchResponse): boolean {
     if (event.position <= this.asOf) return false;
-    this.advancePosition(event);
+    this.#advancePosition(event);
     if (event.event.case !== 'message') return mayLower(event.event);
     const counts = new Map(this.counts.peek());
-    if (this.count(counts, event.event.value)) this.setCounts(counts);
+    if (this.#count(counts, event.event.value)) this.#setCounts(counts);
     return false;
   }
 
   // Advances `asOf` to the event's position, unless events in between were missed.
-  private advancePosition(event: WatchResponse): void {
+  #advancePosition(event: WatchResponse): void {
     if (event.position > this.asOf && this.feed.hasAllSince(this.asOf)) this.asOf = event.position;
   }
 
-  private count(counts: Map<bigint, number>, message: Message): boolean {
+  #count(counts: Map<bigint, number>, message: Message): boolean {
     if (message.recipientId !== this.account || message.senderId === this.account || message.read)
       return false;
     counts.set(message.conversationId, (counts.get(message.conversationId) ?? 0) + 1);

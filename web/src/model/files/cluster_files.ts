@@ -68,13 +68,13 @@ export class ClusterFiles implements Files {
     if (typeof source === 'bigint')
       return this.cache.use(
         String(source),
-        async (stop) => new Blob([await this.readChunk(source, 0, false, stop)], { type: kJpeg }),
+        async (stop) => new Blob([await this.#readChunk(source, 0, false, stop)], { type: kJpeg }),
         show,
       );
     const { file, isPreview } = source;
     return this.cache.use(
       [file.id, file.outboxRef?.key, file.outboxRef?.index, isPreview].join(),
-      (stop) => this.readPicture(file, isPreview, stop),
+      (stop) => this.#readPicture(file, isPreview, stop),
       show,
     );
   }
@@ -86,7 +86,7 @@ export class ClusterFiles implements Files {
   fetchUrl(fileId: bigint) {
     const { token } = this.caller;
     const expires_ms = Date.now() + kLinkLifetime_ms;
-    return toOutcome(this.read(methods.getFile, { fileId }), ({ path }) => {
+    return toOutcome(this.#read(methods.getFile, { fileId }), ({ path }) => {
       const unexpired = [...this.links.peek()].filter(([, link]) => link.expires_ms > Date.now());
       this.links.value = new Map(unexpired).set(fileId, { path, token, expires_ms });
       return `${this.caller.nodes.pick()}/${path}`;
@@ -128,10 +128,10 @@ export class ClusterFiles implements Files {
 
   remove(fileId: bigint): Promise<Outcome> {
     return toEmptyOutcome(
-      this.trackDeletion(
+      this.#trackDeletion(
         fileId,
         this.caller.write(methods.deleteFile, (requestId) => ({ fileId, requestId })),
-      ).then(() => this.markDeleted(fileId)),
+      ).then(() => this.#markDeleted(fileId)),
     );
   }
 
@@ -161,11 +161,11 @@ export class ClusterFiles implements Files {
         message: "This image format isn't supported. Try a JPEG or PNG.",
       };
     return toEmptyOutcome(
-      this.writeAvatar(roomId ? 'Room picture.jpg' : 'Profile picture.jpg', avatar.jpeg).then(set),
+      this.#writeAvatar(roomId ? 'Room picture.jpg' : 'Profile picture.jpg', avatar.jpeg).then(set),
     );
   }
 
-  private async writeAvatar(name: string, jpeg: Blob): Promise<bigint> {
+  async #writeAvatar(name: string, jpeg: Blob): Promise<bigint> {
     const { fileId } = await this.caller.write(methods.createFile, (requestId) => ({
       name,
       mediaType: kJpeg,
@@ -180,7 +180,7 @@ export class ClusterFiles implements Files {
     return fileId;
   }
 
-  private async readPicture(
+  async #readPicture(
     { id, outboxRef, mediaType, sizeBytes, previewBytes }: ShownFile,
     isPreview: boolean,
     stop: AbortSignal,
@@ -196,26 +196,27 @@ export class ClusterFiles implements Files {
       );
     else
       for (let at = 0; at < size; at += kChunk_bytes)
-        parts.push(await this.readChunk(id, at, isPreview, stop));
+        parts.push(await this.#readChunk(id, at, isPreview, stop));
     return new Blob(parts, { type });
   }
 
-  private readChunk(fileId: bigint, at: number, preview: boolean, stop: AbortSignal): Promise<BlobPart> {
+  #readChunk(fileId: bigint, at: number, preview: boolean, stop: AbortSignal): Promise<BlobPart> {
     return this.reads.run(async () => {
       stop.throwIfAborted();
-      return (await this.read(methods.readFile, { fileId, offsetBytes: BigInt(at), preview }, kChunkTimeouts))
-        .data as BlobPart;
+      return (
+        await this.#read(methods.readFile, { fileId, offsetBytes: BigInt(at), preview }, kChunkTimeouts)
+      ).data as BlobPart;
     });
   }
 
-  private read<I extends DescMessage, O extends DescMessage>(
+  #read<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
     request: MessageInitShape<I> & { fileId: bigint },
     options?: CallOptions,
   ) {
     let isStale = false;
     const reading = this.reader.read(method, (stale) => ({ ...request, stale: (isStale = stale) }), options);
-    return this.trackDeletion(
+    return this.#trackDeletion(
       request.fileId,
       reading.catch((error: unknown) => {
         // A stale read may come from a node that has not yet applied the file's creation, so "not found" does
@@ -227,14 +228,14 @@ export class ClusterFiles implements Files {
     );
   }
 
-  private trackDeletion<T>(fileId: bigint, call: Promise<T>): Promise<T> {
+  #trackDeletion<T>(fileId: bigint, call: Promise<T>): Promise<T> {
     return call.catch((error: unknown) => {
-      if (isNotFound(error)) this.markDeleted(fileId);
+      if (isNotFound(error)) this.#markDeleted(fileId);
       throw error;
     });
   }
 
-  private markDeleted(fileId: bigint): void {
+  #markDeleted(fileId: bigint): void {
     this.gone.value = new Set(this.gone.peek()).add(fileId);
   }
 }

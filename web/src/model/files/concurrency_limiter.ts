@@ -9,17 +9,17 @@ export class ConcurrencyLimiter {
   async run<T>(job: () => Promise<T>): Promise<T> {
     await new Promise<void>((begin) => {
       this.waiting.push(begin);
-      this.startWaitingJobs();
+      this.#startWaitingJobs();
     });
     try {
       return await job();
     } finally {
       this.running -= 1;
-      this.startWaitingJobs();
+      this.#startWaitingJobs();
     }
   }
 
-  private startWaitingJobs(): void {
+  #startWaitingJobs(): void {
     for (; this.running < this.limit && this.waiting.length > 0; ++this.running) this.waiting.shift()?.();
   }
 }

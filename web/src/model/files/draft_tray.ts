@@ -96,7 +96,7 @@ export class DraftTray implements Tray {
         : [];
     this.items.value = [...this.items.peek(), ...accepted.map((file) => ({ file }))];
     for (const file of accepted)
-      this.prepared = this.prepared.then(async () => this.checkAndPrepare(file, await limits));
+      this.prepared = this.prepared.then(async () => this.#checkAndPrepare(file, await limits));
   }
 
   remove(file: File): void {
@@ -112,7 +112,7 @@ export class DraftTray implements Tray {
     const { files } = this;
     const keepsLocation = this.keepsLocation.peek();
     this.problems.value = [];
-    this.change(files, () => ({ isSubmitting: true }));
+    this.#change(files, () => ({ isSubmitting: true }));
     await this.prepared;
     const items = this.items.peek().filter(({ file }) => files.includes(file));
     try {
@@ -121,11 +121,11 @@ export class DraftTray implements Tray {
       for (const file of files) this.remove(file);
       return true;
     } finally {
-      this.change(files, () => ({ isSubmitting: false }));
+      this.#change(files, () => ({ isSubmitting: false }));
     }
   }
 
-  private async checkAndPrepare(file: File, limits: Outcome<FileLimits> | undefined): Promise<void> {
+  async #checkAndPrepare(file: File, limits: Outcome<FileLimits> | undefined): Promise<void> {
     const result =
       rejectionReason(file, limits) ??
       (await prepare(file).catch(() => "is a folder or can't be read. To send a folder, zip it first."));
@@ -133,14 +133,14 @@ export class DraftTray implements Tray {
       this.remove(file);
       this.problems.value = [...this.problems.peek(), `“\u2068${file.name}\u2069” ${result}`];
     } else {
-      this.change([file], () => ({
+      this.#change([file], () => ({
         ...result,
         previewUrl: result.scaled && URL.createObjectURL(result.scaled.jpeg),
       }));
     }
   }
 
-  private change(files: readonly File[], more: () => Partial<Item>): void {
+  #change(files: readonly File[], more: () => Partial<Item>): void {
     this.items.value = this.items
       .peek()
       .map((item) => (files.includes(item.file) ? { ...item, ...more() } : item));

@@ -26,22 +26,22 @@ export class PictureCache {
     const entry: CacheEntry = known ?? { views: new Set(), stop: new AbortController(), bytes: 0 };
     this.entries.set(key, entry);
     entry.views.add(show);
-    if (!known) void this.fill(entry, load);
+    if (!known) void this.#fill(entry, load);
     else if (entry.url !== undefined) show(entry.url);
     return () => {
       entry.views.delete(show);
       if (entry.views.size > 0 || !this.entries.delete(key)) return;
       entry.stop.abort();
       if (entry.url) this.entries.set(key, entry);
-      this.trim();
+      this.#trim();
     };
   }
 
   close(): void {
-    for (const [key, entry] of this.entries) this.drop(key, entry);
+    for (const [key, entry] of this.entries) this.#drop(key, entry);
   }
 
-  private async fill(entries: CacheEntry, load: Load): Promise<void> {
+  async #fill(entries: CacheEntry, load: Load): Promise<void> {
     const { signal } = entries.stop;
     while (entries.url === undefined && !signal.aborted) {
       try {
@@ -57,14 +57,14 @@ export class PictureCache {
     for (const show of entries.views) show(entries.url ?? null);
   }
 
-  private trim(): void {
+  #trim(): void {
     let unused = 0;
     for (const [key, entry] of [...this.entries].reverse()) {
-      if (entry.views.size === 0 && (unused += entry.bytes) > kMaxUnused_bytes) this.drop(key, entry);
+      if (entry.views.size === 0 && (unused += entry.bytes) > kMaxUnused_bytes) this.#drop(key, entry);
     }
   }
 
-  private drop(key: string, { stop, url }: CacheEntry): void {
+  #drop(key: string, { stop, url }: CacheEntry): void {
     stop.abort();
     if (url) URL.revokeObjectURL(url);
     this.entries.delete(key);

@@ -26,17 +26,17 @@ export class Drafts {
     this.name = storageKeyOf(account);
     this.stop = keyValue.onChange((name) => {
       if (name !== this.name) return;
-      const all = this.all();
+      const all = this.#all();
       for (const [peer, draft] of this.open) draft.value = textOf(all, peer);
     });
   }
 
   of(peer: string): Signal<string> {
-    const draft = this.open.get(peer) ?? signal(textOf(this.all(), peer));
+    const draft = this.open.get(peer) ?? signal(textOf(this.#all(), peer));
     if (!this.open.has(peer)) {
       this.open.set(peer, draft);
       effect(() => {
-        this.save(peer, draft.value);
+        this.#save(peer, draft.value);
       });
     }
     return draft;
@@ -46,8 +46,8 @@ export class Drafts {
     this.stop();
   }
 
-  private save(peer: string, text: string): void {
-    const all = this.all();
+  #save(peer: string, text: string): void {
+    const all = this.#all();
     if (textOf(all, peer) === text) return;
     const others = Object.entries(all).filter(([name]) => name !== peer);
     const remaining = text === '' ? others : [...others, [peer, text] as const];
@@ -57,7 +57,7 @@ export class Drafts {
     );
   }
 
-  private all(): Record<string, string> {
+  #all(): Record<string, string> {
     try {
       return JSON.parse(this.keyValue.get(this.name) ?? '{}') as Record<string, string>;
     } catch {

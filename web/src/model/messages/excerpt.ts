@@ -37,7 +37,7 @@ export class Excerpt {
       this.context.page(id, false, kMessagesAroundTarget),
     ]);
     if (older.messages[0]?.id !== id) return;
-    this.applyPages(
+    this.#applyPages(
       startedIn,
       [older, newer],
       MessageWindow.of([...older.messages.reverse(), ...newer.messages], older.nextPageToken !== ''),
@@ -51,7 +51,7 @@ export class Excerpt {
       return;
     }
     const page = await this.context.page(before.all[0]?.id ?? 0n, true, kPageSize);
-    this.applyPages(
+    this.#applyPages(
       startedIn,
       [page],
       this.window
@@ -68,7 +68,7 @@ export class Excerpt {
       return;
     }
     const page = await this.context.page(before.all.at(-1)?.id ?? 0n, false, kPageSize);
-    this.applyPages(
+    this.#applyPages(
       startedIn,
       [page],
       this.window.peek()?.followedBy(page.messages).newer(),
@@ -83,10 +83,10 @@ export class Excerpt {
     if (!before || !first) return;
     const page = await this.context.page(first.id - 1n, false, before.shown.length);
     if (startedIn === this.generation)
-      this.applyPages(++this.generation, [page], MessageWindow.of(page.messages, before.hasOlder));
+      this.#applyPages(++this.generation, [page], MessageWindow.of(page.messages, before.hasOlder));
   }
 
-  private applyPages(
+  #applyPages(
     startedIn: number,
     pages: readonly ListMessagesResponse[],
     window: MessageWindow | undefined,

@@ -24,7 +24,7 @@ export class MessageWindow {
   ) {}
 
   static of(all: readonly Message[], hasOlderPages: boolean): MessageWindow {
-    return new MessageWindow(all, 0, 0, hasOlderPages).endingAt(all.length);
+    return new MessageWindow(all, 0, 0, hasOlderPages).#endingAt(all.length);
   }
 
   get shown(): readonly Message[] {
@@ -46,15 +46,15 @@ export class MessageWindow {
 
   older(): MessageWindow {
     const first = Math.max(0, this.first - kStep);
-    return this.withRange(first, Math.min(this.last, first + kMaxShownMessages));
+    return this.#withRange(first, Math.min(this.last, first + kMaxShownMessages));
   }
 
   newer(): MessageWindow {
-    return this.endingAt(Math.min(this.all.length, this.last + kStep));
+    return this.#endingAt(Math.min(this.all.length, this.last + kStep));
   }
 
   newest(): MessageWindow {
-    return this.endingAt(this.all.length);
+    return this.#endingAt(this.all.length);
   }
 
   // Moves the range so that it includes message `id` and some messages before it.
@@ -62,7 +62,7 @@ export class MessageWindow {
     const at = countUpTo(this.all, id - 1n);
     if (at >= this.first && at < this.last) return this;
     const first = Math.max(0, at - kShownBeforeTarget);
-    return this.withRange(first, Math.min(this.all.length, first + kMaxShownMessages));
+    return this.#withRange(first, Math.min(this.all.length, first + kMaxShownMessages));
   }
 
   // Replaces the messages after a reload, and keeps the shown range in place.
@@ -97,7 +97,7 @@ export class MessageWindow {
       this.hasOlderPages,
     );
     if (!this.hasNewer) return more.newest();
-    return at < this.last ? more.endingAt(this.last + 1) : more;
+    return at < this.last ? more.#endingAt(this.last + 1) : more;
   }
 
   // Appends `later`, which must overlap the loaded messages or follow them without a gap.
@@ -150,11 +150,11 @@ export class MessageWindow {
     return new MessageWindow(all, this.first, this.last, this.hasOlderPages);
   }
 
-  private endingAt(last: number): MessageWindow {
-    return this.withRange(Math.max(0, Math.min(this.first, last), last - kMaxShownMessages), last);
+  #endingAt(last: number): MessageWindow {
+    return this.#withRange(Math.max(0, Math.min(this.first, last), last - kMaxShownMessages), last);
   }
 
-  private withRange(first: number, last: number): MessageWindow {
+  #withRange(first: number, last: number): MessageWindow {
     return first === this.first && last === this.last
       ? this
       : new MessageWindow(this.all, first, last, this.hasOlderPages);

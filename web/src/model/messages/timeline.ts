@@ -106,8 +106,8 @@ export class ConversationTimeline implements Timeline {
   private cacheTimer: ReturnType<typeof setTimeout> | undefined;
   readonly hasOlder = computed(() => (this.excerpt.window.value ?? this.window.value).hasOlder);
   readonly hasNewer = computed(() => this.excerpt.window.value !== undefined || this.window.value.hasNewer);
-  readonly messages = computed(() => this.buildShownMessages());
-  readonly unseen = computed(() => this.countUnseen());
+  readonly messages = computed(() => this.#buildShownMessages());
+  readonly unseen = computed(() => this.#countUnseen());
   readonly newBelow = computed(() => this.unseen.value.below);
 
   constructor(
@@ -128,20 +128,20 @@ export class ConversationTimeline implements Timeline {
     );
     this.excerpt = new Excerpt({
       end: this.window,
-      page: (beyondId, newestFirst, pageSize) => this.page('', pageSize, beyondId, newestFirst),
-      onRead: (asOf) => this.applyLaterEvents(asOf),
+      page: (beyondId, newestFirst, pageSize) => this.#page('', pageSize, beyondId, newestFirst),
+      onRead: (asOf) => this.#applyLaterEvents(asOf),
       onMerged: () => {
         this.olderToken = '';
       },
     });
-    this.updatePeer(peer);
+    this.#updatePeer(peer);
     // Follow the conversation's row in the list, which has the current name, and the id once a first message
     // exists.
     this.stopWatching = effect(() => {
       const id = this.conversationId.value;
       const rows = (this.roomId === undefined ? context.conversations : context.rooms).rows.value;
       const row = id === undefined ? undefined : rows.find((each) => each.id === id);
-      this.updatePeer(
+      this.#updatePeer(
         row
           ? { name: row.peer, ...(row.peerId === undefined ? {} : { id: row.peerId }) }
           : { name: this.peer.peek() },
@@ -150,7 +150,7 @@ export class ConversationTimeline implements Timeline {
     });
     this.stopCaching = effect(() => {
       const { all } = this.window.value;
-      if (this.loading.peek() !== 'first' || all.length > 0) this.scheduleCacheWrite();
+      if (this.loading.peek() !== 'first' || all.length > 0) this.#scheduleCacheWrite();
     });
     // When marking as read is switched on, the messages seen while it was off count as unseen again.
     this.stopResettingSeen = effect(() => {
@@ -164,7 +164,7 @@ export class ConversationTimeline implements Timeline {
     this.stopWatching();
     this.stopCaching();
     this.stopResettingSeen();
-    if (this.cacheTimer !== undefined) this.saveToCache();
+    if (this.cacheTimer !== undefined) this.#saveToCache();
     clearTimeout(this.cacheTimer);
     this.context.onClose(this);
   }
@@ -172,13 +172,13 @@ export class ConversationTimeline implements Timeline {
   // ---- Loading ----
 
   async loadOlder(): Promise<void> {
-    if (this.excerpt.window.peek()) return this.extendExcerpt('older');
-    if (this.window.peek().needsOlderPage && this.loading.peek() === null) await this.loadPage();
+    if (this.excerpt.window.peek()) return this.#extendExcerpt('older');
+    if (this.window.peek().needsOlderPage && this.loading.peek() === null) await this.#loadPage();
     this.window.value = this.window.peek().older();
   }
 
   loadNewer(): Promise<void> {
-    if (this.excerpt.window.peek()) return this.extendExcerpt('newer');
+    if (this.excerpt.window.peek()) return this.#extendExcerpt('newer');
     this.window.value = this.window.peek().newer();
     return Promise.resolve();
   }
@@ -190,8 +190,8 @@ export class ConversationTimeline implements Timeline {
   }
 
   jumpToFirstUnread(): Promise<void> {
-    const first = this.window.peek().all.find((message) => this.isUnseen(message));
-    if (first) this.showFirstUnread(first);
+    const first = this.window.peek().all.find((message) => this.#isUnseen(message));
+    if (first) this.#showFirstUnread(first);
     return Promise.resolve();
   }
 
@@ -201,7 +201,7 @@ export class ConversationTimeline implements Timeline {
       const outcome = await toEmptyOutcome(this.excerpt.open(id));
       if (!outcome.ok) return outcome;
     }
-    this.change((window) => (window.find(id) ? window.around(id) : window));
+    this.#change((window) => (window.find(id) ? window.around(id) : window));
     const isShown = this.messages.peek().some((message) => message.id === id);
     return isShown
       ? done
@@ -213,7 +213,7 @@ export class ConversationTimeline implements Timeline {
         };
   }
 
-  private async extendExcerpt(direction: 'older' | 'newer'): Promise<void> {
+  async #extendExcerpt(direction: 'older' | 'newer'): Promise<void> {
     if (this.loading.peek() !== null) return;
     this.loading.value = direction;
     const outcome = await toEmptyOutcome(this.excerpt[direction]());
@@ -222,7 +222,7 @@ export class ConversationTimeline implements Timeline {
     this.loading.value = null;
   }
 
-  private showFirstUnread(first: Message): void {
+  #showFirstUnread(first: Message): void {
     batch(() => {
       this.excerpt.close();
       this.window.value = this.window.peek().around(first.id);
@@ -232,16 +232,16 @@ export class ConversationTimeline implements Timeline {
 
   // Reloads all loaded messages, and retries until a node responds.
   async refresh(): Promise<void> {
-    await this.loadCached().catch(() => undefined);
-    while (!this.lifetime.signal.aborted && !(await this.reload())) {
-      await this.loadCached().catch(() => undefined);
+    await this.#loadCached().catch(() => undefined);
+    while (!this.lifetime.signal.aborted && !(await this.#reload())) {
+      await this.#loadCached().catch(() => undefined);
       await pause(kRetryDelay_ms, this.lifetime.signal);
     }
   }
 
   // Keeps reloading, with growing pauses, while the messages come from a lagging node. They stay on screen
   // meanwhile.
-  private async catchUp(): Promise<void> {
+  async #catchUp(): Promise<void> {
     if (this.isCatchingUp) return;
     this.isCatchingUp = true;
     for (let round = 0; this.isBehind && !this.lifetime.signal.aborted; ++round) {
@@ -251,55 +251,55 @@ export class ConversationTimeline implements Timeline {
     this.isCatchingUp = false;
   }
 
-  private applyLaterEvents(asOf: bigint): void {
+  #applyLaterEvents(asOf: bigint): void {
     for (const event of this.context.feed.since(asOf)) this.apply(event);
-    this.catchUpIfIncomplete(asOf);
+    this.#catchUpIfIncomplete(asOf);
   }
 
-  private catchUpIfIncomplete(position: bigint): void {
+  #catchUpIfIncomplete(position: bigint): void {
     if (this.context.feed.hasAllSince(position)) return;
     this.isBehind = true;
-    void this.catchUp();
+    void this.#catchUp();
   }
 
   // Reloads from the newest message back to the oldest loaded one. Returns false if no node could serve the
   // read, with the reason in `error`.
-  private async reload(): Promise<boolean> {
+  async #reload(): Promise<boolean> {
     const load = ++this.loads;
     const { all } = this.window.peek();
     // The first load ignores cached messages, which may be far from the end by now.
     const wanted = (): bigint | undefined =>
       this.openedAt === undefined ? undefined : this.window.peek().all[0]?.id;
-    const unread = this.openedAt === undefined ? this.unreadCount : 0;
+    const unread = this.openedAt === undefined ? this.#unreadCount : 0;
     let pageSize = Math.min(Math.max(unread + 10, all.length, kPageSize), kMaxPageSize);
     try {
-      await this.findPeer();
+      await this.#findPeer();
       let token = '';
       let asOf: bigint | undefined;
       const messages: Message[] = [];
       do {
-        const response = await this.page(token, pageSize);
-        if (load !== this.loads || this.lifetime.signal.aborted) return this.onSuperseded();
+        const response = await this.#page(token, pageSize);
+        if (load !== this.loads || this.lifetime.signal.aborted) return this.#onSuperseded();
         asOf = minPosition(asOf, positionAsOf(response.asOf));
-        if (this.isRollback(asOf)) return this.keepLoaded(asOf);
+        if (this.#isRollback(asOf)) return this.#keepLoaded(asOf);
         messages.push(...response.messages);
         token = response.nextPageToken;
         pageSize = kMaxPageSize;
       } while (
         token !== '' &&
-        ((messages.at(-1)?.id ?? 0n) > (wanted() ?? kMaxPosition) || this.lacksUnread(messages, unread))
+        ((messages.at(-1)?.id ?? 0n) > (wanted() ?? kMaxPosition) || this.#lacksUnread(messages, unread))
       );
-      this.replace(messages.reverse(), token, asOf ?? 0n);
+      this.#replace(messages.reverse(), token, asOf ?? 0n);
       await this.excerpt.reload();
       return true;
     } catch (error) {
-      return this.loadFailed(error, load);
+      return this.#loadFailed(error, load);
     }
   }
 
   // The conversation's unread count, or zero if marking as read is off. With that setting off, messages stay
   // unread, so the first unread message is not a useful place to open.
-  private get unreadCount(): number {
+  get #unreadCount(): number {
     const id = this.conversationId.peek() ?? 0n;
     return this.context.readMarks.isEnabled.peek()
       ? (this.context.rooms.membership(id)?.unreadCount ?? this.context.unread().get(id) ?? 0)
@@ -308,7 +308,7 @@ export class ConversationTimeline implements Timeline {
 
   // Whether the first unread message may be older than `messages`, which are sorted newest first. It checks
   // the oldest received message too, because `count` may not have loaded yet.
-  private lacksUnread(messages: readonly Message[], count: number): boolean {
+  #lacksUnread(messages: readonly Message[], count: number): boolean {
     if (
       this.openedAt !== undefined ||
       !this.context.readMarks.isEnabled.peek() ||
@@ -322,29 +322,29 @@ export class ConversationTimeline implements Timeline {
 
   // Called when a later load has superseded a reload. The later load may not cover the same messages, so
   // another reload is scheduled.
-  private onSuperseded(): true {
+  #onSuperseded(): true {
     this.isBehind = true;
-    void this.catchUp();
+    void this.#catchUp();
     return true;
   }
 
   // Whether a response from position `asOf` has missed events and is no newer than the loaded messages.
-  private isRollback(asOf: bigint): boolean {
+  #isRollback(asOf: bigint): boolean {
     return this.asOf !== undefined && asOf <= this.asOf && !this.context.feed.hasAllSince(asOf);
   }
 
-  private keepLoaded(asOf: bigint): true {
+  #keepLoaded(asOf: bigint): true {
     this.error.value = null;
     this.loading.value = null;
-    this.catchUpIfIncomplete(asOf);
+    this.#catchUpIfIncomplete(asOf);
     return true;
   }
 
-  private async loadPage(): Promise<void> {
+  async #loadPage(): Promise<void> {
     const load = ++this.loads;
     this.loading.value = 'older';
     try {
-      const response = await this.page(
+      const response = await this.#page(
         this.olderToken,
         kOlderPageSize,
         this.olderToken === '' ? this.window.peek().all[0]?.id : 0n,
@@ -355,12 +355,12 @@ export class ConversationTimeline implements Timeline {
         this.window.value = this.window.peek().withOlderPage(older, response.nextPageToken !== '');
         // The first load stopped before the first unread message, so move the "New messages" divider up.
         const first =
-          this.firstUnreadKey.peek() === null ? undefined : older.find((message) => this.isUnseen(message));
+          this.firstUnreadKey.peek() === null ? undefined : older.find((message) => this.#isUnseen(message));
         if (first) this.firstUnreadKey.value = this.shown.keyOf(first);
         this.olderToken = response.nextPageToken;
         this.error.value = null;
       });
-      this.applyLaterEvents(positionAsOf(response.asOf));
+      this.#applyLaterEvents(positionAsOf(response.asOf));
     } catch (error) {
       if (!(error instanceof CallError)) throw error;
       if (load === this.loads) this.error.value = errorMessage(error);
@@ -371,7 +371,7 @@ export class ConversationTimeline implements Timeline {
     }
   }
 
-  private page(pageToken: string, pageSize: number, beyondId = 0n, newestFirst = true) {
+  #page(pageToken: string, pageSize: number, beyondId = 0n, newestFirst = true) {
     const conversationId = this.conversationId.peek();
     const conversation = conversationId === undefined ? { peer: this.peer.peek() } : { conversationId };
     return this.context.reader.read(MessageService.method.listMessages, (stale) => ({
@@ -384,9 +384,9 @@ export class ConversationTimeline implements Timeline {
     }));
   }
 
-  private loadFailed(error: unknown, load: number): boolean {
+  #loadFailed(error: unknown, load: number): boolean {
     if (!(error instanceof CallError)) throw error;
-    if (load !== this.loads || this.lifetime.signal.aborted) return this.onSuperseded();
+    if (load !== this.loads || this.lifetime.signal.aborted) return this.#onSuperseded();
     this.error.value = errorMessage(error);
     if (error.kind === 'unavailable') return false;
     // No account has this name, so there is nothing to show and no message can be sent.
@@ -397,17 +397,17 @@ export class ConversationTimeline implements Timeline {
 
   // Looks up the account id for the peer's name, so that later messages cannot go to another account that
   // takes the name.
-  private async findPeer(): Promise<void> {
+  async #findPeer(): Promise<void> {
     if (this.peerId.peek() !== undefined || this.conversationId.peek() !== undefined) return;
     const name = this.peer.peek();
     const response = await this.context.reader.read(AccountService.method.getAccount, (stale) => ({
       name,
       stale,
     }));
-    if (response.account) this.updatePeer({ name: response.account.name, id: response.account.id });
+    if (response.account) this.#updatePeer({ name: response.account.name, id: response.account.id });
   }
 
-  private updatePeer(peer: Peer): void {
+  #updatePeer(peer: Peer): void {
     batch(() => {
       this.peer.value = peer.name;
       const known = {
@@ -421,8 +421,8 @@ export class ConversationTimeline implements Timeline {
     });
   }
 
-  private replace(response: readonly Message[], olderToken: string, asOf: bigint): void {
-    const messages = [...response, ...this.newerThan(response, asOf)];
+  #replace(response: readonly Message[], olderToken: string, asOf: bigint): void {
+    const messages = [...response, ...this.#newerThan(response, asOf)];
     this.asOf = asOf;
     batch(() => {
       this.window.value = this.window.peek().replacedBy(messages, olderToken !== '');
@@ -431,70 +431,71 @@ export class ConversationTimeline implements Timeline {
       this.loading.value = null;
       const newest = messages.at(-1);
       if (newest) this.conversationId.value = newest.conversationId;
-      this.moveToFirstUnread();
+      this.#moveToFirstUnread();
       for (const event of this.context.feed.since(asOf)) this.apply(event);
     });
     this.isBehind = false;
-    this.catchUpIfIncomplete(asOf);
+    this.#catchUpIfIncomplete(asOf);
   }
 
   // Returns the loaded messages that are newer than the response. A message that the user has just sent is
   // known from the send's response, possibly before its event arrives.
-  private newerThan(response: readonly Message[], asOf: bigint): readonly Message[] {
+  #newerThan(response: readonly Message[], asOf: bigint): readonly Message[] {
     if (this.asOf === undefined || asOf < this.asOf) return [];
     const newest = response.at(-1)?.id ?? 0n;
     return this.window.peek().all.filter((message) => message.id > asOf && message.id > newest);
   }
 
   // After the first load, moves the window to the first unread message.
-  private moveToFirstUnread(): void {
+  #moveToFirstUnread(): void {
     if (this.openedAt !== undefined) return;
     const { all } = this.window.peek();
     const first = this.context.readMarks.isEnabled.peek()
       ? all.find((message) => this.shown.isUnread(message))
       : undefined;
     this.openedAt = all.at(-1)?.id ?? 0n;
-    if (first) this.showFirstUnread(first);
+    if (first) this.#showFirstUnread(first);
   }
 
   // ---- The cache for starting while no node is reachable ----
 
-  private get cacheKey(): string | undefined {
+  get #cacheKey(): string | undefined {
     const id = this.conversationId.peek();
     return id === undefined ? undefined : `${this.context.account.toString()}.c${id.toString()}`;
   }
 
-  private async loadCached(): Promise<void> {
-    const bytes = this.cacheKey === undefined ? undefined : await this.context.store.getCached(this.cacheKey);
+  async #loadCached(): Promise<void> {
+    const bytes =
+      this.#cacheKey === undefined ? undefined : await this.context.store.getCached(this.#cacheKey);
     if (!bytes || this.window.peek().all.length > 0 || this.loading.peek() !== 'first') return;
     this.window.value = MessageWindow.of(fromBinary(ListMessagesResponseSchema, bytes).messages, false);
   }
 
-  private scheduleCacheWrite(): void {
+  #scheduleCacheWrite(): void {
     this.cacheTimer ??= setTimeout(() => {
       this.cacheTimer = undefined;
-      this.saveToCache();
+      this.#saveToCache();
     }, kCacheDelay_ms);
   }
 
-  private saveToCache(): void {
+  #saveToCache(): void {
     const messages = this.window.peek().all.slice(-kPageSize);
-    if (this.cacheKey === undefined) return;
+    if (this.#cacheKey === undefined) return;
     const bytes = toBinary(ListMessagesResponseSchema, create(ListMessagesResponseSchema, { messages }));
-    this.context.store.putCached(this.cacheKey, bytes).catch(() => undefined);
+    this.context.store.putCached(this.#cacheKey, bytes).catch(() => undefined);
   }
 
   // ---- Events ----
 
   apply(event: WatchResponse): void {
-    this.applyEvent(event);
+    this.#applyEvent(event);
     // If no event was missed, the messages are now current up to this event. `asOf` keeps an older response
     // from rolling them back.
     if (this.asOf !== undefined && event.position > this.asOf && this.context.feed.hasAllSince(this.asOf))
       this.asOf = event.position;
   }
 
-  private applyEvent(event: WatchResponse): void {
+  #applyEvent(event: WatchResponse): void {
     switch (event.event.case) {
       case 'message':
         this.addMessage(event.event.value);
@@ -502,21 +503,21 @@ export class ConversationTimeline implements Timeline {
       case 'messageChanged': {
         const { message } = event.event.value;
         if (message && message.conversationId === this.conversationId.peek())
-          this.change((window) => window.withChanged(message));
+          this.#change((window) => window.withChanged(message));
         return;
       }
       case 'read':
         this.markRead(event.event.value.messageIds);
         return;
       case 'deleted':
-        this.drop(event.event.value.messageIds);
+        this.#drop(event.event.value.messageIds);
         return;
       case 'accountGone':
         if (event.event.value.accountId !== this.peerId.peek()) return;
         this.peerGone.value = true;
         // Messages sent to a deleted account are hidden from the sender too.
-        this.drop(
-          this.loaded
+        this.#drop(
+          this.#loaded
             .filter((message) => message.senderId === this.context.account)
             .map((message) => message.id),
         );
@@ -544,26 +545,26 @@ export class ConversationTimeline implements Timeline {
   }
 
   markRead(ids: readonly bigint[]): void {
-    this.change((window) => window.withRead(new Set(ids)));
+    this.#change((window) => window.withRead(new Set(ids)));
   }
 
-  private drop(ids: readonly bigint[]): void {
-    this.change((window) => window.without(new Set(ids)));
+  #drop(ids: readonly bigint[]): void {
+    this.#change((window) => window.without(new Set(ids)));
   }
 
-  private change(changed: (window: MessageWindow) => MessageWindow): void {
+  #change(changed: (window: MessageWindow) => MessageWindow): void {
     const excerpt = this.excerpt.window.peek();
     this.window.value = changed(this.window.peek());
     if (excerpt) this.excerpt.window.value = changed(excerpt);
   }
 
-  private get loaded(): readonly Message[] {
+  get #loaded(): readonly Message[] {
     return [...(this.excerpt.window.peek()?.all ?? []), ...this.window.peek().all];
   }
 
   // ---- What the view shows ----
 
-  private buildShownMessages(): readonly ShownMessage[] {
+  #buildShownMessages(): readonly ShownMessage[] {
     const window = this.excerpt.window.value ?? this.window.value;
     const shown = window.shown.map((message) => this.shown.ofMessage(message));
     if (this.hasNewer.value) return shown;
@@ -571,30 +572,30 @@ export class ConversationTimeline implements Timeline {
       window.all.slice(-kMaxShownMessages).map((message) => this.shown.keyOf(message)),
     );
     const waiting = this.context.outbox.entries.value
-      .filter((entry) => this.belongsHere(entry) && !committed.has(entry.key))
+      .filter((entry) => this.#belongsHere(entry) && !committed.has(entry.key))
       .map((entry) => this.shown.ofEntry(entry));
     return [...shown, ...waiting].slice(-kMaxShownMessages);
   }
 
   // If marking as read is off, only messages that arrived after opening count as unseen.
-  private isUnseen(message: Message): boolean {
+  #isUnseen(message: Message): boolean {
     const isNew = this.context.readMarks.isEnabled.value || message.id > (this.openedAt ?? kMaxPosition);
     return isNew && this.shown.isUnread(message) && !this.seenHere.value.has(message.id);
   }
 
-  private countUnseen(): UnseenMessages {
+  #countUnseen(): UnseenMessages {
     const { all, first, last } = this.window.value;
     const count = (messages: readonly Message[]): number =>
-      messages.filter((message) => this.isUnseen(message)).length;
+      messages.filter((message) => this.#isUnseen(message)).length;
     if (this.excerpt.window.value) return { above: 0, shown: new Set(), below: count(all) };
     const shown = all
       .slice(first, last)
-      .filter((message) => this.isUnseen(message))
+      .filter((message) => this.#isUnseen(message))
       .map((message) => this.shown.keyOf(message));
     return { above: count(all.slice(0, first)), shown: new Set(shown), below: count(all.slice(last)) };
   }
 
-  private belongsHere(entry: OutboxEntry): boolean {
+  #belongsHere(entry: OutboxEntry): boolean {
     if (entry.roomId !== undefined) return entry.roomId === this.roomId?.toString();
     const id = this.peerId.value;
     return entry.recipientId === undefined || id === undefined
@@ -635,7 +636,7 @@ export class ConversationTimeline implements Timeline {
     // All batches must use this session, even if another account logs in meanwhile.
     const { token } = this.context.caller;
     for (const key of keys) await this.context.outbox.discard(key);
-    const ids = this.loaded
+    const ids = this.#loaded
       .filter((message) => wanted.has(this.shown.keyOf(message)))
       .map((message) => message.id);
     for (let at = 0; at < ids.length; at += kMaxIds) {
@@ -654,7 +655,7 @@ export class ConversationTimeline implements Timeline {
           return toFailure(error);
         }
       }
-      this.drop(messageIds);
+      this.#drop(messageIds);
     }
     return done;
   }
@@ -664,7 +665,7 @@ export class ConversationTimeline implements Timeline {
     // all earlier unread messages as read.
     if (this.roomId !== undefined && this.openedAt === undefined) return;
     const wanted = new Set(ids);
-    const unread = this.loaded
+    const unread = this.#loaded
       .filter((message) => wanted.has(message.id) && this.shown.isUnread(message))
       .map((message) => message.id);
     if (unread.some((id) => !this.seenHere.peek().has(id)))
@@ -679,19 +680,19 @@ export class ConversationTimeline implements Timeline {
     const isAbove =
       this.roomId === undefined &&
       this.olderToken !== '' &&
-      this.mayBeUnreadAbove(all, this.unreadCount - this.countUnread(all));
-    const above = isAbove ? this.unreadAbove() : undefined;
-    this.markSeen(all.filter((message) => this.isUnseen(message)).map((message) => message.id));
+      this.#mayBeUnreadAbove(all, this.#unreadCount - this.#countUnread(all));
+    const above = isAbove ? this.#unreadAbove() : undefined;
+    this.markSeen(all.filter((message) => this.#isUnseen(message)).map((message) => message.id));
     if (above) void this.context.readMarks.addAll(above);
   }
 
-  private countUnread(messages: readonly Message[]): number {
+  #countUnread(messages: readonly Message[]): number {
     return messages.filter((message) => this.shown.isUnread(message)).length;
   }
 
   // Whether there may be unread messages before `messages`. `left` is the number of unread messages that are
   // not yet accounted for.
-  private mayBeUnreadAbove(messages: readonly Message[], left: number): boolean {
+  #mayBeUnreadAbove(messages: readonly Message[], left: number): boolean {
     const oldestReceived = messages.find((message) => message.senderId !== this.context.account);
     return (
       this.context.readMarks.isEnabled.peek() &&
@@ -701,15 +702,15 @@ export class ConversationTimeline implements Timeline {
 
   // Returns a function that fetches the ids of the unread messages before the loaded ones, one page per call.
   // It returns undefined when there are no more.
-  private unreadAbove(): () => Promise<readonly bigint[] | undefined> {
+  #unreadAbove(): () => Promise<readonly bigint[] | undefined> {
     let token = this.olderToken;
-    let left = this.unreadCount - this.countUnread(this.window.peek().all);
+    let left = this.#unreadCount - this.#countUnread(this.window.peek().all);
     return async () => {
       if (token === '') return undefined;
-      const response = await this.page(token, kMaxPageSize);
+      const response = await this.#page(token, kMaxPageSize);
       const messages = response.messages.reverse();
-      left -= this.countUnread(messages);
-      token = this.mayBeUnreadAbove(messages, left) ? response.nextPageToken : '';
+      left -= this.#countUnread(messages);
+      token = this.#mayBeUnreadAbove(messages, left) ? response.nextPageToken : '';
       return messages.filter((message) => this.shown.isUnread(message)).map((message) => message.id);
     };
   }

@@ -77,32 +77,32 @@ export class Outbox {
   private shownLoad = 0;
 
   constructor(private readonly context: OutboxContext) {
-    this.uploads = new UploadScheduler(context, () => this.changed());
+    this.uploads = new UploadScheduler(context, () => this.#changed());
     context.tabs.listen((message) => {
       if (message.kind !== 'outbox') return;
       if (message.begun) this.keys.set(message.begun.requestId, message.begun.key);
-      void this.reload();
+      void this.#reload();
     });
     context.tabs.onWake(() => {
-      void this.reload();
+      void this.#reload();
     });
     this.stops = [
       // Reload on becoming the leader. The previous leader may have been suspended before it announced a
       // change.
       effect(() => {
-        if (context.tabs.isLeader.value) void this.reload();
+        if (context.tabs.isLeader.value) void this.#reload();
       }),
       effect(() => {
-        if (this.entries.value.some((entry) => this.maySend(entry))) void this.sendAll();
+        if (this.entries.value.some((entry) => this.#maySend(entry))) void this.#sendAll();
       }),
       effect(() => {
-        this.uploads.schedule(this.entries.value.filter((entry) => this.maySend(entry)));
+        this.uploads.schedule(this.entries.value.filter((entry) => this.#maySend(entry)));
       }),
       // While the store is failing, reload periodically. Each reload triggers the effects above.
       effect(() => {
         const timer = context.store.isFailing.value
           ? setInterval(() => {
-              void this.reload();
+              void this.#reload();
             }, kRetryStore_ms)
           : undefined;
         return () => {
@@ -113,7 +113,7 @@ export class Outbox {
   }
 
   async start(): Promise<void> {
-    await this.reload();
+    await this.#reload();
   }
 
   close(): void {
@@ -138,7 +138,7 @@ export class Outbox {
       { key, account, recipient, ...id, ...extras, ...files, body, state: 'queued' },
       attachments,
     );
-    await this.changed();
+    await this.#changed();
     this.adding -= 1;
   }
 
@@ -147,11 +147,11 @@ export class Outbox {
   }
 
   async retry(key: string): Promise<void> {
-    await this.change(key, (entry) => applyStep('retry', entry));
+    await this.#change(key, (entry) => applyStep('retry', entry));
   }
 
   async discard(key: string): Promise<void> {
-    const { before, after } = (await this.change(key, (entry) => applyStep('discard', entry))) ?? {};
+    const { before, after } = (await this.#change(key, (entry) => applyStep('discard', entry))) ?? {};
     // An entry that cannot be retried may have been sent after all, and its message would then need the
     // files.
     if (after || before?.canRetry === false) return;
@@ -161,34 +161,34 @@ export class Outbox {
   // Removes the entry whose message has arrived as an event. It is committed even if the response was lost.
   async settle(requestId: string): Promise<void> {
     const entry = this.entries.value.find((each) => each.requestId === requestId);
-    if (entry) await this.change(entry.key, () => undefined);
+    if (entry) await this.#change(entry.key, () => undefined);
   }
 
-  private async change(
+  async #change(
     key: string,
     change: (entry: OutboxEntry) => OutboxEntry | undefined,
   ): Promise<Change | undefined> {
     const entry = this.entries.value.find((each) => each.key === key);
     if (!entry) return undefined;
     const result = await this.context.store.update(entry.sequence, change).catch(ignoreDatabaseError);
-    await this.changed();
+    await this.#changed();
     return result;
   }
 
-  private async changed(sent?: Message): Promise<void> {
+  async #changed(sent?: Message): Promise<void> {
     this.context.tabs.post({ kind: 'outbox', ...(sent ? { sent: toBinary(MessageSchema, sent) } : {}) });
-    await this.reload();
+    await this.#reload();
   }
 
-  private async announceAttempt({ key, requestId }: OutboxEntry): Promise<void> {
+  async #announceAttempt({ key, requestId }: OutboxEntry): Promise<void> {
     if (requestId !== undefined) {
       this.keys.set(requestId, key);
       this.context.tabs.post({ kind: 'outbox', begun: { key, requestId } });
     }
-    await this.reload();
+    await this.#reload();
   }
 
-  private async reload(): Promise<void> {
+  async #reload(): Promise<void> {
     const load = ++this.loads;
     const entries = await this.context.store.list(this.context.account);
     if (load < this.shownLoad || this.lifetime.signal.aborted) return;
@@ -201,7 +201,7 @@ export class Outbox {
     this.entries.value = entries;
   }
 
-  private maySend(entry: OutboxEntry): boolean {
+  #maySend(entry: OutboxEntry): boolean {
     return (
       !this.lifetime.signal.aborted &&
       this.context.mayTry.value &&
@@ -209,20 +209,20 @@ export class Outbox {
     );
   }
 
-  private async sendAll(): Promise<void> {
+  async #sendAll(): Promise<void> {
     if (this.isSending) return;
     this.isSending = true;
     // A saved entry cannot be sent while the database fails, because its request id must be saved first.
     // Entries in memory may then overtake it.
     let isDatabaseUsable = true;
     const isNext = (entry: OutboxEntry): boolean =>
-      this.maySend(entry) && isSendable(entry) && (isDatabaseUsable || isInMemory(entry));
+      this.#maySend(entry) && isSendable(entry) && (isDatabaseUsable || isInMemory(entry));
     try {
       for (;;) {
         // Read the store again, because another tab may have added or discarded entries.
         const entries = await this.context.store.list(this.context.account);
         const next = entries.find(isNext);
-        const isSettled = next ? await this.send(next).catch(ignoreDatabaseError) : false;
+        const isSettled = next ? await this.#send(next).catch(ignoreDatabaseError) : false;
         if (isSettled === false) break;
         if (isSettled === undefined) isDatabaseUsable = false;
       }
@@ -232,47 +232,47 @@ export class Outbox {
     // More entries may have become sendable while the loop was finishing.
     if (this.entries.peek().some(isNext)) {
       await pause(kFirstPause_ms, this.lifetime.signal);
-      void this.sendAll();
+      void this.#sendAll();
     }
   }
 
   // Sends one entry, and retries until its outcome is known. Returns false if sending must stop for now.
-  private async send(entry: OutboxEntry): Promise<boolean> {
+  async #send(entry: OutboxEntry): Promise<boolean> {
     const progress = new WriteProgress();
     const tried = new Set<string>();
     const ownIds = new Set<string>(); // The request ids with which this call has started sending.
     let current: OutboxEntry | undefined;
     for (let attemptCount = 0; ; ++attemptCount) {
-      current = await this.claim(entry, ownIds, progress);
+      current = await this.#claim(entry, ownIds, progress);
       if (!current) return true;
-      if (!this.maySend(current)) break;
-      const attempt = await this.attempt(current, attemptCount, tried);
+      if (!this.#maySend(current)) break;
+      const attempt = await this.#attempt(current, attemptCount, tried);
       if (attempt === 'committed') return true;
       if (this.lifetime.signal.aborted) return false;
-      const next = progress.onError(attempt, this.isAcceptedSoon(current, attempt));
+      const next = progress.onError(attempt, this.#isAcceptedSoon(current, attempt));
       if (attempt.info?.reason === 'NO_LEADER') this.context.onNoLeader();
       if (isSessionEnd(attempt)) break;
       if (next === 'stop') {
-        if (attempt.info?.reason === 'FILE_NOT_FOUND' && isFinal(attempt)) await this.uploadAgain(current);
-        else await this.fail(current, attempt, progress.isUnknown);
+        if (attempt.info?.reason === 'FILE_NOT_FOUND' && isFinal(attempt)) await this.#uploadAgain(current);
+        else await this.#fail(current, attempt, progress.isUnknown);
         return true;
       }
       if (next === 'again_with_new_id') {
-        if (await this.changeId(current, ownIds, attempt)) continue;
+        if (await this.#changeId(current, ownIds, attempt)) continue;
         progress.onIdKept();
       }
-      if (progress.isUnknown && current.state !== 'asking') await this.saveStep(current, 'lose');
-      await this.backOff(attemptCount, attempt, current);
+      if (progress.isUnknown && current.state !== 'asking') await this.#saveStep(current, 'lose');
+      await this.#backOff(attemptCount, attempt, current);
     }
     // No attempt can have taken effect, and none is possible now, so put the entry back in the queue.
-    if (!progress.isUnknown) await this.saveStep(current, 'give_back');
+    if (!progress.isUnknown) await this.#saveStep(current, 'give_back');
     return false;
   }
 
   // Marks the entry as being sent, and returns its stored version. This runs right before each attempt,
   // because another tab may have started sending the entry or changed its request id. Returns undefined if
   // the entry is gone or no longer sendable.
-  private async claim(
+  async #claim(
     entry: OutboxEntry,
     ownIds: Set<string>,
     progress: WriteProgress,
@@ -290,50 +290,52 @@ export class Outbox {
       if (before && isStartedElsewhere(before, ownIds)) progress.isUnknown = true;
       if (after && after === before && isSendable(after)) return after;
       if (!after || !isSendable(after)) {
-        await this.changed();
+        await this.#changed();
         return undefined;
       }
       ownIds.add(after.requestId ?? '');
-      await this.announceAttempt(after);
+      await this.#announceAttempt(after);
     }
   }
 
   // Whether the request id was refused as too far ahead, but will be valid soon. Another tab's attempt, or an
   // attempt whose response was lost, could then still be accepted with that id.
-  private isAcceptedSoon(entry: OutboxEntry, error: AttemptError): boolean {
-    return error.info?.reason === 'REQUEST_ID_AHEAD' && this.timeUntilAccepted_ms(entry) < kInFlightWindow_ms;
+  #isAcceptedSoon(entry: OutboxEntry, error: AttemptError): boolean {
+    return (
+      error.info?.reason === 'REQUEST_ID_AHEAD' && this.#timeUntilAccepted_ms(entry) < kInFlightWindow_ms
+    );
   }
 
-  private timeUntilAccepted_ms(entry: OutboxEntry): number {
+  #timeUntilAccepted_ms(entry: OutboxEntry): number {
     return this.context.caller.requestIds.timeUntilAccepted_ms(entry.requestId ?? '');
   }
 
   // Replaces a request id that was created with a wrong clock. Returns false if the entry must keep its id.
   // If another tab has already replaced the id, that tab's id is used.
-  private async changeId(entry: OutboxEntry, ownIds: Set<string>, error: AttemptError): Promise<boolean> {
+  async #changeId(entry: OutboxEntry, ownIds: Set<string>, error: AttemptError): Promise<boolean> {
     const requestId = this.context.caller.requestIds.make();
     ownIds.add(requestId);
     const { after } = await this.context.store.update(entry.sequence, (stored) => {
       if (stored.requestId !== entry.requestId) return stored;
       // Check again with the current time, because this tab may have been frozen since the response.
-      if (stored.state !== 'sending' && this.isAcceptedSoon(entry, error)) return stored;
+      if (stored.state !== 'sending' && this.#isAcceptedSoon(entry, error)) return stored;
       const renewed = applyStep('renew', stored);
       return renewed && { ...renewed, requestId };
     });
-    if (after) await this.announceAttempt(after);
-    else await this.changed();
+    if (after) await this.#announceAttempt(after);
+    else await this.#changed();
     return after?.requestId !== entry.requestId;
   }
 
   // Applies `step`, unless another tab has replaced the request id and so has newer information.
-  private async saveStep(entry: OutboxEntry, step: 'lose' | 'give_back'): Promise<void> {
+  async #saveStep(entry: OutboxEntry, step: 'lose' | 'give_back'): Promise<void> {
     await this.context.store.update(entry.sequence, (stored) =>
       stored.requestId === entry.requestId ? applyStep(step, stored) : stored,
     );
-    await this.changed();
+    await this.#changed();
   }
 
-  private async attempt(
+  async #attempt(
     entry: OutboxEntry,
     attemptCount: number,
     tried: Set<string>,
@@ -364,23 +366,23 @@ export class Outbox {
     const { message } = attempt.value;
     if (message) this.context.onCommitted(message);
     await this.context.store.update(entry.sequence, () => undefined);
-    await this.changed(message);
+    await this.#changed(message);
     return 'committed';
   }
 
   // Called when a file expired while its message was waiting. The refusal is final for this request id, so
   // sending with a new id cannot duplicate the message.
-  private async uploadAgain(entry: OutboxEntry): Promise<void> {
+  async #uploadAgain(entry: OutboxEntry): Promise<void> {
     await this.context.store.update(entry.sequence, (stored) => {
       const { requestId, files = [], ...rest } = stored;
       return requestId === entry.requestId
         ? { ...rest, state: 'queued', files: files.map((file) => ({ ...file, isWritten: false })) }
         : stored;
     });
-    await this.changed();
+    await this.#changed();
   }
 
-  private async fail(entry: OutboxEntry, error: AttemptError, isUnknown: boolean): Promise<void> {
+  async #fail(entry: OutboxEntry, error: AttemptError, isUnknown: boolean): Promise<void> {
     const reasonText = errorMessage({ reason: error.info?.reason ?? 'UNAVAILABLE', message: error.message });
     const failure = isUnknown ? "Couldn't confirm whether this message was sent." : reasonText;
     // If the result is final or the cluster has forgotten the id, a retry with this id would fail in the same
@@ -390,14 +392,14 @@ export class Outbox {
       const failed = stored.requestId === entry.requestId ? applyStep('fail', stored) : undefined;
       return failed ? { ...failed, failure, canRetry } : stored;
     });
-    await this.changed();
+    await this.#changed();
   }
 
-  private async backOff(attemptCount: number, error: AttemptError, entry: OutboxEntry): Promise<void> {
+  async #backOff(attemptCount: number, error: AttemptError, entry: OutboxEntry): Promise<void> {
     const rounds = Math.floor((attemptCount + 1) / this.context.caller.nodes.count);
     const maxPause_ms =
       error.info || rounds > 0 ? Math.min(kFirstPause_ms * 2 ** Math.min(attemptCount, 8), kMaxPause_ms) : 0;
-    const timeUntilAccepted_ms = this.isAcceptedSoon(entry, error) ? this.timeUntilAccepted_ms(entry) : 0;
+    const timeUntilAccepted_ms = this.#isAcceptedSoon(entry, error) ? this.#timeUntilAccepted_ms(entry) : 0;
     const pause_ms = Math.max(
       maxPause_ms * (0.5 + Math.random() / 2),
       error.info?.retryAfterMs ?? 0,

@@ -33,7 +33,7 @@ export class UploadScheduler {
   ) {
     this.uploader = new ChunkUploader(context.caller);
     context.tabs.listen((message) => {
-      if (message.kind === 'upload') this.setProgress(message.key, message.sentBytes);
+      if (message.kind === 'upload') this.#setProgress(message.key, message.sentBytes);
     });
   }
 
@@ -43,24 +43,24 @@ export class UploadScheduler {
       .filter(awaitsFiles)
       .filter((entry, _at, all) => entry === all.find(({ recipient }) => recipient === entry.recipient));
     for (const [key, stop] of this.running) if (!due.some((entry) => entry.key === key)) stop.abort();
-    for (const entry of due) if (!this.running.has(entry.key)) void this.run(entry);
+    for (const entry of due) if (!this.running.has(entry.key)) void this.#run(entry);
   }
 
-  private async run(entry: OutboxEntry): Promise<void> {
+  async #run(entry: OutboxEntry): Promise<void> {
     const stop = new AbortController();
     this.running.set(entry.key, stop);
     try {
-      await this.uploadAll(entry, stop.signal);
+      await this.#uploadAll(entry, stop.signal);
     } catch (error) {
       if (stop.signal.aborted || error instanceof DatabaseError || isTemporary(error))
         await pause(kRetryDelay_ms, stop.signal);
-      else await this.fail(entry, error).catch(ignoreDatabaseError);
+      else await this.#fail(entry, error).catch(ignoreDatabaseError);
     }
     this.running.delete(entry.key);
     await this.onChanged(); // Restarts the upload if it is unfinished.
   }
 
-  private async uploadAll({ key, sequence, files = [] }: OutboxEntry, signal: AbortSignal): Promise<void> {
+  async #uploadAll({ key, sequence, files = [] }: OutboxEntry, signal: AbortSignal): Promise<void> {
     const { store, caller, tabs } = this.context;
     const attachments = await store.attachments(key);
     if (attachments.length !== files.length) throw new Error('the attachments are lost');
@@ -87,14 +87,14 @@ export class UploadScheduler {
             return;
           reported_ms = Date.now();
           const sentBytes = totalBytes(files.slice(0, index)) + bytes;
-          this.setProgress(key, sentBytes);
+          this.#setProgress(key, sentBytes);
           tabs.post({ kind: 'upload', key, sentBytes });
         },
       });
     }
   }
 
-  private async fail({ sequence }: OutboxEntry, error: unknown): Promise<void> {
+  async #fail({ sequence }: OutboxEntry, error: unknown): Promise<void> {
     const failure =
       error instanceof CallError
         ? errorMessage(error)
@@ -104,7 +104,7 @@ export class UploadScheduler {
     );
   }
 
-  private setProgress(key: string, sentBytes: number): void {
+  #setProgress(key: string, sentBytes: number): void {
     this.sentBytes.value = new Map(this.sentBytes.peek()).set(key, sentBytes);
   }
 }

@@ -61,7 +61,7 @@ export class RoomList {
   readonly changes = signal(0);
   readonly rows = computed(() =>
     [...this.memberships.value.values()]
-      .map((each) => this.buildRow(each))
+      .map((each) => this.#buildRow(each))
       .sort((a, b) => a.peer.localeCompare(b.peer)),
   );
   readonly total = computed(() =>
@@ -92,7 +92,7 @@ export class RoomList {
 
   membership(id: bigint): api.Seat | undefined {
     const current = this.memberships.value.get(id);
-    return current && this.withLocalReadPosition(current);
+    return current && this.#withLocalReadPosition(current);
   }
 
   async load(): Promise<LoadResult> {
@@ -136,7 +136,7 @@ export class RoomList {
     return needsReload;
   }
 
-  private withLocalReadPosition(current: RoomMembership): api.Seat {
+  #withLocalReadPosition(current: RoomMembership): api.Seat {
     const readUpTo = this.context.localReadPositions().get(current.room.id) ?? 0n;
     return (
       readUpTo > current.seat.readUpTo
@@ -145,9 +145,9 @@ export class RoomList {
     ).seat;
   }
 
-  private buildRow(current: RoomMembership): ConversationRow {
+  #buildRow(current: RoomMembership): ConversationRow {
     const { room } = current;
-    const seat = this.withLocalReadPosition(current);
+    const seat = this.#withLocalReadPosition(current);
     const last = seat.lastMessage;
     const waiting = this.context.entries().filter((entry) => entry.roomId === room.id.toString());
     const lastAt = dateOf(last?.sentAt);

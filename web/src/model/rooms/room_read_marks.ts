@@ -22,21 +22,21 @@ export class RoomReadMarks {
   ) {}
 
   add(roomId: bigint, upTo: bigint): void {
-    if (upTo <= this.upTo(roomId)) return;
+    if (upTo <= this.#upTo(roomId)) return;
     this.seen.value = new Map(this.seen.peek()).set(roomId, upTo);
-    if (!this.pendingRooms.has(roomId)) void this.sendMarks(roomId);
+    if (!this.pendingRooms.has(roomId)) void this.#sendMarks(roomId);
   }
 
-  private upTo(roomId: bigint): bigint {
+  #upTo(roomId: bigint): bigint {
     return this.seen.peek().get(roomId) ?? 0n;
   }
 
-  private async sendMarks(roomId: bigint): Promise<void> {
+  async #sendMarks(roomId: bigint): Promise<void> {
     this.pendingRooms.add(roomId);
     await pause(kBatchDelay_ms, this.lifetime);
     let sentUpTo = 0n;
-    while (sentUpTo < this.upTo(roomId) && !this.lifetime.aborted) {
-      const upTo = this.upTo(roomId);
+    while (sentUpTo < this.#upTo(roomId) && !this.lifetime.aborted) {
+      const upTo = this.#upTo(roomId);
       if (this.mayWrite.peek()) {
         const outcome = await toEmptyOutcome(
           this.caller.write(RoomService.method.markRoomRead, (requestId) => ({ roomId, upTo, requestId }), {

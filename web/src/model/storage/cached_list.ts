@@ -32,17 +32,17 @@ export class CachedList<D extends DescMessage> {
   }
 
   changed(): void {
-    if (!this.isClosed) this.timer ??= setTimeout(() => this.write(), kCacheDelay_ms);
+    if (!this.isClosed) this.timer ??= setTimeout(() => this.#write(), kCacheDelay_ms);
   }
 
   // Flushes a pending write and ignores later changes, so that a response that arrives after logout is not
   // cached.
   close(): void {
-    if (this.timer !== undefined) this.write();
+    if (this.timer !== undefined) this.#write();
     this.isClosed = true;
   }
 
-  private write(): void {
+  #write(): void {
     clearTimeout(this.timer);
     this.timer = undefined;
     this.store

@@ -31,7 +31,7 @@ export class Database {
     body: (transaction: IDBTransaction) => () => T,
   ): Promise<T> {
     const attempt = async (): Promise<T> => {
-      const connection = (this.connection ??= this.connect());
+      const connection = (this.connection ??= this.#connect());
       const database = await connection;
       const ended = new AbortController();
       try {
@@ -66,7 +66,7 @@ export class Database {
   }
 
   // If opening times out, later operations fail immediately until the browser completes the request.
-  private connect(): Promise<IDBDatabase> {
+  #connect(): Promise<IDBDatabase> {
     const opened = new Promise<IDBDatabase>((resolve, reject) => {
       const opening = this.open();
       opening.onupgradeneeded = () => {

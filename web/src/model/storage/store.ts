@@ -118,7 +118,7 @@ class DatabaseStore {
 
   async attachments(key: string): Promise<readonly Attachment[]> {
     return (
-      (await this.run<Attachment[] | undefined>('kept', 'readonly', (store) =>
+      (await this.#run<Attachment[] | undefined>('kept', 'readonly', (store) =>
         store.get(attachmentsKey(key)),
       )) ?? []
     );
@@ -127,7 +127,7 @@ class DatabaseStore {
   async list(account: string): Promise<OutboxEntry[]> {
     // No other account id falls in this range, because + sorts before the digits.
     const both = IDBKeyRange.bound(account, accountKeyForFiles(account));
-    const entries = await this.run<OutboxEntry[]>('outbox', 'readonly', (store) =>
+    const entries = await this.#run<OutboxEntry[]>('outbox', 'readonly', (store) =>
       store.index('account').getAll(both),
     );
     return entries.sort((a, b) => a.sequence - b.sequence);
@@ -152,23 +152,19 @@ class DatabaseStore {
   }
 
   async putCached(name: string, bytes: Uint8Array): Promise<void> {
-    await this.run('kept', 'readwrite', (store) => store.put(bytes, name));
+    await this.#run('kept', 'readwrite', (store) => store.put(bytes, name));
   }
 
   getCached(name: string): Promise<Uint8Array | undefined> {
-    return this.run<Uint8Array | undefined>('kept', 'readonly', (store) => store.get(name));
+    return this.#run<Uint8Array | undefined>('kept', 'readonly', (store) => store.get(name));
   }
 
   async clearCache(account: string): Promise<void> {
     const range = IDBKeyRange.bound(`${account}.`, `${account}/`);
-    await this.run('kept', 'readwrite', (store) => store.delete(range));
+    await this.#run('kept', 'readwrite', (store) => store.delete(range));
   }
 
-  private run<T>(
-    name: string,
-    mode: IDBTransactionMode,
-    act: (store: IDBObjectStore) => IDBRequest,
-  ): Promise<T> {
+  #run<T>(name: string, mode: IDBTransactionMode, act: (store: IDBObjectStore) => IDBRequest): Promise<T> {
     return this.database.transact([name], mode, (transaction) => {
       const request = act(transaction.objectStore(name));
       return () => request.result as T;

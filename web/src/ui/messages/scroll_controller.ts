@@ -73,7 +73,7 @@ export class ScrollController {
     }
     const edge = scroller.getBoundingClientRect().top;
     const moved = scrollCorrection(this.anchors_, (key) => {
-      const element = this.element_(key);
+      const element = this.#element(key);
       return element === null ? undefined : element.getBoundingClientRect().top - edge;
     });
     if (moved !== 0) scroller.scrollTop += moved;
@@ -96,7 +96,7 @@ export class ScrollController {
     this.measure();
   }
 
-  private element_(key: string): HTMLElement | null {
+  #element(key: string): HTMLElement | null {
     return this.scroller_?.querySelector<HTMLElement>(`[data-key="${CSS.escape(key)}"]`) ?? null;
   }
 }

@@ -16,7 +16,7 @@ export class SeenWatcher {
   ) {
     this.observer_ = new IntersectionObserver(
       (entries) => {
-        this.onIntersection_(entries);
+        this.#onIntersection(entries);
       },
       { root: root_, threshold: kSteps },
     );
@@ -46,7 +46,7 @@ export class SeenWatcher {
     window.removeEventListener('focus', this.flush_);
   }
 
-  private onIntersection_(entries: readonly IntersectionObserverEntry[]): void {
+  #onIntersection(entries: readonly IntersectionObserverEntry[]): void {
     for (const entry of entries) {
       const id = this.ids_.get(entry.target);
       if (id === undefined) continue;
