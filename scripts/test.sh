@@ -6,7 +6,7 @@
 
 # The process suites and the browser tests that plain `./dev test` runs. --all adds the others.
 core_suites=(main_suite persistence_suite fault_tolerance_suite)
-core_browser_spec='talking\.spec\.ts'
+core_browser_spec='direct_messages\.spec\.ts'
 
 # The process suites that --all repeats under AddressSanitizer, chosen because they send the most varied input.
 # `./dev soak asan` runs all suites that way.

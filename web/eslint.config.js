@@ -1,36 +1,102 @@
 import js from '@eslint/js';
 import ts from 'typescript-eslint';
 
-// Imports go down only: ui -> model -> api. What a layer may not name is written here.
+import imports from './tools/import_rules.mjs';
+
+// All folders of src/, lowest first. web/src/README.md describes them.
+const folderOrder = [
+  'gen/parley/v1',
+  'api',
+  'model/contract',
+  'model/common',
+  'model/storage',
+  'model/browser',
+  'model/connection',
+  'model/files',
+  'model/outbox',
+  'model/accounts',
+  'model/conversations',
+  'model/rooms',
+  'model/messages',
+  'model',
+  'ui/text',
+  'ui/state',
+  'ui/controls',
+  'ui/files',
+  'ui/account',
+  'ui/admin',
+  'ui/cluster',
+  'ui/search',
+  'ui/rooms',
+  'ui/messages',
+  'ui/composer',
+  'ui',
+  '.',
+];
+
+// Imports may only point down: ui -> model -> api. `layer` lists the modules that a layer must not import.
 const layer = (files, forbidden) => ({
   files,
-  rules: { 'no-restricted-imports': ['error', { patterns: [{ group: forbidden, message: 'imports go down only: ui, model, api' }] }] },
+  rules: {
+    'no-restricted-imports': [
+      'error',
+      { patterns: [{ group: forbidden, message: 'Imports may only point down: ui, model, api.' }] },
+    ],
+  },
 });
-const globals = (names) => names.map((name) => ({ name, message: 'belongs to src/api or src/model' }));
+const globals = (names) =>
+  names.map((name) => ({ name, message: 'Only src/api and src/model may use the network and storage.' }));
 
 export default ts.config(
   { ignores: ['src/gen', 'node_modules'] },
   js.configs.recommended,
   ...ts.configs.strictTypeChecked,
   {
-    languageOptions: { parserOptions: { projectService: { allowDefaultProject: ['eslint.config.js', 'tools/*.mjs'] } } },
+    languageOptions: {
+      parserOptions: { projectService: { allowDefaultProject: ['eslint.config.js', 'tools/*.mjs'] } },
+    },
     rules: {
       'max-lines': ['error', 800],
+      // Allows `onClick={() => close()}`, which would otherwise take three lines.
+      '@typescript-eslint/no-confusing-void-expression': ['error', { ignoreArrowShorthand: true }],
       'max-lines-per-function': ['error', { max: 70, skipBlankLines: false }],
       '@typescript-eslint/restrict-template-expressions': ['error', { allowNumber: true }],
-      '@typescript-eslint/switch-exhaustiveness-check': ['error', { considerDefaultExhaustiveForUnions: true }],
-      // It does not see what another turn of the event loop changes: an abort, a counter.
+      '@typescript-eslint/switch-exhaustiveness-check': [
+        'error',
+        { considerDefaultExhaustiveForUnions: true },
+      ],
+      // This rule cannot see changes that happen during an await, such as an abort or an incremented counter.
       '@typescript-eslint/no-unnecessary-condition': 'off',
       '@typescript-eslint/no-unused-vars': ['error', { varsIgnorePattern: '^_', argsIgnorePattern: '^_' }],
     },
+  },
+  {
+    files: ['src/**/*.{ts,tsx}'],
+    plugins: { imports },
+    rules: { 'imports/no-cycle': 'error', 'imports/folder-order': ['error', folderOrder] },
   },
   layer(['src/api/**'], ['**/model/**', '**/ui/**', 'preact', 'preact/*', '@preact/*']),
   layer(['src/model/**'], ['**/ui/**', 'preact', 'preact/*']),
   layer(['src/ui/**'], ['**/api/**', '**/gen/**', '@connectrpc/*', '@bufbuild/*']),
   {
     files: ['src/ui/**'],
-    rules: { 'no-restricted-globals': ['error', ...globals(['fetch', 'localStorage', 'sessionStorage', 'indexedDB', 'BroadcastChannel'])] },
+    rules: {
+      'no-restricted-globals': [
+        'error',
+        ...globals(['fetch', 'localStorage', 'sessionStorage', 'indexedDB', 'BroadcastChannel']),
+      ],
+    },
   },
-  { files: ['test/**', 'e2e/**', 'e2e-node/**'], rules: { 'max-lines-per-function': 'off', '@typescript-eslint/no-non-null-assertion': 'off' } },
-  { files: ['eslint.config.js', 'tools/*.mjs'], ...ts.configs.disableTypeChecked, languageOptions: { ...ts.configs.disableTypeChecked.languageOptions, globals: { process: 'readonly', console: 'readonly', URL: 'readonly' } } },
+  {
+    files: ['test/**', 'e2e/**', 'e2e-node/**'],
+    rules: { 'max-lines-per-function': 'off', '@typescript-eslint/no-non-null-assertion': 'off' },
+  },
+  {
+    files: ['eslint.config.js', 'tools/*.mjs'],
+    ...ts.configs.disableTypeChecked,
+    languageOptions: {
+      ...ts.configs.disableTypeChecked.languageOptions,
+      globals: { process: 'readonly', console: 'readonly', URL: 'readonly' },
+    },
+  },
 );

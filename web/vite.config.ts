@@ -1,36 +1,62 @@
-// How the page is built: everything in files of its own (the page's content security policy allows nothing inline),
-// named by their content's hash; only index.html, sw.js and what lies in public/ keep their names.
+// Builds the web app. Nothing is inlined, because its content security policy forbids that. File names
+// contain a content hash, except for index.html, sw.js and the files in public/.
 import { readdirSync } from 'node:fs';
 
 import { defineConfig, type Plugin } from 'vite';
 
-// The service worker keeps exactly the files of its own build: their names are written into it, so that it changes
-// when any of them does.
+// Writes the names of the built files into the service worker. So the worker caches exactly its own build,
+// and changes whenever any file does.
 function listFilesInServiceWorker(): Plugin {
   return {
     name: 'list-files-in-service-worker',
     apply: 'build',
-    enforce: 'post', // when the style sheet has its name
+    enforce: 'post', // Runs after the style sheet has been given its name.
     generateBundle(_options, bundle) {
       const worker = bundle['sw.js'];
       if (worker?.type !== 'chunk') throw new Error('the build made no sw.js');
-      const files = Object.keys(bundle).filter((name) => name.startsWith('assets/')).concat(readdirSync('public'));
-      for (const kind of ['.js', '.css']) if (!files.some((name) => name.endsWith(kind))) throw new Error(`no ${kind} for sw.js`);
+      const files = Object.keys(bundle)
+        .filter((name) => name.startsWith('assets/'))
+        .concat(readdirSync('public'));
+      for (const kind of ['.js', '.css'])
+        if (!files.some((name) => name.endsWith(kind))) throw new Error(`no ${kind} for sw.js`);
       const listed = JSON.stringify(['', ...files.sort()]);
-      if (!worker.code.includes('__PAGE_FILES__')) throw new Error('sw.js has no place for its list of files');
+      if (!worker.code.includes('__PAGE_FILES__'))
+        throw new Error('sw.js has no place for its list of files');
       worker.code = worker.code.replace('__PAGE_FILES__', () => listed);
     },
   };
 }
 
-// The page speaks binary protobuf. Connect chooses the format at run time, so its JSON codec (6 KB with gzip) would be carried unused.
+// Removes protobuf's JSON codec (6 KB with gzip). The web app uses only binary protobuf, but Connect chooses
+// the format at run time, so tree shaking keeps the codec.
 function leaveOutProtobufJson(): Plugin {
   return {
     name: 'leave-out-protobuf-json',
     apply: 'build',
     transform(code, id) {
       if (!/@bufbuild\/protobuf\/dist\/esm\/(?:from|to)-json\.js$/u.test(id)) return null;
-      return (code.match(/^export function \w+/gmu) ?? []).map((head) => `${head}() { throw new Error('built without protobuf JSON'); }`).join('\n');
+      return (code.match(/^export function \w+/gmu) ?? [])
+        .map((head) => `${head}() { throw new Error('built without protobuf JSON'); }`)
+        .join('\n');
+    },
+  };
+}
+
+// Removes two more code paths that the libraries choose at run time and the web app never takes: protobuf's
+// fallback for engines without BigInt, which the app needs anyway, and Connect's support for GET requests.
+function leaveOutUnusedFallbacks(): Plugin {
+  const conditions = [
+    ['/@bufbuild/protobuf/dist/esm/proto-int64.js', 'if (ok) {', 'if (true) {'],
+    ['/@connectrpc/connect-web/dist/esm/connect-transport.js', 'if (useGet) {', 'if (false) {'],
+  ] as const;
+  return {
+    name: 'leave-out-unused-fallbacks',
+    apply: 'build',
+    transform(code, id) {
+      const [, condition, constant] = conditions.find(([file]) => id.endsWith(file)) ?? [];
+      if (condition === undefined || constant === undefined) return null;
+      if (!code.includes(condition)) throw new Error(`${id} no longer contains "${condition}"`);
+      return code.replace(condition, constant);
     },
   };
 }
@@ -41,25 +67,41 @@ function dropUnusedProtobufEnums(): Plugin {
   return {
     name: 'drop-unused-protobuf-enums',
     apply: 'build',
-    transform: (code, id) => (id.includes('/@bufbuild/protobuf/') ? code.replace(compiledEnum, 'export var $1 = /*@__PURE__*/ (function ($1) {\n$2return $1;\n})({});') : null),
+    transform: (code, id) =>
+      id.includes('/@bufbuild/protobuf/')
+        ? code.replace(compiledEnum, 'export var $1 = /*@__PURE__*/ (function ($1) {\n$2return $1;\n})({});')
+        : null,
   };
 }
 
-// Base64 hides from gzip how often the API's descriptor repeats its words. As plain bytes it weighs 3 KB less.
+// Embeds the API's descriptor as plain bytes instead of Base64, which hides its repeated words from gzip.
+// This saves 3 KB.
 function spellOutDescriptor(): Plugin {
   return {
     name: 'spell-out-descriptor',
     apply: 'build',
-    transform: (code, id) => (id.endsWith('/api_pb.ts') ? code.replace(/fileDesc\("([^"]+)"/u, (_call, base64: string) => `fileDesc(btoa(${JSON.stringify(atob(base64))})`) : null),
+    transform: (code, id) =>
+      id.endsWith('/api_pb.ts')
+        ? code.replace(
+            /fileDesc\("([^"]+)"/u,
+            (_call, base64: string) => `fileDesc(btoa(${JSON.stringify(atob(base64))})`,
+          )
+        : null,
   };
 }
 
-// `npm run dev` shows the page from its sources and passes calls on to this node.
+// `npm run dev` serves the web app from its sources, and forwards API calls to this node.
 const node = process.env['PARLEY_NODE'] ?? 'http://127.0.0.1:8080';
 
 export default defineConfig({
-  base: './', // a proxy may serve the page under a path
-  plugins: [listFilesInServiceWorker(), leaveOutProtobufJson(), dropUnusedProtobufEnums(), spellOutDescriptor()],
+  base: './', // A proxy may serve the web app under a path.
+  plugins: [
+    listFilesInServiceWorker(),
+    leaveOutProtobufJson(),
+    leaveOutUnusedFallbacks(),
+    dropUnusedProtobufEnums(),
+    spellOutDescriptor(),
+  ],
   esbuild: { jsx: 'automatic', jsxImportSource: 'preact' },
   server: { proxy: { '^/(parley\\.v1\\.|files/)': { target: node, changeOrigin: true } } },
   build: {
@@ -67,6 +109,8 @@ export default defineConfig({
     emptyOutDir: true,
     target: 'es2022',
     minify: 'terser',
+    // Vite's defaults run one pass and emit syntax for older browsers than `target` requires.
+    terserOptions: { ecma: 2020, safari10: false, compress: { passes: 3 } },
     assetsInlineLimit: 0,
     cssCodeSplit: false,
     modulePreload: false,

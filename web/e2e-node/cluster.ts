@@ -1,5 +1,6 @@
-// A cluster of real processes: parleyd of the release build (or PARLEYD names another) on free ports of this machine,
-// its data in a folder of its own that goes when it stops. Processes are ended by their ids, on any way out.
+// Runs a cluster of real parleyd processes on free local ports. It uses the release build, or the program
+// that PARLEYD names. The data is in a temporary folder that stop() deletes. The processes are killed when
+// the test process exits.
 import { spawn, type ChildProcess } from 'node:child_process';
 import { existsSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,9 +10,12 @@ import { fileURLToPath } from 'node:url';
 import { freePort } from './free_port';
 import { freeze } from './freeze';
 
-const program = process.env['PARLEYD'] ?? fileURLToPath(new URL('../../build/release/parleyd', import.meta.url));
+const program =
+  process.env['PARLEYD'] ?? fileURLToPath(new URL('../../build/release/parleyd', import.meta.url));
 const running = new Set<ChildProcess>();
-process.once('exit', () => { for (const child of running) child.kill('SIGKILL'); });
+process.once('exit', () => {
+  for (const child of running) child.kill('SIGKILL');
+});
 
 export class RealNode {
   private child: ChildProcess | undefined;
@@ -32,17 +36,19 @@ export class RealNode {
     child.once('exit', () => running.delete(child));
   }
 
-  // Ends it as a crash does, or as an operator does, and waits until it is gone.
+  // Sends the signal and waits until the process has exited.
   async stop(how: 'SIGKILL' | 'SIGTERM' = 'SIGKILL'): Promise<void> {
     const { child } = this;
     if (!child || child.exitCode !== null || child.signalCode !== null) return;
     this.thaw();
-    const gone = new Promise((resolve) => { child.once('exit', resolve); });
+    const gone = new Promise((resolve) => {
+      child.once('exit', resolve);
+    });
     child.kill(how);
     await gone;
   }
 
-  // As a machine that hangs does. Waits until it has stopped.
+  // Simulates a hung machine, and waits until the process has stopped.
   async freeze(): Promise<void> {
     this.isFrozen = true;
     await freeze(this.child);
@@ -53,7 +59,7 @@ export class RealNode {
     this.isFrozen = false;
   }
 
-  get lastWords(): string {
+  get logTail(): string {
     return existsSync(this.log) ? readFileSync(this.log, 'utf8').split('\n').slice(-20).join('\n') : '';
   }
 
@@ -77,7 +83,20 @@ export class RealCluster {
     const members = Array.from({ length: count }, (_, at) => `${String(at + 1)}=${address(at, 1)}`).join(',');
     const nodes = Array.from({ length: count }, (_, at) => {
       const id = String(at + 1);
-      const flags = ['--id', id, '--data', join(folder, `node-${id}`), '--client', address(at, 0), '--peer', address(at, 1), '--http', address(at, 2), '--cluster', members];
+      const flags = [
+        '--id',
+        id,
+        '--data',
+        join(folder, `node-${id}`),
+        '--client',
+        address(at, 0),
+        '--peer',
+        address(at, 1),
+        '--http',
+        address(at, 2),
+        '--cluster',
+        members,
+      ];
       return new RealNode(at + 1, `http://${address(at, 2)}`, flags, join(folder, `node-${id}.log`));
     });
     const cluster = new RealCluster(nodes, folder);
@@ -90,7 +109,7 @@ export class RealCluster {
     return this.nodes[at]!;
   }
 
-  // Until every living node serves.
+  // Waits until every running node is ready.
   async isReady(): Promise<void> {
     const deadline = Date.now() + 30_000;
     for (const node of this.nodes) {
@@ -98,8 +117,10 @@ export class RealCluster {
         if (node.hasEnded) break;
         const answer = await fetch(`${node.origin}/readyz`).catch(() => undefined);
         if (answer?.ok) break;
-        if (Date.now() > deadline) throw new Error(`node ${String(node.id)} is not ready:\n${node.lastWords}`);
-        await new Promise((resolve) => { setTimeout(resolve, 20); });
+        if (Date.now() > deadline) throw new Error(`node ${String(node.id)} is not ready:\n${node.logTail}`);
+        await new Promise((resolve) => {
+          setTimeout(resolve, 20);
+        });
       }
     }
   }

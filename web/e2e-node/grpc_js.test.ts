@@ -1,42 +1,74 @@
-// gRPC's own client for Node against a real node: calls, errors, streams, and what a channel goes through.
+// Tests the official gRPC client for Node against a real node: calls, errors, streams and channel behavior.
 import { once } from 'node:events';
 import { connect } from 'node:http2';
 
-import { create, fromBinary, toBinary, type DescMessage, type DescMethodServerStreaming, type DescMethodUnary, type MessageInitShape, type MessageShape } from '@bufbuild/protobuf';
+import {
+  create,
+  fromBinary,
+  toBinary,
+  type DescMessage,
+  type DescMethodServerStreaming,
+  type DescMethodUnary,
+  type MessageInitShape,
+  type MessageShape,
+} from '@bufbuild/protobuf';
 import { findTrailerError } from '@connectrpc/connect/protocol-grpc';
-import { Client, compressionAlgorithms, credentials, Metadata, status, type ClientOptions, type ClientReadableStream, type ServiceError } from '@grpc/grpc-js';
+import {
+  Client,
+  compressionAlgorithms,
+  credentials,
+  Metadata,
+  status,
+  type ClientOptions,
+  type ClientReadableStream,
+  type ServiceError,
+} from '@grpc/grpc-js';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { AccountService, ErrorInfoSchema, MessageService, type ErrorInfo } from '../src/gen/parley/v1/api_pb';
 import { RealCluster } from './cluster';
 
 const kPatience_ms = 120_000;
-const kLongest = 16_384; // of a message
+const kLongest = 16_384; // The largest message body, in bytes.
 let cluster: RealCluster;
-beforeAll(async () => { cluster = await RealCluster.start(1); });
-afterAll(async () => { await cluster.stop(); });
+beforeAll(async () => {
+  cluster = await RealCluster.start(1);
+});
+afterAll(async () => {
+  await cluster.stop();
+});
 
 const { sendMessage, listMessages, getUnreadCounts, watch } = MessageService.method;
 let names = 0;
 
-// An account, and its calls over one channel.
+// An account with its own gRPC channel.
 class Person {
   readonly name = `person-${(++names).toString()}`;
   readonly metadata = new Metadata();
   readonly client: Client;
 
   constructor(options: ClientOptions = {}) {
-    this.client = new Client(new URL(cluster.node(0).origin).host, credentials.createInsecure(), { 'grpc.use_local_subchannel_pool': 1, ...options });
+    this.client = new Client(new URL(cluster.node(0).origin).host, credentials.createInsecure(), {
+      'grpc.use_local_subchannel_pool': 1,
+      ...options,
+    });
   }
 
   async signUp(): Promise<this> {
-    const { token } = await this.call(AccountService.method.createAccount, { name: this.name, password: 'a password' });
+    const { token } = await this.call(AccountService.method.createAccount, {
+      name: this.name,
+      password: 'a password',
+    });
     this.metadata.set('authorization', `Bearer ${token}`);
     return this;
   }
 
-  // `cancel`: at once.
-  call<I extends DescMessage, O extends DescMessage>(method: DescMethodUnary<I, O>, request: MessageInitShape<I>, cancel = false): Promise<MessageShape<O>> {
+  // With `cancel`, the call is cancelled right after it starts.
+  call<I extends DescMessage, O extends DescMessage>(
+    method: DescMethodUnary<I, O>,
+    request: MessageInitShape<I>,
+    cancel = false,
+  ): Promise<MessageShape<O>> {
     return new Promise((resolve, reject) => {
       const call = this.client.makeUnaryRequest(
         pathOf(method),
@@ -45,13 +77,20 @@ class Person {
         create(method.input, request),
         this.metadata,
         { deadline: Date.now() + kPatience_ms },
-        (error, answer) => { if (answer) resolve(answer); else reject(error as Error); },
+        (error, answer) => {
+          if (answer) resolve(answer);
+          else reject(error as Error);
+        },
       );
       if (cancel) call.cancel();
     });
   }
 
-  open<I extends DescMessage, O extends DescMessage>(method: DescMethodServerStreaming<I, O>, request: MessageInitShape<I>, timeout_ms = kPatience_ms): ClientReadableStream<MessageShape<O>> {
+  open<I extends DescMessage, O extends DescMessage>(
+    method: DescMethodServerStreaming<I, O>,
+    request: MessageInitShape<I>,
+    timeout_ms = kPatience_ms,
+  ): ClientReadableStream<MessageShape<O>> {
     return this.client.makeServerStreamRequest(
       pathOf(method),
       (message: MessageShape<I>) => Buffer.from(toBinary(method.input, message)),
@@ -67,10 +106,16 @@ class Person {
   }
 }
 
-const pathOf = (method: { parent: { typeName: string }; name: string }): string => `/${method.parent.typeName}/${method.name}`;
+const pathOf = (method: { parent: { typeName: string }; name: string }): string =>
+  `/${method.parent.typeName}/${method.name}`;
 
 async function errorOf(call: Promise<unknown>): Promise<ServiceError> {
-  return call.then(() => { throw new Error('there was no error'); }, (error: unknown) => error as ServiceError);
+  return call.then(
+    () => {
+      throw new Error('there was no error');
+    },
+    (error: unknown) => error as ServiceError,
+  );
 }
 
 function infoOf({ metadata }: ServiceError): ErrorInfo | undefined {
@@ -80,17 +125,18 @@ function infoOf({ metadata }: ServiceError): ErrorInfo | undefined {
 }
 
 type Events = AsyncIterator<MessageShape<typeof watch.output>>;
-const eventsOf = (stream: ClientReadableStream<MessageShape<typeof watch.output>>): Events => stream[Symbol.asyncIterator]() as Events;
+const eventsOf = (stream: ClientReadableStream<MessageShape<typeof watch.output>>): Events =>
+  stream[Symbol.asyncIterator]() as Events;
 
-// The bodies of the next `count` messages.
-async function hear(events: Events, count: number): Promise<string[]> {
-  const heard: string[] = [];
-  while (heard.length < count) {
+// Returns the bodies of the next `count` messages.
+async function receiveBodies(events: Events, count: number): Promise<string[]> {
+  const bodies: string[] = [];
+  while (bodies.length < count) {
     const next = await events.next();
     if (next.done === true) throw new Error('the stream ended');
-    if (next.value.event.case === 'message') heard.push(next.value.event.value.body);
+    if (next.value.event.case === 'message') bodies.push(next.value.event.value.body);
   }
-  return heard;
+  return bodies;
 }
 
 async function openStreams(): Promise<number> {
@@ -98,54 +144,77 @@ async function openStreams(): Promise<number> {
   return Number(/^parley_open_streams (\d+)$/m.exec(await metrics.text())?.[1]);
 }
 
-test('a conversation', async () => {
+test('a message is sent and received through a watch', async () => {
   const [alice, bob] = [await new Person().signUp(), await new Person().signUp()];
   const events = eventsOf(bob.open(watch, {}));
   expect((await events.next()).value).toMatchObject({ event: { case: 'heartbeat' } });
   alice.metadata.set('trace-bin', Buffer.from([0, 255]));
   expect((await alice.send('grüß dich 👋', bob.name)).message?.recipient).toBe(bob.name);
-  expect(await hear(events, 1)).toEqual(['grüß dich 👋']);
+  expect(await receiveBodies(events, 1)).toEqual(['grüß dich 👋']);
   expect((await bob.call(getUnreadCounts, {})).total).toBe(1n);
 });
 
-test('errors bring their details', async () => {
+test('errors carry their details', async () => {
   const alice = await new Person().signUp();
   const refused = await errorOf(alice.send('Hello?', 'nobody'));
   expect([refused.code, refused.details]).toEqual([status.NOT_FOUND, 'Recipient does not exist.']);
   expect(infoOf(refused)).toMatchObject({ reason: 'RECIPIENT_NOT_FOUND', field: 'recipient' });
 });
 
-test('the node lets go of streams that are over', async () => {
+test('the node releases streams that were cancelled or have timed out', async () => {
   const alice = await new Person().signUp();
   const before = await openStreams();
   const streams = Array.from({ length: 10 }, () => alice.open(watch, {}));
   await Promise.all(streams.map((stream) => eventsOf(stream).next()));
   expect(await openStreams()).toBe(before + streams.length);
-  for (const stream of streams) stream.on('error', () => { /* that it was cancelled */ }).cancel();
-  expect(await errorOf(hear(eventsOf(alice.open(watch, {}, 500)), 1))).toMatchObject({ code: status.DEADLINE_EXCEEDED });
+  for (const stream of streams)
+    stream
+      .on('error', () => {
+        /* The cancellation is expected. */
+      })
+      .cancel();
+  expect(await errorOf(receiveBodies(eventsOf(alice.open(watch, {}, 500)), 1))).toMatchObject({
+    code: status.DEADLINE_EXCEEDED,
+  });
   await expect.poll(openStreams, { timeout: kPatience_ms }).toBe(before);
 });
 
-test('pings are answered, and many are no offence', async () => {
-  const alice = await new Person({ 'grpc.keepalive_time_ms': 10, 'grpc.keepalive_timeout_ms': kPatience_ms }).signUp();
+test('pings are answered, and frequent keepalives do not close the connection', async () => {
+  const alice = await new Person({
+    'grpc.keepalive_time_ms': 10,
+    'grpc.keepalive_timeout_ms': kPatience_ms,
+  }).signUp();
   const events = eventsOf(alice.open(watch, {}));
-  for (let heartbeats = 0; heartbeats < 3; ++heartbeats) expect((await events.next()).done).toBe(false); // 2 s apart
+  // Heartbeats are 2 s apart.
+  for (let heartbeats = 0; heartbeats < 3; ++heartbeats) expect((await events.next()).done).toBe(false);
   const session = connect(cluster.node(0).origin);
   await once(session, 'connect');
   const word = Buffer.from('12345678');
-  expect(await new Promise((resolve) => { session.ping(word, (error, _, echo) => { resolve(error ?? echo); }); })).toEqual(word);
+  expect(
+    await new Promise((resolve) => {
+      session.ping(word, (error, _, echo) => {
+        resolve(error ?? echo);
+      });
+    }),
+  ).toEqual(word);
   session.close();
 });
 
-test('large answers and large requests', async () => {
+test('large responses are delivered, and oversized requests are refused', async () => {
   const alice = await new Person().signUp();
   const sent = Array.from({ length: 200 }, (_, number) => `${number.toString()} `.padEnd(kLongest, 'x'));
   const start = (await alice.call(getUnreadCounts, {})).asOf!.position;
   await Promise.all(sent.map((body) => alice.send(body)));
-  expect((await alice.call(listMessages, { peer: alice.name, pageSize: 500 })).messages.length).toBeGreaterThan(60);
+  expect(
+    (await alice.call(listMessages, { peer: alice.name, pageSize: 500 })).messages.length,
+  ).toBeGreaterThan(60);
   const events = eventsOf(alice.open(watch, { afterPosition: start }));
-  expect((await hear(events, sent.length)).sort()).toEqual(sent.sort());
-  for (const [size_mb, reason] of [[1, 'INVALID_BODY'], [2, 'REQUEST_TOO_LARGE'], [20, 'REQUEST_TOO_LARGE']] as const) {
+  expect((await receiveBodies(events, sent.length)).sort()).toEqual(sent.sort());
+  for (const [size_mb, reason] of [
+    [1, 'INVALID_BODY'],
+    [2, 'REQUEST_TOO_LARGE'],
+    [20, 'REQUEST_TOO_LARGE'],
+  ] as const) {
     expect(infoOf(await errorOf(alice.send('x'.repeat(size_mb * 1_000_000))))).toMatchObject({ reason });
   }
 });
@@ -157,27 +226,33 @@ test('gzip is accepted, and another compression is refused', async () => {
   await alice.signUp();
 });
 
-test('a stream lives on beside many calls, and many that are cancelled', async () => {
+test('a stream survives many concurrent and cancelled calls on its channel', async () => {
   const alice = await new Person().signUp();
   const events = eventsOf(alice.open(watch, {}));
   await events.next();
   const cancelled = Array.from({ length: 1_300 }, () => errorOf(alice.call(getUnreadCounts, {}, true)));
-  expect(new Set((await Promise.all(cancelled)).map((error) => error.code))).toEqual(new Set([status.CANCELLED]));
+  expect(new Set((await Promise.all(cancelled)).map((error) => error.code))).toEqual(
+    new Set([status.CANCELLED]),
+  );
   const bodies = Array.from({ length: 1_000 }, (_, number) => number.toString());
   const answers = await Promise.all(bodies.map((body) => alice.send(body)));
   expect(answers.map(({ message }) => message?.body)).toEqual(bodies);
-  expect((await hear(events, bodies.length)).sort()).toEqual(bodies.sort());
+  expect((await receiveBodies(events, bodies.length)).sort()).toEqual(bodies.sort());
 });
 
-test('a node that stops answers everybody', async () => {
+test('a node that shuts down answers every pending call', async () => {
   const alice = await new Person().signUp();
   const events = eventsOf(alice.open(watch, {}));
   await events.next();
-  const codeOf = (call: Promise<unknown>): Promise<status> => call.then(() => status.OK, (error: unknown) => (error as ServiceError).code);
+  const codeOf = (call: Promise<unknown>): Promise<status> =>
+    call.then(
+      () => status.OK,
+      (error: unknown) => (error as ServiceError).code,
+    );
   const underWay = Array.from({ length: 200 }, () => codeOf(alice.send('hello')));
   await cluster.node(0).stop('SIGTERM');
   for (const code of await Promise.all(underWay)) expect([status.OK, status.UNAVAILABLE]).toContain(code);
-  const ended = await errorOf(hear(events, underWay.length + 1));
+  const ended = await errorOf(receiveBodies(events, underWay.length + 1));
   expect([ended.code, infoOf(ended)?.reason]).toEqual([status.UNAVAILABLE, 'SHUTTING_DOWN']);
   cluster.node(0).start();
   await cluster.isReady();

@@ -1,17 +1,23 @@
-// An admin and a guest, from the invitation to the audit log.
+// Follows an admin and an invited user from the invitation to the audit log.
 import type { Locator, Page } from '@playwright/test';
 
 import { Api } from './support/api';
 import { audit } from './support/axe';
 import { expect, test } from './support/test';
 
-// A cluster of its own, since its registration is closed here.
+// This test has its own cluster, because it restricts registration.
 test.use({ clusterOptions: { nodes: 1, proxied: false } });
 
-const press = (within: Page | Locator, name: string): Promise<void> => within.getByRole('button', { name, exact: true }).first().click();
-const choose = (within: Locator, name: string): Promise<void> => within.getByRole('radio', { name, exact: true }).click();
+const press = (within: Page | Locator, name: string): Promise<void> =>
+  within.getByRole('button', { name, exact: true }).first().click();
+const choose = (within: Locator, name: string): Promise<void> =>
+  within.getByRole('radio', { name, exact: true }).click();
 
-test('an admin invites, resets a password, disables, and reads of it all', async ({ open, cluster, consoles }) => {
+test('an admin invites a user, resets the password, disables the account, and sees it all in the audit log', async ({
+  open,
+  cluster,
+  consoles,
+}) => {
   for (const status of [401, 403, 404] as const) consoles.expectRefusal(status);
   const boss = await cluster.admin();
   const { page } = await open({ as: boss, permissions: ['clipboard-read', 'clipboard-write'] });
@@ -25,20 +31,20 @@ test('an admin invites, resets a password, disables, and reads of it all', async
   await press(page, 'Invite people');
   await choose(manage, 'Invited people');
   await expect(manage).toContainText('only with an invitation link');
-  await press(manage, 'Make a link');
+  await press(manage, 'Create link');
   await press(manage, 'Revoke');
-  await expect(manage).toContainText('There are none.');
-  await press(manage, 'Make a link');
+  await expect(manage).toContainText('No active links.');
+  await press(manage, 'Create link');
   const invitation = await copied();
 
   const guest = await open();
   const door = guest.page.getByRole('main');
   await test.step('an invitation is pasted into an open tab', async () => {
     await press(door, 'Forgot your password?');
-    await expect(door).toContainText(/for an invitation link.*for a password link/);
+    await expect(door).toContainText(/for an invitation link.*for a password reset link/);
     await guest.page.goto(invitation);
     await expect(door).toContainText(`${boss.name} invited you`);
-    await guest.fillDoor('li.wei', 'soon to be forgotten');
+    await guest.fillLoginForm('li.wei', 'soon to be forgotten');
     await press(door, 'Create account');
     await guest.expectLive();
     await expect(guest.page).toHaveURL(/#\/$/);
@@ -61,9 +67,9 @@ test('an admin invites, resets a password, disables, and reads of it all', async
     await manage.getByLabel('Search people').fill('Li Wei');
     await expect(manage.getByRole('listitem')).toHaveText(['li.wei']);
     await press(manage, 'li.wei');
-    await press(manage, 'Make a password link');
+    await press(manage, 'Create reset link');
     await guest.page.goto(await copied());
-    await press(guest.page, 'Log out and use it');
+    await press(guest.page, 'Log out and continue');
     await expect(door).toContainText('For li.wei.');
     await guest.page.reload();
     await door.getByLabel('New password').fill('one to be remembered');
@@ -73,7 +79,7 @@ test('an admin invites, resets a password, disables, and reads of it all', async
     await expect(guest.page).toHaveURL(/#\/$/);
   });
 
-  await test.step('neither a disabled account nor a used link opens the door', async () => {
+  await test.step('a disabled account cannot log in, and a used link is rejected', async () => {
     await press(manage, 'Disable…');
     await press(page, 'Disable');
     await guest.logIn('li.wei', 'one to be remembered');
@@ -89,6 +95,15 @@ test('an admin invites, resets a password, disables, and reads of it all', async
   await expect(manage.getByRole('button', { name: 'li.wei Admin' })).toBeVisible();
   await choose(manage, 'Audit log');
   await expect(manage).toContainText(/li\.wei created an account with link \d+\./);
-  await manage.getByLabel('Only what admins did').check();
-  await expect(manage.getByRole('listitem')).toHaveText([/made li.wei an admin/, /made li.wei a member/, /disabled the account of li.wei/, /password link for li.wei/, /an invitation/, /revoked link/, /an invitation/, /to invited people/]);
+  await manage.getByLabel('Admin actions only').check();
+  await expect(manage.getByRole('listitem')).toHaveText([
+    /made li.wei an admin/,
+    /made li.wei a member/,
+    /disabled li.wei's account/,
+    /reset link for li.wei/,
+    /an invitation/,
+    /revoked link/,
+    /an invitation/,
+    /to invited people/,
+  ]);
 });

@@ -1,33 +1,45 @@
-// The view of the cluster, live, through a failover.
+// Tests the live cluster view through a failover.
 import { expect, test } from './support/test';
 
 test.use({ clusterOptions: { nodes: 5, proxied: true } });
 
-const kSoon = { timeout: 3_000 }; // it is drawn anew once a second
+const kSoon = { timeout: 3_000 }; // The view is updated once a second.
 
-test('the cluster is shown live: nodes, roles, term, indexes, and a failover with its gap', async ({ open, person, cluster }) => {
+test('the cluster view shows nodes, roles, term and indexes live, and a failover with its duration', async ({
+  open,
+  person,
+  cluster,
+}) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   const own = await cluster.follower();
   const chat = await open({ as: ann, node: own });
-  await chat.brand();
-  await chat.pulse.click();
+  await chat.tagDocument();
+  await chat.connectionIndicator.click();
   const view = chat.page.getByRole('complementary', { name: 'Cluster' });
   const node = (id: number) => view.getByRole('listitem').filter({ hasText: `Node ${String(id)}:` });
   const fact = (name: string) => view.locator('dl > div').filter({ hasText: name }).first().locator('dd');
   await expect(view.getByRole('status')).toContainText('All 5 nodes are healthy');
-  for (const id of cluster.ids) await expect(node(id)).toContainText(cluster.origin(id).replace('http://', ''));
-  // Where the machine is busy the leader changes by itself: the view shows whoever leads by then.
+  for (const id of cluster.ids)
+    await expect(node(id)).toContainText(cluster.origin(id).replace('http://', ''));
+  // On a busy machine the leader can change at any time, so look it up again on each try.
   let leader = 0;
   await expect(async () => {
     leader = await cluster.leader();
     const { term } = await cluster.status(leader);
-    await expect(view.getByRole('status')).toContainText(`Node ${String(leader)} leads in term ${term.toLocaleString('en')}.`, kSoon);
-    for (const id of cluster.ids) await expect(node(id)).toContainText(id === leader ? 'Leader' : 'Follower', kSoon);
+    await expect(view.getByRole('status')).toContainText(
+      `Node ${String(leader)} is the leader in term ${term.toLocaleString('en')}.`,
+      kSoon,
+    );
+    for (const id of cluster.ids)
+      await expect(node(id)).toContainText(id === leader ? 'Leader' : 'Follower', kSoon);
     await expect(fact('Term')).toHaveText(term.toLocaleString('en'), kSoon);
   }).toPass();
 
-  // What is committed is shown as it happens.
-  await ann.sendMany(ben.name, Array.from({ length: 200 }, (_, index) => `load ${String(index)}`));
+  // The commit index is updated live.
+  await ann.sendMany(
+    ben.name,
+    Array.from({ length: 200 }, (_, index) => `load ${String(index)}`),
+  );
   await expect(async () => {
     const { commitIndex } = await cluster.status(own);
     await expect(fact('Committed')).toHaveText(commitIndex.toLocaleString('en'), kSoon);
@@ -39,19 +51,24 @@ test('the cluster is shown live: nodes, roles, term, indexes, and a failover wit
   await expect(async () => {
     const next = await cluster.leader();
     const { term } = await cluster.status(next);
-    await expect(view.getByRole('status')).toContainText(`Node ${String(next)} leads`, kSoon);
+    await expect(view.getByRole('status')).toContainText(`Node ${String(next)} is the leader`, kSoon);
     await expect(node(next)).toContainText('Leader', kSoon);
-    await expect(view.getByText(`Node ${String(next)} took over, term ${term.toLocaleString('en')}`, { exact: true })).toBeVisible(kSoon);
+    await expect(
+      view.getByText(`Node ${String(next)} took over, term ${term.toLocaleString('en')}`, { exact: true }),
+    ).toBeVisible(kSoon);
   }).toPass();
   await cluster.heal();
   await expect(view.getByRole('status')).toContainText('All 5 nodes are healthy');
   await expect(node(leader)).toContainText('Healthy');
 
-  // The node that tells dies: another one tells. It is its own, unless that one was silent for a while.
-  const here = Number(await view.getByRole('listitem').filter({ hasText: 'answers here' }).getAttribute('data-node'));
+  // Kill the reporting node, so that another takes over. That is usually the node that served the web app,
+  // unless it was slow to respond.
+  const here = Number(
+    await view.getByRole('listitem').filter({ hasText: 'reporting' }).getAttribute('data-node'),
+  );
   await cluster.kill(here);
   await expect(node(here)).toContainText(/Down|No contact/);
-  await expect(node(here)).not.toContainText('answers here');
+  await expect(node(here)).not.toContainText('reporting');
   await chat.expectNoReload();
   await chat.page.keyboard.press('Escape');
   await expect(view).toHaveCount(0);

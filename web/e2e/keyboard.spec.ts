@@ -1,17 +1,25 @@
-// The page without a mouse.
+// Tests of using the web app without a mouse.
 import { expect, test } from './support/test';
 
-test('Ctrl-K switches, Alt-Shift-arrows go to what is unread, Esc closes, ? helps', async ({ open, person }) => {
-  const [ann, ben, cleo, dora] = [await person('ann'), await person('ben'), await person('cleo'), await person('dora')];
+test('Ctrl-K opens the switcher, Alt-Shift-arrows go to unread conversations, Esc closes, and ? opens help', async ({
+  open,
+  person,
+}) => {
+  const [ann, ben, cleo, dora] = [
+    await person('ann'),
+    await person('ben'),
+    await person('cleo'),
+    await person('dora'),
+  ];
   await ben.send(ann.name, 'unread from ben');
   await cleo.send(ann.name, 'to be read');
   await dora.send(ann.name, 'unread from dora');
   const chat = await open({ as: ann });
   const { keyboard } = chat.page;
   await keyboard.press('Control+k');
-  await expect(chat.palette.getByRole('combobox')).toBeFocused();
+  await expect(chat.switcher.getByRole('combobox')).toBeFocused();
   await keyboard.type(cleo.name);
-  await expect(chat.palette.getByRole('option')).toHaveCount(1);
+  await expect(chat.switcher.getByRole('option')).toHaveCount(1);
   await keyboard.press('Enter');
   await expect(chat.log(cleo.name)).toBeVisible();
   await expect(chat.composer).toBeFocused();
@@ -30,7 +38,7 @@ test('Ctrl-K switches, Alt-Shift-arrows go to what is unread, Esc closes, ? help
   await keyboard.press('Enter');
   await chat.expectCommitted('first line\nsecond line?');
 
-  // From the composer "?" is a letter; from the log it is a question.
+  // In the composer "?" is typed as text. In the message list it opens the help.
   await expect(chat.page.getByRole('dialog', { name: 'Help' })).toHaveCount(0);
   await chat.log().focus();
   await keyboard.press('?');
@@ -39,7 +47,7 @@ test('Ctrl-K switches, Alt-Shift-arrows go to what is unread, Esc closes, ? help
   await expect(chat.page.getByRole('dialog')).toHaveCount(0);
   await expect(chat.log()).toBeFocused();
 
-  // Messages and their tools.
+  // The arrows move between messages, and Tab reaches a message's toolbar.
   await keyboard.press('ArrowUp');
   await expect(chat.messages.last()).toBeFocused();
   await keyboard.press('Tab');
@@ -47,17 +55,21 @@ test('Ctrl-K switches, Alt-Shift-arrows go to what is unread, Esc closes, ? help
   await keyboard.press('Escape');
   await expect(chat.composer).toBeFocused();
 
-  // A dialog keeps the focus, and gives it back.
+  // A dialog traps the focus, and restores it on closing.
   await keyboard.press('Control+k');
   for (let step = 0; step < 12; ++step) {
     await keyboard.press('Tab');
-    expect(await chat.page.evaluate(() => document.activeElement === document.body || document.activeElement?.closest('dialog') !== null)).toBe(true);
+    expect(
+      await chat.page.evaluate(
+        () => document.activeElement === document.body || document.activeElement?.closest('dialog') !== null,
+      ),
+    ).toBe(true);
   }
   await keyboard.press('Escape');
   await expect(chat.composer).toBeFocused();
 });
 
-test('the focus can be seen wherever it goes, and everything can be reached', async ({ open, person }) => {
+test('the focus is always visible, and Tab reaches every control', async ({ open, person }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   await ben.send(ann.name, 'hello');
   const chat = await open({ as: ann });
@@ -69,20 +81,33 @@ test('the focus can be seen wherever it goes, and everything can be reached', as
       const element = document.activeElement;
       if (!element || element === document.body) return null;
       const style = getComputedStyle(element);
-      const around = [element, element.parentElement].filter((each) => each !== null).map((each) => getComputedStyle(each));
-      const seen = around.some((each) => (each.outlineStyle !== 'none' && parseFloat(each.outlineWidth) >= 1) || each.boxShadow !== 'none');
-      return { name: element.getAttribute('aria-label') ?? element.textContent.trim(), seen, style: `${style.outline} ${style.boxShadow}` };
+      const around = [element, element.parentElement]
+        .filter((each) => each !== null)
+        .map((each) => getComputedStyle(each));
+      const seen = around.some(
+        (each) =>
+          (each.outlineStyle !== 'none' && parseFloat(each.outlineWidth) >= 1) || each.boxShadow !== 'none',
+      );
+      return {
+        name: element.getAttribute('aria-label') ?? element.textContent.trim(),
+        seen,
+        style: `${style.outline} ${style.boxShadow}`,
+      };
     });
     if (!focus) continue;
     expect(focus.seen, `the focus on "${focus.name}" shows: ${focus.style}`).toBe(true);
     reached.add(focus.name);
   }
-  for (const name of ['Help', 'Settings', `Message to ${ben.name}`, `Messages with ${ben.name}`, 'Cluster']) expect([...reached]).toContain(name);
+  for (const name of ['Help', 'Settings', `Message to ${ben.name}`, `Messages with ${ben.name}`, 'Cluster'])
+    expect([...reached]).toContain(name);
   expect([...reached].some((name) => name.startsWith('Find people'))).toBe(true);
   expect([...reached].some((name) => name.startsWith(ben.name))).toBe(true);
 });
 
-test('a room is joined by keys, and the arrows walk on from a link', async ({ open, person }) => {
+test('a room can be joined by keyboard, and the arrows move on from a link in a message', async ({
+  open,
+  person,
+}) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   await ben.makeRoom('leads', [ann], { byInvitation: true });
   const roomId = await ben.makeRoom('garden', [await person('cleo')]);
@@ -92,10 +117,10 @@ test('a room is joined by keys, and the arrows walk on from a link', async ({ op
   const { keyboard } = chat.page;
   await expect(chat.room('leads')).toHaveAccessibleName(/private/);
   await keyboard.press('Control+k');
-  await chat.palette.getByRole('combobox').fill('garden');
-  await expect(chat.palette.getByRole('option').first()).toContainText('garden');
+  await chat.switcher.getByRole('combobox').fill('garden');
+  await expect(chat.switcher.getByRole('option').first()).toContainText('garden');
   await keyboard.press('Enter');
-  await expect(chat.page.getByRole('heading', { name: 'You are not in this room' })).toBeFocused();
+  await expect(chat.page.getByRole('heading', { name: "You're not in this room" })).toBeFocused();
   await keyboard.press('Tab');
   await keyboard.press('Enter');
   await expect(chat.messages).toHaveCount(2);

@@ -1,20 +1,28 @@
-// From a phone to a wide screen, enlarged, at rest.
+// Tests of the layout from phones to wide screens, and of zoom, reduced motion and themes.
 import type { Page } from '@playwright/test';
 
 import { expect, test } from './support/test';
 
 async function expectNoSidewaysScroll(page: Page, what: string): Promise<void> {
-  const width = await page.evaluate(() => ({ content: document.documentElement.scrollWidth, window: window.innerWidth }));
+  const width = await page.evaluate(() => ({
+    content: document.documentElement.scrollWidth,
+    window: window.innerWidth,
+  }));
   expect(width.content, what).toBeLessThanOrEqual(width.window);
 }
 
-// Everything that can be pressed lies inside the window (what is scrolled to included).
+// Expects every visible control to be within the window's width.
 async function expectWithinReach(page: Page, what: string): Promise<void> {
-  const outside = await page.evaluate(() => [...document.querySelectorAll<HTMLElement>('button, a[href], input, textarea')]
-    .filter((element) => element.checkVisibility({ visibilityProperty: true }))
-    .map((element) => ({ name: element.getAttribute('aria-label') ?? element.textContent, box: element.getBoundingClientRect() }))
-    .filter(({ box }) => box.width > 0 && (box.left < -0.5 || box.right > window.innerWidth + 0.5))
-    .map(({ name }) => name));
+  const outside = await page.evaluate(() =>
+    [...document.querySelectorAll<HTMLElement>('button, a[href], input, textarea')]
+      .filter((element) => element.checkVisibility({ visibilityProperty: true }))
+      .map((element) => ({
+        name: element.getAttribute('aria-label') ?? element.textContent,
+        box: element.getBoundingClientRect(),
+      }))
+      .filter(({ box }) => box.width > 0 && (box.left < -0.5 || box.right > window.innerWidth + 0.5))
+      .map(({ name }) => name),
+  );
   expect(outside, what).toEqual([]);
 }
 
@@ -23,16 +31,19 @@ for (const [what, viewport, scale] of [
   ['at 200% zoom', { width: 640, height: 400 }, 2],
   ['on a wide screen', { width: 2560, height: 1300 }, 1],
 ] as const) {
-  test(`the page works ${what}`, async ({ open, person }) => {
+  test(`the web app works ${what}`, async ({ open, person }) => {
     const [ann, ben] = [await person('ann'), await person('ben')];
-    await ben.send(ann.name, `a long word: ${'Donaudampfschifffahrtsgesellschaft'.repeat(8)} and a long line ${'of words '.repeat(60)}`);
+    await ben.send(
+      ann.name,
+      `a long word: ${'Donaudampfschifffahrtsgesellschaft'.repeat(8)} and a long line ${'of words '.repeat(60)}`,
+    );
     const chat = await open({ viewport, deviceScaleFactor: scale });
     const { page } = chat;
     const check = async (view: string): Promise<void> => {
       await expectNoSidewaysScroll(page, view);
       await expectWithinReach(page, view);
     };
-    await check('the door');
+    await check('the login screen');
     await chat.logIn(ann.name);
     await chat.row(ben.name).click();
     await expect(chat.messages.first()).toBeVisible();
@@ -41,7 +52,7 @@ for (const [what, viewport, scale] of [
     await chat.expectCommitted('short');
     await expect(chat.message('short')).toBeInViewport();
     await expect(chat.composer).toBeInViewport();
-    const back = page.getByRole('button', { name: 'Back to the conversations' });
+    const back = page.getByRole('button', { name: 'Back to conversations' });
     if (await back.isVisible()) await back.click();
     await expect(chat.list).toBeVisible();
     await expect(chat.row(ben.name)).toBeInViewport();
@@ -55,37 +66,55 @@ for (const [what, viewport, scale] of [
     await page.getByRole('button', { name: 'Help' }).click();
     await check('the help');
     await page.keyboard.press('Escape');
-    await chat.pulse.click();
+    await chat.connectionIndicator.click();
     await expect(page.getByRole('complementary', { name: 'Cluster' })).toBeVisible();
-    await expect(page.getByRole('complementary', { name: 'Cluster' })).toContainText('leads in term');
+    await expect(page.getByRole('complementary', { name: 'Cluster' })).toContainText('is the leader in term');
     await check('the cluster');
     await page.keyboard.press('Escape');
     await expect(chat.list).toBeVisible();
   });
 }
 
-test('where motion is to be reduced, nothing moves by itself', { tag: '@long' }, async ({ open, person, cluster }) => {
-  const [ann, ben] = [await person('ann'), await person('ben')];
-  const chat = await open({ as: ann, reducedMotion: 'reduce', node: await cluster.follower() });
-  const moving = (): Promise<string[]> => chat.page.evaluate(() => document.getAnimations()
-    .filter((animation) => animation.playState === 'running' && Number(animation.effect?.getComputedTiming().duration ?? 0) > 50)
-    .map((animation) => (animation.effect instanceof KeyframeEffect ? animation.effect.target?.className ?? '' : '')));
-  await chat.open(ben.name);
-  await chat.send('hello');
-  expect(await moving()).toEqual([]);
-  await chat.openSettings();
-  expect(await moving()).toEqual([]);
-  await chat.page.keyboard.press('Escape');
-  await Promise.all(cluster.ids.map((id) => cluster.kill(id)));
-  await expect(chat.banner).toBeVisible();
-  await chat.send('waits');
-  expect(await moving()).toEqual([]);
-});
+test(
+  'nothing is animated if the user prefers reduced motion',
+  { tag: '@long' },
+  async ({ open, person, cluster }) => {
+    const [ann, ben] = [await person('ann'), await person('ben')];
+    const chat = await open({ as: ann, reducedMotion: 'reduce', node: await cluster.follower() });
+    const moving = (): Promise<string[]> =>
+      chat.page.evaluate(() =>
+        document
+          .getAnimations()
+          .filter(
+            (animation) =>
+              animation.playState === 'running' &&
+              Number(animation.effect?.getComputedTiming().duration ?? 0) > 50,
+          )
+          .map((animation) =>
+            animation.effect instanceof KeyframeEffect ? (animation.effect.target?.className ?? '') : '',
+          ),
+      );
+    await chat.open(ben.name);
+    await chat.send('hello');
+    expect(await moving()).toEqual([]);
+    await chat.openSettings();
+    expect(await moving()).toEqual([]);
+    await chat.page.keyboard.press('Escape');
+    await Promise.all(cluster.ids.map((id) => cluster.kill(id)));
+    await expect(chat.banner).toBeVisible();
+    await chat.send('waits');
+    expect(await moving()).toEqual([]);
+  },
+);
 
-test('the theme follows the system, or the choice, which stays', async ({ open, person }) => {
+test('the theme follows the system until the user chooses one, and the choice persists', async ({
+  open,
+  person,
+}) => {
   const ann = await person('ann');
   const chat = await open({ as: ann, colorScheme: 'dark' });
-  const background = (): Promise<string> => chat.page.evaluate(() => getComputedStyle(document.body).backgroundColor);
+  const background = (): Promise<string> =>
+    chat.page.evaluate(() => getComputedStyle(document.body).backgroundColor);
   const dark = await background();
   const settings = await chat.openSettings();
   await settings.getByRole('radio', { name: 'Light' }).check();

@@ -1,4 +1,4 @@
-// What is written while nothing can be sent: it outlives reload and offline, and arrives in order, once each.
+// Tests that messages written while sending is impossible survive a reload, and arrive once and in order.
 import type { Api } from './support/api';
 import { expect, test, type ChatPage } from './support/test';
 
@@ -17,15 +17,23 @@ async function goOffline(chat: ChatPage): Promise<void> {
   await expect(chat.banner).toHaveAttribute('data-connection', 'offline');
 }
 
-// Its service worker has the page, and answers for it.
+// Waits until the service worker controls the page.
 async function waitForServiceWorker(chat: ChatPage): Promise<void> {
   await chat.page.evaluate(async () => {
     await navigator.serviceWorker.ready;
-    if (!navigator.serviceWorker.controller) await new Promise((resolve) => { navigator.serviceWorker.addEventListener('controllerchange', resolve); });
+    if (!navigator.serviceWorker.controller)
+      await new Promise((resolve) => {
+        navigator.serviceWorker.addEventListener('controllerchange', resolve);
+      });
   });
 }
 
-test('five queued messages, a reload and one lost reply: each arrives once, in order', async ({ open, person, cluster, consoles }) => {
+test('five queued messages arrive once and in order despite a reload and a lost response', async ({
+  open,
+  person,
+  cluster,
+  consoles,
+}) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   consoles.wasOffline = true;
   const bens = await open({ as: ben, node: 2 });
@@ -38,11 +46,11 @@ test('five queued messages, a reload and one lost reply: each arrives once, in o
   await anns.expectBodies(kFive);
   await anns.page.reload();
   await anns.expectBodies(kFive);
-  for (const body of kFive) await anns.expectMark(body, 'Queued');
+  for (const body of kFive) await anns.expectStatus(body, 'Queued');
   const lost = cluster.loseOneReply(kSend);
   await anns.page.context().setOffline(false);
   await lost.answered;
-  await anns.expectMark(kFive[0]!, 'Sending again', 'Sent', 'Read');
+  await anns.expectStatus(kFive[0]!, 'Retrying', 'Sent', 'Read');
   for (const body of kFive) await anns.expectCommitted(body);
   await anns.expectBodies(kFive);
   await bens.expectBodies(kFive);
@@ -50,7 +58,7 @@ test('five queued messages, a reload and one lost reply: each arrives once, in o
   await expectHeld(ben, ann, kFive);
 });
 
-test('a reload in the middle of a send: the same message goes out again, once', async ({ open, person, cluster }) => {
+test('a message arrives once if the tab reloads during its send', async ({ open, person, cluster }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   const anns = await open({ as: ann, node: 1 });
   await anns.open(ben.name);
@@ -59,7 +67,7 @@ test('a reload in the middle of a send: the same message goes out again, once', 
   await anns.send('behind it');
   await expect(anns.message('behind it')).toHaveCount(1);
   await lost.answered;
-  cluster.wasFaulty = true; // the reload ends the request that waits for its answer
+  cluster.wasFaulty = true; // The reload aborts the pending request, which the browser logs as an error.
   await anns.page.reload();
   await anns.expectCommitted('sent and asked again');
   await anns.expectCommitted('behind it');
@@ -67,19 +75,23 @@ test('a reload in the middle of a send: the same message goes out again, once', 
   await expectHeld(ben, ann, ['sent and asked again', 'behind it']);
 });
 
-test('offline a while: what was read stays, what is written waits, what arrived meanwhile is shown', async ({ open, person, consoles }) => {
+test('while offline loaded messages stay and new ones wait, and missed messages appear afterwards', async ({
+  open,
+  person,
+  consoles,
+}) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   consoles.wasOffline = true;
   await ben.send(ann.name, 'before');
   const anns = await open({ as: ann, node: 1 });
-  await anns.brand();
+  await anns.tagDocument();
   await anns.open(ben.name);
   await expect(anns.message('before')).toBeVisible();
   await anns.composer.fill('a draft');
   await goOffline(anns);
   await ben.send(ann.name, 'meanwhile');
   await anns.send('from the tunnel');
-  await anns.expectMark('from the tunnel', 'Queued');
+  await anns.expectStatus('from the tunnel', 'Queued');
   await expect(anns.message('before')).toBeVisible();
   await anns.page.context().setOffline(false);
   await anns.expectCommitted('from the tunnel');
@@ -88,7 +100,11 @@ test('offline a while: what was read stays, what is written waits, what arrived 
   await anns.expectNoReload();
 });
 
-test('a reload while offline shows the page, the conversations and what waits', async ({ open, person, consoles }) => {
+test('a reload while offline shows the web app, the conversations and the queued messages', async ({
+  open,
+  person,
+  consoles,
+}) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   consoles.wasOffline = true;
   await ben.send(ann.name, 'kept in the list');
@@ -99,19 +115,19 @@ test('a reload while offline shows the page, the conversations and what waits', 
   await anns.expectRow(ben.name, 'kept in the list');
   await goOffline(anns);
   await anns.send('written offline');
-  await anns.expectMark('written offline', 'Queued');
+  await anns.expectStatus('written offline', 'Queued');
   await anns.composer.fill('half a sentence');
   await anns.page.reload();
   await expect(anns.banner).toHaveAttribute('data-connection', 'offline');
   await expect(anns.row(ben.name)).toBeVisible();
-  await anns.expectMark('written offline', 'Queued');
+  await anns.expectStatus('written offline', 'Queued');
   await expect(anns.composer).toHaveValue('half a sentence');
   await anns.page.context().setOffline(false);
   await anns.expectCommitted('written offline');
   await anns.expectBodies(['kept in the list', 'written offline']);
 });
 
-test('a reload while the page\'s node is dead', async ({ open, person, cluster }) => {
+test('a reload works while the serving node is dead', async ({ open, person, cluster }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   const own = await cluster.follower();
   const anns = await open({ as: ann, node: own, host: 'localhost' });
@@ -129,7 +145,7 @@ test('a reload while the page\'s node is dead', async ({ open, person, cluster }
   await expect(anns.message('an answer')).toHaveCount(1);
 });
 
-test('a queued message can be taken back', async ({ open, person, consoles }) => {
+test('a queued message can be discarded', async ({ open, person, consoles }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   consoles.wasOffline = true;
   const anns = await open({ as: ann });
@@ -144,7 +160,11 @@ test('a queued message can be taken back', async ({ open, person, consoles }) =>
   await expectHeld(ben, ann, ['rather this']);
 });
 
-test('sending goes on after the browser closes its database, and the composer warns when nothing can be saved', async ({ open, person, consoles }) => {
+test('sending goes on after the browser closes its database, and the composer warns when nothing can be saved', async ({
+  open,
+  person,
+  consoles,
+}) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   const anns = await open({ as: ann });
   const { page } = anns;
@@ -152,12 +172,17 @@ test('sending goes on after the browser closes its database, and the composer wa
   await anns.send('before');
   await anns.expectCommitted('before');
   const devtools = await page.context().newCDPSession(page);
-  const clearDatabase = () => devtools.send('Storage.clearDataForOrigin', { origin: anns.origin, storageTypes: 'indexeddb' });
+  const clearDatabase = () =>
+    devtools.send('Storage.clearDataForOrigin', { origin: anns.origin, storageTypes: 'indexeddb' });
   await clearDatabase();
   await anns.send('reopened');
   await anns.expectCommitted('reopened');
 
-  await page.evaluate(() => { indexedDB.open = () => { throw new DOMException('Connection lost', 'UnknownError'); }; });
+  await page.evaluate(() => {
+    indexedDB.open = () => {
+      throw new DOMException('Connection lost', 'UnknownError');
+    };
+  });
   await clearDatabase();
   consoles.wasOffline = true;
   await goOffline(anns);

@@ -1,4 +1,5 @@
-// The page at a name on plain HTTP, as on a LAN: browsers give it fewer abilities there, and six connections to a node.
+// Tests the web app at a host name over plain HTTP, as on a LAN. Browsers then offer fewer features, and only
+// six connections per node.
 import config from './playwright.config';
 import { ChatPage } from './support/chat_page';
 import { expect, test } from './support/test';
@@ -8,10 +9,13 @@ const launch = config.use?.launchOptions;
 
 test.use({
   clusterOptions: { nodes: 3, proxied: false, name: kHost },
-  launchOptions: { ...launch, args: [...(launch?.args ?? []), `--host-resolver-rules=MAP ${kHost} 127.0.0.1`] },
+  launchOptions: {
+    ...launch,
+    args: [...(launch?.args ?? []), `--host-resolver-rules=MAP ${kHost} 127.0.0.1`],
+  },
 });
 
-test('eight tabs of one host all hear and send, also while each watches the cluster', async ({ open, person }) => {
+test('eight tabs all receive and send, even while they show the cluster view', async ({ open, person }) => {
   const [ann, ben] = [await person('ann'), await person('ben')];
   const tabs = [await open({ as: ann, host: kHost })];
   const [first] = tabs;
@@ -27,5 +31,5 @@ test('eight tabs of one host all hear and send, also while each watches the clus
   for (const tab of tabs) await expect(tab.message('to every tab')).toHaveCount(1);
   await tabs.at(-1)!.send('from the last');
   for (const tab of tabs) await tab.expectCommitted('from the last');
-  await expect(await first!.openSettings()).toContainText('only at an https address');
+  await expect(await first!.openSettings()).toContainText('Notifications require HTTPS');
 });

@@ -1,4 +1,4 @@
-// A team in rooms: from the first room to the search for an old message, and through the death of a node.
+// Tests of rooms: setting up a team, message actions, search, and failover.
 import type { Locator, Page } from '@playwright/test';
 
 import { AccountService, MessageService } from '../src/gen/parley/v1/api_pb';
@@ -10,11 +10,19 @@ import { expect, test } from './support/test';
 test.use({ clusterOptions: { nodes: 3, proxied: true } });
 
 const kCalm = { reducedMotion: 'reduce' } as const;
-const kPhone = { ...kCalm, viewport: { width: 390, height: 760 }, hasTouch: true, isMobile: true, colorScheme: 'dark' } as const;
+const kPhone = {
+  ...kCalm,
+  viewport: { width: 390, height: 760 },
+  hasTouch: true,
+  isMobile: true,
+  colorScheme: 'dark',
+} as const;
 
-const button = (within: Page | Locator, name: string | RegExp): Locator => within.getByRole('button', { name, exact: true }).last();
+const button = (within: Page | Locator, name: string | RegExp): Locator =>
+  within.getByRole('button', { name, exact: true }).last();
 const dialog = ({ page }: ChatPage): Locator => page.getByRole('dialog').last();
-const saying = (chat: ChatPage, text: string): Locator => chat.messages.filter({ has: chat.page.locator('.body', { hasText: text }) });
+const saying = (chat: ChatPage, text: string): Locator =>
+  chat.messages.filter({ has: chat.page.locator('.body', { hasText: text }) });
 
 async function expectAccessible(chat: ChatPage): Promise<void> {
   expect.soft(await audit(chat.page)).toEqual([]);
@@ -25,11 +33,17 @@ async function fromMenu(chat: ChatPage, text: string, item: string): Promise<voi
   await button(dialog(chat), item).click();
 }
 
-test('a team sets itself up: names, a room, members, mentions and counts', async ({ open, cluster }) => {
+test('a team sets up display names, a room and its members, and gets mentions and unread counts', async ({
+  open,
+  cluster,
+}) => {
   const register = (name: string): Promise<Api> => Api.register(cluster.origin(1), name);
   const [anna, ben, dana] = await Promise.all([register('anna'), register('ben'), register('dana')]);
-  await dana.describe('דנה לוי', 'עיצוב, ימים א–ה');
-  const [annas, bens] = await Promise.all([open({ as: anna, ...kCalm }), open({ as: ben, node: 2, ...kPhone })]);
+  await dana.setProfile('דנה לוי', 'עיצוב, ימים א–ה');
+  const [annas, bens] = await Promise.all([
+    open({ as: anna, ...kCalm }),
+    open({ as: ben, node: 2, ...kPhone }),
+  ]);
   const { page } = annas;
   await button(page, 'Add your name').click();
   await page.getByLabel('Display name').fill('Anna Schmidt');
@@ -53,18 +67,23 @@ test('a team sets itself up: names, a room, members, mentions and counts', async
   await page.keyboard.press('Enter');
   await expect(annas.composer).toHaveValue('Coffee, @ben ');
   await page.keyboard.press('Enter');
-  await expect(bens.room('Küche / 2')).toHaveAccessibleName(/1 for you 2 unread$/);
+  await expect(bens.room('Küche / 2')).toHaveAccessibleName(/1 mention 2 unread$/);
   await expect(bens.page).toHaveTitle('(2) Parley');
   await bens.room('Küche / 2').tap();
   await expect(saying(bens, 'Welcome')).toContainText('Anna Schmidt anna');
-  await expect(bens.page.locator('.message-calls .mention')).toHaveText('@ben');
+  await expect(bens.page.locator('.message-mentions-me .mention')).toHaveText('@ben');
   await expect.poll(async () => (await ben.room('Küche / 2')).seat?.unreadCount).toBe(0);
   await fromMenu(annas, 'Coffee', 'Read by');
   await expect(dialog(annas)).toContainText('ben');
   await page.keyboard.press('Escape');
 
   await bens.composer.fill('a draft');
-  await expect.poll(async () => (await anna.client(AccountService).getProfiles({ accountIds: [ben.id] })).profiles[0]?.online).toBe(true);
+  await expect
+    .poll(
+      async () =>
+        (await anna.client(AccountService).getProfiles({ accountIds: [ben.id] })).profiles[0]?.online,
+    )
+    .toBe(true);
   await button(page, 'Members and details').click();
   await page.getByLabel('Room name').fill('kitchen');
   await button(page, 'Save changes').click();
@@ -72,8 +91,8 @@ test('a team sets itself up: names, a room, members, mentions and counts', async
   await expectAccessible(annas);
   await button(page, 'Remove from room').click();
   await expect(button(page, /^ben/)).toHaveCount(0);
-  await expect(bens.page.getByText('You are not in this room')).toBeVisible();
-  await button(bens.page, 'Back to the conversations').tap();
+  await expect(bens.page.getByText("You're not in this room")).toBeVisible();
+  await button(bens.page, 'Back to conversations').tap();
   await button(bens.page, 'Browse').tap();
   await button(bens.page, 'Join kitchen').tap();
   await expect(bens.composer).toHaveValue('a draft');
@@ -86,17 +105,25 @@ test('a team sets itself up: names, a room, members, mentions and counts', async
   await expect(page.getByText('This room is archived.')).toBeVisible();
   await button(page, 'Leave room').click();
   await button(page, 'Leave').click();
-  await expect(page.getByText('You are in no room yet.')).toBeVisible();
+  await expect(page.getByText("You haven't joined any rooms yet.")).toBeVisible();
 });
 
-test('messages are answered, edited, reacted to, pinned, found and deleted', async ({ open, person }) => {
+test('messages can be replied to, edited, reacted to, pinned, found and deleted', async ({
+  open,
+  person,
+}) => {
   const [ann, ben] = await Promise.all([person('ann'), person('ben')]);
   const roomId = await ann.makeRoom('plans', [ben]);
   await ann.post(roomId, 'שלום לכולם, מה התוכנית?');
   await ann.post(roomId, 'The Café opens in May');
-  await ann.client(MessageService).sendMessages({ messages: Array.from({ length: 200 }, (_, at) => ({ roomId, body: `note ${at}` })) });
+  await ann
+    .client(MessageService)
+    .sendMessages({ messages: Array.from({ length: 200 }, (_, at) => ({ roomId, body: `note ${at}` })) });
   await ann.send(ben.name, 'Lunch at one?');
-  const [anns, bens] = await Promise.all([open({ as: ann, ...kCalm }), open({ as: ben, node: 2, ...kPhone })]);
+  const [anns, bens] = await Promise.all([
+    open({ as: ann, ...kCalm }),
+    open({ as: ben, node: 2, ...kPhone }),
+  ]);
   const { page } = anns;
   await anns.row(ben.name).click();
   await bens.row(ann.name).tap();
@@ -145,14 +172,18 @@ test('messages are answered, edited, reacted to, pinned, found and deleted', asy
   await expect(saying(anns, 'Café')).toBeInViewport();
 });
 
-test('a reply to a room arrives once through a lost answer and a reload, and two tabs go on when their node dies', async ({ open, person, cluster }) => {
+test('a reply in a room arrives once despite a lost response and a reload, and two tabs survive a failover', async ({
+  open,
+  person,
+  cluster,
+}) => {
   const [ann, ben] = await Promise.all([person('ann'), person('ben')]);
   const roomId = await ben.makeRoom('night', [ann]);
   const question = await ben.post(roomId, 'Who is on call?');
   const [node, other] = [await cluster.leader(), await cluster.follower()];
   const chat = await open({ as: ann, node, ...kCalm });
   await chat.page.keyboard.press('Control+k');
-  await chat.palette.getByRole('combobox').fill('#nig');
+  await chat.switcher.getByRole('combobox').fill('#nig');
   await chat.page.keyboard.press('Enter');
   await button(chat.page, 'Reply').click();
   const lost = cluster.loseOneReply('POST /parley.v1.MessageService/SendMessage');
@@ -171,7 +202,14 @@ test('a reply to a room arrives once through a lost answer and a reload, and two
   await survivor.post(roomId, 'A node is down');
   await second.send('Seen');
   await second.expectCommitted('Seen');
-  for (const tab of [chat, second]) await tab.expectBodies(['Who is on call?', 'I am', 'Until six', 'A node is down', 'Seen']);
+  for (const tab of [chat, second])
+    await tab.expectBodies(['Who is on call?', 'I am', 'Until six', 'A node is down', 'Seen']);
   const { messages } = await survivor.client(MessageService).listMessages({ conversationId: roomId });
-  expect(messages.map(({ details }) => details?.replyTo?.messageId)).toEqual([undefined, question, question, undefined, undefined]);
+  expect(messages.map(({ details }) => details?.replyTo?.messageId)).toEqual([
+    undefined,
+    question,
+    question,
+    undefined,
+    undefined,
+  ]);
 });

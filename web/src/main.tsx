@@ -1,10 +1,10 @@
-// Where the page begins.
+// The entry point of the web app.
 import { render } from 'preact';
 
 import { createApp } from './model/app';
-import { registerServiceWorker } from './model/service_worker';
-import { Page } from './ui/page';
+import { registerServiceWorker } from './model/browser/service_worker_registration';
+import { AppRoot } from './ui/app_root';
 
 const root = document.getElementById('app');
-if (root) render(<Page app={createApp()} />, root);
+if (root) render(<AppRoot app={createApp()} />, root);
 registerServiceWorker();

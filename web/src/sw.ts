@@ -1,19 +1,21 @@
-// The service worker: keeps the page itself, so that a reload works while the node that served it is dead or the
-// machine is offline. Network first, what was kept as a fallback. It never touches a call of the API.
-// Clicks on notifications arrive here, too.
+// The service worker. It caches the web app's own files, so that a reload works while the node is down or the
+// machine is offline. It tries the network first and falls back to the cache. It never intercepts API calls.
+// It also handles clicks on notifications.
 /// <reference lib="webworker" />
 export {};
 declare const self: ServiceWorkerGlobalScope;
-declare const __PAGE_FILES__: readonly string[]; // written in by the build: '' (the document), all files under assets/, icons and manifest
+// Set by the build: '' for the document, all files under assets/, the icons and the manifest.
+declare const __PAGE_FILES__: readonly string[];
 
 const kCacheName = 'parley-page';
 const kNetworkTimeout_ms = 3_000;
 
-// A proxy may serve the page under a path: '/', or '/chat/'. Other paths of the origin are somebody else's.
+// The web app's path, such as '/', or '/chat/' behind a proxy. Other paths of the origin belong to other
+// applications.
 const kRoot = new URL('./', self.location.href).pathname;
 
-// Assets carry their content's hash in their name: one that is kept is right for ever. Old ones go when a new worker
-// takes over.
+// An asset's name contains a hash of its content, so a cached asset never goes stale. Old assets are deleted
+// when a new worker takes over.
 const kAssets = `${kRoot}assets/`;
 const kFiles = new Set(__PAGE_FILES__.map((name) => kRoot + name));
 
@@ -42,7 +44,7 @@ self.addEventListener('activate', (event) => {
 
 async function fromNetwork(request: Request): Promise<Response> {
   const abort = new AbortController();
-  const timer = setTimeout(() => { abort.abort(); }, kNetworkTimeout_ms);
+  const timer = setTimeout(() => abort.abort(), kNetworkTimeout_ms);
   try {
     return await fetch(request, { signal: abort.signal });
   } finally {
@@ -50,29 +52,29 @@ async function fromNetwork(request: Request): Promise<Response> {
   }
 }
 
-// The page has one document.
-async function answerDocument(request: Request): Promise<Response> {
+// The web app has a single HTML document, which is cached under kRoot.
+async function serveDocument(request: Request): Promise<Response> {
   const cache = await caches.open(kCacheName);
   try {
     const response = await fromNetwork(request);
     if (response.ok) await cache.put(kRoot, response.clone());
     if (response.status < 500) return response;
   } catch {
-    // The node is gone: what was kept is shown.
+    // The node is unreachable, so fall back to the cache.
   }
   return (await cache.match(kRoot)) ?? Response.error();
 }
 
-async function answerAsset(request: Request): Promise<Response> {
+async function serveAsset(request: Request): Promise<Response> {
   const cache = await caches.open(kCacheName);
-  const kept = await cache.match(request, { ignoreVary: true });
-  if (kept && new URL(request.url).pathname.startsWith(kAssets)) return kept;
+  const cached = await cache.match(request, { ignoreVary: true });
+  if (cached && new URL(request.url).pathname.startsWith(kAssets)) return cached;
   try {
     const response = await fromNetwork(request);
     if (response.ok) await cache.put(request, response.clone());
     return response;
   } catch {
-    return kept ?? Response.error();
+    return cached ?? Response.error();
   }
 }
 
@@ -80,11 +82,12 @@ self.addEventListener('fetch', (event) => {
   const { request } = event;
   const url = new URL(request.url);
   if (request.method !== 'GET' || url.origin !== self.location.origin) return;
-  if (request.mode === 'navigate' && url.pathname === kRoot) event.respondWith(answerDocument(request));
-  else if (url.pathname.startsWith(kAssets) || kFiles.has(url.pathname)) event.respondWith(answerAsset(request));
+  if (request.mode === 'navigate' && url.pathname === kRoot) event.respondWith(serveDocument(request));
+  else if (url.pathname.startsWith(kAssets) || kFiles.has(url.pathname))
+    event.respondWith(serveAsset(request));
 });
 
-// In the tab that was last in front, or in a new one.
+// Opens the conversation in the most recently focused tab, or in a new tab if there is none.
 async function openConversation(address: string): Promise<void> {
   const tabs = await self.clients.matchAll({ type: 'window', includeUncontrolled: true });
   const tab = tabs.find(({ url }) => new URL(url).pathname === kRoot);

@@ -1,21 +1,22 @@
-// The files of a FakeCluster.
+// The FileService of a FakeCluster.
 import { create } from '@bufbuild/protobuf';
 import { Code, type ConnectError, type ConnectRouter, type HandlerContext } from '@connectrpc/connect';
 
 import { FileSchema, FileService, type File } from '../src/gen/parley/v1/api_pb';
-import { kChunk_bytes } from '../src/model/files/facts';
+import { kChunk_bytes } from '../src/model/common/file_types';
 
 export class FakeFiles {
   readonly held = new Map<bigint, { readonly file: File; readonly chunks: Uint8Array[] }>();
   writes = 0;
   isFull = false;
-  isBehind = false; // whoever answers has no majority, and has heard of no file
-  loseCreations = 0; // so many of the next are done, and their answers lost
-  private readonly results = new Map<string, bigint>(); // 0: refused
+  isBehind = false; // If true, the node has no majority and knows no files.
+  loseCreations = 0; // This many of the next CreateFile calls are executed, but their responses are lost.
+  // The file id by request id. Zero if the call was refused.
+  private readonly results = new Map<string, bigint>();
 
   constructor(private readonly refusal: (code: Code, reason: string) => ConnectError) {}
 
-  // Up to the first gap.
+  // Returns the file's content up to the first missing chunk.
   bytes(id: bigint): Buffer {
     const { chunks } = this.find(id);
     return Buffer.concat(chunks.slice(0, [...chunks, undefined].indexOf(undefined)));
@@ -32,7 +33,8 @@ export class FakeFiles {
     rpc(methods.createFile, async ({ requestId, name, mediaType, sizeBytes }, context) => {
       await arrive('createFile', context);
       const id = this.results.get(requestId) ?? BigInt(this.isFull ? 0 : this.results.size + 1);
-      if (id !== 0n && !this.results.has(requestId)) this.held.set(id, { file: create(FileSchema, { id, name, mediaType, sizeBytes }), chunks: [] });
+      if (id !== 0n && !this.results.has(requestId))
+        this.held.set(id, { file: create(FileSchema, { id, name, mediaType, sizeBytes }), chunks: [] });
       this.results.set(requestId, id);
       if (id === 0n) throw this.refusal(Code.FailedPrecondition, 'ACCOUNT_FULL');
       if (this.loseCreations-- > 0) throw new TypeError('fetch failed');
@@ -45,10 +47,15 @@ export class FakeFiles {
       return {};
     });
     rpc(methods.getFile, ({ fileId, stale }) => {
-      if (this.isBehind) throw stale ? this.refusal(Code.NotFound, 'FILE_NOT_FOUND') : this.refusal(Code.Unavailable, 'NO_LEADER');
+      if (this.isBehind)
+        throw stale
+          ? this.refusal(Code.NotFound, 'FILE_NOT_FOUND')
+          : this.refusal(Code.Unavailable, 'NO_LEADER');
       return { writtenBytes: BigInt(this.bytes(fileId).length), complete: this.isComplete(fileId) };
     });
-    rpc(methods.readFile, ({ fileId, offsetBytes }) => ({ data: this.find(fileId).chunks[Number(offsetBytes) / kChunk_bytes]! }));
+    rpc(methods.readFile, ({ fileId, offsetBytes }) => ({
+      data: this.find(fileId).chunks[Number(offsetBytes) / kChunk_bytes]!,
+    }));
     rpc(methods.deleteFile, ({ fileId }) => {
       this.held.delete(fileId);
       return {};

@@ -1,5 +1,5 @@
-// The API by the official Connect client, from the test's own process: to fill conversations, and to look at what the
-// cluster really holds.
+// Calls the API from the test process with the official Connect client, to set up data and to check what the
+// cluster holds.
 import { setTimeout as pause } from 'node:timers/promises';
 
 import { createClient, ConnectError, Code, type Client, type Interceptor } from '@connectrpc/connect';
@@ -8,16 +8,25 @@ import type { DescService } from '@bufbuild/protobuf';
 
 import { serverTime_ms, toAttemptError } from '../../src/api/errors';
 import { RequestIds } from '../../src/api/request_ids';
-import { AccountService, ClusterService, MemberChange, MessageService, RoomService, type GetStatusResponse, type Message, type Room } from '../../src/gen/parley/v1/api_pb';
+import {
+  AccountService,
+  ClusterService,
+  MemberChange,
+  MessageService,
+  RoomService,
+  type GetStatusResponse,
+  type Message,
+  type Room,
+} from '../../src/gen/parley/v1/api_pb';
 
 export const kPassword = 'correct horse battery';
 const kPageSize = 500;
 const kTimeout_ms = 60_000;
-const kLook_ms = 10_000;
+const kStatusTimeout_ms = 10_000;
 const kBetweenAttempts_ms = 100;
 const kConcurrentSends = 48;
-// Of a cluster that is busy, or has no leader just now.
-const kPassing: readonly Code[] = [Code.Unavailable, Code.DeadlineExceeded, Code.ResourceExhausted];
+// Temporary errors of a cluster that is busy or electing a leader.
+const kTemporaryErrors: readonly Code[] = [Code.Unavailable, Code.DeadlineExceeded, Code.ResourceExhausted];
 
 export class Api {
   private constructor(
@@ -42,12 +51,12 @@ export class Api {
     return new Api(origin, name, answer.token, answer.account?.id ?? 0n);
   }
 
-  // The same session at another node.
+  // Returns a client with the same session for another node.
   at(origin: string): Api {
     return new Api(origin, this.name, this.token, this.id);
   }
 
-  // What this node says right now, or that it says nothing.
+  // Returns this node's status, without retries.
   status(): Promise<GetStatusResponse> {
     return clientOf(ClusterService, this.origin, { token: this.token, once: true }).getStatus({});
   }
@@ -57,12 +66,13 @@ export class Api {
     return answer.position;
   }
 
-  // Many at once: their order is the cluster's.
+  // Sends concurrently, so the messages may be committed in any order.
   async sendMany(recipient: string, bodies: readonly string[]): Promise<void> {
     const client = this.client(MessageService);
     let next = 0;
     const worker = async (): Promise<void> => {
-      for (let body = bodies[next++]; body !== undefined; body = bodies[next++]) await client.sendMessage({ recipient, body });
+      for (let body = bodies[next++]; body !== undefined; body = bodies[next++])
+        await client.sendMessage({ recipient, body });
     };
     await Promise.all(Array.from({ length: kConcurrentSends }, worker));
   }
@@ -91,13 +101,21 @@ export class Api {
     await this.client(AccountService).deleteAccount({ password });
   }
 
-  async describe(displayName: string, about = ''): Promise<void> {
+  async setProfile(displayName: string, about = ''): Promise<void> {
     await this.client(AccountService).setProfile({ displayName, about });
   }
 
-  async makeRoom(name: string, members: readonly Api[], more: { topic?: string; byInvitation?: boolean } = {}): Promise<bigint> {
+  async makeRoom(
+    name: string,
+    members: readonly Api[],
+    more: { topic?: string; byInvitation?: boolean } = {},
+  ): Promise<bigint> {
     const { roomId } = await this.client(RoomService).createRoom({ name, ...more });
-    await this.client(RoomService).changeMembers({ roomId, change: MemberChange.ADD, accountIds: members.map(({ id }) => id) });
+    await this.client(RoomService).changeMembers({
+      roomId,
+      change: MemberChange.ADD,
+      accountIds: members.map(({ id }) => id),
+    });
     return roomId;
   }
 
@@ -116,12 +134,21 @@ export class Api {
 
 interface ClientOptions {
   readonly token?: string;
-  readonly once?: boolean; // asks no second time
+  readonly once?: boolean; // Disables retries.
 }
 
-function clientOf<S extends DescService>(service: S, origin: string, { token, once = false }: ClientOptions = {}): Client<S> {
-  const interceptors = [...(token === undefined ? [] : [authorize(token)]), ...(once ? [] : [askAgain()])];
-  const transport = createConnectTransport({ baseUrl: origin, useBinaryFormat: true, interceptors, defaultTimeoutMs: once ? kLook_ms : kTimeout_ms });
+function clientOf<S extends DescService>(
+  service: S,
+  origin: string,
+  { token, once = false }: ClientOptions = {},
+): Client<S> {
+  const interceptors = [...(token === undefined ? [] : [authorize(token)]), ...(once ? [] : [retry()])];
+  const transport = createConnectTransport({
+    baseUrl: origin,
+    useBinaryFormat: true,
+    interceptors,
+    defaultTimeoutMs: once ? kStatusTimeout_ms : kTimeout_ms,
+  });
   return createClient(service, transport);
 }
 
@@ -132,9 +159,9 @@ function authorize(token: string): Interceptor {
   };
 }
 
-// Until it is answered or its time is over. A write keeps its request_id, so that it is done once; where the node's clock
-// is another day's, it was refused under this machine's, and gets one of that day.
-function askAgain(): Interceptor {
+// Retries temporary errors until the call times out. A write keeps its request id, so it is executed once. If
+// the id is refused because the node runs with an earlier date, a new id is created from the node's time.
+function retry(): Interceptor {
   const ids = new RequestIds();
   return (next) => async (request) => {
     if (request.stream) return next(request);
@@ -146,9 +173,9 @@ function askAgain(): Interceptor {
       } catch (cause) {
         const error = toAttemptError(cause);
         if (error.info?.reason === 'REQUEST_ID_AHEAD') {
-          ids.learn(serverTime_ms(error) ?? Date.now());
+          ids.setServerTime(serverTime_ms(error) ?? Date.now());
           message.requestId = ids.make();
-        } else if (!kPassing.includes(error.code) || request.signal.aborted) {
+        } else if (!kTemporaryErrors.includes(error.code) || request.signal.aborted) {
           throw cause;
         }
         await pause(kBetweenAttempts_ms);

@@ -1,10 +1,10 @@
-// The page as a person uses it: everything is found by its role and name.
+// A page object for the web app. It finds elements by role and name, as a user would.
 import { expect, type Locator, type Page } from '@playwright/test';
 
 import { kPassword } from './api';
 
-// As the marks are called on the page.
-export type MarkName = 'Queued' | 'Sending' | 'Sending again' | 'Sent' | 'Read' | 'Failed';
+// The accessible names of the delivery statuses.
+export type StatusName = 'Queued' | 'Sending' | 'Retrying' | 'Sent' | 'Read' | 'Failed';
 
 const escaped = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|/-]/g, '\\$&');
 
@@ -14,33 +14,33 @@ export class ChatPage {
     readonly origin: string,
   ) {}
 
-  // ---- the door ----
+  // ---- The login screen ----
 
   async visit(fragment = ''): Promise<void> {
     await this.page.goto(`${this.origin}/${fragment}`);
   }
 
-  async fillDoor(name: string, password: string): Promise<void> {
+  async fillLoginForm(name: string, password: string): Promise<void> {
     await this.page.getByLabel('Name', { exact: true }).fill(name);
     await this.page.getByLabel('Password', { exact: true }).fill(password);
   }
 
   async register(name: string, password = kPassword): Promise<void> {
     await this.page.getByRole('button', { name: 'Create an account' }).click();
-    await this.fillDoor(name, password);
+    await this.fillLoginForm(name, password);
     await this.page.getByRole('button', { name: 'Create account', exact: true }).click();
   }
 
   async logIn(name: string, password = kPassword): Promise<void> {
-    await this.fillDoor(name, password);
+    await this.fillLoginForm(name, password);
     await this.page.getByRole('button', { name: 'Log in', exact: true }).click();
   }
 
-  get door(): Locator {
+  get loginScreen(): Locator {
     return this.page.getByRole('heading', { name: 'Log in' });
   }
 
-  // ---- the list ----
+  // ---- The sidebar ----
 
   get list(): Locator {
     return this.page.getByRole('navigation', { name: 'Conversations' });
@@ -54,22 +54,26 @@ export class ChatPage {
     return this.row(`# ${name}`);
   }
 
-  // What the list says of a conversation: its last line ("You: " before one's own), and how many are unread.
+  // Expects a conversation's preview line and unread count. The user's own message starts with "You: ".
   async expectRow(peer: string, line: string, unread = 0): Promise<void> {
     const count = unread === 0 ? '' : ` ${String(unread)} unread`;
-    await expect(this.row(peer)).toHaveAccessibleName(new RegExp(`^${escaped(peer)}( \\d\\d:\\d\\d)? ${escaped(line)}${count}$`));
+    await expect(this.row(peer)).toHaveAccessibleName(
+      new RegExp(`^${escaped(peer)}( \\d\\d:\\d\\d)? ${escaped(line)}${count}$`),
+    );
   }
 
-  // By the palette: Ctrl-K, a name, Enter.
+  // Opens a conversation through the quick switcher.
   async open(peer: string): Promise<void> {
     await this.page.keyboard.press('Control+k');
-    await this.palette.getByRole('combobox').fill(peer);
-    const option = this.palette.getByRole('option').filter({ has: this.page.getByText(peer, { exact: true }) });
+    await this.switcher.getByRole('combobox').fill(peer);
+    const option = this.switcher
+      .getByRole('option')
+      .filter({ has: this.page.getByText(peer, { exact: true }) });
     await option.first().click();
     await expect(this.log(peer)).toBeVisible();
   }
 
-  get palette(): Locator {
+  get switcher(): Locator {
     return this.page.getByRole('dialog', { name: 'Find people and conversations' });
   }
 
@@ -78,19 +82,21 @@ export class ChatPage {
     return this.page.getByRole('dialog', { name: 'Settings' });
   }
 
-  // "Connected. Show the cluster"
-  get pulse(): Locator {
-    return this.page.getByRole('button', { name: /Show the cluster$/ });
+  // The connection indicator at the bottom of the sidebar, which opens the cluster view.
+  get connectionIndicator(): Locator {
+    return this.page.getByRole('button', { name: /Show cluster status$/ });
   }
 
   async expectLive(): Promise<void> {
-    await expect(this.pulse).toHaveAccessibleName(/^Connected/);
+    await expect(this.connectionIndicator).toHaveAccessibleName(/^Connected/);
   }
 
-  // ---- a conversation ----
+  // ---- The open conversation ----
 
   log(peer?: string): Locator {
-    return peer === undefined ? this.page.getByRole('log') : this.page.getByRole('log', { name: `Messages with ${peer}` });
+    return peer === undefined
+      ? this.page.getByRole('log')
+      : this.page.getByRole('log', { name: `Messages with ${peer}` });
   }
 
   get composer(): Locator {
@@ -104,7 +110,10 @@ export class ChatPage {
   }
 
   async attach(files: Parameters<Locator['setInputFiles']>[0], by = 'Attach files'): Promise<void> {
-    const [chooser] = await Promise.all([this.page.waitForEvent('filechooser'), this.page.getByRole('button', { name: by }).click()]);
+    const [chooser] = await Promise.all([
+      this.page.waitForEvent('filechooser'),
+      this.page.getByRole('button', { name: by }).click(),
+    ]);
     await chooser.setFiles(files);
   }
 
@@ -117,25 +126,30 @@ export class ChatPage {
     return this.messages.filter({ has: this.page.getByText(body, { exact: true }) });
   }
 
-  // How far below the upper edge of the log it stands: a banner moves both.
-  async placeOf(body: string): Promise<number> {
-    return this.message(body).evaluate((message) => message.getBoundingClientRect().top - message.closest('[role=log]')!.getBoundingClientRect().top);
+  // Returns the message's distance from the top of the message list, in pixels.
+  async offsetOf(body: string): Promise<number> {
+    return this.message(body).evaluate(
+      (message) =>
+        message.getBoundingClientRect().top - message.closest('[role=log]')!.getBoundingClientRect().top,
+    );
   }
 
-  // Of a message of one's own.
-  mark(body: string): Locator {
+  // The delivery icon of one of the user's own messages.
+  statusIcon(body: string): Locator {
     return this.message(body).locator('[data-mark]');
   }
 
-  async expectMark(body: string, ...names: readonly MarkName[]): Promise<void> {
-    await expect(this.mark(body)).toHaveAccessibleName(new RegExp(`^(${names.map(escaped).join('|')})$`));
+  async expectStatus(body: string, ...names: readonly StatusName[]): Promise<void> {
+    await expect(this.statusIcon(body)).toHaveAccessibleName(
+      new RegExp(`^(${names.map(escaped).join('|')})$`),
+    );
   }
 
   async expectCommitted(body: string): Promise<void> {
-    await this.expectMark(body, 'Sent', 'Read');
+    await this.expectStatus(body, 'Sent', 'Read');
   }
 
-  // Every text of the open conversation as it is shown, from top to bottom.
+  // Returns the text of every rendered message, from top to bottom.
   async bodies(): Promise<string[]> {
     return this.messages.locator('.body').allTextContents();
   }
@@ -144,15 +158,17 @@ export class ChatPage {
     await expect(this.messages.locator('.body')).toHaveText([...bodies]);
   }
 
-  // ---- around ----
+  // ---- The whole page ----
 
   get banner(): Locator {
     return this.page.locator('[data-connection]');
   }
 
-  // Shows itself in nothing but this: a page that was loaded anew has lost it.
-  async brand(): Promise<void> {
-    await this.page.evaluate(() => { document.documentElement.dataset['brand'] = 'kept'; });
+  // Sets an attribute on the document. A reload would remove it, which expectNoReload() detects.
+  async tagDocument(): Promise<void> {
+    await this.page.evaluate(() => {
+      document.documentElement.dataset['brand'] = 'kept';
+    });
   }
 
   async expectNoReload(): Promise<void> {

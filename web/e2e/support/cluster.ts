@@ -1,7 +1,16 @@
-// Real nodes: parleyd processes on free ports of loopback, with their data in a temporary folder. They end with the
-// process that started them, whatever becomes of it.
+// Runs real parleyd processes on free loopback ports, with their data in a temporary folder. They exit with
+// the test process, even if it is killed.
 import { spawn, type ChildProcess } from 'node:child_process';
-import { closeSync, existsSync, mkdirSync, mkdtempSync, openSync, readFileSync, readdirSync, rmSync } from 'node:fs';
+import {
+  closeSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  openSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -13,18 +22,20 @@ import { Api } from './api';
 import { loseOneReply, LossyProxy, type LostReply } from './lossy_proxy';
 import { until } from './wait';
 
-export const kParleyd = process.env['PARLEYD'] ?? fileURLToPath(new URL('../../../build/release/parleyd', import.meta.url));
+export const kParleyd =
+  process.env['PARLEYD'] ?? fileURLToPath(new URL('../../../build/release/parleyd', import.meta.url));
 
 export interface ClusterOptions {
   readonly nodes: number;
-  readonly proxied: boolean; // browsers reach every node through a LossyProxy, and know it by that address
-  readonly host?: string; // of all nodes: 127.0.0.1, or [::1] where none is proxied
-  readonly name?: string; // by which browsers call all of them, instead of their host
+  // Whether browsers reach each node through a LossyProxy, whose address the node advertises.
+  readonly proxied: boolean;
+  readonly host?: string; // The host of all nodes: 127.0.0.1, or [::1] if they are not proxied.
+  readonly name?: string; // A host name that the nodes advertise to browsers instead of `host`.
 }
 
 interface Node {
   readonly id: number;
-  readonly client: number; // ports
+  readonly client: number; // `client`, `peer` and `http` are ports.
   readonly peer: number;
   readonly http: number;
   readonly proxy: LossyProxy | undefined;
@@ -34,7 +45,8 @@ interface Node {
 
 export class Cluster {
   readonly folder = mkdtempSync(join(tmpdir(), 'parley-e2e-'));
-  // Whether some node was dead or frozen since this was last set to false: browsers print errors then.
+  // Whether a node has been dead or frozen since this flag was last reset. Browsers log network errors in
+  // that case.
   wasFaulty = false;
   private observer: Api | undefined;
 
@@ -45,12 +57,21 @@ export class Cluster {
   ) {}
 
   static async start(options: ClusterOptions, environment: NodeJS.ProcessEnv = {}): Promise<Cluster> {
-    if (!existsSync(kParleyd)) throw new Error(`there is no ${kParleyd}: build it first (./dev build), or name it in PARLEYD`);
+    if (!existsSync(kParleyd))
+      throw new Error(`there is no ${kParleyd}: build it first (./dev build), or name it in PARLEYD`);
     const nodes: Node[] = [];
     for (let id = 1; id <= options.nodes; ++id) {
       const http = await freePort();
       const proxy = options.proxied ? new LossyProxy(id, await freePort(), http) : undefined;
-      nodes.push({ id, client: await freePort(), peer: await freePort(), http, proxy, process: undefined, frozen: false });
+      nodes.push({
+        id,
+        client: await freePort(),
+        peer: await freePort(),
+        http,
+        proxy,
+        process: undefined,
+        frozen: false,
+      });
     }
     const cluster = new Cluster(nodes, options.host ?? '127.0.0.1', options.name);
     for (const node of nodes) await cluster.startNode(node.id, environment);
@@ -66,26 +87,31 @@ export class Cluster {
     return this.nodes.filter((node) => node.process && !node.frozen).map((node) => node.id);
   }
 
-  // As browsers reach it. `host`: 127.0.0.1 or localhost.
+  // Returns the origin at which browsers reach a node. `host` is 127.0.0.1 or localhost.
   origin(id: number, host = this.host): string {
     const node = this.node(id);
     return `http://${host}:${String(node.proxy?.port ?? node.http)}`;
   }
 
   isOrigin(url: string): boolean {
-    return this.ids.some((id) => [this.origin(id), this.origin(id, 'localhost'), this.origin(id, this.name)].includes(new URL(url).origin));
+    return this.ids.some((id) =>
+      [this.origin(id), this.origin(id, 'localhost'), this.origin(id, this.name)].includes(
+        new URL(url).origin,
+      ),
+    );
   }
 
-  // Whichever node is asked: a page stays at another one than its own once an answer was late.
+  // Applies to all nodes, because after a slow response the web app may have moved away from the node that
+  // served it.
   loseOneReply(needle: string, options: { hold?: boolean } = {}): LostReply {
     const proxies = this.nodes.flatMap(({ proxy }) => proxy ?? []);
     if (proxies.length === 0) throw new Error('this cluster has no proxies');
     return loseOneReply(proxies, needle, options);
   }
 
-  // The first account, and so the admin.
+  // Returns the first account, which is the admin.
   async admin(): Promise<Api> {
-    return this.observer ??= await this.makeObserver();
+    return (this.observer ??= await this.makeObserver());
   }
 
   logFile(id: number): string {
@@ -100,25 +126,46 @@ export class Cluster {
     const data = join(this.folder, `node-${String(id)}`);
     mkdirSync(data, { recursive: true });
     const words = [
-      '--id', String(id), '--data', data, '--client', address(node.client), '--peer', address(node.peer), '--http', address(node.http),
-      '--cluster', this.nodes.map((each) => `${String(each.id)}=${address(each.peer)}`).join(','),
-      ...(node.proxy || this.name !== undefined ? ['--advertise-http', new URL(this.origin(id, this.name)).host] : []),
+      '--id',
+      String(id),
+      '--data',
+      data,
+      '--client',
+      address(node.client),
+      '--peer',
+      address(node.peer),
+      '--http',
+      address(node.http),
+      '--cluster',
+      this.nodes.map((each) => `${String(each.id)}=${address(each.peer)}`).join(','),
+      ...(node.proxy || this.name !== undefined
+        ? ['--advertise-http', new URL(this.origin(id, this.name)).host]
+        : []),
     ];
-    // setpriv: a node does not outlive whoever started it, not even one that was killed.
-    const started = spawn('setpriv', ['--pdeathsig', 'KILL', kParleyd, ...words], { stdio: ['ignore', log, log], env: { ...process.env, ...environment } });
+    // setpriv makes the node exit with this process, even if this process is killed.
+    const started = spawn('setpriv', ['--pdeathsig', 'KILL', kParleyd, ...words], {
+      stdio: ['ignore', log, log],
+      env: { ...process.env, ...environment },
+    });
     closeSync(log);
     node.process = started;
     node.frozen = false;
     started.once('exit', (code, signal) => {
       if (node.process !== started) return;
       node.process = undefined;
-      console.error(`node ${String(id)} ended by itself: code ${String(code)}, signal ${String(signal)}\n${this.endOfLog(id)}`);
+      console.error(
+        `node ${String(id)} ended by itself: code ${String(code)}, signal ${String(signal)}\n${this.endOfLog(id)}`,
+      );
     });
-    await until(`node ${String(id)} answers /healthz`, async () => (await fetch(`http://${address(node.http)}/healthz`, { signal: AbortSignal.timeout(2_000) })).ok);
+    await until(
+      `node ${String(id)} answers /healthz`,
+      async () =>
+        (await fetch(`http://${address(node.http)}/healthz`, { signal: AbortSignal.timeout(2_000) })).ok,
+    );
     await node.proxy?.open();
   }
 
-  // SIGKILL: as if its machine had lost power. Waits for the end.
+  // Kills a node with SIGKILL, and waits until it has exited.
   async kill(id: number): Promise<void> {
     this.wasFaulty = true;
     await this.end(id, 'SIGKILL');
@@ -142,7 +189,7 @@ export class Cluster {
     node.process?.kill('SIGCONT');
   }
 
-  // Every node runs, one leads, writes work.
+  // Thaws and restarts all nodes, and waits until the cluster accepts writes.
   async heal(): Promise<void> {
     for (const { id, frozen } of this.nodes) if (frozen) this.thaw(id);
     await Promise.all(this.ids.map((id) => this.startNode(id)));
@@ -154,20 +201,27 @@ export class Cluster {
     return this.observer.at(this.directOrigin(id)).status();
   }
 
-  // Of the running nodes: all follow one leader, each takes writes, and each knows where browsers find the others (a
-  // young cluster learns that some seconds after its first leader).
+  // Waits until all running nodes follow one leader, accept writes and know each other's HTTP addresses. A
+  // new cluster learns those addresses a few seconds after its first election. Returns the leader's id.
   async waitUntilWritable(): Promise<number> {
     const { running } = this;
     await until('every node is ready', async () => {
-      const ready = await Promise.all(running.map((id) => fetch(`${this.directOrigin(id)}/readyz`, { signal: AbortSignal.timeout(2_000) })));
+      const ready = await Promise.all(
+        running.map((id) => fetch(`${this.directOrigin(id)}/readyz`, { signal: AbortSignal.timeout(2_000) })),
+      );
       return ready.every((response) => response.ok);
     });
     return until('every node follows one leader', async () => {
-      await this.admin(); // else each call below would make one
+      await this.admin(); // Otherwise each of the concurrent calls below would create an account.
       const statuses = await Promise.all(running.map((id) => this.status(id)));
       const [first] = statuses;
-      const agree = statuses.every((status) => status.writable && status.leaderId === first?.leaderId && status.term === first.term
-        && status.nodes.every((node) => node.httpAddr !== ''));
+      const agree = statuses.every(
+        (status) =>
+          status.writable &&
+          status.leaderId === first?.leaderId &&
+          status.term === first.term &&
+          status.nodes.every((node) => node.httpAddr !== ''),
+      );
       return agree && first && running.includes(first.leaderId) && first.leaderId;
     });
   }
@@ -176,7 +230,7 @@ export class Cluster {
     return this.waitUntilWritable();
   }
 
-  // A running node that does not lead.
+  // Returns a running follower that is not in `but`.
   async follower(but: readonly number[] = []): Promise<number> {
     const leader = await this.leader();
     const found = this.running.find((id) => id !== leader && !but.includes(id));
@@ -189,7 +243,9 @@ export class Cluster {
   }
 
   logFiles(): string[] {
-    return readdirSync(this.folder).filter((name) => name.endsWith('.log')).map((name) => join(this.folder, name));
+    return readdirSync(this.folder)
+      .filter((name) => name.endsWith('.log'))
+      .map((name) => join(this.folder, name));
   }
 
   async close(): Promise<void> {
@@ -202,7 +258,11 @@ export class Cluster {
     const { process: running } = node;
     if (!running) return;
     node.process = undefined;
-    const ended = new Promise<void>((resolve) => { running.once('exit', () => { resolve(); }); });
+    const ended = new Promise<void>((resolve) => {
+      running.once('exit', () => {
+        resolve();
+      });
+    });
     if (running.exitCode === null && running.signalCode === null) {
       running.kill(signal);
       if (node.frozen) running.kill('SIGCONT');

@@ -1,49 +1,54 @@
-// Every console error and every exception of a page fails its test. Chromium itself prints a line for a request that did
-// not succeed, and no page can prevent that. Such a line, and no other, is let pass, where the test is about just that:
-// a request to a node while nodes are dead or the browser is offline, and an answer that refuses. And everywhere one of a
-// node that has no leader or no time just now, as on a busy machine: the page asks again.
+// Fails a test on any console error or uncaught exception. Chromium itself logs every failed request, which a
+// page cannot prevent. So these errors from requests to a node are allowed:
+// - network errors, if a node was down or the browser was offline during the test;
+// - the 4xx statuses that the test expects;
+// - 503 and 504, which a busy machine can cause at any time, and which the web app retries.
 import type { BrowserContext, ConsoleMessage } from '@playwright/test';
 
 import type { Cluster } from './cluster';
 
-const kNoAnswer = /^Failed to load resource: net::ERR_[A-Z_]+$/;
-const kNotNow = /^Failed to load resource: the server responded with a status of 50[34] \(.*\)$/;
+const kNetworkError = /^Failed to load resource: net::ERR_[A-Z_]+$/;
+const kUnavailable = /^Failed to load resource: the server responded with a status of 50[34] \(.*\)$/;
 const kRefused = /^Failed to load resource: the server responded with a status of (4\d\d) \(.*\)$/;
 
-// On plain HTTP it has no use for this header, and says so.
-const kUseless = /^The Cross-Origin-Opener-Policy header has been ignored/;
+// Chromium logs this for plain HTTP, where it ignores the header.
+const kIgnoredHeaderWarning = /^The Cross-Origin-Opener-Policy header has been ignored/;
 
 export class ConsoleWatch {
   private readonly found: string[] = [];
-  private readonly suspects: string[] = [];
+  private readonly networkErrors: string[] = [];
   private readonly refusals = new Set<number>();
   wasOffline = false;
 
   constructor(private readonly cluster: Cluster) {}
 
   watch(context: BrowserContext): void {
-    context.on('console', (message) => { this.onMessage(message); });
-    context.on('weberror', (error) => { this.found.push(`exception: ${String(error.error().stack ?? error.error())}`); });
+    context.on('console', (message) => {
+      this.onMessage(message);
+    });
+    context.on('weberror', (error) => {
+      this.found.push(`exception: ${String(error.error().stack ?? error.error())}`);
+    });
   }
 
-  // This test asks for what is refused, with this status.
+  // Allows responses with this status in the current test.
   expectRefusal(status: 400 | 401 | 403 | 404 | 409): void {
     this.refusals.add(status);
   }
 
   errors(): string[] {
     const excused = this.cluster.wasFaulty || this.wasOffline;
-    return [...this.found, ...(excused ? [] : this.suspects)];
+    return [...this.found, ...(excused ? [] : this.networkErrors)];
   }
 
   private onMessage(message: ConsoleMessage): void {
-    if (message.type() !== 'error' || kUseless.test(message.text())) return;
+    if (message.type() !== 'error' || kIgnoredHeaderWarning.test(message.text())) return;
     const { url } = message.location();
     const line = `console: ${message.text()} (${url})`;
     const toNode = url !== '' && this.cluster.isOrigin(url);
     const refused = Number(kRefused.exec(message.text())?.[1] ?? 0);
-    if (toNode && (this.refusals.has(refused) || kNotNow.test(message.text()))) return;
-    if (toNode && kNoAnswer.test(message.text())) this.suspects.push(line);
+    if (toNode && (this.refusals.has(refused) || kUnavailable.test(message.text()))) return;
+    if (toNode && kNetworkError.test(message.text())) this.networkErrors.push(line);
     else this.found.push(line);
   }
 }

@@ -1,26 +1,28 @@
-// Which nodes there are, by the address of their page (an origin, with a path where a proxy has put it under one), and
-// which of them to ask next: the one that the page came from first, then whichever answered last; one that failed is left
-// alone for a while.
-const kFirstRest_ms = 1_000;
-const kLongestRest_ms = 15_000;
-const kWell_ms = 5_000;
+// Tracks the known nodes and chooses which one to call next. A node is identified by the address of its web
+// app: an origin, plus a path if a proxy serves it under one. The node that served the web app is preferred
+// at first, and later the node that responded last. A node that failed is avoided for a growing backoff
+// period.
+const kFirstBackoff_ms = 1_000;
+const kMaxBackoff_ms = 15_000;
+const kRecentResponse_ms = 5_000;
 
 interface Health {
-  failures: number; // in a row
-  restsUntil_ms: number;
-  answered_ms?: number; // when it last did
+  failures: number; // Consecutive failures.
+  backoffUntil_ms: number;
+  respondedAt_ms?: number; // The time of the last response.
 }
 
 const withoutSlash = (url: URL): string => (url.origin + url.pathname).replace(/\/+$/u, '');
 
-// Where the page lies whose document is at `document`: 'https://example.org', or 'https://example.org/chat'.
-export function pageAddress(document: string): string {
+// Returns the web app's base address for a document URL, such as 'https://example.org' or
+// 'https://example.org/chat'.
+export function appAddress(document: string): string {
   return withoutSlash(new URL('.', document));
 }
 
 const isThisMachine = (url: URL): boolean => /^(localhost|\[::1\]|127\..*)$/u.test(url.hostname);
 
-// Two spellings of this machine are one node.
+// Returns a key that is the same for localhost, [::1] and 127.0.0.1, so that they count as one node.
 function nodeKey(origin: string): string {
   const url = new URL(origin);
   const host = ['localhost', '[::1]'].includes(url.hostname) ? '127.0.0.1' : url.hostname;
@@ -29,34 +31,36 @@ function nodeKey(origin: string): string {
 }
 
 export class Nodes {
-  private readonly health = new Map<string, Health>(); // by origin, the page's own first
+  // Keyed by origin. The node that served the web app comes first.
+  private readonly health = new Map<string, Health>();
   private preferred: string;
 
   constructor(
-    private readonly home: string,
+    private readonly servingNode: string,
     known: readonly string[] = [],
     private readonly now: () => number = Date.now,
   ) {
-    this.preferred = home;
-    this.health.set(home, { failures: 0, restsUntil_ms: 0 });
-    this.learnOrigins(known);
+    this.preferred = servingNode;
+    this.health.set(servingNode, { failures: 0, backoffUntil_ms: 0 });
+    this.#addOrigins(known);
   }
 
-  // `addresses`: HOST:PORT or a URL, as GetStatus names them. They replace what was known, the page's own stays.
-  learn(addresses: readonly string[]): void {
-    const home = new URL(this.home);
+  // Replaces the known nodes with `addresses` from GetStatus, each HOST:PORT or a URL. The node that served
+  // the web app is always kept.
+  update(addresses: readonly string[]): void {
+    const servingNode = new URL(this.servingNode);
     const origins = addresses
       .filter((address) => address !== '')
-      .map((address) => new URL(address.includes('://') ? address : `${home.protocol}//${address}`))
-      // Behind a proxy a node may know itself as 127.0.0.1, which for a browser elsewhere is its own machine.
-      .filter((url) => isThisMachine(home) || !isThisMachine(url))
+      .map((address) => new URL(address.includes('://') ? address : `${servingNode.protocol}//${address}`))
+      // A node behind a proxy may announce 127.0.0.1, which a remote browser would take for its own machine.
+      .filter((url) => isThisMachine(servingNode) || !isThisMachine(url))
       .map(withoutSlash);
     if (origins.length === 0) return;
-    const named = new Set(origins.map(nodeKey).concat(nodeKey(this.home)));
+    const announced = new Set(origins.map(nodeKey).concat(nodeKey(this.servingNode)));
     for (const origin of [...this.health.keys()]) {
-      if (!named.has(nodeKey(origin))) this.health.delete(origin);
+      if (!announced.has(nodeKey(origin))) this.health.delete(origin);
     }
-    this.learnOrigins(origins);
+    this.#addOrigins(origins);
   }
 
   origins(): readonly string[] {
@@ -67,49 +71,50 @@ export class Nodes {
     return this.health.size;
   }
 
-  // The node to ask, not one of `tried` while there is another.
+  // Returns the node to call next. Returns a node in `tried` only if all nodes are in it.
   pick(tried: ReadonlySet<string> = new Set()): string {
     const now = this.now();
     const order = [this.preferred, ...this.health.keys()].filter((origin) => this.health.has(origin));
-    const fresh = order.filter((origin) => !tried.has(origin));
-    const candidates = fresh.length > 0 ? fresh : order;
-    const rested = candidates.find((origin) => (this.health.get(origin)?.restsUntil_ms ?? 0) <= now);
-    if (rested !== undefined) return rested;
-    // All rest: the one whose rest ends first.
-    const rest = (origin: string): number => this.health.get(origin)?.restsUntil_ms ?? 0;
-    return [...candidates].sort((a, b) => rest(a) - rest(b))[0] ?? this.home;
+    const untried = order.filter((origin) => !tried.has(origin));
+    const candidates = untried.length > 0 ? untried : order;
+    const available = candidates.find((origin) => (this.health.get(origin)?.backoffUntil_ms ?? 0) <= now);
+    if (available !== undefined) return available;
+    // All candidates are backing off, so choose the one whose backoff ends first.
+    const backoffEnd = (origin: string): number => this.health.get(origin)?.backoffUntil_ms ?? 0;
+    return [...candidates].sort((a, b) => backoffEnd(a) - backoffEnd(b))[0] ?? this.servingNode;
   }
 
   succeeded(origin: string): void {
     if (!this.health.has(origin)) return;
-    this.health.set(origin, { failures: 0, restsUntil_ms: 0, answered_ms: this.now() });
+    this.health.set(origin, { failures: 0, backoffUntil_ms: 0, respondedAt_ms: this.now() });
     this.preferred = origin;
   }
 
-  // The node that is asked next has answered a moment ago.
-  get isWell(): boolean {
-    return this.now() - (this.health.get(this.pick())?.answered_ms ?? -Infinity) < kWell_ms;
+  // Whether the node that would be called next has responded in the last few seconds.
+  get hasRespondedRecently(): boolean {
+    return this.now() - (this.health.get(this.pick())?.respondedAt_ms ?? -Infinity) < kRecentResponse_ms;
   }
 
   failed(origin: string): void {
     const health = this.health.get(origin);
     if (!health) return;
     health.failures += 1;
-    delete health.answered_ms;
-    health.restsUntil_ms = this.now() + Math.min(kFirstRest_ms * 2 ** (health.failures - 1), kLongestRest_ms);
+    delete health.respondedAt_ms;
+    health.backoffUntil_ms =
+      this.now() + Math.min(kFirstBackoff_ms * 2 ** (health.failures - 1), kMaxBackoff_ms);
   }
 
-  // The network is back: nobody's failure counts any more.
-  forgive(): void {
-    for (const origin of this.health.keys()) this.health.set(origin, { failures: 0, restsUntil_ms: 0 });
+  // Clears all failures. Called when the browser is back online.
+  clearFailures(): void {
+    for (const origin of this.health.keys()) this.health.set(origin, { failures: 0, backoffUntil_ms: 0 });
   }
 
-  private learnOrigins(origins: readonly string[]): void {
+  #addOrigins(origins: readonly string[]): void {
     const keys = new Set([...this.health.keys()].map(nodeKey));
     for (const origin of origins) {
       if (keys.has(nodeKey(origin))) continue;
       keys.add(nodeKey(origin));
-      this.health.set(origin, { failures: 0, restsUntil_ms: 0 });
+      this.health.set(origin, { failures: 0, backoffUntil_ms: 0 });
     }
   }
 }

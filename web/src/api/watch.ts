@@ -1,51 +1,53 @@
-// The stream of one's events, from whichever node serves it: a stream that ends or falls silent goes on at another node
-// from the last position, so that nothing is missed and nothing is shown twice.
+// Watches the account's events at any node that can serve them. If the stream ends or goes silent, it is
+// resumed at another node from the last position, so that no event is lost or delivered twice.
 import { create } from '@bufbuild/protobuf';
 import { Code, createContextValues } from '@connectrpc/connect';
 
 import { MessageService, WatchRequestSchema, type WatchResponse } from '../gen/parley/v1/api_pb';
 import { pause, type Caller } from './caller';
-import { isSessionEnd, isWorthAnotherAttempt, toAttemptError, type AttemptError } from './errors';
+import { isSessionEnd, isRetryable, toAttemptError, type AttemptError } from './errors';
 
-const kSilence_ms = 6_000; // a heartbeat comes every 2 s
+const kSilenceTimeout_ms = 6_000; // Nodes send a heartbeat every 2 s.
 const kFirstPause_ms = 100;
-const kLongestPause_ms = 2_000;
-const kAbortTakes_ms = 100; // longer, and the transport does not heed it
-const kOfflinePause_ms = 8_000; // the browser says when it is online again
+const kMaxPause_ms = 2_000;
+const kAbortTimeout_ms = 100; // After this long, assume that the transport has ignored the abort signal.
+const kOfflinePause_ms = 8_000; // Can be long, because the browser's `online` event ends the pause.
 
 export interface WatchStart {
-  position?: bigint; // absent: from now on
+  position?: bigint; // If absent, the watch starts at the current position.
   clusterId: string;
 }
 
 export interface WatchHandler {
-  // A stream has begun at `node`: its first heartbeat follows by onResponse.
+  // Called when a stream has started at `node`. Its first heartbeat follows through onResponse.
   onConnected(node: string): void;
-  // Events in the order of their positions, each once, and heartbeats. `after`: the position that was reached before.
+  // Receives heartbeats, and each event once, in position order. `after` is the position reached before this
+  // response.
   onResponse(response: WatchResponse, after: bigint): void;
-  // What came after the last position cannot be had any more (or this is another cluster): read everything again. The
-  // new stream has already begun at `position`, so that nothing falls between it and what is read now.
+  // Called when the missed events can no longer be replayed, or the cluster is a different one. The handler
+  // must reload all its data. The new stream has already started at `position`, so there is no gap between
+  // that data and the stream.
   onResync(position: bigint, clusterId: string): void;
-  onTrouble(node: string, error: AttemptError): void;
-  // No node will serve this session.
+  onStreamFailed(node: string, error: AttemptError): void;
+  // Called when the watch fails with an error that retrying cannot fix, such as an ended session.
   onEnd(error: AttemptError): void;
 }
 
 export class Watch {
   private readonly stopped = new AbortController();
   private stream: AbortController | undefined;
-  private resting: AbortController | undefined;
+  private backoff: AbortController | undefined;
   private resyncIsDue = false;
-  private failures = 0; // in a row
+  private failures = 0; // Consecutive failures.
   readonly ended: Promise<void>;
 
   constructor(
     private readonly caller: Caller,
     private readonly start: WatchStart,
     private readonly handler: WatchHandler,
-    private readonly silence_ms = kSilence_ms,
+    private readonly silence_ms = kSilenceTimeout_ms,
   ) {
-    this.ended = this.run();
+    this.ended = this.#run();
   }
 
   get position(): bigint | undefined {
@@ -54,16 +56,16 @@ export class Watch {
 
   stop(): void {
     this.stopped.abort();
-    this.move();
+    this.switchNode();
   }
 
-  // Goes on at another node, at once.
-  move(): void {
+  // Drops the current stream and resumes at another node immediately.
+  switchNode(): void {
     this.stream?.abort();
-    this.resting?.abort();
+    this.backoff?.abort();
   }
 
-  private async run(): Promise<void> {
+  async #run(): Promise<void> {
     const tried = new Set<string>();
     while (!this.stopped.signal.aborted) {
       const { nodes } = this.caller;
@@ -71,50 +73,60 @@ export class Watch {
       const node = nodes.pick(tried);
       tried.add(node);
       const failuresBefore = this.failures;
-      const why = await this.serve(node);
+      const streamEnd = await this.#runStream(node);
       if (this.stopped.signal.aborted) return;
-      if (why === 'resync') {
+      if (streamEnd === 'resync') {
         tried.clear();
         continue;
       }
-      if (why.info && (isSessionEnd(why) || !isWorthAnotherAttempt(why))) {
-        this.handler.onEnd(why);
+      if (streamEnd.info && (isSessionEnd(streamEnd) || !isRetryable(streamEnd))) {
+        this.handler.onEnd(streamEnd);
         return;
       }
       if (failuresBefore > 0 && this.failures === 0) tried.clear();
       this.failures += 1;
       nodes.failed(node);
-      this.handler.onTrouble(node, why);
-      await this.rest(nodes.count);
+      this.handler.onStreamFailed(node, streamEnd);
+      await this.#backOff(nodes.count);
     }
   }
 
-  // Every node is tried at once; then with pauses that grow.
-  private async rest(nodeCount: number): Promise<void> {
+  // Does not pause until every node has been tried once. After that, the pause grows with each round.
+  async #backOff(nodeCount: number): Promise<void> {
     const rounds = Math.floor(this.failures / nodeCount);
     if (rounds === 0) return;
-    const longest = this.caller.isOnline() ? Math.min(kFirstPause_ms * 2 ** (rounds - 1), kLongestPause_ms) : kOfflinePause_ms;
-    this.resting = new AbortController();
-    await pause(longest * (0.5 + Math.random() / 2), this.resting.signal);
-    this.resting = undefined;
+    const maxPause_ms = this.caller.isOnline()
+      ? Math.min(kFirstPause_ms * 2 ** (rounds - 1), kMaxPause_ms)
+      : kOfflinePause_ms;
+    this.backoff = new AbortController();
+    await pause(maxPause_ms * (0.5 + Math.random() / 2), this.backoff.signal);
+    this.backoff = undefined;
   }
 
-  // Some transports forget the signal of a request that was answered (Node 20's fetch, after a garbage collection),
-  // and a node that hangs would then be waited for as long as it does.
-  private async serve(node: string): Promise<AttemptError | 'resync'> {
+  // Reads one stream until it ends. Some transports ignore the abort signal once the response has started
+  // (Node 20's fetch does after a garbage collection). The race keeps a hung node from blocking the watch in
+  // that case.
+  async #runStream(node: string): Promise<AttemptError | 'resync'> {
     const stream = new AbortController();
     this.stream = stream;
-    const unheeded = new Promise<AttemptError>((resolve) => {
-      stream.signal.addEventListener('abort', () => {
-        setTimeout(resolve, kAbortTakes_ms, { code: Code.Unavailable, message: 'the node fell silent' });
-      }, { once: true });
+    const abortTimeout = new Promise<AttemptError>((resolve) => {
+      stream.signal.addEventListener(
+        'abort',
+        () => {
+          setTimeout(resolve, kAbortTimeout_ms, {
+            code: Code.Unavailable,
+            message: 'the node stopped sending heartbeats',
+          });
+        },
+        { once: true },
+      );
     });
-    return Promise.race([this.read(node, stream), unheeded]);
+    return Promise.race([this.#read(node, stream), abortTimeout]);
   }
 
-  private async read(node: string, stream: AbortController): Promise<AttemptError | 'resync'> {
+  async #read(node: string, stream: AbortController): Promise<AttemptError | 'resync'> {
     const { nodes } = this.caller;
-    let timer = setTimeout(() => { stream.abort(); }, this.silence_ms);
+    let timer = setTimeout(() => stream.abort(), this.silence_ms);
     const request = create(WatchRequestSchema, {
       ...(this.start.position === undefined ? {} : { afterPosition: this.start.position }),
       clusterId: this.start.clusterId,
@@ -125,22 +137,29 @@ export class Watch {
     }
     try {
       const transport = this.caller.transportOf(node);
-      const answer = await transport.stream(MessageService.method.watch, stream.signal, undefined, this.caller.headers(), requests(), createContextValues());
+      const answer = await transport.stream(
+        MessageService.method.watch,
+        stream.signal,
+        undefined,
+        this.caller.headers(),
+        requests(),
+        createContextValues(),
+      );
       let isFirst = true;
       for await (const response of answer.message) {
         clearTimeout(timer);
         if (stream.signal.aborted || this.stopped.signal.aborted) break;
-        timer = setTimeout(() => { stream.abort(); }, this.silence_ms);
+        timer = setTimeout(() => stream.abort(), this.silence_ms);
         if (response.event.case === 'resync') {
           delete this.start.position;
           this.resyncIsDue = true;
           stream.abort();
           return 'resync';
         }
-        if (isFirst) this.begun(node, response);
+        if (isFirst) this.#onFirstResponse(node, response);
         isFirst = false;
         nodes.succeeded(node);
-        this.deliver(response);
+        this.#deliver(response);
       }
       return { code: Code.Unavailable, message: 'the stream ended' };
     } catch (error) {
@@ -151,7 +170,7 @@ export class Watch {
     }
   }
 
-  private begun(node: string, first: WatchResponse): void {
+  #onFirstResponse(node: string, first: WatchResponse): void {
     this.failures = 0;
     const clusterId = first.event.case === 'heartbeat' ? (first.event.value.asOf?.clusterId ?? '') : '';
     if (clusterId !== '') this.start.clusterId = clusterId;
@@ -162,7 +181,7 @@ export class Watch {
     this.handler.onResync(first.position, this.start.clusterId);
   }
 
-  private deliver(response: WatchResponse): void {
+  #deliver(response: WatchResponse): void {
     const after = this.start.position ?? response.position;
     const isNew = this.start.position === undefined || response.position > after;
     if (!isNew && response.event.case !== 'heartbeat') return;

@@ -1,0 +1,178 @@
+// Logs in and out, and tracks the current session. All tabs of one browser share one session per web app
+// address. The token is valid at every node. It is stored in localStorage and never appears in a URL.
+import { signal, type ReadonlySignal } from '@preact/signals';
+
+import type { Caller } from '../../api/caller';
+import { CallError } from '../../api/errors';
+import { AccountService, type Account } from '../../gen/parley/v1/api_pb';
+import type { KeyValueStore } from '../browser/platform';
+import { done, toFailure } from '../common/outcomes';
+import type { Session } from '../contract/accounts';
+import type { Outcome } from '../contract/common';
+
+const kLogOutTimeout_ms = 4_000;
+const kSessionKey = 'parley.session';
+
+interface StoredSession {
+  readonly token: string;
+  readonly name: string;
+  readonly id: string;
+}
+
+export class SessionManager {
+  private readonly current = signal<Session>({ kind: 'loading' });
+  private readonly stop: () => void;
+
+  constructor(
+    private readonly keyValue: KeyValueStore,
+    private readonly caller: Caller,
+    // Deletes an account's data from this browser. 'read' deletes the cached data and the unsent files.
+    // 'everything' is for a deleted account, and also deletes the drafts and the whole outbox.
+    private readonly forget: (account: string, scope: 'read' | 'everything') => Promise<void>,
+  ) {
+    caller.onSessionEnd = (token) => {
+      if (token !== undefined && token === caller.token)
+        this.end('Your session has ended. Please log in again.');
+    };
+    this.stop = keyValue.onChange((name) => {
+      if (name === kSessionKey) this.loadStoredSession();
+    });
+  }
+
+  get session(): ReadonlySignal<Session> {
+    return this.current;
+  }
+
+  // Switches to the session in localStorage. Called at startup, and when another tab logs in or out.
+  loadStoredSession(): void {
+    const stored = this.#stored();
+    if (stored) this.#signIn(stored);
+    else if (this.current.peek().kind !== 'signed_out') this.#signOut();
+  }
+
+  close(): void {
+    this.stop();
+  }
+
+  // Ends the session of `token` in this browser. If another tab has logged in again meanwhile, switches to
+  // that session.
+  end(notice: string | undefined, token = this.caller.token): void {
+    const stored = this.#stored();
+    if (stored && stored.token !== token) {
+      this.#signIn(stored);
+      return;
+    }
+    this.keyValue.set(kSessionKey, null);
+    this.#signOut(notice);
+  }
+
+  async register(name: string, password: string, invitation: string): Promise<Outcome> {
+    try {
+      const response = await this.caller.write(AccountService.method.createAccount, (requestId) => ({
+        name,
+        password,
+        invitation,
+        requestId,
+      }));
+      this.#begin(response.account, response.token);
+      return done;
+    } catch (error) {
+      return toFailure(error);
+    }
+  }
+
+  // A login has no request id, so it is retried like a read. A retry may open an extra session, which is
+  // harmless.
+  async logIn(name: string, password: string): Promise<Outcome> {
+    try {
+      const response = await this.caller.read(AccountService.method.logIn, { name, password });
+      this.#begin(response.account, response.token);
+      return done;
+    } catch (error) {
+      return toFailure(error);
+    }
+  }
+
+  // The browser forgets the session even if the call fails.
+  async logOut(): Promise<Outcome> {
+    let outcome: Outcome = done;
+    const { token } = this.caller;
+    const account = this.#account();
+    try {
+      await this.caller.write(AccountService.method.logOut, (requestId) => ({ requestId }), {
+        timeout_ms: kLogOutTimeout_ms,
+      });
+    } catch (error) {
+      if (!(error instanceof CallError) || error.reason !== 'SESSION_ENDED') outcome = toFailure(error);
+    }
+    const notice = outcome.ok
+      ? undefined
+      : "You're logged out in this browser, but the server didn't confirm it. The session will expire within 30 days.";
+    this.end(notice, token);
+    if (account !== undefined) await this.forget(account, 'read');
+    return outcome;
+  }
+
+  async changePassword(password: string, newPassword: string): Promise<Outcome> {
+    try {
+      await this.caller.write(AccountService.method.changePassword, (requestId) => ({
+        password,
+        newPassword,
+        requestId,
+      }));
+      return done;
+    } catch (error) {
+      return toFailure(error);
+    }
+  }
+
+  async deleteAccount(password: string): Promise<Outcome> {
+    const { token } = this.caller;
+    const account = this.#account();
+    try {
+      await this.caller.write(AccountService.method.deleteAccount, (requestId) => ({ password, requestId }));
+    } catch (error) {
+      return toFailure(error);
+    }
+    this.end('Your account has been deleted.', token);
+    if (account !== undefined) await this.forget(account, 'everything');
+    return done;
+  }
+
+  #begin(account: Account | undefined, token: string): void {
+    if (!account) throw new Error('the response has no account');
+    const stored: StoredSession = { token, name: account.name, id: account.id.toString() };
+    this.keyValue.set(kSessionKey, JSON.stringify(stored));
+    this.#signIn(stored);
+  }
+
+  #signIn(stored: StoredSession): void {
+    this.caller.token = stored.token;
+    const now = this.current.peek();
+    const id = BigInt(stored.id);
+    if (now.kind !== 'signed_in' || now.id !== id)
+      this.current.value = { kind: 'signed_in', name: stored.name, id };
+  }
+
+  #signOut(notice?: string): void {
+    this.caller.token = undefined;
+    this.current.value = { kind: 'signed_out', ...(notice === undefined ? {} : { notice }) };
+  }
+
+  // Returns the id of the account that is logged in.
+  #account(): string | undefined {
+    const now = this.current.peek();
+    return now.kind === 'signed_in' ? now.id.toString() : undefined;
+  }
+
+  #stored(): StoredSession | undefined {
+    try {
+      const stored = JSON.parse(this.keyValue.get(kSessionKey) ?? 'null') as Partial<StoredSession> | null;
+      return stored?.token !== undefined && stored.name !== undefined && stored.id !== undefined
+        ? { token: stored.token, name: stored.name, id: stored.id }
+        : undefined;
+    } catch {
+      return undefined;
+    }
+  }
+}

@@ -1,0 +1,117 @@
+// The unread count of each direct conversation. The counts are loaded from a node and then updated by events.
+import { computed, signal } from '@preact/signals';
+
+import {
+  GetUnreadCountsResponseSchema,
+  MessageService,
+  type Message,
+  type WatchResponse,
+} from '../../gen/parley/v1/api_pb';
+import { minPosition, positionAsOf, type LoadResult, type ClusterReader } from '../common/cluster_reader';
+import type { EventFeed } from '../connection/event_feed';
+import { CachedList } from '../storage/cached_list';
+import type { Store } from '../storage/store';
+
+const kPageSize = 500;
+const kMaxPages = 20;
+
+const mayLower = (event: WatchResponse['event']): boolean =>
+  event.case === 'read' || event.case === 'deleted' || event.case === 'accountGone';
+
+export class UnreadCounts {
+  readonly counts = signal<ReadonlyMap<bigint, number>>(new Map()); // Keyed by conversation id.
+  readonly total = computed(() => [...this.counts.value.values()].reduce((sum, count) => sum + count, 0));
+  private asOf = 0n; // The log position up to which the counts are current.
+  private loads = 0;
+  private readonly cached;
+
+  constructor(
+    private readonly reader: ClusterReader,
+    private readonly account: bigint,
+    private readonly feed: Pick<EventFeed, 'since' | 'hasAllSince'>,
+    store: Store,
+  ) {
+    const counts = () =>
+      [...this.counts.peek()].map(([conversationId, unreadCount]) => ({ conversationId, unreadCount }));
+    this.cached = new CachedList(
+      store,
+      `${account.toString()}.unread`,
+      GetUnreadCountsResponseSchema,
+      () => ({ counts: counts() }),
+    );
+  }
+
+  close(): void {
+    this.cached.close();
+  }
+
+  // Shows the counts that were cached when the web app was last used.
+  async loadCached(): Promise<void> {
+    const cached = await this.cached.loadCached();
+    if (cached && this.asOf === 0n)
+      this.counts.value = new Map(cached.counts.map((each) => [each.conversationId, each.unreadCount]));
+  }
+
+  #setCounts(counts: ReadonlyMap<bigint, number>): void {
+    this.counts.value = counts;
+    this.cached.changed();
+  }
+
+  // Loads all counts. The result includes the id of the cluster that served them.
+  async load(): Promise<LoadResult & { readonly clusterId: string }> {
+    const load = ++this.loads;
+    const counts = new Map<bigint, number>();
+    let token = '';
+    let asOf: bigint | undefined;
+    let clusterId = '';
+    for (let page = 0; page < kMaxPages; ++page) {
+      const pageToken = token;
+      const response = await this.reader.read(MessageService.method.getUnreadCounts, (stale) => ({
+        pageSize: kPageSize,
+        pageToken,
+        stale,
+      }));
+      asOf = minPosition(asOf, positionAsOf(response.asOf));
+      clusterId = response.asOf?.clusterId ?? '';
+      for (const each of response.counts) counts.set(each.conversationId, each.unreadCount);
+      token = response.nextPageToken;
+      if (token === '') break;
+    }
+    const position = asOf ?? 0n;
+    let isComplete = this.feed.hasAllSince(position);
+    const events = this.feed.since(position);
+    for (const { event } of events) {
+      if (event.case === 'message') this.#count(counts, event.value);
+      else if (mayLower(event)) isComplete = false;
+    }
+    // An incomplete response that is no newer than the current counts would only roll them back.
+    if (load === this.loads && (position > this.asOf || isComplete)) {
+      this.asOf = position;
+      this.#setCounts(counts);
+      for (const event of events) this.#advancePosition(event);
+    }
+    return { position, clusterId, isComplete };
+  }
+
+  // Returns true if the event's effect cannot be computed locally, so that the counts must be reloaded.
+  apply(event: WatchResponse): boolean {
+    if (event.position <= this.asOf) return false;
+    this.#advancePosition(event);
+    if (event.event.case !== 'message') return mayLower(event.event);
+    const counts = new Map(this.counts.peek());
+    if (this.#count(counts, event.event.value)) this.#setCounts(counts);
+    return false;
+  }
+
+  // Advances `asOf` to the event's position, unless events in between were missed.
+  #advancePosition(event: WatchResponse): void {
+    if (event.position > this.asOf && this.feed.hasAllSince(this.asOf)) this.asOf = event.position;
+  }
+
+  #count(counts: Map<bigint, number>, message: Message): boolean {
+    if (message.recipientId !== this.account || message.senderId === this.account || message.read)
+      return false;
+    counts.set(message.conversationId, (counts.get(message.conversationId) ?? 0) + 1);
+    return true;
+  }
+}

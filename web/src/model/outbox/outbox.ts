@@ -1,0 +1,410 @@
+// The outbox holds the messages that the user has sent but the cluster has not yet confirmed.
+//
+// An entry is saved before its first attempt, and is removed only when its outcome is known. The leader tab
+// sends the entries of all tabs, in order and one at a time. Every retry uses the request id of the first
+// attempt. So each message arrives exactly once and in order, despite reloads, lost responses and a change of
+// leader tab.
+//
+// A message with files is sent once its files are uploaded. An entry that could not be saved stays in memory,
+// and the tab that holds it sends it.
+import { computed, effect, signal, type ReadonlySignal } from '@preact/signals';
+import { toBinary } from '@bufbuild/protobuf';
+
+import { pause, type Caller } from '../../api/caller';
+import { isFinal, isRefused, isSessionEnd, type AttemptError } from '../../api/errors';
+import { WriteProgress } from '../../api/write_progress';
+import { MessageSchema, MessageService, type Message } from '../../gen/parley/v1/api_pb';
+import { errorMessage } from '../common/outcomes';
+import type { TabGroup } from '../connection/leader_tab_election';
+import { deleteUnsentFile } from '../files/resumable_upload';
+import { ignoreDatabaseError } from '../storage/database';
+import {
+  isInMemory,
+  type Attachment,
+  type Change,
+  type OutboxEntry,
+  type OutboxFile,
+  type Store,
+} from '../storage/store';
+import { awaitsFiles, isStartedElsewhere, isSendable, applyStep } from './outbox_states';
+import { UploadScheduler } from './upload_scheduler';
+
+const kFirstAttemptTimeout_ms = 2_500;
+const kMaxAttemptTimeout_ms = 10_000;
+// How long an earlier attempt could still take effect. This allows for the attempt itself, for the delay of a
+// response, and for the difference between two nodes' clocks.
+const kInFlightWindow_ms = 3 * kMaxAttemptTimeout_ms;
+const kFirstPause_ms = 100;
+const kMaxPause_ms = 2_000;
+const kRetryStore_ms = 2_000;
+
+export interface OutboxContext {
+  readonly store: Store;
+  readonly caller: Caller;
+  readonly tabs: TabGroup;
+  readonly account: string;
+  // Whether sending is worth trying: the browser is online and the cluster accepts writes.
+  readonly mayTry: ReadonlySignal<boolean>;
+  // Called with the message when a response confirms that it is committed.
+  readonly onCommitted: (message: Message) => void;
+  readonly onNoLeader: () => void;
+}
+
+export class Outbox {
+  readonly entries = signal<readonly OutboxEntry[]>([]);
+  // Maps request ids to entry keys, so that a committed message keeps the key of its outbox entry. The
+  // sending tab broadcasts each pair before the attempt. So every tab has the pair before the message
+  // arrives, however late it reads the store.
+  readonly keys = new Map<string, string>();
+  // Maps request ids to files, because the response to a send does not list the message's files.
+  readonly files = new Map<string, readonly OutboxFile[]>();
+  readonly uploads: UploadScheduler;
+  readonly waiting = computed(() => this.entries.value.filter((entry) => entry.state !== 'failed').length);
+  // A warning for the user if the browser's storage is failing, or null.
+  readonly storageProblem = computed(() => {
+    const waiting = this.entries.value.filter((entry) => entry.state !== 'failed');
+    if (waiting.some(isInMemory))
+      return 'This browser could not save your message. Keep this tab open until the message has been sent.';
+    if (waiting.length > 0 && this.context.store.isFailing.value)
+      return "Some messages can't be sent because this browser's storage isn't working. Parley keeps trying. Reloading the page may help.";
+    return null;
+  });
+  private readonly lifetime = new AbortController();
+  private isSending = false;
+  private readonly stops: readonly (() => void)[];
+  private adding = 0;
+  private loads = 0;
+  private shownLoad = 0;
+
+  constructor(private readonly context: OutboxContext) {
+    this.uploads = new UploadScheduler(context, () => this.#changed());
+    context.tabs.listen((message) => {
+      if (message.kind !== 'outbox') return;
+      if (message.begun) this.keys.set(message.begun.requestId, message.begun.key);
+      void this.#reload();
+    });
+    context.tabs.onWake(() => {
+      void this.#reload();
+    });
+    this.stops = [
+      // Reload on becoming the leader. The previous leader may have been suspended before it announced a
+      // change.
+      effect(() => {
+        if (context.tabs.isLeader.value) void this.#reload();
+      }),
+      effect(() => {
+        if (this.entries.value.some((entry) => this.#maySend(entry))) void this.#sendAll();
+      }),
+      effect(() => {
+        this.uploads.schedule(this.entries.value.filter((entry) => this.#maySend(entry)));
+      }),
+      // While the store is failing, reload periodically. Each reload triggers the effects above.
+      effect(() => {
+        const timer = context.store.isFailing.value
+          ? setInterval(() => {
+              void this.#reload();
+            }, kRetryStore_ms)
+          : undefined;
+        return () => {
+          clearInterval(timer);
+        };
+      }),
+    ];
+  }
+
+  async start(): Promise<void> {
+    await this.#reload();
+  }
+
+  close(): void {
+    this.lifetime.abort();
+    for (const stop of this.stops) stop();
+    this.uploads.schedule([]);
+  }
+
+  async add(
+    recipient: string,
+    recipientId: bigint | undefined,
+    body: string,
+    extras: Pick<OutboxEntry, 'roomId' | 'replyTo'> = {},
+    attachments?: readonly Attachment[],
+  ): Promise<void> {
+    const key = `o${crypto.getRandomValues(new Uint32Array(3)).join('-')}`;
+    const { account, store } = this.context;
+    const id = recipientId === undefined ? {} : { recipientId: recipientId.toString() };
+    const files = attachments && { files: attachments.map(({ facts }) => facts) };
+    this.adding += 1;
+    await store.add(
+      { key, account, recipient, ...id, ...extras, ...files, body, state: 'queued' },
+      attachments,
+    );
+    await this.#changed();
+    this.adding -= 1;
+  }
+
+  hasUnsaved(): boolean {
+    return this.adding > 0 || this.entries.peek().some(isInMemory);
+  }
+
+  async retry(key: string): Promise<void> {
+    await this.#change(key, (entry) => applyStep('retry', entry));
+  }
+
+  async discard(key: string): Promise<void> {
+    const { before, after } = (await this.#change(key, (entry) => applyStep('discard', entry))) ?? {};
+    // An entry that cannot be retried may have been sent after all, and its message would then need the
+    // files.
+    if (after || before?.canRetry === false) return;
+    for (const { id } of before?.files ?? []) if (id !== undefined) deleteUnsentFile(this.context.caller, id);
+  }
+
+  // Removes the entry whose message has arrived as an event. It is committed even if the response was lost.
+  async settle(requestId: string): Promise<void> {
+    const entry = this.entries.value.find((each) => each.requestId === requestId);
+    if (entry) await this.#change(entry.key, () => undefined);
+  }
+
+  async #change(
+    key: string,
+    change: (entry: OutboxEntry) => OutboxEntry | undefined,
+  ): Promise<Change | undefined> {
+    const entry = this.entries.value.find((each) => each.key === key);
+    if (!entry) return undefined;
+    const result = await this.context.store.update(entry.sequence, change).catch(ignoreDatabaseError);
+    await this.#changed();
+    return result;
+  }
+
+  async #changed(sent?: Message): Promise<void> {
+    this.context.tabs.post({ kind: 'outbox', ...(sent ? { sent: toBinary(MessageSchema, sent) } : {}) });
+    await this.#reload();
+  }
+
+  async #announceAttempt({ key, requestId }: OutboxEntry): Promise<void> {
+    if (requestId !== undefined) {
+      this.keys.set(requestId, key);
+      this.context.tabs.post({ kind: 'outbox', begun: { key, requestId } });
+    }
+    await this.#reload();
+  }
+
+  async #reload(): Promise<void> {
+    const load = ++this.loads;
+    const entries = await this.context.store.list(this.context.account);
+    if (load < this.shownLoad || this.lifetime.signal.aborted) return;
+    this.shownLoad = load;
+    for (const { requestId, key, files } of entries) {
+      if (requestId === undefined) continue;
+      this.keys.set(requestId, key);
+      if (files) this.files.set(requestId, files);
+    }
+    this.entries.value = entries;
+  }
+
+  #maySend(entry: OutboxEntry): boolean {
+    return (
+      !this.lifetime.signal.aborted &&
+      this.context.mayTry.value &&
+      (this.context.tabs.isLeader.value || isInMemory(entry))
+    );
+  }
+
+  async #sendAll(): Promise<void> {
+    if (this.isSending) return;
+    this.isSending = true;
+    // A saved entry cannot be sent while the database fails, because its request id must be saved first.
+    // Entries in memory may then overtake it.
+    let isDatabaseUsable = true;
+    const isNext = (entry: OutboxEntry): boolean =>
+      this.#maySend(entry) && isSendable(entry) && (isDatabaseUsable || isInMemory(entry));
+    try {
+      for (;;) {
+        // Read the store again, because another tab may have added or discarded entries.
+        const entries = await this.context.store.list(this.context.account);
+        const next = entries.find(isNext);
+        const isSettled = next ? await this.#send(next).catch(ignoreDatabaseError) : false;
+        if (isSettled === false) break;
+        if (isSettled === undefined) isDatabaseUsable = false;
+      }
+    } finally {
+      this.isSending = false;
+    }
+    // More entries may have become sendable while the loop was finishing.
+    if (this.entries.peek().some(isNext)) {
+      await pause(kFirstPause_ms, this.lifetime.signal);
+      void this.#sendAll();
+    }
+  }
+
+  // Sends one entry, and retries until its outcome is known. Returns false if sending must stop for now.
+  async #send(entry: OutboxEntry): Promise<boolean> {
+    const progress = new WriteProgress();
+    const tried = new Set<string>();
+    const ownIds = new Set<string>(); // The request ids with which this call has started sending.
+    let current: OutboxEntry | undefined;
+    for (let attemptCount = 0; ; ++attemptCount) {
+      current = await this.#claim(entry, ownIds, progress);
+      if (!current) return true;
+      if (!this.#maySend(current)) break;
+      const attempt = await this.#attempt(current, attemptCount, tried);
+      if (attempt === 'committed') return true;
+      if (this.lifetime.signal.aborted) return false;
+      const next = progress.onError(attempt, this.#isAcceptedSoon(current, attempt));
+      if (attempt.info?.reason === 'NO_LEADER') this.context.onNoLeader();
+      if (isSessionEnd(attempt)) break;
+      if (next === 'stop') {
+        if (attempt.info?.reason === 'FILE_NOT_FOUND' && isFinal(attempt)) await this.#uploadAgain(current);
+        else await this.#fail(current, attempt, progress.isUnknown);
+        return true;
+      }
+      if (next === 'again_with_new_id') {
+        if (await this.#changeId(current, ownIds, attempt)) continue;
+        progress.onIdKept();
+      }
+      if (progress.isUnknown && current.state !== 'asking') await this.#saveStep(current, 'lose');
+      await this.#backOff(attemptCount, attempt, current);
+    }
+    // No attempt can have taken effect, and none is possible now, so put the entry back in the queue.
+    if (!progress.isUnknown) await this.#saveStep(current, 'give_back');
+    return false;
+  }
+
+  // Marks the entry as being sent, and returns its stored version. This runs right before each attempt,
+  // because another tab may have started sending the entry or changed its request id. Returns undefined if
+  // the entry is gone or no longer sendable.
+  async #claim(
+    entry: OutboxEntry,
+    ownIds: Set<string>,
+    progress: WriteProgress,
+  ): Promise<OutboxEntry | undefined> {
+    for (;;) {
+      const newId = this.context.caller.requestIds.make();
+      const ownStep = progress.isUnknown ? 'ask' : 'try';
+      const { before, after } = await this.context.store.update(entry.sequence, (stored) => {
+        if (awaitsFiles(stored)) return stored;
+        const begun = applyStep(isStartedElsewhere(stored, ownIds) ? 'join' : ownStep, stored);
+        return begun && begun.state !== 'failed' && begun.requestId === undefined
+          ? { ...begun, requestId: newId }
+          : begun;
+      });
+      if (before && isStartedElsewhere(before, ownIds)) progress.isUnknown = true;
+      if (after && after === before && isSendable(after)) return after;
+      if (!after || !isSendable(after)) {
+        await this.#changed();
+        return undefined;
+      }
+      ownIds.add(after.requestId ?? '');
+      await this.#announceAttempt(after);
+    }
+  }
+
+  // Whether the request id was refused as too far ahead, but will be valid soon. Another tab's attempt, or an
+  // attempt whose response was lost, could then still be accepted with that id.
+  #isAcceptedSoon(entry: OutboxEntry, error: AttemptError): boolean {
+    return (
+      error.info?.reason === 'REQUEST_ID_AHEAD' && this.#timeUntilAccepted_ms(entry) < kInFlightWindow_ms
+    );
+  }
+
+  #timeUntilAccepted_ms(entry: OutboxEntry): number {
+    return this.context.caller.requestIds.timeUntilAccepted_ms(entry.requestId ?? '');
+  }
+
+  // Replaces a request id that was created with a wrong clock. Returns false if the entry must keep its id.
+  // If another tab has already replaced the id, that tab's id is used.
+  async #changeId(entry: OutboxEntry, ownIds: Set<string>, error: AttemptError): Promise<boolean> {
+    const requestId = this.context.caller.requestIds.make();
+    ownIds.add(requestId);
+    const { after } = await this.context.store.update(entry.sequence, (stored) => {
+      if (stored.requestId !== entry.requestId) return stored;
+      // Check again with the current time, because this tab may have been frozen since the response.
+      if (stored.state !== 'sending' && this.#isAcceptedSoon(entry, error)) return stored;
+      const renewed = applyStep('renew', stored);
+      return renewed && { ...renewed, requestId };
+    });
+    if (after) await this.#announceAttempt(after);
+    else await this.#changed();
+    return after?.requestId !== entry.requestId;
+  }
+
+  // Applies `step`, unless another tab has replaced the request id and so has newer information.
+  async #saveStep(entry: OutboxEntry, step: 'lose' | 'give_back'): Promise<void> {
+    await this.context.store.update(entry.sequence, (stored) =>
+      stored.requestId === entry.requestId ? applyStep(step, stored) : stored,
+    );
+    await this.#changed();
+  }
+
+  async #attempt(
+    entry: OutboxEntry,
+    attemptCount: number,
+    tried: Set<string>,
+  ): Promise<AttemptError | 'committed'> {
+    const { caller } = this.context;
+    if (tried.size >= caller.nodes.count) tried.clear();
+    const node = caller.nodes.pick(tried);
+    const timeout_ms = Math.min(kFirstAttemptTimeout_ms * 2 ** attemptCount, kMaxAttemptTimeout_ms);
+    const request = {
+      ...(entry.roomId === undefined ? { recipient: entry.recipient } : { roomId: BigInt(entry.roomId) }),
+      replyTo: entry.replyTo?.messageId ?? 0n,
+      body: entry.body,
+      fileIds: entry.files?.map(({ id = 0n }) => id) ?? [],
+      requestId: entry.requestId ?? '',
+      recipientId: BigInt(entry.recipientId ?? 0),
+    };
+    const attempt = await caller.callOnce(
+      MessageService.method.sendMessage,
+      request,
+      node,
+      timeout_ms,
+      this.lifetime.signal,
+    );
+    if (!attempt.ok) {
+      tried.add(node);
+      return attempt.error;
+    }
+    const { message } = attempt.value;
+    if (message) this.context.onCommitted(message);
+    await this.context.store.update(entry.sequence, () => undefined);
+    await this.#changed(message);
+    return 'committed';
+  }
+
+  // Called when a file expired while its message was waiting. The refusal is final for this request id, so
+  // sending with a new id cannot duplicate the message.
+  async #uploadAgain(entry: OutboxEntry): Promise<void> {
+    await this.context.store.update(entry.sequence, (stored) => {
+      const { requestId, files = [], ...rest } = stored;
+      return requestId === entry.requestId
+        ? { ...rest, state: 'queued', files: files.map((file) => ({ ...file, isWritten: false })) }
+        : stored;
+    });
+    await this.#changed();
+  }
+
+  async #fail(entry: OutboxEntry, error: AttemptError, isUnknown: boolean): Promise<void> {
+    const reasonText = errorMessage({ reason: error.info?.reason ?? 'UNAVAILABLE', message: error.message });
+    const failure = isUnknown ? "Couldn't confirm whether this message was sent." : reasonText;
+    // If the result is final or the cluster has forgotten the id, a retry with this id would fail in the same
+    // way.
+    const canRetry = !isUnknown && isRefused(error) && !isFinal(error);
+    await this.context.store.update(entry.sequence, (stored) => {
+      const failed = stored.requestId === entry.requestId ? applyStep('fail', stored) : undefined;
+      return failed ? { ...failed, failure, canRetry } : stored;
+    });
+    await this.#changed();
+  }
+
+  async #backOff(attemptCount: number, error: AttemptError, entry: OutboxEntry): Promise<void> {
+    const rounds = Math.floor((attemptCount + 1) / this.context.caller.nodes.count);
+    const maxPause_ms =
+      error.info || rounds > 0 ? Math.min(kFirstPause_ms * 2 ** Math.min(attemptCount, 8), kMaxPause_ms) : 0;
+    const timeUntilAccepted_ms = this.#isAcceptedSoon(entry, error) ? this.#timeUntilAccepted_ms(entry) : 0;
+    const pause_ms = Math.max(
+      maxPause_ms * (0.5 + Math.random() / 2),
+      error.info?.retryAfterMs ?? 0,
+      timeUntilAccepted_ms,
+    );
+    if (pause_ms > 0) await pause(pause_ms, this.lifetime.signal);
+  }
+}

@@ -1,0 +1,52 @@
+// Caches a protobuf message in the store, so that the web app can start while no node is reachable. A burst
+// of changes results in a single write.
+import {
+  create,
+  fromBinary,
+  toBinary,
+  type DescMessage,
+  type MessageInitShape,
+  type MessageShape,
+} from '@bufbuild/protobuf';
+
+import type { Store } from './store';
+
+const kCacheDelay_ms = 300;
+
+export class CachedList<D extends DescMessage> {
+  private timer: ReturnType<typeof setTimeout> | undefined;
+  private isClosed = false;
+
+  constructor(
+    private readonly store: Store,
+    private readonly name: string,
+    private readonly schema: D,
+    private readonly content: () => MessageInitShape<D>,
+  ) {}
+
+  loadCached(): Promise<MessageShape<D> | undefined> {
+    return this.store
+      .getCached(this.name)
+      .then((bytes) => bytes && fromBinary(this.schema, bytes))
+      .catch(() => undefined);
+  }
+
+  changed(): void {
+    if (!this.isClosed) this.timer ??= setTimeout(() => this.#write(), kCacheDelay_ms);
+  }
+
+  // Flushes a pending write and ignores later changes, so that a response that arrives after logout is not
+  // cached.
+  close(): void {
+    if (this.timer !== undefined) this.#write();
+    this.isClosed = true;
+  }
+
+  #write(): void {
+    clearTimeout(this.timer);
+    this.timer = undefined;
+    this.store
+      .putCached(this.name, toBinary(this.schema, create(this.schema, this.content())))
+      .catch(() => undefined);
+  }
+}

@@ -1,0 +1,36 @@
+// The default avatar: initials on a colored background. Both are derived from the name alone, so an account
+// looks the same everywhere.
+
+export const kAvatarColors = 12; // The number of --avatar-N colors in tokens.css.
+
+const kParts = /[\p{L}\p{M}]+|\p{N}+/gu;
+const kLetter = /[\p{L}\p{N}]\p{M}*/gu; // A letter or digit with its combining marks.
+
+const hasCase = (letter: string): boolean => letter.toLowerCase() !== letter.toUpperCase();
+const capital = (letter: string): string =>
+  letter.toUpperCase().length === letter.length ? letter.toUpperCase() : letter;
+
+// Returns LW for "li.wei", AD for "ada" and U7 for "user17". Scripts without capitals get one letter, because
+// two would join up or overfill the circle.
+export function initialsOf(name: string): string {
+  const parts = (name.match(kParts) ?? []).map((part) => part.match(kLetter) ?? []);
+  const [first, last] = [parts[0]?.[0], parts.at(-1)];
+  if (first === undefined || last === undefined) return '?';
+  if (!hasCase(first)) return first;
+  const isNumber = /^\p{N}/u.test(last[0] ?? '');
+  const second = isNumber ? last.at(-1) : parts.length > 1 ? last[0] : last[1];
+  return capital(first) + capital(second ?? '');
+}
+
+// Uses FNV-1a with a final mixing step, so that similar names get unrelated colors.
+export function colorOf(name: string): number {
+  let hash = 0x811c9dc5;
+  for (const character of name) {
+    hash ^= character.codePointAt(0) ?? 0;
+    hash = Math.imul(hash, 0x01000193);
+  }
+  hash ^= hash >>> 15;
+  hash = Math.imul(hash, 0x2c1b3c6d);
+  hash ^= hash >>> 12;
+  return (hash >>> 0) % kAvatarColors;
+}

@@ -1,0 +1,73 @@
+// A list that loads its items from the cluster page by page.
+import type { ComponentChildren } from 'preact';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import type { ListPage, Outcome } from '../../model/contract/common';
+import { ErrorNotice, SmallButton } from './form_controls';
+
+interface PagedListProps<T> {
+  readonly loadPage: (page: string) => Promise<Outcome<ListPage<T>>>;
+  readonly deps: readonly unknown[]; // The list is reloaded from its first page when one of these changes.
+  readonly emptyText: string;
+  readonly row: (item: T) => ComponentChildren;
+  readonly footer?: (items: readonly T[]) => ComponentChildren;
+}
+
+export function PagedList<T>({ loadPage, deps, emptyText, row, footer }: PagedListProps<T>) {
+  const [list, setList] = useState<ListPage<T> & { readonly problem?: string }>();
+  const loads = useRef(0);
+  const load = (before: ListPage<T>): void => {
+    const thisLoad = ++loads.current;
+    void loadPage(before.next ?? '').then((outcome) => {
+      if (thisLoad === loads.current)
+        setList(
+          outcome.ok
+            ? { ...outcome.value, items: [...before.items, ...outcome.value.items] }
+            : { ...before, problem: outcome.message },
+        );
+    });
+  };
+  useLayoutEffect(() => {
+    // Drop the page token, which belongs to the previous query.
+    setList((old) => old && { items: old.items });
+    load({ items: [] });
+  }, deps);
+  if (list === undefined) return <p>Loading…</p>;
+  const more = list.problem !== undefined ? 'Try again' : list.next ? 'Show more' : undefined;
+  return (
+    <>
+      {list.warning !== undefined && (
+        <div class="notice" role="status">
+          {list.warning}
+        </div>
+      )}
+      {list.items.length > 0 ? (
+        <ul class="entries">{list.items.map(row)}</ul>
+      ) : (
+        more === undefined && <p>{emptyText}</p>
+      )}
+      <ErrorNotice text={list.problem} />
+      {more !== undefined && <SmallButton click={() => load(list)}>{more}</SmallButton>}
+      {footer?.(list.items)}
+    </>
+  );
+}
+
+export function Entry({
+  title,
+  details,
+  children,
+}: {
+  readonly title: string;
+  readonly details: readonly (string | undefined)[];
+  readonly children?: ComponentChildren;
+}) {
+  return (
+    <li class="entry">
+      <div>
+        {title}
+        <p>{details.filter(Boolean).join(' · ')}</p>
+      </div>
+      {children}
+    </li>
+  );
+}
