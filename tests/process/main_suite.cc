@@ -67,7 +67,7 @@ PARLEY_MAIN_CASE(PagesWhileMessagesComeAndGo)
 PARLEY_MAIN_CASE(UnreadCounts)
 PARLEY_MAIN_CASE(MarkRead)
 PARLEY_MAIN_CASE(Delete)
-PARLEY_MAIN_CASE(TeamScenario)
+PARLEY_MAIN_CASE(Team)
 #undef PARLEY_MAIN_CASE
 
 // Fails if a case is added without being listed above.

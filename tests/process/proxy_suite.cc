@@ -211,30 +211,35 @@ TEST_P(ProxySuite, ServesWebAppAndStreamsEventsWithoutBuffering) {
   ann.set_password("password-ann");
   const auto token = call<v1::CreateAccountResponse>("AccountService/CreateAccount", ann, "").token();
 
-  // If a response starts before the request body has been read to its end, Go's HTTP server (and so Caddy)
-  // closes the body, and sometimes the stream with it. The web app reopens any stream that ends, so the test
-  // retries too.
-  std::optional<test::HttpConnection> stream;
-  v1::WatchResponse event;
-  ASSERT_TRUE(wait_until([&] {
-    stream.emplace("127.0.0.1", environment_.port);
-    EXPECT_TRUE(stream->request("POST", "/parley.v1.MessageService/Watch",
-                                browser_headers(web_app_headers("application/connect+proto", token)),
-                                test::as_envelope("")));
-    const auto head = stream->read_reply_head().value_or(test::HttpReply{});
-    EXPECT_EQ(head.status, 200);
-    EXPECT_EQ(head.header("content-encoding"), "");
-    return event.ParseFromString(stream->read_envelope().value_or(test::Envelope{}).message) &&
-           event.has_heartbeat();
-  }));
-
   v1::SendMessageRequest message;
   message.set_recipient("ann");
   message.set_body(std::string(15'000, 'x'));  // Larger than a proxy's read buffer.
-  const auto sent = call<v1::SendMessageResponse>("MessageService/SendMessage", message, token);
-  do {
-    ASSERT_TRUE(event.ParseFromString(stream->read_envelope().value_or(test::Envelope{}).message));
-  } while (event.has_heartbeat());
+
+  // If a response starts before the request body has been read to its end, Go's HTTP server (and so Caddy)
+  // closes the body, and sometimes the stream with it, before or after the first heartbeat. The web app
+  // reopens any stream that ends, so the test retries too.
+  v1::WatchResponse event;
+  v1::SendMessageResponse sent;
+  ASSERT_TRUE(wait_until([&] {
+    test::HttpConnection stream("127.0.0.1", environment_.port);
+    EXPECT_TRUE(stream.request("POST", "/parley.v1.MessageService/Watch",
+                               browser_headers(web_app_headers("application/connect+proto", token)),
+                               test::as_envelope("")));
+    const auto head = stream.read_reply_head().value_or(test::HttpReply{});
+    EXPECT_EQ(head.status, 200);
+    EXPECT_EQ(head.header("content-encoding"), "");
+    const auto read_event = [&] {
+      const auto envelope = stream.read_envelope();
+      return envelope && event.ParseFromString(envelope->message);
+    };
+    if (!read_event() || !event.has_heartbeat()) {
+      return false;
+    }
+    sent = call<v1::SendMessageResponse>("MessageService/SendMessage", message, token);
+    while (read_event() && event.has_heartbeat()) {
+    }
+    return event.has_message();
+  }));
   EXPECT_EQ(event.message().id(), sent.message().id());
 }
 

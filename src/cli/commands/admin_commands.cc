@@ -205,9 +205,9 @@ void add_registration_and_link_commands(Command& admin, const AdminArgsPtr& args
   Command& registration_command = add_command(admin, "registration", "Show or set who can create an account",
                                               "parley admin registration invitation");
   registration_command.arguments = {
-      {.name = "MODE",
+      {.name = "WAY",
        .arity = Arity::optional,
-       .help = "The new mode: open, invitation or closed",
+       .help = "How accounts are created: open, invitation or closed",
        .parse = [args](std::string value) -> ParseStatus {
          std::ranges::transform(value, value.begin(),
                                 [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
