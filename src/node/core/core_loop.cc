@@ -302,7 +302,7 @@ void CoreLoop::handle(PrepareStop&) {
 }
 
 void CoreLoop::on_health_changed() {
-  log_.set_may_lead(health_.may_lead());
+  log_.set_may_lead(health_.may_lead() && !removal_.is_removed());
   calls_.set_may_serve(health_.may_lead());
   // Give up leadership now. Otherwise this node would again propose the writes that a failed applier returns.
   membership_manager_.check_own_eligibility();
@@ -351,6 +351,9 @@ void CoreLoop::handle(AnnouncedAddressesRead& announced) {
 
 void CoreLoop::tick() {
   clock_.record_own_wall_time(ports_.wall_unix_ms(), now_);
+  if (log_status_.is_leader) {
+    clock_.retain_voters(log_.core().configuration());
+  }
   log_.tick();
   if (const auto leader = log_.timed_out_leader()) {
     log_.on_connection_lost(*leader, membership_manager_.candidacies(), now_);

@@ -2,6 +2,8 @@
 
 #include <variant>
 
+#include "raft/membership.h"
+
 namespace parley::node {
 
 void HeartbeatReports::attach(RaftMessage& out, SteadyTime now) {
@@ -20,9 +22,8 @@ void HeartbeatReports::on_message(const raft::Member& from, const RaftMessage& m
     disk_quota_.on_peer_report(from, message.space_level);
     membership_.set_healthy(from.id, message.space_level < SpaceLevel::critical && !message.is_ineligible);
     membership_.set_eligible(from.id, !message.is_ineligible);
-    if (message.wall_unix_ms != 0) {
+    if (message.wall_unix_ms != 0 && raft::is_voter(log_.core().configuration(), from)) {
       clock_.record_voter_wall_time(from.id, message.wall_unix_ms, now);
-      clock_.retain_voters(log_.core().configuration());
     }
     return;
   }

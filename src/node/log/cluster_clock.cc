@@ -43,6 +43,10 @@ void ClusterClock::retain_voters(const raft::Configuration& configuration) {
     return std::ranges::find(configuration.voters, clock.first, &raft::Member::id) ==
            configuration.voters.end();
   });
+  // A sole voter will get no report that replaces the previous leader's time, so it uses its own clock.
+  if (configuration.voters.size() == 1) {
+    leader_offset_ms_.reset();
+  }
 }
 
 void ClusterClock::record_leader_wall_time(std::int64_t unix_ms, SteadyTime now) {

@@ -60,6 +60,15 @@ TEST(ClusterClock, ClocksOfLearnersAndRemovedNodesDoNotCount) {
   EXPECT_EQ(clock.wall_unix_ms(at_ms(0), true), kToday_ms);
 }
 
+TEST(ClusterClock, SoleVoterFollowsItsOwnClock) {
+  ClusterClock clock({});
+  clock.record_leader_wall_time(kToday_ms - kYear_ms, at_ms(0));
+  clock.record_own_wall_time(kToday_ms, at_ms(0));
+  ASSERT_EQ(clock.wall_unix_ms(at_ms(0), true), kToday_ms - kYear_ms);
+  clock.retain_voters({.voters = {{.id = base::NodeId(1)}}});
+  EXPECT_EQ(clock.wall_unix_ms(at_ms(0), true), kToday_ms);
+}
+
 TEST(ClusterClock, J16LeaderClockOneYearAheadIsOutvoted) {
   ClusterClock clock({});
   clock.record_own_wall_time(kToday_ms + kYear_ms, at_ms(0));
