@@ -25,7 +25,10 @@ bool RemovalTracker::on_message(const raft::Member& from, const RemovalMessage& 
   if (check_own_log()) {
     return true;
   }
-  if (!has_cluster || is_removed_) {
+  // A node whose log was rolled back to empty knows no cluster, but must still learn when it may rejoin.
+  const bool awaits_wipe =
+      rollback_detector_.is_rolled_back() && message.kind == RemovalMessage::Kind::wipe_and_rejoin;
+  if ((!has_cluster && !awaits_wipe) || is_removed_) {
     return false;
   }
   const MembershipNews news = membership_.on_removal_message(from, message, now);
