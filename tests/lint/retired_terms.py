@@ -23,6 +23,7 @@ EXEMPT_FILES = (
     "src/raft/deprecated*.h",
     "src/raft/stewardship.h",  # An include path of the released library.
     "src/node/peer/peer_codec.cc",  # Uses the field `founders` of peer.proto.
+    "tests/raft/released_names_test.cc",
     "docs/glossary.md",
     "tests/released/*",
     "tests/lint/retired_terms.py",

@@ -2,7 +2,7 @@ parley_test(raft_codec_test SOURCES codec_test.cc DEPENDS parley_raft)
 parley_test(raft_parts_test
   SOURCES
     durability_test.cc durable_positions_test.cc log_test.cc membership_test.cc progress_test.cc
-    quorum_test.cc read_index_test.cc
+    quorum_test.cc read_index_test.cc released_names_test.cc
   DEPENDS parley_raft rapidcheck rapidcheck_gtest)
 
 parley_test(raft_script_test SOURCES golden_scripts_test.cc scripted_cluster.cc DEPENDS parley_raft fmt::fmt)
