@@ -4,7 +4,7 @@
 #include <string>
 
 #include "base/text/prometheus_text.h"
-#include "tls/http_get.h"
+#include "http_client/get.h"
 
 namespace parley::load {
 
@@ -13,7 +13,7 @@ std::optional<CpuTimes> read_cpu_times(const std::vector<base::Address>& nodes,
   const auto deadline = std::chrono::steady_clock::now() + timeout;
   std::vector<std::future<std::expected<std::string, std::string>>> scrapes;
   for (const base::Address& node : nodes) {
-    scrapes.push_back(std::async(std::launch::async, tls::http_get, node, "/metrics", deadline));
+    scrapes.push_back(std::async(std::launch::async, http_client::get, node, "/metrics", deadline));
   }
   CpuTimes times;
   for (auto& scrape : scrapes) {

@@ -2,16 +2,15 @@
 
 #include <fmt/format.h>
 
-#include <boost/asio/buffer.hpp>
 #include <boost/asio/connect.hpp>
 #include <boost/asio/post.hpp>
+#include <memory>
 #include <utility>
 
 namespace parley::load {
 namespace {
 
 namespace asio = boost::asio;
-namespace http = boost::beast::http;
 using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
@@ -48,20 +47,21 @@ WatchStream::WatchStream(asio::io_context& loop, StreamObserver& observer, Strea
       random_(seed),
       checker_(target_.account) {}
 
-std::string WatchStream::build_request() const {
+http_client::Request WatchStream::build_request() const {
   v1::WatchRequest watch;
   if (position_) {
     watch.set_after_position(*position_);
     watch.set_cluster_id(cluster_id_);
   }
-  const std::string body = envelope(watch.SerializeAsString());
   boost::system::error_code ignored;
   const auto server = socket_.remote_endpoint(ignored);
-  return fmt::format(
-      "POST /parley.v1.MessageService/Watch HTTP/1.1\r\nHost: {}:{}\r\nContent-Type: "
-      "application/connect+proto\r\n"
-      "Connect-Protocol-Version: 1\r\nAuthorization: Bearer {}\r\nContent-Length: {}\r\n\r\n{}",
-      server.address().to_string(), server.port(), target_.token, body.size(), body);
+  return {.method = "POST",
+          .path = "/parley.v1.MessageService/Watch",
+          .host = fmt::format("{}:{}", server.address().to_string(), server.port()),
+          .headers = {{"Content-Type", "application/connect+proto"},
+                      {"Connect-Protocol-Version", "1"},
+                      {"Authorization", "Bearer " + target_.token}},
+          .body = envelope(watch.SerializeAsString())};
 }
 
 void WatchStream::start(std::size_t server) {
@@ -81,12 +81,8 @@ void WatchStream::open_connection() {
   const std::uint64_t generation = ++generation_;
   boost::system::error_code ignored;
   socket_.close(ignored);
-  unparsed_.clear();
   envelopes_.clear();
   served_ = false;
-  parser_.emplace();
-  parser_->body_limit(boost::none);
-  parser_->eager(true);
   restart_silence_timer();
   asio::async_connect(socket_, target_.servers[server_], [this, generation](const auto& error, const auto&) {
     if (generation != generation_) {
@@ -96,57 +92,15 @@ void WatchStream::open_connection() {
       fail_over("connect: " + error.message());
       return;
     }
-    out_ = build_request();
     socket_.non_blocking(true);
-    if (target_.tls) {
-      tls_ = std::make_unique<tls::Stream>(*target_.tls, socket_.native_handle(),
-                                           target_.tls_names[server_].host);
-      handshake();
-    } else {
-      write();
-    }
+    const int socket = socket_.native_handle();
+    exchange_.emplace(
+        socket,
+        target_.tls ? std::make_unique<tls::Stream>(*target_.tls, socket, target_.tls_names[server_].host)
+                    : nullptr,
+        build_request());
+    advance();
   });
-}
-
-void WatchStream::when_ready(asio::socket_base::wait_type ready, void (WatchStream::*step)()) {
-  const auto callback = [this, step, generation = generation_](const auto&...) {
-    if (generation == generation_) {
-      (this->*step)();
-    }
-  };
-  if (ready == asio::socket_base::wait_read && tls_ && tls_->has_unread()) {
-    asio::post(socket_.get_executor(), callback);
-  } else {
-    socket_.async_wait(ready, callback);
-  }
-}
-
-void WatchStream::handshake() {
-  switch (tls_->handshake()) {
-    case tls::Handshake::done:
-      return write();
-    case tls::Handshake::wants_to_read:
-      return when_ready(asio::socket_base::wait_read, &WatchStream::handshake);
-    case tls::Handshake::wants_to_write:
-      return when_ready(asio::socket_base::wait_write, &WatchStream::handshake);
-    case tls::Handshake::failed:
-      return fail_over("connect: " + tls_->failure()->message);
-  }
-}
-
-void WatchStream::write() {
-  const std::array<std::string_view, 1> rest = {out_};
-  const base::IoResult sent =
-      tls_ ? tls_->write(rest)
-           : base::to_io_result(::send(socket_.native_handle(), out_.data(), out_.size(), MSG_NOSIGNAL));
-  out_.erase(0, sent.bytes);
-  if (sent.has_ended) {
-    fail_over("write: the connection was closed");
-  } else if (out_.empty()) {
-    read();
-  } else {
-    when_ready(asio::socket_base::wait_write, &WatchStream::write);
-  }
 }
 
 void WatchStream::restart_silence_timer() {
@@ -160,42 +114,41 @@ void WatchStream::restart_silence_timer() {
   });
 }
 
-void WatchStream::read() {
-  restart_silence_timer();
-  when_ready(asio::socket_base::wait_read, &WatchStream::read_now);
-}
-
-void WatchStream::read_now() {
-  const base::IoResult received =
-      tls_ ? tls_->read(in_) : base::to_io_result(::recv(socket_.native_handle(), in_.data(), in_.size(), 0));
-  if (received.has_ended) {
-    fail_over("read: the connection was closed");
-  } else {
-    parse_received(received.bytes);
-  }
-}
-
-void WatchStream::parse_received(std::size_t size_bytes) {
-  unparsed_.append(in_.data(), size_bytes);
-  while (!unparsed_.empty()) {
-    boost::system::error_code error;
-    const std::size_t parsed = parser_->put(asio::buffer(unparsed_), error);
-    unparsed_.erase(0, parsed);
-    if (error == http::error::need_more || (!error && parsed == 0)) {
-      break;
-    }
-    if (error) {
-      fail_over("invalid response: " + error.message());
-      return;
-    }
-  }
-  if (parser_->is_header_done() && parser_->get().result() != http::status::ok) {
-    fail_over(fmt::format("status {}", parser_->get().result_int()));
+void WatchStream::advance() {
+  exchange_->advance();
+  if (const auto& failure = exchange_->failure()) {
+    fail_over(*failure);
     return;
   }
-  envelopes_ += std::exchange(parser_->get().body(), {});
-  if (parse_envelopes()) {
-    read();
+  if (const auto status = exchange_->status(); status && *status != 200) {
+    fail_over(fmt::format("status {}", *status));
+    return;
+  }
+  envelopes_ += exchange_->take_body();
+  if (!parse_envelopes()) {
+    return;
+  }
+  if (exchange_->has_ended()) {
+    fail_over("read: the response ended before the stream did");
+    return;
+  }
+  if (exchange_->phase() == http_client::Exchange::Phase::receiving) {
+    restart_silence_timer();
+  }
+  advance_when_ready();
+}
+
+void WatchStream::advance_when_ready() {
+  const auto callback = [this, generation = generation_](const auto&...) {
+    if (generation == generation_) {
+      advance();
+    }
+  };
+  if (exchange_->has_buffered_input()) {
+    asio::post(socket_.get_executor(), callback);
+  } else {
+    socket_.async_wait(
+        exchange_->wants_to_write() ? asio::socket_base::wait_write : asio::socket_base::wait_read, callback);
   }
 }
 

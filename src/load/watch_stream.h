@@ -5,10 +5,7 @@
 
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/steady_timer.hpp>
-#include <boost/beast/http/parser.hpp>
-#include <boost/beast/http/string_body.hpp>
 
-#include <array>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -17,10 +14,11 @@
 #include <string>
 #include <vector>
 
+#include "http_client/exchange.h"
 #include "load/delivery_tracker.h"
 #include "load/endpoints.h"
 #include "parley/v1/api.pb.h"
-#include "tls/stream.h"
+#include "tls/context.h"
 
 namespace parley::load {
 
@@ -60,19 +58,13 @@ class WatchStream {
   void stop();
 
  private:
-  using Parser = boost::beast::http::response_parser<boost::beast::http::string_body>;
-
-  [[nodiscard]] std::string build_request() const;
+  [[nodiscard]] http_client::Request build_request() const;
   void open_connection();
   // Drops the connection if nothing arrives within `silence_limit` from now, not even a heartbeat.
   void restart_silence_timer();
-  // Calls `step` once the socket is ready for reading or writing, as `ready` specifies.
-  void when_ready(boost::asio::socket_base::wait_type ready, void (WatchStream::*step)());
-  void handshake();
-  void write();
-  void read();
-  void read_now();
-  void parse_received(std::size_t size_bytes);
+  // Advances the HTTP exchange, handles the events that have arrived, and waits for the socket again.
+  void advance();
+  void advance_when_ready();
   // Handles all complete envelopes that have arrived. Returns false if the stream has ended.
   [[nodiscard]] bool parse_envelopes();
   void handle_response(const v1::WatchResponse& response);
@@ -81,7 +73,7 @@ class WatchStream {
   StreamObserver& observer_;
   const StreamTarget target_;
   boost::asio::ip::tcp::socket socket_;
-  std::unique_ptr<tls::Stream> tls_;
+  std::optional<http_client::Exchange> exchange_;
   boost::asio::steady_timer timer_;  // Times either the silence limit or the pause before reconnecting.
   std::minstd_rand random_;
   std::size_t server_ = 0;
@@ -89,11 +81,7 @@ class WatchStream {
   bool stopped_ = false;
   bool served_ = false;
   std::optional<std::chrono::steady_clock::time_point> lost_at_;  // When a serving node was last lost.
-  std::string out_;
-  std::array<char, 4096> in_{};
-  std::string unparsed_;
-  std::string envelopes_;
-  std::optional<Parser> parser_;
+  std::string envelopes_;  // The part of the response body that does not form a complete envelope yet.
   std::optional<std::uint64_t> position_;
   std::string cluster_id_;
   StreamChecker checker_;

@@ -10,10 +10,10 @@
 #include "base/hex.h"
 #include "base/text/prometheus_text.h"
 #include "chat/query/reader.h"
+#include "http_client/get.h"
 #include "node/storage/snapshot_files.h"
 #include "raft/membership.h"
 #include "tls/blocking_connection.h"
-#include "tls/http_get.h"
 #include "wal/log.h"
 #include "wal/segment_allocator.h"
 
@@ -63,11 +63,11 @@ bool peer_port_responds(const base::Address& address) {
 }
 
 std::string fetch_metrics(const base::Address& address) {
-  return tls::http_get(address, "/metrics", std::chrono::steady_clock::now() + kProbeTimeout).value_or("");
+  return http_client::get(address, "/metrics", std::chrono::steady_clock::now() + kProbeTimeout).value_or("");
 }
 
 bool reports_ready(const base::Address& address) {
-  const auto body = tls::http_get(address, "/readyz", std::chrono::steady_clock::now() + kProbeTimeout);
+  const auto body = http_client::get(address, "/readyz", std::chrono::steady_clock::now() + kProbeTimeout);
   return body && body->contains(R"("ready":true)");
 }
 

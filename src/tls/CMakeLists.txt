@@ -1,5 +1,5 @@
 parley_library(parley_tls
   SOURCES
-    blocking_connection.cc certificate_authority.cc certificate_files.cc context.cc http_get.cc join_token.cc
+    blocking_connection.cc certificate_authority.cc certificate_files.cc context.cc join_token.cc
     keyring.cc openssl.cc openssl_lifetime.cc stream.cc verify_chain.cc
   DEPENDS parley_base OpenSSL::SSL)

@@ -5,8 +5,7 @@
 
 #include <array>
 
-#include "base/net/host_resolver.h"
-#include "base/net/tcp_connect.h"
+#include "base/net/blocking_socket.h"
 
 namespace parley::tls {
 namespace {
@@ -16,33 +15,15 @@ std::unexpected<Failure> unreachable_failure(std::string message) {
 }
 std::unexpected<Failure> timeout_failure() { return unreachable_failure("the connection timed out"); }
 
-bool wait_for(const base::FileDescriptor& socket, short events, BlockingConnection::Time deadline) {
-  for (auto now = std::chrono::steady_clock::now(); now < deadline; now = std::chrono::steady_clock::now()) {
-    pollfd waiting{.fd = socket.fd(), .events = events, .revents = 0};
-    if (::poll(&waiting, 1,
-               static_cast<int>(std::chrono::ceil<std::chrono::milliseconds>(deadline - now).count())) > 0) {
-      return true;
-    }
-  }
-  return false;
-}
-
 }  // namespace
 
 std::expected<BlockingConnection, Failure> BlockingConnection::connect(
     const base::Address& address, Time deadline, std::chrono::milliseconds timeout_per_address) {
-  const auto hosts = base::HostResolver().resolve(address.host, deadline);
-  if (!hosts) {
-    return unreachable_failure("the host name cannot be resolved");
+  auto socket = base::connect_to_host(address, deadline, timeout_per_address);
+  if (!socket) {
+    return unreachable_failure(socket.error());
   }
-  for (const std::string& host : *hosts) {
-    base::FileDescriptor socket(base::start_connect(host, address.port));
-    const Time until = std::min(deadline, std::chrono::steady_clock::now() + timeout_per_address);
-    if (socket.fd() >= 0 && wait_for(socket, POLLOUT, until) && base::is_connected(socket.fd())) {
-      return BlockingConnection(std::move(socket), deadline);
-    }
-  }
-  return unreachable_failure("cannot connect");
+  return BlockingConnection(*std::move(socket), deadline);
 }
 
 std::expected<void, Failure> BlockingConnection::start_tls(const Context& context, const std::string& host) {
@@ -51,7 +32,7 @@ std::expected<void, Failure> BlockingConnection::start_tls(const Context& contex
     if (state == Handshake::failed) {
       return std::unexpected(*stream_->failure());
     }
-    if (!wait_for(socket_, state == Handshake::wants_to_read ? POLLIN : POLLOUT, deadline_)) {
+    if (!base::wait_for_socket(socket_, state == Handshake::wants_to_read ? POLLIN : POLLOUT, deadline_)) {
       return timeout_failure();
     }
   }
@@ -61,7 +42,7 @@ std::expected<void, Failure> BlockingConnection::start_tls(const Context& contex
 std::expected<std::string, Failure> BlockingConnection::round_trip(std::string_view request) {
   constexpr std::size_t kMaxResponseBytes = 1024UL * 1024;
   for (base::IoResult sent; !request.empty() && !sent.has_ended; request.remove_prefix(sent.bytes)) {
-    if (!wait_for(socket_, POLLOUT, deadline_)) {
+    if (!base::wait_for_socket(socket_, POLLOUT, deadline_)) {
       return timeout_failure();
     }
     sent = stream_ ? stream_->write(std::span(&request, 1))
@@ -73,7 +54,7 @@ std::expected<std::string, Failure> BlockingConnection::round_trip(std::string_v
        response.append(buffer.data(), got.bytes)) {
     const bool has_buffered_input =
         stream_ && stream_->has_unread() && std::chrono::steady_clock::now() < deadline_;
-    if (!has_buffered_input && !wait_for(socket_, POLLIN, deadline_)) {
+    if (!has_buffered_input && !base::wait_for_socket(socket_, POLLIN, deadline_)) {
       return timeout_failure();
     }
     got = stream_ ? stream_->read(buffer)

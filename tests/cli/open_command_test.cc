@@ -26,7 +26,7 @@ namespace {
 using ::testing::AllOf;
 using ::testing::HasSubstr;
 
-constexpr const char* kReady = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n{\"ready\":true,\"reasons\":[]}";
+constexpr const char* kReady = "HTTP/1.1 200 OK\r\nContent-Length: 27\r\n\r\n{\"ready\":true,\"reasons\":[]}";
 constexpr const char* kAlive =
     "HTTP/1.1 503 Service Unavailable\r\n\r\n{\"ready\":false,\"reasons\":[\"no leader\"]}";
 constexpr const char* kOtherServer = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nOK";

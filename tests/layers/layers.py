@@ -25,6 +25,7 @@ ALLOWED = {
     "wal": {"base", "raft"},
     "chat": {"base"},
     "tls": {"base"},
+    "http_client": {"base", "tls"},
     "backup": {"base"},
     "blobs": {"base", "wal"},
     "node": {"base", "raft", "wal", "chat", "backup", "blobs"},
@@ -32,9 +33,9 @@ ALLOWED = {
     "gateway": {"base", "raft", "wal", "chat", "node", "service", "tls"},
     "client": {"base", "tls"},
     "sim": {"base", "raft", "wal", "chat", "blobs", "node"},
-    "parleyd": {"base", "raft", "wal", "chat", "backup", "blobs", "node", "service", "gateway", "tls"},
-    "load": {"base", "client", "tls"},
-    "cli": {"base", "backup", "client", "load", "tls"},
+    "parleyd": {"base", "raft", "wal", "chat", "backup", "blobs", "node", "service", "gateway", "tls", "http_client"},
+    "load": {"base", "client", "tls", "http_client"},
+    "cli": {"base", "backup", "client", "load", "tls", "http_client"},
 }
 
 SQLITE = r"sqlite3\.h|sqlite3ext\.h|SQLiteCpp/.*"

@@ -16,8 +16,8 @@
 #include "cli/commands/program.h"
 #include "cli/context/admin_socket.h"
 #include "cli/terminal/terminal_escaping.h"
+#include "http_client/get.h"
 #include "tls/blocking_connection.h"
-#include "tls/http_get.h"
 
 namespace parley::cli {
 namespace {
@@ -40,12 +40,12 @@ std::vector<std::string> parse_readiness_reasons(const std::string& readiness) {
 std::optional<NodeReport> fetch_node_report(const base::Address& address, const std::string& cluster_id,
                                             tls::BlockingConnection::Time deadline) {
   const double requested_s = wall_clock_s();
-  const std::string metrics = tls::http_get(address, "/metrics", deadline).value_or("");
+  const std::string metrics = http_client::get(address, "/metrics", deadline).value_or("");
   const double responded_s = std::max(requested_s, wall_clock_s());
   const auto metric = [&metrics](std::string_view name) { return base::find_metric(metrics, name); };
   NodeReport report{
       .version = base::find_metric_label(metrics, "parley_build_info"),
-      .problems = parse_readiness_reasons(tls::http_get(address, "/readyz", deadline).value_or("")),
+      .problems = parse_readiness_reasons(http_client::get(address, "/readyz", deadline).value_or("")),
       .is_writable = metric("parley_writable") == 1,
       .is_disk_full = metric("parley_disk_full") == 1,
       .free_bytes = metric("parley_disk_free_bytes"),

@@ -1,18 +1,18 @@
 #include "cli/context/web_app_probe.h"
 
-#include <fmt/format.h>
 #include <netdb.h>
 #include <poll.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <cstdint>
 #include <memory>
 #include <string>
-#include <string_view>
+
+#include "base/net/tcp_connect.h"
+#include "base/os/file_descriptor.h"
+#include "http_client/exchange.h"
 
 namespace parley::cli {
 namespace {
@@ -29,26 +29,21 @@ class Probe {
   Probe(std::size_t candidate_index, const base::WebAddress& candidate, const addrinfo& address)
       : candidate_index_(candidate_index),
         is_tls_(candidate.scheme == base::WebScheme::https),
-        request_(fmt::format("GET {}readyz HTTP/1.1\r\nHost: {}\r\nConnection: close\r\n\r\n", candidate.path,
-                             base::to_string(candidate.host_port))),
-        fd_(::socket(address.ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)) {
-    if (::connect(fd_, address.ai_addr, address.ai_addrlen) != 0 && errno != EINPROGRESS) {
+        socket_(::socket(address.ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)),
+        exchange_(socket_.fd(), nullptr,
+                  {.path = candidate.path + "readyz",
+                   .host = base::to_string(candidate.host_port),
+                   .headers = {{"Connection", "close"}}}) {
+    if (::connect(socket_.fd(), address.ai_addr, address.ai_addrlen) != 0 && errno != EINPROGRESS) {
       state_ = ProbeState::failed;
     }
   }
-  ~Probe() {
-    if (fd_ >= 0) {
-      ::close(fd_);
-    }
-  }
-  Probe(const Probe&) = delete;
-  Probe& operator=(const Probe&) = delete;
 
   [[nodiscard]] std::size_t candidate_index() const { return candidate_index_; }
   [[nodiscard]] ProbeState state() const { return state_; }
   [[nodiscard]] pollfd poll_entry() const {
-    return {.fd = state_ == ProbeState::pending ? fd_ : -1,
-            .events = static_cast<short>(request_.empty() ? POLLIN : POLLOUT),
+    return {.fd = state_ == ProbeState::pending ? socket_.fd() : -1,
+            .events = static_cast<short>(exchange_.wants_to_write() ? POLLOUT : POLLIN),
             .revents = 0};
   }
   // Gives up if the connection is not established yet, as happens when a firewall drops the packets.
@@ -59,27 +54,12 @@ class Probe {
   void advance() {
     is_connected_ = true;
     if (is_tls_) {
-      int error = 0;
-      socklen_t size = sizeof error;
-      ::getsockopt(fd_, SOL_SOCKET, SO_ERROR, &error, &size);
-      state_ = error == 0 ? ProbeState::running : ProbeState::failed;
+      state_ = base::is_connected(socket_.fd()) ? ProbeState::running : ProbeState::failed;
       return;
     }
-    if (!request_.empty()) {
-      const ssize_t sent = ::send(fd_, request_.data(), request_.size(), MSG_NOSIGNAL);
-      if (sent < 0 && errno != EAGAIN && errno != EINTR) {
-        state_ = ProbeState::failed;
-      }
-      request_.erase(0, sent > 0 ? static_cast<std::size_t>(sent) : 0);
-      return;
-    }
-    std::array<char, 4096> buffer{};
-    const ssize_t received = ::recv(fd_, buffer.data(), buffer.size(), 0);
-    if (received < 0 && (errno == EAGAIN || errno == EINTR)) {
-      return;
-    }
-    response_.append(buffer.data(), received > 0 ? static_cast<std::size_t>(received) : 0);
-    if (received <= 0 || response_.size() > kMaxResponse_bytes) {
+    exchange_.advance();
+    body_ += exchange_.take_body();
+    if (exchange_.has_ended() || body_.size() > kMaxResponse_bytes) {
       state_ = classify_response();
     }
   }
@@ -87,21 +67,21 @@ class Probe {
  private:
   // Recognizes a Parley node by the start of the response body, which other servers are unlikely to send.
   [[nodiscard]] ProbeState classify_response() const {
-    const std::string_view response = response_;
-    const bool is_http = response.starts_with("HTTP/1.1 200 ") || response.starts_with("HTTP/1.1 503 ");
-    if (is_http && response.contains("\r\n\r\n{\"ready\":true,")) {
+    if (exchange_.status() != 200U && exchange_.status() != 503U) {
+      return ProbeState::failed;
+    }
+    if (body_.starts_with(R"({"ready":true,)")) {
       return ProbeState::ready;
     }
-    return is_http && response.contains("\r\n\r\n{\"ready\":false,") ? ProbeState::running
-                                                                     : ProbeState::failed;
+    return body_.starts_with(R"({"ready":false,)") ? ProbeState::running : ProbeState::failed;
   }
 
   const std::size_t candidate_index_;
   const bool is_tls_;
-  std::string request_;  // The part of the request that is not sent yet.
-  const int fd_;
+  const base::FileDescriptor socket_;
+  http_client::Exchange exchange_;
   bool is_connected_ = false;
-  std::string response_;
+  std::string body_;
   ProbeState state_ = ProbeState::pending;
 };
 

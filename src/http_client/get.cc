@@ -1,0 +1,69 @@
+#include "http_client/get.h"
+
+#include <poll.h>
+
+#include <memory>
+
+#include "base/net/blocking_socket.h"
+#include "http_client/exchange.h"
+
+namespace parley::http_client {
+namespace {
+
+using std::chrono::steady_clock;
+
+constexpr std::size_t kMaxBody_bytes = 1024UL * 1024;
+
+struct GetFailure {
+  std::string message;
+  bool is_in_handshake = false;
+};
+
+// Sends the request on a new connection, and returns the body of the response.
+std::expected<std::string, GetFailure> attempt_get(const base::Address& node, const Request& request,
+                                                   bool uses_tls, steady_clock::time_point deadline) {
+  const auto socket = base::connect_to_host(node, deadline);
+  if (!socket) {
+    return std::unexpected(GetFailure{.message = socket.error()});
+  }
+  Exchange exchange(
+      socket->fd(),
+      uses_tls ? std::make_unique<tls::Stream>(tls::Context::for_unverified_client(), socket->fd(), node.host)
+               : nullptr,
+      request);
+  std::string body;
+  while (!exchange.has_ended() && body.size() < kMaxBody_bytes) {
+    const bool is_ready =
+        exchange.has_buffered_input()
+            ? steady_clock::now() < deadline
+            : base::wait_for_socket(*socket, exchange.wants_to_write() ? POLLOUT : POLLIN, deadline);
+    if (!is_ready) {
+      return std::unexpected(GetFailure{.message = "the connection timed out"});
+    }
+    exchange.advance();
+    body += exchange.take_body();
+  }
+  if (!exchange.status()) {
+    return std::unexpected(
+        GetFailure{.message = "the response is not HTTP, so this is not a node's client port",
+                   .is_in_handshake = exchange.phase() == Exchange::Phase::handshaking});
+  }
+  return body;
+}
+
+}  // namespace
+
+std::expected<std::string, std::string> get(const base::Address& node, const std::string& path,
+                                            steady_clock::time_point deadline) {
+  const Request request{.path = path, .host = base::to_string(node), .headers = {{"Connection", "close"}}};
+  auto body = attempt_get(node, request, /*uses_tls=*/true, deadline);
+  if (!body && body.error().is_in_handshake) {
+    body = attempt_get(node, request, /*uses_tls=*/false, deadline);
+  }
+  if (!body) {
+    return std::unexpected(body.error().message);
+  }
+  return *std::move(body);
+}
+
+}  // namespace parley::http_client

@@ -1,0 +1,1 @@
+parley_test(http_client_test SOURCES exchange_test.cc DEPENDS parley_http_client)
