@@ -1,87 +1,38 @@
 #include "bench/load/local_cluster.h"
 
-#include <arpa/inet.h>
-#include <fcntl.h>
 #include <fmt/format.h>
-#include <netinet/in.h>
-#include <signal.h>
-#include <sys/file.h>
-#include <sys/prctl.h>
-#include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <csignal>
+#include <cstdint>
 #include <filesystem>
 #include <fstream>
 #include <optional>
 #include <sstream>
 #include <utility>
 
+#include "base/ensure.h"
+#include "cli/launcher/free_ports.h"
+
 namespace parley::bench {
 namespace {
 
-// These ports lie above those that the tests use, and below the kernel's ephemeral range, which serves
-// outgoing connections and binds to port 0. So a killed node's ports are still free when it restarts.
-constexpr unsigned kFirstPort = 30'000;
-constexpr unsigned kPortsPerBlock = 100;
-constexpr unsigned kBlocks = 27;
+// These ports lie above those that the tests use.
+constexpr launcher::PortRange kPorts{
+    .name = "bench", .first_port = 30'000, .ports_per_block = 100, .blocks = 27};
 
-// Reserves a block of ports until this process exits, using a lock file. Returns the block's first port.
-std::optional<unsigned> reserve_port_block() {
-  for (unsigned attempt = 0; attempt < kBlocks; ++attempt) {
-    const unsigned block = (static_cast<unsigned>(::getpid()) + attempt) % kBlocks;
-    const std::string path = fmt::format("/tmp/parley-bench-ports-{}.lock", block);
-    const int file = ::open(path.c_str(), O_CREAT | O_RDWR | O_CLOEXEC, 0600);
-    if (file >= 0 && ::flock(file, LOCK_EX | LOCK_NB) == 0) {
-      return kFirstPort + block * kPortsPerBlock;  // Leave the file open to keep the lock.
-    }
-    ::close(file);
-  }
-  return std::nullopt;
-}
-
-bool is_port_free(std::uint16_t port) {
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_port = htons(port);
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  const bool bound = ::bind(fd, reinterpret_cast<const sockaddr*>(&address), sizeof(address)) == 0;
-  ::close(fd);
-  return bound;
-}
-
-// Returns `count` free ports, or fewer if there are not enough.
-std::vector<std::uint16_t> free_ports(std::size_t count) {
-  std::vector<std::uint16_t> ports;
-  const auto first = reserve_port_block();
-  for (unsigned i = 0; first && i < kPortsPerBlock && ports.size() < count; ++i) {
+// Returns `count` loopback addresses with free ports, or fewer if there are not enough.
+std::vector<base::Address> free_addresses(std::size_t count) {
+  std::vector<base::Address> addresses;
+  const auto first = launcher::reserve_port_block(kPorts);
+  for (unsigned i = 0; first && i < kPorts.ports_per_block && addresses.size() < count; ++i) {
     const auto port = static_cast<std::uint16_t>(*first + i);
-    if (is_port_free(port)) {
-      ports.push_back(port);
+    if (launcher::is_port_free(port)) {
+      addresses.push_back({.host = "127.0.0.1", .port = port});
     }
   }
-  return ports;
-}
-
-pid_t spawn(const std::vector<std::string>& command, const std::string& log_path) {
-  std::vector<std::string> words = command;
-  std::vector<char*> arguments;
-  for (std::string& word : words) {
-    arguments.push_back(word.data());
-  }
-  arguments.push_back(nullptr);
-  const pid_t pid = ::fork();
-  if (pid == 0) {
-    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-    const int log = ::open(log_path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
-    ::dup2(log, STDOUT_FILENO);
-    ::dup2(log, STDERR_FILENO);
-    ::execv(arguments[0], arguments.data());
-    ::_exit(127);
-  }
-  return pid;
+  return addresses;
 }
 
 }  // namespace
@@ -92,50 +43,54 @@ std::expected<LocalCluster, std::string> LocalCluster::start(const std::string& 
     return std::unexpected(
         fmt::format("cannot find the program {}; build it, or pass its path with --parleyd", program));
   }
-  const std::vector<std::uint16_t> ports = free_ports(nodes * 3);
-  if (ports.size() != nodes * 3) {
+  const std::vector<base::Address> addresses = free_addresses(nodes * 3);
+  if (addresses.size() != nodes * 3) {
     return std::unexpected("not enough free ports");
   }
-  std::string peers;
+  std::vector<launcher::Peer> peers;
   for (std::size_t i = 0; i < nodes; ++i) {
-    peers += fmt::format("{}{}=127.0.0.1:{}", i == 0 ? "" : ",", i + 1, ports[3 * i + 1]);
+    peers.push_back({.node = static_cast<int>(i + 1), .address = addresses[3 * i + 1]});
   }
+  std::filesystem::create_directories(folder);
   LocalCluster cluster;
   for (std::size_t i = 0; i < nodes; ++i) {
-    const std::string data = fmt::format("{}/node-{}", folder, i + 1);
-    std::filesystem::create_directories(folder);
-    Node node;
-    node.client_port = ports[3 * i];
-    node.log_path = data + ".log";
-    node.command = {program,
-                    "--id",
-                    std::to_string(i + 1),
-                    "--data",
-                    data,
-                    "--client",
-                    fmt::format("127.0.0.1:{}", ports[3 * i]),
-                    "--peer",
-                    fmt::format("127.0.0.1:{}", ports[3 * i + 1]),
-                    "--http",
-                    fmt::format("127.0.0.1:{}", ports[3 * i + 2]),
-                    "--cluster",
-                    peers};
-    node.pid = spawn(node.command, node.log_path);
+    // The path is made absolute, because a bare name would be searched for in PATH.
+    Node node{.settings = {.program = std::filesystem::absolute(program),
+                           .cluster_folder = folder,
+                           .node = peers[i].node,
+                           .client = addresses[3 * i],
+                           .peer = peers[i].address,
+                           .http = addresses[3 * i + 2],
+                           .peers = peers}};
+    if (const auto started = node.start(); !started) {
+      return std::unexpected(started.error());
+    }
     cluster.nodes_.push_back(std::move(node));
   }
   return cluster;
 }
 
-LocalCluster::~LocalCluster() {
-  for (std::size_t i = 0; i < nodes_.size(); ++i) {
-    kill_and_wait(i);
+std::expected<void, std::string> LocalCluster::Node::start() {
+  auto child = launcher::ChildProcess::start(launcher::node_command(settings),
+                                             launcher::node_log_file(settings.cluster_folder, settings.node),
+                                             launcher::ProcessGroup::inherited);
+  if (!child) {
+    return std::unexpected(child.error());
+  }
+  process = *std::move(child);
+  return {};
+}
+
+void LocalCluster::Node::send_signal(int signal) const {
+  if (process) {
+    process->send_signal(signal);
   }
 }
 
 std::vector<base::Address> LocalCluster::client_addresses() const {
   std::vector<base::Address> addresses;
   for (const Node& node : nodes_) {
-    addresses.push_back({.host = "127.0.0.1", .port = node.client_port});
+    addresses.push_back(node.settings.client);
   }
   return addresses;
 }
@@ -149,43 +104,28 @@ std::optional<std::size_t> LocalCluster::find(const std::string& client_address)
 }
 
 std::size_t LocalCluster::resident_size_bytes(std::size_t index) const {
-  std::ifstream file(fmt::format("/proc/{}/statm", nodes_.at(index).pid));
+  std::ifstream file(fmt::format("/proc/{}/statm", nodes_.at(index).pid()));
   std::size_t pages = 0;
   file >> pages >> pages;  // The second field is the resident size.
   return file ? pages * static_cast<std::size_t>(::sysconf(_SC_PAGESIZE)) : 0;
 }
 
-void LocalCluster::send_kill(std::size_t index) {
-  if (const pid_t pid = nodes_.at(index).pid; pid > 0) {
-    ::kill(pid, SIGKILL);
-  }
-}
+void LocalCluster::send_kill(std::size_t index) { nodes_.at(index).send_signal(SIGKILL); }
 
-void LocalCluster::freeze(std::size_t index) {
-  if (const pid_t pid = nodes_.at(index).pid; pid > 0) {
-    ::kill(pid, SIGSTOP);
-  }
-}
+void LocalCluster::freeze(std::size_t index) { nodes_.at(index).send_signal(SIGSTOP); }
 
-void LocalCluster::kill_and_wait(std::size_t index) {
-  send_kill(index);
-  pid_t& pid = nodes_.at(index).pid;
-  if (pid > 0) {
-    int status = 0;
-    ::waitpid(pid, &status, 0);
-    pid = -1;
-  }
-}
+void LocalCluster::kill_and_wait(std::size_t index) { nodes_.at(index).process.reset(); }
 
 void LocalCluster::restart(std::size_t index) {
-  Node& node = nodes_.at(index);
-  node.pid = spawn(node.command, node.log_path);
+  if (const auto started = nodes_.at(index).start(); !started) {
+    base::stop_process(started.error());
+  }
 }
 
 std::chrono::milliseconds LocalCluster::cpu_time() const {
   long ticks = 0;
   for (const Node& node : nodes_) {
-    std::ifstream file(fmt::format("/proc/{}/stat", node.pid));
+    std::ifstream file(fmt::format("/proc/{}/stat", node.pid()));
     std::stringstream text;
     text << file.rdbuf();
     // utime and stime are the 12th and 13th fields after the process name, which ends at the last ')'.

@@ -6,13 +6,14 @@
 
 #include <chrono>
 #include <cstddef>
-#include <cstdint>
 #include <expected>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "base/net/address.h"
+#include "cli/launcher/child_process.h"
+#include "cli/launcher/node_command.h"
 
 namespace parley::bench {
 
@@ -22,11 +23,6 @@ class LocalCluster {
   [[nodiscard]] static std::expected<LocalCluster, std::string> start(const std::string& program,
                                                                       const std::string& folder,
                                                                       std::size_t nodes);
-  LocalCluster(LocalCluster&&) noexcept = default;
-  LocalCluster& operator=(LocalCluster&&) noexcept = delete;
-  LocalCluster(const LocalCluster&) = delete;
-  LocalCluster& operator=(const LocalCluster&) = delete;
-  ~LocalCluster();
 
   [[nodiscard]] std::vector<base::Address> client_addresses() const;
   // Returns the index of the node that announces this client address.
@@ -36,17 +32,19 @@ class LocalCluster {
   // Sends SIGKILL without waiting. A process with much memory can take a long time to exit.
   void send_kill(std::size_t index);
   void kill_and_wait(std::size_t index);  // Sends SIGKILL and waits until the process has exited.
-  void freeze(std::size_t index);         // Sends SIGSTOP.
+  void freeze(std::size_t index);         // Sends SIGSTOP without waiting.
   void restart(std::size_t index);
   // Returns the total user and system time of the nodes that are running now.
   [[nodiscard]] std::chrono::milliseconds cpu_time() const;
 
  private:
   struct Node {
-    std::uint16_t client_port = 0;
-    std::vector<std::string> command;
-    std::string log_path;
-    pid_t pid = -1;
+    launcher::NodeSettings settings;
+    std::optional<launcher::ChildProcess> process;  // Empty after kill_and_wait().
+
+    [[nodiscard]] std::expected<void, std::string> start();
+    void send_signal(int signal) const;
+    [[nodiscard]] pid_t pid() const { return process ? process->pid() : -1; }
   };
   LocalCluster() = default;
   std::vector<Node> nodes_;

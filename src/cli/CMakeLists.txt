@@ -1,4 +1,9 @@
-# Everything except main() is in a library, so that unit tests can link against it.
+# A library of its own, because the benchmarks and the process tests use it too.
+parley_library(parley_launcher
+  SOURCES launcher/child_process.cc launcher/free_ports.cc launcher/node_command.cc launcher/process_control.cc
+  DEPENDS parley_base fmt::fmt)
+
+# Everything else except main() is in a library, so that unit tests can link against it.
 parley_library(parley_cli
   SOURCES
     args/command_line.cc args/input_validation.cc args/value_parsers.cc
@@ -14,7 +19,7 @@ parley_library(parley_cli
     commands/watch_command.cc
     context/admin_socket.cc context/cli_context.cc context/connection_diagnosis.cc context/password_prompt.cc
     context/profile.cc context/rpc_helper.cc context/web_app_probe.cc
-    demo/ack_times.cc demo/action_runner.cc demo/auto_script.cc demo/child_process.cc demo/dashboard.cc
+    demo/ack_times.cc demo/action_runner.cc demo/auto_script.cc demo/dashboard.cc
     demo/data_folder.cc demo/demo.cc demo/local_cluster.cc demo/namespace_network.cc demo/peer_proxies.cc
     demo/screen.cc demo/socket_owner.cc demo/status_poller.cc demo/strip_chart.cc demo/styled_line.cc
     demo/timeline.cc demo/voter_tracker.cc demo/workload.cc demo/write_history.cc
@@ -23,5 +28,5 @@ parley_library(parley_cli
     process/signal_fd.cc process/utf8_locale.cc
     terminal/line_editor.cc terminal/line_layout.cc terminal/message_format.cc terminal/output.cc
     terminal/progress.cc terminal/terminal_escaping.cc
-  DEPENDS parley_base parley_version parley_backup parley_client parley_load_engine fmt::fmt tomlplusplus::tomlplusplus PkgConfig::readline)
+  DEPENDS parley_base parley_version parley_backup parley_client parley_launcher parley_load_engine fmt::fmt tomlplusplus::tomlplusplus PkgConfig::readline)
 parley_program(parley SOURCES main.cc DEPENDS parley_cli)

@@ -10,7 +10,7 @@ parley_test(parley_parts_test
   DEPENDS parley_cli)
 
 parley_test(parley_demo_test
-  SOURCES demo_dashboard_test.cc demo_components_test.cc demo_voter_tracker_test.cc
+  SOURCES demo_dashboard_test.cc demo_components_test.cc demo_voter_tracker_test.cc launcher_test.cc
   DEPENDS parley_cli)
 
 parley_test(parley_cli_test

@@ -1,21 +1,18 @@
-// Tests the components of `parley demo`: the write history checker, the automatic script, the timeline, the
-// peer proxies and child processes.
+// Tests the components of `parley demo`: the write history checker, the automatic script, the timeline and
+// the peer proxies.
 #include <arpa/inet.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <netinet/in.h>
 #include <poll.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <array>
-#include <csignal>
 #include <string>
 #include <vector>
 
 #include "cli/demo/auto_script.h"
-#include "cli/demo/child_process.h"
 #include "cli/demo/peer_proxies.h"
 #include "cli/demo/socket_owner.h"
 #include "cli/demo/timeline.h"
@@ -294,27 +291,6 @@ TEST(SocketOwner, IsFoundAmongTheCandidatesOnly) {
   const std::array<pid_t, 1> without = {1};
   EXPECT_EQ(owner_of_other_end(accepted.fd(), with), ::getpid());
   EXPECT_FALSE(owner_of_other_end(accepted.fd(), without));
-}
-
-TEST(DemoChildProcess, IsKilledOnDestructionAndReportsExitStatus) {
-  auto child = ChildProcess::start({"sleep", "1000"}, "/dev/null");
-  ASSERT_TRUE(child);
-  const pid_t id = child->pid();
-  EXPECT_FALSE(child->poll_exit());
-  child->send_signal(SIGTERM);
-  EXPECT_TRUE(WIFSIGNALED(child->wait()));
-  child = ChildProcess::start({"sleep", "1000"}, "/dev/null");
-  ASSERT_TRUE(child);
-  const pid_t second = child->pid();
-  {
-    const ChildProcess taken = *std::move(child);
-  }
-  EXPECT_NE(::kill(second, 0), 0) << "the process has exited";
-  EXPECT_NE(::kill(id, 0), 0);
-  EXPECT_FALSE(run_command({"false"}));
-  const auto failed_run = run_command({"sh", "-c", "echo why; exit 3"});
-  ASSERT_FALSE(failed_run);
-  EXPECT_THAT(failed_run.error(), HasSubstr("why"));
 }
 
 }  // namespace

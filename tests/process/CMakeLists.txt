@@ -4,7 +4,7 @@ add_library(parley_process_fixture STATIC
   api_cases/account_cases.cc api_cases/api_under_test.cc support/cluster.cc api_cases/connect_api.cc support/doc_examples.cc support/faulty_proxy.cc support/membership_helpers.cc api_cases/message_cases.cc api_cases/team_case.cc support/namespace_network.cc support/node_faults.cc api_cases/test_user.cc support/process.cc support/raw_api.cc support/small_disk.cc support/send_workload.cc)
 target_include_directories(parley_process_fixture PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(parley_process_fixture PUBLIC
-  parley_options parley_client parley_cli_runner parley_http_connection PkgConfig::sodium fmt::fmt GTest::gmock GTest::gtest)
+  parley_options parley_client parley_launcher parley_cli_runner parley_http_connection PkgConfig::sodium fmt::fmt GTest::gmock GTest::gtest)
 
 # An LD_PRELOAD library that injects wrong clocks, failing syncs and power failures into a node.
 parley_preload(fault_preload DEPENDS ${CMAKE_DL_LIBS})

@@ -1,11 +1,7 @@
 #include "cli/demo/local_cluster.h"
 
-#include <arpa/inet.h>
 #include <fmt/format.h>
-#include <netinet/in.h>
-#include <sys/socket.h>
 #include <sys/wait.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -17,21 +13,15 @@
 #include "base/ensure.h"
 #include "cli/demo/namespace_network.h"
 #include "cli/demo/peer_proxies.h"
+#include "cli/launcher/free_ports.h"
+#include "cli/launcher/node_command.h"
 
 namespace parley::demo {
 namespace {
 
+// Ignores connections in TIME_WAIT, so that a demo that is restarted at once gets the same ports again.
 bool is_port_free(int port) {
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_port = htons(static_cast<std::uint16_t>(port));
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  const int socket = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  const int yes = 1;
-  ::setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof(yes));
-  const bool free = ::bind(socket, reinterpret_cast<sockaddr*>(&address), sizeof(address)) == 0;
-  ::close(socket);
-  return free;
+  return launcher::is_port_free(static_cast<std::uint16_t>(port), {.ignores_time_wait = true});
 }
 
 constexpr int kPortStep = 10;  // The distance between the ports of consecutive nodes.
@@ -149,37 +139,35 @@ int LocalCluster::count(ProcessState state) const {
 }
 
 std::filesystem::path LocalCluster::data_folder(int node) const {
-  return options_.folder / fmt::format("node-{}", node);
+  return launcher::node_data_folder(options_.folder, node);
 }
 
 std::filesystem::path LocalCluster::log_file(int node) const {
-  return options_.folder / fmt::format("node-{}.log", node);
+  return launcher::node_log_file(options_.folder, node);
 }
 
 // Returns the command line of a node. The initial nodes list each other in --cluster, with the addresses of
 // this run. A node that is added later lists the initial nodes in --join, so any running one can admit it.
 std::vector<std::string> LocalCluster::command(int node) const {
-  const bool is_added = node > options_.nodes;
-  std::vector<std::string> others;
+  std::vector<launcher::Peer> initial_nodes;
   for (int id = 1; id <= options_.nodes; ++id) {
-    others.push_back((is_added ? "" : fmt::format("{}=", id)) +
-                     base::to_string(addresses(id).advertised_peer));
+    initial_nodes.push_back({.node = id, .address = addresses(id).advertised_peer});
   }
   const NodeAddresses& own = addresses(node);
-  std::vector<std::string> words = network_->command_prefix(node);
-  for (const std::string& word :
-       {options_.program.string(), std::string("--id"), std::to_string(node), std::string("--data"),
-        data_folder(node).string(), std::string("--client"), base::to_string(own.client),
-        std::string("--peer"), base::to_string(own.peer), std::string("--http"), base::to_string(own.http),
-        std::string(is_added ? "--join" : "--cluster"), fmt::format("{}", fmt::join(others, ","))}) {
-    words.push_back(word);
-  }
-  std::ranges::copy(network_->extra_flags(node), std::back_inserter(words));
-  return words;
+  return launcher::node_command({.wrapper = network_->command_prefix(node),
+                                 .program = options_.program,
+                                 .cluster_folder = options_.folder,
+                                 .node = node,
+                                 .client = own.client,
+                                 .peer = own.peer,
+                                 .http = own.http,
+                                 .joins = node > options_.nodes,
+                                 .peers = std::move(initial_nodes),
+                                 .extra_flags = network_->extra_flags(node)});
 }
 
 std::expected<void, std::string> LocalCluster::start(int node) {
-  auto child = ChildProcess::start(command(node), log_file(node));
+  auto child = launcher::ChildProcess::start(command(node), log_file(node), launcher::ProcessGroup::separate);
   if (!child) {
     return std::unexpected(child.error());
   }

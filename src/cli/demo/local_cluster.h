@@ -13,8 +13,8 @@
 #include <string>
 #include <vector>
 
-#include "cli/demo/child_process.h"
 #include "cli/demo/peer_network.h"
+#include "cli/launcher/child_process.h"
 
 namespace parley::demo {
 
@@ -79,7 +79,7 @@ class LocalCluster {
  private:
   struct Node {
     NodeAddresses addresses;
-    std::optional<ChildProcess> child;
+    std::optional<launcher::ChildProcess> child;
     ProcessState state = ProcessState::stopped;
   };
   explicit LocalCluster(LocalClusterOptions options) : options_(std::move(options)) {}

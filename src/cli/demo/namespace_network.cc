@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include "cli/demo/child_process.h"
+#include "cli/launcher/process_control.h"
 
 namespace parley::demo {
 namespace {
@@ -20,7 +20,7 @@ std::expected<void, std::string> run_ip(const std::string& arguments) {
     words.push_back(arguments.substr(begin, end - begin));
     begin = end + 1;
   }
-  return run_command(words);
+  return launcher::run_command(words);
 }
 
 // Runs the `ip` commands in order, and stops at the first failure.

@@ -15,6 +15,7 @@
 #include <utility>
 
 #include "base/ensure.h"
+#include "cli/launcher/node_command.h"
 #include "tests/support/read_file_or_empty.h"
 #include "tests/support/wait_until.h"
 
@@ -29,6 +30,14 @@ NodeAddresses free_loopback_addresses() {
   return {.client = {"127.0.0.1", free_port()},
           .peer = {"127.0.0.1", free_port()},
           .http = {"127.0.0.1", free_port()}};
+}
+
+std::vector<launcher::Peer> peers_of(const Cluster& cluster, const std::vector<int>& nodes) {
+  std::vector<launcher::Peer> peers;
+  for (const int node : nodes) {
+    peers.push_back({.node = node, .address = cluster.peer_address(node)});
+  }
+  return peers;
 }
 
 std::string last_lines(const std::string& text, std::size_t count) {
@@ -102,32 +111,24 @@ const NodeAddresses& Cluster::advertised(int node) const {
 }
 
 std::string Cluster::cluster_list(const std::vector<int>& nodes) const {
-  std::string list;
-  for (const int node : nodes) {
-    list += fmt::format("{}{}={}", list.empty() ? "" : ",", node, to_string(advertised(node).peer));
-  }
-  return list;
+  return launcher::cluster_list(peers_of(*this, nodes));
 }
 
+// A node that joins gets only the address of the first member.
 std::vector<std::string> Cluster::command(int node, const std::vector<int>& members) const {
-  std::vector<std::string> words;
-  if (options_.wrapper) {
-    words = options_.wrapper(node);
-  }
   const NodeAddresses& addresses = options_.addresses[index(node)];
   const bool joins = node > options_.initial_nodes;
-  for (const std::string& word :
-       {options_.program ? options_.program(node) : program("parleyd").string(), std::string("--id"),
-        std::to_string(node), std::string("--data"), data_folder(node).string(), std::string("--client"),
-        to_string(addresses.client), std::string("--peer"), to_string(addresses.peer), std::string("--http"),
-        to_string(addresses.http), std::string(joins ? "--join" : "--cluster"),
-        joins ? to_string(advertised(members.front()).peer) : cluster_list(members)}) {
-    words.push_back(word);
-  }
-  if (options_.extra_flags) {
-    std::ranges::copy(options_.extra_flags(node), std::back_inserter(words));
-  }
-  return words;
+  return launcher::node_command(
+      {.wrapper = options_.wrapper ? options_.wrapper(node) : std::vector<std::string>(),
+       .program = options_.program ? options_.program(node) : program("parleyd").string(),
+       .cluster_folder = folder(),
+       .node = node,
+       .client = addresses.client,
+       .peer = addresses.peer,
+       .http = addresses.http,
+       .joins = joins,
+       .peers = peers_of(*this, joins ? std::vector{members.front()} : members),
+       .extra_flags = options_.extra_flags ? options_.extra_flags(node) : std::vector<std::string>()});
 }
 
 void Cluster::start(int node) {
@@ -256,10 +257,10 @@ std::string Cluster::servers(const std::vector<int>& nodes) const {
 }
 std::string Cluster::servers() const { return servers(ids()); }
 
-std::filesystem::path Cluster::data_folder(int node) const { return folder() / fmt::format("node-{}", node); }
-std::filesystem::path Cluster::log_file(int node) const {
-  return folder() / fmt::format("node-{}.log", node);
+std::filesystem::path Cluster::data_folder(int node) const {
+  return launcher::node_data_folder(folder(), node);
 }
+std::filesystem::path Cluster::log_file(int node) const { return launcher::node_log_file(folder(), node); }
 
 std::string Cluster::log(int node) const { return read_file_or_empty(log_file(node)); }
 

@@ -1,4 +1,4 @@
-#include "cli/demo/child_process.h"
+#include "cli/launcher/process_control.h"
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -10,19 +10,23 @@
 #include <cerrno>
 #include <csignal>
 #include <cstring>
-#include <utility>
 
-namespace parley::demo {
+namespace parley::launcher {
 namespace {
 
 // Runs in the child between fork and exec, so it may make only calls that are safe there. Arranges for the
 // child to be killed when `parent` dies.
-[[noreturn]] void exec_child(char* const* argv, int output, pid_t parent) {
+[[noreturn]] void exec_child(char* const* argv, int output, pid_t parent, ProcessGroup group) {
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (::getppid() != parent) {  // The parent died before prctl() took effect.
     ::_exit(127);
   }
-  ::setpgid(0, 0);
+  if (group == ProcessGroup::separate) {
+    ::setpgid(0, 0);
+  }
+  // Start the child as a terminal would. This program may block signals, and a shell makes background jobs
+  // ignore SIGINT.
+  ::signal(SIGINT, SIG_DFL);
   sigset_t none;
   ::sigemptyset(&none);
   ::sigprocmask(SIG_SETMASK, &none, nullptr);
@@ -34,7 +38,8 @@ namespace {
   ::_exit(127);
 }
 
-std::expected<pid_t, std::string> spawn(const std::vector<std::string>& command, int output) {
+std::expected<pid_t, std::string> spawn(const std::vector<std::string>& command, int output,
+                                        ProcessGroup group) {
   std::vector<std::string> words = command;
   std::vector<char*> argv;
   argv.reserve(words.size() + 1);
@@ -45,7 +50,7 @@ std::expected<pid_t, std::string> spawn(const std::vector<std::string>& command,
   const pid_t parent = ::getpid();
   const pid_t id = ::fork();
   if (id == 0) {
-    exec_child(argv.data(), output, parent);
+    exec_child(argv.data(), output, parent, group);
   }
   if (id < 0) {
     return std::unexpected(fmt::format("cannot start {}: {}", command.front(), std::strerror(errno)));
@@ -55,76 +60,35 @@ std::expected<pid_t, std::string> spawn(const std::vector<std::string>& command,
 
 }  // namespace
 
-std::expected<ChildProcess, std::string> ChildProcess::start(const std::vector<std::string>& command,
-                                                             const std::filesystem::path& log) {
+std::expected<pid_t, std::string> start_process(const std::vector<std::string>& command,
+                                                const std::filesystem::path& log, ProcessGroup group) {
   const int output = ::open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
   if (output < 0) {
     return std::unexpected(fmt::format("cannot write {}: {}", log.string(), std::strerror(errno)));
   }
-  const auto pid = spawn(command, output);
+  auto pid = spawn(command, output, group);
   ::close(output);
-  if (!pid) {
-    return std::unexpected(pid.error());
-  }
-  return ChildProcess(*pid);
+  return pid;
 }
 
-ChildProcess::ChildProcess(ChildProcess&& from) noexcept
-    : pid_(std::exchange(from.pid_, -1)), status_(from.status_) {}
-
-ChildProcess& ChildProcess::operator=(ChildProcess&& from) noexcept {
-  if (this != &from) {
-    kill_and_wait();
-    pid_ = std::exchange(from.pid_, -1);
-    status_ = from.status_;
-  }
-  return *this;
-}
-
-ChildProcess::~ChildProcess() { kill_and_wait(); }
-
-void ChildProcess::kill_and_wait() {
-  if (pid_ > 0 && !poll_exit()) {
-    send_signal(SIGKILL);
-    wait();
-  }
-}
-
-// Does nothing once the child has been reaped, because its process id may have been reused.
-void ChildProcess::send_signal(int signal) const {
-  if (pid_ > 0 && !status_) {
-    ::kill(pid_, signal);
-  }
-}
-
-void ChildProcess::freeze() const {
-  if (pid_ <= 0 || status_) {
-    return;
-  }
-  send_signal(SIGSTOP);
+void freeze_process(pid_t pid) {
+  ::kill(pid, SIGSTOP);
   siginfo_t stopped{};
-  while (::waitid(P_PID, static_cast<id_t>(pid_), &stopped, WSTOPPED | WEXITED | WNOWAIT) != 0 &&
+  while (::waitid(P_PID, static_cast<id_t>(pid), &stopped, WSTOPPED | WEXITED | WNOWAIT) != 0 &&
          errno == EINTR) {
   }
 }
 
-std::optional<int> ChildProcess::poll_exit() {
+std::optional<int> reap_if_exited(pid_t pid) {
   int status = 0;
-  if (!status_ && pid_ > 0 && ::waitpid(pid_, &status, WNOHANG) == pid_) {
-    status_ = status;
-  }
-  return status_;
+  return ::waitpid(pid, &status, WNOHANG) == pid ? std::optional(status) : std::nullopt;
 }
 
-int ChildProcess::wait() {
+int wait_and_reap(pid_t pid) {
   int status = 0;
-  while (!status_) {
-    const pid_t got = ::waitpid(pid_, &status, 0);
-    if (got == pid_ || (got < 0 && errno != EINTR)) {
-      status_ = status;
-    }
+  while (::waitpid(pid, &status, 0) < 0 && errno == EINTR) {
   }
-  return *status_;
+  return status;
 }
 
 std::expected<void, std::string> run_command(const std::vector<std::string>& command) {
@@ -132,7 +96,7 @@ std::expected<void, std::string> run_command(const std::vector<std::string>& com
   if (::pipe2(pipe_fds.data(), O_CLOEXEC) != 0) {
     return std::unexpected(std::string("cannot create a pipe: ") + std::strerror(errno));
   }
-  const auto id = spawn(command, pipe_fds[1]);
+  const auto id = spawn(command, pipe_fds[1], ProcessGroup::separate);
   ::close(pipe_fds[1]);
   std::string output;
   std::array<char, 4096> buffer{};
@@ -147,13 +111,11 @@ std::expected<void, std::string> run_command(const std::vector<std::string>& com
   if (!id) {
     return std::unexpected(id.error());
   }
-  int status = 0;
-  while (::waitpid(*id, &status, 0) < 0 && errno == EINTR) {
-  }
+  const int status = wait_and_reap(*id);
   if (WIFEXITED(status) && WEXITSTATUS(status) == 0) {
     return {};
   }
   return std::unexpected(fmt::format("\"{}\" failed: {}", fmt::join(command, " "), output));
 }
 
-}  // namespace parley::demo
+}  // namespace parley::launcher

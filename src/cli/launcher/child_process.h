@@ -13,14 +13,16 @@
 #include <string>
 #include <vector>
 
-namespace parley::demo {
+#include "cli/launcher/process_control.h"
+
+namespace parley::launcher {
 
 class ChildProcess {
  public:
-  // Starts the command in its own process group, so that Ctrl-C does not reach it. Its output is appended to
-  // `log`.
+  // Starts the command as start_process() does.
   [[nodiscard]] static std::expected<ChildProcess, std::string> start(const std::vector<std::string>& command,
-                                                                      const std::filesystem::path& log);
+                                                                      const std::filesystem::path& log,
+                                                                      ProcessGroup group);
   ChildProcess(ChildProcess&& from) noexcept;
   ChildProcess& operator=(ChildProcess&& from) noexcept;
   ChildProcess(const ChildProcess&) = delete;
@@ -28,8 +30,7 @@ class ChildProcess {
   ~ChildProcess();  // Kills the process if it is still running, and waits for it.
 
   void send_signal(int signal) const;
-  // Sends SIGSTOP and waits until all threads of the process have stopped, or the process has exited. kill()
-  // alone only queues the signal.
+  // Sends SIGSTOP and waits until the process has stopped or exited.
   void freeze() const;
   // Returns the wait status if the process has exited, and otherwise nullopt. Does not block.
   [[nodiscard]] std::optional<int> poll_exit();
@@ -44,7 +45,4 @@ class ChildProcess {
   std::optional<int> status_;
 };
 
-// Runs a command and waits for it. Its output is included in the error if it fails, and otherwise discarded.
-[[nodiscard]] std::expected<void, std::string> run_command(const std::vector<std::string>& command);
-
-}  // namespace parley::demo
+}  // namespace parley::launcher
