@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/os/atomic_file.h"
+#include "base/os/read_file.h"
 #include "base/text/trim_and_split.h"
 
 namespace parley::base {

@@ -3,17 +3,15 @@
 #include <toml++/toml.h>
 
 #include <algorithm>
-#include <cerrno>
-#include <filesystem>
-#include <fstream>
 #include <iterator>
 #include <optional>
 #include <string_view>
-#include <system_error>
 #include <utility>
 #include <vector>
 
+#include "base/os/read_file.h"
 #include "base/text/closest_name.h"
+#include "base/text/normalize_text.h"
 #include "base/text/trim_and_split.h"
 #include "chat/model/request_validation.h"
 
@@ -57,33 +55,24 @@ std::string format_location(const std::string& path, std::uint32_t line) {
   return line == 0 ? path : path + ", line " + std::to_string(line);
 }
 
-std::expected<std::string, std::string> read_bytes(const std::string& path) {
-  std::error_code error;
-  const auto status = std::filesystem::status(path, error);
-  if (status.type() == std::filesystem::file_type::not_found) {
-    return std::unexpected("no such file: " + path);
+std::string read_failure_message(const std::string& path, const base::ReadFailure& failure) {
+  switch (failure.kind) {
+    case base::ReadFailure::Kind::not_found:
+      return "no such file: " + path;
+    case base::ReadFailure::Kind::is_folder:
+      return path + " is a folder; specify the settings file";
+    case base::ReadFailure::Kind::not_regular:
+      return path + " is not a regular file";
+    default:
+      return "cannot read " + path + ": " + failure.error.message();
   }
-  if (status.type() == std::filesystem::file_type::directory) {
-    return std::unexpected(path + " is a folder; specify the settings file");
-  }
-  if (!error && !std::filesystem::is_regular_file(status)) {
-    return std::unexpected(path + " is not a regular file");
-  }
-  errno = 0;
-  std::ifstream file(path, std::ios::binary);
-  std::string bytes{std::istreambuf_iterator<char>(file), {}};
-  if (!file.is_open() || file.bad()) {
-    return std::unexpected("cannot read " + path + ": " +
-                           std::generic_category().message(errno == 0 ? EIO : errno));
-  }
-  return bytes;
 }
 
 // Reads the file, removes a byte order mark and converts line endings to \n. Fails unless the file is UTF-8.
 std::expected<std::string, std::string> read_text(const std::string& path) {
-  auto bytes = read_bytes(path);
+  const auto bytes = base::read_regular_file(path);
   if (!bytes) {
-    return bytes;
+    return std::unexpected(read_failure_message(path, bytes.error()));
   }
   if (bytes->starts_with("\xff\xfe") || bytes->starts_with("\xfe\xff") || bytes->contains('\0')) {
     return std::unexpected(path + " is UTF-16 or not a text file; save it as UTF-8");
@@ -91,18 +80,7 @@ std::expected<std::string, std::string> read_text(const std::string& path) {
   if (!chat::is_utf8(*bytes)) {
     return std::unexpected(path + " is not UTF-8; save it as UTF-8");
   }
-  if (bytes->starts_with("\xef\xbb\xbf")) {
-    bytes->erase(0, 3);
-  }
-  std::string text;
-  for (std::size_t i = 0; i < bytes->size(); ++i) {
-    if ((*bytes)[i] != '\r') {
-      text += (*bytes)[i];
-    } else if (i + 1 == bytes->size() || (*bytes)[i + 1] != '\n') {
-      text += '\n';
-    }
-  }
-  return text;
+  return base::normalize_text(*bytes);
 }
 
 // Returns the first `count` lines of `text`, and always at least one.

@@ -5,6 +5,7 @@
 #include <cerrno>
 
 #include "base/os/atomic_file.h"
+#include "base/os/read_file.h"
 #include "tls/openssl.h"
 
 namespace parley::tls {

@@ -8,8 +8,6 @@
 #include <cstdlib>
 #include <system_error>
 
-#include "base/text/normalize_text.h"
-
 namespace parley::base {
 namespace {
 
@@ -56,29 +54,6 @@ std::unexpected<std::string> file_error(std::string_view verb, const std::string
   return std::unexpected("cannot " + std::string(verb) + " " + path + ": " + reason);
 }
 
-std::expected<std::string, std::string> read_text_file(const std::string& path) {
-  constexpr off_t kMaxTextBytes = 1024 * 1024;
-  const FileDescriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
-  struct stat file_status{};
-  if (file.fd() < 0 || ::fstat(file.fd(), &file_status) != 0) {
-    return file_error("read", path);
-  }
-  if (!S_ISREG(file_status.st_mode)) {
-    return std::unexpected(
-        path + (S_ISDIR(file_status.st_mode) ? " is a folder; specify a file" : " is not a file"));
-  }
-  if (file_status.st_size > kMaxTextBytes) {
-    return std::unexpected(path + " is larger than 1 MiB");
-  }
-  std::string bytes(static_cast<std::size_t>(file_status.st_size), '\0');
-  const ssize_t read_bytes = ::read(file.fd(), bytes.data(), bytes.size());
-  if (read_bytes < 0) {
-    return file_error("read", path);
-  }
-  bytes.resize(static_cast<std::size_t>(read_bytes));
-  return normalize_text(bytes);
-}
-
 std::expected<AtomicFileWriter, std::string> AtomicFileWriter::create(std::string path, mode_t mode) {
   if (struct stat file_status{}; ::stat(path.c_str(), &file_status) == 0 && !S_ISREG(file_status.st_mode)) {
     return std::unexpected(
@@ -110,6 +85,18 @@ std::expected<void, std::string> AtomicFileWriter::chown_to_folder_owner() {
   return {};
 }
 
+std::expected<void, std::string> AtomicFileWriter::reserve(std::size_t size_bytes) {
+  has_padding_ = true;
+  if (auto padded = write(std::string(size_bytes, '\n')); !padded) {
+    return padded;
+  }
+  // Sync the file, because some file systems allocate the space only then.
+  if (::fsync(file_.fd()) != 0 || ::lseek(file_.fd(), 0, SEEK_SET) != 0) {
+    return file_error("write", path_);
+  }
+  return {};
+}
+
 std::expected<void, std::string> AtomicFileWriter::write(std::string_view bytes) {
   while (!bytes.empty()) {
     const ssize_t written = ::write(file_.fd(), bytes.data(), bytes.size());
@@ -127,6 +114,9 @@ std::expected<void, std::string> AtomicFileWriter::publish(IfExists if_exists) {
     return if_exists == IfExists::replace ? ::rename(temporary_path_.c_str(), path_.c_str()) == 0
                                           : rename_if_absent(temporary_path_.c_str(), path_.c_str());
   };
+  if (has_padding_ && ::ftruncate(file_.fd(), ::lseek(file_.fd(), 0, SEEK_CUR)) != 0) {
+    return file_error("write", path_);
+  }
   if (::fsync(file_.fd()) != 0 || !move_into_place()) {
     return file_error("write", path_);
   }

@@ -1,9 +1,10 @@
-// Reads small text files and writes files atomically. The log and the state do not use these functions. All
-// calls block. Error messages are meant for people, and include the file's path.
+// Writes files atomically. The log and the state do not use these functions. All calls block. Error messages
+// are meant for people, and include the file's path.
 #pragma once
 
 #include <sys/types.h>
 
+#include <cstddef>
 #include <expected>
 #include <string>
 #include <string_view>
@@ -12,9 +13,6 @@
 #include "base/os/file_descriptor.h"
 
 namespace parley::base {
-
-// Reads a regular file of at most 1 MiB, and passes its contents through normalize_text().
-[[nodiscard]] std::expected<std::string, std::string> read_text_file(const std::string& path);
 
 // Returns the error "cannot <verb> <path>: <description of errno>".
 [[nodiscard]] std::unexpected<std::string> file_error(std::string_view verb, const std::string& path);
@@ -33,6 +31,9 @@ class AtomicFileWriter {
   // If the process runs as root, gives the file the same owner as its folder, so that a service that runs as
   // that user can use the file.
   [[nodiscard]] std::expected<void, std::string> chown_to_folder_owner();
+  // Allocates disk space for `size_bytes` now, so that a full disk is detected before the contents are known.
+  // The commit releases whatever was not written. Call this before write().
+  [[nodiscard]] std::expected<void, std::string> reserve(std::size_t size_bytes);
   [[nodiscard]] std::expected<void, std::string> write(std::string_view bytes);
   // Publishes the file, and replaces any existing file at the path. A writer can commit only once.
   [[nodiscard]] std::expected<void, std::string> commit() { return publish(IfExists::replace); }
@@ -48,7 +49,8 @@ class AtomicFileWriter {
 
   std::string path_;
   std::string temporary_path_;
-  FileDescriptor file_;  // Holds -1 after a commit or a move.
+  FileDescriptor file_;       // Holds -1 after a commit or a move.
+  bool has_padding_ = false;  // True after reserve().
 };
 
 }  // namespace parley::base

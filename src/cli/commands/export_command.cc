@@ -135,7 +135,7 @@ class Exporter {
   // Downloads a file to `path`. An existing file is skipped: it was saved for another message or by an
   // earlier export, and it is complete because files get their final name only after the download.
   base::Result<void> save_file(const v1::File& file, const std::filesystem::path& path) {
-    std::error_code ignored;  // AtomicFileWriter::begin() reports any problem with the path.
+    std::error_code ignored;  // AtomicFileWriter::create() reports any problem with the path.
     if (std::filesystem::exists(path, ignored)) {
       return {};
     }

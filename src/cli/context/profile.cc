@@ -1,6 +1,5 @@
 #include "cli/context/profile.h"
 
-#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -27,22 +26,6 @@ std::unexpected<std::string> errno_error(const std::string& verb, const std::fil
 std::unexpected<std::string> invalid_profile_error(const std::filesystem::path& path,
                                                    const std::string& problem) {
   return std::unexpected(path.string() + ": " + problem + "; fix the file, or remove it and log in again");
-}
-
-// Writes `bytes` at offset zero. On failure, returns false with errno set.
-bool write_at_start(int file, std::string_view bytes) {
-  for (off_t at = 0; !bytes.empty();) {
-    const ssize_t written = ::pwrite(file, bytes.data(), bytes.size(), at);
-    if (written < 0 && errno == EINTR) {
-      continue;
-    }
-    if (written <= 0) {
-      return false;
-    }
-    at += written;
-    bytes.remove_prefix(static_cast<std::size_t>(written));
-  }
-  return true;
 }
 
 std::string to_toml(const Profile& profile) {
@@ -182,43 +165,19 @@ std::expected<ReservedProfileFile, std::string> ProfileStore::reserve_file(const
   if (auto prepared = prepare(); !prepared) {
     return std::unexpected(std::move(prepared).error());
   }
-  const std::filesystem::path temp_path = file_.string() + "." + std::to_string(::getpid());
-  const int file =
-      ::open(temp_path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, S_IRUSR | S_IWUSR);
-  if (file < 0) {
-    return errno_error("write", file_);
+  auto file = base::AtomicFileWriter::create(file_.string(), S_IRUSR | S_IWUSR);
+  if (!file) {
+    return std::unexpected(std::move(file).error());
   }
-  ReservedProfileFile reserved(file_, temp_path, file);
-  const std::string padding(to_toml(largest).size(), '\n');
-  // Sync the file, because some file systems allocate the space only then.
-  if (::fchmod(file, S_IRUSR | S_IWUSR) != 0 || !write_at_start(file, padding) || ::fsync(file) != 0) {
-    return errno_error("write", file_);
+  if (auto reserved = file->reserve(to_toml(largest).size()); !reserved) {
+    return std::unexpected(std::move(reserved).error());
   }
-  return reserved;
-}
-
-ReservedProfileFile::ReservedProfileFile(ReservedProfileFile&& other) noexcept
-    : final_path_(std::move(other.final_path_)),
-      temp_path_(std::move(other.temp_path_)),
-      fd_(std::exchange(other.fd_, -1)) {}
-
-ReservedProfileFile::~ReservedProfileFile() {
-  if (fd_ >= 0) {
-    ::close(fd_);
-    if (!is_committed_) {
-      ::unlink(temp_path_.c_str());
-    }
-  }
+  return ReservedProfileFile(*std::move(file));
 }
 
 std::expected<void, std::string> ReservedProfileFile::commit(const Profile& profile) {
-  const std::string text = to_toml(profile);
-  if (!write_at_start(fd_, text) || ::ftruncate(fd_, static_cast<off_t>(text.size())) != 0 ||
-      ::fsync(fd_) != 0 || ::rename(temp_path_.c_str(), final_path_.c_str()) != 0) {
-    return errno_error("write", final_path_);
-  }
-  is_committed_ = true;
-  return {};
+  const auto written = file_.write(to_toml(profile));
+  return written ? file_.commit() : written;
 }
 
 }  // namespace parley::cli

@@ -13,6 +13,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/os/atomic_file.h"
+
 namespace parley::cli {
 
 struct Profile {
@@ -36,24 +38,14 @@ struct Profile {
 // destructor deletes the file unless commit() succeeded.
 class ReservedProfileFile {
  public:
-  ReservedProfileFile(const ReservedProfileFile&) = delete;
-  ReservedProfileFile& operator=(const ReservedProfileFile&) = delete;
-  ReservedProfileFile(ReservedProfileFile&& other) noexcept;
-  ReservedProfileFile& operator=(ReservedProfileFile&&) = delete;
-  ~ReservedProfileFile();
-
   // Writes `profile`, syncs it and atomically replaces the old profile. Call at most once.
   [[nodiscard]] std::expected<void, std::string> commit(const Profile& profile);
 
  private:
   friend class ProfileStore;
-  ReservedProfileFile(std::filesystem::path final_path, std::filesystem::path temp_path, int file)
-      : final_path_(std::move(final_path)), temp_path_(std::move(temp_path)), fd_(file) {}
+  explicit ReservedProfileFile(base::AtomicFileWriter file) : file_(std::move(file)) {}
 
-  std::filesystem::path final_path_;
-  std::filesystem::path temp_path_;
-  int fd_;  // Open for writing. It is -1 after a move.
-  bool is_committed_ = false;
+  base::AtomicFileWriter file_;
 };
 
 class ProfileStore {
