@@ -6,7 +6,7 @@ parley_library(parley_launcher
 # Everything else except main() is in a library, so that unit tests can link against it.
 parley_library(parley_cli
   SOURCES
-    args/command_line.cc args/input_validation.cc args/value_parsers.cc
+    args/input_validation.cc args/value_parsers.cc
     bench/bench_fixture.cc bench/bench_report.cc bench/measurement.cc bench/number_format.cc
     bench/outage_detector.cc bench/run_bench.cc
     chat/chat_transcript.cc chat/chat_worker.cc
@@ -28,5 +28,5 @@ parley_library(parley_cli
     process/signal_fd.cc process/utf8_locale.cc
     terminal/line_editor.cc terminal/line_layout.cc terminal/message_format.cc terminal/output.cc
     terminal/progress.cc terminal/terminal_escaping.cc
-  DEPENDS parley_base parley_version parley_backup parley_client parley_launcher parley_load_engine fmt::fmt tomlplusplus::tomlplusplus PkgConfig::readline)
+  DEPENDS parley_args parley_base parley_version parley_backup parley_client parley_launcher parley_load_engine fmt::fmt tomlplusplus::tomlplusplus PkgConfig::readline)
 parley_program(parley SOURCES main.cc DEPENDS parley_cli)

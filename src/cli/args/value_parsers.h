@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/args/command_line.h"
+#include "args/command_line.h"
 
 namespace parley::cli {
 

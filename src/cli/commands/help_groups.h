@@ -1,7 +1,7 @@
 // The groups under which `parley --help` lists the commands.
 #pragma once
 
-#include "cli/args/command_line.h"
+#include "args/command_line.h"
 
 namespace parley::cli {
 

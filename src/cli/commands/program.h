@@ -6,7 +6,7 @@
 
 #include <string>
 
-#include "cli/args/command_line.h"
+#include "args/command_line.h"
 #include "cli/context/cli_context.h"
 
 namespace parley::cli {

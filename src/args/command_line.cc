@@ -1,4 +1,4 @@
-#include "cli/args/command_line.h"
+#include "args/command_line.h"
 
 #include <fmt/format.h>
 

@@ -1,5 +1,5 @@
 // Tests the command-line parser: free text, the position of options, lists, error messages and help.
-#include "cli/args/command_line.h"
+#include "args/command_line.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
