@@ -226,7 +226,7 @@ void CoreLoop::on_raft(const raft::Member& from, const RaftMessage& message) {
   log_.step(message.message);
   heartbeat_reports_.on_message(from, message, now_);
   if (log_.core().leader() == from) {
-    leader_history_.on_leader_contact(now_);
+    leader_history_.on_leader_contact(log_.core().term(), now_);
   }
 }
 
@@ -362,7 +362,7 @@ void CoreLoop::tick() {
   rollback_detector_.tick(now_);
   removal_.report_log_rollback(now_);
   if (log_status_.is_leader && log_.core().lease_holds()) {
-    leader_history_.on_leader_contact(now_);
+    leader_history_.on_leader_contact(log_status_.term, now_);
   }
   writes_.tick(now_);
   reads_.tick(now_, boot_now_);

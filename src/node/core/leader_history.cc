@@ -27,4 +27,10 @@ void LeaderHistory::on_status(const LogStatus& status, std::int64_t wall_unix_ms
   }
 }
 
+void LeaderHistory::on_leader_contact(raft::Term term, SteadyTime now) {
+  if (!changes_.empty() && changes_.back().term == term.value()) {
+    last_leader_contact_ = now;
+  }
+}
+
 }  // namespace parley::node

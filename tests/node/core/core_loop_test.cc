@@ -221,6 +221,25 @@ TEST_F(CoreLoopTest, ForwardsJoinRequestToEachNewLeader) {
   EXPECT_THAT(ports_.forwarded_joins, Contains(Pair(4U, 3U)));
 }
 
+TEST_F(CoreLoopTest, FollowerMeasuresFailoverGapFromLastContactWithPreviousLeader) {
+  const auto receive_heartbeat = [this](std::uint32_t leader, std::uint64_t term) {
+    std::deque<CoreEvent> events;
+    events.push_back(message_from_leader(leader, term));
+    loop_.run_iteration(std::move(events), now_);
+  };
+  bootstrap_cluster();
+  receive_heartbeat(2, 5);
+  now_ += std::chrono::milliseconds(50);
+  receive_heartbeat(2, 5);
+  now_ += std::chrono::milliseconds(130);
+  receive_heartbeat(3, 6);
+  const std::vector<LeaderChange>& changes = ports_.status.leader_changes;
+  ASSERT_THAT(changes, SizeIs(2));
+  EXPECT_EQ(changes[0].gap_ms, std::nullopt) << "the first leader has no predecessor";
+  EXPECT_EQ(changes[1].leader, base::NodeId(3));
+  EXPECT_EQ(changes[1].gap_ms, 130U);
+}
+
 // Rule 10: a leader that hangs does not close its connections, so followers must react to its silence.
 TEST_F(CoreLoopTest, CampaignsAfterTenTicksWithoutDataFromLeader) {
   bootstrap_cluster();
