@@ -17,8 +17,8 @@ parley_library(parley_node
     recovery/backup_maker.cc recovery/new_cluster.cc recovery/recover_alone.cc recovery/restore_backup.cc
     requests/call_forwarding.cc requests/forwarded_call_server.cc requests/group_commit.cc
     requests/read_barrier.cc requests/write_forwarding.cc
-    snapshot/log_compactor.cc snapshot/snapshot_manager.cc snapshot/snapshot_receiver.cc
-    snapshot/snapshot_sender.cc snapshot/snapshot_thread.cc
+    snapshot/log_compactor.cc snapshot/snapshot_installer.cc snapshot/snapshot_manager.cc
+    snapshot/snapshot_receiver.cc snapshot/snapshot_sender.cc snapshot/snapshot_thread.cc
     storage/data_folder.cc storage/data_folder_checks.cc storage/disk_quota.cc storage/disk_writer.cc
     storage/free_space_monitor.cc storage/log_fetcher.cc storage/log_write_queue.cc storage/snapshot_files.cc
     watch/event_ring.cc watch/replay_plan.cc watch/watch_hub.cc watch/watch_replay.cc

@@ -10,13 +10,13 @@
 #include "node/core/core_events.h"
 #include "node/core/core_ports.h"
 #include "node/log/ordered_log.h"
-#include "node/snapshot/snapshot_manager.h"
+#include "node/snapshot/snapshot_installer.h"
 
 namespace parley::node {
 
 class ApplyBatcher {
  public:
-  ApplyBatcher(CorePorts& ports, SnapshotManager& snapshots) : ports_(ports), snapshots_(snapshots) {}
+  ApplyBatcher(CorePorts& ports, SnapshotInstaller& snapshots) : ports_(ports), snapshots_(snapshots) {}
 
   void add_entries(std::vector<ApplyItem> items);
   void add_reads(std::vector<ReadyReads> reads);
@@ -31,7 +31,7 @@ class ApplyBatcher {
   [[nodiscard]] bool may_defer(const LogStatus& status, SteadyTime now) const;
 
   CorePorts& ports_;
-  SnapshotManager& snapshots_;
+  SnapshotInstaller& snapshots_;
   ApplyBatch batch_;
   bool has_writer_ = false;  // A writer is waiting for an entry in batch_.
   SteadyTime submitted_at_;

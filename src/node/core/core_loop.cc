@@ -55,9 +55,10 @@ CoreLoop::CoreLoop(raft::Core core, std::optional<raft::BootstrapRecord> record,
       announcer_(options_.addresses, peers_, writes_, ports, std::move(write_permits), now),
       removal_(log_, membership_manager_, rollback_detector_, peers_, ports),
       heartbeat_reports_(log_, health_, clock_, disk_quota_, membership_manager_, ports),
-      snapshot_manager_(log_, ports, progress, options_.retention, options_.state_file,
+      snapshot_installer_(log_, ports, progress, options_.state_file),
+      snapshot_manager_(log_, ports, progress, snapshot_installer_, options_.retention,
                         options_.first_forward_id),
-      apply_batcher_(ports, snapshot_manager_),
+      apply_batcher_(ports, snapshot_installer_),
       comparison_(
           log_, format_negotiation_, peer_sender(ports),
           [this](const raft::Member& member) { return peers_.has_recent_contact(member.id, now_); }, now),
@@ -191,7 +192,7 @@ void CoreLoop::on_message(const raft::Member& from, PeerMessage& message) {
   } else if (const auto* request = std::get_if<SnapshotRequest>(&message)) {
     snapshot_manager_.on_request(from, *request, now_);
   } else if (auto* piece = std::get_if<SnapshotPiece>(&message)) {
-    snapshot_manager_.on_piece(from, std::move(*piece), now_);
+    snapshot_installer_.on_piece(from, std::move(*piece), now_);
   } else if (const auto* join = std::get_if<JoinRequest>(&message)) {
     peers_.on_join_request(join->hello, HelloSource::forwarded, now_);
   } else if (const auto* gossip = std::get_if<PeerGossip>(&message)) {
@@ -292,7 +293,7 @@ void CoreLoop::handle(ReturnedWrites& returned) {
 
 void CoreLoop::handle(ApplyHealthChanged& change) {
   health_.apply = std::move(change.health);
-  snapshot_manager_.on_apply_health(health_.apply);
+  snapshot_installer_.on_apply_health(health_.apply);
   on_health_changed();
 }
 
@@ -327,7 +328,7 @@ void CoreLoop::handle(StateCopied& copied) {
 
 void CoreLoop::handle(SnapshotFinalized& finalized) {
   bootstrap_.on_snapshot(finalized.job.point.founding);
-  if (!snapshot_manager_.install_snapshot(finalized)) {
+  if (!snapshot_installer_.install_snapshot(finalized)) {
     return;
   }
   // The snapshot already includes these entries, so they yield no results. Their writers must retry.
@@ -337,7 +338,7 @@ void CoreLoop::handle(SnapshotFinalized& finalized) {
 
 void CoreLoop::handle(SnapshotReceiveFailed& failed) {
   spdlog::warn("node {}: could not receive a snapshot: {}", self_.id.value(), failed.error);
-  snapshot_manager_.on_receive_failed(now_);
+  snapshot_installer_.on_receive_failed(now_);
 }
 
 void CoreLoop::handle(AnnouncedAddressesRead& announced) {
@@ -390,7 +391,7 @@ void CoreLoop::tick_snapshots_and_comparison() {
   const auto leader = log_.core().leader();
   snapshot_manager_.tick(bootstrap_.is_bootstrapped() ? bootstrap_.record() : std::nullopt, may_compact(),
                          leader && membership_manager_.supports_current_protocol(leader->id), now_);
-  comparison_.set_start_position(snapshot_manager_.last_received_index());
+  comparison_.set_start_position(snapshot_installer_.last_received_index());
   comparison_.tick(log_status_.is_leader ? clock_.cluster_time_ms(now_) : clock_.logged_cluster_time_ms(),
                    now_);
   if (const auto diverged_at = comparison_.diverged_at();
@@ -449,7 +450,7 @@ void CoreLoop::process_log_output() {
     apply_batcher_.add_entries(writes_.attach_writers(std::move(output.committed)));
     apply_batcher_.add_reads(reads_.on_barrier_results(output.barriers));
     if (log_.snapshot_wanted()) {
-      snapshot_manager_.request_snapshot(*log_.snapshot_wanted(), now_);
+      snapshot_installer_.request_snapshot(*log_.snapshot_wanted(), now_);
     }
   }
 }

@@ -40,6 +40,7 @@
 #include "node/requests/call_forwarding.h"
 #include "node/requests/read_barrier.h"
 #include "node/requests/write_forwarding.h"
+#include "node/snapshot/snapshot_installer.h"
 #include "node/snapshot/snapshot_manager.h"
 #include "node/storage/disk_quota.h"
 
@@ -86,7 +87,7 @@ class CoreLoop final : private RaftPorts {
   void handle(PendingAdminOperation& pending);
   void handle(StateHashComputed& computed) { comparison_.on_own_hash(computed.state, now_); }
   void handle(StateCopied& copied);
-  void handle(SnapshotPieceWritten& written) { snapshot_manager_.on_piece_written(written, now_); }
+  void handle(SnapshotPieceWritten& written) { snapshot_installer_.on_piece_written(written, now_); }
   void handle(SnapshotFinalized& finalized);
   void handle(SnapshotReceiveFailed& failed);
   void handle(PrepareStop& prepare);
@@ -141,6 +142,7 @@ class CoreLoop final : private RaftPorts {
   HeartbeatReports heartbeat_reports_;
 
   // The state.
+  SnapshotInstaller snapshot_installer_;
   SnapshotManager snapshot_manager_;
   ApplyBatcher apply_batcher_;
   StateComparison comparison_;

@@ -59,4 +59,16 @@ std::optional<raft::Index> LogCompactor::choose_compaction_index(
   return target > compacted ? std::optional(target) : std::nullopt;
 }
 
+std::optional<raft::CompactionPoint> compaction_point_at(const raft::Core& core, raft::Index index,
+                                                         const raft::BootstrapRecord& bootstrap) {
+  const auto term = core.term_at(index);
+  // There is no check against the commit index. An entry that the state has applied is committed, even if
+  // Raft has not learned that since the restart.
+  if (index.is_none() || !term) {
+    return std::nullopt;
+  }
+  return raft::CompactionPoint{
+      .index = index, .term = *term, .configuration = core.configuration_at(index), .founding = bootstrap};
+}
+
 }  // namespace parley::node

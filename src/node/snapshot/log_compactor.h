@@ -23,6 +23,11 @@ struct LogRetention {
   std::uint64_t max_bytes = 384ULL * 1024 * 1024;
 };
 
+// Describes the entry at `index` as a compaction point without a state file. Returns nullopt if the log does
+// not know that entry.
+[[nodiscard]] std::optional<raft::CompactionPoint> compaction_point_at(
+    const raft::Core& core, raft::Index index, const raft::BootstrapRecord& bootstrap);
+
 class LogCompactor {
  public:
   // Returns the highest index up to which the log can be compacted while keeping its newest `size_bytes`.

@@ -1,101 +1,50 @@
-// SnapshotManager coordinates log compaction, sending snapshots and installing snapshots (docs/protocol.md,
-// rules 7 and 8).
+// SnapshotManager coordinates log compaction with the snapshots that this node sends and installs
+// (docs/protocol.md, rules 7 and 8).
 //
 // It compacts old entries once their effects are synced to the state file, and sends a snapshot to any peer
-// that needs compacted entries. When this node needs a snapshot, it downloads one and installs it in one of
-// two ways:
-// - A snapshot that is ahead of the node's committed entries is installed through Raft, and the log restarts
-//   after it.
-// - Any other snapshot can still replace an unusable state. The log then keeps its entries, and only records
-//   the name of the new state file.
+// that needs compacted entries. It does not compact while the SnapshotInstaller is switching to a new state.
 //
 // Passive. Used only by the core loop, on the network thread.
 #pragma once
 
 #include <cstdint>
 #include <optional>
-#include <string>
 
 #include "node/apply/applier.h"
 #include "node/log/raft_log.h"
 #include "node/snapshot/log_compactor.h"
+#include "node/snapshot/snapshot_installer.h"
 #include "node/snapshot/snapshot_ports.h"
-#include "node/snapshot/snapshot_receiver.h"
 #include "node/snapshot/snapshot_sender.h"
 
 namespace parley::node {
 
 class SnapshotManager {
  public:
-  // `state_file` is the name of the current state file as the log records it. `first_id` is a random id for
-  // the first snapshot that this node sends.
-  SnapshotManager(RaftLog& log, SnapshotPorts& ports, const ApplyProgress& progress, LogRetention retention,
-                  std::string state_file, std::uint64_t first_id);
+  // `first_id` is a random id for the first snapshot that this node sends.
+  SnapshotManager(RaftLog& log, SnapshotPorts& ports, const ApplyProgress& progress,
+                  SnapshotInstaller& installer, LogRetention retention, std::uint64_t first_id);
 
   // `bootstrap` is entry 1, or nullopt while the log is empty. `may_compact` is true if all members run a
   // release that supports compaction. `can_leader_send` is true if the leader's release can send snapshots.
   void tick(const std::optional<raft::BootstrapRecord>& bootstrap, bool may_compact, bool can_leader_send,
             SteadyTime now);
-  // Requests a snapshot because the leader has compacted entries that this node needs.
-  void request_snapshot(const raft::SnapshotWanted& wanted, SteadyTime now) {
-    is_requested_by_raft_ = true;
-    receiver_.request_snapshot(wanted.from, wanted.point.index, now);
-  }
-  void on_apply_health(const ApplyHealth& health) { apply_health_ = health; }
   void set_space_level(SpaceLevel level) { compactor_.set_space_level(level); }
 
   void on_request(const raft::Member& from, const SnapshotRequest& request, SteadyTime now) {
     sender_.on_request(from, request, log_.core(), now);
   }
-  void on_piece(const raft::Member& from, SnapshotPiece piece, SteadyTime now) {
-    receiver_.on_piece(from, std::move(piece), now);
-  }
   void on_copied(const StateCopied& copied, const raft::BootstrapRecord& bootstrap, SteadyTime now);
-  void on_piece_written(const SnapshotPieceWritten& written, SteadyTime now) {
-    receiver_.on_piece_written(written, now);
-  }
-  void on_receive_failed(SteadyTime now) { receiver_.on_failed(now); }
-  // Installs a received and verified snapshot, or deletes it if it is not needed. Returns true if the log now
-  // restarts after the snapshot. The snapshot then includes all committed entries that are still waiting to
-  // be applied.
-  [[nodiscard]] bool install_snapshot(const SnapshotFinalized& finalized);
-
-  // Returns the position of the last snapshot that this node received.
-  [[nodiscard]] raft::Index last_received_index() const { return last_received_index_; }
-  // Returns true while the switch to a new state is not yet durable in the log. No work may be passed to the
-  // apply thread during that time.
-  [[nodiscard]] bool is_switching() const { return pending_switch_ && !log_.is_install_stored(); }
-  // Returns a pending switch to a new state exactly once. The caller must pass it to the apply thread before
-  // any later entry.
-  [[nodiscard]] std::optional<StateSwitch> take_pending_switch();
 
  private:
-  [[nodiscard]] std::optional<raft::CompactionPoint> point_at(raft::Index index,
-                                                              const raft::BootstrapRecord& bootstrap) const;
   void compact(const raft::BootstrapRecord& bootstrap);
-  void try_install_replacement();
-  void delete_file(const std::string& file);
-  void retire_replaced_file();
-  void begin_switch(const std::string& file, raft::Index position);
 
   RaftLog& log_;
   SnapshotPorts& ports_;
   const ApplyProgress& progress_;
+  SnapshotInstaller& installer_;
   LogCompactor compactor_;
   SnapshotSender sender_;
-  SnapshotReceiver receiver_;
-  std::string state_file_;   // The current state file, as the log records it.
-  std::string newest_file_;  // The last name that was assigned to a state file.
-  ApplyHealth apply_health_;
-  // A received snapshot that will replace an unusable state without restarting the log.
-  std::optional<raft::CompactionPoint> replacement_;
-  std::optional<StateSwitch> pending_switch_;
-  raft::Index last_received_index_;
-  std::string replaced_file_;          // The state file that `pending_switch_` replaces.
-  bool quarantines_replaced_ = false;  // Whether to keep that file for inspection instead of deleting it.
-  bool may_compact_ = false;
-  // Raft has asked for a snapshot, because the leader has compacted entries that this node needs.
-  bool is_requested_by_raft_ = false;
   SteadyTime next_compaction_;
 };
 

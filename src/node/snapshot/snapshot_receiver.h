@@ -3,7 +3,7 @@
 //
 // It requests the snapshot piece by piece, with a few requests in flight. If a piece is lost, it resumes from
 // that piece. The complete file is then verified, synced and given its final name, after which the
-// SnapshotManager installs it.
+// SnapshotInstaller installs it.
 //
 // Passive. Used only by the core loop, on the network thread.
 #pragma once

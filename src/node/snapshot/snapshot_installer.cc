@@ -1,0 +1,126 @@
+#include "node/snapshot/snapshot_installer.h"
+
+#include <utility>
+
+#include "node/snapshot/log_compactor.h"
+#include "node/storage/snapshot_files.h"
+
+namespace parley::node {
+namespace {
+
+constexpr raft::Index kFirstEntry{1};
+
+}  // namespace
+
+SnapshotInstaller::SnapshotInstaller(RaftLog& log, SnapshotPorts& ports, const ApplyProgress& progress,
+                                     std::string state_file)
+    : log_(log),
+      ports_(ports),
+      progress_(progress),
+      receiver_(ports, [this] { return newest_file_ = next_state_file(newest_file_); }),
+      state_file_(std::move(state_file)),
+      newest_file_(state_file_) {}
+
+void SnapshotInstaller::tick(bool is_bootstrapped, bool may_compact, bool can_leader_send, SteadyTime now) {
+  may_compact_ = may_compact;
+  receiver_.tick(now);
+  try_install_replacement();
+  const auto leader = log_.core().leader();
+  // An uncompacted log can rebuild a missing state, but a state that exists and is unusable still needs a
+  // snapshot. Only a compaction point can record a new state file, so the log will then be compacted up to
+  // entry 1. That requires entry 1 to have been applied.
+  const bool is_uncompacted = log_.core().compaction().index.is_none();
+  const bool may_request =
+      can_leader_send &&
+      (!is_uncompacted || (is_bootstrapped && progress_.applied.load(std::memory_order_acquire) > 0));
+  if (apply_health_.needs_snapshot && !is_installing() && may_request && leader &&
+      *leader != log_.core().config().self) {
+    receiver_.request_snapshot(*leader, is_uncompacted ? kFirstEntry : log_.core().compaction().index, now);
+  }
+}
+
+void SnapshotInstaller::delete_file(const std::string& file) {
+  // If the job queue is full, the file stays until the next start deletes it.
+  SnapshotJob job = DeleteStateFile{file};
+  [[maybe_unused]] const bool queued = ports_.submit_snapshot_job(job);
+}
+
+// Deletes or quarantines the replaced state file. Readers that have it open can finish, and reopen the new
+// file soon afterwards.
+void SnapshotInstaller::retire_replaced_file() {
+  const std::string file = replaced_file_.empty() ? std::string(kInitialStateFile) : replaced_file_;
+  if (!quarantines_replaced_) {
+    delete_file(file);
+    return;
+  }
+  SnapshotJob job = QuarantineStateFile{file};
+  [[maybe_unused]] const bool queued = ports_.submit_snapshot_job(job);
+}
+
+void SnapshotInstaller::begin_switch(const std::string& file, raft::Index position) {
+  replaced_file_ = std::exchange(state_file_, file);
+  pending_switch_ = StateSwitch{.file = file, .position = position};
+  quarantines_replaced_ = apply_health_.is_diverged;
+  // Otherwise tick() would request another snapshot before the apply thread has opened this one.
+  apply_health_ = {};
+}
+
+bool SnapshotInstaller::install_snapshot(const SnapshotFinalized& finalized) {
+  receiver_.on_finalized();
+  raft::CompactionPoint point = finalized.job.point;
+  last_received_index_ = point.index;
+  point.state_file = finalized.job.file;
+  // While compaction is not allowed, an uncompacted log must keep all its entries. It gets missing entries by
+  // normal replication instead, unless the leader no longer has them.
+  const bool must_stay_uncompacted = !may_compact_ && !std::exchange(is_requested_by_raft_, false) &&
+                                     log_.core().compaction().index.is_none();
+  if (!pending_switch_ && !must_stay_uncompacted && log_.install_snapshot(point)) {
+    begin_switch(point.state_file, point.index);
+    return true;
+  }
+  // The snapshot was not installed through Raft, but it can still replace an unusable state if the log has
+  // all entries after it.
+  if (apply_health_.needs_snapshot && !pending_switch_ && point.index >= log_.core().compaction().index) {
+    replacement_ = std::move(point);
+    try_install_replacement();
+  } else {
+    delete_file(point.state_file);
+  }
+  return false;
+}
+
+// Switches to the replacement state once this node's log has stored every entry that the replacement
+// contains. A state must never be ahead of its log (rule 3).
+void SnapshotInstaller::try_install_replacement() {
+  if (!replacement_ || pending_switch_ || replacement_->index > log_.core().stored_index()) {
+    return;
+  }
+  raft::CompactionPoint log_start = log_.core().compaction();
+  const bool is_uncompacted = log_start.index.is_none();
+  if (is_uncompacted) {
+    log_start = compaction_point_at(log_.core(), kFirstEntry, replacement_->founding).value_or(log_start);
+  }
+  log_start.state_file = replacement_->state_file;
+  if (log_start.index.is_none() || log_start.index > replacement_->index || !apply_health_.needs_snapshot) {
+    delete_file(replacement_->state_file);
+  } else if (ports_.compact(log_start)) {
+    if (is_uncompacted) {
+      log_.on_applied(raft::Index(progress_.applied.load(std::memory_order_acquire)));
+      log_.on_compacted(log_start);
+    }
+    begin_switch(replacement_->state_file, {});
+  } else {
+    return;
+  }
+  replacement_.reset();
+}
+
+std::optional<StateSwitch> SnapshotInstaller::take_pending_switch() {
+  if (!pending_switch_ || is_switching()) {
+    return std::nullopt;
+  }
+  retire_replaced_file();
+  return std::exchange(pending_switch_, std::nullopt);
+}
+
+}  // namespace parley::node

@@ -1,0 +1,88 @@
+// SnapshotInstaller replaces this node's state with a peer's snapshot (docs/protocol.md, rules 7 and 8).
+//
+// When this node needs a snapshot, the installer downloads one through its SnapshotReceiver, and installs it
+// in one of two ways:
+// - A snapshot that is ahead of the node's committed entries is installed through Raft, and the log restarts
+//   after it.
+// - Any other snapshot can still replace an unusable state. The log then keeps its entries, and only records
+//   the name of the new state file.
+//
+// Passive. Used only by the core loop, on the network thread.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "node/apply/applier.h"
+#include "node/log/raft_log.h"
+#include "node/snapshot/snapshot_ports.h"
+#include "node/snapshot/snapshot_receiver.h"
+
+namespace parley::node {
+
+class SnapshotInstaller {
+ public:
+  // `state_file` is the name of the current state file as the log records it.
+  SnapshotInstaller(RaftLog& log, SnapshotPorts& ports, const ApplyProgress& progress,
+                    std::string state_file);
+
+  // SnapshotManager::tick() calls this, and describes the arguments.
+  void tick(bool is_bootstrapped, bool may_compact, bool can_leader_send, SteadyTime now);
+  // Requests a snapshot because the leader has compacted entries that this node needs.
+  void request_snapshot(const raft::SnapshotWanted& wanted, SteadyTime now) {
+    is_requested_by_raft_ = true;
+    receiver_.request_snapshot(wanted.from, wanted.point.index, now);
+  }
+  void on_apply_health(const ApplyHealth& health) { apply_health_ = health; }
+
+  void on_piece(const raft::Member& from, SnapshotPiece piece, SteadyTime now) {
+    receiver_.on_piece(from, std::move(piece), now);
+  }
+  void on_piece_written(const SnapshotPieceWritten& written, SteadyTime now) {
+    receiver_.on_piece_written(written, now);
+  }
+  void on_receive_failed(SteadyTime now) { receiver_.on_failed(now); }
+  // Installs a received and verified snapshot, or deletes it if it is not needed. Returns true if the log now
+  // restarts after the snapshot. The snapshot then includes all committed entries that are still waiting to
+  // be applied.
+  [[nodiscard]] bool install_snapshot(const SnapshotFinalized& finalized);
+
+  // Returns the name of the current state file, as the log records it.
+  [[nodiscard]] const std::string& state_file() const { return state_file_; }
+  // Returns true from the time a snapshot is accepted until it is passed to the apply thread.
+  [[nodiscard]] bool is_installing() const { return pending_switch_ || replacement_; }
+  // Returns the position of the last snapshot that this node received.
+  [[nodiscard]] raft::Index last_received_index() const { return last_received_index_; }
+  // Returns true while the switch to a new state is not yet durable in the log. No work may be passed to the
+  // apply thread during that time.
+  [[nodiscard]] bool is_switching() const { return pending_switch_ && !log_.is_install_stored(); }
+  // Returns a pending switch to a new state exactly once. The caller must pass it to the apply thread before
+  // any later entry.
+  [[nodiscard]] std::optional<StateSwitch> take_pending_switch();
+
+ private:
+  void try_install_replacement();
+  void delete_file(const std::string& file);
+  void retire_replaced_file();
+  void begin_switch(const std::string& file, raft::Index position);
+
+  RaftLog& log_;
+  SnapshotPorts& ports_;
+  const ApplyProgress& progress_;
+  SnapshotReceiver receiver_;
+  std::string state_file_;   // The current state file, as the log records it.
+  std::string newest_file_;  // The last name that was assigned to a state file.
+  ApplyHealth apply_health_;
+  // A received snapshot that will replace an unusable state without restarting the log.
+  std::optional<raft::CompactionPoint> replacement_;
+  std::optional<StateSwitch> pending_switch_;
+  raft::Index last_received_index_;
+  std::string replaced_file_;          // The state file that `pending_switch_` replaces.
+  bool quarantines_replaced_ = false;  // Whether to keep that file for inspection instead of deleting it.
+  bool may_compact_ = false;
+  // Raft has asked for a snapshot, because the leader has compacted entries that this node needs.
+  bool is_requested_by_raft_ = false;
+};
+
+}  // namespace parley::node
