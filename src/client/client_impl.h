@@ -17,7 +17,7 @@
 #include "client/attempt_error.h"
 #include "client/client.h"
 #include "client/connection.h"
-#include "client/retry_state.h"
+#include "client/failover_state.h"
 #include "client/write_outcome_tracker.h"
 
 namespace parley::client {

@@ -4,7 +4,7 @@ import { Code, createRouterTransport, type ConnectRouter } from '@connectrpc/con
 import { signal } from '@preact/signals';
 import { expect, test } from 'vitest';
 
-import { Caller } from '../src/api/caller';
+import { Caller } from '../src/api/failover_caller';
 import { Nodes } from '../src/api/nodes';
 import { RequestIds } from '../src/api/request_ids';
 import { AccountService, ActionSchema, AuditEntrySchema, Standing } from '../src/gen/parley/v1/api_pb';

@@ -3,7 +3,7 @@ import { Code, createRouterTransport, type HandlerContext, type Transport } from
 import { create } from '@bufbuild/protobuf';
 import { describe, expect, test } from 'vitest';
 
-import { Caller } from '../src/api/caller';
+import { Caller } from '../src/api/failover_caller';
 import { CallError } from '../src/api/errors';
 import type { AttemptError } from '../src/api/errors';
 import { Nodes, appAddress } from '../src/api/nodes';

@@ -4,7 +4,7 @@ import { create } from '@bufbuild/protobuf';
 import { Code } from '@connectrpc/connect';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import { Caller } from '../src/api/caller';
+import { Caller } from '../src/api/failover_caller';
 import { Nodes } from '../src/api/nodes';
 import { RequestIds } from '../src/api/request_ids';
 import { WatchResponseSchema } from '../src/gen/parley/v1/api_pb';

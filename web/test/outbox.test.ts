@@ -5,7 +5,7 @@ import { Code, type ConnectError } from '@connectrpc/connect';
 import { signal } from '@preact/signals';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
-import { Caller } from '../src/api/caller';
+import { Caller } from '../src/api/failover_caller';
 import { Nodes } from '../src/api/nodes';
 import { RequestIds } from '../src/api/request_ids';
 import { TabGroup } from '../src/model/connection/leader_tab_election';

@@ -4,7 +4,7 @@ import { create, type MessageInitShape } from '@bufbuild/protobuf';
 import { signal } from '@preact/signals';
 import { afterEach, expect, test, vi } from 'vitest';
 
-import type { Caller } from '../src/api/caller';
+import type { Caller } from '../src/api/failover_caller';
 import {
   ListRoomsResponseSchema,
   MemberChange,

@@ -3,7 +3,7 @@
 import { signal } from '@preact/signals';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import type { Caller } from '../src/api/caller';
+import type { Caller } from '../src/api/failover_caller';
 import type { Timeline } from '../src/model/contract/messages';
 import { ReadMarks } from '../src/model/conversations/read_marks';
 import { bodies, FakeBrowser, statuses, until, type Tab } from './fake_browser';

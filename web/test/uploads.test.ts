@@ -5,7 +5,7 @@ import { randomBytes } from 'node:crypto';
 
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
-import { pause, type Caller } from '../src/api/caller';
+import { pause, type Caller } from '../src/api/failover_caller';
 import { kChunk_bytes } from '../src/model/common/file_types';
 import type { Timeline } from '../src/model/contract/messages';
 import { ChunkUploader } from '../src/model/files/chunk_uploader';

@@ -4,7 +4,7 @@ import { create } from '@bufbuild/protobuf';
 import { Code, createContextValues } from '@connectrpc/connect';
 
 import { MessageService, WatchRequestSchema, type WatchResponse } from '../gen/parley/v1/api_pb';
-import { pause, type Caller } from './caller';
+import { pause, type Caller } from './failover_caller';
 import { isSessionEnd, isRetryable, toAttemptError, type AttemptError } from './errors';
 
 const kSilenceTimeout_ms = 6_000; // Nodes send a heartbeat every 2 s.

@@ -2,7 +2,7 @@
 // and closed at logout.
 import { batch, computed } from '@preact/signals';
 
-import { pause, type Caller } from '../api/caller';
+import { pause, type Caller } from '../api/failover_caller';
 import { CallError } from '../api/errors';
 import type { GetStatusResponse, Message, WatchResponse } from '../gen/parley/v1/api_pb';
 import { Profiles } from './accounts/profiles_and_presence';

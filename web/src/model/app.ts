@@ -2,7 +2,7 @@
 // to the views as an `App`.
 import { computed, effect, signal, untracked, type Signal } from '@preact/signals';
 
-import { Caller, pause } from '../api/caller';
+import { Caller, pause } from '../api/failover_caller';
 import { Nodes } from '../api/nodes';
 import { RequestIds } from '../api/request_ids';
 import { type GetStatusResponse, ClusterService } from '../gen/parley/v1/api_pb';

@@ -13,7 +13,7 @@ import { kCommandKey } from './controls/keyboard';
 import { nowSignal } from './state/clock';
 import { useView } from './state/view_state';
 import { badgeText } from './text/labels';
-import { plainText, spansOf } from './text/markdown';
+import { plainText, spansOf } from './text/markdown_parser';
 import { fullLabel, rowLabel } from './text/time_format';
 
 // With more rooms than this, each takes only one line, to keep the direct conversations in view.

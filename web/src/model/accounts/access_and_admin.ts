@@ -3,7 +3,7 @@
 import { create } from '@bufbuild/protobuf';
 import { computed, signal, type ReadonlySignal } from '@preact/signals';
 
-import type { Caller } from '../../api/caller';
+import type { Caller } from '../../api/failover_caller';
 import * as api from '../../gen/parley/v1/api_pb';
 import { dateOf } from '../common/cluster_reader';
 import { inLatinLetters, isGlob } from '../common/names';

@@ -2,7 +2,7 @@
 // address. The token is valid at every node. It is stored in localStorage and never appears in a URL.
 import { signal, type ReadonlySignal } from '@preact/signals';
 
-import type { Caller } from '../../api/caller';
+import type { Caller } from '../../api/failover_caller';
 import { CallError } from '../../api/errors';
 import { AccountService, type Account } from '../../gen/parley/v1/api_pb';
 import type { KeyValueStore } from '../browser/platform';

@@ -1,7 +1,7 @@
 // Users' profiles and online status. The profiles that are on screen are fetched together in one call.
 import { batch, signal, type Signal } from '@preact/signals';
 
-import type { Caller } from '../../api/caller';
+import type { Caller } from '../../api/failover_caller';
 import * as api from '../../gen/parley/v1/api_pb';
 import { positionAsOf, type ClusterReader } from '../common/cluster_reader';
 import { toEmptyOutcome } from '../common/outcomes';

@@ -1,7 +1,7 @@
 // Polls the cluster's status once a second for the cluster view, from whichever node responds.
 import { signal, type ReadonlySignal } from '@preact/signals';
 
-import { pause, type Caller } from '../../api/caller';
+import { pause, type Caller } from '../../api/failover_caller';
 import {
   ClusterService,
   Role,

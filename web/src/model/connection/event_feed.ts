@@ -4,7 +4,7 @@
 import { effect, signal, type ReadonlySignal } from '@preact/signals';
 import { fromBinary, toBinary } from '@bufbuild/protobuf';
 
-import { pause, type Caller } from '../../api/caller';
+import { pause, type Caller } from '../../api/failover_caller';
 import { Watch, type WatchHandler } from '../../api/watch';
 import {
   ClusterService,

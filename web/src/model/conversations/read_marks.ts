@@ -2,7 +2,7 @@
 // is retried.
 import { effect, type ReadonlySignal } from '@preact/signals';
 
-import { pause, type Caller } from '../../api/caller';
+import { pause, type Caller } from '../../api/failover_caller';
 import { CallError } from '../../api/errors';
 import { MessageService } from '../../gen/parley/v1/api_pb';
 

@@ -1,6 +1,6 @@
 // Sends the chunks of all uploads. It sends one at a time on a slow connection, and several at once on a fast
 // one.
-import type { Caller, CallOptions } from '../../api/caller';
+import type { Caller, CallOptions } from '../../api/failover_caller';
 import { FileService } from '../../gen/parley/v1/api_pb';
 import { kChunk_bytes } from '../common/file_types';
 import { ConcurrencyLimiter } from './concurrency_limiter';

@@ -2,7 +2,7 @@
 import { signal } from '@preact/signals';
 import type { DescMessage, DescMethodUnary, MessageInitShape } from '@bufbuild/protobuf';
 
-import type { Caller, CallOptions } from '../../api/caller';
+import type { Caller, CallOptions } from '../../api/failover_caller';
 import { CallError } from '../../api/errors';
 import { AdminService, FileService } from '../../gen/parley/v1/api_pb';
 import { dateOf, type ClusterReader } from '../common/cluster_reader';

@@ -2,7 +2,7 @@
 // memory, so they are lost when the tab closes.
 import { signal } from '@preact/signals';
 
-import { pause } from '../../api/caller';
+import { pause } from '../../api/failover_caller';
 import { kMaxInMemory_bytes, sizeLabel } from '../common/file_types';
 import type { Outcome } from '../contract/common';
 import type { FileLimits, GpsStatus, StagedFile, Tray } from '../contract/files';

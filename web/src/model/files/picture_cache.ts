@@ -1,6 +1,6 @@
 // Caches pictures as blob: URLs. A picture is loaded once for all views that show it. Unused pictures are
 // kept up to a total size.
-import { pause } from '../../api/caller';
+import { pause } from '../../api/failover_caller';
 import { CallError } from '../../api/errors';
 
 const kMaxUnused_bytes = 32_000_000;

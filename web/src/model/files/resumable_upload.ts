@@ -1,7 +1,7 @@
 // Uploads one file from the outbox. The request id and the file id are saved before they are used, and the
 // cluster records how much it has received. So any tab can resume another tab's upload, and two tabs that
 // upload at once write to the same file.
-import type { Caller } from '../../api/caller';
+import type { Caller } from '../../api/failover_caller';
 import { CallError } from '../../api/errors';
 import { FileService } from '../../gen/parley/v1/api_pb';
 import type { Attachment, OutboxFile } from '../storage/store';

@@ -1,6 +1,6 @@
 // Implements the `Messages` interface: editing, deleting, reactions, pins and search. A change becomes
 // visible when its event arrives.
-import type { Caller } from '../../api/caller';
+import type { Caller } from '../../api/failover_caller';
 import { MessageService, type Message } from '../../gen/parley/v1/api_pb';
 import { dateOf, type ClusterReader } from '../common/cluster_reader';
 import { toOutcome, toEmptyOutcome } from '../common/outcomes';

@@ -4,8 +4,8 @@
 import { batch, computed, effect, signal, type Signal } from '@preact/signals';
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 
-import type { Caller } from '../../api/caller';
-import { pause } from '../../api/caller';
+import type { Caller } from '../../api/failover_caller';
+import { pause } from '../../api/failover_caller';
 import { CallError } from '../../api/errors';
 import {
   AccountService,

@@ -10,7 +10,7 @@
 import { computed, effect, signal, type ReadonlySignal } from '@preact/signals';
 import { toBinary } from '@bufbuild/protobuf';
 
-import { pause, type Caller } from '../../api/caller';
+import { pause, type Caller } from '../../api/failover_caller';
 import { isFinal, isRefused, isSessionEnd, type AttemptError } from '../../api/errors';
 import { WriteProgress } from '../../api/write_progress';
 import { MessageSchema, MessageService, type Message } from '../../gen/parley/v1/api_pb';

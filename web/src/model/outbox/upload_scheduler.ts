@@ -2,7 +2,7 @@
 // tab may send. An entry stays `queued` during its upload, and other messages can overtake it.
 import { signal } from '@preact/signals';
 
-import { pause, type Caller } from '../../api/caller';
+import { pause, type Caller } from '../../api/failover_caller';
 import { CallError, isSessionEnd } from '../../api/errors';
 import { totalBytes } from '../common/file_types';
 import { errorMessage } from '../common/outcomes';

@@ -1,7 +1,7 @@
 // Implements the `Rooms` interface: browsing, creating, joining and managing rooms.
 import { create } from '@bufbuild/protobuf';
 
-import type { Caller } from '../../api/caller';
+import type { Caller } from '../../api/failover_caller';
 import { MemberChange, RoomSchema, RoomService } from '../../gen/parley/v1/api_pb';
 import { profileOf, type Profiles } from '../accounts/profiles_and_presence';
 import type { ClusterReader } from '../common/cluster_reader';

@@ -2,7 +2,7 @@
 import { createContext, type ComponentChild } from 'preact';
 import { useContext, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { splitAtMentions } from '../text/highlighting';
-import { blocksOf, type Block, type Span } from '../text/markdown';
+import { blocksOf, type Block, type Span } from '../text/markdown_parser';
 
 // Collapsing depends on the text and not on the rendered height, so a message has its final size at the first
 // render.

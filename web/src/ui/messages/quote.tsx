@@ -1,7 +1,7 @@
 // A quoted message: its sender and its first line.
 import type { QuotedMessage } from '../../model/contract/messages';
 import { Name } from '../controls/avatar';
-import { plainText, spansOf } from '../text/markdown';
+import { plainText, spansOf } from '../text/markdown_parser';
 
 export function Quote({ of: { sender, senderId, text } }: { readonly of: QuotedMessage }) {
   if (sender === '') return <span class="quote-text">Message unavailable</span>;

@@ -11,7 +11,7 @@ import { PagedList } from '../controls/paged_list';
 import { useTeam } from '../state/team_context';
 import { useView } from '../state/view_state';
 import { splitAtMatches } from '../text/highlighting';
-import { plainText, spansOf } from '../text/markdown';
+import { plainText, spansOf } from '../text/markdown_parser';
 import { dateTimeLabel } from '../text/time_format';
 
 const kHints = [

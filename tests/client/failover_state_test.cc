@@ -1,5 +1,5 @@
 // Tests RetryState with a fake clock: when it retries, when it gives up, and which error it reports.
-#include "client/retry_state.h"
+#include "client/failover_state.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { blocksOf, type Span } from '../../src/ui/text/markdown';
+import { blocksOf, type Span } from '../../src/ui/text/markdown_parser';
 
 const inline = (spans: readonly Span[]): string =>
   spans

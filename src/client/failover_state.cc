@@ -1,4 +1,4 @@
-#include "client/retry_state.h"
+#include "client/failover_state.h"
 
 #include <algorithm>
 #include <utility>
