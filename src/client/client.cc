@@ -109,32 +109,32 @@ std::string Client::Impl::cluster_id() const {
   return cluster_id_;
 }
 
-RetryState Client::Impl::new_retry_state(const CallOptions& call) const {
-  return RetryState(connections_.size(),
-                    {.deadline = steady_clock::now() + call.timeout.value_or(options_.timeout),
-                     .unreachable_timeout = call.unreachable_timeout});
+FailoverState Client::Impl::new_failover_state(const CallOptions& call) const {
+  return FailoverState(connections_.size(),
+                       {.deadline = steady_clock::now() + call.timeout.value_or(options_.timeout),
+                        .unreachable_timeout = call.unreachable_timeout});
 }
 
-std::optional<AttemptError> Client::Impl::run_attempt(RetryState& retry_state, const CallOptions& call,
+std::optional<AttemptError> Client::Impl::run_attempt(FailoverState& failover, const CallOptions& call,
                                                       const Message& request, Message& response) {
   // Avoid the server of this call's previous attempt, so that a retry does not wait for a server that has
   // just failed.
-  const std::size_t server = pick_server(retry_state.last_server());
+  const std::size_t server = pick_server(failover.last_server());
   const milliseconds attempt_timeout =
-      options_.attempt_timeout * (1 << std::min(retry_state.attempt_count(), 5));
-  retry_state.begin_attempt(server);
+      options_.attempt_timeout * (1 << std::min(failover.attempt_count(), 5));
+  failover.begin_attempt(server);
   const auto now = steady_clock::now();
   const Connection& connection = *connections_[server];
   const ConnectResult connected =
-      connection.connect(std::min(retry_state.connect_deadline(), now + options_.connect_timeout));
+      connection.connect(std::min(failover.connect_deadline(), now + options_.connect_timeout));
   if (connected != ConnectResult::connected) {
     record_health(server, false);
-    return retry_state.record_failure(
+    return failover.record_failure(
         {.error = no_connection_error(connection.name()), .delivery = Delivery::not_sent},
         connected == ConnectResult::refused, steady_clock::now());
   }
   grpc::ClientContext context;
-  context.set_deadline(to_grpc_deadline(std::min(retry_state.deadline(), now + attempt_timeout)));
+  context.set_deadline(to_grpc_deadline(std::min(failover.deadline(), now + attempt_timeout)));
   authorize(context);
   const std::stop_callback cancel(call.stop, [&context] { context.TryCancel(); });
   const grpc::Status status = call_unary(connection.channel(), context, request, response);
@@ -148,11 +148,11 @@ std::optional<AttemptError> Client::Impl::run_attempt(RetryState& retry_state, c
   if (is_healthy || failure.is_foreign || !call.stop.stop_requested()) {
     record_health(server, is_healthy);
   }
-  return retry_state.record_failure(std::move(failure), false, steady_clock::now());
+  return failover.record_failure(std::move(failure), false, steady_clock::now());
 }
 
-std::optional<base::Error> Client::Impl::unreachable_error(const RetryState& retry_state) const {
-  if (!retry_state.is_cluster_unreachable(steady_clock::now())) {
+std::optional<base::Error> Client::Impl::unreachable_error(const FailoverState& failover) const {
+  if (!failover.is_cluster_unreachable(steady_clock::now())) {
     return std::nullopt;
   }
   std::string tried;
@@ -160,7 +160,7 @@ std::optional<base::Error> Client::Impl::unreachable_error(const RetryState& ret
   for (std::size_t server = 0; server < connections_.size(); ++server) {
     const std::string& name = connections_[server]->name();
     tried += (tried.empty() ? "" : ", ") + name;
-    if (const base::Error* const foreign_error = retry_state.foreign_servers().find_error(server)) {
+    if (const base::Error* const foreign_error = failover.foreign_servers().find_error(server)) {
       foreign_errors += "; " + (foreign_error->reason == kNoClientPortReason ? "" : name + " responded: ") +
                         foreign_error->message;
     }
@@ -169,17 +169,17 @@ std::optional<base::Error> Client::Impl::unreachable_error(const RetryState& ret
                        "no node answers; tried " + tried + foreign_errors);
 }
 
-bool Client::Impl::wait_for_retry(const RetryState& retry_state, const CallOptions& call,
+bool Client::Impl::wait_for_retry(const FailoverState& failover, const CallOptions& call,
                                   const base::Error& error) const {
   if (call.stop.stop_requested()) {
     return false;
   }
   if (call.on_retry) {
-    call.on_retry({.server = connections_[*retry_state.last_server()]->name(),
+    call.on_retry({.server = connections_[*failover.last_server()]->name(),
                    .error = error,
-                   .attempts = retry_state.attempt_count()});
+                   .attempts = failover.attempt_count()});
   }
-  const auto next = retry_state.next_attempt_time(steady_clock::now(), milliseconds(error.retry_after_ms));
+  const auto next = failover.next_attempt_time(steady_clock::now(), milliseconds(error.retry_after_ms));
   if (!next) {
     return false;
   }
@@ -209,9 +209,9 @@ UntypedOutcome Client::Impl::write(Message& request, Message& response, const Ca
     return Unknown{.error = *std::move(refusal), .request_id = request_id};
   }
   WriteOutcomeTracker tracker(call.previously_unknown, own_id_unix_ms);
-  RetryState retry_state = new_retry_state(call);
+  FailoverState failover = new_failover_state(call);
   while (true) {
-    const auto failure = run_attempt(retry_state, call, request, response);
+    const auto failure = run_attempt(failover, call, request, response);
     if (!failure) {
       return {};
     }
@@ -221,14 +221,14 @@ UntypedOutcome Client::Impl::write(Message& request, Message& response, const Ca
                               failure->error.reason == "REQUEST_ID_REUSED";
     const RetryDecision next =
         is_id_reused ? tracker.on_request_id_reused(failure->error) : tracker.on_error(*failure);
-    retry_state.set_min_attempt_time(tracker.is_unknown() ? milliseconds(0) : kMinAttemptTime);
+    failover.set_min_attempt_time(tracker.is_unknown() ? milliseconds(0) : kMinAttemptTime);
     if (failure->error.server_time_unix_ms != 0) {
       request_ids_.set_server_time(failure->error.server_time_unix_ms);
     }
-    if (auto unreachable = unreachable_error(retry_state); unreachable && !tracker.is_unknown()) {
+    if (auto unreachable = unreachable_error(failover); unreachable && !tracker.is_unknown()) {
       return Refused{*std::move(unreachable)};
     }
-    if (next == RetryDecision::stop || !wait_for_retry(retry_state, call, tracker.error())) {
+    if (next == RetryDecision::stop || !wait_for_retry(failover, call, tracker.error())) {
       break;
     }
     if (id_field != nullptr && next == RetryDecision::retry_with_new_id) {
@@ -236,9 +236,9 @@ UntypedOutcome Client::Impl::write(Message& request, Message& response, const Ca
     }
   }
   if (tracker.is_unknown()) {
-    return Unknown{.error = retry_state.error_to_report(tracker.error()), .request_id = request_id};
+    return Unknown{.error = failover.error_to_report(tracker.error()), .request_id = request_id};
   }
-  return Refused{retry_state.error_to_report(tracker.error())};
+  return Refused{failover.error_to_report(tracker.error())};
 }
 
 std::optional<base::Error> Client::Impl::read(const Message& request, Message& response,
@@ -246,9 +246,9 @@ std::optional<base::Error> Client::Impl::read(const Message& request, Message& r
   if (auto refusal = check_request_size(request)) {
     return refusal;
   }
-  RetryState retry_state = new_retry_state(call);
+  FailoverState failover = new_failover_state(call);
   while (true) {
-    const auto failure = run_attempt(retry_state, call, request, response);
+    const auto failure = run_attempt(failover, call, request, response);
     if (!failure) {
       const auto* const as_of = response.GetDescriptor()->FindFieldByName("as_of");
       return as_of == nullptr ? std::nullopt
@@ -258,11 +258,11 @@ std::optional<base::Error> Client::Impl::read(const Message& request, Message& r
     }
     base::Error error = failure->error;
     error.outcome = base::Outcome::refused;  // A read changes nothing, so its outcome is never unknown.
-    if (auto unreachable = unreachable_error(retry_state)) {
+    if (auto unreachable = unreachable_error(failover)) {
       return unreachable;
     }
-    if (!is_retryable(*failure) || !wait_for_retry(retry_state, call, error)) {
-      return retry_state.error_to_report(std::move(error));
+    if (!is_retryable(*failure) || !wait_for_retry(failover, call, error)) {
+      return failover.error_to_report(std::move(error));
     }
   }
 }

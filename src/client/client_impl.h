@@ -45,16 +45,16 @@ class Client::Impl {
   [[nodiscard]] std::string cluster_id() const;
 
  private:
-  [[nodiscard]] RetryState new_retry_state(const CallOptions& call) const;
+  [[nodiscard]] FailoverState new_failover_state(const CallOptions& call) const;
   // Picks a server and sends the request once. Returns nullopt on success.
-  [[nodiscard]] std::optional<AttemptError> run_attempt(RetryState& retry_state, const CallOptions& call,
+  [[nodiscard]] std::optional<AttemptError> run_attempt(FailoverState& failover, const CallOptions& call,
                                                         const Message& request, Message& response);
   // Calls `call.on_retry` and sleeps until the next attempt is due. Returns false if the call was cancelled
   // or has no time left.
-  [[nodiscard]] bool wait_for_retry(const RetryState& retry_state, const CallOptions& call,
+  [[nodiscard]] bool wait_for_retry(const FailoverState& failover, const CallOptions& call,
                                     const base::Error& error) const;
   // If the cluster counts as unreachable, returns an error that lists the servers that were tried.
-  [[nodiscard]] std::optional<base::Error> unreachable_error(const RetryState& retry_state) const;
+  [[nodiscard]] std::optional<base::Error> unreachable_error(const FailoverState& failover) const;
 
   const ClientOptions options_;
   RequestIdGenerator request_ids_;

@@ -13,12 +13,12 @@ constexpr milliseconds kMaxBackoff{500};
 
 }  // namespace
 
-void RetryState::begin_attempt(std::size_t server) {
+void FailoverState::begin_attempt(std::size_t server) {
   last_server_ = server;
   ++attempt_count_;
 }
 
-AttemptError RetryState::record_failure(AttemptError failure, bool connection_refused, Time now) {
+AttemptError FailoverState::record_failure(AttemptError failure, bool connection_refused, Time now) {
   const bool had_no_connection = failure.delivery == Delivery::not_sent;
   record_presence(!connection_refused && !failure.is_foreign, now);
   foreign_servers_.record_failure(*last_server_, failure);
@@ -38,7 +38,7 @@ AttemptError RetryState::record_failure(AttemptError failure, bool connection_re
   return failure;
 }
 
-void RetryState::record_presence(bool may_be_present, Time now) {
+void FailoverState::record_presence(bool may_be_present, Time now) {
   if (may_be_present) {
     absent_.clear();
     all_absent_at_.reset();
@@ -50,12 +50,13 @@ void RetryState::record_presence(bool may_be_present, Time now) {
   }
 }
 
-bool RetryState::is_cluster_unreachable(Time now) const {
+bool FailoverState::is_cluster_unreachable(Time now) const {
   return limits_.unreachable_timeout && all_absent_at_ && !foreign_servers_.are_all_foreign() &&
          now - *all_absent_at_ >= *limits_.unreachable_timeout;
 }
 
-std::optional<RetryState::Time> RetryState::next_attempt_time(Time now, milliseconds retry_after) const {
+std::optional<FailoverState::Time> FailoverState::next_attempt_time(Time now,
+                                                                    milliseconds retry_after) const {
   // Retry at once until every server has been tried or a node has returned an error. After that, back off
   // exponentially.
   milliseconds backoff{0};
@@ -68,7 +69,7 @@ std::optional<RetryState::Time> RetryState::next_attempt_time(Time now, millisec
   return at + min_attempt_time_ < limits_.deadline ? std::optional(at) : std::nullopt;
 }
 
-base::Error RetryState::error_to_report(base::Error error) const {
+base::Error FailoverState::error_to_report(base::Error error) const {
   const std::optional<base::Error>& better =
       last_failure_ == FailureKind::foreign_server && !unavailable_error_ ? latest_error_
                                                                           : unavailable_error_;

@@ -1,5 +1,6 @@
-// RetryState records the failed attempts of one call. It decides whether and when to retry, and which error
-// to report if the call gives up. WriteOutcomeTracker, not this class, decides the outcome of a write.
+// FailoverState records the failed attempts of one call. It decides whether and when to try the next server,
+// and which error to report if the call gives up. WriteOutcomeTracker, not this class, decides the outcome of
+// a write.
 //
 // Passive and not thread-safe. Internal to src/client and src/load.
 #pragma once
@@ -14,7 +15,7 @@
 
 namespace parley::client {
 
-class RetryState {
+class FailoverState {
  public:
   using Time = std::chrono::steady_clock::time_point;
 
@@ -25,7 +26,7 @@ class RetryState {
     std::optional<std::chrono::milliseconds> unreachable_timeout;
   };
 
-  RetryState(std::size_t server_count, Limits limits)
+  FailoverState(std::size_t server_count, Limits limits)
       : server_count_(server_count), limits_(limits), foreign_servers_(server_count) {}
 
   // Records that a new attempt goes to `server`.

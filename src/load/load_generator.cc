@@ -38,7 +38,7 @@ std::int64_t unix_ms() {
 
 // The retry state of an operation. It is created only when the first attempt fails.
 struct OperationRetry {
-  client::RetryState state;
+  client::FailoverState state;
   client::WriteOutcomeTracker tracker;
 };
 
@@ -341,13 +341,13 @@ void LoadGenerator::Engine::handle_failure(Caller& caller, Time now, LoadStats& 
       fmt::format("{}: {}", server, has_no_connection ? "no connection" : failure.error.message);
   if (!caller.retry) {
     caller.retry.emplace(
-        client::RetryState(options_.servers.size(),
-                           {.deadline = caller.started + options_.timeout, .unreachable_timeout = {}}),
+        client::FailoverState(options_.servers.size(),
+                              {.deadline = caller.started + options_.timeout, .unreachable_timeout = {}}),
         client::WriteOutcomeTracker(false, unix_ms() + clock_offset_ms_));
   }
-  client::RetryState& retry_state = caller.retry->state;
-  retry_state.begin_attempt(caller.server);
-  failure = retry_state.record_failure(std::move(failure), false, now);
+  client::FailoverState& failover = caller.retry->state;
+  failover.begin_attempt(caller.server);
+  failure = failover.record_failure(std::move(failure), false, now);
   bool should_retry = client::is_retryable(failure);
   if (!caller.is_read) {
     const client::RetryDecision next = caller.retry->tracker.on_error(failure);
@@ -358,7 +358,7 @@ void LoadGenerator::Engine::handle_failure(Caller& caller, Time now, LoadStats& 
     }
   }
   const auto retry_at =
-      retry_state.next_attempt_time(now, std::chrono::milliseconds(failure.error.retry_after_ms));
+      failover.next_attempt_time(now, std::chrono::milliseconds(failure.error.retry_after_ms));
   if (should_retry && retry_at) {
     ++stats.retries;
     retries_.emplace(*retry_at, &caller);

@@ -78,7 +78,7 @@ TEST(WriteOutcomeTracker, ForeignServerCausesRetryAndKeepsOutcome) {
   EXPECT_EQ(write.on_error(lost_reply()), RetryDecision::retry);
   EXPECT_EQ(write.on_error(foreign), RetryDecision::retry);
   EXPECT_TRUE(write.is_unknown());
-  foreign.is_foreign = false;  // RetryState clears the flag once all servers are foreign.
+  foreign.is_foreign = false;  // FailoverState clears the flag once all servers are foreign.
   WriteOutcomeTracker last(false, kIdTime_ms);
   EXPECT_EQ(last.on_error(foreign), RetryDecision::stop);
   EXPECT_FALSE(last.is_unknown());

@@ -4,7 +4,7 @@ import { Code, createRouterTransport, type ConnectRouter } from '@connectrpc/con
 import { signal } from '@preact/signals';
 import { expect, test } from 'vitest';
 
-import { Caller } from '../src/api/failover_caller';
+import { FailoverCaller } from '../src/api/failover_caller';
 import { Nodes } from '../src/api/nodes';
 import { RequestIds } from '../src/api/request_ids';
 import { AccountService, ActionSchema, AuditEntrySchema, Standing } from '../src/gen/parley/v1/api_pb';
@@ -14,8 +14,8 @@ import type { Session } from '../src/model/contract/accounts';
 import { parseAccountLink } from '../src/ui/state/routes';
 import { refusal } from './fake_cluster';
 
-const callerOf = (routes: (router: ConnectRouter) => unknown): Caller =>
-  new Caller(new Nodes('http://127.0.0.1:8081'), () => createRouterTransport(routes), new RequestIds());
+const callerOf = (routes: (router: ConnectRouter) => unknown): FailoverCaller =>
+  new FailoverCaller(new Nodes('http://127.0.0.1:8081'), () => createRouterTransport(routes), new RequestIds());
 
 test('registration is open at a node of an older release', async () => {
   const caller = callerOf((router) =>

@@ -3,7 +3,7 @@ import { Code, createRouterTransport, type HandlerContext, type Transport } from
 import { create } from '@bufbuild/protobuf';
 import { describe, expect, test } from 'vitest';
 
-import { Caller } from '../src/api/failover_caller';
+import { FailoverCaller } from '../src/api/failover_caller';
 import { CallError } from '../src/api/errors';
 import type { AttemptError } from '../src/api/errors';
 import { Nodes, appAddress } from '../src/api/nodes';
@@ -180,7 +180,7 @@ describe('a call belongs to the session in which it started', () => {
       rpc(MessageService.method.getUnreadCounts, fail);
       rpc(ClusterService.method.getStatus, () => ({ writable: true }));
     });
-    const caller = new Caller(new Nodes('http://a:1', ['http://b:1']), () => transport, new RequestIds());
+    const caller = new FailoverCaller(new Nodes('http://a:1', ['http://b:1']), () => transport, new RequestIds());
     caller.token = 'token-0';
     return { caller, tokens };
   };
@@ -251,7 +251,7 @@ test('a watch leaves a hung node, even if the transport ignores the abort signal
     },
     'http://b:1': nodeThat(false),
   };
-  const caller = new Caller(
+  const caller = new FailoverCaller(
     new Nodes('http://a:1', ['http://b:1']),
     (origin) => transports[origin] ?? deaf,
     new RequestIds(),

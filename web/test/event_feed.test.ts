@@ -4,7 +4,7 @@ import { create } from '@bufbuild/protobuf';
 import { Code } from '@connectrpc/connect';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import { Caller } from '../src/api/failover_caller';
+import { FailoverCaller } from '../src/api/failover_caller';
 import { Nodes } from '../src/api/nodes';
 import { RequestIds } from '../src/api/request_ids';
 import { WatchResponseSchema } from '../src/gen/parley/v1/api_pb';
@@ -551,7 +551,7 @@ test('the feed reports how far back its buffered events reach', () => {
   const origin = cluster.node(0).origin;
   const tab = openTab();
   const platform = browser.platform(tab, origin);
-  const caller = new Caller(new Nodes(origin), cluster.transport, new RequestIds());
+  const caller = new FailoverCaller(new Nodes(origin), cluster.transport, new RequestIds());
   const resyncs: bigint[] = [];
   const handler = {
     onEvent: () => undefined,

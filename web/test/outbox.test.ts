@@ -5,7 +5,7 @@ import { Code, type ConnectError } from '@connectrpc/connect';
 import { signal } from '@preact/signals';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
-import { Caller } from '../src/api/failover_caller';
+import { FailoverCaller } from '../src/api/failover_caller';
 import { Nodes } from '../src/api/nodes';
 import { RequestIds } from '../src/api/request_ids';
 import { TabGroup } from '../src/model/connection/leader_tab_election';
@@ -457,7 +457,7 @@ const sendWithOtherTab = async (
     },
   });
   const { origin } = cluster.node(0);
-  const caller = new Caller(new Nodes(origin), cluster.transport, new RequestIds());
+  const caller = new FailoverCaller(new Nodes(origin), cluster.transport, new RequestIds());
   caller.token = 'token-alice';
   const lone = new TabGroup(browser.platform(openTab(), origin), 'lone');
   const outbox = new Outbox({

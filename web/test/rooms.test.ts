@@ -4,7 +4,7 @@ import { create, type MessageInitShape } from '@bufbuild/protobuf';
 import { signal } from '@preact/signals';
 import { afterEach, expect, test, vi } from 'vitest';
 
-import type { Caller } from '../src/api/failover_caller';
+import type { FailoverCaller } from '../src/api/failover_caller';
 import {
   ListRoomsResponseSchema,
   MemberChange,
@@ -147,7 +147,7 @@ test('reading a busy room causes one write every few seconds, and the last waits
   const mayWrite = signal(true);
   const write = (_method: unknown, request: () => { upTo: bigint }) =>
     Promise.resolve(sent.push(request().upTo));
-  const marks = new RoomReadMarks({ write } as unknown as Caller, mayWrite, new AbortController().signal);
+  const marks = new RoomReadMarks({ write } as unknown as FailoverCaller, mayWrite, new AbortController().signal);
   for (let id = 1n; id <= 100n; ++id) {
     marks.add(7n, id);
     await vi.advanceTimersByTimeAsync(100);
@@ -212,7 +212,7 @@ test('profiles on screen are fetched, and an event changes the name but not the 
     });
   };
   const people = new Profiles(
-    {} as Caller,
+    {} as FailoverCaller,
     { read } as unknown as ClusterReader,
     await openStore(undefined),
     kMe,

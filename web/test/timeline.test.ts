@@ -3,7 +3,7 @@
 import { signal } from '@preact/signals';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import type { Caller } from '../src/api/failover_caller';
+import type { FailoverCaller } from '../src/api/failover_caller';
 import type { Timeline } from '../src/model/contract/messages';
 import { ReadMarks } from '../src/model/conversations/read_marks';
 import { bodies, FakeBrowser, statuses, until, type Tab } from './fake_browser';
@@ -294,7 +294,7 @@ test('a message that is deleted before its read mark is sent is left out of the 
       return Promise.resolve();
     },
   };
-  const readMarks = new ReadMarks(caller as unknown as Caller, signal(true), signal(true), () => undefined);
+  const readMarks = new ReadMarks(caller as unknown as FailoverCaller, signal(true), signal(true), () => undefined);
   readMarks.add([1n, 2n, 3n]);
   readMarks.forget([1n, 3n]);
   await until(() => marked.length > 0);

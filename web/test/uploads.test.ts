@@ -5,7 +5,7 @@ import { randomBytes } from 'node:crypto';
 
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
-import { pause, type Caller } from '../src/api/failover_caller';
+import { pause, type FailoverCaller } from '../src/api/failover_caller';
 import { kChunk_bytes } from '../src/model/common/file_types';
 import type { Timeline } from '../src/model/contract/messages';
 import { ChunkUploader } from '../src/model/files/chunk_uploader';
@@ -226,7 +226,7 @@ test.each([
     size: kContent.length,
     slice: () => ({ arrayBuffer: () => new ArrayBuffer(kChunk_bytes) }),
   } as unknown as Blob;
-  await new ChunkUploader({ read } as unknown as Caller).write(
+  await new ChunkUploader({ read } as unknown as FailoverCaller).write(
     1n,
     atHand,
     0,

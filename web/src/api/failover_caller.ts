@@ -76,7 +76,7 @@ class AttemptTracker {
   }
 }
 
-export class Caller {
+export class FailoverCaller {
   // Called when a node reports that a session has ended. It receives the rejected token, because the user may
   // have logged in again since the attempt started.
   onSessionEnd: (token: string | undefined) => void = () => undefined;

@@ -4,7 +4,7 @@ import { create } from '@bufbuild/protobuf';
 import { Code, createContextValues } from '@connectrpc/connect';
 
 import { MessageService, WatchRequestSchema, type WatchResponse } from '../gen/parley/v1/api_pb';
-import { pause, type Caller } from './failover_caller';
+import { pause, type FailoverCaller } from './failover_caller';
 import { isSessionEnd, isRetryable, toAttemptError, type AttemptError } from './errors';
 
 const kSilenceTimeout_ms = 6_000; // Nodes send a heartbeat every 2 s.
@@ -42,7 +42,7 @@ export class Watch {
   readonly ended: Promise<void>;
 
   constructor(
-    private readonly caller: Caller,
+    private readonly caller: FailoverCaller,
     private readonly start: WatchStart,
     private readonly handler: WatchHandler,
     private readonly silence_ms = kSilenceTimeout_ms,

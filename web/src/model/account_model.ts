@@ -2,7 +2,7 @@
 // and closed at logout.
 import { batch, computed } from '@preact/signals';
 
-import { pause, type Caller } from '../api/failover_caller';
+import { pause, type FailoverCaller } from '../api/failover_caller';
 import { CallError } from '../api/errors';
 import type { GetStatusResponse, Message, WatchResponse } from '../gen/parley/v1/api_pb';
 import { Profiles } from './accounts/profiles_and_presence';
@@ -35,7 +35,7 @@ type List = 'conversations' | 'unread' | 'rooms';
 
 export interface AccountContext {
   readonly platform: Platform;
-  readonly caller: Caller;
+  readonly caller: FailoverCaller;
   readonly store: Store;
   readonly account: bigint;
   readonly settings: App['settings'];

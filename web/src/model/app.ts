@@ -2,7 +2,7 @@
 // to the views as an `App`.
 import { computed, effect, signal, untracked, type Signal } from '@preact/signals';
 
-import { Caller, pause } from '../api/failover_caller';
+import { FailoverCaller, pause } from '../api/failover_caller';
 import { Nodes } from '../api/nodes';
 import { RequestIds } from '../api/request_ids';
 import { type GetStatusResponse, ClusterService } from '../gen/parley/v1/api_pb';
@@ -36,7 +36,7 @@ export function createApp(platform: Platform = browserPlatform()): RunningApp {
 
 class ParleyApp implements RunningApp {
   private readonly nodes: Nodes;
-  private readonly caller: Caller;
+  private readonly caller: FailoverCaller;
   private readonly sessionManager: SessionManager;
   private readonly account = signal<AccountModel | undefined>(undefined);
   private readonly lifetime = new AbortController();
@@ -58,7 +58,7 @@ class ParleyApp implements RunningApp {
 
   constructor(private readonly platform: Platform) {
     this.nodes = new Nodes(platform.origin, readJson<string[]>(platform.keyValue, kNodesKey, []));
-    this.caller = new Caller(this.nodes, (origin) => platform.transport(origin), new RequestIds());
+    this.caller = new FailoverCaller(this.nodes, (origin) => platform.transport(origin), new RequestIds());
     this.caller.isOnline = () => platform.isOnline();
     this.store = openStore(platform.indexedDB);
     this.settings = {

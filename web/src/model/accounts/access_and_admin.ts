@@ -3,7 +3,7 @@
 import { create } from '@bufbuild/protobuf';
 import { computed, signal, type ReadonlySignal } from '@preact/signals';
 
-import type { Caller } from '../../api/failover_caller';
+import type { FailoverCaller } from '../../api/failover_caller';
 import * as api from '../../gen/parley/v1/api_pb';
 import { dateOf } from '../common/cluster_reader';
 import { inLatinLetters, isGlob } from '../common/names';
@@ -49,14 +49,14 @@ function patternOf(typed: string): string {
   ).slice(0, kMaxGlobChars);
 }
 
-function readRegistration(caller: Caller, stale: boolean) {
+function readRegistration(caller: FailoverCaller, stale: boolean) {
   return toOutcome(
     caller.read(accounts.getRegistration, { stale }),
     ({ registration }) => keyOf(kRegistrations, registration) ?? 'open',
   );
 }
 
-function createAdmin(caller: Caller): Admin {
+function createAdmin(caller: FailoverCaller): Admin {
   return {
     registration: () => readRegistration(caller, false),
     setRegistration: (to) =>
@@ -110,7 +110,7 @@ function createAdmin(caller: Caller): Admin {
   };
 }
 
-export function createAccess(caller: Caller, session: ReadonlySignal<Session>): Access {
+export function createAccess(caller: FailoverCaller, session: ReadonlySignal<Session>): Access {
   const admin = createAdmin(caller);
   const adminSession = signal<Session | undefined>(undefined);
   return {

@@ -2,7 +2,7 @@
 // address. The token is valid at every node. It is stored in localStorage and never appears in a URL.
 import { signal, type ReadonlySignal } from '@preact/signals';
 
-import type { Caller } from '../../api/failover_caller';
+import type { FailoverCaller } from '../../api/failover_caller';
 import { CallError } from '../../api/errors';
 import { AccountService, type Account } from '../../gen/parley/v1/api_pb';
 import type { KeyValueStore } from '../browser/platform';
@@ -25,7 +25,7 @@ export class SessionManager {
 
   constructor(
     private readonly keyValue: KeyValueStore,
-    private readonly caller: Caller,
+    private readonly caller: FailoverCaller,
     // Deletes an account's data from this browser. 'read' deletes the cached data and the unsent files.
     // 'everything' is for a deleted account, and also deletes the drafts and the whole outbox.
     private readonly forget: (account: string, scope: 'read' | 'everything') => Promise<void>,

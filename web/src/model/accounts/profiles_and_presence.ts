@@ -1,7 +1,7 @@
 // Users' profiles and online status. The profiles that are on screen are fetched together in one call.
 import { batch, signal, type Signal } from '@preact/signals';
 
-import type { Caller } from '../../api/failover_caller';
+import type { FailoverCaller } from '../../api/failover_caller';
 import * as api from '../../gen/parley/v1/api_pb';
 import { positionAsOf, type ClusterReader } from '../common/cluster_reader';
 import { toEmptyOutcome } from '../common/outcomes';
@@ -29,7 +29,7 @@ export class Profiles implements People {
   private timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(
-    private readonly caller: Caller,
+    private readonly caller: FailoverCaller,
     private readonly reader: ClusterReader,
     store: Store,
     private readonly account: bigint,

@@ -1,7 +1,7 @@
 // Reads from the cluster. It tries a linearizable read first, and falls back to a stale read if no majority
 // is reachable.
 import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from '@bufbuild/protobuf';
-import type { Caller, CallOptions } from '../../api/failover_caller';
+import type { FailoverCaller, CallOptions } from '../../api/failover_caller';
 import { CallError } from '../../api/errors';
 import type { AsOf } from '../../gen/parley/v1/api_pb';
 
@@ -13,7 +13,7 @@ export const kMaxPosition = 2n ** 64n; // Greater than any log position.
 
 export class ClusterReader {
   constructor(
-    private readonly caller: Caller,
+    private readonly caller: FailoverCaller,
     private readonly isReadOnly: () => boolean,
   ) {}
 

@@ -1,7 +1,7 @@
 // Polls the cluster's status once a second for the cluster view, from whichever node responds.
 import { signal, type ReadonlySignal } from '@preact/signals';
 
-import { pause, type Caller } from '../../api/failover_caller';
+import { pause, type FailoverCaller } from '../../api/failover_caller';
 import {
   ClusterService,
   Role,
@@ -31,7 +31,7 @@ export class ClusterStatusPoller {
   private lastCommit: { readonly index: bigint; readonly at_ms: number } | undefined;
 
   constructor(
-    private readonly caller: Caller,
+    private readonly caller: FailoverCaller,
     private readonly onStatus: (status: GetStatusResponse) => void,
   ) {
     void this.#run();

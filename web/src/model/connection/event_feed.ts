@@ -4,7 +4,7 @@
 import { effect, signal, type ReadonlySignal } from '@preact/signals';
 import { fromBinary, toBinary } from '@bufbuild/protobuf';
 
-import { pause, type Caller } from '../../api/failover_caller';
+import { pause, type FailoverCaller } from '../../api/failover_caller';
 import { Watch, type WatchHandler } from '../../api/watch';
 import {
   ClusterService,
@@ -53,7 +53,7 @@ export class EventFeed implements WatchHandler {
 
   constructor(
     private readonly platform: Platform,
-    private readonly caller: Caller,
+    private readonly caller: FailoverCaller,
     private readonly tabs: TabGroup,
     private readonly handler: FeedHandler,
     private readonly onStatus: (status: GetStatusResponse) => void,

@@ -2,7 +2,7 @@
 // is retried.
 import { effect, type ReadonlySignal } from '@preact/signals';
 
-import { pause, type Caller } from '../../api/failover_caller';
+import { pause, type FailoverCaller } from '../../api/failover_caller';
 import { CallError } from '../../api/errors';
 import { MessageService } from '../../gen/parley/v1/api_pb';
 
@@ -18,7 +18,7 @@ export class ReadMarks {
   private readonly stopWatching: () => void;
 
   constructor(
-    private readonly caller: Caller,
+    private readonly caller: FailoverCaller,
     readonly isEnabled: ReadonlySignal<boolean>,
     private readonly mayWrite: ReadonlySignal<boolean>,
     private readonly onMarked: (ids: readonly bigint[]) => void,

@@ -1,6 +1,6 @@
 // Sends the chunks of all uploads. It sends one at a time on a slow connection, and several at once on a fast
 // one.
-import type { Caller, CallOptions } from '../../api/failover_caller';
+import type { FailoverCaller, CallOptions } from '../../api/failover_caller';
 import { FileService } from '../../gen/parley/v1/api_pb';
 import { kChunk_bytes } from '../common/file_types';
 import { ConcurrencyLimiter } from './concurrency_limiter';
@@ -14,7 +14,7 @@ export const kChunkTimeouts: CallOptions = { attempt_ms: 15_000, timeout_ms: 45_
 export class ChunkUploader {
   private readonly limiter = new ConcurrencyLimiter(1);
 
-  constructor(private readonly caller: Caller) {}
+  constructor(private readonly caller: FailoverCaller) {}
 
   // Uploads `blob` from byte `from` on. After an error, waits for the chunks in flight and then throws.
   async write(

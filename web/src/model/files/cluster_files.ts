@@ -2,7 +2,7 @@
 import { signal } from '@preact/signals';
 import type { DescMessage, DescMethodUnary, MessageInitShape } from '@bufbuild/protobuf';
 
-import type { Caller, CallOptions } from '../../api/failover_caller';
+import type { FailoverCaller, CallOptions } from '../../api/failover_caller';
 import { CallError } from '../../api/errors';
 import { AdminService, FileService } from '../../gen/parley/v1/api_pb';
 import { dateOf, type ClusterReader } from '../common/cluster_reader';
@@ -42,7 +42,7 @@ export class ClusterFiles implements Files {
   private readonly trays = new Map<string, DraftTray>();
 
   constructor(
-    private readonly caller: Caller,
+    private readonly caller: FailoverCaller,
     private readonly reader: ClusterReader,
     private readonly store: Store,
     readonly sentBytes: Files['sentBytes'],

@@ -1,7 +1,7 @@
 // Uploads one file from the outbox. The request id and the file id are saved before they are used, and the
 // cluster records how much it has received. So any tab can resume another tab's upload, and two tabs that
 // upload at once write to the same file.
-import type { Caller } from '../../api/failover_caller';
+import type { FailoverCaller } from '../../api/failover_caller';
 import { CallError } from '../../api/errors';
 import { FileService } from '../../gen/parley/v1/api_pb';
 import type { Attachment, OutboxFile } from '../storage/store';
@@ -10,7 +10,7 @@ import type { ChunkUploader } from './chunk_uploader';
 const methods = FileService.method;
 
 export interface Upload {
-  readonly caller: Caller;
+  readonly caller: FailoverCaller;
   readonly uploader: ChunkUploader;
   readonly attachment: Attachment;
   readonly signal: AbortSignal;
@@ -21,7 +21,7 @@ export interface Upload {
 }
 
 // Deletes a file that will not be sent. If the call fails, the cluster deletes the file a day later.
-export function deleteUnsentFile(caller: Caller, fileId: bigint): void {
+export function deleteUnsentFile(caller: FailoverCaller, fileId: bigint): void {
   caller.write(methods.deleteFile, (requestId) => ({ fileId, requestId })).catch(() => undefined);
 }
 

@@ -1,6 +1,6 @@
 // Implements the `Messages` interface: editing, deleting, reactions, pins and search. A change becomes
 // visible when its event arrives.
-import type { Caller } from '../../api/failover_caller';
+import type { FailoverCaller } from '../../api/failover_caller';
 import { MessageService, type Message } from '../../gen/parley/v1/api_pb';
 import { dateOf, type ClusterReader } from '../common/cluster_reader';
 import { toOutcome, toEmptyOutcome } from '../common/outcomes';
@@ -11,7 +11,7 @@ import { ShownMessages } from './shown_messages';
 const kSearchPageSize = 20;
 const methods = MessageService.method;
 
-export function createMessages(caller: Caller, reader: ClusterReader, account: bigint): Messages {
+export function createMessages(caller: FailoverCaller, reader: ClusterReader, account: bigint): Messages {
   const shown = new ShownMessages(account, new Map());
   const hitOf = (message: Message): SearchHit => ({
     message: shown.ofMessage(message),

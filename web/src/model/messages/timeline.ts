@@ -4,7 +4,7 @@
 import { batch, computed, effect, signal, type Signal } from '@preact/signals';
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 
-import type { Caller } from '../../api/failover_caller';
+import type { FailoverCaller } from '../../api/failover_caller';
 import { pause } from '../../api/failover_caller';
 import { CallError } from '../../api/errors';
 import {
@@ -48,7 +48,7 @@ const kCacheDelay_ms = 300;
 
 export interface TimelineContext {
   readonly account: bigint;
-  readonly caller: Caller;
+  readonly caller: FailoverCaller;
   readonly reader: ClusterReader;
   readonly store: Store;
   readonly outbox: Outbox;

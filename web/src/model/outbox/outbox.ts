@@ -10,7 +10,7 @@
 import { computed, effect, signal, type ReadonlySignal } from '@preact/signals';
 import { toBinary } from '@bufbuild/protobuf';
 
-import { pause, type Caller } from '../../api/failover_caller';
+import { pause, type FailoverCaller } from '../../api/failover_caller';
 import { isFinal, isRefused, isSessionEnd, type AttemptError } from '../../api/errors';
 import { WriteProgress } from '../../api/write_progress';
 import { MessageSchema, MessageService, type Message } from '../../gen/parley/v1/api_pb';
@@ -40,7 +40,7 @@ const kRetryStore_ms = 2_000;
 
 export interface OutboxContext {
   readonly store: Store;
-  readonly caller: Caller;
+  readonly caller: FailoverCaller;
   readonly tabs: TabGroup;
   readonly account: string;
   // Whether sending is worth trying: the browser is online and the cluster accepts writes.

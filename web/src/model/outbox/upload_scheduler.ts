@@ -2,7 +2,7 @@
 // tab may send. An entry stays `queued` during its upload, and other messages can overtake it.
 import { signal } from '@preact/signals';
 
-import { pause, type Caller } from '../../api/failover_caller';
+import { pause, type FailoverCaller } from '../../api/failover_caller';
 import { CallError, isSessionEnd } from '../../api/errors';
 import { totalBytes } from '../common/file_types';
 import { errorMessage } from '../common/outcomes';
@@ -28,7 +28,7 @@ export class UploadScheduler {
   private readonly uploader: ChunkUploader;
 
   constructor(
-    private readonly context: { readonly store: Store; readonly caller: Caller; readonly tabs: TabGroup },
+    private readonly context: { readonly store: Store; readonly caller: FailoverCaller; readonly tabs: TabGroup },
     private readonly onChanged: () => Promise<void>,
   ) {
     this.uploader = new ChunkUploader(context.caller);

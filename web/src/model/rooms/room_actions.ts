@@ -1,7 +1,7 @@
 // Implements the `Rooms` interface: browsing, creating, joining and managing rooms.
 import { create } from '@bufbuild/protobuf';
 
-import type { Caller } from '../../api/failover_caller';
+import type { FailoverCaller } from '../../api/failover_caller';
 import { MemberChange, RoomSchema, RoomService } from '../../gen/parley/v1/api_pb';
 import { profileOf, type Profiles } from '../accounts/profiles_and_presence';
 import type { ClusterReader } from '../common/cluster_reader';
@@ -18,7 +18,7 @@ const kChanges = {
 const rooms = RoomService.method;
 
 export function createRooms(
-  caller: Caller,
+  caller: FailoverCaller,
   reader: ClusterReader,
   list: RoomList,
   profiles: Profiles,

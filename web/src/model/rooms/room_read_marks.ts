@@ -2,7 +2,7 @@
 // first is sent promptly. Later ones are sent at most once every few seconds.
 import { signal, type ReadonlySignal } from '@preact/signals';
 
-import { pause, type Caller } from '../../api/failover_caller';
+import { pause, type FailoverCaller } from '../../api/failover_caller';
 import { RoomService } from '../../gen/parley/v1/api_pb';
 import { toEmptyOutcome } from '../common/outcomes';
 
@@ -16,7 +16,7 @@ export class RoomReadMarks {
   private readonly pendingRooms = new Set<bigint>();
 
   constructor(
-    private readonly caller: Caller,
+    private readonly caller: FailoverCaller,
     private readonly mayWrite: ReadonlySignal<boolean>,
     private readonly lifetime: AbortSignal,
   ) {}
