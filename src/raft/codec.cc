@@ -152,17 +152,17 @@ std::expected<Configuration, std::string> decode_configuration(std::string_view 
 std::expected<BootstrapRecord, std::string> decode_founding(std::string_view bytes) {
   base::ByteReader reader(bytes);
   if (reader.take<std::uint8_t>() != kBootstrapLayout) {
-    return std::unexpected("a founding entry of a layout that this program does not know");
+    return std::unexpected("the bootstrap entry has an unknown format");
   }
   const std::size_t state_seed_bytes = reader.take<std::uint8_t>();
   if (state_seed_bytes > kMaxStateSeedBytes) {
-    return std::unexpected("a founding entry with a state seed longer than the format allows");
+    return std::unexpected("the bootstrap entry's state seed is longer than the format allows");
   }
   BootstrapRecord record;
   for (std::uint8_t& byte : record.cluster_id.bytes) byte = reader.take<std::uint8_t>();
   record.state_seed = reader.take_bytes(state_seed_bytes);
   if (reader.failed()) {
-    return std::unexpected("a founding entry ends within its head");
+    return std::unexpected("the bootstrap entry's header is truncated");
   }
   auto configuration = decode_configuration(reader.take_bytes(reader.left_bytes()));
   if (!configuration) {

@@ -25,13 +25,14 @@ std::string argon2id(std::string_view password, const PasswordCost& cost) {
   return failed == 0 ? std::string(text.data()) : std::string();
 }
 
-constexpr std::size_t kHash_bytes = 32;
+// The length of the HASH part below, after base64 decoding. libsodium has no public constant for it.
+constexpr std::size_t kArgon2Output_bytes = 32;
 
 // The parts of a hash in libsodium's format, "$argon2id$v=19$m=65536,t=2,p=1$SALT$HASH".
 struct Argon2id {
   PasswordCost cost;
   std::array<unsigned char, crypto_pwhash_SALTBYTES> salt{};
-  std::array<unsigned char, kHash_bytes> hash{};
+  std::array<unsigned char, kArgon2Output_bytes> hash{};
 };
 
 template <std::size_t Size>
@@ -69,7 +70,7 @@ std::optional<bool> password_matches(const std::string& text, std::string_view p
   if (!parts) {
     return false;
   }
-  std::array<unsigned char, kHash_bytes> computed{};
+  std::array<unsigned char, kArgon2Output_bytes> computed{};
   if (crypto_pwhash(computed.data(), computed.size(), password.data(), password.size(), parts->salt.data(),
                     parts->cost.passes, parts->cost.memory_size_bytes, crypto_pwhash_ALG_ARGON2ID13) != 0) {
     return std::nullopt;

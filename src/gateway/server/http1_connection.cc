@@ -16,8 +16,9 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 constexpr std::size_t kMaxWriteBuffers = 16;  // The most buffers that one write passes to the socket.
-constexpr std::size_t kMaxInputWhileStreamingBytes =
-    16'384;  // Input that a client may send during a streaming response.
+// A client may pipeline its next request during a streaming response. That input is buffered until the
+// response ends, and the connection is closed if the input exceeds this size.
+constexpr std::size_t kMaxInputWhileStreamingBytes = 16'384;
 constexpr std::string_view kHttp2Preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 
 // Returns nullopt if more bytes are needed to identify the protocol.

@@ -27,7 +27,7 @@ struct WatchHub::Watch {
   WatchStage stage = WatchStage::waiting;
   base::Position cursor;            // The watch has received all its events up to this position.
   base::Position checked_at;        // The session was valid at this position. None before the first check.
-  bool has_sent_heartbeat = false;  // The first heartbeat has been sent.
+  bool has_sent_heartbeat = false;  // True after the first heartbeat since the start or the last resync.
   bool is_foreign = false;          // The start position belongs to another cluster.
 };
 

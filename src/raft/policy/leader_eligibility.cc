@@ -39,7 +39,7 @@ std::string_view LeaderEligibility::trouble() const {
     return "the state cannot be written";
   }
   if (is_disk_stalled_) {
-    return "the disk is stalled: a write of the log has not come back";
+    return "the disk is stalled: a log write is taking too long";
   }
   return "";
 }
