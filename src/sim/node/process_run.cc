@@ -40,7 +40,7 @@ std::vector<raft::StorageBatch> batches_of(const std::vector<node::LogJob>& jobs
 
 }  // namespace
 
-SimulatedNode::Life::Life(SimulatedNode& owner, node::DataFolder folder)
+SimulatedNode::ProcessRun::ProcessRun(SimulatedNode& owner, node::DataFolder folder)
     : owner_(owner),
       context_(owner.context_),
       folder_(std::move(folder)),
@@ -74,7 +74,7 @@ SimulatedNode::Life::Life(SimulatedNode& owner, node::DataFolder folder)
              .first_forward_id = owner.rng_.next() >> 1U},
             *this, admission_, progress_, std::make_shared<node::Permits>(1'000), context_.now()) {}
 
-raft::Core SimulatedNode::Life::make_core() {
+raft::Core SimulatedNode::ProcessRun::make_core() {
   raft::FlowConfig flow = context_.flow;
   if (context_.planted_bug == PlantedBug::endless_queue) {
     flow.max_unapplied_bytes = SIZE_MAX;
@@ -83,7 +83,7 @@ raft::Core SimulatedNode::Life::make_core() {
           std::move(folder_.recovered.log), folder_.applied()};
 }
 
-node::Hello SimulatedNode::Life::hello(const base::ClusterId& cluster_id) const {
+node::Hello SimulatedNode::ProcessRun::hello(const base::ClusterId& cluster_id) const {
   return {.cluster_id = cluster_id,
           .self = self_,
           .peer_address = peer_address_of(self_.id),
@@ -94,7 +94,7 @@ node::Hello SimulatedNode::Life::hello(const base::ClusterId& cluster_id) const 
           .priority = priority()};
 }
 
-void SimulatedNode::Life::schedule(Duration delay, Action action) {
+void SimulatedNode::ProcessRun::schedule(Duration delay, Action action) {
   context_.scheduler.after(
       delay, [this, alive = std::weak_ptr(alive_), action = std::move(action)]() mutable {
         if (alive.expired()) {
@@ -116,7 +116,7 @@ void SimulatedNode::Life::schedule(Duration delay, Action action) {
       });
 }
 
-void SimulatedNode::Life::freeze(Duration duration) {
+void SimulatedNode::ProcessRun::freeze(Duration duration) {
   is_frozen_ = true;
   context_.network.freeze(self_.id, true);
   context_.scheduler.after(duration, [this, alive = std::weak_ptr(alive_), freeze = ++freezes_] {
@@ -126,7 +126,7 @@ void SimulatedNode::Life::freeze(Duration duration) {
   });
 }
 
-void SimulatedNode::Life::thaw() {
+void SimulatedNode::ProcessRun::thaw() {
   if (!is_frozen_) {
     return;
   }
@@ -139,7 +139,7 @@ void SimulatedNode::Life::thaw() {
 
 // ---- The simulated core loop ----
 
-void SimulatedNode::Life::post(node::CoreEvent event) {
+void SimulatedNode::ProcessRun::post(node::CoreEvent event) {
   inbox_.push_back(std::move(event));
   if (!std::exchange(is_iteration_scheduled_, true)) {
     schedule(owner_.rng_.between(Duration(0), Duration(300)), [this] {
@@ -149,7 +149,7 @@ void SimulatedNode::Life::post(node::CoreEvent event) {
   }
 }
 
-void SimulatedNode::Life::run_iteration() {
+void SimulatedNode::ProcessRun::run_iteration() {
   loop_.run_iteration(std::exchange(inbox_, {}), context_.now());
   context_.consensus_checker.after_iteration(self_, loop_.core());
   const auto wait = std::chrono::ceil<Duration>(loop_.next_wakeup() - context_.now());
@@ -160,7 +160,7 @@ void SimulatedNode::Life::run_iteration() {
   });
 }
 
-void SimulatedNode::Life::publish_status(node::NodeStatus status, std::int64_t, node::SteadyTime) {
+void SimulatedNode::ProcessRun::publish_status(node::NodeStatus status, std::int64_t, node::SteadyTime) {
   if (status.is_leader && (!status_.is_leader || status_.term != status.term)) {
     context_.trace.record_for(self_.id, "became leader in term {}; its log ends at entry {}", status.term,
                               status.log_entries);
@@ -174,7 +174,7 @@ void SimulatedNode::Life::publish_status(node::NodeStatus status, std::int64_t, 
   }
 }
 
-node::NodeStatus SimulatedNode::Life::full_status() const {
+node::NodeStatus SimulatedNode::ProcessRun::full_status() const {
   node::NodeStatus status = status_;
   status.as_of.age_ms = freshness_.age_ms(freshness_.current_as_of());
   if (context_.planted_bug != PlantedBug::ready_without_files) {
@@ -183,8 +183,8 @@ node::NodeStatus SimulatedNode::Life::full_status() const {
   return status;
 }
 
-void SimulatedNode::Life::on_messages(const node::PeerIdentity& from,
-                                      std::vector<node::PeerMessage> messages) {
+void SimulatedNode::ProcessRun::on_messages(const node::PeerIdentity& from,
+                                            std::vector<node::PeerMessage> messages) {
   const bool is_deaf = context_.planted_bug == PlantedBug::deaf_after_restart && owner_.process_runs_ > 1;
   if (!admission_.is_accepted_process(from) || is_deaf) {
     return;
@@ -197,7 +197,7 @@ void SimulatedNode::Life::on_messages(const node::PeerIdentity& from,
   post(node::PeerMessagesReceived{from.member, std::move(messages), {}});
 }
 
-std::expected<void, std::string> SimulatedNode::Life::on_hello(const node::Hello& hello) {
+std::expected<void, std::string> SimulatedNode::ProcessRun::on_hello(const node::Hello& hello) {
   auto admitted = admission_.check(hello);
   if (admitted) {
     blobs_.on_hello(hello);
@@ -206,7 +206,7 @@ std::expected<void, std::string> SimulatedNode::Life::on_hello(const node::Hello
   return admitted;
 }
 
-void SimulatedNode::Life::on_bootstrapped(const raft::BootstrapRecord& record) {
+void SimulatedNode::ProcessRun::on_bootstrapped(const raft::BootstrapRecord& record) {
   cluster_id_ = record.cluster_id;
   if (folder_.must_join) {
     // A crash may leave the join-only marker on disk. That is harmless, because the marker is ignored once
@@ -218,7 +218,7 @@ void SimulatedNode::Life::on_bootstrapped(const raft::BootstrapRecord& record) {
   }
 }
 
-node::BootstrapSecrets SimulatedNode::Life::make_bootstrap_secrets() {
+node::BootstrapSecrets SimulatedNode::ProcessRun::make_bootstrap_secrets() {
   node::BootstrapSecrets secrets{.cluster_id = {}, .state_seed = std::string(32, 's')};
   for (std::uint8_t& byte : secrets.cluster_id.bytes) {
     byte = static_cast<std::uint8_t>(owner_.rng_.next() | 1U);
@@ -226,7 +226,7 @@ node::BootstrapSecrets SimulatedNode::Life::make_bootstrap_secrets() {
   return secrets;
 }
 
-void SimulatedNode::Life::read_announced_addresses() {
+void SimulatedNode::ProcessRun::read_announced_addresses() {
   read(node::ReadMode::stale, Duration(10'000'000),
        [this](base::Result<chat::Reader*> reader, const node::AsOf&) {
          if (reader) {
@@ -238,7 +238,7 @@ void SimulatedNode::Life::read_announced_addresses() {
 }
 
 // Every Raft message is checked, but only election messages are traced.
-bool SimulatedNode::Life::send(base::NodeId to, node::PeerMessage message) {
+bool SimulatedNode::ProcessRun::send(base::NodeId to, node::PeerMessage message) {
   if (const auto* raft_message = std::get_if<node::RaftMessage>(&message)) {
     context_.log_checker.on_send(raft_message->message);
     if (is_election_message(raft_message->message)) {
@@ -250,7 +250,7 @@ bool SimulatedNode::Life::send(base::NodeId to, node::PeerMessage message) {
 
 // ---- The simulated disk thread ----
 
-bool SimulatedNode::Life::store(raft::StorageBatch& batch) {
+bool SimulatedNode::ProcessRun::store(raft::StorageBatch& batch) {
   if (context_.planted_bug == PlantedBug::persisted_early) {
     post(node::BatchPersisted{batch.number});
   }
@@ -269,7 +269,7 @@ bool SimulatedNode::Life::store(raft::StorageBatch& batch) {
   return true;
 }
 
-void SimulatedNode::Life::write_log() {
+void SimulatedNode::ProcessRun::write_log() {
   if (!active_log_jobs_.empty() || queued_log_jobs_.empty()) {
     return;
   }
@@ -278,7 +278,7 @@ void SimulatedNode::Life::write_log() {
            [this] { finish_writing(); });
 }
 
-void SimulatedNode::Life::finish_writing() {
+void SimulatedNode::ProcessRun::finish_writing() {
   if (context_.scheduler.now() < owner_.disk_stalled_until_) {
     schedule(owner_.disk_stalled_until_ - context_.scheduler.now(), [this] { finish_writing(); });
     return;
@@ -307,7 +307,7 @@ void SimulatedNode::Life::finish_writing() {
   }
 }
 
-void SimulatedNode::Life::begin_disk_work_for(const std::vector<node::LogJob>& jobs) {
+void SimulatedNode::ProcessRun::begin_disk_work_for(const std::vector<node::LogJob>& jobs) {
   owner_.begin_disk_work(DiskWork::writes_log);
   for (const node::LogJob& job : jobs) {
     if (std::holds_alternative<raft::CompactionPoint>(job)) {
@@ -318,14 +318,14 @@ void SimulatedNode::Life::begin_disk_work_for(const std::vector<node::LogJob>& j
   }
 }
 
-bool SimulatedNode::Life::compact(const raft::CompactionPoint& point) {
+bool SimulatedNode::ProcessRun::compact(const raft::CompactionPoint& point) {
   context_.history.count_event("log_compacted");
   queued_log_jobs_.emplace_back(point);
   write_log();
   return true;
 }
 
-bool SimulatedNode::Life::fetch(raft::FetchRequest& request) {
+bool SimulatedNode::ProcessRun::fetch(raft::FetchRequest& request) {
   schedule(owner_.rng_.between(Duration(50), Duration(1'000)),
            [this, request = std::move(request)]() mutable {
              auto entries = folder_.log.read(request.first, request.max_size_bytes);
@@ -336,7 +336,8 @@ bool SimulatedNode::Life::fetch(raft::FetchRequest& request) {
   return true;
 }
 
-std::expected<std::vector<raft::Entry>, std::string> SimulatedNode::Life::read_log(base::Position first) {
+std::expected<std::vector<raft::Entry>, std::string> SimulatedNode::ProcessRun::read_log(
+    base::Position first) {
   auto entries = folder_.log.read(first, kMaxReadBytes);
   if (!entries) {
     return std::unexpected(entries.error().describe());
@@ -346,7 +347,7 @@ std::expected<std::vector<raft::Entry>, std::string> SimulatedNode::Life::read_l
 
 // ---- The simulated apply thread ----
 
-bool SimulatedNode::Life::apply(node::ApplyBatch& batch) {
+bool SimulatedNode::ProcessRun::apply(node::ApplyBatch& batch) {
   if (owner_.rng_.chance(2)) {
     return false;  // Simulates a full queue.
   }
@@ -362,7 +363,7 @@ bool SimulatedNode::Life::apply(node::ApplyBatch& batch) {
   return true;
 }
 
-void SimulatedNode::Life::run_applier() {
+void SimulatedNode::ProcessRun::run_applier() {
   owner_.begin_disk_work(DiskWork::commits_state);
   to_apply_bytes_ = 0;
   for (node::ApplyBatch& batch : std::exchange(to_apply_, {})) {
@@ -393,7 +394,7 @@ void SimulatedNode::Life::run_applier() {
   });
 }
 
-void SimulatedNode::Life::check_committed_state() {
+void SimulatedNode::ProcessRun::check_committed_state() {
   const std::uint64_t committed = progress_.committed.load();
   if (committed == std::exchange(last_checked_position_, committed)) {
     return;
@@ -416,7 +417,7 @@ void SimulatedNode::Life::check_committed_state() {
 
 // ---- The simulated snapshot thread ----
 
-bool SimulatedNode::Life::submit_snapshot_job(node::SnapshotJob& job) {
+bool SimulatedNode::ProcessRun::submit_snapshot_job(node::SnapshotJob& job) {
   if (owner_.rng_.chance(2)) {
     return false;  // Simulates a full queue.
   }
@@ -439,7 +440,7 @@ bool SimulatedNode::Life::submit_snapshot_job(node::SnapshotJob& job) {
   return true;
 }
 
-bool SimulatedNode::Life::copy_state(std::uint64_t id, const std::string& file) {
+bool SimulatedNode::ProcessRun::copy_state(std::uint64_t id, const std::string& file) {
   schedule(owner_.rng_.between(Duration(20), Duration(500)), [this, id, file] {
     applier_.copy_state(id, file, context_.now());
     run_applier();
@@ -449,7 +450,7 @@ bool SimulatedNode::Life::copy_state(std::uint64_t id, const std::string& file) 
 
 // ---- The simulated reader thread ----
 
-void SimulatedNode::Life::answer(node::PendingRead read) {
+void SimulatedNode::ProcessRun::answer(node::PendingRead read) {
   const auto asked_at = freshness_.current_as_of();
   if (std::exchange(reader_opening_, state_file_.generation()) != state_file_.generation()) {
     reader_.reset();
@@ -478,7 +479,8 @@ void SimulatedNode::Life::answer(node::PendingRead read) {
 
 // ---- Client requests ----
 
-void SimulatedNode::Life::write(const chat::Command& command, Duration timeout, node::WriteCallback done) {
+void SimulatedNode::ProcessRun::write(const chat::Command& command, Duration timeout,
+                                      node::WriteCallback done) {
   auto write = std::make_unique<node::PendingWrite>();
   write->command = base::Payload(chat::encode(command));
   write->deadline = context_.now() + timeout;
@@ -486,7 +488,7 @@ void SimulatedNode::Life::write(const chat::Command& command, Duration timeout, 
   post(std::move(write));
 }
 
-void SimulatedNode::Life::read(node::ReadMode mode, Duration timeout, node::ReadCallback done) {
+void SimulatedNode::ProcessRun::read(node::ReadMode mode, Duration timeout, node::ReadCallback done) {
   node::PendingRead pending{.mode = mode,
                             .deadline = context_.now() + timeout,
                             .done = std::move(done),
@@ -501,7 +503,7 @@ void SimulatedNode::Life::read(node::ReadMode mode, Duration timeout, node::Read
   });
 }
 
-std::vector<raft::StorageBatch> SimulatedNode::Life::being_written() const {
+std::vector<raft::StorageBatch> SimulatedNode::ProcessRun::being_written() const {
   return batches_of(active_log_jobs_);
 }
 

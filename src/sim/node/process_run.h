@@ -28,12 +28,12 @@
 
 namespace parley::sim {
 
-class SimulatedNode::Life final : public node::CorePorts,
-                                  public node::ApplierPorts,
-                                  public node::PeerHandler,
-                                  public BlobRunner::Process {
+class SimulatedNode::ProcessRun final : public node::CorePorts,
+                                        public node::ApplierPorts,
+                                        public node::PeerHandler,
+                                        public BlobRunner::Process {
  public:
-  Life(SimulatedNode& owner, node::DataFolder folder);
+  ProcessRun(SimulatedNode& owner, node::DataFolder folder);
 
   void begin() {
     context_.network.open(hello(folder_.cluster_id()), *this);

@@ -115,7 +115,7 @@ class SimulatedNode {
   }
 
  private:
-  class Life;
+  class ProcessRun;
   struct PendingCrash {
     DiskWork work;
     CrashKind kind;
@@ -148,7 +148,7 @@ class SimulatedNode {
   std::uint64_t process_runs_ = 0;
   std::optional<PendingCrash> pending_crash_;
   StatusObserver status_observer_;
-  std::unique_ptr<Life> process_;
+  std::unique_ptr<ProcessRun> process_;
 };
 
 }  // namespace parley::sim

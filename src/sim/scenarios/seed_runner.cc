@@ -35,7 +35,7 @@ constexpr std::array<std::pair<std::string_view, PlantedBug>, 9> kPlantedBugs = 
      {"endless_queue", PlantedBug::endless_queue},
      {"ready_without_files", PlantedBug::ready_without_files}}};
 
-// Sends one line from a child to the parent. The lines are "seed N" before seed N runs, "told LINE" for each
+// Sends one line from a child to the parent. The lines are "seed N" before seed N runs, "trace LINE" for each
 // trace line, and finally either "fail DESCRIPTION" or "total" followed by the counters.
 void send_line(int pipe_fd, std::string line) {
   std::ranges::replace(line, '\n', ' ');
@@ -75,7 +75,7 @@ void tune_for_speed() {
   tune_for_speed();
   spdlog::set_level(spdlog::level::off);
   const TraceListener listener =
-      is_tracing ? TraceListener([pipe_fd](const std::string& line) { send_line(pipe_fd, "told " + line); })
+      is_tracing ? TraceListener([pipe_fd](const std::string& line) { send_line(pipe_fd, "trace " + line); })
                  : TraceListener();
   RunTotals total;
   for (std::uint64_t seed = first; seed <= last; ++seed) {
@@ -182,7 +182,7 @@ class SeedRunner {
     const std::size_t space = line.find(' ');
     const std::string kind = line.substr(0, space);
     const std::string rest = line.substr(space + 1);
-    if (kind == "told") {
+    if (kind == "trace") {
       listener_(rest);
     } else if (kind == "seed") {
       child.seed = std::stoull(rest);
