@@ -86,18 +86,18 @@ soak_sim() {
 soak_nodes() { soak_sim "$@"; }
 soak_plants() { python3 tests/sim/plants/plants.py "$@"; }
 soak_raft() {
-  build_targets release raft_random_lives_test
-  PARLEY_LIVES=${1:-50} build/release/tests/raft_random_lives_test
+  build_targets release raft_random_runs_test
+  PARLEY_RUNS_FACTOR=${1:-50} build/release/tests/raft_random_runs_test
 }
 soak_wal() {
   local iterations=${1:-100000} seed=$((RANDOM * 1000000))
   build_targets release wal_model_test
   heading "$iterations randomized tests of the log, from seed $seed"
-  PARLEY_WAL_LIVES=$iterations PARLEY_WAL_SEED=$seed build/release/tests/wal_model_test
+  PARLEY_WAL_RUNS=$iterations PARLEY_WAL_SEED=$seed build/release/tests/wal_model_test
 }
 soak_blobs() {
   build_targets release blobs_test
-  PARLEY_LIVES=${1:-10000} PARLEY_SEED=$((RANDOM * 1000000)) build/release/tests/blobs_test
+  PARLEY_RUNS=${1:-10000} PARLEY_SEED=$((RANDOM * 1000000)) build/release/tests/blobs_test
 }
 soak_fuzz() {
   build_targets fuzz parsers_fuzz

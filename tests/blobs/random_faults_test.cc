@@ -1,5 +1,5 @@
 // Uploads, deletes and uploads again a few blobs at random, while seeded faults are injected. PARLEY_SEED
-// sets the first seed, and PARLEY_LIVES sets the number of runs.
+// sets the first seed, and PARLEY_RUNS sets the number of runs.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -141,7 +141,7 @@ std::uint64_t setting(const char* name, std::uint64_t fallback) {
 
 TEST(BlobSimulation, StoredBlobsStayOnMajorityAndEventuallyReachAllNodes) {
   const std::uint64_t first = setting("PARLEY_SEED", 1);
-  const std::uint64_t runs = setting("PARLEY_LIVES", 150);
+  const std::uint64_t runs = setting("PARLEY_RUNS", 150);
   std::uint64_t stored = 0;
   for (std::uint64_t seed = first; seed < first + runs && !HasFailure(); ++seed) {
     SCOPED_TRACE("PARLEY_SEED=" + std::to_string(seed));

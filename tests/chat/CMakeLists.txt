@@ -1,6 +1,6 @@
-add_library(chat_world STATIC chat_harness.cc fault_vfs.cc random_workload.cc)
-target_link_libraries(chat_world PUBLIC parley_chat parley_options GTest::gtest GTest::gmock)
-target_include_directories(chat_world PUBLIC ${PROJECT_SOURCE_DIR})
+add_library(chat_test_harness STATIC chat_harness.cc fault_vfs.cc random_workload.cc)
+target_link_libraries(chat_test_harness PUBLIC parley_chat parley_options GTest::gtest GTest::gmock)
+target_include_directories(chat_test_harness PUBLIC ${PROJECT_SOURCE_DIR})
 
 parley_test(chat_test
   SOURCES
@@ -9,11 +9,11 @@ parley_test(chat_test
     file_deletion_test.cc files_test.cc membership_test.cc retry_test.cc rooms_model_test.cc rooms_test.cc
     search_index_test.cc session_model_test.cc sql_cost_test.cc sweep_test.cc unread_counter_test.cc
     validation_and_encoding_test.cc
-  DEPENDS chat_world rapidcheck)
+  DEPENDS chat_test_harness rapidcheck)
 parley_test(chat_state_test
   SOURCES
     checksum_vfs_test.cc insert_buffer_test.cc state_copy_test.cc state_hash_test.cc state_inspection_test.cc
-  DEPENDS chat_world)
+  DEPENDS chat_test_harness)
 # The SQL cost tests extract the SQL statements from the source code.
 set_property(SOURCE sql_cost_test.cc APPEND PROPERTY COMPILE_DEFINITIONS "PARLEY_SOURCES=\"${PROJECT_SOURCE_DIR}/src\"")
 set_property(SOURCE search_index_test.cc APPEND PROPERTY COMPILE_DEFINITIONS

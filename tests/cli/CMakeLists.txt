@@ -3,10 +3,11 @@ add_library(parley_cli_runner STATIC cli_runner.cc tmux.cc)
 target_include_directories(parley_cli_runner PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(parley_cli_runner PUBLIC parley_options parley_base fmt::fmt)
 
-parley_test(parley_parts_test
+parley_test(parley_cli_unit_test
   SOURCES
     bench_report_test.cc chat_transcript_test.cc diagnosis_test.cc
     interrupt_handler_test.cc line_layout_test.cc profile_test.cc progress_test.cc terminal_escaping_test.cc
+    value_parsers_test.cc
   DEPENDS parley_cli)
 
 parley_test(parley_demo_test

@@ -1,4 +1,4 @@
-parley_test(load_parts_test
+parley_test(load_unit_test
   SOURCES
     delivery_tracker_test.cc gap_tracker_test.cc histogram_test.cc node_cpu_test.cc rate_schedule_test.cc
     server_affinity_test.cc watcher_pool_test.cc

@@ -6,7 +6,7 @@ parley_library(node_test_cluster
 target_include_directories(node_test_cluster PUBLIC ${PROJECT_SOURCE_DIR})
 
 parley_test(node_peer_codec_test SOURCES peer/peer_codec_test.cc DEPENDS parley_node)
-parley_test(node_parts_test
+parley_test(node_unit_test
   SOURCES
     apply/search_purge_schedule_test.cc apply/state_verdict_test.cc
     core/core_inbox_test.cc core/core_loop_test.cc core/maintenance_throttle_test.cc
@@ -29,7 +29,7 @@ parley_test(node_full_disk_test SOURCES storage/full_disk_test.cc DEPENDS node_t
 parley_test(node_broken_state_test SOURCES cluster/broken_state_test.cc DEPENDS node_test_cluster)
 parley_test(node_full_queues_test SOURCES cluster/full_queues_test.cc DEPENDS node_test_cluster)
 parley_test(node_replica_test SOURCES cluster/replica_test.cc DEPENDS node_test_cluster)
-parley_test(node_wrong_state_test SOURCES storage/mismatched_state_test.cc DEPENDS node_test_cluster)
+parley_test(node_mismatched_state_test SOURCES storage/mismatched_state_test.cc DEPENDS node_test_cluster)
 parley_test(node_watch_test SOURCES watch/watch_test.cc DEPENDS node_test_cluster)
-parley_test(node_watch_resume_test SOURCES watch/watch_resume_test.cc DEPENDS node_test_cluster chat_world)
+parley_test(node_watch_resume_test SOURCES watch/watch_resume_test.cc DEPENDS node_test_cluster chat_test_harness)
 parley_test(node_failover_test SOURCES cluster/failover_test.cc DEPENDS node_test_cluster TIMEOUT 240)

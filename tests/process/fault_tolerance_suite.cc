@@ -308,7 +308,7 @@ TEST_P(ThreeOfFiveDead, ServesOnlyStaleReadsUntilThirdNodeReturns) {
 }
 
 INSTANTIATE_TEST_SUITE_P(TheLeaderAmongThem, ThreeOfFiveDead, ::testing::Values(true));
-INSTANTIATE_TEST_SUITE_P(LongTheLeaderLives, ThreeOfFiveDead, ::testing::Values(false));
+INSTANTIATE_TEST_SUITE_P(LongLeaderSurvives, ThreeOfFiveDead, ::testing::Values(false));
 
 }  // namespace
 }  // namespace parley::testing

@@ -1,5 +1,5 @@
 parley_test(raft_codec_test SOURCES codec_test.cc DEPENDS parley_raft)
-parley_test(raft_parts_test
+parley_test(raft_unit_test
   SOURCES
     durability_test.cc durable_positions_test.cc log_test.cc membership_test.cc progress_test.cc
     quorum_test.cc read_index_test.cc released_names_test.cc
@@ -8,10 +8,10 @@ parley_test(raft_parts_test
 parley_test(raft_script_test SOURCES golden_scripts_test.cc scripted_cluster.cc DEPENDS parley_raft fmt::fmt)
 target_compile_definitions(raft_script_test PRIVATE PARLEY_RAFT_TESTDATA="${CMAKE_CURRENT_SOURCE_DIR}/testdata")
 
-parley_test(raft_stewardship_test SOURCES membership_policy_test.cc policy_cluster.cc scripted_cluster.cc
+parley_test(raft_membership_policy_test SOURCES membership_policy_test.cc policy_cluster.cc scripted_cluster.cc
   DEPENDS parley_raft fmt::fmt)
 
-parley_test(raft_random_lives_test SOURCES random_runs_test.cc scripted_cluster.cc DEPENDS parley_raft fmt::fmt)
+parley_test(raft_random_runs_test SOURCES random_runs_test.cc scripted_cluster.cc DEPENDS parley_raft fmt::fmt)
 
 # Builds and runs the example program that src/raft/README.md describes.
 add_executable(raft_example_test ${parley_root}/src/raft/example/counter.cc)

@@ -266,9 +266,9 @@ void expect_happened(const std::map<std::string, int>& counts, const std::vector
   }
 }
 
-// Multiplies the number of runs by the environment variable PARLEY_LIVES, if it is set.
+// Multiplies the number of runs by the environment variable PARLEY_RUNS_FACTOR, if it is set.
 std::uint64_t scaled_run_count(std::uint64_t count) {
-  const char* factor = std::getenv("PARLEY_LIVES");  // NOLINT(concurrency-mt-unsafe): one thread
+  const char* factor = std::getenv("PARLEY_RUNS_FACTOR");  // NOLINT(concurrency-mt-unsafe): one thread
   return factor == nullptr ? count : count * std::stoull(factor);
 }
 

@@ -3,7 +3,7 @@
 add_library(parley_soak STATIC support/chat_model.cc support/mixed_workload.cc support/file_corruption.cc support/history.cc support/history_checker.cc support/soak_run.cc)
 target_link_libraries(parley_soak PUBLIC parley_process_fixture)
 
-parley_test(soak_judge_test SOURCES history_checker_test.cc DEPENDS parley_soak)
+parley_test(soak_history_checker_test SOURCES history_checker_test.cc DEPENDS parley_soak)
 foreach(run members faults history)
   parley_test(${run}_soak SOURCES ${run}_soak.cc DEPENDS parley_soak LABELS process TIMEOUT 300)
 endforeach()

@@ -333,15 +333,15 @@ TEST(LogCrash, J2_a_batch_whose_sync_failed_is_written_again) {
   EXPECT_EQ(count_recovered_then_lost(Bug::none), 0);
 }
 
-TEST(LogCrash, planted_bug_last_batch_not_written_again_is_caught) {
+TEST(LogCrash, PlantedBugLastBatchNotWrittenAgainIsCaught) {
   EXPECT_GT(count_recovered_then_lost(Bug::does_not_write_last_batch_again), 5);
 }
 
-TEST(LogCrash, planted_bug_skipped_sync_is_caught) {
+TEST(LogCrash, PlantedBugSkippedSyncIsCaught) {
   EXPECT_GT(count_recovered_then_lost(Bug::skips_sync_of_batches), 5);
 }
 
-TEST(LogCrash, planted_bug_disk_that_lies_about_syncs_is_caught) {
+TEST(LogCrash, PlantedBugDiskThatLiesAboutSyncsIsCaught) {
   int lost = 0;
   for (std::uint64_t seed = 0; seed < 20; ++seed) {
     FaultyFileSystem disk(seed);
@@ -512,7 +512,7 @@ std::vector<Step> steps_between_deletions() {
           store({batch({entry(20, 2, "after the last deletion")})})};
 }
 
-TEST(LogCrash, appends_between_segment_deletions_survive_a_power_failure_at_every_operation) {
+TEST(LogCrash, AppendsBetweenSegmentDeletionsSurviveAPowerFailureAtEveryOperation) {
   constexpr std::uint64_t kVariants = 8;  // Seeds per operation. Each seed loses different unsynced data.
   bool finished = false;
   for (std::uint64_t run = 0; !finished || run % kVariants != 0; ++run) {
@@ -572,7 +572,7 @@ TEST(LogCrash, J1_survives_power_failure_during_log_creation) {
 
 // The data folder was just created, either by this process or by an earlier one that was killed before it
 // synced the parent folder.
-TEST(LogCrash, newly_created_data_folder_survives_power_failure) {
+TEST(LogCrash, NewlyCreatedDataFolderSurvivesPowerFailure) {
   for (const bool was_made_before : {false, true}) {
     for (std::uint64_t seed = 0; seed < 20; ++seed) {
       FaultyFileSystem disk(seed);
@@ -595,7 +595,7 @@ TEST(LogCrash, newly_created_data_folder_survives_power_failure) {
   }
 }
 
-TEST(LogCrash, planted_bug_unsynced_parent_of_data_folder_is_caught) {
+TEST(LogCrash, PlantedBugUnsyncedParentOfDataFolderIsCaught) {
   FaultyFileSystem disk(1);
   ASSERT_TRUE(disk.make_folder("data"));
   {
@@ -611,7 +611,7 @@ TEST(LogCrash, planted_bug_unsynced_parent_of_data_folder_is_caught) {
 
 // A node must still start if it cannot sync the parent of its data folder because of permissions or the kind
 // of file system. Other errors, such as EIO, are fatal.
-TEST(LogCrash, parent_folder_that_cannot_be_synced_is_tolerated_except_for_real_errors) {
+TEST(LogCrash, ParentFolderThatCannotBeSyncedIsToleratedExceptForRealErrors) {
   for (const int error : {EACCES, EROFS, EINVAL, EIO, EMFILE}) {
     FaultyFileSystem disk(1);
     UnsyncableParentFileSystem files(disk, error);
@@ -623,7 +623,7 @@ TEST(LogCrash, parent_folder_that_cannot_be_synced_is_tolerated_except_for_real_
   }
 }
 
-TEST(LogCrash, folder_without_segments_gets_new_incarnation_despite_other_files) {
+TEST(LogCrash, FolderWithoutSegmentsGetsNewIncarnationDespiteOtherFiles) {
   FaultyFileSystem disk(1);
   make_data_folder(disk);
   raft::Incarnation first;

@@ -100,7 +100,7 @@ void expect_recovery_after_flip(const SampleLog& sample, const BatchLocation& la
   }
 }
 
-TEST(LogDamage, sample_log_has_several_segments_and_is_compacted) {
+TEST(LogDamage, SampleLogHasSeveralSegmentsAndIsCompacted) {
   const SampleLog sample = make_sample_log();
   const std::vector<BatchLocation> batches = batches_of(sample.image);
   EXPECT_GE(sample.image.size(), 4);
@@ -188,7 +188,7 @@ TEST(LogDamage, J17_detects_lost_segments) {
   }
 }
 
-TEST(LogDamage, swapped_or_foreign_segments_are_damage) {
+TEST(LogDamage, SwappedOrForeignSegmentsAreDamage) {
   const SampleLog sample = make_sample_log();
   const std::string first = sample.image.begin()->first;
   const std::string second = std::next(sample.image.begin())->first;
@@ -231,7 +231,7 @@ TEST(LogDamage, F_file_of_a_newer_version_is_refused_and_left_alone) {
   EXPECT_EQ(image_of(disk), image);
 }
 
-TEST(LogDamage, recovery_does_not_modify_a_damaged_log) {
+TEST(LogDamage, RecoveryDoesNotModifyADamagedLog) {
   Image image = make_sample_log().image;
   image[kFolder + "/00000000000000000099.tmp"] = "left over";
   flip(image.begin()->second, 200);
@@ -341,7 +341,7 @@ void change_segment_start(Image& image, const std::string& path,
 }
 
 // Recovery checks each segment-start record against the result of replaying the earlier segments.
-TEST(LogDamage, segment_start_that_contradicts_earlier_segments_is_damage) {
+TEST(LogDamage, SegmentStartThatContradictsEarlierSegmentsIsDamage) {
   const SampleLog sample = make_sample_log();
   const std::string second = std::next(sample.image.begin())->first;
   const std::function<void(SegmentStart&)> changes[] = {
@@ -411,7 +411,7 @@ Image rebuild_with_changed_record(const Image& image, std::mt19937_64& random) {
   return rebuilt;
 }
 
-TEST(LogDamage, altered_record_with_valid_checksums_is_damage_or_recovers_consistently) {
+TEST(LogDamage, AlteredRecordWithValidChecksumsIsDamageOrRecoversConsistently) {
   const SampleLog sample = make_sample_log();
   std::mt19937_64 random(20261120);
   int usable = 0;
@@ -438,7 +438,7 @@ TEST(LogDamage, altered_record_with_valid_checksums_is_damage_or_recovers_consis
 
 // Zeroes, copies, swaps or randomizes a block of 512 or 8 bytes. Recovery must either report damage, or
 // return contents that the log really had at some time.
-TEST(LogDamage, mangled_files_never_give_wrong_content) {
+TEST(LogDamage, MangledFilesNeverGiveWrongContent) {
   const SampleLog sample = make_sample_log();
   std::mt19937_64 random(4711);
   int damaged = 0;

@@ -40,7 +40,7 @@ class LogOnDisk : public testing::Test {
   const std::unique_ptr<FileSystem> files_ = make_posix_file_system();
 };
 
-TEST_F(LogOnDisk, recovers_everything_that_was_stored) {
+TEST_F(LogOnDisk, RecoversEverythingThatWasStored) {
   raft::Incarnation incarnation;
   std::vector<raft::Entry> stored;
   {
@@ -75,7 +75,7 @@ TEST_F(LogOnDisk, recovers_everything_that_was_stored) {
 
 // Imitates a folder on a network file system that another machine is using. On this machine, the flock() on
 // the folder is then free, but the fcntl() lock on the file "lock" is held.
-TEST_F(LogOnDisk, cannot_be_opened_while_another_machine_holds_the_lock) {
+TEST_F(LogOnDisk, CannotBeOpenedWhileAnotherMachineHoldsTheLock) {
   static_cast<void>(open());
   const int file = ::open((folder() + "/lock").c_str(), O_RDWR | O_CLOEXEC);
   ASSERT_GE(file, 0);
@@ -89,7 +89,7 @@ TEST_F(LogOnDisk, cannot_be_opened_while_another_machine_holds_the_lock) {
   static_cast<void>(open());
 }
 
-TEST_F(LogOnDisk, is_private_to_its_owner_and_cannot_be_opened_twice) {
+TEST_F(LogOnDisk, IsPrivateToItsOwnerAndCannotBeOpenedTwice) {
   ::umask(0);
   const auto opened = open();
   struct ::stat file_status{};
@@ -105,7 +105,7 @@ TEST_F(LogOnDisk, is_private_to_its_owner_and_cannot_be_opened_twice) {
   EXPECT_EQ(second.error().disk->errno_value, EWOULDBLOCK);
 }
 
-TEST_F(LogOnDisk, stores_batch_larger_than_a_segment) {
+TEST_F(LogOnDisk, StoresBatchLargerThanASegment) {
   const std::string large(700'000, 'L');
   {
     auto [log, recovered] = open();
@@ -120,7 +120,7 @@ TEST_F(LogOnDisk, stores_batch_larger_than_a_segment) {
   EXPECT_EQ(entries[4].data.view(), "c");
 }
 
-TEST_F(LogOnDisk, recovery_limits_the_entries_that_it_returns_in_memory) {
+TEST_F(LogOnDisk, RecoveryLimitsTheEntriesThatItReturnsInMemory) {
   {
     auto [log, recovered] = open();
     for (std::uint64_t index = 1; index <= 100; ++index) {
@@ -137,7 +137,7 @@ TEST_F(LogOnDisk, recovery_limits_the_entries_that_it_returns_in_memory) {
 
 // One thread reads while another appends, overwrites and compacts. Each read must return consecutive entries
 // from a single version of the log.
-TEST_F(LogOnDisk, reads_are_consistent_during_concurrent_writes) {
+TEST_F(LogOnDisk, ReadsAreConsistentDuringConcurrentWrites) {
   auto [log, recovered] = open({.segment_size_bytes = 16 * 1024, .seed = 9});
   std::atomic<bool> is_stopping = false;
   std::atomic<std::uint64_t> newest = 0;
@@ -180,7 +180,7 @@ TEST_F(LogOnDisk, reads_are_consistent_during_concurrent_writes) {
   EXPECT_GE(reads, 10);
 }
 
-TEST(Log, syncs_once_per_append_and_never_for_an_empty_one) {
+TEST(Log, SyncsOncePerAppendAndNeverForAnEmptyOne) {
   sim::FaultyFileSystem disk(1);
   make_data_folder(disk);
   auto [log, recovered] = must_open(disk);
@@ -304,7 +304,7 @@ TEST(Log, F_no_descriptor_for_folder_sync_after_compaction_is_retried) {
   EXPECT_EQ(recovered.log.last, raft::Index(40));
 }
 
-TEST(Log, overwritten_entries_are_gone) {
+TEST(Log, OverwrittenEntriesAreGone) {
   sim::FaultyFileSystem disk(1);
   make_data_folder(disk);
   const std::vector<raft::Entry> expected = {entry(1, 1, "1"), entry(2, 1, "2"), entry(3, 2, "new 3"),
@@ -360,7 +360,7 @@ TEST(Log, J18_metadata_survives_deletion_of_its_segments) {
 
 // Segments have format version 1 until the first compaction, so that an older release can open the log until
 // then.
-TEST(Log, segments_use_format_1_until_first_compaction) {
+TEST(Log, SegmentsUseFormat1UntilFirstCompaction) {
   sim::FaultyFileSystem disk(1);
   make_data_folder(disk);
   const auto versions = [&disk] {
@@ -389,7 +389,7 @@ TEST(Log, segments_use_format_1_until_first_compaction) {
 
 // When a snapshot is installed, the entries after it are kept only if the log has the snapshot's last entry
 // with the same term.
-TEST(Log, installed_snapshot_drops_conflicting_entries) {
+TEST(Log, InstalledSnapshotDropsConflictingEntries) {
   for (const std::uint64_t term_of_point : {1U, 2U}) {
     sim::FaultyFileSystem disk(1);
     make_data_folder(disk);

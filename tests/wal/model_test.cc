@@ -162,9 +162,9 @@ class RandomLogRun {
   int faults_ = 0;
 };
 
-// PARLEY_WAL_LIVES sets the number of runs, which the soak test raises. PARLEY_WAL_SEED sets the first seed.
-TEST(LogModel, random_operations_and_faults_match_model) {
-  const char* const runs_setting = std::getenv("PARLEY_WAL_LIVES");
+// PARLEY_WAL_RUNS sets the number of runs, which the soak test raises. PARLEY_WAL_SEED sets the first seed.
+TEST(LogModel, RandomOperationsAndFaultsMatchModel) {
+  const char* const runs_setting = std::getenv("PARLEY_WAL_RUNS");
   const char* const first_seed = std::getenv("PARLEY_WAL_SEED");
   const std::uint64_t runs = runs_setting != nullptr ? std::strtoull(runs_setting, nullptr, 10) : 200;
   const std::uint64_t first = first_seed != nullptr ? std::strtoull(first_seed, nullptr, 10) : 1;

@@ -3,7 +3,7 @@
 import { defineConfig } from '@playwright/test';
 
 // Generous enough for a busy machine, so that a timeout indicates a real failure.
-const kExpect_ms = Number(process.env['PARLEY_E2E_PATIENCE_MS'] ?? 30_000);
+const kExpect_ms = Number(process.env['PARLEY_E2E_TIMEOUT_MS'] ?? 30_000);
 const kTest_ms = 120_000;
 
 export default defineConfig({
