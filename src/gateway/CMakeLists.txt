@@ -6,9 +6,9 @@ list(FILTER parley_page_sources EXCLUDE REGEX "/web/src/gen/")
 set(parley_page_dist ${PROJECT_SOURCE_DIR}/build/web/dist)
 add_custom_command(
   OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/page.built
-  COMMAND ${PROJECT_SOURCE_DIR}/cmake/build_page.sh
+  COMMAND ${PROJECT_SOURCE_DIR}/cmake/build_web_app.sh
   COMMAND ${CMAKE_COMMAND} -E touch ${CMAKE_CURRENT_BINARY_DIR}/page.built
-  DEPENDS ${parley_page_sources} ${PROJECT_SOURCE_DIR}/cmake/build_page.sh
+  DEPENDS ${parley_page_sources} ${PROJECT_SOURCE_DIR}/cmake/build_web_app.sh
     ${PROJECT_SOURCE_DIR}/web/index.html ${PROJECT_SOURCE_DIR}/web/package.json ${PROJECT_SOURCE_DIR}/web/package-lock.json
     ${PROJECT_SOURCE_DIR}/web/tsconfig.json ${PROJECT_SOURCE_DIR}/web/vite.config.ts
     ${PROJECT_SOURCE_DIR}/proto/parley/v1/api.proto
