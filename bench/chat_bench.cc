@@ -38,7 +38,7 @@ class Bench {
     machine_ = *std::move(opened);
     const base::ClusterId cluster{{1}};
     base::ensure(machine_->apply_bootstrap(next_position(), cluster, std::string(32, 's')).has_value(),
-                 "founded");
+                 "the bootstrap entry can be applied");
     for (std::size_t i = 0; i < accounts; ++i) {
       Principal principal;
       std::memcpy(principal.session.bytes.data(), &i, sizeof(i));

@@ -1,24 +1,24 @@
 # npm builds the web app in web/, and the resulting files are embedded in the program.
-file(GLOB_RECURSE parley_page_sources CONFIGURE_DEPENDS
+file(GLOB_RECURSE parley_web_app_sources CONFIGURE_DEPENDS
   ${PROJECT_SOURCE_DIR}/web/src/*.ts ${PROJECT_SOURCE_DIR}/web/src/*.tsx ${PROJECT_SOURCE_DIR}/web/src/*.css
   ${PROJECT_SOURCE_DIR}/web/public/* ${PROJECT_SOURCE_DIR}/web/tools/*)
-list(FILTER parley_page_sources EXCLUDE REGEX "/web/src/gen/")
+list(FILTER parley_web_app_sources EXCLUDE REGEX "/web/src/gen/")
 set(parley_page_dist ${PROJECT_SOURCE_DIR}/build/web/dist)
 add_custom_command(
   OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/page.built
   COMMAND ${PROJECT_SOURCE_DIR}/cmake/build_web_app.sh
   COMMAND ${CMAKE_COMMAND} -E touch ${CMAKE_CURRENT_BINARY_DIR}/page.built
-  DEPENDS ${parley_page_sources} ${PROJECT_SOURCE_DIR}/cmake/build_web_app.sh
+  DEPENDS ${parley_web_app_sources} ${PROJECT_SOURCE_DIR}/cmake/build_web_app.sh
     ${PROJECT_SOURCE_DIR}/web/index.html ${PROJECT_SOURCE_DIR}/web/package.json ${PROJECT_SOURCE_DIR}/web/package-lock.json
     ${PROJECT_SOURCE_DIR}/web/tsconfig.json ${PROJECT_SOURCE_DIR}/web/vite.config.ts
     ${PROJECT_SOURCE_DIR}/proto/parley/v1/api.proto
-  COMMENT "Building the page (npm)"
+  COMMENT "Building the web app (npm)"
   VERBATIM)
 add_custom_command(
   OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/page/embedded_page.cc
   COMMAND node ${PROJECT_SOURCE_DIR}/cmake/embed_page.mjs ${parley_page_dist} ${CMAKE_CURRENT_BINARY_DIR}/page
   DEPENDS ${CMAKE_CURRENT_BINARY_DIR}/page.built ${PROJECT_SOURCE_DIR}/cmake/embed_page.mjs
-  COMMENT "Compressing the page"
+  COMMENT "Compressing the web app"
   VERBATIM)
 
 parley_library(parley_gateway

@@ -42,7 +42,7 @@ class LostReply {
     if (attempt == 1) {
       return {grpc::StatusCode::UNAVAILABLE, "the reply was lost"};
     }
-    EXPECT_TRUE(wait_until([this] { return has_seen_notice_.load(); })) << "its user was not told";
+    EXPECT_TRUE(wait_until([this] { return has_seen_notice_.load(); })) << "the CLI did not notify the user";
     if (attempt == 2 || final_outcome_ == FinalOutcome::stays_unknown) {
       return refused_status(grpc::StatusCode::RESOURCE_EXHAUSTED, "too much to do");
     }

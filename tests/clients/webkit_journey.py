@@ -22,7 +22,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 from local_cluster import Cluster, free_port, wait_until  # noqa: E402
 
 PASSWORD = "correct horse battery"
-PATIENCE_S = 60
+WAIT_TIMEOUT_S = 60
 NOTES = "Notes from WebKit"
 
 
@@ -30,9 +30,9 @@ class Journey:
     def __init__(self, browser, cluster):
         self.browser = browser
         self.cluster = cluster
-        self.wait = WebDriverWait(browser, PATIENCE_S, 0.1, [StaleElementReferenceException])
-        self.home = wait_until(cluster.leader, "a leader")  # serves the web app, and is killed later
-        self.survivor = self.home % 3 + 1
+        self.wait = WebDriverWait(browser, WAIT_TIMEOUT_S, 0.1, [StaleElementReferenceException])
+        self.first_node = wait_until(cluster.leader, "a leader")  # serves the web app, and is killed later
+        self.survivor = self.first_node % 3 + 1
         self.bob = cluster.call("AccountService/CreateAccount", name="bob", password=PASSWORD)["token"]
 
     def find(self, selector):
@@ -50,7 +50,7 @@ class Journey:
         self.wait.until(lambda browser: len(browser.find_elements(By.CSS_SELECTOR, sent)) == count, f"{count} messages are sent")
 
     def register(self):
-        self.browser.get(f"http://127.0.0.1:{self.cluster.http[self.home]}/")
+        self.browser.get(f"http://127.0.0.1:{self.cluster.http[self.first_node]}/")
         self.wait.until(lambda browser: browser.find_element(By.XPATH, "//button[.='Create an account']"), "the login screen").click()
         self.expect_text("h1", "Create an account")
         self.find("input[name=username]").send_keys("ann")
@@ -93,7 +93,7 @@ class Journey:
     def fail_over(self):
         wait_until(lambda: self.browser.execute_script("return JSON.parse(localStorage['parley.nodes'] ?? '[]').length") == 3,
                    "the web app knows all nodes")
-        killed = self.cluster.running.pop(self.home)
+        killed = self.cluster.running.pop(self.first_node)
         killed.kill()
         killed.wait()
         self.send("Still here")
@@ -126,7 +126,7 @@ def main():
         cluster.start()
         # No GPU, no accessibility bus, and a network monitor that reports "online" on any machine.
         os.environ.update(HOME=folder, WEBKIT_DISABLE_COMPOSITING_MODE="1", NO_AT_BRIDGE="1", GIO_USE_NETWORK_MONITOR="base")
-        RemoteConnection.set_timeout(PATIENCE_S)
+        RemoteConnection.set_timeout(WAIT_TIMEOUT_S)
         with webdriver.WebKitGTK(port=free_port(), service_log_path=build / "webkit.log") as browser:
             try:
                 Journey(browser, cluster).run()

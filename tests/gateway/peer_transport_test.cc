@@ -149,7 +149,7 @@ TEST(PeerTransport, LargeCallRepliesDoNotFillLink) {
   EXPECT_TRUE(answer(1024)) << "a small message is always accepted";
   EXPECT_TRUE(a.send(2, 7));
   ASSERT_TRUE(wait_until([&] { return b.recorder.received_from(1) == 1; }));
-  ASSERT_TRUE(wait_until([&] { return answer(1024UL * 1024); })) << "there is room again";
+  ASSERT_TRUE(wait_until([&] { return answer(1024UL * 1024); })) << "the queue has free space again";
   EXPECT_GT(b.recorder.empty_deliveries, 0) << "progress is reported while a large message arrives";
 }
 

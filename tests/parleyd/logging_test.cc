@@ -32,7 +32,7 @@ TEST(Logging, LinesStartWithTimeAndLevel) {
   const auto logger = make_logger(make_log_writer(pipe.write_fd()));
   logger->info("{} is here", 7);
   EXPECT_THAT(pipe.read_until("here\n"), MatchesRegex(std::string(kTime) + "info    7 is here\n"));
-  logger->debug("not told");
+  logger->debug("not logged");
   logger->warn("there");
   EXPECT_THAT(pipe.read_until("there\n"), MatchesRegex(std::string(kTime) + "warning there\n"));
 }

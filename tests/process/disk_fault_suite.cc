@@ -346,9 +346,9 @@ TEST_F(FullDiskSuite, F01_WritesAreRefusedWhileAllDisksAreFullAndThenResume) {
   }
   const auto client = cluster_.client();
   client->set_token(workload.sender_token());
-  ASSERT_TRUE(wait_until([&] { return send_text(*client, "bob", "there is room") != 0; }));
+  ASSERT_TRUE(wait_until([&] { return send_text(*client, "bob", "there is space") != 0; }));
   auto expected = bodies(workload.acknowledged());
-  expected.emplace_back("there is room");
+  expected.emplace_back("there is space");
   for (const int node : cluster_.ids()) {
     EXPECT_EQ(bodies(inbox_of(cluster_, {node}, workload.recipient_token())), expected) << "node " << node;
     EXPECT_TRUE(cluster_.is_running(node));

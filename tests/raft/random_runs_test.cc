@@ -61,7 +61,8 @@ std::string check_value_semantics(const Core& core, std::uint64_t seed) {
               .to = core.config().self,
               .term = Term(other.term().value() + 1),
               .body = HeartbeatRequest{.commit = {}, .round = 0}});
-  if (one == other || one.hash() == other.hash()) return "one that hears of a new leader is still the same";
+  if (one == other || one.hash() == other.hash())
+    return "a message from a new leader did not change the hash";
   return "";
 }
 

@@ -399,8 +399,9 @@ std::string ScriptedCluster::install(const Command& command) {
   ScriptNode& installing = node(command.words.at(0));
   if (!installing.snapshot) return "nothing was offered\n";
   SnapshotWanted wanted = *std::exchange(installing.snapshot, std::nullopt);
-  if (wanted.point.founding != bootstrap_record_) return "BROKEN: who was founded is not told\n";
-  if (!wanted.point.state_file.empty()) return "BROKEN: a file of another node is told\n";
+  if (wanted.point.founding != bootstrap_record_)
+    return "BROKEN: the snapshot offer lacks the bootstrap record\n";
+  if (!wanted.point.state_file.empty()) return "BROKEN: the snapshot offer names another node's state file\n";
   if (command.has("as_of")) {
     const Core& source = core(std::to_string(wanted.from.id.value()));
     wanted.point.index = Index(command.number("as_of", 0));

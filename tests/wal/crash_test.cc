@@ -403,7 +403,7 @@ TEST(LogCrash, F_no_space_at_any_operation_is_retried) {
       }
       disk.clear_faults();
       disk.crash();
-      expect_recovers(disk, allowed, seed + 11, "no room at operation " + std::to_string(k));
+      expect_recovers(disk, allowed, seed + 11, "no free space at operation " + std::to_string(k));
       ASSERT_FALSE(HasFailure()) << "variant " << variant;
     }
   }

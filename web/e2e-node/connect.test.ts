@@ -418,7 +418,7 @@ describe.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s', (kind) => {
 
   test('cancelling a stream leaves the connection usable', async () => {
     const alice = await signUp(kind);
-    for (let turn = 0; turn < 20; ++turn) {
+    for (let iteration = 0; iteration < 20; ++iteration) {
       const end = new AbortController();
       const ended = await errorOf(
         (async () => {
@@ -459,11 +459,11 @@ describe.each(Object.keys(kinds) as (keyof typeof kinds)[])('%s', (kind) => {
     let position = start.position;
     const heard: bigint[] = [];
     let isOrdered = true;
-    for (let turn = 0; turn < 6; ++turn) {
+    for (let iteration = 0; iteration < 6; ++iteration) {
       await send(5);
       const sending = send(5); // Some of these are committed while no stream is open.
       const end = new AbortController();
-      const messages = clients(kind, turn % 3, bob.token).messages;
+      const messages = clients(kind, iteration % 3, bob.token).messages;
       await errorOf(
         (async () => {
           for await (const response of messages.watch(

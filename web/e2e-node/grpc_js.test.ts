@@ -28,7 +28,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { AccountService, ErrorInfoSchema, MessageService, type ErrorInfo } from '../src/gen/parley/v1/api_pb';
 import { RealCluster } from './cluster';
 
-const kPatience_ms = 120_000;
+const kTimeout_ms = 120_000;
 const kLongest = 16_384; // The largest message body, in bytes.
 let cluster: RealCluster;
 beforeAll(async () => {
@@ -76,7 +76,7 @@ class Person {
         (bytes) => fromBinary(method.output, bytes),
         create(method.input, request),
         this.metadata,
-        { deadline: Date.now() + kPatience_ms },
+        { deadline: Date.now() + kTimeout_ms },
         (error, answer) => {
           if (answer) resolve(answer);
           else reject(error as Error);
@@ -89,7 +89,7 @@ class Person {
   open<I extends DescMessage, O extends DescMessage>(
     method: DescMethodServerStreaming<I, O>,
     request: MessageInitShape<I>,
-    timeout_ms = kPatience_ms,
+    timeout_ms = kTimeout_ms,
   ): ClientReadableStream<MessageShape<O>> {
     return this.client.makeServerStreamRequest(
       pathOf(method),
@@ -176,13 +176,13 @@ test('the node releases streams that were cancelled or have timed out', async ()
   expect(await errorOf(receiveBodies(eventsOf(alice.open(watch, {}, 500)), 1))).toMatchObject({
     code: status.DEADLINE_EXCEEDED,
   });
-  await expect.poll(openStreams, { timeout: kPatience_ms }).toBe(before);
+  await expect.poll(openStreams, { timeout: kTimeout_ms }).toBe(before);
 });
 
 test('pings are answered, and frequent keepalives do not close the connection', async () => {
   const alice = await new Person({
     'grpc.keepalive_time_ms': 10,
-    'grpc.keepalive_timeout_ms': kPatience_ms,
+    'grpc.keepalive_timeout_ms': kTimeout_ms,
   }).signUp();
   const events = eventsOf(alice.open(watch, {}));
   // Heartbeats are 2 s apart.
@@ -256,5 +256,5 @@ test('a node that shuts down answers every pending call', async () => {
   expect([ended.code, infoOf(ended)?.reason]).toEqual([status.UNAVAILABLE, 'SHUTTING_DOWN']);
   cluster.node(0).start();
   await cluster.isReady();
-  await expect.poll(() => codeOf(alice.call(getUnreadCounts, {})), { timeout: kPatience_ms }).toBe(status.OK);
+  await expect.poll(() => codeOf(alice.call(getUnreadCounts, {})), { timeout: kTimeout_ms }).toBe(status.OK);
 });

@@ -38,14 +38,14 @@ test('an admin invites a user, resets the password, disables the account, and se
   const invitation = await copied();
 
   const guest = await open();
-  const door = guest.page.getByRole('main');
+  const loginScreen = guest.page.getByRole('main');
   await test.step('an invitation is pasted into an open tab', async () => {
-    await press(door, 'Forgot your password?');
-    await expect(door).toContainText(/for an invitation link.*for a password reset link/);
+    await press(loginScreen, 'Forgot your password?');
+    await expect(loginScreen).toContainText(/for an invitation link.*for a password reset link/);
     await guest.page.goto(invitation);
-    await expect(door).toContainText(`${boss.name} invited you`);
+    await expect(loginScreen).toContainText(`${boss.name} invited you`);
     await guest.fillLoginForm('li.wei', 'soon to be forgotten');
-    await press(door, 'Create account');
+    await press(loginScreen, 'Create account');
     await guest.expectLive();
     await expect(guest.page).toHaveURL(/#\/$/);
   });
@@ -70,11 +70,11 @@ test('an admin invites a user, resets the password, disables the account, and se
     await press(manage, 'Create reset link');
     await guest.page.goto(await copied());
     await press(guest.page, 'Log out and continue');
-    await expect(door).toContainText('For li.wei.');
+    await expect(loginScreen).toContainText('For li.wei.');
     await guest.page.reload();
-    await door.getByLabel('New password').fill('one to be remembered');
+    await loginScreen.getByLabel('New password').fill('one to be remembered');
     expect(await audit(guest.page)).toEqual([]);
-    await press(door, 'Save and log in');
+    await press(loginScreen, 'Save and log in');
     await guest.expectLive();
     await expect(guest.page).toHaveURL(/#\/$/);
   });
@@ -83,9 +83,9 @@ test('an admin invites a user, resets the password, disables the account, and se
     await press(manage, 'Disable…');
     await press(page, 'Disable');
     await guest.logIn('li.wei', 'one to be remembered');
-    await expect(door.getByRole('alert')).toContainText('disabled');
+    await expect(loginScreen.getByRole('alert')).toContainText('disabled');
     await guest.page.goto(invitation);
-    await expect(door.locator('.notice')).toContainText('link');
+    await expect(loginScreen.locator('.notice')).toContainText('link');
     await expect(guest.page).toHaveURL(/#\/$/);
   });
 

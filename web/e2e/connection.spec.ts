@@ -55,7 +55,7 @@ test('ten leaders are killed in a row without the web app showing a banner', asy
       if (banner) said.push(banner.textContent);
     }).observe(document.body, { subtree: true, childList: true, attributes: true, characterData: true });
   });
-  const texts = Array.from({ length: 10 }, (_, turn) => `after leader ${String(turn + 1)}`);
+  const texts = Array.from({ length: 10 }, (_, iteration) => `after leader ${String(iteration + 1)}`);
   for (const text of texts) {
     await cluster.kill(await cluster.leader());
     await anns.send(text);

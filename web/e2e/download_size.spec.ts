@@ -28,7 +28,7 @@ test('the whole web app is smaller than 125 KB when compressed', async ({ cluste
     expect(size, path).toBeGreaterThan(0);
     total += size;
   }
-  console.log(`  the page: ${String(total)} bytes compressed in ${String(files.size + 2)} files`);
+  console.log(`  the web app: ${String(total)} bytes compressed in ${String(files.size + 2)} files`);
   expect(total).toBeLessThan(kMost_bytes);
 });
 

@@ -79,12 +79,12 @@ test('when the serving node dies, the stream resumes at another node without a g
   const timeline = await tab.open('bob');
   const kinds = kindsOf(tab);
   const sent: string[] = [];
-  for (let turn = 0; turn < 30; ++turn) {
-    const body = `message ${turn}`;
+  for (let iteration = 0; iteration < 30; ++iteration) {
+    const body = `message ${iteration}`;
     sent.push(body);
     cluster.sendFrom('bob', 'alice', body);
-    if (turn % 10 === 3) await until(() => timeline.messages.value.length === sent.length);
-    if (turn % 10 === 5) {
+    if (iteration % 10 === 3) await until(() => timeline.messages.value.length === sent.length);
+    if (iteration % 10 === 5) {
       const serving = cluster.nodes.find((node) => (cluster.streams.get(node.origin) ?? 0) > 0)!;
       cluster.change(() => {
         for (const node of cluster.nodes) node.state = node === serving ? 'down' : 'up';

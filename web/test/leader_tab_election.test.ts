@@ -78,8 +78,8 @@ afterEach(() => {
 });
 
 test('a suspended tab stays asleep until it wakes, and any other tab leads after a timeout', () => {
-  const turns: ElectionEvent[] = ['leader', 'rival', 'left', 'timeout', 'sleep'];
-  for (const turn of turns) expect(kTransitions.asleep[turn]).toBe('asleep');
+  const inputs: ElectionEvent[] = ['leader', 'rival', 'left', 'timeout', 'sleep'];
+  for (const input of inputs) expect(kTransitions.asleep[input]).toBe('asleep');
   for (const standing of ['seeking', 'following', 'leading'] satisfies TabRole[]) {
     expect(kTransitions[standing].sleep).toBe('asleep');
     expect(kTransitions[standing].timeout).toBe('leading');

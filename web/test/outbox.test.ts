@@ -359,22 +359,22 @@ test('a tab without IndexedDB does not block a tab that has it', async () => {
 test('when tabs cannot communicate, a wrong clock causes one new request id, not one per tab', async () => {
   browser.hasChannels = false;
   cluster.clockAhead_ms = -3_600_000; // The browser's clock is an hour ahead.
-  for (const turn of [1, 2, 3, 4, 5]) {
+  for (const iteration of [1, 2, 3, 4, 5]) {
     const ids = idsOfSends();
     const [first, second] = [openTab(), openTab()]; // New tabs have not yet learned the server's time.
-    if (turn === 1) await first.signIn('alice');
+    if (iteration === 1) await first.signIn('alice');
     await first.isLive();
     await second.isLive();
     const timeline = await first.open('bob');
-    timeline.send(`message ${turn}`);
-    await until(() => cluster.messages.length >= turn);
+    timeline.send(`message ${iteration}`);
+    await until(() => cluster.messages.length >= iteration);
     await until(() => [first, second].every((tab) => tab.app.queuedCount.value === 0));
     first.close();
     second.close();
     expect(cluster.messages.map((message) => message.body)).toEqual(
-      Array.from({ length: turn }, (_, at) => `message ${at + 1}`),
+      Array.from({ length: iteration }, (_, at) => `message ${at + 1}`),
     );
-    expect(ids.get(`message ${turn}`)!.size).toBe(2); // The refused id and its replacement.
+    expect(ids.get(`message ${iteration}`)!.size).toBe(2); // The refused id and its replacement.
   }
 });
 

@@ -28,15 +28,15 @@ afterEach(() => {
 // A reference model of three rooms on a node. An event's position is its one-based index in `log`.
 class ReferenceModel {
   readonly log: WatchResponse[] = [];
-  private readonly seats = new Map<bigint, { readUpTo: bigint; muted: boolean }>();
+  private readonly memberships = new Map<bigint, { readUpTo: bigint; muted: boolean }>();
 
   step(below: (bound: number) => number): void {
     const [roomId, position, kind] = [BigInt(1 + below(3)), BigInt(this.log.length + 1), below(20)];
     const emit = (event: NonNullable<MessageInitShape<typeof WatchResponseSchema>['event']>) =>
       this.log.push(create(WatchResponseSchema, { position, event }));
-    const seat = this.seats.get(roomId);
+    const seat = this.memberships.get(roomId);
     if (!seat || kind === 0) {
-      if (!this.seats.delete(roomId)) this.seats.set(roomId, { readUpTo: position, muted: false });
+      if (!this.memberships.delete(roomId)) this.memberships.set(roomId, { readUpTo: position, muted: false });
       emit({
         case: 'roomChanged',
         value: {
@@ -65,7 +65,7 @@ class ReferenceModel {
   }
 
   answer() {
-    const rooms = [...this.seats]
+    const rooms = [...this.memberships]
       .sort(([a], [b]) => Number(a - b))
       .map(([id, seat]) => {
         const unread = this.after(id, seat.readUpTo).filter(({ senderId }) => senderId !== kMe);
@@ -121,11 +121,11 @@ test('room counts match a reference model in any interleaving of responses and e
       });
     };
     while (reference.log.length < 60 || delivered < reference.log.length || inFlight.length > 0) {
-      const turn = below(20);
-      if (turn < 8 && reference.log.length < 60) reference.step(below);
-      else if (turn < 16) {
+      const choice = below(20);
+      if (choice < 8 && reference.log.length < 60) reference.step(below);
+      else if (choice < 16) {
         if (delivered < reference.log.length && list.apply(reference.log[delivered++]!)) load();
-      } else if (turn === 16) load();
+      } else if (choice === 16) load();
       else inFlight.splice(below(inFlight.length || 1), 1)[0]?.();
       await new Promise(setImmediate);
     }

@@ -103,7 +103,7 @@ MemberStatus StatusReporter::member_status(const raft::Member& member, bool is_v
   if (const auto contact = sources_.peers.last_contact(member.id)) {
     view.last_contact_ms = elapsed_ms(*contact, now);
   }
-  // Followers of older releases send nothing to each other, so an open link counts as a sign of life.
+  // Followers of older releases send nothing to each other, so an open link counts as healthy.
   view.healthy = sources_.peers.has_recent_contact(member.id, now) ||
                  (status.role != raft::Role::leader && sources_.peers.links().contains(member.id));
   return view;

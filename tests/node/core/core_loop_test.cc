@@ -315,12 +315,12 @@ TEST_F(CoreLoopTest, RecognizesWipedMemberByItsAddress) {
                                    .cluster_list = {{base::NodeId(3), address}, {base::NodeId(8), "gone:1"}}},
                          .is_admitted = false};
   };
-  HelloReceived founded{.hello = {.self = member(3), .peer_address = "x:1"}, .is_admitted = true};
-  founded.hello.cluster_id.bytes.fill(7);
+  HelloReceived bootstrapped{.hello = {.self = member(3), .peer_address = "x:1"}, .is_admitted = true};
+  bootstrapped.hello.cluster_id.bytes.fill(7);
   std::deque<CoreEvent> events;
   events.emplace_back(AnnouncedAddressesRead{
       {{.node = base::NodeId(3), .incarnation = base::Incarnation(1), .peer_address = "x:1"}}});
-  events.emplace_back(founded);
+  events.emplace_back(bootstrapped);
   events.push_back(message_from_leader(2, 5));
   events.emplace_back(hello_of_wiped("another-cluster:1"));
   run_iteration(std::move(events));

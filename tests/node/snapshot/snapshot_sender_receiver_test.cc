@@ -38,7 +38,7 @@ class RecordingSnapshotPorts final : public SnapshotPorts {
   }
 
   [[nodiscard]] std::optional<std::string> check_free_space(std::uint64_t more_bytes) const override {
-    return more_bytes > free_bytes ? std::optional<std::string>("there is no room") : std::nullopt;
+    return more_bytes > free_bytes ? std::optional<std::string>("there is no free space") : std::nullopt;
   }
 
   [[nodiscard]] bool has_deleted(const std::string& file) const {
@@ -108,8 +108,8 @@ TEST_F(SnapshotSenderTest, DeletesSnapshotWhosePositionIsNoLongerInLog) {
 TEST_F(SnapshotSenderTest, RetriesSnapshotOnlyOnceThereIsEnoughSpace) {
   ports_.free_bytes = kGigabyte / 2;
   send_request({});
-  sender_.on_copied({.id = 17, .position = {}, .size_bytes = kGigabyte, .error = "there is no room"}, {},
-                    now_);
+  sender_.on_copied({.id = 17, .position = {}, .size_bytes = kGigabyte, .error = "there is no free space"},
+                    {}, now_);
   EXPECT_TRUE(ports_.has_deleted("copy-17.db"));
   now_ += seconds(600);
   send_request({});

@@ -70,7 +70,8 @@ class Replay {
 
   void run(const Operation& operation) {
     if (operation.is_write() && operation.position == last_write_) {
-      result_.add(Anomaly::duplicated, name_of(operation) + ": another write was told the same position");
+      result_.add(Anomaly::duplicated,
+                  name_of(operation) + ": another write was acknowledged with the same position");
       return;
     }
     last_write_ = operation.is_write() ? operation.position : last_write_;

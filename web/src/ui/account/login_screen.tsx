@@ -368,7 +368,7 @@ export function LoginScreen() {
         </p>
       </section>
       <main class="login-form">
-        <div class="door-card">
+        <div class="login-card">
           <div class="login-brand">
             <Logo size={30} />
             Parley
