@@ -76,7 +76,7 @@ bool flip_bit(const std::filesystem::path& file, std::mt19937_64& random) {
   }
   std::fstream out(file, std::ios::in | std::ios::out | std::ios::binary);
   out.seekp(static_cast<std::streamoff>(location->offset_bytes));
-  out.put(static_cast<char>(location->content ^ static_cast<char>(1U << (random() % 7))));
+  out.put(static_cast<char>(location->content ^ static_cast<char>(1U << (random() % 8))));
   return out.good();
 }
 
