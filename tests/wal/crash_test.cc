@@ -224,12 +224,7 @@ TEST(LogCrash, J17_zeroed_torn_tail_is_durable_before_next_append) {
 
 // --- Planted bugs: a file system wrapper drops the writes or syncs that a buggy log would omit. ---
 
-enum class Bug : std::uint8_t {
-  none,
-  skips_sync_of_batches,
-  does_not_write_last_batch_again,
-  keeps_torn_tail
-};
+enum class Bug : std::uint8_t { none, skips_sync_of_batches, does_not_write_last_batch_again };
 
 class BuggyFile final : public File {
  public:
