@@ -214,6 +214,12 @@ void Cluster::wait_for_exit(int node, int signal) {
 }
 
 void Cluster::stop_all(int signal) {
+  // Wait for all nodes before signalling any, so that they receive the signal at nearly the same time.
+  for (const int node : ids()) {
+    if (is_running(node)) {
+      wait_until_handles_signals(*processes_[index(node)], signal);
+    }
+  }
   for (const int node : ids()) {
     if (is_running(node)) {
       processes_[index(node)]->send_signal(signal);
