@@ -167,7 +167,9 @@ struct Query {
 constexpr std::int32_t kPageSize = 5;
 const PageRequest kPage{.page_size = kPageSize};
 
-// The Reader queries for accounts, sessions, direct messages, replays and nodes.
+// The Reader queries for accounts, sessions, direct messages, replays and nodes, whose cost the tests below
+// measure. The queries for rooms, files, links and the audit log are not listed. Their query plans are
+// checked by EveryStatementIsCoveredAndUsesAnIndex, which finds every statement in the source code.
 const std::vector<Query> kQueries = {
     {"inbox",
      [](Reader& reader, const QueryArguments& arguments) {
@@ -199,7 +201,7 @@ const std::vector<Query> kQueries = {
      [](Reader& reader, const QueryArguments& arguments) {
        return reader.events_between(arguments.since, reader.applied(), kPageSize).has_value();
      }},
-    {"how far back",
+    {"oldest replayable",
      [](Reader& reader, const QueryArguments&) { return reader.oldest_replayable().has_value(); }},
     {"session",
      [](Reader& reader, const QueryArguments& arguments) {
@@ -219,8 +221,20 @@ const std::vector<Query> kQueries = {
      [](Reader& reader, const QueryArguments& arguments) {
        return reader.accounts(arguments.user.id, "peer*", kPage).has_value();
      }},
+    {"sessions",
+     [](Reader& reader, const QueryArguments& arguments) {
+       return reader.sessions(arguments.user.id).has_value();
+     }},
+    {"standing",
+     [](Reader& reader, const QueryArguments& arguments) {
+       return reader.standing(arguments.user.id).has_value();
+     }},
+    {"profiles",
+     [](Reader& reader, const QueryArguments& arguments) {
+       return reader.profiles({arguments.user.id}).has_value();
+     }},
     {"nodes", [](Reader& reader, const QueryArguments&) { return reader.nodes().has_value(); }},
-    {"remembered",
+    {"stored result",
      [](Reader& reader, const QueryArguments& arguments) {
        return reader
            .stored_result(LogOut{.request = arguments.request, .principal = arguments.user.principal()})
@@ -531,7 +545,8 @@ TEST(SqlCost, QueryCostDependsOnlyOnConversationCountAndPageSize) {
   EXPECT_LE(extra_cost("inbox"), kMorePeers * 5 * kPerSeek);
   EXPECT_LE(extra_cost("conversations"), kMorePeers * 10 * kPerSeek);
   EXPECT_LE(extra_cost("history"), kPerSeek) << "the cost must not depend on other conversations";
-  for (const char* name : {"session", "credentials by name", "credentials by id", "account", "remembered"}) {
+  for (const char* name : {"session", "sessions", "standing", "profiles", "credentials by name",
+                           "credentials by id", "account", "stored result"}) {
     EXPECT_LE(extra_cost(name), kPerSeek) << name << ": the cost must not depend on other accounts";
   }
 }
