@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/ensure.h"
+#include "base/os/temporary_folder.h"
 #include "base/request_id.h"
 #include "chat/commands/command.h"
 #include "chat/commands/request_digest.h"
@@ -28,10 +29,7 @@ constexpr std::int64_t kWallUnixMs = 1'800'000'000'000;
 class Bench {
  public:
   explicit Bench(std::size_t accounts) {
-    std::string folder = (std::filesystem::temp_directory_path() / "parley-bench-XXXXXX").string();
-    base::ensure(mkdtemp(folder.data()) != nullptr, "a temporary folder can be created");
-    folder_ = folder;
-    options_.path = folder_ + "/state.db";
+    options_.path = folder_.path() + "/state.db";
     options_.disk = std::make_shared<ChecksumVfs>(options_.vfs);  // A real node uses this too.
     auto opened = StateMachine::open(options_);
     base::ensure(opened.has_value(), "the state opens");
@@ -57,11 +55,6 @@ class Bench {
   }
   Bench(const Bench&) = delete;
   Bench& operator=(const Bench&) = delete;
-  ~Bench() {
-    machine_.reset();
-    std::error_code ignored;
-    std::filesystem::remove_all(folder_, ignored);
-  }
 
   static std::string name_of(std::size_t user) { return "user" + std::to_string(user); }
   // Returns an encoded send from a random account to one of the next two accounts. make_conversations()
@@ -122,7 +115,7 @@ class Bench {
     return encode(command);
   }
 
-  std::string folder_;
+  base::TemporaryFolder folder_ = base::TemporaryFolder::create("parley-bench").value();
   StateOptions options_;
   std::unique_ptr<StateMachine> machine_;
   std::vector<Principal> users_;

@@ -13,19 +13,6 @@
 
 namespace parley::chat::testing {
 
-TempFolder::TempFolder() {
-  std::string name = (std::filesystem::temp_directory_path() / "parley-chat-XXXXXX").string();
-  if (mkdtemp(name.data()) == nullptr) {
-    std::abort();
-  }
-  path_ = name;
-}
-
-TempFolder::~TempFolder() {
-  std::error_code ignored;
-  std::filesystem::remove_all(path_, ignored);
-}
-
 std::string dump(const std::string& path, const std::vector<std::string>& excluded_tables) {
   const SQLite::Database db(path, SQLite::OPEN_READONLY);
   std::vector<std::string> tables;

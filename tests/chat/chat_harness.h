@@ -18,21 +18,9 @@
 #include "chat/model/format_limits.h"
 #include "chat/query/reader.h"
 #include "chat/state_machine.h"
+#include "tests/support/test_folder.h"
 
 namespace parley::chat::testing {
-
-// Creates a temporary folder, and deletes it with its contents on destruction.
-class TempFolder {
- public:
-  TempFolder();
-  TempFolder(const TempFolder&) = delete;
-  TempFolder& operator=(const TempFolder&) = delete;
-  ~TempFolder();
-  [[nodiscard]] const std::string& path() const { return path_; }
-
- private:
-  std::string path_;
-};
 
 // One entry of the in-memory log.
 struct Entry {
@@ -122,7 +110,7 @@ class ChatHarness {
  private:
   void open();
 
-  TempFolder folder_;
+  test::TestFolder folder_;
   StateOptions options_;
   FormatLimits limits_;
   std::vector<Entry> log_;

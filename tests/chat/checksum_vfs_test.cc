@@ -67,7 +67,7 @@ class ChecksumVfsTest : public ::testing::Test {
     return reader.execAndGet("PRAGMA integrity_check").getString() == "ok";
   }
 
-  testing::TempFolder folder_;
+  test::TestFolder folder_;
   StateOptions options_{.path = folder_.path() + "/state.db", .checkpoint_wal_size_bytes = 4096};
   std::unique_ptr<StateMachine> machine_;
 };

@@ -163,17 +163,6 @@ CliResult run_program(const std::vector<std::string>& arguments, const CliRunner
 
 }  // namespace
 
-TempFolder::TempFolder() {
-  std::string name = "/tmp/parley-test-XXXXXX";
-  base::ensure(::mkdtemp(name.data()) != nullptr, "a temporary folder can be created");
-  path_ = name;
-}
-
-TempFolder::~TempFolder() {
-  std::error_code ignored;
-  std::filesystem::remove_all(path_, ignored);
-}
-
 std::vector<std::string> lines_of(std::string_view text) {
   std::vector<std::string> lines;
   while (!text.empty()) {

@@ -9,19 +9,19 @@
 #include <string_view>
 #include <vector>
 
+#include "tests/support/test_folder.h"
+
 namespace parley::testing {
 
-// A new folder under /tmp. The destructor deletes it with its contents.
+// A TestFolder for tests that run programs. It is always in /tmp, because it may hold Unix sockets, whose
+// paths must be short.
 class TempFolder {
  public:
-  TempFolder();
-  ~TempFolder();
-  TempFolder(const TempFolder&) = delete;
-  TempFolder& operator=(const TempFolder&) = delete;
   [[nodiscard]] const std::filesystem::path& path() const { return path_; }
 
  private:
-  std::filesystem::path path_;
+  test::TestFolder folder_{"/tmp"};
+  std::filesystem::path path_{folder_.path()};
 };
 
 // Splits `text` into lines without their newlines. The last line need not end in a newline.

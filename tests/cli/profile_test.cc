@@ -11,6 +11,8 @@
 #include <utility>
 #include <vector>
 
+#include "tests/support/test_folder.h"
+
 namespace parley::cli {
 namespace {
 
@@ -20,11 +22,6 @@ using ::testing::SizeIs;
 
 class ProfileTest : public ::testing::Test {
  protected:
-  ProfileTest() {
-    std::string name = "/tmp/parley-profile-XXXXXX";
-    root_ = ::mkdtemp(name.data());
-  }
-  void TearDown() override { std::filesystem::remove_all(root_); }
   [[nodiscard]] static unsigned mode(const std::filesystem::path& path) {
     struct stat status{};
     ::stat(path.c_str(), &status);
@@ -44,7 +41,8 @@ class ProfileTest : public ::testing::Test {
     auto reserved = store.reserve_file(largest);
     return reserved ? reserved->commit(profile) : std::unexpected(reserved.error());
   }
-  std::filesystem::path root_;
+  test::TestFolder folder_;
+  std::filesystem::path root_{folder_.path()};
 };
 
 TEST_F(ProfileTest, SavesProfileWithOwnerOnlyPermissions) {

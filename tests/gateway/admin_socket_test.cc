@@ -43,7 +43,7 @@ class AdminSocket : public ::testing::Test {
 const client::AdminCallOptions kLongTimeoutCall{.timeout = std::chrono::seconds(60), .stop = {}};
 
 TEST_F(AdminSocket, NeedsNoTokenAndGrantsNothingToNetworkClients) {
-  const TemporaryFolder folder;
+  const TestFolder folder;
   auto socket = gateway::AdminSocket::listen(folder.path(), *server_);
   ASSERT_TRUE(socket) << socket.error();
   const std::filesystem::path file = folder.path() + "/admin.sock";
@@ -79,7 +79,7 @@ TEST_F(AdminSocket, NeedsNoTokenAndGrantsNothingToNetworkClients) {
 }
 
 TEST_F(AdminSocket, ReplacesStaleSocketButNoOtherFile) {
-  const TemporaryFolder folder;
+  const TestFolder folder;
   const std::filesystem::path file = folder.path() + "/admin.sock";
   const auto stale = base::listen_on_unix_socket(folder.path(), "admin.sock");
   ASSERT_TRUE(stale);
@@ -99,7 +99,7 @@ TEST_F(AdminSocket, ReplacesStaleSocketButNoOtherFile) {
 }
 
 TEST_F(AdminSocket, WorksInFolderWithLongPath) {
-  const TemporaryFolder folder;
+  const TestFolder folder;
   const std::string deep = folder.path() + "/" + std::string(120, 'd') + "/" + std::string(120, 'e');
   std::filesystem::create_directories(deep);
   const auto socket = gateway::AdminSocket::listen(deep, *server_);

@@ -33,7 +33,7 @@ class SwitchableNode : public LocalNode {
 // In a rolling restart, the next node stops as soon as this one reports ready. So a node that came back
 // without its log must not be ready until it is a voter again.
 TEST(Readiness, RequiresBeingVoterExceptInTwoNodeCluster) {
-  const TemporaryFolder folder;
+  const TestFolder folder;
   const LocalNode node(folder.path());
   node::NodeStatus status = node.status();
   EXPECT_TRUE(node::why_not_ready(status).empty());
@@ -51,7 +51,7 @@ TEST(Readiness, RequiresBeingVoterExceptInTwoNodeCluster) {
 }
 
 TEST(Readiness, WaitsForACommittedPromotionAndForFiles) {
-  const TemporaryFolder folder;
+  const TestFolder folder;
   const LocalNode node(folder.path());
   node::NodeStatus status = node.status();
   status.is_promotion_pending = true;
@@ -69,7 +69,7 @@ TEST(Readiness, WaitsForACommittedPromotionAndForFiles) {
 
 TEST(Health, FollowsTheReadinessOfTheNode) {
   const Api api;
-  const TemporaryFolder folder;
+  const TestFolder folder;
   SwitchableNode node(folder.path());
   gateway::Metrics metrics("test");
   auto server =

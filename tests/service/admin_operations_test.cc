@@ -201,7 +201,7 @@ TEST_F(AdminOperations, EveryRefusalHasAReasonAndACompleteMessage) {
 }
 
 TEST_F(AdminOperations, FollowerForwardsThemToTheLeader) {
-  TemporaryFolder folder;
+  TestFolder folder;
   ForwardingFollower node(folder.path(), api_.node);
   service::Service service(node, fast_service_options());
   auto request = add_request(4, "192.0.2.4:7701");

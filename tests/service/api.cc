@@ -12,17 +12,6 @@ namespace parley::test {
 
 using namespace std::chrono_literals;
 
-TemporaryFolder::TemporaryFolder() {
-  std::string pattern = std::filesystem::temp_directory_path() / "parley-test-XXXXXX";
-  EXPECT_NE(mkdtemp(pattern.data()), nullptr);
-  path_ = pattern;
-}
-
-TemporaryFolder::~TemporaryFolder() {
-  std::error_code ignored;
-  std::filesystem::remove_all(path_, ignored);
-}
-
 service::ServiceOptions fast_service_options() {
   return {.version = "test",
           .password_cost = {.passes = crypto_pwhash_OPSLIMIT_MIN,

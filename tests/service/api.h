@@ -19,21 +19,9 @@
 #include "parley/v1/api.pb.h"
 #include "service/service.h"
 #include "tests/service/local_node.h"
+#include "tests/support/test_folder.h"
 
 namespace parley::test {
-
-// Creates a temporary folder, and deletes it with its contents on destruction.
-class TemporaryFolder {
- public:
-  TemporaryFolder();
-  ~TemporaryFolder();
-  TemporaryFolder(const TemporaryFolder&) = delete;
-  TemporaryFolder& operator=(const TemporaryFolder&) = delete;
-  [[nodiscard]] const std::string& path() const { return path_; }
-
- private:
-  std::string path_;
-};
 
 // Returns options with libsodium's lowest password-hashing cost, because the tests hash many passwords.
 [[nodiscard]] service::ServiceOptions fast_service_options();
@@ -88,7 +76,7 @@ class Api {
   }
   [[nodiscard]] static std::string service_of_method(const std::string& method);
 
-  TemporaryFolder folder;
+  TestFolder folder;
   LocalNode node;
   std::unique_ptr<service::Service> service;
 };

@@ -211,7 +211,7 @@ class DeadlineNode : public LocalNode {
 };
 
 TEST(Limits, PassesTheBoundedDeadlineToTheNode) {
-  const TemporaryFolder folder;
+  const TestFolder folder;
   DeadlineNode node(folder.path());
   service::Service service(node, fast_service_options());
   int number = 0;

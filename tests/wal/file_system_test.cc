@@ -8,25 +8,20 @@
 #include <filesystem>
 #include <random>
 
+#include "tests/support/test_folder.h"
+
 namespace parley::wal {
 namespace {
 
 class PosixFileTest : public ::testing::Test {
  protected:
-  PosixFileTest() {
-    std::string folder = (std::filesystem::temp_directory_path() / "parley-file-XXXXXX").string();
-    EXPECT_NE(::mkdtemp(folder.data()), nullptr);
-    folder_ = folder;
-  }
-  void TearDown() override { std::filesystem::remove_all(folder_); }
-
   [[nodiscard]] std::unique_ptr<File> make_file(std::size_t size_bytes) {
-    auto file = files_->create(folder_ + "/file");
+    auto file = files_->create(folder_.path() + "/file");
     EXPECT_TRUE(file && (*file)->write_at(0, std::string(size_bytes, '\0')) && (*file)->sync_data());
     return std::move(*file);
   }
 
-  std::string folder_;
+  test::TestFolder folder_;
   std::unique_ptr<FileSystem> files_ = make_posix_file_system();
 };
 
@@ -56,7 +51,7 @@ TEST_F(PosixFileTest, ConsecutiveSyncedWritesOfAnySizeAreStoredCorrectly) {
   EXPECT_EQ(file->size_bytes().value(), kSizeBytes);
   expected.resize(kSizeBytes, '\0');
   EXPECT_TRUE(file->read_at(0, kSizeBytes).value() == expected);
-  EXPECT_TRUE(files_->open(folder_ + "/file").value()->read_at(0, kSizeBytes).value() == expected);
+  EXPECT_TRUE(files_->open(folder_.path() + "/file").value()->read_at(0, kSizeBytes).value() == expected);
 }
 
 TEST_F(PosixFileTest, RepeatedSyncedWriteOverwritesFirst) {

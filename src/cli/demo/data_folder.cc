@@ -3,8 +3,6 @@
 #include <fmt/format.h>
 #include <stdlib.h>
 
-#include <cerrno>
-#include <cstring>
 #include <system_error>
 
 #include "cli/demo/local_cluster.h"
@@ -26,15 +24,14 @@ int count_node_folders(const fs::path& folder) {
 }  // namespace
 
 std::expected<DataFolder, std::string> DataFolder::open(const fs::path& named) {
-  std::error_code error;
   if (named.empty()) {
-    std::string name = (fs::temp_directory_path(error) / "parley-demo-XXXXXX").string();
-    if (error || ::mkdtemp(name.data()) == nullptr) {
-      return std::unexpected(
-          fmt::format("cannot create the temporary folder {}: {}", name, std::strerror(errno)));
+    auto temporary = base::TemporaryFolder::create("parley-demo");
+    if (!temporary) {
+      return std::unexpected(temporary.error());
     }
-    return DataFolder(name, 0, true);
+    return DataFolder(*std::move(temporary));
   }
+  std::error_code error;
   fs::create_directories(named, error);
   const fs::path path = error ? named : fs::canonical(named, error);
   if (error) {
@@ -46,14 +43,7 @@ std::expected<DataFolder, std::string> DataFolder::open(const fs::path& named) {
         fmt::format("{} contains {} node{}, but the demo needs {} to {}; use another --data folder",
                     path.string(), count, count == 1 ? "" : "s", kInitialNodes, kMaxNodes));
   }
-  return DataFolder(path, count, false);
-}
-
-DataFolder::~DataFolder() {
-  if (is_temporary_) {
-    std::error_code ignored;
-    fs::remove_all(path_, ignored);
-  }
+  return DataFolder(path, count);
 }
 
 }  // namespace parley::demo

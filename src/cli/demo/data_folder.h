@@ -4,8 +4,11 @@
 
 #include <expected>
 #include <filesystem>
+#include <optional>
 #include <string>
 #include <utility>
+
+#include "base/os/temporary_folder.h"
 
 namespace parley::demo {
 
@@ -13,28 +16,26 @@ class DataFolder {
  public:
   // Creates a temporary folder if `named` is empty. An error is a message for the user.
   [[nodiscard]] static std::expected<DataFolder, std::string> open(const std::filesystem::path& named);
-  DataFolder(DataFolder&& from) noexcept
-      : path_(std::exchange(from.path_, {})),
-        node_count_(from.node_count_),
-        is_temporary_(std::exchange(from.is_temporary_, false)) {}
-  DataFolder& operator=(DataFolder&&) = delete;
-  DataFolder(const DataFolder&) = delete;
-  DataFolder& operator=(const DataFolder&) = delete;
-  ~DataFolder();
 
   [[nodiscard]] const std::filesystem::path& path() const { return path_; }
   // Returns how many nodes have data here from an earlier run. Zero for a new folder.
   [[nodiscard]] int node_count() const { return node_count_; }
   // Keeps a temporary folder from being deleted, so that the user can inspect it.
-  void keep() { is_temporary_ = false; }
-  [[nodiscard]] bool is_kept() const { return !is_temporary_; }
+  void keep() {
+    if (temporary_) {
+      temporary_->keep();
+    }
+  }
+  [[nodiscard]] bool is_kept() const { return !temporary_ || temporary_->is_kept(); }
 
  private:
-  DataFolder(std::filesystem::path path, int node_count, bool is_temporary)
-      : path_(std::move(path)), node_count_(node_count), is_temporary_(is_temporary) {}
+  DataFolder(std::filesystem::path path, int node_count) : path_(std::move(path)), node_count_(node_count) {}
+  explicit DataFolder(base::TemporaryFolder temporary)
+      : path_(temporary.path()), temporary_(std::move(temporary)) {}
+
   std::filesystem::path path_;
-  int node_count_;
-  bool is_temporary_;
+  int node_count_ = 0;
+  std::optional<base::TemporaryFolder> temporary_;  // Empty for a folder given with --data.
 };
 
 }  // namespace parley::demo

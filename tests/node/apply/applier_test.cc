@@ -200,7 +200,7 @@ class ApplierTest : public ::testing::Test {
   static constexpr std::size_t kEntries = 110;
 
   std::uint8_t requests_ = 0;
-  TemporaryFolder folder_;
+  test::TestFolder folder_;
   FailingVfs disk_{"applier-test"};
   const std::string path_ = folder_.path() + "/state.db";
   const chat::StateOptions options_{.path = path_, .vfs = disk_.name()};

@@ -61,7 +61,7 @@ class ReaderPoolTest : public ::testing::Test {
     EXPECT_EQ(answer->position, base::Position(position));
   }
 
-  TemporaryFolder folder_;
+  test::TestFolder folder_;
   const chat::StateOptions options_{.path = folder_.path() + "/state.db", .vfs = {}};
   const LiveStateFile file_{options_};
   Freshness freshness_{[] { return BootTime(); }};

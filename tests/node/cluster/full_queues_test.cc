@@ -197,7 +197,7 @@ TEST_F(FullQueues, RefusesForwardedCallsBeyondByteLimitImmediately) {
 
 // The first read blocks the only reader thread, and the queue behind it holds kPermits reads.
 TEST(FullReadQueue, RefusesExcessReadsAndServesQueuedReads) {
-  const TemporaryFolder folder;
+  const test::TestFolder folder;
   const LiveStateFile file({.path = folder.path() + "/state.db", .vfs = {}});
   const auto state = chat::StateMachine::open(file.options());
   ASSERT_TRUE(state.has_value()) << state.error().what;
@@ -263,7 +263,7 @@ std::expected<wal::Log::Opened, wal::OpenError> open_log(wal::FileSystem& disk, 
 // core loop can submit it again.
 TEST(FullDiskQueue, IsBoundedAndStoresAllAcceptedBatchesInOrder) {
   constexpr std::uint64_t kManyBatches = 20'000;
-  const TemporaryFolder folder;
+  const test::TestFolder folder;
   StallingDisk disk;
   std::uint64_t number = 1;
   {
@@ -297,7 +297,7 @@ TEST(FullDiskQueue, IsBoundedAndStoresAllAcceptedBatchesInOrder) {
 // The fetcher blocks in its callback, as it would if the core loop did not accept the fetched entries.
 TEST(FullFetchQueue, IsBoundedAndServesAllAcceptedRequests) {
   constexpr std::size_t kManyFetches = 10'000;
-  const TemporaryFolder folder;
+  const test::TestFolder folder;
   const auto disk = wal::make_posix_file_system();
   auto opened = open_log(*disk, folder.path() + "/log", 1);
   ASSERT_TRUE(opened.has_value()) << opened.error().describe();

@@ -181,7 +181,7 @@ class ReplicaTest : public ::testing::Test {
         .forward_id = id, .deadline_ms = 60'000, .command = base::Payload(chat::encode(chat::Tick{}))};
   }
 
-  TemporaryFolder folder_;
+  test::TestFolder folder_;
   std::unique_ptr<wal::FileSystem> files_ = wal::make_posix_file_system();
   Gate core_gate_;
   const raft::Member leader_ = member(1);

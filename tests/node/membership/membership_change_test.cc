@@ -93,7 +93,7 @@ TEST_F(Membership, AWipedVoterComesBackAndCounts) {
 TEST_F(Membership, NodeRestoredFromOldCopyWipesItselfAndRejoins) {
   const std::uint32_t leader = cluster_.wait_for_leader();
   const std::uint32_t restored = cluster_.other_than(leader);
-  const TemporaryFolder copy;
+  const test::TestFolder copy;
   const auto copy_all = std::filesystem::copy_options::recursive;
   send(20);
   cluster_.stop(restored);

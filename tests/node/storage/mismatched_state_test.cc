@@ -125,7 +125,7 @@ class WrongState : public ::testing::Test {
       1, [](ReplicaOptions& options) { options.limits.apply.first_reopen_delay = kReopenDelay; }};
   TestUser anna_;
   base::ClusterId cluster_id_;
-  TemporaryFolder other_folder_;
+  test::TestFolder other_folder_;
 };
 
 TEST_F(WrongState, AtStartupForeignStateIsSetAsideAndRebuilt) {

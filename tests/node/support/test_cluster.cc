@@ -23,17 +23,6 @@ std::int64_t unix_ms() {
       .count();
 }
 
-TemporaryFolder::TemporaryFolder() {
-  std::string pattern = (std::filesystem::temp_directory_path() / "parley-node-XXXXXX").string();
-  base::ensure(mkdtemp(pattern.data()) != nullptr, "a temporary folder can be created");
-  path_ = pattern;
-}
-
-TemporaryFolder::~TemporaryFolder() {
-  std::error_code ignored;
-  std::filesystem::remove_all(path_, ignored);
-}
-
 chat::SessionHash make_session_hash(std::uint64_t number) {
   chat::SessionHash hash;
   std::memcpy(hash.bytes.data(), &number, sizeof number);

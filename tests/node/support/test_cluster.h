@@ -17,24 +17,12 @@
 #include "node/replica.h"
 #include "tests/node/support/in_memory_transport.h"
 #include "tests/node/support/stalling_disk.h"
+#include "tests/support/test_folder.h"
 
 namespace parley::node::testing {
 
 // Returns the machine's wall time, in milliseconds since the Unix epoch.
 [[nodiscard]] std::int64_t unix_ms();
-
-// Creates a folder in the system's temporary directory. The destructor removes it with all its contents.
-class TemporaryFolder {
- public:
-  TemporaryFolder();
-  ~TemporaryFolder();
-  TemporaryFolder(const TemporaryFolder&) = delete;
-  TemporaryFolder& operator=(const TemporaryFolder&) = delete;
-  [[nodiscard]] const std::string& path() const { return path_; }
-
- private:
-  std::string path_;
-};
 
 using WriteResult = base::Result<chat::CommandResult>;
 
@@ -120,7 +108,7 @@ class TestCluster {
   const std::uint32_t size_;
   const CustomizeOptions customize_;
   std::uint32_t address_generation_ = 0;
-  TemporaryFolder folder_;
+  test::TestFolder folder_;
   std::unique_ptr<wal::FileSystem> files_;
   InMemoryNetwork network_;
   std::map<std::uint32_t, std::vector<ListedNode>> cluster_lists_;
