@@ -1,10 +1,10 @@
 # Benchmarks. Each program prints its measurements. docs/performance.md lists the commands to run them.
 parley_program(parley_load
   SOURCES load/main.cc load/local_cluster.cc load/account_deletion.cc
-  DEPENDS parley_load_engine parley_cli CLI11::CLI11 fmt::fmt)
+  DEPENDS parley_load_engine parley_cli parley_args fmt::fmt)
 parley_program(watch_load
   SOURCES watch_load/main.cc load/local_cluster.cc
-  DEPENDS parley_load_engine parley_cli CLI11::CLI11 fmt::fmt)
+  DEPENDS parley_load_engine parley_cli parley_args fmt::fmt)
 target_include_directories(parley_load PRIVATE ${PROJECT_SOURCE_DIR})  # For "bench/load/…"; "load/…" is src/load.
 target_include_directories(watch_load PRIVATE ${PROJECT_SOURCE_DIR})
 # Smaller versions of `./dev soak watchers`. They fail if any stream misses an event or receives a wrong one.

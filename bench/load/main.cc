@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 #include <sys/resource.h>
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <chrono>
 #include <cstdlib>
@@ -13,6 +12,8 @@
 #include <string>
 #include <vector>
 
+#include "args/program.h"
+#include "args/value_parsers.h"
 #include "bench/load/account_deletion.h"
 #include "bench/load/local_cluster.h"
 #include "cli/terminal/terminal_escaping.h"
@@ -26,12 +27,13 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 constexpr std::chrono::seconds kTimeout{30};
+constexpr std::size_t kDefaultClients = 64;
 
 struct Flags {
   std::vector<std::string> servers;
   std::string program;
   std::size_t nodes = 3;
-  std::vector<std::size_t> clients{64};
+  std::vector<std::size_t> clients;
   int seconds = 10;
   int warmup_seconds = 3;
   int repeats = 1;
@@ -245,31 +247,72 @@ int run(const Flags& flags) {
   return EXIT_SUCCESS;
 }
 
+args::Command describe_program(Flags& flags) {
+  return {
+      .name = "parley_load",
+      .help = "Measures a Parley cluster under load. Without --servers, starts a temporary local cluster.",
+      .options = {
+          {.name = "--servers",
+           .value_name = "HOST:PORT,...",
+           .help = "Addresses of a running cluster",
+           .parse = args::list_of(args::words_into(flags.servers)),
+           .is_repeatable = true,
+           .arity = args::Arity::many},
+          {.name = "--parleyd",
+           .value_name = "PATH",
+           .help = "Path of parleyd (default: next to this program)",
+           .parse = args::path_into(flags.program)},
+          {.name = "--nodes",
+           .value_name = "N",
+           .help = "Number of nodes to start, from 1 to 7",
+           .parse = args::integer_into(flags.nodes, 1, 7)},
+          {.name = "--clients",
+           .value_name = "N...",
+           .help = "Number of clients, each with one send in flight; a list gives one run per value",
+           .parse = args::integers_into(flags.clients, 1),
+           .is_repeatable = true,
+           .arity = args::Arity::many},
+          {.name = "--seconds",
+           .value_name = "N",
+           .help = "Length of each measured run",
+           .parse = args::integer_into(flags.seconds, 0)},
+          {.name = "--warmup-seconds",
+           .value_name = "N",
+           .help = "Warm-up time, which is not measured",
+           .parse = args::integer_into(flags.warmup_seconds, 0)},
+          {.name = "--repeats",
+           .value_name = "N",
+           .help = "Number of consecutive runs with the same clients",
+           .parse = args::integer_into(flags.repeats, 0)},
+          {.name = "--body-bytes",
+           .value_name = "N",
+           .help = "Size of each message, from 1 to 16384",
+           .parse = args::integer_into(flags.body_size_bytes, 1, 16'384)},
+          {.name = "--kills",
+           .value_name = "N",
+           .help = "Kill the leader this many times under load, and print the gaps",
+           .parse = args::integer_into(flags.kills, 0),
+           .excludes = "--servers"},
+          {.name = "--freeze",
+           .help = "With --kills: freeze the leader (SIGSTOP) until another node has taken over",
+           .parse = args::flag_into(flags.freeze_leader)},
+          {.name = "--delete",
+           .value_name = "N",
+           .help = "Send this many messages to one account, delete it, and measure the effect on other sends",
+           .parse = args::integer_into(flags.deleted_messages, 0)}}};
+}
+
 }  // namespace
 }  // namespace parley::bench
 
 int main(int argc, char** argv) {
   parley::bench::Flags flags;
   flags.program = (std::filesystem::path(argv[0]).parent_path() / "parleyd").string();
-  CLI::App app("Measures a Parley cluster under load. Without --servers, starts a temporary local cluster.");
-  auto* const servers =
-      app.add_option("--servers", flags.servers, "Addresses of a running cluster, as HOST:PORT,…")
-          ->delimiter(',');
-  app.add_option("--parleyd", flags.program, "Path of parleyd (default: next to this program)");
-  app.add_option("--nodes", flags.nodes, "Number of nodes to start")->check(CLI::Range(1, 7));
-  app.add_option("--clients", flags.clients,
-                 "Number of clients, each with one send in flight; a list gives one run per value")
-      ->delimiter(',');
-  app.add_option("--seconds", flags.seconds, "Length of each measured run");
-  app.add_option("--warmup-seconds", flags.warmup_seconds, "Warm-up time, which is not measured");
-  app.add_option("--repeats", flags.repeats, "Number of consecutive runs with the same clients");
-  app.add_option("--body-bytes", flags.body_size_bytes, "Size of each message")->check(CLI::Range(1, 16384));
-  app.add_option("--kills", flags.kills, "Kill the leader this many times under load, and print the gaps")
-      ->excludes(servers);
-  app.add_flag("--freeze", flags.freeze_leader,
-               "With --kills: freeze the leader (SIGSTOP) until another node has taken over");
-  app.add_option("--delete", flags.deleted_messages,
-                 "Send this many messages to one account, delete it, and measure the effect on other sends");
-  CLI11_PARSE(app, argc, argv);
-  return parley::bench::run(flags);
+  return parley::args::run_program(parley::bench::describe_program(flags), argc, argv,
+                                   [&flags](const parley::args::ParsedCommandLine&) {
+                                     if (flags.clients.empty()) {
+                                       flags.clients = {parley::bench::kDefaultClients};
+                                     }
+                                     return parley::bench::run(flags);
+                                   });
 }

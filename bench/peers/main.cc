@@ -5,7 +5,6 @@
 #include <sys/types.h>
 #include <unistd.h>
 
-#include <CLI/CLI.hpp>
 #include <chrono>
 #include <cstddef>
 #include <cstdio>
@@ -20,6 +19,8 @@
 #include <utility>
 #include <vector>
 
+#include "args/program.h"
+#include "args/value_parsers.h"
 #include "peers/closed_loop.h"
 #include "peers/etcd_target.h"
 #include "peers/parley_target.h"
@@ -176,32 +177,59 @@ std::optional<std::string> run(const Flags& flags) {
   return std::nullopt;
 }
 
+args::Command describe_program(Flags& flags) {
+  return {.name = "peer_load",
+          .help = "Generates load on a running cluster of Parley or a comparable product; see peers.py.",
+          .footer =
+              "Each input line describes one load as CLIENTS SERVERS WRITES: the number of clients,\nthe "
+              "number of servers that they use, and the number of writes per call.",
+          .options = {{.name = "--product",
+                       .value_name = "NAME",
+                       .help = "The product that the servers run: parley, etcd or rabbitmq (required)",
+                       .parse = args::choice_into(flags.product, {"parley", "etcd", "rabbitmq"}),
+                       .is_required = true},
+                      {.name = "--servers",
+                       .value_name = "HOST:PORT,...",
+                       .help = "Addresses of the nodes (required)",
+                       .parse = args::list_of(args::words_into(flags.servers)),
+                       .is_repeatable = true,
+                       .arity = args::Arity::many,
+                       .is_required = true},
+                      {.name = "--processes",
+                       .value_name = "PID,...",
+                       .help = "Process ids of the nodes, to measure their CPU time",
+                       .parse = args::integers_into(flags.processes, 1),
+                       .is_repeatable = true,
+                       .arity = args::Arity::many},
+                      {.name = "--accounts",
+                       .value_name = "N",
+                       .help = "Number of Parley accounts that the clients share, up to 10000",
+                       .parse = args::integer_into(flags.accounts, 1, 10'000)},
+                      {.name = "--body-bytes",
+                       .value_name = "N",
+                       .help = "Payload size of each operation, from 1 to 16384",
+                       .parse = args::integer_into(flags.body_size_bytes, 1, 16'384)},
+                      {.name = "--seconds",
+                       .value_name = "N",
+                       .help = "Time to measure each load",
+                       .parse = args::integer_into(flags.seconds, 1, 86'400)},
+                      {.name = "--warmup-seconds",
+                       .value_name = "N",
+                       .help = "Warm-up time per load",
+                       .parse = args::integer_into(flags.warmup_seconds, 0, 86'400)}}};
+}
+
 }  // namespace
 }  // namespace parley::bench
 
 int main(int argc, char** argv) {
   parley::bench::Flags flags;
-  CLI::App app(
-      "Generates load on a running cluster of Parley or a comparable product; see peers.py.\nEach input line "
-      "describes one load as CLIENTS SERVERS WRITES: the number of clients,\nthe number of servers that they "
-      "use, and the number of writes per call.");
-  app.add_option("--product", flags.product, "The product that the servers run")
-      ->required()
-      ->check(CLI::IsMember({"parley", "etcd", "rabbitmq"}));
-  app.add_option("--servers", flags.servers, "Node addresses, as HOST:PORT,…")->delimiter(',')->required();
-  app.add_option("--processes", flags.processes, "Process ids of the nodes, to measure their CPU time")
-      ->delimiter(',');
-  app.add_option("--accounts", flags.accounts, "Number of Parley accounts that the clients share")
-      ->check(CLI::Range(1, 10'000));
-  app.add_option("--body-bytes", flags.body_size_bytes, "Payload size of each operation")
-      ->check(CLI::Range(1, 16'384));
-  app.add_option("--seconds", flags.seconds, "Time to measure each load")->check(CLI::Range(1, 86'400));
-  app.add_option("--warmup-seconds", flags.warmup_seconds, "Warm-up time per load")
-      ->check(CLI::Range(0, 86'400));
-  CLI11_PARSE(app, argc, argv);
-  if (const auto error = parley::bench::run(flags)) {
-    fmt::print(stderr, "{}\n", *error);
-    return EXIT_FAILURE;
-  }
-  return EXIT_SUCCESS;
+  return parley::args::run_program(parley::bench::describe_program(flags), argc, argv,
+                                   [&flags](const parley::args::ParsedCommandLine&) {
+                                     if (const auto error = parley::bench::run(flags)) {
+                                       fmt::print(stderr, "{}\n", *error);
+                                       return EXIT_FAILURE;
+                                     }
+                                     return EXIT_SUCCESS;
+                                   });
 }

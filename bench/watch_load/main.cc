@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 #include <poll.h>
 
-#include <CLI/CLI.hpp>
 #include <algorithm>
 #include <chrono>
 #include <cstdlib>
@@ -14,6 +13,8 @@
 #include <string>
 #include <vector>
 
+#include "args/program.h"
+#include "args/value_parsers.h"
 #include "bench/load/local_cluster.h"
 #include "cli/terminal/terminal_escaping.h"
 #include "load/leader_poller.h"
@@ -213,24 +214,48 @@ int run(const Flags& flags) {
   return cluster ? measure(flags, *cluster) : fail(cluster.error());
 }
 
+args::Command describe_program(Flags& flags) {
+  return {.name = "watch_load",
+          .help = "Measures HTTP watch streams on one node of a local cluster, and checks every event.",
+          .options = {{.name = "--parleyd",
+                       .value_name = "PATH",
+                       .help = "Path of parleyd (default: next to this program)",
+                       .parse = args::path_into(flags.program)},
+                      {.name = "--nodes",
+                       .value_name = "N",
+                       .help = "Number of nodes to start, from 2 to 7",
+                       .parse = args::integer_into(flags.nodes, 2, 7)},
+                      {.name = "--streams",
+                       .value_name = "N",
+                       .help = "Number of watch streams, all on one node, up to 50000",
+                       .parse = args::integer_into(flags.streams, 1, 50'000)},
+                      {.name = "--accounts",
+                       .value_name = "N",
+                       .help = "Number of accounts to spread the streams over, from 2 to 10000",
+                       .parse = args::integer_into(flags.accounts, 2, 10'000)},
+                      {.name = "--messages",
+                       .value_name = "N",
+                       .help = "Number of messages to send",
+                       .parse = args::integer_into(flags.messages, 0)},
+                      {.name = "--interval-ms",
+                       .value_name = "N",
+                       .help = "Interval between messages, from 1 to 10000",
+                       .parse = args::integer_into(flags.interval_ms, 1, 10'000)},
+                      {.name = "--leader",
+                       .help = "Watch on the leader (default: on a follower)",
+                       .parse = args::flag_into(flags.watch_leader)},
+                      {.name = "--kill",
+                       .help = "Kill the watched node halfway, so that all streams resume elsewhere",
+                       .parse = args::flag_into(flags.kill)}}};
+}
+
 }  // namespace
 }  // namespace parley::bench
 
 int main(int argc, char** argv) {
   parley::bench::Flags flags;
   flags.program = (std::filesystem::path(argv[0]).parent_path() / "parleyd").string();
-  CLI::App app("Measures HTTP watch streams on one node of a local cluster, and checks every event.");
-  app.add_option("--parleyd", flags.program, "Path of parleyd (default: next to this program)");
-  app.add_option("--nodes", flags.nodes, "Number of nodes to start")->check(CLI::Range(2, 7));
-  app.add_option("--streams", flags.streams, "Number of watch streams, all on one node")
-      ->check(CLI::Range(1, 50'000));
-  app.add_option("--accounts", flags.accounts, "Number of accounts to spread the streams over")
-      ->check(CLI::Range(2, 10'000));
-  app.add_option("--messages", flags.messages, "Number of messages to send");
-  app.add_option("--interval-ms", flags.interval_ms, "Interval between messages")
-      ->check(CLI::Range(1, 10'000));
-  app.add_flag("--leader", flags.watch_leader, "Watch on the leader (default: on a follower)");
-  app.add_flag("--kill", flags.kill, "Kill the watched node halfway, so that all streams resume elsewhere");
-  CLI11_PARSE(app, argc, argv);
-  return parley::bench::run(flags);
+  return parley::args::run_program(
+      parley::bench::describe_program(flags), argc, argv,
+      [&flags](const parley::args::ParsedCommandLine&) { return parley::bench::run(flags); });
 }

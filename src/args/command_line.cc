@@ -10,39 +10,13 @@
 #include <string_view>
 #include <utility>
 
+#include "args/help.h"
 #include "base/text/closest_name.h"
 
-namespace parley::cli {
+namespace parley::args {
 namespace {
 
-bool is_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
-
-std::string_view option_name_of(std::string_view word) { return word.substr(0, word.find('=')); }
-
-// True for words of the form -x, --name and --name=value. Other words with a leading dash, such as "-1" and
-// "-->", are ordinary arguments.
-bool looks_like_option(std::string_view word) {
-  std::string_view name = option_name_of(word);
-  if (!name.starts_with('-')) {
-    return false;
-  }
-  name.remove_prefix(name.starts_with("--") ? 2 : 1);
-  return !name.empty() && is_letter(name.front()) && std::ranges::all_of(name, [](char c) {
-    return is_letter(c) || (c >= '0' && c <= '9') || c == '-' || c == '_';
-  });
-}
-
-bool is_help(std::string_view word) { return word == "--help" || word == "-h"; }
-
-std::optional<std::string> normalize_bool(std::string_view value) {
-  if (value == "true" || value == "1" || value == "yes" || value == "on") {
-    return "true";
-  }
-  if (value == "false" || value == "0" || value == "no" || value == "off") {
-    return "false";
-  }
-  return std::nullopt;
-}
+bool is_flag(const Option& option) { return option.value_name.empty(); }
 
 template <class Named>
 std::vector<std::string_view> names_of(const Named& all) {
@@ -95,7 +69,7 @@ std::vector<CommandPath> likely_commands(std::string_view typed, const CommandPa
 class CommandLineParser {
  public:
   CommandLineParser(const Command& program, const std::vector<std::string>& words)
-      : words_(words), path_{&program} {}
+      : words_(words), syntax_(program.syntax), path_{&program} {}
 
   ParsedCommandLine run() {
     for (word_index_ = 0; word_index_ < words_.size(); ++word_index_) {
@@ -105,35 +79,65 @@ class CommandLineParser {
         seen_double_dash_ = seen_double_dash_ || word == "--";
       } else if (word == "--") {
         seen_double_dash_ = true;
-      } else if (is_help(word) || word == "--version") {
-        if (!text_has_begun()) {
-          return {.action = is_help(word) ? ParseAction::help : ParseAction::version, .path = help_path()};
+      } else if (const bool is_help = is_help_option(syntax_, word); is_help || is_version_option(word)) {
+        if (text_has_begun()) {
+          reject_word(word);
+        } else if (syntax_ == Syntax::standard) {
+          return {.action = is_help ? ParseAction::help : ParseAction::version, .path = help_path()};
+        } else if (is_help) {
+          has_deferred_help_ = true;
+        } else {
+          deferred_version_ = attached_value(syntax_, word).value_or("true");
         }
-        reject_word(word);
       } else if (const Option* const option = find_option(word)) {
         parse_option(*option);
-      } else if (looks_like_option(word)) {
+      } else if (looks_like_option(syntax_, word)) {
         reject_word(word);
       } else {
         parse_word(word);
       }
     }
-    if (has_help_command_ && (!has_unknown_command_ || suggestions_.size() == 1)) {
-      return {.action = ParseAction::help, .path = help_path()};
-    }
-    check_complete();
-    return {.action = error_.empty() ? ParseAction::run : ParseAction::error,
-            .path = path_,
-            .error = error_,
-            .option_values = option_values_};
+    return finish();
   }
 
  private:
-  // Records a usage error, unless an earlier one was recorded.
-  void record_error(std::string message) {
-    if (error_.empty()) {
-      error_ = std::move(message);
+  // Decides on the action after the last word.
+  ParsedCommandLine finish() {
+    if (deferred_version_ && read_flag("--version", *deferred_version_).value_or(false) && !has_error()) {
+      return {.action = ParseAction::version, .path = path_};
     }
+    apply_deferred_values();
+    if ((has_deferred_help_ && !has_error()) ||
+        (has_help_command_ && (!has_unknown_command_ || suggestions_.size() == 1))) {
+      return {.action = ParseAction::help, .path = help_path()};
+    }
+    if (syntax_ == Syntax::standard) {
+      check_complete();  // A required option may be missing because it was mistyped, so report that first.
+      check_option_rules();
+    } else {
+      check_option_rules();
+      check_complete();
+    }
+    result_.action = has_error() ? ParseAction::error : ParseAction::run;
+    result_.path = path_;
+    result_.has_double_dash = seen_double_dash_;
+    return result_;
+  }
+
+  [[nodiscard]] bool has_error() const { return result_.error_kind != ErrorKind::none; }
+
+  // Records a usage error, unless an earlier one was recorded.
+  void record_error(ErrorKind kind, std::string message, const std::string& option_name = {}) {
+    if (!has_error()) {
+      result_.error = std::move(message);
+      result_.error_kind = kind;
+      result_.error_option = option_name;
+    }
+  }
+
+  [[nodiscard]] bool is_version_option(std::string_view word) const {
+    return !path_.front()->version.empty() &&
+           (syntax_ == Syntax::legacy ? option_name_of(word) : word) == "--version";
   }
 
   // Returns the command whose help to print. An unknown command with exactly one suggestion resolves to that
@@ -160,8 +164,9 @@ class CommandLineParser {
       const bool is_here = path[path.size() - 2] == path_.back();
       names.push_back(is_here ? path.back()->name : full_command_name(path));
     }
-    record_error("unknown command \"" + word + "\"" +
-                 (names.empty() ? "" : fmt::format("; did you mean {}?", fmt::join(names, " or "))));
+    record_error(ErrorKind::unknown_command,
+                 "unknown command \"" + word + "\"" +
+                     (names.empty() ? "" : fmt::format("; did you mean {}?", fmt::join(names, " or "))));
   }
 
   [[nodiscard]] bool text_is_next() const {
@@ -171,7 +176,7 @@ class CommandLineParser {
   [[nodiscard]] bool text_has_begun() const { return text_is_next() && words_in_argument_ > 0; }
 
   void reject_word(const std::string& word) {
-    unexpected_.push_back(word);
+    result_.unexpected_words.push_back(word);
     may_be_text_ = may_be_text_ || text_is_next();
   }
 
@@ -187,11 +192,21 @@ class CommandLineParser {
     return nullptr;
   }
 
+  // Returns the options of the selected command and of its parents, in the order of their declaration.
+  [[nodiscard]] std::vector<const Option*> accepted_options() const {
+    std::vector<const Option*> options;
+    for (const Command* const command : path_) {
+      for (const Option& option : command->options) {
+        options.push_back(&option);
+      }
+    }
+    return options;
+  }
+
   [[nodiscard]] std::vector<std::string_view> option_names() const {
     std::vector<std::string_view> names = {"--help"};
-    for (const Command* const command : path_) {
-      const auto more = names_of(command->options);
-      names.insert(names.end(), more.begin(), more.end());
+    for (const Option* const option : accepted_options()) {
+      names.emplace_back(option->name);
     }
     return names;
   }
@@ -200,7 +215,7 @@ class CommandLineParser {
   // ended.
   [[nodiscard]] bool rest_is_options() const {
     for (std::size_t at = word_index_; at < words_.size(); ++at) {
-      if (!looks_like_option(words_[at])) {
+      if (!looks_like_option(syntax_, words_[at])) {
         return false;
       }
       const Option* const option = find_option(words_[at]);
@@ -213,28 +228,88 @@ class CommandLineParser {
   }
 
   void parse_option(const Option& option) {
-    const std::string& word = words_[word_index_];
-    const auto equals = word.find('=');
-    std::string value = "true";
-    if (equals != std::string::npos) {
-      value = word.substr(equals + 1);
-    } else if (!option.value_name.empty()) {
-      if (++word_index_ == words_.size()) {
-        return record_error(option.name + " needs a value" + free_text_hint());
-      }
-      value = words_[word_index_];
+    ++result_.option_counts[option.name];
+    const std::vector<std::string> values = take_values(option);
+    if (values.empty()) {
+      return record_error(ErrorKind::missing_value, option.name + " needs a value" + free_text_hint(),
+                          option.name);
     }
-    if (option.value_name.empty()) {
-      const auto normalized = normalize_bool(value);
-      if (!normalized) {
-        return record_error(fmt::format("{} takes no value", option.name));
-      }
-      value = *normalized;
-    } else if (!option_values_.insert_or_assign(option.name, value).second && !option.is_repeatable) {
-      return record_error(option.name + " was given more than once" + free_text_hint());
+    if (syntax_ == Syntax::standard) {
+      check_repetition(option);
+      return apply_values(option, values);
     }
-    if (const ParseStatus status = option.parse(value); !status) {
-      record_error(option.name + ": " + status.error());
+    std::vector<std::string>& deferred = deferred_values_[&option];
+    if (is_flag(option)) {
+      deferred.clear();
+    }
+    deferred.insert(deferred.end(), values.begin(), values.end());
+  }
+
+  // Returns the values of the option in the current word, and advances past the words that hold them. The
+  // result is empty if a required value is missing.
+  std::vector<std::string> take_values(const Option& option) {
+    std::vector<std::string> values;
+    if (const auto attached = attached_value(syntax_, words_[word_index_])) {
+      values.emplace_back(*attached);
+    } else if (is_flag(option)) {
+      values.emplace_back("true");
+    } else if (option.arity == Arity::optional) {
+      values.push_back(value_is_next() ? words_[++word_index_] : std::string());
+      if (syntax_ == Syntax::legacy && has_next_word() && words_[word_index_ + 1] == "--") {
+        ++word_index_;  // This "--" ends only the option's value. More options may follow.
+      }
+    } else if (has_next_word()) {
+      values.push_back(words_[++word_index_]);
+    }
+    while (option.arity == Arity::many && value_is_next()) {
+      values.push_back(words_[++word_index_]);
+    }
+    return values;
+  }
+
+  [[nodiscard]] bool has_next_word() const { return word_index_ + 1 < words_.size(); }
+  [[nodiscard]] bool value_is_next() const {
+    return has_next_word() && words_[word_index_ + 1] != "--" &&
+           !looks_like_option(syntax_, words_[word_index_ + 1]);
+  }
+
+  void check_repetition(const Option& option) {
+    if (!is_flag(option) && !option.is_repeatable && result_.option_counts.at(option.name) > 1) {
+      record_error(ErrorKind::repeated_option, option.name + " was given more than once" + free_text_hint(),
+                   option.name);
+    }
+  }
+
+  // Interprets a flag's value. Records an error if it is not a boolean.
+  std::optional<bool> read_flag(const std::string& name, std::string_view value) {
+    const auto is_set = parse_boolean(syntax_, value);
+    if (!is_set) {
+      record_error(ErrorKind::invalid_value, name + " takes no value", name);
+    }
+    return is_set;
+  }
+
+  void apply_values(const Option& option, const std::vector<std::string>& values) {
+    for (const std::string& value : values) {
+      ParseStatus status;
+      if (!is_flag(option)) {
+        result_.option_values.insert_or_assign(option.name, value);
+        status = option.parse(value);
+      } else if (const auto is_set = read_flag(option.name, value)) {
+        status = option.parse(*is_set ? "true" : "false");
+      }
+      if (!status) {
+        record_error(ErrorKind::invalid_value, option.name + ": " + status.error(), option.name);
+      }
+    }
+  }
+
+  void apply_deferred_values() {
+    for (const Option* const option : accepted_options()) {
+      if (const auto deferred = deferred_values_.find(option); deferred != deferred_values_.end()) {
+        apply_values(*option, deferred->second);
+        check_repetition(*option);
+      }
     }
   }
 
@@ -260,12 +335,28 @@ class CommandLineParser {
     }
     const Argument& argument = command.arguments[argument_index_];
     if (const ParseStatus status = argument.parse(word); !status) {
-      record_error(argument.name + ": " + status.error());
+      record_error(ErrorKind::invalid_value, argument.name + ": " + status.error());
     }
     ++words_in_argument_;
     if (argument.arity == Arity::one || argument.arity == Arity::optional) {
       ++argument_index_;
       words_in_argument_ = 0;
+    }
+  }
+
+  // Checks each option's `is_required`, `needs` and `excludes`.
+  void check_option_rules() {
+    for (const Option* const option : accepted_options()) {
+      const std::string& name = option->name;
+      if (!result_.has(name)) {
+        if (option->is_required) {
+          record_error(ErrorKind::missing_required, name + " is required", name);
+        }
+      } else if (!option->needs.empty() && !result_.has(option->needs)) {
+        record_error(ErrorKind::missing_needed, name + " requires " + option->needs, name);
+      } else if (result_.has(option->excludes)) {
+        record_error(ErrorKind::excluded_option, name + " cannot be combined with " + option->excludes, name);
+      }
     }
   }
 
@@ -276,28 +367,31 @@ class CommandLineParser {
     if (has_unknown_command_) {
       return;
     }
-    if (!unexpected_.empty()) {
+    if (const auto& surplus = result_.unexpected_words; !surplus.empty()) {
       std::string words;
-      for (const std::string& word : unexpected_) {
+      for (const std::string& word : surplus) {
         words += " " + word;
       }
-      record_error("unexpected arguments:" + words +
-                   (may_be_text_ ? "; if they are part of the text, put -- before the text: " +
-                                       full_command_name(path_) + " NAME -- TEXT"
-                                 : did_you_mean(option_name_of(unexpected_.front()), option_names())));
+      record_error(ErrorKind::unexpected_words,
+                   "unexpected arguments:" + words +
+                       (may_be_text_ ? "; if they are part of the text, put -- before the text: " +
+                                           full_command_name(path_) + " NAME -- TEXT"
+                                     : did_you_mean(option_name_of(surplus.front()), option_names())));
     }
     if (!command.subcommands.empty()) {
-      record_error("no command was given");
+      record_error(ErrorKind::missing_required, "no command was given");
     }
     if (argument_index_ < command.arguments.size() && words_in_argument_ == 0 &&
         command.arguments[argument_index_].arity != Arity::optional &&
-        !option_values_.contains(command.arguments[argument_index_].optional_with)) {
-      record_error(command.arguments[argument_index_].name + " is required" +
-                   (text_is_next() ? "; use - to read it from standard input" : ""));
+        !result_.option_values.contains(command.arguments[argument_index_].optional_with)) {
+      record_error(ErrorKind::missing_required,
+                   command.arguments[argument_index_].name + " is required" +
+                       (text_is_next() ? "; use - to read it from standard input" : ""));
     }
   }
 
   const std::vector<std::string>& words_;
+  Syntax syntax_;
   std::size_t word_index_ = 0;
   CommandPath path_;
   std::size_t argument_index_ = 0;     // The index of the argument that receives the next word.
@@ -307,27 +401,13 @@ class CommandLineParser {
   bool may_be_text_ = false;  // An unexpected word may have been meant as free text.
   bool has_help_command_ = false;
   std::vector<CommandPath> suggestions_;  // The commands that an unknown command may stand for.
-  std::map<std::string, std::string> option_values_;
-  std::vector<std::string> unexpected_;
-  std::string error_;  // The first usage error.
+  ParsedCommandLine result_;
+
+  // Syntax::legacy reads all words before it acts on any option.
+  std::map<const Option*, std::vector<std::string>> deferred_values_;
+  std::optional<std::string_view> deferred_version_;  // The value of the last --version.
+  bool has_deferred_help_ = false;
 };
-
-std::string help_row(const std::string& name, const std::string& help) {
-  constexpr std::size_t kColumn = 28;
-  return name.size() + 3 > kColumn ? fmt::format("  {}\n{:{}}{}\n", name, "", kColumn, help)
-                                   : fmt::format("  {:<{}}{}\n", name, kColumn - 2, help);
-}
-
-std::string usage_of(const Argument& argument) {
-  switch (argument.arity) {
-    case Arity::one:
-      return argument.name;
-    case Arity::optional:
-      return "[" + argument.name + "]";
-    default:
-      return argument.name + "...";
-  }
-}
 
 }  // namespace
 
@@ -335,44 +415,4 @@ ParsedCommandLine parse_command_line(const Command& program, const std::vector<s
   return CommandLineParser(program, words).run();
 }
 
-std::string full_command_name(const CommandPath& path) {
-  std::string name;
-  for (const Command* const command : path) {
-    name += (name.empty() ? "" : " ") + command->name;
-  }
-  return name;
-}
-
-std::string format_help(const CommandPath& path) {
-  const Command& command = *path.back();
-  std::string usage =
-      "Usage: " + full_command_name(path) + " [OPTIONS]" + (command.subcommands.empty() ? "" : " COMMAND");
-  std::string arguments;
-  for (const Argument& argument : command.arguments) {
-    usage += " " + usage_of(argument);
-    arguments += help_row(usage_of(argument), argument.help);
-  }
-  std::string options = help_row("-h, --help", "Show this help and exit");
-  if (path.size() == 1) {
-    options += help_row("--version", "Show the version and exit");
-  }
-  for (const Option& option : command.options) {
-    options +=
-        help_row(option.name + (option.value_name.empty() ? "" : " " + option.value_name), option.help);
-  }
-  std::string commands;
-  std::string group;
-  for (const Command& subcommand : command.subcommands) {
-    // Scripts and completions read the lines up to the next blank line, and take those that are indented by
-    // exactly two spaces for commands. A heading must therefore be indented further.
-    if (std::exchange(group, subcommand.group) != subcommand.group) {
-      commands += fmt::format("    --- {} ---\n", subcommand.group);
-    }
-    commands += help_row(subcommand.name, subcommand.help);
-  }
-  return command.help + "\n" + usage + "\n" + (arguments.empty() ? "" : "\nArguments:\n" + arguments) +
-         "\nOptions:\n" + options + (commands.empty() ? "" : "\nSubcommands:\n" + commands) + "\n" +
-         command.footer + "\n";
-}
-
-}  // namespace parley::cli
+}  // namespace parley::args

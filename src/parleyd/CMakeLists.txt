@@ -3,7 +3,7 @@ parley_library(parley_parleyd
     certificates.cc command_line.cc config_file.cc data_folder.cc folder_owner.cc logging.cc member_probe.cc
     membership_recorder.cc options.cc recover_and_restore.cc reset.cc set_aside.cc signals_and_restart.cc
     stderr_log_writer.cc systemd.cc
-  DEPENDS parley_base parley_version parley_chat parley_http_client parley_node parley_tls parley_wal PkgConfig::systemd CLI11::CLI11 tomlplusplus::tomlplusplus spdlog::spdlog fmt::fmt)
+  DEPENDS parley_args parley_base parley_version parley_chat parley_http_client parley_node parley_tls parley_wal PkgConfig::systemd tomlplusplus::tomlplusplus spdlog::spdlog fmt::fmt)
 parley_program(parleyd SOURCES main.cc DEPENDS parley_parleyd parley_gateway)
 # parleyd uses tcmalloc for speed. jemalloc and mimalloc are as fast, but they hang under libfaketime.
 # Sanitizer builds use the sanitizer's own allocator.

@@ -1,12 +1,13 @@
 #include "parleyd/command_line.h"
 
-#include <CLI/CLI.hpp>
-
 #include <algorithm>
 #include <functional>
 #include <optional>
 #include <utility>
 
+#include "args/command_line.h"
+#include "args/help.h"
+#include "args/value_parsers.h"
 #include "base/text/closest_name.h"
 #include "base/version.h"
 #include "parleyd/config_file.h"
@@ -14,10 +15,9 @@
 namespace parley::parleyd {
 namespace {
 
-std::string version_line() { return std::string("parleyd ") + base::version(); }
-
-// The sections of --help. packaging/from_help.py recognizes a section by the last word of its title.
-constexpr const char* kGeneralGroup = "Options";
+// The sections of --help. packaging/man_pages_and_completions.py recognizes a section by the last word of its
+// title.
+constexpr const char* kGeneralGroup = "";
 constexpr const char* kClusterGroup = "Cluster options";
 constexpr const char* kNetworkGroup = "Network options";
 constexpr const char* kTlsGroup = "TLS options";
@@ -78,25 +78,36 @@ constexpr Flag kFlags[] = {
     {kRecoveryGroup, "--bootstrap", nullptr,
      "Let an empty --data start a new cluster, even if this machine has belonged to another one"}};
 
-using FlagValues = std::map<std::string, std::string, std::less<>>;
+// What the command line says about each flag, by the flag's name.
+struct FlagValues {
+  std::map<std::string, std::vector<std::string>> texts;  // A repeated flag has several. The last one counts.
+  std::map<std::string, bool> switches;
+};
 
-void declare_flags(CLI::App& app, FlagValues& flag_values, std::map<std::string, bool>& switches) {
-  app.set_version_flag("--version", version_line());
-  app.footer(
-      "Run parleyd check-config [OPTIONS] to check the settings and certificates without starting the node.");
-  app.allow_extras();                  // read_settings() reports unknown arguments itself.
-  app.option_defaults()->take_last();  // If a flag is repeated, its last value counts.
+args::Command describe_program(FlagValues& into) {
+  args::Command program{
+      .name = "parleyd",
+      .help =
+          "Runs one node of a Parley cluster. Without flags, it runs a single-node cluster in ./parley-data.",
+      .footer =
+          "Run parleyd check-config [OPTIONS] to check the settings and certificates without starting the "
+          "node.",
+      .version = base::version(),
+      .syntax = args::Syntax::legacy};
   for (const Flag& flag : kFlags) {
+    args::Option option{.name = flag.name, .help = flag.help, .is_repeatable = true, .group = flag.group};
     if (flag.type == nullptr) {
-      app.add_flag(flag.name, switches[flag.name], flag.help)->group(flag.group);
-      continue;
+      option.parse = args::flag_into(into.switches[flag.name]);
+    } else {
+      option.value_name = flag.type;
+      option.parse = args::words_into(into.texts[flag.name]);
+      // In "--data --id 3", --data must not take the next flag as its value. It gets an empty value instead,
+      // which last_value() rejects.
+      option.arity = args::Arity::optional;
     }
-    // Accept a flag without a value here. read_settings() sees it as empty and rejects it.
-    app.add_option(flag.name, flag_values[flag.name], flag.help)
-        ->type_name(flag.type)
-        ->expected(0, 1)
-        ->group(flag.group);
+    program.options.push_back(std::move(option));
   }
+  return program;
 }
 
 std::unexpected<EarlyExit> unexpected_argument_error(const std::string& argument) {
@@ -107,10 +118,32 @@ std::unexpected<EarlyExit> unexpected_argument_error(const std::string& argument
   for (const Flag& flag : kFlags) {
     names.emplace_back(flag.name);
   }
-  const std::string_view typed = std::string_view(argument).substr(0, argument.find('='));
+  const std::string_view typed = args::option_name_of(argument);
   const auto suggestion = base::closest_name(typed, names);
   return usage_error("unknown flag " + std::string(typed) +
                      (suggestion ? "; did you mean " + std::string(*suggestion) + "?" : std::string()));
+}
+
+// Returns the value that counts among the values `given` for one flag.
+std::expected<std::string, EarlyExit> last_value(const std::string& flag,
+                                                 const std::vector<std::string>& given) {
+  // Using only the last of several values could create a single-node cluster or leave a host name unserved.
+  const bool differs = std::ranges::adjacent_find(given, std::not_equal_to()) != given.end();
+  if (differs && (flag == "--cluster" || flag == "--join" || flag == "--proxies")) {
+    return usage_error(flag + " is given " + std::to_string(given.size()) +
+                       " times; give it once, with commas between the " +
+                       (flag == "--proxies" ? "proxies" : "nodes"));
+  }
+  if (differs && flag == "--advertise-http") {
+    return usage_error("--advertise-http is given " + std::to_string(given.size()) +
+                       " times; it accepts only one address");
+  }
+  // An empty value usually comes from an unset variable in a script. It must not be treated like an absent
+  // flag, which has a different meaning.
+  if (given.back().empty()) {
+    return usage_error(flag + " requires a value");
+  }
+  return given.back();
 }
 
 }  // namespace
@@ -121,59 +154,46 @@ std::unexpected<EarlyExit> usage_error(std::string_view text) {
 }
 
 std::expected<Settings, EarlyExit> read_settings(const std::vector<std::string>& arguments) {
-  FlagValues flag_values;
-  std::map<std::string, bool> switches;
-  CLI::App app(
-      "Runs one node of a Parley cluster. Without flags, it runs a single-node cluster in ./parley-data.",
-      "parleyd");
-  declare_flags(app, flag_values, switches);
-  try {
-    // CLI11 expects them reversed.
-    app.parse(std::vector<std::string>(arguments.rbegin(), arguments.rend()));
-  } catch (const CLI::CallForHelp&) {
-    std::string help = app.help();
-    help.erase(help.find_last_not_of('\n') + 1);
+  FlagValues values;
+  const args::Command program = describe_program(values);
+  const args::ParsedCommandLine parsed = args::parse_command_line(program, arguments);
+  if (parsed.action == args::ParseAction::help) {
+    std::string help = args::format_help(parsed.path);
+    help.pop_back();  // The caller prints the final newline.
     return std::unexpected(EarlyExit{0, std::move(help)});
-  } catch (const CLI::CallForVersion&) {
-    return std::unexpected(EarlyExit{0, version_line()});
-  } catch (const CLI::ParseError& error) {
-    return usage_error(error.what());
+  }
+  if (parsed.action == args::ParseAction::version) {
+    return std::unexpected(EarlyExit{0, program.name + " " + program.version});
+  }
+  // The word check-config may appear anywhere among the flags, so the loop below handles unexpected words.
+  if (parsed.action == args::ParseAction::error && parsed.error_kind != args::ErrorKind::unexpected_words) {
+    return usage_error(parsed.error);
+  }
+  if (parsed.has_double_dash) {
+    return unexpected_argument_error("--");
   }
   Settings settings;
-  for (const std::string& extra : app.remaining()) {
-    if (extra != "check-config") {
-      return unexpected_argument_error(extra);
+  for (const std::string& word : parsed.unexpected_words) {
+    if (word != "check-config") {
+      return unexpected_argument_error(word);
     }
-    settings[extra] = {"true", extra};
+    settings[word] = {"true", word};
   }
-  for (const auto& [flag, text] : flag_values) {
-    const auto& given = app.get_option(flag)->results();
+  for (const auto& [flag, given] : values.texts) {
     if (given.empty()) {
       continue;
     }
-    // Using only the last of several values could create a single-node cluster or leave a host name unserved.
-    const bool differs = std::ranges::adjacent_find(given, std::not_equal_to()) != given.end();
-    if (differs && (flag == "--cluster" || flag == "--join" || flag == "--proxies")) {
-      return usage_error(flag + " is given " + std::to_string(given.size()) +
-                         " times; give it once, with commas between the " +
-                         (flag == "--proxies" ? "proxies" : "nodes"));
+    const auto text = last_value(flag, given);
+    if (!text) {
+      return std::unexpected(text.error());
     }
-    if (differs && flag == "--advertise-http") {
-      return usage_error("--advertise-http is given " + std::to_string(given.size()) +
-                         " times; it accepts only one address");
-    }
-    // An empty value usually comes from an unset variable in a script. It must not be treated like an absent
-    // flag, which has a different meaning.
-    if (text.empty()) {
-      return usage_error(flag + " requires a value");
-    }
-    settings.insert_or_assign(flag.substr(2), Setting{text, flag});
+    settings.insert_or_assign(flag.substr(2), Setting{*text, flag});
   }
   std::vector<std::string> disabled_switches;  // Set to false on the command line, which overrides the file.
-  for (const auto& [flag, is_set] : switches) {
+  for (const auto& [flag, is_set] : values.switches) {
     if (is_set) {
       settings.insert_or_assign(flag.substr(2), Setting{"true", flag});
-    } else if (app.get_option(flag)->count() > 0) {
+    } else if (parsed.has(flag)) {
       disabled_switches.push_back(flag.substr(2));
     }
   }

@@ -3,6 +3,7 @@ parley_library(parley_sim_disk SOURCES environment/faulty_file_system.cc DEPENDS
 # The simulator: runs the production code of whole nodes in virtual time.
 parley_library(parley_simulator
   SOURCES
+    command_line.cc
     checkers/consensus_checker.cc checkers/history_checker.cc checkers/log_checker.cc
     checkers/state_hash_reader.cc
     cluster/file_checker.cc cluster/simulated_clients.cc cluster/simulated_cluster.cc
@@ -12,6 +13,6 @@ parley_library(parley_simulator
     node/blob_runner.cc node/process_run.cc node/simulated_node.cc
     scenarios/failover.cc scenarios/planned_maintenance.cc scenarios/random_fault_run.cc
     scenarios/seed_runner.cc scenarios/snapshot_crash.cc
-  DEPENDS parley_node parley_sim_disk SQLiteCpp SQLite::SQLite3 fmt::fmt spdlog::spdlog)
+  DEPENDS parley_args parley_node parley_sim_disk SQLiteCpp SQLite::SQLite3 fmt::fmt spdlog::spdlog)
 
-parley_program(parley_sim SOURCES main.cc DEPENDS parley_simulator CLI11::CLI11 fmt::fmt)
+parley_program(parley_sim SOURCES main.cc DEPENDS parley_simulator parley_args fmt::fmt)

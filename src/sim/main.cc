@@ -2,18 +2,15 @@
 // statistics or the first failure with a command that replays it (docs/testing.md).
 #include <fmt/format.h>
 
-#include <CLI/CLI.hpp>
-#include <charconv>
 #include <chrono>
 #include <cstdint>
 #include <cstdio>
 #include <deque>
 #include <exception>
-#include <optional>
 #include <string>
-#include <string_view>
-#include <utility>
 
+#include "args/program.h"
+#include "sim/command_line.h"
 #include "sim/scenarios/seed_runner.h"
 
 namespace parley::sim {
@@ -21,30 +18,6 @@ namespace {
 
 constexpr std::size_t kTraceTailLines = 80;  // How much of a failed run's trace is printed.
 constexpr std::chrono::seconds kProgressEvery{10};
-
-struct Arguments {
-  SeedRange seeds{.mixes_sizes = true};
-  bool prints_trace = false;
-};
-
-std::optional<std::uint64_t> parse_number(std::string_view text) {
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return error == std::errc{} && end == text.data() + text.size() ? std::optional(number) : std::nullopt;
-}
-
-// Accepts "FROM..TO", or a number N, which means 1..N. Returns false if `text` is invalid.
-bool parse_seeds(const std::string& text, SeedRange& seeds) {
-  const std::size_t dots = text.find("..");
-  const auto first = dots == std::string::npos ? 1 : parse_number(text.substr(0, dots));
-  const auto last = parse_number(dots == std::string::npos ? text : text.substr(dots + 2));
-  if (!first || !last || *first > *last) {
-    return false;
-  }
-  seeds.first = *first;
-  seeds.last = *last;
-  return true;
-}
 
 std::string replay_command(const RunOptions& options) {
   std::string command =
@@ -122,53 +95,13 @@ int run(const Arguments& arguments) {
   return 1;
 }
 
-int run_program(int argc, char** argv) {
-  Arguments arguments;
-  RunOptions& options = arguments.seeds.options;
-  std::string seeds = "100";
-  std::string plant = "none";
-  bool prints_faults = false;
-  CLI::App app(
-      "Runs Parley clusters in virtual time, injects faults chosen by a seed, and checks that every "
-      "guarantee holds. Stops at the first failure.");
-  auto* nodes = app.add_option("--nodes", options.nodes, "Nodes per cluster (default: 3 or 5, by seed)")
-                    ->check(CLI::Range(1, 9));
-  auto* seed = app.add_option("--seed", options.seed, "Run only this seed");
-  app.add_option("--seeds", seeds, "Seeds to run: FROM..TO, or a count")
-      ->capture_default_str()
-      ->excludes(seed);
-  app.add_option("--first-faults", options.max_faults, "Stop injecting faults after this many");
-  app.add_flag("--trace", arguments.prints_trace, "Print a trace of the run")->needs(seed);
-  app.add_option("--plant", plant, "Plant one of these bugs: " + planted_bug_names());
-  app.add_option("--processes", arguments.seeds.processes, "Number of processes to run in parallel")
-      ->check(CLI::Range(1, 64))
-      ->capture_default_str();
-  app.add_flag("--faults", prints_faults, "No effect: fault counts are always printed");
-  CLI11_PARSE(app, argc, argv);
-
-  const auto planted = planted_bug_named(plant);
-  if (!planted) {
-    fmt::print(stderr, "unknown planted bug '{}'; see --help for the names\n", plant);
-    return 2;
-  }
-  options.planted_bug = *planted;
-  arguments.seeds.mixes_sizes = nodes->count() == 0;
-  if (seed->count() > 0) {
-    arguments.seeds.first = options.seed;
-    arguments.seeds.last = options.seed;
-  } else if (!parse_seeds(seeds, arguments.seeds)) {
-    fmt::print(stderr, "--seeds must be a count or a range FROM..TO, such as 1..1000\n");
-    return 2;
-  }
-  return run(arguments);
-}
-
 }  // namespace
 }  // namespace parley::sim
 
 int main(int argc, char** argv) {
   try {
-    return parley::sim::run_program(argc, argv);
+    const auto arguments = parley::sim::read_arguments(parley::args::words_of(argc, argv));
+    return arguments ? parley::sim::run(*arguments) : arguments.error();
   } catch (const std::exception& error) {
     fmt::print(stderr, "parley_sim: {}\n", error.what());
     return 2;

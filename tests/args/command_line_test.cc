@@ -4,9 +4,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "cli/args/value_parsers.h"
+#include "args/help.h"
+#include "args/value_parsers.h"
 
-namespace parley::cli {
+namespace parley::args {
 namespace {
 
 using ::testing::AllOf;
@@ -23,7 +24,7 @@ class CommandLine : public ::testing::Test {
                         {.name = "--servers",
                          .value_name = "HOST:PORT,...",
                          .help = {},
-                         .parse = addresses_into(servers_),
+                         .parse = list_of(words_into(servers_)),
                          .is_repeatable = true}};
     Command& send = program_.subcommands.emplace_back(Command{.name = "send"});
     send.arguments = {{.name = "NAME", .help = {}, .parse = text_into(name_)},
@@ -32,7 +33,7 @@ class CommandLine : public ::testing::Test {
     Command& users = program_.subcommands.emplace_back(Command{.name = "users"});
     users.arguments = {{.name = "PATTERN", .arity = Arity::optional, .help = {}, .parse = text_into(name_)}};
     Command& read = program_.subcommands.emplace_back(Command{.name = "read"});
-    read.arguments = {{.name = "ID", .arity = Arity::many, .help = {}, .parse = ids_into(ids_)}};
+    read.arguments = {{.name = "ID", .arity = Arity::many, .help = {}, .parse = integers_into(ids_, 1)}};
   }
 
   ParsedCommandLine parse_words(const std::vector<std::string>& words) {
@@ -145,19 +146,17 @@ TEST_F(CommandLine, PatternsArePassedUnchanged) {
   }
 }
 
-TEST_F(CommandLine, AcceptsIdsWithBracketsAndCommas) {
-  EXPECT_EQ(parse_words({"read", "[12]", "15,", "16, 17", "18"}).error, "");
-  EXPECT_THAT(ids_, ElementsAre(12, 15, 16, 17, 18));
-  EXPECT_THAT(parse_words({"read", "[]"}).error, HasSubstr("\"[]\" is not a whole number"));
-  EXPECT_THAT(parse_words({"read", "1", ""}).error, HasSubstr("\"\" is not a whole number"));
+TEST_F(CommandLine, ArgumentMayTakeManyWords) {
+  EXPECT_EQ(parse_words({"read", "12", "--json", "15,16"}).error, "");
+  EXPECT_THAT(ids_, ElementsAre(12, 15, 16));
+  EXPECT_EQ(parse_words({"read"}).error, "ID is required");
 }
 
-TEST_F(CommandLine, ServerListMayContainSpaces) {
-  EXPECT_EQ(parse_words({"--servers", "a:1, b:2", "users", "--servers", " [::1]:3 "}).error, "");
-  EXPECT_THAT(servers_, ElementsAre("a:1", "b:2", "[::1]:3"));
-  EXPECT_THAT(parse_words({"--servers", "a b:1", "users"}).error,
-              HasSubstr("an address must not contain spaces: \"a b:1\""));
-  EXPECT_THAT(parse_words({"--servers", " ", "users"}).error, HasSubstr("an address is missing"));
+TEST_F(CommandLine, OnlyARepeatableOptionMayBeRepeated) {
+  EXPECT_EQ(parse_words({"--servers", "a:1, b:2", "users", "--servers", "c:3"}).error, "");
+  EXPECT_THAT(servers_, ElementsAre("a:1", "b:2", "c:3"));
+  EXPECT_EQ(parse_words({"send", "--recipient-id=1", "--recipient-id=1", "bob", "hi"}).error,
+            "--recipient-id was given more than once");
 }
 
 TEST_F(CommandLine, HelpDescribesThePrecedingCommand) {
@@ -171,4 +170,4 @@ TEST_F(CommandLine, HelpDescribesThePrecedingCommand) {
 }
 
 }  // namespace
-}  // namespace parley::cli
+}  // namespace parley::args

@@ -21,6 +21,7 @@ import checks  # noqa: E402
 # A layer may include the layers named here, and its own files.
 ALLOWED = {
     "base": set(),
+    "args": {"base"},
     "raft": {"base"},
     "wal": {"base", "raft"},
     "chat": {"base"},
@@ -32,10 +33,10 @@ ALLOWED = {
     "service": {"base", "raft", "wal", "chat", "blobs", "node"},
     "gateway": {"base", "raft", "wal", "chat", "node", "service", "tls"},
     "client": {"base", "tls"},
-    "sim": {"base", "raft", "wal", "chat", "blobs", "node"},
-    "parleyd": {"base", "raft", "wal", "chat", "backup", "blobs", "node", "service", "gateway", "tls", "http_client"},
+    "sim": {"base", "args", "raft", "wal", "chat", "blobs", "node"},
+    "parleyd": {"base", "args", "raft", "wal", "chat", "backup", "blobs", "node", "service", "gateway", "tls", "http_client"},
     "load": {"base", "client", "tls", "http_client"},
-    "cli": {"base", "backup", "client", "load", "tls", "http_client"},
+    "cli": {"base", "args", "backup", "client", "load", "tls", "http_client"},
 }
 
 SQLITE = r"sqlite3\.h|sqlite3ext\.h|SQLiteCpp/.*"
@@ -49,6 +50,7 @@ FILES = r"fstream|filesystem|cstdio|fcntl\.h|unistd\.h|sys/stat\.h"
 # The library headers that a layer must not include, directly or through one of our headers.
 FORBIDDEN = {
     "base": "|".join([SQLITE, GRPC, PROTOBUF]),
+    "args": "|".join([SQLITE, NETWORK, PROTOBUF]),
     "raft": "|".join([SQLITE, NETWORK, PROTOBUF, THREADS, CLOCKS, FILES]),
     "wal": "|".join([SQLITE, NETWORK, PROTOBUF]),
     "blobs": "|".join([SQLITE, NETWORK, PROTOBUF, THREADS, FILES]),

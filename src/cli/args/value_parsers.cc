@@ -1,11 +1,6 @@
 #include "cli/args/value_parsers.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
-#include <cctype>
-#include <charconv>
-#include <cmath>
 #include <string_view>
 
 #include "base/net/address.h"
@@ -18,66 +13,19 @@
 namespace parley::cli {
 namespace {
 
-std::expected<std::uint64_t, std::string> parse_whole_number(std::string_view value, std::int64_t min) {
-  const std::string_view text = base::trimmed(value);
-  std::int64_t number = 0;
-  const auto [end, errc] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (errc == std::errc::result_out_of_range && end == text.data() + text.size() && text.front() != '-') {
-    return std::unexpected(fmt::format("{} is too large", text));
-  }
-  if (errc != std::errc() || number < min || text != std::to_string(number)) {
-    return std::unexpected(fmt::format("\"{}\" is not a whole number of at least {}", value, min));
-  }
-  return static_cast<std::uint64_t>(number);
-}
-
-// Stores a parsed value in `into`, or returns the parse error.
-template <class Value, class Into>
-ParseStatus store_or_fail(std::expected<Value, std::string> value, Into& into) {
-  if (!value) {
-    return std::unexpected(std::move(value).error());
-  }
-  into = *std::move(value);
-  return {};
-}
-
 // Accepts a comma-separated list. `parse` validates each item, and the item is stored as text.
 template <class Parse>
 ValueParser list_into(std::vector<std::string>& into, const Parse& parse) {
-  return [&into, parse](const std::string& value) -> ParseStatus {
-    const auto items = base::split_list(value);
-    for (const std::string_view item : items.empty() ? std::vector<std::string_view>{""} : items) {
-      if (const auto parsed = parse(item); !parsed) {
-        return std::unexpected(parsed.error());
-      }
-      into.emplace_back(item);
+  return args::list_of([&into, parse](const std::string& item) -> ParseStatus {
+    if (const auto parsed = parse(item); !parsed) {
+      return std::unexpected(parsed.error());
     }
+    into.push_back(item);
     return {};
-  };
+  });
 }
 
 }  // namespace
-
-ValueParser flag_into(bool& into) {
-  return [&into](const std::string& value) {
-    into = value == "true";
-    return ParseStatus();
-  };
-}
-
-ValueParser path_into(std::string& into) {
-  return [&into](const std::string& value) {
-    into = value;
-    return value.empty() ? std::unexpected("the path is empty") : ParseStatus();
-  };
-}
-
-ValueParser text_into(std::string& into) {
-  return [&into](const std::string& value) {
-    into = value;
-    return ParseStatus();
-  };
-}
 
 ValueParser name_into(std::string& into) {
   return [&into](const std::string& value) {
@@ -127,30 +75,8 @@ ValueParser id_into(std::uint64_t& into) {
   };
 }
 
-ValueParser words_into(std::vector<std::string>& into) {
-  return [&into](const std::string& value) {
-    into.push_back(value);
-    return ParseStatus();
-  };
-}
-
-ValueParser count_into(std::uint64_t& into) {
-  return [&into](const std::string& value) { return store_or_fail(parse_whole_number(value, 1), into); };
-}
-
-ValueParser count_up_to(std::uint64_t& into, std::uint64_t max) {
-  return [&into, max](const std::string& value) -> ParseStatus {
-    const auto number = parse_whole_number(value, 1);
-    if (!number || *number > max) {
-      return std::unexpected(fmt::format("\"{}\" is not a whole number from 1 to {}", value, max));
-    }
-    into = *number;
-    return {};
-  };
-}
-
 ValueParser position_into(std::optional<std::uint64_t>& into) {
-  return [&into](const std::string& value) { return store_or_fail(parse_whole_number(value, 0), into); };
+  return args::whole_number(0, UINT64_MAX, [&into](std::uint64_t position) { into = position; });
 }
 
 ValueParser ids_into(std::vector<std::uint64_t>& into) {
@@ -161,46 +87,12 @@ ValueParser ids_into(std::vector<std::uint64_t>& into) {
     std::ranges::replace_if(text, [](char c) { return std::string_view(" \t\r\n\"[]").contains(c); }, ',');
     const auto items = base::split_list(text);
     for (const std::string_view item : items.empty() ? std::vector<std::string_view>{value} : items) {
-      const auto id = parse_whole_number(item, 1);
+      const auto id = args::parse_whole_number(item, 1);
       if (!id) {
         return std::unexpected(id.error());
       }
       into.push_back(*id);
     }
-    return {};
-  };
-}
-
-ValueParser size_into(std::optional<std::uint64_t>& into_bytes) {
-  return [&into_bytes](const std::string& value) -> ParseStatus {
-    const std::string_view text = base::trimmed(value);
-    double number = -1;
-    const char* const end = std::from_chars(text.begin(), text.end(), number, std::chars_format::fixed).ptr;
-    std::string unit(base::trimmed({end, text.end()}));
-    std::ranges::transform(unit, unit.begin(),
-                           [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-    const std::size_t power = std::string_view("kmgt").find(unit[0]) + 1;
-    unit.erase(0, power == 0 ? 0 : 1);
-    const bool is_binary = power != 0 && unit == "ib";
-    number *= std::pow(is_binary ? 1'024.0 : 1'000.0, static_cast<double>(power));
-    if (number >= 0 && number < 1e18 && (unit.empty() || unit == "b" || is_binary)) {
-      into_bytes = std::llround(number);
-      return {};
-    }
-    return std::unexpected("\"" + value + "\" is not a size such as 200MB or 1.5GB");
-  };
-}
-
-ValueParser number_into(double& into, double min, double max) {
-  return [&into, min, max](const std::string& value) -> ParseStatus {
-    const std::string_view text = base::trimmed(value);
-    double number = 0;
-    const auto [end, errc] = std::from_chars(text.data(), text.data() + text.size(), number);
-    if (errc != std::errc() || end != text.data() + text.size() || !std::isfinite(number) || number < min ||
-        number > max) {
-      return std::unexpected(fmt::format("\"{}\" is not a number from {} to {}", value, min, max));
-    }
-    into = number;
     return {};
   };
 }

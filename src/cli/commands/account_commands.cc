@@ -316,23 +316,23 @@ void add_account_commands(Command& program) {
                      .help = "The invitation link from an admin, if the chat requires one",
                      .parse = link_code_into(*code, LinkKind::invitation)}};
   add_request_id_option(create, *request_id);
-  create.run = [name, code, request_id](CliContext& context) {
+  set_handler(create, [name, code, request_id](CliContext& context) {
     return register_account(context, *name, *code, *request_id);
-  };
+  });
 
   Command& login = add_command(program, "login", "Log in and save the session in the profile",
                                "parley --servers 127.0.0.1:7700,127.0.0.1:7710 login ann");
   login.arguments = {{.name = "NAME", .help = "The account name", .parse = name_into(*name)}};
-  login.run = [name](CliContext& context) { return log_in(context, *name); };
+  set_handler(login, [name](CliContext& context) { return log_in(context, *name); });
 
   Command& logout = add_command(program, "logout", "Log out of this profile's session", "parley logout");
   add_request_id_option(logout, *request_id);
-  logout.run = [request_id](CliContext& context) { return log_out(context, *request_id); };
+  set_handler(logout, [request_id](CliContext& context) { return log_out(context, *request_id); });
 
   Command& passwd = add_command(program, "passwd", "Change your password and end your other sessions",
                                 "printf '%s\\n' \"$old\" \"$new\" | parley passwd --password-stdin");
   add_request_id_option(passwd, *request_id);
-  passwd.run = [request_id](CliContext& context) { return change_password(context, *request_id); };
+  set_handler(passwd, [request_id](CliContext& context) { return change_password(context, *request_id); });
 
   Command& reset =
       add_command(program, "reset-password", "Set a new password with a reset link from an admin",
@@ -341,13 +341,14 @@ void add_account_commands(Command& program) {
                       .help = "The link that parley admin reset printed",
                       .parse = link_code_into(*code, LinkKind::reset)}};
   add_request_id_option(reset, *request_id);
-  reset.run = [code, request_id](CliContext& context) { return reset_password(context, *code, *request_id); };
+  set_handler(
+      reset, [code, request_id](CliContext& context) { return reset_password(context, *code, *request_id); });
 
   Command& remove = add_command(program, "delete-account",
                                 "Permanently delete your account and all messages that it received",
                                 "parley delete-account");
   add_request_id_option(remove, *request_id);
-  remove.run = [request_id](CliContext& context) { return delete_account(context, *request_id); };
+  set_handler(remove, [request_id](CliContext& context) { return delete_account(context, *request_id); });
 
   const auto users = std::make_shared<UsersOptions>();
   Command& list = add_command(program, "users", "List accounts by name", "parley users 'a*' --limit 20");
@@ -360,7 +361,7 @@ void add_account_commands(Command& program) {
                    .help = "Show at most N accounts (default: all)",
                    .parse = count_into(users->limit)},
                   stale_option(users->stale)};
-  list.run = [users](CliContext& context) { return list_users(context, *users); };
+  set_handler(list, [users](CliContext& context) { return list_users(context, *users); });
 }
 
 }  // namespace parley::cli

@@ -198,7 +198,7 @@ void configure_sessions_command(Command& command, const AdminArgsPtr& args) {
                         return {};
                       }}};
   add_request_id_option(command, args->request_id);
-  command.run = with_rpc_helper(args, list_or_end_sessions);
+  set_handler(command, with_rpc_helper(args, list_or_end_sessions));
 }
 
 void add_registration_and_link_commands(Command& admin, const AdminArgsPtr& args) {
@@ -218,29 +218,28 @@ void add_registration_and_link_commands(Command& admin, const AdminArgsPtr& args
                     : std::unexpected("expected open, invitation or closed");
        }}};
   add_request_id_option(registration_command, args->request_id);
-  registration_command.run = with_rpc_helper(args, show_or_set_registration);
+  set_handler(registration_command, with_rpc_helper(args, show_or_set_registration));
 
   Command& inviting =
       add_command(admin, "invite", "Create an invitation link", "parley admin invite --uses 12");
   inviting.options = {{.name = "--uses",
                        .value_name = "N",
                        .help = "Allow N accounts to be created with the link (default 1)",
-                       .parse = count_up_to(args->uses, base::kMaxLinkUses)},
+                       .parse = integer_into(args->uses, 1, base::kMaxLinkUses)},
                       {.name = "--days",
                        .value_name = "N",
                        .help = "Expire the link after N days (default 7)",
-                       .parse = count_up_to(args->days, base::kMaxLinkDays)}};
-  inviting.run = with_rpc_helper(args, invite);
+                       .parse = integer_into(args->days, 1, base::kMaxLinkDays)}};
+  set_handler(inviting, with_rpc_helper(args, invite));
 
   Command& resetting =
       add_command(admin, "reset", "Create a password reset link, which can be used once within a day",
                   "parley admin reset bob");
   resetting.arguments = {account_argument(args)};
-  resetting.run = with_rpc_helper(args, create_reset_link);
-
-  add_command(admin, "links", "List the invitation and reset links that are still valid",
-              "parley admin links")
-      .run = with_rpc_helper(args, list_links);
+  set_handler(resetting, with_rpc_helper(args, create_reset_link));
+  set_handler(add_command(admin, "links", "List the invitation and reset links that are still valid",
+                          "parley admin links"),
+              with_rpc_helper(args, list_links));
 
   Command& revoking =
       add_command(admin, "revoke", "Revoke an invitation or reset link", "parley admin revoke 42");
@@ -248,7 +247,7 @@ void add_registration_and_link_commands(Command& admin, const AdminArgsPtr& args
                          .help = "The link's id, as shown by parley admin links",
                          .parse = count_into(args->link_id)}};
   add_request_id_option(revoking, args->request_id);
-  revoking.run = with_rpc_helper(args, revoke_link);
+  set_handler(revoking, with_rpc_helper(args, revoke_link));
 }
 
 // A subcommand that sets an account's standing (ordinary, admin or disabled).
@@ -272,20 +271,20 @@ void add_account_admin_commands(Command& admin, const AdminArgsPtr& args) {
                        .arity = Arity::optional,
                        .help = "A glob to match names against (default: all accounts)",
                        .parse = text_into(args->pattern)}};
-  people.run = with_rpc_helper(args, list_people);
+  set_handler(people, with_rpc_helper(args, list_people));
 
   for (const StandingCommand& entry : kStandingCommands) {
     Command& command =
         add_command(admin, entry.name, entry.help, fmt::format("parley admin {} bob", entry.name));
     command.arguments = {account_argument(args)};
     add_request_id_option(command, args->request_id);
-    command.run = with_rpc_helper(args, [&entry](RpcHelper& rpc, const AdminArgs& command_args) {
-      v1::SetStandingRequest request;
-      request.set_name(command_args.name);
-      request.set_standing(entry.standing);
-      request.set_request_id(command_args.request_id);
-      return rpc.write<v1::SetStandingResponse>(request, command_args.name + entry.success_text);
-    });
+    set_handler(command, with_rpc_helper(args, [&entry](RpcHelper& rpc, const AdminArgs& command_args) {
+                  v1::SetStandingRequest request;
+                  request.set_name(command_args.name);
+                  request.set_standing(entry.standing);
+                  request.set_request_id(command_args.request_id);
+                  return rpc.write<v1::SetStandingResponse>(request, command_args.name + entry.success_text);
+                }));
   }
 
   Command& sessions_command = add_command(admin, "sessions", "List or end an account's sessions",
@@ -303,7 +302,7 @@ void add_account_admin_commands(Command& admin, const AdminArgsPtr& args) {
                     .value_name = "N",
                     .help = "Show at most N entries (default 50)",
                     .parse = count_into(args->limit)}};
-  audit.run = with_rpc_helper(args, list_audit);
+  set_handler(audit, with_rpc_helper(args, list_audit));
 }
 
 ExitCode show_or_set_file_limits(RpcHelper& rpc, const AdminArgs& args) {
@@ -355,7 +354,7 @@ void add_limits_command(Command& admin, const AdminArgsPtr& args) {
                      .help = "The maximum total size of all files; every node stores all of them",
                      .parse = size_into(args->cluster_bytes)}};
   add_request_id_option(limits, args->request_id);
-  limits.run = with_rpc_helper(args, show_or_set_file_limits);
+  set_handler(limits, with_rpc_helper(args, show_or_set_file_limits));
 }
 
 std::string file_usage_line(const v1::FileUsage& usage) {
@@ -411,7 +410,7 @@ void add_account_file_commands(Command& admin, const AdminArgsPtr& args) {
                       .help = "The account whose files to list",
                       .parse = checked_name_into(args->name)}};
   files.options = {account_id};
-  files.run = with_rpc_helper(args, list_account_files);
+  set_handler(files, with_rpc_helper(args, list_account_files));
 
   Command& deleting =
       add_command(admin, "delete-files", "Delete an account's files for everyone, permanently",
@@ -429,7 +428,7 @@ void add_account_file_commands(Command& admin, const AdminArgsPtr& args) {
        .parse = flag_into(args->deletes_all)},
       account_id};
   add_request_id_option(deleting, args->request_id);
-  deleting.run = with_rpc_helper(args, delete_account_files);
+  set_handler(deleting, with_rpc_helper(args, delete_account_files));
 }
 
 }  // namespace

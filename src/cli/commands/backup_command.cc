@@ -172,9 +172,9 @@ void add_backup_command(Command& cluster) {
                       .help = "Fail with exit code 3 if the node cannot confirm that it has the newest data",
                       .parse = flag_into(args->require_majority)},
                      data_option(args->data)};
-  command.run = [args](CliContext& context) {
+  set_handler(command, [args](CliContext& context) {
     return (args->verify ? verify_backup : make_backup)(context, *args);
-  };
+  });
 }
 
 }  // namespace parley::cli

@@ -43,8 +43,8 @@ Command& add_bench_subcommand(Command& bench, const BenchOptionsPtr& into, const
                      {.name = "--body-bytes",
                       .value_name = "N",
                       .help = "The size of each message in bytes (default 200)",
-                      .parse = count_up_to(into->body_size_bytes, base::kMaxBodyBytes)}};
-  command.run = [into](CliContext& context) { return run_bench(context, *into); };
+                      .parse = integer_into(into->body_size_bytes, 1, base::kMaxBodyBytes)}};
+  set_handler(command, [into](CliContext& context) { return run_bench(context, *into); });
   return command;
 }
 
@@ -53,7 +53,7 @@ void add_client_options(Command& command, const BenchOptionsPtr& into) {
       {.name = "--clients",
        .value_name = "N",
        .help = "The number of clients, each running one operation at a time (default 64)",
-       .parse = count_up_to(into->clients, kMaxClients)});
+       .parse = integer_into(into->clients, 1, kMaxClients)});
   command.options.push_back(rate_option(
       into,
       "Start N operations per second regardless of response times; latency counts from the scheduled start"));
@@ -96,7 +96,7 @@ void add_bench_command(Command& program) {
   mixing.options.push_back({.name = "--reads",
                             .value_name = "PERCENT",
                             .help = "The percentage of operations that are reads (default 80)",
-                            .parse = count_up_to(mix->reads_percent, 99)});
+                            .parse = integer_into(mix->reads_percent, 1, 99)});
   add_stale_option(mixing, mix);
 
   const auto watch = make_bench_options({.kind = BenchKind::watch, .name = "watch", .rate_per_s = 100});
@@ -106,7 +106,7 @@ void add_bench_command(Command& program) {
   watching.options.push_back({.name = "--watchers",
                               .value_name = "N",
                               .help = "The number of watches to open (default 100)",
-                              .parse = count_up_to(watch->watchers, kMaxClients)});
+                              .parse = integer_into(watch->watchers, 1, kMaxClients)});
   watching.options.push_back(
       rate_option(watch, "Send N messages per second; each reaches half of the watchers (default 100)"));
 

@@ -340,7 +340,7 @@ void add_chat_command(Command& program) {
   Command& command =
       add_command(program, "chat", "Chat interactively with a user or in a room", "parley chat bob");
   command.arguments = {{.name = "NAME", .help = "An account name or '#room'", .parse = name_into(*name)}};
-  command.run = [name](CliContext& context) { return run_chat(context, *name); };
+  set_handler(command, [name](CliContext& context) { return run_chat(context, *name); });
 }
 
 }  // namespace parley::cli

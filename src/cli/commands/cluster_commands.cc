@@ -280,13 +280,13 @@ void add_cluster_commands(Command& program) {
                              .value_name = data.value_name,
                              .help = "Query the local node with this data folder; no login is needed",
                              .parse = data.parse}};
-  status_command.run = [args](CliContext& context) {
+  set_handler(status_command, [args](CliContext& context) {
     return args->data.empty() ? show_status(context) : show_status_via_admin_socket(context, *args);
-  };
+  });
   Command& verifying = add_command(
       cluster, "verify", "Check that all nodes have the same state and all files", "parley cluster verify");
   verifying.options = {data};
-  verifying.run = bind_args(verify_cluster, args);
+  set_handler(verifying, bind_args(verify_cluster, args));
   Command& adding = add_command(cluster, "add", "Add a new node, which must be running and have no data yet",
                                 "parley cluster add 4 192.0.2.4:7701");
   adding.arguments = {node_id_argument(args, Arity::one, "The new node's --id"),
@@ -303,7 +303,7 @@ void add_cluster_commands(Command& program) {
                                                       : std::unexpected("expected exactly one address");
                        }}};
   adding.options = {data};
-  adding.run = bind_args(add_node, args);
+  set_handler(adding, bind_args(add_node, args));
   Command& removing =
       add_command(cluster, "remove",
                   "Permanently remove a node, and show how many failures the cluster can still tolerate",
@@ -315,7 +315,7 @@ void add_cluster_commands(Command& program) {
        .help = "Remove the node even if one more failure would then stop the cluster, or files could be lost",
        .parse = flag_into(args->force)},
       data};
-  removing.run = bind_args(remove_node, args);
+  set_handler(removing, bind_args(remove_node, args));
   Command& replacing =
       add_command(cluster, "replace", "Let a new node take over the id of a node whose data is lost",
                   "parley cluster replace 3");
@@ -325,13 +325,13 @@ void add_cluster_commands(Command& program) {
                         .help = "Replace the node even if no other node has all files",
                         .parse = flag_into(args->force)},
                        data};
-  replacing.run = bind_args(replace_node, args);
+  set_handler(replacing, bind_args(replace_node, args));
   Command& handing_over =
       add_command(cluster, "transfer", "Transfer leadership to another node", "parley cluster transfer 2");
   handing_over.arguments = {
       node_id_argument(args, Arity::optional, "The id of the new leader (default: the most suitable node)")};
   handing_over.options = {data};
-  handing_over.run = bind_args(transfer_leadership, args);
+  set_handler(handing_over, bind_args(transfer_leadership, args));
   add_doctor_command(cluster);
   add_backup_command(cluster);
   add_tls_commands(cluster);

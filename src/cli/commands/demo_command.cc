@@ -64,10 +64,10 @@ void add_demo_command(Command& program) {
        .value_name = {},
        .help = "Run each node in its own network namespace, as if on separate machines (requires root)",
        .parse = flag_into(options->namespaces)}};
-  command.run = [options, data](CliContext& context) {
+  set_handler(command, [options, data](CliContext& context) {
     options->data = *data;
     return run_demo(context, *options);
-  };
+  });
 }
 
 }  // namespace parley::cli

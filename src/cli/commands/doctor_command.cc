@@ -188,7 +188,7 @@ void add_doctor_command(Command& cluster) {
       "Check majority, ports, disks, files, clocks, certificates, versions and admins, and suggest fixes",
       "parley cluster doctor --data /var/lib/parley");
   command.options = {data_option(*data)};
-  command.run = [data](CliContext& context) { return run_doctor(context, *data); };
+  set_handler(command, [data](CliContext& context) { return run_doctor(context, *data); });
 }
 
 }  // namespace parley::cli

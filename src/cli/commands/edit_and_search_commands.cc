@@ -138,7 +138,7 @@ void add_edit_and_search_commands(Command& program) {
     if (handler != show_message) {
       add_request_id_option(command, args->request_id);
     }
-    command.run = with_rpc_helper(args, handler);
+    set_handler(command, with_rpc_helper(args, handler));
     return command;
   };
   const Option remove_option{.name = "--remove",
@@ -180,7 +180,7 @@ void add_edit_and_search_commands(Command& program) {
                         .value_name = {},
                         .help = "Also show the messages before and after each result",
                         .parse = flag_into(args->shows_neighbors)}};
-  searching.run = with_rpc_helper(args, search_messages);
+  set_handler(searching, with_rpc_helper(args, search_messages));
 }
 
 }  // namespace parley::cli

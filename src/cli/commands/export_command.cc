@@ -265,7 +265,7 @@ void add_export_command(Command& program) {
                       .value_name = {},
                       .help = "Also download the attached files into DIR/files",
                       .parse = flag_into(args->includes_files)}};
-  command.run = [args](CliContext& context) { return run_export(context, *args); };
+  set_handler(command, [args](CliContext& context) { return run_export(context, *args); });
 }
 
 }  // namespace parley::cli

@@ -184,7 +184,7 @@ void add_file_commands(Command& program) {
                       .help = "List the files of at most N messages (default: all)",
                       .parse = count_into(args->limit)},
                      stale_option(args->stale)};
-  listing.run = with_rpc_helper(args, list_files);
+  set_handler(listing, with_rpc_helper(args, list_files));
 
   const Argument id{.name = "ID",
                     .help = "The file's id, as shown by parley files (not the message's id)",
@@ -203,13 +203,13 @@ void add_file_commands(Command& program) {
        .help = "Overwrite an existing file, or write to a terminal",
        .parse = flag_into(args->overwrites)},
       stale_option(args->stale)};
-  getting.run = with_rpc_helper(args, get_file);
+  set_handler(getting, with_rpc_helper(args, get_file));
 
   Command& deleting =
       add_command(program, "delete-file", "Delete one of your files for everyone", "parley delete-file 17");
   deleting.arguments = {id};
   add_request_id_option(deleting, args->request_id);
-  deleting.run = with_rpc_helper(args, delete_file);
+  set_handler(deleting, with_rpc_helper(args, delete_file));
 }
 
 }  // namespace parley::cli

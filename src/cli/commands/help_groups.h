@@ -1,7 +1,7 @@
 // The groups under which `parley --help` lists the commands.
 #pragma once
 
-#include "args/command_line.h"
+#include "cli/args/command.h"
 
 namespace parley::cli {
 

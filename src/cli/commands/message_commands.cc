@@ -380,7 +380,7 @@ void add_send_command(Command& program) {
        .parse = line_into(sending->file_name),
        .may_follow_text = false}};
   add_request_id_option(command, sending->request_id);
-  command.run = [sending](CliContext& context) { return send(context, *sending); };
+  set_handler(command, [sending](CliContext& context) { return send(context, *sending); });
 }
 
 // Adds a command whose arguments are message ids.
@@ -392,7 +392,7 @@ void add_message_ids_command(Command& program, const std::string& name, const st
   command.arguments = {
       {.name = "ID", .arity = Arity::many, .help = ids_help, .parse = ids_into(options->ids)}};
   add_request_id_option(command, options->request_id);
-  command.run = [options, run](CliContext& context) { return run(context, *options); };
+  set_handler(command, [options, run](CliContext& context) { return run(context, *options); });
 }
 
 }  // namespace
@@ -403,7 +403,7 @@ void add_message_commands(Command& program) {
   Command& inbox = add_command(program, "inbox", "List the messages that you received, oldest first",
                                "parley inbox --unread");
   add_list_options(inbox, *listing);
-  inbox.run = [listing](CliContext& context) { return list_messages(context, *listing); };
+  set_handler(inbox, [listing](CliContext& context) { return list_messages(context, *listing); });
   const auto peer = std::make_shared<std::string>();
   Command& history = add_command(program, "history", "List the messages of one conversation, oldest first",
                                  "parley history bob --limit 20");
@@ -413,10 +413,10 @@ void add_message_commands(Command& program) {
                              .value_name = {},
                              .help = "Show only pinned messages",
                              .parse = flag_into(listing->pinned)});
-  history.run = [listing, peer](CliContext& context) {
+  set_handler(history, [listing, peer](CliContext& context) {
     listing->peer = *peer;
     return list_messages(context, *listing);
-  };
+  });
 
   add_message_ids_command(program, "read", "Mark messages as read",
                           "Up to 1000 message ids, as shown by parley inbox", mark_read);
@@ -428,7 +428,7 @@ void add_message_commands(Command& program) {
   Command& count = add_command(program, "unread", "Count the unread direct messages in each conversation",
                                "parley unread");
   count.options = {stale_option(*stale)};
-  count.run = [stale](CliContext& context) { return show_unread_counts(context, *stale); };
+  set_handler(count, [stale](CliContext& context) { return show_unread_counts(context, *stale); });
 }
 
 }  // namespace parley::cli

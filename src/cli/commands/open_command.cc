@@ -179,7 +179,7 @@ void add_open_command(Command& program) {
                       .value_name = {},
                       .help = "Print the address instead of opening it",
                       .parse = flag_into(options->print_only)}};
-  command.run = [options](CliContext& context) { return open_web_app(context, *options); };
+  set_handler(command, [options](CliContext& context) { return open_web_app(context, *options); });
 }
 
 }  // namespace parley::cli

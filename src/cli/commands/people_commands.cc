@@ -61,7 +61,7 @@ void add_people_commands(Command& program) {
                         .arity = Arity::optional,
                         .help = "A part of the name (default: all users)",
                         .parse = line_into(args->name)}};
-  finding.run = with_rpc_helper(args, find_people);
+  set_handler(finding, with_rpc_helper(args, find_people));
   Command& me_command = add_command(program, "me", "Show or edit your public profile",
                                     "parley me --name 'Anna Schmidt' --about Accounting");
   me_command.options = {
@@ -78,7 +78,7 @@ void add_people_commands(Command& program) {
        .help = "A profile picture of up to 262 KB; '' removes it",
        .parse = [args](const std::string& path) { return text_into(args->picture.emplace())(path); }}};
   add_request_id_option(me_command, args->request_id);
-  me_command.run = with_rpc_helper(args, show_or_set_own_profile);
+  set_handler(me_command, with_rpc_helper(args, show_or_set_own_profile));
 }
 
 }  // namespace parley::cli

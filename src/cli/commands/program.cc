@@ -2,12 +2,14 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <csignal>
 #include <cstdio>
 #include <string_view>
 #include <vector>
 
+#include "args/command_line.h"
+#include "args/help.h"
+#include "args/program.h"
 #include "base/os/standard_descriptors.h"
 #include "base/version.h"
 #include "cli/args/value_parsers.h"
@@ -76,11 +78,11 @@ bool wants_json(const std::vector<std::string>& words) {
   return false;
 }
 
-ExitCode report_usage_error(const ParsedCommandLine& parsed, bool as_json) {
+ExitCode report_usage_error(const args::ParsedCommandLine& parsed, bool as_json) {
   const std::string program = parsed.path.front()->name;
   const std::string hint =
       "see " + program + " --help" +
-      (parsed.path.size() == 1 ? "" : " and " + full_command_name(parsed.path) + " --help");
+      (parsed.path.size() == 1 ? "" : " and " + args::full_command_name(parsed.path) + " --help");
   if (as_json) {
     print_error(usage_error(parsed.error + "; " + hint), true);
   } else {
@@ -92,10 +94,10 @@ ExitCode report_usage_error(const ParsedCommandLine& parsed, bool as_json) {
 
 // An operator's commands talk to the node's local socket and need no login. They must also work from cron or
 // as the service's user, where there is no readable HOME.
-ProfileUse profile_use(const ParsedCommandLine& parsed) {
+ProfileUse profile_use(const args::ParsedCommandLine& parsed) {
   const auto data = parsed.option_values.find("--data");
   const bool has_data = data != parsed.option_values.end() && !data->second.empty();
-  const std::string command = full_command_name(parsed.path);
+  const std::string command = args::full_command_name(parsed.path);
   if (command == "parley cluster status") {
     // With a login, `cluster status --data` also queries the other nodes.
     return has_data ? ProfileUse::optional : ProfileUse::required;
@@ -154,7 +156,8 @@ ExitCode run(int argc, char** argv) {
                   .footer =
                       "Results go to standard output, and errors to standard error.\n"
                       "Exit codes: 0 done, 1 refused, 2 usage, 3 unavailable, 4 outcome unknown.\n"
-                      "Run `parley COMMAND --help` or `parley help COMMAND` for help on a command."};
+                      "Run `parley COMMAND --help` or `parley help COMMAND` for help on a command.",
+                  .version = base::version()};
   add_global_options(program, settings);
   add_account_commands(program);
   add_message_commands(program);
@@ -171,18 +174,18 @@ ExitCode run(int argc, char** argv) {
   add_bench_command(program);
   add_demo_command(program);
   group_commands(program);
-  const std::vector<std::string> words(argv + 1, argv + std::max(argc, 1));
-  const ParsedCommandLine parsed = parse_command_line(program, words);
+  const std::vector<std::string> words = args::words_of(argc, argv);
+  const args::ParsedCommandLine parsed = args::parse_command_line(program, words);
   switch (parsed.action) {
-    case ParseAction::help:
-      fmt::print("{}", format_help(parsed.path));
+    case args::ParseAction::help:
+      fmt::print("{}", args::format_help(parsed.path));
       return ExitCode::done;
-    case ParseAction::version:
+    case args::ParseAction::version:
       print_line(fmt::format("parley {}", base::version()));
       return ExitCode::done;
-    case ParseAction::error:
+    case args::ParseAction::error:
       return report_usage_error(parsed, wants_json(words));
-    case ParseAction::run:
+    case args::ParseAction::run:
       break;
   }
   auto context = CliContext::open(settings, profile_use(parsed));
@@ -190,7 +193,7 @@ ExitCode run(int argc, char** argv) {
     print_error(context.error(), settings.json);
     return exit_code_of(context.error());
   }
-  return final_exit_code(*context, parsed.path.back()->run(*context));
+  return final_exit_code(*context, handler_of(*parsed.path.back())(*context));
 }
 
 }  // namespace parley::cli

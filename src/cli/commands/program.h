@@ -6,7 +6,7 @@
 
 #include <string>
 
-#include "args/command_line.h"
+#include "cli/args/command.h"
 #include "cli/context/cli_context.h"
 
 namespace parley::cli {

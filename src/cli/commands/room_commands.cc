@@ -130,7 +130,7 @@ Command& add_room_command(Command& parent, const RoomArgsPtr& args, const std::s
                         .help = "The room's name; quote it if you include the #",
                         .parse = line_into(args->room)}};
   add_request_id_option(command, args->request_id);
-  command.run = with_rpc_helper(args, run);
+  set_handler(command, with_rpc_helper(args, run));
   return command;
 }
 
@@ -239,7 +239,7 @@ void add_room_commands(Command& program) {
                       .value_name = {},
                       .help = "List only the rooms that you have joined",
                       .parse = flag_into(args->joined_only)}};
-  listing.run = with_rpc_helper(args, list_rooms);
+  set_handler(listing, with_rpc_helper(args, list_rooms));
   add_room_command(program, args, "join", "Join a public room", "", join_room);
   add_room_command(program, args, "leave", "Leave a room", "", leave_room)
       .options.push_back(

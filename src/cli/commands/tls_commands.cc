@@ -132,12 +132,12 @@ void add_tls_commands(Command& cluster) {
                                                       : ParseStatus();
                                },
                            .is_repeatable = true}};
-  init_command.run = [args](CliContext& context) { return init_tls(context, *args); };
+  set_handler(init_command, [args](CliContext& context) { return init_tls(context, *args); });
   Command& token_command = add_command(
       cluster, "code", "Print a one-time code (join token) with which a new machine can fetch the CA",
       "parley cluster code /etc/parley/tls");
   token_command.arguments = {folder};
-  token_command.run = [args](CliContext& context) { return print_join_token(context, *args); };
+  set_handler(token_command, [args](CliContext& context) { return print_join_token(context, *args); });
   Command& join_command =
       add_command(cluster, "join-tls", "Fetch the cluster's CA on a new machine, using a one-time code",
                   "parley cluster join-tls /etc/parley/tls 192.0.2.1:7701 CODE");
@@ -153,7 +153,7 @@ void add_tls_commands(Command& cluster) {
                              .parse = [args](const std::string& value) {
                                return store_parsed(args->join_token, tls::parse_join_token(value));
                              }}};
-  join_command.run = [args](CliContext& context) { return join_tls(context, *args); };
+  set_handler(join_command, [args](CliContext& context) { return join_tls(context, *args); });
 }
 
 }  // namespace parley::cli

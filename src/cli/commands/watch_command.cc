@@ -200,7 +200,7 @@ void add_watch_command(Command& program) {
        .value_name = {},
        .help = "Like --all, with a bell and a desktop notification for direct messages and mentions",
        .parse = flag_into(options->notifies)}};
-  command.run = [options](CliContext& context) { return run_watch(context, *options); };
+  set_handler(command, [options](CliContext& context) { return run_watch(context, *options); });
 }
 
 }  // namespace parley::cli

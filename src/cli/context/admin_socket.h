@@ -4,7 +4,7 @@
 #include <expected>
 #include <string>
 
-#include "args/command_line.h"
+#include "cli/args/command.h"
 #include "cli/context/cli_context.h"
 #include "client/admin_client.h"
 

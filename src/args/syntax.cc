@@ -1,0 +1,81 @@
+#include "args/syntax.h"
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <cstdlib>
+#include <string>
+
+namespace parley::args {
+namespace {
+
+bool is_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
+bool is_digit(char c) { return c >= '0' && c <= '9'; }
+
+std::optional<bool> parse_legacy_boolean(std::string_view value) {
+  constexpr std::array<std::string_view, 8> kTrue = {"true", "yes", "on", "enable", "t", "y", "+", "{}"};
+  constexpr std::array<std::string_view, 7> kFalse = {"false", "no", "off", "disable", "f", "n", "-"};
+  std::string text(value);
+  std::ranges::transform(text, text.begin(),
+                         [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+  if (std::ranges::find(kTrue, text) != kTrue.end()) {
+    return true;
+  }
+  if (std::ranges::find(kFalse, text) != kFalse.end()) {
+    return false;
+  }
+  // Any other value must start with a number, and is true if that number is positive.
+  char* end = nullptr;
+  const long long number = std::strtoll(text.c_str(), &end, 10);
+  return end == text.c_str() ? std::nullopt : std::optional(number > 0);
+}
+
+}  // namespace
+
+std::string_view option_name_of(std::string_view word) { return word.substr(0, word.find('=')); }
+
+// Words such as "-1" and "---" are never options. The standard syntax also leaves "-->" and "-_-" to free
+// text.
+bool looks_like_option(Syntax syntax, std::string_view word) {
+  if (!word.starts_with('-')) {
+    return false;
+  }
+  const bool is_long = word.starts_with("--");
+  word.remove_prefix(is_long ? 2 : 1);
+  if (syntax == Syntax::legacy) {
+    return !word.empty() && !std::string_view("-! \n").contains(word.front()) &&
+           (is_long || !is_digit(word.front()));
+  }
+  const std::string_view name = option_name_of(word);
+  return !name.empty() && is_letter(name.front()) && std::ranges::all_of(name, [](char c) {
+    return is_letter(c) || is_digit(c) || c == '-' || c == '_';
+  });
+}
+
+bool is_help_option(Syntax syntax, std::string_view word) {
+  return syntax == Syntax::legacy ? option_name_of(word) == "--help" || word.starts_with("-h")
+                                  : word == "--help" || word == "-h";
+}
+
+std::optional<std::string_view> attached_value(Syntax syntax, std::string_view word) {
+  const auto equals = word.find('=');
+  if (equals == std::string_view::npos || (syntax == Syntax::legacy && equals + 1 == word.size())) {
+    return std::nullopt;
+  }
+  return word.substr(equals + 1);
+}
+
+std::optional<bool> parse_boolean(Syntax syntax, std::string_view value) {
+  if (syntax == Syntax::legacy) {
+    return parse_legacy_boolean(value);
+  }
+  if (value == "true" || value == "1" || value == "yes" || value == "on") {
+    return true;
+  }
+  if (value == "false" || value == "0" || value == "no" || value == "off") {
+    return false;
+  }
+  return std::nullopt;
+}
+
+}  // namespace parley::args

@@ -1,0 +1,31 @@
+// The types with which `parley` describes its commands, and the handler that implements each command.
+#pragma once
+
+#include <any>
+#include <functional>
+#include <utility>
+
+#include "args/command.h"
+#include "cli/process/exit_code.h"
+
+namespace parley::cli {
+
+class CliContext;
+
+using args::Argument;
+using args::Arity;
+using args::Command;
+using args::Option;
+using args::ParseStatus;
+using args::ValueParser;
+
+using CommandHandler = std::function<ExitCode(CliContext&)>;
+
+inline void set_handler(Command& command, CommandHandler handler) { command.handler = std::move(handler); }
+
+// `command` must have been given a handler by set_handler().
+[[nodiscard]] inline const CommandHandler& handler_of(const Command& command) {
+  return std::any_cast<const CommandHandler&>(command.handler);
+}
+
+}  // namespace parley::cli
