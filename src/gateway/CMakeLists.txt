@@ -16,8 +16,8 @@ add_custom_command(
   VERBATIM)
 add_custom_command(
   OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/page/embedded_page.cc
-  COMMAND node ${PROJECT_SOURCE_DIR}/cmake/embed_page.mjs ${parley_page_dist} ${CMAKE_CURRENT_BINARY_DIR}/page
-  DEPENDS ${CMAKE_CURRENT_BINARY_DIR}/page.built ${PROJECT_SOURCE_DIR}/cmake/embed_page.mjs
+  COMMAND node ${PROJECT_SOURCE_DIR}/cmake/embed_web_app.mjs ${parley_page_dist} ${CMAKE_CURRENT_BINARY_DIR}/page
+  DEPENDS ${CMAKE_CURRENT_BINARY_DIR}/page.built ${PROJECT_SOURCE_DIR}/cmake/embed_web_app.mjs
   COMMENT "Compressing the web app"
   VERBATIM)
 

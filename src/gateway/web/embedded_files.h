@@ -16,7 +16,7 @@ struct EmbeddedFile {
   std::string_view gzip;
 };
 
-// cmake/embed_page.mjs generates the definition from Vite's output folder.
+// cmake/embed_web_app.mjs generates the definition from Vite's output folder.
 [[nodiscard]] std::span<const EmbeddedFile> embedded_web_app_files();
 
 }  // namespace parley::gateway
